@@ -1,11 +1,19 @@
-// Package rookery runs a node of the database inside a program.
+// Package rookery runs a Rookery database server inside a Go program.
 //
-// Start at Open. The node is the one that the binary runs, with the same files and the same HTTP surface, only that no socket is needed: Store
-// gives sessions on one of its databases, HTTPClient speaks HTTP with it in memory. Who wants others to reach it serves Handler.
+// [Open] starts a [Node]. It is the same server that the rookery binary runs, with the same data
+// files and the same HTTP API, but it does not listen on a socket. Use [Node.Store] to open
+// sessions on one of its databases:
 //
 //	node, err := rookery.Open(rookery.Options{Dir: "data"})
+//	if err != nil {
+//		return err
+//	}
 //	defer node.Close()
 //	store, err := node.Store(ctx, "shop")
 //
-// Package client is how documents are used; package rookerytest gives tests a database that ends with them.
+// [Node.HTTPClient] sends arbitrary HTTP requests to the node in memory. To make the node reachable
+// from other processes, serve [Node.Handler].
+//
+// See package [github.com/rookerydb/rookery/client] for working with documents, and package
+// [github.com/rookerydb/rookery/rookerytest] for databases that last as long as a test.
 package rookery

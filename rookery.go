@@ -19,33 +19,39 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/drivers"
 )
 
-// Options says how a node shall run. The zero value is one that keeps everything in memory.
+// Options configures a [Node]. The zero value runs a node that keeps all data in memory.
 type Options struct {
-	// Dir is where the data is, created when missing. One process at a time has it open. Empty: in memory, gone with Close.
+	// Dir is the data directory. It is created if it does not exist, and only one process at a time
+	// can have it open. If Dir is empty, the data is kept in memory and is lost when the node is
+	// closed.
 	Dir string
-	// Settings are those of docs/settings.md by their dotted names, such as "Storage.MaxTransactionSizeInMb". Environment and files are not read,
-	// and addresses mean nothing here. "Master.Key" may be among them.
+	// Settings holds server settings by their dotted names, such as
+	// "Storage.MaxTransactionSizeInMb"; docs/settings.md lists them. It may include "Master.Key".
+	// An embedded node reads neither environment variables nor settings files, and it ignores
+	// settings for network addresses.
 	Settings map[string]string
-	// Logger gets what an operator would want to know. Nil: nobody does.
+	// Logger receives the node's log messages. If Logger is nil, they are discarded.
 	Logger *slog.Logger
 }
 
-// url names the node to those who speak HTTP with it through HTTPClient. Nobody else can resolve it (RFC 6761, section 6.4).
+// url is the address of the node for requests sent through HTTPClient. Names under .invalid never
+// resolve on a real network (RFC 6761, section 6.4).
 const url = "http://rookery.invalid"
 
-// Node is a running node. Its methods may be called by any number of goroutines.
+// A Node is a running embedded server. It is safe for concurrent use by multiple goroutines.
 type Node struct {
 	node  *node.Node
 	http  *http.Client
-	close func() error // once
+	close func() error // calls shutDown once
 
 	mu     sync.Mutex // guards stores
 	stores []*client.Store
 }
 
-// Open opens the data and starts the node. The caller must call Close.
+// Open opens the data directory and starts a node. The caller must call [Node.Close] when finished.
 //
-// Errors are those of the settings, and of the data: that another process has it open, or that it is damaged.
+// Open returns an error if a setting is invalid, if another process has the directory open, or if
+// the data is damaged.
 func Open(o Options) (*Node, error) {
 	settings, err := o.config()
 	if err != nil {
@@ -65,7 +71,8 @@ func Open(o Options) (*Node, error) {
 	return n, nil
 }
 
-// config reads the settings. Where the data is, Dir alone says.
+// config parses the settings. Dir determines the location of the data, and overrides the
+// corresponding entry of Settings.
 func (o Options) config() (config.Config, error) {
 	where, value := "DataDir", o.Dir
 	if o.Dir == "" {
@@ -80,12 +87,14 @@ func (o Options) config() (config.Config, error) {
 	return config.ParseSettings(settings)
 }
 
-// Store opens a store of a database, which is created when it is not there. It ends with the node; closing it before is allowed.
+// Store returns a [client.Store] for the named database, creating the database if it does not
+// exist. The store is closed when the node is closed; the caller may close it earlier.
 func (n *Node) Store(ctx context.Context, database string) (*client.Store, error) {
 	return n.StoreWith(ctx, client.Config{Database: database})
 }
 
-// StoreWith is Store with more to say about sessions. c needs addresses only where the store is to use them instead of memory.
+// StoreWith is like [Node.Store] but takes a full client configuration. If c.URLs is empty, the
+// store connects to the node in memory. Otherwise it uses those URLs.
 func (n *Node) StoreWith(ctx context.Context, c client.Config) (*client.Store, error) {
 	if len(c.URLs) == 0 {
 		c.URLs, c.HTTPClient = []string{url}, n.http
@@ -100,7 +109,8 @@ func (n *Node) StoreWith(ctx context.Context, c client.Config) (*client.Store, e
 	return store, ensure(ctx, store, c.Database)
 }
 
-// ensure creates the database unless it is there, or somebody else creates it just now.
+// ensureDatabase creates the database if it does not exist. It is not an error if another caller
+// creates it concurrently.
 func ensure(ctx context.Context, store *client.Store, database string) error {
 	if database == "" {
 		return nil
@@ -116,14 +126,18 @@ func ensure(ctx context.Context, store *client.Store, database string) error {
 	return err
 }
 
-// HTTPClient returns a client that speaks HTTP with the node in memory, whatever host a URL names.
+// HTTPClient returns an HTTP client that sends every request to the node in memory, regardless of
+// the host in the request's URL.
 func (n *Node) HTTPClient() *http.Client { return n.http }
 
-// Handler returns the HTTP surface of the node, for those who want it on an address as well. Whoever reaches that address may do everything:
-// there is no authentication yet.
+// Handler returns the node's HTTP API, so that the program can serve it on a network address.
+//
+// The handler does not authenticate requests: any client that can reach the address has full
+// access.
 func (n *Node) Handler() http.Handler { return n.node.Handler() }
 
-// Close ends the stores, lets running requests finish, and closes the data. Calling it again returns the same.
+// Close closes the stores that the node has returned, waits for running requests to finish, and
+// closes the data files. Later calls return the same result as the first.
 func (n *Node) Close() error { return n.close() }
 
 func (n *Node) shutDown() error {
@@ -133,7 +147,7 @@ func (n *Node) shutDown() error {
 	n.mu.Unlock()
 	var err error
 	for _, s := range stores {
-		err = errors.Join(err, s.Close(context.Background())) // bounded by itself
+		err = errors.Join(err, s.Close(context.Background())) // Store.Close has its own timeout
 	}
 	n.http.CloseIdleConnections()
 	return errors.Join(err, n.node.Stop())

@@ -24,7 +24,7 @@ type tea struct {
 
 func Example() {
 	ctx := context.Background()
-	node, err := rookery.Open(rookery.Options{}) // Dir: "data" would keep it
+	node, err := rookery.Open(rookery.Options{}) // set Dir to keep the data on disk
 	if err != nil {
 		panic(err)
 	}
@@ -45,7 +45,7 @@ func Example() {
 	// Output: Assam true <nil>
 }
 
-// What was saved is there when another node opens the directory, and only one at a time can.
+// Saved documents survive a restart, and only one node at a time can open the directory.
 func TestOpen_KeepsWhatIsInItsDirectory(t *testing.T) {
 	o := rookery.Options{Dir: t.TempDir()}
 	node := open(t, o)
@@ -56,7 +56,7 @@ func TestOpen_KeepsWhatIsInItsDirectory(t *testing.T) {
 		t.Error("a second node opened the same directory", second.Close())
 	}
 	must(t, node.Close())
-	must(t, node.Close()) // again
+	must(t, node.Close()) // Close is idempotent
 
 	node = open(t, o)
 	store, err = node.Store(t.Context(), "shop")
@@ -76,7 +76,8 @@ func TestOpen_RefusesUnknownSettings(t *testing.T) {
 	}
 }
 
-// A program gives the master key itself: nobody else sees its settings, and no environment is read.
+// An embedding program may pass the master key as a setting, because its settings are not visible
+// outside the process and the environment is not read.
 func TestOpen_TakesAMasterKey(t *testing.T) {
 	node, err := rookery.Open(rookery.Options{Settings: map[string]string{
 		"Master.Key": base64.StdEncoding.EncodeToString(make([]byte, 32)), "Security.UnsecuredEncryption.Allowed": "true",
@@ -94,7 +95,7 @@ func TestOpen_TakesAMasterKey(t *testing.T) {
 	}
 }
 
-// Many requests at once go through the pipe, those with large bodies both ways too; nothing waits for ever.
+// Concurrent requests with large request and response bodies must not deadlock the in-memory pipe.
 func TestNode_ServesManyAtOnce(t *testing.T) {
 	store := rookerytest.New(t)
 	large := fmt.Sprintf("%0200000d", 7)
@@ -112,7 +113,7 @@ func TestNode_ServesManyAtOnce(t *testing.T) {
 	all.Wait()
 }
 
-// Connections that are no more than HTTP at their beginning work as well.
+// The in-memory pipe supports connections that are upgraded from HTTP.
 func TestNode_SpeaksWebSocket(t *testing.T) {
 	node := rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})
@@ -123,7 +124,7 @@ func TestNode_SpeaksWebSocket(t *testing.T) {
 	must(t, err)
 	defer func() { _ = conn.CloseNow() }()
 	must(t, conn.Write(t.Context(), websocket.MessageText, []byte(`{"CommandId":1,"Command":"watch-docs"}`)))
-	_, _, err = conn.Read(t.Context()) // what every feed begins with
+	_, _, err = conn.Read(t.Context()) // the initial message of every feed
 	must(t, err)
 	_, confirmed, err := conn.Read(t.Context())
 	must(t, err)
@@ -135,7 +136,7 @@ func TestNode_SpeaksWebSocket(t *testing.T) {
 	}
 }
 
-// After Close a request fails, and does not hang.
+// After Close, a request fails instead of hanging.
 func TestNode_RefusesAfterClose(t *testing.T) {
 	node := open(t, rookery.Options{})
 	resp, err := node.HTTPClient().Get("http://any.invalid/build/version")
@@ -149,7 +150,7 @@ func TestNode_RefusesAfterClose(t *testing.T) {
 	}
 }
 
-// How long a test waits for its database.
+// BenchmarkNew measures how long a test waits for a new database.
 func BenchmarkNew(b *testing.B) {
 	for b.Loop() {
 		node, err := rookery.Open(rookery.Options{})
@@ -160,7 +161,7 @@ func BenchmarkNew(b *testing.B) {
 	}
 }
 
-// A request without a socket, against the same over loopback.
+// BenchmarkGet compares an in-memory request with the same request over loopback.
 func BenchmarkGet(b *testing.B) {
 	node := rookerytest.Node(b)
 	store := rookerytest.Open(b, node, client.Config{})

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// A worker needs no socket, ends with its node, and continues after a restart with what it has not acknowledged.
+// A worker runs without a socket, stops when its node is closed, and after a restart resumes with
+// the documents that it had not acknowledged.
 func TestOpen_RunsWorkers(t *testing.T) {
 	o := rookery.Options{Dir: t.TempDir()}
 	for _, want := range [][2]string{{"teas/1", "teas/2"}, {"teas/2", "teas/3"}} {

@@ -6,17 +6,19 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-// act is a command that was asked for by its name, such as an increment of a counter, and not by changing a value. Acts are sent behind the
-// documents of a save, in their order.
+// A deferredCommand is a command that the caller requested explicitly, such as a counter increment,
+// rather than by modifying a tracked value. SaveChanges sends deferred commands after the
+// documents, in the order in which they were queued.
 type act struct {
-	id      string   // the document
-	body    any      // what becomes the JSON of the command; a pointer where later calls may add to it
-	content *content // of an attachment that is put
-	writes  bool     // it always makes a new version of the document
-	value   bool     // it is about a compare-exchange value, and id is its key
+	id      string   // document ID
+	body    any      // encoded as the command's JSON; a pointer if later calls may extend it
+	content *content // content of the attachment to put, or nil
+	writes  bool     // the command always creates a new version of the document
+	value   bool     // the command changes a compare-exchange value, whose key is id
 }
 
-// checkActs refuses what does not go with the kind of the session.
+// checkDeferred returns an error if a deferred command is not allowed in the session's transaction
+// mode.
 func (s *Session) checkActs() error {
 	for _, a := range s.acts {
 		switch {
@@ -29,7 +31,7 @@ func (s *Session) checkActs() error {
 	return nil
 }
 
-// actLater notes an act for SaveChanges.
+// deferCommand queues a command for the next SaveChanges.
 func (s *Session) actLater(a *act) error {
 	if s.completedByServer(a.id) {
 		return &UsageError{"id " + a.id, "name a document by its whole id: one that the server completes has none before it is saved"}
@@ -38,7 +40,8 @@ func (s *Session) actLater(a *act) error {
 	return nil
 }
 
-// lastAct is the body of the last act when that is of type T and about the document; otherwise nil. What follows each other goes into one command.
+// lastDeferred returns the body of the last deferred command if it has type T and refers to the
+// document id, and nil otherwise. Callers use it to merge consecutive operations into one command.
 func lastAct[T any](s *Session, id string) *T {
 	if len(s.acts) == 0 {
 		return nil
@@ -51,20 +54,20 @@ func lastAct[T any](s *Session, id string) *T {
 	return body
 }
 
-// actCommands are the commands of the acts. puts are those of documents in the same batch.
+// deferredCommands encodes the deferred commands. puts holds the document puts of the same batch.
 func (s *Session) actCommands(puts []command) ([]command, error) {
 	checked := map[*entity]bool{}
 	for _, p := range puts {
 		checked[p.entity] = true
 	}
-	lastPatch := map[*entity]*patchCommand{} // what it leaves is the state that the value takes over
+	lastPatch := map[*entity]*patchCommand{} // each document's last patch, whose result updates the tracked value
 	for _, a := range s.acts {
 		e := s.entityOfAct(a)
 		if p, ok := a.body.(*patchCommand); ok && e != nil {
 			lastPatch[e] = p
 		}
 		if a.writes || lastPatch[e] != nil {
-			checked[e] = true // by guards, or because the session gets it anew
+			checked[e] = true // by versionChecks, or the patch returns the whole document
 		}
 	}
 	commands := make([]command, 0, len(s.acts))
@@ -82,7 +85,8 @@ func (s *Session) actCommands(puts []command) ([]command, error) {
 	return commands, nil
 }
 
-// entityOfAct is the document that a is about; nil when the session does not have it, or deletes it.
+// entityOfDeferred returns the tracked document that a refers to. It returns nil if the document is
+// not tracked or is marked for deletion.
 func (s *Session) entityOfAct(a *act) *entity {
 	if e := s.byID[idKey(a.id)]; e != nil && !e.deleted && !a.value {
 		return e
@@ -90,13 +94,16 @@ func (s *Session) entityOfAct(a *act) *entity {
 	return nil
 }
 
-// guards are the documents that acts write and that the session has loaded: they must be in the version that it has. Otherwise the session
-// would take over their new version, and its next save would overwrite what somebody else has written in between.
+// versionChecks returns read set entries for the tracked documents that deferred commands will
+// write, so that the server verifies that they are still at the version that the session has.
+//
+// After the save, the session adopts the new change vectors of these documents. Without the check,
+// its next save could then overwrite a change that another client made in between.
 func (s *Session) guards(commands []command) []readDocument {
 	seen := map[*entity]bool{}
 	for _, c := range commands {
 		if c.entity != nil && c.act == nil {
-			seen[c.entity] = true // a put or a delete checks by itself
+			seen[c.entity] = true // a put or delete carries its own check
 		}
 	}
 	var guards []readDocument
@@ -110,7 +117,7 @@ func (s *Session) guards(commands []command) []readDocument {
 	return guards
 }
 
-// savedAct takes over what an act has made of a document that the session has.
+// applyDeferredResult updates the tracked document, if any, with the result of a deferred command.
 func (s *Session) savedAct(c command, r batchResult) error {
 	e := c.entity
 	if e == nil {
@@ -119,8 +126,11 @@ func (s *Session) savedAct(c command, r batchResult) error {
 	if len(r.ModifiedDocument) > 0 && string(r.ModifiedDocument) != "null" {
 		return s.refill(e, r.ModifiedDocument, r.PatchedVector)
 	}
-	// Counters and time series write the document only when one comes or goes. That nobody else has written it as well is known when the batch has checked it, or when the
-	// version that the command found was the session's. If not the old version stays, and a save over it fails rather than to overwrite.
+	// A counter or time series command writes the document only when it creates or removes a
+	// counter or series. The session may adopt the new change vector only if no other client has
+	// written the document, which is the case if the batch checked the version or the command found
+	// the session's version. Otherwise the session keeps the old change vector, so that a later
+	// save fails instead of overwriting the other write.
 	if r.DocumentChangeVector != "" && (c.checked || r.PreviousDocumentChangeVector == e.changeVector) {
 		e.moveOn(r.DocumentChangeVector)
 	}
@@ -132,7 +142,7 @@ func (e *entity) moveOn(changeVector string) {
 	e.metadata[metaChangeVector] = changeVector
 }
 
-// refill puts a newer state of a document into the value that the session has handed out.
+// reloadFromJSON replaces the contents of the tracked value with a newer version of the document.
 func (s *Session) refill(e *entity, text json.RawMessage, changeVector string) error {
 	d, err := parseDocument(text)
 	if err != nil {

@@ -10,13 +10,14 @@ import (
 	"strconv"
 )
 
-// DatabaseOptions say how a new database shall be. The zero value is an ordinary one.
+// DatabaseOptions configures a new database. The zero value selects the defaults.
 type DatabaseOptions struct {
-	ReplicationFactor int               // how many nodes hold it; 0: one
-	Settings          map[string]string // dotted names, as docs/settings.md lists them
+	ReplicationFactor int               // number of nodes that hold the database; 0 means 1
+	Settings          map[string]string // database settings by dotted name; see docs/settings.md
 }
 
-// CreateDatabase creates a database. One that is there already gives a *ConcurrencyError. When it returns, the nodes know of it.
+// CreateDatabase creates a database. When it returns, the database is known to the nodes of the
+// cluster. If the database already exists, the error is a [*ConcurrencyError].
 func (s *Store) CreateDatabase(ctx context.Context, name string, o DatabaseOptions) error {
 	body, err := json.Marshal(struct {
 		DatabaseName string
@@ -31,7 +32,8 @@ func (s *Store) CreateDatabase(ctx context.Context, name string, o DatabaseOptio
 	})
 }
 
-// DeleteDatabase deletes a database on all nodes, with its files. One that is not there is no error.
+// DeleteDatabase deletes a database and its files from all nodes. It returns nil if the database
+// does not exist.
 func (s *Store) DeleteDatabase(ctx context.Context, name string) error {
 	body, err := json.Marshal(struct {
 		DatabaseNames []string
@@ -47,8 +49,8 @@ func (s *Store) DeleteDatabase(ctx context.Context, name string) error {
 	return err
 }
 
-// decide sends a change of the cluster's state. It carries an id of its own, so that it takes effect once however often it is
-// sent.
+// sendClusterCommand sends a request that changes the cluster's state. The request carries a unique
+// ID, so it takes effect once no matter how often it is sent.
 func (s *Store) decide(ctx context.Context, c *call) error {
 	c.serverWide, c.effect = true, repeatable
 	c.query.Set("raft-request-id", requestID())
@@ -64,14 +66,14 @@ func (s *Store) decide(ctx context.Context, c *call) error {
 	return nil
 }
 
-// requestID is 128 random bits: nobody else makes the same.
+// requestID returns a unique ID made of 128 random bits.
 func requestID() string {
 	var id [16]byte
-	_, _ = rand.Read(id[:]) // it never fails: see its documentation
+	_, _ = rand.Read(id[:]) // documented never to fail
 	return hex.EncodeToString(id[:])
 }
 
-// Databases lists the names of all databases, in their order.
+// Databases returns the sorted names of all databases.
 func (s *Store) Databases(ctx context.Context) ([]string, error) {
 	a, err := s.do(ctx, &call{method: http.MethodGet, path: "/databases", query: url.Values{"namesOnly": {"true"}}, serverWide: true, effect: reads})
 	if err != nil {
@@ -84,7 +86,7 @@ func (s *Store) Databases(ctx context.Context) ([]string, error) {
 	return found.Databases, nil
 }
 
-// Stats are figures of a database.
+// Stats holds the statistics of a database.
 type Stats struct {
 	CountOfDocuments     int64
 	CountOfTombstones    int64
@@ -93,16 +95,17 @@ type Stats struct {
 	DatabaseChangeVector string
 	DatabaseID           string `json:"DatabaseId"`
 	SizeOnDisk           Size
-	Collections          map[string]int64 `json:"-"` // documents in each
+	Collections          map[string]int64 `json:"-"` // number of documents by collection name
 }
 
-// Size is a number of bytes, with its text for people.
+// Size is a number of bytes, together with its human-readable form.
 type Size struct {
 	SizeInBytes int64
 	HumaneSize  string
 }
 
-// Stats gets the figures of the store's database, with two requests: between them documents may come and go.
+// Stats returns the statistics of the store's database. It makes two requests, so Collections may
+// not match the other counts if documents are written concurrently.
 func (s *Store) Stats(ctx context.Context) (Stats, error) {
 	var stats Stats
 	if err := s.figures(ctx, "/stats", &stats); err != nil {
@@ -114,7 +117,7 @@ func (s *Store) Stats(ctx context.Context) (Stats, error) {
 	return stats, err
 }
 
-// figures decodes the answer of a GET into a struct.
+// getJSON sends a GET request to the database and decodes the response into into.
 func (s *Store) figures(ctx context.Context, path string, into any) error {
 	a, err := s.get(ctx, path)
 	if err != nil {

@@ -11,16 +11,21 @@ import (
 	"strings"
 )
 
-// Attachments are the contents that belong to one document, each under a name. Whether there is such a document shows when they are saved.
+// Attachments provides access to the attachments of one document. An attachment is named binary
+// content that is stored with the document.
+//
+// Methods that modify attachments only queue the change; [Session.SaveChanges] sends it, and
+// returns an error if the document does not exist.
 type Attachments struct {
 	session *Session
 	id      string
 }
 
-// Attachments speaks of the attachments of a document. It sends nothing.
+// Attachments returns a handle for the attachments of the document with the given ID. It does not
+// contact the server.
 func (s *Session) Attachments(id string) Attachments { return Attachments{s, id} }
 
-// attachmentCommand is an AttachmentPUT, AttachmentDELETE or AttachmentCOPY.
+// attachmentCommand is an AttachmentPUT, AttachmentDELETE or AttachmentCOPY command in a batch.
 type attachmentCommand struct {
 	Type            string
 	ID              string `json:"Id"`
@@ -30,26 +35,31 @@ type attachmentCommand struct {
 	DestinationName string `json:",omitempty"`
 }
 
-// Put notes that the content of in, of any length, shall be attached under a name, in place of what is there. contentType may be empty.
+// Put queues a command that stores the content of in as the named attachment, replacing any
+// attachment of that name. The content may have any length, and contentType may be empty.
 //
-// SaveChanges reads in, and does not close it. To try again after an error it must have a Seek, as files have.
+// [Session.SaveChanges] reads in but does not close it. A failed save can be retried only if in
+// implements [io.Seeker], as files do.
 func (a Attachments) Put(name string, in io.Reader, contentType string) error {
 	c := &attachmentCommand{Type: "AttachmentPUT", ID: a.id, Name: name, ContentType: contentType}
 	return a.session.actLater(&act{id: a.id, body: c, content: newContent(in), writes: true})
 }
 
-// Delete notes that an attachment shall go. One that is not there is no error.
+// Delete queues the deletion of the named attachment. It is not an error if the attachment does not
+// exist.
 func (a Attachments) Delete(name string) error {
 	return a.session.actLater(&act{id: a.id, body: &attachmentCommand{Type: "AttachmentDELETE", ID: a.id, Name: name}, writes: true})
 }
 
-// Copy notes that another document, or the same one, shall have the attachment too. The content is stored once.
+// Copy queues a command that copies the named attachment to the document toID, under the name
+// toName. The destination may be the same document. The server stores the content only once.
 func (a Attachments) Copy(name, toID, toName string) error {
 	c := &attachmentCommand{Type: "AttachmentCOPY", ID: a.id, Name: name, DestinationID: toID, DestinationName: toName}
 	return a.session.actLater(&act{id: toID, body: c, writes: true})
 }
 
-// Move notes that the attachment shall be at another document, or have another name, and be here no more.
+// Move queues commands that move the named attachment to the document toID, under the name toName.
+// To rename an attachment, pass the ID of the same document.
 func (a Attachments) Move(name, toID, toName string) error {
 	if err := a.Copy(name, toID, toName); err != nil || sameID(a.id, toID) && sameID(name, toName) {
 		return err
@@ -57,26 +67,27 @@ func (a Attachments) Move(name, toID, toName string) error {
 	return a.Delete(name) // in the same transaction
 }
 
-// AttachmentDetails are what is known of an attachment without its content.
+// AttachmentDetails describes an attachment.
 type AttachmentDetails struct {
 	Name        string
 	ContentType string
-	Hash        string // SHA-256 in base64
-	Size        int64  // bytes
+	Hash        string // SHA-256 of the content, in base64
+	Size        int64  // length of the content in bytes
 }
 
-// Attachments lists what the document had when it was loaded.
+// Attachments returns the attachments that the document had when it was loaded.
 func (m Metadata) Attachments() []AttachmentDetails {
 	text, err := json.Marshal(m["@attachments"])
 	if err != nil {
 		return nil
 	}
 	var list []AttachmentDetails
-	_ = json.Unmarshal(text, &list) // the server made it
+	_ = json.Unmarshal(text, &list) // the server generated this property, so it is valid
 	return list
 }
 
-// Attachment is a content on its way, and what is known of it. Its reader must be closed.
+// An Attachment is an attachment that is being downloaded. The caller reads the content from it and
+// must close it.
 type Attachment struct {
 	io.ReadCloser
 	AttachmentDetails
@@ -84,14 +95,16 @@ type Attachment struct {
 	ChangeVector string
 }
 
-// AttachmentOption says which content, or what of it, Attachments.Get gives.
+// An AttachmentOption selects the version or the part of an attachment that [Attachments.Get]
+// returns.
 type AttachmentOption interface{ applyAttachment(*call) }
 
 type attachmentOptionFunc func(*call)
 
 func (f attachmentOptionFunc) applyAttachment(c *call) { f(c) }
 
-// FromByte gives the content from that byte on, to go on with a download, and not more than length bytes; 0: to its end.
+// FromByte returns an option that reads at most length bytes, starting at offset off, for example
+// to resume a download. A length of 0 reads to the end.
 func FromByte(off, length int64) AttachmentOption {
 	return attachmentOptionFunc(func(c *call) {
 		part := "bytes=" + strconv.FormatInt(off, 10) + "-"
@@ -102,7 +115,8 @@ func FromByte(off, length int64) AttachmentOption {
 	})
 }
 
-// OfRevision gives what the document had when it had that change vector, if there is a revision of it.
+// OfRevision returns an option that reads the attachment from the revision of the document with the
+// given change vector, if that revision exists.
 func OfRevision(changeVector string) AttachmentOption {
 	return attachmentOptionFunc(func(c *call) {
 		c.method = http.MethodPost
@@ -110,8 +124,12 @@ func OfRevision(changeVector string) AttachmentOption {
 	})
 }
 
-// Get asks for an attachment; ok is false when it is not there, or no such document. The content comes while it is read, from the state that is
-// stored, whatever this session is about to do. Size is that of the whole, also where FromByte asks for less.
+// Get opens the named attachment for reading. If the attachment or the document does not exist, ok
+// is false. Otherwise the caller must close the returned attachment.
+//
+// The content is streamed from the server as it is read. It reflects the stored state, not the
+// unsaved changes of the session. Size is the size of the whole attachment, even if [FromByte]
+// selects a part of it.
 func (a Attachments) Get(ctx context.Context, name string, options ...AttachmentOption) (found *Attachment, ok bool, err error) {
 	c := &call{method: http.MethodGet, path: "/attachments", query: url.Values{"id": {a.id}, "name": {name}}, effect: reads, stream: true}
 	for _, o := range options {
@@ -136,7 +154,8 @@ func (a Attachments) Get(ctx context.Context, name string, options ...Attachment
 	}, true, nil
 }
 
-// whyMissing closes a stream with status 404. It is an error where the node does not know the route at all.
+// closeNotFound closes a streamed response with status 404. It returns nil if the response means
+// that the item does not exist, and an error if the node does not support the route.
 func whyMissing(a *answer) error {
 	defer func() { _ = a.stream.Close() }()
 	text, err := io.ReadAll(io.LimitReader(a.stream, errorBytesMax))
@@ -149,7 +168,7 @@ func whyMissing(a *answer) error {
 	return nil
 }
 
-// mustJSON is the JSON text of what always has one.
+// mustJSON returns the JSON encoding of v, which must be encodable.
 func mustJSON(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {

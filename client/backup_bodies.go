@@ -1,43 +1,44 @@
 package client
 
-// S3Target is a folder in a bucket of Amazon S3, or of a service with its API.
+// An S3Target is a backup destination in Amazon S3 or an S3-compatible service: a folder in a
+// bucket.
 type S3Target struct {
 	Bucket       string `json:"BucketName"`
 	Folder       string `json:"RemoteFolderName"`
 	Region       string `json:"AwsRegionName"`
-	Endpoint     string `json:"CustomServerUrl"` // of a service other than Amazon's
+	Endpoint     string `json:"CustomServerUrl"` // URL of a service other than Amazon's
 	PathStyle    bool   `json:"ForcePathStyle"`
 	AccessKey    string `json:"AwsAccessKey"`
 	SecretKey    string `json:"AwsSecretKey"`
 	SessionToken string `json:"AwsSessionToken"`
-	SecretName   string // a secret of the server, instead of SecretKey
+	SecretName   string // name of a secret on the server, used instead of SecretKey
 }
 
-// AzureTarget is a folder in a container of Azure Blob Storage.
+// An AzureTarget is a backup destination in Azure Blob Storage: a folder in a container.
 type AzureTarget struct {
 	Account    string `json:"AccountName"`
 	Container  string `json:"StorageContainer"`
 	Folder     string `json:"RemoteFolderName"`
-	Endpoint   string `json:"CustomServerUrl"` // of the account, if it is not the usual one
+	Endpoint   string `json:"CustomServerUrl"` // URL of the account, if not the default
 	AccountKey string
 	SASToken   string `json:"SasToken"`
-	SecretName string // a secret of the server, instead of AccountKey or SASToken
+	SecretName string // name of a secret on the server, used instead of AccountKey or SASToken
 }
 
-// SFTPTarget is a folder on an SSH server.
+// An SFTPTarget is a backup destination on an SSH server.
 type SFTPTarget struct {
 	Host               string
-	Port               int    // 0: 22
+	Port               int    // 0 means 22
 	Folder             string `json:"RemoteFolderName"`
-	HostKeyFingerprint string // required: "SHA256:..."
+	HostKeyFingerprint string // required, in the form "SHA256:..."
 	User               string `json:"UserName"`
 	Password           string
-	PrivateKey         string // PEM
+	PrivateKey         string // PEM-encoded
 	Passphrase         string `json:"PrivateKeyPassphrase"`
-	SecretName         string // a secret of the server, instead of Password or PrivateKey
+	SecretName         string // name of a secret on the server, used instead of Password or PrivateKey
 }
 
-// targets returns the settings of each target, by its kind.
+// targets returns the settings of each configured target, keyed by its kind.
 func (b Backup) targets() map[string]any {
 	all := map[string]any{}
 	if b.Folder != "" {
@@ -55,7 +56,8 @@ func (b Backup) targets() map[string]any {
 	return all
 }
 
-// withKey adds the key to a request. One that is empty but not nil is sent, and refused: the caller wanted encryption.
+// withKey adds the encryption key to a request body. An empty but non-nil key is sent too, so that
+// the server rejects it rather than writing an unencrypted backup.
 func (b Backup) withKey(body map[string]any) map[string]any {
 	if b.Key != nil {
 		body["BackupEncryptionSettings"] = map[string]any{"EncryptionMode": "UseProvidedKey", "Key": b.Key}

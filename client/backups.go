@@ -9,44 +9,53 @@ import (
 	"time"
 )
 
-// Backup says what a backup writes, and where. It needs one target at least.
+// Backup describes the format and the destinations of a backup. At least one of Folder, S3, Azure
+// and SFTP must be set.
 type Backup struct {
-	Folder string // on the server
+	Folder string // directory on the server
 	S3     *S3Target
 	Azure  *AzureTarget
 	SFTP   *SFTPTarget
 
-	Logical        bool   // an export file, which any version reads, instead of a snapshot
-	Key            []byte // 32 bytes that encrypt the files. Nil: the key of the database, if that is encrypted
-	SkipDrill      bool   // no restore drill after a full backup
-	BytesPerSecond int64  // the most that is uploaded; 0: no limit
+	// Logical selects an export file, which any server version can read, instead of a snapshot.
+	Logical bool
+	// Key is the 32-byte key that encrypts the backup files. If Key is nil and the database is
+	// encrypted, the key of the database is used.
+	Key []byte
+	// SkipDrill disables the restore drill (a test restore) that follows a full backup.
+	SkipDrill bool
+	// BytesPerSecond limits the upload rate. Zero means no limit.
+	BytesPerSecond int64
 }
 
-// BackupSchedule is a backup that the cluster repeats.
+// A BackupSchedule describes a backup that the cluster runs periodically.
 type BackupSchedule struct {
 	Backup
 
-	ID                int64 // 0 creates a schedule; otherwise, the one to replace
+	ID                int64 // ID of the schedule to replace; 0 creates a new one
 	Name              string
-	Full, Incremental string // cron expressions
-	TimeZone          string // of those, such as Europe/Berlin; empty: UTC
-	Continuous        bool   // ship the log between snapshots, so that every transaction is a restore point
-	Disabled          bool
-	MentorNode        string // tag of the preferred owner
+	Full, Incremental string // cron expressions for the two kinds of backup
+	TimeZone          string // for Full and Incremental, such as "Europe/Berlin"; empty means UTC
+	// Continuous ships the journal between snapshots, so that the database can be restored to any
+	// transaction.
+	Continuous bool
+	Disabled   bool
+	MentorNode string // tag of the preferred node for running the backups
 
-	// Keep is how long backups are kept; 0: forever. KeepLog is how far back every transaction can be restored then; 0: the server's default.
+	// Keep is how long backups are retained; zero means forever. If Keep is set, KeepLog is how far
+	// back the database can be restored to any transaction; zero means the server's default.
 	Keep, KeepLog time.Duration
-	ObjectLock    time.Duration // how long S3 or Azure refuse to delete a file
+	ObjectLock    time.Duration // how long S3 or Azure refuses to delete a backup file
 }
 
-// BackupStatus is how well a database is protected.
+// BackupStatus describes the state of a database's backups.
 type BackupStatus struct {
-	LastProven time.Time // when a restore drill has last passed; zero: never
+	LastProven time.Time // time of the last successful restore drill; zero if there was none
 	Warnings   []struct{ Kind, Text string }
 	Schedules  []BackupScheduleStatus `json:"Tasks"`
 }
 
-// BackupScheduleStatus is the state of one schedule. A zero time means never.
+// BackupScheduleStatus describes the state of one schedule. A zero time means never.
 type BackupScheduleStatus struct {
 	ID                                    int64 `json:"TaskId"`
 	Name, State, Owner                    string
@@ -55,22 +64,25 @@ type BackupScheduleStatus struct {
 	Targets                               []struct {
 		Location, Error string
 		RestorableUntil time.Time
-		UnprotectedSec  float64 // age of the oldest commit that the target lacks
+		UnprotectedSec  float64 // age in seconds of the oldest commit not yet in the target
 	}
 }
 
-// Backups manages the backups of a store's database.
+// Backups manages the backups of a store's database. Use [Store.Backups] to obtain one.
 type Backups struct{ store *Store }
 
-// Backups sends nothing.
+// Backups returns a handle for managing the backups of the store's database. It does not contact
+// the server.
 func (s *Store) Backups() Backups { return Backups{s} }
 
-// Create starts one full backup. The operation completes when its files are verified.
+// Create starts a one-time full backup. The returned operation completes when the backup files have
+// been verified.
 func (b Backups) Create(ctx context.Context, backup Backup) (*Operation, error) {
 	return b.store.begin(ctx, &call{method: http.MethodPost, path: "/admin/backup", body: mustJSON(backup.body())})
 }
 
-// Schedule creates or replaces a schedule, and returns its ID.
+// Schedule creates a backup schedule, or replaces one if s.ID is not zero. It returns the ID of the
+// schedule.
 func (b Backups) Schedule(ctx context.Context, s BackupSchedule) (id int64, err error) {
 	query := url.Values{"raft-request-id": {requestID()}}
 	var done struct{ TaskID, RaftCommandIndex int64 }
@@ -79,7 +91,7 @@ func (b Backups) Schedule(ctx context.Context, s BackupSchedule) (id int64, err 
 	return done.TaskID, err
 }
 
-// Delete deletes a schedule. Its files stay.
+// Delete deletes the schedule with the given ID. Its backup files are kept.
 func (b Backups) Delete(ctx context.Context, id int64) error {
 	query := url.Values{"id": {strconv.FormatInt(id, 10)}, "type": {"Backup"}, "raft-request-id": {requestID()}}
 	var done struct{ RaftCommandIndex int64 }
@@ -88,41 +100,48 @@ func (b Backups) Delete(ctx context.Context, id int64) error {
 	return err
 }
 
-// Run starts a full or an incremental backup of a schedule now.
+// Run starts a backup of the given schedule immediately. The backup is incremental unless full is
+// true.
 func (b Backups) Run(ctx context.Context, id int64, full bool) (*Operation, error) {
 	query := url.Values{"taskId": {strconv.FormatInt(id, 10)}, "isFullBackup": {strconv.FormatBool(full)}}
 	return b.store.begin(ctx, &call{method: http.MethodPost, path: "/admin/backup/database", query: query})
 }
 
-// Drill starts a restore drill of a schedule's newest backup.
+// Drill starts a restore drill, which tests the newest backup of the given schedule by restoring it
+// to a temporary location.
 func (b Backups) Drill(ctx context.Context, id int64) (*Operation, error) {
 	return b.store.begin(ctx, &call{method: http.MethodPost, path: "/admin/backups/drill", query: url.Values{"taskId": {strconv.FormatInt(id, 10)}}})
 }
 
-// Status returns the state of all schedules, and what needs attention.
+// Status returns the state of all schedules, and warnings about problems that need attention.
 func (b Backups) Status(ctx context.Context) (BackupStatus, error) {
 	var status BackupStatus
 	_, err := b.store.decode(ctx, &call{method: http.MethodGet, path: "/admin/backups", effect: reads}, &status)
 	return status, err
 }
 
-// Restore says which backup becomes which new database. From names one target, and the key of the backup.
+// Restore describes a backup to restore and the new database to create from it.
 type Restore struct {
+	// From must name exactly one target. Its Key is the key that decrypts the backup.
 	From           Backup
-	SourceDatabase string // the database that was backed up, if the target has several
+	SourceDatabase string // name of the backed-up database, if the target holds several
 
-	// At most one point. None: the newest.
+	// Time and Transaction select the restore point. At most one of them may be set. If neither is,
+	// the newest point is restored.
 	Time        time.Time
 	Transaction uint64
-	Timeline    string // of the point, if the target has several
-	OrEarlier   bool   // if the backups lack that point, take the nearest one before it
+	Timeline    string // timeline of the restore point, if the target holds several
+	OrEarlier   bool   // if the point is not in the backups, use the nearest earlier one
 
-	Database          string // must not exist
-	ReplicationFactor int    // 0: one
-	Key               []byte // 32 bytes that encrypt the new database. Nil: it is encrypted if the original was
+	Database          string // name of the new database, which must not exist
+	ReplicationFactor int    // number of nodes that hold the new database; 0 means 1
+	// Key is the 32-byte key that encrypts the new database. If Key is nil, the new database is
+	// encrypted if the original was.
+	Key []byte
 }
 
-// Restore starts a restore. The new database has its tasks paused until Backups.ResumeTasks.
+// Restore starts restoring a backup into a new database. The tasks of the new database stay paused
+// until [Backups.ResumeTasks] is called.
 func (s *Store) Restore(ctx context.Context, r Restore) (*Operation, error) {
 	body, err := r.body()
 	if err != nil {
@@ -131,7 +150,7 @@ func (s *Store) Restore(ctx context.Context, r Restore) (*Operation, error) {
 	return s.begin(ctx, &call{method: http.MethodPost, path: "/admin/restore/database", body: mustJSON(body), serverWide: true})
 }
 
-// ResumeTasks resumes all that the restore of the store's database has paused.
+// ResumeTasks resumes all tasks that were paused when the store's database was restored.
 func (b Backups) ResumeTasks(ctx context.Context) error {
 	_, err := b.store.decode(ctx, &call{method: http.MethodPost, path: "/admin/restore/resume-tasks", effect: repeatable}, new(json.RawMessage))
 	return err

@@ -9,14 +9,17 @@ import (
 	"time"
 )
 
-// Batch is what the handler of Consume gets. Its methods are safe for concurrent use, and so is failing different items.
+// A Batch is a group of documents that [Consume] passes to its handler.
+//
+// The methods of a Batch are safe for concurrent use, and different items may be failed from
+// different goroutines.
 type Batch[T any] struct {
-	Items []*Item[T] // at least one, oldest first
-	Node  string     // tag of the node that sent it
+	Items []*Item[T] // at least one item, oldest first
+	Node  string     // tag of the node that sent the batch
 
 	raw      *rawBatch
 	from     *connection
-	includes func() (map[string]json.RawMessage, error) // by idKey; null: known to be missing
+	includes func() (map[string]json.RawMessage, error) // by idKey; JSON null marks a missing document
 	counters func() (map[string][]*counterInclude, error)
 	series   func() (map[string]map[string][]seriesInclude, error)
 }
@@ -37,7 +40,8 @@ func newBatch[T any](from *connection, raw *rawBatch) *Batch[T] {
 	}
 }
 
-// byDocument decodes an object whose names are document IDs, when it is first needed.
+// lazyByDocument returns a function that decodes text, a JSON object keyed by document ID, on its
+// first call. The keys of the result are normalized with idKey.
 func byDocument[V any](from *connection, text []byte) func() (map[string]V, error) {
 	return sync.OnceValues(func() (map[string]V, error) {
 		if text == nil {
@@ -55,11 +59,16 @@ func byDocument[V any](from *connection, text []byte) func() (map[string]V, erro
 	})
 }
 
-// Session opens a session on the batch's node. It tracks the Doc of each item in the version that was delivered, so SaveChanges fails with a *ConcurrencyError
-// if you change or delete one that has changed since. Loading an item or an included document needs no request. Projections and revisions are not tracked.
+// Session opens a session on the node that sent the batch. The session tracks the Doc of each item,
+// except for projections and revisions, and loads items and included documents without a request.
+//
+// Items are tracked at the version that was delivered. If the handler modifies or deletes a
+// document that has changed on the server since then, [Session.SaveChanges] returns a
+// [*ConcurrencyError].
 func (b *Batch[T]) Session() (*Session, error) { return b.SessionWith(SessionOptions{}, b.Items...) }
 
-// SessionWith is Session with options, which tracks only the given items: use it for one transaction per item.
+// SessionWith is like [Batch.Session] but takes options and tracks only the given items. Use it to
+// save each item in its own transaction.
 func (b *Batch[T]) SessionWith(o SessionOptions, items ...*Item[T]) (*Session, error) {
 	includes, err := b.includes()
 	if err != nil {
@@ -78,7 +87,9 @@ func (b *Batch[T]) SessionWith(o SessionOptions, items ...*Item[T]) (*Session, e
 	return s, nil
 }
 
-// trackItem decodes the item again, because the handler may have changed its Doc before it opened the session.
+// trackItem adds item to the documents that s tracks. It decodes the item again to get the baseline
+// for change detection, because the handler may have modified item.Doc before it opened the
+// session.
 func trackItem[T any](s *Session, item *Item[T]) error {
 	d, err := parseDocument(item.JSON)
 	if err != nil {
@@ -99,13 +110,17 @@ func trackItem[T any](s *Session, item *Item[T]) error {
 	return nil
 }
 
-// heldDocuments are the includes of a batch. Its sessions share the texts, so that a session for each item costs no more than the item.
+// sharedIncludes holds the included documents of a subscription batch. All sessions of the batch
+// share the JSON, so that opening a session for each item does not copy the includes each time.
 type heldDocuments struct {
-	texts map[string]json.RawMessage // by idKey
-	taken map[string]bool            // by the session, or outdated by it: after Evict, the server is asked
+	texts map[string]json.RawMessage // by idKey; shared and read-only
+	// consumed marks the includes that this session has used or made outdated. After Evict, they
+	// are loaded from the server.
+	taken map[string]bool
 }
 
-// takeHeld makes an include of the session's batch known to the session.
+// useSharedInclude copies the document id, if the session's batch includes it, into the session's
+// own included documents.
 func (s *Session) takeHeld(id string) {
 	key := idKey(id)
 	text, ok := s.held.texts[key]
@@ -116,12 +131,14 @@ func (s *Session) takeHeld(id string) {
 	if _, known := s.included[key]; known {
 		return
 	}
-	if d, err := parseOrNull(text); err == nil && (d == nil || d.metadata["@conflict"] == nil) { // else the server is asked, and explains
+	// otherwise a load goes to the server, which reports the problem
+	if d, err := parseOrNull(text); err == nil && (d == nil || d.metadata["@conflict"] == nil) {
 		s.keep(id, d)
 	}
 }
 
-// Counters returns the counters of a document that the query includes, by their names in lower case.
+// Counters returns the counters of the given document that the subscription's query includes. The
+// keys of the map are the counter names in lower case.
 func (b *Batch[T]) Counters(id string) (map[string]int64, error) {
 	all, err := b.counters()
 	values := map[string]int64{}
@@ -133,7 +150,8 @@ func (b *Batch[T]) Counters(id string) (map[string]int64, error) {
 	return values, err
 }
 
-// TimeSeries returns the entries of a document's time series that the query includes.
+// TimeSeries returns the entries of the named time series of the given document that the
+// subscription's query includes.
 func (b *Batch[T]) TimeSeries(id, name string) ([]Entry, error) {
 	all, err := b.series()
 	var entries []Entry
@@ -150,7 +168,9 @@ func (b *Batch[T]) TimeSeries(id, name string) ([]Entry, error) {
 	return entries, err
 }
 
-// Extend gives the handler that much time from now, before the subscription's VisibilityTimeout passes. If it has passed, the error is a *BatchExpiredError.
+// Extend postpones the visibility timeout of the batch (see [Subscription.VisibilityTimeout]) so
+// that it expires after the given duration, measured from now. If the timeout has already expired,
+// Extend returns a [*BatchExpiredError].
 func (b *Batch[T]) Extend(ctx context.Context, by time.Duration) error {
 	if by <= 0 {
 		return &UsageError{"Extend by " + by.String(), "pass a positive duration"}
@@ -158,7 +178,8 @@ func (b *Batch[T]) Extend(ctx context.Context, by time.Duration) error {
 	return b.from.post(ctx, "/subscriptions/extend", url.Values{"batch": {b.raw.id}, "by": {timeSpan(by)}}, nil)
 }
 
-// acknowledgement is the body that lists the failed items; nil if there are none.
+// acknowledgement returns the request body that lists the failed items, or nil if no item has
+// failed.
 func acknowledgement[T any](items []*Item[T]) []byte {
 	var failed []*failure
 	for _, item := range items {

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// content reads an attachment to its end.
+// readAttachment returns the content of an attachment, or "(none)" if it does not exist.
 func content(tb testing.TB, s *client.Session, id, name string, options ...client.AttachmentOption) string {
 	tb.Helper()
 	a, ok, err := s.Attachments(id).Get(tb.Context(), name, options...)
@@ -37,7 +37,8 @@ func want[T any](tb testing.TB, got, want T) {
 	}
 }
 
-// Contents are saved in the transaction of their document, in the order of the calls, and come back as they were.
+// Attachments are saved in the same transaction as their document, in the order of the calls, and
+// are read back unchanged.
 func TestAttachments_SavedWithTheirDocument(t *testing.T) {
 	store := rookerytest.New(t)
 	s := store.Session()
@@ -74,7 +75,8 @@ func TestAttachments_SavedWithTheirDocument(t *testing.T) {
 	}
 }
 
-// Who attaches to a document that the session has may change and save it afterwards; who has an old version of it may not attach.
+// After adding an attachment to a tracked document, a session can still modify and save the
+// document. A session with a stale version of the document cannot add an attachment.
 func TestAttachments_MoveTheVersionOn(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -94,7 +96,7 @@ func TestAttachments_MoveTheVersionOn(t *testing.T) {
 	want(t, content(t, s, "users/1", "a"), "(none)")
 }
 
-// badReader fails after some bytes.
+// badReader returns errBad instead of io.EOF.
 type badReader struct{ io.Reader }
 
 func (r badReader) Read(p []byte) (int, error) {
@@ -107,7 +109,8 @@ func (r badReader) Read(p []byte) (int, error) {
 
 var errBad = errors.New("bad disk")
 
-// A save that failed can be repeated when the contents can be read again. Nothing is saved by halves.
+// A failed save can be retried if the attachment content can be rewound. A failed save writes
+// nothing.
 func TestAttachments_Fail(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -135,7 +138,7 @@ func TestAttachments_Fail(t *testing.T) {
 	wantAs[*client.UsageError](t, s.Attachments("users/").Delete("a"))
 }
 
-// Counters add up, whoever increments, and are saved with the rest.
+// Increments accumulate, whether they are saved with SaveChanges or applied immediately.
 func TestCounters_AddUp(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -164,7 +167,8 @@ func TestCounters_AddUp(t *testing.T) {
 	wantAs[*client.OverflowError](t, s.SaveChanges(t.Context()))
 }
 
-// A counter of a loaded document is no reason to overwrite what others have made of the document meanwhile.
+// Incrementing a counter of a loaded document must not let the session overwrite a concurrent
+// change to that document.
 func TestCounters_OverwriteNothing(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -178,7 +182,8 @@ func TestCounters_OverwriteNothing(t *testing.T) {
 	want(t, raw(t, store, "users/1")["Name"], any("Lovelace"))
 }
 
-// A counter or series that comes or goes writes the document. A session that has its newest version has it afterwards too, and can save.
+// Creating or removing a counter or time series writes the document. A session that had the latest
+// version adopts the new one, so it can still save the document.
 func TestSession_FollowsWhatBelongsToItsDocuments(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -213,7 +218,7 @@ func TestSession_FollowsWhatBelongsToItsDocuments(t *testing.T) {
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 }
 
-// A patch runs where the document is; a value that the session has follows.
+// A patch runs on the server, and the tracked value is updated with its result.
 func TestPatch(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada", Age: 36, Address: address{City: "London"}}})
@@ -247,10 +252,11 @@ func TestPatch(t *testing.T) {
 	want(t, p, client.Patched[user]{Status: client.NothingToPatch})
 }
 
-// pulse is what the entries of a series mean in tests.
+// pulse names the values of a time series entry in tests.
 type pulse struct{ Rate, Effort float64 }
 
-// Entries come back in the order of their times, as far as a range goes; later acts of a session follow earlier ones.
+// Entries in a range are returned in chronological order, and queued commands are applied in the
+// order of the calls.
 func TestTimeSeries(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -292,7 +298,7 @@ func TestTimeSeries(t *testing.T) {
 	wantAs[*client.UsageError](t, err)
 }
 
-// States of documents are kept as they are configured, or when somebody asks for it.
+// Revisions are kept according to the configuration, or on request with KeepRevision.
 func TestRevisions(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Eve"}})

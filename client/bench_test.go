@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// One session, one document, one commit of a server in memory: what the client and the HTTP surface cost, without a disk.
+// BenchmarkStore saves one session per iteration to an in-memory server. It measures the cost of
+// the client and the HTTP API, without a disk.
 func BenchmarkStore(b *testing.B) {
 	for _, batch := range []int{1, 100} {
 		b.Run(fmt.Sprintf("batch=%d", batch), func(b *testing.B) {
@@ -39,7 +40,7 @@ func BenchmarkLoad(b *testing.B) {
 	}
 }
 
-// One document of a bulk insert.
+// BenchmarkBulkInsert measures the cost of one document in a bulk insert.
 func BenchmarkBulkInsert(b *testing.B) {
 	insert := rookerytest.New(b).BulkInsert(b.Context())
 	doc := &user{Name: "Ada", Age: 36}

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// The tests of package rql are here, where the server is linked anyway.
+// The tests of package rql are in this package, whose test binary links the server anyway.
 
 type object = map[string]any
 
@@ -37,7 +37,7 @@ func TestBuilder_WritesClausesInTheOrderOfRQL(t *testing.T) {
 
 func TestBuilder_StaysAsItIsWhenExtended(t *testing.T) {
 	base := rql.From("A")
-	for _, name := range []string{"a", "b", "c"} { // append would leave room for a fourth
+	for _, name := range []string{"a", "b", "c"} { // after three appends, a slice has spare capacity
 		base = base.GroupBy(name).Where(rql.Field(name).Exists()).OrderBy(rql.Field(name)).Select(rql.Field(name)).Include(name)
 	}
 	extend := func(name string) rql.Builder {
@@ -88,7 +88,7 @@ func TestBuilder_AnswersAsWrittenQueriesDo(t *testing.T) {
 		t.Helper()
 		f(results, "from Teas where "+written+" order by Price", all.Where(c...).OrderBy(price))
 	}
-	// This one comes first, so that one auto-index serves the rest.
+	// This query comes first, so that its auto-index serves all the others.
 	where(2, "Origin.Country = 'india' and (Tags = 'tea' or Note = 1 or Picked = 1 or Name = 1 or exact(Name = 1) or search(Name, 'x'))", country.Equal("india"),
 		rql.Or(tags.Equal("tea"), note.Equal(1), rql.Field("Picked").Equal(1), name.Equal(1), rql.Exact(name.Equal(1)), name.Search("x")))
 	where(4, "Price != 2", price.NotEqual(2))
@@ -112,7 +112,7 @@ func TestBuilder_AnswersAsWrittenQueriesDo(t *testing.T) {
 	where(1, "Price = 0", rql.Not(rql.Not(price.Equal(0))), rql.And())
 	where(0, "Price = 99", rql.Or())
 	chain := rql.Or()
-	for i := range 200 { // more than a query may nest
+	for i := range 200 { // exceeds the nesting limit of a query
 		chain = rql.Or(chain, price.Equal(i+5))
 	}
 	where(2, "Price > 4", chain)

@@ -14,24 +14,31 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-// BulkInsert is one long request that stores documents, and what belongs to them, as they are written to it. It is much faster than sessions, and no
-// transaction: the server stores what has come in many of them, and what is stored stays, whatever happens later. Documents of the same id are
-// overwritten. It belongs to one goroutine at a time.
+// A BulkInsert streams documents and their attachments, counters and time series to the server in
+// one long request. It is much faster than saving through sessions. Existing documents with the
+// same IDs are overwritten.
 //
-// Writing waits while the server is busy. An error ends the insert, may tell of something that was written long before, and says how much is stored; every
-// later call gives it again, and so does Close.
+// A bulk insert is not atomic. The server commits the data in many transactions, and committed data
+// is kept if the insert fails later.
+//
+// Writes block while the server is busy. The first error ends the insert, and all later calls,
+// including Close, return it again. That error may refer to data that was written much earlier; its
+// message says how much was stored.
+//
+// A BulkInsert must not be used by more than one goroutine at a time.
 type BulkInsert struct {
 	store *Store
 	out   *bufio.Writer
 	pipe  *io.PipeWriter
-	count int // commands written
+	count int // number of commands written
 	err   error
 
-	over   chan struct{} // closed when the request is over
-	answer error         // why; to be read when over is closed
+	over   chan struct{} // closed when the request has finished
+	answer error         // result of the request; valid once done is closed
 }
 
-// BulkInsert begins a bulk insert, which ends with Close, or with ctx. Several may run at a time.
+// BulkInsert starts a bulk insert. The caller must finish it with [BulkInsert.Close]; canceling ctx
+// aborts it. Several bulk inserts may run concurrently.
 func (s *Store) BulkInsert(ctx context.Context) *BulkInsert {
 	in, pipe := io.Pipe()
 	b := &BulkInsert{store: s, out: bufio.NewWriterSize(pipe, insertBufferBytes), pipe: pipe, over: make(chan struct{})}
@@ -39,18 +46,19 @@ func (s *Store) BulkInsert(ctx context.Context) *BulkInsert {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
 		defer context.AfterFunc(stop, cancel)()
-		// net/http waits for its read of the body to return, also when the context has ended; and here that read waits for whoever writes.
+		// Even after cancellation, net/http waits for its read of the request body to return. That
+		// read blocks until the caller writes, so close the pipe to unblock it.
 		defer context.AfterFunc(ctx, func() { _ = in.Close() })()
 		_, err := s.do(ctx, &call{method: http.MethodPost, path: "/bulk_insert", effect: once, upload: insertUpload(in)})
 		switch {
 		case stop.Err() != nil:
 			err = ErrClosed
-		case err != nil && ctx.Err() != nil: // the closed pipe may have been noticed first
+		case err != nil && ctx.Err() != nil: // the transport may have seen the closed pipe before the cancellation
 			err = ctx.Err()
 		}
 		b.answer = err
 		close(b.over)
-		_ = in.Close() // whoever writes learns that it is over
+		_ = in.Close() // unblocks a pending write
 	}
 	if !s.tasks.start(send) {
 		b.answer = ErrClosed
@@ -60,12 +68,13 @@ func (s *Store) BulkInsert(ctx context.Context) *BulkInsert {
 	return b
 }
 
-// insertUpload is the stream of commands. It can be sent once only: to another node only as long as nothing of it was read.
+// insertUpload returns the request body that streams the commands. The body cannot be replayed, so
+// the request can move to another node only until the first read.
 func insertUpload(in *io.PipeReader) *upload {
 	var begun atomic.Bool
 	abort := func() {
 		if begun.Load() {
-			_ = in.Close() // it never fails
+			_ = in.Close() // never fails
 		}
 	}
 	return &upload{contentType: "application/json", abort: abort, open: func() (io.Reader, error) {
@@ -83,8 +92,10 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// Store writes a document. Without an id it gets one as Session.Store gives it, and doc, a pointer, has it then. An id that ends with "/" is completed by
-// the server, and not told.
+// Store writes doc, which must be a pointer, under the given ID.
+//
+// If id is empty, the ID is chosen as in [Session.Store] and assigned to the ID field of doc. An ID
+// that ends in "/" is completed by the server, and the final ID is not reported back.
 func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 	if b.err != nil {
 		return b.err
@@ -120,7 +131,8 @@ func (b *BulkInsert) Store(ctx context.Context, doc any, id string) error {
 	return b.write(append(out, '}'))
 }
 
-// documentText is doc as JSON with its collection in @metadata. What doc has there of its own comes first.
+// documentText encodes doc as JSON and adds @metadata with the collection. If doc already has a
+// @metadata property, that is kept unchanged.
 func documentText(doc any, collection string) ([]byte, error) {
 	text, err := jsonedit.Marshal(doc)
 	if err != nil || collection == "" {
@@ -133,12 +145,12 @@ func documentText(doc any, collection string) ([]byte, error) {
 	return append(members, jsonedit.Member{Name: metaKey, Value: mustJSON(map[string]string{metaCollection: collection})}).Append(text[:0]), nil
 }
 
-// Increment adds to a counter of a document.
+// Increment adds delta to the named counter of the given document.
 func (b *BulkInsert) Increment(id, name string, delta int64) error {
 	return b.writeJSON(countersCommand{"Counters", id, counterOperations{id, []counterOperation{{"Increment", name, delta}}}})
 }
 
-// AppendEntries appends to a time series of a document.
+// AppendEntries appends entries to the named time series of the given document.
 func (b *BulkInsert) AppendEntries(id, name string, entries ...Entry) error {
 	type series struct {
 		Name    string
@@ -162,7 +174,8 @@ func (b *BulkInsert) AppendEntries(id, name string, entries ...Entry) error {
 	return b.writeJSON(c)
 }
 
-// PutAttachment attaches a content to a document that is stored, or was written before. Size is needed: so many bytes are read of in.
+// PutAttachment adds an attachment to a document that already exists or was written earlier in this
+// bulk insert. a.Size must be set: exactly that many bytes are read from in.
 func (b *BulkInsert) PutAttachment(id string, a AttachmentDetails, in io.Reader) error {
 	err := b.writeJSON(struct {
 		ID                      string `json:"Id"`
@@ -184,7 +197,8 @@ func (b *BulkInsert) PutAttachment(id string, a AttachmentDetails, in io.Reader)
 	return nil
 }
 
-// Flush sends what waits in memory for more to come. The server stores it soon. Who writes all the time needs none.
+// Flush sends any buffered data to the server, which stores it shortly afterwards. A caller that
+// writes continuously does not need to call Flush.
 func (b *BulkInsert) Flush() error {
 	if b.err != nil {
 		return b.err
@@ -195,7 +209,8 @@ func (b *BulkInsert) Flush() error {
 	return nil
 }
 
-// Close ends the insert and waits until all is stored. It has to be called, and says with nil that nothing is missing. It may be called again.
+// Close finishes the bulk insert and waits until the server has stored all data. Only a nil result
+// from Close guarantees that nothing is missing. Close may be called more than once.
 func (b *BulkInsert) Close() error {
 	if b.err != nil {
 		if errors.Is(b.err, errInsertClosed) {
@@ -207,11 +222,11 @@ func (b *BulkInsert) Close() error {
 	if b.count == 0 {
 		end = "[]"
 	}
-	_, _ = b.out.WriteString(end) // Flush gives its error
+	_, _ = b.out.WriteString(end) // Flush reports the error
 	if err := b.Flush(); err != nil {
 		return err
 	}
-	_ = b.pipe.Close() // it never fails
+	_ = b.pipe.Close() // never fails
 	<-b.over
 	b.err = errInsertClosed
 	if b.answer != nil {
@@ -220,7 +235,7 @@ func (b *BulkInsert) Close() error {
 	return b.answer
 }
 
-// errInsertClosed is what writing gives after Close.
+// errInsertClosed is returned by writes after Close.
 var errInsertClosed = &UsageError{"a bulk insert that was closed", "begin another one"}
 
 func (b *BulkInsert) writeJSON(command any) error {
@@ -231,7 +246,7 @@ func (b *BulkInsert) writeJSON(command any) error {
 	return b.write(text)
 }
 
-// write writes one command.
+// write appends one command to the JSON array of the request body.
 func (b *BulkInsert) write(text []byte) error {
 	if b.err != nil {
 		return b.err
@@ -241,17 +256,19 @@ func (b *BulkInsert) write(text []byte) error {
 		separator = '['
 	}
 	b.count++
-	_ = b.out.WriteByte(separator) // an error comes again
+	_ = b.out.WriteByte(separator) // errors are sticky; Write reports them
 	if _, err := b.out.Write(text); err != nil {
 		return b.fail(err)
 	}
 	return nil
 }
 
-// fail ends the insert. When the request is over the reason is its answer; otherwise it is err, and the request is cut off.
+// fail ends the bulk insert after a write failed with err, and returns the error to report. If the
+// request has already finished, that is the error of the request. Otherwise fail aborts the request
+// with err.
 func (b *BulkInsert) fail(err error) error {
 	if !errors.Is(err, io.ErrClosedPipe) {
-		_ = b.pipe.CloseWithError(err) // it never fails
+		_ = b.pipe.CloseWithError(err) // never fails
 	}
 	<-b.over
 	b.err = err

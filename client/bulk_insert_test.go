@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// All that was written is there after Close, with what belongs to it.
+// After Close, all documents and their extensions are stored.
 func TestBulkInsert(t *testing.T) {
 	store := rookerytest.New(t)
 	b := store.BulkInsert(t.Context())
@@ -46,7 +46,7 @@ func TestBulkInsert(t *testing.T) {
 	want(t, entries, []client.Entry{{At: at, Values: []float64{1, 2}, Tag: "x"}, {At: at.Add(time.Second), Values: []float64{3}}})
 }
 
-// An error comes to whoever writes on, and to Close; what was stored before it stays.
+// An error is returned by later writes and by Close. Data stored before the error is kept.
 func TestBulkInsert_Fails(t *testing.T) {
 	store := rookerytest.New(t)
 	b := store.BulkInsert(t.Context())
@@ -54,7 +54,7 @@ func TestBulkInsert_Fails(t *testing.T) {
 	must(t, b.Increment("users/none", "likes", 1))
 	must(t, b.Flush())
 	var err error
-	for i := 0; err == nil; i++ { // more than any buffer takes: the server has ended the request
+	for i := 0; err == nil; i++ { // write until the buffers fill up and the failure is noticed
 		err = b.Store(t.Context(), &user{Name: strings.Repeat("x", 1<<16)}, fmt.Sprintf("late/%d", i))
 	}
 	wantAs[*client.DocumentMissingError](t, err)
@@ -69,10 +69,11 @@ func TestBulkInsert_Fails(t *testing.T) {
 	wantAs[*client.ContentError](t, b.PutAttachment("users/1", client.AttachmentDetails{Name: "a", Size: 5}, strings.NewReader("four")))
 	wantAs[*client.ContentError](t, b.Close())
 
-	must(t, store.BulkInsert(t.Context()).Close()) // of nothing
+	must(t, store.BulkInsert(t.Context()).Close()) // an empty bulk insert
 }
 
-// An insert ends with its context, and with its store, also while the request waits for more to be written.
+// A bulk insert is aborted when its context is canceled or its store is closed, even while the
+// request is waiting for more data.
 func TestBulkInsert_EndsBeforeItsClose(t *testing.T) {
 	for _, waits := range []bool{false, true} {
 		store := rookerytest.New(t)

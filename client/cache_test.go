@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// watcher is a transport that counts the answers that had nothing new.
+// notModifiedCounter is an http.RoundTripper that counts 304 responses.
 type watcher struct {
 	mu          sync.Mutex
 	notModified int
@@ -25,7 +25,7 @@ func (w *watcher) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// What did not change is not sent again; what did is never taken from the cache.
+// Unchanged data is not transferred again, and changed data is never served from the cache.
 func TestCache_AsksAndIsNeverStale(t *testing.T) {
 	for bytes, want := range map[int64]int{0: 5, -1: 0} {
 		w := &watcher{}
@@ -45,13 +45,13 @@ func TestCache_AsksAndIsNeverStale(t *testing.T) {
 			}
 		}
 		check("Ada")
-		check("Ada") // 2 answers without a body
+		check("Ada") // two 304 responses
 		if u := load[user](t, store.Session(), "users/1"); u.Name != "Ada" {
-			t.Error(u) // 1
+			t.Error(u) // one more
 		}
 		put(t, store, map[string]any{"users/1": &user{Name: "Ada Lovelace"}})
 		check("Ada Lovelace")
-		check("Ada Lovelace") // 2
+		check("Ada Lovelace") // two more
 		if w.notModified != want {
 			t.Errorf("cache of %d: %d answers without a body, want %d", bytes, w.notModified, want)
 		}

@@ -8,56 +8,60 @@ import (
 	"net/url"
 )
 
-// effect says what happens when a request is sent twice, and so when it may be.
+// effect describes what happens if a request is sent twice, and so determines when it may be
+// retried.
 type effect int
 
 const (
-	reads      effect = iota // nothing: it may be sent to any node, whatever happened before
-	repeatable               // it takes effect once, or twice without harm
-	once                     // it may take effect twice: sent again only if it cannot have arrived, or with a write ID
+	reads      effect = iota // no effect; may always be retried on any node
+	repeatable               // takes effect once, or is harmless to repeat
+	// A nonIdempotent request may take effect twice. It is retried only if it cannot have arrived,
+	// or if it has a write ID.
+	once
 )
 
-// call is one request, whichever node gets it.
+// A call describes a request independently of the node that receives it.
 type call struct {
 	method string
-	path   string // below the database, such as /docs; below the server when serverWide
+	path   string // relative to the database, such as /docs, or to the server if serverWide
 	query  url.Values
-	body   []byte  // JSON; nil for none
-	upload *upload // a body that is made while it is sent, instead of body
+	body   []byte  // JSON, or nil
+	upload *upload // streamed body, used instead of body
 	effect effect
 
-	serverWide  bool        // it is not about the store's database
-	cacheable   bool        // its answer may be kept, to be asked for with If-None-Match
-	stream      bool        // the body is handed out unread
-	ifNoneMatch string      // change vector of the caller; not together with cacheable
-	snapshot    string      // token of the state to read; empty for the newest
-	route       route       // which node is asked first
-	after       string      // the node must have the writes up to this position
-	write       *writeID    // lets a call whose effect is once be sent again; nil: it is not
-	probe       bool        // it only asks for a sign of life, and must not wait for anything
-	noRedirect  bool        // a redirect is a response, even if the caller's HTTP client follows them
-	node        string      // address of the only node that knows the answer; empty: any
-	header      http.Header // what else the head says
+	serverWide  bool        // the request is not specific to the store's database
+	cacheable   bool        // the response may be cached and revalidated with If-None-Match
+	stream      bool        // return the response body unread
+	ifNoneMatch string      // change vector from the caller; must not be combined with cacheable
+	snapshot    string      // token of the snapshot to read; empty for the latest state
+	route       route       // selects the node to try first
+	after       string      // the node must have all writes up to this position
+	write       *writeID    // makes a nonIdempotent call retryable; nil if it is not
+	probe       bool        // the call is a liveness probe, and must not wait for anything
+	noRedirect  bool        // do not follow redirects, even if Config.HTTPClient does
+	node        string      // URL of the only node that can serve the call; empty for any node
+	header      http.Header // additional request headers
 }
 
-// canMove tells whether another node can take over when the first one may have received c.
+// canFailOver reports whether c may be sent to another node even though the first node may have
+// received it.
 func (c *call) canMove() bool {
 	return c.node == "" && (c.effect != once || c.write != nil) && (c.upload == nil || c.upload.rewinds)
 }
 
-// answer is what a node said. 404 and 304 are answers too.
+// A response is a node's successful response to a call. For reads, 404 and 304 count as successful.
 type answer struct {
 	status int
 	header http.Header
-	body   []byte        // nobody may change it: the cache may hold it too
-	stream io.ReadCloser // of a call with stream, instead of body
+	body   []byte        // read-only, because the cache may share it
+	stream io.ReadCloser // set instead of body if call.stream is true
 	url    string
-	node   string // address of the node
+	node   string // URL of the node that responded
 }
 
 func (a *answer) found() bool { return a.status != http.StatusNotFound }
 
-// url is the address of c on n.
+// url returns the URL of c on node n.
 func (c *call) url(n node) string {
 	address := n.url
 	if !c.serverWide {
@@ -70,8 +74,8 @@ func (c *call) url(n node) string {
 	return address
 }
 
-// cacheKey is the name under which the answer to c from address is kept: nodes have caches of their own, as ETags of
-// listings are a node's own.
+// cacheKey returns the cache key for the response to c from address. The key includes the node's
+// address because the ETags of listings are specific to a node.
 func (c *call) cacheKey(address string) string {
 	if c.body == nil {
 		return address

@@ -8,31 +8,31 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-// ChangeKind says what becomes of a document or of a member.
+// A ChangeKind describes how a document or one of its properties has changed.
 type ChangeKind string
 
-// Kinds of changes.
+// The kinds of change that [Session.WhatChanged] reports.
 const (
 	Added   ChangeKind = "added"
 	Changed ChangeKind = "changed"
 	Removed ChangeKind = "removed"
 )
 
-// FieldChange is one difference inside a document.
+// A FieldChange describes one changed property of a document.
 type FieldChange struct {
-	Path     string // such as Address.City, Lines[2].Product or @metadata.Note
+	Path     string // such as "Address.City", "Lines[2].Product" or "@metadata.Note"
 	Kind     ChangeKind
-	Old, New json.RawMessage // nil where there is none
+	Old, New json.RawMessage // Old is nil for an added property, New for a removed one
 }
 
-// DocumentChange is what SaveChanges would do with one document.
+// A DocumentChange describes an unsaved change to one document.
 type DocumentChange struct {
-	ID     string // as Session.ID
+	ID     string // as returned by Session.ID
 	Kind   ChangeKind
-	Fields []FieldChange // of a changed document
+	Fields []FieldChange // set only if Kind is Changed
 }
 
-// HasChanges tells whether SaveChanges has anything to do.
+// HasChanges reports whether the session has unsaved changes.
 func (s *Session) HasChanges() (bool, error) {
 	if len(s.deletes)+len(s.acts) > 0 {
 		return true, nil
@@ -46,7 +46,8 @@ func (s *Session) HasChanges() (bool, error) {
 	return false, nil
 }
 
-// HasChanged tells whether SaveChanges would do anything with doc.
+// HasChanged reports whether doc, which the session must track, is new, modified or marked for
+// deletion.
 func (s *Session) HasChanged(doc any) (bool, error) {
 	e, err := s.entityOf(doc)
 	if err != nil {
@@ -55,8 +56,11 @@ func (s *Session) HasChanged(doc any) (bool, error) {
 	return e.changed()
 }
 
-// WhatChanged lists what SaveChanges would do, deletions by id last. What it would do with attachments, counters and others that belong to a document
-// stands there as a change of the document without fields.
+// WhatChanged returns the unsaved changes of the session. Changes to tracked documents come first,
+// followed by deletions by ID.
+//
+// Each queued command for attachments, counters and other document extensions is listed last, as a
+// change of kind [Changed] without Fields.
 func (s *Session) WhatChanged() ([]DocumentChange, error) {
 	var changes []DocumentChange
 	for _, e := range s.entities {
@@ -77,7 +81,7 @@ func (s *Session) WhatChanged() ([]DocumentChange, error) {
 	return changes, nil
 }
 
-// changed tells whether e has to be sent.
+// changed reports whether e must be included in the next save.
 func (e *entity) changed() (bool, error) {
 	if e.fresh || e.deleted {
 		return true, nil
@@ -89,7 +93,7 @@ func (e *entity) changed() (bool, error) {
 	return !bytes.Equal(text, e.before) || !bytes.Equal(about, e.metadataBefore), nil
 }
 
-// now is the present state as JSON.
+// marshal returns the current value and metadata of e as JSON.
 func (e *entity) now() (text, about []byte, err error) {
 	if text, err = jsonedit.Marshal(e.doc); err != nil {
 		return nil, nil, &DecodeError{e.id, err}
@@ -100,7 +104,7 @@ func (e *entity) now() (text, about []byte, err error) {
 	return text, about, nil
 }
 
-// change is what would become of e; its Kind is empty when that is nothing.
+// change returns the unsaved change to e. Its Kind is empty if there is none.
 func (e *entity) change() (DocumentChange, error) {
 	c := DocumentChange{ID: e.id}
 	switch {
@@ -127,7 +131,8 @@ func (e *entity) change() (DocumentChange, error) {
 	return c, nil
 }
 
-// appendFields appends the differences between two texts, whose paths begin with prefix.
+// appendFields appends the differences between two JSON texts to fields, adding prefix to their
+// paths.
 func appendFields(fields []FieldChange, prefix string, before, after []byte) ([]FieldChange, error) {
 	differences, err := jsonedit.Differences(before, after)
 	if err != nil {

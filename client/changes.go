@@ -10,24 +10,27 @@ import (
 	"time"
 )
 
-// Watch says what Store.Changes shall tell of.
+// A Watch selects the changes that [Store.Changes] reports.
 type Watch struct {
 	command, param string
 }
 
-// Documents watches the documents whose ids begin with a prefix; "" stands for all.
+// Documents returns a Watch for the documents whose IDs start with prefix. An empty prefix matches
+// all documents.
 func Documents(prefix string) Watch { return watchOne("watch-docs", "watch-prefix", prefix) }
 
-// Document watches the document with an id.
+// Document returns a Watch for the document with the given ID.
 func Document(id string) Watch { return Watch{"watch-doc", id} }
 
-// Collection watches the documents of a collection.
+// Collection returns a Watch for the documents of the named collection.
 func Collection(name string) Watch { return Watch{"watch-collection", name} }
 
-// CountersOf watches the counters of a document; "" stands for those of all.
+// CountersOf returns a Watch for the counters of the given document, or of all documents if id is
+// empty.
 func CountersOf(id string) Watch { return watchOne("watch-counters", "watch-document-counters", id) }
 
-// TimeSeriesOf watches the time series of a document; "" stands for those of all.
+// TimeSeriesOf returns a Watch for the time series of the given document, or of all documents if id
+// is empty.
 func TimeSeriesOf(id string) Watch {
 	return watchOne("watch-all-timeseries", "watch-all-document-timeseries", id)
 }
@@ -39,39 +42,50 @@ func watchOne(all, one, param string) Watch {
 	return Watch{one, param}
 }
 
-// Change is something that happened in the database.
+// A Change is a notification about a write to the database.
 type Change struct {
 	Type         ChangeType
-	ID           string // of the document
+	ID           string // document ID
 	Collection   string
 	ChangeVector string
-	Name         string    // of the counter or time series
-	Value        int64     // of the counter, after the change
-	From, To     time.Time // first and last entry that was written or deleted; zero is an open end
+	Name         string    // name of the counter or time series
+	Value        int64     // value of the counter after the change
+	From, To     time.Time // range of the time series entries written or deleted; zero means unbounded
 }
 
-// ChangeType says what happened.
+// A ChangeType identifies the kind of a [Change].
 type ChangeType string
 
-// What may happen. Watching is told first, and again after a connection was lost: from then on all is told, but what was written before may have been
-// missed. So whoever keeps a copy of something reads it when they are told.
+// The types of [Change].
+//
+// Watching is not a write. It is the first change reported, and is reported again after each
+// reconnection. All writes from then on are reported, but earlier ones may have been missed. A
+// program that caches data should therefore reload it whenever it receives Watching.
 const (
 	Watching         ChangeType = "Watching"
 	DocumentPut      ChangeType = "DocumentPut"
 	DocumentDelete   ChangeType = "DocumentDelete"
-	CounterPut       ChangeType = "CounterPut" // it is new
+	CounterPut       ChangeType = "CounterPut" // the counter was created
 	CounterIncrement ChangeType = "CounterIncrement"
 	CounterDelete    ChangeType = "CounterDelete"
 	TimeSeriesPut    ChangeType = "TimeSeriesPut"
 	TimeSeriesDelete ChangeType = "TimeSeriesDelete"
 )
 
-// Changes tells of what is written, by whomever, soon after it can be read. It goes on until the loop is left, or ctx or the store ends, which is its last
-// error; connections that are lost are made anew. That no node answers at the beginning, or later that the database is gone, is an error too.
+// Changes returns an iterator over notifications of the writes that match any of the watches. It
+// reports writes by all clients, shortly after they become visible.
 //
 //	for change, err := range store.Changes(ctx, client.Documents("users/")) {
+//		...
+//	}
 //
-// A loop that is slow for long loses its connection, and is told by Watching that it has missed something.
+// The iteration continues until the caller breaks out of the loop or an error is yielded. That
+// happens when ctx is done, when the store is closed, when no node can be reached at the start, or
+// when the database is deleted.
+//
+// Lost connections are reestablished automatically. The server also disconnects a consumer that
+// falls too far behind. In both cases, a change of type [Watching] signals that notifications may
+// have been missed.
 func (s *Store) Changes(ctx context.Context, watches ...Watch) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		if len(watches) == 0 {
@@ -90,7 +104,8 @@ func (s *Store) Changes(ctx context.Context, watches ...Watch) iter.Seq2[Change,
 	}
 }
 
-// follow hands changes to tell, over one connection after another, until tell returns false, which is errStopped.
+// followChanges passes changes to emit, reconnecting as needed. It returns errStopped when emit
+// returns false.
 func (s *Store) follow(ctx context.Context, watches []Watch, tell func(Change) bool) error {
 	wait, everWatched := reconnectFirst, false
 	for {
@@ -113,7 +128,7 @@ func (s *Store) follow(ctx context.Context, watches []Watch, tell func(Change) b
 	}
 }
 
-// mayPass tells errors that another connection may not meet.
+// isTransient reports whether reconnecting may resolve err.
 func mayPass(err error) bool {
 	if e, ok := errors.AsType[*socketClosedError](err); ok {
 		return !e.isPolicyViolation()
@@ -121,7 +136,8 @@ func mayPass(err error) bool {
 	return !is[*DatabaseMissingError](err) && !is[*AuthorizationError](err) && !is[*UnsupportedError](err) && !is[*AnswerError](err)
 }
 
-// listen hands changes to tell as long as one connection lasts. watched says whether it came so far that the server had confirmed all.
+// listen opens one connection and passes changes to emit until it ends. watched reports whether the
+// server confirmed all watches.
 func (s *Store) listen(ctx context.Context, watches []Watch, tell func(Change) bool) (watched bool, err error) {
 	conn, err := s.dialSocket(ctx, "/changes")
 	if err != nil {
@@ -150,7 +166,8 @@ func (s *Store) listen(ctx context.Context, watches []Watch, tell func(Change) b
 				c, ok = Change{Type: Watching}, confirmed == len(watches)
 				watched = watched || ok
 			}
-			// What comes before the last confirmation is passed over: who reads when told of Watching sees it.
+			// Changes that arrive before the last confirmation are dropped. A caller that reloads
+			// its data on Watching sees their effect anyway.
 			if ok && watched && !tell(c) {
 				return true, errStopped
 			}
@@ -158,7 +175,7 @@ func (s *Store) listen(ctx context.Context, watches []Watch, tell func(Change) b
 	}
 }
 
-// message is the command that begins a watch.
+// message returns the command that registers w with the server.
 func (w Watch) message(id int) []byte {
 	return mustJSON(struct {
 		CommandID int `json:"CommandId"`
@@ -167,9 +184,9 @@ func (w Watch) message(id int) []byte {
 	}{id, w.command, w.param})
 }
 
-// notice is one entry of a message from the server.
+// A notification is one element of a message from the server.
 type notice struct {
-	Type  string // such as DocumentChange
+	Type  string // such as "DocumentChange" or "Confirm"
 	Value struct {
 		Type, ID, DocumentID, CollectionName, ChangeVector, Name string
 		Value                                                    int64
@@ -177,7 +194,7 @@ type notice struct {
 	}
 }
 
-// change is what n tells; ok is false when it is no change of data.
+// change converts n to a Change. ok is false if n does not describe a write.
 func (n *notice) change() (c Change, ok bool) {
 	of, ok := strings.CutSuffix(n.Type, "Change")
 	v := &n.Value

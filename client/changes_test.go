@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// cutter is a way to a node that can cut the WebSocket which was made last.
+// socketRecorder is an http.RoundTripper that records the latest WebSocket, so that a test can
+// break it.
 type cutter struct {
 	http.RoundTripper
 	socket io.Closer
@@ -27,10 +28,10 @@ func (c *cutter) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// reader reads the next changes of a loop.
+// changeReader pulls changes from a Changes iterator.
 type reader struct {
 	t    *testing.T
-	next func() (client.Change, error, bool) // as iter.Pull2 gives it
+	next func() (client.Change, error, bool) // from iter.Pull2
 }
 
 func (w reader) want(want client.Change) {
@@ -48,7 +49,8 @@ func (w reader) want(want client.Change) {
 	}
 }
 
-// What is watched is told in its order, and nothing else; a lost connection is made anew, and that is told.
+// Only watched changes are reported, in order. A lost connection is reestablished and reported as
+// Watching.
 func TestChanges(t *testing.T) {
 	node := rookerytest.Node(t)
 	way := &cutter{RoundTripper: node.HTTPClient().Transport}
@@ -100,7 +102,8 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// A loop ends with its context, its store, and with what another connection cannot mend.
+// The iteration ends when its context is canceled, when its store is closed, and on errors that
+// reconnecting cannot resolve.
 func TestChanges_End(t *testing.T) {
 	node := rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// A value changes only for who knows its index, and others are told what is there.
+// A compare-exchange value changes only if the caller has its current index. Otherwise the caller
+// gets the current value.
 func TestValues(t *testing.T) {
 	store := rookerytest.New(t)
 	_, ok, err := client.LoadValue[string](t.Context(), store, "email/ada")
@@ -40,7 +41,7 @@ func TestValues(t *testing.T) {
 	want(t, ok, true)
 }
 
-// Of two cluster-wide sessions that change the same, one fails and changes nothing.
+// If two cluster-wide sessions change the same document, one of them fails and writes nothing.
 func TestSession_ClusterWide(t *testing.T) {
 	store := rookerytest.New(t)
 	begin := func() *client.Session { return store.SessionWith(client.SessionOptions{ClusterWide: true}) }
@@ -71,7 +72,7 @@ func TestSession_ClusterWide(t *testing.T) {
 	must(t, err)
 	want(t, ok, false)
 
-	one, two = begin(), begin() // both believe that there is no such document
+	one, two = begin(), begin() // both expect that the document does not exist
 	must(t, errors.Join(one.Store(t.Context(), &user{Name: "Eve"}, "users/2"), two.Store(t.Context(), &user{Name: "Bob"}, "users/2")))
 	must(t, one.SaveChanges(t.Context()))
 	wantAs[*client.ConcurrencyError](t, two.SaveChanges(t.Context()))
@@ -84,7 +85,7 @@ func TestSession_ClusterWide(t *testing.T) {
 	wantAs[*client.UsageError](t, s.SaveChanges(t.Context()))
 }
 
-// An operation is followed to its end, and its error is typed.
+// Wait returns the result of an operation, or a typed error.
 func TestOperation(t *testing.T) {
 	node, err := rookery.Open(rookery.Options{Dir: t.TempDir()})
 	must(t, err)
@@ -101,7 +102,8 @@ func TestOperation(t *testing.T) {
 	}
 	want(t, raw(t, store, "users/1")["Name"], any("Ada"))
 
-	o, err = rookerytest.New(t).Compact(t.Context(), rookerytest.Database) // in memory: there are no files
+	// an in-memory database has no files to compact
+	o, err = rookerytest.New(t).Compact(t.Context(), rookerytest.Database)
 	must(t, err)
 	_, err = o.Wait(t.Context())
 	if e, ok := errors.AsType[*client.ServerError](err); !ok || e.Message == "" {

@@ -9,14 +9,15 @@ import (
 	"strings"
 )
 
-// Version is what LoadIfChanged found.
+// A Version is the result of [LoadIfChanged].
 type Version[T any] struct {
-	Doc          *T     // nil when the document did not change, or is not there
-	ChangeVector string // of the document now; empty when it is not there
+	Doc          *T     // nil if the document is unchanged or missing
+	ChangeVector string // current change vector; empty if the document is missing
 	Missing      bool
 }
 
-// LoadIfChanged gets a document only if its change vector is not the given one any more. The value is not tracked.
+// LoadIfChanged loads the document with the given ID only if its change vector differs from
+// changeVector. The session does not track the result.
 func LoadIfChanged[T any](ctx context.Context, s *Session, id, changeVector string) (Version[T], error) {
 	if err := s.spend(); err != nil {
 		return Version[T]{}, err
@@ -43,7 +44,8 @@ func LoadIfChanged[T any](ctx context.Context, s *Session, id, changeVector stri
 	return Version[T]{Doc: doc, ChangeVector: d.changeVector}, err
 }
 
-// Exists tells whether there is a document of that id now. It asks the server, whatever the session has.
+// Exists reports whether a document with the given ID exists. It always asks the server, regardless
+// of what the session has loaded.
 func (s *Session) Exists(ctx context.Context, id string) (bool, error) {
 	if id == "" {
 		return false, nil
@@ -59,8 +61,9 @@ func (s *Session) Exists(ctx context.Context, id string) (bool, error) {
 	return a.found(), nil
 }
 
-// Refresh reads a document of this session again, into the same value; what was changed in it is lost. ok is false when it is not
-// there any more: the value stays as it is, and is no longer tracked.
+// Refresh reloads a tracked document from the server into doc, discarding unsaved changes to it. If
+// the document no longer exists, ok is false, doc is left unchanged, and the session stops tracking
+// it.
 func (s *Session) Refresh(ctx context.Context, doc any) (ok bool, err error) {
 	e, err := s.entityOf(doc)
 	if err != nil {
@@ -81,7 +84,8 @@ func (s *Session) Refresh(ctx context.Context, doc any) (ok bool, err error) {
 	return true, s.renew(e, d)
 }
 
-// renew puts the state d of a document into the value that is there.
+// reload replaces the contents of the tracked value with d, and makes d the baseline for change
+// detection.
 func (s *Session) renew(e *entity, d *rawDocument) error {
 	if err := clearValue(e.doc); err != nil {
 		return err

@@ -9,46 +9,61 @@ import (
 	"time"
 )
 
-// ReadBalance says which node serves reads.
+// A ReadBalance is a policy for choosing the node that serves reads.
 type ReadBalance int
 
-// Ways to choose the node for a read. Writes go to the first healthy node, and a session that has written reads from there.
+// The read balancing policies. They do not affect writes, which go to the first healthy node. A
+// session that has written continues to read from the node that accepted the write.
 const (
-	FirstNode   ReadBalance = iota // the first of the topology that is well
-	RoundRobin                     // each session the next one; all requests of a session the same
-	FastestNode                    // the one with the lowest latency, measured every minute
+	FirstNode   ReadBalance = iota // the first healthy node of the topology
+	RoundRobin                     // the next node for each new session; a session keeps its node
+	FastestNode                    // the node with the lowest latency, measured every minute
 )
 
-// Config says which database to talk to. URLs is needed; the zero value of everything else works.
+// Config configures a [Store]. URLs is required; the zero values of all other fields are valid.
 type Config struct {
-	// URLs are addresses of nodes of the cluster, any of them, such as https://a.example:8080. The nodes that hold the
-	// database are learned from them.
+	// URLs lists the addresses of one or more nodes of the cluster, such as
+	// "https://a.example:8080". Any node will do: the store uses them to discover the nodes that
+	// hold the database.
 	URLs []string
-	// Database is the database of the sessions. It may be empty in a program that only creates and deletes databases.
+	// Database is the name of the database that sessions use. It may be empty if the store is only
+	// used to create and delete databases.
 	Database string
-	// HTTPClient sends the requests. Nil: one of the store's own, which follows no redirects.
+	// HTTPClient sends the requests. If HTTPClient is nil, the store creates a client that does not
+	// follow redirects.
 	HTTPClient *http.Client
-	// TLS holds the client's certificate and the authorities to trust, for the store's own HTTP client. Nil: the system's
-	// authorities and no certificate.
+	// TLS specifies the client certificate and the trusted certificate authorities. It is used only
+	// if HTTPClient is nil. If TLS is nil, the store trusts the system's authorities and presents
+	// no certificate.
 	TLS *tls.Config
-	// Key is an API key, which begins with rk1-. The store logs in with it, and renews its tokens. It takes precedence over a client certificate.
+	// Key is an API key, which starts with "rk1-". The store uses it to log in and to renew its
+	// tokens. Key takes precedence over a client certificate.
 	Key string
-	// Conventions say how Go types become documents.
+	// Conventions controls how Go types map to collections and document IDs.
 	Conventions Conventions
-	// ReadBalance chooses the node for reads. Default FirstNode.
+	// ReadBalance selects the node that serves reads. The default is FirstNode.
 	ReadBalance ReadBalance
-	// FailoverTimeout is how long a node may be silent, while others respond, before its requests move to another node. It does not limit slow requests: health checks
-	// show that their node is alive, so an HTTPClient must allow a spare connection. Default 600 ms; negative: wait for the context or the connection.
+	// FailoverTimeout is how long a node may fail to respond, while other nodes do respond, before
+	// its requests are moved to another node. Zero means 600 milliseconds. If it is negative, a
+	// request waits until its context is done or its connection fails.
+	//
+	// FailoverTimeout does not limit the duration of slow requests, because health checks show that
+	// their node is alive. A custom HTTPClient must therefore allow a spare connection for those
+	// checks.
 	FailoverTimeout time.Duration
-	// MaxRequests is how many requests a session may make. Default 30; negative: no limit. Raised, it hides loads in loops.
+	// MaxRequests is the maximum number of requests that a session may make. Zero means 30, and a
+	// negative value means no limit. The limit exists to expose documents being loaded one at a
+	// time in a loop; raising it hides such loops.
 	MaxRequests int
-	// CacheBytes bounds the memory for answers that are kept to be asked for again with If-None-Match. Default 32 MiB; negative: none.
+	// CacheBytes limits the memory used to cache responses. Cached responses are revalidated with
+	// If-None-Match. Zero means 32 MiB, and a negative value disables the cache.
 	CacheBytes int64
-	// LastWriteWins turns optimistic concurrency off for all sessions: what others have changed meanwhile is overwritten.
+	// LastWriteWins disables optimistic concurrency for all sessions, so that a save overwrites
+	// concurrent changes by other clients.
 	LastWriteWins bool
 }
 
-// withDefaults fills in what is not given and checks the rest.
+// withDefaults validates c and returns a copy with the defaults filled in.
 func (c Config) withDefaults() (Config, error) {
 	if len(c.URLs) == 0 {
 		return c, &UsageError{"Config.URLs is empty", "give the address of a node, such as http://127.0.0.1:8080"}
@@ -77,15 +92,16 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// onlyTLS tells whether all addresses are https: then no node may be reached without it.
+// onlyTLS reports whether all configured URLs use HTTPS. If so, the store must not contact any node
+// without TLS.
 func (c Config) onlyTLS() bool {
 	return !slices.ContainsFunc(c.URLs, func(u string) bool { return !isTLS(u) })
 }
 
 func isTLS(url string) bool { return len(url) >= 8 && strings.EqualFold(url[:8], "https://") }
 
-// ownHTTPClient is what a store uses that was given none. It follows no redirects: only the nodes of the topology shall get
-// documents and credentials.
+// newHTTPClient returns the client that a store uses if Config.HTTPClient is nil. It does not
+// follow redirects, so that documents and credentials are sent only to the nodes of the topology.
 func ownHTTPClient(config *tls.Config) *http.Client {
 	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: idleConnsPerNode, ForceAttemptHTTP2: true,

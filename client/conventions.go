@@ -6,19 +6,24 @@ import (
 	"unicode"
 )
 
-// Collector is implemented by types that name their collection themselves. The method is called on a zero value.
+// Collector is implemented by document types that choose their own collection name. The Collection
+// method is called on a zero value of the type.
 type Collector interface{ Collection() string }
 
-// Conventions say how Go types become documents. The zero value is the usual ones.
+// Conventions controls how Go types map to collections and document IDs. The zero value selects the
+// defaults.
 type Conventions struct {
-	// Collection names the collection of a struct type. It may return "" for none. Default: CollectionName.
+	// Collection returns the collection name for a struct type, or "" for no collection. If
+	// Collection is nil, CollectionName is used.
 	Collection func(reflect.Type) string
-	// IDField names the field of a struct type, of type string, that holds the id; "" for none. Default: the field with
-	// the tag `rookery:"id"`.
+	// IDField returns the name of the string field that holds the document ID in a struct type, or
+	// "" if there is none. If IDField is nil, the field with the tag `rookery:"id"` is used. The
+	// field must also have the tag `json:"-"`.
 	IDField func(reflect.Type) string
-	// IDPrefix makes the first part of ids from the name of a collection. Default: IDPrefix.
+	// IDPrefix returns the prefix of generated IDs for a collection. If it is nil, the function
+	// IDPrefix of this package is used.
 	IDPrefix func(collection string) string
-	// IDSeparator stands between the prefix and the rest of an id. Default "/".
+	// IDSeparator separates the prefix from the rest of an ID. The default is "/".
 	IDSeparator string
 }
 
@@ -38,8 +43,10 @@ func (c Conventions) withDefaults() Conventions {
 	return c
 }
 
-// CollectionName is the collection of a type: what its method Collection says, else the plural of its name (User: Users,
-// Category: Categories, Box: Boxes, Person: People). Types without a name, such as maps, have none.
+// CollectionName returns the default collection name for t. If t implements [Collector], that is
+// the result of its Collection method. Otherwise it is the plural of the type's name: Users for
+// User, Categories for Category, Boxes for Box, People for Person. For types other than named
+// structs, such as maps, CollectionName returns "".
 func CollectionName(t reflect.Type) string {
 	if c, ok := reflect.TypeAssert[Collector](reflect.New(t)); ok {
 		return c.Collection()
@@ -51,7 +58,7 @@ func CollectionName(t reflect.Type) string {
 	return plural(name)
 }
 
-// plural is the plural of an English noun, by the rules that cover nearly all names of types.
+// plural returns the plural of an English noun, using a few rules that cover nearly all type names.
 func plural(name string) string {
 	for _, irregular := range [...][2]string{{"Person", "People"}, {"Child", "Children"}} {
 		if base, ok := strings.CutSuffix(name, irregular[0]); ok {
@@ -69,8 +76,9 @@ func plural(name string) string {
 	return name + "s"
 }
 
-// IDPrefix is the first part of the ids of a collection: in small letters when it has one capital (Users: users), as it is
-// when it has more (ToDoTasks), as all clients do it.
+// IDPrefix returns the default ID prefix for a collection, following the same rule as the other
+// clients. A name with at most one capital letter is converted to lower case ("users" for "Users").
+// Any other name, such as "ToDoTasks", is returned unchanged.
 func IDPrefix(collection string) string {
 	capitals := 0
 	for _, c := range collection {
@@ -93,7 +101,7 @@ func taggedIDField(t reflect.Type) string {
 	return ""
 }
 
-// fieldsOf yields the visible fields of a struct type.
+// fieldsOf yields the exported, visible fields of a struct type.
 func fieldsOf(t reflect.Type) func(yield func(reflect.StructField) bool) {
 	return func(yield func(reflect.StructField) bool) {
 		for _, field := range reflect.VisibleFields(t) {
@@ -104,7 +112,8 @@ func fieldsOf(t reflect.Type) func(yield func(reflect.StructField) bool) {
 	}
 }
 
-// idOf finds the field of doc that holds the id. ok is false when its type has none. doc is a pointer that is not nil.
+// idOf returns the ID field of doc, which must be a non-nil pointer. ok is false if the type has no
+// such field.
 func (c Conventions) idOf(doc any) (field reflect.Value, ok bool, err error) {
 	v := reflect.ValueOf(doc).Elem()
 	if v.Kind() != reflect.Struct {
@@ -118,14 +127,15 @@ func (c Conventions) idOf(doc any) (field reflect.Value, ok bool, err error) {
 	if !ok || found.Type.Kind() != reflect.String || !found.IsExported() {
 		return reflect.Value{}, false, &UsageError{"field " + name + " of " + v.Type().String(), "the field of the id is an exported string"}
 	}
-	// The document has its id beside it, not in it: two of them would part company when the server completes one.
+	// The ID is stored in the metadata, not in the document body. A second copy in the body would
+	// become wrong when the server completes the ID.
 	if found.Tag.Get("json") != "-" {
 		return reflect.Value{}, false, &UsageError{"field " + name + " of " + v.Type().String(), "the field of the id needs the tag json:\"-\" as well"}
 	}
 	return v.FieldByIndex(found.Index), true, nil
 }
 
-// setID writes id into the field of doc that holds it, when there is one.
+// setID assigns id to the ID field of doc, if it has one.
 func (c Conventions) setID(doc any, id string) error {
 	field, ok, err := c.idOf(doc)
 	if ok {
@@ -134,7 +144,8 @@ func (c Conventions) setID(doc any, id string) error {
 	return err
 }
 
-// clearValue sets what doc points to to its zero value, so that members that are gone do not stay in it.
+// clearValue zeroes the value that doc points to, so that decoding into it does not leave removed
+// properties behind.
 func clearValue(doc any) error {
 	v := reflect.ValueOf(doc).Elem()
 	if !v.CanSet() {

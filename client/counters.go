@@ -10,16 +10,18 @@ import (
 	"strings"
 )
 
-// Counters are whole numbers that belong to one document and that many may change at a time: increments add up, and never conflict.
+// Counters provides access to the counters of one document. A counter is a named integer that many
+// clients can update concurrently: increments are summed, and never conflict.
 type Counters struct {
 	session *Session
 	id      string
 }
 
-// Counters speaks of the counters of a document. It sends nothing.
+// Counters returns a handle for the counters of the document with the given ID. It does not contact
+// the server.
 func (s *Session) Counters(id string) Counters { return Counters{s, id} }
 
-// countersCommand changes counters of one document.
+// countersCommand is a batch command that changes the counters of one document.
 type countersCommand struct {
 	Type     string
 	ID       string `json:"Id"`
@@ -37,12 +39,14 @@ type counterOperation struct {
 	Delta       int64
 }
 
-// Increment notes that delta shall be added. A counter that is not there begins at 0.
+// Increment queues a command that adds delta to the named counter on the next
+// [Session.SaveChanges]. A counter that does not exist starts at 0.
 func (c Counters) Increment(name string, delta int64) error {
 	return c.later(counterOperation{"Increment", name, delta})
 }
 
-// Delete notes that a counter shall go. One that is not there is no error.
+// Delete queues the deletion of the named counter for the next [Session.SaveChanges]. It is not an
+// error if the counter does not exist.
 func (c Counters) Delete(name string) error { return c.later(counterOperation{"Delete", name, 0}) }
 
 func (c Counters) later(op counterOperation) error {
@@ -53,7 +57,8 @@ func (c Counters) later(op counterOperation) error {
 	return c.session.actLater(&act{id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{op}}}})
 }
 
-// IncrementNow adds delta at once, without SaveChanges, and returns the new value.
+// IncrementNow adds delta to the named counter immediately, without waiting for SaveChanges, and
+// returns the new value.
 func (c Counters) IncrementNow(ctx context.Context, name string, delta int64) (int64, error) {
 	if err := c.session.spend(); err != nil {
 		return 0, err
@@ -77,14 +82,16 @@ func (c Counters) IncrementNow(ctx context.Context, name string, delta int64) (i
 
 var errOneResult = errors.New("one command must have one result")
 
-// Get asks for the value of one counter; ok is false when it is not there.
+// Get fetches the value of the named counter from the server. If the counter does not exist, ok is
+// false.
 func (c Counters) Get(ctx context.Context, name string) (value int64, ok bool, err error) {
 	values, err := c.ask(ctx, name)
 	value, ok = values[strings.ToLower(name)]
 	return value, ok, err
 }
 
-// All asks for the values of all counters, by their names in lower case: names are the same in any case.
+// All fetches the values of all counters of the document. Counter names are case-insensitive, and
+// the keys of the map are in lower case.
 func (c Counters) All(ctx context.Context) (map[string]int64, error) { return c.ask(ctx) }
 
 func (c Counters) ask(ctx context.Context, names ...string) (map[string]int64, error) {
@@ -99,7 +106,8 @@ func (c Counters) ask(ctx context.Context, names ...string) (map[string]int64, e
 	return counterValues(a)
 }
 
-// counterValues reads an answer about counters; null stands where there is none.
+// counterValues decodes a response that lists counters. The list has null for a counter that does
+// not exist.
 func counterValues(a *answer) (map[string]int64, error) {
 	var body struct {
 		Counters []*struct {

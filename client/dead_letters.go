@@ -8,23 +8,24 @@ import (
 	"time"
 )
 
-// DeadLetter is a document whose delivery failed.
+// A DeadLetter records a document that a subscription failed to deliver.
 type DeadLetter struct {
-	ID, ChangeVector  string // of the document
-	State             string // Dead, or Retrying while it waits for NextTry
+	ID, ChangeVector  string // identify the document
+	State             string // "Dead", or "Retrying" while waiting for NextTry
 	Tries             int
-	Error             string // of the last try
+	Error             string // error of the last attempt
 	FailedAt, NextTry time.Time
 }
 
-// DeadLetterQuery selects a page of dead letters.
+// A DeadLetterQuery selects a page of dead letters.
 type DeadLetterQuery struct {
-	Retrying bool // list the documents that wait for a retry instead
-	Start    int  // how many to skip
-	PageSize int  // 0: the server's default
+	Retrying bool // list the documents that are waiting for a retry instead
+	Start    int  // number of results to skip
+	PageSize int  // 0 means the server's default
 }
 
-// DeadLetters returns a page of a subscription's dead letters, and the number of all.
+// DeadLetters returns one page of the dead letters of the named subscription, and their total
+// number.
 func (s Subscriptions) DeadLetters(ctx context.Context, name string, q DeadLetterQuery) (page []DeadLetter, total int64, err error) {
 	query := url.Values{"name": {name}, "state": {"Dead"}, "start": {strconv.Itoa(q.Start)}}
 	if q.Retrying {
@@ -41,22 +42,24 @@ func (s Subscriptions) DeadLetters(ctx context.Context, name string, q DeadLette
 	return body.Results, body.TotalResults, err
 }
 
-// Retry delivers the dead letters with these document IDs again, in their current state, and returns how many it found.
+// Retry redelivers the dead letters with the given document IDs, using the current version of each
+// document. It returns the number of dead letters found.
 func (s Subscriptions) Retry(ctx context.Context, name string, ids ...string) (int64, error) {
 	return s.changeDeadLetters(ctx, "retry", name, deadLetterChoice{IDs: ids})
 }
 
-// RetryAll is Retry of all dead letters.
+// RetryAll is like [Subscriptions.Retry] but redelivers all dead letters of the subscription.
 func (s Subscriptions) RetryAll(ctx context.Context, name string) (int64, error) {
 	return s.changeDeadLetters(ctx, "retry", name, deadLetterChoice{All: true})
 }
 
-// Discard removes the dead letters with these document IDs, and returns how many it found. The documents stay.
+// Discard removes the dead letters with the given document IDs, and returns the number found. The
+// documents themselves are not deleted.
 func (s Subscriptions) Discard(ctx context.Context, name string, ids ...string) (int64, error) {
 	return s.changeDeadLetters(ctx, "discard", name, deadLetterChoice{IDs: ids})
 }
 
-// DiscardAll is Discard of all dead letters.
+// DiscardAll is like [Subscriptions.Discard] but removes all dead letters of the subscription.
 func (s Subscriptions) DiscardAll(ctx context.Context, name string) (int64, error) {
 	return s.changeDeadLetters(ctx, "discard", name, deadLetterChoice{All: true})
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// The code in docs/client.md can be read as Go, and what it names of this package is there.
+// The code blocks in docs/client.md parse as Go, and the names that they use from this package
+// exist.
 func TestDocs_NameWhatIsThere(t *testing.T) {
 	text, err := os.ReadFile("../docs/client.md")
 	must(t, err)
@@ -53,7 +54,7 @@ func TestDocs_NameWhatIsThere(t *testing.T) {
 	}
 }
 
-// exportedNames are the exported functions and types of this package.
+// exportedNames returns the top-level names declared in this directory, except methods.
 func exportedNames(t *testing.T) map[string]bool {
 	t.Helper()
 	files, err := filepath.Glob("*.go")

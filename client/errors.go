@@ -6,15 +6,18 @@ import (
 	"strings"
 )
 
-// ErrClosed is what every call gives after Store.Close.
+// ErrClosed is returned by calls that are made after [Store.Close].
 var ErrClosed = errors.New("the store is closed")
 
-// ServerError is an answer of a node that says no. The other error types below hold one where it has a class of its own.
+// A ServerError is an error response from a node. Responses of well-known classes are returned as
+// more specific types, such as [*ConcurrencyError], which wrap a ServerError.
 type ServerError struct {
-	Status  int    // HTTP status
-	Type    string // as the server names the class, such as Raven.Client.Exceptions.BadRequestException; may be empty
-	Message string // for people
-	URL     string // what was asked
+	Status int // HTTP status code
+	// Type is the server's name for the class of the error, such as
+	// "Raven.Client.Exceptions.BadRequestException". It may be empty.
+	Type    string
+	Message string // human-readable description
+	URL     string // URL of the request
 	Node    string // tag of the node; may be empty
 }
 
@@ -29,33 +32,35 @@ func (e *ServerError) Error() string {
 	return text
 }
 
-// Class is the last segment of Type, such as BadRequestException.
+// Class returns the last segment of e.Type, such as "BadRequestException".
 func (e *ServerError) Class() string { return e.Type[strings.LastIndexByte(e.Type, '.')+1:] }
 
-// ConcurrencyError tells that a document is not what the session saw. The batch has changed nothing, and the session keeps
-// its changes.
+// A ConcurrencyError reports that a document is not at the version that the session expected.
+// Nothing was saved, and the session keeps its changes.
 type ConcurrencyError struct {
 	*ServerError
 
-	ID               string // the document; may be empty
-	Expected, Actual string // change vectors: what was seen (empty: no document), what is there
+	ID               string // document ID; may be empty
+	Expected, Actual string // change vectors; an empty Expected means that no document was expected
 
-	// Moved is all that a SnapshotSession has read and that has changed since: ids of documents, then prefixes and collections.
+	// Moved lists everything that a snapshot session read and that has changed since: first
+	// document IDs, then ID prefixes and collections.
 	Moved []string
 }
 
 func (e *ConcurrencyError) Unwrap() error { return e.ServerError }
 
-// ConflictError tells that nodes hold versions of a document that do not know each other, and nobody has chosen yet.
+// A ConflictError reports that a document was written concurrently on different nodes, and that the
+// conflict has not been resolved yet.
 type ConflictError struct {
 	*ServerError
 
-	ID string // the document; may be empty
+	ID string // document ID; may be empty
 }
 
 func (e *ConflictError) Unwrap() error { return e.ServerError }
 
-// DatabaseMissingError tells that there is no such database.
+// A DatabaseMissingError reports that the database does not exist.
 type DatabaseMissingError struct {
 	*ServerError
 
@@ -64,79 +69,86 @@ type DatabaseMissingError struct {
 
 func (e *DatabaseMissingError) Unwrap() error { return e.ServerError }
 
-// DatabaseUnavailableError tells that the database is there and cannot be used now: disabled, compacted, not loaded.
+// A DatabaseUnavailableError reports that the database exists but cannot be used at the moment, for
+// example because it is disabled, is being compacted, or is not loaded.
 type DatabaseUnavailableError struct{ *ServerError }
 
 func (e *DatabaseUnavailableError) Unwrap() error { return e.ServerError }
 
-// SnapshotOverError tells that the node does not hold the state any more that a SnapshotSession reads: begin another one.
+// A SnapshotOverError reports that the node no longer holds the snapshot of a session. To continue,
+// start a new session with [Store.SnapshotSession].
 type SnapshotOverError struct{ *ServerError }
 
 func (e *SnapshotOverError) Unwrap() error { return e.ServerError }
 
-// TimeoutError tells that the server gave up waiting. It is no context.DeadlineExceeded: that is the caller's own.
+// A TimeoutError reports that a timeout expired on the server. It does not match
+// [context.DeadlineExceeded], which indicates that the caller's own deadline has passed.
 type TimeoutError struct{ *ServerError }
 
 func (e *TimeoutError) Unwrap() error { return e.ServerError }
 
-// Timeout tells net.Error's question: yes.
+// Timeout returns true. It follows the convention of [net.Error].
 func (e *TimeoutError) Timeout() bool { return true }
 
-// UnsupportedError tells that this server does not do what was asked.
+// An UnsupportedError reports that the server does not support the request.
 type UnsupportedError struct{ *ServerError }
 
 func (e *UnsupportedError) Unwrap() error { return e.ServerError }
 
-// ScriptError tells that a script cannot be read, or failed.
+// A ScriptError reports that a script could not be parsed or failed while running.
 type ScriptError struct{ *ServerError }
 
 func (e *ScriptError) Unwrap() error { return e.ServerError }
 
-// QueryError tells that a query cannot be read, or lacks a parameter. The message has line and column.
+// A QueryError reports that a query could not be parsed or lacks a parameter. The message includes
+// the line and column.
 type QueryError struct{ *ServerError }
 
 func (e *QueryError) Unwrap() error { return e.ServerError }
 
-// IndexMissingError tells that a query names an index that is not there.
+// An IndexMissingError reports that a query refers to an index that does not exist.
 type IndexMissingError struct{ *ServerError }
 
 func (e *IndexMissingError) Unwrap() error { return e.ServerError }
 
-// KilledError tells that somebody has ended an operation.
+// A KilledError reports that an operation was canceled, for example by [Operation.Kill].
 type KilledError struct{ *ServerError }
 
 func (e *KilledError) Unwrap() error { return e.ServerError }
 
-// DocumentMissingError tells that something belongs to a document that is not there.
+// A DocumentMissingError reports that an attachment, counter or other document extension refers to
+// a document that does not exist.
 type DocumentMissingError struct{ *ServerError }
 
 func (e *DocumentMissingError) Unwrap() error { return e.ServerError }
 
-// AttachmentMissingError tells that an attachment that was to be copied or moved is not there.
+// An AttachmentMissingError reports that the attachment to copy or move does not exist.
 type AttachmentMissingError struct{ *ServerError }
 
 func (e *AttachmentMissingError) Unwrap() error { return e.ServerError }
 
-// OverflowError tells that a counter would have left the range of int64.
+// An OverflowError reports that an increment would overflow a counter, which is an int64.
 type OverflowError struct{ *ServerError }
 
 func (e *OverflowError) Unwrap() error { return e.ServerError }
 
-// AuthorizationError tells that the caller may not do this.
+// An AuthorizationError reports that the client is not authenticated, or lacks permission for the
+// request.
 type AuthorizationError struct{ *ServerError }
 
 func (e *AuthorizationError) Unwrap() error { return e.ServerError }
 
-// NodeFailure is why one node did not answer. Err is a *ServerError or one of the types that hold it, or an error of the
-// connection.
+// A NodeFailure records why one node could not serve a request. Err is a network error, a
+// [*ServerError], or an error that wraps one.
 type NodeFailure struct {
 	URL string
 	Err error
 }
 
-// NodesDownError tells that no node could serve a request. errors.As finds the reasons of each.
+// A NodesDownError reports that no node could serve a request. It wraps the error of each node, so
+// [errors.As] and [errors.Is] can match them.
 type NodesDownError struct {
-	Failures []NodeFailure // in the order they were asked
+	Failures []NodeFailure // in the order in which the nodes were tried
 }
 
 func (e *NodesDownError) Error() string {
@@ -148,7 +160,7 @@ func (e *NodesDownError) Error() string {
 	return b.String()
 }
 
-// Unwrap returns the reasons.
+// Unwrap returns the errors of the individual nodes.
 func (e *NodesDownError) Unwrap() []error {
 	reasons := make([]error, len(e.Failures))
 	for i, f := range e.Failures {
@@ -157,11 +169,15 @@ func (e *NodesDownError) Unwrap() []error {
 	return reasons
 }
 
-// UncertainError tells that a write was sent and its answer never came: it may have happened or not. No other node could
-// take it without the risk that it happens twice. Load what was written to find out, or see Session.SaveChanges for when a second call is safe.
+// An UncertainError reports that a write was sent but no response arrived, so the write may or may
+// not have been applied. It could not be retried on another node without the risk of applying it
+// twice.
+//
+// To find out what happened, load the data that was written. See [Session.SaveChanges] for the
+// cases in which saving again is safe.
 type UncertainError struct {
 	URL string
-	Err error // why there is no answer
+	Err error // the reason why there was no response
 }
 
 func (e *UncertainError) Error() string {
@@ -170,7 +186,7 @@ func (e *UncertainError) Error() string {
 
 func (e *UncertainError) Unwrap() error { return e.Err }
 
-// AnswerError tells that a node sent something that this client does not understand.
+// An AnswerError reports a response that the client could not understand.
 type AnswerError struct {
 	URL string
 	Err error
@@ -180,39 +196,41 @@ func (e *AnswerError) Error() string { return fmt.Sprintf("%s: answer: %v", e.UR
 
 func (e *AnswerError) Unwrap() error { return e.Err }
 
-// RequestLimitError tells that a session would have made more requests than it may.
+// A RequestLimitError reports that a request would exceed the session's limit. See
+// [Config.MaxRequests].
 type RequestLimitError struct{ Max int }
 
 func (e *RequestLimitError) Error() string {
 	return fmt.Sprintf("the session has made its %d requests: load several documents at once, include related ones, or raise MaxRequests", e.Max)
 }
 
-// UsageError tells of a call that makes no sense. Nothing was sent.
+// A UsageError reports an invalid call, such as one with a bad argument. No request was sent.
 type UsageError struct {
-	What string // the argument or state
-	Want string // what would do
+	What string // the offending argument or state
+	Want string // what is required instead
 }
 
 func (e *UsageError) Error() string { return e.What + ": " + e.Want }
 
-// TypeError tells that a document is in the session already as a value of another type.
+// A TypeError reports that the session already tracks a document as a value of a different Go type.
 type TypeError struct {
 	ID         string
-	Have, Want string // Go types
+	Have, Want string // names of the tracked type and of the requested type
 }
 
 func (e *TypeError) Error() string {
 	return fmt.Sprintf("document %q is in this session as %s, not as %s: use another session, or load it Untracked", e.ID, e.Have, e.Want)
 }
 
-// ContentError tells that a reader that was given could not be read to its end. Nothing was saved.
+// A ContentError reports that a reader supplied by the caller could not be read to its end. Nothing
+// was saved.
 type ContentError struct{ Err error }
 
 func (e *ContentError) Error() string { return "read the content: " + e.Err.Error() }
 
 func (e *ContentError) Unwrap() error { return e.Err }
 
-// DecodeError tells that a document does not fit into the Go type.
+// A DecodeError reports that a document could not be converted to or from its Go type.
 type DecodeError struct {
 	ID  string
 	Err error

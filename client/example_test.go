@@ -9,21 +9,22 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// Employee is stored in the collection Employees, because of its name.
+// Employee is stored in the collection Employees, which is derived from the name of the type.
 type Employee struct {
 	ID      string `json:"-" rookery:"id"`
 	Name    string
-	Manager string `json:",omitempty"` // id of another one
+	Manager string `json:",omitempty"` // ID of another employee
 }
 
-// check ends the example on an error; a program would return it.
+// check panics if err is not nil. A real program would return the error.
 func check(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
-// openShop opens a store of a node that lives in this process. A program gives the address of a real one.
+// openShop opens a store on an embedded node. A real program would usually call client.Open with
+// the URL of a server.
 func openShop(ctx context.Context) (store *client.Store, closeAll func()) {
 	node, err := rookery.Open(rookery.Options{})
 	check(err)
@@ -39,9 +40,9 @@ func Example() {
 
 	s := store.Session()
 	nancy := &Employee{Name: "Nancy"}
-	check(s.Store(ctx, nancy, "")) // she has her id from here on
+	check(s.Store(ctx, nancy, "")) // sets nancy.ID
 	check(s.Store(ctx, &Employee{Name: "Robert", Manager: nancy.ID}, ""))
-	check(s.SaveChanges(ctx)) // one transaction
+	check(s.SaveChanges(ctx)) // saves both in one transaction
 
 	s = store.Session()
 	robert, ok, err := client.Load[Employee](ctx, s, "employees/2-A", client.Include("Manager"))
@@ -49,7 +50,7 @@ func Example() {
 	if !ok {
 		panic("employees/2-A is not there")
 	}
-	manager, _, err := client.Load[Employee](ctx, s, robert.Manager) // came along: no request
+	manager, _, err := client.Load[Employee](ctx, s, robert.Manager) // included above, so no request is made
 	check(err)
 	fmt.Println(robert.Name, "works for", manager.Name, "-", s.Requests(), "request")
 
@@ -88,7 +89,8 @@ func ExampleQuery() {
 	// 3 <nil>
 }
 
-// Somebody else was faster: nothing is lost, and the error says what happened.
+// This example shows the error that a session gets when another session has written the same
+// document first. The other session's write is not lost.
 func ExampleConcurrencyError() {
 	ctx := context.Background()
 	store, closeAll := openShop(ctx)
@@ -103,8 +105,9 @@ func ExampleConcurrencyError() {
 	// Output: document employees/1 is not what the session saw
 }
 
-// Two doctors are on call, and one must stay. Each looks at both and changes only their own document, so optimistic concurrency alone would
-// let both go.
+// In this example, two doctors are on call, and at least one must remain on call. Each transaction
+// reads both documents but modifies only one, so optimistic concurrency alone would let both
+// doctors leave.
 func ExampleStore_Transact() {
 	type Doctor struct{ OnCall bool }
 	ctx := context.Background()
@@ -146,7 +149,7 @@ func ExampleStore_Transact() {
 	// somebody has to stay
 }
 
-// All reads of the session are of one state, whatever others do meanwhile.
+// All reads of a snapshot session see the same state, regardless of concurrent writes.
 func ExampleStore_SnapshotSession() {
 	ctx := context.Background()
 	store, closeAll := openShop(ctx)

@@ -18,8 +18,11 @@ import (
 // protocolVersion is the version of the wire protocol that this client speaks.
 const protocolVersion = "5.4.0"
 
-// do sends c to a node, and to the next one when that failed and sending again is safe. Errors are those of errors.go, or of
-// ctx.
+// do sends c to a node. If the node fails and repeating the request is safe, do tries the next one.
+// It returns one of the errors of errors.go, or ctx.Err().
+//
+// Every request of a Session or Store takes this path: do chooses a node (nodes.go), watchedAttempt
+// watches that node for silence (silence.go), and attempt consults the cache and sends the request.
 func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 	if s.tasks.isClosed() {
 		return nil, ErrClosed
@@ -30,11 +33,11 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 		}
 	}
 	var asked []string
-	var full error // of the first node that had no room
+	var full error // error from the first node whose disk was full
 	down := &NodesDownError{}
 	for {
 		if err := ctx.Err(); err != nil {
-			return nil, err // before anything is sent: a write is known not to have happened
+			return nil, err // checked before sending, so this attempt has written nothing
 		}
 		if c.write != nil && c.write.expired() {
 			return nil, c.write.doubt
@@ -56,7 +59,7 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 			return a, nil
 		}
 		if c.upload != nil && len(down.Failures) > 0 && is[*UsageError](err) {
-			return nil, down // the body was read for the node before, and cannot be sent again
+			return nil, down // the previous attempt consumed the body, which cannot be replayed
 		}
 		if s.movesFromFullDisk(c, err) {
 			s.nodeFailed(n)
@@ -68,7 +71,8 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 	}
 }
 
-// withBody runs send with the body of req where that is an upload. Nobody reads of it when withBody has returned.
+// roundTrip sends req with the store's HTTP client. If c has an upload, roundTrip uses it as the
+// request body, and guarantees that it is no longer read after roundTrip returns.
 func (s *Store) withBody(req *http.Request, c *call) (*http.Response, error) {
 	if c.noRedirect {
 		direct := *s.config.HTTPClient
@@ -88,19 +92,20 @@ func (s *Store) withBody(req *http.Request, c *call) (*http.Response, error) {
 	req.Header.Set("Content-Type", u.contentType)
 	resp, err := s.config.HTTPClient.Do(req)
 	if unread := body.giveBack(); err != nil && unread != nil {
-		return nil, &ContentError{unread} // the server has not got all of it, and does nothing
+		return nil, &ContentError{unread} // the server got an incomplete body, so it applies nothing
 	}
 	return resp, err
 }
 
-// judge decides what follows from a failed attempt: nil to ask the next node, else the error to give up with.
+// handleFailure handles a failed attempt to send c to n. It returns nil if the next node should be
+// tried, and otherwise the error for the caller.
 func (s *Store) judge(ctx context.Context, n node, c *call, err error) error {
 	status := 0
 	if e, ok := errors.AsType[*ServerError](err); ok {
 		status = e.Status
 	}
 	switch {
-	case status == http.StatusGone: // the database is not there any more: others know where it is
+	case status == http.StatusGone: // the database has moved away from this node
 		return s.refreshTopology(ctx)
 	case status == http.StatusTooEarly:
 		return nil
@@ -121,17 +126,20 @@ func (s *Store) judge(ctx context.Context, n node, c *call, err error) error {
 	return ctx.Err()
 }
 
-// movesFromFullDisk tells whether a node has refused c for lack of space, and another one can take it. A refused write has changed nothing, and a
-// command for the cluster has a request ID.
+// canRetryDiskFull reports whether a node rejected c for lack of disk space and c can be sent to
+// another node. The retry is safe because a rejected write has changed nothing, and a cluster
+// command has a request ID.
 func (s *Store) movesFromFullDisk(c *call, err error) bool {
 	e, ok := errors.AsType[*ServerError](err)
 	return ok && e.Class() == "DiskFullException" && c.node == "" && (c.upload == nil || c.upload.rewinds) && len(s.nodes.topology().nodes) > 1
 }
 
-// isCallers tells errors that came before anything was sent, or from the caller's own readers.
+// isCallerError reports whether err occurred before anything was sent, or came from a reader that
+// the caller supplied.
 func isCallers(err error) bool { return is[*UsageError](err) || is[*ContentError](err) }
 
-// nodeIsDown tells whether a status speaks of the node instead of the request.
+// nodeIsDown reports whether an HTTP status indicates a problem with the node rather than with the
+// request.
 func nodeIsDown(status int) bool {
 	switch status {
 	case http.StatusRequestTimeout, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
@@ -140,9 +148,10 @@ func nodeIsDown(status int) bool {
 	return false
 }
 
-// mayHaveArrived tells whether a request that failed so may have been carried out. A node that says 503 has refused it, one
-// that says 408 has not got all of it (RFC 9110, 15.5.9); of a proxy's 502 and 504, and of a connection that broke, nothing
-// is known.
+// mayHaveArrived reports whether a request that failed with the given status and error may have
+// been executed. Status 503 means that the node refused the request, and 408 that it did not
+// receive all of it (RFC 9110, section 15.5.9). After a 502 or 504 from a proxy, or a broken
+// connection, the outcome is unknown.
 func mayHaveArrived(status int, err error) bool {
 	if is[*loginError](err) {
 		return false
@@ -162,7 +171,8 @@ func is[E error](err error) bool {
 	return ok
 }
 
-// attempt sends c to one node. The answer has a status below 300, or 304 or 404 to a read.
+// attempt sends c to one node, using the cache if c is cacheable. The status of a returned response
+// is below 300, or, for a read, 304 or 404.
 func (s *Store) attempt(ctx context.Context, n node, c *call) (*answer, error) {
 	address := c.url(n)
 	req, err := s.newRequest(ctx, c, address)
@@ -234,20 +244,22 @@ func (s *Store) newRequest(ctx context.Context, c *call, address string) (*http.
 		req.Header.Set("Topology-Etag", `"`+strconv.FormatInt(s.nodes.topology().etag, 10)+`"`)
 	}
 	if c.effect == reads {
-		// To net/http: this may be sent again when a kept connection turns out to be closed. An empty list is not sent.
+		// This header allows net/http to retry the request if a reused connection turns out to be
+		// closed. A header with a nil value is not sent.
 		req.Header["Idempotency-Key"] = nil
 	}
 	return req, nil
 }
 
-// noteHeaders acts on what every answer may tell.
+// handleHeaders acts on the headers that any response may carry.
 func (s *Store) noteHeaders(h http.Header) {
 	if h.Get("Refresh-Topology") != "" {
 		s.refreshInBackground()
 	}
 }
 
-// read turns a response into an answer or a typed error, and closes it unless it is streamed.
+// readResponse converts resp to a response or a typed error. It closes the body unless the body is
+// returned as a stream.
 func (s *Store) read(c *call, n node, address string, resp *http.Response) (*answer, error) {
 	a := &answer{status: resp.StatusCode, header: resp.Header, url: address, node: n.url}
 	lookup := c.effect == reads && (a.status == http.StatusNotFound || a.status == http.StatusNotModified)
@@ -276,13 +288,14 @@ func (s *Store) read(c *call, n node, address string, resp *http.Response) (*ans
 	return a, nil
 }
 
-// saysWhy tells a 404 that is an error, such as of a route that a node does not have, from one that means: nothing there.
+// hasErrorClass reports whether body names an error class. That distinguishes a 404 that is an
+// error, such as for an unknown route, from a 404 that means that the item does not exist.
 func saysWhy(body []byte) bool {
 	e, ok := parseErrorBody(body)
 	return ok && e.class != ""
 }
 
-// trustedBytesMax is how much room is made on the word of a Content-Length alone.
+// preallocBytesMax limits the memory that is allocated up front based on Content-Length.
 const trustedBytesMax = 1 << 20
 
 // readAll reads at most limit+1 bytes of the body.

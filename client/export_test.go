@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// ForgetSnapshot makes the server end the snapshot of s, as when it expires.
+// ForgetSnapshot makes the server release the snapshot of s, as if it had expired.
 func ForgetSnapshot(ctx context.Context, s *Session) error {
 	_, err := s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: repeatable, snapshot: s.snapshot.token})
 	return err
 }
 
-// SetKeyClock replaces the clock by which an idle store renews its tokens.
+// SetKeyClock replaces the clock that s uses to renew its tokens. The store must be idle.
 func SetKeyClock(s *Store, now func() time.Time) { s.keys.now = now }

@@ -20,15 +20,15 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// fleet is a cluster without servers: an http.RoundTripper that plays nodes a, b, c. It runs under synctest, where nothing
-// waits for real time.
+// fakeCluster is an http.RoundTripper that simulates nodes with names such as a, b and c. Tests use
+// it under synctest, so they do not wait in real time.
 type fleet struct {
 	mu    sync.Mutex
-	log   []string                                               // what was asked, such as "a GET /docs"
-	etag  int                                                    // of the topology
-	nodes []string                                               // in the topology
-	play  map[string]func(*http.Request) outcome                 // by node; nil: it answers well
-	extra func(node string, req *http.Request, resp http.Header) // adds headers to answers
+	log   []string                                               // requests, such as "a GET /docs"
+	etag  int                                                    // topology etag
+	nodes []string                                               // nodes in the topology
+	play  map[string]func(*http.Request) outcome                 // by node; nil for a healthy node
+	extra func(node string, req *http.Request, resp http.Header) // adds headers to responses
 }
 
 func newFleet(nodes ...string) *fleet {
@@ -82,7 +82,7 @@ func (f *fleet) topologyLocked() string {
 	return fmt.Sprintf(`{"Etag":%d,"Nodes":[%s]}`, f.etag, strings.Join(list, ","))
 }
 
-// outcome is what becomes of a request: an error, or an answer.
+// outcome is the scripted result of a request: an error or a response.
 type outcome struct {
 	status int
 	body   string
@@ -99,7 +99,7 @@ func (f *fleet) set(node string, play func(*http.Request) outcome) {
 	f.play[node] = play
 }
 
-// take returns what was asked since the last time.
+// takeLog returns the requests made since the last call.
 func (f *fleet) take() []string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -135,7 +135,7 @@ func write(ctx context.Context, store *client.Store) error {
 	return errors.Join(s.Store(ctx, &user{}, "users/1"), s.SaveChanges(ctx))
 }
 
-// What happens when the first of two nodes fails in different ways, to a read and to a write.
+// The first of two nodes fails in various ways, during a read and during a write.
 func TestFailover_OnlyWhereItIsSafe(t *testing.T) {
 	const next, uncertain, fails = "next", "uncertain", "fails"
 	for name, c := range map[string]struct {
@@ -202,7 +202,7 @@ func TestFailover_AllNodesDown(t *testing.T) {
 	})
 }
 
-// A node that failed is left alone until its health check answers.
+// A failed node gets no requests until its health check succeeds.
 func TestHealth_FailedNodeComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet("a", "b")
@@ -263,7 +263,7 @@ func TestTopology_RefreshedWhenTheServerSaysSo(t *testing.T) {
 	})
 }
 
-// 410: the database has moved. The new topology says where to.
+// Status 410 means that the database has moved. The refreshed topology has its new node.
 func TestTopology_RefreshedWhenTheDatabaseHasGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet("a")
@@ -304,7 +304,7 @@ func TestReadBalance_RoundRobinOverSessions(t *testing.T) {
 	})
 }
 
-// Who asked for TLS is not sent to an address without it.
+// A client configured with HTTPS URLs does not use nodes that have plain HTTP URLs.
 func TestTopology_DoesNotLeaveTLS(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet("a")
@@ -358,7 +358,7 @@ func TestAnswers_ThatMakeNoSense(t *testing.T) {
 		if e := typed[*client.ServerError](t, read(t.Context(), store)); e.Message != "<html>Bad things" || e.Status != 500 {
 			t.Errorf("error %+v", e)
 		}
-		// a stream that breaks off is told from one that ends
+		// A truncated stream is distinguished from a complete one.
 		for _, body := range []string{`{"Results":[{"Name":"Ada"}`, `{"Results":[{"Name":"Ada"}],"TotalResults"`, `{"Results":[{"Name":"Ada"}]`} {
 			f.set("a", func(*http.Request) outcome { return outcome{status: 200, body: body} })
 			rows, err := client.All(client.Stream[user](t.Context(), store.Session(), "from Users"))
@@ -371,7 +371,7 @@ func TestAnswers_ThatMakeNoSense(t *testing.T) {
 	})
 }
 
-// Each class that the server names has its type, and all are *ServerError too.
+// Each error class of the server maps to its own type, and each type wraps a *ServerError.
 func TestErrors_HaveTypes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet("a")

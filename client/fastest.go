@@ -6,16 +6,17 @@ import (
 	"time"
 )
 
-// speedTest is the result of the last race between the members.
+// speedTest holds the result of the last latency test of the member nodes.
 type speedTest struct {
-	mu      sync.Mutex // guards what follows
-	winner  string     // its URL; empty before the first race, or if nobody answered
+	mu      sync.Mutex // guards the fields below
+	winner  string     // URL of the fastest node; empty before the first test or if none responded
 	at      time.Time
-	version int // of the nodes that took part
+	version int // nodes.version when the test started
 	running bool
 }
 
-// fastestNode returns the member that won the last race. It starts a new one in the background if that is old, or if nodes have come or gone.
+// fastestNode returns the URL of the member that was fastest in the last test. It starts a new test
+// in the background if the result is old or the set of healthy nodes has changed.
 func (s *Store) fastestNode() string {
 	version, t := s.nodes.version(), &s.speed
 	t.mu.Lock()
@@ -31,7 +32,8 @@ func (s *Store) fastestNode() string {
 	return t.winner
 }
 
-// race returns the member with the quickest health check. The best of several counts, since the first may have to connect.
+// runSpeedTest returns the URL of the member with the fastest health check. It takes the best of
+// several checks for each node, because the first may include connection setup.
 func (s *Store) race(ctx context.Context) (winner string) {
 	ctx, cancel := context.WithTimeout(ctx, speedTestMax)
 	defer cancel()

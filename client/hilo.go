@@ -9,16 +9,20 @@ import (
 	"strconv"
 )
 
-// hilo makes the ids of one prefix out of ranges of numbers that the server gives to this store alone.
+// hilo generates the document IDs for one prefix, using ranges of numbers that the server reserves
+// for this store (the HiLo algorithm).
 //
-// Ranges grow when they are used up quickly: the server sees how long the last one lasted.
+// Each request for a range includes the size and time of the previous one, so that the server can
+// hand out larger ranges when they are used up quickly.
 type hilo struct {
-	turn chan struct{} // capacity 1: who has put something in may use what follows, also while waiting for the server
+	// sem is a semaphore of capacity 1 that guards the fields below. It stays held during requests
+	// to the server.
+	turn chan struct{}
 	hiloRange
-	last int64 // the last number given out; High when the range is used up
+	last int64 // last number used; equal to High when the range is exhausted
 }
 
-// hiloRange is the answer of GET /hilo/next.
+// hiloRange is the response to GET /hilo/next.
 type hiloRange struct {
 	Prefix      string
 	Low, High   int64
@@ -27,7 +31,7 @@ type hiloRange struct {
 	LastRangeAt string
 }
 
-// nextID makes an id for a document of collection.
+// nextID generates an ID for a document of collection.
 func (s *Store) nextID(ctx context.Context, collection string) (string, error) {
 	h := s.hiloOf(s.config.Conventions.IDPrefix(collection))
 	select {
@@ -56,7 +60,8 @@ func (s *Store) hiloOf(prefix string) *hilo {
 	return h
 }
 
-// nextRange asks for the next range. Asking twice does no harm but a gap.
+// nextRange fetches the next range into h. Repeating the request is harmless; it only leaves a gap
+// in the numbers.
 func (s *Store) nextRange(ctx context.Context, prefix string, h *hilo) error {
 	a, err := s.do(ctx, &call{
 		method: http.MethodGet, path: "/hilo/next", effect: repeatable,
@@ -79,7 +84,8 @@ func (s *Store) nextRange(ctx context.Context, prefix string, h *hilo) error {
 	return nil
 }
 
-// returnIDs gives the unused ends of all ranges back. It waits for whoever is making an id.
+// releaseRanges returns the unused part of each range to the server. It waits for running calls of
+// nextID.
 func (s *Store) returnIDs(ctx context.Context) error {
 	s.hiloMu.Lock()
 	all := s.hilo

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// Many goroutines and two stores never get the same id.
+// Concurrent goroutines on two stores never get the same ID.
 func TestHiLo_IdsAreUnique(t *testing.T) {
 	node := rookerytest.Node(t)
 	stores := []*client.Store{rookerytest.Open(t, node, client.Config{}), rookerytest.Open(t, node, client.Config{})}
@@ -41,7 +41,7 @@ func TestHiLo_IdsAreUnique(t *testing.T) {
 	}
 }
 
-// What was not used is given back when the store closes, so that the next one goes on without a gap.
+// Close returns the unused part of the range, so the next store continues without a gap.
 func TestHiLo_CloseReturnsTheRest(t *testing.T) {
 	node := rookerytest.Node(t)
 	for i := 1; i <= 3; i++ {

@@ -7,30 +7,37 @@ import (
 	"net/url"
 )
 
-// Index is the definition of an index: what it knows of each document and, with Reduce, what it keeps for each group of them.
+// An Index is an index definition. Maps select the fields to index from each document. The optional
+// Reduce aggregates the results of the maps by group.
 //
-// The texts are C# queries, as in the documentation of RavenDB, or JavaScript:
+// Maps and Reduce are written in JavaScript, or as C# LINQ queries like those in the RavenDB
+// documentation:
 //
-//	Maps:   []string{"from o in docs.Orders select new { o.Company, Count = 1, o.Total }"},
-//	Reduce: "from r in results group r by r.Company into g select new { Company = g.Key, Count = g.Sum(x => x.Count), Total = g.Sum(x => x.Total) }",
+//	Maps: []string{"from o in docs.Orders select new { o.Company, Count = 1, o.Total }"},
+//	Reduce: `from r in results group r by r.Company into g
+//		select new { Company = g.Key, Count = g.Sum(x => x.Count), Total = g.Sum(x => x.Total) }`,
 type Index struct {
 	Name   string
 	Maps   []string
 	Reduce string                `json:",omitempty"`
 	Fields map[string]IndexField `json:",omitempty"`
-	// OutputReduceToCollection has each result stored as a document of this collection as well.
+	// OutputReduceToCollection optionally names a collection in which each reduce result is also
+	// stored as a document.
 	OutputReduceToCollection string `json:",omitempty"`
 }
 
-// IndexField says how a field is indexed. The zero value compares texts without regard to letters' case.
+// IndexField specifies how a field is indexed. With the zero value, strings are compared
+// case-insensitively.
 type IndexField struct {
-	Indexing string `json:",omitempty"` // Search for full text, Exact, No
+	Indexing string `json:",omitempty"` // "Search" for full-text search, "Exact" or "No"
 	Analyzer string `json:",omitempty"`
-	Storage  string `json:",omitempty"` // Yes: the value can be read without the document
+	Storage  string `json:",omitempty"` // "Yes" makes the value readable without the document
 }
 
-// PutIndexes creates indexes, or changes those that are there by their names. When it returns, they are being built; a query waits for that with WaitForNonStale.
-// While a changed index is built, the old one answers.
+// PutIndexes creates the given indexes, replacing existing indexes with the same names.
+//
+// It does not wait for the indexes to be built; a query can do so with [WaitForNonStale]. While a
+// changed index is being built, its old version continues to serve queries.
 func (s *Store) PutIndexes(ctx context.Context, indexes ...Index) error {
 	body, err := json.Marshal(struct{ Indexes []Index }{indexes})
 	if err != nil {

@@ -12,37 +12,41 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-// Item is one document of a batch. It stays valid after the handler returns.
+// An Item is one document of a [Batch]. It remains valid after the handler returns.
 type Item[T any] struct {
 	ID, ChangeVector string
-	// Doc is the document or its projection. It is nil if the item has an Err, or is Deleted and no RevisionPair.
+	// Doc is the document, or its projection. It is nil if Err is set. It is also nil if Deleted is
+	// true, unless the item is a RevisionPair.
 	Doc *T
-	// Deleted marks a document that was deleted or has left the collection. Only subscriptions with Deletes have such items.
+	// Deleted reports that the document was deleted or has left the collection. Such items are
+	// delivered only if Subscription.Deletes is set.
 	Deleted bool
-	// Err is a *ScriptError if the subscription's query failed on the document, or a *DecodeError if the document does not fit T. The item is acknowledged
-	// like any other unless you call Fail.
+	// Err is a *ScriptError if the subscription's query failed on the document, or a *DecodeError
+	// if the document could not be decoded into T. An item with an error is acknowledged like any
+	// other unless the handler calls Fail.
 	Err error
-	// Try counts the deliveries, from 1.
+	// Try is the number of this delivery attempt, starting at 1.
 	Try int
-	// JSON is the item as it came, with its @metadata.
+	// JSON is the item as the server sent it, including its @metadata.
 	JSON json.RawMessage
 
-	stored  bool // it is a document as it is stored, which a session can track
+	stored  bool // the item is a stored document, not a projection or a revision
 	failure *failure
 }
 
-// failure is an entry of an acknowledgement.
+// failure is the entry for a failed item in an acknowledgement.
 type failure struct {
 	ID         string `json:"Id"`
 	Error      string
 	RetryAfter span `json:",omitempty"`
 }
 
-// Fail marks the item as failed, while the rest of its batch is acknowledged. The server delivers it again after the subscription's retry pause, or makes it
-// a dead letter.
+// Fail marks the item as failed; the rest of its batch is still acknowledged. The server delivers
+// the item again after the subscription's retry delay, or makes it a dead letter if no retries are
+// left.
 func (i *Item[T]) Fail(reason error) { i.RetryAfter(0, reason) }
 
-// RetryAfter is Fail with a pause of its own.
+// RetryAfter is like [Item.Fail] but specifies the delay before the next delivery.
 func (i *Item[T]) RetryAfter(pause time.Duration, reason error) {
 	text := "the worker failed the document"
 	if reason != nil {
@@ -51,13 +55,17 @@ func (i *Item[T]) RetryAfter(pause time.Duration, reason error) {
 	i.failure = &failure{i.ID, text[:min(len(text), failureBytesMax)], span(max(pause, 0))}
 }
 
-// Metadata decodes the item's @metadata.
+// Metadata decodes and returns the item's metadata.
 func (i *Item[T]) Metadata() (Metadata, error) {
 	d, err := parseDocument(i.JSON)
 	return d.metadata, err
 }
 
-// RevisionPair is the T of a subscription to revisions: from Users (Revisions = true). Previous is nil for the first revision, and Current for a delete.
+// RevisionPair is the item type to use for a subscription to revisions, such as
+//
+//	from Users (Revisions = true)
+//
+// Previous is nil for the first revision of a document, and Current is nil for a deletion.
 type RevisionPair[T any] struct{ Previous, Current *T }
 
 func (p *RevisionPair[T]) setIDs(c Conventions, id string) error {
@@ -72,17 +80,17 @@ func (p *RevisionPair[T]) setIDs(c Conventions, id string) error {
 	return nil
 }
 
-// rawItem is an item that is scanned, and not decoded.
+// A rawItem is an item that has been scanned but not yet decoded.
 type rawItem struct {
 	text               []byte
-	metaBegin, metaEnd int // the member @metadata in text, with one of its commas
+	metaBegin, metaEnd int // range of the @metadata property in text, including one adjacent comma
 
 	id, changeVector, exception string
 	try                         int
 	deleted, projection, pair   bool
 }
 
-// scan reads the object that comes next in line.
+// scan reads the next object from s, which is scanning line.
 func (r *rawItem) scan(s *jsonedit.Scanner, line []byte) {
 	s.Enter()
 	if s.Err() != nil {
@@ -99,7 +107,8 @@ func (r *rawItem) scan(s *jsonedit.Scanner, line []byte) {
 		case metaKey:
 			r.scanMetadata(s)
 			r.metaBegin, r.metaEnd = before-begin, s.Off()-begin
-			if rest := bytes.TrimLeft(line[s.Off():], " \t\r\n"); before == begin+1 && len(rest) > 0 && rest[0] == ',' { // the first member has its comma behind it
+			// the first property has its comma after it
+			if rest := bytes.TrimLeft(line[s.Off():], " \t\r\n"); before == begin+1 && len(rest) > 0 && rest[0] == ',' {
 				r.metaEnd = len(line) - len(rest) + 1 - begin
 			}
 			continue
@@ -132,7 +141,8 @@ func (r *rawItem) scanMetadata(s *jsonedit.Scanner) {
 
 var errItemWithoutID = errors.New("an item has no @id")
 
-// parseTried reads a result of /subscriptions/try: an item, or the error of a document.
+// parseDryRunResult parses one result of /subscriptions/try, which is either an item or the error
+// for a document.
 func (r *rawItem) parseTried(text []byte) error {
 	s := jsonedit.Scan(text)
 	if r.scan(&s, text); s.Err() != nil || r.id != "" {
@@ -146,12 +156,13 @@ func (r *rawItem) parseTried(text []byte) error {
 	return nil
 }
 
-// appendContent appends the item without its @metadata.
+// appendContent appends the item's JSON to dst, without its @metadata.
 func (r *rawItem) appendContent(dst []byte) []byte {
 	return append(append(dst, r.text[:r.metaBegin]...), r.text[r.metaEnd:]...)
 }
 
-// decodeItems decodes a batch. Decoding is the slowest step of a worker and the server waits for it, so a large batch uses all processors.
+// decodeItems decodes the items of a batch. Decoding is the slowest step of a worker, and the
+// server waits for it, so a large batch is decoded on all CPUs.
 func decodeItems[T any](s *Store, raw []rawItem) []*Item[T] {
 	items, pointers := make([]Item[T], len(raw)), make([]*Item[T], len(raw))
 	parts := max(1, min(runtime.GOMAXPROCS(0), len(raw)/decodeCountMin))
@@ -171,7 +182,7 @@ func decodeItems[T any](s *Store, raw []rawItem) []*Item[T] {
 	return pointers
 }
 
-// fill decodes r, and returns scratch for the next item.
+// decode fills i from r. It returns the scratch buffer for reuse with the next item.
 func (i *Item[T]) fill(s *Store, r *rawItem, scratch []byte) []byte {
 	*i = Item[T]{ID: r.id, ChangeVector: r.changeVector, Deleted: r.deleted, Try: max(r.try, 1), JSON: r.text}
 	if r.exception != "" {

@@ -13,17 +13,22 @@ import (
 	"github.com/rookerydb/rookery/client/internal/login"
 )
 
-// KeyTransport is an http.RoundTripper that authenticates requests with an API key, for the routes that a Store has no method for. It logs in at each
-// server before the first request, and renews its tokens. It is safe for concurrent use.
+// KeyTransport is an [http.RoundTripper] that authenticates requests with an API key. Use it to
+// call routes of the HTTP API for which [Store] has no method.
+//
+// It logs in to each server before its first request to that server, and renews its tokens
+// automatically. A KeyTransport is safe for concurrent use by multiple goroutines.
 type KeyTransport struct {
 	do     sender
 	now    func() time.Time
-	tokens atomic.Pointer[tokens] // of the key in use
+	tokens atomic.Pointer[tokens] // tokens for the current key
 }
 
 type sender func(*http.Request) (*http.Response, error)
 
-// NewKeyTransport returns a transport that sends its requests through base; nil means http.DefaultTransport. A malformed key is a *UsageError.
+// NewKeyTransport returns a KeyTransport that authenticates with key and sends its requests through
+// base. If base is nil, [http.DefaultTransport] is used. If the key is malformed, the error is a
+// [*UsageError].
 func NewKeyTransport(key string, base http.RoundTripper) (*KeyTransport, error) {
 	if base == nil {
 		base = http.DefaultTransport
@@ -32,7 +37,8 @@ func NewKeyTransport(key string, base http.RoundTripper) (*KeyTransport, error) 
 }
 
 func newKeyTransport(key string, do sender) (*KeyTransport, error) {
-	// The wall clock also runs while the machine sleeps.
+	// Round(0) strips the monotonic reading. Unlike the monotonic clock, the wall clock advances
+	// while the machine is suspended.
 	t := &KeyTransport{do: do, now: func() time.Time { return time.Now().Round(0) }}
 	if err := t.UseKey(key); err != nil {
 		return nil, err
@@ -40,7 +46,8 @@ func newKeyTransport(key string, do sender) (*KeyTransport, error) {
 	return t, nil
 }
 
-// UseKey switches to another key for all further requests. A malformed key is a *UsageError, and changes nothing.
+// UseKey replaces the API key for all subsequent requests. If the new key is malformed, UseKey
+// returns a [*UsageError] and keeps the old one.
 func (t *KeyTransport) UseKey(text string) error {
 	key, ok := login.ParseKey(strings.TrimSpace(text))
 	if !ok {
@@ -50,7 +57,8 @@ func (t *KeyTransport) UseKey(text string) error {
 	return nil
 }
 
-// UseKey replaces Config.Key while the store is in use. Revoke the old key afterwards, and no request is refused.
+// UseKey replaces the API key given in [Config.Key] while the store is in use. To rotate keys
+// without any request being rejected, call UseKey first and revoke the old key afterwards.
 func (s *Store) UseKey(key string) error {
 	if s.keys == nil {
 		return &UsageError{"the store has no API key to replace", "open it with Config.Key"}
@@ -58,7 +66,8 @@ func (s *Store) UseKey(key string) error {
 	return s.keys.UseKey(key)
 }
 
-// Token returns a value for the header "Authorization: Bearer", from the server at address. All nodes of its cluster accept it.
+// Token returns a token from the server at address, logging in if necessary. The token is meant for
+// an "Authorization: Bearer" header, and all nodes of that server's cluster accept it.
 func (t *KeyTransport) Token(ctx context.Context, address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
@@ -67,16 +76,18 @@ func (t *KeyTransport) Token(ctx context.Context, address string) (string, error
 	return t.token(ctx, u, "")
 }
 
-// RoundTrip implements http.RoundTripper.
+// RoundTrip sends req with a token. If the server rejects the token, RoundTrip logs in again and
+// repeats the request, provided that its body is empty or can be recreated with GetBody.
 func (t *KeyTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := t.send(req, t.do, req.Body == nil || req.Body == http.NoBody || req.GetBody != nil)
 	if is[*loginError](err) && req.Body != nil {
-		_ = req.Body.Close() // as the interface asks
+		_ = req.Body.Close() // RoundTrip must always close the body
 	}
 	return resp, err
 }
 
-// token returns a token other than refused, which may be empty.
+// token returns a token for the origin of u. If refused is not empty, it is a token that the server
+// has rejected and that must be replaced.
 func (t *KeyTransport) token(ctx context.Context, u *url.URL, refused string) (string, error) {
 	for {
 		current := t.tokens.Load()
@@ -84,13 +95,14 @@ func (t *KeyTransport) token(ctx context.Context, u *url.URL, refused string) (s
 		if err == nil {
 			return token, nil
 		}
-		if t.tokens.Load() == current { // else the key was replaced, and perhaps revoked, meanwhile
+		if t.tokens.Load() == current { // otherwise the key was replaced, and perhaps revoked, during the login
 			return "", &loginError{err}
 		}
 	}
 }
 
-// send sends req with a token. A request whose token is refused was not carried out, so it is sent again with a new one if its body allows that.
+// send sends req with a token. A request with a rejected token has not been executed, so send
+// repeats it with a new token if canResend is true.
 func (t *KeyTransport) send(req *http.Request, do sender, repeatable bool) (*http.Response, error) {
 	refused := ""
 	for attempt := 1; ; attempt++ {
@@ -117,26 +129,29 @@ func (t *KeyTransport) send(req *http.Request, do sender, repeatable bool) (*htt
 	}
 }
 
-// refusesToken tells whether a response asks for a new login. Its body can still be read, and need not be closed then.
+// isTokenRejected reports whether resp calls for a new login. If it reads the body, it replaces it
+// with an in-memory copy, which does not need to be closed.
 func refusesToken(resp *http.Response) bool {
 	if resp.StatusCode != http.StatusForbidden {
 		return false
 	}
-	text, _ := readAll(resp, errorBytesMax) // what is missing of it is missing from the message
+	text, _ := readAll(resp, errorBytesMax) // a read error only truncates the message
 	_ = resp.Body.Close()
 	resp.Body = io.NopCloser(bytes.NewReader(text))
 	body, _ := parseErrorBody(text)
-	return strings.HasSuffix(body.class, ".AuthenticationException") || resp.Request != nil && resp.Request.Method == http.MethodHead // that has no body to say why
+	// a HEAD response has no body that gives the reason
+	return strings.HasSuffix(body.class, ".AuthenticationException") || resp.Request != nil && resp.Request.Method == http.MethodHead
 }
 
-// loginError marks a failure before the request itself was sent.
+// loginError wraps a failure to log in. The request itself has not been sent.
 type loginError struct{ err error }
 
 func (e *loginError) Error() string { return "log in with the API key: " + e.err.Error() }
 
 func (e *loginError) Unwrap() error { return e.err }
 
-// send sends the request of c, with a token if the store has a key. A probe must not wait for a login, and needs none.
+// send sends req, the request for c, with a token if the store has an API key. Probes are sent
+// without one: they need no token, and must not wait for a login.
 func (s *Store) send(req *http.Request, c *call) (*http.Response, error) {
 	if s.keys == nil || c.probe {
 		return s.withBody(req, c)

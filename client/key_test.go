@@ -20,14 +20,15 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// fronts is an http.RoundTripper that shows one secured node as the nodes a and b, and lets a test step in between.
+// interceptor is an http.RoundTripper that presents one secured node as the two nodes a and b, and
+// lets a test intercept the requests.
 type fronts struct {
 	node *nodetest.Node
 	real *http.Transport
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	log    []string
-	wire   bytes.Buffer // all requests, as a listener sees them without TLS
+	wire   bytes.Buffer // all requests, as an eavesdropper would see them without TLS
 	meddle func(*http.Request) (*http.Response, error)
 }
 
@@ -47,7 +48,7 @@ func (f *fronts) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.URL.Path == "/topology" {
 		return reply(200, strings.ReplaceAll(newFleet("a", "b").topologyLocked(), "http:", "https:")), nil
 	}
-	req.Header.Del("Topology-Etag") // the node would ask for a refresh
+	req.Header.Del("Topology-Etag") // otherwise the node would request a topology refresh
 	req.URL.Scheme, req.URL.Host = "https", strings.TrimPrefix(f.node.URL, "https://")
 	return f.real.RoundTrip(req)
 }
@@ -58,7 +59,8 @@ func (f *fronts) set(meddle func(*http.Request) (*http.Response, error)) {
 	f.meddle = meddle
 }
 
-// want checks the requests since the last time, without the health checks that run in the background.
+// want checks the requests made since the last call, ignoring background health checks. The pattern
+// "*" matches any requests.
 func (f *fronts) want(t *testing.T, requests string) {
 	t.Helper()
 	f.mu.Lock()
@@ -97,7 +99,7 @@ func (f *fronts) openWithClock(t *testing.T) (*client.Store, func(time.Duration)
 	return store, func(d time.Duration) { ahead.Add(int64(d)) }
 }
 
-// underLoad runs step between reads and writes, none of which may fail.
+// underLoad calls step repeatedly during concurrent reads and writes, none of which may fail.
 func underLoad(t *testing.T, store *client.Store, step func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -134,7 +136,7 @@ func overwrite(ctx context.Context, store *client.Store) error {
 	return s.SaveChanges(ctx)
 }
 
-// The cases share a node, as its first start takes long.
+// The subtests share a node, because starting a secured node is slow.
 func TestKey(t *testing.T) {
 	t.Parallel()
 	n := nodetest.Start(t, t.TempDir(), "--Security.AllowedHosts=a;b", "--RunInMemory=true")
@@ -164,7 +166,7 @@ func keyRoundTrips(t *testing.T, f *fronts) { //nolint:thelper // a test
 	must(t, read(t.Context(), store))
 	f.want(t, "a /login, a /docs")
 
-	// As after a restart, the node does not have the key that the client knows.
+	// Simulate a restart, after which the node no longer has the public key that the client knows.
 	pass(time.Hour)
 	f.set(func(req *http.Request) (*http.Response, error) {
 		f.set(nil)
@@ -182,7 +184,7 @@ func keyRoundTrips(t *testing.T, f *fronts) { //nolint:thelper // a test
 		return nil, nil
 	})
 	must(t, read(t.Context(), store))
-	f.want(t, "a /login, a /docs") // the old token is still good
+	f.want(t, "a /login, a /docs") // the old token is still valid
 }
 
 func keyRefusedToken(t *testing.T, f *fronts) { //nolint:thelper // a test
@@ -226,7 +228,7 @@ func keyRotation(t *testing.T, f *fronts) { //nolint:thelper // a test
 		revokeOld()
 		revokeOld = rotate()
 	})
-	for _, path := range []string{"/bulk_docs", "/login"} { // the key is revoked while a request is on its way
+	for _, path := range []string{"/bulk_docs", "/login"} { // revoke the key while a request is in flight
 		f.set(func(req *http.Request) (*http.Response, error) {
 			if strings.HasSuffix(req.URL.Path, path) {
 				f.set(nil)
@@ -253,7 +255,8 @@ func keyFailover(t *testing.T, f *fronts) { //nolint:thelper // a test
 		}
 		return nil, nil
 	})
-	must(t, overwrite(t.Context(), store)) // it has no write ID, and moves only because it was never sent
+	// without a write ID, the write fails over only because it was never sent
+	must(t, overwrite(t.Context(), store))
 	if log := func() string { f.mu.Lock(); defer f.mu.Unlock(); return fmt.Sprint(f.log) }(); !strings.Contains(log, "b /bulk_docs") {
 		t.Errorf("requests: %s", log)
 	}
@@ -289,7 +292,7 @@ func keyStreams(t *testing.T, f *fronts) { //nolint:thelper // a test
 	must(t, insert.Store(t.Context(), &user{}, "users/2"))
 	must(t, insert.Close())
 	if testing.Short() {
-		return // the rest waits for the server's next check
+		return // the rest waits for the server's periodic check for revoked keys
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

@@ -8,27 +8,28 @@ import (
 	"net/http"
 )
 
-// LazyBatch gathers loads and queries and sends them as one request.
+// A LazyBatch collects loads and queries and sends them in a single request. Create one with
+// [Session.Lazily], add to it with [LazyLoad] and [LazyQuery], and then call [LazyBatch.Send].
 type LazyBatch struct {
 	session *Session
 	waiting []*lazyCall
 }
 
-// lazyCall is one request of a batch, and what to do with its answer.
+// A lazyCall is one request of a LazyBatch, with the function that handles its response.
 type lazyCall struct {
-	call *call               // nil when the session has it all
-	take func(*answer) error // given nil then
+	call *call               // nil if the session already has all the documents
+	take func(*answer) error // called with nil if call is nil
 	done bool
 	err  error
 }
 
-// Lazy is a result that is there once its batch was sent.
+// A Lazy is a result that becomes available when its [LazyBatch] has been sent.
 type Lazy[T any] struct {
 	call  *lazyCall
 	value T
 }
 
-// Value is the result. Before LazyBatch.Send it is a *UsageError.
+// Value returns the result. It returns a [*UsageError] if it is called before [LazyBatch.Send].
 func (l *Lazy[T]) Value() (T, error) {
 	if !l.call.done {
 		return l.value, &UsageError{"a lazy value", "Send its batch first"}
@@ -36,10 +37,10 @@ func (l *Lazy[T]) Value() (T, error) {
 	return l.value, l.call.err
 }
 
-// Lazily begins a batch.
+// Lazily returns a new, empty [LazyBatch] for the session.
 func (s *Session) Lazily() *LazyBatch { return &LazyBatch{session: s} }
 
-// LazyLoad adds LoadMany to the batch.
+// LazyLoad adds a load to b. Its result is the same as the result of [LoadMany].
 func LazyLoad[T any](b *LazyBatch, ids []string, options ...LoadOption) *Lazy[map[string]*T] {
 	s := b.session
 	settings := s.loadSettings(options)
@@ -67,7 +68,7 @@ func LazyLoad[T any](b *LazyBatch, ids []string, options ...LoadOption) *Lazy[ma
 	return l
 }
 
-// LazyQuery adds a query to the batch.
+// LazyQuery adds a query to b. Its result holds the values that [Query] would yield.
 func LazyQuery[T any](b *LazyBatch, rql string, options ...QueryOption) *Lazy[[]*T] {
 	s := b.session
 	settings := s.querySettings(rql, options)
@@ -95,7 +96,7 @@ func LazyQuery[T any](b *LazyBatch, rql string, options ...QueryOption) *Lazy[[]
 	return l
 }
 
-// lazyRequest is one entry of the body of POST /multi_get.
+// lazyRequest is one entry in the body of POST /multi_get.
 type lazyRequest struct {
 	URL     string `json:"Url"`
 	Query   string
@@ -104,8 +105,10 @@ type lazyRequest struct {
 	Content json.RawMessage `json:",omitempty"`
 }
 
-// Send sends all that was added since the last Send as one request. Its error is of the request as a whole; those of single loads
-// and queries come from their Value. When it fails it may be called again.
+// Send sends all loads and queries added since the last call in a single request.
+//
+// Send returns an error only if the request as a whole fails; it may then be called again. The
+// errors of individual loads and queries are returned by their [Lazy.Value] methods.
 func (b *LazyBatch) Send(ctx context.Context) error {
 	var sent []*lazyCall
 	for _, l := range b.waiting {
@@ -122,14 +125,14 @@ func (b *LazyBatch) Send(ctx context.Context) error {
 	}
 	for _, l := range b.waiting {
 		if !l.done {
-			l.done, l.err = true, l.take(nil) // the session had it all
+			l.done, l.err = true, l.take(nil) // no request was needed
 		}
 	}
 	b.waiting = nil
 	return nil
 }
 
-// lazyAnswer is one entry of the answer of POST /multi_get.
+// lazyResponse is one entry in the response to POST /multi_get.
 type lazyAnswer struct {
 	Result     json.RawMessage
 	StatusCode int
@@ -145,7 +148,7 @@ func (l *lazyCall) finish(a lazyAnswer) {
 	l.err = l.take(&answer{status: a.StatusCode, body: a.Result, url: a.url})
 }
 
-// multiGet sends calls as one request. Without any there is none.
+// multiGet sends calls in a single request. It sends nothing if calls is empty.
 func (s *Session) multiGet(ctx context.Context, calls []*lazyCall) ([]lazyAnswer, error) {
 	if len(calls) == 0 {
 		return nil, nil

@@ -3,63 +3,74 @@ package client
 import "time"
 
 const (
-	// requestsPerSessionMax is how many requests a session may make unless Config says otherwise. More are nearly always a
-	// load inside a loop, which LoadMany or Include would do with one.
+	// requestsPerSessionMax is the default for Config.MaxRequests. A session that needs more is
+	// nearly always loading documents in a loop, which LoadMany or Include would do in one request.
 	requestsPerSessionMax = 30
 
-	// answerBytesMax bounds an answer that is read whole. The server takes bodies up to 512 MiB; what is larger must be streamed.
+	// responseBytesMax limits a response that is read into memory. The server accepts bodies of up
+	// to 512 MiB. Larger results must be streamed.
 	answerBytesMax = 1 << 30
 
-	// errorBytesMax bounds how much of an error's body is read.
+	// errorBytesMax limits how much of an error response is read.
 	errorBytesMax = 1 << 20
 
-	// cacheBytesDefault is the size of the response cache: room for thousands of documents, small on a small machine.
+	// cacheBytesDefault is the default size of the response cache. It holds thousands of documents,
+	// and is modest even on a small machine.
 	cacheBytesDefault = 32 << 20
 
-	// idsInURLBytesMax is the sum of the lengths of ids that still go into a URL; longer lists are posted. Servers and proxies
-	// refuse URLs of 8 KiB, and ids may grow threefold by escaping.
+	// idsInURLBytesMax limits the total length of the IDs that are sent in a URL; longer lists are
+	// sent in a POST body. Servers and proxies reject URLs of 8 KiB, and escaping can triple the
+	// length of an ID.
 	idsInURLBytesMax = 1024
 
-	// idBytesMax is the longest id that servers take.
+	// idBytesMax is the length of the longest ID that the server accepts.
 	idBytesMax = 512
 
-	// lazyCountMax is how many requests servers take in one multi_get.
+	// lazyCountMax is the number of requests that the server accepts in one multi_get.
 	lazyCountMax = 1024
 
-	// topologyTimeout bounds the request for the topology to one node.
+	// topologyTimeout limits the duration of a topology request to one node.
 	topologyTimeout = 15 * time.Second
 
-	// A failed node is asked for its health after healthCheckFirst, then with twice the pause each time up to
-	// healthCheckLast: soon enough that a restart is hardly noticed, rarely enough for a node that stays away.
+	// The health of a failed node is first checked after healthCheckDelayMin. The delay then
+	// doubles up to healthCheckDelayMax, so that a restart is noticed quickly but a node that stays
+	// down is not flooded.
 	healthCheckFirst   = 100 * time.Millisecond
 	healthCheckLast    = 5 * time.Second
 	healthCheckTimeout = 5 * time.Second
 
-	// failoverTimeoutDefault keeps the pause after the loss of a host below a second. A false alarm costs one retry.
+	// failoverTimeoutDefault keeps the interruption after the loss of a host under one second. A
+	// false alarm costs one retry.
 	failoverTimeoutDefault = 600 * time.Millisecond
 
-	// retryWindow is how long a write may be sent again under its ID: half of the time for which servers keep its receipt.
+	// retryWindow is how long a write may be retried with the same write ID. It is half the time
+	// for which the server keeps the write's receipt.
 	retryWindow = 30 * time.Minute
 
-	// FastestNode times speedTestRounds health checks of each member, for speedTestMax at most, and does so again after speedTestEvery.
+	// With FastestNode, a speed test times speedTestRounds health checks of each member. It takes
+	// at most speedTestMax, and is repeated after speedTestInterval.
 	speedTestRounds = 3
 	speedTestMax    = 2 * time.Second
 	speedTestEvery  = time.Minute
 
-	// snapshotSeconds is how long the server keeps the state of a SnapshotSession: the most that it does.
+	// snapshotSeconds is how long the server holds the snapshot of a SnapshotSession. It is the
+	// server's maximum.
 	snapshotSeconds = "30"
 
-	// A transaction that met another one is tried transactAttemptsMax times. The pause before the second is up to twice
-	// transactPauseFirst, and doubles up to transactPauseLast: all of it about three seconds.
+	// Transact makes up to transactAttemptsMax attempts when transactions conflict. The random
+	// backoff before the second attempt is at most twice transactBackoffMin, and that bound doubles
+	// up to transactBackoffMax. The backoffs total about three seconds at most.
 	transactAttemptsMax = 20
 	transactPauseFirst  = time.Millisecond
 	transactPauseLast   = 300 * time.Millisecond
 
-	// returnTimeout bounds how long Close tries to give unused ids back. They are numbers only: losing them does no harm.
+	// releaseRangesTimeout limits how long Close tries to return unused HiLo ranges. Losing them
+	// only leaves gaps in the IDs.
 	returnTimeout = 5 * time.Second
 
-	// A loop over changes that lost its connection makes the next after reconnectFirst, then with twice the pause each time up to
-	// reconnectLast. Servers ping every five seconds: where nothing came for silenceMax there is nobody any more.
+	// Changes reconnects after reconnectDelayMin, doubling the delay up to reconnectDelayMax. The
+	// server sends a ping every five seconds, so a connection that has been silent for silenceMax
+	// is dead.
 	reconnectFirst = 50 * time.Millisecond
 	reconnectLast  = 5 * time.Second
 	silenceMax     = 20 * time.Second
@@ -68,58 +79,74 @@ const (
 	// disconnect a client that has 8 MiB pending.
 	socketMessageBytesMax = 64 << 20
 
-	// The state of an operation is asked for after operationAskFirst, then with twice the pause each time up to operationAskLast.
+	// The state of an operation is polled after operationPollMin, and the interval then doubles up
+	// to operationPollMax.
 	operationAskFirst = 10 * time.Millisecond
 	operationAskLast  = time.Second
 
-	// insertBufferBytes is how much a bulk insert gathers before it sends: enough that a write costs little for each document.
+	// insertBufferBytes is the size of a bulk insert's write buffer. It is large enough to amortize
+	// the cost of a write over many documents.
 	insertBufferBytes = 64 << 10
 
-	// A login may take loginTimeout, which outlasts the delay of a refusal. A renewal holds up its request for renewTimeout at most, and is tried again
-	// after renewPause: the old token has ten minutes left.
+	// loginTimeout limits a login, and exceeds the delay with which the server rejects one. A token
+	// renewal delays its request by at most renewTimeout. If it fails, it is retried after
+	// renewPause; the old token is still valid for ten minutes.
 	loginTimeout = 15 * time.Second
 	renewTimeout = 2 * time.Second
 	renewPause   = 10 * time.Second
 
-	// loginAttemptsMax is the requests of one login: for the node's key, on a closed connection, with an outdated key, and the one that succeeds.
+	// loginAttemptsMax limits the requests of one login. The worst case is one request for the
+	// node's public key, one on a closed connection, one with an outdated public key, and one that
+	// succeeds.
 	loginAttemptsMax = 4
-	// tokenAttemptsMax is how often a request is sent: with an expired token, with one whose key has just been replaced, and with a valid one.
+	// tokenAttemptsMax limits how often a request is sent. The worst case is once with an expired
+	// token, once with a token whose key has just been replaced, and once with a valid token.
 	tokenAttemptsMax = 3
 
-	// A lock is the compare-exchange value of its name behind lockPrefix. Its default lease outlasts an election and a failover many times. Waiters look ten times in a
-	// lease, and at least once in lockPollMax.
+	// A lock is stored as the compare-exchange value whose key is lockPrefix plus the name of the
+	// lock. The default lease is many times longer than an election and a failover. Waiters poll
+	// ten times per lease, and at least once every lockPollMax.
 	lockPrefix       = "locks/"
 	lockLeaseDefault = 15 * time.Second
 	lockLeaseMin     = 100 * time.Millisecond
 	lockPollMax      = 500 * time.Millisecond
 
-	// A worker without a connection asks all nodes, then pauses for a tenth of the time that it has been searching, within these bounds: a failover takes less
-	// than a second, and an outage must not be flooded.
+	// A disconnected worker tries all nodes, and then pauses for a tenth of the time that it has
+	// been searching, within these bounds. That keeps a failover under one second without flooding
+	// the nodes during an outage.
 	workerPauseMin = 25 * time.Millisecond
 	workerPauseMax = 2 * time.Second
-	// workerConnectTimeout bounds how long one node may hold a worker that does not wait for another one.
+	// workerConnectTimeout limits how long a worker waits for one node to accept it. It does not
+	// apply to the strategy WaitForFree.
 	workerConnectTimeout = 15 * time.Second
-	// Servers send a heartbeat each second. After heartbeatLate without one, the node is probed.
+	// The server sends a heartbeat every second. If none arrives for heartbeatTimeout, the worker
+	// probes the node.
 	heartbeatLate = 1250 * time.Millisecond
-	// silentSkip is how long a worker does not try a node that was silent: other nodes name it as the owner until they notice too.
+	// silentNodeBackoff is how long a worker avoids a node that was silent. The other nodes keep
+	// redirecting to it until they notice the failure too.
 	silentSkip = 2 * time.Second
-	// ghostMax is how long a server may take to notice that a worker's last connection is gone, and refuse its next one as in use.
+	// staleConnectionMax is how long the server may take to notice that a worker's previous
+	// connection is gone. Until then, it rejects the worker's new connection because the
+	// subscription is in use.
 	ghostMax = 10 * time.Second
-	// lastAckTimeout is how long a worker whose context has ended tries to acknowledge the batch that it has handled.
+	// lastAckTimeout is how long a worker keeps trying to acknowledge a handled batch after its
+	// context is done.
 	lastAckTimeout = 5 * time.Second
-	// closingWait is how long a worker whose acknowledgement was refused waits for the last line of the stream, which says why.
+	// closeReasonTimeout is how long a worker waits, after a rejected acknowledgement, for the last
+	// line of the stream, which gives the reason.
 	closingWait = 200 * time.Millisecond
 
-	// A worker reads into buffers that its items keep. They grow from chunkBytesMin to chunkBytesMax, so an idle worker needs little memory.
+	// A worker reads its stream into buffers that the items retain. The buffers grow from
+	// chunkBytesMin to chunkBytesMax, so an idle worker needs little memory.
 	chunkBytesMin = 4 << 10
 	chunkBytesMax = 256 << 10
-	// decodeCountMin is how many items are worth a goroutine.
+	// decodeCountMin is the smallest number of items for which a decoding goroutine is worthwhile.
 	decodeCountMin = 64
-	// failureBytesMax is how much of the error of a failed item is sent.
+	// failureBytesMax limits the error message that is sent for a failed item.
 	failureBytesMax = 4 << 10
-	// subscriptionsPerPage is how many List asks for at a time.
+	// subscriptionsPerPage is the page size that Subscriptions.List requests.
 	subscriptionsPerPage = 1024
 
-	// idleConnsPerNode is how many connections to one node are kept open for later requests.
+	// idleConnsPerNode is the number of idle connections that are kept open to each node.
 	idleConnsPerNode = 64
 )

@@ -8,7 +8,7 @@ import (
 	"reflect"
 )
 
-// LoadOption changes what a load does.
+// A LoadOption configures a load.
 type LoadOption interface{ applyLoad(*loadSettings) }
 
 type loadSettings struct {
@@ -20,11 +20,12 @@ type includeOption []string
 
 func (o includeOption) applyLoad(s *loadSettings) { s.include = append(s.include, o...) }
 
-// Include brings the documents along whose ids stand at these paths of the loaded ones, such as Company or Lines[].Product: a
-// later Load of one of them makes no request.
+// Include returns an option that also fetches related documents in the same request. Each path,
+// such as "Company" or "Lines[].Product", names a field of the loaded documents that holds document
+// IDs. A later [Load] of an included document needs no request.
 func Include(paths ...string) LoadOption { return includeOption(paths) }
 
-// ReadOption is an option for loads and queries alike.
+// A ReadOption is an option that applies to both loads and queries.
 type ReadOption interface {
 	LoadOption
 	QueryOption
@@ -35,12 +36,17 @@ type untrackedOption struct{}
 func (untrackedOption) applyLoad(s *loadSettings)   { s.untracked = true }
 func (untrackedOption) applyQuery(s *querySettings) { s.untracked = true }
 
-// Untracked hands out values that the session does not remember: changes of them are not saved, and they cost less memory.
+// Untracked returns an option that makes a load or query return values that the session does not
+// track. Such values use less memory, and changes to them are not saved.
 func Untracked() ReadOption { return untrackedOption{} }
 
-// Load gets the document of that id. ok is false when there is none. Within a session one id gives one pointer, and one request.
+// Load returns the document with the given ID. If the document does not exist, ok is false.
 //
-// T is a struct, a map or json.RawMessage. Members that a struct does not know stay in the document when it is saved.
+// The session tracks the result. Loading the same ID again in the same session returns the same
+// pointer without another request.
+//
+// T must be a struct, a map or [json.RawMessage]. Properties of the document that a struct has no
+// field for are preserved when the document is saved.
 func Load[T any](ctx context.Context, s *Session, id string, options ...LoadOption) (doc *T, ok bool, err error) {
 	docs, err := LoadMany[T](ctx, s, []string{id}, options...)
 	if err != nil {
@@ -50,8 +56,9 @@ func Load[T any](ctx context.Context, s *Session, id string, options ...LoadOpti
 	return doc, doc != nil, nil
 }
 
-// LoadMany gets the documents of these ids with one request, or none when the session has them all. The map has an entry for each
-// id as it was given, nil where there is no document.
+// LoadMany is like [Load] but loads several documents in one request, or without a request if the
+// session already has them all. The returned map has an entry for each ID, spelled as in ids. The
+// entry is nil if the document does not exist.
 func LoadMany[T any](ctx context.Context, s *Session, ids []string, options ...LoadOption) (map[string]*T, error) {
 	settings := s.loadSettings(options)
 	asked := s.unknown(ids)
@@ -76,7 +83,8 @@ func (s *Session) loadSettings(options []LoadOption) loadSettings {
 	return settings
 }
 
-// handOut makes the result of a load of ids from what was found and, unless untracked, what the session has.
+// loadResult builds the result of a load of ids from the fetched documents and, unless the load is
+// untracked, from the documents that the session already has.
 func handOut[T any](s *Session, ids []string, found fetched, settings loadSettings) (map[string]*T, error) {
 	docs := make(map[string]*T, len(ids))
 	for _, id := range ids {
@@ -96,7 +104,7 @@ func handOut[T any](s *Session, ids []string, found fetched, settings loadSettin
 	return docs, nil
 }
 
-// decodeFound fills docs with values that nobody tracks.
+// decodeFound decodes the fetched documents into docs, without tracking them.
 func decodeFound[T any](s *Session, docs map[string]*T, found fetched) error {
 	for i, d := range found.results {
 		if d == nil {
@@ -111,7 +119,7 @@ func decodeFound[T any](s *Session, docs map[string]*T, found fetched) error {
 	return nil
 }
 
-// distinct is ids without empty ones and repetitions.
+// distinct returns ids without empty strings and duplicates.
 func distinct(ids []string) []string {
 	var list []string
 	seen := map[string]bool{"": true}
@@ -124,7 +132,7 @@ func distinct(ids []string) []string {
 	return list
 }
 
-// unknown lists those of ids that the session has to ask for, each once.
+// idsToFetch returns the IDs in ids that the session knows nothing about, without duplicates.
 func (s *Session) unknown(ids []string) []string {
 	var list []string
 	seen := map[string]bool{}
@@ -141,14 +149,14 @@ func (s *Session) unknown(ids []string) []string {
 	return list
 }
 
-// fetched are documents as they came.
+// A fetchResult holds the undecoded documents of a response to a load.
 type fetched struct {
 	asked    []string
-	results  []*rawDocument // one for each of asked; nil where there is none
+	results  []*rawDocument // parallel to ids; nil for a missing document
 	includes []*rawDocument
 }
 
-// fetch asks for documents by id.
+// fetch requests documents by ID from the server.
 func (s *Session) fetch(ctx context.Context, ids, include []string) (fetched, error) {
 	if err := s.spend(); err != nil {
 		return fetched{}, err
@@ -160,11 +168,11 @@ func (s *Session) fetch(ctx context.Context, ids, include []string) (fetched, er
 	return s.parseLoad(ids, a)
 }
 
-// loadCall is the request for documents by id. Long lists go into the body.
+// loadCall returns the request that loads documents by ID. A long list of IDs is sent in the body.
 func (s *Session) loadCall(ids, include []string) *call {
 	c := &call{method: http.MethodGet, path: "/docs", query: url.Values{}, effect: reads, cacheable: !s.options.ClusterWide}
 	if s.options.ClusterWide {
-		c.query.Set("txMode", clusterWide) // change vectors tell of the atomic guards then
+		c.query.Set("txMode", clusterWide) // makes the change vectors include the atomic guards
 	}
 	if len(include) > 0 {
 		c.query["include"] = include
@@ -187,7 +195,8 @@ func (s *Session) loadCall(ids, include []string) *call {
 	return c
 }
 
-// parseLoad reads the answer to loadCall, and notes what it says.
+// parseLoad parses the response to loadCall, and adds the documents to the read set of a snapshot
+// session.
 func (s *Session) parseLoad(ids []string, a *answer) (fetched, error) {
 	found, err := parseLoad(ids, a)
 	if err == nil {
@@ -211,7 +220,7 @@ func parseLoad(ids []string, a *answer) (fetched, error) {
 	return fetched{asked: ids, results: results, includes: includes}, nil
 }
 
-// receive keeps what came until it is asked for.
+// cacheFetched caches the fetched documents in the session until they are decoded.
 func (s *Session) receive(found fetched) {
 	for i, id := range found.asked {
 		s.keep(id, found.results[i])
@@ -225,14 +234,17 @@ func (s *Session) keepIncludes(includes []*rawDocument) {
 	}
 }
 
-// keep notes a document, or with nil that there is none, unless the session has it already: what it has may be changed.
+// cacheDocument caches d in the session, or, if d is nil, the fact that the document does not
+// exist. It does nothing if the document is tracked, because the tracked value may have unsaved
+// changes.
 func (s *Session) keep(id string, d *rawDocument) {
 	if _, tracked := s.byID[idKey(id)]; !tracked {
 		s.included[idKey(id)] = d
 	}
 }
 
-// known hands out a document that was received; nil when there is none, or it is deleted.
+// loadFromSession returns a document that the session tracks or has cached. It returns nil if the
+// document does not exist or is marked for deletion.
 func known[T any](s *Session, id string) (*T, error) {
 	key := idKey(id)
 	if e, ok := s.byID[key]; ok {
@@ -245,7 +257,7 @@ func known[T any](s *Session, id string) (*T, error) {
 	return adopt[T](s, d)
 }
 
-// tracked is the value that the session has handed out before.
+// trackedValue returns the tracked value of e as a *T, or nil if e is marked for deletion.
 func tracked[T any](e *entity) (*T, error) {
 	if e.deleted {
 		return nil, nil
@@ -257,7 +269,7 @@ func tracked[T any](e *entity) (*T, error) {
 	return doc, nil
 }
 
-// adopt makes a value of d and tracks it.
+// decodeAndTrack decodes d into a new value and starts tracking it.
 func adopt[T any](s *Session, d *rawDocument) (*T, error) {
 	doc, err := decode[T](s, d)
 	if err != nil {
@@ -271,7 +283,7 @@ func adopt[T any](s *Session, d *rawDocument) (*T, error) {
 	return doc, nil
 }
 
-// decode makes a value of d that nobody tracks.
+// decode decodes d into a new, untracked value.
 func decode[T any](s *Session, d *rawDocument) (*T, error) {
 	doc := new(T)
 	if err := json.Unmarshal(d.text, doc); err != nil {

@@ -8,19 +8,25 @@ import (
 	"time"
 )
 
-// LockOptions say how a lock is held. The zero value works.
+// LockOptions configures a [Lock]. The zero value selects the defaults.
 type LockOptions struct {
-	// Lease is how long the lock outlives a holder that has stopped renewing it. 0 means 15 s; less than 100 ms is refused. A short one frees the lock sooner after a crash,
-	// and is lost in a shorter outage.
+	// Lease is how long the lock remains held after its holder stops renewing it. Zero means 15
+	// seconds, and the minimum is 100 milliseconds. A short lease frees the lock sooner after a
+	// crash, but a shorter outage is then enough to lose it.
 	Lease time.Duration
-	// Holder tells people who has the lock, such as a host name. It plays no part in who gets it.
+	// Holder is an optional description of the holder, such as a host name. It is informational
+	// only, and does not affect which process gets the lock.
 	Holder string
 }
 
-// Lock is held by one process of all that use the database, and renewed in the background until it is released or lost. It is safe for concurrent use.
+// A Lock is a distributed lock, held by at most one of the processes that use the database. It is
+// renewed in the background until it is released or lost. A Lock is safe for concurrent use by
+// multiple goroutines.
 //
-// A process can freeze at any moment and go on after another one has taken over. So make effects depend on the lock: write to the database with SaveChanges, and give
-// Fence to other systems.
+// A process can be paused at any time, and resume after another process has taken over the lock.
+// Checking the lock before a side effect is therefore not enough; the side effect itself must be
+// conditional on the lock. Use [Lock.SaveChanges] to write to the database, and pass [Lock.Fence]
+// to other systems.
 type Lock struct {
 	store *Store
 	name  string
@@ -30,40 +36,48 @@ type Lock struct {
 	held context.Context //nolint:containedctx // it is what a lock hands out
 	end  context.CancelCauseFunc
 
-	turn  chan struct{} // holds an element while somebody changes the value; guards index
-	index int64         // of the value, as last seen
+	turn  chan struct{} // semaphore held while the value is being changed; guards index
+	index int64         // last known index of the compare-exchange value
 
-	mu      sync.Mutex // guards what follows
-	expires time.Time  // by the monotonic clock
+	mu      sync.Mutex // guards the fields below
+	expires time.Time  // on the monotonic clock
 	expiry  *time.Timer
 }
 
-// lockValue is the compare-exchange value of a lock. docs/guides/locks.md tells it to other clients.
+// lockValue is the compare-exchange value that represents a lock. docs/guides/locks.md documents
+// the format for other clients.
 type lockValue struct {
-	Token     string // of one acquisition
+	Token     string // identifies one acquisition
 	Holder    string `json:",omitempty"`
 	LeaseInMs int64
 }
 
-// lease saturates, because an overflow would make a lock with a very long lease look expired.
+// lease returns the lease as a duration. It saturates, because an overflow would make a lock with a
+// very long lease look expired.
 func (v lockValue) lease() time.Duration {
 	return time.Duration(min(max(v.LeaseInMs, 0), spanMax.Milliseconds())) * time.Millisecond
 }
 
-// LockLostError tells that a lock is not held any more: it was released, taken over, or not renewed in time.
+// A LockLostError reports that a lock is no longer held, because it was released, was taken over,
+// or was not renewed in time.
 type LockLostError struct{ Name, Why string }
 
 func (e *LockLostError) Error() string { return fmt.Sprintf("lock %q is not held: %s", e.Name, e.Why) }
 
-// Lock waits until it gets the lock with a name. ctx bounds the waiting, not the lock. Waiters are not served in order.
+// Lock acquires the named lock, blocking until it is available or ctx is done. The context limits
+// only the wait, not the lifetime of the lock. Waiters are not served in any particular order.
 //
-// No clocks are compared: a waiter takes over when it has seen no renewal for the holder's whole lease.
+// Locks do not rely on synchronized clocks. A waiter takes over a lock when it has observed no
+// renewal for the holder's whole lease.
 func (s *Store) Lock(ctx context.Context, name string, o LockOptions) (*Lock, error) {
 	return s.acquire(ctx, name, o, true)
 }
 
-// TryLock is Lock, but gives up when the holder turns out to be alive: ok is false then. That shows at its next renewal, within a third of its lease. The lock of a dead
-// holder is taken over after a whole lease.
+// TryLock is like [Store.Lock] but gives up, with ok set to false, as soon as the current holder
+// proves to be alive.
+//
+// TryLock can block. A live holder is detected at its next renewal, which happens within a third of
+// its lease. The lock of a dead holder is taken over after a whole lease.
 func (s *Store) TryLock(ctx context.Context, name string, o LockOptions) (l *Lock, ok bool, err error) {
 	l, err = s.acquire(ctx, name, o, false)
 	return l, l != nil, err
@@ -76,7 +90,7 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, waits b
 	}
 	own := lockValue{Token: requestID(), Holder: o.Holder, LeaseInMs: lease.Milliseconds()}
 	var seen int64      // index of the holder's value
-	var since time.Time // when that was first seen, which is after the holder sent it
+	var since time.Time // when seen was first observed, which is after the holder sent it
 	for {
 		now, exists, err := LoadValue[lockValue](ctx, s, lockPrefix+name)
 		switch {
@@ -84,7 +98,7 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, waits b
 			return nil, err
 		case exists && now.Value.LeaseInMs <= 0:
 			return nil, &UsageError{"lock " + name, "the compare-exchange value " + lockPrefix + name + " is no lock: delete it, or use another name"}
-		case exists && now.Index > seen: // a lower one is from a node that lags
+		case exists && now.Index > seen: // a lower index comes from a lagging node
 			if seen != 0 && !waits {
 				return nil, nil
 			}
@@ -92,7 +106,7 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, waits b
 		case !exists || now.Index == seen && time.Since(since) >= now.Value.lease():
 			sent := time.Now()
 			got, ok, err := PutValue(ctx, s, Value[lockValue]{Key: lockPrefix + name, Index: now.Index, Value: own})
-			if err != nil || !ok && !waits && got.Index > 0 { // another one was faster
+			if err != nil || !ok && !waits && got.Index > 0 { // another process won the race
 				return nil, err
 			}
 			if ok {
@@ -106,7 +120,8 @@ func (s *Store) acquire(ctx context.Context, name string, o LockOptions, waits b
 	}
 }
 
-// hold begins to renew a value that was stored.
+// newLock returns a Lock for a value that was just stored, and starts renewing it. sent is when the
+// request to store it was sent.
 func (s *Store) hold(name string, stored Value[lockValue], sent time.Time) (*Lock, error) {
 	l := &Lock{store: s, name: name, value: stored.Value, fence: stored.Index, index: stored.Index, turn: make(chan struct{}, 1)}
 	l.held, l.end = context.WithCancelCause(context.Background())
@@ -118,13 +133,18 @@ func (s *Store) hold(name string, stored Value[lockValue], sent time.Time) (*Loc
 	return l, nil
 }
 
-// Fence returns the fencing number: that of each later holder is higher. Send it with each request to another system, and have that refuse numbers below the highest it has seen.
+// Fence returns the lock's fencing token, which is higher for each later holder. Send the token
+// with every request to another system, and make that system reject tokens lower than the highest
+// it has seen.
 func (l *Lock) Fence() int64 { return l.fence }
 
-// Context returns one that ends when the lock is released or lost, before another process can take it over. Its cause is a *LockLostError.
+// Context returns a context that is canceled when the lock is released or lost, before another
+// process can take it over. The cause of the cancellation is a [*LockLostError].
 func (l *Lock) Context() context.Context { return l.held }
 
-// Err returns nil while the lock is held, else a *LockLostError. Unlike Context it reads the clock, so it is right from the first moment after a freeze.
+// Err returns nil if the lock is still held, and a [*LockLostError] otherwise. Unlike
+// [Lock.Context], it checks the clock, so it is accurate even immediately after the process resumes
+// from a pause.
 func (l *Lock) Err() error {
 	l.mu.Lock()
 	over := !time.Now().Before(l.expires)
@@ -139,7 +159,8 @@ func (l *Lock) expire() { l.lose("it was not renewed in time") }
 
 func (l *Lock) lose(why string) { l.end(&LockLostError{Name: l.name, Why: why}) }
 
-// extend counts the lease from when a successful request was sent. A tenth is left for clocks that run at different speeds.
+// extend restarts the lease from sent, the time at which a successful request was sent. It gives up
+// the last tenth of the lease to allow for clock drift.
 func (l *Lock) extend(sent time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -150,7 +171,7 @@ func (l *Lock) extend(sent time.Time) {
 	l.expiry = time.AfterFunc(time.Until(l.expires), l.expire)
 }
 
-// keep renews the lock until it ends, or the store does.
+// renewLoop renews the lock until it is released or lost, or the store is closed.
 func (l *Lock) keep(store context.Context) {
 	defer context.AfterFunc(store, func() { l.lose("the store is closed") })()
 	for pause := l.value.lease() / 3; sleep(l.held, pause) == nil; {
@@ -161,7 +182,7 @@ func (l *Lock) keep(store context.Context) {
 	}
 }
 
-// inTurn runs change while nothing else here changes the value.
+// withSemaphore calls change with l.sem held, which serializes this process's changes to the value.
 func (l *Lock) inTurn(ctx context.Context, change func(context.Context) error) error {
 	select {
 	case l.turn <- struct{}{}:
@@ -186,15 +207,18 @@ func (l *Lock) renew(ctx context.Context) error {
 			l.index = now.Index
 			l.extend(sent)
 			return nil
-		default: // changed by a request of this holder whose answer was lost
+		default: // the index was advanced by one of our own requests whose response was lost
 			l.index = now.Index
 		}
 	}
 	return l.Err()
 }
 
-// SaveChanges saves a ClusterWide session if the lock is still held: the cluster checks that in the same transaction. Otherwise nothing is saved, and the error is a *LockLostError.
-// Other errors are those of Session.SaveChanges.
+// SaveChanges saves s only if the lock is still held. The cluster checks the lock in the same
+// transaction, so s must have been opened on the lock's store with [SessionOptions.ClusterWide].
+//
+// If the lock has been lost, nothing is saved and the error is a [*LockLostError]. Other errors are
+// as for [Session.SaveChanges].
 func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 	if !s.options.ClusterWide || s.store != l.store {
 		return &UsageError{"saving under lock " + l.name, "use a session of the lock's store that is ClusterWide"}
@@ -214,7 +238,9 @@ func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 	})
 }
 
-// saveAt saves s together with the value, which fails unless that has the known index. The lease is not extended: the answer may be that of an earlier try.
+// saveAt saves s together with a write of the lock's value, so the save fails unless the value
+// still has l.index. It does not extend the lease, because the response may belong to an earlier
+// attempt.
 func (l *Lock) saveAt(ctx context.Context, s *Session) error {
 	before := s.acts
 	if err := s.PutValue(lockPrefix+l.name, l.value, l.index); err != nil {
@@ -228,7 +254,9 @@ func (l *Lock) saveAt(ctx context.Context, s *Session) error {
 	return nil
 }
 
-// hasMoved tells after a conflict whether the value is still this holder's, but not of the index that was used. It asks by a renewal, as a read may be out of date.
+// resyncIndex updates l.index after a save with the index used has failed with a concurrency error.
+// It reports whether the value still belongs to this holder but had another index, in which case
+// the save should be retried. It finds out by renewing the lock, because a read may be stale.
 func (l *Lock) hasMoved(ctx context.Context, used int64) (bool, error) {
 	now, ok, err := PutValue(ctx, l.store, Value[lockValue]{Key: lockPrefix + l.name, Index: used, Value: l.value})
 	if err != nil {
@@ -242,7 +270,9 @@ func (l *Lock) hasMoved(ctx context.Context, used int64) (bool, error) {
 	return !ok, nil
 }
 
-// Release ends Context and frees the lock, unless another process has it by now. After an error the lock is free when its lease is over. It may be called again.
+// Release cancels the lock's context and frees the lock, unless another process has already taken
+// it over. If Release returns an error, the lock becomes free when its lease expires. Release may
+// be called more than once.
 func (l *Lock) Release(ctx context.Context) error {
 	l.lose("it was released")
 	return l.inTurn(ctx, func(ctx context.Context) error {

@@ -17,13 +17,13 @@ import (
 
 const lease = 3 * time.Second
 
-// process is a store whose requests a test can hold up, or leave without their answers.
+// A process is a store whose requests a test can delay, and whose responses it can drop.
 type process struct {
 	*client.Store
 	next http.RoundTripper
 
-	frozen atomic.Pointer[chan struct{}] // requests arrive when it is closed
-	deaf   atomic.Bool                   // changes arrive, and their answers do not
+	frozen atomic.Pointer[chan struct{}] // if set, requests block until the channel is closed
+	deaf   atomic.Bool                   // writes reach the server, but their responses are lost
 }
 
 func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -60,7 +60,8 @@ func (p *process) write(ctx context.Context, l *client.Lock, id string) error {
 	return l.SaveChanges(ctx, s)
 }
 
-// startProcesses returns two that use one database. The test runs in a bubble.
+// startProcesses returns two processes that share a database. The test must run in a synctest
+// bubble.
 func startProcesses(t *testing.T) (one, two *process) {
 	t.Helper()
 	node, err := rookery.Open(rookery.Options{})
@@ -90,7 +91,8 @@ func TestLock_HasOneHolder(t *testing.T) {
 		must(t, first.Err())
 		must(t, one.write(t.Context(), first, "users/1"))
 		must(t, one.write(t.Context(), first, "users/2"))
-		wantAs[*client.ConcurrencyError](t, one.write(t.Context(), first, "users/1")) // about the document: the lock stays
+		// the conflict is on the document, so the lock stays held
+		wantAs[*client.ConcurrencyError](t, one.write(t.Context(), first, "users/1"))
 		must(t, one.write(t.Context(), first, "users/3"))
 		wantAs[*client.UsageError](t, first.SaveChanges(t.Context(), one.Session()))
 
@@ -108,7 +110,7 @@ func TestLock_HasOneHolder(t *testing.T) {
 	})
 }
 
-// The holder freezes after its last look at the lock, with a write on its way.
+// The holder is paused after its last check of the lock, with a write in flight.
 func TestLock_RefusesAFrozenHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one, two := startProcesses(t)
@@ -118,7 +120,8 @@ func TestLock_RefusesAFrozenHolder(t *testing.T) {
 		go func() { late <- one.write(t.Context(), first, "users/late") }()
 		synctest.Wait()
 
-		second, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{Lease: 100 * time.Millisecond}) // the holder's lease counts
+		// the holder's lease applies, not this one
+		second, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{Lease: 100 * time.Millisecond})
 		must(t, err)
 		if !ok || second.Fence() <= first.Fence() || first.Context().Err() == nil {
 			t.Errorf("taken over: %t; the context of the old holder: %v", ok, first.Context().Err())
@@ -133,7 +136,7 @@ func TestLock_RefusesAFrozenHolder(t *testing.T) {
 	})
 }
 
-// A request that arrives and gets no answer changes the index behind the holder's back.
+// A request whose response is lost changes the index without the holder's knowledge.
 func TestLock_OutlivesLostAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		one, _ := startProcesses(t)

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-// Names of members of @metadata that clients and server share.
+// Names of the @metadata properties that both the client and the server use.
 const (
 	metaKey          = "@metadata"
 	metaCollection   = "@collection"
@@ -19,25 +19,30 @@ const (
 	metaProjection   = "@projection"
 )
 
-// Metadata is what stands beside a document's own members. A session saves what is changed in it. Members that begin with @
-// are reserved; @collection, @expires and @refresh may be set. Numbers are json.Number.
+// Metadata holds the metadata of a document, which is stored in its @metadata property. Changes to
+// the metadata of a tracked document are saved by [Session.SaveChanges].
+//
+// Keys that start with "@" are reserved, but "@collection", "@expires" and "@refresh" may be set.
+// Numbers are represented as [json.Number].
 type Metadata map[string]any
 
-// serverOwned are the members that the server keeps, and that are not sent to it.
+// serverOwned lists the metadata properties that the server maintains. The client does not send
+// them.
 var serverOwned = [...]string{
 	metaID, metaChangeVector, metaLastModified, "@flags", "@attachments", "@counters", "@timeseries", "@index-score", "@spatial", metaProjection,
 }
 
-// rawDocument is a document as it came, with the members of its metadata that the client needs.
+// A rawDocument is an undecoded document from the server, with the parts of its metadata that the
+// client needs.
 type rawDocument struct {
-	text         []byte // without @metadata
+	text         []byte // JSON without @metadata
 	metadata     Metadata
 	id           string
 	changeVector string
-	projection   bool // made by a query, not stored
+	projection   bool // computed by a query, not a stored document
 }
 
-// parseDocument takes a document apart.
+// parseDocument splits a JSON document into its content and its metadata.
 func parseDocument(text json.RawMessage) (rawDocument, error) {
 	members, err := jsonedit.ParseObject(text)
 	if err != nil {
@@ -63,10 +68,12 @@ func (m Metadata) text(name string) string {
 	return s
 }
 
-// Collection is the name of the document's collection; empty before a document without one is saved.
+// Collection returns the name of the document's collection. It is empty for an unsaved document
+// that has no collection.
 func (m Metadata) Collection() string { return m.text(metaCollection) }
 
-// sent is the JSON text of what goes to the server; members in the order of their names, so that equal texts mean no change.
+// marshalForSave returns the JSON of the metadata that is sent to the server. Properties are sorted
+// by name, so equal JSON means unchanged metadata.
 func (m Metadata) sent() ([]byte, error) {
 	own := maps.Clone(m)
 	for _, name := range serverOwned {
@@ -75,8 +82,8 @@ func (m Metadata) sent() ([]byte, error) {
 	return jsonedit.Marshal(own)
 }
 
-// sameID tells whether two ids name the same document: the case of letters does not matter.
+// sameID reports whether a and b identify the same document. IDs are case-insensitive.
 func sameID(a, b string) bool { return idKey(a) == idKey(b) }
 
-// idKey is the form of an id by which a session finds it.
+// idKey returns the normalized form of id that a session uses as a map key.
 func idKey(id string) string { return strings.ToLower(id) }

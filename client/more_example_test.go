@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// openWith opens a store with one employee, employees/1.
+// openWith opens a store, saves one employee as employees/1, and returns the session.
 func openWith(ctx context.Context, name string) (s *client.Session, closeAll func()) {
 	store, closeAll := openShop(ctx)
 	s = store.Session()
@@ -25,9 +25,10 @@ func ExampleSession_Attachments() {
 	defer closeAll()
 
 	files := s.Attachments("employees/1")
-	check(files.Put("cv.txt", strings.NewReader("Born in Seattle."), "text/plain")) // any reader: a file, the body of a request
+	// any reader, such as a file or a request body
+	check(files.Put("cv.txt", strings.NewReader("Born in Seattle."), "text/plain"))
 	check(files.Copy("cv.txt", "employees/1", "old-cv.txt"))
-	check(s.SaveChanges(ctx)) // one transaction, with documents too
+	check(s.SaveChanges(ctx)) // one transaction, together with any document changes
 
 	cv, ok, err := files.Get(ctx, "old-cv.txt")
 	check(err)
@@ -47,7 +48,7 @@ func ExampleSession_Counters() {
 	check(counters.Increment("Sales", 3))
 	check(counters.Increment("Sales", 4))
 	check(s.SaveChanges(ctx))
-	fmt.Println(counters.IncrementNow(ctx, "Sales", 1)) // at once
+	fmt.Println(counters.IncrementNow(ctx, "Sales", 1)) // applied immediately
 	fmt.Println(counters.Get(ctx, "Returns"))
 	// Output:
 	// 8 <nil>
@@ -65,7 +66,7 @@ func ExampleSession_TimeSeries() {
 		check(rate.Append(noon.Add(time.Duration(i)*time.Minute), float64(60+i)))
 	}
 	check(s.SaveChanges(ctx))
-	for e, err := range rate.Range(ctx, noon.Add(58*time.Minute), time.Time{}) { // to its end
+	for e, err := range rate.Range(ctx, noon.Add(58*time.Minute), time.Time{}) { // a zero time reads to the end
 		check(err)
 		fmt.Println(e.At.Format(time.TimeOnly), e.Values)
 	}
@@ -74,7 +75,7 @@ func ExampleSession_TimeSeries() {
 	// 12:59:00 [119]
 }
 
-// Values can have names.
+// This example uses a struct to give names to the values of a time series.
 func ExamplePoints() {
 	type Place struct{ Latitude, Longitude float64 }
 	ctx := context.Background()
@@ -96,7 +97,7 @@ func ExampleRevisions() {
 	ctx := context.Background()
 	store, closeAll := openShop(ctx)
 	defer closeAll()
-	check(store.ConfigureRevisions(ctx, &client.RevisionsPolicy{}, nil)) // keep all states of all documents
+	check(store.ConfigureRevisions(ctx, &client.RevisionsPolicy{}, nil)) // keep all revisions of all documents
 
 	s := store.Session()
 	e := &Employee{Name: "Nancy"}
@@ -112,7 +113,7 @@ func ExampleRevisions() {
 	// Nancy
 }
 
-// A document is changed where it is stored, and nobody's changes get lost.
+// A patch modifies the document on the server, so concurrent changes are not lost.
 func ExampleSession_Patch() {
 	type Product struct{ Stock, Sold int }
 	ctx := context.Background()
@@ -130,7 +131,7 @@ func ExampleSession_Patch() {
 	// Output: {Stock:7 Sold:3} <nil>
 }
 
-// Many documents go in as one stream.
+// This example streams many documents to the server in one request.
 func ExampleStore_BulkInsert() {
 	ctx := context.Background()
 	store, closeAll := openShop(ctx)
@@ -140,12 +141,13 @@ func ExampleStore_BulkInsert() {
 	for i := range 10_000 {
 		check(insert.Store(ctx, &Employee{Name: fmt.Sprint("Number ", i)}, ""))
 	}
-	check(insert.Close()) // all of it is stored
+	check(insert.Close()) // a nil error means that all documents are stored
 	fmt.Println(client.Count(ctx, store.Session(), "from Employees"))
 	// Output: 10000 <nil>
 }
 
-// A loop hears of what others write. It is told first from when on, which is the time to read what is there.
+// This example watches for writes. The first change has the type Watching; that is the time to load
+// any existing data.
 func ExampleStore_Changes() {
 	ctx := context.Background()
 	store, closeAll := openShop(ctx)
@@ -164,7 +166,8 @@ func ExampleStore_Changes() {
 	// Output: DocumentPut employees/1-A
 }
 
-// An address belongs to one user in the whole cluster: the value that says so is saved together with the document.
+// This example makes an email address unique across the cluster, by saving a compare-exchange value
+// in the same transaction as the document.
 func ExampleSession_PutValue() {
 	ctx := context.Background()
 	store, closeAll := openShop(ctx)
@@ -185,7 +188,8 @@ func ExampleSession_PutValue() {
 	// employees/1 <nil>
 }
 
-// A value changes only in the state that one knows, so nothing is overwritten.
+// A compare-exchange value is updated only if it has not changed since it was read, so no update is
+// lost.
 func ExamplePutValue() {
 	ctx := context.Background()
 	store, closeAll := openShop(ctx)
@@ -193,7 +197,7 @@ func ExamplePutValue() {
 
 	seats, _, err := client.PutValue(ctx, store, client.Value[int]{Key: "seats", Value: 10})
 	check(err)
-	for taken := false; !taken; { // again with what is there, when somebody was faster
+	for taken := false; !taken; { // if another client was faster, retry with the current value
 		seats.Value--
 		seats, taken, err = client.PutValue(ctx, store, seats)
 		check(err)
@@ -209,7 +213,7 @@ func ExampleOperation() {
 
 	operation, err := store.Compact(ctx, "shop")
 	check(err)
-	_, err = operation.Wait(ctx) // States tells of the progress too
-	fmt.Println(err != nil)      // a database in memory has no files to compact
+	_, err = operation.Wait(ctx) // use States to follow the progress
+	fmt.Println(err != nil)      // an in-memory database has no files to compact
 	// Output: true
 }

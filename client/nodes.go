@@ -7,27 +7,28 @@ import (
 	"sync"
 )
 
-// node is a server that holds the database.
+// A node is a server that holds the database.
 type node struct {
-	url  string // without a slash at the end
-	tag  string // such as A; empty while only the address is known
-	name string // the database as this node writes it
-	role string // Member, or something that shall serve only when no member does
+	url  string // without a trailing slash
+	tag  string // such as "A"; empty if only the URL is known
+	name string // name of the database, as this node spells it
+	role string // "Member"; nodes in other roles are used only if no member is available
 }
 
-// topology is the nodes of a database, in the order of preference. It is never changed, only replaced.
+// A topology lists the nodes of a database in order of preference. It is immutable.
 type topology struct {
-	etag  int64 // grows with each change; 0 while only the given addresses are known
+	etag  int64 // increases with each change; 0 for the configured URLs
 	nodes []node
 
-	retryableWrites bool // its nodes recognise write IDs
+	retryableWrites bool // the nodes recognize write IDs
 }
 
-// route says which of the healthy members a request tries first. The zero value takes them in the order of the topology.
+// A route determines which healthy member a request tries first. The zero value uses the order of
+// the topology.
 type route struct {
-	prefer string // this one, by its URL
-	key    string // otherwise the one that this hashes to
-	turn   int    // otherwise this one, counted round
+	prefer string // URL of the member to try first
+	key    string // otherwise, the member that this key hashes to
+	turn   int    // otherwise, the member at this index, modulo their number
 }
 
 // order sorts members by preference, in place.
@@ -36,7 +37,8 @@ func (r route) order(members []node) {
 		return
 	}
 	if r.key != "" {
-		// Rendezvous hashing: when a node comes or goes, the keys of the others stay where they are.
+		// Rendezvous hashing: when a node joins or leaves, keys do not move between the other
+		// nodes.
 		slices.SortStableFunc(members, func(a, b node) int {
 			x, y := sha256.Sum256([]byte(a.tag+"/"+r.key)), sha256.Sum256([]byte(b.tag+"/"+r.key))
 			return bytes.Compare(x[:], y[:])
@@ -49,24 +51,25 @@ func (r route) order(members []node) {
 	}
 }
 
-// nodes knows which nodes there are and which of them failed. It is safe for concurrent use and holds no lock while anybody waits.
+// A nodeSelector tracks the topology and the nodes that have failed. It is safe for concurrent use,
+// and never holds its mutex while blocking.
 type nodes struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	now     topology
-	failed  map[string]bool // by url
-	changes int             // of both
+	failed  map[string]bool // by URL
+	changes int             // counts changes to current and failed
 }
 
 func newNodes(t topology) *nodes { return &nodes{now: t, failed: map[string]bool{}} }
 
-// topology is what is known now.
+// topology returns the current topology.
 func (n *nodes) topology() topology {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.now
 }
 
-// learn takes t in place of what was known, unless that is newer.
+// update replaces the current topology with t if t is newer.
 func (n *nodes) learn(t topology) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -76,8 +79,8 @@ func (n *nodes) learn(t topology) {
 	}
 }
 
-// next is the node to ask, given those that were asked already: members that are well first, then others that are well, then
-// those that failed, as they may be back.
+// next returns the next node to try, skipping the URLs in tried. Healthy members come first, then
+// other healthy nodes, and finally failed nodes, because they may have recovered.
 func (n *nodes) next(r route, asked []string) (node, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -101,7 +104,8 @@ func (n *nodes) next(r route, asked []string) (node, bool) {
 	return node{}, false
 }
 
-// fail notes that a node failed, and tells whether that is news.
+// markFailed records that a node has failed. It reports whether the node was considered healthy
+// until now.
 func (n *nodes) fail(url string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -113,7 +117,7 @@ func (n *nodes) fail(url string) bool {
 	return news
 }
 
-// recover notes that a node answers.
+// markHealthy records that a node is responding.
 func (n *nodes) recover(url string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -123,14 +127,14 @@ func (n *nodes) recover(url string) {
 	}
 }
 
-// version changes with the topology, and when a node fails or recovers.
+// version returns a number that changes whenever the topology changes or a node fails or recovers.
 func (n *nodes) version() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.changes
 }
 
-// isFailed tells whether a node failed and has not answered since.
+// isFailed reports whether a node has failed and has not responded since.
 func (n *nodes) isFailed(url string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -10,24 +10,28 @@ import (
 	"strconv"
 )
 
-// Operation is work that a node goes on with after the request that began it has its answer.
+// An Operation is a long-running job, such as a backup or a compaction, that a node continues after
+// it has responded to the request that started it.
 type Operation struct {
 	store *Store
-	node  string // its address: others do not know the operation
+	node  string // URL of the node that runs it; no other node knows the operation
 	id    int64
 
-	serverWide bool // it does not belong to the store's database
+	serverWide bool // the operation does not belong to the store's database
 }
 
-// OperationState is how far an operation is.
+// OperationState describes the progress or the outcome of an [Operation].
 type OperationState struct {
-	Status   string          // InProgress, Completed, Canceled or Faulted
-	Progress json.RawMessage // what the operation tells of its progress; its kind says what that is
-	Result   json.RawMessage // when it is Completed
+	Status   string          // "InProgress", "Completed", "Canceled" or "Faulted"
+	Progress json.RawMessage // format depends on the kind of operation
+	Result   json.RawMessage // set when Status is "Completed"
 }
 
-// States yields how far the operation is, now and whenever that has changed, until it ends. A last state that is Completed is no error; others are, such as
-// *KilledError. Leaving the loop does not end the operation.
+// States returns an iterator that yields the current state of the operation, and then each new
+// state until the operation ends. Unless the final state is "Completed", it is yielded with an
+// error, such as a [*KilledError].
+//
+// Breaking out of the loop does not cancel the operation.
 func (o *Operation) States(ctx context.Context) iter.Seq2[OperationState, error] {
 	return func(yield func(OperationState, error) bool) {
 		var last []byte
@@ -46,7 +50,8 @@ func (o *Operation) States(ctx context.Context) iter.Seq2[OperationState, error]
 	}
 }
 
-// Wait waits until the operation has ended, and returns its result.
+// Wait blocks until the operation has ended or ctx is done, and returns the result of the
+// operation.
 func (o *Operation) Wait(ctx context.Context) (json.RawMessage, error) {
 	var last OperationState
 	for state, err := range o.States(ctx) {
@@ -58,7 +63,8 @@ func (o *Operation) Wait(ctx context.Context) (json.RawMessage, error) {
 	return last.Result, nil
 }
 
-// Kill asks the operation to end. It may still complete before it notices.
+// Kill requests the cancellation of the operation. The operation may still complete before it
+// notices the request.
 func (o *Operation) Kill(ctx context.Context) error {
 	path := "/operations/kill"
 	if o.serverWide {
@@ -72,7 +78,7 @@ func (o *Operation) call(method, path string, e effect) *call {
 	return &call{method: method, path: path, query: url.Values{"id": {strconv.FormatInt(o.id, 10)}}, effect: e, serverWide: o.serverWide, node: o.node}
 }
 
-// state asks once; text is the whole answer.
+// state fetches the current state. text is the whole response body.
 func (o *Operation) state(ctx context.Context) (state OperationState, text []byte, err error) {
 	a, err := o.store.do(ctx, o.call(http.MethodGet, "/operations/state", reads))
 	if err != nil {
@@ -86,13 +92,14 @@ func (o *Operation) state(ctx context.Context) (state OperationState, text []byt
 		return state, a.body, &KilledError{&ServerError{Message: "the operation was ended from outside", URL: a.url}}
 	case "Faulted":
 		var failed struct{ StatusCode int }
-		_ = json.Unmarshal(state.Result, &failed) // serverError reads the rest, and takes what is there
+		_ = json.Unmarshal(state.Result, &failed) // best effort; serverError parses the rest
 		return state, a.body, serverError(failed.StatusCode, nil, state.Result, a.url, "")
 	}
 	return state, a.body, nil
 }
 
-// Compact begins to rewrite the files of a database on one node, so that they hold nothing but what is live. Meanwhile the database does not serve there.
+// Compact starts compacting the named database on one node, which rewrites its files so that they
+// contain only live data. The database is unavailable on that node until the operation ends.
 func (s *Store) Compact(ctx context.Context, database string) (*Operation, error) {
 	body := mustJSON(struct {
 		DatabaseName string
@@ -102,7 +109,7 @@ func (s *Store) Compact(ctx context.Context, database string) (*Operation, error
 	return s.begin(ctx, &call{method: http.MethodPost, path: "/admin/compact", body: body, serverWide: true})
 }
 
-// begin sends a request that starts an operation.
+// startOperation sends a request that starts an operation.
 func (s *Store) begin(ctx context.Context, c *call) (*Operation, error) {
 	c.effect = once
 	var begun struct{ OperationID int64 }
@@ -113,7 +120,8 @@ func (s *Store) begin(ctx context.Context, c *call) (*Operation, error) {
 	return &Operation{store: s, node: node, id: begun.OperationID, serverWide: c.serverWide}, nil
 }
 
-// decode sends c, decodes the response, and returns the address of the node that gave it. What is not found is an error.
+// doJSON sends c, decodes the response into into, and returns the URL of the node that responded.
+// It treats status 404 as an error.
 func (s *Store) decode(ctx context.Context, c *call, into any) (node string, err error) {
 	a, err := s.do(ctx, c)
 	switch {

@@ -8,19 +8,20 @@ import (
 	"strings"
 )
 
-// PatchOption gives a patch more than its script.
+// A PatchOption configures a patch. See [Param] and [IfMissing].
 type PatchOption interface{ applyPatch(*patch) }
 
 type patchOptionFunc func(*patch)
 
 func (f patchOptionFunc) applyPatch(p *patch) { f(p) }
 
-// IfMissing runs a script on an empty document when there is none, and stores what it makes of it. Parameters are the same.
+// IfMissing returns an option that creates the document if it does not exist, by running script on
+// an empty document and storing the result. The script receives the same parameters as the patch.
 func IfMissing(script string) PatchOption {
 	return patchOptionFunc(func(p *patch) { p.IfMissing = &patchScript{Script: script} })
 }
 
-// patch is what shall happen to one document.
+// A patch holds the scripts to run on one document.
 type patch struct {
 	Patch     patchScript
 	IfMissing *patchScript `json:"PatchIfMissing,omitempty"`
@@ -42,7 +43,7 @@ func newPatch(script string, options []PatchOption) patch {
 	return p
 }
 
-// patchCommand is a patch in a batch.
+// patchCommand is a patch command in a batch.
 type patchCommand struct {
 	Type           string
 	ID             string `json:"Id"`
@@ -50,44 +51,52 @@ type patchCommand struct {
 	patch
 }
 
-// Patch notes that a script shall change a document where it is stored, without loading it. The document is this, and Param("n", 5) is args.n; what else
-// scripts can do: docs/patching.md. Where there is no document nothing happens, unless IfMissing says otherwise.
+// Patch queues a JavaScript patch for the next [Session.SaveChanges]. The script modifies the
+// document on the server, so the document does not need to be loaded.
 //
-// When the session has the document, its value has what the script made of it after SaveChanges.
+// In the script, this refers to the document, and a parameter such as Param("n", 5) is available as
+// args.n. See docs/patching.md for what else scripts can do. If the document does not exist, the
+// patch does nothing unless [IfMissing] is given.
+//
+// If the session tracks the document, SaveChanges updates the tracked value with the result of the
+// patch.
 func (s *Session) Patch(id, script string, options ...PatchOption) error {
 	return s.actLater(&act{id: id, body: &patchCommand{Type: "PATCH", ID: id, patch: newPatch(script, options)}})
 }
 
-// incrementScript adds to the number at args.path; what is not there counts as 0.
+// incrementScript adds args.by to the number at args.path. A missing value counts as 0.
 const incrementScript = `let at = this;
 for (const name of args.path.slice(0, -1)) at = at[name];
 const last = args.path[args.path.length - 1];
 at[last] = (at[last] || 0) + args.by;`
 
-// Increment notes that a number shall be added to a field, such as Stock or Address.Visits, whatever its value is then.
+// Increment queues a patch that adds by to a numeric field of the document, such as "Stock" or
+// "Address.Visits". The addition uses the value that the field has on the server when the patch
+// runs.
 func (s *Session) Increment(id, path string, by float64) error {
 	return s.Patch(id, incrementScript, Param("path", strings.Split(path, ".")), Param("by", by))
 }
 
-// Patched is what a patch has done.
+// Patched is the result of [PatchNow].
 type Patched[T any] struct {
 	Status       PatchStatus
-	Doc          *T // as it is now; nil when there is none. It is not tracked
+	Doc          *T // the document after the patch, untracked; nil if it does not exist
 	ChangeVector string
 }
 
-// PatchStatus says what became of a document that was patched.
+// A PatchStatus describes the effect of a patch on its document.
 type PatchStatus string
 
-// What becomes of documents.
+// The possible outcomes of a patch.
 const (
 	PatchedDocument  PatchStatus = "Patched"
-	CreatedDocument  PatchStatus = "Created"              // by the script of IfMissing
-	UnchangedByPatch PatchStatus = "NotModified"          // the script left it as it was
-	NothingToPatch   PatchStatus = "DocumentDoesNotExist" // and there was no IfMissing
+	CreatedDocument  PatchStatus = "Created"              // created by the IfMissing script
+	UnchangedByPatch PatchStatus = "NotModified"          // the script changed nothing
+	NothingToPatch   PatchStatus = "DocumentDoesNotExist" // no document, and no IfMissing script
 )
 
-// PatchNow runs a script as Session.Patch does, at once, and returns the document that it left.
+// PatchNow is like [Session.Patch] but runs the script immediately, and returns the resulting
+// document.
 func PatchNow[T any](ctx context.Context, s *Session, id, script string, options ...PatchOption) (Patched[T], error) {
 	if err := s.spend(); err != nil {
 		return Patched[T]{}, err

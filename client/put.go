@@ -6,7 +6,7 @@ import (
 	"reflect"
 )
 
-// StoreOption changes what Session.Store does.
+// A StoreOption configures [Session.Store].
 type StoreOption func(*storeSettings)
 
 type storeSettings struct {
@@ -15,26 +15,41 @@ type storeSettings struct {
 	serverID   bool
 }
 
-// Overwrite stores whatever is there under the id.
+// Overwrite returns an option that disables the concurrency check, so that the document replaces
+// any existing document with the same ID.
 func Overwrite() StoreOption { return func(o *storeSettings) { o.expected = nil } }
 
-// ExpectChangeVector stores only over that version; "" stands for no document. It is for work that goes on in another session:
-// a change vector that went to a form and came back.
+// ExpectChangeVector returns an option that makes the save fail unless the stored document has the
+// given change vector. An empty change vector requires that the document does not exist.
+//
+// Use it for optimistic concurrency across sessions, for example when a change vector is sent to a
+// web form and comes back with the edited data.
 func ExpectChangeVector(changeVector string) StoreOption {
 	return func(o *storeSettings) { o.expected = &changeVector }
 }
 
-// InCollection stores a new document in that collection, whatever its type.
+// InCollection returns an option that puts a new document in the named collection, regardless of
+// its Go type.
 func InCollection(name string) StoreOption { return func(o *storeSettings) { o.collection = name } }
 
-// ServerID lets the server make the id of a document that has none, a GUID. It is known after SaveChanges.
+// ServerID returns an option that makes the server generate a GUID as the ID of a document that has
+// none. The ID is available after [Session.SaveChanges].
 func ServerID() StoreOption { return func(o *storeSettings) { o.serverID = true } }
 
-// Store notes that doc, a pointer, shall be saved under id. An empty id is taken from doc's field for it; when that is
-// empty too, the store makes one, such as users/1-A, at once. An id that ends with "/" is completed by the server when it is
-// saved; one that ends with "|" gets the next number of an identity. Both leave gaps when saves fail. A document that is tracked already needs no Store.
+// Store adds doc, which must be a pointer, to the session as a new document with the given ID. The
+// next [Session.SaveChanges] writes it. Documents that the session already tracks do not need to be
+// stored again.
 //
-// Under optimistic concurrency there must be no document of that id; Overwrite and ExpectChangeVector say otherwise.
+// The final ID depends on id:
+//   - If id is empty, the value of the ID field of doc is used. If that is empty too, an ID such as
+//     "users/1-A" is generated immediately.
+//   - If id ends in "/", the server appends a unique suffix when the document is saved.
+//   - If id ends in "|", the server appends the next value of a cluster-wide identity.
+//
+// In the last two cases, failed saves leave gaps in the numbers.
+//
+// With optimistic concurrency, the save fails if a document with the same ID already exists. Use
+// [Overwrite] or [ExpectChangeVector] to change that.
 func (s *Session) Store(ctx context.Context, doc any, id string, options ...StoreOption) error {
 	if err := checkPointer(doc); err != nil {
 		return err
@@ -61,13 +76,13 @@ func (s *Session) Store(ctx context.Context, doc any, id string, options ...Stor
 	}
 	e.id = id
 	if s.completedByServer(id) {
-		e.expected = nil // whatever number the server takes is free
+		e.expected = nil // an ID that the server completes is always unused
 	}
 	s.track(e)
 	return s.store.config.Conventions.setID(doc, id)
 }
 
-// storeSettings are the options over what the session says.
+// storeSettings applies options on top of the session's defaults.
 func (s *Session) storeSettings(options []StoreOption) storeSettings {
 	var o storeSettings
 	if !s.options.LastWriteWins {
@@ -80,7 +95,7 @@ func (s *Session) storeSettings(options []StoreOption) storeSettings {
 	return o
 }
 
-// givenID is the id that the caller names, in the argument or in doc.
+// givenID returns the ID that the caller specified, either in id or in the ID field of doc.
 func (s *Session) givenID(doc any, id string) (string, error) {
 	field, ok, err := s.store.config.Conventions.idOf(doc)
 	if err != nil {
@@ -95,7 +110,8 @@ func (s *Session) givenID(doc any, id string) (string, error) {
 	return id, nil
 }
 
-// storeAgain is Store of a document that is tracked: only the id could be wrong.
+// storeAgain handles a call of Store for a document that is already tracked. There is nothing to do
+// but to validate the call.
 func (e *entity) storeAgain(id string) error {
 	if e.deleted {
 		return &UsageError{"document " + e.id, "it was deleted in this session: save first"}
@@ -113,8 +129,9 @@ func (s *Session) collectionOf(doc any, o storeSettings) string {
 	return s.store.config.Conventions.Collection(reflect.TypeOf(doc).Elem())
 }
 
-// makeID makes the id of a document that has none. It costs a request now and then, which does not count: how many documents
-// share a range is no matter of the session's.
+// generateID generates the ID of a document that has none. It occasionally requests a new HiLo
+// range. That request does not count toward MaxRequests, because ranges are shared by all sessions
+// of the store.
 func (s *Session) makeID(ctx context.Context, collection string) (string, error) {
 	if collection == "" {
 		return "", &UsageError{"a document without collection and id", "give an id, ServerID or InCollection"}
@@ -122,7 +139,8 @@ func (s *Session) makeID(ctx context.Context, collection string) (string, error)
 	return s.store.nextID(ctx, collection)
 }
 
-// mayTake refuses an id that the session uses for something else.
+// checkIDAvailable returns an error if the session already tracks or deletes a document with this
+// ID.
 func (s *Session) mayTake(id string) error {
 	if e, ok := s.byID[idKey(id)]; ok {
 		return &UsageError{"document " + id, fmt.Sprintf("this session has it as another value (%T): change that one", e.doc)}
@@ -135,22 +153,26 @@ func (s *Session) mayTake(id string) error {
 	return nil
 }
 
-// Delete notes that doc shall be deleted, in the version that was loaded.
+// Delete marks doc, which the session must track, for deletion by the next [Session.SaveChanges].
+// With optimistic concurrency, the deletion requires the change vector that was loaded.
 func (s *Session) Delete(doc any) error {
 	e, err := s.entityOf(doc)
 	if err != nil {
 		return err
 	}
 	if e.fresh {
-		s.untrack(e) // nobody but us knows of it
+		s.untrack(e) // never saved, so there is nothing to delete on the server
 		return nil
 	}
 	e.deleted = true
 	return nil
 }
 
-// DeleteID notes that the document of that id shall be deleted, whether it is there or not. A tracked one is deleted in the
-// version that was loaded; one that was changed is refused. Of the options, ExpectChangeVector has a meaning.
+// DeleteID marks the document with the given ID for deletion by the next [Session.SaveChanges]. The
+// document need not exist or be loaded. [ExpectChangeVector] is the only option that has an effect.
+//
+// If the session tracks the document, DeleteID behaves like [Session.Delete], except that it
+// returns an error if the document has unsaved changes.
 func (s *Session) DeleteID(id string, options ...StoreOption) error {
 	if s.completedByServer(id) {
 		return &UsageError{"id " + id, "name the document to delete"}

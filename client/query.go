@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// QueryOption changes what a query does.
+// A QueryOption configures a query.
 type QueryOption interface{ applyQuery(*querySettings) }
 
 type querySettings struct {
@@ -21,7 +21,7 @@ type querySettings struct {
 	warnings  *[]string
 }
 
-// queryBody is what POST /queries takes.
+// queryBody is the request body of POST /queries.
 type queryBody struct {
 	Query                         string
 	QueryParameters               map[string]any `json:",omitempty"`
@@ -35,13 +35,16 @@ type queryOptionFunc func(*querySettings)
 
 func (f queryOptionFunc) applyQuery(s *querySettings) { f(s) }
 
-// Parameter is a value for a query or a patch.
+// A Parameter is a named value for a query or a patch. It is both a [QueryOption] and a
+// [PatchOption].
 type Parameter struct {
 	name  string
 	value any
 }
 
-// Param gives the parameter $name of a query, or args.name of a patch, a value, which becomes JSON. Values belong here and never into the text.
+// Param returns an option that sets the parameter $name of a query, or args.name of a patch, to the
+// JSON encoding of value. Always pass values as parameters; never format them into the text of a
+// query or script.
 func Param(name string, value any) Parameter { return Parameter{name, value} }
 
 func (p Parameter) applyQuery(s *querySettings) {
@@ -53,40 +56,44 @@ func (p Parameter) applyQuery(s *querySettings) {
 
 func (p Parameter) applyPatch(to *patch) { to.Patch.Values[p.name] = p.value }
 
-// Page leaves out the first start results and gives size of the rest at most. A limit in the query's text counts as well.
+// Page returns an option that skips the first start results and returns at most size of the rest. A
+// limit clause in the query applies as well.
 func Page(start, size int) QueryOption {
 	return queryOptionFunc(func(s *querySettings) { s.body.Start, s.body.PageSize = start, &size })
 }
 
-// WaitForNonStale makes the server wait until the index has seen all writes so far, for that long at most. Results that are
-// stale even then give a *StaleError.
+// WaitForNonStale returns an option that makes the server wait, for no longer than atMost, until
+// the index has processed all earlier writes. If the results are still stale after that time, the
+// query returns a [*StaleError].
 func WaitForNonStale(atMost time.Duration) QueryOption {
 	return queryOptionFunc(func(s *querySettings) {
 		s.body.WaitForNonStaleResults, s.body.WaitForNonStaleResultsTimeout = true, max(atMost.Milliseconds(), 1)
 	})
 }
 
-// QueryStats is what the server tells about a query beside its results.
+// QueryStats holds information about the execution of a query. See [Statistics].
 type QueryStats struct {
-	TotalResults   int64 // before paging
+	TotalResults   int64 // number of results before paging
 	SkippedResults int64
 	IndexName      string
 	IsStale        bool
 	DurationInMs   int64
 	NodeTag        string
 
-	hints *[]QueryHint // a pointer, so that statistics can be compared with ==
+	hints *[]QueryHint // a pointer, so that QueryStats is comparable
 }
 
-// QueryHint tells of a collection or field in a query that no document has. The query succeeds all the same.
+// A QueryHint reports that a query refers to a collection or field that no document has. Such a
+// query still succeeds.
 type QueryHint struct {
 	Kind       string // "UnknownCollection" or "UnknownField"
 	Name       string
-	Suggestion string // the nearest name that exists; empty if none is similar
+	Suggestion string // the most similar existing name; empty if none is similar
 	Message    string
 }
 
-// Hints returns the names in the query that are probably misspelled; usually none.
+// Hints returns a hint for each name in the query that is probably misspelled. It usually returns
+// nil.
 func (s QueryStats) Hints() []QueryHint {
 	if s.hints == nil {
 		return nil
@@ -94,17 +101,20 @@ func (s QueryStats) Hints() []QueryHint {
 	return *s.hints
 }
 
-// Warnings fills into with what the node says about how it answered, such as by a scan because it is cut off from its cluster.
+// Warnings returns an option that stores the node's warnings about the query in *into. For example,
+// a node that is cut off from its cluster warns that it had to scan the documents.
 func Warnings(into *[]string) QueryOption {
 	return queryOptionFunc(func(s *querySettings) { s.warnings = into })
 }
 
-// Statistics fills into when the first result is there.
+// Statistics returns an option that stores the statistics of the query in *into, before the first
+// result is yielded.
 func Statistics(into *QueryStats) QueryOption {
 	return queryOptionFunc(func(s *querySettings) { s.stats = into })
 }
 
-// StaleError tells that a query did not get the fresh results that it waited for.
+// A StaleError reports that the index was still stale when the timeout of [WaitForNonStale]
+// expired.
 type StaleError struct {
 	Index  string
 	Waited time.Duration
@@ -114,10 +124,16 @@ func (e *StaleError) Error() string {
 	return "index " + strconv.Quote(e.Index) + " is stale after " + e.Waited.String()
 }
 
-// Query runs a query, in RQL, when the sequence is ranged over, and again each time. The whole answer comes with one request and
-// is one snapshot. Documents are tracked, projections are not. The sequence ends at its first error.
+// Query returns an iterator over the results of an RQL query:
 //
-//	for user, err := range client.Query[User](ctx, s, "from Users where id() = $id", client.Param("id", id)) {
+//	users := client.Query[User](ctx, s, "from Users where id() = $id", client.Param("id", id))
+//	for user, err := range users {
+//		...
+//	}
+//
+// The query runs each time the iterator is used. All results come from one snapshot and are fetched
+// in one request; use [Stream] for large results. The session tracks the documents, but not
+// projections. The iteration ends after the first error.
 func Query[T any](ctx context.Context, s *Session, rql string, options ...QueryOption) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		settings := s.querySettings(rql, options)
@@ -129,7 +145,7 @@ func Query[T any](ctx context.Context, s *Session, rql string, options ...QueryO
 		for _, d := range rows {
 			doc, err := row[T](s, d, settings.untracked)
 			if err == nil && doc == nil {
-				continue // deleted in this session
+				continue // marked for deletion in this session
 			}
 			if !yield(doc, err) || err != nil {
 				return
@@ -138,7 +154,8 @@ func Query[T any](ctx context.Context, s *Session, rql string, options ...QueryO
 	}
 }
 
-// row makes the value of one result.
+// resultValue returns the Go value for one query result. It returns the tracked value if there is
+// one, and nil if that is marked for deletion.
 func row[T any](s *Session, d *rawDocument, untracked bool) (*T, error) {
 	if untracked || d.projection || d.id == "" {
 		return decode[T](s, d)
@@ -157,7 +174,7 @@ func (s *Session) querySettings(rql string, options []QueryOption) querySettings
 	return settings
 }
 
-// query sends a query and keeps what it included.
+// query sends a query and returns its undecoded results.
 func (s *Session) query(ctx context.Context, settings querySettings) ([]*rawDocument, error) {
 	if err := s.spend(); err != nil {
 		return nil, err
@@ -173,7 +190,7 @@ func (s *Session) query(ctx context.Context, settings querySettings) ([]*rawDocu
 	return s.queryAnswer(settings, a)
 }
 
-// queryCall is the request of a query. It reads, whatever its method.
+// queryCall returns the request for a query. It is read-only although its method is POST.
 func queryCall(settings querySettings) (*call, error) {
 	body, err := json.Marshal(settings.body)
 	if err != nil {
@@ -182,7 +199,8 @@ func queryCall(settings querySettings) (*call, error) {
 	return &call{method: http.MethodPost, path: "/queries", body: body, effect: reads, cacheable: true}, nil
 }
 
-// queryAnswer reads the answer to queryCall.
+// parseQueryResponse parses the response to queryCall. It fills in the statistics and warnings,
+// updates the read set, and caches the included documents in the session.
 func (s *Session) queryAnswer(settings querySettings, a *answer) ([]*rawDocument, error) {
 	if !a.found() {
 		return nil, &IndexMissingError{&ServerError{Status: a.status, Message: "the query names an index that is not there", URL: a.url}}
@@ -225,7 +243,8 @@ func (s *Session) queryAnswer(settings querySettings, a *answer) ([]*rawDocument
 	return rows, nil
 }
 
-// All collects a sequence, such as of Query or Stream. On an error it gives what came before.
+// All collects the values of an iterator, such as one returned by [Query] or [Stream], into a
+// slice. If the iterator yields an error, All returns it together with the preceding values.
 func All[T any](rows iter.Seq2[T, error]) ([]T, error) {
 	var all []T
 	for item, err := range rows {
@@ -237,7 +256,8 @@ func All[T any](rows iter.Seq2[T, error]) ([]T, error) {
 	return all, nil
 }
 
-// First is the first of a sequence; ok is false when it is empty. With Page(0, 1) the server sends no more than that.
+// First returns the first value of an iterator. If the iterator is empty, ok is false. Pass Page(0,
+// 1) to the query so that the server sends only that result.
 func First[T any](rows iter.Seq2[*T, error]) (doc *T, ok bool, err error) {
 	for doc, err := range rows {
 		return doc, err == nil, err
@@ -245,7 +265,7 @@ func First[T any](rows iter.Seq2[*T, error]) (doc *T, ok bool, err error) {
 	return nil, false, nil
 }
 
-// Count is how many results a query has, without getting them.
+// Count returns the number of results of a query, without fetching them.
 func Count(ctx context.Context, s *Session, rql string, options ...QueryOption) (int64, error) {
 	var stats QueryStats
 	settings := s.querySettings(rql, append(slices.Clip(options), Page(0, 0), Statistics(&stats)))

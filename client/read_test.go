@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// people stores users/1 to users/n of companies/1, and returns the store.
+// newUserStore returns a store with the documents users/1 to users/n, which all refer to
+// companies/1.
 func people(tb testing.TB, n int) *client.Store {
 	tb.Helper()
 	store := rookerytest.New(tb)
@@ -24,7 +25,7 @@ func people(tb testing.TB, n int) *client.Store {
 	return store
 }
 
-// ids collects the ids of a sequence.
+// ids collects the IDs of the users that rows yields.
 func ids(tb testing.TB, rows iter.Seq2[*user, error]) []string {
 	tb.Helper()
 	var list []string
@@ -74,7 +75,7 @@ func TestInclude_SavesARequest(t *testing.T) {
 	if c := load[company](t, s, u.Company); c.Name != "Acme" || s.Requests() != 1 {
 		t.Errorf("%+v after %d requests, want Acme after 1", c, s.Requests())
 	}
-	// a query includes too
+	// Queries can include documents too.
 	s = store.Session()
 	for _, err := range client.Query[user](t.Context(), s, "from Users include Company") {
 		must(t, err)
@@ -164,7 +165,7 @@ func TestLoadStartingWith(t *testing.T) {
 	f(client.PrefixQuery{Prefix: "nothing"})
 	for _, err := range client.LoadStartingWith[user](t.Context(), store.Session(), client.PrefixQuery{Prefix: "users/"}) {
 		must(t, err)
-		break // leaving early is fine
+		break // breaking out early is allowed
 	}
 	_, err := client.All(client.LoadStartingWith[user](t.Context(), store.Session(), client.PrefixQuery{}))
 	wantAs[*client.UsageError](t, err)
@@ -196,7 +197,7 @@ func TestLazily_OneRequestForAll(t *testing.T) {
 	s := store.Session()
 	load[user](t, s, "users/1")
 	batch := s.Lazily()
-	one := client.LazyLoad[user](batch, []string{"users/1"}) // is there already
+	one := client.LazyLoad[user](batch, []string{"users/1"}) // already loaded
 	many := client.LazyLoad[user](batch, []string{"users/2", "users/nobody"}, client.Include("Company"))
 	missing := client.LazyLoad[user](batch, []string{"users/nobody2"})
 	all := client.LazyQuery[user](batch, "from Users")

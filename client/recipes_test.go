@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// This file runs code of docs/client.md.
+// The tests in this file run code from docs/client.md. This test checks that the two copies match.
 func TestRecipes_AreThoseOfTheManual(t *testing.T) {
 	words := func(name string) string {
 		text, err := os.ReadFile(name)

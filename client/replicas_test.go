@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// A majority of one node is that node; a second one is never there.
+// With a single node, waiting for a majority succeeds, and waiting for one other replica fails.
 func TestSession_Replicas(t *testing.T) {
 	store := rookerytest.New(t)
 	save := func(o client.SessionOptions) error {

@@ -5,10 +5,11 @@ import (
 	"errors"
 )
 
-// errResultCount tells of an answer that does not have an entry for each id.
+// errResultCount reports a response that does not have one entry for each requested ID.
 var errResultCount = errors.New("not one result for each id")
 
-// parseResults reads the documents of an answer: nil where there is null.
+// parseResults parses the results and the included documents of a response. A null result becomes
+// nil.
 func parseResults(a *answer) (results, includes []*rawDocument, err error) {
 	var body struct {
 		Results  []json.RawMessage

@@ -18,14 +18,16 @@ const (
 	afterHeader    = "Rookery-After"
 )
 
-// writeID names a write, so that nodes recognise it when it is sent again.
+// A writeID identifies a write, so that nodes recognize it when it is retried. A node stores the
+// response to each such write as a receipt, and answers a retry from the receipt instead of
+// applying the write again.
 type writeID struct {
 	writer string
 	number uint64
 	begun  time.Time
 
-	tried []string        // tags of the nodes that may have applied it
-	doubt *UncertainError // of the first of them
+	tried []string        // tags of the nodes that may have applied the write
+	doubt *UncertainError // error from the first of those nodes; nil if there is none
 }
 
 func (w *writeID) setHeaders(h http.Header) {
@@ -35,7 +37,7 @@ func (w *writeID) setHeaders(h http.Header) {
 	}
 }
 
-// mayBeOn notes an attempt that failed and may have been applied all the same.
+// recordUncertain records an attempt on n that failed but may have been applied.
 func (w *writeID) mayBeOn(n node, err error) {
 	if w.doubt == nil {
 		w.doubt = &UncertainError{URL: n.url, Err: err}
@@ -45,38 +47,45 @@ func (w *writeID) mayBeOn(n node, err error) {
 	}
 }
 
-// noteFinal notes an error after which no other node is asked.
+// recordFinalError records an error from n after which no other node is tried.
 func (w *writeID) noteFinal(n node, err error) {
 	switch {
-	case is[*TimeoutError](err), is[*AnswerError](err): // such as a write that is committed, and has waited for replicas in vain
+	case is[*TimeoutError](err), is[*AnswerError](err):
+		// for example, the write committed but timed out waiting for replicas
 		w.mayBeOn(n, err)
-	case is[*ConcurrencyError](err), is[*ScriptError](err): // the node has run the write, so it has no receipt of an earlier attempt
+	case is[*ConcurrencyError](err), is[*ScriptError](err):
+		// the node executed the write, so it has no receipt of an earlier attempt
 		if w.tried = slices.DeleteFunc(w.tried, func(tag string) bool { return tag == n.tag }); len(w.tried) == 0 {
 			w.doubt = nil
 		}
 	}
 }
 
-// expired tells whether nodes may have dropped the receipt of an earlier attempt. It goes by the wall clock, which also runs while the machine sleeps.
+// expired reports whether the nodes may have dropped the receipt of an earlier attempt. It uses the
+// wall clock, which advances while the machine is suspended.
 func (w *writeID) expired() bool {
 	return w.doubt != nil && time.Since(w.begun.Round(0)) > retryWindow
 }
 
-// explain returns the error of a write that failed with err. After an attempt that may have been applied, no refusal means that nothing was written:
-// a *ConcurrencyError may be the write's own doing, and Transact would run it again.
+// wrapError returns the error to report for a write that failed with err after an earlier attempt
+// may have been applied. A rejection then no longer proves that nothing was written: the write
+// itself may have caused a *ConcurrencyError, on which Transact would run it again. wrapError turns
+// such errors into an *UncertainError.
 func (w *writeID) explain(err error) error {
-	if is[*UncertainError](err) || !is[*NodesDownError](err) && (is[*TimeoutError](err) || is[*AnswerError](err)) { // these claim no such thing
+	// these errors do not imply that nothing was written
+	if is[*UncertainError](err) || !is[*NodesDownError](err) && (is[*TimeoutError](err) || is[*AnswerError](err)) {
 		return err
 	}
 	return &UncertainError{URL: w.doubt.URL, Err: &retryError{first: w.doubt.Err, last: err}}
 }
 
-// retryError tells why the first attempt of a write has no answer, and why retries did not help.
+// retryError holds the reason why the first attempt of a write got no response, and the error of
+// the last retry.
 type retryError struct{ first, last error }
 
 func (e *retryError) Error() string { return e.first.Error() + "; retried: " + e.last.Error() }
 
-// Unwrap hides what nodes said to the retries, as their types would claim that nothing was written.
+// Unwrap omits the error of the retry if its type would suggest that nothing was written.
 func (e *retryError) Unwrap() []error {
 	if is[*ServerError](e.last) || is[*NodesDownError](e.last) || isCallers(e.last) {
 		return []error{e.first}
@@ -84,7 +93,8 @@ func (e *retryError) Unwrap() []error {
 	return []error{e.first, e.last}
 }
 
-// writers hands out write IDs. Servers keep one receipt for each writer, so writers are reused: there are as many as writes at a time.
+// A writerPool allocates write IDs. The server keeps one receipt for each writer, so writers are
+// reused; the pool grows only to the number of concurrent writes.
 type writers struct {
 	mu   sync.Mutex // guards idle
 	idle []*writeID
@@ -108,14 +118,16 @@ func (p *writers) give(w *writeID) {
 	p.idle = append(p.idle, w)
 }
 
-// pendingSave is a SaveChanges that failed and may have been applied. The same batch is sent again under the same ID.
+// A pendingSave records a SaveChanges that failed but may have been applied. If the session saves
+// the same batch again, it uses the same ID.
 type pendingSave struct {
-	sum       [sha256.Size]byte // of its commands
+	sum       [sha256.Size]byte // hash of the request body
 	write     *writeID
-	requestID string // instead of write, if it is cluster-wide
+	requestID string // used instead of write for a cluster-wide save
 }
 
-// retryable makes c a write that may be sent again, if the database has other nodes to send it to, and these recognise it.
+// assignWriteID makes c retryable by giving it a write ID, provided that the database has more than
+// one node and the nodes recognize write IDs.
 func (s *Store) retryable(c *call) {
 	if t := s.nodes.topology(); c.write == nil && t.retryableWrites && len(t.nodes) > 1 {
 		c.write = s.writers.take()

@@ -12,17 +12,19 @@ import (
 	"time"
 )
 
-// Revision is a state that a document had.
+// A Revision is a stored version of a document.
 type Revision[T any] struct {
-	Doc          *T // not tracked; nil of a delete
+	Doc          *T // untracked; nil if Deleted is true
 	ID           string
 	ChangeVector string
-	Modified     time.Time // when the document got this state
-	Deleted      bool      // the state is that there was no document
+	Modified     time.Time // when this version was written
+	Deleted      bool      // the revision records the deletion of the document
 }
 
-// Revisions yields the states that are kept of a document, newest first. They are decoded while they come with one request, of one state of the
-// database. Which are kept: Store.ConfigureRevisions.
+// Revisions returns an iterator over the revisions of the document with the given ID, newest first.
+// The revisions come from one snapshot, and are streamed in one request and decoded as they arrive.
+//
+// [Store.ConfigureRevisions] controls which revisions the server keeps.
 func Revisions[T any](ctx context.Context, s *Session, id string) iter.Seq2[Revision[T], error] {
 	return func(yield func(Revision[T], error) bool) {
 		c := revisionCall("id", id)
@@ -51,14 +53,16 @@ func Revisions[T any](ctx context.Context, s *Session, id string) iter.Seq2[Revi
 	}
 }
 
-// RevisionAsOf is the state that a document had at a time; ok is false when none is kept that is so old.
+// RevisionAsOf returns the revision of a document that was current at the given time. If the server
+// has no revision that old, ok is false.
 func RevisionAsOf[T any](ctx context.Context, s *Session, id string, at time.Time) (r Revision[T], ok bool, err error) {
 	c := revisionCall("id", id)
 	c.query.Set("before", at.UTC().Format(dateFormat))
 	return oneRevision[T](ctx, s, c)
 }
 
-// RevisionAt is the state with a change vector; ok is false when it is not kept.
+// RevisionAt returns the revision with the given change vector. If the server does not have it, ok
+// is false.
 func RevisionAt[T any](ctx context.Context, s *Session, changeVector string) (r Revision[T], ok bool, err error) {
 	return oneRevision[T](ctx, s, revisionCall("changeVector", changeVector))
 }
@@ -91,26 +95,31 @@ func revision[T any](s *Session, d *rawDocument) (r Revision[T], err error) {
 	return r, err
 }
 
-// revisionCommand keeps the present state of a document.
+// revisionCommand is a batch command that stores the current version of a document as a revision.
 type revisionCommand struct {
 	Type string
 	ID   string `json:"Id"`
 }
 
-// KeepRevision notes that the state which a document has after the changes of this session shall be kept as a revision, whatever the configuration says.
+// KeepRevision queues a command that stores a revision of the given document, regardless of the
+// revisions configuration. The revision includes the changes that the same [Session.SaveChanges]
+// makes to the document.
 func (s *Session) KeepRevision(id string) error {
 	return s.actLater(&act{id: id, body: &revisionCommand{"ForceRevisionCreation", id}, writes: true})
 }
 
-// RevisionsPolicy says which states of documents are kept. The zero value keeps all.
+// A RevisionsPolicy specifies which revisions the server keeps. The zero value keeps all revisions.
 type RevisionsPolicy struct {
 	Disabled bool `json:",omitempty"`
-	AtLeast  int  `json:"MinimumRevisionsToKeep,omitempty"` // so many of the newest; 0: no matter how many
-	// PurgeOnDelete removes all revisions of a document together with it. Otherwise its deletion is one.
+	AtLeast  int  `json:"MinimumRevisionsToKeep,omitempty"` // number of newest revisions to keep; 0 means no limit
+	// PurgeOnDelete deletes all revisions of a document when the document is deleted. Otherwise the
+	// deletion is recorded as a revision.
 	PurgeOnDelete bool `json:",omitempty"`
 }
 
-// ConfigureRevisions says which states are kept from now on, of all documents (nil: none) and of those of some collections.
+// ConfigureRevisions sets the revision policies of the database for future writes. The policies in
+// collections apply to the named collections, and all applies to all other documents. If all is
+// nil, no revisions of those documents are kept.
 func (s *Store) ConfigureRevisions(ctx context.Context, all *RevisionsPolicy, collections map[string]RevisionsPolicy) error {
 	body := mustJSON(struct {
 		Default     *RevisionsPolicy

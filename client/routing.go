@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// do sends a request of the session: to the node that the session prefers, and only to one that has the session's writes.
+// do sends a request on behalf of the session. It tries the session's preferred node first, and
+// accepts only nodes that have the session's writes.
 func (s *Session) do(ctx context.Context, c *call) (*answer, error) {
 	c.after = s.position
 	c.route = route{key: s.options.RoutingKey, prefer: s.home}
@@ -16,7 +17,8 @@ func (s *Session) do(ctx context.Context, c *call) (*answer, error) {
 	return s.store.do(ctx, c)
 }
 
-// write sends a write that takes effect once. Afterwards c.write is only set if the write failed and may have been applied.
+// write sends a write that must be applied at most once. On return, c.write is non-nil only if the
+// write failed and may have been applied.
 func (s *Session) write(ctx context.Context, c *call) (*answer, error) {
 	if err := s.store.needTopology(ctx); err != nil {
 		return nil, err
@@ -26,7 +28,8 @@ func (s *Session) write(ctx context.Context, c *call) (*answer, error) {
 	}
 	a, err := s.do(ctx, c)
 	if w := c.write; w != nil {
-		if w.doubt != nil && is[*NodesDownError](err) { // by now its receipt may have arrived, or its node may answer again
+		// retry: the receipt may have replicated by now, or the node may have recovered
+		if w.doubt != nil && is[*NodesDownError](err) {
 			a, err = s.do(ctx, c)
 		}
 		if err != nil && w.doubt != nil {
@@ -41,11 +44,15 @@ func (s *Session) write(ctx context.Context, c *call) (*answer, error) {
 	return a, err
 }
 
-// Position stands for all that the session has saved, and for its SessionOptions.After. Pass it as After to a later session, also in another process, and that one
-// reads these writes. It is empty while the database has only one node.
+// Position returns an opaque token that covers all writes saved by the session, and those covered
+// by its [SessionOptions.After]. A later session, even in another process, is guaranteed to read
+// these writes if it is given the token as its After option.
+//
+// The position is empty if the database has only one node.
 func (s *Session) Position() string { return s.position }
 
-// advance adds an entry such as A:7-ID to a position, in place of the earlier one of that replica.
+// advancePosition adds an entry such as "A:7-ID" to a position, replacing an older entry for the
+// same replica.
 func advance(position, entry string) string {
 	_, replica, ok := strings.Cut(entry, "-")
 	if !ok {
@@ -56,7 +63,8 @@ func advance(position, entry string) string {
 	switch {
 	case i < 0:
 		entries = append(entries, entry)
-	case len(entry) > len(entries[i]) || len(entry) == len(entries[i]) && entry > entries[i]: // they differ in their numbers only
+	case len(entry) > len(entries[i]) || len(entry) == len(entries[i]) && entry > entries[i]:
+		// the entries differ only in their numbers
 		entries[i] = entry
 	}
 	return strings.Join(entries, ", ")
@@ -74,5 +82,5 @@ func (s *Store) readRoute() route {
 	}
 }
 
-// turnMask keeps a turn positive where int has 32 bits.
+// rotationMask keeps route.rotation non-negative on platforms where int has 32 bits.
 const turnMask = 1<<30 - 1

@@ -17,7 +17,8 @@ import (
 
 const oneUser = `{"Results":[{"Name":"Ada","@metadata":{"@id":"users/1","@change-vector":"A:1-x"}}]}`
 
-// delayed answers requests whose path ends with suffix after d, and others at once.
+// delayed returns a handler that delays requests whose path ends in suffix by d, and responds to
+// other requests immediately.
 func delayed(suffix string, d time.Duration) func(*http.Request) outcome {
 	return func(req *http.Request) outcome {
 		if strings.HasSuffix(req.URL.Path, suffix) {
@@ -31,7 +32,7 @@ func delayed(suffix string, d time.Duration) func(*http.Request) outcome {
 	}
 }
 
-// served returns the nodes that got loads and saves since the last time.
+// served returns the nodes that received loads and saves since the last call.
 func (f *fleet) served() (nodes string) {
 	for _, line := range f.take() {
 		if strings.HasSuffix(line, "docs") {
@@ -54,7 +55,7 @@ func TestSilence_OnlyASilentNodeIsLeft(t *testing.T) {
 		a, others func(*http.Request) outcome
 		timeout   time.Duration
 		want      string
-		took      time.Duration // of virtual time
+		took      time.Duration // in virtual time
 	}{
 		"silent":            {delayed("", time.Hour), nil, 0, "ab", 600 * time.Millisecond},
 		"longer timeout":    {delayed("", time.Hour), nil, time.Minute, "ab", time.Minute},
@@ -79,7 +80,7 @@ func TestSilence_OnlyASilentNodeIsLeft(t *testing.T) {
 	}
 }
 
-// Requests that began at different times all move when the node is found silent.
+// Requests that started at different times all fail over as soon as the node is found to be silent.
 func TestSilence_RequestsShareAProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := threeNodes(t, client.Config{})
@@ -100,7 +101,7 @@ func TestSilence_RequestsShareAProbe(t *testing.T) {
 	})
 }
 
-// These nodes do not recognise write IDs, so a save cannot move.
+// The fake nodes do not recognize write IDs, so a save cannot fail over.
 func TestSilence_AWriteThatCannotMoveWaitsLonger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := threeNodes(t, client.Config{})
@@ -122,7 +123,7 @@ func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 				f.set(n, delayed("", 20*time.Millisecond))
 			}
 			f.set(fastest, delayed("", time.Millisecond))
-			store.Session() // starts the race
+			store.Session() // starts the speed test
 			<-time.After(time.Second)
 			must(t, errors.Join(read(t.Context(), store), write(t.Context(), store)))
 			if got, want := f.served(), fastest+"a"; got != want {

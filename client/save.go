@@ -15,38 +15,41 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-// command is one entry of a batch, with what its result means for the session.
+// A command is one entry of a batch, together with the state that is needed to apply its result to
+// the session.
 type command struct {
 	json    []byte
-	entity  *entity // nil when the session does not have the document
-	text    []byte  // the document as it is sent, without @metadata; nil of a deletion
+	entity  *entity // nil if the session does not track the document
+	text    []byte  // the document as sent, without @metadata; nil for a deletion
 	deleted bool
 
-	act     *act // instead of a document; entity is its document then, if the session has it
-	checked bool // an act in a batch that checks the version of entity
+	act     *act // set unless the command puts or deletes a document
+	checked bool // for a deferred command: the batch checks the version of entity
 }
 
-// batchResult is what the server says of one command.
+// batchResult is the server's result for one command.
 type batchResult struct {
 	ID           string `json:"@id"`
 	ChangeVector string `json:"@change-vector"`
 	Collection   string `json:"@collection"`
 	LastModified string `json:"@last-modified"`
 
-	// Of acts.
+	// The remaining fields are set for deferred commands.
 	DocumentChangeVector         string
-	PreviousDocumentChangeVector string // from which the command has made that; empty when it did not write the document
+	PreviousDocumentChangeVector string // version before the command; empty if it did not write the document
 	ModifiedDocument             json.RawMessage
-	PatchedVector                string          `json:"ChangeVector"` // of a patch; the results of others have something else here
-	CountersDetail               json.RawMessage // of counters
+	PatchedVector                string          `json:"ChangeVector"` // meaningful only for a patch
+	CountersDetail               json.RawMessage // set for a counters command
 }
 
-// SaveChanges sends all that was stored, changed and deleted as one transaction: all of it happens, or nothing. Without changes
-// it sends nothing.
+// SaveChanges writes all new, modified and deleted documents and all queued commands in one atomic
+// transaction. If there are no changes, it sends no request.
 //
-// When it fails the session keeps its changes, and SaveChanges may be called again. If the database has several nodes and the changes are
-// the same, they are applied once, also after an *UncertainError or a *TimeoutError. Otherwise the second call may apply them again, or give a
-// *ConcurrencyError of the first call's own doing.
+// If SaveChanges fails, the session keeps its changes, and SaveChanges may be called again. If the
+// database has several nodes and the session has not been modified in between, the changes are
+// applied only once, even after an [*UncertainError] or a [*TimeoutError]. Otherwise, the second
+// call may apply the changes again, or return a [*ConcurrencyError] that was caused by the first
+// call.
 func (s *Session) SaveChanges(ctx context.Context) error {
 	commands, err := s.commands()
 	if err != nil || len(commands) == 0 {
@@ -81,7 +84,8 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 	return s.saved(commands, body.Results)
 }
 
-// sendBatch sends commands, under the ID of the last attempt if that failed with the same ones.
+// sendBatch sends commands. If the previous save failed with the same commands, sendBatch reuses
+// its ID.
 func (s *Session) sendBatch(ctx context.Context, commands []command) (*answer, error) {
 	body := batchBody(commands, s.readSet(s.guards(commands)))
 	last := s.pending
@@ -100,7 +104,7 @@ func (s *Session) sendBatch(ctx context.Context, commands []command) (*answer, e
 	return a, err
 }
 
-// batch is the request that runs commands.
+// batchCall returns the request that executes commands.
 func (s *Session) batch(commands []command, body []byte, last pendingSave) (c *call, err error) {
 	c = &call{method: http.MethodPost, path: "/bulk_docs", query: s.options.waits(), body: body, effect: once, write: last.write}
 	if s.options.ClusterWide {
@@ -122,7 +126,7 @@ func (s *Session) batch(commands []command, body []byte, last pendingSave) (c *c
 	return c, err
 }
 
-// waits are the parameters that make a save wait for indexes and other nodes.
+// waitParams returns the query parameters that make a save wait for indexes and replicas.
 func (o *SessionOptions) waits() url.Values {
 	query := url.Values{}
 	if o.WaitForIndexes > 0 {
@@ -142,12 +146,13 @@ func (o *SessionOptions) waits() url.Values {
 	return query
 }
 
-// timeSpan writes a duration as the protocol does.
+// timeSpan formats d as a time span of the wire protocol: days.hh:mm:ss.fffffff.
 func timeSpan(d time.Duration) string {
 	return fmt.Sprintf("%d.%02d:%02d:%02d.%07d", d/(24*time.Hour), d/time.Hour%24, d/time.Minute%60, d/time.Second%60, d%time.Second/100)
 }
 
-// commands lists what has to be sent: deletions first, so that others may take their place; acts last, as they may be about new documents.
+// commands returns the commands of the next save. Deletions come first, so that new documents can
+// reuse their IDs. Deferred commands come last, because they may refer to new documents.
 func (s *Session) commands() ([]command, error) {
 	var deletes, puts []command
 	for _, d := range s.deletes {
@@ -174,7 +179,8 @@ func (s *Session) commands() ([]command, error) {
 	return slices.Concat(deletes, puts, acts), err
 }
 
-// expected is the change vector that the server shall find; nil for any.
+// expectedChangeVector returns the change vector that the server must find for e, or nil if any
+// version is acceptable.
 func (s *Session) expected(e *entity) *string {
 	if e.fresh || e.expected != nil {
 		return e.expected
@@ -185,7 +191,8 @@ func (s *Session) expected(e *entity) *string {
 	return &e.changeVector
 }
 
-// appendVersion appends in which version the server shall find e. Cluster-wide it looks at the atomic guard of the one that was seen.
+// appendVersion appends the property that specifies the expected version of e. In a cluster-wide
+// transaction, the server checks the atomic guard of the version that the session has seen.
 func (s *Session) appendVersion(out []byte, e *entity) []byte {
 	if !s.options.ClusterWide {
 		return appendExpected(out, s.expected(e))
@@ -216,7 +223,8 @@ func appendExpected(out []byte, expected *string) []byte {
 	return jsonedit.AppendString(append(out, `,"ChangeVector":`...), *expected)
 }
 
-// put makes the command that saves e: its own members over those of the document that the type does not know.
+// putCommand returns the command that saves e. It merges the changes into the original JSON, so
+// that properties unknown to the Go type are preserved.
 func (s *Session) put(e *entity) (command, error) {
 	text, about, err := e.now()
 	if err != nil {
@@ -254,7 +262,7 @@ func batchBody(commands []command, readSet []byte) []byte {
 	return append(out, '}')
 }
 
-// saved takes over what the server made of the batch.
+// applyResults updates the session with the results of a successful batch.
 func (s *Session) saved(commands []command, results []batchResult) error {
 	s.deletes, s.acts = nil, nil
 	for i, c := range commands {

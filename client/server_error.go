@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// errorBody is what the client reads of the body of an answer with an error status.
+// errorBody holds the fields that the client uses from the body of an error response.
 type errorBody struct {
 	class, message   string
 	id               string
@@ -16,15 +16,17 @@ type errorBody struct {
 	moved            []string
 }
 
-// parseErrorBody reads body. ok is false when it is not a JSON object. Names count letter by letter: beside Type there is the
-// type of RFC 9457, which encoding/json would take for the same.
+// parseErrorBody parses the body of an error response. ok is false if it is not a JSON object.
+//
+// Property names are matched case-sensitively. The body has both "Type" and the "type" of RFC 9457,
+// which encoding/json would confuse when decoding into a struct.
 func parseErrorBody(text []byte) (body errorBody, ok bool) {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(text, &members); err != nil || members == nil {
 		return errorBody{}, false
 	}
 	member := func(name string) (s string) {
-		_ = json.Unmarshal(members[name], &s) // what is no text counts as not there
+		_ = json.Unmarshal(members[name], &s) // a value that is not a string counts as absent
 		return s
 	}
 	var moved struct {
@@ -45,8 +47,8 @@ func parseErrorBody(text []byte) (body errorBody, ok bool) {
 	}, true
 }
 
-// serverError makes the typed error of an answer with an error status. A body that is not ours, as of a proxy, is taken as
-// the message.
+// serverError returns the typed error for an error response. If the body is not a JSON object, such
+// as an error page from a proxy, it is used as the message.
 func serverError(status int, header http.Header, text []byte, url, node string) error {
 	body, ok := parseErrorBody(text)
 	if !ok {
@@ -73,7 +75,8 @@ func serverError(status int, header http.Header, text []byte, url, node string) 
 	return e
 }
 
-// byClass is the typed error of the class that the server names; nil when it has none here.
+// errorForClass returns the typed error for the class of e, or nil if the class has no type of its
+// own.
 func byClass(e *ServerError, body errorBody) error {
 	switch e.Class() {
 	case "ConcurrencyException", "ClusterTransactionConcurrencyException":
@@ -114,7 +117,7 @@ func concurrencyError(e *ServerError, body errorBody) error {
 	return &ConcurrencyError{ServerError: e, ID: body.id, Expected: body.expected, Actual: body.actual, Moved: body.moved}
 }
 
-// plainText is the beginning of a body that is not JSON.
+// bodyExcerpt returns the beginning of a body that is not JSON, for use in an error message.
 func plainText(text []byte) string {
 	const shown = 200
 	s := strings.ToValidUTF8(strings.TrimSpace(string(text[:min(len(text), shown)])), "?")

@@ -8,52 +8,57 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-// Session is a unit of work: documents that are loaded, changed and saved together. It gives one pointer for one id, and knows
-// what changed by comparing JSON. It belongs to one goroutine at a time and needs no end.
+// A Session is a unit of work: a set of documents that are loaded, modified and saved together.
+// Create one with [Store.Session].
+//
+// A session returns the same pointer each time a document is loaded. It detects changes by
+// comparing the JSON encoding of each value with the encoding that it had when it was loaded.
+//
+// A Session must not be used by more than one goroutine at a time. It does not need to be closed.
 type Session struct {
 	store    *Store
 	options  SessionOptions
 	requests int
 
-	reads    route  // which node serves reads until the session has a home
-	home     string // URL of the node that took its last write, or holds its snapshot
-	position string // of its writes
+	reads    route  // selects the node for reads while pinnedNode is empty
+	home     string // URL of the node that accepted the last write or holds the snapshot
+	position string // covers the session's writes; see Position
 	pending  pendingSave
 
-	transactionIndex int64 // of its last cluster-wide save
+	transactionIndex int64 // Raft index of the last cluster-wide save
 
-	entities []*entity               // tracked, in the order in which they came
-	byID     map[string]*entity      // by idKey; those whose id the server will complete are not in it
+	entities []*entity               // tracked documents, in the order in which they were added
+	byID     map[string]*entity      // by idKey; omits documents whose ID the server will complete
 	byDoc    map[any]*entity         // by pointer
-	included map[string]*rawDocument // came beside others, not handed out yet; nil: known to be missing
-	held     heldDocuments           // includes of the batch that the session was opened on
-	deletes  []deletion              // of documents that are not tracked
-	acts     []*act                  // what shall happen beside documents, in the order of the calls
-	snapshot *snapshot               // what is read; nil: the newest state, each time
+	included map[string]*rawDocument // fetched but not yet decoded, by idKey; nil if known to be missing
+	held     heldDocuments           // set if the session was opened on a subscription batch
+	deletes  []deletion              // deletions of untracked documents
+	acts     []*act                  // in the order in which they were queued
+	snapshot *snapshot               // nil if each read sees the latest state
 }
 
-// entity is a document that the session tracks.
+// An entity is a document that the session tracks.
 type entity struct {
-	id           string // as sent when the server completes it
-	doc          any    // the pointer that was handed out or stored
-	changeVector string // "" of one that was never saved
-	fresh        bool   // never saved
+	id           string // incomplete until the save if the server completes it
+	doc          any    // pointer that was returned to the caller or passed to Store
+	changeVector string // empty if the document was never saved
+	fresh        bool   // the document was never saved
 	deleted      bool
-	expected     *string // what the server shall expect instead of what optimistic concurrency says
+	expected     *string // if not nil, overrides the change vector that a save expects
 
-	original       []byte // as it came, without @metadata; nil when fresh
-	before         []byte // doc as JSON when it came; nil when fresh
+	original       []byte // JSON as loaded or last saved, without @metadata; nil if isNew
+	before         []byte // encoding of doc at that time; nil if isNew
 	metadata       Metadata
 	metadataBefore []byte
 }
 
-// deletion is a document that shall go without having been loaded.
+// A deletion is a pending deletion of a document that the session does not track.
 type deletion struct {
 	id       string
 	expected *string
 }
 
-// Clear forgets all documents, and all that was to be done.
+// Clear stops tracking all documents, and discards all unsaved changes and queued commands.
 func (s *Session) Clear() {
 	s.entities, s.deletes, s.acts = nil, nil, nil
 	s.pending, s.held = pendingSave{}, heldDocuments{}
@@ -61,10 +66,11 @@ func (s *Session) Clear() {
 	s.included = map[string]*rawDocument{}
 }
 
-// Requests is how many requests the session has made.
+// Requests returns the number of requests that the session has made.
 func (s *Session) Requests() int { return s.requests }
 
-// spend counts a request, and refuses it when there were too many.
+// countRequest counts a request, or returns a *RequestLimitError if the session has reached its
+// limit.
 func (s *Session) spend() error {
 	if limit := s.options.MaxRequests; limit >= 0 && s.requests >= limit {
 		return &RequestLimitError{Max: limit}
@@ -73,7 +79,7 @@ func (s *Session) spend() error {
 	return nil
 }
 
-// entityOf finds what the session knows of doc, a pointer that it handed out or was given.
+// entityOf returns the entity for doc, which must be a pointer that the session tracks.
 func (s *Session) entityOf(doc any) (*entity, error) {
 	if err := checkPointer(doc); err != nil {
 		return nil, err
@@ -85,7 +91,8 @@ func (s *Session) entityOf(doc any) (*entity, error) {
 	return e, nil
 }
 
-// checkPointer refuses what cannot be tracked: identity is that of a pointer.
+// checkPointer returns an error unless doc is a non-nil pointer. Sessions identify tracked values
+// by their pointers.
 func checkPointer(doc any) error {
 	v := reflect.ValueOf(doc)
 	if v.Kind() != reflect.Pointer || v.IsNil() {
@@ -94,8 +101,9 @@ func checkPointer(doc any) error {
 	return nil
 }
 
-// ID is the id of a document of this session; it ends with the separator while the server has still to complete it, and is
-// empty while the server has to make it.
+// ID returns the ID of a tracked document. If the server is to complete the ID, it ends in the
+// separator until the document is saved. If the server is to generate the ID, it is empty until
+// then.
 func (s *Session) ID(doc any) (string, error) {
 	e, err := s.entityOf(doc)
 	if err != nil {
@@ -104,7 +112,8 @@ func (s *Session) ID(doc any) (string, error) {
 	return e.id, nil
 }
 
-// ChangeVector is the version of a document of this session as it was loaded or saved last; empty when it never was.
+// ChangeVector returns the change vector, or version, that a tracked document had when it was last
+// loaded or saved. It is empty for a document that has never been saved.
 func (s *Session) ChangeVector(doc any) (string, error) {
 	e, err := s.entityOf(doc)
 	if err != nil {
@@ -113,7 +122,8 @@ func (s *Session) ChangeVector(doc any) (string, error) {
 	return e.changeVector, nil
 }
 
-// Metadata is the metadata of a document of this session. Changes in the map are saved.
+// Metadata returns the metadata of a tracked document. Changes to the returned map are saved by
+// [Session.SaveChanges].
 func (s *Session) Metadata(doc any) (Metadata, error) {
 	e, err := s.entityOf(doc)
 	if err != nil {
@@ -122,7 +132,8 @@ func (s *Session) Metadata(doc any) (Metadata, error) {
 	return e.metadata, nil
 }
 
-// Evict forgets one document: changes of it are not saved, and the next load asks the server.
+// Evict stops tracking doc. Changes to it are not saved, and the next load of its ID asks the
+// server.
 func (s *Session) Evict(doc any) error {
 	e, err := s.entityOf(doc)
 	if err == nil {
@@ -142,7 +153,8 @@ func (s *Session) untrack(e *entity) {
 	s.entities = slices.DeleteFunc(s.entities, func(other *entity) bool { return other == e })
 }
 
-// track begins to follow e, whose id is complete unless the server is to complete it.
+// track starts tracking e. If the server is to complete its ID, e is added to byID only after the
+// save.
 func (s *Session) track(e *entity) {
 	s.entities = append(s.entities, e)
 	s.byDoc[e.doc] = e
@@ -152,7 +164,8 @@ func (s *Session) track(e *entity) {
 	}
 }
 
-// completedByServer tells whether the server makes the final id: of an empty one, and of one that ends with the separator or |.
+// completedByServer reports whether the server determines the final ID. That is the case if id is
+// empty, or ends in the separator or in "|".
 func (s *Session) completedByServer(id string) bool {
 	if id == "" || id[len(id)-1] == '|' {
 		return true
@@ -161,7 +174,8 @@ func (s *Session) completedByServer(id string) bool {
 	return len(id) >= len(separator) && id[len(id)-len(separator):] == separator
 }
 
-// remember takes the present state of e as what the server has.
+// setBaseline records the current state of e as the state on the server, against which changes are
+// detected. text is the JSON that the server has.
 func (e *entity) remember(text []byte) error {
 	before, err := jsonedit.Marshal(e.doc)
 	if err != nil {

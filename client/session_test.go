@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// user is the document of most tests. It knows only some members of what is stored.
+// user is the document type of most tests. Stored documents may have properties that it lacks.
 type user struct {
 	ID      string `json:"-" rookery:"id"`
 	Name    string
@@ -25,7 +25,7 @@ type company struct{ Name string }
 
 func (user) Collection() string { return "Users" }
 
-// must fails the test on an error.
+// must fails the test if err is not nil.
 func must(tb testing.TB, err error) {
 	tb.Helper()
 	if err != nil {
@@ -33,13 +33,13 @@ func must(tb testing.TB, err error) {
 	}
 }
 
-// wantAs fails the test unless err is of a type.
+// wantAs fails the test unless err matches the type E.
 func wantAs[E error](tb testing.TB, err error) {
 	tb.Helper()
 	_ = typed[E](tb, err)
 }
 
-// typed is err as what it must be.
+// errorAs returns err as an E, and fails the test if it does not match that type.
 func typed[E error](tb testing.TB, err error) E {
 	tb.Helper()
 	e, ok := errors.AsType[E](err)
@@ -50,7 +50,7 @@ func typed[E error](tb testing.TB, err error) E {
 	return e
 }
 
-// put stores documents in a session of their own.
+// put stores documents in a separate session, overwriting existing ones.
 func put(tb testing.TB, store *client.Store, docs map[string]any) {
 	tb.Helper()
 	s := store.SessionWith(client.SessionOptions{LastWriteWins: true})
@@ -60,7 +60,7 @@ func put(tb testing.TB, store *client.Store, docs map[string]any) {
 	must(tb, s.SaveChanges(tb.Context()))
 }
 
-// raw reads a document as it is stored.
+// loadRaw returns a stored document with all its properties.
 func raw(tb testing.TB, store *client.Store, id string) map[string]any {
 	tb.Helper()
 	doc, ok, err := client.Load[map[string]any](tb.Context(), store.Session(), id, client.Untracked())
@@ -104,7 +104,7 @@ func TestSession_StoresLoadsChangesDeletes(t *testing.T) {
 	}
 	again.Age++
 	must(t, s.SaveChanges(t.Context()))
-	must(t, s.SaveChanges(t.Context())) // nothing to do
+	must(t, s.SaveChanges(t.Context())) // no changes, so no request
 	if s.Requests() != 2 {
 		t.Errorf("%d requests, want 2: one load, one save", s.Requests())
 	}
@@ -137,7 +137,7 @@ func TestSaveChanges_KeepsMembersThatTheTypeDoesNotKnow(t *testing.T) {
 	if diff := cmp.Diff(raw(t, store, "users/7"), want); diff != "" {
 		t.Errorf("stored (-got +want):\n%s", diff)
 	}
-	// and the second save of the same session starts from there
+	// A second save in the same session preserves them too.
 	u.Age = 85
 	must(t, s.SaveChanges(t.Context()))
 	want["Age"] = 85.0
@@ -164,7 +164,7 @@ func TestSaveChanges_RefusesWhatOthersHaveChanged(t *testing.T) {
 		t.Errorf("half of the batch is there: Age = %v", got)
 	}
 
-	// what was seen is told by Refresh; then it works
+	// After Refresh, the session has the current version, and the save succeeds.
 	ok, err := s.Refresh(t.Context(), ada)
 	must(t, err)
 	if !ok || ada.Name != "Ada Lovelace" || ada.Age != 0 || ada.ID != "users/1" {
@@ -173,7 +173,8 @@ func TestSaveChanges_RefusesWhatOthersHaveChanged(t *testing.T) {
 	ada.Age = 36
 	must(t, s.SaveChanges(t.Context()))
 
-	// a new document does not go over one that is there, nor a deletion over one that has changed
+	// A new document does not overwrite an existing one, and a deletion fails if the document has
+	// changed.
 	s = store.Session()
 	must(t, s.Store(t.Context(), &user{}, "users/1"))
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
@@ -215,7 +216,7 @@ func TestStore_Ids(t *testing.T) {
 	s := store.Session()
 	numbered, guid, own, tagged := &user{}, &user{}, &company{}, &user{ID: "users/ada"}
 	must(t, s.Store(t.Context(), numbered, "users/"))
-	must(t, s.Store(t.Context(), &user{}, "users/")) // not the same one
+	must(t, s.Store(t.Context(), &user{}, "users/")) // a second document with the same prefix
 	must(t, s.Store(t.Context(), guid, "", client.ServerID()))
 	must(t, s.Store(t.Context(), own, "", client.InCollection("FooBars")))
 	must(t, s.Store(t.Context(), tagged, ""))
@@ -226,7 +227,7 @@ func TestStore_Ids(t *testing.T) {
 	if len(numbered.ID) != len("users/0000000000000000001-A") || len(guid.ID) != 36 || tagged.ID != "users/ada" {
 		t.Errorf("ids %q, %q, %q", numbered.ID, guid.ID, tagged.ID)
 	}
-	// the ids that the server made are those by which the session knows them
+	// The session now tracks the documents under the IDs that the server generated.
 	if load[user](t, s, numbered.ID) != numbered || load[user](t, s, guid.ID) != guid {
 		t.Error("a completed id gave another value")
 	}
@@ -360,7 +361,7 @@ func TestEvict_ForgetsChanges(t *testing.T) {
 		t.Errorf("after Evict: same value %v, Age %d", again == u, again.Age)
 	}
 
-	// nor is what came along with others meanwhile taken for news
+	// After Evict, a copy that was included earlier must not be mistaken for the current version.
 	put(t, store, map[string]any{"users/2": &user{Company: "users/1"}})
 	_, _, err := client.Load[user](t.Context(), s, "users/2", client.Include("Company"))
 	must(t, err)

@@ -9,14 +9,19 @@ import (
 	"time"
 )
 
-// A host that loses power or its network leaves connections open for minutes. This file tells such a node from one that works on a slow request; see ADR 0061.
+// When a host loses power or its network, connections to it stay open for minutes. The code in this
+// file distinguishes such a silent node from a node that is working on a slow request. While a
+// request is outstanding, the store sends cheap probes to all nodes. The node is silent if other
+// nodes respond to the probe and it does not. See ADR 0061.
 
-// diskHeader is in the responses of a node whose disk hangs. They are no sign of life: it will not finish a write.
+// diskHeader is set in the responses of a node whose disk is stalled. Such responses do not count
+// as a sign of life, because the node cannot finish a write.
 const diskHeader = "Rookery-Disk"
 
 var errSilent = errors.New("the node or its disk does not respond, while other nodes do")
 
-// watchedAttempt is attempt that ends when n turns out to be silent.
+// watchedAttempt is like attempt but fails with errSilent if n turns out to be silent. A request
+// that cannot fail over is given at least silenceMax.
 func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*answer, error) {
 	if !s.failsOver() {
 		return s.attempt(ctx, n, c)
@@ -31,7 +36,7 @@ func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*answer, e
 	stop()
 	if err == nil && a.stream != nil {
 		stop = func() {}
-		if a.status != http.StatusSwitchingProtocols { // a WebSocket has pings
+		if a.status != http.StatusSwitchingProtocols { // a WebSocket detects silence through its own pings
 			stop = s.watchSilence(n, silenceMax, cancel)
 		}
 		a.stream = &watchedStream{a.stream, func() { stop(); cancel(nil) }}
@@ -44,12 +49,13 @@ func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*answer, e
 	return a, err
 }
 
-// failsOver tells whether a silent node is left for another one.
+// failoverEnabled reports whether requests are moved from a silent node to another node.
 func (s *Store) failsOver() bool {
 	return s.config.FailoverTimeout >= 0 && len(s.nodes.topology().nodes) > 1
 }
 
-// watchedStream ends the watch of a request with its body.
+// watchedStream is a response body that stops the silence detection for its request when it is
+// closed.
 type watchedStream struct {
 	io.ReadCloser
 	done func()
@@ -60,7 +66,7 @@ func (w *watchedStream) Close() error {
 	return w.ReadCloser.Close()
 }
 
-// Write is for the body of an upgraded connection.
+// Write writes to the body of an upgraded connection, such as a WebSocket.
 func (w *watchedStream) Write(p []byte) (int, error) {
 	if to, ok := w.ReadCloser.(io.Writer); ok {
 		return to.Write(p)
@@ -68,7 +74,8 @@ func (w *watchedStream) Write(p []byte) (int, error) {
 	return 0, errors.ErrUnsupported
 }
 
-// watchSilence calls cancel once n has been silent for FailoverTimeout, and for patience at least. It starts no goroutine for a quick request.
+// watchSilence calls cancel once n has been silent for FailoverTimeout, and for at least
+// silenceMin. It starts no goroutine if stop is called soon, so fast requests stay cheap.
 func (s *Store) watchSilence(n node, patience time.Duration, cancel context.CancelCauseFunc) (stop func()) {
 	every, alive, over := max(s.config.FailoverTimeout, patience)/4, time.Now(), make(chan struct{})
 	timer := time.AfterFunc(every, func() {
@@ -96,21 +103,21 @@ func (s *Store) watchSilence(n node, patience time.Duration, cancel context.Canc
 	})
 }
 
-// probes is what is known about the signs of life of each node, by URL.
+// probeState holds the time of the last response and the last probe of each node, by URL.
 type probes struct {
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	heard map[string]time.Time
 	last  map[string]*verdict
 }
 
-// verdict is the outcome of a probe.
+// probeResult is the outcome of a probe.
 type verdict struct {
-	done   chan struct{} // closed when what follows is set
+	done   chan struct{} // closed when the fields below are set
 	silent bool
 	at     time.Time
 }
 
-// hear notes any response of a node.
+// recordResponse records that a node has responded to any request.
 func (p *probes) hear(url string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -123,7 +130,9 @@ func (p *probes) heardSince(url string, t time.Time) bool {
 	return p.heard[url].After(t)
 }
 
-// isSilent probes n, unless it has just responded. Callers share a probe while it runs, and a little longer: requests sent just before its end must not wait for another one.
+// isSilent reports whether n is silent. It probes n unless n has just responded. Concurrent callers
+// share a running probe. A result of "silent" is also reused for a short time, so that requests
+// sent just before the probe ended do not have to wait for another one.
 func (s *Store) isSilent(ctx context.Context, n node) bool {
 	p, recently := &s.probes, time.Now().Add(-s.config.FailoverTimeout/2)
 	if p.heardSince(n.url, time.Now().Add(-s.config.FailoverTimeout/8)) {
@@ -147,7 +156,8 @@ func (s *Store) isSilent(ctx context.Context, n node) bool {
 	return silent
 }
 
-// probe asks all nodes for a sign of life. It is true if another node gives one and the suspect does not.
+// probe sends a liveness probe to all nodes. It returns true if another node responds and suspect
+// does not.
 func (s *Store) probe(ctx context.Context, suspect node) bool {
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -160,7 +170,7 @@ func (s *Store) probe(ctx context.Context, suspect node) bool {
 		}
 	})
 	others := s.nodes.topology().nodes
-	witness := make(chan time.Duration, len(others)) // room for all: only the first is read
+	witness := make(chan time.Duration, len(others)) // buffered for all senders; only the first value is read
 	for _, n := range others {
 		if n.url != suspect.url {
 			asking.Go(func() {
@@ -178,7 +188,8 @@ func (s *Store) probe(ctx context.Context, suspect node) bool {
 	}
 }
 
-// responds tells whether n sends any response to a request that needs neither a database nor the cluster.
+// responds reports whether n sends any response to a request that needs neither a database nor the
+// cluster.
 func (s *Store) responds(ctx context.Context, n node) bool {
 	a, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/build/version", serverWide: true, effect: reads, probe: true})
 	return err == nil && a.header.Get(diskHeader) == "" || is[*ServerError](err)

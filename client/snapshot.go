@@ -11,35 +11,42 @@ import (
 	"strings"
 )
 
-// snapshotHeader names the snapshot that a request reads.
+// snapshotHeader names the snapshot from which a request reads.
 const snapshotHeader = "Rookery-Snapshot"
 
-// allDocuments stands in a read set for every collection.
+// allDocuments is the name that represents all collections in a read set.
 const allDocuments = "@all_docs"
 
-// snapshot is the state that a session reads, and what it has read of it.
+// snapshot identifies the server snapshot from which a session reads, and holds the session's read
+// set.
 type snapshot struct {
 	token string
-	state string // how the server calls the state
-	over  bool   // saved, or given back
+	state string // the server's identifier for the database state
+	over  bool   // the session has been saved or ended
 
 	documents   map[string]readDocument // by idKey
 	prefixes    map[string]bool
 	collections map[string]bool
 }
 
-// readDocument is an entry of a read set.
+// readDocument is the entry for one document in a read set.
 type readDocument struct {
 	ID           string  `json:"Id"`
-	ChangeVector *string // nil: there was no document
+	ChangeVector *string // nil if the document did not exist
 }
 
-// SnapshotSession begins a unit of work that is one transaction: all that it loads and queries is one state of the database, held for it
-// for 30 seconds at most, and SaveChanges happens only if nothing of what it has read, or looked for and not found, has changed since.
-// Otherwise that is a *ConcurrencyError, and the work has to be done anew: see Transact.
+// SnapshotSession starts a session that acts as a single transaction. All its loads and queries
+// read from one snapshot of the database, which the server holds for at most 30 seconds.
 //
-// After SaveChanges the session reads no more. End gives the snapshot back; when that is forgotten it expires. One that expired, or had to
-// make room for writes, gives a *SnapshotOverError to reads; what was read before can still be saved.
+// [Session.SaveChanges] succeeds only if nothing that the session has read has changed since the
+// snapshot, including documents that it found to be missing. Otherwise it returns a
+// [*ConcurrencyError], and the work must be repeated in a new session. [Store.Transact] does that
+// automatically.
+//
+// The session cannot read after it has been saved. Call [Session.End] to release the snapshot;
+// otherwise the server holds it until it expires. If the snapshot expires, or the server drops it
+// to make room for writes, reads return a [*SnapshotOverError], but the documents that were read
+// earlier can still be saved.
 func (s *Store) SnapshotSession(ctx context.Context) (*Session, error) {
 	session := s.SessionWith(SessionOptions{})
 	session.options.LastWriteWins = false
@@ -54,7 +61,7 @@ func (s *Store) SnapshotSession(ctx context.Context) (*Session, error) {
 	if err := json.Unmarshal(a.body, &begun); err != nil {
 		return nil, &AnswerError{a.url, err}
 	}
-	session.home = a.node // a snapshot is one node's
+	session.home = a.node // the snapshot exists only on this node
 	session.snapshot = &snapshot{
 		token: begun.Token, state: begun.State,
 		documents: map[string]readDocument{}, prefixes: map[string]bool{}, collections: map[string]bool{},
@@ -62,7 +69,8 @@ func (s *Store) SnapshotSession(ctx context.Context) (*Session, error) {
 	return session, nil
 }
 
-// End gives the snapshot of a SnapshotSession back, in the background. Other sessions need no end.
+// End releases the snapshot of a session created by [Store.SnapshotSession]. It does not wait for
+// the server. For other sessions, End does nothing.
 func (s *Session) End() {
 	if s.snapshot == nil || s.snapshot.over {
 		return
@@ -70,12 +78,12 @@ func (s *Session) End() {
 	s.snapshot.over = true
 	token, home := s.snapshot.token, s.home
 	s.store.tasks.start(func(ctx context.Context) {
-		// When this fails the snapshot expires.
+		// If this fails, the snapshot expires on its own.
 		_, _ = s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: repeatable, snapshot: token, node: home})
 	})
 }
 
-// send sends a read of the session.
+// read sends a read request, against the session's snapshot if it has one.
 func (s *Session) send(ctx context.Context, c *call) (*answer, error) {
 	if s.snapshot != nil {
 		if s.snapshot.over {
@@ -86,7 +94,8 @@ func (s *Session) send(ctx context.Context, c *call) (*answer, error) {
 	return s.do(ctx, c)
 }
 
-// ask sends a read of what belongs to documents. A save cannot check that, so sessions of which it has to be true do not read it.
+// readExtension counts and sends a read of attachments, counters, time series or revisions.
+// Snapshot sessions may not make such reads, because a save can validate only documents.
 func (s *Session) ask(ctx context.Context, c *call) (*answer, error) {
 	if s.snapshot != nil {
 		return nil, &UsageError{"GET " + c.path + " in a SnapshotSession", "read it in another session: a save checks documents only"}
@@ -97,7 +106,8 @@ func (s *Session) ask(ctx context.Context, c *call) (*answer, error) {
 	return s.send(ctx, c)
 }
 
-// saw notes a document that was read; changeVector is empty when there was none. Without a snapshot nothing is noted.
+// recordRead adds a document to the read set. changeVector is empty if the document did not exist.
+// recordRead does nothing unless the session has a snapshot.
 func (s *Session) saw(id, changeVector string) {
 	if s.snapshot == nil || id == "" {
 		return
@@ -117,7 +127,7 @@ func (s *Session) sawAll(documents []*rawDocument) {
 	}
 }
 
-// sawLoaded notes the answer to a load by ids.
+// recordLoad adds the result of a load by ID to the read set.
 func (s *Session) sawLoaded(found fetched) {
 	for i, id := range found.asked {
 		if found.results[i] == nil {
@@ -134,14 +144,17 @@ func (s *Session) sawPrefix(prefix string) {
 	}
 }
 
-// Words in the text of a query, by what they make of it. They may stand in a string as well: then more is checked than had to be.
+// These patterns classify a query by its text and its index. The first two may also match inside a
+// string literal, which only makes the session more conservative than necessary.
 var (
 	loadsOthers   = regexp.MustCompile(`(?i)\bload\b`)
 	readsBesides  = regexp.MustCompile(`(?i)\b(cmpxchg|counter|counterRaw|counters|timeseries)\s*\(`)
 	automaticName = regexp.MustCompile(`^Auto/(.*?)/By`)
 )
 
-// sawQuery notes which documents a query could have found or loaded, by its text and the name of what answered it.
+// recordQuery adds to the read set the collections that a query could have matched or loaded
+// documents from. It infers them from the text of the query and the name of the index that served
+// it.
 func (s *Session) sawQuery(rql, index string) error {
 	if s.snapshot == nil {
 		return nil
@@ -152,7 +165,8 @@ func (s *Session) sawQuery(rql, index string) error {
 	name, whole := strings.CutPrefix(index, "collection/")
 	if found := automaticName.FindStringSubmatch(index); found != nil {
 		name, whole = found[1], true
-		if name == "AllDocs" || strings.Count(index, "/By") > 1 { // a collection or a field with such a name: nobody can tell where it ends
+		// the name is ambiguous, so assume all collections
+		if name == "AllDocs" || strings.Count(index, "/By") > 1 {
 			name = allDocuments
 		}
 	}
@@ -166,7 +180,9 @@ func (s *Session) sawQuery(rql, index string) error {
 	return nil
 }
 
-// readSet is what the server shall check with a save: the guards, and all that was read of a snapshot. It is nil when that is nothing.
+// readSet returns the JSON of the read set that the server validates with a save, or nil if there
+// is nothing to validate. It consists of versionChecks or, in a snapshot session, of everything
+// that was read.
 func (s *Session) readSet(guards []readDocument) []byte {
 	set := struct {
 		State                 string `json:",omitempty"`
@@ -174,7 +190,7 @@ func (s *Session) readSet(guards []readDocument) []byte {
 		Prefixes, Collections []string
 	}{Documents: guards}
 	switch {
-	case s.snapshot != nil: // guards are among what it has read
+	case s.snapshot != nil: // the snapshot's read set includes versionChecks
 		set.State, set.Documents = s.snapshot.state, slices.Collect(maps.Values(s.snapshot.documents))
 		set.Prefixes, set.Collections = slices.Collect(maps.Keys(s.snapshot.prefixes)), slices.Collect(maps.Keys(s.snapshot.collections))
 	case len(guards) == 0:

@@ -20,7 +20,8 @@ func snapshotSession(tb testing.TB, store *client.Store) *client.Session {
 	return s
 }
 
-// Whatever way a document was read, or looked for, the save fails when it has changed, and says what has.
+// For every way of reading a document, or of finding it missing, a concurrent change makes the save
+// fail, and the error lists what changed.
 func TestSnapshotSession_ChecksAllThatWasRead(t *testing.T) {
 	read := map[string]func(ctx context.Context, s *client.Session) error{
 		"load": func(ctx context.Context, s *client.Session) error {
@@ -126,7 +127,8 @@ func unless(ok bool, text string) error {
 	return errors.New(text)
 }
 
-// A session on a snapshot is one transaction: it sees its state to the end, and nothing after it.
+// A snapshot session is one transaction: it reads from its snapshot throughout, and cannot be used
+// after it has been saved.
 func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
@@ -135,7 +137,7 @@ func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 	if u := load[user](t, s, "users/1"); u.Name != "Ada" {
 		t.Errorf("loaded %q of a later state", u.Name)
 	}
-	must(t, s.SaveChanges(t.Context())) // nothing to save, nothing to check
+	must(t, s.SaveChanges(t.Context())) // without changes, the read set is not validated
 	load[user](t, s, "users/2").Name = "Grace H."
 	e := typed[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 	if !slices.Equal(e.Moved, []string{"users/1"}) || e.ID != "users/1" {
@@ -153,7 +155,8 @@ func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 	wantAs[*client.UsageError](t, err)
 }
 
-// A snapshot that the server has let go is an error to reads; what was read before can be saved still.
+// After the server has released a snapshot, reads fail, but documents that were read earlier can
+// still be saved.
 func TestSnapshotSession_Over(t *testing.T) {
 	store := rookerytest.New(t)
 	put(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
@@ -165,7 +168,8 @@ func TestSnapshotSession_Over(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 }
 
-// Money that many move about at once is neither made nor lost, and a rule over two accounts holds although each transfer writes one.
+// Concurrent withdrawals lose no updates, and an invariant over two accounts holds even though each
+// transaction writes only one of them.
 func TestTransact_KeepsRules(t *testing.T) {
 	type account struct{ Balance int }
 	store := rookerytest.New(t)
@@ -179,7 +183,7 @@ func TestTransact_KeepsRules(t *testing.T) {
 					if err != nil {
 						return err
 					}
-					if both["a"].Balance+both["b"].Balance >= 10 { // together they may not be overdrawn
+					if both["a"].Balance+both["b"].Balance >= 10 { // the combined balance must not become negative
 						both[[]string{"a", "b"}[p%2]].Balance -= 10
 					}
 					return nil
@@ -212,7 +216,7 @@ func TestTransact_EndsWithTheErrorOfTheWork(t *testing.T) {
 		t.Errorf("it was saved: %v, %v", ok, err)
 	}
 	runs = 0
-	err = store.Transact(t.Context(), func(s *client.Session) error { // always meets somebody
+	err = store.Transact(t.Context(), func(s *client.Session) error { // every attempt conflicts
 		runs++
 		_, err := s.Exists(t.Context(), "users/1")
 		put(t, store, map[string]any{"users/1": &user{Age: runs}})

@@ -42,8 +42,9 @@ func (s *socket) write(ctx context.Context, text []byte) error {
 	return s.conn.Write(ctx, websocket.MessageText, text)
 }
 
-// read returns the next message, and answers pings while it waits. The error is a *socketClosedError
-// if the server closed the WebSocket, and io.ErrUnexpectedEOF if the connection ended without that.
+// read returns the next message, and answers pings while it waits. The error is a
+// *socketClosedError if the server closed the WebSocket, and io.ErrUnexpectedEOF if the connection
+// ended without that.
 func (s *socket) read(ctx context.Context) ([]byte, error) {
 	_, text, err := s.conn.Read(ctx)
 	if closed, ok := errors.AsType[websocket.CloseError](err); ok {

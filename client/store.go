@@ -11,28 +11,32 @@ import (
 	"github.com/rookerydb/rookery/client/internal/httpcache"
 )
 
-// Store is the door to one database of a cluster. A program opens one and keeps it. It is safe for concurrent use.
+// A Store is a client for one database of a cluster. It is safe for concurrent use by multiple
+// goroutines. A program should open one Store for each database and reuse it.
 type Store struct {
 	config Config
 	nodes  *nodes
 	cache  *httpcache.Cache
 	tasks  *tasks
-	keys   *KeyTransport // nil without Config.Key
+	keys   *KeyTransport // nil if Config.Key is empty
 
 	writers writers
 	probes  probes
 	speed   speedTest
 
-	raftIndex  atomic.Int64  // the newest decision of the cluster that this store knows of
+	raftIndex  atomic.Int64  // highest Raft index that the store has seen
 	sessions   atomic.Uint64 // counts sessions, for RoundRobin
-	refreshing atomic.Bool   // a refresh of the topology is on its way
+	refreshing atomic.Bool   // a topology refresh is in progress
 
-	hiloMu sync.Mutex       // guards hilo, not what is in it
-	hilo   map[string]*hilo // by id prefix
+	hiloMu sync.Mutex       // guards the hilo map, but not its values
+	hilo   map[string]*hilo // by ID prefix
 }
 
-// Open asks a node which nodes hold the database. That the database does not exist is no error yet, so that CreateDatabase can
-// follow; that no node answers is (*NodesDownError).
+// Open returns a Store for the database c.Database, after asking the cluster which nodes hold it.
+// The caller should call [Store.Close] when finished.
+//
+// Open succeeds even if the database does not exist, so that the store can be used to call
+// [Store.CreateDatabase]. If no node responds, the error is a [*NodesDownError].
 func Open(ctx context.Context, c Config) (*Store, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -56,8 +60,9 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 	return s, nil
 }
 
-// Close gives unused ids back to the server and ends the store's goroutines. Sessions of it give ErrClosed afterwards. It may
-// be called again.
+// Close returns unused ranges of IDs to the server, and stops the store's goroutines. Afterwards,
+// requests from the store and its sessions fail with [ErrClosed]. Close may be called more than
+// once.
 func (s *Store) Close(ctx context.Context) error {
 	if s.tasks.isClosed() {
 		return nil
@@ -69,40 +74,49 @@ func (s *Store) Close(ctx context.Context) error {
 		s.config.HTTPClient.CloseIdleConnections()
 	}
 	if is[*DatabaseMissingError](err) || errors.Is(err, ErrClosed) {
-		return nil // there is nobody to give them to
+		return nil // the ranges cannot be returned, which is harmless
 	}
 	return err
 }
 
-// SessionOptions differ from what Config says for one session.
+// SessionOptions configures one session, overriding the store's [Config].
 type SessionOptions struct {
-	MaxRequests   int  // 0: as Config says; negative: no limit
-	LastWriteWins bool // overwrite what others have changed meanwhile
-	Untracked     bool // loads and queries hand out values that the session forgets
-	// ClusterWide makes SaveChanges a decision of the whole cluster: no other such session can have changed the same documents or compare-exchange
-	// values, on whatever node. It is slower, and for documents and values only.
+	MaxRequests   int  // 0 means Config.MaxRequests; negative means no limit
+	LastWriteWins bool // disables optimistic concurrency, so saves overwrite concurrent changes
+	Untracked     bool // loads and queries return values that the session does not track
+	// ClusterWide makes SaveChanges a cluster-wide transaction. It fails if another cluster-wide
+	// session, on any node, has changed the same documents or compare-exchange values. Cluster-wide
+	// transactions are slower, and can write only documents and compare-exchange values.
 	ClusterWide bool
-	// Replicas is how many other nodes must have stored what SaveChanges writes before it returns; Majority stands for as many as make more than half of those that have the
-	// database. When that takes longer than ReplicasTimeout (0: 15 s), SaveChanges returns a *TimeoutError, although everything is written and reaches the others later.
+	// Replicas is the number of other nodes that must have stored the changes before SaveChanges
+	// returns. The value Majority waits until more than half of the database's nodes have them.
+	//
+	// ReplicasTimeout limits the wait; zero means 15 seconds. If it expires, SaveChanges returns a
+	// *TimeoutError, but the changes have been saved and will reach the other nodes later.
 	Replicas        int
 	ReplicasTimeout time.Duration
-	// WaitForIndexes is how long SaveChanges waits until the indexes of its node have what it wrote; 0: not at all. When they take longer it returns a
-	// *TimeoutError, although everything is written.
+	// WaitForIndexes is how long SaveChanges waits for the indexes on its node to process the
+	// changes. Zero means that it does not wait. If the time expires, SaveChanges returns a
+	// *TimeoutError, but the changes have been saved.
 	WaitForIndexes time.Duration
-	// RoutingKey sends the reads and writes of all sessions with the same key, such as a tenant's name, to the same node while that is healthy.
-	// This spreads writes over the cluster without causing conflicts. It takes precedence over Config.ReadBalance.
+	// RoutingKey routes the reads and writes of all sessions with the same key, such as the name of
+	// a tenant, to the same node for as long as that node is healthy. This spreads writes over the
+	// cluster without causing conflicts. RoutingKey takes precedence over Config.ReadBalance.
 	RoutingKey string
-	// After is the Position of an earlier session. This one is only served by nodes that have that session's writes.
+	// After is the result of Session.Position for an earlier session. If it is set, the new session
+	// is served only by nodes that have the earlier session's writes.
 	After string
 }
 
-// Majority is a value for SessionOptions.Replicas.
+// Majority is the value of [SessionOptions.Replicas] that waits for a majority of the database's
+// nodes.
 const Majority = -1
 
-// Session begins a unit of work. It needs no end.
+// Session returns a new session with the default options. It does not contact the server, and the
+// session does not need to be closed.
 func (s *Store) Session() *Session { return s.SessionWith(SessionOptions{}) }
 
-// SessionWith is Session with options.
+// SessionWith is like [Store.Session] but takes options.
 func (s *Store) SessionWith(o SessionOptions) *Session {
 	if o.MaxRequests == 0 {
 		o.MaxRequests = s.config.MaxRequests
@@ -113,7 +127,8 @@ func (s *Store) SessionWith(o SessionOptions) *Session {
 	return session
 }
 
-// noteRaftIndex remembers a decision of the cluster, so that whichever node is asked next has made it too.
+// observeRaftIndex records the Raft index of a cluster command. Later requests carry the highest
+// such index, so that the node that serves them has applied the command too.
 func (s *Store) noteRaftIndex(index int64) {
 	for {
 		known := s.raftIndex.Load()
@@ -123,7 +138,7 @@ func (s *Store) noteRaftIndex(index int64) {
 	}
 }
 
-// get sends a read of the database and returns its answer.
+// get sends a GET request for a path below the database.
 func (s *Store) get(ctx context.Context, path string) (*answer, error) {
 	return s.do(ctx, &call{method: http.MethodGet, path: path, effect: reads})
 }

@@ -13,8 +13,12 @@ import (
 	"strconv"
 )
 
-// Stream is Query for many results: they are decoded one by one while they come, nothing of them is kept, and they are not
-// tracked. Leaving the loop ends the request. It is sent to one node; when that fails midway the sequence ends with the error.
+// Stream is like [Query] but is meant for large results. It decodes the results one at a time as
+// they arrive, and the session neither tracks nor retains them. Breaking out of the loop cancels
+// the request.
+//
+// The results come from a single node. If that node fails partway through, the iteration ends with
+// an error.
 func Stream[T any](ctx context.Context, s *Session, rql string, options ...QueryOption) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		if s.snapshot != nil {
@@ -31,19 +35,22 @@ func Stream[T any](ctx context.Context, s *Session, rql string, options ...Query
 	}
 }
 
-// PrefixQuery says which documents StartingWith gives. Prefix is needed.
+// A PrefixQuery selects documents by ID for [LoadStartingWith] and [StreamStartingWith]. Prefix is
+// required.
 type PrefixQuery struct {
-	Prefix     string // ids begin with it, whatever the case
-	Matches    string // patterns for the rest of the id: * and ?, | between alternatives; empty for all
-	Exclude    string // the same for ids to leave out
-	StartAfter string // an id to begin behind
-	Start      int    // how many to leave out first
-	PageSize   int    // how many at most; 0: all of them
-	Untracked  bool   // the session forgets them
+	Prefix string // case-insensitive ID prefix
+	// Matches restricts the rest of the ID to a pattern, with * and ? as wildcards and | between
+	// alternatives. If it is empty, all IDs match.
+	Matches    string
+	Exclude    string // pattern, as in Matches, for the IDs to omit
+	StartAfter string // return only IDs that sort after this one
+	Start      int    // number of documents to skip
+	PageSize   int    // maximum number of documents; 0 means no limit
+	Untracked  bool   // the session does not track the results
 }
 
-// LoadStartingWith gives the documents whose ids begin with a prefix, in the order of their ids. The whole answer comes with one
-// request. To go through very many, use StreamStartingWith.
+// LoadStartingWith returns an iterator over the documents that q selects, ordered by ID. It fetches
+// all of them in one request. For large results, use [StreamStartingWith].
 func LoadStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		rows, err := s.startingWith(ctx, q)
@@ -54,7 +61,7 @@ func LoadStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) ite
 		for _, d := range rows {
 			doc, err := row[T](s, d, q.Untracked || s.options.Untracked)
 			if err == nil && doc == nil {
-				continue // deleted in this session
+				continue // marked for deletion in this session
 			}
 			if !yield(doc, err) || err != nil {
 				return
@@ -63,7 +70,8 @@ func LoadStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) ite
 	}
 }
 
-// StreamStartingWith is LoadStartingWith that decodes one by one while they come, untracked.
+// StreamStartingWith is like [LoadStartingWith] but decodes the documents one at a time as they
+// arrive, and does not track them.
 func StreamStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
 		c, err := q.call()
@@ -99,7 +107,7 @@ func (s *Session) startingWith(ctx context.Context, q PrefixQuery) ([]*rawDocume
 	return rows, err
 }
 
-// call is the request for the documents of q.
+// call returns the request for the documents that q selects.
 func (q PrefixQuery) call() (*call, error) {
 	if q.Prefix == "" || q.Start < 0 || q.PageSize < 0 {
 		return nil, &UsageError{"PrefixQuery", "Prefix is not empty, Start and PageSize are not negative"}
@@ -120,7 +128,7 @@ func (q PrefixQuery) call() (*call, error) {
 	return &call{method: http.MethodGet, path: "/docs", query: v, effect: reads}, nil
 }
 
-// stream sends c and yields the documents of its answer while they come.
+// stream sends c and yields the documents of the response as they arrive.
 func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, error) bool) {
 	if err := s.spend(); err != nil {
 		yield(nil, err)
@@ -149,8 +157,8 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 	}
 }
 
-// streamed yields what parse makes of each item in a member of an answer, an array. What follows it is read to the end, so that an answer that
-// broke off is told from one that is complete.
+// streamArray yields the parsed elements of the array in the property member of a streamed
+// response. It reads the rest of the response too, in order to detect a truncated one.
 func streamed[T any](a *answer, member string, parse func(json.RawMessage) (T, error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		err := eachItem(json.NewDecoder(a.stream), member, func(text json.RawMessage) error {
@@ -167,10 +175,11 @@ func streamed[T any](a *answer, member string, parse func(json.RawMessage) (T, e
 	}
 }
 
-// errStopped tells that the caller wants no more.
+// errStopped signals that the caller has stopped the iteration.
 var errStopped = errors.New("stopped")
 
-// eachItem hands the items of the array called member to take, until that gives an error.
+// forEachInProperty reads a JSON object from dec, and calls fn for each element of the array in the
+// property member. It stops at the first error.
 func eachItem(dec *json.Decoder, member string, take func(json.RawMessage) error) error {
 	if err := expect(dec, json.Delim('{')); err != nil {
 		return err
@@ -194,7 +203,7 @@ func eachItem(dec *json.Decoder, member string, take func(json.RawMessage) error
 	return expect(dec, json.Delim('}'))
 }
 
-// eachOf hands the items of the array that comes next to take.
+// forEachElement reads a JSON array from dec, and calls fn for each element.
 func eachOf(dec *json.Decoder, take func(json.RawMessage) error) error {
 	if err := expect(dec, json.Delim('[')); err != nil {
 		return err
@@ -222,7 +231,7 @@ func expect(dec *json.Decoder, want json.Delim) error {
 	return nil
 }
 
-// complete names the end of an answer in its middle what it is.
+// unexpectedEOF converts io.EOF, which here means a truncated response, to io.ErrUnexpectedEOF.
 func complete(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF

@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// span is a duration on the wire.
+// span is a duration that is encoded in JSON as a time span, such as "1.02:03:04.5".
 type span time.Duration
 
-// spanMax is the longest duration that the server knows. Longer ones saturate.
+// spanMax is the longest duration that the server supports. Longer durations saturate.
 const spanMax = 36_500 * 24 * time.Hour
 
 var spanPattern = regexp.MustCompile(`^(?:(\d+)\.)?(\d+):(\d+):(\d+(?:\.\d+)?)$`)
 
 func (d span) MarshalJSON() ([]byte, error) {
-	if d < 0 { // for the server to refuse
+	if d < 0 { // sent as is, so that the server rejects it
 		return json.Marshal("-" + timeSpan(-time.Duration(d)))
 	}
 	return json.Marshal(timeSpan(time.Duration(d)))
@@ -40,14 +40,16 @@ func (d *span) UnmarshalJSON(text []byte) error {
 	return err
 }
 
-// optionsBody is what requests and responses about a subscription have in common. Requests send all of it: an update keeps what is absent.
+// optionsBody holds the fields that subscription requests and responses share. Requests send every
+// field, because an update leaves omitted fields unchanged.
 type optionsBody struct {
 	Query, MentorNode                            string
 	PinToMentorNode, Disabled, Deletes, Delayed  bool
 	OrderBy                                      string
 	Retries                                      int
 	VisibilityTimeout, RetryAfter, RetryAfterMax span
-	Webhook                                      *webhookBody `json:",omitempty"` // empty: remove it
+	// an empty webhookBody removes the webhook
+	Webhook *webhookBody `json:",omitempty"`
 }
 
 type webhookBody struct {

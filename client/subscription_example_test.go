@@ -19,7 +19,8 @@ func ExampleConsume() {
 
 	name, err := store.Subscriptions().Create(ctx, client.Subscription{Query: "from Employees where Manager != null include Manager"})
 	check(err)
-	options := client.WorkerOptions{CloseWhenNoDocsLeft: true} // without it, the worker waits for more until ctx ends
+	// otherwise the worker waits for more documents until ctx is done
+	options := client.WorkerOptions{CloseWhenNoDocsLeft: true}
 	check(client.Consume(ctx, store, name, options, func(ctx context.Context, b *client.Batch[Employee]) error {
 		s, err := b.Session()
 		if err != nil {
@@ -28,7 +29,7 @@ func ExampleConsume() {
 		for _, item := range b.Items {
 			manager, _, err := client.Load[Employee](ctx, s, item.Doc.Manager)
 			if err != nil {
-				return err // ends the worker; the next one gets this batch again
+				return err // stops the worker; the batch will be delivered again
 			}
 			fmt.Println(item.Doc.Name, "works for", manager.Name, "-", s.Requests(), "requests")
 		}

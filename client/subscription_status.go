@@ -10,24 +10,27 @@ import (
 	"time"
 )
 
-// SubscriptionStatus is what a subscription is doing now. State returns its definition.
+// SubscriptionStatus describes the current activity of a subscription. For its definition, see
+// [Subscriptions.State].
 type SubscriptionStatus struct {
 	Name               string `json:"SubscriptionName"`
-	Owner, OwnerReason string // tag of the node that serves the workers, and why that one
-	State, Reason      string // Running, Idle, NoWorker, Retrying, Disabled or Stopped, and why
-	Lag                SubscriptionLag
+	Owner, OwnerReason string // tag of the node that serves the workers, and why it was chosen
+	// State is "Running", "Idle", "NoWorker", "Retrying", "Disabled" or "Stopped". Reason explains
+	// the state.
+	State, Reason string
+	Lag           SubscriptionLag
 
-	Delivered, InFlight, Retrying, DeadLetters int64 // documents
+	Delivered, InFlight, Retrying, DeadLetters int64 // numbers of documents
 
 	Workers []WorkerStatus
-	Errors  []DeliveryFailure // the latest
+	Errors  []DeliveryFailure // the most recent errors
 }
 
-// SubscriptionLag is how far a subscription is behind.
+// SubscriptionLag describes how far a subscription is behind the database.
 type SubscriptionLag struct {
 	Documents int64
-	AtLeast   bool    // the server stopped counting
-	Seconds   float64 // age of the oldest of them
+	AtLeast   bool    // the server stopped counting, so Documents is a lower bound
+	Seconds   float64 // age of the oldest pending document
 }
 
 // WorkerStatus describes a connected worker.
@@ -37,17 +40,17 @@ type WorkerStatus struct {
 	Protocol, Address   string
 	ConnectedAt         time.Time
 	InFlight, Delivered int64
-	Waiting             bool // for another worker to leave
+	Waiting             bool // the worker is waiting for another worker to disconnect
 }
 
-// DeliveryFailure is a recent error of a subscription.
+// A DeliveryFailure describes a recent error of a subscription.
 type DeliveryFailure struct {
 	At       time.Time
-	Node, ID string // ID is that of the document; may be empty
+	Node, ID string // ID is the document ID, and may be empty
 	Message  string
 }
 
-// Status returns the status of one subscription.
+// Status returns the status of the named subscription.
 func (s Subscriptions) Status(ctx context.Context, name string) (SubscriptionStatus, error) {
 	if name == "" {
 		return SubscriptionStatus{}, errNoSubscriptionName()
@@ -62,7 +65,7 @@ func (s Subscriptions) Status(ctx context.Context, name string) (SubscriptionSta
 	return list[0], nil
 }
 
-// Statuses returns the status of all subscriptions.
+// Statuses returns the status of every subscription of the database.
 func (s Subscriptions) Statuses(ctx context.Context) ([]SubscriptionStatus, error) {
 	return s.statuses(ctx, nil)
 }
@@ -73,15 +76,18 @@ func (s Subscriptions) statuses(ctx context.Context, query url.Values) ([]Subscr
 	return body.Results, err
 }
 
-// Trial is what TrySubscription found.
+// A Trial is the result of [TrySubscription].
 type Trial[T any] struct {
 	Items    []*Item[T]
-	Scanned  int64 // documents that were examined
-	Complete bool  // there are no more
+	Scanned  int64 // number of documents examined
+	Complete bool  // there are no further documents to examine
 }
 
-// TrySubscription returns the first items that d would deliver, limit at most (0: the server's default). With ids it examines only these documents.
-// It creates nothing, and uses only the Query, From and Deletes of d.
+// TrySubscription does a dry run of the definition d, and returns the first items that it would
+// deliver. It returns at most limit items; 0 means the server's default. If ids are given, it
+// examines only those documents.
+//
+// TrySubscription does not create a subscription. It uses only d.Query, d.From and d.Deletes.
 func TrySubscription[T any](ctx context.Context, s *Store, d Subscription, limit int, ids ...string) (Trial[T], error) {
 	c := &call{method: http.MethodPost, path: "/subscriptions/try", query: url.Values{}, effect: reads, body: mustJSON(struct {
 		Query        string

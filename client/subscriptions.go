@@ -9,62 +9,77 @@ import (
 	"time"
 )
 
-// Subscription is the definition of a durable feed of documents; Consume reads it. Only Query is required.
+// A Subscription is the definition of a durable feed of documents. Create it with
+// [Subscriptions.Create], and read it with [Consume]. Only Query is required.
 type Subscription struct {
-	Name  string // empty in Create: the server generates one
-	Query string // such as: from Orders where Total > 100 include Company
-	// From is where the feed starts: FromBeginning, FromNow, FromTime or a change vector. Empty: at the beginning in Create, at its position in Update.
+	Name  string // if empty in Create, the server generates a name
+	Query string // such as "from Orders where Total > 100 include Company"
+	// From is where the feed starts: FromBeginning, FromNow, a result of FromTime, or a change
+	// vector. If From is empty, Create starts at the beginning, and Update keeps the current
+	// position.
 	From string
 
-	MentorNode string // tag of the preferred owner
-	Pinned     bool   // no other node takes over from MentorNode
+	MentorNode string // tag of the preferred node for serving the subscription
+	Pinned     bool   // never fail over from MentorNode to another node
 	Disabled   bool
 
-	Deletes bool   // also deliver deletes
-	OrderBy string // path of the ordering key: documents with the same key are never with two workers at once
-	// VisibilityTimeout is how long a worker may keep a batch before others get it. 0: as long as it stays connected.
+	Deletes bool // also deliver deletions
+	// OrderBy is the path of the field that holds the ordering key. Documents with the same key are
+	// never assigned to two workers at the same time.
+	OrderBy string
+	// VisibilityTimeout is how long a worker may hold a batch before the batch is delivered to
+	// another worker. Zero means for as long as the worker stays connected.
 	VisibilityTimeout time.Duration
-	// Retries is the number of failed deliveries after which a document is a dead letter. The pause between them starts at RetryAfter (0: 1 s), and doubles
-	// up to RetryAfterMax (0: 15 min).
+	// Retries is the number of failed deliveries after which a document becomes a dead letter. The
+	// delay between deliveries starts at RetryAfter (default 1 second), and doubles up to
+	// RetryAfterMax (default 15 minutes).
 	Retries                   int
 	RetryAfter, RetryAfterMax time.Duration
-	Delayed                   bool     // documents whose @refresh lies ahead wait until then
-	Webhook                   *Webhook // the server posts the batches there
+	Delayed                   bool     // hold back each document until the time in its @refresh metadata
+	Webhook                   *Webhook // if set, the server posts the batches to this webhook
 }
 
-// Values for Subscription.From.
+// Values for [Subscription.From].
 const (
-	FromBeginning = "BeginningOfTime" // all documents
-	FromNow       = "LastDocument"    // those that are written from now on
+	FromBeginning = "BeginningOfTime" // deliver all documents
+	FromNow       = "LastDocument"    // deliver only documents written from now on
 )
 
-// FromTime is the value for Subscription.From that skips the documents last written before t.
+// FromTime returns a value for [Subscription.From] that skips the documents last written before t.
 func FromTime(t time.Time) string { return t.UTC().Format(dateFormat) }
 
-// Webhook is an address that receives the batches of a subscription. The secrets that sign them are named as in the cluster's secret store.
+// A Webhook is an HTTP endpoint that receives the batches of a subscription. SecretName and
+// PreviousSecretName name the secrets in the cluster's secret store that are used to sign the
+// requests.
 type Webhook struct {
 	URL                            string
 	SecretName, PreviousSecretName string
-	MaxDocs                        int           // in one request; 0: the server's default
-	Timeout                        time.Duration // of one request; 0: the server's default
+	MaxDocs                        int           // maximum per request; 0 means the server's default
+	Timeout                        time.Duration // for one request; 0 means the server's default
 }
 
-// SubscriptionState is a definition, whose From is empty, and how far its workers have come.
+// SubscriptionState holds the definition of a subscription and the progress of its workers. The
+// From field of the definition is always empty.
 type SubscriptionState struct {
 	Subscription
 
-	ID                               int64
-	Position                         string    // a change vector, from which another subscription can start; empty at the beginning
-	LastAcknowledged, LastConnection time.Time // zero: never
+	ID int64
+	// Position is a change vector that can be used as the From of another subscription. It is empty
+	// at the beginning of the feed.
+	Position                         string
+	LastAcknowledged, LastConnection time.Time // zero means never
 }
 
-// Subscriptions manages the subscriptions of a store's database. A name that does not exist gives a *SubscriptionMissingError.
+// Subscriptions manages the subscriptions of a store's database. Unless noted otherwise, its
+// methods return a [*SubscriptionMissingError] if the named subscription does not exist.
 type Subscriptions struct{ store *Store }
 
-// Subscriptions sends nothing.
+// Subscriptions returns a handle for managing the subscriptions of the store's database. It does
+// not contact the server.
 func (s *Store) Subscriptions() Subscriptions { return Subscriptions{s} }
 
-// Create creates a subscription and returns its name. It is no error if the name exists with the same definition.
+// Create creates a subscription and returns its name. It is not an error if a subscription with the
+// same name and the same definition already exists.
 func (s Subscriptions) Create(ctx context.Context, d Subscription) (name string, err error) {
 	body := d.body()
 	if d.Webhook == nil {
@@ -73,12 +88,14 @@ func (s Subscriptions) Create(ctx context.Context, d Subscription) (name string,
 	return s.decide(ctx, http.MethodPut, "/subscriptions", url.Values{}, mustJSON(body))
 }
 
-// Update replaces the definition that has d's name. The position stays unless d.From is set. Connected workers continue with the new definition.
+// Update replaces the definition of the subscription named d.Name. The subscription keeps its
+// position unless d.From is set. Connected workers continue with the new definition.
 func (s Subscriptions) Update(ctx context.Context, d Subscription) error {
 	return s.update(ctx, d.body())
 }
 
-// CreateOrUpdate is Update that creates a subscription that does not exist. A program can call it at each start, with an empty From.
+// CreateOrUpdate is like [Subscriptions.Update] but creates the subscription if it does not exist.
+// With an empty d.From, a program can safely call it each time it starts.
 func (s Subscriptions) CreateOrUpdate(ctx context.Context, d Subscription) error {
 	body := d.body()
 	body.CreateNew = true
@@ -97,7 +114,8 @@ func errNoSubscriptionName() error {
 	return &UsageError{"the name of the subscription is empty", "pass the name that Create returned"}
 }
 
-// Delete deletes a subscription with its dead letters, and ends its workers. One that does not exist is no error.
+// Delete deletes the named subscription and its dead letters, and disconnects its workers. It
+// returns nil if the subscription does not exist.
 func (s Subscriptions) Delete(ctx context.Context, name string) error {
 	_, err := s.decide(ctx, http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil)
 	if is[*SubscriptionMissingError](err) {
@@ -106,12 +124,13 @@ func (s Subscriptions) Delete(ctx context.Context, name string) error {
 	return err
 }
 
-// Disable ends the workers of a subscription, and refuses new ones until Enable. The position stays.
+// Disable disconnects the workers of the named subscription, and rejects new workers until
+// [Subscriptions.Enable] is called. The subscription keeps its position.
 func (s Subscriptions) Disable(ctx context.Context, name string) error {
 	return s.setDisabled(ctx, name, true)
 }
 
-// Enable undoes Disable.
+// Enable reenables a subscription that was disabled.
 func (s Subscriptions) Enable(ctx context.Context, name string) error {
 	return s.setDisabled(ctx, name, false)
 }
@@ -122,7 +141,9 @@ func (s Subscriptions) setDisabled(ctx context.Context, name string, disabled bo
 	return err
 }
 
-// Drop disconnects the worker with that ID, or all workers if it is empty. Their Consume returns a *SubscriptionClosedError.
+// Drop disconnects the worker with the given ID from the named subscription, or all its workers if
+// workerID is empty. The [Consume] call of each dropped worker returns a
+// [*SubscriptionClosedError].
 func (s Subscriptions) Drop(ctx context.Context, name, workerID string) error {
 	if name == "" {
 		return errNoSubscriptionName()
@@ -134,14 +155,14 @@ func (s Subscriptions) Drop(ctx context.Context, name, workerID string) error {
 	return s.ask(ctx, &call{method: http.MethodPost, path: "/subscriptions/drop", query: query, effect: repeatable}, nil)
 }
 
-// State returns one subscription.
+// State returns the definition and the progress of the named subscription.
 func (s Subscriptions) State(ctx context.Context, name string) (SubscriptionState, error) {
 	var body stateBody
 	err := s.ask(ctx, &call{method: http.MethodGet, path: "/subscriptions/state", query: url.Values{"name": {name}}, effect: reads}, &body)
 	return body.state(), err
 }
 
-// List returns all subscriptions.
+// List returns the definition and the progress of every subscription of the database.
 func (s Subscriptions) List(ctx context.Context) ([]SubscriptionState, error) {
 	var list []SubscriptionState
 	for {
@@ -159,7 +180,8 @@ func (s Subscriptions) List(ctx context.Context) ([]SubscriptionState, error) {
 	}
 }
 
-// decide sends a change that goes through the cluster's log, and returns the name in its response.
+// sendClusterCommand sends a change that goes through the Raft log, and returns the subscription
+// name from the response.
 func (s Subscriptions) decide(ctx context.Context, method, path string, query url.Values, body []byte) (name string, err error) {
 	query.Set("raft-request-id", requestID())
 	var done struct {
@@ -171,7 +193,7 @@ func (s Subscriptions) decide(ctx context.Context, method, path string, query ur
 	return done.Name, err
 }
 
-// ask sends c and decodes the response, if it has a body.
+// doJSON sends c and decodes the response body, if there is one, into into.
 func (s Subscriptions) ask(ctx context.Context, c *call, into any) error {
 	a, err := s.store.do(ctx, c)
 	if e, ok := err.(*ServerError); ok && e.Status == http.StatusNotModified { //nolint:errorlint // only the response itself: an update that changes nothing

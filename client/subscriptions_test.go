@@ -23,7 +23,8 @@ func storeMembers(t *testing.T, store *client.Store, names ...string) {
 	must(t, s.SaveChanges(t.Context()))
 }
 
-// catchUp returns the items that a subscription has now. see may be nil.
+// catchUp consumes and returns the items that a subscription currently has. If onBatch is not nil,
+// it is called for each batch.
 func catchUp[T any](t *testing.T, store *client.Store, name string, see func(*client.Batch[T])) (items []*client.Item[T]) {
 	t.Helper()
 	must(t, client.Consume(t.Context(), store, name, client.WorkerOptions{CloseWhenNoDocsLeft: true}, func(_ context.Context, b *client.Batch[T]) error {

@@ -5,12 +5,12 @@ import (
 	"sync"
 )
 
-// tasks owns the goroutines of a store.
+// A goroutineGroup owns the background goroutines of a store.
 type tasks struct {
-	run  func(work func(context.Context)) // starts work with a context that ends with stop
+	run  func(work func(context.Context)) // starts work with a context that stop cancels
 	stop context.CancelFunc
 
-	mu     sync.Mutex // guards closed, and that nothing starts after it
+	mu     sync.Mutex // guards closed, and keeps goroutines from starting once it is set
 	closed bool
 	wg     sync.WaitGroup
 }
@@ -22,7 +22,8 @@ func newTasks() *tasks {
 	return t
 }
 
-// start runs work on a goroutine, unless close was called. work ends soon after its context.
+// start runs work in a new goroutine and returns true, unless close has been called. work must
+// return soon after its context is canceled.
 func (t *tasks) start(work func(context.Context)) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -39,7 +40,7 @@ func (t *tasks) isClosed() bool {
 	return t.closed
 }
 
-// close ends all goroutines and waits for them. It tells whether it was the first.
+// close cancels all goroutines and waits for them. It reports whether this was the first call.
 func (t *tasks) close() bool {
 	t.mu.Lock()
 	first := !t.closed

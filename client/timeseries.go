@@ -11,24 +11,28 @@ import (
 	"time"
 )
 
-// TimeSeries are entries of one name that belong to a document, one for each instant, kept to the millisecond.
+// TimeSeries provides access to one named time series of a document. A series has at most one entry
+// for each timestamp, and timestamps have millisecond precision.
+//
+// Methods that modify the series only queue the change; [Session.SaveChanges] sends it.
 type TimeSeries struct {
 	session  *Session
 	id, name string
 }
 
-// TimeSeries speaks of a time series of a document. It sends nothing. A name that begins with INC: is that of an incremental series, see
-// TimeSeries.Increment.
+// TimeSeries returns a handle for the named time series of the document with the given ID. It does
+// not contact the server. A name that starts with "INC:" denotes an incremental series; see
+// [TimeSeries.Increment].
 func (s *Session) TimeSeries(id, name string) TimeSeries { return TimeSeries{s, id, name} }
 
-// Entry is what a time series has for one instant.
+// An Entry holds the values of a time series at one timestamp.
 type Entry struct {
 	At     time.Time
-	Values []float64 // 1 to 32
-	Tag    string    // what it is about or comes from, often the id of a document; may be empty
+	Values []float64 // 1 to 32 values
+	Tag    string    // optional subject or source of the values, often a document ID
 }
 
-// seriesCommand changes one series; deletes happen first.
+// seriesCommand is a batch command that changes one series. The server applies its deletes first.
 type seriesCommand struct {
 	Type       string
 	ID         string `json:"Id"`
@@ -42,7 +46,7 @@ type seriesCommand struct {
 
 type seriesRange struct{ From, To *time.Time }
 
-// seriesEntry is an Entry on the wire.
+// seriesEntry is the wire format of an Entry.
 type seriesEntry struct {
 	Timestamp time.Time
 	Values    []seriesValue
@@ -60,12 +64,12 @@ func wireEntry(e Entry) seriesEntry {
 	return w
 }
 
-// seriesValue is a number that may be one that JSON cannot write.
+// seriesValue is a float64 whose JSON encoding supports NaN and the infinities, as strings.
 type seriesValue float64
 
 var nonFinite = map[string]float64{`"NaN"`: math.NaN(), `"Infinity"`: math.Inf(1), `"-Infinity"`: math.Inf(-1)}
 
-// MarshalJSON implements json.Marshaler.
+// MarshalJSON encodes v as a number, or as a string if v is not finite.
 func (v seriesValue) MarshalJSON() ([]byte, error) {
 	f := float64(v)
 	switch {
@@ -79,7 +83,7 @@ func (v seriesValue) MarshalJSON() ([]byte, error) {
 	return json.Marshal(f)
 }
 
-// UnmarshalJSON implements json.Unmarshaler.
+// UnmarshalJSON decodes a number, or the string for a value that is not finite.
 func (v *seriesValue) UnmarshalJSON(text []byte) error {
 	if f, ok := nonFinite[string(text)]; ok {
 		*v = seriesValue(f)
@@ -88,12 +92,13 @@ func (v *seriesValue) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, (*float64)(v))
 }
 
-// Append notes that values shall be added for an instant, in place of what is there for it.
+// Append queues a command that adds an entry at the given time, replacing any existing entry with
+// that timestamp.
 func (ts TimeSeries) Append(at time.Time, values ...float64) error {
 	return ts.AppendEntries(Entry{At: at, Values: values})
 }
 
-// AppendEntries is Append for any number of entries, which may have tags.
+// AppendEntries is like [TimeSeries.Append] but adds any number of entries, which may have tags.
 func (ts TimeSeries) AppendEntries(entries ...Entry) error {
 	c, err := ts.command(false)
 	if err != nil {
@@ -105,7 +110,8 @@ func (ts TimeSeries) AppendEntries(entries ...Entry) error {
 	return nil
 }
 
-// Increment notes that values shall be added to those of an instant. It is for incremental series, to which many may write at a time.
+// Increment queues a command that adds by to the values at the given time. It requires an
+// incremental series, which many clients can write to concurrently.
 func (ts TimeSeries) Increment(at time.Time, by ...float64) error {
 	c, err := ts.command(false)
 	if err != nil {
@@ -115,7 +121,8 @@ func (ts TimeSeries) Increment(at time.Time, by ...float64) error {
 	return nil
 }
 
-// Delete notes that the entries from one instant to another shall go, both included; a zero time is an open end.
+// Delete queues the deletion of the entries between from and to, inclusive. A zero time leaves that
+// end of the range unbounded.
 func (ts TimeSeries) Delete(from, to time.Time) error {
 	c, err := ts.command(true)
 	if err != nil {
@@ -125,7 +132,7 @@ func (ts TimeSeries) Delete(from, to time.Time) error {
 	return nil
 }
 
-// bound is the end of a range; nil for an open one.
+// bound returns the wire form of one end of a range, which is nil if that end is unbounded.
 func bound(t time.Time) *time.Time {
 	if t.IsZero() {
 		return nil
@@ -134,7 +141,9 @@ func bound(t time.Time) *time.Time {
 	return &t
 }
 
-// command is the one to add to. Within a command deletes come first, so one behind appends needs a command of its own.
+// command returns the deferred command to which an operation should be added, queuing a new one if
+// necessary. The server applies the deletes of a command first, so a delete that follows an append
+// or increment needs a new command.
 func (ts TimeSeries) command(forDelete bool) (*seriesCommand, error) {
 	last := lastAct[seriesCommand](ts.session, ts.id)
 	if last != nil && last.TimeSeries.Name == ts.name && (!forDelete || len(last.TimeSeries.Appends)+len(last.TimeSeries.Increments) == 0) {
@@ -145,8 +154,11 @@ func (ts TimeSeries) command(forDelete bool) (*seriesCommand, error) {
 	return c, ts.session.actLater(&act{id: ts.id, body: c})
 }
 
-// Range yields the entries from one instant to another, both included, in their order; a zero time is an open end. They are decoded while they come with
-// one request, of one state. A series that is not there has none.
+// Range returns an iterator over the entries between from and to, inclusive, in chronological
+// order. A zero time leaves that end of the range unbounded. A series that does not exist has no
+// entries.
+//
+// The entries come from one snapshot, and are streamed in one request and decoded as they arrive.
 func (ts TimeSeries) Range(ctx context.Context, from, to time.Time) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		q := url.Values{"docId": {ts.id}, "name": {ts.name}}
@@ -174,7 +186,7 @@ func (ts TimeSeries) Range(ctx context.Context, from, to time.Time) iter.Seq2[En
 	}
 }
 
-// dateFormat is how dates stand in URLs.
+// dateFormat is the format of timestamps in URLs.
 const dateFormat = "2006-01-02T15:04:05.0000000Z"
 
 func parseEntry(text json.RawMessage) (Entry, error) {
@@ -196,14 +208,16 @@ func (w seriesEntry) entry() Entry {
 	return e
 }
 
-// Point is an Entry whose values have names: the fields of T, a struct of float64 fields, in their order.
+// A Point is an [Entry] with named values. T must be a struct whose fields are all exported and of
+// type float64. The fields correspond to the values of the entry, in order.
 type Point[T any] struct {
 	At    time.Time
 	Value T
 	Tag   string
 }
 
-// PointOf gives the values of an entry their names. Fields without a value stay 0, values without a field are left out.
+// PointOf converts an entry to a [Point]. Fields for which the entry has no value are zero, and
+// extra values are ignored.
 func PointOf[T any](e Entry) (Point[T], error) {
 	p := Point[T]{At: e.At, Tag: e.Tag}
 	fields, err := floatsOf(&p.Value)
@@ -213,7 +227,7 @@ func PointOf[T any](e Entry) (Point[T], error) {
 	return p, err
 }
 
-// Entry is p without names, as a series takes it.
+// Entry converts p to an [Entry].
 func (p Point[T]) Entry() (Entry, error) {
 	fields, err := floatsOf(&p.Value)
 	e := Entry{At: p.At, Tag: p.Tag, Values: make([]float64, len(fields))}
@@ -223,7 +237,7 @@ func (p Point[T]) Entry() (Entry, error) {
 	return e, err
 }
 
-// AppendPoints is TimeSeries.AppendEntries for values with names.
+// AppendPoints is like [TimeSeries.AppendEntries] but takes points.
 func AppendPoints[T any](ts TimeSeries, points ...Point[T]) error {
 	entries := make([]Entry, len(points))
 	for i, p := range points {
@@ -235,7 +249,7 @@ func AppendPoints[T any](ts TimeSeries, points ...Point[T]) error {
 	return ts.AppendEntries(entries...)
 }
 
-// Points is TimeSeries.Range for values with names.
+// Points is like [TimeSeries.Range] but yields points.
 func Points[T any](ctx context.Context, ts TimeSeries, from, to time.Time) iter.Seq2[Point[T], error] {
 	return func(yield func(Point[T], error) bool) {
 		for e, err := range ts.Range(ctx, from, to) {
@@ -250,7 +264,8 @@ func Points[T any](ctx context.Context, ts TimeSeries, from, to time.Time) iter.
 	}
 }
 
-// floatsOf are the fields of a struct that has nothing but float64.
+// floatsOf returns pointers to the fields of the struct that value points to. All fields must be
+// exported and of type float64.
 func floatsOf(value any) ([]*float64, error) {
 	v := reflect.ValueOf(value).Elem()
 	if v.Kind() != reflect.Struct {
@@ -267,7 +282,7 @@ func floatsOf(value any) ([]*float64, error) {
 	return fields, nil
 }
 
-// addrOf is a pointer to a field; nil when it is not exported.
+// addrOf returns a pointer to the field f, or nil if f is not exported.
 func addrOf(f reflect.Value) any {
 	if !f.CanSet() {
 		return nil

@@ -13,30 +13,33 @@ import (
 	"github.com/rookerydb/rookery/client/internal/login"
 )
 
-// tokens is the logins of one key. Each node has its own: it has to prove itself before it gets a request, and a silent one holds up nobody else.
+// A tokenCache holds the tokens for one API key. It logs in to each node separately, because a node
+// must prove its identity before it receives a request, and so that a silent node does not delay
+// requests to the others.
 type tokens struct {
 	key *login.Key
 	do  sender
 	now func() time.Time
 
-	mu       sync.Mutex // guards byOrigin, and what is in it
+	mu       sync.Mutex // guards byOrigin and its values
 	byOrigin map[string]*nodeToken
 }
 
 type nodeToken struct {
 	text             string
 	renewAt, expires time.Time
-	serverKey        []byte  // saves a round trip from the second login on
-	login            *flight // in progress; nil: none
+	serverKey        []byte  // the node's public key; saves a round trip on later logins
+	login            *flight // login in progress, or nil
 }
 
-// flight is a login that other requests wait for.
+// A pendingLogin is a login in progress, which other requests can wait for.
 type flight struct {
 	done chan struct{}
-	err  error // nil also when its caller has given up: the next one tries
+	err  error // also nil if the caller that started the login gave up; a waiter then retries
 }
 
-// get returns a token for origin other than refused. One caller at a time logs in; while the old token is valid, the others use that.
+// get returns a token for origin, replacing the token refused if it is not empty. Only one caller
+// at a time logs in. The others keep using the old token while it is valid, and otherwise wait.
 func (t *tokens) get(ctx context.Context, origin, refused string) (string, error) {
 	t.drop(origin, refused)
 	for {
@@ -71,7 +74,7 @@ func (t *tokens) get(ctx context.Context, origin, refused string) (string, error
 	}
 }
 
-// drop forgets a token that a node has refused.
+// drop invalidates a token that a node has rejected.
 func (t *tokens) drop(origin, refused string) {
 	if refused == "" {
 		return
@@ -83,7 +86,8 @@ func (t *tokens) drop(origin, refused string) {
 	}
 }
 
-// renew logs in, and ends the flight of n. While the old token is valid, a failure is no error.
+// renew logs in and completes n.login. If the login fails while the old token is still valid, renew
+// returns the old token.
 func (t *tokens) renew(ctx context.Context, origin string, n *nodeToken, serverKey []byte, hasOld bool) (string, error) {
 	patience := loginTimeout
 	if hasOld {
@@ -111,7 +115,8 @@ func (t *tokens) renew(ctx context.Context, origin string, n *nodeToken, serverK
 	return n.text, nil
 }
 
-// logIn takes one round trip if serverKey is still the node's key, and two otherwise.
+// logIn runs the login protocol with the node at origin. That takes one round trip if serverKey is
+// still the node's public key, and two otherwise.
 func (t *tokens) logIn(ctx context.Context, origin string, serverKey []byte) (nodeToken, error) {
 	const keyPath, loginPath = "/.well-known/rookery-login", "/login?origin="
 	broke := false
@@ -127,7 +132,9 @@ func (t *tokens) logIn(ctx context.Context, origin string, serverKey []byte) (no
 		}
 		status, body, err := t.ask(ctx, method, address, attempt.Request)
 		if err != nil && status == 0 && !broke && ctx.Err() == nil {
-			broke = true // a kept connection may have been closed; net/http does not repeat a POST, and the server would refuse the same one
+			// A reused connection may have been closed. Start over once: net/http does not retry a
+			// POST, and the server would reject a replay of the same message.
+			broke = true
 			continue
 		}
 		if err != nil {
@@ -149,7 +156,8 @@ func (t *tokens) logIn(ctx context.Context, origin string, serverKey []byte) (no
 	return nodeToken{}, &AnswerError{origin, errors.New("the server's public key keeps changing: give each node its own address, without a load balancer")}
 }
 
-// ask returns a response with the status 200, or with 421 and the node's new key.
+// send sends one request of the login protocol. It returns an error unless the status is 200, or
+// 421 with the node's new public key in the body.
 func (t *tokens) ask(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// topologyBody is the answer of GET /topology.
+// topologyBody is the response to GET /topology.
 type topologyBody struct {
 	Etag  int64
 	Nodes []struct{ URL, Database, ClusterTag, ServerRole string }
@@ -19,7 +19,8 @@ type topologyBody struct {
 	RetryableWrites bool
 }
 
-// given is the topology before any node was asked: the addresses of the configuration.
+// seedTopology returns the topology that is used until a node has sent one. It consists of the
+// configured URLs.
 func given(c Config) topology {
 	t := topology{}
 	for _, u := range c.URLs {
@@ -28,7 +29,8 @@ func given(c Config) topology {
 	return t
 }
 
-// needTopology asks for the topology if that has not been answered yet: the database may not have been there.
+// ensureTopology fetches the topology unless it is already known. It may be unknown because the
+// database did not exist when the store was opened.
 func (s *Store) needTopology(ctx context.Context) error {
 	if s.config.Database == "" {
 		return &UsageError{"Config.Database is empty", "documents are in a database: name one"}
@@ -39,8 +41,8 @@ func (s *Store) needTopology(ctx context.Context) error {
 	return s.refreshTopology(ctx)
 }
 
-// refreshTopology asks the nodes for the topology, those that are known first, then the given addresses. The first answer
-// counts, also that there is no such database.
+// refreshTopology fetches the topology, trying the known nodes first and then the configured URLs.
+// It uses the first response, even if that says that the database does not exist.
 func (s *Store) refreshTopology(ctx context.Context) error {
 	down := &NodesDownError{}
 	var asked []string
@@ -63,7 +65,7 @@ func (s *Store) refreshTopology(ctx context.Context) error {
 	return down
 }
 
-// contains tells whether urls has url, in whatever case.
+// containsFold reports whether urls contains url, ignoring case.
 func contains(urls []string, url string) bool {
 	for _, u := range urls {
 		if strings.EqualFold(u, url) {
@@ -73,7 +75,7 @@ func contains(urls []string, url string) bool {
 	return false
 }
 
-// askTopology asks one node.
+// fetchTopology fetches the topology from one node.
 func (s *Store) askTopology(ctx context.Context, n node) (topology, error) {
 	ctx, cancel := context.WithTimeout(ctx, topologyTimeout)
 	defer cancel()
@@ -89,7 +91,7 @@ func (s *Store) askTopology(ctx context.Context, n node) (topology, error) {
 	t := topology{etag: body.Etag, retryableWrites: body.RetryableWrites}
 	for _, n := range body.Nodes {
 		if s.config.onlyTLS() && !isTLS(n.URL) {
-			continue // who asked for TLS does not want documents in clear on the next wire
+			continue // never downgrade a client that was configured for TLS to plain text
 		}
 		t.nodes = append(t.nodes, node{url: strings.TrimRight(n.URL, "/"), tag: n.ClusterTag, name: n.Database, role: n.ServerRole})
 	}
@@ -99,8 +101,8 @@ func (s *Store) askTopology(ctx context.Context, n node) (topology, error) {
 	return t, nil
 }
 
-// refreshInBackground asks for the topology beside what goes on, once at a time. When it fails the old one stays, and the
-// next answer brings it up again.
+// refreshInBackground starts a topology refresh, unless one is already running. If the refresh
+// fails, the old topology stays in use, and the next response triggers another refresh.
 func (s *Store) refreshInBackground() {
 	if !s.refreshing.CompareAndSwap(false, true) {
 		return
@@ -114,14 +116,15 @@ func (s *Store) refreshInBackground() {
 	}
 }
 
-// nodeFailed takes n out of the choice and asks for its health until it is well again.
+// nodeFailed marks n as failed, and checks its health in the background until it recovers.
 func (s *Store) nodeFailed(n node) {
 	if s.nodes.fail(n.url) {
 		s.tasks.start(func(ctx context.Context) { s.watchHealth(ctx, n) })
 	}
 }
 
-// watchHealth asks n for its health, with growing pauses, until it is well or has left the topology, or some request has found that it is.
+// watchHealth checks the health of n with exponential backoff. It returns when n is healthy, has
+// left the topology, or has served some other request.
 func (s *Store) watchHealth(ctx context.Context, n node) {
 	pause := healthCheckFirst
 	timer := time.NewTimer(pause)

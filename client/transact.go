@@ -9,12 +9,18 @@ import (
 	"time"
 )
 
-// Transact runs work in a SnapshotSession and saves what it changed: a transaction that is serialisable, as if it had happened in one
-// moment. When somebody else was faster, all of it is done again, up to 20 times within some seconds; so work must have no effects but on the
-// session, and keep nothing of an earlier run. It reads through the session only.
+// Transact calls work with a new snapshot session (see [Store.SnapshotSession]) and then saves the
+// session's changes. The transaction is serializable: it behaves as if it had run at a single
+// instant.
 //
-// An error of work ends it, and nothing is saved. After the last time the error is that of the save, such as *ConcurrencyError. An
-// *UncertainError ends it too: the save may have happened, and must not happen twice.
+// If the transaction conflicts with a concurrent write, Transact calls work again with a new
+// session, making up to 20 attempts within a few seconds. Therefore work must read only through the
+// session, must have no side effects outside it, and must not keep values from an earlier attempt.
+//
+// If work returns an error, nothing is saved, and Transact returns the error. If the last attempt
+// fails, Transact returns an error that wraps the error of that attempt, such as a
+// [*ConcurrencyError]. Transact does not retry after an [*UncertainError], because the save may
+// have been applied and must not be applied twice.
 func (s *Store) Transact(ctx context.Context, work func(*Session) error) error {
 	for attempt := 1; ; attempt++ {
 		err := s.transactOnce(ctx, work)
@@ -42,7 +48,7 @@ func (s *Store) transactOnce(ctx context.Context, work func(*Session) error) err
 	return session.SaveChanges(ctx)
 }
 
-// wantsRetry tells errors that another attempt may not meet.
+// shouldRetry reports whether another attempt at the transaction may succeed after err.
 func wantsRetry(err error) bool {
 	if e, ok := errors.AsType[*ServerError](err); ok && e.Status == http.StatusTooManyRequests {
 		return true
@@ -50,12 +56,13 @@ func wantsRetry(err error) bool {
 	return is[*ConcurrencyError](err) || is[*SnapshotOverError](err)
 }
 
-// pause waits for a time that is random, so that those who met do not meet again, and grows with the attempts.
+// backOff sleeps for a time that grows with attempt. The time is random, so that conflicting
+// transactions do not collide again.
 func pause(ctx context.Context, attempt int) error {
 	return sleep(ctx, rand.N(min(transactPauseFirst<<attempt, transactPauseLast)))
 }
 
-// sleep waits for d, or for the end of ctx, which is the error.
+// sleep waits for d. It returns ctx.Err() if ctx is done first.
 func sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -10,20 +10,23 @@ import (
 	"sync"
 )
 
-// upload is a body that is read from the caller while it is sent, and so may be larger than memory.
+// An upload is a request body that is streamed from the caller's readers, so it may be larger than
+// memory.
 type upload struct {
 	contentType string
-	open        func() (io.Reader, error) // from its beginning, each time; an error when it was read and cannot be read again
-	abort       func()                    // makes a read that waits return; nil where reads end by themselves
-	rewinds     bool                      // open can be called again
+	// returns the body from its start; fails if it was consumed and cannot be rewound
+	open    func() (io.Reader, error)
+	abort   func() // unblocks a pending read; nil if reads return on their own
+	rewinds bool   // open may be called more than once
 }
 
-// borrowed is the caller's reader for the time of one attempt. The transport may go on reading when it has the answer already; giveBack ends that.
+// A borrowedReader lends the caller's reader to the HTTP transport for one attempt. The transport
+// may keep reading the request body after the response has arrived; release prevents that.
 type borrowed struct {
 	abort func()
-	mu    sync.Mutex // guards in, and is held while it is read
-	in    io.Reader  // nil once it was given back
-	err   error      // why in could not be read
+	mu    sync.Mutex // guards in, and is held during reads
+	in    io.Reader  // nil after release
+	err   error      // error from reading in, other than io.EOF
 }
 
 var errGivenBack = errors.New("the request is over")
@@ -35,16 +38,17 @@ func (b *borrowed) Read(p []byte) (int, error) {
 		return 0, errGivenBack
 	}
 	n, err := b.in.Read(p)
-	if err != nil && err != io.EOF { // a wrapped one is a failure
+	if err != nil && err != io.EOF { // a wrapped io.EOF counts as a failure
 		b.err = err
 	}
 	return n, err
 }
 
-// Close implements io.Closer. The reader is the caller's, and stays open.
+// Close does nothing. The underlying reader belongs to the caller and stays open.
 func (b *borrowed) Close() error { return nil }
 
-// giveBack waits for a read that is going on; after it there is none. The error is that of the caller's reader.
+// release waits for any read in progress, and makes later reads fail. It returns the error of the
+// caller's reader, if any.
 func (b *borrowed) giveBack() error {
 	if b.abort != nil {
 		b.abort()
@@ -55,10 +59,10 @@ func (b *borrowed) giveBack() error {
 	return b.err
 }
 
-// content is what shall be attached: a reader that is read when the session is saved.
+// attachmentContent is the content of an attachment, which is read when the session is saved.
 type content struct {
 	in    io.Reader
-	start int64 // where in began, if it can go back there; otherwise -1
+	start int64 // initial offset of in, or -1 if in cannot seek
 	used  bool
 }
 
@@ -72,7 +76,7 @@ func newContent(in io.Reader) *content {
 	return c
 }
 
-// open returns the reader at its beginning.
+// open returns the reader, positioned at the start of the content.
 func (c *content) open() (io.Reader, error) {
 	if !c.used {
 		c.used = true
@@ -86,18 +90,19 @@ func (c *content) open() (io.Reader, error) {
 	return c.in, err
 }
 
-// formOf is a batch with contents: the commands, and then each content, as parts of a form (RFC 7578).
+// newMultipartUpload returns the body of a batch with attachments. It is a multipart form (RFC
+// 7578) with one part for the commands, followed by one part for each attachment.
 func formOf(batch []byte, contents []*content) (*upload, error) {
 	var text bytes.Buffer
 	form := multipart.NewWriter(&text)
-	part := func(name string) error { // begins a part; its content follows in the stream
+	part := func(name string) error { // writes the header of a part; the content is spliced in later
 		_, err := form.CreatePart(textproto.MIMEHeader{"Content-Disposition": {`form-data; name="` + name + `"`}})
 		return err
 	}
 	if err := part("main"); err != nil {
 		return nil, err
 	}
-	_, _ = text.Write(batch) // a buffer takes all
+	_, _ = text.Write(batch) // writes to a bytes.Buffer cannot fail
 	between := make([][]byte, 0, len(contents))
 	for range contents {
 		if err := part("content"); err != nil {

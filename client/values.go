@@ -9,17 +9,18 @@ import (
 	"strconv"
 )
 
-// clusterWide is the mode of transactions that the whole cluster decides.
+// clusterWide is the protocol's name for the cluster-wide transaction mode.
 const clusterWide = "ClusterWide"
 
-// Value is a compare-exchange value: the whole cluster agrees on it, whichever node is asked.
+// A Value is a compare-exchange value: a key and a value that the whole cluster agrees on, and that
+// can be updated atomically through any node.
 type Value[T any] struct {
-	Key   string // the same in any case
-	Index int64  // grows with each change; 0: there is none
+	Key   string // case-insensitive
+	Index int64  // increases with each change; 0 means that the value does not exist
 	Value T
 }
 
-// wireValue is a Value as servers tell it.
+// wireValue is the wire format of a Value.
 type wireValue struct {
 	Key   string
 	Index int64
@@ -37,7 +38,8 @@ func valueOf[T any](w wireValue) (Value[T], error) {
 	return v, nil
 }
 
-// LoadValue gets the value of a key; ok is false when there is none.
+// LoadValue returns the compare-exchange value with the given key. If it does not exist, ok is
+// false.
 func LoadValue[T any](ctx context.Context, s *Store, key string) (v Value[T], ok bool, err error) {
 	for v, err := range values[T](ctx, s, url.Values{"key": {key}}) {
 		return v, err == nil, err
@@ -45,7 +47,8 @@ func LoadValue[T any](ctx context.Context, s *Store, key string) (v Value[T], ok
 	return Value[T]{Key: key}, false, nil
 }
 
-// Values yields the values whose keys begin with a prefix, in the order of the keys, decoded while they come.
+// Values returns an iterator over the compare-exchange values whose keys start with prefix, ordered
+// by key. The values are decoded as they arrive.
 func Values[T any](ctx context.Context, s *Store, prefix string) iter.Seq2[Value[T], error] {
 	return values[T](ctx, s, url.Values{"startsWith": {prefix}})
 }
@@ -76,8 +79,11 @@ func values[T any](ctx context.Context, s *Store, q url.Values) iter.Seq2[Value[
 	}
 }
 
-// PutValue stores v if the value that is there has v.Index; 0 asks that there be none. ok tells whether it was so. now is what is there afterwards, by
-// whomever, so that a loop can try again with it.
+// PutValue stores the compare-exchange value v if the existing value has the index v.Index. An
+// index of 0 requires that the key does not exist.
+//
+// The ok result reports whether v was stored. In either case, current is the value that the key has
+// after the call, so the caller can use it to retry.
 func PutValue[T any](ctx context.Context, s *Store, v Value[T]) (now Value[T], ok bool, err error) {
 	body, err := json.Marshal(struct{ Object T }{v.Value})
 	if err != nil {
@@ -86,13 +92,15 @@ func PutValue[T any](ctx context.Context, s *Store, v Value[T]) (now Value[T], o
 	return changeValue[T](ctx, s, http.MethodPut, v.Key, v.Index, body)
 }
 
-// DeleteValue removes the value of a key if it has an index. ok tells whether it was so; otherwise now is what is there.
+// DeleteValue deletes the compare-exchange value with the given key if it has the given index. The
+// ok result reports whether it did. If ok is false, current is the existing value.
 func DeleteValue[T any](ctx context.Context, s *Store, key string, index int64) (now Value[T], ok bool, err error) {
 	return changeValue[T](ctx, s, http.MethodDelete, key, index, nil)
 }
 
 func changeValue[T any](ctx context.Context, s *Store, method, key string, index int64, body []byte) (now Value[T], ok bool, err error) {
-	q := url.Values{"key": {key}, "index": {strconv.FormatInt(index, 10)}, "raft-request-id": {requestID()}} // sent twice, it acts once
+	// the request ID makes retries idempotent
+	q := url.Values{"key": {key}, "index": {strconv.FormatInt(index, 10)}, "raft-request-id": {requestID()}}
 	a, err := s.do(ctx, &call{method: method, path: "/cmpxchg", query: q, body: body, effect: repeatable})
 	if err != nil {
 		return now, false, err
@@ -111,7 +119,7 @@ func changeValue[T any](ctx context.Context, s *Store, method, key string, index
 	return now, out.Successful, err
 }
 
-// valueCommand changes a compare-exchange value in a batch.
+// valueCommand is a batch command that changes a compare-exchange value.
 type valueCommand struct {
 	Type     string
 	ID       string `json:"Id"`
@@ -119,14 +127,18 @@ type valueCommand struct {
 	Document any `json:",omitempty"`
 }
 
-// PutValue notes that a compare-exchange value shall be stored in the transaction, if the one that is there has the index; 0 asks that there be none. The
-// session must be ClusterWide.
+// PutValue queues a command that stores a compare-exchange value as part of the next
+// [Session.SaveChanges]. The save fails unless the existing value has the given index; an index of
+// 0 requires that the key does not exist. The session must have been opened with
+// [SessionOptions.ClusterWide].
 func (s *Session) PutValue(key string, value any, index int64) error {
 	c := &valueCommand{"CompareExchangePUT", key, index, struct{ Object any }{value}}
 	return s.actLater(&act{id: key, body: c, value: true})
 }
 
-// DeleteValue notes that a compare-exchange value shall go, if it has the index. The session must be ClusterWide.
+// DeleteValue queues the deletion of a compare-exchange value as part of the next
+// [Session.SaveChanges], on the condition that the value has the given index. The session must have
+// been opened with [SessionOptions.ClusterWide].
 func (s *Session) DeleteValue(key string, index int64) error {
 	return s.actLater(&act{id: key, body: &valueCommand{Type: "CompareExchangeDELETE", ID: key, Index: index}, value: true})
 }

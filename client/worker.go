@@ -10,42 +10,58 @@ import (
 	"time"
 )
 
-// Strategy says what happens when a subscription has other workers.
+// A Strategy determines what happens when a worker connects to a subscription that already has
+// workers.
 type Strategy string
 
-// The strategies. A worker that is refused or replaced ends with a *SubscriptionInUseError.
+// The worker strategies. If a worker is rejected or replaced, its [Consume] call returns a
+// [*SubscriptionInUseError].
 const (
-	OpenIfFree  Strategy = "OpenIfFree"  // be the only worker, or be refused
-	WaitForFree Strategy = "WaitForFree" // wait until the others have left: a standby
+	OpenIfFree  Strategy = "OpenIfFree"  // fail if another worker is connected
+	WaitForFree Strategy = "WaitForFree" // wait as a standby until the other workers disconnect
 	TakeOver    Strategy = "TakeOver"    // replace the current worker
 	Concurrent  Strategy = "Concurrent"  // share the documents with other Concurrent workers
 )
 
-// WorkerOptions say how Consume reads a subscription. The zero value works.
+// WorkerOptions configures [Consume]. The zero value selects the defaults.
 type WorkerOptions struct {
-	Strategy Strategy // default OpenIfFree
-	MaxDocs  int      // in one batch; 0: the server's default
-	ID       string   // names the worker in the status and for Drop; default: random
+	Strategy Strategy // the default is OpenIfFree
+	MaxDocs  int      // maximum batch size; 0 means the server's default
+	ID       string   // identifies the worker in the status and for Drop; random by default
 
-	// CloseWhenNoDocsLeft makes Consume return nil once it has caught up.
+	// CloseWhenNoDocsLeft makes Consume return nil once the worker has processed all documents,
+	// instead of waiting for more.
 	CloseWhenNoDocsLeft bool
-	// GiveUpAfter is how long the worker tries to connect before Consume returns a *NodesDownError. 0: for ever.
+	// GiveUpAfter is how long the worker tries to connect before Consume returns a *NodesDownError.
+	// Zero means that it never gives up.
 	GiveUpAfter time.Duration
 
-	// These are called on the goroutine of Consume, and may be nil.
-	OnConnect     func(node string) // a node has accepted the worker
-	OnAcknowledge func(items int)   // the server has confirmed a batch
-	OnRetry       func(err error)   // something failed that the worker handles itself, such as a lost connection or a *BatchExpiredError
+	// The following callbacks are optional. They run on the goroutine that called Consume.
+	OnConnect     func(node string) // called when a node has accepted the worker
+	OnAcknowledge func(items int)   // called when the server has confirmed a batch
+	// OnRetry is called with each error that the worker recovers from by itself, such as a lost
+	// connection or a *BatchExpiredError.
+	OnRetry func(err error)
 }
 
-// Consume is a worker: it calls handle with one batch of the subscription after the other, and acknowledges each when handle returns nil. Delivery is at least
-// once: a batch that was not acknowledged comes again. T is a struct, a map, a RevisionPair, or json.RawMessage, which is fastest because nothing is decoded.
+// Consume runs a worker for the named subscription. It calls handle for one batch at a time, and
+// acknowledges the batch if handle returns nil. Delivery is at least once: a batch that is not
+// acknowledged is delivered again.
 //
-// Consume reconnects by itself, and follows the subscription to other nodes. When the connection is lost, the context of handle ends, its error is ignored, and the
-// batch comes again. Any other error of handle ends Consume and is returned; to fail single items and continue, use Item.Fail.
+// T must be a struct, a map, a [RevisionPair] or [json.RawMessage]. The last is the fastest,
+// because it needs no decoding.
 //
-// When ctx ends, Consume waits for handle, acknowledges the batch if handle returned nil, and returns the cause of ctx. It also ends with ErrClosed,
-// *SubscriptionMissingError, *SubscriptionInUseError, *SubscriptionClosedError, *SubscriptionInvalidError, *DatabaseMissingError and *AuthorizationError.
+// Consume reconnects automatically, and follows the subscription when it moves to another node. If
+// the connection is lost while handle is running, the context passed to handle is canceled, its
+// error is ignored, and the batch is delivered again. Otherwise, if handle returns an error,
+// Consume stops and returns that error. To fail individual items and continue, use [Item.Fail].
+//
+// When ctx is done, Consume waits for handle to return, acknowledges the batch if handle returned
+// nil, and returns [context.Cause] of ctx.
+//
+// Consume also returns on errors that reconnecting cannot resolve: [ErrClosed],
+// [*SubscriptionMissingError], [*SubscriptionInUseError], [*SubscriptionClosedError],
+// [*SubscriptionInvalidError], [*DatabaseMissingError] and [*AuthorizationError].
 func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions, handle func(context.Context, *Batch[T]) error) error {
 	if name == "" {
 		return errNoSubscriptionName()
@@ -68,7 +84,8 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 	return w.run(ctx)
 }
 
-// endWithStore calls cancel when the store is closed before done. It is false if the store is closed already.
+// cancelOnClose arranges for cancel to be called with ErrClosed if the store is closed before done
+// is. It returns false if the store is already closed.
 func (s *Store) endWithStore(done <-chan struct{}, cancel context.CancelCauseFunc) bool {
 	return s.tasks.start(func(stop context.Context) {
 		select {
@@ -79,21 +96,22 @@ func (s *Store) endWithStore(done <-chan struct{}, cancel context.CancelCauseFun
 	})
 }
 
-// worker is one call of Consume.
+// worker holds the state of one call of Consume.
 type worker struct {
 	store   *Store
 	name    string
 	options WorkerOptions
 	handle  func(context.Context, *connection, *rawBatch) (acknowledgement []byte, err error)
 
-	owner       string               // URL of the node to ask first
-	last        string               // URL of the node of the last connection, until it is asked again
-	lostAt      time.Time            // of the last connection; zero before the first
-	confirmedAt time.Time            // of the last batch
-	silent      map[string]time.Time // when nodes were found silent, by URL
+	owner       string               // URL of the node to try first
+	last        string               // URL of the previous connection's node, until that is tried again
+	lostAt      time.Time            // when the previous connection was lost; zero if there was none
+	confirmedAt time.Time            // when the last acknowledgement was confirmed
+	silent      map[string]time.Time // when each node was last found to be silent, by URL
 }
 
-// handlerError marks an error of the handler, which may wrap any of this package.
+// handlerError marks an error as returned by the handler. The handler's error may wrap any error of
+// this package, which the worker must not mistake for its own.
 type handlerError struct{ err error }
 
 func (e *handlerError) Error() string { return e.err.Error() }
@@ -126,7 +144,8 @@ func (w *worker) run(ctx context.Context) error {
 		w.last, w.lostAt = c.node.url, time.Now()
 		w.noteFailure(c.node, err)
 		w.report(fmt.Errorf("connection to %s: %w", c.node.url, err))
-		if time.Since(connectedAt) > workerPauseMax || !w.confirmedAt.Before(connectedAt) { // else connections keep failing, and are made less often
+		// otherwise connections keep failing, so keep backing off
+		if time.Since(connectedAt) > workerPauseMax || !w.confirmedAt.Before(connectedAt) {
 			pause = 0
 		}
 		if sleep(ctx, pause) != nil {
@@ -142,7 +161,7 @@ func (w *worker) report(err error) {
 	}
 }
 
-// serve handles the batches of one connection, and returns why that has ended.
+// serve handles the batches of one connection, and returns the reason why it stopped.
 func (w *worker) serve(ctx context.Context, c *connection) error {
 	for {
 		select {
@@ -151,7 +170,7 @@ func (w *worker) serve(ctx context.Context, c *connection) error {
 		case <-c.ended:
 			return c.err
 		case raw := <-c.batches:
-			if ctx.Err() != nil || c.hasEnded() { // it could not be acknowledged
+			if ctx.Err() != nil || c.hasEnded() { // the batch could not be acknowledged
 				continue
 			}
 			if err := w.deliver(ctx, c, raw); err != nil {
@@ -161,7 +180,7 @@ func (w *worker) serve(ctx context.Context, c *connection) error {
 	}
 }
 
-// deliver handles a batch and acknowledges it.
+// deliver passes a batch to the handler and acknowledges it.
 func (w *worker) deliver(ctx context.Context, c *connection, raw *rawBatch) error {
 	handling, stop := c.whileOpen(ctx, 0)
 	body, err := w.handle(handling, c, raw)
@@ -169,7 +188,7 @@ func (w *worker) deliver(ctx context.Context, c *connection, raw *rawBatch) erro
 	switch {
 	case c.hasEnded():
 		return c.err
-	case is[*BatchExpiredError](err): // passed on from Extend
+	case is[*BatchExpiredError](err): // the handler returned the error from Extend
 		w.report(err)
 		return nil
 	case err != nil:
@@ -188,7 +207,8 @@ func (w *worker) deliver(ctx context.Context, c *connection, raw *rawBatch) erro
 	return nil
 }
 
-// endsWorker tells the errors that another connection would meet too.
+// isFatal reports whether err must stop the worker, because reconnecting would fail in the same
+// way.
 func endsWorker(err error) bool {
 	if is[*NodesDownError](err) || is[*movedError](err) {
 		return false

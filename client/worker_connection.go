@@ -13,23 +13,27 @@ import (
 
 var errNoHeartbeat = errors.New("the node has stopped sending heartbeats")
 
-// connection is the stream of one worker from one node. It is read while the handler runs, so that its end is noticed at once.
+// A connection is one worker's stream from one node. The stream is read even while the handler
+// runs, so that a disconnection is noticed immediately.
 type connection struct {
 	store *Store
 	name  string
 	node  node
 	url   string
 
-	batches chan *rawBatch // has room for the newest: the server sends another one only when the last is acknowledged or has expired
-	ended   chan struct{}  // closed when err is set
+	// batches holds the newest batch. One slot is enough, because the server sends another batch
+	// only when the previous one has been acknowledged or has expired.
+	batches chan *rawBatch
+	ended   chan struct{} // closed when err is set
 	err     error
 
-	reads   atomic.Int64 // counts reads that brought something
+	reads   atomic.Int64 // counts the reads that returned data
 	cancel  context.CancelCauseFunc
 	running sync.WaitGroup
 }
 
-// start reads body until ctx, which is that of its request, ends.
+// start starts the goroutines that read body and watch for heartbeats. ctx is the context of the
+// stream's request.
 func (c *connection) start(ctx context.Context, body io.ReadCloser) {
 	c.batches, c.ended = make(chan *rawBatch, 1), make(chan struct{})
 	c.running.Go(func() {
@@ -58,7 +62,8 @@ func (c *connection) hasEnded() bool {
 	}
 }
 
-// read passes on batches, and returns why the stream has ended.
+// read parses the stream and sends its batches to c.batches. It returns the reason why the stream
+// ended.
 func (c *connection) read(lines *lineReader) error {
 	parser := batchParser{url: c.url, node: c.node.tag}
 	for {
@@ -75,7 +80,7 @@ func (c *connection) read(lines *lineReader) error {
 		}
 		if batch != nil {
 			select {
-			case <-c.batches: // it has expired while the handler was busy
+			case <-c.batches: // drop a batch that expired while the handler was busy
 			default:
 			}
 			c.batches <- batch
@@ -83,12 +88,15 @@ func (c *connection) read(lines *lineReader) error {
 	}
 }
 
-// watch ends the stream when heartbeats stay away: soon if other nodes respond and this one does not, and after silenceMax in any case.
+// watchHeartbeats cancels the stream when heartbeats stop arriving. It does so quickly if other
+// nodes respond while this one does not, and after silenceMax in any case.
 func (c *connection) watch(ctx context.Context) {
 	const checks = 5
 	ticker := time.NewTicker(heartbeatLate / checks)
 	defer ticker.Stop()
-	for reads, missed := int64(0), 0; ; { // it counts ticks, not time: a process that was frozen has heartbeats waiting
+	// Count ticks rather than elapsed time: a process that resumes from a pause has unread
+	// heartbeats waiting.
+	for reads, missed := int64(0), 0; ; {
 		select {
 		case <-ctx.Done():
 			return
@@ -106,7 +114,8 @@ func (c *connection) watch(ctx context.Context) {
 	}
 }
 
-// whileOpen returns a context that also ends with the connection: at once if that broke, and after grace if the server closed it.
+// whileOpen returns a child of ctx that is canceled when the connection ends: immediately if the
+// connection broke, and after grace if the server closed it.
 func (c *connection) whileOpen(ctx context.Context, grace time.Duration) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	c.running.Go(func() {
@@ -122,7 +131,9 @@ func (c *connection) whileOpen(ctx context.Context, grace time.Duration) (_ cont
 	return ctx, func() { cancel(nil) }
 }
 
-// acknowledge confirms a batch, also if ctx has ended a moment ago. After any error but a *BatchExpiredError the connection is useless: the server may still be waiting.
+// acknowledge acknowledges a batch, even if ctx has just been canceled. After any error other than
+// a *BatchExpiredError, the connection must be abandoned, because the server may still be waiting
+// for the acknowledgement.
 func (c *connection) acknowledge(ctx context.Context, batch string, body []byte) error {
 	acking, stop := c.whileOpen(context.WithoutCancel(ctx), lastAckTimeout)
 	defer stop()
@@ -135,7 +146,7 @@ func (c *connection) acknowledge(ctx context.Context, batch string, body []byte)
 		return err
 	}
 	wait := time.Duration(0)
-	if is[*ServerError](err) { // the stream knows better whether the worker may come back
+	if is[*ServerError](err) { // the last line of the stream says whether the worker may reconnect
 		wait = closingWait
 	}
 	select {
@@ -148,7 +159,7 @@ func (c *connection) acknowledge(ctx context.Context, batch string, body []byte)
 	return err
 }
 
-// post sends a request about a batch to the node of the stream.
+// post sends a request about a batch to the node that serves the stream.
 func (c *connection) post(ctx context.Context, path string, query url.Values, body []byte) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -156,7 +167,7 @@ func (c *connection) post(ctx context.Context, path string, query url.Values, bo
 	query.Set("name", c.name)
 	_, err := c.store.attempt(ctx, c.node, &call{
 		method: http.MethodPost, path: path, query: query, body: body, effect: repeatable, noRedirect: true,
-		header: http.Header{"Idempotency-Key": nil}, // net/http may send it again if a kept connection was closed
+		header: http.Header{"Idempotency-Key": nil}, // lets net/http retry if a reused connection was closed
 	})
 	if conflict, ok := errors.AsType[*ConcurrencyError](err); ok {
 		return &BatchExpiredError{conflict.ServerError}

@@ -15,18 +15,19 @@ import (
 
 var errLineTooLong = fmt.Errorf("a line has more than %d bytes", answerBytesMax/2)
 
-// lineReader splits a stream into lines that stay valid: it never writes over what it has handed out, so items need no copies.
+// A lineReader splits a stream into lines. It never overwrites a line that it has returned, so
+// items can refer to their lines without copying them.
 type lineReader struct {
 	in    io.Reader
 	reads *atomic.Int64
 
-	rest     []byte // read and not handed out; its capacity is the room to read into
-	searched int    // bytes of rest that have no line break
-	size     int    // of the last buffer, unless a long line needed more
+	rest     []byte // data read but not yet returned; new data is read into the spare capacity
+	searched int    // length of the prefix of rest known to have no newline
+	size     int    // size of the last buffer, unless a long line needed more
 	err      error
 }
 
-// next returns the next whole line, without its line break.
+// next returns the next complete line, without its newline.
 func (r *lineReader) next() ([]byte, error) {
 	for {
 		if i := bytes.IndexByte(r.rest[r.searched:], '\n'); i >= 0 {
@@ -53,20 +54,22 @@ func (r *lineReader) next() ([]byte, error) {
 	}
 }
 
-// rawBatch is a batch that is scanned, and not decoded.
+// A rawBatch is a batch that has been scanned but not yet decoded.
 type rawBatch struct {
 	id                         string
 	items                      []rawItem
 	includes, counters, series []byte // JSON objects, or nil
 }
 
-// batchParser puts batches together from the lines of a stream; see docs/subscriptions.md. It skips what it does not know.
+// A batchParser assembles batches from the lines of a stream; see docs/subscriptions.md. It ignores
+// unknown properties.
 type batchParser struct {
 	url, node string
 	batch     rawBatch
 }
 
-// take reads a line, and returns the batch that it ends. The last line of a stream gives an error.
+// parseLine parses one line, and returns a batch if the line completes one. For the line that
+// closes the stream, it returns the reason as an error.
 func (p *batchParser) take(line []byte) (*rawBatch, error) {
 	if len(bytes.TrimSpace(line)) == 0 {
 		return nil, nil
@@ -106,7 +109,8 @@ func (p *batchParser) take(line []byte) (*rawBatch, error) {
 	return p.finishLine(&item, ends, s.Err())
 }
 
-// trustedItemsMax is how much room is made on the word of a Size alone.
+// preallocItemsMax limits the number of items that are allocated up front based on the Size of a
+// batch.
 const trustedItemsMax = 1 << 14
 
 func (p *batchParser) finishLine(item *rawItem, ends bool, err error) (*rawBatch, error) {
@@ -129,7 +133,7 @@ func (p *batchParser) finishLine(item *rawItem, ends bool, err error) (*rawBatch
 	return &batch, nil
 }
 
-// closed returns the error that the last line of a stream stands for.
+// closeError returns the error that the last line of a stream describes.
 func (p *batchParser) closed(line []byte) error {
 	var last struct {
 		Closed, Type, URL        string

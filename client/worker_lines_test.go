@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// No stream makes a worker panic, and a valid item stays valid without its metadata.
+// No stream makes a worker panic, and a valid item is still valid JSON after its metadata is
+// removed.
 func FuzzBatchParser(f *testing.F) {
 	f.Add([]byte("{\"Batch\":\"1\",\"Size\":2}\n{\"Item\":{\"a\":1,\"@metadata\":{\"@id\":\"x\"}},\"Try\":1}\n\n{\"Item\":{\"@metadata\":{\"@id\":\"y\"},\"b\":[]}}\n{\"EndOfBatch\":\"1\"}\n"))
 	f.Add([]byte("{\"Batch\":\"1\",\"Size\":-1}\n{\"Item\": { \"@metadata\" : {\"@id\":\"y\"} , \"b\":2 } }\n{\"Includes\":{}}\n{\"EndOfBatch\":\"1\"}\n{\"Closed\":\"x\"}\n"))

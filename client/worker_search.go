@@ -13,7 +13,8 @@ import (
 
 var errConnectTimeout = errors.New("the node has not accepted the worker in time")
 
-// search asks the nodes, round after round, until the owner accepts the worker.
+// findOwner tries all nodes repeatedly until the node that owns the subscription accepts the
+// worker.
 func (w *worker) search(ctx context.Context) (*connection, error) {
 	begun, reported := time.Now(), time.Now()
 	for {
@@ -26,7 +27,7 @@ func (w *worker) search(ctx context.Context) (*connection, error) {
 		case endsWorker(err), limit > 0 && time.Since(begun) >= limit:
 			return nil, err
 		}
-		if time.Since(reported) >= workerPauseMax { // a failover is over before that
+		if time.Since(reported) >= workerPauseMax { // a normal failover takes less time, and is not reported
 			reported = time.Now()
 			w.store.refreshInBackground()
 			w.report(err)
@@ -37,7 +38,8 @@ func (w *worker) search(ctx context.Context) (*connection, error) {
 	}
 }
 
-// round asks each node once, the supposed owner first. It does not stop at a node that names a dead owner: that node may be cut off from the others.
+// tryNodes tries each node once, starting with the presumed owner. It continues after a node
+// redirects to a dead owner, because that node may be cut off from the others.
 func (w *worker) round(ctx context.Context) (*connection, error) {
 	if err := w.store.needTopology(ctx); err != nil {
 		return nil, err
@@ -71,7 +73,7 @@ func (w *worker) round(ctx context.Context) (*connection, error) {
 	return nil, down
 }
 
-// noteFailure learns from an error of n which node to ask next.
+// recordFailure uses an error from n to update the choice of the next node.
 func (w *worker) noteFailure(n node, err error) {
 	if moved, ok := errors.AsType[*movedError](err); ok {
 		w.follow(moved.to)
@@ -80,7 +82,7 @@ func (w *worker) noteFailure(n node, err error) {
 	if errors.Is(err, errSilent) {
 		w.silent[n.url] = time.Now()
 	}
-	if errors.Is(err, errConnectTimeout) { // the node may have accepted the worker in that moment
+	if errors.Is(err, errConnectTimeout) { // the node may have accepted the worker just as the timeout expired
 		w.lostAt = time.Now()
 	} else if e, ok := errors.AsType[*ServerError](err); !ok {
 		w.store.nodeFailed(n)
@@ -89,7 +91,8 @@ func (w *worker) noteFailure(n node, err error) {
 	}
 }
 
-// follow prefers the node of the topology that address belongs to. No other address ever gets a request, and with it credentials.
+// followRedirect makes the topology node that address belongs to the presumed owner. Addresses
+// outside the topology are never contacted, so they never receive credentials.
 func (w *worker) follow(address string) {
 	if address == "" {
 		return
@@ -103,15 +106,18 @@ func (w *worker) follow(address string) {
 	w.store.refreshInBackground()
 }
 
-// connect asks one node for the stream. The stream outlives ctx, so that a batch that has been handled can still be acknowledged.
+// connect opens the stream from one node. The stream outlives ctx, so that a batch that has been
+// handled can still be acknowledged.
 func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 	streaming, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
 	patience, timeout := time.Duration(0), workerConnectTimeout
-	if w.options.Strategy == WaitForFree { // it may wait for days: no timeout, and fewer probes
+	if w.options.Strategy == WaitForFree { // a standby may wait for days, so use no timeout and fewer probes
 		patience, timeout = silentSkip, math.MaxInt64
 	}
-	if n.url == w.last && w.store.failsOver() { // if it is cut off from the others, it holds workers in the hope of coming back
+	// If the previous node is cut off from the others, it keeps workers waiting in the hope of
+	// rejoining, so give up on it quickly.
+	if n.url == w.last && w.store.failsOver() {
 		w.last, timeout = "", w.store.config.FailoverTimeout
 	}
 	defer time.AfterFunc(timeout, func() { cancel(errConnectTimeout) }).Stop()
@@ -147,7 +153,7 @@ func (w *worker) query() url.Values {
 	return query
 }
 
-// watchOwner is watchSilence where the store fails over at all.
+// watchOwner is like watchSilence but does nothing if failover is disabled.
 func (s *Store) watchOwner(n node, patience time.Duration, cancel context.CancelCauseFunc) (stop func()) {
 	if !s.failsOver() {
 		return func() {}

@@ -22,14 +22,15 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// feedNodes plays the nodes a, b and c of a subscription. Its HTTP client follows redirects, as Go's default one does.
+// fakeSubscriptionNodes simulates the nodes a, b and c that serve a subscription. The HTTP client
+// of its store follows redirects, as Go's default client does.
 type feedNodes struct {
-	// stream answers the nth request for a stream, counted from 1.
+	// stream responds to the nth stream request, counting from 1.
 	stream func(n int, req *http.Request) (*http.Response, error)
-	ack    func(batch string) *http.Response // nil: confirmed
+	ack    func(batch string) *http.Response // if nil, acknowledgements succeed
 
-	mu      sync.Mutex // guards what follows
-	silent  string     // this host never responds
+	mu      sync.Mutex // guards the fields below
+	silent  string     // host that never responds
 	streams int
 	log     []string
 }
@@ -84,7 +85,8 @@ func (f *feedNodes) wantLog(t *testing.T, want ...string) {
 	}
 }
 
-// streamOf sends the parts a second after each other, and then nothing. An empty part breaks the connection.
+// streamOf returns a response that sends the parts at intervals of one second, and then stays
+// silent. An empty part breaks the connection.
 func streamOf(req *http.Request, parts ...string) (*http.Response, error) {
 	in, out := io.Pipe()
 	context.AfterFunc(req.Context(), func() { out.CloseWithError(req.Context().Err()) })
@@ -174,7 +176,7 @@ func TestConsume_DecodesItemsAndFailsSome(t *testing.T) {
 	})
 }
 
-// A large batch is decoded in parts, and its items outlast the buffers that later batches fill.
+// A large batch is decoded in parallel, and its items stay valid while later batches are read.
 func TestConsume_KeepsItemsValid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lines []string
@@ -250,7 +252,7 @@ func TestConsume_FollowsTheOwnerWithinTheTopology(t *testing.T) {
 	})
 }
 
-// The other nodes name the lost owner for 600 ms.
+// The other nodes keep redirecting to the lost owner for 600 ms.
 func TestConsume_FindsTheNewOwnerSoon(t *testing.T) {
 	f := func(vanishes bool, within time.Duration, parts ...string) {
 		t.Helper()
@@ -294,9 +296,10 @@ func TestConsume_LosesItsConnection(t *testing.T) {
 			case n == 1:
 				return streamOf(req, batchOf("1", itemOf("m/1")), "")
 			case n == 2:
-				return streamOf(req) // half open: the node responds, and the stream has no heartbeats
+				return streamOf(req) // half-open: the node responds, but the stream has no heartbeats
 			case n < 10:
-				return refusal(409, "SubscriptionInUseException"), nil // by the connection before
+				// the server still counts the previous connection
+				return refusal(409, "SubscriptionInUseException"), nil
 			}
 			return streamOf(req, noDocsLeft)
 		}}
@@ -390,7 +393,7 @@ func TestBatch_OpensSessionsThatHoldItsDocuments(t *testing.T) {
 	})
 }
 
-// The client alone, on documents of 1 KB with 20 fields.
+// BenchmarkConsume measures the client alone, on documents of 1 KB with 20 fields.
 func BenchmarkConsume(b *testing.B) {
 	type order struct {
 		Company, Note string

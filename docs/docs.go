@@ -1,11 +1,12 @@
-// Package docs is the manual, as files that the binary carries for the Studio's help.
+// Package docs embeds the manual in the binary, for the Studio's help.
 //
-// Only the text is embedded. The pictures show the Studio, which the reader has open, and would double the size.
+// Only the text is embedded. The images are screenshots of the Studio, which the reader already has
+// open, and they would double the size.
 package docs
 
 import "embed"
 
-// Pages has every page in Markdown, by its path below this folder.
+// Pages holds the Markdown source of every page, by its path relative to this directory.
 //
 //go:embed *.md */*.md
 var Pages embed.FS

@@ -18,7 +18,7 @@ type file struct {
 	data []byte
 }
 
-// below returns files with prefix before their names.
+// withPrefix returns a copy of files with prefix prepended to each name.
 func below(prefix string, files []file) []file {
 	files = slices.Clone(files)
 	for i := range files {
@@ -27,7 +27,7 @@ func below(prefix string, files []file) []file {
 	return files
 }
 
-// withDirectories adds the directories that files are in, unless they are listed.
+// withDirectories returns files with an entry for each parent directory that is not listed yet.
 func withDirectories(files []file) []file {
 	listed := map[string]bool{}
 	for _, f := range files {
@@ -43,12 +43,14 @@ func withDirectories(files []file) []file {
 	return all
 }
 
-// tarOf returns a tar archive. Files belong to root, unless owners has a user ID for their name.
+// tarOf returns a tar archive of files. They are owned by root, unless owners maps their name to a
+// user ID.
 func tarOf(files []file, at time.Time, owners map[string]int) []byte {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	for _, f := range slices.SortedFunc(slices.Values(files), func(a, b file) int { return strings.Compare(a.name, b.name) }) {
-		// dpkg does not read PAX headers. The writer tells directories by their names.
+		// Use the GNU format, because dpkg does not read PAX headers. The writer recognizes
+		// directories by their trailing slash.
 		must(w.WriteHeader(&tar.Header{Name: f.name, Mode: f.mode, Size: int64(len(f.data)), ModTime: at, Uid: owners[f.name], Gid: owners[f.name], Format: tar.FormatGNU}))
 		_, err := w.Write(f.data)
 		must(err)
@@ -79,7 +81,7 @@ func arOf(at time.Time, files ...file) []byte {
 	return out
 }
 
-// must is for writes to memory.
+// must panics if err is not nil. It is for in-memory operations, which cannot fail.
 func must(err error) {
 	if err != nil {
 		panic("BUG: " + err.Error())

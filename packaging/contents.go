@@ -3,7 +3,7 @@ package main
 import (
 	"bytes"
 	"compress/gzip"
-	_ "embed" // for the files of the service
+	_ "embed" // for the systemd files
 	"errors"
 	"io/fs"
 	"os"
@@ -19,12 +19,13 @@ var (
 	environment []byte
 )
 
-// unit returns the systemd unit for a program in prefix/bin.
+// systemdUnit returns the systemd unit for a binary that is installed in prefix/bin.
 func unit(prefix string) []byte {
 	return bytes.Replace(service, []byte("ExecStart=/usr/"), []byte("ExecStart="+prefix+"/"), 1)
 }
 
-// program returns the binary and the licenses that must go with it, named from a prefix such as /usr.
+// program returns the binary and the licenses that must ship with it. Their names are relative to a
+// prefix such as /usr.
 func (b build) program() ([]file, error) {
 	binary, err := os.ReadFile(b.binary)
 	if err != nil {
@@ -34,7 +35,8 @@ func (b build) program() ([]file, error) {
 	return []file{{"bin/" + filepath.Base(b.binary), 0o755, binary}, {"share/doc/rookery/copyright", 0o644, licenses}}, err
 }
 
-// installation returns all that goes below prefix. Debian's zsh looks for completions in a directory of its own.
+// installation returns all files to install under prefix. zshDir is a parameter because Debian's
+// zsh uses a different directory for completions.
 func (b build) installation(prefix, zshDir string) ([]file, error) {
 	files, err := b.program()
 	if err != nil {
@@ -77,7 +79,8 @@ func (b build) manPages() (pages []file, err error) {
 	return pages, err
 }
 
-// tarFile is for /usr/local. It lists no directories, so that unpacking leaves the permissions of those there alone.
+// tarFile builds the tar file, which is meant to be unpacked into /usr/local. It has no directory
+// entries, so that unpacking does not change the permissions of existing directories.
 func tarFile(b build) (file, error) {
 	files, err := b.installation("/usr/local", "site-functions")
 	return file{b.name() + ".tar.gz", 0o644, gzipOf(tarOf(below(b.name()+"/", files), b.time, nil), gzip.DefaultCompression)}, err

@@ -34,7 +34,8 @@ Description: distributed ACID JSON document database
  the server, its web interface and the command-line tools.
 `
 
-// debianVersion keeps the order of versions: dpkg sorts "~" before the end, as semantic versions do "-".
+// debianVersion converts a version to Debian's syntax, preserving the sort order: "~" marks a
+// prerelease for dpkg, as "-" does in a semantic version.
 func debianVersion(version string) string {
 	version = strings.ReplaceAll(strings.TrimPrefix(version, "v"), "-", "~")
 	if version == "" || version[0] < '0' || version[0] > '9' {
@@ -61,7 +62,8 @@ func debianPackage(b build) (file, error) {
 		kib += (len(f.data) + 1023) / 1024
 	}
 	slices.Sort(sums)
-	files = append(files, file{settingsFile, 0o600, environment}) // it may get a join token or a password
+	// private, because it may come to hold a join token or a password
+	files = append(files, file{settingsFile, 0o600, environment})
 
 	meta := []file{
 		{"control", 0o644, fmt.Appendf(nil, control, version, arch, b.maintainer, kib)},

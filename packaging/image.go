@@ -13,17 +13,19 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// imageUser is the ID that images without a distribution commonly take. It is given as a number, so that Kubernetes can tell that it is not root.
+// imageUser is the user ID that distroless images commonly use. The image names it by number, so
+// that Kubernetes can verify that it is not root.
 const imageUser = 65532
 
 const dataDir, backupDir = "/var/lib/rookery", "/var/lib/rookery-backups"
 
 type object = map[string]any
 
-// imageName has the groups: registry, repository, tag.
+// imageName matches the name of an image. Its groups are the registry, the repository and the tag.
 var imageName = regexp.MustCompile(`^(localhost/|[\w-]+[.:][\w.:-]+/)?([a-z0-9][a-z0-9._/-]*):(\w[\w.-]{0,127})$`)
 
-// imageArchive is an OCI image layout (image-spec 1.1) with the manifest.json that older versions of Docker read.
+// imageArchive builds an OCI image layout (image-spec 1.1), plus the manifest.json that older
+// versions of Docker read.
 func imageArchive(b build) (file, error) {
 	name := imageName.FindStringSubmatch(b.image)
 	if name == nil {
@@ -54,7 +56,7 @@ func imageArchive(b build) (file, error) {
 	return file{b.name() + ".oci.tar", 0o644, tarOf(withDirectories(files), b.time, nil)}, nil
 }
 
-// fullName completes a name as Docker does; containerd stores no short ones.
+// fullName expands a short image name as Docker does, because containerd stores only full names.
 func fullName(registry, repository string) string {
 	switch {
 	case registry != "":
@@ -73,7 +75,8 @@ func (b build) imageConfig(layer string) object {
 		"config": object{
 			"User": fmt.Sprintf("%d:%[1]d", imageUser), "WorkingDir": dataDir,
 			"Entrypoint": []string{"/usr/bin/rookery"}, "Cmd": []string{"serve"},
-			// In the environment and not in Cmd: arguments of "docker run" replace that, and the health check does not see them.
+			// The settings are in the environment rather than in Cmd, because arguments of "docker
+			// run" replace Cmd, and the health check would not see them.
 			"Env":          []string{"PATH=/usr/bin", "ROOKERY_Setup_Mode=Secured", "ROOKERY_DataDir=" + dataDir, "ROOKERY_Backup_LocalRootPath=" + backupDir},
 			"ExposedPorts": object{"8080/tcp": object{}},
 			"Volumes":      object{dataDir: object{}, backupDir: object{}},
@@ -89,7 +92,8 @@ func (b build) imageConfig(layer string) object {
 	}
 }
 
-// rootFileSystem returns the only layer. It needs no time zones: they are in the binary.
+// rootFileSystem returns the image's only layer. It has no time zone data, which is embedded in the
+// binary.
 func (b build) rootFileSystem() ([]byte, error) {
 	program, err := b.program()
 	if err != nil {
@@ -102,18 +106,19 @@ func (b build) rootFileSystem() ([]byte, error) {
 		file{name: "tmp/", mode: 0o1777},
 	)
 	owners := map[string]int{}
-	for _, dir := range []string{dataDir, backupDir} { // a new volume gets their owner
+	for _, dir := range []string{dataDir, backupDir} { // a new volume inherits the owner of its mount point
 		files = append(files, file{name: dir[1:] + "/", mode: 0o700})
 		owners[dir[1:]+"/"] = imageUser
 	}
 	return tarOf(withDirectories(files), b.time, owners), nil
 }
 
-// authorities returns Mozilla's root certificates as go.mod pins them, not those that the building machine happens to trust.
+// rootCertificates returns Mozilla's root certificates in the version that go.mod pins, regardless
+// of what the build machine trusts.
 func authorities() []byte {
 	text := []byte("# Root certificates of Mozilla's NSS, under the Mozilla Public License 2.0: https://mozilla.org/MPL/2.0/\n")
 	for root := range bundle.Roots() {
-		if root.Constraint == nil { // PEM cannot say that trust has ended at a date
+		if root.Constraint == nil { // PEM cannot express that a root is distrusted after a date
 			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
 		}
 	}

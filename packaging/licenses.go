@@ -8,10 +8,12 @@ import (
 	"strings"
 )
 
-// licenseName finds licenses, and the notices that some of them ask to pass on.
+// licenseName matches the names of license files, and of the notices that some licenses require to
+// be redistributed.
 var licenseName = regexp.MustCompile(`(?i)^(licen[cs]es?|copying|notice|patents)([-._].*)?$`)
 
-// licenses returns Rookery's license and those of all that is in the binary: Go, the modules that were linked, and the libraries of the Studio.
+// licenses returns Rookery's license and the licenses of everything in the binary: Go, the linked
+// modules, and the Studio's libraries.
 func (b build) licenses() ([]byte, error) {
 	list := []string{"list", "-m", "-f", "{{.Path}} {{.Version}}\t{{.Dir}}"}
 	for _, m := range b.info.Deps {
@@ -29,7 +31,7 @@ func (b build) licenses() ([]byte, error) {
 	for line := range strings.Lines(fmt.Sprintf("Rookery\t%s\nGo\t%s%sLibraries of the Studio\t%s", b.sources, goRoot, modules, filepath.Join(b.sources, "studio", "dist"))) {
 		name, dir, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
 		found, err := licensesIn(dir)
-		if err == nil && found == nil && name == "Go" { // Homebrew moves it one level up
+		if err == nil && found == nil && name == "Go" { // Homebrew moves Go's license one level up
 			found, err = licensesIn(filepath.Dir(dir))
 		}
 		if err != nil {

@@ -1,7 +1,9 @@
-// Command packaging puts a built binary into a Debian package, a tar file or an OCI image archive, or writes the systemd unit. The Makefile runs it.
+// Command packaging packs a built binary as a Debian package, a tar file or an OCI image archive,
+// or writes the systemd unit. The Makefile runs it.
 //
-// Start at run. Each format is a list of files (contents.go) in a container (archive.go). The output depends only on the sources and the Go version:
-// files are sorted, belong to root and have the time of the commit.
+// Start at run. Each format is a list of files (contents.go) in an archive (archive.go). The output
+// is reproducible from the sources and the Go version: files are sorted, owned by root, and stamped
+// with the time of the commit.
 package main
 
 import (
@@ -18,11 +20,11 @@ import (
 	"time"
 )
 
-// build is what is packed.
+// build describes the binary to package.
 type build struct {
 	sources    string // the root of the repository
-	binary     string // for the target system
-	host       string // the same program for this system, which writes man pages and completions
+	binary     string // path of the binary for the target system
+	host       string // path of the same program built for this machine; it generates man pages and completions
 	info       *buildinfo.BuildInfo
 	os, arch   string
 	version    string
@@ -71,10 +73,11 @@ func run(b build, format, out string) error {
 	return write(out, packed)
 }
 
-// versionForm is what can stand in the name of a file and in the version of a Debian package.
+// versionPattern matches versions that are valid both in a file name and in a Debian package.
 var versionForm = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.+-]*$`)
 
-// inspect asks the binaries what they are, so that no package can say anything else.
+// inspect reads the target platform and the version from the binaries, so that a package cannot be
+// mislabeled.
 func (b *build) inspect() (err error) {
 	if b.info, err = buildinfo.ReadFile(b.binary); err != nil {
 		return err
@@ -94,7 +97,7 @@ func (b *build) inspect() (err error) {
 	return err
 }
 
-// name is that of the tar file and the image archive, without an ending.
+// name returns the name of the tar file and of the image archive, without an extension.
 func (b build) name() string { return fmt.Sprintf("rookery-%s-%s-%s", b.version, b.os, b.arch) }
 
 func write(dir string, files ...file) error {
@@ -108,7 +111,7 @@ func write(dir string, files ...file) error {
 	return err
 }
 
-// output runs a command in dir and returns what it prints.
+// output runs a command in dir and returns its standard output.
 func output(dir, name string, args ...string) ([]byte, error) {
 	cmd := exec.Command(name, args...)
 	var stderr bytes.Buffer

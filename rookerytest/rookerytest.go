@@ -1,6 +1,12 @@
-// Package rookerytest gives a test a database of its own, on a real node in memory.
+// Package rookerytest provides an isolated Rookery database for each test. The database runs on a
+// real server in memory, so there is nothing to install or clean up:
 //
-// Start at New. There is nothing to install and nothing to clean up. Only tests import it: it brings the whole server along.
+//	func TestOrders(t *testing.T) {
+//		store := rookerytest.New(t)
+//		...
+//	}
+//
+// The package links in the whole server, so it should be imported only by tests.
 package rookerytest
 
 import (
@@ -11,16 +17,17 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// Database is the name of the database that New creates.
+// Database is the name of the database that [New] creates.
 const Database = "test"
 
-// New starts a node with an empty database and opens a store of it. Both end with the test.
+// New starts an in-memory node with an empty database, and returns a store for that database. The
+// node and the store are closed when the test finishes.
 func New(tb testing.TB) *client.Store {
 	tb.Helper()
 	return Open(tb, Node(tb), client.Config{})
 }
 
-// Node starts a node without databases, which ends with the test.
+// Node starts an in-memory node without any databases. The node is closed when the test finishes.
 func Node(tb testing.TB) *rookery.Node {
 	tb.Helper()
 	node, err := rookery.Open(rookery.Options{})
@@ -35,7 +42,9 @@ func Node(tb testing.TB) *rookery.Node {
 	return node
 }
 
-// Open opens another store of a node. Without a name in c it is one of the database that New creates.
+// Open returns a new store on node with the configuration c, creating the database if it does not
+// exist. If c.Database is empty, the name [Database] is used. The store is closed together with the
+// node.
 func Open(tb testing.TB, node *rookery.Node, c client.Config) *client.Store {
 	tb.Helper()
 	if c.Database == "" {
@@ -48,7 +57,8 @@ func Open(tb testing.TB, node *rookery.Node, c client.Config) *client.Store {
 	return store
 }
 
-// URL makes a node reachable on loopback until the test ends, for programs and clients that need an address.
+// URL serves node on a loopback address until the test finishes, and returns its base URL. Use it
+// for programs and clients that need a network address.
 func URL(tb testing.TB, node *rookery.Node) string {
 	tb.Helper()
 	web := httptest.NewServer(node.Handler())

@@ -1,7 +1,11 @@
-// Package studio is the user interface in the browser, as files that the binary carries.
+// Package studio embeds the Studio, Rookery's web interface, in the binary, and serves it.
 //
-// Start at Handler. The sources are in ui (Svelte and TypeScript; ui/src/views.ts lists every view); "make studio" builds them into dist, which is committed, so that
-// building Rookery needs no Node.js. The Studio speaks the public HTTP API and nothing else: a view that needs a figure gets a route that everyone may call.
+// Start at [Handler]. The sources, in Svelte and TypeScript, are in ui; ui/src/views.ts lists every
+// view. "make studio" builds them into dist, which is committed so that building Rookery does not
+// require Node.js.
 //
-// Its help is the manual: the pages of package docs are served as they are below manual/, and the browser renders them. Editing a page needs no build of the Studio.
+// The Studio uses only the public HTTP API. If a view needs new data, add a public route for it.
+//
+// The Studio's help is the manual. The pages of package docs are served unmodified under manual/
+// and rendered in the browser, so editing a page does not require rebuilding the Studio.
 package studio

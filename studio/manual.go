@@ -12,13 +12,14 @@ const (
 	contentsName = manualPath + "contents.json"
 )
 
-// manualPage is one entry of the list of pages.
+// manualPage is one entry in the manual's table of contents.
 type manualPage struct {
 	Path     string
-	Headings []string // as they are written, without "#"; the first is the title
+	Headings []string // as written, without the leading "#"; the first is the title
 }
 
-// addManual adds the pages, which the Studio renders itself, and the list of them.
+// addManual adds the Markdown pages, which the Studio renders itself, and their table of contents
+// to assets.
 func addManual(assets map[string]func() asset, pages fs.FS) {
 	names := fileNames(pages)
 	for _, name := range names {
@@ -29,7 +30,7 @@ func addManual(assets map[string]func() asset, pages fs.FS) {
 		for i, name := range names {
 			list[i] = manualPage{name, headingsOf(string(read(pages, name)))}
 		}
-		text, _ := json.Marshal(list) // only strings
+		text, _ := json.Marshal(list) // cannot fail for strings
 		return newAsset("application/json", text)
 	})
 }

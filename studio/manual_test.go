@@ -19,7 +19,8 @@ func TestHeadings_SkipCode(t *testing.T) {
 	}
 }
 
-// The Help button of each view leads to a page that the binary serves, and to a heading that the page has.
+// The Help button of each view links to a page that the binary serves, and to a heading that exists
+// on that page.
 func TestManual_HasHelpForEveryView(t *testing.T) {
 	h := Handler()
 	fetch := func(name string) *httptest.ResponseRecorder {

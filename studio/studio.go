@@ -18,24 +18,26 @@ import (
 	"github.com/rookerydb/rookery/docs"
 )
 
-// Path is where Handler expects to be served, with everything below it.
+// Path is the URL path under which Handler must be mounted.
 const Path = "/studio/"
 
-// policy lets the pages load what the server itself sends, and speak with the server alone: a script that came with a document has no way to run.
+// contentSecurityPolicy allows the Studio to load resources from, and connect to, its own server
+// only. A script embedded in a document therefore cannot run.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 //go:embed all:dist
 var dist embed.FS
 
-// asset is a file as it is sent.
+// An asset is a file that is ready to be served.
 type asset struct {
-	kind    string // Content-Type
+	kind    string
 	etag    string
 	plain   []byte
-	gzipped []byte // nil when that is no shorter
+	gzipped []byte // nil if compression does not make it smaller
 }
 
-// Handler serves the Studio below Path, and the pages of the manual for its help. It is safe for concurrent use. Files are compressed when they are first asked for, and kept.
+// Handler returns a handler that serves the Studio and the pages of the manual under Path. It is
+// safe for concurrent use. Each file is compressed on its first request and then cached.
 func Handler() http.Handler {
 	files, err := fs.Sub(dist, "dist")
 	if err != nil {
@@ -79,7 +81,7 @@ func newAsset(kind string, text []byte) asset {
 	a := asset{kind: kind, etag: `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`, plain: text}
 	var short bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&short, gzip.BestCompression)
-	_, _ = w.Write(text) // into memory
+	_, _ = w.Write(text) // writing to a buffer cannot fail
 	_ = w.Close()
 	if short.Len() < len(text) {
 		a.gzipped = short.Bytes()
@@ -92,7 +94,8 @@ func serve(w http.ResponseWriter, r *http.Request, assets map[string]func() asse
 	head.Set("Content-Security-Policy", policy)
 	head.Set("X-Content-Type-Options", "nosniff")
 	head.Set("Referrer-Policy", "no-referrer")
-	head.Set("Cross-Origin-Opener-Policy", "same-origin") // a page that opens the Studio gets no handle to its window
+	// a page that opens the Studio gets no handle to its window
+	head.Set("Cross-Origin-Opener-Policy", "same-origin")
 	head.Set("Cross-Origin-Resource-Policy", "same-origin")
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		head.Set("Allow", "GET, HEAD")
@@ -100,8 +103,8 @@ func serve(w http.ResponseWriter, r *http.Request, assets map[string]func() asse
 		return
 	}
 	name, below := strings.CutPrefix(r.URL.Path, Path)
-	if !below { // relative addresses in the page need the slash
-		head.Set("Location", "studio/") // http.Redirect would forget what a proxy puts before it
+	if !below { // relative URLs in the page need the trailing slash
+		head.Set("Location", "studio/") // relative, because http.Redirect would drop a proxy's path prefix
 		w.WriteHeader(http.StatusFound)
 		return
 	}
@@ -122,7 +125,7 @@ func send(w http.ResponseWriter, r *http.Request, name string, a asset) {
 	head.Set("ETag", a.etag)
 	head.Set("Vary", "Accept-Encoding")
 	head.Set("Cache-Control", "no-cache")
-	if strings.HasPrefix(name, "assets/") { // their names change with their content
+	if strings.HasPrefix(name, "assets/") { // these file names contain a content hash
 		head.Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
 	if r.Header.Get("If-None-Match") == a.etag {
@@ -136,6 +139,6 @@ func send(w http.ResponseWriter, r *http.Request, name string, a asset) {
 	}
 	head.Set("Content-Length", strconv.Itoa(len(body)))
 	if r.Method == http.MethodGet {
-		_, _ = w.Write(body) // the client went away: nobody is left to tell
+		_, _ = w.Write(body) // fails only if the client has disconnected
 	}
 }

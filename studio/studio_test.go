@@ -12,7 +12,7 @@ import (
 
 var files = fstest.MapFS{
 	"index.html":    {Data: []byte("<!doctype html>" + strings.Repeat("<p>", 100))},
-	"assets/a-1.js": {Data: []byte("1")}, // longer when compressed
+	"assets/a-1.js": {Data: []byte("1")}, // compression would make it larger
 }
 
 func get(t *testing.T, method, path string, header ...string) *httptest.ResponseRecorder {
@@ -86,7 +86,8 @@ func TestHandler_RefusesWhatIsNotThere(t *testing.T) {
 	}
 }
 
-// The first page must come fast over slow lines: its own files, compressed, within 150 KiB.
+// The first page must load quickly on slow connections: the files that it references total at most
+// 150 KiB when compressed.
 func TestHandler_FirstPageIsSmall(t *testing.T) {
 	const budget = 150 << 10
 	page := httptest.NewRecorder()

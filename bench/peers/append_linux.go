@@ -8,23 +8,24 @@ import (
 	"syscall"
 )
 
-// appender makes what many requests bring durable with as few writes as can be, into a file whose blocks were written before. It is
-// the least that a durable PUT can cost: nothing can be found again.
+// appender makes request bodies durable by group commit: concurrent appends share one write to a
+// file whose blocks are already allocated and written. It builds no index and cannot read anything
+// back, so it is a lower bound on the cost of a durable PUT.
 type appender struct {
 	journal *os.File
-	turn    sync.Mutex // of who writes; guards off
+	turn    sync.Mutex // held by the goroutine that writes a group; guards off
 	off     int64
 
-	mu     sync.Mutex   // guards what follows
-	next   *appendGroup // grows while the group before is written
-	buffer []byte       // of the group after that
+	mu     sync.Mutex   // guards the fields below
+	next   *appendGroup // collects appends while the previous group is being written
+	buffer []byte       // buffer for the group after next
 }
 
-// appendGroup is what one write takes.
+// appendGroup holds the appends that share one write.
 type appendGroup struct {
-	begun  bool          // somebody is there to write it
-	buffer []byte        // aligned, as the write goes around the page cache
-	done   chan struct{} // closed when it is durable, or err is set
+	begun  bool          // a caller has joined, and will write the group
+	buffer []byte        // aligned for direct I/O
+	done   chan struct{} // closed when the group is durable or err is set
 	err    error
 }
 
@@ -47,7 +48,8 @@ func newAppendGroup(buffer []byte) *appendGroup {
 	return &appendGroup{buffer: buffer[:0], done: make(chan struct{})}
 }
 
-// append returns when text is durable. Who begins a group also writes it, as soon as the group before is written.
+// append returns once data is durable. The first caller to join a group is its leader: it writes
+// the group as soon as the previous group has been written, while the other callers wait.
 func (a *appender) append(text []byte) error {
 	a.mu.Lock()
 	g := a.next
@@ -73,7 +75,7 @@ func (a *appender) append(text []byte) error {
 	return g.err
 }
 
-// write writes whole blocks, and begins again at the end of the file.
+// write writes record, padded to whole blocks. It wraps around at the end of the file.
 func (a *appender) write(record []byte) error {
 	size := (len(record) + limitBlock - 1) / limitBlock * limitBlock
 	if a.off+int64(size) > limitJournalBytes {

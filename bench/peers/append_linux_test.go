@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// What was appended is in the file when append returns, however many append at once.
+// The data is in the file when append returns, even with many concurrent callers.
 func TestAppender_ReturnsWhenTheTextIsInTheFile(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes half a gigabyte")
@@ -40,7 +40,7 @@ func TestAppender_ReturnsWhenTheTextIsInTheFile(t *testing.T) {
 	}
 }
 
-// head reads the part of the journal that the test can reach: 800 blocks.
+// readJournalHead reads the part of the journal that the test can write to: 800 blocks.
 func head(t *testing.T, name string) []byte {
 	t.Helper()
 	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_CLOEXEC, 0)

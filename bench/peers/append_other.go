@@ -4,7 +4,7 @@ package main
 
 import "errors"
 
-// appender is there on Linux only.
+// appender is a stub: it is implemented only on Linux.
 type appender struct{}
 
 func newAppender(string) (*appender, error) {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// boltEngine is bbolt as its users run it: one bucket, default options, a transaction for each call.
+// boltEngine runs bbolt in a typical configuration: one bucket, default options, and one
+// transaction per call.
 type boltEngine struct{ db *bbolt.DB }
 
 func bucket() []byte { return []byte("bench") }
@@ -59,7 +60,7 @@ func (e *boltEngine) Scan(each func(key, value []byte)) error {
 	})
 }
 
-// Settle has nothing to do: a commit writes the pages themselves.
+// Settle does nothing, because a bbolt commit writes its pages to the data file.
 func (e *boltEngine) Settle() error { return nil }
 
 func (e *boltEngine) Close() error { return e.db.Close() }

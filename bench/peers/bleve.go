@@ -9,10 +9,11 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// bleveBatch is how many texts go into the index at a time: more made it no faster.
+// bleveBatch is the number of texts per indexing batch. Larger batches were no faster.
 const bleveBatch = 1000
 
-// bleveTexts is an index of bleve on the disk. It keeps no documents: texts are made when they are indexed.
+// bleveTexts is an on-disk bleve index. It stores no documents: the texts are generated as they are
+// indexed.
 type bleveTexts struct {
 	index bleve.Index
 	texts *workload.Texts

@@ -16,14 +16,15 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// changeStream is one mongod, as a replica set because change streams need one.
+// changeStream reads orders from a MongoDB change stream. It runs a single mongod as a replica set,
+// which change streams require.
 type changeStream struct {
 	replicaSet
 	texts workload.Orders
-	start bson.Raw // resume token from before the first order
+	start bson.Raw // position before the first order
 }
 
-const changeStreamTime = 5 * time.Minute // for a load or a read
+const changeStreamTime = 5 * time.Minute // for one Load or Read
 
 func openChangeStream(dir string, orders workload.Orders) (workload.Feed, error) {
 	s := &changeStream{texts: orders}
@@ -62,7 +63,8 @@ func (s *changeStream) Load(count uint64) error {
 	return nil
 }
 
-// Read takes events batch by batch. It saves no position, which a worker of Rookery does after each batch.
+// Read consumes events in batches. Unlike a Rookery worker, it does not save its position after
+// each batch.
 func (s *changeStream) Read(count uint64, decode bool, each func(no string)) error {
 	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTime)
 	defer cancel()
@@ -71,7 +73,7 @@ func (s *changeStream) Read(count uint64, decode bool, each func(no string)) err
 		return err
 	}
 	defer stream.Close(ctx)
-	var batch []bson.Raw // they lie in the driver's buffer, which stays until the next batch is fetched
+	var batch []bson.Raw // points into the driver's buffer, which is valid until the next batch is fetched
 	for got := uint64(0); got < count; got++ {
 		if !stream.Next(ctx) {
 			return errors.Join(errors.New("the change stream ended after "+strconv.FormatUint(got, 10)+" orders"), stream.Err())
@@ -94,7 +96,7 @@ func (s *changeStream) Read(count uint64, decode bool, each func(no string)) err
 	return nil
 }
 
-// decodeOrders decodes a batch on all processors, as Rookery's client does.
+// decodeOrders decodes a batch in parallel on all CPUs, as Rookery's client does.
 func decodeOrders(batch []bson.Raw, each func(no string)) error {
 	orders, parts := make([]workload.Order, len(batch)), runtime.GOMAXPROCS(0)
 	failures := make([]error, parts)

@@ -23,27 +23,29 @@ import (
 )
 
 const (
-	clusterStartTime = 2 * time.Minute // a crashed cluster replays its log first
+	clusterStartTime = 2 * time.Minute // includes the replay of the log after a crash
 	clusterStopTime  = time.Minute
-	startEvery       = 10 * time.Millisecond // how often it is asked whether it is ready: each time costs it a process
+	startEvery       = 10 * time.Millisecond // each readiness probe makes the server fork a process
 )
 
-// cluster is one PostgreSQL server with its files.
+// cluster is a PostgreSQL server and its data directory (a "database cluster" in PostgreSQL's
+// terms).
 type cluster struct {
-	bin     string // folder of its programs
+	bin     string // directory of the PostgreSQL binaries
 	dir     string
 	port    int
-	as      *syscall.SysProcAttr // the user that it runs as
+	as      *syscall.SysProcAttr // selects the user that the server runs as
 	cmd     *exec.Cmd
-	ended   chan struct{} // closed when cmd has ended
+	ended   chan struct{} // closed when cmd has exited
 	started time.Duration
 }
 
-// settings are those of somebody who read the manual, on a machine that the database has nearly for itself; all that makes commits
-// durable is on, as it is by default. Shared memory of this type is counted by the system, of the usual one it is not.
+// settings returns a configuration that follows the PostgreSQL manual's advice for a nearly
+// dedicated machine. All durability settings are on, as they are by default. Shared memory is of
+// type sysv because the kernel reports the usage of that type, but not of the default type.
 func (cl *cluster) settings() []string {
 	var machine syscall.Sysinfo_t
-	_ = syscall.Sysinfo(&machine) // zero, if it fails: then the least
+	_ = syscall.Sysinfo(&machine) // on failure the size stays zero, and the minimum sizes apply
 	memory := int64(machine.Totalram) * int64(machine.Unit) >> 20
 	return []string{
 		"listen_addresses=127.0.0.1", "port=" + strconv.Itoa(cl.port), "unix_socket_directories=", "ssl=off",
@@ -57,8 +59,8 @@ func (cl *cluster) settings() []string {
 	}
 }
 
-// newCluster makes a cluster in dir and starts it. A server of PostgreSQL refuses to be root: then it gets the user that the
-// package made.
+// newCluster initializes a cluster in dir and starts it. PostgreSQL refuses to run as root, so
+// under root the server runs as the user "postgres", which the distribution's package creates.
 func newCluster(dir string) (*cluster, error) {
 	cl := &cluster{dir: dir, as: &syscall.SysProcAttr{}}
 	var err error
@@ -83,10 +85,11 @@ func newCluster(dir string) (*cluster, error) {
 	return cl, cl.start()
 }
 
-// postgresFolder finds the newest PostgreSQL.
+// postgresBinDir returns the binary directory of the newest installed PostgreSQL.
 func postgresFolder() (string, error) {
 	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
-		slices.SortFunc(found, func(a, b string) int { return len(a) - len(b) + strings.Compare(a, b) }) // 9.6 before 15 before 17
+		// 9.6 before 15 before 17
+		slices.SortFunc(found, func(a, b string) int { return len(a) - len(b) + strings.Compare(a, b) })
 		return filepath.Dir(found[len(found)-1]), nil
 	}
 	name, err := exec.LookPath("initdb")
@@ -99,7 +102,8 @@ func postgresFolder() (string, error) {
 	return filepath.Dir(name), nil
 }
 
-// leaveRoot gives the cluster's folder to another user, who must be able to come as far as that.
+// usePostgresUser makes the server run as the user "postgres". That user gets ownership of the data
+// directory, and permission to traverse its parent.
 func (cl *cluster) leaveRoot() error {
 	u, err := user.Lookup("postgres")
 	if err != nil {
@@ -124,7 +128,7 @@ func (cl *cluster) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// client runs a program of PostgreSQL that connects to the server, as the user who runs the benchmark.
+// client runs a PostgreSQL client program against the server, as the user that runs the benchmark.
 func (cl *cluster) client(name string, args ...string) error {
 	args = append([]string{"--host=127.0.0.1", "--port=" + strconv.Itoa(cl.port), "--username=bench"}, args...)
 	if out, err := exec.Command(filepath.Join(cl.bin, name), args...).CombinedOutput(); err != nil {
@@ -133,13 +137,13 @@ func (cl *cluster) client(name string, args ...string) error {
 	return nil
 }
 
-// start starts the server and waits until it takes connections.
+// start starts the server and waits until it accepts connections.
 func (cl *cluster) start() error {
 	args := []string{"-D", cl.dir}
 	for _, setting := range cl.settings() {
 		args = append(args, "-c", setting)
 	}
-	var notes bytes.Buffer // read when the server has ended
+	var notes bytes.Buffer // read only after the server has exited
 	cl.cmd, cl.ended = cl.command("postgres", args...), make(chan struct{})
 	cl.cmd.Stderr = &notes
 	began := time.Now()
@@ -147,7 +151,7 @@ func (cl *cluster) start() error {
 		return err
 	}
 	go func(cmd *exec.Cmd, ended chan struct{}) {
-		_ = cmd.Wait() // how it ended tells notes
+		_ = cmd.Wait() // stderr has the reason for the exit
 		close(ended)
 	}(cl.cmd, cl.ended)
 	clock := time.NewTicker(startEvery)
@@ -173,24 +177,25 @@ func (cl *cluster) dial() (*pgconn.PgConn, error) {
 	return pgconn.Connect(context.Background(), fmt.Sprintf("host=127.0.0.1 port=%d user=bench dbname=postgres sslmode=disable", cl.port))
 }
 
-// Started is how long the server took to take connections. Its files were made before.
+// Started returns how long the server took to accept connections. It does not include initdb.
 func (cl *cluster) Started() time.Duration { return cl.started }
 
-// Memory returns what all processes have for themselves, and their shared memory.
+// Memory returns the private memory of all server processes plus their shared memory.
 func (cl *cluster) Memory() (int64, bool) {
 	own, ok := workload.MemoryOf(cl.cmd.Process.Pid)
 	shared, err := sharedMemory(cl.cmd.Process.Pid)
 	return own + shared, ok && err == nil
 }
 
-// sharedMemory returns how much is in use of the segments that a process made.
+// sharedMemory returns the resident size of the System V segments that process pid created.
 func sharedMemory(pid int) (total int64, err error) {
 	f, err := os.Open("/proc/sysvipc/shm")
 	if err != nil {
 		return 0, err
 	}
 	defer f.Close()
-	const creator, resident = 4, 14 // key shmid perms size cpid lpid nattch uid gid cuid cgid atime dtime ctime rss swap
+	// columns: key shmid perms size cpid lpid nattch uid gid cuid cgid atime dtime ctime rss swap
+	const creator, resident = 4, 14
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		fields := strings.Fields(lines.Text())
 		if len(fields) <= resident || fields[creator] != strconv.Itoa(pid) {
@@ -205,12 +210,12 @@ func sharedMemory(pid int) (total int64, err error) {
 	return total, nil
 }
 
-// Close ends the server as a crash would: nobody wants its files after it.
+// Close stops the server without a clean shutdown, since its files are not needed afterwards.
 func (cl *cluster) Close() error { return cl.crash() }
 
-// crash ends the server without a checkpoint.
+// crash stops the server without a checkpoint.
 func (cl *cluster) crash() error {
-	_ = cl.cmd.Process.Signal(syscall.SIGQUIT) // it may have ended before
+	_ = cl.cmd.Process.Signal(syscall.SIGQUIT) // the process may have exited already
 	select {
 	case <-cl.ended:
 		return nil
@@ -221,7 +226,7 @@ func (cl *cluster) crash() error {
 	}
 }
 
-// freePort returns a port that was free just now.
+// freePort returns a port that was free at the time of the call.
 func freePort() (int, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

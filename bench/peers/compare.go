@@ -15,24 +15,26 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// foreignMax is the share of the machine that others may use during a round before the round is set aside.
+// backgroundLoadMax is the fraction of the CPU that other processes may use during a round before
+// the round counts as disturbed. See usableRounds.
 const foreignMax = 0.25
 
-// subject is one column of the comparison: how to run a round of it.
+// subject is a system under comparison, with the command that runs one round on it.
 type subject struct {
 	kind, name string
 	command    []string
-	workloads  []string // all that say something of it; nil: all of its kind
+	workloads  []string // the workloads that apply to the subject; nil means all of its kind
 }
 
-// bareWorkloads are those of servers that store nothing that could be found again.
+// bareWorkloads returns the workloads for the baseline servers, which cannot read back what they
+// store.
 func bareWorkloads() []string {
 	return []string{
 		workload.HTTPGet1, workload.HTTPGet32, workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128, workload.HTTPP99, workload.HTTPStall,
 	}
 }
 
-// mainWorkloads are those that are measured with TLS and with followers, too.
+// mainWorkloads returns the workloads that are also measured with TLS and with followers.
 func mainWorkloads() []string {
 	return []string{
 		workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128, workload.HTTPP99, workload.HTTPStall, workload.HTTPGet1, workload.HTTPGet32,
@@ -40,14 +42,15 @@ func mainWorkloads() []string {
 	}
 }
 
-// measurement is one workload of one subject in one round.
+// measurement is the result of one workload on one subject in one round.
 type measurement struct {
 	kind    string
 	result  workload.Result
-	foreign float64 // share of the machine that others used meanwhile
+	foreign float64 // fraction of the CPU that other processes used during the round
 }
 
-// compare runs every subject once a round, in another order each round, and prints what came out.
+// compare runs every subject once per round, rotating their order from round to round, and prints
+// the results.
 func compare(args []string) error {
 	flags := flag.NewFlagSet("peers compare", flag.ExitOnError)
 	config := workload.Flags(flags)
@@ -98,7 +101,7 @@ func compare(args []string) error {
 	})
 
 	var all []measurement
-	var failed error // one subject must not cost the figures of the others
+	var failed error // a failing subject must not lose the results of the others
 	for round := range config.Rounds {
 		for i := range subjects {
 			s := subjects[(i+round)%len(subjects)]
@@ -120,7 +123,7 @@ func compare(args []string) error {
 	return compareWithHistory(os.Stderr, *history, *tolerance, *record, figures, verdicts)
 }
 
-// round runs the subject's command for one round and reads what it prints.
+// round runs the subject's command for one round and parses the results that it prints.
 func (s subject) round(c *workload.Config) ([]measurement, error) {
 	args := append(slices.Clone(s.command[1:]), "-json", "-rounds", "1", "-dir", c.Dir)
 	if c.Short {
@@ -154,8 +157,9 @@ func (s subject) round(c *workload.Config) ([]measurement, error) {
 	return got, nil
 }
 
-// only returns the names of wanted that are workloads of this subject, with commas between; of all of them, where nothing is wanted
-// and it has a choice.
+// only returns the value of the -only flag for this subject: the comma-separated names in wanted
+// that the subject supports. If wanted is empty, it returns s.workloads, which is empty for a
+// subject that supports all workloads.
 func (s subject) only(wanted []string) string {
 	if len(wanted) == 0 {
 		return strings.Join(s.workloads, ",")
@@ -165,7 +169,8 @@ func (s subject) only(wanted []string) string {
 	}), ",")
 }
 
-// clean returns the rounds of a workload, without those in which others used much of the machine, if two others remain.
+// usableRounds returns the values that a workload measured on a subject. It drops the rounds that
+// background load disturbed, provided that at least two undisturbed rounds remain.
 func clean(all []measurement, kind, name, subject string) []float64 {
 	var every, quiet []float64
 	for _, m := range all {
@@ -183,7 +188,7 @@ func clean(all []measurement, kind, name, subject string) []float64 {
 	return every
 }
 
-// medians returns one figure for each workload and subject.
+// medians returns one result for each workload and subject, with the median of its usable rounds.
 func medians(all []measurement) (list []workload.Result) {
 	type key struct{ kind, name, subject string }
 	seen := map[key]bool{}
@@ -202,7 +207,7 @@ func medians(all []measurement) (list []workload.Result) {
 	return list
 }
 
-// report prints the figures of all subjects, and rookery's ratios against the goals.
+// report prints the results of all subjects, and how Rookery's ratios compare with the goals.
 func report(list []workload.Result, verdicts []verdict, asJSON bool) error {
 	if asJSON {
 		return errors.Join(workload.Print(os.Stdout, list, true), printVerdictsJSON(os.Stdout, verdicts))

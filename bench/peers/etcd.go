@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// etcdCluster is three members with default settings. All clients share one gRPC connection to the leader.
+// etcdCluster is a three-member etcd cluster with default settings. All clients share one gRPC
+// connection to the leader.
 type etcdCluster struct {
 	members
 	client *etcd.Client
@@ -70,7 +71,7 @@ func (c *etcdCluster) Writer(name string) (func(uint64) error, error) {
 	}, nil
 }
 
-// Settle has nothing to wait for: followers get each entry along with the majority.
+// Settle does nothing, because every follower is sent each entry at the same time as the majority.
 func (c *etcdCluster) Settle() error { return nil }
 
 func (c *etcdCluster) Close() error {

@@ -28,7 +28,7 @@ func runETL(args []string) error {
 	return workload.Print(os.Stdout, list, config.JSON)
 }
 
-// warehouse is the destination of ETL.
+// warehouse is a PostgreSQL server that serves as the ETL destination.
 type warehouse struct {
 	*cluster
 	conn *pgconn.PgConn

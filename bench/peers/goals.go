@@ -11,19 +11,21 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// goal is what rookery is to reach: a ratio against a peer in the same run, or a figure of its own.
+// goal is a performance target for Rookery. It bounds either the ratio to a baseline that is
+// measured in the same run, or an absolute value.
 type goal struct {
-	label      string // of the line in docs/benchmarks.md; empty: no goal, shown all the same
+	label      string // row in docs/benchmarks.md; empty for a ratio that is shown but has no target
 	kind, name string
-	peer       string  // empty: the figure itself is bounded
-	other      string  // a workload of rookery itself to compare with, in the place of a peer
-	atLeast    float64 // 0: not bounded below
-	atMost     float64 // 0: not bounded above, unless zero is set
-	zero       bool    // must be zero
+	peer       string  // subject to compare with; if peer and other are empty, the absolute value is bounded
+	other      string  // another workload of Rookery to compare with, instead of a peer
+	atLeast    float64 // lower bound; 0 means none
+	atMost     float64 // upper bound; 0 means none, unless zero is set
+	zero       bool    // the value must be zero
 }
 
-// goals are the lines that the table shows, in its order. E1 to E8 are those of the storage engine, H1 to H13 and N1 to N8 those of a server, C1 to C7 those of a cluster,
-// S1 to S4 those of subscriptions, B1 to B3 those of backups.
+// goals lists the rows of the table of goals, in order. E1 to E8 cover the storage engine, H1 to
+// H13 and N1 to N8 a single server, C1 to C7 a cluster, S1 to S4 subscriptions, and B1 to B3
+// backups.
 var goals = []goal{
 	{label: "E1", kind: "engine", name: workload.Put1, peer: "limit", atLeast: 0.85},
 	{label: "E1", kind: "engine", name: workload.Put1, peer: "bbolt", atLeast: 2.2},
@@ -125,25 +127,26 @@ var goals = []goal{
 	{kind: "etl", name: workload.ETLP99Absent, other: workload.ETLControl + workload.ETLP99Absent},
 }
 
-// absent are peers that this program cannot run: libraries that would have to be linked from C, and a server that only one goal names.
+// unavailablePeers lists the peers that this program cannot run: two libraries that would need cgo,
+// and a server that only one goal refers to.
 var absent = []string{"lmdb", "rocksdb", "mariadb"}
 
-// zeroBelow is what counts as zero among averages.
+// zeroThreshold is the value below which an average counts as zero.
 const zeroBelow = 0.01
 
-// verdict is how one goal came out.
+// goalResult is the outcome of one goal.
 type verdict struct {
 	Goal    string  `json:"goal,omitempty"`
 	Kind    string  `json:"kind"`
 	Name    string  `json:"name"`
 	Against string  `json:"against,omitempty"`
-	Figure  float64 `json:"figure"`           // the ratio, or rookery's own figure when it is against nobody
+	Figure  float64 `json:"figure"`           // the ratio, or Rookery's absolute value if Against is empty
 	Wanted  string  `json:"wanted,omitempty"` // such as ">= 1.25"
 	Verdict string  `json:"verdict,omitempty"`
 }
 
-// judge compares what was measured with the goals. Goals of which a side was not measured are left out, but for those of
-// peers that cannot be there.
+// evaluateGoals compares the measurements with the goals. It omits a goal if either side was not
+// measured, except that goals against unavailablePeers are listed as such.
 func judge(all []measurement) []verdict {
 	var list []verdict
 	for _, g := range goals {
@@ -171,7 +174,8 @@ func judge(all []measurement) []verdict {
 	return list
 }
 
-// against says what the figure is divided by: its name for people, the workload, and whose. Nothing where it stands alone.
+// baseline returns the divisor of the goal's ratio: its display name, its workload and its subject.
+// All are empty for a goal that bounds an absolute value.
 func (g goal) against() (what, name, subject string) {
 	switch {
 	case g.other != "":
@@ -182,7 +186,7 @@ func (g goal) against() (what, name, subject string) {
 	return "", "", ""
 }
 
-// wanted is the bound in a few characters.
+// bound formats the goal's bound, such as ">= 1.25". It returns "" if there is none.
 func (g goal) wanted() string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	switch {
@@ -197,7 +201,7 @@ func (g goal) wanted() string {
 	}
 }
 
-// judge says whether a figure is within the bounds; nothing where there are none.
+// evaluate returns "reached" or "missed" for a measured value, or "" if the goal has no bound.
 func (g goal) judge(figure float64) string {
 	switch {
 	case g.wanted() == "":
@@ -209,7 +213,7 @@ func (g goal) judge(figure float64) string {
 	}
 }
 
-// printVerdicts prints a line for each goal.
+// printGoalResults prints a table with one row per goal.
 func printVerdicts(w io.Writer, list []verdict) error {
 	fmt.Fprintln(w)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
@@ -224,7 +228,8 @@ func printVerdicts(w io.Writer, list []verdict) error {
 	return table.Flush()
 }
 
-// printVerdictsJSON prints one object for each goal, after those of the figures.
+// printGoalResultsJSON prints one JSON object per goal. The objects follow the workload results in
+// the output.
 func printVerdictsJSON(w io.Writer, list []verdict) error {
 	e := json.NewEncoder(w)
 	for _, v := range list {

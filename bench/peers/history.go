@@ -15,17 +15,18 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// The history is a file of the medians of earlier runs, the oldest first: tab-separated, with these columns. Figures of one run are only good for ratios
-// among themselves, as machines differ: some runs are written as such ratios, with the unit "relative".
+// historyColumns is the header of the history file, which holds the medians of earlier runs,
+// tab-separated and oldest first. Machines differ, so values are comparable only within one run.
+// Some runs are therefore recorded only as ratios, with the unit "relative".
 const historyColumns = "date\tcommit\tworkload\tsubject\tmedian\tunit"
 
-// past is a figure of an earlier run.
+// historyEntry is one result of an earlier run.
 type past struct {
 	run string // date and commit
 	measurement
 }
 
-// readHistory reads what appendHistory wrote.
+// readHistory parses the format that appendHistory writes.
 func readHistory(text string) ([]past, error) {
 	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
 	if lines[0] != historyColumns {
@@ -48,7 +49,7 @@ func readHistory(text string) ([]past, error) {
 	return list, nil
 }
 
-// appendHistory appends the medians of a run of commit.
+// appendHistory appends one line to dst for each result of a run of commit.
 func appendHistory(dst []byte, day time.Time, commit string, figures []workload.Result) []byte {
 	for _, r := range figures {
 		dst = fmt.Appendf(dst, "%s\t%s\t%s %s\t%s\t%.4g\t%s\n", day.Format(time.DateOnly), commit, r.Kind, r.Name, r.Subject, r.Value, cmp.Or(r.Unit, "count"))
@@ -56,16 +57,17 @@ func appendHistory(dst []byte, day time.Time, commit string, figures []workload.
 	return dst
 }
 
-// drift is a ratio of this run beside the last one that was recorded.
+// drift compares a ratio of the current run with its most recently recorded value.
 type drift struct {
-	verdict // of this run
+	verdict // from the current run
 
 	last float64
-	run  string  // that had it
-	lost float64 // share by which it is worse now; below zero: better
+	run  string  // the run that recorded previous
+	lost float64 // fraction by which the ratio got worse; negative if it improved
 }
 
-// drifts compares the ratios of a run with the newest of the history. Figures against nobody are left out: they are the machine's as much as rookery's.
+// drifts compares each ratio of the current run with its newest value in the history. It skips
+// absolute values, which depend on the machine as much as on Rookery.
 func drifts(history []past, now []verdict) []drift {
 	type ratio struct{ kind, name, against string }
 	last := map[ratio]drift{}
@@ -91,7 +93,7 @@ func drifts(history []past, now []verdict) []drift {
 			continue
 		}
 		d.verdict = v
-		if d.lost = 1 - v.Figure/d.last; strings.HasPrefix(v.Wanted, "<=") { // less is better
+		if d.lost = 1 - v.Figure/d.last; strings.HasPrefix(v.Wanted, "<=") { // lower is better
 			d.lost = 1 - d.last/v.Figure
 		}
 		list = append(list, d)
@@ -99,7 +101,7 @@ func drifts(history []past, now []verdict) []drift {
 	return list
 }
 
-// worseError says that ratios are worse than the last ones by more than is tolerated.
+// regressionError lists the ratios that got worse by more than the tolerance.
 type worseError struct {
 	ratios    []string
 	tolerance float64
@@ -109,7 +111,8 @@ func (e *worseError) Error() string {
 	return fmt.Sprintf("worse than the last recorded ratio by more than %.0f%%: %s", 100*e.tolerance, strings.Join(e.ratios, ", "))
 }
 
-// printDrifts prints a line for each ratio, and returns a *worseError when one has lost more than tolerance.
+// printDrifts prints one row per ratio. It returns a *regressionError if any ratio got worse by
+// more than tolerance.
 func printDrifts(w io.Writer, list []drift, tolerance float64) error {
 	fmt.Fprintln(w)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
@@ -132,7 +135,8 @@ func printDrifts(w io.Writer, list []drift, tolerance float64) error {
 	return nil
 }
 
-// compareWithHistory prints how the ratios of a run stand to those in the file, and adds its medians as those of commit, unless that is empty.
+// compareWithHistory prints how the ratios of the current run compare with the history in file. If
+// commit is not empty, it also appends the run's medians to the file under that commit.
 func compareWithHistory(w io.Writer, file string, tolerance float64, commit string, figures []workload.Result, now []verdict) error {
 	text, err := os.ReadFile(file)
 	if err != nil {

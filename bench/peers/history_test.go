@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// madeUp has two runs: in the second, on a slower machine, PostgreSQL was not measured.
+// sampleHistory has two runs. The second one, on a slower machine, did not measure PostgreSQL.
 const madeUp = historyColumns + `
 2026-01-01	aaaaaaa	http put/32	rookery	3000	1/s
 2026-01-01	aaaaaaa	http put/32	postgres	1000	1/s
@@ -28,7 +28,8 @@ func figureOf(subject, name string, value float64) measurement {
 	return measurement{kind: "http", result: workload.Result{Subject: subject, Name: name, Rounds: []float64{value}}}
 }
 
-// Each ratio is held against the newest run that has it, whatever the machines were; figures against nobody are not compared.
+// Each ratio is compared with the newest run that has it, regardless of the machine. Absolute
+// values are not compared.
 func TestDrifts(t *testing.T) {
 	history, err := readHistory(madeUp)
 	if err != nil {
@@ -50,20 +51,21 @@ func TestDrifts(t *testing.T) {
 	put := func(rookery, postgres, durable float64) []measurement {
 		return []measurement{figureOf("rookery", workload.HTTPPut32, rookery), figureOf("postgres", workload.HTTPPut32, postgres), figureOf("durable", workload.HTTPPut32, durable)}
 	}
-	f(put(300, 100, 600), 0.1)                                           // ratios 3 and 0.5, as they were
-	f(put(300, 125, 600), 0.3)                                           // 2.4 instead of 3
-	f(put(300, 125, 600), 0.1, "http put/32 against postgres")           // the same with less tolerance
-	f(put(300, 50, 1000), 0.3, "http put/32 against durable")            // 0.3 instead of the newer 0.5, which was 0.75 before
-	f([]measurement{figureOf("rookery", workload.HTTPPatch100, 9)}, 0.1) // a figure of its own
+	f(put(300, 100, 600), 0.1)                                 // ratios 3 and 0.5, unchanged
+	f(put(300, 125, 600), 0.3)                                 // 2.4 instead of 3
+	f(put(300, 125, 600), 0.1, "http put/32 against postgres") // the same, with a lower tolerance
+	// 0.3 instead of 0.5, which superseded 0.75
+	f(put(300, 50, 1000), 0.3, "http put/32 against durable")
+	f([]measurement{figureOf("rookery", workload.HTTPPatch100, 9)}, 0.1) // an absolute value
 
-	disk := func(rookery float64) []measurement { // less is better
+	disk := func(rookery float64) []measurement { // lower is better
 		return []measurement{figureOf("rookery", workload.ServerDisk, rookery), figureOf("postgres", workload.ServerDisk, 100)}
 	}
 	f(disk(10), 0.1)
 	f(disk(80), 0.3, "http disk against postgres")
 }
 
-// A run that was recorded is the one that the next is compared with.
+// A recorded run becomes the baseline for the next run.
 func TestCompareWithHistory_Records(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "history.tsv")
 	if err := os.WriteFile(file, []byte(madeUp), 0o600); err != nil {
@@ -97,7 +99,7 @@ func TestReadHistory_Refuses(t *testing.T) {
 	f(historyColumns+"\n2026-01-01\tx\thttp put/32\trookery\tfast\t1/s\n", "line 2")
 }
 
-// The history in the repository can be read, and its runs are in order.
+// The history file in the repository parses, and its runs are sorted by date.
 func TestHistory_OfTheRepository(t *testing.T) {
 	text, err := os.ReadFile("../history.tsv")
 	if err != nil {

@@ -11,12 +11,13 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// limitEngine is what no engine can pass on this machine: one durable append of the rows to a file whose blocks were written
-// before, and a map. It can neither recover nor go on past the end of its file, where it begins again.
+// limitEngine is an upper bound on the speed of any engine on this machine. A commit is one durable
+// append to a file whose blocks are already written, plus an insert into a map. The engine cannot
+// recover, and wraps around at the end of its file.
 type limitEngine struct {
 	journal *os.File
 	off     int64
-	buffer  []byte // aligned to limitBlock, as the write goes around the page cache
+	buffer  []byte // aligned to limitBlock for direct I/O
 
 	mu   sync.RWMutex // guards rows
 	rows map[string][]byte
@@ -72,7 +73,7 @@ func (e *limitEngine) Get(key []byte, found func(value []byte)) error {
 	return nil
 }
 
-// Scan visits the rows in the order of the map: there is no other.
+// Scan visits the rows in map order, since the engine keeps no key order.
 func (e *limitEngine) Scan(each func(key, value []byte)) error {
 	e.mu.RLock()
 	defer e.mu.RUnlock()
@@ -83,12 +84,12 @@ func (e *limitEngine) Scan(each func(key, value []byte)) error {
 	return nil
 }
 
-// Settle has nothing to do: nothing is ever written back.
+// Settle does nothing, because the engine never flushes.
 func (e *limitEngine) Settle() error { return nil }
 
 func (e *limitEngine) Close() error { return e.journal.Close() }
 
-// writeZeros writes the journal once, so that later writes change no block map.
+// writeZeros fills the journal with zeros, so that later writes do not change the file's block map.
 func writeZeros(name string) error {
 	f, err := os.Create(name)
 	if err != nil {
@@ -104,7 +105,7 @@ func writeZeros(name string) error {
 	return f.Sync()
 }
 
-// alignedBuffer returns size bytes that begin at a multiple of limitBlock in memory.
+// alignedBuffer returns a buffer of size bytes whose address is a multiple of limitBlock.
 func alignedBuffer(size int) []byte {
 	b := make([]byte, size+limitBlock)
 	skip := limitBlock - int(uintptr(unsafe.Pointer(&b[0]))%limitBlock)

@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// tick is the unit of /proc/stat on every Linux that Go runs on.
+// clockTick is the time unit of /proc/stat on every Linux that Go supports.
 const tick = 10 * time.Millisecond
 
-// busyTime returns how long the processors of this machine have been busy since it started, summed over cores; 0 where the
-// system does not say.
+// busyTime returns the CPU time used since boot, summed over all cores. It returns 0 if the system
+// does not report it.
 func busyTime() time.Duration {
 	f, err := os.Open("/proc/stat")
 	if err != nil {
@@ -25,7 +25,8 @@ func busyTime() time.Duration {
 		return 0
 	}
 	var busy time.Duration
-	for i, field := range strings.Fields(lines.Text()) { // cpu user nice system idle iowait irq softirq steal
+	// columns: cpu user nice system idle iowait irq softirq steal
+	for i, field := range strings.Fields(lines.Text()) {
 		if i == 0 || i == 4 || i == 5 || i > 8 {
 			continue
 		}
@@ -38,7 +39,9 @@ func busyTime() time.Duration {
 	return busy
 }
 
-// foreignShare returns the part of the machine that others used, from 0 to 1: all that was busy, less what was ours.
+// backgroundLoadOf returns the fraction of the machine's CPU, from 0 to 1, that other processes
+// used during elapsed. busy is the CPU time of all processes, and own is the benchmark's part of
+// it.
 func foreignShare(busy, own, elapsed time.Duration) float64 {
 	whole := elapsed * time.Duration(runtime.NumCPU())
 	return min(1, max(0, float64(busy-own)/float64(whole)))

@@ -1,14 +1,19 @@
-// Command peers runs the workloads of rookery-bench on other engines and servers, and all of them in turn.
+// Command peers runs the workloads of rookery-bench on other engines and servers. Its subcommand
+// compare runs Rookery and all peers in turn.
 //
 //	peers engine  -subject bbolt|pebble|limit [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
-//	peers pg-dump|bleve|etcd|mongodb|mongodb-load|change-stream [the same]
-//	peers etl     -bin bin/rookery [the same]     from Rookery to PostgreSQL, beside a plain COPY
-//	peers serve   [--durable]     a bare net/http server, started by "rookery-bench http -subject nethttp -bin peers"
+//	peers pg-dump|bleve|etcd|mongodb|mongodb-load|change-stream [same flags]
+//	peers etl     -bin bin/rookery [same flags]
+//	peers serve   [--durable]
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
-//	              [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]     beside the ratios of earlier runs
+//	              [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]
 //
-// It is a module of its own, so that the peers are no dependencies of the product.
+// The subcommand etl measures ETL from Rookery to PostgreSQL against a plain COPY. The subcommand
+// serve is a bare net/http server, which "rookery-bench http -subject nethttp -bin peers" starts.
+// With -history, compare also checks its ratios against earlier runs.
+//
+// The command is a separate module, so that the peers do not become dependencies of Rookery.
 package main
 
 import (
@@ -22,7 +27,7 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// engines are the storage engines to compare with, by subject.
+// engines lists the storage engines to compare with, by subject name.
 var engines = []struct {
 	subject string
 	open    func(dir string) (workload.Engine, error)
@@ -42,10 +47,10 @@ func main() {
 	}
 }
 
-// exitMissing is the exit code that tells compare to go on without the subject.
+// exitMissing is the exit code for a subject that is not installed. compare skips such a subject.
 const exitMissing = 3
 
-// missingError says that a subject is not on this machine, and how to install it.
+// missingError reports that a subject is not installed, and how to install it.
 type missingError struct{ notes string }
 
 func (e *missingError) Error() string { return strings.TrimSpace(e.notes) }

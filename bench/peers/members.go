@@ -10,12 +10,12 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// runCluster measures three processes of a peer.
+// runCluster measures a three-node cluster of a peer.
 func runCluster(subject, program string, open func(string, workload.Orders) (workload.Cluster, error), args []string) error {
 	return runInstalled(subject, program, args, func(c *workload.Config) ([]workload.Result, error) { return workload.RunCluster(c, subject, open) })
 }
 
-// runInstalled measures a peer whose program has to be on PATH.
+// runInstalled measures a peer whose program must be on PATH.
 func runInstalled(subject, program string, args []string, measure func(*workload.Config) ([]workload.Result, error)) error {
 	flags := flag.NewFlagSet("peers "+subject, flag.ExitOnError)
 	config := workload.Flags(flags)
@@ -32,10 +32,10 @@ func runInstalled(subject, program string, args []string, measure func(*workload
 	return workload.Print(os.Stdout, list, config.JSON)
 }
 
-// members are the processes of a peer's cluster.
+// members holds the processes of a peer's cluster.
 type members []*exec.Cmd
 
-// start starts one more, in a new folder.
+// start creates dir, and starts another member in it.
 func (m *members) start(dir, program string, args ...string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -52,11 +52,11 @@ func (m *members) start(dir, program string, args ...string) error {
 func (m members) kill() {
 	for _, cmd := range m {
 		_ = cmd.Process.Kill()
-		_ = cmd.Wait() // it was killed
+		_ = cmd.Wait() // the error only reports the kill
 	}
 }
 
-// freeAddresses returns addresses on loopback that nobody listens on.
+// freeAddresses returns n unused loopback addresses.
 func freeAddresses(n int) (list []string, err error) {
 	for range n {
 		l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -16,14 +16,14 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// replicaSet is some mongod processes. Every write waits for the journal, as Rookery's do.
+// replicaSet is a set of mongod processes. Every write waits for the journal, as in Rookery.
 type replicaSet struct {
 	members
 	client *mongo.Client
-	orders []bson.Raw // converted ahead, so that the client does not pay for parsing JSON
+	orders []bson.Raw // converted in advance, so that JSON parsing is not measured
 }
 
-// newReplicaSet returns one without members.
+// newReplicaSet returns a replicaSet with no members yet.
 func newReplicaSet(orders workload.Orders) (*replicaSet, error) {
 	s := &replicaSet{orders: make([]bson.Raw, 4096)}
 	for i := range s.orders {
@@ -91,10 +91,11 @@ func (s *replicaSet) Writer(name string) (func(uint64) error, error) {
 	}, nil
 }
 
-// withID returns an order with the ID that its number gives it.
+// withID returns a copy of order with an _id derived from number.
 func withID(order bson.Raw, number uint64) bson.Raw {
 	id := bsoncore.AppendStringElement(nil, "_id", "orders/"+strconv.FormatUint(number, 10))
-	return bsoncore.BuildDocument(nil, id, order[4:len(order)-1]) // its elements, without length and end
+	// the elements, without length prefix and terminator
+	return bsoncore.BuildDocument(nil, id, order[4:len(order)-1])
 }
 
 func (s *replicaSet) Settle() error {

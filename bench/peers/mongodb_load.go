@@ -11,10 +11,11 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// loadWorkloads are those that a single mongod is measured with.
+// loadWorkloads lists the workloads that run on a standalone mongod.
 var loadWorkloads = []string{workload.HTTPBulk1, workload.HTTPBulk4}
 
-// standalone is one mongod without an oplog, for the workloads that load orders. Its clients share the driver's pool.
+// standalone is a single mongod without an oplog, for the bulk load workloads. Its clients share
+// the driver's connection pool.
 type standalone struct{ *replicaSet }
 
 func openStandalone(dir string, orders workload.Orders) (workload.Database, error) {
@@ -31,7 +32,7 @@ func openStandalone(dir string, orders workload.Orders) (workload.Database, erro
 		s.client, err = mongo.Connect(options.Client().SetHosts(at).SetDirect(true))
 	}
 	if err == nil {
-		err = s.Settle() // waits for the server, and makes the collection
+		err = s.Settle() // waits for the server, and creates the collection
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -41,7 +42,8 @@ func openStandalone(dir string, orders workload.Orders) (workload.Database, erro
 
 func (s standalone) Connect() (workload.Conn, error) { return &loader{of: s.replicaSet}, nil }
 
-// loader is a connection for loadWorkloads only: any other method panics.
+// loader is a workload.Conn that supports only loadWorkloads. Methods other than Load and Close
+// panic.
 type loader struct {
 	workload.Conn
 	of *replicaSet
@@ -49,7 +51,7 @@ type loader struct {
 
 func (l *loader) Close() {}
 
-// Load inserts as many orders at a time as a COPY of PostgreSQL has, each time durably.
+// Load inserts orders in durable batches of copyRows, the size of one PostgreSQL COPY.
 func (l *loader) Load(first, count uint64) error {
 	var batch []any
 	for i := first; i < first+count; i++ {

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// pebbleEngine is Pebble with a cache and a memory table of sizes that its users choose on a machine of this kind; the
-// defaults (8 MB and 4 MB) are for tests.
+// pebbleEngine runs Pebble with cache and memtable sizes that are typical for a machine of this
+// kind. The defaults (8 MB and 4 MB) suit only tests.
 type pebbleEngine struct {
 	db    *pebble.DB
 	cache *pebble.Cache
@@ -46,7 +46,8 @@ func (e *pebbleEngine) Commit(rows []workload.Row) error {
 	return b.Commit(pebble.Sync)
 }
 
-// CommitAhead leaves it to Pebble's own pipeline how many batches share a write of its log.
+// CommitPipelined leaves it to Pebble's commit pipeline to decide how many batches share a write of
+// the log.
 func (e *pebbleEngine) CommitAhead(puts workload.Puts) (wait func() error, err error) {
 	b := e.db.NewBatch()
 	err = set(b, puts.Take(math.MaxInt))
@@ -97,7 +98,8 @@ func (e *pebbleEngine) Scan(each func(key, value []byte)) error {
 	return rows.Close()
 }
 
-// Settle writes the memory table. Compactions that follow go on in the background, as they do in service.
+// Settle flushes the memtable. The resulting compactions continue in the background, as they would
+// in production.
 func (e *pebbleEngine) Settle() error { return e.db.Flush() }
 
 func (e *pebbleEngine) Close() error {
@@ -105,7 +107,7 @@ func (e *pebbleEngine) Close() error {
 	return e.db.Close()
 }
 
-// quiet drops Pebble's notes and keeps its last words.
+// quietLogger discards Pebble's informational messages, but keeps errors and fatal errors.
 type quiet struct{}
 
 func (quiet) Infof(string, ...any) {}

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// Every engine does what the workloads take for granted: what was committed is found, and scanned once.
+// Every engine meets the assumptions of the workloads: Get finds each committed row, and Scan
+// visits it once.
 func TestEngines_StoreFindAndScan(t *testing.T) {
 	for _, e := range engines {
 		t.Run(e.subject, func(t *testing.T) {
@@ -68,7 +69,8 @@ func TestClean_SetsDisturbedRoundsAsideWhileTwoAreLeft(t *testing.T) {
 		}
 	}
 	f([]measurement{one(1, 0), one(2, 0.9), one(3, 0.1)}, 1, 3)
-	f([]measurement{one(1, 0.5), one(2, 0.9), one(3, 0.1)}, 1, 2, 3) // one quiet round alone is no median
+	// one undisturbed round is too few for a median
+	f([]measurement{one(1, 0.5), one(2, 0.9), one(3, 0.1)}, 1, 2, 3)
 	f(nil)
 }
 
@@ -95,7 +97,7 @@ func TestJudge_SaysWhatIsReached(t *testing.T) {
 		one("rookery", workload.Put64, 100), one("limit", workload.Put64, 200), one("bbolt", workload.Put64, 20),
 		one("rookery", workload.Memory, 300), one("pebble", workload.Memory, 290),
 		one("rookery", workload.OpenAllocs, 0.001), one("rookery", workload.Open1, 120),
-		one("pebble", workload.Scan, 5), // rookery's side is missing
+		one("pebble", workload.Scan, 5), // Rookery's side was not measured
 		onServer(workload.HTTPBulk1, 400), onServer(workload.HTTPBatch100, 300),
 	})
 	want := []verdict{
@@ -119,7 +121,7 @@ func TestForeignShare(t *testing.T) {
 			t.Errorf("busy %v, own %v in %v: got %v, want %v to %v", busy, own, elapsed, got, low, high)
 		}
 	}
-	f(0, time.Second, time.Second, 0, 0) // where the system does not say
+	f(0, time.Second, time.Second, 0, 0) // the system does not report CPU time
 	f(time.Second, time.Second, time.Second, 0, 0)
 	f(time.Hour, 0, time.Second, 1, 1)
 }

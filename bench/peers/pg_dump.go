@@ -26,7 +26,8 @@ func runPgDump(args []string) error {
 	return workload.Print(os.Stdout, list, config.JSON)
 }
 
-// Dump uses the fastest level of compression. More jobs would not help: pg_dump gives each table to one of them.
+// Dump runs pg_dump with the fastest compression level. More jobs would not help, because pg_dump
+// uses one job per table.
 func (db *postgres) Dump(folder string) error {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
@@ -42,6 +43,6 @@ func (db *postgres) RestoreDump(folder string, count uint64) error {
 	if err := db.client("pg_restore", "--exit-on-error", "--dbname=restored", filepath.Join(folder, "dump")); err != nil {
 		return err
 	}
-	// The last order stands for all: counting them would read the table once more, within the time that is measured.
+	// Check only the last order. Counting all of them would add a table scan to the measured time.
 	return db.client("psql", "--dbname=restored", "--command", fmt.Sprintf("select 1 / count(*) from orders where id = 'orders/%d'", count))
 }

@@ -13,10 +13,11 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// Orders lie in a table as one would make it: the id is the primary key, the document JSONB.
+// createOrders is the conventional schema for documents: the ID as primary key, and the document as
+// JSONB.
 const createOrders = `create table orders (id text primary key, doc jsonb not null)`
 
-// statements are prepared by each connection, under their names.
+// statements holds the statements that each connection prepares, by name.
 var statements = map[string]string{
 	"get":   `select doc from orders where id = $1`,
 	"put":   `insert into orders (id, doc) values ($1, $2) on conflict (id) do update set doc = excluded.doc`,
@@ -25,16 +26,17 @@ var statements = map[string]string{
 	"patch": `update orders set doc = jsonb_set(doc, '{Freight}', to_jsonb((doc->>'Freight')::numeric + 1)) where id = $1`,
 }
 
-// copyRows is how many rows one COPY brings: loading by batches loses little when it fails, and costs nothing that can be measured.
+// copyRows is the number of rows per COPY. Loading in batches limits the work that a failure loses,
+// at no measurable cost.
 const copyRows = 10_000
 
-// postgres is the database on a cluster that was started for it.
+// postgres is a workload.Database on a PostgreSQL cluster that was started for it.
 type postgres struct {
 	*cluster
 	orders workload.Orders
 }
 
-// openPostgres makes a cluster in dir, and the table.
+// openPostgres creates a cluster in dir, with the table of orders.
 func openPostgres(dir string, orders workload.Orders) (workload.Database, error) {
 	cl, err := newCluster(dir)
 	if err != nil {
@@ -47,7 +49,7 @@ func openPostgres(dir string, orders workload.Orders) (workload.Database, error)
 	return db, nil
 }
 
-// run runs one statement over a connection of its own.
+// run executes sql on a new connection.
 func (db *postgres) run(sql string) error {
 	conn, err := db.dial()
 	if err != nil {
@@ -57,7 +59,7 @@ func (db *postgres) run(sql string) error {
 	return conn.Exec(context.Background(), sql).Close()
 }
 
-// Index makes an expression index, which queries for the same expression use.
+// Index creates an expression index, which serves queries on the same expression.
 func (db *postgres) Index(field string) error {
 	return db.run(fmt.Sprintf("create index on orders ((doc->>'%s')); analyze orders", field))
 }
@@ -68,10 +70,11 @@ func (db *postgres) PatchAll() error {
 	return db.run(`update orders set doc = jsonb_set(doc, '{Freight}', to_jsonb((doc->>'Freight')::numeric + 1))`)
 }
 
-// Fresh has nothing to wait for: indexes change with the table.
+// WaitForIndexes does nothing, because PostgreSQL updates indexes together with the table.
 func (db *postgres) Fresh() error { return nil }
 
-// Disk is measured after a checkpoint, which lets go of what is not needed of the log.
+// Disk returns the disk usage after a checkpoint, which releases the log files that are no longer
+// needed.
 func (db *postgres) Disk() (int64, error) {
 	if err := db.run("checkpoint"); err != nil {
 		return 0, err
@@ -79,7 +82,8 @@ func (db *postgres) Disk() (int64, error) {
 	return workload.AllocatedBytes(db.dir)
 }
 
-// Restart crashes the cluster, starts it again, and reads an order.
+// Restart crashes the cluster, and returns the time from its next start until an order has been
+// read.
 func (db *postgres) Restart() (time.Duration, error) {
 	if err := db.crash(); err != nil {
 		return 0, err
@@ -110,7 +114,8 @@ func (db *postgres) Connect() (workload.Conn, error) {
 	return &postgresConn{conn: conn, orders: db.orders}, nil
 }
 
-// postgresConn uses the lower half of pgx, which costs the machine less than the upper one: no values are converted.
+// postgresConn uses pgconn, the low-level layer of pgx, which needs less CPU because it converts no
+// values.
 type postgresConn struct {
 	conn   *pgconn.PgConn
 	orders workload.Orders
@@ -144,7 +149,7 @@ func (c *postgresConn) Find(order uint64) error {
 
 func (c *postgresConn) Group() error { return c.rows("group") }
 
-// rows reads all rows of a prepared statement, and there must be some.
+// rows runs a prepared statement and reads all rows. It returns an error if there are none.
 func (c *postgresConn) rows(statement string, params ...[]byte) error {
 	rows := c.conn.ExecPrepared(context.Background(), statement, params, nil, nil)
 	count := 0
@@ -160,7 +165,7 @@ func (c *postgresConn) rows(statement string, params ...[]byte) error {
 	return nil
 }
 
-// GetAgain has no way to say what the client has.
+// GetIfChanged is a plain Get, because PostgreSQL has no conditional reads.
 func (c *postgresConn) GetAgain(order uint64) error { return c.Get(order) }
 
 func (c *postgresConn) Put(order uint64) error {
@@ -169,7 +174,7 @@ func (c *postgresConn) Put(order uint64) error {
 	return err
 }
 
-// Batch sends all statements at once; they are one transaction, as nothing between them says otherwise.
+// Batch pipelines all statements. They form one implicit transaction.
 func (c *postgresConn) Batch(first, count uint64) error {
 	var batch pgconn.Batch
 	for i := first; i < first+count; i++ {
@@ -186,7 +191,8 @@ func (c *postgresConn) Patch(orders []uint64) error {
 	return c.conn.ExecBatch(context.Background(), &batch).Close()
 }
 
-// Load copies some thousand rows at a time, each time durably. The texts of orders have nothing that COPY would want escaped.
+// Load copies orders in durable batches of copyRows. Orders contain no characters that COPY needs
+// escaped.
 func (c *postgresConn) Load(first, count uint64) error {
 	for i := first; i < first+count; {
 		c.body = c.body[:0]

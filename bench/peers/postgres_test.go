@@ -10,17 +10,17 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// fewOrders makes JSON that is short, and tells its number.
+// smallOrder appends a short JSON document that contains its order number.
 func fewOrders(dst []byte, order uint64) []byte {
 	return append(appendID(append(dst, `{"Freight":1,"id":"`...), order), `"}`...)
 }
 
-// PostgreSQL does what the workloads take for granted, and counts what it uses.
+// PostgreSQL meets the assumptions of the workloads, and reports its memory and disk usage.
 func TestPostgres_StoresAndFinds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("makes a cluster")
 	}
-	dir, err := os.MkdirTemp("", "postgres-") // a folder of t is in one that only we may enter
+	dir, err := os.MkdirTemp("", "postgres-") // the parent of t.TempDir is not accessible to the user postgres
 	if err != nil {
 		t.Fatal(err)
 	}

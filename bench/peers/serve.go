@@ -13,15 +13,16 @@ import (
 
 const (
 	answerBytes = 1024
-	bodyBytes   = 64 << 10 // the longest PUT that is made durable; other bodies are dropped piece by piece
+	bodyBytes   = 64 << 10 // maximum size of a durable PUT; other bodies are read in pieces and discarded
 )
 
 // durableFlag makes PUTs durable.
 const durableFlag = "--durable"
 
-// serve is the ceiling of any HTTP figure: net/http with handlers that do nothing. It drops what it is sent, and answers every
-// GET with 1 KB. With --durable each PUT is written to a file first. It takes any other flags, so that it is started like the real
-// server, and ends when it is killed.
+// serve runs the baseline that bounds every HTTP result: net/http with handlers that do no work. It
+// discards request bodies, and responds to every GET with 1 KB. With --durable, it first writes
+// each PUT to a file. It ignores other flags, so that it can be started like the real server, and
+// it runs until it is killed.
 func serve(args []string) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -37,7 +38,7 @@ func serve(args []string) error {
 	return http.Serve(listener, &s)
 }
 
-// dataDir returns what --DataDir= names.
+// dataDir returns the value of --DataDir in args, or "." if there is none.
 func dataDir(args []string) string {
 	for _, arg := range args {
 		if dir, ok := strings.CutPrefix(arg, "--DataDir="); ok {
@@ -49,8 +50,8 @@ func dataDir(args []string) string {
 
 type bareServer struct {
 	answer  []byte
-	buffers sync.Pool // of *[bodyBytes]byte
-	journal *appender // nil: nothing is durable
+	buffers sync.Pool // holds *[bodyBytes]byte
+	journal *appender // nil without --durable
 }
 
 func (s *bareServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {

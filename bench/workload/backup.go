@@ -9,20 +9,22 @@ import (
 	"time"
 )
 
-// Names of the workloads of backups. Rates are orders per second, until all is durable.
+// Names of the backup workloads. Rates are in orders per second, measured until the output is
+// durable.
 const (
 	BackupLogical   = "backup/logical"
 	RestoreLogical  = "restore/logical"
 	BackupSnapshot  = "backup/snapshot"
 	RestoreSnapshot = "restore/snapshot"
-	CopyFiles       = "copy"           // the data file, copied and synced
-	SizeLogical     = "size/logical"   // megabytes of a full backup
-	SizeSnapshot    = "size/snapshot"  // likewise
-	SizeData        = "size/data"      // of the data file
-	BackupP99Alone  = "p99/without"    // microseconds, of 1,000 requests per second, a fifth of them puts
-	BackupP99During = "p99/backup"     // the same during a full snapshot
-	BackupP99Log    = "p99/continuous" // and while the log is shipped
-	BackupBusy      = "backup/busy"    // the rate of a snapshot beside these clients
+	CopyFiles       = "copy"          // copying and syncing the data file
+	SizeLogical     = "size/logical"  // size of a full logical backup, in megabytes
+	SizeSnapshot    = "size/snapshot" // size of a snapshot, in megabytes
+	SizeData        = "size/data"     // size of the data file, in megabytes
+	// p99 latency in microseconds at 1,000 requests per second, a fifth of them puts
+	BackupP99Alone  = "p99/without"
+	BackupP99During = "p99/backup"     // the same, during a full snapshot
+	BackupP99Log    = "p99/continuous" // the same, during log shipping
+	BackupBusy      = "backup/busy"    // rate of a snapshot under this client load
 )
 
 func backupWorkloads() []string {
@@ -32,23 +34,25 @@ func backupWorkloads() []string {
 	}
 }
 
-// Dumper is a Database that makes logical backups.
+// Dumper is a Database that supports logical backups.
 type Dumper interface {
 	Database
-	// Dump writes all orders into a new folder, durably.
+	// Dump durably writes all orders to a new folder.
 	Dump(folder string) error
-	// RestoreDump makes another database of that folder, and fails unless it has count orders.
+	// RestoreDump restores the backup in folder as a new database. It returns an error unless that
+	// database has count orders.
 	RestoreDump(folder string, count uint64) error
 }
 
-// RunBackups measures the backups of the database that open makes in a new folder for each round.
+// RunBackups measures backups and restores. For each round, it calls open to create a database in a
+// new directory.
 func RunBackups(c *Config, subject string, open func(dir string, orders Orders) (Dumper, error)) ([]Result, error) {
 	dir, err := c.begin(backupWorkloads())
 	if err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	if dir, err = filepath.Abs(dir); err != nil { // servers have another working directory
+	if dir, err = filepath.Abs(dir); err != nil { // servers have a different working directory
 		return nil, err
 	}
 	all := results{subject: subject}
@@ -66,7 +70,8 @@ func RunBackups(c *Config, subject string, open func(dir string, orders Orders) 
 	return all.list, nil
 }
 
-// distinctOrder makes each order anew. The orders of other workloads repeat, which would flatter a compressor with a long memory.
+// distinctOrder generates every order from scratch. The other workloads reuse templates, which
+// would favor a compressor with a large window.
 func distinctOrder(dst []byte, order uint64) []byte {
 	start := len(dst)
 	dst = append(dst, newTemplate(rand.New(rand.NewPCG(seed, order)), orderBytes)...)
@@ -77,8 +82,8 @@ func distinctOrder(dst []byte, order uint64) []byte {
 type backupRound struct {
 	config  *Config
 	results *results
-	dir     string // for backups
-	count   uint64 // of orders
+	dir     string // directory for the backups
+	count   uint64 // number of orders
 }
 
 func (r *backupRound) run(db Dumper) error {
@@ -90,7 +95,7 @@ func (r *backupRound) run(db Dumper) error {
 	if conn.Close(); err != nil {
 		return err
 	}
-	<-time.After(r.config.span()) // the load reaches the data file, and the database counts as idle
+	<-time.After(r.config.span()) // wait until the load is flushed and the database counts as idle
 	if err := r.dumps(db); err != nil {
 		return err
 	}
@@ -114,7 +119,8 @@ func (r *backupRound) dumps(db Dumper) error {
 	return r.rate(RestoreLogical, func() error { return db.RestoreDump(folder, r.count) })
 }
 
-// rate measures work on all orders, after the disk has written what earlier work left.
+// rate times work, which processes all orders, and records its rate. It first syncs the disks, so
+// that earlier writes are not measured.
 func (r *backupRound) rate(name string, work func() error) error {
 	syncDisks()
 	began := time.Now()

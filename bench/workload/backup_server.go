@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// RunServerBackups measures the backups of s.Bin.
+// RunServerBackups measures the backups of the server program s.Bin.
 func RunServerBackups(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
@@ -18,7 +18,8 @@ func RunServerBackups(c *Config, subject string, s Server) ([]Result, error) {
 	})
 }
 
-// snapshotter is a database of Rookery, with both kinds of backup. They leave out the restore drill, which is a restore, and is measured as one.
+// backupDatabase is a Rookery database that takes logical backups and snapshots. Its backups skip
+// the restore drill, because restores are measured separately.
 type snapshotter struct{ *localHTTPDatabase }
 
 func (s *snapshotter) dataFile() string { return filepath.Join(s.dir, "Databases", s.name, "data") }
@@ -29,7 +30,7 @@ func (s *snapshotter) backup(kind, folder string) error {
 	return s.operate("POST", "/admin/backup", fmt.Sprintf(`{"BackupType":%q,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, kind, folder))
 }
 
-// RestoreDump takes backups of both kinds.
+// RestoreDump restores a logical backup or a snapshot.
 func (s *snapshotter) RestoreDump(folder string, count uint64) error {
 	name := "restored-" + filepath.Base(folder)
 	if err := (&httpDatabase{host: s.host}).operate("POST", "/admin/restore/database", fmt.Sprintf(`{"DatabaseName":%q,"BackupLocation":%q}`, name, folder)); err != nil {
@@ -45,7 +46,7 @@ func (s *snapshotter) RestoreDump(folder string, count uint64) error {
 	return nil
 }
 
-// shipLog defines a continuous backup, and returns when its first snapshot is done.
+// startLogShipping defines a continuous backup, and waits for its first snapshot.
 func (s *snapshotter) shipLog(folder string) error {
 	definition := fmt.Sprintf(`{"Name":"log","BackupType":"Snapshot","Continuous":true,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, folder)
 	if err := s.json("POST", "/admin/periodic-backup", definition, &struct{}{}); err != nil {
@@ -54,7 +55,7 @@ func (s *snapshotter) shipLog(folder string) error {
 	return s.awaitShipped(time.Time{})
 }
 
-// awaitShipped returns when the database can be restored to a time after since.
+// awaitShipped waits until the database can be restored to a point in time after since.
 func (s *snapshotter) awaitShipped(since time.Time) error {
 	return Until("the log is shipped", func() bool {
 		var state struct {

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// snapshots measures what only Rookery has: snapshots beside a copy of the data file, and what they cost the clients.
+// snapshots runs the workloads that only Rookery supports. It compares snapshots with a copy of the
+// data file, and measures their effect on clients.
 func (r *backupRound) snapshots(s *snapshotter) error {
 	if !r.config.wantsOtherThan(BackupLogical, RestoreLogical, SizeLogical) {
 		return nil
@@ -33,7 +34,7 @@ func (r *backupRound) snapshots(s *snapshotter) error {
 	return r.beside(s)
 }
 
-// copyFile copies as cp does, and makes the copy durable.
+// copyFile copies a file as cp does, and syncs the copy.
 func copyFile(from, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
@@ -51,7 +52,8 @@ func copyFile(from, to string) error {
 	return errors.Join(err, copied.Sync(), copied.Close())
 }
 
-// beside measures the clients alone, during a snapshot, alone again, and beside a continuous log.
+// clientLatency measures the latency of clients in four phases: without a backup, during a
+// snapshot, without a backup again, and during log shipping.
 func (r *backupRound) beside(s *snapshotter) error {
 	clients, span := &steadyClients{count: r.count}, r.config.span()
 	for range steadyConns {
@@ -83,7 +85,8 @@ func (r *backupRound) beside(s *snapshotter) error {
 			return fmt.Errorf("clients beside a backup: %w", err)
 		}
 	}
-	alone := min(before.percentile(99), after.percentile(99)) // a stall of the machine must not flatter the backup
+	// use the lower baseline, so that a stall of the machine does not favor the backup
+	alone := min(before.percentile(99), after.percentile(99))
 	r.results.add(BackupP99Alone, "µs", float64(alone.Microseconds()))
 	r.results.add(BackupP99During, "µs", float64(during.percentile(99).Microseconds()))
 	r.results.add(BackupP99Log, "µs", float64(shipping.percentile(99).Microseconds()))

@@ -8,18 +8,21 @@ import (
 	"time"
 )
 
-// Names of the figures of a catch-up.
+// Names of the results of the catch-up workload.
 const (
-	CatchUpP99Before = "p99/without"   // microseconds, of 1,000 requests per second to the mentor, a fifth of them puts; before and after the catch-up
-	CatchUpP99During = "p99/with"      // the same while it fills a new replica
-	CatchUpP99Ratio  = "p99/ratio"     // with, divided by without
-	CatchUpBusy      = "catch-up/busy" // seconds until the new replica has all orders, with these clients
-	CatchUpIdle      = "catch-up/idle" // and without
+	// p99 latency in microseconds on the mentor before and after the catch-up, at 1,000 requests
+	// per second, a fifth of them puts
+	CatchUpP99Before = "p99/without"
+	CatchUpP99During = "p99/with"      // the same, while the mentor fills a new replica
+	CatchUpP99Ratio  = "p99/ratio"     // p99/with divided by p99/without
+	CatchUpBusy      = "catch-up/busy" // seconds until the new replica has all orders, under this client load
+	CatchUpIdle      = "catch-up/idle" // the same, without clients
 )
 
 const fedName = "fed"
 
-// RunCatchUp measures on three nodes of s.Bin what it costs the clients of a mentor that it fills a new replica.
+// RunCatchUp measures how filling a new replica affects the clients of its mentor. It runs three
+// nodes of s.Bin.
 func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
@@ -43,7 +46,8 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 	return all.list, nil
 }
 
-// catchUpRound has a database on A and B, whose clients use A. C gets the new replica.
+// catchUpRound is one round of RunCatchUp. The database is on nodes A and B, the clients use A, and
+// C gets the new replica.
 type catchUpRound struct {
 	config *Config
 	nodes  *nodes
@@ -94,13 +98,15 @@ func (r *catchUpRound) load() error {
 	return Until("node B has the orders", func() bool { return r.hasAll(1) })
 }
 
-// hasAll tells whether a node has as many orders as were loaded. Puts overwrite these.
+// hasAll reports whether a node has as many orders as were loaded. The clients' puts only overwrite
+// existing orders.
 func (r *catchUpRound) hasAll(node int) bool {
 	var stats struct{ CountOfDocuments uint64 }
 	return r.nodes.on(node, fedName).json("GET", "/collections/stats", "", &stats) == nil && stats.CountOfDocuments >= r.count
 }
 
-// fill adds a replica on C with A as its mentor, and does something again and again until it has all orders.
+// addReplica adds a replica on C with A as its mentor, and calls meanwhile repeatedly until the
+// replica has all orders. It returns how long that took.
 func (r *catchUpRound) fill(meanwhile func() error) (time.Duration, error) {
 	began := time.Now()
 	err := r.nodes.on(2, fedName).admin("PUT", "/admin/databases/node?node=C&mentor=A&name="+fedName, nil)
@@ -115,7 +121,7 @@ func (r *catchUpRound) fill(meanwhile func() error) (time.Duration, error) {
 	return time.Since(began), err
 }
 
-// drop deletes the replica on C.
+// removeReplica deletes the replica on C.
 func (r *catchUpRound) drop() error {
 	first := r.nodes.on(0, fedName)
 	if err := first.admin("DELETE", "/admin/databases", []byte(`{"DatabaseNames":["`+fedName+`"],"HardDelete":true,"FromNodes":["C"]}`)); err != nil {

@@ -14,25 +14,27 @@ import (
 
 const (
 	dialTime   = 10 * time.Second
-	answerTime = 2 * time.Minute  // for one administrative request
-	lifeTime   = 10 * time.Minute // of a connection: a server that hangs ends the run instead of hanging it too
+	answerTime = 2 * time.Minute // for one administrative request
+	// deadline of a connection, so that a hung server fails the run instead of blocking it
+	lifeTime = 10 * time.Minute
 )
 
-// client speaks just enough HTTP/1.1 over one connection, so that on a machine shared with the server it costs little: one
-// write a request, no headers kept but the entity tag, bodies counted and dropped. It is no client for anything else.
+// client is a minimal HTTP/1.1 client for one connection, designed to take little CPU from a server
+// on the same machine. It sends each request with one write, keeps almost no response headers, and
+// discards response bodies. It is not suitable for general use.
 type client struct {
 	conn  net.Conn
 	in    *bufio.Reader
 	host  string
 	out   []byte
-	match string // sent as If-None-Match, if there is one
-	tag   []byte // entity tag of the last answer that had one
+	match string // sent as If-None-Match, unless empty
+	tag   []byte // from the last response that had an ETag header
 
-	header   []byte // one more line for the head of requests, without its end
-	position []byte // of the last retryable write
+	header   []byte // an additional request header line, without CRLF
+	position []byte // Rookery-Position of the last retryable write
 }
 
-// hostOf returns host:port of an http URL.
+// hostOf returns the host:port of an http URL.
 func hostOf(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" || u.Host == "" {
@@ -52,7 +54,7 @@ func dial(host string) (*client, error) {
 	return &client{conn: conn, in: bufio.NewReaderSize(conn, 16<<10), host: host}, nil
 }
 
-// secure has the client speak TLS from its first request on.
+// startTLS switches the client to TLS. Call it before the first request.
 func (c *client) secure(settings *tls.Config) *tls.Conn {
 	conn := tls.Client(c.conn, settings)
 	c.conn = conn
@@ -62,7 +64,7 @@ func (c *client) secure(settings *tls.Config) *tls.Conn {
 
 func (c *client) close() { c.conn.Close() }
 
-// do sends one request for base + path + id and returns the status of its answer.
+// do sends a request for base + path + id, and returns the response status.
 func (c *client) do(method, base, path string, id uint64, body []byte) (int, error) {
 	c.begin(method)
 	c.out = append(append(c.out, base...), path...)
@@ -70,7 +72,7 @@ func (c *client) do(method, base, path string, id uint64, body []byte) (int, err
 	return c.finish(body)
 }
 
-// expect sends one request and fails unless its answer is a success.
+// expect sends a request, and returns an error unless the response status is 2xx.
 func (c *client) expect(method, target string, body []byte) error {
 	if err := c.conn.SetDeadline(time.Now().Add(answerTime)); err != nil {
 		return err
@@ -88,7 +90,8 @@ func (c *client) begin(method string) {
 	c.out = append(append(c.out[:0], method...), ' ')
 }
 
-// finish completes the request whose line has been begun, sends it, and reads the answer to its end.
+// finishRequest completes the request whose method and target are in c.out, sends it, and reads the
+// whole response. It returns the status.
 func (c *client) finish(body []byte) (int, error) {
 	c.out = append(append(c.out, " HTTP/1.1\r\nHost: "...), c.host...)
 	if c.match != "" {
@@ -108,8 +111,9 @@ func (c *client) finish(body []byte) (int, error) {
 	return c.answer()
 }
 
-// stream sends one request whose body comes in parts, until part says that there are no more, and fails unless its answer is a
-// success. Servers may end the connection after it.
+// stream sends a request with a chunked body, calling part for each chunk until it returns false.
+// It returns an error unless the response status is 2xx. The server may close the connection
+// afterwards.
 func (c *client) stream(method, target string, part func(dst []byte) (_ []byte, more bool)) error {
 	c.begin(method)
 	c.out = append(append(c.out, target...), " HTTP/1.1\r\nHost: "...)
@@ -133,7 +137,7 @@ func (c *client) stream(method, target string, part func(dst []byte) (_ []byte, 
 	return err
 }
 
-// answer reads status line, headers and body.
+// readResponse reads the status line, the headers and the body, and returns the status.
 func (c *client) answer() (int, error) {
 	line, err := c.in.ReadSlice('\n')
 	if err != nil {
@@ -161,7 +165,8 @@ func (c *client) answer() (int, error) {
 	return status, err
 }
 
-// headers reads to the empty line and returns the length of the body, -1 when it is not said.
+// readHeaders reads the response headers, including the empty line after them. length is -1 if
+// there is no Content-Length.
 func (c *client) headers() (length int, chunked bool, err error) {
 	length = -1
 	for {
@@ -189,7 +194,7 @@ func (c *client) headers() (length int, chunked bool, err error) {
 	}
 }
 
-// dropChunks reads chunks to the last one (RFC 9112, 7.1).
+// discardChunks reads and discards a chunked body (RFC 9112, section 7.1).
 func (c *client) dropChunks() error {
 	for {
 		line, err := c.in.ReadSlice('\n')

@@ -7,24 +7,29 @@ import (
 	"sync/atomic"
 )
 
-// Names of the workloads on three nodes.
+// Names of the workloads on a three-node cluster.
 const (
-	Raft32      = "raft/32"      // conditional writes of new keys per second that a majority decides, by 32 clients
-	Raft256     = "raft/256"     // by 256
-	PutLocal    = "put/local"    // new orders per second, each durable on one node, by 32 clients
-	PutMajority = "put/majority" // each durable on two nodes
+	// conditional writes of new keys per second, each committed by a majority; 32 clients
+	Raft32      = "raft/32"
+	Raft256     = "raft/256"     // the same with 256 clients
+	PutLocal    = "put/local"    // new orders per second, each durable on one node; 32 clients
+	PutMajority = "put/majority" // the same, each durable on two nodes
 
-	PutSlowMember = "put/slow"    // put/majority while the third node runs a tenth of the time
-	LagMedian     = "lag/p50"     // microseconds from the response to a lone write until another node has returned the order
-	LagP99        = "lag/p99"     // the same for the slowest percent
-	FloorMedian   = "floor/p50"   // microseconds for two round trips and a flush: a put and a get in a database without replicas
-	FloorP99      = "floor/p99"   // the same for the slowest percent
-	BulkAlone     = "bulk/alone"  // orders per second loaded into a database without replicas
-	CatchUp       = "catch-up"    // orders per second that a restarted node receives
-	KillGap       = "kill/gap"    // milliseconds of the longest load or save while each node in turn is killed
-	KillErrors    = "kill/errors" // loads and saves that failed then
-	StopGap       = "stop/gap"    // the same while each node in turn is frozen, and leaves its connections open
-	StopErrors    = "stop/errors"
+	PutSlowMember = "put/slow" // put/majority while the third node is paused 90% of the time
+	// median microseconds from the response to an isolated write until another node has returned
+	// the order
+	LagMedian = "lag/p50"
+	LagP99    = "lag/p99" // the same, 99th percentile
+	// baseline for lag/p50: microseconds for a put and a get (two round trips and a flush) in an
+	// unreplicated database
+	FloorMedian = "floor/p50"
+	FloorP99    = "floor/p99"   // the same, 99th percentile
+	BulkAlone   = "bulk/alone"  // orders per second loaded into an unreplicated database
+	CatchUp     = "catch-up"    // orders per second that a restarted node receives
+	KillGap     = "kill/gap"    // longest load or save in milliseconds, while each node in turn is killed
+	KillErrors  = "kill/errors" // number of loads and saves that failed meanwhile
+	StopGap     = "stop/gap"    // like kill/gap, but each node in turn is paused, with its connections left open
+	StopErrors  = "stop/errors"
 )
 
 func clusterWorkloads() []string {
@@ -33,20 +38,22 @@ func clusterWorkloads() []string {
 	}
 }
 
-// RaftValue is the value of each key of raft/32 and raft/256.
+// RaftValue is the value that raft/32 and raft/256 write to every key.
 const RaftValue = "users/0000000000000000000000000000000000000000000000000000000001"
 
-// Cluster is three processes on this machine that replicate to each other.
+// Cluster is a replicated system of three processes on this machine.
 type Cluster interface {
-	// Writer returns one client of raft/…, put/local or put/majority, which writes the key or order with a number. It talks to the leader, if there is one.
-	// It is nil for a workload that the system does not have.
+	// Writer returns a new client for the workload raft/32, raft/256, put/local or put/majority.
+	// The client writes the key or order with the given number, and connects to the leader if the
+	// system has one. Writer returns nil if the system does not support the workload.
 	Writer(workload string) (func(number uint64) error, error)
-	// Settle returns when all nodes have all that was written, so that no workload pays for the one before.
+	// Settle waits until all nodes have all writes, so that a workload does not slow down the next
+	// one.
 	Settle() error
 	Close() error
 }
 
-// RunCluster measures the cluster that open starts in a new folder for each round.
+// RunCluster measures a cluster. For each round, it calls open to start one in a new directory.
 func RunCluster(c *Config, subject string, open func(dir string, orders Orders) (Cluster, error)) ([]Result, error) {
 	dir, err := c.begin(clusterWorkloads())
 	if err != nil {
@@ -71,7 +78,7 @@ type clusterRound struct {
 	config  *Config
 	cluster Cluster
 	all     *results
-	next    atomic.Uint64 // number of the last key or order
+	next    atomic.Uint64 // number of the last key or order written
 }
 
 func (r *clusterRound) run() error {
@@ -92,7 +99,7 @@ func (r *clusterRound) run() error {
 	return nil
 }
 
-// writes measures the rate of a workload, and records it as name.
+// writes measures the rate of a workload, and records it under name.
 func (r *clusterRound) writes(name, workload string, clients int) (err error) {
 	writers := make([]func(uint64) error, clients)
 	for i := range writers {

@@ -14,9 +14,9 @@ import (
 	goclient "github.com/rookerydb/rookery/client"
 )
 
-const aloneName = "alone" // a database without replicas
+const aloneName = "alone" // name of a database that is on one node only
 
-// faults measures replication, and what clients notice of nodes that are slow, killed or frozen.
+// faults measures replication, and how slow, killed or paused nodes affect clients.
 func (r *clusterRound) faults(n *nodes) error {
 	if err := n.on(0, aloneName).createOn(`"A"`); err != nil {
 		return err
@@ -59,7 +59,8 @@ func (r *clusterRound) slowMember(n *nodes) error {
 	return errors.Join(err, <-slowed)
 }
 
-// lag takes samples of the lag and of its floor in turn, so that both meet the same disk.
+// lag measures the replication lag and its baseline. It alternates between the two, so that both
+// see the same disk conditions.
 func (r *clusterRound) lag(n *nodes) error {
 	const idle = 2 * time.Millisecond
 	source, err1 := n.connect(0, replicatedName)
@@ -68,7 +69,7 @@ func (r *clusterRound) lag(n *nodes) error {
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
-	<-time.After(r.config.span()) // until nothing is left to relay
+	<-time.After(r.config.span()) // wait until nothing is left to relay
 	var lags, floors []time.Duration
 	for begun := time.Now(); time.Since(begun) < 2*r.config.span(); <-time.After(idle) {
 		order := r.next.Add(1)
@@ -106,7 +107,7 @@ func (r *clusterRound) catchUp(n *nodes) error {
 		return c.Load(first, count)
 	}
 	n.processes[2].stop()
-	<-time.After(r.config.span()) // both measurements begin on a quiet disk
+	<-time.After(r.config.span()) // let the disk go idle before each of the two measurements
 	begun := time.Now()
 	if err := load(aloneName); err != nil {
 		return err
@@ -125,7 +126,7 @@ func (r *clusterRound) catchUp(n *nodes) error {
 	return err
 }
 
-// outage is long enough for an election, and for clients to give a silent node up.
+// outage is long enough for an election, and for clients to give up on an unresponsive node.
 const outage = 1500 * time.Millisecond
 
 func (r *clusterRound) kills(n *nodes) error {
@@ -140,7 +141,8 @@ func (r *clusterRound) freezes(n *nodes) error {
 	return r.gaps(n, StopGap, StopErrors, func(p *process) error { return p.freeze(outage) }, func(int) error { return nil })
 }
 
-// gaps fails each node in turn under the load of clients on all nodes, and records the longest request and the errors.
+// measureFailover fails each node in turn while clients use all nodes. It records the longest
+// request and the number of errors.
 func (r *clusterRound) gaps(n *nodes, gapName, errorsName string, fail func(*process) error, heal func(node int) error) error {
 	const clients = 12
 	var seen observations
@@ -166,16 +168,16 @@ func (r *clusterRound) gaps(n *nodes, gapName, errorsName string, fail func(*pro
 		if err := errors.Join(err, heal(node), n.Settle()); err != nil {
 			return err
 		}
-		<-time.After(outage) // the client's next health check finds the node
+		<-time.After(outage) // wait for the client's next health check to find the node
 	}
 	r.all.add(gapName, "ms", milliseconds(seen.longest))
 	r.all.add(errorsName, "", float64(seen.failed))
 	return nil
 }
 
-// observations is what clients have noticed.
+// requestStats holds the longest latency and the number of failures that clients have observed.
 type observations struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	longest time.Duration
 	failed  int
 }

@@ -15,7 +15,8 @@ import (
 
 const replicatedName = "replicated"
 
-// RunHTTPCluster measures three nodes of s.Bin. The subject "go-client" writes through sessions of the Go client, any other one with the client of this package.
+// RunHTTPCluster measures a cluster of three nodes of s.Bin. The subject "go-client" writes through
+// sessions of the Go client; any other subject uses this package's HTTP client.
 func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
@@ -32,7 +33,8 @@ func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
 	})
 }
 
-// nodes is a cluster with a database on all of its nodes. The first one leads.
+// httpCluster is a Rookery cluster with a database that is replicated to all nodes. The first node
+// is the leader.
 type nodes struct {
 	server    Server
 	dir       string
@@ -72,7 +74,7 @@ func (n *nodes) startNode(i int, args ...string) (*process, error) {
 	return startServer(Server{Bin: n.server.Bin, Args: slices.Concat(n.server.Args, args)}, fmt.Sprint(n.dir, "/", i))
 }
 
-// restart starts a node that has ended, at its old address.
+// restart starts a stopped node at its previous address.
 func (n *nodes) restart(i int) error {
 	p, err := n.startNode(i, "--ServerUrl="+n.processes[i].url)
 	if err == nil {
@@ -81,7 +83,7 @@ func (n *nodes) restart(i int) error {
 	return err
 }
 
-// on returns a database as one node has it.
+// databaseOn returns a handle that accesses the named database through node i.
 func (n *nodes) on(i int, name string) *httpDatabase {
 	return &httpDatabase{host: strings.TrimPrefix(n.processes[i].url, "http://"), name: name, base: "/databases/" + name, orders: n.orders}
 }
@@ -90,7 +92,7 @@ func (d *httpDatabase) createOn(tags string) error {
 	return d.admin("PUT", "/admin/databases?name="+d.name, fmt.Appendf(nil, `{"DatabaseName":%q,"Topology":{"Members":[%s]}}`, d.name, tags))
 }
 
-// connect returns a connection that ends with the cluster.
+// connect returns a connection to node i, which is closed together with the cluster.
 func (n *nodes) connect(i int, name string) (*httpConn, error) {
 	db := n.on(i, name)
 	c, err := dial(db.host)
@@ -101,7 +103,7 @@ func (n *nodes) connect(i int, name string) (*httpConn, error) {
 	return n.conns[len(n.conns)-1], nil
 }
 
-// Writer sends writes that could be retried, as the drivers of the peers do.
+// Writer returns a client that sends retryable writes, as the peers' drivers do.
 func (n *nodes) Writer(workload string) (func(uint64) error, error) {
 	c, err := n.connect(0, replicatedName)
 	switch {
@@ -118,7 +120,7 @@ func (n *nodes) Writer(workload string) (func(uint64) error, error) {
 	}, nil
 }
 
-// save stores an order with a retryable write. The orders of a connection must ascend.
+// save stores an order with a retryable write. Order numbers must increase on each connection.
 func (c *httpConn) save(order uint64, query string) error {
 	c.header = fmt.Appendf(c.header[:0], "Rookery-Write-Id: %p/%d", c, order)
 	c.body = append(c.appendPut(append(c.body[:0], `{"Commands":[`...), order, false), `]}`...)
@@ -128,7 +130,7 @@ func (c *httpConn) save(order uint64, query string) error {
 
 func (n *nodes) Settle() error { return n.equal(0, 1, 2) }
 
-// equal waits until some nodes have the same number of orders.
+// awaitSameCount waits until the given nodes have the same number of orders.
 func (n *nodes) equal(some ...int) error {
 	return Until("the nodes have the same orders", func() bool {
 		counts := make([]struct{ CountOfDocuments int }, len(some))
@@ -154,7 +156,8 @@ func (n *nodes) Close() (err error) {
 	return err
 }
 
-// Until polls until something is so, for two minutes at most.
+// WaitUntil polls cond until it returns true, for at most two minutes. what describes the condition
+// in the error.
 func Until(what string, is func() bool) error {
 	for begun := time.Now(); !is(); <-time.After(pollTime) {
 		if time.Since(begun) > answerTime {
@@ -164,7 +167,7 @@ func Until(what string, is func() bool) error {
 	return nil
 }
 
-// sessions is the cluster as a Go program uses it.
+// sessionCluster accesses the cluster through the Go client, as an application would.
 type sessions struct{ *nodes }
 
 func (s sessions) Writer(workload string) (func(uint64) error, error) {

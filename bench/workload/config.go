@@ -9,19 +9,20 @@ import (
 	"time"
 )
 
-// Config is what one run is asked to do.
+// Config holds the options of a benchmark run.
 type Config struct {
-	Dir    string   // folder on the disk to measure; data goes into a new folder in it, removed afterwards
-	Short  bool     // a smoke test: seconds instead of minutes; its figures say little
-	JSON   bool     // one object a line on standard output instead of a table
+	Dir    string   // directory on the disk to measure; the data goes into a temporary subdirectory
+	Short  bool     // run a smoke test, which takes seconds instead of minutes and gives unreliable results
+	JSON   bool     // print JSON Lines instead of a table
 	Only   []string // names of workloads; empty means all
-	Rounds int      // how often each workload is measured; 0 means 3, or 1 with Short
+	Rounds int      // number of times that each workload is measured; 0 means 3, or 1 with Short
 
-	moment time.Duration // in the place of span; for tests and brief runs
-	quiet  bool          // the machine is not described
+	moment time.Duration // replaces the default span if positive; for tests and short runs
+	quiet  bool          // do not print the description of the machine
 }
 
-// Flags declares the flags that every benchmark command shares and returns the Config they fill when set is parsed.
+// Flags defines the flags that all benchmark commands share. Parsing set fills in the returned
+// Config.
 func Flags(set *flag.FlagSet) *Config {
 	c := &Config{}
 	set.StringVar(&c.Dir, "dir", ".", "folder on the disk to measure")
@@ -35,7 +36,7 @@ func Flags(set *flag.FlagSet) *Config {
 	return c
 }
 
-// validate refuses what cannot be meant, and fills defaults. known are the names of the workloads.
+// validate rejects workload names that are not in known, and fills in defaults.
 func (c *Config) validate(known []string) error {
 	for _, name := range c.Only {
 		if !slices.Contains(known, name) {
@@ -51,17 +52,17 @@ func (c *Config) validate(known []string) error {
 	return nil
 }
 
-// wants says whether any of names is to be run.
+// wants reports whether any of the named workloads is selected.
 func (c *Config) wants(names ...string) bool {
 	return len(c.Only) == 0 || slices.ContainsFunc(names, func(name string) bool { return slices.Contains(c.Only, name) })
 }
 
-// wantsOtherThan says whether a workload that is none of names is to be run.
+// wantsOtherThan reports whether any workload besides the named ones is selected.
 func (c *Config) wantsOtherThan(names ...string) bool {
 	return len(c.Only) == 0 || slices.ContainsFunc(c.Only, func(name string) bool { return !slices.Contains(names, name) })
 }
 
-// span is how long a workload that is bounded by time is measured, after the warm-up.
+// span returns how long a time-bounded workload is measured, not counting the warm-up.
 func (c *Config) span() time.Duration {
 	switch {
 	case c.moment > 0:
@@ -72,7 +73,8 @@ func (c *Config) span() time.Duration {
 	return 3 * time.Second
 }
 
-// rest is how long a server may be idle before its memory is measured: long enough for one that gives back what it does not need.
+// idleTime returns how long a server is left idle before its memory is measured. It is long enough
+// for a server to release unused memory.
 func (c *Config) rest() time.Duration {
 	if c.Short {
 		return c.span()
@@ -80,11 +82,12 @@ func (c *Config) rest() time.Duration {
 	return 20 * time.Second
 }
 
-// warmUp is how long such a workload runs before it is measured.
+// warmUp returns how long a time-bounded workload runs before the measurement starts.
 func (c *Config) warmUp() time.Duration { return c.span() / 5 }
 
-// begin makes a folder for data on the disk to measure, and prints what figures there depend on. It refuses workloads that are not among the known ones, and file
-// systems that live in memory: nothing is durable there.
+// prepare creates a temporary data directory on the disk to measure, and prints a description of
+// the machine. It rejects workloads that are not in known, and in-memory file systems, on which
+// nothing is durable.
 func (c *Config) begin(known []string) (dir string, err error) {
 	if err := c.validate(known); err != nil {
 		return "", err

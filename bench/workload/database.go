@@ -8,131 +8,139 @@ import (
 	"time"
 )
 
-// Database is a database of orders under measurement, behind a server that is asked over the network. Orders are known by their
-// number; their id is "orders/" and that.
+// Database is a database of orders under measurement, on a server that is accessed over the
+// network. Orders are identified by number; order 7 has the ID "orders/7".
 type Database interface {
-	// Connect returns a connection for one more client.
+	// Connect returns a connection for a new client.
 	Connect() (Conn, error)
-	// Close deletes the database, and ends the server if the benchmark started it.
+	// Close deletes the database, and stops the server if the benchmark started it.
 	Close() error
 }
 
-// Conn is what one client asks, one thing after the other. What is written is durable when the answer is there.
+// Conn is the connection of one client, which sends one request at a time. Writes are durable when
+// their method returns.
 type Conn interface {
 	Get(order uint64) error
-	// GetAgain asks for an order of which the client has the newest state, and wants no other answer than that.
+	// GetIfChanged is a conditional read of an order whose current version the client has cached.
+	// The only response that it expects is "not modified".
 	GetAgain(order uint64) error
 	// Put stores a new order.
 	Put(order uint64) error
-	// Batch stores count new orders from first on in one transaction.
+	// Batch stores count new orders, numbered from first, in one transaction.
 	Batch(first, count uint64) error
-	// Patch changes a field of each order, where it is, in one transaction.
+	// Patch changes one field of each order on the server, in one transaction.
 	Patch(orders []uint64) error
-	// Load stores count new orders from first on, in the quickest way that there is for many.
+	// Load stores count new orders, numbered from first, with the system's fastest bulk method.
 	Load(first, count uint64) error
-	// Find asks for the first 25 orders of the company that this order is of.
+	// Find queries the first 25 orders that have the same company as order.
 	Find(order uint64) error
-	// Group asks how many orders each company has.
+	// Group queries the number of orders per company.
 	Group() error
 	Close()
 }
 
-// Indexed is a Database that can find orders by their fields.
+// IndexedDatabase is a Database that can query orders by field.
 type Indexed interface {
 	Database
-	// Index has the server make an index over a field of orders, in the way that costs its user least, and returns when all orders are in it.
+	// Index creates an index on a field of the orders, in the way that takes a user the least
+	// effort, and waits until all orders are indexed.
 	Index(field string) error
-	// Define makes one that its user has defined. It is an index of its own, whatever others there are.
+	// Define creates a user-defined index on a field. It is separate from any existing index.
 	Define(field string) error
-	// PatchAll changes a field of every order, where it is, by one statement, and returns when all are changed.
+	// PatchAll changes one field of every order on the server with a single statement, and waits
+	// until it has finished.
 	PatchAll() error
-	// Fresh returns when all orders that are stored are in every index.
+	// WaitForIndexes waits until every index includes all stored orders.
 	Fresh() error
 }
 
-// Scripted is an Indexed whose users define indexes as programs.
+// ScriptedDatabase is an IndexedDatabase whose indexes can be defined as programs.
 type Scripted interface {
 	Indexed
-	// DefineAs makes an index over a field by a program in this language, and returns when all orders are in it.
+	// DefineAs creates an index on a field from a program in the given language, and waits until
+	// all orders are indexed.
 	DefineAs(language Language, field string) error
 }
 
-// Revising is a Database that can keep every version of an order.
+// VersionedDatabase is a Database that can keep every revision of an order.
 type Revising interface {
 	Database
 	KeepRevisions() error
 }
 
-// Followed is a Database that has copies.
+// ReplicatedDatabase is a Database with followers.
 type Followed interface {
 	Database
-	// Settle returns when they have all orders, so that no workload pays for the one before. Loads and patches by query are timed until then.
+	// Settle waits until the followers have all orders, so that a workload does not slow down the
+	// next one. The times of bulk loads and patches by query include this wait.
 	Settle() error
 }
 
-// Language is what an index is defined in.
+// Language is the language of an index definition.
 type Language string
 
-// The languages of definitions: C# as clients for .NET write it, and JavaScript.
+// The languages of index definitions: C#, as .NET clients send it, and JavaScript.
 const (
 	LINQ       Language = "linq"
 	JavaScript Language = "js"
 )
 
-// Local is a Database whose server the benchmark has started, on an empty folder.
+// LocalDatabase is a Database whose server the benchmark started on an empty directory.
 type Local interface {
 	Database
-	// Started is how long the server took from its start until it was ready.
+	// Started returns how long the server took to become ready.
 	Started() time.Duration
-	// Memory returns what the processes of the server hold in memory, without files: those are cache. False where the system does
-	// not say.
+	// Memory returns the memory of the server's processes. It excludes file-backed pages, which are
+	// cache. ok is false if the system does not report memory usage.
 	Memory() (bytes int64, ok bool)
-	// Disk returns the room that all files of the server take.
+	// Disk returns the disk space that all of the server's files occupy.
 	Disk() (bytes int64, err error)
-	// Restart ends the server as a crash would, starts it again, and returns how long that took until it gave an order.
+	// Restart crashes the server and starts it again. It returns the time from that start until an
+	// order has been read.
 	Restart() (time.Duration, error)
 }
 
-// Orders appends the text of an order, 1 KB of JSON.
+// Orders appends the JSON of an order, 1 KB in size, to dst.
 type Orders func(dst []byte, order uint64) []byte
 
-// Names of the workloads on servers, in the order in which a round runs them.
+// Names of the server workloads, in the order in which a round runs them.
 const (
-	ServerStart    = "start"         // milliseconds from the start of the program on an empty folder until it is ready
-	MemoryIdle     = "memory/idle"   // megabytes that it holds then, with an empty database
-	HTTPBulk1      = "bulk/1"        // orders a second that one client loads in the quickest way
-	HTTPBulk4      = "bulk/4"        // the same by four
-	HTTPGet1       = "get/1"         // reads of stored orders by id, by one client
-	HTTPGet32      = "get/32"        // by 32
-	HTTPGet304     = "get/304"       // the same of orders whose newest state the client has
-	HTTPPut1       = "put/1"         // durable puts of new orders, by one client
-	HTTPPut32      = "put/32"        // by 32
-	HTTPPut128     = "put/128"       // by 128
-	HTTPBatch100   = "batch/100"     // orders a second that one client stores in transactions of 100
-	HTTPPatch100   = "patch/100"     // orders a second that one client changes in transactions of 100
-	HTTPP99        = "p99/half"      // milliseconds under which 99 of 100 puts are done, when they come at half of the highest rate
-	HTTPStall      = "stall/half"    // the longest of those
-	MemoryMost     = "memory"        // the most megabytes that the server held at the end of a workload
-	MemoryAfter    = "memory/after"  // megabytes that it holds 20 seconds after all of these
-	HTTPPatchAll   = "patch/all"     // orders a second that one statement changes, with 200,000
-	HTTPIndex      = "index"         // orders a second that go into a new index over a field, with all that are stored by then
-	HTTPFind1      = "find/1"        // queries a second for the first 25 orders of a company, by one client
-	HTTPFind32     = "find/32"       // by 32
-	HTTPGroup      = "group"         // milliseconds until it is known how many orders each company has
-	HTTPPutAll     = "put/indexed"   // put/32 while three indexes follow, one of them with groups
-	HTTPFresh      = "fresh"         // milliseconds from the last of these puts until all indexes have it
-	HTTPPutRevised = "put/revisions" // put/32 into a new database that keeps revisions
-	HTTPBulk1M     = "bulk/1m"       // orders a second that one client loads until there are a million
-	ServerDisk     = "disk"          // megabytes that its files take on the disk then
+	ServerStart    = "start"         // milliseconds until a server that starts on an empty directory is ready
+	MemoryIdle     = "memory/idle"   // memory in megabytes at that point, with an empty database
+	HTTPBulk1      = "bulk/1"        // orders per second in a bulk load by one client
+	HTTPBulk4      = "bulk/4"        // the same with four clients
+	HTTPGet1       = "get/1"         // reads by ID per second, by one client
+	HTTPGet32      = "get/32"        // the same with 32 clients
+	HTTPGet304     = "get/304"       // get/32 with conditional reads of unchanged orders
+	HTTPPut1       = "put/1"         // durable puts of new orders per second, by one client
+	HTTPPut32      = "put/32"        // the same with 32 clients
+	HTTPPut128     = "put/128"       // the same with 128 clients
+	HTTPBatch100   = "batch/100"     // orders per second that one client stores in transactions of 100
+	HTTPPatch100   = "patch/100"     // orders per second that one client patches in transactions of 100
+	HTTPP99        = "p99/half"      // p99 latency of puts in milliseconds, at half of the peak rate
+	HTTPStall      = "stall/half"    // maximum latency of the same puts
+	MemoryMost     = "memory"        // highest memory in megabytes at the end of any workload
+	MemoryAfter    = "memory/after"  // memory in megabytes 20 seconds after the workloads above
+	HTTPPatchAll   = "patch/all"     // orders per second that one statement patches, with 200,000 orders
+	HTTPIndex      = "index"         // orders per second while a new index is built over all orders stored so far
+	HTTPFind1      = "find/1"        // queries per second for the first 25 orders of a company, by one client
+	HTTPFind32     = "find/32"       // the same with 32 clients
+	HTTPGroup      = "group"         // milliseconds to query the number of orders per company
+	HTTPPutAll     = "put/indexed"   // put/32 with three indexes, one of them map-reduce
+	HTTPFresh      = "fresh"         // milliseconds from the last of these puts until all indexes are up to date
+	HTTPPutRevised = "put/revisions" // put/32 into a new database with revisions enabled
+	HTTPBulk1M     = "bulk/1m"       // orders per second while one client loads a million orders
+	ServerDisk     = "disk"          // disk usage in megabytes after that load
 	HTTPGet1M      = "get/1m"        // get/32 with a million orders
-	Restart        = "restart"       // milliseconds from the start after a crash until an order can be read, with a million
-	HTTPIndex1M    = "index/1m"      // orders a second that go into a new index over a field, with a million
-	HTTPIndexLINQ  = "index/linq"    // the same for an index whose map is a program in C#
-	HTTPIndexJS    = "index/js"      // in JavaScript
-	HTTPGroup1M    = "group/1m"      // group with a million orders
+	// milliseconds from a start after a crash until an order is read, with a million orders
+	Restart       = "restart"
+	HTTPIndex1M   = "index/1m"   // orders per second while a new index is built over a million orders
+	HTTPIndexLINQ = "index/linq" // the same for an index whose map is written in C#
+	HTTPIndexJS   = "index/js"   // the same in JavaScript
+	HTTPGroup1M   = "group/1m"   // group with a million orders
 )
 
-// ofMillion are the workloads on a million orders.
+// millionWorkloads lists the workloads that run on a million orders.
 var ofMillion = []string{HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M, HTTPIndexLINQ, HTTPIndexJS, HTTPGroup1M}
 
 func databaseWorkloads() []string {
@@ -143,7 +151,8 @@ func databaseWorkloads() []string {
 	}
 }
 
-// IsWorkload tells whether name is a workload on engines, servers ("http"), clusters, subscriptions, backups, ETL or texts.
+// IsWorkload reports whether name is a workload of the given kind: "engine", "http" (a server),
+// "cluster", "subscriptions", "backups", "etl" or "text".
 func IsWorkload(kind, name string) bool {
 	switch kind {
 	case "engine":
@@ -164,9 +173,11 @@ func IsWorkload(kind, name string) bool {
 	return false
 }
 
-// RunDatabase measures the database that open makes, with its files in a new folder, and returns a Result for each workload.
+// RunDatabase measures a database, and returns a Result for each workload. It calls open to create
+// each database in a new directory.
 //
-// Each round has three databases of its own: one is loaded, read, and written to, one keeps revisions, and one gets a million orders.
+// Each round uses three new databases: one is loaded, read and written, one keeps revisions, and
+// one receives a million orders.
 func RunDatabase(c *Config, subject string, open func(dir string, orders Orders) (Database, error)) ([]Result, error) {
 	dir, err := c.begin(databaseWorkloads())
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	batchCount = 100 // orders in a transaction of batch/100 and patch/100
-	knownCount = 64  // orders whose newest state a client of get/304 has
+	batchCount = 100 // orders per transaction in batch/100 and patch/100
+	knownCount = 64  // orders that each client of get/304 has cached
 )
 
 // databaseRound is one pass over the workloads on one database.
@@ -19,14 +19,14 @@ type databaseRound struct {
 	config     *Config
 	results    *results
 	db         Database
-	local      Local         // the same, if the benchmark started its server; or nil
-	loaded     uint64        // orders 0 to loaded-1 are stored, and read by the workloads
-	next       atomic.Uint64 // the next new order
-	putsMost   float64       // the highest rate of puts that was seen
+	local      Local         // db if the benchmark started its server, otherwise nil
+	loaded     uint64        // the workloads read the stored orders 0 to loaded-1
+	next       atomic.Uint64 // number of the next new order
+	putsMost   float64       // highest rate of puts measured so far
 	memoryMost int64
 }
 
-// on opens a database, runs its workloads, and closes it.
+// withDatabase opens a database, calls run, and closes the database.
 func (r *databaseRound) on(open func() (Database, error), run func(*databaseRound) error) (err error) {
 	if r.db, err = open(); err != nil {
 		return err
@@ -40,7 +40,8 @@ func (r *databaseRound) on(open func() (Database, error), run func(*databaseRoun
 	return run(r)
 }
 
-// run runs the workloads on some orders.
+// run runs the workloads of the round's first database, which need neither revisions nor a million
+// orders.
 func (r *databaseRound) run() error {
 	for _, step := range []func() error{r.idle, r.bulk, r.requests, r.half, r.memory, r.patchAll, r.indexes} {
 		if err := step(); err != nil {
@@ -50,14 +51,14 @@ func (r *databaseRound) run() error {
 	return nil
 }
 
-// add records a figure if its workload was asked for.
+// add records a result if its workload is selected.
 func (r *databaseRound) add(name, unit string, value float64) {
 	if r.config.wants(name) {
 		r.results.add(name, unit, value)
 	}
 }
 
-// idle measures the server as it is before anybody asked anything.
+// idle measures the startup time and the memory of the server before any workload has run.
 func (r *databaseRound) idle() error {
 	if r.local == nil {
 		return nil
@@ -69,7 +70,7 @@ func (r *databaseRound) idle() error {
 	return nil
 }
 
-// bulk fills the database, as every other workload needs it full.
+// bulk loads the database. It always runs, because the other workloads need the orders.
 func (r *databaseRound) bulk() error {
 	count := uint64(100_000)
 	if r.config.Short {
@@ -89,7 +90,8 @@ func (r *databaseRound) bulk() error {
 	return nil
 }
 
-// load stores count new orders, a part of them by each client, and returns how many a second.
+// load stores count new orders, split evenly among the clients, and returns the rate in orders per
+// second.
 func (r *databaseRound) load(clients int, count uint64) (float64, error) {
 	part := count / uint64(clients)
 	first := r.next.Load()
@@ -123,12 +125,13 @@ func (r *databaseRound) disk() error {
 	return nil
 }
 
-// requests measures clients that ask again as soon as they have their answer.
+// requests runs the closed-loop workloads, in which each client sends its next request as soon as
+// it has a response.
 func (r *databaseRound) requests() error {
 	for _, w := range []struct {
 		name    string
 		clients int
-		ops     int // orders in one request
+		ops     int // orders per request
 		newStep func(c Conn, g int) func() error
 	}{
 		{HTTPGet1, 1, 1, r.newGet},
@@ -155,7 +158,8 @@ func (r *databaseRound) requests() error {
 	return nil
 }
 
-// rate returns the orders a second of so many clients, each with a connection of its own.
+// rate returns the throughput in orders per second of the given number of clients, each with its
+// own connection.
 func (r *databaseRound) rate(clients, ops int, newStep func(c Conn, g int) func() error) (rate float64, err error) {
 	err = r.with(clients, func(conns []Conn) (err error) {
 		rate, err = measure(r.config, clients, func(g int) (func() error, int) { return newStep(conns[g], g), ops }, nil)
@@ -164,7 +168,8 @@ func (r *databaseRound) rate(clients, ops int, newStep func(c Conn, g int) func(
 	return rate, err
 }
 
-// with calls do with so many connections, looks at the server's memory while they are still open, and closes them.
+// withConns opens one connection per client, calls do, and closes the connections. It samples the
+// server's memory while they are still open.
 func (r *databaseRound) with(clients int, do func(conns []Conn) error) error {
 	if err := r.settle(); err != nil {
 		return err
@@ -195,7 +200,7 @@ func (r *databaseRound) settle() error {
 	return nil
 }
 
-// revised measures puts of which each makes a revision, too.
+// putsWithRevisions measures puts that also create a revision.
 func (r *databaseRound) revised() error {
 	db, ok := r.db.(Revising)
 	if !ok {
@@ -218,7 +223,8 @@ func (r *databaseRound) newGet(c Conn, g int) func() error {
 	return func() error { return c.Get(chance.Uint64N(r.loaded)) }
 }
 
-// newGetAgain returns a step that asks for one of a few orders; after the first time, the client has each of them.
+// newGetIfChanged returns a step that reads one of a small set of orders. After the first read of
+// an order, the client has it cached.
 func (r *databaseRound) newGetAgain(c Conn, g int) func() error {
 	chance := rand.New(rand.NewPCG(seed, uint64(g)))
 	known := make([]uint64, knownCount)
@@ -233,25 +239,26 @@ func (r *databaseRound) newPut(c Conn, _ int) func() error {
 	return func() error { return c.Put(r.next.Add(1) - 1) }
 }
 
-// newBatch returns a step that stores some new orders together.
+// newBatch returns a step that stores batchCount new orders in one transaction.
 func (r *databaseRound) newBatch(c Conn, _ int) func() error {
 	return func() error { return c.Batch(r.next.Add(batchCount)-batchCount, batchCount) }
 }
 
-// newPatch returns a step that changes some stored orders together.
+// newPatch returns a step that patches batchCount stored orders in one transaction.
 func (r *databaseRound) newPatch(c Conn, g int) func() error {
 	chance := rand.New(rand.NewPCG(seed, uint64(g)))
 	orders := make([]uint64, batchCount)
 	return func() error {
 		from := chance.Uint64N(r.loaded)
-		for i := range orders { // far from each other, and none of them twice
+		for i := range orders { // evenly spaced, without duplicates
 			orders[i] = (from + uint64(i)*(r.loaded/batchCount)) % r.loaded
 		}
 		return c.Patch(orders)
 	}
 }
 
-// memory measures what the server holds after all that, when its clients have gone and it had time to give back.
+// memory records the peak memory of the server, and its memory once the clients have disconnected
+// and it has had time to release some.
 func (r *databaseRound) memory() error {
 	if r.local == nil || !r.config.wants(MemoryMost, MemoryAfter) {
 		return nil
@@ -268,7 +275,7 @@ func (r *databaseRound) memory() error {
 	return nil
 }
 
-// million runs the workloads on a million orders, and measures what depends on their number.
+// million loads a million orders, and runs the workloads that depend on the size of the database.
 func (r *databaseRound) million() error {
 	count := uint64(1_000_000)
 	if r.config.Short {

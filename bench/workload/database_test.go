@@ -14,12 +14,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// memoryDatabase keeps numbers of orders, and finds out when a workload asks for what it may not.
+// memoryDatabase is a fake database that tracks the numbers of the stored orders. It fails the test
+// if a workload makes an invalid request.
 type memoryDatabase struct {
 	t      *testing.T
 	mu     sync.Mutex // guards orders
 	orders map[uint64]bool
-	open   atomic.Int64 // connections
+	open   atomic.Int64 // number of open connections
 	closed bool
 }
 
@@ -89,7 +90,7 @@ func (c *memoryConn) Patch(orders []uint64) error {
 func (c *memoryConn) Load(first, count uint64) error {
 	c.d.mu.Lock()
 	defer c.d.mu.Unlock()
-	<-time.After(10 * time.Microsecond) // a database that takes no time would fill the memory
+	<-time.After(10 * time.Microsecond) // without a delay, the workloads would exhaust the memory
 	for i := first; i < first+count; i++ {
 		if c.d.orders[i] {
 			c.d.t.Errorf("order %d is stored as a new one, twice", i)
@@ -99,7 +100,7 @@ func (c *memoryConn) Load(first, count uint64) error {
 	return nil
 }
 
-// A database grows as far as it is told, and each size has its figures.
+// The database grows to the requested size, and every size has its results.
 func TestRunGrowth_MeasuresEachSize(t *testing.T) {
 	c := &Config{Dir: t.TempDir(), Short: true, moment: 5 * time.Millisecond}
 	if kind := fileSystem(c.Dir); kind == "tmpfs" {
@@ -126,7 +127,7 @@ func TestRunGrowth_MeasuresEachSize(t *testing.T) {
 	}
 }
 
-// Every workload runs, and asks only for what is there.
+// Every workload runs, and requests only orders that exist.
 func TestRunDatabase_MeasuresEverything(t *testing.T) {
 	c := &Config{Dir: t.TempDir(), Short: true, moment: 50 * time.Millisecond}
 	if kind := fileSystem(c.Dir); kind == "tmpfs" {
@@ -157,7 +158,7 @@ func TestRunDatabase_MeasuresEverything(t *testing.T) {
 	}
 }
 
-// One answer that takes long is felt by all requests that were due meanwhile.
+// One slow response adds to the latency of all requests that became due meanwhile.
 func TestOpenLoop_CountsFromWhenAStepWasDue(t *testing.T) {
 	const span, stall = 200 * time.Millisecond, 100 * time.Millisecond
 	var steps atomic.Int64
@@ -225,7 +226,8 @@ func TestHTTPConn_AsksAgainWithTheTagItGot(t *testing.T) {
 		_, _ = io.WriteString(w, "{}")
 	})
 	conn := &httpConn{client: c, db: &httpDatabase{base: "/databases/a"}, known: map[uint64]string{}}
-	for _, order := range []uint64{1, 2, 1, 2, 1} { // the first time it must be 200, later 304: GetAgain fails at anything else
+	// GetIfChanged fails unless it gets 200 the first time, and 304 afterwards
+	for _, order := range []uint64{1, 2, 1, 2, 1} {
 		if err := conn.GetAgain(order); err != nil {
 			t.Fatal(err)
 		}

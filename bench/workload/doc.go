@@ -1,9 +1,13 @@
-// Package workload is what the benchmarks do: fixed, seeded work on a storage engine or on a server, and how it is reported.
+// Package workload defines the benchmark workloads, which are fixed and seeded, and reports their
+// results.
 //
-// Start at RunEngine (engine.go) for storage engines and RunDatabase (database.go) for servers. A subject is plugged in as an
-// Engine or a Database; RunHTTP (http.go) has the one that speaks our protocol. Keys, documents, writers and clock are the same
-// for every subject, so that only the subject differs. The commands rookery-bench and bench/peers are thin shells around this package.
+// Start at RunEngine (engine.go) for storage engines, and at RunDatabase (database.go) for servers.
+// A system under test, called a subject, implements Engine or Database; RunHTTP (http.go) uses the
+// implementation for Rookery's protocol. Keys, documents, writers and timing are the same for every
+// subject, so that only the subject differs. The commands rookery-bench and bench/peers are thin
+// wrappers around this package.
 //
-// What is drawn is fixed by a seed; how much of it is done is bounded by time for puts, reads and requests, and by count for
-// bulk and scan. Speeds of one run compare; speeds of two machines, or of one machine on two days, do not.
+// A seed fixes all random choices. Puts, reads and requests run for a fixed time; bulk loads and
+// scans process a fixed number of rows. Results are comparable within one run, but not between two
+// machines, or between two days on the same machine.
 package workload

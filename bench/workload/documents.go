@@ -8,28 +8,31 @@ import (
 )
 
 const (
-	keyBytes      = 16  // a random key, as an id would be after hashing
-	documentBytes = 404 // a small document
+	keyBytes      = 16  // size of a random key, comparable to a hashed ID
+	documentBytes = 404 // size of a small document
 	orderBytes    = 1024
 	seed          = 20260101
-	templateCount = 512 // different documents that are taken in turn
-	markOff       = 7   // where the number of a document stands in it, behind {"No":"
+	templateCount = 512 // number of distinct documents, which are used in rotation
+	markOff       = 7   // offset of a document's number, right after {"No":"
 	markBytes     = 16
 )
 
-// appendKey appends the key of document i: random-looking, different for every i, the same in every run.
+// appendKey appends the key of document i. Keys look random, but are unique and the same in every
+// run.
 func appendKey(dst []byte, i uint64) []byte {
 	dst = binary.BigEndian.AppendUint64(dst, mix(i*2+seed))
 	return binary.BigEndian.AppendUint64(dst, mix(i*2+1+seed))
 }
 
-// appendAscendingKey appends the key of document i, above those of all documents before it.
+// appendAscendingKey appends a key for document i that sorts after the keys of all earlier
+// documents.
 func appendAscendingKey(dst []byte, i uint64) []byte {
 	dst = binary.BigEndian.AppendUint64(dst, i)
 	return binary.BigEndian.AppendUint64(dst, mix(i+seed))
 }
 
-// mix is the finaliser of SplitMix64 (Steele, Lea, Flood: Fast Splittable Pseudorandom Number Generators, 2014).
+// mix is the finalizer of SplitMix64 (Steele, Lea, Flood: Fast Splittable Pseudorandom Number
+// Generators, 2014).
 func mix(x uint64) uint64 {
 	x += 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
@@ -37,12 +40,14 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-// documents holds texts made ahead, so that making them costs the measured loop only a copy.
+// documents holds pregenerated templates, so that producing a document costs the measured loop only
+// a copy.
 type documents struct {
 	templates [][]byte
 }
 
-// newDocuments makes JSON texts of exactly size bytes that compress about as well as real ones do.
+// newDocuments generates JSON documents of exactly size bytes that compress about as well as real
+// ones.
 func newDocuments(size int) *documents {
 	r := rand.New(rand.NewPCG(seed, uint64(size)))
 	d := &documents{}
@@ -52,7 +57,8 @@ func newDocuments(size int) *documents {
 	return d
 }
 
-// appendTo appends the text of document i, which names its number so that a reader can tell that it got the right one.
+// appendTo appends document i to dst. The document contains its number, so that a reader can verify
+// that it got the right one.
 func (d *documents) appendTo(dst []byte, i uint64) []byte {
 	start := len(dst)
 	dst = append(dst, d.templates[i%templateCount]...)
@@ -60,7 +66,7 @@ func (d *documents) appendTo(dst []byte, i uint64) []byte {
 	return dst
 }
 
-// putMark writes i as 16 hexadecimal digits.
+// putNumber writes i to dst as 16 hexadecimal digits.
 func putMark(dst []byte, i uint64) {
 	for k := markBytes - 1; k >= 0; k-- {
 		dst[k] = "0123456789abcdef"[i&15]
@@ -68,14 +74,15 @@ func putMark(dst []byte, i uint64) {
 	}
 }
 
-// isDocument says whether text is what appendTo made for i, as far as its number shows.
+// isDocument reports whether text is document i. It checks only the embedded number.
 func isDocument(text []byte, i uint64) bool {
 	var mark [markBytes]byte
 	putMark(mark[:], i)
 	return len(text) >= markOff+markBytes && string(text[markOff:markOff+markBytes]) == string(mark[:])
 }
 
-// newTemplate makes an order: some fields, lines until it is nearly long enough, and a note that fills it up.
+// newTemplate generates an order of size bytes: a few fields, as many order lines as fit, and a
+// note as padding.
 func newTemplate(r *rand.Rand, size int) []byte {
 	var b strings.Builder
 	fmt.Fprintf(&b, `{"No":"%016d","Company":"companies/%d-A","Employee":"employees/%d-A","OrderedAt":"1997-%02d-%02dT00:00:00.0000000","Freight":%d.%02d,"Lines":[`,

@@ -9,91 +9,103 @@ import (
 
 // Engine is a storage engine under measurement.
 //
-// Commit is called by one goroutine at a time; Get and Scan by many, beside Commit.
+// Commit is called by one goroutine at a time. Get and Scan may be called by many goroutines,
+// concurrently with Commit.
 type Engine interface {
-	// Commit stores rows, all or none, durably: when it returns they survive a power cut. Rows belong to the caller.
+	// Commit stores rows atomically and durably: once it returns, they survive a power cut. The
+	// caller keeps ownership of rows.
 	Commit(rows []Row) error
-	// Get opens a snapshot, calls found with the value of key as it lies in the engine, and closes the snapshot.
+	// Get opens a snapshot, calls found with the value of key without copying it, and closes the
+	// snapshot.
 	Get(key []byte, found func(value []byte)) error
-	// Scan calls each with every row in the order of keys, within one snapshot.
+	// Scan calls each for every row of one snapshot, in key order.
 	Scan(each func(key, value []byte)) error
-	// Settle writes what is still owed to the data files, so that it can be counted.
+	// Settle flushes pending writes to the data files, so that they can be measured.
 	Settle() error
 	Close() error
 }
 
-// AheadEngine is an Engine that can run the next commit while one is on its way to the disk.
+// PipelinedEngine is an Engine that can run the next commit while the previous one is being
+// written.
 type AheadEngine interface {
 	Engine
-	// CommitAhead commits rows of puts, at least those of one Take, and does not wait until they are durable: wait does that. It is
-	// called by one goroutine at a time, again before wait, and waits itself while too much is on its way.
+	// CommitPipelined commits rows from puts, calling Take at least once. It returns before the
+	// rows are durable; wait blocks until they are. It is called by one goroutine at a time,
+	// possibly again before the previous wait has been called, and it blocks while too many commits
+	// are in flight.
 	CommitAhead(puts Puts) (wait func() error, err error)
 }
 
-// Puts are what writers wait for.
+// PutQueue is the queue of puts whose writers are waiting for a commit.
 type Puts interface {
-	// Take takes up to so many rows into the commit, none when there are none. They are valid until the next call.
+	// Take moves up to count rows into the current commit and returns them. It returns none if the
+	// queue is empty. The rows are valid until the next call.
 	Take(count int) []Row
-	// Waiting is how many could be taken.
+	// Pending returns the number of puts in the queue.
 	Waiting() int
-	// Await returns when one waits, or when ready is true; that is asked again after each commit that became durable.
+	// Await blocks until a put is pending or ready returns true. It calls ready again whenever a
+	// commit has become durable.
 	Await(ready func() bool)
 }
 
-// Opener is an engine that can say what a read transaction costs.
+// ReadOpener is implemented by engines for which the cost of a read transaction can be measured.
 type Opener interface {
-	// OpenRead opens a read transaction and closes it again.
+	// OpenRead opens a read transaction and closes it.
 	OpenRead() error
 }
 
-// Separate is an engine that keeps its data and its journals in different files.
+// DataFileLister is implemented by engines that keep their data and their journals in separate
+// files.
 type Separate interface {
-	// DataFiles returns the files with the data.
+	// DataFiles returns the paths of the data files.
 	DataFiles() []string
 }
 
-// Checker is an engine that can prove what it holds.
+// Checker is implemented by engines that can verify their contents.
 type Checker interface {
-	// Check reads everything that is stored, verifies it, and returns how many bytes that were.
+	// Check reads and verifies all stored data, and returns its size in bytes.
 	Check() (bytes int64, err error)
 }
 
-// Recoverer is an engine that can say how fast it takes over what only its journal has.
+// Recoverer is implemented by engines for which the speed of journal recovery can be measured.
 type Recoverer interface {
-	// Recover lets fill store rows in a database in dir, as if the power failed after it, and opens that database
-	// again: bytes of journal in so much time.
+	// Recover calls fill to store rows in a new database in dir, simulates a power cut, and reopens
+	// the database. It returns the size of the replayed journal, and how long the recovery took.
 	Recover(dir string, fill func(commit func(rows []Row) error) error) (bytes int64, took time.Duration, err error)
 }
 
-// Row is one key with its document.
+// Row is a key and its document.
 type Row struct {
 	Key, Value []byte
 }
 
-// Names of the workloads on engines.
+// Names of the storage engine workloads.
 const (
-	Bulk        = "bulk"           // 1,000,000 documents in batches of 1,000, each durable; keys in no order
-	WrittenBulk = "written/bulk"   // bytes that bulk sent to the disk, write-back included, for each byte of documents
-	FileLoad    = "file/load"      // bytes that the data takes on the disk after bulk, for each byte of documents
-	DiskLoad    = "disk/load"      // the same with journals and files that wait to be used again
-	BulkInOrder = "bulk/ascending" // bulk with ascending keys, into a database of its own
-	Read1       = "read/1"         // reads of random keys, each in a snapshot of its own, by one goroutine
-	Read8       = "read/8"         // the same by eight
-	Scan        = "scan"           // all rows in order
+	Bulk = "bulk" // 1,000,000 documents with random keys, in durable batches of 1,000
+	// write amplification of bulk: bytes written to the disk, including flushes, per byte of
+	// documents
+	WrittenBulk = "written/bulk"
+	FileLoad    = "file/load"      // space amplification after bulk: bytes of data files per byte of documents
+	DiskLoad    = "disk/load"      // the same, including journals and files that await reuse
+	BulkInOrder = "bulk/ascending" // bulk with ascending keys, into a separate database
+	Read1       = "read/1"         // reads of random keys by one goroutine, each in a new snapshot
+	Read8       = "read/8"         // the same with eight goroutines
+	Scan        = "scan"           // a scan of all rows in key order
 	Open1       = "open/1"         // nanoseconds to open and close a read transaction, in one goroutine
-	Open64      = "open/64"        // the same beside 63 others, for each processor
-	OpenAllocs  = "open/allocs"    // allocations of that
-	Check       = "check"          // megabytes a second of the data file that a check proves, by one goroutine
-	Recovery    = "recovery"       // megabytes a second of journal that opening after a crash takes over
+	Open64      = "open/64"        // the same with 64 goroutines, per CPU
+	OpenAllocs  = "open/allocs"    // allocations to open and close a read transaction
+	Check       = "check"          // megabytes of data file per second that one goroutine verifies
+	Recovery    = "recovery"       // megabytes of journal per second that are replayed after a crash
 	Put1        = "put/1"          // durable puts of new random keys, by one writer
-	Put64       = "put/64"         // by 64 writers whose puts are joined into commits by one goroutine
-	Put512      = "put/512"        // by 512
-	P99Put64    = "p99/64"         // milliseconds under which 99 of 100 puts of put/64 are done
-	Bytes64     = "bytes/64"       // bytes sent to the disk for each put of put/64, write-back included
-	Memory      = "memory"         // most anonymous memory that the process had in the round, in megabytes
+	Put64       = "put/64"         // the same with 64 writers, whose puts are merged by group commit
+	Put512      = "put/512"        // the same with 512 writers
+	P99Put64    = "p99/64"         // p99 latency of put/64 in milliseconds
+	Bytes64     = "bytes/64"       // bytes written to the disk per put of put/64, including flushes
+	Memory      = "memory"         // peak anonymous memory of the process during the round, in megabytes
 )
 
-// engineWorkloads are the names in the order in which a round runs them: puts come into a database that is full.
+// engineWorkloads returns the names in the order in which a round runs them. The puts go into a
+// database that is already loaded.
 func engineWorkloads() []string {
 	return []string{
 		Bulk, WrittenBulk, FileLoad, DiskLoad, Open1, Open64, OpenAllocs, Read1, Read8, Scan, Check,
@@ -101,9 +113,11 @@ func engineWorkloads() []string {
 	}
 }
 
-// RunEngine measures the engine that open makes in an empty folder, and returns a Result for each workload.
+// RunEngine measures an engine, and returns a Result for each workload. It calls open to create the
+// engine in an empty directory.
 //
-// Each round has a folder of its own: load, read, scan, then put. Data is removed at the end.
+// Each round uses a new directory, in which it loads, reads, scans and then puts. The data is
+// removed afterwards.
 func RunEngine(c *Config, subject string, open func(dir string) (Engine, error)) (_ []Result, err error) {
 	dir, err := c.begin(engineWorkloads())
 	if err != nil {
@@ -125,18 +139,19 @@ func RunEngine(c *Config, subject string, open func(dir string) (Engine, error))
 	return all.list, nil
 }
 
-// round is one pass over the workloads on one engine.
+// engineRound is one pass over the workloads on one engine.
 type round struct {
 	config    *Config
 	open      func(dir string) (Engine, error)
 	engine    Engine
-	dir       string // of engine
+	dir       string // directory of engine
 	documents *documents
 	results   *results
-	loaded    uint64 // documents 0 to loaded-1 are stored by bulk
+	loaded    uint64 // bulk has stored the documents 0 to loaded-1
 }
 
-// run runs every wanted workload once, below dir: most on one database, the others on databases of their own.
+// run runs every selected workload once, in subdirectories of dir. Most workloads share one
+// database; bulk/ascending and recovery each get their own.
 func (r *round) run(dir string) error {
 	if r.config.wantsOtherThan(BulkInOrder, Recovery) {
 		peak := watchMemory()
@@ -159,7 +174,7 @@ func (r *round) run(dir string) error {
 	return nil
 }
 
-// on takes the steps on an engine that is opened in dir for them.
+// withEngine opens an engine in dir, runs the steps, and closes the engine.
 func (r *round) on(dir string, steps ...func() error) (err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -181,7 +196,7 @@ func (r *round) on(dir string, steps ...func() error) (err error) {
 	return nil
 }
 
-// add records a figure if its workload was asked for.
+// add records a result if its workload is selected.
 func (r *round) add(name, unit string, value float64) {
 	if r.config.wants(name) {
 		r.results.add(name, unit, value)

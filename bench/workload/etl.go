@@ -10,19 +10,20 @@ import (
 	"time"
 )
 
-// Names of the workloads of ETL. Rates are orders per second, from the definition of a task until the destination has all of them.
+// Names of the ETL workloads. Rates are in orders per second, measured from the creation of the
+// task until the destination has all orders.
 const (
 	ETLBulk        = "bulk"         // a bulk insert into the source
-	ETLRookery     = "to/rookery"   // to a database of another server, without a script
-	ETLP99Alone    = "p99/without"  // microseconds, of 1,000 puts per second
-	ETLP99Running  = "p99/running"  // the same while a task with a script sends each of them
-	ETLP99CatchUp  = "p99/catch-up" // while it sends all orders
-	ETLP99Absent   = "p99/absent"   // while its destination is down
-	ETLControl     = "control/"     // before one of the last three: the same period on a server without a task
-	ETLCopy        = "copy"         // the rows of all orders, made ahead, by one COPY
+	ETLRookery     = "to/rookery"   // to a database on another server, without a script
+	ETLP99Alone    = "p99/without"  // p99 latency in microseconds at 1,000 puts per second
+	ETLP99Running  = "p99/running"  // the same, while a task with a script sends each put
+	ETLP99CatchUp  = "p99/catch-up" // the same, while the task sends all existing orders
+	ETLP99Absent   = "p99/absent"   // the same, while the task's destination is down
+	ETLControl     = "control/"     // prefix for the previous three: the same phase on a server without a task
+	ETLCopy        = "copy"         // one COPY of pregenerated rows for all orders
 	ETLPostgres    = "to/postgres"  // without a script
 	ETLPostgresJS  = "to/postgres/script"
-	ETLPostgresOld = "to/postgres/replace" // without a script, and all rows exist
+	ETLPostgresOld = "to/postgres/replace" // without a script, when all rows already exist
 )
 
 // ETLToRookery returns the workloads that RunETL measures.
@@ -30,12 +31,13 @@ func ETLToRookery() []string {
 	return []string{ETLBulk, ETLRookery, ETLP99Alone, ETLP99Running, ETLP99CatchUp, ETLP99Absent, ETLControl + ETLP99Running, ETLControl + ETLP99CatchUp, ETLControl + ETLP99Absent}
 }
 
-// ETLToPostgres returns those of RunETLToWarehouse.
+// ETLToPostgres returns the workloads that RunETLToWarehouse measures.
 func ETLToPostgres() []string { return []string{ETLCopy, ETLPostgres, ETLPostgresJS, ETLPostgresOld} }
 
 func etlWorkloads() []string { return slices.Concat(ETLToRookery(), ETLToPostgres()) }
 
-// etlScript names each member of an order. The call keeps it from being a mere choice of members, which needs no engine.
+// etlScript copies every field of an order. The call to trim keeps it from being a plain
+// projection, which would not need the script engine.
 const etlScript = `loadToOrders({No: this.No, Company: this.Company.trim(), Employee: this.Employee, OrderedAt: this.OrderedAt, Freight: this.Freight, Lines: this.Lines, Note: this.Note})`
 
 // RunETL measures ETL from s.Bin to a second server.
@@ -44,7 +46,8 @@ func RunETL(c *Config, subject string, s Server) ([]Result, error) {
 	if err != nil || !c.wants(ETLControl+ETLP99Running, ETLControl+ETLP99CatchUp, ETLControl+ETLP99Absent) {
 		return list, err
 	}
-	// The source's own flushes and syncs differ from period to period, by more than a task costs.
+	// Repeat the run without a task, as a control. The source's own flushes and syncs vary from
+	// phase to phase by more than a task costs.
 	control, err := runETL(c, subject, s, ETLToRookery(), func(r *etlRound) error {
 		r.isControl = true
 		return r.toRookery()
@@ -57,12 +60,12 @@ type etlRound struct {
 	results *results
 	server  Server
 	dir     string
-	count   uint64 // of orders
+	count   uint64 // number of orders
 	source  *localHTTPDatabase
-	loaded  time.Duration // how long the bulk insert took
+	loaded  time.Duration // duration of the bulk insert
 	tasks   int
 
-	isControl bool // the clients get no task beside them
+	isControl bool // measure the clients without a task
 }
 
 func runETL(c *Config, subject string, s Server, known []string, measure func(*etlRound) error) ([]Result, error) {
@@ -74,7 +77,7 @@ func runETL(c *Config, subject string, s Server, known []string, measure func(*e
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	if dir, err = filepath.Abs(dir); err != nil { // servers have another working directory
+	if dir, err = filepath.Abs(dir); err != nil { // servers have a different working directory
 		return nil, err
 	}
 	s.Args = append(slices.Clone(s.Args), "--Outgoing.AllowLoopback=true")
@@ -94,7 +97,8 @@ func runETL(c *Config, subject string, s Server, known []string, measure func(*e
 	return all.list, nil
 }
 
-// fill makes the orders ahead, or making them would be a part of the bulk insert.
+// loadSource loads the orders into the source database. It generates them first, so that generating
+// them is not timed as part of the bulk insert.
 func (r *etlRound) fill() error {
 	texts := make([]byte, 0, r.count*orderBytes)
 	for order := range r.count {
@@ -111,7 +115,7 @@ func (r *etlRound) fill() error {
 	began := time.Now()
 	err = conn.Load(1, r.count)
 	r.loaded = time.Since(began)
-	<-time.After(r.config.span()) // the load reaches the data file, and the database counts as idle
+	<-time.After(r.config.span()) // wait until the load is flushed and the database counts as idle
 	return err
 }
 
@@ -125,7 +129,8 @@ func (r *etlRound) rate(name string, work func() error) error {
 	return nil
 }
 
-// define puts a connection string with these members, and a task that uses it. It returns what deletes the task.
+// createTask creates a connection string with the JSON properties in connection, and an ETL task
+// that uses it. It returns a function that deletes the task.
 func (r *etlRound) define(kind, connection, script, more string) (remove func() error, _ error) {
 	r.tasks++
 	name := fmt.Sprint("task-", r.tasks)
@@ -142,7 +147,8 @@ func (r *etlRound) define(kind, connection, script, more string) (remove func() 
 	}, err
 }
 
-// sendTo defines a task to a database, and returns when that has all orders.
+// sendTo creates an ETL task to another Rookery database, and waits until that database has all
+// orders.
 func (r *etlRound) sendTo(to *httpDatabase, script string) (remove func() error, _ error) {
 	remove, err := r.define("Raven", fmt.Sprintf(`"Database":%q,"TopologyDiscoveryUrls":["http://%s"]`, to.name, to.host), script, "")
 	if err != nil {
@@ -154,7 +160,7 @@ func (r *etlRound) sendTo(to *httpDatabase, script string) (remove func() error,
 	})
 }
 
-// until adds to its error what the tasks say.
+// waitUntil is like WaitUntil, but adds the status of the ETL tasks to its error.
 func (r *etlRound) until(what string, is func() bool) error {
 	err := Until(what, is)
 	var stats struct {
@@ -194,7 +200,8 @@ func (r *etlRound) toRookery() error {
 	return r.beside(to.process)
 }
 
-// beside measures puts alone, during a catch-up, beside a task that is up to date, and with its destination gone.
+// clientLatency measures the latency of puts in four phases: without a task, while a task catches
+// up, while it is up to date, and while its destination is down.
 func (r *etlRound) beside(destination *process) error {
 	to, err := newHTTPDatabase(destination.url, nil)
 	if err != nil {
@@ -203,7 +210,9 @@ func (r *etlRound) beside(destination *process) error {
 	clients, span := &steadyClients{count: r.count, onlyPuts: true}, r.config.span()
 	period := span
 	if !r.config.Short {
-		period *= 10 // the data file is synced every 30 seconds, and a period without that would look better than the others
+		// the data file is synced every 30 seconds, and a phase without a sync would look better
+		// than the others
+		period *= 10
 	}
 	for range steadyConns {
 		conn, err := r.source.Connect()

@@ -6,21 +6,22 @@ import (
 	"fmt"
 )
 
-// Warehouse is a PostgreSQL server.
+// Warehouse is a PostgreSQL server that serves as the ETL destination.
 type Warehouse interface {
-	// ConnectionString is as Npgsql takes it.
+	// ConnectionString returns the server's connection string in the format of Npgsql.
 	ConnectionString() string
-	// Run returns how many rows the last of the statements has.
+	// Run executes statements, and returns the number of rows that the last one returned.
 	Run(statements string) (rows int, err error)
 	Copy(statement string, lines []byte) error
 	Close() error
 }
 
-// emptyOrders has a column for each member of an order.
+// emptyOrders recreates the destination table, with one column for each field of an order.
 const emptyOrders = `drop table if exists orders;
 create table orders (id text primary key, no text, company text, employee text, orderedat timestamp, freight numeric, lines jsonb, note text)`
 
-// RunETLToWarehouse measures ETL from s.Bin to the server that open makes in a new folder for each round.
+// RunETLToWarehouse measures ETL from s.Bin to PostgreSQL. For each round, it calls open to start a
+// server in a new directory.
 func RunETLToWarehouse(c *Config, subject string, s Server, open func(dir string) (Warehouse, error)) ([]Result, error) {
 	return runETL(c, subject, s, ETLToPostgres(), func(r *etlRound) error {
 		w, err := open(r.dir)
@@ -59,7 +60,7 @@ func (r *etlRound) toWarehouse(w Warehouse) error {
 			continue
 		}
 		_, err := w.Run(emptyOrders)
-		if err == nil && m.name == ETLPostgresOld { // all but the last, which tells of the end
+		if err == nil && m.name == ETLPostgresOld { // preload all rows but the last, whose arrival marks the end
 			err = copyAll()
 			_, failed := w.Run(fmt.Sprintf("delete from orders where id = 'orders/%d'", r.count))
 			err = errors.Join(err, failed)
@@ -80,7 +81,8 @@ func (r *etlRound) toWarehouse(w Warehouse) error {
 	return nil
 }
 
-// copyLines returns what a task makes of the orders. They have nothing that COPY would want escaped.
+// copyLines returns the rows that a task would produce, as input for COPY. Orders contain no
+// characters that COPY needs escaped.
 func (r *etlRound) copyLines() (lines []byte, _ error) {
 	for i := range r.count {
 		var o struct {

@@ -8,25 +8,27 @@ import (
 	"time"
 )
 
-// Names of the workloads of one consumer that reads what was stored before.
+// Names of the workloads in which one consumer reads previously stored orders.
 const (
-	ReadRaw     = "read/raw"     // orders per second, each left as it came
-	ReadDecoded = "read/decoded" // each decoded into an Order
+	ReadRaw     = "read/raw"     // orders per second, without decoding
+	ReadDecoded = "read/decoded" // orders per second, each decoded into an Order
 )
 
-// FeedBatch is the most orders that a consumer asks for at once: the default of the official clients.
+// FeedBatch is the maximum batch size that a consumer requests. It is the default of the official
+// clients.
 const FeedBatch = 4096
 
 // Feed is a server from which a consumer reads all orders, in the order in which they were stored.
 type Feed interface {
-	// Load stores the orders from 1 to count.
+	// Load stores the orders 1 to count.
 	Load(count uint64) error
-	// Read reads from the beginning, and calls each with the field No of count orders. With decode it takes that from an Order.
+	// Read reads count orders from the beginning, and calls each with the field No of every order.
+	// If decode is set, it first decodes the order into an Order.
 	Read(count uint64, decode bool, each func(no string)) error
 	Close() error
 }
 
-// Order is what a consumer decodes.
+// Order is the type into which a consumer decodes orders.
 type Order struct {
 	No        string  `bson:"No"`
 	Company   string  `bson:"Company"`
@@ -41,7 +43,8 @@ type Order struct {
 	Note string `bson:"Note"`
 }
 
-// RunFeed measures read/raw and read/decoded on the server that open starts in a new folder for each round.
+// RunFeed measures read/raw and read/decoded. For each round, it calls open to start a server in a
+// new directory.
 func RunFeed(c *Config, subject string, open func(dir string, orders Orders) (Feed, error)) ([]Result, error) {
 	dir, err := c.begin([]string{ReadRaw, ReadDecoded})
 	if err != nil {
@@ -66,7 +69,8 @@ func measureReads(c *Config, feed Feed, all *results) error {
 	if err := feed.Load(count); err != nil {
 		return fmt.Errorf("load orders: %w", err)
 	}
-	if _, err := readTenths(feed, count, false); err != nil { // warms the caches, and lets the server finish what the load left to do
+	// warms the caches, and lets the server finish the background work of the load
+	if _, err := readTenths(feed, count, false); err != nil {
 		return err
 	}
 	for _, name := range []string{ReadRaw, ReadDecoded} {
@@ -82,7 +86,9 @@ func measureReads(c *Config, feed Feed, all *results) error {
 	return nil
 }
 
-// readTenths reads count orders, a multiple of ten, and returns when it began and when each tenth had come. Each order must come once, in its place.
+// readTenths reads count orders, which must be a multiple of ten. It returns the start time,
+// followed by the time at which each tenth was complete. It returns an error unless every order
+// arrives exactly once and in order.
 func readTenths(feed Feed, count uint64, decode bool) (marks [11]time.Time, err error) {
 	var got uint64
 	var wrong error
@@ -101,7 +107,7 @@ func readTenths(feed Feed, count uint64, decode bool) (marks [11]time.Time, err 
 	return marks, errors.Join(err, wrong)
 }
 
-// numberOf returns the number that the field No of an order tells; 0 if it tells none.
+// numberOf parses the field No of an order. It returns 0 if the field is not a number.
 func numberOf(no string) uint64 {
 	n, _ := strconv.ParseUint(no, 16, 64)
 	return n

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// listFeed delivers the orders that it is.
+// listFeed is a Feed that delivers a fixed list of order numbers.
 type listFeed []uint64
 
 func (listFeed) Load(uint64) error { return nil }

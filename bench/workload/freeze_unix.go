@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// freeze stops the server for a while. Its connections stay open.
+// freeze pauses the server for d. Its connections stay open.
 func (p *process) freeze(d time.Duration) error {
 	if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		return err

@@ -8,10 +8,11 @@ import (
 	"time"
 )
 
-// Growth names the orders among which requests are measured: the fewest, and then ten times as many each time, up to the most.
+// Growth is the range of database sizes, in orders, at which requests are measured. The size starts
+// at From and grows tenfold at each step, up to To.
 type Growth struct{ Fewest, Most uint64 }
 
-// sizes returns how many orders there are at each measurement, in ascending order.
+// sizes returns the number of orders at each measurement, in ascending order.
 func (g Growth) sizes() (all []uint64) {
 	for n := g.Fewest; n < g.Most; n *= 10 {
 		all = append(all, n)
@@ -19,14 +20,15 @@ func (g Growth) sizes() (all []uint64) {
 	return append(all, g.Most)
 }
 
-// loadedAtOnce is how many orders one bulk insert of RunGrowth has.
+// growthBatchOrders is the maximum number of orders in one bulk insert of RunGrowth.
 const loadedAtOnce = 1_000_000
 
-// growing are the requests that are measured at each size.
+// growthWorkloads lists the workloads that are measured at each size.
 var growing = []string{HTTPPut32, HTTPGet32, HTTPFind32}
 
-// RunGrowth measures puts, reads and queries of 32 clients while a database grows, and what is left of each at the end: "get/32 kept" is its rate among the most
-// orders against that among the fewest. Rounds have databases of their own.
+// RunGrowth measures puts, reads and queries by 32 clients as a database grows. It also reports how
+// much of each rate remains: "get/32 kept" is the rate at the largest size divided by the rate at
+// the smallest. Each round uses a new database.
 func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, orders Orders) (Database, error)) ([]Result, error) {
 	if growth.Fewest == 0 || growth.Most <= growth.Fewest {
 		return nil, fmt.Errorf("a database cannot grow from %d to %d orders", growth.Fewest, growth.Most)
@@ -53,7 +55,8 @@ func RunGrowth(c *Config, subject string, growth Growth, open func(dir string, o
 	return all.list, nil
 }
 
-// grow measures at each size. Orders are found by an index that there is from the beginning, and follows.
+// grow measures the workloads at each size. The queries use an index that is created at the first
+// size, and updated from then on.
 func (r *databaseRound) grow(sizes []uint64) error {
 	db, ok := r.db.(Indexed)
 	if !ok {
@@ -83,14 +86,14 @@ func (r *databaseRound) grow(sizes []uint64) error {
 				r.results.add(name+" kept", "x", rate/first[name])
 			}
 		}
-		if err := db.Index("Company"); err != nil { // the index has the new orders before more come
+		if err := db.Index("Company"); err != nil { // let the index catch up with the puts before the next load
 			return fmt.Errorf("index: %w", err)
 		}
 	}
 	return nil
 }
 
-// loadUpTo stores orders until there are so many.
+// loadUpTo stores orders until the database has size of them.
 func (r *databaseRound) loadUpTo(size uint64) error {
 	for r.next.Load() < size {
 		began := time.Now()
@@ -104,7 +107,7 @@ func (r *databaseRound) loadUpTo(size uint64) error {
 	return nil
 }
 
-// short writes 10000000 as 10m.
+// abbreviate formats 10000000 as "10m", and 5000 as "5k".
 func short(n uint64) string {
 	text := fmt.Sprint(n)
 	text = strings.TrimSuffix(text, "000000")

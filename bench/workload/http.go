@@ -13,21 +13,24 @@ import (
 	"time"
 )
 
-// pollTime is how often the state of an operation is asked for.
+// pollInterval is the interval at which the state of an operation is polled.
 const pollTime = 10 * time.Millisecond
 
-// Server says which server RunHTTP measures: a running one, or a program to start for each round.
+// Server selects the server that RunHTTP measures: either a running server, or a program to start
+// for each round.
 type Server struct {
-	URL  string   // "http://host:port" of a running server; its database for the benchmark is deleted afterwards
-	Bin  string   // or: a program that prints "Server available on: URL" when it is ready and ends on SIGTERM
-	Args []string // what Bin is given besides the address and the folder for data
+	URL string // "http://host:port" of a running server; the benchmark's database is deleted afterwards
+	// instead of URL: a program that prints "Server available on: URL" when it is ready, and exits
+	// on SIGTERM
+	Bin  string
+	Args []string // arguments for Bin, in addition to the address and the data directory
 
-	// How RunHTTP sets Bin up; one of them at most.
+	// These options select how RunHTTP sets up Bin. At most one may be set.
 	Secured   bool // with TLS and client certificates
 	Followers bool // with two more nodes that replicate the database
 }
 
-// RunHTTP measures a server that speaks the protocol of rookery, and returns a Result for each workload.
+// RunHTTP measures a server that speaks Rookery's protocol, and returns a Result for each workload.
 func RunHTTP(c *Config, subject string, s Server) ([]Result, error) {
 	if err := s.validate(); err != nil {
 		return nil, err
@@ -35,7 +38,7 @@ func RunHTTP(c *Config, subject string, s Server) ([]Result, error) {
 	return RunDatabase(c, subject, s.open)
 }
 
-// RunHTTPGrowth is RunGrowth for such a server.
+// RunHTTPGrowth calls RunGrowth for a server that speaks Rookery's protocol.
 func RunHTTPGrowth(c *Config, subject string, s Server, growth Growth) ([]Result, error) {
 	if err := s.validate(); err != nil {
 		return nil, err
@@ -53,7 +56,7 @@ func (s Server) validate() error {
 	return nil
 }
 
-// open makes a database, on a server of its own where Bin says so.
+// open creates a database. If s.Bin is set, it first starts a server for it.
 func (s Server) open(dir string, orders Orders) (Database, error) {
 	switch {
 	case s.URL != "":
@@ -64,23 +67,24 @@ func (s Server) open(dir string, orders Orders) (Database, error) {
 	return startHTTPDatabase(s, dir, orders)
 }
 
-// httpDatabase is a database on a server that runs.
+// httpDatabase is a database on a running server.
 type httpDatabase struct {
 	host   string // host:port
-	base   string // path of the database
+	base   string // URL path of the database
 	name   string
 	orders Orders
-	tls    *tls.Config  // nil: plain HTTP
-	web    *http.Client // for json with tls, once it is needed
+	tls    *tls.Config  // nil for plain HTTP
+	web    *http.Client // used by doJSON with TLS; created on first use
 
-	defined []string // a query for each index that was defined
+	defined []string // one query for each user-defined index
 }
 
 func newHTTPDatabase(address string, orders Orders) (*httpDatabase, error) {
 	return createDatabase(address, nil, orders)
 }
 
-// createDatabase is newHTTPDatabase with the credentials for a secured server, or nil.
+// createDatabase is like newHTTPDatabase, but takes credentials for a secured server. They may be
+// nil.
 func createDatabase(address string, credentials *tls.Config, orders Orders) (*httpDatabase, error) {
 	host, err := hostWith(address, credentials)
 	if err != nil {
@@ -95,7 +99,7 @@ func (d *httpDatabase) Close() error {
 	return d.admin("DELETE", "/admin/databases", fmt.Appendf(nil, `{"DatabaseNames":[%q],"HardDelete":true}`, d.name))
 }
 
-// hostWith is hostOf for an address that is https if there are credentials.
+// hostOfServer is like hostOf, but also accepts an https URL if there are credentials.
 func hostWith(address string, credentials *tls.Config) (string, error) {
 	if credentials != nil {
 		address = strings.Replace(address, "https://", "http://", 1)
@@ -103,7 +107,7 @@ func hostWith(address string, credentials *tls.Config) (string, error) {
 	return hostOf(address)
 }
 
-// dial includes the handshake, which no workload should count.
+// dial connects to the server. It completes the TLS handshake, so that no workload measures it.
 func (d *httpDatabase) dial() (*client, error) {
 	c, err := dial(d.host)
 	if err == nil && d.tls != nil {
@@ -112,7 +116,7 @@ func (d *httpDatabase) dial() (*client, error) {
 	return c, err
 }
 
-// admin sends one request over a connection of its own.
+// admin sends one request on a new connection.
 func (d *httpDatabase) admin(method, target string, body []byte) error {
 	c, err := d.dial()
 	if err != nil {
@@ -130,12 +134,13 @@ func (d *httpDatabase) Connect() (Conn, error) {
 	return &httpConn{client: c, db: d, known: map[uint64]string{}}, nil
 }
 
-// Index asks a question that wants one.
+// Index runs a query that makes the server create an auto-index on field.
 func (d *httpDatabase) Index(field string) error {
 	return d.ask("from Orders where " + field + " = 'nobody' limit 1")
 }
 
-// maps are the program of an index over one field, whose name goes into them twice.
+// mapTemplates holds, for each language, a format string for the map of an index on one field. Its
+// argument is the name of the field.
 var maps = map[Language]string{
 	LINQ:       "from o in docs.Orders select new { o.%[1]s }",
 	JavaScript: "map('Orders', o => ({ %[1]s: o.%[1]s }))",
@@ -143,7 +148,7 @@ var maps = map[Language]string{
 
 func (d *httpDatabase) Define(field string) error { return d.DefineAs(LINQ, field) }
 
-// DefineAs puts a definition as the official clients write it.
+// DefineAs puts an index definition in the form that the official clients send.
 func (d *httpDatabase) DefineAs(language Language, field string) error {
 	name := "Orders/By" + field + "/" + string(language)
 	definition := fmt.Appendf(nil, `{"Indexes":[{"Name":%q,"Maps":[%q]}]}`, name, fmt.Sprintf(maps[language], field))
@@ -163,7 +168,7 @@ func (d *httpDatabase) PatchAll() error {
 	return d.operate("PATCH", "/queries", `{"Query":{"Query":"from Orders update { this.Freight += 1 }"}}`)
 }
 
-// operate starts an operation, and asks for its state until it has ended.
+// runOperation starts an operation, and polls its state until it has finished.
 func (d *httpDatabase) operate(method, path, body string) error {
 	var begun struct{ OperationId int64 } //nolint:revive // as the protocol has it
 	if err := d.json(method, path, body, &begun); err != nil {
@@ -188,7 +193,8 @@ func (d *httpDatabase) operate(method, path, body string) error {
 	}
 }
 
-// json sends a request of which the answer matters, and the time does not.
+// doJSON sends a request and decodes the response into result. It is for requests whose latency is
+// not measured.
 func (d *httpDatabase) json(method, path, body string, answer any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTime)
 	defer cancel()
@@ -224,10 +230,10 @@ func (d *httpDatabase) Fresh() error {
 	return nil
 }
 
-// groupQuery asks how many orders each company has.
+// groupQuery counts the orders of each company.
 const groupQuery = "from Orders group by Company select key() as Company, count() as Count"
 
-// ask sends a query that waits for a fresh answer.
+// queryNonStale runs a query that waits for non-stale results.
 func (d *httpDatabase) ask(query string) error {
 	return d.admin("POST", d.base+"/queries", fmt.Appendf(nil, `{"Query":%q,"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`, query))
 }

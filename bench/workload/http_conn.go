@@ -5,13 +5,13 @@ import (
 	"strconv"
 )
 
-// httpConn speaks the protocol of rookery.
+// httpConn is a Conn that speaks Rookery's protocol.
 type httpConn struct {
 	*client
 	db    *httpDatabase
 	body  []byte
-	text  []byte            // of an order
-	known map[uint64]string // entity tags of orders that the client has
+	text  []byte            // scratch space for the JSON of an order
+	known map[uint64]string // ETags of the orders that the client has cached
 }
 
 func (c *httpConn) Close() { c.close() }
@@ -37,7 +37,7 @@ func (c *httpConn) Put(order uint64) error {
 	return c.document("PUT", order, c.body, 201)
 }
 
-// document sends a request for one order.
+// document sends a request for one order, and returns an error unless the status is want.
 func (c *httpConn) document(method string, order uint64, body []byte, want int) error {
 	status, err := c.do(method, c.db.base, "/docs?id=orders%2F", order, body)
 	if err == nil && status != want {
@@ -79,7 +79,7 @@ func (c *httpConn) Group() error {
 	return c.expect("POST", c.db.base+"/queries", []byte(`{"Query":"`+groupQuery+`","WaitForNonStaleResults":true}`))
 }
 
-// Load sends one bulk insert, which ends its connection.
+// Load sends one bulk insert, after which the server closes the connection.
 func (c *httpConn) Load(first, count uint64) error {
 	const atOnce = 256 << 10
 	i := first
@@ -97,8 +97,8 @@ func (c *httpConn) Load(first, count uint64) error {
 	})
 }
 
-// appendPut appends the command that stores an order, behind a comma if there is one before. Its members stand as the official clients
-// write them.
+// appendPut appends the command that stores an order, preceded by a comma if comma is set. The
+// properties are in the order in which the official clients write them.
 func (c *httpConn) appendPut(dst []byte, order uint64, comma bool) []byte {
 	if comma {
 		dst = append(dst, ',')

@@ -8,17 +8,18 @@ import (
 	"time"
 )
 
-// groupRounds is how often groups are asked for; the quickest counts, as all others have waited for something else too.
+// groupRounds is the number of times that the group query is timed. The fastest run counts, because
+// the others include unrelated delays.
 const groupRounds = 9
 
-// CompanyOf returns the company in the text of an order, without quotes.
+// CompanyOf returns the value of the field Company in the JSON of an order, without quotes.
 func CompanyOf(order []byte) []byte {
 	_, rest, _ := bytes.Cut(order, []byte(`"Company":"`))
 	company, _, _ := bytes.Cut(rest, []byte(`"`))
 	return company
 }
 
-// indexes measures queries by a field, groups, and puts while indexes follow.
+// indexes measures queries by field, the group query, and puts while indexes are being updated.
 func (r *databaseRound) indexes() error {
 	db, ok := r.db.(Indexed)
 	if !ok || !r.config.wants(HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutAll, HTTPFresh) {
@@ -62,7 +63,8 @@ func (r *databaseRound) indexes() error {
 	return nil
 }
 
-// patchAll measures one statement that changes all orders. It comes before indexes, which would have to follow.
+// patchAll measures one statement that patches all orders. It runs before any index exists, so that
+// no indexing is measured.
 func (r *databaseRound) patchAll() error {
 	db, ok := r.db.(Indexed)
 	if !ok || !r.config.wants(HTTPPatchAll) {
@@ -71,7 +73,7 @@ func (r *databaseRound) patchAll() error {
 	return r.whole(HTTPPatchAll, db.PatchAll)
 }
 
-// whole measures something that is done to all orders.
+// timeAllOrders times do, which processes every order, and records its rate.
 func (r *databaseRound) whole(name string, do func() error) error {
 	if err := r.settle(); err != nil {
 		return err
@@ -84,7 +86,7 @@ func (r *databaseRound) whole(name string, do func() error) error {
 	return nil
 }
 
-// scripted measures how indexes that are programs are built over a million orders.
+// scriptedIndexes measures how fast indexes in C# and JavaScript are built over a million orders.
 func (r *databaseRound) scripted() error {
 	db, ok := r.db.(Scripted)
 	if !ok {
@@ -104,13 +106,14 @@ func (r *databaseRound) scripted() error {
 	return nil
 }
 
-// newFind returns a step that asks for orders of the company of a random order.
+// newFind returns a step that picks a random order, and queries the orders of its company.
 func (r *databaseRound) newFind(c Conn, g int) func() error {
 	chance := rand.New(rand.NewPCG(seed, uint64(g)))
 	return func() error { return c.Find(chance.Uint64N(r.loaded)) }
 }
 
-// group measures how long it takes to ask for all groups, once the server knows that they are asked for.
+// group measures the latency of the group query. The first run is not timed, since it may make the
+// server build an index.
 func (r *databaseRound) group(name string) error {
 	if !r.config.wants(name, HTTPPutAll) {
 		return nil
@@ -131,7 +134,7 @@ func (r *databaseRound) group(name string) error {
 	})
 }
 
-// millionIndexed measures how an index over a million orders is built, and asked for groups.
+// millionIndexed measures index builds and the group query on a million orders.
 func (r *databaseRound) millionIndexed() error {
 	db, ok := r.db.(Indexed)
 	if !ok {

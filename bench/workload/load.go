@@ -8,7 +8,7 @@ import (
 
 const bulkBatch = 1000
 
-// bulkCount is how many documents bulk stores.
+// bulkCount returns the number of documents that the workload bulk stores.
 func (c *Config) bulkCount() uint64 {
 	if c.Short {
 		return 100_000
@@ -16,7 +16,7 @@ func (c *Config) bulkCount() uint64 {
 	return 1_000_000
 }
 
-// bulk fills the database, as every other workload needs it full.
+// bulk loads the database. It always runs, because the other workloads need the documents.
 func (r *round) bulk() error {
 	before, counted := bytesToDisk()
 	began := time.Now()
@@ -36,10 +36,10 @@ func (r *round) bulk() error {
 	return nil
 }
 
-// dataBytes is what the loaded keys and documents are together.
+// dataBytes returns the total size of the loaded keys and documents.
 func (r *round) dataBytes() float64 { return float64(r.loaded) * (keyBytes + documentBytes) }
 
-// disk measures how much room the files take.
+// disk measures the disk space that the files occupy, relative to dataBytes.
 func (r *round) disk() error {
 	all := []string{r.dir}
 	data := all
@@ -63,7 +63,7 @@ func (r *round) disk() error {
 	return nil
 }
 
-// bulkInOrder is bulk with keys in ascending order.
+// bulkInOrder is like bulk, but with ascending keys.
 func (r *round) bulkInOrder() error {
 	began := time.Now()
 	if err := r.load(r.config.bulkCount(), r.engine.Commit, appendAscendingKey); err != nil {
@@ -73,7 +73,7 @@ func (r *round) bulkInOrder() error {
 	return nil
 }
 
-// load commits batches of documents until there are count.
+// load commits batches of documents until count documents are stored.
 func (r *round) load(count uint64, commit func([]Row) error, appendKey func([]byte, uint64) []byte) error {
 	rows := make([]Row, bulkBatch)
 	for r.loaded < count {
@@ -89,7 +89,7 @@ func (r *round) load(count uint64, commit func([]Row) error, appendKey func([]by
 	return nil
 }
 
-// scan reads everything in order, over and over for at least a third of the usual span.
+// scan reads all rows in key order, repeatedly, for at least a third of the usual span.
 func (r *round) scan() error {
 	if !r.config.wants(Scan) {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"syscall"
 )
 
-// fileSystem names the kind of file system that dir is on.
+// fileSystem returns the type of the file system that dir is on.
 func fileSystem(dir string) string {
 	var stat syscall.Statfs_t
 	if err := syscall.Statfs(dir, &stat); err != nil {
@@ -34,21 +34,24 @@ func processor() string { return procField("/proc/cpuinfo", "model name") }
 // memory returns the size of the machine's memory.
 func memory() string { return procField("/proc/meminfo", "MemTotal") }
 
-// bytesToDisk returns what this process has sent to block devices since it began; false when the system does not say.
+// bytesToDisk returns the number of bytes that this process has written to block devices since it
+// started, or false if the system does not report it.
 func bytesToDisk() (int64, bool) {
 	n, err := strconv.ParseInt(procField("/proc/self/io", "write_bytes"), 10, 64)
 	return n, err == nil
 }
 
-// anonymousBytes returns the memory of this process that no file stands behind; false when the system does not say.
+// anonymousBytes returns the resident memory of this process that is not backed by a file, or false
+// if the system does not report it.
 func anonymousBytes() (int64, bool) {
 	kilobytes, _, _ := strings.Cut(procField("/proc/self/status", "RssAnon"), " ")
 	n, err := strconv.ParseInt(kilobytes, 10, 64)
 	return n << 10, err == nil
 }
 
-// MemoryOf returns the memory of a process and its children that no file stands behind and that they do not share with others; what
-// they got from each other when they were made is counted once. False when the system does not say.
+// MemoryOf returns the anonymous memory of a process and its descendants, excluding shared memory
+// segments. Pages that they share after a fork are counted once. ok is false if the system does not
+// report it.
 func MemoryOf(pid int) (bytes int64, ok bool) {
 	proc := fmt.Sprintf("/proc/%d", pid)
 	kilobytes, _, _ := strings.Cut(procField(proc+"/smaps_rollup", "Pss_Anon"), " ")
@@ -57,18 +60,19 @@ func MemoryOf(pid int) (bytes int64, ok bool) {
 		return 0, false
 	}
 	bytes <<= 10
-	children, _ := os.ReadFile(fmt.Sprintf("%s/task/%d/children", proc, pid)) // no such file: a system that does not say has no such servers
+	// without this file, the process is assumed to have no children
+	children, _ := os.ReadFile(fmt.Sprintf("%s/task/%d/children", proc, pid))
 	for child := range strings.FieldsSeq(string(children)) {
 		if pid, err := strconv.Atoi(child); err == nil {
-			more, _ := MemoryOf(pid) // one that has ended meanwhile has none
+			more, _ := MemoryOf(pid) // 0 for a child that has exited meanwhile
 			bytes += more
 		}
 	}
 	return bytes, true
 }
 
-// AllocatedBytes returns how much room the files below dir take on the disk, reserved blocks included. Files may come and go
-// meanwhile.
+// AllocatedBytes returns the disk space that the files under dir occupy, including preallocated
+// blocks. Files may be created and deleted during the call.
 func AllocatedBytes(dir string) (total int64, err error) {
 	err = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) && path != dir {
@@ -87,10 +91,10 @@ func AllocatedBytes(dir string) (total int64, err error) {
 	return total, err
 }
 
-// syncDisks writes what the system has yet to write.
+// syncDisks writes the operating system's dirty pages to the disks.
 func syncDisks() { syscall.Sync() }
 
-// procField returns what stands behind "name:" in a file of lines.
+// procField returns the value of the first line "name: value" in file, or "unknown".
 func procField(file, name string) string {
 	f, err := os.Open(file)
 	if err != nil {

@@ -19,10 +19,10 @@ func bytesToDisk() (int64, bool) { return 0, false }
 
 func anonymousBytes() (int64, bool) { return 0, false }
 
-// MemoryOf does not know.
+// MemoryOf is not supported on this system, and returns false.
 func MemoryOf(int) (bytes int64, ok bool) { return 0, false }
 
-// AllocatedBytes returns the lengths of the files below dir.
+// AllocatedBytes returns the total length of the files under dir.
 func AllocatedBytes(dir string) (total int64, err error) {
 	err = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {

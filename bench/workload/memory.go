@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// memoryWatch looks at the anonymous memory of this process, now and then.
+// memorySampler periodically samples the anonymous memory of this process, and tracks its peak.
 type memoryWatch struct {
 	quit    chan struct{}
 	running sync.WaitGroup
@@ -13,10 +13,10 @@ type memoryWatch struct {
 	known   bool
 }
 
-// memoryEvery is how often it looks; a look takes some microseconds.
+// memorySampleInterval is the time between samples. A sample takes a few microseconds.
 const memoryEvery = 20 * time.Millisecond
 
-// watchMemory begins to look, until stop is called.
+// startMemorySampler starts a goroutine that samples memory until stop is called.
 func watchMemory() *memoryWatch {
 	w := &memoryWatch{quit: make(chan struct{})}
 	w.running.Go(func() {
@@ -35,8 +35,8 @@ func watchMemory() *memoryWatch {
 	return w
 }
 
-// stop returns the most memory that was seen; false when the system does not say. Mapped files are not among it: their pages
-// are cache, and can go.
+// stop stops sampling and returns the peak, or false if the system does not report memory usage.
+// The peak excludes mapped files, whose pages are cache and can be evicted.
 func (w *memoryWatch) stop() (bytes int64, ok bool) {
 	close(w.quit)
 	w.running.Wait()

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// half measures how long puts take that come at half of the rate that the server can do.
+// latencyAtHalfLoad measures the latency of puts that arrive at half of the server's peak rate.
 func (r *databaseRound) half() error {
 	if !r.config.wants(HTTPP99, HTTPStall) {
 		return nil
 	}
 	const clients = 128
-	if r.putsMost == 0 { // no workload has found out
+	if r.putsMost == 0 { // no earlier workload has measured the peak rate
 		rate, err := r.rate(clients, 1, r.newPut)
 		if err != nil {
 			return err
@@ -31,9 +31,11 @@ func (r *databaseRound) half() error {
 	})
 }
 
-// openLoop takes so many steps a second for the span, each when it is due, however long those before it take: users do not wait
-// for each other. A step that no goroutine was free for counts from when it was due, so that a stall is seen by all who would
-// have come meanwhile, and not by one.
+// openLoop runs rate steps per second for span, and returns their latencies. Each step is due at a
+// fixed time, however long earlier steps take, as requests of independent users are. If no
+// goroutine is free when a step is due, its latency still counts from that time. This avoids
+// coordinated omission: a stall shows in every request that would have arrived during it, not in
+// just one.
 func openLoop(span time.Duration, rate float64, goroutines int, newStep func(g int) func() error) (*latencies, error) {
 	var all sync.WaitGroup
 	var count atomic.Int64
@@ -51,7 +53,7 @@ func openLoop(span time.Duration, rate float64, goroutines int, newStep func(g i
 				from := began.Add(due)
 				if early := time.Until(from); early > 0 {
 					<-time.After(early)
-					from = time.Now() // that the clock woke us late is no fault of the server
+					from = time.Now() // a late timer is not the server's fault
 				}
 				if failures[g] = step(); failures[g] != nil {
 					return

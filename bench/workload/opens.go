@@ -5,7 +5,7 @@ import (
 	"runtime"
 )
 
-// opens measures what a read transaction costs, if the engine can say.
+// opens measures the cost of a read transaction, if the engine is a ReadOpener.
 func (r *round) opens() error {
 	o, ok := r.engine.(Opener)
 	if !ok || !r.config.wants(Open1, Open64, OpenAllocs) {
@@ -29,14 +29,14 @@ func (r *round) opens() error {
 		runtime.ReadMemStats(&after)
 		working := min(w.goroutines, runtime.GOMAXPROCS(0))
 		r.add(w.name, "ns", 1e9*float64(working)/rate)
-		if w.goroutines == 1 { // what else allocates meanwhile disappears among millions
+		if w.goroutines == 1 { // unrelated allocations are negligible among millions of transactions
 			r.add(OpenAllocs, "", float64(after.Mallocs-before.Mallocs)/(rate*r.config.span().Seconds()))
 		}
 	}
 	return nil
 }
 
-// opensPerCheck is how many transactions are opened between two looks at the clock.
+// opensPerCheck is the number of transactions between two reads of the clock.
 const opensPerCheck = 256
 
 func openMany(o Opener) error {

@@ -8,7 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// puts measures durable puts of new keys with one, 64 and 512 writers, and the bytes that 64 cause.
+// puts measures durable puts of new keys with 1, 64 and 512 writers, and the bytes that the 64
+// writers cause to be written.
 func (r *round) puts() error {
 	next := &atomic.Uint64{}
 	next.Store(r.loaded)
@@ -34,7 +35,8 @@ func (r *round) puts() error {
 	return nil
 }
 
-// putsWithBytes runs put/64 and counts what it sends to the disk until all of it has been written back.
+// putsWithBytes runs put/64, and counts the bytes written to the disk until everything has been
+// flushed.
 func (r *round) putsWithBytes(next *atomic.Uint64) error {
 	if err := r.engine.Settle(); err != nil {
 		return err
@@ -57,7 +59,8 @@ func (r *round) putsWithBytes(next *atomic.Uint64) error {
 	return nil
 }
 
-// putRate returns the puts a second of so many goroutines, each of which hands its row to a commit of its own and waits.
+// putRate returns the puts per second of the given number of writers. Each writer gets a commit
+// function from newCommitFunc, and calls it with one row at a time.
 func (r *round) putRate(next *atomic.Uint64, writers int, commitOf func() func([]Row) error, times *latencies) (float64, error) {
 	return measure(r.config, writers, func(int) (func() error, int) {
 		row, commit := make([]Row, 1), commitOf()
@@ -70,7 +73,8 @@ func (r *round) putRate(next *atomic.Uint64, writers int, commitOf func() func([
 	}, times)
 }
 
-// joinedRate is putRate with the rows of all writers joined into as few commits as can be.
+// groupCommitRate is like putRate, but merges the rows of all writers into as few commits as
+// possible.
 func (r *round) joinedRate(next *atomic.Uint64, writers int, times *latencies) (float64, error) {
 	j := newJoiner(r.engine)
 	var running sync.WaitGroup
@@ -83,30 +87,31 @@ func (r *round) joinedRate(next *atomic.Uint64, writers int, times *latencies) (
 	return rate, err
 }
 
-// joiner gathers puts while the commit before is on its way to the disk, and never waits longer for more. Whoever runs a group
-// also waits for its disk, so that nobody has to be woken in between; the next one who has the turn runs the next group
-// meanwhile, if the engine can.
+// groupCommitter implements group commit on top of an Engine. It collects puts while the previous
+// commit is being written, and never waits longer than that for more. The goroutine that runs a
+// group also waits for it to become durable, which saves a wakeup. If the engine is a
+// PipelinedEngine, the next goroutine to get commitMu runs the next group meanwhile.
 type joiner struct {
 	engine Engine
-	turn   sync.Mutex // of the one who runs a group
+	turn   sync.Mutex // held by the goroutine that runs a group
 
-	mu      sync.Mutex // guards what follows
-	changed sync.Cond  // a put came, a group is durable, or no more puts will come; uses mu
+	mu      sync.Mutex // guards the fields below
+	changed sync.Cond  // signaled when a put arrives, when a group is durable, and on close; uses mu
 	waiting []*put
 	closed  bool
 }
 
-// put is a writer that waits.
+// pendingPut is the row of a writer that waits for a commit.
 type put struct {
 	row    Row
 	answer chan error // capacity 1
 }
 
-// group is the puts of one commit.
+// commitGroup holds the puts of one commit. It implements PutQueue.
 type group struct {
 	joiner *joiner
 	puts   []*put
-	rows   []Row // of those that were taken last
+	rows   []Row // the rows that the last call of Take returned
 }
 
 func newJoiner(e Engine) *joiner {
@@ -115,7 +120,8 @@ func newJoiner(e Engine) *joiner {
 	return j
 }
 
-// runners is how many groups may be on their way. Pebble is quickest without a bound.
+// runners returns how many groups may be in flight, each with its own goroutine. Pebble is fastest
+// without a limit.
 func (j *joiner) runners(writers int) int {
 	if _, canRunAhead := j.engine.(AheadEngine); canRunAhead {
 		return writers
@@ -123,7 +129,8 @@ func (j *joiner) runners(writers int) int {
 	return 1
 }
 
-// commitOf returns a function that one writer calls to put a row; it returns when that is durable.
+// newCommitFunc returns a function with which a single writer puts one row. The function returns
+// when the row is durable.
 func (j *joiner) commitOf() func(rows []Row) error {
 	p := &put{answer: make(chan error, 1)}
 	return func(rows []Row) error {
@@ -136,7 +143,7 @@ func (j *joiner) commitOf() func(rows []Row) error {
 	}
 }
 
-// run commits one group after another until close.
+// run commits one group after another, until close is called.
 func (j *joiner) run() {
 	g := group{joiner: j}
 	for {
@@ -150,15 +157,16 @@ func (j *joiner) run() {
 		j.mu.Lock()
 		j.changed.Signal()
 		j.mu.Unlock()
-		runtime.Gosched() // the next group may be ready to be written: that comes before the answers
+		runtime.Gosched() // let the next group start its write before the writers of this one are woken
 		for _, p := range g.puts {
 			p.answer <- err
 		}
 	}
 }
 
-// runGroup waits for the turn and for a put, and runs what came until then and what comes while the engine has to wait. The group
-// is empty when nothing will come.
+// runGroup waits for commitMu and for the first put. It then commits the pending puts, and any that
+// arrive while the engine has to wait. It leaves g empty if the committer is closed and no puts
+// remain.
 func (j *joiner) runGroup(g *group) (wait func() error, err error) {
 	j.turn.Lock()
 	defer j.turn.Unlock()
@@ -172,7 +180,8 @@ func (j *joiner) runGroup(g *group) (wait func() error, err error) {
 	return func() error { return nil }, j.engine.Commit(g.Take(math.MaxInt))
 }
 
-// waitForFirst is false when there will be no put.
+// waitForFirst blocks until a put is pending. It returns false if the committer is closed and no
+// puts remain.
 func (j *joiner) waitForFirst() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -182,7 +191,7 @@ func (j *joiner) waitForFirst() bool {
 	return len(j.waiting) > 0
 }
 
-// Take implements Puts.
+// Take moves up to count pending puts into the group, and returns their rows.
 func (g *group) Take(count int) []Row {
 	j := g.joiner
 	j.mu.Lock()
@@ -196,14 +205,14 @@ func (g *group) Take(count int) []Row {
 	return g.rows
 }
 
-// Waiting implements Puts.
+// Pending returns the number of puts that no group has taken yet.
 func (g *group) Waiting() int {
 	g.joiner.mu.Lock()
 	defer g.joiner.mu.Unlock()
 	return len(g.joiner.waiting)
 }
 
-// Await implements Puts.
+// Await blocks until a put is pending or ready returns true.
 func (g *group) Await(ready func() bool) {
 	j := g.joiner
 	j.mu.Lock()

@@ -26,7 +26,7 @@ func (r *round) reads() error {
 	return nil
 }
 
-// readRate returns the reads a second of so many goroutines together.
+// readRate returns the total reads per second of the given number of goroutines.
 func (r *round) readRate(goroutines int) (float64, error) {
 	return measure(r.config, goroutines, func(g int) (func() error, int) {
 		chance := rand.New(rand.NewPCG(seed, uint64(g)))
@@ -48,13 +48,16 @@ func (r *round) readRate(goroutines int) (float64, error) {
 	}, nil)
 }
 
-// readsPerCheck is how many reads are made between two looks at the clock, which costs a twentieth of a read.
+// readsPerCheck is the number of reads between two checks of the clock. A check costs a twentieth
+// of a read.
 const readsPerCheck = 16
 
-// measure runs steps in so many goroutines, first to warm up, then for the span, and returns the operations a second of all.
+// measure runs steps in the given number of goroutines, first for the warm-up and then for the
+// span. It returns their total operations per second during the span.
 //
-// newStep returns the step of goroutine g and how many operations one call of it makes. The first error ends all. The time
-// of each step goes to latencies, if that is not nil.
+// newStep returns the step function for goroutine g, and the number of operations per call. A
+// goroutine stops at its first error, which measure returns. If latencies is not nil, it receives
+// the duration of each step.
 func measure(c *Config, goroutines int, newStep func(g int) (step func() error, ops int), latencies *latencies) (float64, error) {
 	var all sync.WaitGroup
 	counts := make([]int, goroutines)
@@ -91,7 +94,7 @@ func measure(c *Config, goroutines int, newStep func(g int) (step func() error, 
 	return float64(total) / c.span().Seconds(), nil
 }
 
-// latencies are the times of the steps of each goroutine.
+// latencies holds the durations of steps, by goroutine.
 type latencies struct{ of [][]time.Duration }
 
 func (l *latencies) add(g int, took time.Duration) {
@@ -100,7 +103,7 @@ func (l *latencies) add(g int, took time.Duration) {
 	}
 }
 
-// percentile returns the time under which p of 100 steps were done; 0 when there were none.
+// percentile returns the p-th percentile of all durations, or 0 if there are none.
 func (l *latencies) percentile(p int) time.Duration {
 	all := slices.Concat(l.of...)
 	if len(all) == 0 {

@@ -9,29 +9,33 @@ import (
 	"time"
 )
 
-// Two builds are measured in turn, many times and briefly: a machine's speed drifts by more than any change is worth, but little between two neighbors.
+// This file compares two builds by alternating between many short measurements. The speed of a
+// machine drifts by more than the effect of a typical change, but only little between two
+// consecutive measurements.
 
-// regressWorkloads has one rate for each hot path.
+// regressWorkloads has one throughput workload for each hot path.
 var regressWorkloads = []string{HTTPBulk1, HTTPGet32, HTTPPut1, HTTPPut32, HTTPPatchAll, HTTPIndex, HTTPFind32, HTTPPutRevised}
 
 const (
-	pairsMin = 4 // fewer say nothing of the noise
-	// slowerMin is the least slowdown that is reported, however sure: two builds of one source differ by as much, by where their code lies.
+	pairsMin = 4 // fewer pairs give no useful estimate of the noise
+	// slowdownMin is the smallest slowdown that is reported, however significant it is. Two builds
+	// of the same source can differ by this much, because of code layout.
 	slowerMin = 0.03
 )
 
-// Change is how a workload's rate compares with that of the other build.
+// Change compares the rate of a workload in the new build with its rate in the base build.
 type Change struct {
 	Name      string
-	Ratio     float64 // the geometric mean of the pairs
-	Low, High float64 // between which the true ratio lies, with 99% confidence
+	Ratio     float64 // geometric mean of the pairs' ratios, new divided by base
+	Low, High float64 // 99% confidence interval of the ratio
 	Pairs     int
 }
 
-// Slower says that the rate has fallen by more than the noise.
+// Slower reports whether the rate has dropped by more than the noise.
 func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-slowerMin }
 
-// RunRegress measures s and base in turn for about so long. Which one comes first changes with each pair.
+// RunRegress measures s and base alternately, for about length in total. The order within a pair
+// changes from one pair to the next.
 func RunRegress(c *Config, s, base Server, length time.Duration) ([]Change, error) {
 	brief := *c
 	brief.Rounds, brief.quiet = 1, true
@@ -53,7 +57,7 @@ func comparePairs(length time.Duration, now func() time.Time, run func(ofBase bo
 	var ratios results
 	began := now()
 	for pair := 0; pair < pairsMin || now().Sub(began)*time.Duration(pair+1)/time.Duration(pair) <= length; pair++ {
-		var both [2][]Result // the new build's, the base's
+		var both [2][]Result // the results of the new build and of the base
 		for _, side := range []int{pair % 2, 1 - pair%2} {
 			var err error
 			if both[side], err = run(side == 1); err != nil {
@@ -74,7 +78,8 @@ func comparePairs(length time.Duration, now func() time.Time, run func(ofBase bo
 	return changes, nil
 }
 
-// changeOf is a paired t-test on the logarithms of at least pairsMin ratios.
+// changeOf runs a paired t-test on the logarithms of ratios, of which there must be at least
+// pairsMin.
 func changeOf(name string, ratios []float64) Change {
 	n := float64(len(ratios))
 	var mean, squares float64
@@ -84,12 +89,14 @@ func changeOf(name string, ratios []float64) Change {
 	for _, r := range ratios {
 		squares += (math.Log(r) - mean) * (math.Log(r) - mean)
 	}
-	quantiles := [...]float64{5.84, 4.60, 4.03, 3.71, 3.50, 3.36, 3.25, 3.17, 3.11, 3.05} // of Student's t at 0.995, from three degrees of freedom on
+	// 0.995 quantiles of Student's t, for 3 to 12 degrees of freedom
+	quantiles := [...]float64{5.84, 4.60, 4.03, 3.71, 3.50, 3.36, 3.25, 3.17, 3.11, 3.05}
 	noise := quantiles[min(len(ratios)-pairsMin, len(quantiles)-1)] * math.Sqrt(squares/(n-1)/n)
 	return Change{Name: name, Ratio: math.Exp(mean), Low: math.Exp(mean - noise), High: math.Exp(mean + noise), Pairs: len(ratios)}
 }
 
-// PrintChanges writes a table, and returns an error that names what is slower.
+// PrintChanges writes a table of changes to w. If any workloads got slower, it returns an error
+// that names them.
 func PrintChanges(w io.Writer, changes []Change) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(table, "workload\tnew/base\t99% interval\tpairs\t\t")

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The machine becomes twice as fast on the way, and each figure has a tenth of noise.
+// The simulated machine doubles its speed during the run, and each result has 10% of noise.
 func TestComparePairs_TellsASlowdownFromNoiseAndDrift(t *testing.T) {
 	chance, clock, runs := rand.New(rand.NewPCG(seed, 1)), time.Unix(0, 0), 0
 	changes, err := comparePairs(5*time.Minute, func() time.Time { return clock }, func(ofBase bool) ([]Result, error) {

@@ -9,17 +9,18 @@ import (
 	"text/tabwriter"
 )
 
-// Result is one workload's outcome on one subject.
+// Result is the outcome of one workload on one subject.
 type Result struct {
 	Subject string    `json:"subject"`
 	Name    string    `json:"name"`
 	Value   float64   `json:"value"` // median of Rounds
 	Unit    string    `json:"unit"`
-	Rounds  []float64 `json:"rounds"`         // in the order in which they were measured
-	Kind    string    `json:"kind,omitempty"` // engine or http, where figures of both stand side by side
+	Rounds  []float64 `json:"rounds"` // in the order in which they were measured
+	// such as "engine" or "http"; set when results of several kinds are listed together
+	Kind string `json:"kind,omitempty"`
 }
 
-// results gathers rounds by workload, in the order in which the workloads first came.
+// results collects the rounds of each workload, in the order in which the workloads first appeared.
 type results struct {
 	subject string
 	list    []Result
@@ -36,7 +37,8 @@ func (r *results) add(name, unit string, value float64) {
 	r.list[i].Value = Median(r.list[i].Rounds)
 }
 
-// Median returns the middle of values, the mean of the two middle ones for an even number; 0 for none.
+// Median returns the median of values, or 0 if there are none. For an even count, it is the mean of
+// the two middle values.
 func Median(values []float64) float64 {
 	if len(values) == 0 {
 		return 0
@@ -49,7 +51,7 @@ func Median(values []float64) float64 {
 	return (sorted[middle-1] + sorted[middle]) / 2
 }
 
-// Print writes list to w: one JSON object a line, or a table for people.
+// Print writes list to w, either as JSON Lines or as a table.
 func Print(w io.Writer, list []Result, asJSON bool) error {
 	if asJSON {
 		e := json.NewEncoder(w)
@@ -69,7 +71,8 @@ func Print(w io.Writer, list []Result, asJSON bool) error {
 	return table.Flush()
 }
 
-// Figure prints a number as people read it: 1234567 is "1,234,567", small ones keep decimals.
+// FormatNumber formats v for display: 1234567 becomes "1,234,567", and numbers below 100 keep
+// decimals.
 func Figure(v float64) string {
 	if v < 10 {
 		return fmt.Sprintf("%.2f", v)

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	startTime = 30 * time.Second // how long a server may take until it says its address
-	stopTime  = 20 * time.Second // how long it may take to end
+	startTime = 30 * time.Second // for a server to print its address
+	stopTime  = 20 * time.Second // for a server to exit
 )
 
-// process is a server that we started.
+// process is a server that the benchmark started.
 type process struct {
 	cmd  *exec.Cmd
 	url  string
-	done chan struct{} // closed when it has ended
-	err  error         // how it ended; read after done
+	done chan struct{} // closed when the process has exited
+	err  error         // result of cmd.Wait; valid once done is closed
 }
 
 // startServer starts s.Bin with its data in dir and waits for its address.
@@ -37,12 +37,12 @@ func startServer(s Server, dir string) (*process, error) {
 		return nil, fmt.Errorf("start %s: %w", s.Bin, err)
 	}
 	address := make(chan string, 1)
-	go func() { // ends when the server closes its output, which is at its end at the latest
+	go func() { // ends when the server closes its standard output, at the latest when it exits
 		for lines := bufio.NewScanner(out); lines.Scan(); {
 			if url, ok := strings.CutPrefix(lines.Text(), "Server available on: "); ok {
 				select {
 				case address <- url:
-				default: // said before
+				default: // an address has been reported already
 				}
 			}
 		}
@@ -60,13 +60,13 @@ func startServer(s Server, dir string) (*process, error) {
 	}
 }
 
-// kill ends the server as a crash would.
+// kill kills the server, as in a crash, and waits for it to exit.
 func (p *process) kill() {
 	_ = p.cmd.Process.Kill()
 	<-p.done
 }
 
-// stop ends the server, by force if it does not go.
+// stop sends SIGTERM, and kills the server if it does not exit within stopTimeout.
 func (p *process) stop() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	select {

@@ -10,12 +10,14 @@ import (
 	"time"
 )
 
-// The same workloads run on a secured server and on one with followers, so that the price of each can be seen.
+// This file sets up a secured server and a server with followers. Running the same workloads on
+// them shows the cost of each setup.
 
-// securedArgs start a server that speaks only TLS, and asks each client for its certificate.
+// securedArgs starts a server that accepts only TLS, and requests a certificate from each client.
 var securedArgs = []string{"--ServerUrl=https://127.0.0.1:0"}
 
-// credentialsIn returns those of the first administrator of the secured server with its data in dir.
+// loadAdminCredentials returns the TLS configuration of the first administrator of the secured
+// server whose data directory is dir.
 func credentialsIn(dir string) (*tls.Config, error) {
 	text, err := os.ReadFile(filepath.Join(dir, "certificates", "admin.pem"))
 	if err != nil {
@@ -27,7 +29,8 @@ func credentialsIn(dir string) (*tls.Config, error) {
 	return settings, err
 }
 
-// followed is a database on the first of three nodes. Clients use that one only, and do not wait for the others.
+// replicatedDatabase is a database that is replicated to three nodes. Clients use only the first
+// node, and do not wait for the others.
 type followed struct {
 	*httpDatabase
 	nodes *nodes
@@ -41,7 +44,8 @@ func startFollowed(s Server, dir string, orders Orders) (Database, error) {
 	return &followed{httpDatabase: n.on(0, replicatedName), nodes: n}, nil
 }
 
-// settlePause keeps Settle below the 20 requests a second from which a node feeds a follower that has fallen far behind only slowly. Any of them may be the mentor.
+// settlePause keeps the polling of Settle below 20 requests per second. From that rate on, a mentor
+// throttles the catch-up of a follower that is far behind, and any node may be the mentor.
 const settlePause = 90 * time.Millisecond
 
 func (f *followed) Settle() error {
@@ -60,7 +64,8 @@ func (f *followed) Settle() error {
 	})
 }
 
-// lastEtagOf returns the number of a node's last write. All nodes come to the same, as no order is written twice between two calls of Settle.
+// lastEtagOf returns the etag of the last write that a node has. All nodes reach the same value,
+// because no order is written twice between two calls of Settle.
 func lastEtagOf(d *httpDatabase) (string, error) {
 	var stats struct{ DatabaseChangeVector string }
 	err := d.json("GET", "/stats", "", &stats)

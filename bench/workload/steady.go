@@ -13,7 +13,7 @@ const (
 	steadyPutEvery = 5
 )
 
-// steadyClients read and overwrite orders at a fixed rate.
+// steadyClients reads and overwrites orders at a fixed rate.
 type steadyClients struct {
 	conns []Conn
 	count uint64
@@ -22,7 +22,7 @@ type steadyClients struct {
 	onlyPuts bool
 }
 
-// serve lets the clients work for a span, and adds how long they waited to times.
+// run generates load for span, and adds the latencies to times.
 func (c *steadyClients) serve(span time.Duration, times *latencies) error {
 	more, err := openLoop(span, steadyRequests, len(c.conns), func(g int) func() error {
 		return func() error {
@@ -38,7 +38,7 @@ func (c *steadyClients) serve(span time.Duration, times *latencies) error {
 	return err
 }
 
-// during serves until work has ended.
+// runDuring calls work, and generates load until it returns.
 func (c *steadyClients) during(work func() error, times *latencies) (err error) {
 	done := make(chan error, 1)
 	go func() { done <- work() }()

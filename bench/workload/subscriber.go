@@ -14,19 +14,20 @@ import (
 	goclient "github.com/rookerydb/rookery/client"
 )
 
-// subscriber is a server with one database, and a store of the Go client for its workers. It is a Feed.
+// subscriber is a Feed that consists of a server with one database, and a Go client store for the
+// workers.
 type subscriber struct {
 	config *Config
 	all    *results
 	db     *localHTTPDatabase
 	store  *goclient.Store
-	made   int // subscriptions so far
+	made   int // number of subscriptions so far
 }
 
-// rawOrder is an item that is not decoded.
+// rawOrder is a batch item whose JSON is not decoded.
 type rawOrder = *goclient.Item[json.RawMessage]
 
-// noOf returns the field No, with which each order begins.
+// noOf returns the field No, which is the first field of every order.
 func noOf(o rawOrder) string {
 	if len(o.JSON) < markOff+markBytes {
 		return ""
@@ -66,7 +67,8 @@ func (s *subscriber) Load(count uint64) error {
 	return s.withConn(func(c Conn) error { return c.Load(1, count) })
 }
 
-// subscribe creates a subscription to the orders, from the beginning.
+// subscribe creates a subscription that delivers the orders from the beginning, and returns its
+// name. where is appended to its query.
 func (s *subscriber) subscribe(where string) (string, error) {
 	ctx, cancel := inTime()
 	defer cancel()
@@ -99,15 +101,16 @@ func readAll[T any](store *goclient.Store, name string, each func(*goclient.Item
 	})
 }
 
-// workers run until finish.
+// workers is a set of subscription workers that run until finish is called.
 type workers struct {
 	running sync.WaitGroup
 	stop    context.CancelCauseFunc
-	ended   <-chan struct{} // closed when one has failed
+	ended   <-chan struct{} // closed when a worker has failed
 	cause   func() error
 }
 
-// startWorkers starts a worker for each name and returns when all are connected. Where a name comes twice, they are concurrent ones.
+// startWorkers starts one worker for each name, and waits until all are connected. If the same name
+// is repeated, the workers use the concurrent strategy.
 func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*workers, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	w := &workers{stop: stop, ended: ctx.Done(), cause: func() error { return context.Cause(ctx) }}
@@ -115,7 +118,7 @@ func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*wor
 	o := goclient.WorkerOptions{
 		MaxDocs:   FeedBatch,
 		OnConnect: func(string) { connected.Add(1) },
-		OnRetry:   stop, // a figure with a lost connection in it would not say what it seems to
+		OnRetry:   stop, // a reconnect would distort the result, so it fails the run
 	}
 	if len(names) > 1 && names[0] == names[1] {
 		o.Strategy = goclient.Concurrent
@@ -134,7 +137,7 @@ func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*wor
 	return w, nil
 }
 
-// await waits until a count has reached want.
+// await waits until count has reached want.
 func (w *workers) await(count *atomic.Uint64, want uint64) error {
 	tick, late := time.NewTicker(pollTime), time.After(answerTime)
 	defer tick.Stop()
@@ -150,7 +153,8 @@ func (w *workers) await(count *atomic.Uint64, want uint64) error {
 	return nil
 }
 
-// finish ends the workers; unless something has failed, after they got as many orders as they should, and no more.
+// finish stops the workers. If err is nil, it first waits until they have received want orders, and
+// returns an error if they received more.
 func (w *workers) finish(failed error, got *atomic.Uint64, want uint64) error {
 	if failed == nil {
 		failed = w.await(got, want)

@@ -10,26 +10,31 @@ import (
 	"time"
 )
 
-// Names of the workloads of subscriptions, beside ReadRaw, ReadDecoded and those of many subscriptions.
+// Names of the subscription workloads. See also ReadRaw, ReadDecoded and subscriptions_many.go.
 const (
-	CommitMedian = "commit/p50" // milliseconds from the response to a put until the worker's handler has the order; 0 if it had it before
+	// milliseconds from the response to a put until the worker's handler gets the order; 0 if it
+	// gets it earlier
+	CommitMedian = "commit/p50"
 	CommitP99    = "commit/p99"
-	WriteMedian  = "write/p50" // the same from before the put is sent
+	WriteMedian  = "write/p50" // the same, measured from before the put is sent
 	WriteP99     = "write/p99"
 
-	Workers1 = "workers/1" // orders per second of one worker whose handler waits 5 ms for each
-	Workers4 = "workers/4" // of four concurrent ones
+	Workers1 = "workers/1" // orders per second of one worker whose handler takes 5 ms per order
+	Workers4 = "workers/4" // the same with four concurrent workers
 
-	Backlog       = "backlog"        // orders per second of one worker that catches up with a million; backlog/01 to backlog/10 are its tenths
-	BacklogSteady = "backlog/steady" // the slowest tenth, divided by the median one
+	// orders per second of one worker that catches up with a million orders; backlog/01 to
+	// backlog/10 are the rates of its tenths
+	Backlog       = "backlog"
+	BacklogSteady = "backlog/steady" // rate of the slowest tenth, divided by the median rate
 )
 
 const (
-	handlerWait    = 5 * time.Millisecond
-	latencyPutRate = 200 // per second: far below what one client can do, so that most puts find the worker waiting
+	handlerWait = 5 * time.Millisecond
+	// per second; far below one client's capacity, so that the worker is idle when most puts arrive
+	latencyPutRate = 200
 )
 
-// subscriptionPart is some workloads that share a server of their own.
+// subscriptionPart is a group of workloads that run on their own server.
 type subscriptionPart struct {
 	names []string
 	run   func(*subscriber) error
@@ -53,7 +58,8 @@ func subscriptionWorkloads() (names []string) {
 	return names
 }
 
-// RunSubscriptions measures subscriptions on one node of s.Bin, with workers of the Go client.
+// RunSubscriptions measures subscriptions on a single node of s.Bin, using workers of the Go
+// client.
 func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
@@ -81,7 +87,8 @@ func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 	return all.list, nil
 }
 
-// latency has one client put orders at a steady rate while one worker waits for them.
+// latency measures the delivery latency while one client puts orders at a fixed rate and one worker
+// waits for them.
 func (s *subscriber) latency() error {
 	warm := uint64(s.config.warmUp().Seconds() * latencyPutRate)
 	count := warm + uint64(max(1, 2*s.config.span().Seconds()*latencyPutRate))
@@ -129,7 +136,7 @@ func (s *subscriber) addDelays(median, p99 string, from, until []time.Time) {
 	s.all.add(p99, "ms", milliseconds(delays.percentile(99)))
 }
 
-// competing gives the same orders to one slow worker, and to four.
+// concurrentWorkers delivers the same orders first to one slow worker, and then to four.
 func (s *subscriber) competing() error {
 	count := max(10, uint64(s.config.span()/handlerWait)*3/2)
 	if err := s.Load(count); err != nil {
@@ -156,7 +163,8 @@ func (s *subscriber) competing() error {
 	return nil
 }
 
-// drain starts a worker for each name, and returns how many orders per second they handle until they have had count.
+// drain starts one worker for each name, waits until they have handled count orders in total, and
+// returns the rate in orders per second.
 func (s *subscriber) drain(names []string, count uint64, handle func([]rawOrder)) (float64, error) {
 	var got atomic.Uint64
 	var took atomic.Int64
@@ -172,7 +180,7 @@ func (s *subscriber) drain(names []string, count uint64, handle func([]rawOrder)
 	return float64(count) / time.Duration(took.Load()).Seconds(), err
 }
 
-// backlog shows whether the last of many orders costs more than the first.
+// backlog measures whether delivery slows down in the course of a large backlog.
 func (s *subscriber) backlog() error {
 	count := s.config.bulkCount()
 	if err := s.Load(count); err != nil {
@@ -192,7 +200,7 @@ func (s *subscriber) backlog() error {
 	return nil
 }
 
-// inTime returns a context for what has to end within answerTime.
+// newTimeoutContext returns a context that expires after requestTimeout.
 func inTime() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), answerTime)
 }

@@ -6,20 +6,24 @@ import (
 	"time"
 )
 
-// Names of the workloads with many subscriptions on one collection. Each has a server of its own, and so has what it is compared with.
+// Names of the workloads with many subscriptions on one collection. Each configuration, including
+// the baseline, runs on its own server.
 const (
-	PutWithout     = "put/0"           // new orders per second by 32 clients, without subscriptions
-	PutMany        = "put/200"         // with 200 subscriptions that have no workers
-	PutManyWorkers = "put/200-workers" // with a worker on each; all look at each order, and two match it
-	BehindMany     = "behind/200"      // milliseconds from the last of these puts until the workers have all their orders
+	PutWithout = "put/0"   // new orders per second by 32 clients, without subscriptions
+	PutMany    = "put/200" // the same with 200 subscriptions that have no workers
+	// the same with one worker per subscription; every subscription filters each order, and two
+	// match it
+	PutManyWorkers = "put/200-workers"
+	// milliseconds from the last of these puts until the workers have received all their orders
+	BehindMany = "behind/200"
 
-	MemoryWithout     = "memory/0" // megabytes of the server before the puts
+	MemoryWithout     = "memory/0" // server memory in megabytes before the puts
 	MemoryMany        = "memory/200"
 	MemoryManyWorkers = "memory/200-workers"
-	MemoryWithoutBusy = "memory/0-busy" // at the end of the puts
+	MemoryWithoutBusy = "memory/0-busy" // server memory in megabytes at the end of the puts
 	MemoryManyBusy    = "memory/200-busy"
 
-	FanOut = "fan-out/200" // orders per second that 200 workers get together, when each of them gets every order
+	FanOut = "fan-out/200" // total orders per second of 200 workers that each receive every order
 )
 
 const (
@@ -94,7 +98,7 @@ func (s *subscriber) subscribeMany(where func(i int) string) (names []string, er
 	return names, nil
 }
 
-// puts records the rate of puts as name, and returns how many orders there are then.
+// puts records the rate of puts under name, and returns the number of orders stored.
 func (s *subscriber) puts(name string) (uint64, error) {
 	conns := make([]Conn, manyClients)
 	for i := range conns {

@@ -10,32 +10,34 @@ import (
 	"time"
 )
 
-// TextDatabase finds texts by their words. Texts are known by their number.
+// TextDatabase is a full-text search engine under measurement. Texts are identified by number.
 type TextDatabase interface {
-	// Store keeps the first count texts where Index finds them.
+	// Store makes the first count texts available to Index.
 	Store(count uint64) error
-	// Index makes all of them findable by their words, with positions, and returns when they are.
+	// Index builds a full-text index with positions over all stored texts, and waits until it is
+	// complete.
 	Index() error
-	// Search asks for the ten texts that fit best to some words, not all of which they must have.
+	// Search queries the ten best matches for words. A match need not contain all of the words.
 	Search(words string) error
 	Close() error
 }
 
-// Names of the workloads on texts, in the order in which a round runs them.
+// Names of the full-text workloads, in the order in which a round runs them.
 const (
-	TextIndex  = "text/index"  // texts a second that go into a full-text index
-	TextSearch = "text/search" // questions a second for the ten best texts, by one client
+	TextIndex  = "text/index"  // texts indexed per second
+	TextSearch = "text/search" // top-ten queries per second, by one client
 )
 
 func textWorkloads() []string { return []string{TextIndex, TextSearch} }
 
 const (
-	vocabulary = 30_000 // different words
-	textWords  = 100    // words of a text
-	askedWords = 2      // words of a question
+	vocabulary = 30_000 // number of distinct words
+	textWords  = 100    // words per text
+	askedWords = 2      // words per query
 )
 
-// Texts makes texts whose words are as unlike in how often they come as those of a language: the same for a number, always.
+// Texts generates texts whose word frequencies follow a Zipf distribution, as in natural language.
+// The same number always gives the same text.
 type Texts struct{ words []string }
 
 func newTexts() *Texts {
@@ -51,7 +53,7 @@ func newTexts() *Texts {
 	return t
 }
 
-// Text returns text i: words of small letters, with blanks between.
+// Text returns text i, which consists of lowercase words separated by spaces.
 func (t *Texts) Text(i uint64) string { return strings.Join(t.pick(i, textWords), " ") }
 
 func (t *Texts) pick(i uint64, count int) []string {
@@ -63,7 +65,8 @@ func (t *Texts) pick(i uint64, count int) []string {
 	return words
 }
 
-// RunText measures the database that open makes, with its files in a new folder, and returns a Result for each workload.
+// RunText measures full-text search, and returns a Result for each workload. For each round, it
+// calls open to create a database in a new directory.
 func RunText(c *Config, subject string, open func(dir string, texts *Texts) (TextDatabase, error)) ([]Result, error) {
 	dir, err := c.begin(textWorkloads())
 	if err != nil {
@@ -111,7 +114,7 @@ func textRound(c *Config, all *results, db TextDatabase, texts *Texts) error {
 	}
 	question := uint64(0)
 	rate, err := measure(c, 1, func(int) (func() error, int) {
-		return func() error { // each question is how a text begins, so that there is an answer
+		return func() error { // each query is the first words of a text, so it always has a match
 			question++
 			return db.Search(strings.Join(texts.pick(question%count, askedWords), " "))
 		}, 1
@@ -123,7 +126,7 @@ func textRound(c *Config, all *results, db TextDatabase, texts *Texts) error {
 	return nil
 }
 
-// RunHTTPText measures a server that speaks the protocol of rookery.
+// RunHTTPText calls RunText for a server that speaks Rookery's protocol.
 func RunHTTPText(c *Config, subject string, s Server) ([]Result, error) {
 	if err := s.validate(); err != nil {
 		return nil, err
@@ -143,14 +146,14 @@ func RunHTTPText(c *Config, subject string, s Server) ([]Result, error) {
 	})
 }
 
-// httpTexts are texts in documents of a server.
+// httpTexts is a TextDatabase that stores its texts as documents on a server.
 type httpTexts struct {
 	Database
-	conn *httpConn // of the one client
+	conn *httpConn // connection of the single search client
 }
 
 func (d *httpTexts) Store(count uint64) error {
-	c, err := d.Connect() // a bulk insert ends its connection
+	c, err := d.Connect() // a bulk insert closes its connection, so it gets a new one
 	if err != nil {
 		return err
 	}

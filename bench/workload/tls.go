@@ -10,10 +10,13 @@ import (
 	"sync/atomic"
 )
 
-// Names of the workloads on a secured server. Those of requests come with "/plain", "/tls" and "/ratio" behind them.
+// Names of the TLS handshake workloads. RunTLS also reports get/32 and put/32, with the suffixes
+// "/plain", "/tls" and "/ratio".
 const (
-	HandshakeFull    = "handshake/full"    // new connections per second, each with a request, by 32 clients with the RSA certificates that the server issues
-	HandshakeResumed = "handshake/resumed" // the same for clients that resume their TLS session
+	// new connections per second, each with one request, by 32 clients with the RSA certificates
+	// that the server issues
+	HandshakeFull    = "handshake/full"
+	HandshakeResumed = "handshake/resumed" // the same, with TLS session resumption
 )
 
 const (
@@ -21,7 +24,7 @@ const (
 	tlsOrders  = 100_000
 )
 
-// RunTLS measures one server through its https and its http port in turn.
+// RunTLS measures one server, alternating between its https port and its http port.
 func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
@@ -53,7 +56,7 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 	for n := 0; n < c.Rounds && err == nil; n++ {
 		err = cmp.Or(r.compare(HTTPGet32, n, r.get), r.handshakes(HandshakeFull, nil), r.handshakes(HandshakeResumed, tls.NewLRUClientSessionCache(1)))
 	}
-	for n := 0; n < c.Rounds && err == nil; n++ { // last, so that no read pays for them
+	for n := 0; n < c.Rounds && err == nil; n++ { // puts run last, so that they do not slow down the reads
 		err = r.compare(HTTPPut32, n, r.put)
 	}
 	return r.all.list, err
@@ -62,8 +65,8 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 type tlsRound struct {
 	config *Config
 	all    results
-	db     *httpDatabase // by the http port
-	host   string        // of the https port
+	db     *httpDatabase // accessed through the http port
+	host   string        // host:port of the https port
 	tls    *tls.Config
 	next   atomic.Uint64
 }
@@ -81,7 +84,7 @@ func (r *tlsRound) get(c Conn) error { return c.Get(mix(r.next.Add(1)) % tlsOrde
 
 func (r *tlsRound) put(c Conn) error { return c.Put(tlsOrders + r.next.Add(1)) }
 
-// connect leaves the handshake to the first request.
+// connect returns a TLS connection whose handshake happens with the first request.
 func (r *tlsRound) connect(settings *tls.Config) (Conn, error) {
 	c, err := dial(r.host)
 	if err != nil {
@@ -91,7 +94,7 @@ func (r *tlsRound) connect(settings *tls.Config) (Conn, error) {
 	return &httpConn{client: c, db: r.db}, nil
 }
 
-// compare measures both ports. Which one comes first changes with the round.
+// compare measures a workload on both ports. Their order alternates from round to round.
 func (r *tlsRound) compare(name string, round int, step func(Conn) error) (err error) {
 	if !r.config.wants(name) {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// check measures how fast the engine proves what it holds, if it can.
+// check measures how fast the engine verifies its contents, if it is a Checker.
 func (r *round) check() error {
 	e, ok := r.engine.(Checker)
 	if !ok || !r.config.wants(Check) {
@@ -21,7 +21,7 @@ func (r *round) check() error {
 	return nil
 }
 
-// recovery measures how fast the engine takes over a journal, if it can say.
+// recovery measures how fast the engine replays its journal, if it is a Recoverer.
 func (r *round) recovery() error {
 	e, ok := r.engine.(Recoverer)
 	if !ok {

@@ -20,7 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// memoryEngine is the simplest engine there is, durable only as far as its name goes.
+// memoryEngine is a minimal in-memory Engine. It is not durable.
 type memoryEngine struct {
 	mu      sync.RWMutex // guards the fields below
 	rows    map[string][]byte
@@ -82,10 +82,11 @@ func TestAppendKey_GivesEachDocumentItsOwnKey(t *testing.T) {
 	}
 }
 
-// aheadEngine is a memoryEngine that commits ahead, a few rows at a time; which lets puts come while a commit waits.
+// pipelinedEngine is a memoryEngine with pipelined commits. It takes a few rows at a time, so that
+// puts can arrive while a commit waits.
 type aheadEngine struct {
 	*memoryEngine
-	before *atomic.Bool // whether the last commit is durable
+	before *atomic.Bool // whether the previous commit is durable
 }
 
 func (e *aheadEngine) CommitAhead(puts Puts) (func() error, error) {
@@ -146,7 +147,7 @@ func TestJoiner_TellsAllWritersOfAGroupWhatFailed(t *testing.T) {
 	}
 }
 
-// join runs so many writers at once, whose puts are joined.
+// runWriters runs the given number of concurrent writers on one groupCommitter.
 func join(t *testing.T, e Engine, writers int, write func(w int, commit func([]Row) error)) {
 	t.Helper()
 	j := newJoiner(e)
@@ -162,7 +163,7 @@ func join(t *testing.T, e Engine, writers int, write func(w int, commit func([]R
 	running.Wait()
 }
 
-// sayingEngine is a memoryEngine that can say what it costs to open, check and recover.
+// fullEngine is a memoryEngine that also implements ReadOpener, Checker and Recoverer.
 type sayingEngine struct{ memoryEngine }
 
 func (e *sayingEngine) OpenRead() error { return nil }
@@ -173,7 +174,8 @@ func (e *sayingEngine) Recover(_ string, fill func(func([]Row) error) error) (in
 	return 1 << 20, time.Second, fill(e.Commit)
 }
 
-// runShort runs the wanted workloads, all when none is named, and returns their names.
+// runShort runs the wanted workloads, or all if none is given, and returns the names of the
+// results.
 func runShort(t *testing.T, e Engine, wanted ...string) []string {
 	t.Helper()
 	if testing.Short() {
@@ -209,7 +211,8 @@ func TestRunEngine_MeasuresWhatWasAskedFor(t *testing.T) {
 	f(BulkInOrder)
 }
 
-// Every workload runs on an engine that can say everything; one that cannot leaves some out.
+// Every workload runs on an engine that implements the optional interfaces. Other engines skip some
+// workloads.
 func TestRunEngine_MeasuresEverything(t *testing.T) {
 	want := engineWorkloads()
 	if _, ok := anonymousBytes(); !ok {
@@ -313,10 +316,11 @@ func TestFigure(t *testing.T) {
 	f(123456, "123,456")
 }
 
-// echo answers as the test asks, and keeps what it was sent.
+// newRecordingServer starts a server with handler. It returns a client for the server, and the list
+// in which the server records its requests.
 func echo(t *testing.T, answer http.HandlerFunc) (*client, *[]string) {
 	t.Helper()
-	var seen []string // written by the one connection's goroutine; the client has its answer before a test reads it
+	var seen []string // written by the only connection's goroutine, before the response that the test waits for
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		seen = append(seen, r.Method+" "+r.RequestURI+" "+string(body))

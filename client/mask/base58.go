@@ -5,16 +5,18 @@ import (
 	"strings"
 )
 
-// base58 is the alphabet of Bitcoin's Base58: letters and digits that are not mistaken for each other (no 0, O, I, l).
+// base58 is Bitcoin's Base58 alphabet: letters and digits without the easily confused 0, O, I and
+// l.
 const base58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
-// width is how many characters n bytes take. All texts of n bytes have it, leading zeros included, so that the length tells
-// n and nothing else. No two n share a width, as a byte takes 1.37 characters.
+// width returns the number of characters that encode n bytes. Every encoding of n bytes is padded
+// to this width with leading zeros, so its length reveals n and nothing else. Different n have
+// different widths, because a byte takes 1.37 characters.
 func width(n int) int { return int(math.Ceil(float64(n) * 8 / math.Log2(58))) }
 
-// encodeBase58 writes data as one number in base 58, with leading zeros up to its width.
+// encodeBase58 encodes data as one base 58 number, padded to its width with leading zeros.
 func encodeBase58(data []byte) string {
-	digits := make([]byte, width(len(data))) // the last digit is the least
+	digits := make([]byte, width(len(data))) // most significant digit first
 	for _, b := range data {
 		carry := int(b)
 		for i := len(digits) - 1; i >= 0; i-- {
@@ -29,7 +31,8 @@ func encodeBase58(data []byte) string {
 	return string(digits)
 }
 
-// decodeBase58 undoes encodeBase58. Of each text of bytes there is one form only: others are refused.
+// decodeBase58 is the inverse of encodeBase58. Each byte string has exactly one encoding; any other
+// text is rejected.
 func decodeBase58(text string) ([]byte, bool) {
 	n := int(float64(len(text)) * math.Log2(58) / 8)
 	if n > maskedBytesMax || width(n) != len(text) {
@@ -47,7 +50,7 @@ func decodeBase58(text string) ([]byte, bool) {
 			carry >>= 8
 		}
 		if carry > 0 {
-			return nil, false // a number that n bytes do not hold
+			return nil, false // the number does not fit in n bytes
 		}
 	}
 	return data, true

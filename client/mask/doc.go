@@ -1,10 +1,14 @@
-// Package mask turns ids into texts for the outside, and back.
+// Package mask converts document IDs to opaque strings that are safe to expose publicly, and back.
 //
-// Start at Ring. An id such as orders/830-A tells what it is, how many there are, and lets whoever sees one try the next. What
-// Ring.Mask makes of it tells nothing: the same letters for all kinds of ids, no order, and a text that somebody made up or
-// changed is refused. The same id gives the same text under the same key, so that it can stand in a URL that is kept.
+// An ID such as "orders/830-A" reveals the kind of document and roughly how many exist, and makes
+// neighboring IDs easy to guess. [Ring.Mask] hides all of that: masked IDs of all kinds look alike
+// and have no order, and [Ring.Unmask] rejects strings that were forged or modified. With the same
+// key, an ID always masks to the same string, so masked IDs can be used in permanent URLs.
 //
-// The id is padded, encrypted with AES-SIV (siv.go, RFC 5297), which is deterministic and authenticated, and written in
-// Base58 (base58.go). docs/format/masked-id.md has the bytes. What is not hidden: which of two texts stand for the same id, and the length
-// of an id in steps of 16 bytes. The package needs the standard library only, and no server.
+// Masking does not hide whether two strings represent the same ID, or the length of the ID in steps
+// of 16 bytes.
+//
+// The ID is padded, encrypted with AES-SIV (RFC 5297), which is deterministic and authenticated,
+// and encoded in Base58. The format is specified in docs/format/masked-id.md. The package depends
+// only on the standard library, and does not need a server.
 package mask

@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/client/mask"
 )
 
-// Ids are masked where pages are made and unmasked where requests come in; inside they stay readable.
+// Mask IDs when rendering a page, and unmask them when handling a request. Inside the application,
+// IDs stay readable.
 func Example() {
 	ring, err := mask.NewRing(mask.Key{Version: 1, Secret: mask.NewSecret()})
 	if err != nil {

@@ -1,20 +1,21 @@
 package mask
 
-// A masked id is, before it is written in Base58:
+// Before Base58 encoding, a masked ID has this layout:
 //
-//	offset  bytes  what
-//	0       16     synthetic IV, which is the tag too
-//	16      16·n   the id, the byte 0x80, zeros up to a multiple of 16; encrypted
+//	offset  bytes  content
+//	0       16     synthetic IV, which is also the authentication tag
+//	16      16·n   encrypted: the ID, the byte 0x80, and zeros up to a multiple of 16
 //
-// The version of the key is not in it; it is authenticated beside the id as 4 bytes, big endian.
+// The key version is not stored. It is authenticated as associated data, in 4 bytes, big endian.
 const (
 	tagOff    = 0
 	idOff     = 16
-	padTo     = 16   // ids of up to 15 bytes, which most are, look alike
-	padBegins = 0x80 // ISO/IEC 7816-4: the end of the text is the last of these
+	padTo     = 16   // most IDs have at most 15 bytes, and so mask to the same length
+	padBegins = 0x80 // the last such byte marks the end of the ID (ISO/IEC 7816-4)
 
-	// idBytesMax is the longest id that servers take.
+	// idBytesMax is the length of the longest ID that the server accepts.
 	idBytesMax = 512
-	// maskedBytesMax is what the longest id gives; what is longer is refused unread.
+	// maskedBytesMax is the size of the longest masked ID. Longer input is rejected without being
+	// decoded.
 	maskedBytesMax = idOff + (idBytesMax/padTo+1)*padTo
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestFormat_PageShowsTheBytes holds docs/format/masked-id.md to the code.
+// TestFormat_MatchesDocumentation checks docs/format/masked-id.md against the code.
 func TestFormat_PageShowsTheBytes(t *testing.T) {
 	page, err := os.ReadFile("../../docs/format/masked-id.md")
 	if err != nil {

@@ -8,29 +8,32 @@ import (
 	"fmt"
 )
 
-// SecretBytes is the length of a key's secret: two keys for AES-256, as RFC 5297 wants them.
+// SecretBytes is the length of [Key.Secret]. RFC 5297 requires two AES-256 keys.
 const SecretBytes = 64
 
-// keysMax bounds a ring. Each key more is one more decryption for a text that is refused.
+// keysMax limits the number of keys in a ring. Each key adds one decryption to the cost of
+// rejecting an invalid string.
 const keysMax = 64
 
-// Key is a secret with a version, by which programs tell keys apart. Versions only grow.
+// A Key is a secret with a version number that identifies it. A newer key must have a higher
+// version.
 type Key struct {
 	Version uint32
-	Secret  []byte // SecretBytes random bytes; keep them as a password
+	Secret  []byte // SecretBytes random bytes; protect them like a password
 }
 
-// NewSecret makes the secret of a key.
+// NewSecret returns a new random secret for a [Key].
 func NewSecret() []byte {
 	secret := make([]byte, SecretBytes)
-	_, _ = rand.Read(secret) // it never fails: see its documentation
+	_, _ = rand.Read(secret) // documented never to fail
 	return secret
 }
 
-// ErrInvalid is what Unmask gives for a text that no key of the ring has made. Why is not told: it would help to guess.
+// ErrInvalid is returned by [Ring.Unmask] for a string that was not produced with any key of the
+// ring. It deliberately gives no details, which could help an attacker.
 var ErrInvalid = errors.New("this is no masked id")
 
-// KeyError tells of a key that a ring cannot take.
+// A KeyError reports that the keys passed to [NewRing] are invalid.
 type KeyError struct {
 	Version uint32
 	Want    string
@@ -38,17 +41,19 @@ type KeyError struct {
 
 func (e *KeyError) Error() string { return fmt.Sprintf("key %d: %s", e.Version, e.Want) }
 
-// IDError tells of an id that cannot be masked.
+// An IDError reports that an ID cannot be masked because it is empty or too long.
 type IDError struct{ Bytes int }
 
 func (e *IDError) Error() string {
 	return fmt.Sprintf("an id of %d bytes: masked ids have 1 to %d", e.Bytes, idBytesMax)
 }
 
-// Ring masks with its newest key and unmasks with all of them, so that a key can be replaced while texts of the old one are
-// still about. It is immutable and safe for concurrent use.
+// A Ring is a set of keys. It masks with its newest key and unmasks with any of them, so a key can
+// be rotated while strings made with the old key are still in use.
+//
+// A Ring is immutable and safe for concurrent use by multiple goroutines.
 type Ring struct {
-	keys []ringKey // the newest first
+	keys []ringKey // the newest key is first
 }
 
 type ringKey struct {
@@ -56,7 +61,8 @@ type ringKey struct {
 	cipher  *siv
 }
 
-// NewRing makes a ring of 1 to 64 keys in any order. The key with the highest version masks. An error is a *KeyError.
+// NewRing returns a Ring with 1 to 64 keys, given in any order. The key with the highest version is
+// used for masking. Any error is a [*KeyError].
 func NewRing(keys ...Key) (*Ring, error) {
 	if len(keys) == 0 || len(keys) > keysMax {
 		return nil, &KeyError{Want: fmt.Sprintf("a ring has 1 to %d keys, not %d", keysMax, len(keys))}
@@ -88,8 +94,13 @@ func NewRing(keys ...Key) (*Ring, error) {
 	return r, nil
 }
 
-// Mask makes the text of an id. It consists of letters and digits of Base58 and needs no escaping anywhere. An id of n bytes
-// becomes ceil((16+16*ceil((n+1)/16))*8/log2(58)) characters: 44 up to 15 bytes, 66 up to 31. An error is an *IDError.
+// Mask returns the masked form of id. The result contains only Base58 letters and digits, so it
+// never needs escaping. Any error is an [*IDError].
+//
+// The result has 44 characters for an ID of up to 15 bytes, and 66 for up to 31 bytes. In general,
+// for an ID of n bytes, its length is
+//
+//	ceil((16 + 16*ceil((n+1)/16)) * 8 / log2(58))
 func (r *Ring) Mask(id string) (string, error) {
 	if len(id) == 0 || len(id) > idBytesMax {
 		return "", &IDError{len(id)}
@@ -98,8 +109,9 @@ func (r *Ring) Mask(id string) (string, error) {
 	return encodeBase58(k.cipher.seal(pad(id), k.associated())), nil
 }
 
-// Unmask gives the id of a text, and the version of the key that made it: when that is not the newest, the text should be made
-// anew. An error is ErrInvalid.
+// Unmask returns the ID that text represents, and the version of the key that masked it. If that is
+// not the newest version, the caller should mask the ID again and use the new string. The only
+// possible error is [ErrInvalid].
 func (r *Ring) Unmask(text string) (id string, version uint32, err error) {
 	sealed, ok := decodeBase58(text)
 	if !ok || len(sealed) < idOff+padTo || (len(sealed)-idOff)%padTo != 0 {
@@ -119,7 +131,7 @@ func (r *Ring) Unmask(text string) (id string, version uint32, err error) {
 	return "", 0, ErrInvalid
 }
 
-// associated is what is authenticated beside the id.
+// associated returns the associated data that is authenticated with the ID: the key version.
 func (k ringKey) associated() []byte { return binary.BigEndian.AppendUint32(nil, k.version) }
 
 func pad(id string) []byte {
@@ -129,7 +141,8 @@ func pad(id string) []byte {
 	return padded
 }
 
-// unpad undoes pad. Only a key's owner can make what it refuses.
+// unpad is the inverse of pad. It runs on authenticated data, so only a holder of the key can
+// produce invalid padding.
 func unpad(padded []byte) (string, bool) {
 	end := bytes.LastIndexByte(padded, padBegins)
 	if end <= 0 || end > idBytesMax || len(padded)-end > padTo || len(bytes.Trim(padded[end+1:], "\x00")) > 0 {

@@ -16,7 +16,7 @@ import (
 
 const alphabet = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
-// key makes a key that is the same in each run.
+// key returns a deterministic key for the given version.
 func key(version uint32) mask.Key {
 	secret := make([]byte, mask.SecretBytes)
 	chance := rand.NewChaCha8([32]byte{byte(version), byte(version >> 8)})
@@ -94,8 +94,9 @@ func TestUnmask_RefusesEveryChangedCharacter(t *testing.T) {
 	}
 }
 
-// Of 20,000 ids in their order, about as many masked neighbours ascend as descend, the first character tells nothing of the
-// position, and texts of neighbours share no more characters than chance has it.
+// For 20,000 consecutive IDs, the masked strings ascend about as often as they descend, the first
+// character is independent of the position in the sequence, and neighbors share no more characters
+// than random strings would.
 func TestMask_ShowsNoOrder(t *testing.T) {
 	const n = 20_000
 	r := ring(t, 1)
@@ -117,7 +118,9 @@ func TestMask_ShowsNoOrder(t *testing.T) {
 		halves[text[0]] = h
 		last = text
 	}
-	// Ascents of a random order: mean n/2, variance n/12. Shared characters: mean 1/58 each. Six deviations are allowed; the key is fixed.
+	// In a random order, the number of ascents has mean n/2 and variance n/12, and each character
+	// matches with probability 1/58. The test allows six standard deviations, and is deterministic
+	// because the key is fixed.
 	if d := math.Abs(float64(ascents) - n/2); d > 6*math.Sqrt(n/12.0) {
 		t.Errorf("%d of %d neighbours ascend", ascents, n)
 	}
@@ -132,7 +135,8 @@ func TestMask_ShowsNoOrder(t *testing.T) {
 	}
 }
 
-// Ids of several collections look alike: as long, and without a beginning that tells the kind.
+// Masked IDs of different collections have the same length, and no prefix that reveals the
+// collection.
 func TestMask_KindsLookAlike(t *testing.T) {
 	r := ring(t, 1)
 	for _, kind := range []string{"users/%d-A", "companies/%d-A", "o/%d", "Carts/%d-BC"} {
@@ -164,7 +168,7 @@ func TestRing_OldKeysUnmaskOnly(t *testing.T) {
 	if _, _, err := next.Unmask(text); !errors.Is(err, mask.ErrInvalid) {
 		t.Errorf("a key that is gone still unmasks: %v", err)
 	}
-	// the version is authenticated: the same secret under another one is another key
+	// The version is authenticated, so the same secret with another version is a different key.
 	moved := key(1)
 	moved.Version = 3
 	r, err := mask.NewRing(moved)
@@ -194,7 +198,7 @@ func TestRing_RefusesBadKeysAndIDs(t *testing.T) {
 	}
 }
 
-// What is taken is the one text that Mask makes.
+// Unmask accepts only the exact string that Mask produces for an ID.
 func FuzzUnmask(f *testing.F) {
 	r := ring(f, 1, 2)
 	f.Add(masked(f, r, "users/1-A"))

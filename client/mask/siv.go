@@ -6,13 +6,15 @@ import (
 	"crypto/subtle"
 )
 
-// siv is AES-SIV, deterministic authenticated encryption, after RFC 5297.
+// siv implements AES-SIV, the deterministic authenticated encryption mode of RFC 5297. Section
+// numbers in this file refer to that RFC.
 type siv struct {
 	mac     *cmac
 	encrypt cipher.Block
 }
 
-// newSIV takes 32, 48 or 64 bytes: half for authentication, half for encryption (section 2.2).
+// newSIV takes a key of 32, 48 or 64 bytes. The first half is used for authentication, and the
+// second for encryption (section 2.2).
 func newSIV(key []byte) (*siv, error) {
 	half := len(key) / 2
 	auth, err := aes.NewCipher(key[:half])
@@ -26,7 +28,8 @@ func newSIV(key []byte) (*siv, error) {
 	return &siv{mac: newCMAC(auth), encrypt: encrypt}, nil
 }
 
-// seal returns the synthetic IV and the encrypted plaintext (section 2.6). associated is authenticated, each part for itself.
+// seal returns the synthetic IV followed by the ciphertext (section 2.6). Each element of
+// associated is authenticated as a separate string.
 func (s *siv) seal(plaintext []byte, associated ...[]byte) []byte {
 	iv := s.s2v(plaintext, associated)
 	sealed := make([]byte, idOff+len(plaintext))
@@ -35,7 +38,8 @@ func (s *siv) seal(plaintext []byte, associated ...[]byte) []byte {
 	return sealed
 }
 
-// open undoes seal (section 2.7). ok is false when key, associated or a bit of sealed is another. sealed has 16 bytes at least.
+// open decrypts and verifies the output of seal (section 2.7). ok is false if the key, the
+// associated data or any bit of sealed differs. sealed must have at least 16 bytes.
 func (s *siv) open(sealed []byte, associated ...[]byte) (plaintext []byte, ok bool) {
 	iv := [aes.BlockSize]byte(sealed[tagOff:idOff])
 	plaintext = make([]byte, len(sealed)-idOff)
@@ -44,14 +48,14 @@ func (s *siv) open(sealed []byte, associated ...[]byte) (plaintext []byte, ok bo
 	return plaintext, subtle.ConstantTimeCompare(iv[:], want[:]) == 1
 }
 
-// crypt is counter mode from the IV with two bits cleared (section 2.5).
+// crypt applies AES-CTR. The counter starts at the IV with two bits cleared (section 2.5).
 func (s *siv) crypt(dst, src []byte, iv [aes.BlockSize]byte) {
 	iv[8] &= 0x7f
 	iv[12] &= 0x7f
 	cipher.NewCTR(s.encrypt, iv[:]).XORKeyStream(dst, src)
 }
 
-// s2v is the pseudorandom function over several strings (section 2.4).
+// s2v is the pseudorandom function over a vector of strings (section 2.4).
 func (s *siv) s2v(plaintext []byte, associated [][]byte) [aes.BlockSize]byte {
 	d := s.mac.sum(make([]byte, aes.BlockSize))
 	for _, a := range associated {
@@ -73,10 +77,10 @@ func (s *siv) s2v(plaintext []byte, associated [][]byte) [aes.BlockSize]byte {
 	return s.mac.sum(t)
 }
 
-// cmac is AES-CMAC after RFC 4493.
+// cmac implements AES-CMAC (RFC 4493).
 type cmac struct {
 	block  cipher.Block
-	k1, k2 [aes.BlockSize]byte // for a last block that is full, or padded
+	k1, k2 [aes.BlockSize]byte // subkeys for a full and for a padded last block
 }
 
 func newCMAC(block cipher.Block) *cmac {
@@ -106,7 +110,8 @@ func (m *cmac) sum(message []byte) [aes.BlockSize]byte {
 	return x
 }
 
-// double multiplies by x in GF(2^128), in the same time for all values (RFC 4493, section 2.3; RFC 5297, section 2.3).
+// double multiplies b by x in GF(2^128), in constant time (RFC 4493, section 2.3; RFC 5297, section
+// 2.3).
 func double(b [aes.BlockSize]byte) [aes.BlockSize]byte {
 	var out [aes.BlockSize]byte
 	carry := byte(0)

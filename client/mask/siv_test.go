@@ -16,7 +16,7 @@ func unhex(tb testing.TB, text string) []byte {
 	return b
 }
 
-// The examples of RFC 5297, appendix A.
+// The test vectors are from RFC 5297, appendix A.
 func TestSIV_VectorsOfRFC5297(t *testing.T) {
 	f := func(key, plaintext, want string, associated ...string) {
 		t.Helper()
@@ -42,7 +42,7 @@ func TestSIV_VectorsOfRFC5297(t *testing.T) {
 		"11223344 55667788 99aabbcc ddee",
 		"85632d07 c6e8f37f 950acd32 0a2ecc93 40c02b96 90c4dc04 daef7f6a fe5c",
 		"10111213 14151617 18191a1b 1c1d1e1f 20212223 24252627")
-	// A.2: with a nonce, which is one more part
+	// A.2: with a nonce, which is the last associated string
 	f("7f7e7d7c 7b7a7978 77767574 73727170 40414243 44454647 48494a4b 4c4d4e4f",
 		"74686973 20697320 736f6d65 20706c61 696e7465 78742074 6f20656e 63727970 74207573 696e6720 5349562d 414553",
 		"7bdb6e3b 432667eb 06f4d14b ff2fbd0f cb900f2f ddbe4043 26601965 c889bf17 dba77ceb 094fa663 b7a3f748 ba8af829 ea64ad54 4a272e9c 485b62a3 fd5c0d",
@@ -50,7 +50,7 @@ func TestSIV_VectorsOfRFC5297(t *testing.T) {
 		"10203040 50607080 90a0", "09f91102 9d74e35b d84156c5 635688c0")
 }
 
-// Each bit counts, also the two of the IV that counter mode does not see.
+// Every bit is authenticated, including the two bits of the IV that counter mode ignores.
 func TestSIV_RefusesEveryFlippedBit(t *testing.T) {
 	s, err := newSIV(make([]byte, SecretBytes))
 	if err != nil {
@@ -69,7 +69,7 @@ func TestSIV_RefusesEveryFlippedBit(t *testing.T) {
 	}
 }
 
-// The examples of RFC 4493, section 4.
+// The test vectors are from RFC 4493, section 4.
 func TestCMAC_VectorsOfRFC4493(t *testing.T) {
 	s, err := newSIV(append(unhex(t, "2b7e151628aed2a6abf7158809cf4f3c"), make([]byte, 16)...))
 	if err != nil {
@@ -95,7 +95,7 @@ func TestBase58_WidthsTellLengths(t *testing.T) {
 		}
 		seen[width(n)] = true
 		if n > 64 && n%idOff > 0 {
-			continue // no masked id has this length, and the work grows with its square
+			continue // no masked ID has this length, and the cost is quadratic
 		}
 		data := bytes.Repeat([]byte{0xff}, n)
 		text := encodeBase58(data)

@@ -4,8 +4,11 @@ import (
 	"slices"
 )
 
-// Builder is a query. Each method returns a longer one and leaves its receiver as it is. Clauses are written in the order of RQL, whatever that of the calls;
-// a second call adds to its clause, or replaces the number of Limit and Offset.
+// A Builder is an immutable query. Each clause method returns a new Builder and leaves its receiver
+// unchanged.
+//
+// The methods may be called in any order. Calling a method again adds to its clause, except that
+// [Builder.Limit] and [Builder.Offset] replace the previous value.
 type Builder struct {
 	source        fragment
 	groupBy       []Expression
@@ -17,16 +20,17 @@ type Builder struct {
 	limit, offset fragment
 }
 
-// From begins a query of a collection.
+// From returns a query over the named collection.
 func From(collection string) Builder { return Builder{source: quoted(collection)} }
 
-// FromIndex begins a query of an index that you have defined.
+// FromIndex returns a query over the named index.
 func FromIndex(name string) Builder { return Builder{source: join(text("index "), quoted(name))} }
 
-// FromAll begins a query of all documents.
+// FromAll returns a query over all documents.
 func FromAll() Builder { return Builder{source: text("@all_docs")} }
 
-// GroupBy makes one result of all documents that are equal in these fields. The other clauses can then use them, Key, Count and Sum.
+// GroupBy groups the documents that have equal values in the given fields, producing one result for
+// each group. The other clauses can then refer to those fields, and to [Key], [Count] and [Sum].
 func (b Builder) GroupBy(paths ...string) Builder {
 	b.groupBy = slices.Clip(b.groupBy)
 	for _, path := range paths {
@@ -35,49 +39,53 @@ func (b Builder) GroupBy(paths ...string) Builder {
 	return b
 }
 
-// Where keeps the results that meet all conditions.
+// Where restricts the results to those that satisfy all of the conditions.
 func (b Builder) Where(conditions ...Condition) Builder {
 	b.where = slices.Concat(b.where, conditions)
 	return b
 }
 
-// OrderBy sorts by the first order, then by the next.
+// OrderBy sorts the results by the first order, using the later ones to break ties.
 func (b Builder) OrderBy(orders ...Order) Builder {
 	b.orderBy = slices.Concat(b.orderBy, orders)
 	return b
 }
 
-// Select returns these columns instead of documents. Sessions do not track them.
+// Select makes the query return the given columns instead of whole documents. Sessions do not track
+// such results.
 func (b Builder) Select(columns ...Column) Builder {
 	b.columns = slices.Concat(b.columns, columns)
 	return b
 }
 
-// Distinct skips results whose columns have been returned before. It needs Select.
+// Distinct removes results whose columns equal those of an earlier result. It requires
+// [Builder.Select].
 func (b Builder) Distinct() Builder {
 	b.distinct = true
 	return b
 }
 
-// Include adds the documents whose IDs are in these fields to the response, so that the session loads them without a request.
+// Include also fetches the documents whose IDs are in the given fields, so that the session can
+// load them later without a request.
 func (b Builder) Include(paths ...string) Builder {
 	b.include = slices.Concat(b.include, paths)
 	return b
 }
 
-// Limit returns at most n results.
+// Limit makes the query return at most n results.
 func (b Builder) Limit(n int) Builder {
 	b.limit = parameter(n)
 	return b
 }
 
-// Offset skips the first n results.
+// Offset makes the query skip the first n results.
 func (b Builder) Offset(n int) Builder {
 	b.offset = parameter(n)
 	return b
 }
 
-// Build returns the text of the query and the values of its parameters, which are named p0, p1 and so on. The error is a *client.UsageError.
+// Build returns the text of the query and the values of its parameters, which are named p0, p1 and
+// so on. Any error is a [*client.UsageError].
 func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 	w := &writer{parameters: map[string]any{}}
 	w.write(join(text("from "), b.source))
@@ -112,7 +120,8 @@ func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 	return rql, w.parameters, nil
 }
 
-// String returns the text of the query, which has no values and so can go into a log.
+// String returns the text of the query. The text contains no parameter values, so it is safe to
+// log.
 func (b Builder) String() string {
 	rql, _, err := b.Build()
 	if err != nil {

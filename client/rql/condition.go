@@ -5,17 +5,21 @@ import (
 	"slices"
 )
 
-// Condition is what a result meets or not. The methods of Expression make one, and And, Or and Not combine them. Values become JSON when the query runs.
+// A Condition is a predicate for [Builder.Where]. The methods of [Expression] create conditions,
+// and [And], [Or] and [Not] combine them. The values in a condition are encoded as JSON when the
+// query runs.
 type Condition struct {
 	test     fragment
-	operator string // instead of test: "and" or "or" between terms
+	operator string // "and" or "or" to combine terms; empty if test is set
 	terms    []Condition
 }
 
-// And is met if all conditions are, and so by everything if there are none.
+// And returns a condition that holds if all of the conditions hold. With no conditions, it always
+// holds.
 func And(conditions ...Condition) Condition { return combine("and", "true", conditions) }
 
-// Or is met if any condition is, and so by nothing if there are none.
+// Or returns a condition that holds if any of the conditions holds. With no conditions, it never
+// holds.
 func Or(conditions ...Condition) Condition { return combine("or", "false", conditions) }
 
 func combine(operator, ofNone string, terms []Condition) Condition {
@@ -28,15 +32,16 @@ func combine(operator, ofNone string, terms []Condition) Condition {
 	return Condition{operator: operator, terms: slices.Clone(terms)}
 }
 
-// Not is met if c is not.
+// Not returns the negation of c.
 func Not(c Condition) Condition { return Condition{test: call("not ", c.whole)} }
 
-// Exact makes the comparisons of strings in c case-sensitive.
+// Exact returns a condition like c in which string comparisons are case-sensitive.
 func Exact(c Condition) Condition { return Condition{test: call("exact", c.whole)} }
 
 func (c Condition) whole(w *writer) { c.write(w, "") }
 
-// write writes c as a term of the operator outer, if there is one. Equal operators need no parentheses, so a chain that a loop has built does not nest.
+// write writes c as an operand of the operator outer, which is empty at the top level. It omits the
+// parentheses if the operators are equal, so a chain that was built in a loop does not nest.
 func (c Condition) write(w *writer, outer string) {
 	if c.operator == "" {
 		w.write(c.test)
@@ -58,33 +63,36 @@ func (e Expression) compare(operator string, value any) Condition {
 	return Condition{test: join(e.fragment, text(operator), parameter(value))}
 }
 
-// Equal is "=". Strings are case-insensitive, except inside Exact; nil is null.
+// Equal returns the condition e = value. Strings are compared case-insensitively, except inside
+// [Exact]. A nil value matches null.
 func (e Expression) Equal(value any) Condition { return e.compare(" = ", value) }
 
-// NotEqual is "!=".
+// NotEqual returns the condition e != value.
 func (e Expression) NotEqual(value any) Condition { return e.compare(" != ", value) }
 
-// Less is "<".
+// Less returns the condition e < value.
 func (e Expression) Less(value any) Condition { return e.compare(" < ", value) }
 
-// LessOrEqual is "<=".
+// LessOrEqual returns the condition e <= value.
 func (e Expression) LessOrEqual(value any) Condition { return e.compare(" <= ", value) }
 
-// Greater is ">".
+// Greater returns the condition e > value.
 func (e Expression) Greater(value any) Condition { return e.compare(" > ", value) }
 
-// GreaterOrEqual is ">=".
+// GreaterOrEqual returns the condition e >= value.
 func (e Expression) GreaterOrEqual(value any) Condition { return e.compare(" >= ", value) }
 
-// Between includes both ends.
+// Between returns a condition that holds if e is between low and high, inclusive.
 func (e Expression) Between(low, high any) Condition {
 	return Condition{test: join(e.fragment, text(" between "), parameter(low), text(" and "), parameter(high))}
 }
 
-// In is met by any of the values, and by nothing if there are none. A slice counts as its items.
+// In returns a condition that holds if e equals any of the values. With no values, it never holds.
+// A value that is a slice is expanded to its elements.
 func (e Expression) In(values ...any) Condition { return e.among(" in (", values) }
 
-// AllIn is met by an array that has all of the values. A slice counts as its items.
+// AllIn returns a condition that holds if e is an array that contains all of the values. A value
+// that is a slice is expanded to its elements.
 func (e Expression) AllIn(values ...any) Condition { return e.among(" all in (", values) }
 
 func (e Expression) among(operator string, values []any) Condition {
@@ -93,7 +101,7 @@ func (e Expression) among(operator string, values []any) Condition {
 		w.write(join(e.fragment, text(operator)))
 		list(w, "", values, func(value any) fragment {
 			if v := reflect.ValueOf(value); v.Kind() == reflect.Slice && v.IsNil() {
-				value = []any{} // as JSON it would be null, and match that
+				value = []any{} // a nil slice would be encoded as null, and match null
 			}
 			return parameter(value)
 		})
@@ -101,25 +109,26 @@ func (e Expression) among(operator string, values []any) Condition {
 	}}
 }
 
-// StartsWith is met by strings that begin with prefix.
+// StartsWith returns a condition that holds if e is a string that starts with prefix.
 func (e Expression) StartsWith(prefix string) Condition {
 	return Condition{test: call("startsWith", e.fragment, parameter(prefix))}
 }
 
-// EndsWith is met by strings that end with suffix.
+// EndsWith returns a condition that holds if e is a string that ends with suffix.
 func (e Expression) EndsWith(suffix string) Condition {
 	return Condition{test: call("endsWith", e.fragment, parameter(suffix))}
 }
 
-// Exists is met by documents that have the field.
+// Exists returns a condition that holds for documents that have the field e.
 func (e Expression) Exists() Condition { return Condition{test: call("exists", e.fragment)} }
 
-// Search is a full-text search for any of the words in terms.
+// Search returns a full-text search condition that matches any of the words in terms.
 func (e Expression) Search(terms string) Condition {
 	return Condition{test: call("search", e.fragment, parameter(terms))}
 }
 
-// SearchAll is a full-text search for all of the words in terms.
+// SearchAll returns a full-text search condition that matches only if all of the words in terms
+// occur.
 func (e Expression) SearchAll(terms string) Condition {
 	return Condition{test: call("search", e.fragment, parameter(terms), text("and"))}
 }

@@ -2,13 +2,22 @@ package rql
 
 import "strings"
 
-// Expression is something that a result has: a field, its ID, or a figure of its group. As an Order it is ascending; as a Column it has its own name.
+// An Expression refers to a value of a result, such as a field, the document ID, or an aggregate of
+// a group.
+//
+// An Expression is also an [Order] that sorts in ascending order, and a [Column] that keeps its own
+// name.
 type Expression struct{ fragment fragment }
 
-// Field is the field at a path, such as "Name", "ShipTo.City" or "Lines[].Product". Names are those in the JSON, and case-sensitive. For a name with a dot in it, use Property.
+// Field returns the field at the given path, such as "Name", "ShipTo.City" or "Lines[].Product".
+// The names are those in the JSON document, and are case-sensitive. For a name that contains a dot,
+// use [Property].
 func Field(path string) Expression { return Expression{join(notID(path), quoted(path))} }
 
-// Property is the field that these names lead to, each taken as it is: Property("Price (incl. VAT)"), Property("Versions", "1.2").
+// Property is like [Field] but takes the path as a list of names, each of which is used literally:
+//
+//	rql.Property("Price (incl. VAT)")
+//	rql.Property("Versions", "1.2")
 func Property(names ...string) Expression {
 	return Expression{func(w *writer) {
 		if len(names) == 0 {
@@ -23,10 +32,13 @@ func Property(names ...string) Expression {
 	}}
 }
 
-// alias stands for the document: only after one does RQL take a quoted text as a name and not as a path. Paths that begin with it lose it, so it is no likely name.
+// alias is the query's alias for the document. RQL treats a quoted string as a single name, rather
+// than as a path, only after an alias. The server strips the alias from any path that starts with
+// it, so it must be an unlikely field name.
 const alias = "@document"
 
-// notID refuses the name under which indexes keep the document ID. The server would answer for the ID, not for the field.
+// rejectIDField fails the query if path is "id()". Indexes store the document ID under that name,
+// so the server would use the ID instead of the field.
 func notID(path string) fragment {
 	return func(w *writer) {
 		if path == "id()" {
@@ -35,19 +47,21 @@ func notID(path string) fragment {
 	}
 }
 
-// ID is the document ID.
+// ID returns an expression for the document ID.
 func ID() Expression { return Expression{text("id()")} }
 
-// Score is how well a document matches Search. As an order, it puts the best first.
+// Score returns an expression for the relevance of a document to [Expression.Search]. As an
+// [Order], it puts the best match first.
 func Score() Expression { return Expression{text("score()")} }
 
-// Key is what the documents of a group have in common.
+// Key returns an expression for the key of a group, which its documents have in common. See
+// [Builder.GroupBy].
 func Key() Expression { return Expression{text("key()")} }
 
-// Count is the number of documents in a group.
+// Count returns an expression for the number of documents in a group.
 func Count() Expression { return Expression{text("count()")} }
 
-// Sum is the sum of a field in a group.
+// Sum returns an expression for the sum of the field at path over a group.
 func Sum(path string) Expression { return Expression{call("sum", quoted(path))} }
 
 func call(function string, arguments ...fragment) fragment {
@@ -57,10 +71,12 @@ func call(function string, arguments ...fragment) fragment {
 	}
 }
 
-// Order is an Expression, or what its method Descending returns.
+// An Order is a sort order for [Builder.OrderBy]. It is either an [Expression] or the result of
+// [Expression.Descending].
 type Order interface{ order() fragment }
 
-// Column is an Expression, or what its method As returns.
+// A Column is a projected value for [Builder.Select]. It is either an [Expression] or the result of
+// [Expression.As].
 type Column interface{ column() fragment }
 
 type (
@@ -73,10 +89,10 @@ func (e Expression) column() fragment { return e.fragment }
 func (d descending) order() fragment  { return fragment(d) }
 func (n named) column() fragment      { return fragment(n) }
 
-// Descending sorts from the largest to the smallest.
+// Descending returns an order that sorts by e from the largest value to the smallest.
 func (e Expression) Descending() Order { return descending(join(e.fragment, text(" desc"))) }
 
-// As gives a column its name in the results.
+// As returns a column that has the value of e and the given name in the results.
 func (e Expression) As(name string) Column {
 	return named(join(e.fragment, text(" as "), quoted(name)))
 }

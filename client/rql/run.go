@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// Query is client.Query for a built query.
+// Query is like [client.Query] but takes a [Builder].
 func Query[T any](ctx context.Context, s *client.Session, b Builder, options ...client.QueryOption) iter.Seq2[*T, error] {
 	rql, options, err := b.Arguments(options...)
 	if err != nil {
@@ -16,7 +16,7 @@ func Query[T any](ctx context.Context, s *client.Session, b Builder, options ...
 	return client.Query[T](ctx, s, rql, options...)
 }
 
-// Stream is client.Stream for a built query.
+// Stream is like [client.Stream] but takes a [Builder].
 func Stream[T any](ctx context.Context, s *client.Session, b Builder, options ...client.QueryOption) iter.Seq2[*T, error] {
 	rql, options, err := b.Arguments(options...)
 	if err != nil {
@@ -25,7 +25,8 @@ func Stream[T any](ctx context.Context, s *client.Session, b Builder, options ..
 	return client.Stream[T](ctx, s, rql, options...)
 }
 
-// Arguments returns the text of the query, and its parameters after options: what client.Count and client.LazyQuery take.
+// Arguments returns the text of the query, and options followed by the query's parameters. Use it
+// to pass the query to functions such as [client.Count] and [client.LazyQuery].
 func (b Builder) Arguments(options ...client.QueryOption) (rql string, all []client.QueryOption, err error) {
 	rql, parameters, err := b.Build()
 	all = append(all, options...)

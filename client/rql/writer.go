@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// writer collects the text of a query, its parameters, and the first error.
+// A writer accumulates the text of a query, its parameters, and the first error.
 type writer struct {
 	text       strings.Builder
 	parameters map[string]any
@@ -16,7 +16,8 @@ type writer struct {
 	err        error
 }
 
-// fragment is a part of a query. It is written late, because a parameter gets its name from its place.
+// A fragment writes a part of a query. Writing is deferred until Build, because parameters are
+// numbered by their position in the text.
 type fragment func(*writer)
 
 func (w *writer) write(f fragment) {
@@ -33,7 +34,8 @@ func (w *writer) fail(what, want string) {
 	}
 }
 
-// list writes a clause, unless it has no items.
+// list writes clause followed by the comma-separated items. It writes nothing if there are no
+// items.
 func list[T any](w *writer, clause string, items []T, of func(T) fragment) {
 	for _, item := range items {
 		w.text.WriteString(clause)
@@ -42,7 +44,8 @@ func list[T any](w *writer, clause string, items []T, of func(T) fragment) {
 	}
 }
 
-// text is RQL of this package, never of its caller.
+// text returns a fragment of literal RQL. The string must come from this package, never from its
+// caller.
 func text(rql string) fragment { return func(w *writer) { w.text.WriteString(rql) } }
 
 func join(parts ...fragment) fragment {
@@ -57,7 +60,7 @@ var escapes = strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`, "\r", `\r`)
 
 func quoted(name string) fragment {
 	return func(w *writer) {
-		if name == "" || !utf8.ValidString(name) { // JSON would silently turn it into another name
+		if name == "" || !utf8.ValidString(name) { // JSON encoding would silently alter invalid UTF-8
 			w.fail("the name "+strconv.Quote(name)+" in a query", "a name is valid UTF-8, and not empty")
 		}
 		w.text.WriteString("'" + escapes.Replace(name) + "'")

@@ -16,12 +16,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// engine is our storage under measurement: a put is one row in a table with a primary key.
+// engine adapts Rookery's storage to workload.Engine. A put is one row in a table with a primary
+// key.
 type engine struct {
 	env    *storage.Env
 	dir    string
 	rows   *table.Table
-	fields [2][]byte // reused by Commit, which one goroutine calls at a time
+	fields [2][]byte // reused by Commit, which is not called concurrently
 }
 
 // Fields of a row.
@@ -31,7 +32,7 @@ const (
 	fieldCount
 )
 
-// options are the settings that a server uses on a machine of this size.
+// options returns the storage options that a server would use on a machine of this size.
 func options(dir string) storage.Options {
 	profile := memory.ProfileOf(memory.Look(os.DirFS("/")).Limit().Bytes)
 	return storage.Options{
@@ -46,10 +47,10 @@ func options(dir string) storage.Options {
 	}
 }
 
-// engineKind says which kind of environment is measured.
+// engineKind selects the kind of storage environment to measure.
 type engineKind struct{ encrypted, unmapped bool }
 
-// subject is what it is called in the figures.
+// subject returns the name of the engine in the results.
 func (k engineKind) subject() string {
 	switch {
 	case k.encrypted:
@@ -60,12 +61,12 @@ func (k engineKind) subject() string {
 	return "rookery"
 }
 
-// open makes a fresh environment in dir.
+// open creates a new environment in dir.
 func (k engineKind) open(dir string) (workload.Engine, error) {
 	opts := options(dir)
 	opts.NoMapping = k.unmapped
 	if k.encrypted {
-		var key [secret.KeyBytes]byte // nothing is secret here
+		var key [secret.KeyBytes]byte // an all-zero key, since the data is not secret
 		sealed, err := secret.Seal(&key, cryptorand.Reader, secret.Options{})
 		if err != nil {
 			return nil, err
@@ -93,8 +94,10 @@ func (e *engine) Commit(rows []workload.Row) error {
 	return e.env.Update(func(tx *storage.WriteTx) error { return e.put(tx, rows) })
 }
 
-// CommitAhead takes rows for as long as the commit before is being written, as its own could only wait. Once nothing is being
-// written it goes on only until half of those that waited are in. So does package database.
+// CommitPipelined keeps taking rows while the previous commit is being written, since this commit
+// could not be written yet anyway. Once the previous commit is done, it continues only until it has
+// rowsMin rows and at least half of the waiting puts, or until the queue is empty. Package database
+// uses the same policy.
 func (e *engine) CommitAhead(puts workload.Puts) (wait func() error, err error) {
 	const atOnce, enough = 16, 32
 	tx, err := e.env.Write()

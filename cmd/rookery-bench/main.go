@@ -1,18 +1,22 @@
-// Command rookery-bench measures the storage engine, or a server over HTTP, with fixed and seeded workloads.
+// Command rookery-bench measures the storage engine, or a server over HTTP, with fixed and seeded
+// workloads.
 //
 //	rookery-bench engine [-encrypted] [-nomapping] [-short] [-json] [-dir DIR] [-only names] [-rounds N]
-//	rookery-bench http   [the same] (-url http://host:port | -bin path/to/rookery)
-//	rookery-bench text   [the same]
-//	rookery-bench tls    [the same]
-//	rookery-bench subscriptions [the same]
-//	rookery-bench backups [the same]
-//	rookery-bench etl    [the same]
-//	rookery-bench growth [the same] [-from 100000] [-to 10000000]
-//	rookery-bench regress [the same] -bin path/to/rookery -base path/to/another [-time 5m]
+//	rookery-bench http   [same flags] (-url http://host:port | -bin path/to/rookery)
+//	rookery-bench text   [same flags]
+//	rookery-bench tls    [same flags]
+//	rookery-bench subscriptions [same flags]
+//	rookery-bench backups [same flags]
+//	rookery-bench etl    [same flags]
+//	rookery-bench growth [same flags] [-from 100000] [-to 10000000]
+//	rookery-bench regress [same flags] -bin path/to/rookery -base path/to/another [-time 5m]
 //
-// growth asks the same of a database that grows, and says how much of each rate is left at the end.
-// The workloads are those of package bench/workload, which bench/peers runs on other engines and servers; "make bench-peers"
-// runs all of them in turn. Figures go to standard output, everything else to standard error.
+// The subcommand growth repeats the same requests on a growing database, and reports how much of
+// each rate remains at the end.
+//
+// The workloads are defined in package bench/workload. The command bench/peers runs them on other
+// engines and servers, and "make bench-peers" runs all subjects in turn. Results go to standard
+// output, and everything else to standard error.
 package main
 
 import (
@@ -161,7 +165,7 @@ func runRegress(args []string) error {
 	return workload.PrintChanges(os.Stdout, changes)
 }
 
-// serverFlags declares the flags that say which server is measured.
+// serverFlags defines the flags that select the server to measure.
 func serverFlags(flags *flag.FlagSet, server *workload.Server, subject *string) {
 	flags.StringVar(&server.URL, "url", "", "address of a running server")
 	flags.StringVar(&server.Bin, "bin", "", "server program to start for each round, with its data below -dir")

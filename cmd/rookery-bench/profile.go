@@ -7,7 +7,8 @@ import (
 	"runtime/pprof"
 )
 
-// startProfile writes where the processor spends its time to the file called name, until stop is called. No name: no profile.
+// startProfile writes a CPU profile to the named file until stop is called. It does nothing if name
+// is empty.
 func startProfile(name string) (stop func() error, err error) {
 	if name == "" {
 		return func() error { return nil }, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// OpenRead opens a read transaction and closes it again.
+// OpenRead opens a read transaction and closes it.
 func (e *engine) OpenRead() error {
 	tx, err := e.env.Read()
 	if err != nil {
@@ -21,10 +21,11 @@ func (e *engine) OpenRead() error {
 	return nil
 }
 
-// DataFiles is the data file; journals are what is left to reuse.
+// DataFiles returns the path of the data file. It omits the journals, which are only kept for
+// reuse.
 func (e *engine) DataFiles() []string { return []string{filepath.Join(e.dir, "data")} }
 
-// Check proves every page, every structure and every row.
+// Check verifies every page, structure and row.
 func (e *engine) Check() (int64, error) {
 	var problem error
 	err := e.env.View(func(tx *storage.ReadTx) error {
@@ -41,8 +42,9 @@ func (e *engine) Check() (int64, error) {
 
 const pageBytes = 8192
 
-// Recover fills an environment whose data file gets nothing, copies its files as a power cut would leave them, and opens the copy
-// to be read. Opening it to be written flushes and syncs besides, at the speed of the disk.
+// Recover fills an environment without flushing to its data file, copies its files as a power cut
+// would leave them, and opens the copy read-only. Opening it for writing would also flush and sync,
+// which would measure the speed of the disk.
 func (e *engine) Recover(dir string, fill func(commit func([]workload.Row) error) error) (int64, time.Duration, error) {
 	before, after := filepath.Join(dir, "before"), filepath.Join(dir, "after")
 	opts := options(before)

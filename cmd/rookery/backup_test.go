@@ -57,7 +57,8 @@ func TestBackup_CreatesAndRestores(t *testing.T) {
 	f(damageLargest(t, folder), "restore", node+"/damaged", folder)
 }
 
-// damageLargest changes one byte of the largest file below dir, and returns its name.
+// corruptLargestFile changes one byte of the largest ".part" file under dir, and returns the base
+// name of that file.
 func damageLargest(t *testing.T, dir string) string {
 	t.Helper()
 	var name string

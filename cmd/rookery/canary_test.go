@@ -27,13 +27,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// Each secret of the test contains this, so one search finds any.
+// canary is part of every secret in these tests, so that a single search finds any leak.
 const canary = "CaNaRy-7f3a"
 
-// canaryIn returns in which form data has the canary; empty if in none.
+// findCanary searches data for the canary in plain text, hex and base64, and also inside ZIP and
+// gzip content. It returns a quoted excerpt around the match, or "" if there is none.
 func canaryIn(data []byte) string {
 	forms := []string{canary, hex.EncodeToString([]byte(canary))}
-	for shift := range 3 { // base64 depends on where it begins
+	for shift := range 3 { // The base64 encoding depends on the offset modulo 3.
 		forms = append(forms, base64.StdEncoding.EncodeToString([]byte(canary[shift:]))[:12])
 	}
 	for _, form := range forms {
@@ -60,7 +61,8 @@ func canaryIn(data []byte) string {
 	return ""
 }
 
-// securedRun is a secured node, and commands with its administrator's certificate. All that they put out is searched for the canary.
+// securedFixture is a secured node, with helpers that run commands and send requests with its
+// administrator's certificate. The helpers search all output for the canary.
 type securedRun struct {
 	*launch.Node
 	t        *testing.T
@@ -75,7 +77,7 @@ func (s *securedRun) search(where string, data []byte) {
 	}
 }
 
-// start starts the node with its log, at debug level, in the data directory.
+// start starts the node, which logs at debug level to a file in its data directory.
 func (s *securedRun) start() {
 	s.t.Helper()
 	cfg, warnings, err := config.Parse(s.settings, []string{"ROOKERY_License=" + canary}, nil)
@@ -88,7 +90,7 @@ func (s *securedRun) start() {
 	clitest.Must(s.t, err)
 }
 
-// run runs a command, and fails unless its output or error contains want.
+// run runs a command, and fails the test unless its output or error contains want.
 func (s *securedRun) run(stdin, want string, args ...string) {
 	s.t.Helper()
 	var out bytes.Buffer
@@ -106,7 +108,7 @@ func (s *securedRun) run(stdin, want string, args ...string) {
 
 const noError = "error: <nil>"
 
-// ask sends a request, and searches the answer, or the message of its error.
+// request sends a request, and searches the response and the error message for the canary.
 func (s *securedRun) ask(ctx context.Context, succeeds bool, method, path, body string) {
 	s.t.Helper()
 	answer, err := cli.Call(ctx, method, s.URL+path, body)
@@ -137,7 +139,7 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 	defer func() { _ = watch.CloseNow() }()
 	watch.SetReadLimit(-1)
 
-	// Secrets are planted, properly and by mistake.
+	// Give secrets to the server, both in the intended ways and through user mistakes.
 	file := filepath.Join(t.TempDir(), "credentials.json")
 	clitest.Must(t, os.WriteFile(file, []byte(`{"Name":"`+canary+`"}`+"\n"), 0o600))
 	s.run(canary+"\n", noError, "secret", "set", s.URL, "etl/orders")
@@ -167,7 +169,8 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 		s.ask(ctx, true, "POST", "/admin/certificates", `{"Name":"new","SecurityClearance":"Operator","Password":"`+canary+`"}`)
 	}
 
-	// Every route that reads without further parameters is searched: settings, logs, exports and info packages are among them.
+	// Search the response of every GET route that needs no further parameters. These routes include
+	// settings, logs, exports and debug packages.
 	var served struct {
 		Routes []struct{ Method, Path string }
 	}
@@ -185,7 +188,7 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 		clitest.Must(t, err)
 	}
 
-	// The audit log has it all, and is verified in each way.
+	// The audit log has recorded these actions. Verify it with each form of the command.
 	clitest.Must(t, s.Server.AuditLog().Maintain(ctx))
 	s.run("", "name=etl/orders", "audit", "list", s.URL, "--limit=2000")
 	s.run("", "name=etl/orders", "audit", "list", s.dir)
@@ -203,7 +206,8 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 		return err
 	}))
 
-	// The store opens under a new master key. The node finds that its audit log was deleted meanwhile.
+	// The secret store still opens after the master key is rotated. The node detects that its audit
+	// log was deleted while it was stopped.
 	s.run("", noError, "key", "rotate", "--DataDir="+s.dir, "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
 	clitest.Must(t, os.RemoveAll(filepath.Join(s.dir, "audit")))
 	s.start()

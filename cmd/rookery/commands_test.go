@@ -69,7 +69,8 @@ func TestOperation_CancelsAndKills(t *testing.T) {
 	f := program.ExpectAt(t, url)
 	f(0, "saved", "index put", clitest.TempFile(t, "map('Herons', h => ({ Name: h.Name }))"), "--name", "Names")
 	f(0, "paused", "index pause", "Names")
-	f(0, "patched", "document patch", "herons/1", "this.Name = 'Elm'") // from now on, all that needs the index waits
+	// From here on, everything that needs the paused index blocks.
+	f(0, "patched", "document patch", "herons/1", "this.Name = 'Elm'")
 
 	_, id := program.Outcome(t, "", "document", "delete-by-query", url, "from index Names", "--yes", "--no-wait")
 	id = strings.TrimSpace(id)
@@ -86,7 +87,7 @@ func TestOperation_CancelsAndKills(t *testing.T) {
 	for running.ID == "" {
 		out, _, err := program.Run(t, "", "operation", "queries", url)
 		clitest.Must(t, err)
-		_ = json.Unmarshal([]byte(out), &running) // empty until the query has arrived
+		_ = json.Unmarshal([]byte(out), &running) // The output is empty until the query reaches the server.
 	}
 	f(0, "killed", "operation kill-query", running.ID.String())
 	<-ended
@@ -114,7 +115,9 @@ func TestIndex_PutsShowsAndRemoves(t *testing.T) {
 	refused("from h in docs.Herons select h.", "line 1", "put", "-", "--name", "X")
 	f(heavy, "", "index Herons/ByWeight saved", "put", "-", "--name", "Herons/ByWeight")
 	if _, _, err := program.Run(t, "", "query", address, "from index 'Herons/ByWeight'", "--wait", "15s"); err != nil && !strings.Contains(err.Error(), "in the Error state") {
-		t.Log(err) // a third of the documents fails: the index may be in error by now, which is as good
+		// A third of the documents fail to index, so the index may already be in the Error state,
+		// which is also acceptable.
+		t.Log(err)
 	}
 	f("", "Herons/ByWeight,JavaScriptMap,", "", "list", "-o", "csv")
 	f("", "herons/2", "", "errors", "Herons/ByWeight", "-o", "table")

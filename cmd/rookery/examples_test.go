@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// allCommands returns root and all commands below it.
+// allCommands returns root and all of its descendants.
 func allCommands(root *cobra.Command) []*cobra.Command {
 	all := []*cobra.Command{root}
 	for _, cmd := range root.Commands() {
@@ -23,7 +23,7 @@ func allCommands(root *cobra.Command) []*cobra.Command {
 
 var shellWord = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']+`)
 
-// callsIn returns the arguments of each call of the program in a line for a shell.
+// parseInvocations returns the arguments of each invocation of rookery in a shell command line.
 func callsIn(line string) (calls [][]string) {
 	for _, rest := range strings.Split(strings.ReplaceAll(line, "--rookery ", "--rookery="), "rookery ")[1:] {
 		if strings.Contains(line, "$(rookery "+rest) {
@@ -43,9 +43,10 @@ func callsIn(line string) (calls [][]string) {
 	return calls
 }
 
-// accepted does with a call all that comes before its work, and returns the command that it calls.
+// validateInvocation finds the command that args invoke, and checks its flags and arguments without
+// running it.
 func accepted(args []string) (*cobra.Command, error) {
-	cmd, rest, err := newRootCommand().Find(args) // a new tree, as flags remember
+	cmd, rest, err := newRootCommand().Find(args) // Use a new command tree, because flags keep their values.
 	switch {
 	case err != nil:
 		return cmd, err
@@ -61,9 +62,10 @@ func accepted(args []string) (*cobra.Command, error) {
 	return cmd, cmd.ValidateArgs(cmd.Flags().Args())
 }
 
-// TestExamples_Run in test/e2e also runs them.
+// This test only validates the examples. TestExamples_Run in test/e2e runs them.
 func TestExamples_AreValidCalls(t *testing.T) {
-	called := map[string][]string{} // by the lines, which groups share with their commands
+	// This map avoids checking a line twice: groups share example lines with their subcommands.
+	called := map[string][]string{}
 	for _, cmd := range allCommands(newRootCommand()) {
 		isShown := cli.IsGroup(cmd) && cmd.Example != ""
 		for line := range strings.Lines(cmd.Example) {

@@ -26,7 +26,8 @@ func main() {
 	}
 }
 
-// withServe lets settings without a command mean "serve": client test drivers start the binary with settings alone.
+// defaultToServe prepends "serve" to args if they start with a setting instead of a command. The
+// test drivers of the clients start the binary with settings only.
 func withServe(args []string) []string {
 	if len(args) == 0 || !strings.HasPrefix(args[0], "-") {
 		return args
@@ -38,6 +39,7 @@ func withServe(args []string) []string {
 	return append([]string{"serve"}, args...)
 }
 
+// newRootCommand returns the complete command tree.
 func newRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "rookery",

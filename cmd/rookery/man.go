@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
-// newManCommand is for those who package the program, so the help does not list it.
+// newManCommand returns the command that writes the man pages. It is meant for packagers, so it is
+// hidden from the help.
 func newManCommand() *cobra.Command {
 	return cli.UsesFiles(&cobra.Command{
 		Use: "man DIR", Short: "Write a man page for each command to a directory", Hidden: true, Args: cobra.ExactArgs(1),
@@ -29,7 +30,8 @@ func newManCommand() *cobra.Command {
 	})
 }
 
-// writeManPages writes the pages of cmd and of all commands below it. They have no date, so that packages are reproducible.
+// writeManPages writes the man pages of cmd and of all its subcommands to dir. The pages contain no
+// date, so that package builds are reproducible.
 func writeManPages(dir string, cmd *cobra.Command) error {
 	for _, sub := range cmd.Commands() {
 		if sub.IsAvailableCommand() {
@@ -43,7 +45,7 @@ func writeManPages(dir string, cmd *cobra.Command) error {
 
 func manName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.CommandPath(), " ", "-") }
 
-// manPage returns the help of a command as roff.
+// manPage returns the help of cmd as a man page in roff format.
 func manPage(cmd *cobra.Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, ".TH \"%s\" 1 \"\" \"Rookery %s\" \"Rookery Manual\"\n.nh\n.ad l\n", roff(strings.ToUpper(manName(cmd))), roff(cmd.Root().Version))
@@ -60,7 +62,8 @@ func manPage(cmd *cobra.Command) string {
 	manFlags(&b, cmd)
 	if cmd.Example != "" {
 		b.WriteString(".SH EXAMPLES\n")
-		for line := range strings.SplitSeq(cmd.Example, "\n") { // filled, as most are wider than a page
+		// Let roff wrap the examples, because most are wider than a page.
+		for line := range strings.SplitSeq(cmd.Example, "\n") {
 			fmt.Fprintf(&b, ".in +4n\n.ti -4n\n%s\n.in\n", roff(strings.TrimSpace(line)))
 		}
 	}
@@ -70,10 +73,11 @@ func manPage(cmd *cobra.Command) string {
 	return b.String()
 }
 
-// manRow is an indented line of a help text with two columns.
+// manRow matches an indented line of a help text that has two columns.
 var manRow = regexp.MustCompile(`^\s+(\S.*?)\s{2,}(\S.*)$`)
 
-// manText lets paragraphs flow to the width of the page. Indented lines stay lines, and those with two columns become a list.
+// writeManText converts a help text to roff. Paragraphs are reflowed to the width of the page.
+// Indented lines remain separate lines, and indented lines with two columns become list items.
 func manText(b *strings.Builder, text string) {
 	for paragraph := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
 		flowing := false
@@ -134,7 +138,8 @@ func manFlags(b *strings.Builder, cmd *cobra.Command) {
 	cmd.InheritedFlags().VisitAll(describe)
 }
 
-// roff returns a line of text that is shown as it is, so that an example can be copied from the page.
+// escapeRoff escapes a line of text so that roff renders it literally, which lets readers copy
+// examples from the page.
 func roff(text string) string {
 	var b strings.Builder
 	if strings.HasPrefix(text, ".") {

@@ -5,16 +5,23 @@ import (
 	"runtime"
 )
 
-// writersAside is how many goroutines may sit in a synchronous write without holding up the others: one for each
-// database that commits at the moment, in the usual case.
+// extraProcs is the number of goroutines that can block in a synchronous write without delaying
+// other goroutines. Usually there is one such goroutine for each database that is committing.
 const writersAside = 4
 
-// makeRoomForWrites lets more goroutines run than there are processors. A commit spends most of its time in a write to the
-// disk; when it comes back and all slots are taken it has to queue behind every request that is ready, while its whole
-// batch waits. Measured on two processors with "rookery-bench http", two and six slots in turn, medians of three rounds,
-// twice: put/32 23,900 and 27,500 against 28,900 and 30,700 a second, get/32 45,300 and 52,500 against 67,800 and 60,600.
+// raiseGOMAXPROCS raises GOMAXPROCS by extraProcs, unless the operator has set the environment
+// variable GOMAXPROCS.
 //
-// An operator's own GOMAXPROCS is left alone.
+// A commit spends most of its time in a disk write. If all Ps are busy when the write returns, the
+// committing goroutine queues behind every runnable request, and its whole batch waits with it.
+//
+// The table shows requests per second from "rookery-bench http" on two CPUs, with GOMAXPROCS
+// alternating between 2 and 6. Each figure is the median of three rounds, and the measurement was
+// run twice.
+//
+//	         GOMAXPROCS=2     GOMAXPROCS=6
+//	put/32   23,900  27,500   28,900  30,700
+//	get/32   45,300  52,500   67,800  60,600
 func makeRoomForWrites() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + writersAside)

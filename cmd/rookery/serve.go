@@ -35,7 +35,7 @@ override earlier ones. See docs/settings.md for all settings. The most common:
   --join URL                          join the cluster of the node at URL; later starts do not need it
   --token TOKEN                       the join token of a secured cluster; - reads it from standard input`,
 		Example:            "  rookery serve --DataDir=./data --ServerUrl=http://127.0.0.1:8080",
-		DisableFlagParsing: true, // settings are not flags: config reads them
+		DisableFlagParsing: true, // Settings are not flags: package config parses them.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, arg := range args {
 				if arg == "-h" || arg == "--help" {
@@ -47,7 +47,7 @@ override earlier ones. See docs/settings.md for all settings. The most common:
 	})
 }
 
-// serve runs a node until one of the ways to stop it is used.
+// serve runs a node until a stop is requested (see [launch.Stopper]).
 func serve(cmd *cobra.Command, args []string) error {
 	args = spellOut(args)
 	if err := readToken(args, cmd.InOrStdin()); err != nil {
@@ -62,14 +62,16 @@ func serve(cmd *cobra.Command, args []string) error {
 	for _, w := range warnings {
 		log.Warn("setting", "warning", w.String())
 	}
-	// Whoever reads the address may use any of the ways to stop at once, so they are watched before it is printed.
+	// A program that reads the address may request a stop immediately, so start listening for stop
+	// requests before the address is printed.
 	stopper := launch.NewStopper(cfg, cmd.InOrStdin())
 	defer stopper.Close()
 	n, err := launch.Start(launch.Options{Config: cfg, Logs: logs, Version: buildVersion(), RequestStop: stopper.RequestStop})
 	if err != nil {
 		return err
 	}
-	// One write for the whole line: test drivers read what has come so far.
+	// Print the whole line with one write, because test drivers parse whatever output has arrived
+	// so far.
 	fmt.Fprint(cmd.OutOrStdout(), "Server available on: "+n.URL+"\n")
 	notifyReady(log)
 	if err := invite(cmd.Context(), cmd.OutOrStdout(), n); err != nil {
@@ -86,7 +88,8 @@ func serve(cmd *cobra.Command, args []string) error {
 	return n.Stop()
 }
 
-// spellOut writes the short flags "--secure", "--join URL" and "--token TOKEN" as the settings that they are.
+// expandShortFlags rewrites the flags "--secure", "--join URL" and "--token TOKEN" as the
+// equivalent settings.
 func spellOut(args []string) []string {
 	settings := map[string]string{"--join": "--Cluster.Join=", "--token": launch.TokenSetting}
 	var out []string
@@ -107,7 +110,8 @@ func spellOut(args []string) []string {
 	return out
 }
 
-// readToken replaces the token "-" with the first word of standard input, which other users cannot see in the list of processes.
+// readToken replaces the join token "-" in args with the first word of standard input. Unlike an
+// argument, standard input is not visible to other users in the process list.
 func readToken(args []string, stdin io.Reader) error {
 	i := slices.Index(args, launch.TokenSetting+"-")
 	if i < 0 {
@@ -121,7 +125,8 @@ func readToken(args []string, stdin io.Reader) error {
 	return nil
 }
 
-// invite prints how other nodes join, on the first start of a secured cluster.
+// printJoinCommand creates a join token and prints the command with which other nodes join. It does
+// so only on the first start of a secured cluster.
 func invite(ctx context.Context, out io.Writer, n *launch.Node) error {
 	sec := n.Server.Security()
 	if sec == nil || !sec.Founded() {
@@ -134,7 +139,8 @@ func invite(ctx context.Context, out io.Writer, n *launch.Node) error {
 	return err
 }
 
-// tellJoined says when the node is in a cluster with others. It ends with the node.
+// printWhenJoined waits until this node is a member of a cluster with other nodes, and prints its
+// tag. It returns early if the node stops.
 func tellJoined(out io.Writer, c *cluster.Cluster) {
 	for {
 		now, changed := c.Changed()

@@ -6,7 +6,9 @@ import (
 	"os"
 )
 
-// notifyReady tells systemd that the server takes requests (sd_notify(3)), so that "systemctl start" fails if the start does. Elsewhere it does nothing.
+// notifyReady notifies systemd that the server accepts requests (see sd_notify(3)), so that
+// "systemctl start" fails if the server fails to start. It does nothing if NOTIFY_SOCKET is not
+// set.
 func notifyReady(log *slog.Logger) {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	if socket == "" {

@@ -43,11 +43,13 @@ func TestUsage_SaysWhatWasMeant(t *testing.T) {
 		t.Helper()
 		program.Expect(t, cli.ExitUsage, text, args...)
 	}
-	program.Expect(t, cli.ExitFailure, `did you mean "database"?`, "databse", "list", "-o", "json") // as released
+	// Released versions exit with 1 here.
+	program.Expect(t, cli.ExitFailure, `did you mean "database"?`, "databse", "list", "-o", "json")
 	f(`did you mean "delete"?`, "database", "drop")
 	f("needs a command before the URL", "logs", "127.0.0.1:1")
 	f("expected URL/DATABASE ID FILE, got 1", "document", "put", "127.0.0.1:1/shop")
-	f("argument 2 is empty", "index", "pause", "127.0.0.1:1/shop", "") // which the route takes for all
+	// The route would treat an empty name as all indexes.
+	f("argument 2 is empty", "index", "pause", "127.0.0.1:1/shop", "")
 	f(`did you mean "--collection"?`, "export", "--colection", "x")
 	f("the first argument says where the server is", "query", "--port", "1")
 	f("expected an integer of 0 or more", "document", "list", "--limit", "many")
@@ -71,7 +73,7 @@ func TestFailure_IsNeverRawContent(t *testing.T) {
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(http.StatusTeapot)
 			_, _ = io.WriteString(w, `{"error":1}`)
-		case "proxy": // a server under a path
+		case "proxy": // a Rookery server behind a path prefix
 			_, _ = io.WriteString(w, `{"FullVersion":"5","Databases":[{"Name":"behind"}]}`)
 		}
 	}))

@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// BenchmarkProfiles stores payments of 10,000 customers, builds their profiles, and then lets customers pay: a profile is read, judged by, and
-// brought up to date with the payment, which is awaited. Run it with -benchtime 1000x: what comes before is done once.
+// BenchmarkProfiles stores payments for 10,000 customers and builds their profiles. Each iteration
+// then reads a profile, judges a new payment, stores the payment, and waits until the index has
+// processed it. Run it with -benchtime 1000x, so that the setup runs only once.
 func BenchmarkProfiles(b *testing.B) {
 	for _, n := range []int{10_000, 1_000_000} {
 		b.Run(fmt.Sprintf("payments=%d", n), func(b *testing.B) {

@@ -1,7 +1,9 @@
-// Package fraud decides whether a payment is like its customer: an example of an index that keeps a summary for each of many groups.
+// Package fraud detects payments that are unusual for their customer. It is an example of a
+// map-reduce index that maintains a summary for each of many groups.
 //
-// Start at Profiles (profile.go): the index that holds, for each customer, what all payments come to. It costs a few steps a payment, however many
-// there are, so Judge (judge.go) has a profile at hand in the time of a query. Payments (payment.go) makes people who pay, and thieves.
+// Start at [Profiles], the index that aggregates the payments of each customer. Updating it takes a
+// few steps per payment, however many payments exist, so a single query fetches the profile that
+// [Judge] needs. [Payments] generates sample data, including fraudulent payments.
 //
-// docs/guides/fraud-detection.md tells the story.
+// docs/guides/fraud-detection.md walks through the example.
 package fraud

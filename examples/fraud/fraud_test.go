@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// insert stores payments, and returns what they come to by customer.
+// insert stores n generated payments, and returns the expected profile of each customer.
 func insert(tb testing.TB, store *client.Store, n, customers int) map[string]*fraud.Profile {
 	tb.Helper()
 	ctx, want := tb.Context(), map[string]*fraud.Profile{}
@@ -68,7 +68,7 @@ func TestProfiles(t *testing.T) {
 	}
 
 	seen, stolen, caught, wrong := 0, 0, 0, 0
-	for next := range fraud.Payments(1, 60_000, 100) { // the first 20,000 are those that the profiles are made of
+	for next := range fraud.Payments(1, 60_000, 100) { // the profiles were built from the first 20,000
 		if seen++; seen <= 20_000 {
 			continue
 		}

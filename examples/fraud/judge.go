@@ -3,13 +3,15 @@ package fraud
 import "fmt"
 
 const (
-	// countMin is from how many payments on a profile says anything.
+	// countMin is the number of payments that a profile needs before it is meaningful.
 	countMin = 20
-	// How many standard deviations above the mean an amount is still usual: at home, and where the customer seldom is.
+	// An amount is usual if it is at most this many standard deviations above the mean. The lower
+	// limit applies to payments abroad by customers who rarely pay abroad.
 	spreadsAtHome, spreadsAbroad = 8, 4
 )
 
-// Judge says why a payment should be looked at before it is made; empty when it is like the customer.
+// Judge returns the reason why a payment should be reviewed before it is made, or "" if the payment
+// fits the customer's profile.
 func Judge(p *Profile, next Payment) (why string) {
 	if p == nil || p.Count < countMin {
 		return ""

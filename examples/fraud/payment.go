@@ -8,28 +8,29 @@ import (
 	"time"
 )
 
-// Payment is a document of the collection Payments.
+// Payment is a document in the collection Payments.
 type Payment struct {
 	Customer string
 	Amount   float64
 	Country  string
-	Home     string // country of the customer
+	Home     string // the customer's home country
 	At       time.Time
 
-	Stolen bool `json:"-"` // the answer, which nobody tells the database
+	Stolen bool `json:"-"` // ground truth for tests; not stored in the database
 }
 
-// countries are where people pay; the first are the usual ones.
+// countries lists where payments are made. The first four are home countries.
 var countries = []string{"DE", "FR", "PL", "IT", "US", "BR", "TH"}
 
-// Payments makes up n payments, a second apart: each customer has habits, and one payment in a thousand is a thief's.
+// Payments generates n payments, one second apart. Each customer has consistent habits, and about
+// one payment in a thousand is fraudulent.
 func Payments(seed uint64, n, customers int) iter.Seq[Payment] {
 	return func(yield func(Payment) bool) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 		for i := range n {
 			who := random.IntN(customers)
-			habit := rand.New(rand.NewPCG(seed, uint64(who)+2)) // the same for each payment of the customer
+			habit := rand.New(rand.NewPCG(seed, uint64(who)+2)) // same seed for every payment of this customer
 			usual, home := 5+habit.Float64()*95, countries[habit.IntN(4)]
 			p := Payment{
 				Customer: fmt.Sprintf("customers/%d", who), Country: home, Home: home, At: start.Add(time.Duration(i) * time.Second),
@@ -39,7 +40,7 @@ func Payments(seed uint64, n, customers int) iter.Seq[Payment] {
 			case random.IntN(1000) == 0:
 				p.Stolen, p.Amount, p.Country = true, cents(usual*(8+random.Float64()*20)), countries[4+random.IntN(3)]
 			case random.IntN(50) == 0:
-				p.Country = countries[random.IntN(len(countries))] // a journey
+				p.Country = countries[random.IntN(len(countries))] // the customer is traveling
 			}
 			if !yield(p) {
 				return

@@ -8,7 +8,9 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// Profiles is the index: a row for each customer. Squares are kept because of them the spread of amounts follows, which could not be reduced again.
+// Profiles is a map-reduce index with one result for each customer. It stores the sum of squares
+// rather than the standard deviation, because sums can be reduced again and the standard deviation
+// can be derived from them.
 var Profiles = client.Index{
 	Name: "Customers/Profiles",
 	Maps: []string{`
@@ -34,7 +36,7 @@ var Profiles = client.Index{
 		}`,
 }
 
-// Profile is a row of the index.
+// Profile is one result of the index.
 type Profile struct {
 	Customer       string
 	Count, Abroad  int
@@ -42,13 +44,13 @@ type Profile struct {
 	Largest        float64
 }
 
-// ProfileOf returns what is known of a customer; false when there were no payments.
+// ProfileOf returns the profile of a customer. If the customer has no payments, ok is false.
 func ProfileOf(ctx context.Context, store *client.Store, customer string) (p *Profile, ok bool, err error) {
 	const query = "from index 'Customers/Profiles' where Customer = $customer"
 	return client.First(client.Query[Profile](ctx, store.Session(), query, client.Param("customer", customer)))
 }
 
-// Build makes the index, and returns when it has all payments.
+// Build creates the index, and waits up to atMost until it has processed all payments.
 func Build(ctx context.Context, store *client.Store, atMost time.Duration) error {
 	if err := store.PutIndexes(ctx, Profiles); err != nil {
 		return err
@@ -57,10 +59,10 @@ func Build(ctx context.Context, store *client.Store, atMost time.Duration) error
 	return err
 }
 
-// Mean is the usual amount.
+// Mean returns the average amount.
 func (p *Profile) Mean() float64 { return p.Total / float64(p.Count) }
 
-// Spread is the standard deviation of the amounts.
+// Spread returns the standard deviation of the amounts.
 func (p *Profile) Spread() float64 {
 	mean := p.Mean()
 	return math.Sqrt(max(p.Squares/float64(p.Count)-mean*mean, 0))

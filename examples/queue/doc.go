@@ -1,6 +1,9 @@
-// Package queue books payments on accounts through a queue: an example of a subscription with competing workers, whose effects happen once.
+// Package queue books payments on accounts through a queue. It is an example of a subscription with
+// competing workers whose effects are applied exactly once.
 //
-// Start at queue.go: Create defines the queue, Send is the producer and Work the worker. The folder demo has a program that runs them.
+// [Queue.Create] defines the queue, [Queue.Send] is the producer, and [Queue.Work] is the worker.
+// The demo directory has a program that runs them.
 //
-// docs/guides/queues.md explains it, and a test keeps its code equal to this.
+// docs/guides/queues.md explains the example, and a test checks that the code in the guide matches
+// this package.
 package queue

@@ -9,30 +9,31 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// Name is that of the subscription.
+// Name is the name of the subscription.
 const Name = "payments"
 
-// Payment is a message. It is in the queue as long as its document exists.
+// A Payment is a message. It stays in the queue for as long as its document exists.
 type Payment struct {
 	ID      string `json:"-" rookery:"id"`
 	Account string
 	Amount  int
 }
 
-// Account is what payments have an effect on.
+// An Account is the document that payments are booked on.
 type Account struct {
 	Balance  int
-	Payments []string // IDs, in the order of booking
+	Payments []string // payment IDs, in the order in which they were booked
 }
 
-// Queue is one process's access to the queue.
+// A Queue gives one process access to the queue.
 type Queue struct {
 	Store *client.Store
-	// Session has ClusterWide set if payments must be booked once across a failover too.
+	// Session holds the options for all sessions. Set ClusterWide if payments must be booked
+	// exactly once even across a failover.
 	Session client.SessionOptions
 }
 
-// Create creates the queue, or brings its definition up to date.
+// Create creates the queue, or updates its definition.
 func (q Queue) Create(ctx context.Context) error {
 	return q.Store.Subscriptions().CreateOrUpdate(ctx, client.Subscription{
 		Name:              Name,
@@ -61,7 +62,7 @@ func (q Queue) Send(ctx context.Context, p *Payment, notBefore time.Time) error 
 	return s.SaveChanges(ctx)
 }
 
-// Work books payments until ctx ends. Run it in as many processes as you like.
+// Work books payments until ctx is done. Any number of processes may run it concurrently.
 func (q Queue) Work(ctx context.Context) error {
 	options := client.WorkerOptions{Strategy: client.Concurrent, MaxDocs: 20}
 	return client.Consume(ctx, q.Store, Name, options, func(ctx context.Context, b *client.Batch[Payment]) error {
@@ -87,7 +88,7 @@ func (q Queue) Work(ctx context.Context) error {
 	})
 }
 
-// Book changes the account and deletes the payment in one transaction.
+// Book updates the account and deletes the payment in one transaction.
 func (q Queue) Book(ctx context.Context, b *client.Batch[Payment], item *client.Item[Payment]) error {
 	s, err := b.SessionWith(q.Session, item)
 	if err != nil {

@@ -25,12 +25,15 @@ import (
 
 var errKilled = errors.New("killed")
 
-// mortal is the network of a worker that is killed at one of its saves: before the server gets it, or before the worker learns that it is done.
+// killingTransport simulates a worker that is killed during one of its saves, either before the
+// server receives the save or before the worker receives the response.
 type mortal struct {
 	next      http.RoundTripper
-	saves     int // left
+	saves     int // until the kill
 	afterSave bool
-	blamed    *sync.Map // payments that have seen a worker die: one that does so again and again becomes a dead letter
+	// killedOn holds the payments on which a worker has been killed. Each is used only once,
+	// because repeated failures would make it a dead letter.
+	blamed *sync.Map
 
 	life context.Context //nolint:containedctx // it stands for the process
 	kill context.CancelFunc
@@ -42,7 +45,8 @@ func (m *mortal) RoundTrip(req *http.Request) (*http.Response, error) {
 		if m.saves--; m.saves <= 0 {
 			body, _ := req.GetBody()
 			text, _ := io.ReadAll(body)
-			_, again := m.blamed.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true) // the delete comes first
+			// the first command deletes the payment
+			_, again := m.blamed.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true)
 			fatal = !again
 		}
 	}
@@ -175,7 +179,8 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 	})
 }
 
-// A worker freezes with a payment in hand, loses it to another one, and continues.
+// A worker is paused while it holds a payment, loses the payment to another worker, and then
+// resumes.
 func TestQueue_RefusesTheLateWorker(t *testing.T) {
 	inBothModes(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()
@@ -219,7 +224,7 @@ func TestQueue_DelaysAPayment(t *testing.T) {
 	})
 }
 
-// refusesOnce is a network on which the first save fails.
+// failOnceTransport fails the first save.
 type refusesOnce struct {
 	next    http.RoundTripper
 	refused atomic.Bool

@@ -1,4 +1,5 @@
-// Package webhook is a receiver of Rookery's webhooks that needs only the standard library. docs/guides/webhooks.md explains it.
+// Package webhook is an example of a receiver for Rookery's webhooks. It depends only on the
+// standard library. docs/guides/webhooks.md explains it.
 package webhook
 
 import (
@@ -15,11 +16,13 @@ import (
 
 const (
 	bodyBytesMax = 32 << 20
-	// tolerance is how old a request may be, so that a recorded one cannot be replayed later.
+	// tolerance is the maximum age of a request. It keeps a recorded request from being replayed
+	// later.
 	tolerance = 5 * time.Minute
 )
 
-// Receiver verifies each request with secret ("whsec_…"), and calls handle for each document. A document for which handle fails is delivered again.
+// Receiver returns a handler that verifies each request with secret ("whsec_…"), and calls handle
+// for each document in it. If handle returns an error, that document is delivered again.
 func Receiver(secret string, handle func(id string, document json.RawMessage) error) (http.Handler, error) {
 	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "whsec_"))
 	if err != nil {
@@ -47,11 +50,13 @@ func Receiver(secret string, handle func(id string, document json.RawMessage) er
 				failed = append(failed, map[string]string{"Id": id, "Error": err.Error()})
 			}
 		}
-		_ = json.NewEncoder(w).Encode(map[string]any{"Failed": failed}) // a response that is lost leads to a retry
+		// if the response is lost, the server retries
+		_ = json.NewEncoder(w).Encode(map[string]any{"Failed": failed})
 	}), nil
 }
 
-// verify accepts a request if one of its signatures matches. There are two while a secret is rotated.
+// verify reports whether the request is recent and one of its signatures is valid. A request has
+// two signatures while the secret is being rotated.
 func verify(key []byte, header http.Header, body []byte) bool {
 	timestamp := header.Get("webhook-timestamp")
 	seconds, err := strconv.ParseInt(timestamp, 10, 64)
@@ -76,6 +81,6 @@ func idOf(document json.RawMessage) string {
 			ID string `json:"@id"`
 		} `json:"@metadata"`
 	}
-	_ = json.Unmarshal(document, &d) // it is part of a body that has been parsed
+	_ = json.Unmarshal(document, &d) // valid JSON, because the whole body has been parsed
 	return d.Metadata.ID
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// direct finds the modules that go.mod requires for our own imports.
+// directRequire matches the direct requirements in go.mod, and captures the module path.
 var direct = regexp.MustCompile(`(?m)^(?:require )?\s*([\w./-]+\.[\w./-]+) v\S+$`)
 
 // documented finds the Go modules that have a row in docs/dependencies.md.

@@ -1,6 +1,8 @@
-// Package archtest holds the house to its plan: which package may import which, what the storage floors must not touch,
-// and what no file of the repository may say.
+// Package archtest contains tests that enforce the architecture: which package may import which,
+// what the storage layers must not use, and what no file of the repository may contain.
 //
-// The plan is layers.txt, one line a package. A new arrow is a one-line diff there, which a reviewer sees; so is a new
-// package. Everything else here is tests; they read the tree, not a build of it, so that files behind build tags count.
+// The allowed imports are listed in layers.txt, one line per package, so a new dependency or a new
+// package shows up in review as a one-line diff. The package has no code other than tests. They
+// parse the source tree instead of building it, so they also check files that build tags would
+// exclude.
 package archtest

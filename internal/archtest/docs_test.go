@@ -20,12 +20,13 @@ var (
 	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
-// anchor is how a heading is linked to.
+// anchor returns the URL fragment that links to a Markdown heading.
 func anchor(heading string) string {
 	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(strings.TrimSpace(heading)), ""), " ", "-")
 }
 
-// deadEnds returns what the pages refer to and is not there: files, headings, and tests. isFile takes folders for files, too.
+// brokenReferences returns a message for each file, heading or test that the pages refer to but
+// that does not exist. The exists function must report true for directories as well as files.
 func deadEnds(pages map[string]string, isFile func(name string) bool, tests map[string]bool) (found []string) {
 	anchors := map[string]bool{}
 	for name, text := range pages {
@@ -62,7 +63,7 @@ func deadEnds(pages map[string]string, isFile func(name string) bool, tests map[
 	return found
 }
 
-// Links between pages lead somewhere, and tests that pages name as proof exist.
+// Links between pages resolve, and the paths and tests that pages cite exist.
 func TestDocs_HaveNoDeadEnds(t *testing.T) {
 	pages, tests := map[string]string{}, map[string]bool{}
 	for _, name := range repositoryFiles(t) {
@@ -72,7 +73,7 @@ func TestDocs_HaveNoDeadEnds(t *testing.T) {
 		}
 		text, err := os.ReadFile(path.Join(root, name))
 		if os.IsNotExist(err) {
-			continue // removed, but not yet from the index
+			continue // deleted from the working tree, but still in the git index
 		}
 		if err != nil {
 			t.Fatal(err)

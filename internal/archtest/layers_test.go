@@ -13,22 +13,26 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// osFS is os.DirFS by a name that says what it gives.
+// osFS returns the operating system's directory dir as an fs.FS.
 func osFS(dir string) fs.FS { return os.DirFS(dir) }
 
-// layers is what layers.txt says: for each package, what it may import of this module.
+// importRules holds the rules of layers.txt: for each package, the packages of this module that it
+// may import.
 type layers map[string][]string
 
-// bans are what layers.txt says with "!": for each package, what it must not reach by any way round.
+// forbiddenDeps holds the "!" rules of layers.txt: for each package, the packages that it must not
+// import, directly or transitively.
 type bans map[string][]string
 
-// free are the packages that anybody may import.
+// alwaysAllowed lists the packages that every package may import.
 var free = []string{"internal/base/fault", "internal/base/invariant", "internal/storage/planted"}
 
-// floors are the folders of internal, from the top down: a package imports nothing from a folder above its own.
+// layerOrder lists the directories of internal from the top layer down. A package must not import
+// from a layer above its own.
 var floors = []string{"server", "tasks", "cluster", "database", "query", "documents", "storage", "base"}
 
-// floor returns the place of pkg in floors, counted from the top. What is not below internal stands above all floors.
+// layerIndex returns the index of pkg's layer in layerOrder, or -1 if pkg is in no layer. Packages
+// outside internal therefore rank above all layers.
 func floor(pkg string) int {
 	below, internal := strings.CutPrefix(pkg, "internal/")
 	if !internal {
@@ -38,7 +42,8 @@ func floor(pkg string) int {
 	return slices.Index(floors, folder)
 }
 
-// inFull returns the folder that a name in layers.txt stands for: those of floors are named without "internal/".
+// packageDir expands a name from layers.txt to a directory. The file omits the "internal/" prefix
+// for packages that belong to a layer.
 func inFull(name string) string {
 	folder, _, _ := strings.Cut(name, "/")
 	if slices.Contains(floors, folder) {
@@ -47,8 +52,9 @@ func inFull(name string) string {
 	return name
 }
 
-// climbs returns one sentence for each import that goes from a folder to one above it, and for each package outside the
-// folders. No line in layers.txt allows these. The rule also holds for xxxtest packages.
+// climbs returns one sentence for each import that goes from a folder to one above it, and for each
+// package outside the folders. No line in layers.txt allows these. The rule also holds for xxxtest
+// packages.
 func climbs(files []sourceFile) []string {
 	found := map[string]bool{}
 	for _, f := range files {
@@ -70,7 +76,8 @@ func climbs(files []sourceFile) []string {
 	return slices.Sorted(maps.Keys(found))
 }
 
-// parseLayers reads lines of "package: may import, may import" and "package: !must not reach"; # begins a comment.
+// parseLayers parses the text of layers.txt. A line is either "package: allowed allowed ..." or
+// "package: !forbidden !forbidden ...", and # starts a comment.
 func parseLayers(text string) (layers, bans, error) {
 	l, banned := layers{}, bans{}
 	for i, line := range strings.Split(text, "\n") {
@@ -101,8 +108,8 @@ func parseLayers(text string) (layers, bans, error) {
 	return l, banned, nil
 }
 
-// violations returns one sentence for each package that reaches what it must not, by the imports that files have, tests
-// aside.
+// violations returns a message for each forbidden package that is reachable through the imports of
+// files. Test files are ignored.
 func (b bans) violations(files []sourceFile) []string {
 	imports := map[string][]string{}
 	for _, f := range files {
@@ -125,7 +132,8 @@ func (b bans) violations(files []sourceFile) []string {
 	return found
 }
 
-// reach returns everything that from imports, by whatever way round, each with a shortest road to it.
+// transitiveImports returns every package that from imports, directly or transitively, each with a
+// shortest import chain that leads to it.
 func reach(imports map[string][]string, from string) map[string][]string {
 	roads := map[string][]string{from: {from}}
 	for next := []string{from}; len(next) > 0; next = next[1:] {
@@ -139,7 +147,8 @@ func reach(imports map[string][]string, from string) map[string][]string {
 	return roads
 }
 
-// allows says whether from may import to. Test files may import a little more, see allowsTest.
+// allows reports whether package from may import package to. Test files may import more; see
+// allowsTest.
 func (l layers) allows(from, to string, test bool) bool {
 	if slices.Contains(free, to) || from == to || test && allowsTest(from, to) {
 		return true
@@ -153,8 +162,9 @@ func (l layers) allows(from, to string, test bool) bool {
 	return false
 }
 
-// allowsTest says what test files may import beyond their package's line: helpers called xxxtest, the disks that live in
-// memory, a whole node, and children of their own package, on all of which one suite may run.
+// allowsTest reports whether a test file of from may import to even though layers.txt does not list
+// it. Tests may import xxxtest helpers, the in-memory file systems, the root package (a whole
+// node), and subpackages of their own package, so that one suite can run against all of them.
 func allowsTest(from, to string) bool {
 	return isTestPackage(to) || to == "." || within(to, []string{"internal/base/vfs", from})
 }
@@ -164,7 +174,8 @@ func isTestPackage(pkg string) bool {
 	return strings.HasSuffix(path.Base(pkg), "test") || pkg == "test" || strings.HasPrefix(pkg, "test/")
 }
 
-// violations returns one sentence for everything in files that the plan does not allow.
+// violations returns a message for each import or package in files that the rules do not allow, and
+// for each rule that names an unknown package.
 func (l layers) violations(files []sourceFile) []string {
 	var found []string
 	packages := map[string]bool{}
@@ -200,7 +211,8 @@ func (l layers) violations(files []sourceFile) []string {
 	return found
 }
 
-// withinModule turns an import path into a directory from the root; false for other modules and the standard library.
+// withinModule converts an import path to a directory relative to the repository root. It returns
+// false for other modules and the standard library.
 func withinModule(imported string) (string, bool) {
 	if imported == module {
 		return ".", true
@@ -229,7 +241,8 @@ func TestLayers_EveryImportIsInThePlan(t *testing.T) {
 	}
 }
 
-// The plan itself has no circle: floors are floors. (The compiler only sees the arrows that are used.)
+// The rules in layers.txt must be acyclic. The compiler would only catch a cycle among the imports
+// that are actually used.
 func TestLayers_PlanHasNoCircle(t *testing.T) {
 	l, _ := readLayers(t)
 	done := map[string]bool{}
@@ -253,7 +266,8 @@ func TestLayers_PlanHasNoCircle(t *testing.T) {
 	}
 }
 
-// Planted mistakes: the checks above are worth what they find here.
+// This test runs the checks on source trees with deliberate violations, to prove that they detect
+// them.
 func TestLayers_FindPlantedMistakes(t *testing.T) {
 	f := func(plan string, sources map[string]string, want ...string) {
 		t.Helper()
@@ -269,30 +283,30 @@ func TestLayers_FindPlantedMistakes(t *testing.T) {
 	}
 	const up = `import _ "` + module + `/internal/server/api"`
 
-	// a package on a low floor climbs up
+	// A package in a low layer imports from a higher one.
 	f("internal/server/api:\ninternal/storage:", map[string]string{
 		"internal/server/api/a.go": "package api",
 		"internal/storage/s.go":    "package storage\n" + up,
 	}, "internal/storage/s.go imports internal/server/api: if that is right, add it to the line of internal/storage in layers.txt")
-	// a file for another system counts too
+	// Files for other operating systems are checked too.
 	f("internal/server/api:\ninternal/storage:", map[string]string{
 		"internal/server/api/a.go":      "package api",
 		"internal/storage/s_windows.go": "package storage\n" + up,
 	}, "internal/storage/s_windows.go imports internal/server/api: if that is right, add it to the line of internal/storage in layers.txt")
-	// a package nobody planned
+	// A package is missing from layers.txt.
 	f("internal/server/api:", map[string]string{"internal/server/api/a.go": "package api", "internal/util/u.go": "package util"},
 		"package internal/util is not in layers.txt: give it a line on its floor")
-	// a plan for a package that is gone, and an arrow to a name with a slip in it
+	// The rules list a package that no longer exists, and a misspelled import.
 	f("internal/server/api: internal/sotrage\ninternal/gone:", map[string]string{"internal/server/api/a.go": "package api"},
 		"layers.txt lets internal/server/api import internal/sotrage, which it does not list",
 		"layers.txt lists internal/gone, which has no Go files")
-	// helpers for tests are for tests
+	// Only tests may import test helpers.
 	f("internal/server/api:", map[string]string{
 		"internal/server/api/a.go":      "package api\nimport _ \"" + module + "/internal/dbtest\"",
 		"internal/server/api/a_test.go": "package api_test\nimport _ \"" + module + "/internal/dbtest\"",
 		"internal/dbtest/d.go":          "package dbtest\n" + up,
 	}, "internal/server/api/a.go imports internal/dbtest: if that is right, add it to the line of internal/server/api in layers.txt")
-	// and so are disks in memory, and one's own children
+	// The same holds for in-memory file systems and a package's own subpackages.
 	f("internal/server/api:\ninternal/server/api/part:\ninternal/base/vfs:\ninternal/base/vfs/memfs:", map[string]string{
 		"internal/server/api/a.go":       "package api\nimport _ \"" + module + "/internal/base/vfs/memfs\"",
 		"internal/server/api/a_test.go":  "package api_test\nimport (\n_ \"" + module + "/internal/base/vfs/memfs\"\n_ \"" + module + "/internal/server/api/part\"\n)",
@@ -300,7 +314,7 @@ func TestLayers_FindPlantedMistakes(t *testing.T) {
 		"internal/base/vfs/v.go":         "package vfs",
 		"internal/base/vfs/memfs/mem.go": "package memfs",
 	}, "internal/server/api/a.go imports internal/base/vfs/memfs: if that is right, add it to the line of internal/server/api in layers.txt")
-	// a way round to what must not be reached; what only a test imports is no way
+	// A forbidden package is reached transitively. Imports of test files do not count.
 	f("internal/a: internal/b\ninternal/a: !internal/c !internal/d\ninternal/b: internal/c\ninternal/c:\ninternal/d:", map[string]string{
 		"internal/a/a.go":      "package a\nimport _ \"" + module + "/internal/b\"",
 		"internal/b/b.go":      "package b\nimport _ \"" + module + "/internal/c\"",
@@ -310,7 +324,8 @@ func TestLayers_FindPlantedMistakes(t *testing.T) {
 		"internal/dtest/d.go":  "package dtest\nimport _ \"" + module + "/internal/d\"",
 		"internal/d/d.go":      "package d",
 	}, "internal/a must not reach internal/c, but does: internal/a -> internal/b -> internal/c")
-	// children covered by their parent's star, the free packages, and another module in a folder are all right
+	// Subpackages matched by a wildcard, the always allowed packages, and nested modules are all
+	// accepted.
 	f("internal/a: internal/a/*\ninternal/a/b:\ninternal/base/fault:", map[string]string{
 		"internal/a/a.go":          "package a\nimport (\n_ \"" + module + "/internal/a/b\"\n_ \"" + module + "/internal/base/fault\"\n)",
 		"internal/a/b/b.go":        "package b",
@@ -334,7 +349,7 @@ func TestFloors_FindPlantedClimbs(t *testing.T) {
 		"internal/storage/storagetest/s.go imports internal/server/api, which is on a higher floor")
 	f(map[string]string{"internal/util/u.go": "package util"},
 		"package internal/util is on no floor: move it into one of the folders server, tasks, cluster, database, query, documents, storage, base")
-	// down, to the side, from above all floors, and in tests
+	// Accepted: imports from a lower layer, within a layer, from outside internal, and in tests.
 	f(map[string]string{
 		"internal/server/node/n.go":        "package node\n" + server,
 		"internal/storage/table/t_test.go": "package table_test\n" + server,
@@ -355,7 +370,7 @@ func TestParseLayers_RefusesWhatItCannotRead(t *testing.T) {
 	f("# plan\na:\na: b", "layers.txt line 3: a is listed twice")
 }
 
-// plant writes a tree of files and returns its folder.
+// writeTree writes sources to a temporary directory and returns its path.
 func plant(t *testing.T, sources map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -10,13 +10,13 @@ import (
 
 var directDial = regexp.MustCompile(`\b(net\.Dial|tls\.Dial|http\.(Default(Client|Transport)|Get\(|Head\(|Post(Form)?\(|Transport\{))`)
 
-// Tasks connect where their users say, so they must not go around the policy.
+// Tasks connect to addresses that users supply, so they must not bypass outgoing.Policy.
 func TestTasks_ConnectByThePolicy(t *testing.T) {
 	for _, name := range repositoryFiles(t) {
 		if !strings.HasPrefix(name, "internal/tasks/") || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 			continue
 		}
-		text, _ := os.ReadFile(path.Join(root, name)) // it may be removed, but not yet from the index
+		text, _ := os.ReadFile(path.Join(root, name)) // the file may be deleted, but still in the git index
 		if found := directDial.Find(text); found != nil {
 			t.Errorf("%s uses %s: connect with Dial or Transport of outgoing.Policy", name, found)
 		}

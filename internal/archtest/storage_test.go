@@ -11,34 +11,38 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// replayable are the packages whose every run a test must be able to repeat: they get files, time and chance from outside.
+// deterministic lists the packages whose behavior a test must be able to reproduce exactly. They
+// get their file system, clock and randomness from the caller.
 var replayable = []string{
 	"internal/storage", "internal/documents/docstore", "internal/base/jsondoc", "internal/base/changevector", "internal/base/sortkey",
 	"internal/query/rql", "internal/query", "internal/documents/salvage", "internal/base/vfs/memfs", "internal/base/vfs/errorfs",
 }
 
-// driven are packages below replayable ones that run scripts or wait for data, and so look at the clock.
+// determinismExempt lists subpackages of deterministic packages that may read the clock, because
+// they run scripts or wait for data.
 var driven = []string{"internal/query/index", "internal/query/patch", "internal/query/script"}
 
-// outsideModules are the only modules beyond the standard library that storage floors use.
+// allowedModules lists the only third-party modules that the storage layers may use.
 var outsideModules = []string{"golang.org/x/sys", "golang.org/x/crypto", "github.com/klauspost/compress", "github.com/zeebo/xxh3"}
 
-// within says whether pkg is one of roots or lies below one.
+// within reports whether pkg is one of roots or a subpackage of one.
 func within(pkg string, roots []string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool { return pkg == root || strings.HasPrefix(pkg, root+"/") })
 }
 
-// wallClock are the functions of package time that read the clock or wait for it.
+// wallClock lists the functions of package time that read the clock or wait on it.
 var wallClock = []string{"Now", "Since", "Until", "Sleep", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer"}
 
-// seededChance are the names of math/rand/v2 that do not draw from the source that all goroutines share.
+// seededRandNames lists the names in math/rand/v2 that do not use the global random source.
 var seededChance = []string{
 	"Rand", "New", "Source", "PCG", "NewPCG", "ChaCha8", "NewChaCha8", "Zipf", "NewZipf",
 }
 
-// strayCalls returns one sentence for each place where a replayable package reaches for the world by itself.
+// determinismViolations returns a message for each place where a deterministic package directly
+// uses the operating system, the network, the clock, global randomness or a forbidden module.
 //
-// Background flush and sync are driven by time, so a timer is the one thing of package time that storage itself may make.
+// Background flushes and syncs are driven by time, so the storage packages may create timers. They
+// may not use the clock in any other way.
 func strayCalls(files []sourceFile) []string {
 	var found []string
 	for _, f := range files {
@@ -66,7 +70,7 @@ func strayCalls(files []sourceFile) []string {
 	return found
 }
 
-// strayImports checks what f imports as a whole.
+// forbiddenImports returns a message for each package that f must not import at all.
 func strayImports(f sourceFile) []string {
 	var found []string
 	for _, imported := range f.imports() {
@@ -84,14 +88,16 @@ func strayImports(f sourceFile) []string {
 	return found
 }
 
-// isOutside says whether imported is of another module than ours, and not of outsideModules.
+// isForbiddenModule reports whether imported belongs to a third-party module that is not in
+// allowedModules.
 func isOutside(imported string) bool {
 	first, _, _ := strings.Cut(imported, "/")
 	_, ours := withinModule(imported)
 	return strings.Contains(first, ".") && !ours && !within(imported, outsideModules)
 }
 
-// mendCall says what to do instead of pkg.name in a file of package from, or "" when it is all right.
+// suggestFix returns what a file of package from should use instead of pkg.name, or "" if pkg.name
+// is allowed.
 func mendCall(from, pkg, name string) string {
 	timers := []string{"AfterFunc", "NewTicker", "NewTimer"}
 	switch {
@@ -105,7 +111,7 @@ func mendCall(from, pkg, name string) string {
 	return ""
 }
 
-// importNames maps the name by which f calls a package to its path.
+// importNames maps the local name of each import of f to its import path.
 func importNames(f sourceFile) map[string]string {
 	names := map[string]string{}
 	for _, spec := range f.syntax.Imports {
@@ -142,18 +148,18 @@ func TestStorage_FindPlantedMistakes(t *testing.T) {
 		"internal/storage/journal/j.go imports os: go through vfs, so that a test can pull the plug",
 		"internal/storage/journal/j.go:7: clock.Now: take the time from the clock in Options",
 		"internal/storage/journal/j.go:8: rand.IntN: draw from a *rand.Rand that the caller seeded")
-	// tests, their helpers and the real file system may
+	// Tests, test helpers and the real file system are exempt.
 	f("internal/storage/journal/j_test.go", sources)
 	f("internal/storage/storagetest/s.go", sources)
 	f("internal/base/vfs/real.go", sources)
-	// a function value is as much a stray as a call
+	// Using a function as a value counts like calling it.
 	f("internal/documents/docstore/d.go", "package docstore\nimport \"time\"\nvar now = time.Now\n",
 		"internal/documents/docstore/d.go:3: time.Now: take the time from the clock in Options")
-	// only the background loops of storage make timers
+	// Only the background loops of storage may create timers.
 	f("internal/storage/loop.go", "package storage\nimport \"time\"\nvar t = time.NewTimer(time.Second)\n")
 	f("internal/storage/table/loop.go", "package table\nimport \"time\"\nvar t = time.NewTimer(time.Second)\n",
 		"internal/storage/table/loop.go:3: time.NewTimer: take the time from the clock in Options")
-	// outside modules
+	// Third-party modules are restricted.
 	f("internal/storage/z.go", "package storage\nimport (\n_ \"github.com/klauspost/compress/s2\"\n_ \"go.etcd.io/bbolt\"\n)\n",
 		"internal/storage/z.go imports go.etcd.io/bbolt: storage floors use the standard library and "+strings.Join(outsideModules, ", "))
 }

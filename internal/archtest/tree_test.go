@@ -15,14 +15,14 @@ import (
 // module is the import path of the repository's root.
 const module = "github.com/rookerydb/rookery"
 
-// root is the repository, seen from this package.
+// root is the repository root, relative to this package.
 const root = "../.."
 
 // sourceFile is one Go file of the main module.
 type sourceFile struct {
-	name   string // path from the root, with "/"
-	pkg    string // directory from the root: "internal/storage", "." for the root package
-	test   bool   // it is a _test.go file
+	name   string // slash-separated path relative to the root
+	pkg    string // directory relative to the root, such as "internal/storage"; "." for the root package
+	test   bool   // whether it is a _test.go file
 	syntax *ast.File
 	set    *token.FileSet
 }
@@ -36,12 +36,13 @@ func (f sourceFile) imports() []string {
 	return paths
 }
 
-// line returns where pos is, as "file:line".
+// line formats pos as "file:line".
 func (f sourceFile) line(pos token.Pos) string {
 	return f.name + ":" + strconv.Itoa(f.set.Position(pos).Line)
 }
 
-// parseTree parses every Go file below dir that belongs to its module: folders with a go.mod of their own are other modules.
+// parseTree parses every Go file of the module rooted at dir. It skips directories with their own
+// go.mod, which are other modules.
 func parseTree(t *testing.T, dir string) []sourceFile {
 	t.Helper()
 	var files []sourceFile
@@ -76,7 +77,7 @@ func parseTree(t *testing.T, dir string) []sourceFile {
 	return files
 }
 
-// skipFolder returns fs.SkipDir for folders that hold no packages of this module.
+// skipDir returns fs.SkipDir for directories that hold no packages of this module.
 func skipFolder(name, relative string) error {
 	if relative == "." {
 		return nil

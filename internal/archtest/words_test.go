@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// machine finds what belongs to the machine of whoever wrote a file, and to nobody who reads it: home folders, checkouts,
-// hosts of registries. The pieces are joined here so that this file does not find itself.
+// machineSpecific matches paths and URLs that only make sense on the author's machine: home
+// directories, checkouts and registry hosts. The patterns are concatenated from pieces so that they
+// do not match this file.
 var machine = regexp.MustCompile(strings.Join([]string{
 	`(^|[\s"'=(:,` + "`" + `])/(` + `home|` + `root|` + `work)/[\w.]`,
 	`/tmp/` + `[a-z]`,
@@ -19,7 +20,7 @@ var machine = regexp.MustCompile(strings.Join([]string{
 	`file:///` + `\w`,
 }, "|"))
 
-// mentions returns the lines of text that name a machine, as "line: text".
+// machineSpecificLines returns the lines of text that match machineSpecific.
 func mentions(text []byte) []string {
 	var found []string
 	for line := range bytes.Lines(text) {
@@ -34,7 +35,7 @@ func TestFiles_NameNoMachine(t *testing.T) {
 	for _, name := range repositoryFiles(t) {
 		text, err := os.ReadFile(path.Join(root, name))
 		if os.IsNotExist(err) {
-			continue // removed, but not yet from the index
+			continue // deleted from the working tree, but still in the git index
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -63,10 +64,12 @@ func TestFiles_FindPlantedMachines(t *testing.T) {
 	f("https://www.apache.org/licenses/", 0)
 }
 
-// isBinary says whether text has a zero byte near its beginning, as git judges it.
+// isBinary reports whether text has a zero byte near its start, which is git's heuristic for binary
+// files.
 func isBinary(text []byte) bool { return bytes.IndexByte(text[:min(len(text), 8000)], 0) >= 0 }
 
-// repositoryFiles lists what is in the repository or would be after "git add": not what .gitignore names.
+// repositoryFiles lists the tracked files, and the untracked files that .gitignore does not
+// exclude.
 func repositoryFiles(t *testing.T) []string {
 	t.Helper()
 	git := exec.CommandContext(t.Context(), "git", "ls-files", "-z", "--cached", "--others", "--exclude-standard")

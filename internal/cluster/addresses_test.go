@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// move starts all nodes again, those of which a new address is given at that.
+// restartAt restarts all nodes. addresses maps old addresses to new ones; other nodes keep theirs.
 func (s *several) move(addresses map[string]string) {
 	s.t.Helper()
 	for _, n := range s.nodes {
@@ -22,7 +22,7 @@ func (s *several) move(addresses map[string]string) {
 	}
 }
 
-// Nodes that start with new addresses find each other by way of one that is where it was.
+// Nodes that restart at new addresses find each other through a node that has kept its address.
 func TestCluster_FindsNodesThatHaveMoved(t *testing.T) {
 	inBubble(t, func(s *several) {
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
@@ -32,7 +32,7 @@ func TestCluster_FindsNodesThatHaveMoved(t *testing.T) {
 	})
 }
 
-// When all have moved, it is enough that the others are told of one.
+// If all addresses have changed, it is enough to give the other nodes the address of one node.
 func TestMeet_FindsAClusterThatHasMoved(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
@@ -52,7 +52,7 @@ func TestMeet_FindsAClusterThatHasMoved(t *testing.T) {
 	})
 }
 
-// An operator can say where a node is, also while there is no leader without it.
+// An operator can set a node's address, even while there is no leader without that node.
 func TestSetAddress_FindsANode(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t

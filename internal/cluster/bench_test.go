@@ -28,7 +28,8 @@ func BenchmarkPropose(b *testing.B) {
 	}
 }
 
-// BenchmarkCompareExchange shows what a change of a value costs: two durable writes, which those that wait together share.
+// BenchmarkCompareExchange measures the cost of changing a value: two durable writes, which
+// concurrent proposers share.
 func BenchmarkCompareExchange(b *testing.B) {
 	for _, proposers := range []int{1, 64} {
 		b.Run(fmt.Sprint("disk=os/value=100B/proposers=", proposers), func(b *testing.B) {

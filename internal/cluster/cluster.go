@@ -22,48 +22,57 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Options says what to open. FS, Dir, Now, Rand, Logger and Ticks are required.
+// Options configures Open. FS, Dir, Now, Rand, Logger and Ticks are required.
 type Options struct {
 	FS     vfs.FS
-	Dir    string // of the environment that holds the log; created when missing
+	Dir    string // directory of the log's storage environment; created if missing
 	Now    func() time.Time
-	Rand   *rand.Rand // owned by the cluster from here on
+	Rand   *rand.Rand // owned by the Cluster after Open
 	Logger *slog.Logger
-	// Ticks are the clock of elections: 10 of them without a word from the leader start one. A channel that
-	// never ticks is fine for a cluster of one.
+	// Ticks drives Raft's logical clock. A follower starts an election after 10 ticks without a
+	// message from the leader. A single-node cluster may use a channel that never ticks.
 	Ticks <-chan time.Time
-	// Network leads to other nodes; nil for a node that never meets any.
+	// Network connects to other nodes. It is nil for a node that never has peers.
 	Network transport.Network
-	// Guard checks the credentials of other nodes; nil: there are none.
+	// Authenticator checks the credentials of other nodes. Nil means that nodes have no
+	// credentials.
 	Guard transport.Guard
-	// Settings are those that should be equal on all nodes, and EqualAtJoin names those that must be for a node to join.
+	// Settings holds the settings that should be equal on all nodes. EqualAtJoin names the settings
+	// that must be equal for a node to join.
 	Settings    map[string]string
 	EqualAtJoin []string
-	// Build is the version of the product, for other nodes. VersionMax is the highest cluster version that this node agrees to; 0: any.
+	// Build is the product version that this node reports to its peers. VersionMax is the highest
+	// cluster version that this node agrees to; 0 means no limit.
 	Build      string
 	VersionMax int
-	// Services are what other nodes can open a connection for with Dial, besides those of the cluster itself.
+	// Services lists the services that other nodes can Dial, in addition to the cluster's own.
 	Services map[string]transport.Service
-	// PulseSilence is the time without a word after which another node is connected to anew; 0 means 15 s. Some election timeouts are good.
+	// HeartbeatIdleTimeout is how long a heartbeat connection may be silent before this node
+	// reconnects; 0 means 15 s. A few election timeouts are a good value.
 	PulseSilence time.Duration
-	// DiskHangs, if there is one, says without waiting whether the disk of this node hangs. Such a node lets another one lead.
+	// DiskStalled, if not nil, reports whether this node's disk is stalled. It must not block. A
+	// node with a stalled disk hands leadership to another node.
 	DiskHangs func() bool
-	// StalledAfter is how long the raft loop of a leader may stand still until the node stops calling itself the leader; 0 means forever. It must be many Ticks.
+	// StallTimeout is how long a leader's Raft loop may be blocked before the node stops reporting
+	// itself as the leader; 0 means forever. It must span many ticks.
 	StalledAfter time.Duration
 
-	// Decided, if there is one, gets each decision once it is applied here; after a restart those come again that no snapshot has. It must not wait.
+	// OnApplied, if not nil, is called for each command after this node has applied it. After a
+	// restart it is called again for the commands that follow the latest snapshot. It must not
+	// block.
 	Decided func(Decision)
 
-	NodeTag string // of a node that has no log yet; default A. Later the log knows it.
-	NodeURL string // likewise; may be empty until SetNodeURL
+	NodeTag string // tag of a node that has no log yet (default A); afterwards the stored tag is used
+	NodeURL string // URL of such a node; may be empty until a SetNodeURL command
 
-	Encryption values.Encryption // of what is kept of encrypted databases
+	Encryption values.Encryption // seals the values of encrypted databases
 
-	CommandBytesMax int // bound of one command; 0 means 128 MiB
+	CommandBytesMax int // size limit of one command; 0 means 128 MiB
 	SnapshotEvery   int // entries applied between snapshots; 0 means 1,024
 
-	SlowIOAfter          time.Duration // a write or sync that takes longer is reported as slow; 0 means storage's default
-	IgnoreInvalidJournal bool          // open in spite of a damaged journal, losing what comes after the damage
+	// a write or sync that takes longer is reported as slow; 0 means the storage default
+	SlowIOAfter          time.Duration
+	IgnoreInvalidJournal bool // open despite a corrupt journal, losing everything after the corruption
 }
 
 func (o *Options) setDefaults() {
@@ -75,15 +84,15 @@ func (o *Options) setDefaults() {
 	}
 }
 
-// Cluster is this node's part in the cluster: its log, and the State that the log has led to. Its methods may be called
-// by any number of goroutines.
+// Cluster is this node's part of the cluster: its Raft log, and the State that results from
+// applying the log. Its methods are safe for concurrent use.
 type Cluster struct {
 	holds transactionHolds
 
 	options         Options
 	env             *storage.Env
-	store           *raftstore.Store // the raft loop's
-	values          *values.Rows     // likewise
+	store           *raftstore.Store // owned by the Raft loop
+	values          *values.Rows     // owned by the Raft loop
 	rows            *values.Reader
 	identity        atomic.Pointer[raftstore.Identity]
 	address         atomic.Pointer[string] // where other nodes connect to this one
@@ -93,63 +102,66 @@ type Cluster struct {
 	published       atomic.Pointer[published]
 	lead            atomic.Pointer[leadership]
 	elections       elections
-	machine         *machine            // the raft loop's
-	log             *raft.Log           // likewise
-	endLife         context.CancelFunc  // likewise: ends the loop for the log at hand
-	proposals       chan *raft.Proposal // to the raft loop; when it is full, Propose waits with its ctx
-	calls           chan func()         // likewise
-	received        chan []byte         // messages of other nodes; when it is full, they wait
-	endpoint        *transport.Endpoint // nil for a node that never meets others
+	machine         *machine            // owned by the Raft loop
+	log             *raft.Log           // owned by the Raft loop
+	endLife         context.CancelFunc  // owned by the Raft loop; stops it for the current log
+	proposals       chan *raft.Proposal // to the Raft loop; if full, Propose blocks until its ctx ends
+	calls           chan func()         // functions for the Raft loop to run; see runOnLoop
+	received        chan []byte         // Raft messages from peers; if full, their connections block
+	endpoint        *transport.Endpoint // nil for a node without a network
 	gossip          gossip
 	heard           heard
 	runs            runs
 	refusals        refusalTracker
-	staging         int64 // the raft loop's: number of the snapshot that is coming in
+	staging         int64 // owned by the Raft loop; numbers the snapshot being received
 
 	randMu sync.Mutex
 	rand   *rand.Rand
 
 	stop context.CancelFunc
-	work sync.WaitGroup // goroutines besides the raft loop
-	done chan struct{}  // closed when the raft loop has ended
-	// failed is why the loop ended, when nobody asked it to. Written before done is closed.
+	work sync.WaitGroup // all goroutines except the Raft loop
+	done chan struct{}  // closed when the Raft loop has exited
+	// failed is the error that stopped the Raft loop, or nil if Close stopped it. It is written
+	// before done is closed.
 	failed error
-	close  func() error // once
+	close  func() error // calls shutDown once
 }
 
-// published is a State with the bell for the one after it.
+// publishedState is a State together with the channel that signals its successor.
 type published struct {
 	state *state.State
-	term  uint64        // of the log entry that led to it
-	life  int           // of the node: it begins another one when it joins a cluster, whose indexes mean something else
+	term  uint64        // term of the last log entry applied to state
+	life  int           // log epoch; indexes of different epochs are unrelated (see log_epoch.go)
 	next  chan struct{} // closed when there is a newer State
 }
 
-// Result is what became of a command.
+// Result is the result of applying a command.
 type Result struct {
-	// Index is the log entry that did it: the first one's, when the request was repeated.
+	// Index is the index of the command's log entry. For a retried request, it is the index of the
+	// first attempt.
 	Index uint64
-	// Outcomes has one element for each database that a command about databases named, in its order.
+	// Outcomes has one element for each database that the command named, in the same order.
 	Outcomes []state.Outcome
-	// Outcome is that of a values.Command.
+	// Outcome is set for a values.Command.
 	values.Outcome
-	// Err is why nothing was done; nil when it was.
+	// Err is the reason why the command was rejected, or nil if it took effect.
 	Err error
 }
 
-// pending is a proposal on its way, and where its proposer waits.
+// pendingProposal is a proposal in flight, with the channel on which its proposer waits.
 type pending struct {
 	ticket uint64
-	term   uint64 // in which the log has taken it
+	term   uint64 // term in which the log accepted it
 	data   []byte
-	begun  atomic.Bool    // the log takes it, or the proposer has withdrawn it: whoever is first
-	answer chan Result    // capacity 1: the loop never waits for a proposer that has left
-	sealed *values.Sealer // for the proposer alone; nil unless the command was sealed with it
+	begun  atomic.Bool    // set by the log accepting it or the proposer withdrawing it; see claim
+	answer chan Result    // capacity 1, so the Raft loop never blocks on a proposer that has left
+	sealed *values.Sealer // used only by the proposer; nil unless the command was sealed
 }
 
-// Open opens the log in o.Dir, or begins a new cluster of one. It returns when all that was decided before is applied
-// and, in a cluster of one, this node leads it. Errors: storage's, *raftstore.CorruptError, *DecodeError,
-// *NewerVersionError, *InvalidCommandError for a bad tag.
+// Open opens the log in o.Dir, or bootstraps a new single-node cluster. It returns once all entries
+// that are known to be committed are applied and, in a single-node cluster, this node is the
+// leader. Errors: storage errors, *raftstore.CorruptError, *state.DecodeError,
+// *state.NewerVersionError, and *state.InvalidCommandError for an invalid tag.
 func Open(o Options) (*Cluster, error) {
 	o.setDefaults()
 	env, forgot, err := openEnv(o)
@@ -186,7 +198,8 @@ func Open(o Options) (*Cluster, error) {
 	return c, nil
 }
 
-// openEnv opens the environment of the log. forgot says that it was damaged, and that what came after the damage was given up.
+// openEnv opens the storage environment of the log. truncated reports whether the journal was
+// corrupt and everything after the corruption was discarded.
 func openEnv(o Options) (env *storage.Env, forgot bool, err error) {
 	of := storage.Options{FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, SlowIOAfter: o.SlowIOAfter, KeptBytesMax: keptBytesMax}
 	env, err = storage.Open(of)
@@ -197,20 +210,21 @@ func openEnv(o Options) (env *storage.Env, forgot bool, err error) {
 	return env, forgot, err
 }
 
-// closeAfter closes env and returns err; that env could not be closed either adds nothing to it.
+// closeAfter closes env and returns err. An error from Close is dropped, since it adds nothing to
+// err.
 func closeAfter(env *storage.Env, err error) error {
 	_ = env.Close()
 	return err
 }
 
-// Close stops the raft loop and closes the log. Proposals that wait are answered with *ClosedError. Calling it again
-// returns the same.
+// Close stops the Raft loop and closes the log. Pending proposals fail with a *ClosedError. Further
+// calls return the same result as the first.
 func (c *Cluster) Close() error { return c.close() }
 
 func (c *Cluster) shutDown() error {
 	c.stop()
 	c.closeEndpoint()
-	<-c.done // it starts what work waits for
+	<-c.done // wait for the Raft loop first, because it adds goroutines to wg
 	c.work.Wait()
 	c.elections.stopWatch()
 	return c.env.Close()
@@ -219,28 +233,30 @@ func (c *Cluster) shutDown() error {
 // Tag returns the tag of this node.
 func (c *Cluster) Tag() string { return c.identity.Load().Tag }
 
-// NodeID returns a GUID that no other node has, whatever its tag.
+// NodeID returns a GUID that identifies this node independently of its tag.
 func (c *Cluster) NodeID() string { return c.identity.Load().Instance }
 
-// RaftID returns the number of this node's membership. It gets another one whenever it joins a cluster.
+// RaftID returns this node's Raft ID. The node gets a new one each time it joins a cluster.
 func (c *Cluster) RaftID() uint64 { return c.identity.Load().RaftID }
 
-// State returns the newest State.
+// State returns the latest published State.
 func (c *Cluster) State() *state.State { return c.published.Load().state }
 
-// Term returns the term of the leader who decided the newest State.
+// Term returns the term of the last entry that was applied to the latest State.
 func (c *Cluster) Term() uint64 { return c.published.Load().term }
 
-// Changed returns the newest State and a channel that is closed when there is a newer one.
+// Changed returns the latest State and a channel that is closed when there is a newer one.
 func (c *Cluster) Changed() (*state.State, <-chan struct{}) {
 	p := c.published.Load()
 	return p.state, p.next
 }
 
-// Ended is closed when no decision is possible any more: after Close, or when the log has failed.
+// Done returns a channel that is closed when the Raft loop has exited, after Close or a failure of
+// the log. The node applies no commands after that.
 func (c *Cluster) Ended() <-chan struct{} { return c.done }
 
-// Failed returns why no decision is possible any more, or nil.
+// Failed returns the error that stopped the Raft loop. It returns nil while the loop runs, and if
+// Close stopped it.
 func (c *Cluster) Failed() error {
 	select {
 	case <-c.done:
@@ -250,32 +266,34 @@ func (c *Cluster) Failed() error {
 	}
 }
 
-// Stats are figures of one moment.
+// Stats holds statistics of the cluster at one point in time.
 type Stats struct {
-	Index     uint64 // of the newest State
-	Databases int    // also those being deleted
+	Index     uint64 // index of the latest State
+	Databases int    // includes databases that are being deleted
 	Storage   storage.Stats
 }
 
-// Stats reads the figures.
+// Stats returns the current statistics.
 func (c *Cluster) Stats() Stats {
 	s := c.State()
 	return Stats{Index: s.Index, Databases: s.DatabaseCount(), Storage: c.env.Stats()}
 }
 
-// publish makes s the newest State and rings. Only the raft loop calls it.
+// publish makes s the latest State and wakes the waiters. Only the Raft loop calls it.
 func (c *Cluster) publish(s *state.State, term uint64) {
 	before := c.published.Load()
 	c.published.Store(&published{state: s, term: term, life: before.life, next: make(chan struct{})})
 	close(before.next)
 }
 
-// WaitIndex returns when this node has applied the log up to index. Errors: that of ctx, *ClosedError, *FailedError, *MovedError.
+// WaitIndex blocks until this node has applied the log up to index. Errors: the error of ctx,
+// *ClosedError, *FailedError, *MovedError.
 func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
 	return c.waitIndexIn(ctx, c.published.Load().life, index)
 }
 
-// waitIndexIn is WaitIndex for an index that was told in a life of this node.
+// waitIndexInEpoch is WaitIndex for an index of the given log epoch. It returns a *MovedError once
+// that epoch has ended.
 func (c *Cluster) waitIndexIn(ctx context.Context, life int, index uint64) error {
 	for {
 		now := c.published.Load()
@@ -295,15 +313,18 @@ func (c *Cluster) waitIndexIn(ctx context.Context, life int, index uint64) error
 	}
 }
 
-// Propose puts p's command into the log and returns what became of it once it is applied here. Propose sets p.At and
-// p.Ticket, and the ids of a CreateDatabase that has none. A refused command's error is returned as such.
+// Propose puts p's command into the log and returns what became of it once it is applied here.
+// Propose sets p.At and p.Ticket, and the ids of a CreateDatabase that has none. A refused
+// command's error is returned as such.
 //
-// It goes to the leader, whoever that is. While there is none, or while one follows on another, Propose waits and tries again, as long as nothing was
-// decided.
+// It goes to the leader, whoever that is. While there is none, or while one follows on another,
+// Propose waits and tries again, as long as nothing was decided.
 //
-// An *UncertainError means that the command may still take effect: repeated with the same RequestID, it does so once. After any other error it did nothing and
-// never will: that of ctx, *storage.DiskFullError, fault.TooLarge, *ClosedError, *FailedError, *raft.NoLeaderError when there was no leader until ctx ended.
-// A node that is cut off does not wait for the deadline of ctx, and wraps the error in a *NoMajorityError.
+// An *UncertainError means that the command may still take effect: repeated with the same
+// RequestID, it does so once. After any other error it did nothing and never will: that of ctx,
+// *storage.DiskFullError, fault.TooLarge, *ClosedError, *FailedError, *raft.NoLeaderError when
+// there was no leader until ctx ended. A node that is cut off does not wait for the deadline of
+// ctx, and wraps the error in a *NoMajorityError.
 //
 // An excluded node returns an *ExcludedError. Nodes that were left out of a recovery may still form
 // a majority, but whatever they decide is discarded when they rejoin.
@@ -322,9 +343,14 @@ func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 	return result, explainCutOff(ctx, err)
 }
 
-// proposeUntilDone tries again for as long as that is safe and ctx lasts.
+// proposeWithRetry calls proposeOnce until it succeeds, ctx ends, or a retry would be unsafe.
+//
+// An attempt that found no leader had no effect, and can always be retried. An uncertain attempt is
+// retried only in a multi-node cluster, and only if p has a RequestID to deduplicate it. After an
+// uncertain attempt, a later attempt that fails to reach the log must not hide the uncertainty, so
+// the earlier error is returned.
 func (c *Cluster) proposeUntilDone(ctx context.Context, p Proposal) (Result, error) {
-	var before error // why the last try did nothing, or may have done something
+	var before error // error of an earlier attempt; an uncertain one takes precedence
 	for {
 		result, err := c.proposeOnce(ctx, p)
 		_, open := errors.AsType[*UncertainError](before)
@@ -335,7 +361,7 @@ func (c *Cluster) proposeUntilDone(ctx context.Context, p Proposal) (Result, err
 		_, uncertain := errors.AsType[*UncertainError](err)
 		if !noLeader && (!uncertain || p.RequestID == "" && !planted.Is(planted.RepeatUncertain) || c.IsAlone()) || c.awaitLeader(ctx) != nil {
 			if open && noLeader {
-				err = before // "nothing was changed" is only true of this try
+				err = before // "nothing was changed" holds only for this attempt
 			}
 			return result, err
 		}
@@ -345,7 +371,8 @@ func (c *Cluster) proposeUntilDone(ctx context.Context, p Proposal) (Result, err
 	}
 }
 
-// isUntaken tells whether err says that the log has not taken a command, which says nothing of an earlier try.
+// isNotAppended reports whether err means that this attempt did not reach the log. That says
+// nothing about earlier attempts.
 func isUntaken(err error) bool {
 	_, full := errors.AsType[*storage.DiskFullError](err)
 	_, closed := errors.AsType[*ClosedError](err)
@@ -353,13 +380,12 @@ func isUntaken(err error) bool {
 	return full || closed || failed
 }
 
-// unqueuedError reports a proposal that never reached the raft loop, as its ctx ended.
+// notQueuedError reports a proposal that the Raft loop never accepted, because its ctx ended first.
 type unqueuedError struct{ error }
 
-// Unwrap returns the error of the ctx.
 func (e *unqueuedError) Unwrap() error { return e.error }
 
-// proposeOnce is one try of Propose.
+// proposeOnce makes one attempt of Propose.
 func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
 	waiting, err := c.prepare(ctx, p)
 	if err != nil {
@@ -378,7 +404,8 @@ func (c *Cluster) proposeOnce(ctx context.Context, p Proposal) (Result, error) {
 	return result, result.Err
 }
 
-// await sends waiting to the raft loop, and returns its answer. The error says why there is none.
+// submit sends pp to the Raft loop and waits for its result. An error means that there is no
+// result; a rejection is in Result.Err.
 func (c *Cluster) await(ctx context.Context, p Proposal, waiting *pending) (Result, error) {
 	unqueued := func() error { return &unqueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), ctx.Err())} }
 	if ctx.Err() != nil {
@@ -395,7 +422,8 @@ func (c *Cluster) await(ctx context.Context, p Proposal, waiting *pending) (Resu
 	return c.awaitAnswer(ctx, p, waiting)
 }
 
-// makesRoom tells whether cmd leads to free space on the disk.
+// freesSpace reports whether cmd leads to free disk space. Such a command may use the space that is
+// reserved for a full disk.
 func makesRoom(cmd state.Command) bool {
 	switch cmd.(type) {
 	case state.DeleteDatabases, state.ConfirmDeletion, state.AbandonRestore:
@@ -404,7 +432,7 @@ func makesRoom(cmd state.Command) bool {
 	return false
 }
 
-// awaitAnswer waits for what becomes of a proposal that the raft loop has.
+// awaitResult waits for the result of a proposal that was sent to the Raft loop.
 func (c *Cluster) awaitAnswer(ctx context.Context, p Proposal, waiting *pending) (Result, error) {
 	var err error
 	select {
@@ -418,10 +446,13 @@ func (c *Cluster) awaitAnswer(ctx context.Context, p Proposal, waiting *pending)
 	return lastWord(p, waiting, err)
 }
 
-// lastWord says what is known of a command whose proposer waits no longer, because of err.
+// abandonProposal is called when the proposer stops waiting because of err. It withdraws the
+// proposal if the log has not accepted it yet. Otherwise it returns the result if one has arrived,
+// or else an *UncertainError.
 func lastWord(p Proposal, waiting *pending, err error) (Result, error) {
 	if waiting.begin() {
-		return Result{}, &unqueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), err)} // the log will not take it any more
+		// withdrawn: the log will skip it
+		return Result{}, &unqueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), err)}
 	}
 	select {
 	case result := <-waiting.answer:
@@ -431,7 +462,8 @@ func lastWord(p Proposal, waiting *pending, err error) (Result, error) {
 	}
 }
 
-// named tells an answer of the log, which knows no commands, which one it is about.
+// withCommandType adds p's command type to an *UncertainError from the state machine, which does
+// not know the type.
 func named(r Result, p Proposal) Result {
 	if open, ok := r.Err.(*UncertainError); ok { //nolint:errorlint // the machine's own, not one that a command wraps
 		r.Err = &UncertainError{Command: p.Command.Type(), Cause: open.Cause}
@@ -439,10 +471,11 @@ func named(r Result, p Proposal) Result {
 	return r
 }
 
-// begin reports whether the caller is the first to call it: the log, which takes the proposal then, or its proposer, who withdraws it.
+// claim reports whether this is its first call. The log calls it to accept the proposal and the
+// proposer calls it to withdraw the proposal, so exactly one of the two happens.
 func (p *pending) begin() bool { return p.begun.CompareAndSwap(false, true) }
 
-// ended says why the loop has ended. c.done must be closed.
+// stoppedError returns the error for a call after the Raft loop has exited. c.done must be closed.
 func (c *Cluster) ended() error {
 	if c.failed != nil {
 		return &FailedError{Cause: c.failed}
@@ -450,7 +483,8 @@ func (c *Cluster) ended() error {
 	return &ClosedError{}
 }
 
-// prepare refuses what cannot be decided in any State, puts time and chance into p, and encodes it.
+// prepare rejects commands that are invalid in every State, adds the time and random values to p,
+// and seals and encodes it.
 func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pending, error) {
 	if len(p.RequestID) > requestIDBytesMax {
 		return nil, &state.InvalidCommandError{Field: "raft-request-id", Why: fmt.Sprintf("is longer than %d bytes", requestIDBytesMax)}
@@ -484,14 +518,15 @@ func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pending, error) {
 	return &pending{ticket: p.Ticket, data: data, answer: make(chan Result, 1), sealed: sealed}, nil
 }
 
-// seal seals what p says of an encrypted database. The sealer is nil where there was nothing to seal.
+// seal encrypts the names and values in p if its command is for an encrypted database. It returns a
+// nil Sealer if there was nothing to seal.
 func (c *Cluster) seal(ctx context.Context, p *Proposal) (*values.Sealer, error) {
 	about, ok := p.Command.(values.Command)
 	if !ok {
 		return nil, nil
 	}
 	d, err := c.State().Find(values.DatabaseOf(about))
-	if err != nil && len(c.State().Nodes) > 1 { // it may be one that this node does not know yet, and encrypted
+	if err != nil && len(c.State().Nodes) > 1 { // this node may not know the database yet, and it may be encrypted
 		if err := c.Barrier(ctx); err != nil {
 			return nil, err
 		}
@@ -508,13 +543,14 @@ func (c *Cluster) seal(ctx context.Context, p *Proposal) (*values.Sealer, error)
 	return s, err
 }
 
-// newRand returns a generator for one part of the cluster.
+// newRand returns a separate random generator for one component, seeded from c.rand.
 func (c *Cluster) newRand() *rand.Rand {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()
 	return rand.New(rand.NewPCG(c.rand.Uint64(), c.rand.Uint64()))
 }
 
+// withIDs returns cmd with random IDs in place of its empty ones.
 func (c *Cluster) withIDs(cmd state.CreateDatabase) state.CreateDatabase {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()
@@ -526,7 +562,8 @@ func (c *Cluster) withIDs(cmd state.CreateDatabase) state.CreateDatabase {
 	return cmd
 }
 
-// newTicket returns a number that no other proposal in the log is likely to have, not even one from before a restart.
+// newTicket returns a nonzero random number that no other proposal in the log is likely to have,
+// including proposals from before a restart.
 func (c *Cluster) newTicket() uint64 {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()

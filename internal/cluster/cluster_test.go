@@ -49,7 +49,7 @@ func propose(t testing.TB, c *cluster.Cluster, cmd state.Command) cluster.Result
 	return r
 }
 
-// stateText is a State without its index, which a new leader's first entry moves.
+// stateText encodes a State without its index, which each new leader's first entry advances.
 func stateText(s *state.State) string {
 	var m map[string]json.RawMessage
 	if err := json.Unmarshal(state.AppendState(nil, s), &m); err != nil {
@@ -168,7 +168,8 @@ func TestOpen_RestoresTheState(t *testing.T) {
 	fs := memfs.New()
 	var want string
 	var index uint64
-	// With the default, all is replayed from the log; with 1, all comes from snapshots; with 5, some of both.
+	// With the default, everything is replayed from the log. With 1, everything comes from
+	// snapshots. With 5, both are used.
 	for i, every := range []int{0, 1, 5, 5, 1, 0} {
 		o := options(fs)
 		o.SnapshotEvery = every
@@ -190,7 +191,7 @@ func TestOpen_RestoresTheState(t *testing.T) {
 	}
 }
 
-// With snapshots at every few entries the log stays short.
+// Frequent snapshots keep the log short.
 func TestCluster_CompactsItsLog(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	fs := memfs.New()
@@ -293,7 +294,7 @@ func isClosed(err error) bool {
 	return ok
 }
 
-// A log entry of a newer server stops the node with a clear error instead of a guess.
+// A snapshot that a newer server wrote stops the node with a clear error.
 func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
@@ -321,8 +322,8 @@ func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 	}
 }
 
-// After a power cut at any operation, every acknowledged decision is there, the State is one that was published or the
-// one after it, and the node leads again.
+// After a power cut at any operation, every acknowledged command is present, the State is the last
+// published one or its successor, and the node becomes the leader again.
 func TestCluster_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const decisions = 8
@@ -332,7 +333,8 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 		}
 		return state.CreateDatabase{Name: fmt.Sprint("db", i)}
 	}
-	// work returns the names after each acknowledged decision; the last element is what must be there.
+	// work returns the database names after each acknowledged command. The last element must
+	// survive the cut.
 	work := func(fs vfs.FS) []string {
 		acked := []string{""}
 		o := options(fs)

@@ -9,13 +9,15 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// courierOf sends what a node lacks: the rows in pieces, then the message of the log that has the State.
+// snapshotSender sends a snapshot to a follower: first the value store in chunks, then the Raft
+// message that contains the State.
 type courierOf struct {
 	c   *Cluster
 	ctx context.Context //nolint:containedctx // of the raft loop, whose work this is
 }
 
-// SendSnapshot implements raft.Courier. The raft loop calls it, so the rows are those of the State in message.
+// SendSnapshot starts the transfer in a new goroutine. It runs on the Raft loop, so the snapshot of
+// the value store that it opens matches the State in message.
 func (k *courierOf) SendSnapshot(to uint64, message []byte) {
 	c := k.c
 	rows, err := c.machine.rows.Snapshot()
@@ -26,7 +28,8 @@ func (k *courierOf) SendSnapshot(to uint64, message []byte) {
 		if err != nil && k.ctx.Err() == nil {
 			c.options.Logger.Warn("a node did not get the state of the cluster", "raft_id", to, "err", err)
 		}
-		_ = c.call(k.ctx, func() { c.log.SnapshotSent(to, err == nil) }) // who closes the log needs to know nothing
+		// fails only on shutdown, when the report is not needed
+		_ = c.call(k.ctx, func() { c.log.SnapshotSent(to, err == nil) })
 	})
 }
 
@@ -55,18 +58,21 @@ func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, rows *values.Snap
 	return err
 }
 
-// receiveSnapshot takes what another node sends. The newest one counts: the leader gives up what it begins anew.
+// receiveSnapshot serves snapshotService. If transfers overlap, the newest one wins: a leader that
+// starts another transfer has abandoned the previous one.
 func (c *Cluster) receiveSnapshot(ctx context.Context, conn *transport.Conn) {
 	if err := c.takeSnapshot(ctx, conn); err != nil {
 		c.options.Logger.Warn("the state of the cluster did not arrive", "from", conn.Peer.Tag, "err", err)
-		_ = conn.Send(refusedKind, []byte(err.Error())) // if it is still there
+		_ = conn.Send(refusedKind, []byte(err.Error())) // best effort: the sender may be gone
 		return
 	}
 	if err := conn.Send(answerKind, nil); err == nil {
-		_, _, _ = conn.Receive() // the other side closes when it has read that
+		_, _, _ = conn.Receive() // wait until the sender has read the response and closed
 	}
 }
 
+// readSnapshot stages the chunks from conn in the value store, and then passes the final Raft
+// message to the log. It fails if a newer transfer has started.
 func (c *Cluster) takeSnapshot(ctx context.Context, conn *transport.Conn) error {
 	var mine int64
 	err := c.onLoop(ctx, func() error {
@@ -97,7 +103,7 @@ func (c *Cluster) takeSnapshot(ctx context.Context, conn *transport.Conn) error 
 	return err
 }
 
-// onLoop is call for what may fail.
+// runOnLoopErr is runOnLoop for a function that returns an error.
 func (c *Cluster) onLoop(ctx context.Context, f func() error) error {
 	result := make(chan error, 1)
 	if err := c.call(ctx, func() { result <- f() }); err != nil {

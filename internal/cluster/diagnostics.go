@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// LogRange returns the first and the last index of this node's log. Earlier entries were replaced by a snapshot; later ones than State().Index are not applied.
+// LogRange returns the first and last index of this node's log. Earlier entries have been compacted
+// into a snapshot. Entries after State().Index are not applied yet.
 func (c *Cluster) LogRange(ctx context.Context) (first, last uint64, err error) {
 	known := make(chan [2]uint64, 1)
 	err = c.call(ctx, func() {
@@ -21,7 +22,8 @@ func (c *Cluster) LogRange(ctx context.Context) (first, last uint64, err error) 
 	return indexes[0], indexes[1], nil
 }
 
-// Ping opens a new connection to another node, and returns how long that took, including the handshake.
+// Ping opens a new connection to another node, and returns how long that took, including the
+// handshake.
 func (c *Cluster) Ping(ctx context.Context, n state.Node) (time.Duration, error) {
 	if c.endpoint == nil {
 		return 0, &JoinError{Reason: "this node does not connect to others"}

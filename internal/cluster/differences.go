@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// Difference is a setting of which a node has another value than most nodes.
+// Difference describes a setting whose value on one node differs from its value on most nodes.
 type Difference struct {
 	Key                   string
 	Node, Value           string
@@ -20,7 +20,9 @@ func (d Difference) String() string {
 	return fmt.Sprintf("%s is %.40s on node %s and %.40s on node %s", d.Key, d.Value, d.Node, d.OtherValue, d.OtherNode)
 }
 
-// Differences compares Options.Settings with what the other nodes said when they last connected, by key and tag. A node whose build does not tell a setting is left out for it.
+// Differences compares Options.Settings with the settings that the other nodes reported in their
+// last handshake. The result is sorted by key and tag. A node whose build does not report a setting
+// is ignored for that setting.
 func (c *Cluster) Differences() (list []Difference) {
 	type told struct {
 		tag      string
@@ -47,7 +49,8 @@ func (c *Cluster) Differences() (list []Difference) {
 		if len(counts) < 2 {
 			continue
 		}
-		common := slices.MaxFunc(nodes, func(a, b told) int { return counts[a.settings[key]] - counts[b.settings[key]] }) // of equal ones the first, so all nodes name the same
+		// the first node wins a tie, so all nodes report the same one
+		common := slices.MaxFunc(nodes, func(a, b told) int { return counts[a.settings[key]] - counts[b.settings[key]] })
 		for _, n := range nodes {
 			if value, ok := n.settings[key]; ok && value != common.settings[key] {
 				list = append(list, Difference{Key: key, Node: n.tag, Value: value, OtherNode: common.tag, OtherValue: common.settings[key]})
@@ -57,7 +60,7 @@ func (c *Cluster) Differences() (list []Difference) {
 	return list
 }
 
-// met returns the last greeting of another node.
+// peerInfo returns what node n reported in its last handshake.
 func (c *Cluster) met(n state.Node) (transport.Met, bool) {
 	if c.endpoint == nil {
 		return transport.Met{}, false

@@ -1,23 +1,41 @@
-// Package cluster decides: which nodes there are, which databases, and what their records say. It is the door to three rooms:
+// Package cluster maintains the state that all nodes agree on: the nodes, the databases and their
+// records. It replicates that state with Raft, and is the entry point to three packages:
 //
-//	raft    elections, the log, messages between nodes; knows no command
-//	state   what is decided, and what a decision does; pure
-//	values  compare-exchange values, identities and cluster-wide transactions, as rows
+//	raft    elections, the log and Raft messages; does not interpret commands
+//	state   the replicated state, and the pure function that applies a command to it
+//	values  compare-exchange values, identities and cluster-wide transactions, stored on disk
 //
-// Start at Propose (cluster.go), the one road for a decision, and at state.Apply, which says what a decision does.
+// Start at Cluster.Propose (cluster.go), which submits a command, and at state.Apply, which defines
+// what each command does.
 //
-// A decision is a state.Command. Propose puts it, with the time and the random ids that it needs, into the Raft log; once the
-// log entry is durable on a majority, the raft loop hands it to the machine (machine.go), which applies it to the State or to
-// rows, and publishes the new State. A State is immutable: State returns the newest, Changed rings when there is a newer one.
-// The server compares it with what is open and acts; this package opens nothing.
+// Every change is a state.Command. Propose adds the time and the random IDs that the command needs,
+// and appends it to the Raft log. Once the entry is durable on a majority, the Raft loop passes it
+// to the state machine (machine.go), which applies it to the State or to the value store and
+// publishes the new State. A State is immutable: Cluster.State returns the latest one, and
+// Cluster.Changed signals when there is a newer one. The server reconciles its open databases with
+// the State; this package opens none.
 //
-// A server alone is a cluster of one: the only voter elects itself when it opens, so its decisions take one durable write. Who a
-// node is stands beside its log (identity.go).
+// A single server is a cluster of one. The only voter elects itself in Open, so a command takes one
+// durable write. The identity of a node is stored next to its log (identity.go).
 //
-// What nodes only tell each other, such as their load, is not decided: it spreads by gossip (gossip.go, package peers).
+// Status that needs no consensus, such as the load of a node, spreads by gossip (gossip.go and
+// package peers).
 //
-// Opening loads the newest snapshot of the State and applies the log after it. Since state.Apply reads neither clock nor
-// chance, that gives the State that was there before. Every SnapshotEvery entries a new snapshot replaces them.
+// Open loads the latest snapshot of the State and replays the log after it. Because state.Apply
+// uses neither the clock nor randomness, this reproduces the State from before the restart. Every
+// Options.SnapshotEvery entries, a new snapshot replaces the start of the log.
 //
-// DESIGN.md lists the goroutine, the crash points, and what was left out on purpose. docs/format/raft.md has the bytes.
+// # Concurrency
+//
+// One goroutine, the Raft loop (Cluster.run), owns the log, the state machine and all writes to the
+// storage environment. Other goroutines send it proposals, or functions to run (Cluster.runOnLoop).
+// A node with a network also runs reconcileMembers, saveRefusals, one goroutine for each outgoing
+// snapshot, and the goroutines of its transport.Endpoint. Close stops all of them and waits for
+// them.
+//
+// Each mutex guards one small structure. Only incarnationTracker.mu is held while waiting for the
+// Raft loop, so the loop must never acquire it.
+//
+// DESIGN.md lists the goroutines, the crash points and the rejected alternatives.
+// docs/format/raft.md describes the stored format.
 package cluster

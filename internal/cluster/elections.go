@@ -10,46 +10,46 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 )
 
-// leadership is who leads, with the bell for the next.
+// leaderState is the published Raft status, with the channel that signals its next change.
 type leadership struct {
 	raft.Status
 	since time.Time
-	next  chan struct{} // closed when that has changed
+	next  chan struct{} // closed when the status changes
 }
 
-// Leadership says who leads.
+// Leadership describes the current leader, as this node sees it.
 type Leadership struct {
-	Leader string // tag; empty: nobody, as far as this node knows
+	Leader string // tag of the leader; empty if this node knows of none
 	Term   uint64
-	Role   raft.Role // of this node
+	Role   raft.Role // this node's role
 	Since  time.Time
-	Former string      // tag of the leader before, which may be the same; empty: this node has known none
-	Reason raft.Reason // why that one has stopped leading
+	Former string      // tag of the previous leader, which may equal Leader; empty if there was none
+	Reason raft.Reason // why the previous leader lost leadership
 }
 
-// Leadership returns who leads.
+// Leadership returns this node's view of the leader.
 func (c *Cluster) Leadership() Leadership {
 	now := c.lead.Load()
 	return Leadership{Leader: c.tagOf(now.Leader), Term: now.Term, Role: now.Role, Since: now.since, Former: c.tagOf(now.Former), Reason: now.Reason}
 }
 
-// tagOf returns the tag of a node, or nothing.
+// tagOf returns the tag of the node with the given Raft ID, or "" if there is none.
 func (c *Cluster) tagOf(raftID uint64) string {
 	node, _ := c.State().NodeByID(raftID)
 	return node.Tag
 }
 
-// LeaderChange is an election, or the loss of a leader, as this node has seen it.
+// LeaderChange records an election, or the loss of a leader, as this node observed it.
 type LeaderChange struct {
-	Seq    uint64 // from 1
+	Seq    uint64 // sequence number, starting at 1
 	At     time.Time
 	Term   uint64
-	Leader string      // tag; empty: nobody leads, as far as this node knows
-	Former string      // tag of the leader before, which may be the same; empty: this node has known none
-	Reason raft.Reason // why that one has stopped leading
+	Leader string      // tag of the new leader; empty if this node knows of none
+	Former string      // tag of the previous leader, which may equal Leader; empty if there was none
+	Reason raft.Reason // why the previous leader lost leadership
 }
 
-// reasonTexts say what the former leader did.
+// reasonTexts has a format for each reason. Its argument names the previous leader.
 var reasonTexts = map[raft.Reason]string{
 	raft.Reconnected:  "contact with %s is back, without an election",
 	raft.LeaderSilent: "%s stopped responding",
@@ -62,7 +62,7 @@ var reasonTexts = map[raft.Reason]string{
 	raft.NewerTerm:    "%s was replaced while it was out of contact",
 }
 
-// String returns a sentence for a log of events.
+// String returns a sentence for the event log.
 func (e LeaderChange) String() string {
 	text := "The cluster has no leader"
 	if e.Leader != "" {
@@ -78,8 +78,8 @@ func (e LeaderChange) String() string {
 	return text + ": " + fmt.Sprintf(format, "node "+e.Former)
 }
 
-// LeaderChanges returns the changes of the leader that this node has seen since it started, those after the one with that Seq, oldest first. The last 64
-// are kept. A node that is alone has none.
+// LeaderChanges returns the leader changes with a Seq greater than after, oldest first. The node
+// keeps the last 64 changes since it started. A single-node cluster records none.
 func (c *Cluster) LeaderChanges(after uint64) []LeaderChange {
 	e := &c.elections
 	e.mu.Lock()
@@ -88,31 +88,33 @@ func (c *Cluster) LeaderChanges(after uint64) []LeaderChange {
 	return slices.Clone(e.changes[first:])
 }
 
-// elections is what this node remembers of leaders, and the watch over its own raft loop. A leader that waits for its disk cannot find out that it was
-// replaced, so a timer takes the title from it.
+// electionTracker records leader changes, and watches this node's Raft loop for stalls. A leader
+// whose loop is blocked on the disk cannot learn that it has been replaced, so a timer makes the
+// node stop reporting itself as the leader.
 type elections struct {
-	mu      sync.Mutex // guards what follows, and stores to Cluster.lead
+	mu      sync.Mutex // guards the fields below, and serializes stores to Cluster.leadership
 	changes []LeaderChange
 	seq     uint64
-	own     raft.Status // what the raft loop has said last
-	watch   *time.Timer // fires when the loop of a leader stands still; nil before this node first leads
-	stalled int         // ticks until own is believed again
+	own     raft.Status // the last status that the Raft loop reported
+	watch   *time.Timer // fires when a leader's loop is blocked; nil until this node first leads
+	stalled int         // ticks after a stall until raftStatus is trusted again
 }
 
-// leadershipChanged is called by the raft loop.
+// leadershipChanged publishes a new Raft status. The Raft loop calls it.
 func (c *Cluster) leadershipChanged(now raft.Status) {
 	e := &c.elections
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if shown := c.lead.Load(); shown.Leader == 0 && shown.Reason == raft.Stalled && (now.Reason == raft.NewerTerm || now.Reason == raft.NoMajority) {
-		now.Reason = raft.Stalled // the loop only sees what has come of it
+		now.Reason = raft.Stalled // the loop sees only the consequence of the stall
 	}
 	e.own, e.stalled = now, 0
 	c.showLeadership(now)
 	c.windWatch()
 }
 
-// turn is called by the raft loop at each tick, and tells it whether the disk hangs.
+// onTick is called by the Raft loop on each tick. It resets the stall timer, republishes the
+// leadership if it has survived a stall, and reports whether the disk is stalled.
 func (c *Cluster) turn() (sick bool) {
 	e := &c.elections
 	e.mu.Lock()
@@ -128,7 +130,8 @@ func (c *Cluster) turn() (sick bool) {
 	return c.options.DiskHangs != nil && c.options.DiskHangs()
 }
 
-// windWatch gives the loop of a leader new time. elections.mu is held.
+// resetStallTimerLocked restarts the stall timer if this node is the leader. elections.mu must be
+// held.
 func (c *Cluster) windWatch() {
 	switch e := &c.elections; {
 	case c.options.StalledAfter == 0 || e.own.Role != raft.Leader:
@@ -139,7 +142,8 @@ func (c *Cluster) windWatch() {
 	}
 }
 
-// stall takes the title from a leader whose loop stands still.
+// onStall runs when the stall timer fires. It reports a leader whose loop is blocked as a follower,
+// unless it is the only voter.
 func (c *Cluster) stall() {
 	e := &c.elections
 	e.mu.Lock()
@@ -159,7 +163,8 @@ func (e *elections) stopWatch() {
 	}
 }
 
-// showLeadership publishes who leads, and notes a change. elections.mu is held.
+// publishLeadershipLocked publishes status, and records a LeaderChange if the leader or its term
+// has changed. elections.mu must be held.
 func (c *Cluster) showLeadership(now raft.Status) {
 	if c.lead.Load().Status == now {
 		return
@@ -172,7 +177,7 @@ func (c *Cluster) showLeadership(now raft.Status) {
 	}
 	leader := c.tagOf(now.Leader)
 	if now.Leader != 0 && leader == "" {
-		return // of a node that is just joining, and knows nobody yet
+		return // this node is still joining, and does not know the other nodes yet
 	}
 	e := &c.elections
 	e.seq++

@@ -10,65 +10,63 @@ import (
 // ClosedError reports a call on a cluster that is closed or closing.
 type ClosedError struct{}
 
-// Kind implements the fault package's contract.
 func (e *ClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ClosedError) Error() string { return "the cluster's log is closed" }
 
-// FailedError reports that the raft loop has ended: no decision is possible until the server starts again. Databases
-// that are open go on.
+// FailedError reports that the Raft loop has failed. The node applies no commands until the server
+// restarts, but open databases keep working.
 type FailedError struct{ Cause error }
 
-// Kind implements the fault package's contract.
 func (e *FailedError) Kind() fault.Kind { return fault.Unavailable }
 
-// Unwrap returns why the loop ended.
 func (e *FailedError) Unwrap() error { return e.Cause }
 
 func (e *FailedError) Error() string { return fmt.Sprintf("the cluster's log has failed: %v", e.Cause) }
 
-// MovedError reports that this node has joined another cluster: indexes of the log mean something else now.
+// MovedError reports that this node has joined another cluster or left its own, so earlier log
+// indexes no longer apply.
 type MovedError struct{}
 
-// Kind implements the fault package's contract.
 func (e *MovedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *MovedError) Error() string { return "this node has joined another cluster: ask again" }
 
-// UncertainError reports a command of which nobody can say yet whether it takes effect. All other errors of Propose mean that it did nothing, and never will.
+// UncertainError reports a command that may or may not take effect. Every other error from Propose
+// means that the command had no effect and never will.
 type UncertainError struct {
-	Command string // its type
-	Cause   error  // why nobody waits for the outcome
+	Command string // the command's type
+	Cause   error  // why the proposer stopped waiting for the result
 }
 
-// Kind is that of the cause.
+// Kind returns the kind of the cause.
 func (e *UncertainError) Kind() fault.Kind { return fault.Of(e.Cause) }
 
-// Unwrap returns the cause.
 func (e *UncertainError) Unwrap() error { return e.Cause }
 
 func (e *UncertainError) Error() string {
 	return fmt.Sprintf("the outcome of the cluster command %s is unknown: it may still take effect (%v); look whether it was done before you repeat it", e.Command, e.Cause)
 }
 
-// errLostContact is why a node that was far behind does not see every decision.
+// errLostContact is the cause of an *UncertainError on a node that was partitioned or fell far
+// behind, and so did not see every committed entry.
 var errLostContact = fault.Errorf(fault.Timeout, "this node lost contact with the cluster while the command was under way")
 
-// JoinError reports a node that cannot become one of this cluster.
+// JoinError reports a node that cannot join this cluster.
 type JoinError struct {
-	Node   string // its address
+	Node   string // the node's address
 	Reason string
 	Remedy string
-	// Forming says that it has taken in others, which have not arrived: two nodes can be told to join each other.
+	// Forming reports whether the node is forming its own cluster: it has added other nodes, which
+	// have not arrived yet. This happens when two nodes are configured to join each other.
 	Forming bool
 }
 
-// Kind implements the fault package's contract.
 func (e *JoinError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *JoinError) Error() string {
 	text := fmt.Sprintf("the node at %s cannot join: %s", e.Node, e.Reason)
-	if e.Node == "" { // the node itself says so
+	if e.Node == "" { // the error comes from the joining node itself
 		text = "the node cannot join: " + e.Reason
 	}
 	if e.Remedy != "" {
@@ -77,17 +75,15 @@ func (e *JoinError) Error() string {
 	return text
 }
 
-// NoMajorityError reports a request that failed because too few of the nodes that vote answer.
+// NoMajorityError reports a request that failed because too few voters respond.
 type NoMajorityError struct {
-	Silent []string // their tags
+	Silent []string // tags of the unreachable voters
 	Voters int
-	Cause  error // what is known of the request
+	Cause  error // what is known about the request's outcome
 }
 
-// Kind implements the fault package's contract.
 func (e *NoMajorityError) Kind() fault.Kind { return fault.Unavailable }
 
-// Unwrap returns the cause.
 func (e *NoMajorityError) Unwrap() error { return e.Cause }
 
 func (e *NoMajorityError) Error() string {

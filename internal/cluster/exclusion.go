@@ -53,7 +53,8 @@ func (c *Cluster) Excluded() error {
 	return nil
 }
 
-// decisiveRefusal returns the refusal that excludes the node with the Raft ID self, if there is one.
+// decisiveRefusal returns the refusal that excludes the node with the Raft ID self, if there is
+// one.
 func decisiveRefusal(refusals *raftstore.Refusals, now *state.State, self uint64) (raftstore.Refusal, bool) {
 	if refusals.RaftID != self || refusals.Recoveries != len(now.Recoveries) {
 		return raftstore.Refusal{}, false
@@ -76,7 +77,7 @@ func decisiveRefusal(refusals *raftstore.Refusals, now *state.State, self uint64
 	return raftstore.Refusal{}, false
 }
 
-// refusalTracker collects the answers of other members to this node's greetings.
+// refusalTracker records which members refuse this node's handshakes.
 type refusalTracker struct {
 	current atomic.Pointer[raftstore.Refusals] // immutable, and never nil after load
 	changed chan struct{}                      // capacity 1
@@ -98,14 +99,14 @@ func (t *refusalTracker) load(stored raftstore.Refusals) {
 	t.current.Store(&stored)
 }
 
-// noteAnswer records that peer has refused this node, or has admitted it if refused is nil. It
-// implements transport.Options.Answered.
+// recordHandshake records that peer has refused this node, or has admitted it if refused is nil. It
+// is the callback for transport.Options.OnHandshakeResponse.
 func (c *Cluster) noteAnswer(self, peer uint64, refused *transport.RefusedError) {
 	t := &c.refusals
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if self != c.RaftID() {
-		return // the answer concerns an earlier membership
+		return // the response is for an earlier membership
 	}
 	before := t.current.Load()
 	next := raftstore.Refusals{RaftID: self, Recoveries: len(c.State().Recoveries), NewestVersion: state.NewestVersion}
@@ -117,7 +118,7 @@ func (c *Cluster) noteAnswer(self, peer uint64, refused *transport.RefusedError)
 	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedRemoved:
 		return // a Raft ID never becomes a member again
 	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedCopy && refused == nil && c.Failed() != nil:
-		return // a copy has stopped its Raft loop, and follows no decisions until it restarts
+		return // a copy has stopped its Raft loop, and applies no entries until it restarts
 	case refused == nil:
 		delete(t.since, peer)
 		if i < 0 {
@@ -164,7 +165,7 @@ func causeOf(refused *transport.RefusedError) raftstore.RefusalCause {
 	return raftstore.RefusedOther
 }
 
-// noteRemoval excludes a node that the leader tells about its removal after the node's Raft loop has
+// recordRemoval excludes this node if the leader notifies it of its removal after its Raft loop has
 // failed. Such a node cannot leave the cluster until it restarts.
 func (c *Cluster) noteRemoval(q joinQuestion) {
 	if !q.Removed || c.Failed() == nil {
@@ -217,7 +218,8 @@ func (c *Cluster) saveRefusals(ctx context.Context, saved *raftstore.Refusals) {
 	}
 }
 
-// storeRefusals writes on the Raft loop, which owns the environment, or directly once that has ended.
+// storeRefusals writes on the Raft loop, which owns the environment, or directly once that has
+// ended.
 func (c *Cluster) storeRefusals(ctx context.Context, r raftstore.Refusals) error {
 	var err error
 	if c.call(ctx, func() { err = raftstore.SaveRefusals(c.env, r) }) == nil {

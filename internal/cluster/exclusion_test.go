@@ -33,7 +33,7 @@ func wantNotExcluded(t *testing.T, nodes ...*node) {
 	}
 }
 
-// Two nodes that a recovery has left out still elect a leader, but must not decide anything.
+// Two nodes that a recovery has left out still elect a leader, but must not accept commands.
 func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 	for _, remedy := range []string{"rejoin", "discard the recovered node"} {
 		t.Run(remedy, func(t *testing.T) {
@@ -110,7 +110,7 @@ func TestExcluded_RemovedAfterItsLogHasFailed(t *testing.T) {
 	})
 }
 
-// The nodes are cut off, so the test supplies all answers that node A gets.
+// The nodes are partitioned, so the test supplies all handshake responses that node A gets.
 func TestExcluded_ByCause(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
@@ -121,7 +121,7 @@ func TestExcluded_ByCause(t *testing.T) {
 		expired := &transport.RefusedError{Reason: "certificate expired"}
 		a.NoteAnswer(b.RaftID(), expired)
 		a.NoteAnswer(c.RaftID(), expired)
-		wantNotExcluded(t, a) // the refusals may pass in a moment
+		wantNotExcluded(t, a) // the refusals may be transient
 		passTime(6 * time.Second)
 		a.NoteAnswer(b.RaftID(), expired)
 		wantNotExcluded(t, a) // one node may be wrong

@@ -10,13 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Run returns the number that this start of the node has.
+// Incarnation returns the random number of this node's current incarnation.
 func (c *Cluster) Run() uint32 {
 	runs := c.identity.Load().Runs
 	return runs[len(runs)-1]
 }
 
-// ValuesGone reports whether rows of databases that are gone wait to be removed.
+// HasDroppedValues reports whether values of deleted databases are waiting to be purged.
 func (c *Cluster) ValuesGone() (gone bool) {
 	_ = c.env.View(func(tx *storage.ReadTx) error {
 		view, ok := tx.Tree("values-gone")
@@ -26,7 +26,8 @@ func (c *Cluster) ValuesGone() (gone bool) {
 	return gone
 }
 
-// ExchangeRows returns the number of compare-exchange values of all databases, those that are gone included.
+// ExchangeRows returns the number of compare-exchange values of all databases, including deleted
+// databases.
 func (c *Cluster) ExchangeRows() (n uint64) {
 	exchange := table.New(table.Schema{Name: "compare-exchange", Kind: 32, Fields: 5, Primary: table.Index{Name: "key", Fields: []int{0}}})
 	_ = c.env.View(func(tx *storage.ReadTx) error {
@@ -36,7 +37,7 @@ func (c *Cluster) ExchangeRows() (n uint64) {
 	return n
 }
 
-// ProposeAsIs is Propose of what another node may have sealed, or not.
+// ProposeRaw proposes p without validating or sealing it, as if another node had prepared it.
 func (c *Cluster) ProposeAsIs(ctx context.Context, p Proposal) (Result, error) {
 	p.Ticket = c.newTicket()
 	data, err := AppendProposal(nil, p)
@@ -47,7 +48,7 @@ func (c *Cluster) ProposeAsIs(ctx context.Context, p Proposal) (Result, error) {
 	return result, errors.Join(err, result.Err)
 }
 
-// Sealed returns cmd as it would enter the log.
+// Sealed returns cmd in the form in which it would enter the log.
 func (c *Cluster) Sealed(cmd state.Command) (state.Command, error) {
 	p := Proposal{Command: cmd}
 	s, err := c.seal(context.Background(), &p)
@@ -55,7 +56,7 @@ func (c *Cluster) Sealed(cmd state.Command) (state.Command, error) {
 	return p.Command, err
 }
 
-// NoteAnswer records a peer's answer as if it had come over the network.
+// RecordHandshake records a peer's handshake response as if it had come over the network.
 func (c *Cluster) NoteAnswer(peer uint64, refused *transport.RefusedError) {
 	c.noteAnswer(c.RaftID(), peer, refused)
 }

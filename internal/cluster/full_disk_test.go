@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// noise returns n letters that compression cannot make fewer.
+// randomLetters returns n random letters, which compress poorly.
 func noise(random *rand.Rand, n int) string {
 	text := make([]byte, n)
 	for i := range text {
@@ -31,8 +31,9 @@ func exists(c *cluster.Cluster, name string) bool {
 	return ok
 }
 
-// What a full disk has refused does not come back when there is room: neither in the running node, nor after a restart. Nobody waits for the clock,
-// which stands still here.
+// A command that was rejected on a full disk does not take effect when space becomes available,
+// either in the running node or after a restart. The clock never ticks here, so nothing may depend
+// on it.
 func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk, random := memfs.New(memfs.WithoutCrashes()), rand.New(rand.NewPCG(3, 4))
@@ -44,7 +45,7 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 		return err
 	}
 	created := 1
-	for size := 300_000; size > 30_000; size /= 2 { // until what was reserved is used up
+	for size := 300_000; size > 30_000; size /= 2 { // until the preallocated space is used up
 		for try(state.CreateDatabase{Name: fmt.Sprint("db", created), Record: []byte(`{"X":"` + noise(random, size) + `"}`)}) == nil {
 			created++
 		}
@@ -76,7 +77,8 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 		}
 	}
 	check("on the full disk", 0)
-	propose(t, c, state.DeleteDatabases{Names: []string{"db1"}, HardDelete: true}) // so that there is room
+	// a deletion must succeed, because it frees space
+	propose(t, c, state.DeleteDatabases{Names: []string{"db1"}, HardDelete: true})
 	check("after a deletion", 0)
 	disk.SetSizeBytesMax(0)
 	propose(t, c, state.CreateDatabase{Name: "later"})
@@ -88,7 +90,8 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 	check("after a restart", 1)
 }
 
-// A node that starts on a full disk knows all that was decided, and takes commands when there is room.
+// A node that starts on a full disk has applied all committed commands, and accepts new ones once
+// there is space.
 func TestOpen_KnowsAllOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -117,7 +120,8 @@ func TestOpen_KnowsAllOnAFullDisk(t *testing.T) {
 	propose(t, c, state.CreateDatabase{Name: "later"})
 }
 
-// Among several nodes, others may have what a leader could not save. Its proposer is told so at once; the others go on, and the node follows them.
+// In a multi-node cluster, followers may have an entry that the leader failed to save. The proposer
+// gets an UncertainError at once. The other nodes continue, and the former leader follows them.
 func TestPropose_SaysThatOthersMayHaveIt(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -125,7 +129,8 @@ func TestPropose_SaysThatOthersMayHaveIt(t *testing.T) {
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
 		leader := s.leader(s.nodes...)
 		leader.disk.SetSizeBytesMax(leader.disk.UsedBytes())
-		space := time.AfterFunc(time.Millisecond, func() { leader.disk.SetSizeBytesMax(0) }) // who repeated the command then would hear that the database exists already
+		// a retry from then on would fail because the database exists
+		space := time.AfterFunc(time.Millisecond, func() { leader.disk.SetSizeBytesMax(0) })
 		defer space.Stop()
 		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + noise(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
 		_, err := leader.Propose(t.Context(), cluster.Proposal{Command: large})
@@ -138,7 +143,7 @@ func TestPropose_SaysThatOthersMayHaveIt(t *testing.T) {
 	})
 }
 
-// Who waits no longer hears whether the command may still take effect.
+// A proposer that stops waiting learns whether the command may still take effect.
 func TestPropose_SaysWhetherItsOutcomeIsOpen(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -169,7 +174,8 @@ func TestPropose_SaysWhetherItsOutcomeIsOpen(t *testing.T) {
 	})
 }
 
-// When a first try may have reached the others, a second one that finds no leader must not say that nothing was changed.
+// If the first attempt may have reached other nodes, a second attempt that finds no leader must not
+// report that nothing was changed.
 func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {

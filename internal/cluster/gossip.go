@@ -7,19 +7,22 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// gossip is what nodes say of themselves, as far as this one knows. It begins with the first Tell.
+// gossipState holds the latest known status of each node. The first call of PublishStatus creates
+// the table.
 type gossip struct {
-	mu    sync.Mutex // guards table, and is not held while something is posted
+	mu    sync.Mutex // guards table; not held while messages are posted
 	table *peers.Table
 }
 
-// Told is what a node has said of itself.
+// PeerStatus is the status that a node has gossiped about itself.
 type Told struct {
 	Tag string
 	peers.Told
 }
 
-// Tell spreads what this node says of itself now, and fetches what others say: one round, which the caller begins each second or so. It never waits for anybody.
+// PublishStatus runs one round of gossip: it spreads r as this node's status, and requests the
+// statuses of the other nodes. The caller calls it about once per second. It never blocks on the
+// network.
 func (c *Cluster) Tell(r peers.Record) error {
 	text, err := r.Encode()
 	if err != nil {
@@ -32,7 +35,8 @@ func (c *Cluster) Tell(r peers.Record) error {
 	}
 	self := c.identity.Load().RaftID
 	c.gossip.mu.Lock()
-	if c.gossip.table == nil || c.gossip.table.Self() != self { // it has joined another cluster
+	// the Raft ID changes when the node joins another cluster
+	if c.gossip.table == nil || c.gossip.table.Self() != self {
 		c.gossip.table = peers.New(self, c.now(), c.newRand())
 	}
 	list := c.gossip.table.Round(c.now(), text, members)
@@ -41,12 +45,12 @@ func (c *Cluster) Tell(r peers.Record) error {
 		return nil
 	}
 	for _, m := range list {
-		c.endpoint.Post(m.To, transport.Gossip, m.Data) // whoever does not get it is asked again
+		c.endpoint.Post(m.To, transport.Gossip, m.Data) // a later round makes up for a lost message
 	}
 	return nil
 }
 
-// hear takes in what another node knows.
+// receiveGossip merges a gossip message from another node, and posts the response if there is one.
 func (c *Cluster) hear(from uint64, message []byte) {
 	c.gossip.mu.Lock()
 	table := c.gossip.table
@@ -65,8 +69,9 @@ func (c *Cluster) hear(from uint64, message []byte) {
 	}
 }
 
-// Told returns the newest that each node has said of itself, this one among them, in the order of the nodes. Those that were never heard are missing.
-// peers.DecodeRecord reads the texts.
+// PeerStatuses returns the latest status of each node, including this one, in the order of
+// State.Nodes. Nodes whose status has never arrived are omitted. Use peers.DecodeRecord to decode
+// the payloads.
 func (c *Cluster) Told() (list []Told) {
 	said := map[uint64]peers.Told{}
 	c.gossip.mu.Lock()

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 )
 
-// told lists whom n has heard of, each as often as it is silent for so many seconds.
+// statusAges lists the tags of the nodes whose status n knows, each followed by one dot for each
+// second of the status's age.
 func (n *node) told(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
@@ -50,7 +51,7 @@ func TestTell(t *testing.T) {
 		wants(a, "A. B. C...... ")
 		wants(c, "A...... B...... C. ")
 		s.network.Heal("c")
-		rounds(20, a, b, c) // a silent connection ends after 15 s
+		rounds(20, a, b, c) // an idle connection times out after 15 s
 		wants(a, "A. B. C. ")
 		wants(c, "A. B. C. ")
 	})

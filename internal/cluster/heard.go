@@ -8,14 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// heard says when the log of each other node has last sent something to this one.
+// contactTracker records when each other node last sent a Raft message to this one.
 type heard struct {
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	at    map[uint64]time.Time
-	count map[uint64]uint64 // of messages, by Raft ID
+	count map[uint64]uint64 // number of messages, by Raft ID
 }
 
-// noteHeard notes a message. Empty ones do not count: they show that a connection works, and also come from a node whose log hangs.
+// recordContact records a Raft message from another node. Empty messages do not count: they only
+// show that the connection works, and a node whose Raft loop is blocked sends them too.
 func (c *Cluster) noteHeard(from uint64, message []byte) {
 	if len(message) == 0 {
 		return
@@ -38,14 +39,17 @@ func (h *heard) counts() map[uint64]uint64 {
 	return maps.Clone(h.count)
 }
 
-// LastHeard returns when the node with a Raft id has last sent a message of the log to this one; zero: never. A leader hears every node answer its heartbeats.
+// LastContact returns when the node with the given Raft ID last sent a Raft message to this node,
+// or the zero time if it never did. A leader has contact with every node through the responses to
+// its heartbeats.
 func (c *Cluster) LastHeard(id uint64) time.Time {
 	c.heard.mu.Lock()
 	defer c.heard.mu.Unlock()
 	return c.heard.at[id]
 }
 
-// TellLeader has the leader fetch what this node has said last, without waiting for gossip to get there.
+// PushStatusToLeader starts a gossip exchange with the leader, so that the leader gets this node's
+// latest status without waiting for regular gossip to reach it.
 func (c *Cluster) TellLeader() {
 	leader := c.lead.Load().Leader
 	var message []byte

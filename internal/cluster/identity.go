@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// openState returns what the newest snapshot in the store says. An empty store becomes that of a new cluster of one first, unless a cluster has taken the
-// node in, and has not sent its snapshot yet.
+// openState returns the State in the store's latest snapshot. It first bootstraps a single-node
+// cluster in an empty store, unless the node has joined a cluster and is still waiting for that
+// cluster's snapshot.
 func (c *Cluster) openState() (*state.State, error) {
 	identity, known := c.store.Identity()
 	if known && !c.store.HasLog() {
@@ -35,7 +36,8 @@ func (c *Cluster) openState() (*state.State, error) {
 	return decided, c.identify(decided)
 }
 
-// newcomer returns the State of a node that knows only which cluster it belongs to.
+// joiningState returns the placeholder State of a node that knows only its own identity and the
+// cluster that it has joined.
 func newcomer(id raftstore.Identity, url string) (*state.State, error) {
 	first, err := state.New(id.ClusterID, state.Node{Tag: id.Tag, URL: url, RaftID: id.RaftID, Role: state.Promotable, Instance: id.Instance})
 	if err != nil {
@@ -45,7 +47,8 @@ func newcomer(id raftstore.Identity, url string) (*state.State, error) {
 	return first.At(0), nil
 }
 
-// alone returns the beginning of a new cluster, whose only node is this one. A raftID of 0 is that of the tag.
+// bootstrapBatch returns the initial contents of the log for a new cluster whose only node is this
+// one. A raftID of 0 means the ID that is derived from the tag.
 func (c *Cluster) alone(tag string, raftID uint64, url string) raftstore.Batch {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()
@@ -55,7 +58,7 @@ func (c *Cluster) alone(tag string, raftID uint64, url string) raftstore.Batch {
 		return raftstore.Batch{Also: func(*storage.WriteTx) error { return err }}
 	}
 	if raftID != 0 {
-		first.LastTag = tag // older servers would not know the id
+		first.LastTag = tag // raises the snapshot's format version, since older servers would ignore the Raft ID
 	}
 	return raftstore.Batch{
 		Identity: &id,
@@ -69,7 +72,8 @@ func (c *Cluster) alone(tag string, raftID uint64, url string) raftstore.Batch {
 	}
 }
 
-// identify sees to it that the store says who this node is. Clusters of one were once written without: their only node is this one.
+// ensureIdentity makes sure that the store contains this node's complete identity. Older versions
+// wrote single-node clusters without one; this node is then the only node in st.
 func (c *Cluster) identify(decided *state.State) error {
 	id, ok := c.store.Identity()
 	if ok && id.Instance != "" {

@@ -20,7 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// forgetIdentity makes of a log what it was before nodes had an identity.
+// deleteIdentity removes the stored identity, as in logs of older versions, and returns it.
 func forgetIdentity(t *testing.T, disk *memfs.FS) (before string) {
 	t.Helper()
 	o := options(disk)
@@ -47,7 +47,7 @@ func forgetIdentity(t *testing.T, disk *memfs.FS) (before string) {
 	return before
 }
 
-// Data of a cluster of one that was written before there was an identity opens with the one it always had.
+// A single-node cluster that was written before identities were stored keeps its tag and Raft ID.
 func TestOpen_GivesOldDataItsIdentity(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
@@ -72,7 +72,7 @@ func TestOpen_GivesOldDataItsIdentity(t *testing.T) {
 	}
 }
 
-// A node that has joined a cluster may hear of an election, and restart, before the log reaches it.
+// A node that has joined a cluster may vote in an election and restart before it receives the log.
 func TestOpen_KnowsItsClusterBeforeItsLog(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
@@ -96,7 +96,7 @@ func TestOpen_KnowsItsClusterBeforeItsLog(t *testing.T) {
 	}
 }
 
-// Among several nodes nobody can guess who this one is.
+// In a multi-node cluster, a missing identity cannot be derived.
 func TestOpen_RefusesSeveralNodesWithoutIdentity(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()

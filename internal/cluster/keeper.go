@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// keepMembers looks after the members until ctx ends: the leader brings in those that have joined, and everybody looks for the others while nobody leads.
+// reconcileMembers maintains the membership until ctx ends. The leader adopts and promotes new
+// nodes. A node that has no leader, or is missing from the State, tries to contact the other nodes.
 func (c *Cluster) keepMembers(ctx context.Context) {
 	clock := time.NewTicker(memberStep)
 	defer clock.Stop()
@@ -34,15 +35,17 @@ func (c *Cluster) keepMembers(ctx context.Context) {
 	}
 }
 
-// keeper is what keepMembers remembers.
+// memberReconciler holds the state of reconcileMembers.
 type keeper struct {
 	c     *Cluster
-	asked map[uint64]time.Time // when a node was spoken to last, by its Raft id
+	asked map[uint64]time.Time // when each node was last contacted, by Raft ID
 	shown time.Time
-	told  map[uint64]int // how often removed nodes were told; tellMost when they know it
+	told  map[uint64]int // notices sent to each removed node; removalNoticesMax once one has arrived
 }
 
-// show sends an empty message to each other node now and then: so every node knows which links work, also those that have nothing to carry.
+// probeLinks sends an empty message to each other node once per contactInterval, so that every node
+// knows which links work, including idle ones. It also closes stale connections, and stops this
+// node if it is a copy.
 func (k *keeper) show(ctx context.Context) {
 	if now := k.c.now(); now.Sub(k.shown) >= adoptEvery {
 		k.shown = now
@@ -56,7 +59,8 @@ func (k *keeper) show(ctx context.Context) {
 	}
 }
 
-// lead adopts nodes that were not reached yet, lets those vote that have caught up, and tells those that were removed.
+// reconcileAsLeader adopts new nodes that have not been reached yet, promotes learners that have
+// caught up to voters, and notifies removed nodes of their removal.
 func (k *keeper) lead(ctx context.Context) {
 	c := k.c
 	type progress struct {
@@ -104,8 +108,9 @@ func (k *keeper) lead(ctx context.Context) {
 	}
 }
 
-// giveUp removes a node that was taken in and does not want to come, as it has databases now, or others. Of two nodes that have taken each other in, the one with the lower
-// instance waits for the other one to do so.
+// removeIfRefusing removes a node that was added but refuses to join, because it has databases or
+// other members by now. If two nodes have added each other, the one with the lower instance ID
+// waits for the other one to give up.
 func (k *keeper) giveUp(ctx context.Context, n state.Node, why error) {
 	c := k.c
 	refused, ok := errors.AsType[*RemoteError](why)
@@ -122,14 +127,16 @@ func (k *keeper) giveUp(ctx context.Context, n state.Node, why error) {
 	}
 }
 
-// IsForming reports whether this node is the first one of a cluster whose others have not arrived. Until then it may still join another one.
+// IsForming reports whether this node is the first node of a cluster whose other nodes have not
+// arrived yet. Until they do, it may still join another cluster.
 func (c *Cluster) IsForming() bool {
 	now := c.State()
 	own, _ := now.Node(c.Tag())
 	return len(now.Nodes) > 1 && own.Role == state.Member && !slices.ContainsFunc(now.Nodes, func(n state.Node) bool { return n.Tag != own.Tag && n.Role != state.Promotable })
 }
 
-// greet looks for the others: who has a new address tells it, and who was removed hears so.
+// findPeers performs a handshake with each other node. This announces a new address of this node,
+// and lets a removed node learn of its removal, in which case it leaves the cluster.
 func (k *keeper) greet(ctx context.Context) {
 	c := k.c
 	own := c.identity.Load().RaftID
@@ -138,10 +145,11 @@ func (k *keeper) greet(ctx context.Context) {
 			continue
 		}
 		err := k.briefly(ctx, func(ctx context.Context) error { return c.endpoint.Greet(ctx, n.ID()) })
-		if refused, ok := errors.AsType[*transport.RefusedError](err); ok && refused.Removed && refused.By != "" { // by the other one: this node refuses those that were removed, too
+		// only the peer's refusal counts: this node refuses removed nodes too
+		if refused, ok := errors.AsType[*transport.RefusedError](err); ok && refused.Removed && refused.By != "" {
 			leave := func() error {
 				if c.identity.Load().RaftID != own {
-					return nil // it has done so, or joined again
+					return nil // this node has already left, or has joined again
 				}
 				return c.leave()
 			}
@@ -153,6 +161,8 @@ func (k *keeper) greet(ctx context.Context) {
 	}
 }
 
+// isDue reports whether the node with the given Raft ID may be contacted again, and records the
+// attempt if so.
 func (k *keeper) isDue(id uint64) bool {
 	now := k.c.now()
 	if now.Sub(k.asked[id]) < adoptEvery {

@@ -13,10 +13,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// A node has one life after the other: it begins alone, and its log ends when a cluster takes it in, or when it is removed from one. The raft loop goes from one to
-// the next (run), so that nothing else has to know.
+// A node starts as a single-node cluster. Its Raft log is replaced when it joins a cluster or is
+// removed from one; each replacement starts a new log epoch. Cluster.run switches from one log to
+// the next, so the rest of the code does not have to.
 
-// openLog finds out who this node is and what was decided, and applies the log to its end. forgot says that a damaged part of it was given up.
+// openLog loads this node's identity and latest snapshot, and applies the committed entries after
+// it. It runs at the start of each epoch. truncated reports whether a corrupt end of the log was
+// discarded.
 func (c *Cluster) openLog(ctx context.Context, forgot bool) (err error) {
 	if c.store, err = raftstore.Open(c.env); err != nil {
 		return err
@@ -69,7 +72,7 @@ func (c *Cluster) openLog(ctx context.Context, forgot bool) (err error) {
 	return err
 }
 
-// openRows opens the rows, or reads again what is known of them.
+// openValueStore opens the value store, or reloads it at the start of a later epoch.
 func (c *Cluster) openRows(index uint64) (err error) {
 	if c.values != nil {
 		return c.values.Installed(index)
@@ -80,7 +83,8 @@ func (c *Cluster) openRows(index uint64) (err error) {
 	return err
 }
 
-// run follows the log, and the next one when this node has moved to another cluster, until ctx ends.
+// run is the Raft loop. It runs the current log, and opens the next one whenever the log was
+// replaced, until ctx ends or the log fails.
 func (c *Cluster) run(ctx context.Context) error {
 	for {
 		life, end := context.WithCancel(ctx)
@@ -96,7 +100,8 @@ func (c *Cluster) run(ctx context.Context) error {
 	}
 }
 
-// move ends this life: the log becomes what b says. Only the raft loop calls it.
+// replaceLog ends the current epoch. In one transaction, it replaces the log with b and clears the
+// value store. Only the Raft loop calls it.
 func (c *Cluster) move(b raftstore.Batch) error {
 	forget := b.Also
 	b.Also = func(tx *storage.WriteTx) error {
@@ -110,12 +115,14 @@ func (c *Cluster) move(b raftstore.Batch) error {
 	if err := c.store.Replace(b); err != nil {
 		return err
 	}
-	c.machine.dismiss(&UncertainError{Cause: &MovedError{}}) // the cluster that it leaves may decide it all the same
+	// the cluster that this node leaves may still commit them
+	c.machine.dismiss(&UncertainError{Cause: &MovedError{}})
 	c.endLife()
 	return nil
 }
 
-// call has f done by the raft loop, and waits for it.
+// runOnLoop runs f on the Raft loop and waits for it to return. If ctx ends first, f may still run
+// later.
 func (c *Cluster) call(ctx context.Context, f func()) error {
 	done := make(chan struct{})
 	select {
@@ -135,13 +142,14 @@ func (c *Cluster) call(ctx context.Context, f func()) error {
 	}
 }
 
-// awaitLeader waits until there may be a leader, or another one. The error is that of ctx.
+// awaitLeaderChange waits until a retry is worthwhile: the leadership has changed, or
+// reconcileInterval has passed. It returns an error if ctx has ended or the Raft loop has exited.
 func (c *Cluster) awaitLeader(ctx context.Context) error {
 	timer := time.NewTimer(memberStep)
 	defer timer.Stop()
 	select {
 	case <-c.lead.Load().next:
-	case <-timer.C: // it may be there already, and have had no room
+	case <-timer.C: // there may already be a leader, which was too busy to accept the request
 	case <-c.done:
 		return c.ended()
 	case <-ctx.Done():
@@ -149,24 +157,29 @@ func (c *Cluster) awaitLeader(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// IsAlone reports whether this node decides by itself. One that was removed and has not been told yet does not, nor does one that waits for the log of its cluster.
+// IsAlone reports whether this node is a single-node cluster that commits entries by itself. It is
+// false for a node that was removed but has not been notified yet, and for a node that is waiting
+// for the log of its new cluster.
 func (c *Cluster) IsAlone() bool {
 	now := c.State()
 	return len(now.Nodes) == 1 && now.Nodes[0].ID() == c.identity.Load().RaftID && now.Index > 0
 }
 
-// Barrier returns when this node has applied all that was decided anywhere before the call. Errors: that of ctx, with a *raft.NoLeaderError if no majority answered until its deadline, *ClosedError, *FailedError,
+// Barrier blocks until this node has applied every entry that was committed anywhere before the
+// call, which makes a following read linearizable. Errors: the error of ctx, joined with a
+// *raft.NoLeaderError if no majority responded before the deadline; *ClosedError, *FailedError,
 // *MovedError, *NoMajorityError.
 func (c *Cluster) Barrier(ctx context.Context) error {
 	if c.endpoint == nil || c.IsAlone() {
-		return nil // what was decided was published before anybody was told
+		return nil // a single node publishes each command before it acknowledges it
 	}
 	ctx, stop := c.untilCutOff(ctx)
 	defer stop()
 	return explainCutOff(ctx, c.awaitReadIndex(ctx))
 }
 
-// awaitReadIndex asks the leader how far the log is decided, and waits until that is applied.
+// awaitReadIndex obtains the commit index from the leader with a ReadIndex request, and waits until
+// this node has applied it.
 func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 	before := c.published.Load()
 	upto := make(chan uint64, 1)
@@ -190,14 +203,16 @@ func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 			return ctx.Err()
 		}
 	}
-	return &MovedError{} // nobody answers for the log that was asked
+	return &MovedError{} // the log was replaced, so the request will never complete
 }
 
-// HasFormerDatabases reports whether what lies in the data directory of databases is from before this node joined its cluster. It must be put aside before any is opened: a copy
-// that was away from its group does not know what was deleted there.
+// HasPreJoinDatabases reports whether the databases in the data directory date from before this
+// node joined its cluster. They must be moved aside before any database is opened, because a
+// replica that was away from its group does not know what the group has deleted.
 func (c *Cluster) HasFormerDatabases() bool { return c.identity.Load().Former }
 
-// FormerDatabasesAside notes that this was done.
+// MarkPreJoinDatabasesMoved durably records that the databases from before the join have been moved
+// aside.
 func (c *Cluster) FormerDatabasesAside(ctx context.Context) error {
 	return c.onLoop(ctx, func() error {
 		id := *c.identity.Load()

@@ -3,41 +3,54 @@ package cluster
 import "time"
 
 const (
-	// keptBytesMax is the room in the log's data file that is kept for deletions of databases on a full disk: each takes a few hundred bytes.
+	// reservedBytesMax is the space in the log's data file that is reserved for deleting databases
+	// when the disk is full. Each deletion takes a few hundred bytes.
 	keptBytesMax = 256 << 10
-	// requestIDBytesMax bounds a request id; a GUID has 36.
+	// requestIDBytesMax limits the length of a request ID. A GUID has 36 bytes.
 	requestIDBytesMax = 256
-	// commandBytesDefault bounds one command in the log when Options says nothing: more would hold up the log for long.
+	// commandBytesDefault is the default of Options.CommandBytesMax. A larger command would block
+	// the log for too long.
 	commandBytesDefault = 128 << 20
-	// callsWaiting and messagesWaiting are how much may wait for the raft loop; more waits with whoever brings it.
+	// queuedCallsMax and queuedMessagesMax are the capacities of the Raft loop's queues. Senders
+	// block when a queue is full.
 	callsWaiting    = 16
 	messagesWaiting = 1024
-	// catchingUpEntries is how many entries a node may lack to begin voting: it gets them in a moment.
+	// promotionLagMax is how many entries a learner may lag behind and still be promoted to voter.
+	// It catches up on that many in a moment.
 	catchingUpEntries = 1000
-	// memberStep is the time between two looks at the members.
+	// reconcileInterval is the interval between two checks of the membership. It is also the pause
+	// between retries.
 	memberStep = 100 * time.Millisecond
-	// adoptEvery is the time after which a node that does not answer is asked again to join.
+	// contactInterval is the interval between attempts to contact a node that does not respond, and
+	// the timeout of each attempt.
 	adoptEvery = time.Second
-	// tellMost is how often a removed node is told so. One that is not there hears it when it comes back and asks for the others.
+	// removalNoticesMax is how often the leader tries to notify a removed node. A node that is down
+	// learns of its removal when it comes back and contacts the others.
 	tellMost = 5
-	// changeTimeout bounds a change of members that another node has asked for.
+	// memberChangeTimeout limits a membership change that another node has forwarded, or that the
+	// reconciler makes.
 	changeTimeout = 15 * time.Second
-	// majorityWait is how long a request waits on a node that is cut off: enough to reconnect when the others have just come back.
+	// majorityWait is how long a request waits on a node that is partitioned from the majority. It
+	// is long enough to reconnect when the other nodes have just come back.
 	majorityWait = 3 * time.Second
-	// refusalGrace is how long a member must refuse this node without proof before that counts. A node
-	// that restarts after a power cut is refused until its old connections have timed out.
+	// refusalGrace is how long a member must refuse this node without proof before that counts. A
+	// node that restarts after a power cut is refused until its old connections have timed out.
 	refusalGrace = 5 * time.Second
-	// heartbeatPoll is the interval at which the leader checks who has responded before a membership change.
+	// heartbeatPoll is the interval at which the leader checks which nodes have responded, before a
+	// membership change.
 	heartbeatPoll = 10 * time.Millisecond
 	// pingTimeout is how long Ping waits for a node.
 	pingTimeout = 2 * time.Second
-	// loopPatience is how long a look at the raft loop waits for it: it stands still while the disk hangs.
+	// loopCallTimeout is how long a status request waits for the Raft loop, which is blocked while
+	// the disk is stalled.
 	loopPatience = time.Second
-	// stalledTicks is how long a leader that stood still runs until it calls itself the leader again: within two election timeouts it has heard of a
-	// newer term, or has missed its majority.
+	// stallRecoveryTicks is how many ticks a leader must run after a stall before it reports itself
+	// as the leader again. Within two election timeouts, a leader that was replaced has seen a
+	// newer term or has failed its quorum check.
 	stalledTicks = 21
-	// leaderChangesMax is how many changes of the leader are kept for whoever polls them.
+	// leaderChangesMax is how many leader changes are kept for callers of LeaderChanges.
 	leaderChangesMax = 64
-	// votersMax is how many nodes vote at most: more make decisions slower, and hardly safer. Others stay as they are until one goes.
+	// votersMax limits the number of voters. More voters make commits slower and hardly safer.
+	// Further nodes stay promotable until a voter leaves.
 	votersMax = 7
 )

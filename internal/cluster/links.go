@@ -14,14 +14,15 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// Services between the nodes of a cluster.
+// Names of the services that the nodes of a cluster offer each other.
 const (
-	joinService     = "join"     // a cluster takes a node in, or lets it go
-	membersService  = "members"  // a change of members for the leader
-	snapshotService = "snapshot" // what a node gets that lacks more than is left of the log
+	joinService     = "join"     // a cluster adopts a node, or notifies it of its removal
+	membersService  = "members"  // a membership change that is forwarded to the leader
+	snapshotService = "snapshot" // a snapshot for a node that needs compacted entries
 )
 
-// openEndpoint makes this node's side of all connections to others, once.
+// openEndpoint creates this node's transport endpoint, unless it exists already or the node has no
+// network.
 func (c *Cluster) openEndpoint() {
 	o := c.options
 	if o.Network == nil || c.endpoint != nil {
@@ -53,10 +54,12 @@ func (c *Cluster) closeEndpoint() {
 	}
 }
 
-// TellAddress says where Serve listens: a host with a port.
+// SetListenAddress sets the host and port at which other nodes reach the listener that is passed to
+// Serve.
 func (c *Cluster) TellAddress(address string) { c.address.Store(&address) }
 
-// Serve lets other nodes in, until l is closed. The error says why it ended.
+// Serve accepts connections from other nodes until l is closed, and returns the error that ended
+// it.
 func (c *Cluster) Serve(l net.Listener) error {
 	if c.endpoint == nil {
 		return errors.New("this node has no network")
@@ -64,7 +67,9 @@ func (c *Cluster) Serve(l net.Listener) error {
 	return c.endpoint.Serve(l)
 }
 
-// Meet exchanges addresses with whoever is at an address for nodes, if it belongs to this cluster, and returns who that is. A *transport.RefusedError says why it does not.
+// HandshakeAddress performs a handshake with the node at address and returns its identity. If the
+// node belongs to this cluster, the two exchange the addresses that they know. Otherwise a
+// *transport.RefusedError gives the reason.
 func (c *Cluster) Meet(ctx context.Context, address string) (transport.Identity, error) {
 	if c.endpoint == nil {
 		return transport.Identity{}, errors.New("this node has no network")
@@ -72,8 +77,10 @@ func (c *Cluster) Meet(ctx context.Context, address string) (transport.Identity,
 	return c.endpoint.GreetAddress(ctx, address)
 }
 
-// SetAddress says where the node called tag is, if it cannot do so itself: url is that of its HTTP API, address where it listens for other nodes. This node looks for it there at
-// once, as there may be no leader without it. Errors are those of Propose.
+// SetAddress sets the addresses of the node with the given tag, for when that node cannot announce
+// them itself. url is the URL of its HTTP API, and address is where it listens for other nodes.
+// This node starts to use address before the command is committed, because there may be no leader
+// without that node. The errors are the same as for Propose.
 func (c *Cluster) SetAddress(ctx context.Context, requestID, tag, url, address string) (Result, error) {
 	node, ok := c.State().Node(tag)
 	if !ok {
@@ -85,7 +92,7 @@ func (c *Cluster) SetAddress(ctx context.Context, requestID, tag, url, address s
 	return c.Propose(ctx, Proposal{RequestID: requestID, Command: state.SetNodeURL{Tag: tag, URL: url, Address: address}})
 }
 
-// Dial connects to the node called tag for one of its services. The caller closes the connection.
+// Dial connects to a service of the node with the given tag. The caller must close the connection.
 func (c *Cluster) Dial(ctx context.Context, tag, service string) (*transport.Conn, error) {
 	node, ok := c.State().Node(tag)
 	if !ok || c.endpoint == nil {
@@ -94,7 +101,8 @@ func (c *Cluster) Dial(ctx context.Context, tag, service string) (*transport.Con
 	return c.endpoint.Dial(ctx, node.ID(), service)
 }
 
-// Arrival returns a channel that is closed when the node called tag connects to this one, or this one to it. It is nil for a node that is unknown.
+// NextHandshake returns a channel that is closed at the next handshake, in either direction, with
+// the node that has the given tag. It returns nil for an unknown node.
 func (c *Cluster) Arrival(tag string) <-chan struct{} {
 	node, ok := c.State().Node(tag)
 	if !ok || c.endpoint == nil {
@@ -103,7 +111,7 @@ func (c *Cluster) Arrival(tag string) <-chan struct{} {
 	return c.endpoint.Arrival(node.ID())
 }
 
-// self is who this node is, to others.
+// localIdentity returns the identity that this node presents in handshakes.
 func (c *Cluster) self() transport.Identity {
 	id, s := c.identity.Load(), c.State()
 	node, _ := s.Node(id.Tag)
@@ -120,7 +128,8 @@ func (c *Cluster) addressesOf(id uint64) []string {
 	return nil
 }
 
-// admit refuses nodes that were removed, or that have another idea of who belongs to the cluster since a majority was lost.
+// admit decides whether a node of this cluster may connect. It refuses a node that has a different
+// history of recoveries, was removed, runs too old a build, or is a copy of a member.
 func (c *Cluster) admit(from transport.Identity) error {
 	now := c.State()
 	switch state.Compare(from.Recoveries, now.Recoveries) {
@@ -152,12 +161,11 @@ func (c *Cluster) admit(from transport.Identity) error {
 	return c.checkRun(from)
 }
 
-// lanes carry the messages of the log.
+// raftTransport carries Raft messages over the lanes of the endpoint.
 type lanes struct{ c *Cluster }
 
 var _ raft.Transport = lanes{}
 
-// Send implements raft.Transport.
 func (l lanes) Send(to uint64, message []byte, urgent bool) bool {
 	lane := transport.Log
 	if urgent {
@@ -166,10 +174,9 @@ func (l lanes) Send(to uint64, message []byte, urgent bool) bool {
 	return l.c.endpoint.Post(to, lane, message)
 }
 
-// Received implements raft.Transport.
 func (l lanes) Received() <-chan []byte { return l.c.received }
 
-// Kinds of messages of the services here.
+// Message kinds of the services in this package.
 const (
 	askKind = iota + 1
 	answerKind
@@ -178,7 +185,8 @@ const (
 	endKind
 )
 
-// answerer returns a service that answers one question in JSON.
+// jsonService returns a service that reads one JSON request, and sends the response or the error of
+// handle.
 func (c *Cluster) answerer(answer func(ctx context.Context, question []byte) (any, error)) func(context.Context, *transport.Conn) {
 	return func(ctx context.Context, conn *transport.Conn) {
 		kind, question, err := conn.Receive()
@@ -198,11 +206,12 @@ func (c *Cluster) answerer(answer func(ctx context.Context, question []byte) (an
 			c.options.Logger.Debug("another node got no answer", "node", conn.Peer.Tag, "err", err)
 			return
 		}
-		_, _, _ = conn.Receive() // the other side closes when it has read all
+		_, _, _ = conn.Receive() // wait until the peer has read the response and closed
 	}
 }
 
-// ask sends a question over conn, reads the answer into reply, and closes conn.
+// roundTrip sends a JSON request over conn, decodes the response into response, and closes conn. It
+// returns an error of the other node as a *RemoteError.
 func ask(ctx context.Context, conn *transport.Conn, question, reply any) error {
 	defer func() { _ = conn.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -227,14 +236,14 @@ func ask(ctx context.Context, conn *transport.Conn, question, reply any) error {
 	return json.Unmarshal(text, reply)
 }
 
-// Peer says how this node is connected to another one.
+// Peer describes this node's connection to another node.
 type Peer struct {
 	Tag string
 	transport.PeerState
-	Matches uint64 // up to this index it has the log, as the leader knows
+	Matches uint64 // the peer's match index; known only on the leader
 }
 
-// Peers returns the connections to all other nodes, in the order of their tags.
+// Peers returns the state of the connections to all other nodes, sorted by tag.
 func (c *Cluster) Peers(ctx context.Context) (list []Peer) {
 	if c.endpoint == nil {
 		return nil
@@ -263,10 +272,11 @@ func (c *Cluster) Peers(ctx context.Context) (list []Peer) {
 	return list
 }
 
-// NodeAddress is where other nodes connect to this one, as host and port; empty: nowhere.
+// NodeAddress returns the host and port at which other nodes connect to this one, or "" if there is
+// none.
 func (c *Cluster) NodeAddress() string { return *c.address.Load() }
 
-// StepDown lets others elect a leader, if this node leads.
+// StepDown hands leadership to another voter, if this node is the leader.
 func (c *Cluster) StepDown(ctx context.Context) error { return c.HandOver(ctx) }
 
 // Campaign starts an election.

@@ -11,35 +11,34 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// machine joins the log to what it is about: the State, and the rows of values. The raft loop's goroutine owns it.
+// stateMachine applies the Raft log to the State and to the value store. The Raft loop owns it.
 type machine struct {
 	rows    *values.Rows
 	state   *state.State
 	publish func(s *state.State, term uint64)
-	done    *applyStep // the last Apply, until it is published
-	install *installed // the last Install, likewise
-	waiting []*pending // proposals of this node that the log has taken, in that order
-	failed  error      // what Publish could not return; the next Apply does
+	done    *applyStep // result of the last Apply, until it is published
+	install *installed // result of the last Install, until it is published
+	waiting []*pending // this node's proposals that the log has accepted, in that order
+	failed  error      // an error in Publish, which the next Apply returns
 	decided func(Decision)
 }
 
-// Decision is a command that stands in the log, as it was applied.
+// AppliedCommand is a command from the log, with the result of applying it.
 type Decision struct {
 	ClusterID   string
 	Index, Term uint64
-	Ticket      uint64 // of one proposal, which acts once
+	Ticket      uint64 // identifies the proposal, which takes effect once
 	Command     state.Command
-	Err         error // why nothing was done
+	Err         error // why the command was rejected; nil if it took effect
 }
 
 var _ raft.Machine = (*machine)(nil)
 
-// Apply implements raft.Machine.
 func (m *machine) Apply(entries []raft.Entry) (inLog bool, err error) {
 	if m.failed != nil {
 		return false, m.failed
 	}
-	m.install = nil // one that found no room
+	m.install = nil // discard an Install that failed on a full disk
 	step := &applyStep{rows: m.rows, state: m.state, tells: m.decided != nil}
 	if err := step.run(entries); err != nil {
 		return false, err
@@ -48,7 +47,8 @@ func (m *machine) Apply(entries []raft.Entry) (inLog bool, err error) {
 	return step.inLog, nil
 }
 
-// Publish implements raft.Machine. Proposers are answered in the order of the log.
+// Publish makes the result of the last Apply or Install visible, and delivers the results to the
+// proposers in log order.
 func (m *machine) Publish() {
 	if m.install != nil {
 		m.publishInstalled()
@@ -66,13 +66,14 @@ func (m *machine) Publish() {
 	}
 }
 
-// installed is what a snapshot of another node has brought.
+// installedSnapshot is the State from another node's snapshot.
 type installed struct {
 	state *state.State
 	term  uint64
 }
 
-// Install implements raft.Machine. The rows have come before, in pieces.
+// Install replaces the State and the value store. The contents of the value store have already
+// arrived in chunks.
 func (m *machine) Install(tx *storage.WriteTx, snapshot []byte, index, term uint64) error {
 	decided, err := state.DecodeState(snapshot)
 	if err != nil {
@@ -82,7 +83,8 @@ func (m *machine) Install(tx *storage.WriteTx, snapshot []byte, index, term uint
 	return m.rows.Install(tx)
 }
 
-// publishInstalled shows the State of a snapshot. Whoever waits cannot be told what became of a proposal, as nobody has seen the entries before it.
+// publishInstalled publishes the State of an installed snapshot. This node has not seen the entries
+// that the snapshot covers, so all pending proposals fail with an *UncertainError.
 func (m *machine) publishInstalled() {
 	now := m.install
 	m.state, m.install = now.state, nil
@@ -93,10 +95,10 @@ func (m *machine) publishInstalled() {
 	m.dismiss(&UncertainError{Cause: errLostContact})
 }
 
-// Stall implements raft.Machine.
+// FailPending fails all pending proposals with an *UncertainError.
 func (m *machine) Stall(why error) { m.dismiss(&UncertainError{Cause: why}) }
 
-// dismiss answers all who wait.
+// failAll fails all pending proposals with err.
 func (m *machine) dismiss(err error) {
 	for _, p := range m.waiting {
 		p.answer <- Result{Err: err}
@@ -104,10 +106,10 @@ func (m *machine) dismiss(err error) {
 	m.waiting = nil
 }
 
-// Snapshot implements raft.Machine. Rows are durable by themselves.
+// Snapshot encodes the State. The value store is not included, because it is durable by itself.
 func (m *machine) Snapshot() []byte { return state.AppendState(nil, m.state) }
 
-// Tidy implements raft.Machine: it removes some of what is left of databases that are gone.
+// Cleanup purges some of the values of deleted databases.
 func (m *machine) Tidy() (more bool, err error) {
 	if !m.rows.Gone() {
 		return false, nil
@@ -116,7 +118,7 @@ func (m *machine) Tidy() (more bool, err error) {
 	return true, err
 }
 
-// taken notes that the log has taken p in a term, or answers why it has not.
+// onAccepted records that the log has accepted p in term, or fails p with err.
 func (m *machine) taken(p *pending, term uint64, err error) {
 	if err != nil {
 		p.answer <- Result{Err: err}
@@ -126,7 +128,8 @@ func (m *machine) taken(p *pending, term uint64, err error) {
 	m.waiting = append(m.waiting, p)
 }
 
-// answer tells the proposer, if it is one of this node since its start. It is the first who waits, unless some were overtaken.
+// deliver passes a result to its proposer, if the proposal was made on this node since it started.
+// That is the first pending proposal, unless a new leader has superseded earlier ones.
 func (m *machine) answer(a answer) {
 	i := slices.IndexFunc(m.waiting, func(p *pending) bool { return p.ticket == a.ticket })
 	if i < 0 {
@@ -136,7 +139,8 @@ func (m *machine) answer(a answer) {
 	m.waiting = slices.Delete(m.waiting, i, i+1)
 }
 
-// giveUp answers those whose entries can never be decided, as one of a later term was: terms only grow along the log.
+// failSuperseded fails the pending proposals from before term, which is the term of the last
+// applied entry. Terms never decrease along the log, so these proposals can never be committed.
 func (m *machine) giveUp(term uint64) {
 	m.waiting = slices.DeleteFunc(m.waiting, func(p *pending) bool {
 		if p.term >= term {
@@ -147,27 +151,29 @@ func (m *machine) giveUp(term uint64) {
 	})
 }
 
-// answer is what became of the proposal with a ticket.
+// ticketResult is the result of the proposal with a ticket.
 type answer struct {
 	ticket uint64
 	result Result
 }
 
-// applyStep applies entries: to a State that becomes the machine's when all went well, and to rows in one
-// transaction, which begins with the first entry that needs it.
+// applyBatch applies a batch of entries. It builds a new State, which the state machine adopts only
+// if the whole batch succeeds. It changes the value store in one transaction, which begins with the
+// first entry that needs it.
 type applyStep struct {
-	rows    *values.Rows // nil: only the State is of interest
+	rows    *values.Rows // nil: compute only the State
 	state   *state.State
-	term    uint64 // of the last entry
-	inLog   bool   // a decision is in the State alone
+	term    uint64 // term of the last entry
+	inLog   bool   // a command has changed the State, so it is durable only in the log
 	answers []answer
-	writer  *values.Writer // nil while nothing needs rows
+	writer  *values.Writer // nil until an entry changes the value store
 
-	tells     bool // decisions are collected
+	tells     bool // whether to collect commands for Options.OnApplied
 	decisions []Decision
 }
 
-// run applies entries, and makes durable what it did to rows. After an error everything is as before.
+// run applies entries and commits the changes to the value store. After an error, nothing has
+// changed.
 func (a *applyStep) run(entries []raft.Entry) error {
 	for i := range entries {
 		if err := a.apply(&entries[i]); err != nil {
@@ -183,7 +189,8 @@ func (a *applyStep) run(entries []raft.Entry) error {
 	return a.rows.Commit(a.writer)
 }
 
-// apply moves past e and notes the result by its ticket. An error means that e cannot be understood, or is the disk's.
+// apply applies e and records its result under its ticket. An error means that e cannot be decoded,
+// or that storage has failed.
 func (a *applyStep) apply(e *raft.Entry) error {
 	var p Proposal
 	if len(e.Data) > 0 {
@@ -196,7 +203,8 @@ func (a *applyStep) apply(e *raft.Entry) error {
 	result, err := a.decide(state.Entry{
 		Index: e.Index, Term: e.Term, Command: p.Command, RequestID: p.RequestID, At: p.At, SealedFor: p.SealedFor,
 	})
-	// A request that is repeated gets the first one's result, and does nothing: the library would change members that the State does not.
+	// A retried request returns the result of the first attempt and has no effect. Its
+	// configuration change must be rejected too, or Raft's membership would diverge from the State.
 	e.Refused = e.Members && (result.Err != nil || result.Index != e.Index)
 	if a.tells && p.Command != nil {
 		a.decisions = append(a.decisions, Decision{ClusterID: a.state.ClusterID, Index: e.Index, Term: e.Term, Ticket: p.Ticket, Command: p.Command, Err: result.Err})
@@ -207,7 +215,8 @@ func (a *applyStep) apply(e *raft.Entry) error {
 	return err
 }
 
-// decide does what e says to the State or to rows. What an entry does to rows is done once, also when the log is read again.
+// applyCommand applies e to the State or to the value store. The value store records its own
+// applied index, so each entry changes it only once, even when the log is replayed.
 func (a *applyStep) decide(e state.Entry) (Result, error) {
 	before, toRows := a.state, a.rows != nil && e.Index > a.rows.Applied() || planted.Is(planted.ApplyTwice)
 	if cmd, ok := e.Command.(values.Command); ok {
@@ -235,7 +244,8 @@ func (a *applyStep) decide(e state.Entry) (Result, error) {
 	return result, nil
 }
 
-// markGone notes that a database has left the State, if it has.
+// markDropped schedules the values of the named database for removal, if the database is in before
+// but not in next.
 func (a *applyStep) markGone(index uint64, before, next *state.State, name string) error {
 	id, was := before.DatabaseID(name)
 	if _, is := next.DatabaseID(name); !was || is {

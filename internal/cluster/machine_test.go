@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Whoever waits is answered in the order of the log, so that a run of a whole cluster can be repeated.
+// Proposers get their results in log order, so that a simulation of a whole cluster is
+// reproducible.
 func TestMachine_AnswersInTheOrderOfTheLog(t *testing.T) {
 	env, err := storage.Open(storage.Options{FS: memfs.New(), Dir: "System", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)), ManualFlush: true})
 	if err != nil {
@@ -32,7 +33,7 @@ func TestMachine_AnswersInTheOrderOfTheLog(t *testing.T) {
 	answers := make(chan Result, proposals)
 	entries := make([]raft.Entry, proposals)
 	for i := range entries {
-		ticket := uint64(i*7919%1009 + 1) // all different, and in no order
+		ticket := uint64(i*7919%1009 + 1) // distinct and unordered
 		data, err := AppendProposal(nil, Proposal{Command: state.SetNodeURL{Tag: "A"}, Ticket: ticket})
 		if err != nil {
 			t.Fatal(err)
@@ -54,7 +55,8 @@ func TestMachine_AnswersInTheOrderOfTheLog(t *testing.T) {
 	}
 }
 
-// A change of members that a client repeats did something once. The Raft library must not do it again: it would know a member that the State does not have.
+// A membership change that a client retries has already taken effect. Raft must not apply it again,
+// or it would have a member that the State lacks.
 func TestMachine_ChangesMembersOnceForEachRequest(t *testing.T) {
 	first, err := state.New("c", state.Node{Tag: "A"})
 	if err != nil {

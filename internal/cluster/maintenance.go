@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// OfferLead asks the voter with the most of the log, among those whose tags may accepts, to take over from this node, if that leads. It does not wait for the outcome.
+// OfferLeadership starts a leadership transfer if this node is the leader. The target is the voter
+// with the highest match index among the nodes whose tags eligible accepts. It does not wait for
+// the outcome.
 func (c *Cluster) OfferLead(ctx context.Context, may func(tag string) bool) error {
 	return c.call(ctx, func() {
 		if c.lead.Load().Role != raft.Leader {
@@ -28,8 +30,9 @@ func (c *Cluster) OfferLead(ctx context.Context, may func(tag string) bool) erro
 	})
 }
 
-// checkRebuilt refuses an empty node at the URL of a member. Under a new tag it would stay without databases, beside a voter that never returns; and it must not take
-// the member's place unasked, as the data may only have failed to mount.
+// checkRebuilt refuses an empty node that has the URL of a member. Under a new tag, the node would
+// stay without databases, next to a voter that never returns. It must not take the member's place
+// automatically either, because its data directory may only have failed to mount.
 func (c *Cluster) checkRebuilt(n NewNode, peer transport.Identity) error {
 	now, url := c.State(), cmp.Or(n.URL, peer.URL)
 	if n.Tag != "" || url == "" || now.ClusterVersion() < state.ObserverVersion || now.ReservedFor(url) != "" {
@@ -38,10 +41,10 @@ func (c *Cluster) checkRebuilt(n NewNode, peer transport.Identity) error {
 	var former string
 	for _, node := range now.Nodes {
 		if node.Instance == peer.Instance {
-			return nil // it was taken in, and has not heard of it
+			return nil // it was added already, and does not know that yet
 		}
 		if node.URL == url && node.Tag == c.Tag() {
-			return nil // nodes share their URL, as behind a load balancer
+			return nil // the nodes share one URL, as behind a load balancer
 		}
 		if node.URL == url {
 			former = node.Tag

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// missingMajority names the unreachable voters if the others are too few for a decision. Otherwise it returns nil.
+// missingMajority returns an error that names the unreachable voters, if the remaining voters are
+// not a majority. Otherwise it returns nil.
 func (c *Cluster) missingMajority() *NoMajorityError {
 	connected := map[uint64]bool{c.identity.Load().RaftID: true}
 	for _, p := range c.endpoint.Peers() {
@@ -30,8 +31,10 @@ func (c *Cluster) missingMajority() *NoMajorityError {
 	return e
 }
 
-// untilCutOff returns a context that ends early, with a *NoMajorityError as its cause, once majorityWait has passed and this node has neither a leader
-// nor a connection to a majority. Background work has no deadline, and goes on waiting.
+// withMajorityCheck returns a context that is canceled early, with a *NoMajorityError as its cause,
+// if majorityWait has passed and this node has neither a leader nor connections to a majority. A
+// ctx without a deadline, as background work has, is returned unchanged, so that work keeps
+// waiting.
 func (c *Cluster) untilCutOff(ctx context.Context) (_ context.Context, stop func()) {
 	if _, bounded := ctx.Deadline(); !bounded || c.endpoint == nil || c.IsAlone() {
 		return ctx, func() {}
@@ -47,7 +50,8 @@ func (c *Cluster) untilCutOff(ctx context.Context) (_ context.Context, stop func
 	return within, func() { watch.Stop(); cancel(nil) }
 }
 
-// explainCutOff adds the reason to the error of a proposal or read that untilCutOff has ended. An uncertain outcome stays uncertain.
+// explainNoMajority wraps the error of a proposal or read in a *NoMajorityError, if
+// withMajorityCheck has canceled ctx. An uncertain outcome stays uncertain.
 func explainCutOff(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
@@ -63,7 +67,7 @@ func explainCutOff(ctx context.Context, err error) error {
 	case nothingDone(err), errors.Is(err, context.Canceled):
 		e.Cause = &raft.NoLeaderError{}
 	default:
-		return err // the command's own answer came just in time
+		return err // the command's own result arrived just in time
 	}
 	return &e
 }

@@ -16,36 +16,39 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// MemberChange is a change of the cluster's members. Any node takes it, and has the leader do it.
+// MemberChange is a request to change the cluster's membership. Any node accepts it, and forwards
+// it to the leader.
 type MemberChange struct {
 	Add     *NewNode `json:",omitempty"`
 	Role    *state.ChangeRole
-	Remove  string `json:",omitempty"` // tag
-	Reelect bool   `json:",omitempty"` // the leader hands over to another voter
-	Request string `json:",omitempty"` // id of the request
-	// Force makes the change even if the nodes that respond are no majority afterwards.
+	Remove  string `json:",omitempty"` // tag of the node to remove
+	Reelect bool   `json:",omitempty"` // transfer leadership to another voter
+	Request string `json:",omitempty"` // request ID, for deduplication
+	// Force makes the change even if the nodes that respond would not be a majority afterwards.
 	Force bool `json:",omitempty"`
 	// CheckRemoval is the tag of a node whose removal is only checked; see Cluster.CheckRemoval.
 	CheckRemoval string `json:",omitempty"`
 }
 
-// NewNode says who shall join.
+// NewNode describes a node to add to the cluster.
 type NewNode struct {
-	Address string // where it listens for other nodes, as host and port
-	URL     string // of its HTTP API; empty: as it says itself
-	Tag     string // empty: the next free one
+	Address string // host and port at which it listens for other nodes
+	URL     string // URL of its HTTP API; if empty, the URL that the node reports
+	Tag     string // if empty, the next unused tag
 	Watcher bool
 }
 
-// MemberResult is what became of a MemberChange.
+// MemberResult is the result of a MemberChange.
 type MemberResult struct {
-	Index    uint64 // of the log entry that did it
+	Index    uint64 // index of the log entry that made the change
 	Tag      string
-	Outcomes []state.Outcome // of a removal: the databases that had no copy elsewhere, and are gone
+	Outcomes []state.Outcome // for a removal, the databases that are gone because they had no other replica
 }
 
-// ChangeMembers changes the members, and returns when the leader has done so. Errors: *JoinError, *UnsafeChangeError, those of the commands state.AddNode, state.ChangeRole and
-// state.RemoveNode, *RemoteError where another node leads, *NoMajorityError when too few nodes answered until ctx ended.
+// ChangeMembers changes the membership, and returns once the leader has made the change and this
+// node has applied it. Errors: *JoinError, *UnsafeChangeError, the errors of the commands
+// state.AddNode, state.ChangeRole and state.RemoveNode, *RemoteError if another node is the leader,
+// and *NoMajorityError if too few nodes responded before ctx ended.
 func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (result MemberResult, err error) {
 	if c.endpoint == nil {
 		return result, &JoinError{Reason: "this node does not connect to others"}
@@ -80,7 +83,8 @@ func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (resul
 	}
 }
 
-// blameSilence says which nodes do not answer, if that is why nothing was decided.
+// explainMissingMajority wraps err in a *NoMajorityError that names the unreachable voters, if this
+// node cannot reach a majority.
 func (c *Cluster) blameSilence(err error) error {
 	e := c.missingMajority()
 	if e == nil {
@@ -90,14 +94,16 @@ func (c *Cluster) blameSilence(err error) error {
 	return e
 }
 
-// nothingDone reports whether a change of members can be tried again: who was asked does not lead.
+// isNoLeader reports whether err means that the request did not reach a leader. It had no effect
+// then, and can be retried.
 func nothingDone(err error) bool {
 	_, here := errors.AsType[*raft.NoLeaderError](err)
 	remote, there := errors.AsType[*RemoteError](err)
 	return here || there && remote.NoLeader
 }
 
-// answerMembers does what another node asks of the leader.
+// handleMemberChange serves membersService: it makes a change that another node has forwarded to
+// the leader.
 func (c *Cluster) answerMembers(ctx context.Context, question []byte) (any, error) {
 	var change MemberChange
 	if err := json.Unmarshal(question, &change); err != nil {
@@ -138,7 +144,7 @@ type nodeChange struct {
 	force bool // skip the quorum check
 }
 
-// changeMember decides about a node that is a member.
+// changeMember changes the role of an existing member, or removes it.
 func (c *Cluster) changeMember(ctx context.Context, p Proposal, change nodeChange) (MemberResult, error) {
 	kind, tag := change.kind, change.tag
 	node, ok := c.State().Node(tag)
@@ -153,7 +159,7 @@ func (c *Cluster) changeMember(ctx context.Context, p Proposal, change nodeChang
 		if err := quorum.wait(ctx); err != nil {
 			return MemberResult{}, err
 		}
-		if err := c.HandOver(ctx); err != nil { // a leader that is to go leaves the work to another one
+		if err := c.HandOver(ctx); err != nil { // a leader does not remove itself; the next leader does that
 			return MemberResult{}, err
 		}
 		return MemberResult{}, &raft.NoLeaderError{}
@@ -170,8 +176,9 @@ func (c *Cluster) changeMember(ctx context.Context, p Proposal, change nodeChang
 	return MemberResult{Index: result.Index, Tag: tag, Outcomes: result.Outcomes}, err
 }
 
-// awaitFollower refuses a vote for a node that has taken nothing from this leader's log. It may never have heard that it was added, and a voter is not told again:
-// the cluster would count a vote that never comes.
+// awaitFollower waits briefly for node to acknowledge some of this leader's log, and rejects the
+// promotion if it does not. Such a node may never have learned that it was added, and the
+// reconciler does not adopt voters. The cluster would count on a vote that never comes.
 func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
 	clock := time.NewTicker(memberStep)
 	defer clock.Stop()
@@ -195,7 +202,8 @@ func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
 	return &state.InvalidCommandError{Field: "Role", Why: "cannot be raised while node " + node.Tag + " does not follow the leader: start the node, and try again"}
 }
 
-// proposeChange is Propose for a command that changes who takes part in the log. Members change one after the other, so it waits for its turn.
+// proposeChange is Propose for a command that also changes the Raft configuration. Only one
+// configuration change can be in progress, so it waits for earlier ones.
 func (c *Cluster) proposeChange(ctx context.Context, p Proposal, kind raft.Change, id uint64) (Result, error) {
 	return c.proposeConfChange(ctx, p, confChange{kind: kind, id: id})
 }
@@ -219,8 +227,9 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 		}
 		proposal := &raft.Proposal{Data: waiting.data, Wanted: waiting.begin, Taken: func(term uint64, err error) { c.machine.taken(waiting, term, err) }}
 		propose := func() {
-			// Another change may have been applied since the wait. On the Raft loop none can come between
-			// the check and the proposal, so two changes that are only safe one at a time cannot both pass.
+			// Another change may have been applied since the wait. On the Raft loop none can come
+			// between the check and the proposal, so two changes that are only safe one at a time
+			// cannot both pass.
 			if change.quorum.check() == nil {
 				c.log.ProposeChange(proposal, change.kind, change.id)
 			} else if proposal.Wanted() {
@@ -238,17 +247,20 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 	}
 }
 
-// addNode takes a node in. It returns when the node is adopted; it catches up, and begins to vote, behind the caller's back.
+// addNode adds a node as a learner, and returns once the node is adopted. The node catches up and
+// is promoted to voter in the background.
 func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberResult, error) {
 	peer, err := c.lookAt(ctx, n.Address)
 	if err != nil {
 		return MemberResult{}, err
 	}
 	now := c.State()
-	if node, ok := now.NodeByID(peer.RaftID); ok && peer.ClusterID == now.ClusterID { // the State has no instance of the first node
+	// match by Raft ID, because the State has no instance ID for the first node
+	if node, ok := now.NodeByID(peer.RaftID); ok && peer.ClusterID == now.ClusterID {
 		return MemberResult{Index: now.Index, Tag: node.Tag}, nil
 	}
-	if err := c.raiseIfAlone(ctx, buildOf(peer).Reach()); err != nil { // a new cluster begins with all features that both nodes have
+	// a new cluster starts at the highest version that both nodes support
+	if err := c.raiseIfAlone(ctx, buildOf(peer).Reach()); err != nil {
 		return MemberResult{}, err
 	}
 	if err := c.checkNewcomer(peer, n.Address); err != nil {
@@ -272,7 +284,8 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 		return MemberResult{}, err
 	}
 	tag := result.Outcomes[0].Name
-	if refused := c.checkNewcomer(peer, n.Address); refused != nil { // the version was raised a moment before; the node has heard nothing yet
+	// the version was raised just before the commit; the node is not adopted yet
+	if refused := c.checkNewcomer(peer, n.Address); refused != nil {
 		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: tag}}, raft.Remove, id)
 		return MemberResult{}, errors.Join(refused, err)
 	}
@@ -280,7 +293,8 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 	return MemberResult{Index: result.Index, Tag: tag}, c.adoptSoon(ctx, node)
 }
 
-// adoptAgain is addNode for a node that was taken in and has not heard of it. It may have restarted at another address, which it cannot announce before it knows its cluster.
+// adoptAgain is addNode for a node that was added earlier but not adopted. It may have restarted at
+// another address, which it cannot announce before it knows its cluster.
 func (c *Cluster) adoptAgain(ctx context.Context, tag, url, address string) (MemberResult, error) {
 	if node, _ := c.State().Node(tag); node.URL != url || node.Address != address {
 		if _, err := c.SetAddress(ctx, "", tag, url, address); err != nil {
@@ -291,26 +305,26 @@ func (c *Cluster) adoptAgain(ctx context.Context, tag, url, address string) (Mem
 	return MemberResult{Index: c.State().Index, Tag: tag}, c.adoptSoon(ctx, node)
 }
 
-// joinQuestion is what a cluster says to a node.
+// joinRequest is the request that a cluster sends to a node's joinService.
 type joinQuestion struct {
 	ClusterID  string
 	Recoveries []string `json:",omitempty"`
 	RaftID     uint64
 	Tag        string
-	Adopt      bool // become that node of the cluster; else the question is only whether it could
-	Removed    bool // you are not that node any more
+	Adopt      bool // join under RaftID and Tag; if false, only check whether that is possible
+	Removed    bool // the member with RaftID was removed from the cluster
 }
 
-// question is what this cluster says to a node.
+// newJoinRequest returns a request that identifies this cluster.
 func (c *Cluster) question() joinQuestion {
 	now := c.State()
 	return joinQuestion{ClusterID: now.ClusterID, Recoveries: now.Recoveries}
 }
 
-// joinAnswer is what the node says.
-type joinAnswer struct{ Member bool } // it is in that cluster
+// joinResponse is the response to a joinRequest.
+type joinAnswer struct{ Member bool } // whether the node is in the requesting cluster
 
-// lookAt finds out who is at an address, and whether it can join.
+// probeNode returns the identity of the node at address, and checks that it can join.
 func (c *Cluster) lookAt(ctx context.Context, address string) (transport.Identity, error) {
 	conn, err := c.endpoint.DialAddress(ctx, address, joinService)
 	if err != nil {
@@ -328,7 +342,8 @@ func (c *Cluster) lookAt(ctx context.Context, address string) (transport.Identit
 	return peer, nil
 }
 
-// adoptSoon is adopt for a node that may have been removed just now, and not have heard of it.
+// adoptWithRetry retries adopt for up to contactInterval. The node may have been removed a moment
+// ago, and refuses until it has learned that.
 func (c *Cluster) adoptSoon(ctx context.Context, n state.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, adoptEvery)
 	defer cancel()
@@ -347,7 +362,7 @@ func (c *Cluster) adoptSoon(ctx context.Context, n state.Node) error {
 	}
 }
 
-// adopt tells a node that it belongs to this cluster. Doing it again does no harm.
+// adopt instructs a node to join this cluster. It is idempotent.
 func (c *Cluster) adopt(ctx context.Context, n state.Node) error {
 	q := c.question()
 	q.RaftID, q.Tag, q.Adopt = n.ID(), n.Tag, true
@@ -356,7 +371,7 @@ func (c *Cluster) adopt(ctx context.Context, n state.Node) error {
 
 func (c *Cluster) tellNode(ctx context.Context, n state.Node, q joinQuestion) error {
 	conn, err := c.endpoint.DialAddress(ctx, n.Address, joinService)
-	if err != nil { // the node itself may have said where it is now
+	if err != nil { // the node may have announced a newer address
 		conn, err = c.endpoint.Dial(ctx, n.ID(), joinService)
 	}
 	if err != nil {
@@ -369,7 +384,7 @@ func (c *Cluster) tellNode(ctx context.Context, n state.Node, q joinQuestion) er
 	return ask(ctx, conn, q, &joinAnswer{})
 }
 
-// answerJoin does what a cluster asks of this node.
+// handleJoin serves joinService.
 func (c *Cluster) answerJoin(ctx context.Context, question []byte) (any, error) {
 	var q joinQuestion
 	if err := json.Unmarshal(question, &q); err != nil {
@@ -383,7 +398,8 @@ func (c *Cluster) answerJoin(ctx context.Context, question []byte) (any, error) 
 	})
 }
 
-// join does what q says, on the raft loop. It reports whether this node is a member of that cluster.
+// join carries out req on the Raft loop. It reports whether this node is now a member of the
+// requesting cluster.
 func (c *Cluster) join(q joinQuestion) (bool, error) {
 	now, id := c.machine.state, *c.identity.Load()
 	sameCluster, kinship := now.ClusterID == q.ClusterID, state.Compare(now.Recoveries, q.Recoveries)
@@ -398,10 +414,11 @@ func (c *Cluster) join(q joinQuestion) (bool, error) {
 		if now.Index > 0 {
 			return true, &JoinError{Reason: "it is in the cluster as node " + id.Tag}
 		}
-		// It was taken in before, and removed before it heard anything of the log.
+		// This node was added before, and was removed again before it received any of the log.
 	case isMember:
 		return true, nil
-	case sameCluster && kinship == state.Behind: // it is welcome back, and its databases are put aside
+	case sameCluster && kinship == state.Behind:
+		// it was left out of a recovery: it may rejoin, and its databases are moved aside
 	case sameCluster:
 		return false, &JoinError{
 			Reason: "the cluster was recovered there without this node", Remedy: "let this node join that one, or that one join with an empty data directory",
@@ -422,25 +439,30 @@ func (c *Cluster) join(q joinQuestion) (bool, error) {
 	return true, c.move(raftstore.Batch{Identity: &id})
 }
 
-// leave makes this node alone again, after it was removed. Files of its databases stay; nobody knows them any more.
+// leave makes this node a new single-node cluster after its removal. The files of its databases
+// stay on disk, but the new State does not list them.
 func (c *Cluster) leave() error {
 	c.options.Logger.Warn("this node was removed from its cluster, and is alone now", "node", c.Tag())
 	before := c.identity.Load()
-	b := c.alone("A", c.newTicket(), c.options.NodeURL) // an id that was never used: what is still under way to the node that it was is not for this one
+	// a new Raft ID, so that messages in flight to the old one are dropped
+	b := c.alone("A", c.newTicket(), c.options.NodeURL)
 	if b.Identity != nil {
 		b.Identity.Instance, b.Identity.Starts, b.Identity.Runs = before.Instance, before.Starts, before.Runs
 	}
 	return c.move(b)
 }
 
-// HandOver lets another node lead, if this one does and there is another one that can: before it stops. It returns when that has happened, or ctx has ended.
+// HandOver transfers leadership to another voter, for example before a shutdown. It does nothing if
+// this node is not the leader or is the only voter. It returns once this node is no longer the
+// leader, or ctx has ended.
 func (c *Cluster) HandOver(ctx context.Context) error {
 	for c.lead.Load().Role == raft.Leader {
 		known := make(chan bool, 1)
 		err := c.call(ctx, func() {
 			var best raft.Member
 			for _, m := range c.log.Members() {
-				// Active followers are preferred, not required: each quorum check marks all of them inactive until the next heartbeat.
+				// Active followers are preferred, not required: each quorum check marks all of them
+				// inactive until the next heartbeat.
 				if m.Votes && (m.Active && !best.Active || m.Active == best.Active && m.Matches >= best.Matches) {
 					best = m
 				}

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// change is ChangeMembers with the time that an operator waits.
+// change calls ChangeMembers with the timeout of an operator's request.
 func (s *several) change(n *node, c cluster.MemberChange) error {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 15*time.Second+7*time.Millisecond)
 	defer cancel()
@@ -25,7 +25,8 @@ func (s *several) change(n *node, c cluster.MemberChange) error {
 	return err
 }
 
-// Six nodes that join at the same moment, by way of different members, all get in. Seven vote then.
+// Six nodes that join concurrently, through different members, are all added. Seven of the nine
+// nodes become voters.
 func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -50,7 +51,8 @@ func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 	})
 }
 
-// Of two nodes that vote, one cannot remove the other while that is silent. The operator learns what to do.
+// With two voters, one cannot remove the other while that one is unreachable. The error explains
+// the remedy.
 func TestChangeMembers_TellsWhoIsSilent(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
@@ -61,7 +63,7 @@ func TestChangeMembers_TellsWhoIsSilent(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.network.Cut(others[1].address)
-		for range 2 { // while the node still leads, and later
+		for range 2 { // once while the node is still the leader, and once after
 			err := s.change(first, cluster.MemberChange{Remove: tag})
 			silent, ok := errors.AsType[*cluster.NoMajorityError](err)
 			if !ok || !slices.Equal(silent.Silent, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
@@ -71,7 +73,8 @@ func TestChangeMembers_TellsWhoIsSilent(t *testing.T) {
 		s.network.Heal(others[1].address)
 		time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
 		if err := s.change(first, cluster.MemberChange{Remove: tag}); err != nil {
-			if _, gone := errors.AsType[*state.NodeMissingError](err); !gone { // the first try may have been decided now
+			// the first attempt may have been committed by now
+			if _, gone := errors.AsType[*state.NodeMissingError](err); !gone {
 				t.Error(err)
 			}
 		}
@@ -81,7 +84,7 @@ func TestChangeMembers_TellsWhoIsSilent(t *testing.T) {
 	})
 }
 
-// A node that the leader has never heard from gets no vote.
+// A node that has never responded to the current leader is not promoted to voter.
 func TestChangeMembers_PromotesOnlyWhoFollows(t *testing.T) {
 	inBubble(t, func(s *several) {
 		first := s.leader(s.nodes...)
@@ -105,7 +108,7 @@ func TestChangeMembers_PromotesOnlyWhoFollows(t *testing.T) {
 	})
 }
 
-// The only node that votes is not removed, and the operator need not wait to hear that.
+// The last voter cannot be removed, and the request fails at once.
 func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
@@ -123,10 +126,12 @@ func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
 	})
 }
 
-// A leader that stops as planned has another one lead first: nobody waits for an election.
+// A leader that shuts down gracefully transfers leadership first, so no node waits for an election
+// timeout.
 func TestHandOver_LeavesALeader(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	for phase := range time.Duration(20) { // some fall right after a quorum check, when no follower counts as active
+	// some phases fall right after a quorum check, when no follower counts as active
+	for phase := range time.Duration(20) {
 		inBubble(t, func(s *several) {
 			t := s.t
 			s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
@@ -144,7 +149,7 @@ func TestHandOver_LeavesALeader(t *testing.T) {
 	}
 }
 
-// Fresh nodes that are told to join each other, in a ring, end in one cluster.
+// New nodes that are configured to join each other in a ring end up in one cluster.
 func TestChangeMembers_JoinEachOther(t *testing.T) {
 	for seed := range uint64(6) {
 		cryptotest.SetGlobalRandom(t, seed)
@@ -164,7 +169,9 @@ func TestChangeMembers_JoinEachOther(t *testing.T) {
 				joins.Go(func() {
 					for range 60 {
 						if len(n.State().Nodes) == 1 {
-							_ = s.change(to, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}) // who took it in may move on before it has sent the log
+							// the node that added it may join another cluster before it sends the
+							// log
+							_ = s.change(to, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
 						} else if !n.IsForming() {
 							return
 						}
@@ -183,7 +190,7 @@ func TestChangeMembers_JoinEachOther(t *testing.T) {
 	}
 }
 
-// A node that is added a second time stays what it is, also the first one.
+// Adding an existing member changes nothing. That includes the first node of the cluster.
 func TestChangeMembers_AddsAMemberOnce(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
@@ -197,7 +204,8 @@ func TestChangeMembers_AddsAMemberOnce(t *testing.T) {
 	})
 }
 
-// A node that moves before it has got the state of its new cluster is found when it asks again to join.
+// A node whose address changes before it has received its new cluster's snapshot is found when it
+// asks to join again.
 func TestChangeMembers_FindsANewcomerThatMoves(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t

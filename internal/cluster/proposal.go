@@ -13,33 +13,39 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// Proposal is a command with what belongs to its way into the log.
+// Proposal is a command with the metadata that goes into its log entry.
 type Proposal struct {
 	Command state.Command
-	// RequestID marks one logical request of a client: a second proposal with the same id delivers the first one's
-	// result and does nothing. Empty means that nobody will repeat it.
+	// RequestID identifies one logical request of a client. A second proposal with the same ID has
+	// no effect, and returns the result of the first. It is empty if the request will not be
+	// retried.
 	RequestID string
 	At        time.Time // when it was proposed, by the proposer's clock
-	// Ticket lets the proposer recognise its own entry. It plays no part in the outcome.
+	// Ticket lets the proposer recognize its own entry. It does not affect the result.
 	Ticket uint64
-	// SealedFor is the id of the encrypted database that the command is about, for which its names and values are sealed. Propose sets it.
+	// SealedFor is the ID of the encrypted database for which the command's names and values are
+	// sealed. Propose sets it.
 	SealedFor string
 }
 
-// Versions of the form below. A reader refuses higher ones. Commands that are not sealed keep the first, so that older readers take them.
+// Format versions of an envelope. A reader rejects a version above commandVersion. Unsealed
+// commands keep plainVersion, so that older builds can read them.
 const (
-	plainVersion   = 1
-	sealedVersion  = 2
-	commandVersion = 6 // the switch to cluster version 3 or later has that as its version. An older build must stop there: it would refuse the command, and go on with another State
+	plainVersion  = 1
+	sealedVersion = 2
+	// commandVersion is the highest version. A RaiseVersion to cluster version 3 or later uses that
+	// number as its format version, so that an older build stops at the entry. Otherwise that build
+	// would reject the command, and continue with a diverged State.
+	commandVersion = 6
 )
 
-// envelope is a proposal as it stands in the log; docs/format/raft.md says the same.
+// envelope is the form of a proposal in the log. It is documented in docs/format/raft.md.
 type envelope[C any] struct {
 	heading
 	Command C
 }
 
-// heading is what all commands have.
+// commandHeader holds the fields that all commands have.
 type heading struct {
 	Type      string
 	Version   int
@@ -49,7 +55,7 @@ type heading struct {
 	SealedFor string `json:",omitempty"`
 }
 
-// AppendProposal appends p as the log keeps it: a JSON object.
+// AppendProposal appends the log encoding of p, which is a JSON object, to dst.
 func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 	h := heading{Type: p.Command.Type(), Version: plainVersion, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor}
 	if p.SealedFor != "" {
@@ -65,9 +71,11 @@ func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 	return append(dst, text...), nil
 }
 
-// DecodeProposal reads what AppendProposal wrote. Errors: *DecodeError, *NewerVersionError.
+// DecodeProposal decodes the output of AppendProposal. Errors: *state.DecodeError,
+// *state.NewerVersionError.
 func DecodeProposal(data []byte) (Proposal, error) {
-	// The type stands first, so one pass is enough. Every node does this for every entry.
+	// Every node decodes every entry. AppendProposal writes the type first, so one pass usually
+	// suffices; any other layout takes the slow path below.
 	name, _, _ := bytes.Cut(bytes.TrimPrefix(data, []byte(`{"Type":"`)), []byte(`"`))
 	h, cmd, err := decodeAs(string(name), data)
 	if err != nil || h.Type != string(name) {
@@ -98,7 +106,7 @@ func decodeAs(name string, data []byte) (heading, state.Command, error) {
 	return decode(data)
 }
 
-// decoders has each command that can stand in the log, by its name there.
+// decoders has a decoder for each command that can appear in the log, by type name.
 var decoders = map[string]func([]byte) (heading, state.Command, error){
 	state.CreateDatabase{}.Type():         decodeBody[state.CreateDatabase],
 	state.UpdateDatabase{}.Type():         decodeBody[state.UpdateDatabase],
@@ -159,7 +167,7 @@ var decoders = map[string]func([]byte) (heading, state.Command, error){
 	values.ConfirmTransactions{}.Type():   decodeBody[values.ConfirmTransactions],
 }
 
-// CommandTypes returns the types of all commands that can stand in the log, sorted.
+// CommandTypes returns the sorted type names of all commands that can appear in the log.
 func CommandTypes() []string { return slices.Sorted(maps.Keys(decoders)) }
 
 func decodeBody[C state.Command](data []byte) (heading, state.Command, error) {

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// Ids of the tests' databases: 16 bytes in base64.
+// Database IDs for tests: 16 bytes in base64.
 const (
 	id1 = "AAAAAAAAAAAAAAAAAAAAAQ"
 	id2 = "AAAAAAAAAAAAAAAAAAAAAg"
@@ -42,7 +42,7 @@ var everyOngoingMember = state.OngoingTask{
 	Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"), History: []state.PastDefinition{{Etag: 7, At: noon, Name: "d", ConnectionString: "dw", Definition: json.RawMessage(`{}`)}},
 }
 
-// allCommands has every command with no member zero.
+// allCommands has an example of each command, with its fields set to nonzero values.
 var allCommands = []state.Command{
 	state.CreateDatabase{Name: "a", Record: json.RawMessage(`{"x":"<"}`), ReplicationFactor: 1, Encrypted: true, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3},
 	state.UpdateDatabase{Name: "a", Record: json.RawMessage(`{"Disabled":true}`), Expected: 7},
@@ -84,7 +84,8 @@ var allCommands = []state.Command{
 	values.ConfirmTransactions{Name: "a", DatabaseID: id1, Tag: "A", Index: 9},
 }
 
-// A build stops at the switch to a cluster version that it does not know, because it cannot read the entry. One that knows the version can.
+// A build cannot decode the entry that raises the cluster to a version it does not know, so it
+// stops there. A build that knows the version can decode the entry.
 func TestProposal_ToRaiseTheVersionStopsOlderBuilds(t *testing.T) {
 	for to, want := range map[int]string{state.ObserverVersion: `"Version":1,`, state.SubscriptionsVersion: `"Version":3,`, state.NewestVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion)} {
 		text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: state.RaiseVersion{To: to}})
@@ -114,7 +115,7 @@ func TestProposal_RoundTrip(t *testing.T) {
 	}
 }
 
-// The bytes in the log are a format: this is how they look.
+// The encoding in the log is a stored format, and must not change.
 func TestProposal_Format(t *testing.T) {
 	text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: allCommands[4], RequestID: "r", At: noon, Ticket: 5})
 	if err != nil {
@@ -143,13 +144,14 @@ func TestDecodeProposal_Refuses(t *testing.T) {
 	}
 	proposal(``, fault.Corrupt)
 	proposal(`{"Version":1,"Command":{}}`, fault.Corrupt)
-	proposal(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable) // by a newer version, which says so
+	// written by a newer version, as the error explains
+	proposal(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable)
 	proposal(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
 	proposal(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
 	proposal(`{"Type":"SetDisabled","Version":7,"Command":{}}`, fault.Unavailable)
 }
 
-// entryOf is p as the log hands it over.
+// entryOf returns p as the entry that state.Apply receives.
 func entryOf(index uint64, p cluster.Proposal) state.Entry {
 	return state.Entry{Index: index, Term: 3, Command: p.Command, RequestID: p.RequestID, At: p.At}
 }
@@ -187,8 +189,8 @@ func drawCommand(t *rapid.T) state.Command {
 	}
 }
 
-// The same commands give the same State and results, whether the State was kept, or written and read in between, and
-// whether the commands were handed over or went through the log's bytes.
+// The same commands produce the same State and results, whether or not the State is encoded and
+// decoded between commands, and whether or not the commands go through the log encoding.
 func TestApply_IsDeterministic(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -275,7 +277,7 @@ func FuzzDecodeProposal(f *testing.F) {
 		if _, ok := p.Command.(values.Command); ok {
 			return
 		}
-		next, _ := state.Apply(start, entryOf(2, p)) // never panics
+		next, _ := state.Apply(start, entryOf(2, p)) // must not panic
 		if _, err := state.DecodeState(state.AppendState(nil, next)); err != nil {
 			t.Fatalf("the State after %s cannot be read: %v", data, err)
 		}

@@ -17,9 +17,9 @@ import (
 // Without a majority the change could not be undone. MemberChange.Force overrides the refusal.
 type UnsafeChangeError struct {
 	Action      string   // promote, demote or remove
-	Tag         string   // of the node to change
-	Voters      int      // after the change
-	Unreachable []string // the tags of those voters that do not respond
+	Tag         string   // tag of the node to change
+	Voters      int      // number of voters after the change
+	Unreachable []string // tags of the voters that do not respond
 }
 
 // Kind is fault.Conflict: another node would refuse the change too.
@@ -98,7 +98,7 @@ func (q *quorumCheck) check() error {
 		}
 	}
 	if e.Voters == 0 {
-		return nil // the command itself refuses to take away the last voter
+		return nil // the command itself rejects the removal of the last voter
 	}
 	if e.Voters-len(e.Unreachable) > e.Voters/2 && !slices.Contains(e.Unreachable, q.tag) {
 		return nil
@@ -106,8 +106,8 @@ func (q *quorumCheck) check() error {
 	return e
 }
 
-// wait returns nil as soon as check does, which takes one heartbeat in a healthy cluster. It returns
-// the error of check if the nodes have not responded within several election timeouts.
+// wait returns nil as soon as check does, which takes one heartbeat in a healthy cluster. It
+// returns the error of check if the nodes have not responded within several election timeouts.
 func (q *quorumCheck) wait(ctx context.Context) error {
 	if q.check() == nil {
 		return nil

@@ -15,20 +15,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Recovery says with what a node goes on alone, after its cluster has lost the majority.
+// Recovery describes what a node keeps and loses when it continues as the only node, after its
+// cluster has lost the majority.
 type Recovery struct {
-	Node        state.Node
-	Term, Index uint64       // of the last decision in its log. Of several nodes, the one with the highest term, then index, knows most
-	Unconfirmed uint64       // decisions at the end of the log of which the node does not know whether a majority has them. They are kept
+	Node state.Node
+	// Term and Index identify the last entry in the node's log. Of several surviving nodes, the one
+	// with the highest term, and then the highest index, is the most up to date.
+	Term, Index uint64
+	Unconfirmed uint64       // entries at the end of the log that are not known to be committed; they are kept
 	Lost        []state.Node // the other nodes
-	Gone        []string     // databases without a replica here
-	Shared      []string     // databases with a replica here and others on the lost nodes, which may have had documents that are not here
+	Gone        []string     // databases without a replica on this node
+	Shared      []string     // databases that also had replicas on lost nodes, and may lack their documents
 }
 
-// Recover makes the node whose log is in o.Dir the only one of its cluster, in one transaction. Without change it only says what that would mean. Nobody else may have the log
-// open. Errors: *RecoveryError, and those of Open.
+// Recover makes the node whose log is in o.Dir the only node of its cluster, in one transaction. If
+// commit is false, it changes nothing and only returns the plan. The log must not be open
+// elsewhere. Errors: *RecoveryError, and the errors of Open.
 //
-// All of the log is kept, also its end that nobody may have confirmed: an acknowledged decision may be there.
+// The whole log is kept, including a tail that may not be committed, because that tail may contain
+// an acknowledged command.
 func Recover(o Options, change bool) (Recovery, error) {
 	env, err := storage.Open(storage.Options{FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, ReadOnly: !change, KeptBytesMax: keptBytesMax})
 	if err != nil {
@@ -48,14 +53,14 @@ func Recover(o Options, change bool) (Recovery, error) {
 	return r.plan, errors.Join(err, env.Close())
 }
 
-// recovery is the work of Recover.
+// recovery holds the state of one call of Recover.
 type recovery struct {
 	env   *storage.Env
 	store *raftstore.Store
 	rows  *values.Rows
 	name  string // GUID of this recovery
 	at    time.Time
-	step  *applyStep // to the end of the log. Without rows it finds out the State alone
+	step  *applyStep // applies the whole log; in a dry run it computes only the State
 	plan  Recovery
 }
 
@@ -81,7 +86,8 @@ func (r *recovery) open(o Options, change bool) (err error) {
 	return err
 }
 
-// readLog applies the log to its end: to the State, and with change to the rows, in the transaction that goOnAlone ends.
+// replayLog applies the whole log to the State. Unless this is a dry run, it also applies the log
+// to the value store, in a transaction that forceNewCluster commits.
 func (r *recovery) readLog() error {
 	for entries, err := range raft.Remaining(r.store, r.step.state.Index+1) {
 		if err != nil {
@@ -96,7 +102,8 @@ func (r *recovery) readLog() error {
 	return nil
 }
 
-// goOnAlone makes the plan, and with change does what it says.
+// forceNewCluster computes the plan. If commit is true, it also replaces the log with a snapshot in
+// which this node is the only voter.
 func (r *recovery) goOnAlone(change bool) error {
 	before := r.step.state
 	hard, _, _ := r.store.InitialState() // never fails
@@ -141,11 +148,11 @@ func (r *recovery) goOnAlone(change bool) error {
 		return err
 	}
 	writer := r.step.writer
-	r.step.writer = nil // Commit ends it in any case
+	r.step.writer = nil // Commit ends the transaction even if it fails
 	return r.rows.Commit(writer)
 }
 
-// planOf says what node keeps of the State before, of which next is left.
+// planOf describes what node loses in a recovery from the State before to the State next.
 func planOf(before, next *state.State, node state.Node) Recovery {
 	plan := Recovery{Node: node}
 	for _, n := range before.Nodes {
@@ -164,10 +171,9 @@ func planOf(before, next *state.State, node state.Node) Recovery {
 	return plan
 }
 
-// RecoveryError reports a node that cannot go on alone. Nothing was changed.
+// RecoveryError reports a node that cannot be recovered. Nothing was changed.
 type RecoveryError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (e *RecoveryError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *RecoveryError) Error() string { return "there is nothing to recover here: " + e.Why }

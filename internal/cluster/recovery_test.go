@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// decideForNobody stops s with a leader that has decisions which no other node has, and returns it.
+// stopWithUncommittedEntries stops all nodes while the leader has entries that no other node has,
+// and returns that leader.
 func decideForNobody(s *several) *node {
 	s.t.Helper()
 	s.decide(s.nodes[0], state.CreateDatabase{Name: "db", ReplicationFactor: 3})
@@ -33,7 +34,7 @@ func decideForNobody(s *several) *node {
 		state.CreateDatabase{Name: "unsure", ReplicationFactor: 1, Prefer: last.Tag()},
 		values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}},
 	} {
-		go func() { _, _ = last.Propose(ctx, cluster.Proposal{Command: cmd}) }() // nobody can answer
+		go func() { _, _ = last.Propose(ctx, cluster.Proposal{Command: cmd}) }() // cannot be committed
 		time.Sleep(time.Millisecond)                                             //nolint:forbidigo // in the bubble it is the time of the nodes
 	}
 	<-ctx.Done()
@@ -43,7 +44,8 @@ func decideForNobody(s *several) *node {
 	return last
 }
 
-// Who has lost the majority goes on alone, with all that is in its log. The others are refused, and can join again.
+// A recovered node continues as the only node, with its whole log. The other nodes are refused, and
+// can rejoin.
 func TestRecover_GoesOnAlone(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -74,7 +76,7 @@ func TestRecover_GoesOnAlone(t *testing.T) {
 			t.Errorf("identities are %q", got)
 		}
 
-		for _, n := range lost { // they still are a majority of what was
+		for _, n := range lost { // they are still a majority of the old configuration
 			s.network.Heal(n.address)
 			s.start(n)
 		}
@@ -100,7 +102,7 @@ func TestRecover_GoesOnAlone(t *testing.T) {
 	})
 }
 
-// A power cut during a recovery leaves the node as it was, or alone.
+// A power cut during a recovery leaves the node either unchanged or fully recovered.
 func TestRecover_IsOneStep(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -138,7 +140,7 @@ func TestRecover_IsOneStep(t *testing.T) {
 	})
 }
 
-// The lost nodes may have committed more entries, whose indexes others remember.
+// The lost nodes may have committed more entries, whose indexes are remembered elsewhere.
 func TestRecover_DoesNotReuseIndexes(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {

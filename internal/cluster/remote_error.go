@@ -7,16 +7,16 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 )
 
-// RemoteError is what another node has answered.
+// RemoteError is an error that another node has returned.
 type RemoteError struct {
 	Text string
 	Of   fault.Kind
-	// NoLeader says that nothing was done, as the node does not lead.
+	// NoLeader reports that the request had no effect, because the node is not the leader.
 	NoLeader bool `json:",omitempty"`
-	// Refuses says that it is a JoinError, and Forming is from there.
+	// Refuses reports that the error was a JoinError. Forming is the field of that JoinError.
 	Refuses bool `json:",omitempty"`
 	Forming bool `json:",omitempty"`
-	// UnsafeChange says that it is an UnsafeChangeError.
+	// UnsafeChange reports that the error was an UnsafeChangeError.
 	UnsafeChange bool `json:",omitempty"`
 }
 
@@ -29,7 +29,6 @@ func remoteErrorOf(err error) *RemoteError {
 	}
 }
 
-// Kind implements the fault package's contract.
 func (e *RemoteError) Kind() fault.Kind { return e.Of }
 
 func (e *RemoteError) Error() string { return e.Text }

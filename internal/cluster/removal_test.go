@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Whoever waits for a cluster on a node that was removed from it meanwhile hears so. What was proposed is not done in the node's own cluster instead.
+// Requests that are pending on a node fail when the node is removed. A pending proposal is not
+// applied to the node's new single-node cluster instead.
 func TestRemoval_AnswersWhoWaits(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -31,7 +32,7 @@ func TestRemoval_AnswersWhoWaits(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.network.Heal(gone.address)
-		if err := <-waited; err != nil && !isMoved(err) { // the leader's answer may have been under way
+		if err := <-waited; err != nil && !isMoved(err) { // the leader's response may already have been in flight
 			t.Errorf("Barrier returns %v", err)
 		}
 		if err := <-proposed; !isMoved(err) {
@@ -50,7 +51,8 @@ func isMoved(err error) bool {
 	return ok
 }
 
-// A node that is removed while it is down is not looked for without end: that would hold up everything else that the leader does for members.
+// The leader does not keep dialing a node that was removed while it was down. That would delay all
+// its other membership work.
 func TestRemoval_LeavesTheDeadAlone(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -74,7 +76,8 @@ func TestRemoval_LeavesTheDeadAlone(t *testing.T) {
 	})
 }
 
-// Who was removed from a cluster of two, and has not heard so, does not answer reads as if it decided alone.
+// A node that was removed from a two-node cluster, and has not been notified yet, does not serve
+// reads as if it were a single-node cluster.
 func TestRemoval_ReadsNothingOld(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -82,7 +85,8 @@ func TestRemoval_ReadsNothingOld(t *testing.T) {
 		leader := s.leader(s.nodes...)
 		others := s.without(leader)
 		for _, n := range others {
-			// The leader tells removed nodes at each tenth of a second. A removal between two of those moments is not told before the link is cut.
+			// The leader notifies removed nodes every 100 ms. Remove the node between two of those
+			// times, so that the link is cut before the notice is sent.
 			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(4007 * time.Millisecond))) //nolint:forbidigo // in the bubble it is the time of the nodes
 			if err := s.change(leader, cluster.MemberChange{Remove: n.Tag()}); err != nil {
 				t.Fatal(err)

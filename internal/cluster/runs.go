@@ -17,17 +17,26 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A data directory that was copied, or restored from an old copy, has the identity of a member, and does not know how that has voted since. So each start of a node is counted
-// and gets a random number, which lie beside its log. It tells others the newest of these numbers, and they remember which one they saw last: whoever has a later start must know that one.
+// A data directory that was copied, or restored from an old copy, has the identity of a member but
+// not the votes and acknowledgments that the member has given since. Letting it take part would
+// break Raft's safety, so peers detect it by its incarnations.
+//
+// Each start of a node is an incarnation, with a sequence number and a random number, which are
+// stored next to the log. A node lists its latest random numbers in each handshake, and every peer
+// remembers the last incarnation that it saw. A later incarnation of the same node must list that
+// one. A copy cannot, because its history forked earlier and it has drawn different numbers since.
 
-// beginRun counts this start, if there can be others who take a copy for this node. forgot says that the end of the log was given up.
+// startIncarnation records this start as a new incarnation, if the node can have peers. truncated
+// reports whether the end of the log was discarded.
 func (c *Cluster) beginRun(forgot bool) error {
 	id, known := c.store.Identity()
-	if c.options.Network == nil || !known || c.endpoint != nil { // with an endpoint, it is counted: whoever moves to another cluster keeps its connections, and its number with them
+	// an existing endpoint means a later log epoch, which keeps the connections and therefore the
+	// incarnation
+	if c.options.Network == nil || !known || c.endpoint != nil {
 		return nil
 	}
 	if forgot {
-		id.Runs = nil // votes may be lost: the others must not take it for the node that gave them
+		id.Runs = nil // votes may be lost, so peers must not take this for the node that cast them
 		c.options.Logger.Error("the end of the cluster's log is lost, and with it what this node has confirmed to others", "remedy", remedyForCopies(id.Tag))
 	}
 	id.Starts++
@@ -35,7 +44,7 @@ func (c *Cluster) beginRun(forgot bool) error {
 	err := c.store.Save(raftstore.Batch{Identity: &id, Also: func(tx *storage.WriteTx) error { tx.MakesRoom(); return nil }})
 	if storage.IsDiskFull(err) {
 		c.options.Logger.Warn("this start of the node is not counted, as the disk is full", "err", err)
-		id.Runs = nil // nobody compares it
+		id.Runs = nil // peers do not check a node without incarnations
 	} else if err != nil {
 		return err
 	}
@@ -43,21 +52,22 @@ func (c *Cluster) beginRun(forgot bool) error {
 	return nil
 }
 
-// runs is what this node remembers of others' starts. The store has it, too.
+// incarnationTracker holds the last known incarnation of each peer. The store has a durable copy.
 type runs struct {
 	seen atomic.Pointer[map[uint64]raftstore.Run]
 
-	judging sync.Mutex // held until a new one is saved: they are judged one after the other. It guards what follows
+	judging sync.Mutex // serializes checks, and is held until a new incarnation is saved; guards overlap
 	doubt   struct {
-		run   raftstore.Run // a start of a node that is connected by an earlier one
+		run   raftstore.Run // an incarnation that appeared while an earlier one was still connected
 		since time.Time
 	}
 }
 
-// checkRun refuses a node whose data is not what the member with its Raft id had last, and remembers its start.
+// checkIncarnation refuses a node whose data does not descend from the last incarnation that was
+// seen under its Raft ID. Otherwise it durably records the node's current incarnation.
 func (c *Cluster) checkRun(from transport.Identity) error {
 	if len(from.Runs) == 0 {
-		return nil // it does not count
+		return nil // the node does not track incarnations
 	}
 	now := raftstore.Run{Starts: from.Starts, Number: from.Runs[len(from.Runs)-1]}
 	c.runs.judging.Lock()
@@ -74,7 +84,7 @@ func (c *Cluster) checkRun(from transport.Identity) error {
 		return refused
 	case ok && c.endpoint.IsConnected(from.RaftID, last.Number):
 		return c.doubtRun(from, now)
-	case c.Failed() != nil: // This node cannot store the start, and still replicates.
+	case c.Failed() != nil: // This node cannot store the incarnation, but still replicates its databases.
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), adoptEvery)
@@ -89,12 +99,15 @@ func (c *Cluster) checkRun(from transport.Identity) error {
 			return err
 		}
 		c.runs.seen.Store(&seen)
-		c.endpoint.EndEarlier(from.RaftID, now.Number) // nobody is there any more, even if the network does not say so
+		// earlier processes are gone, even if their connections look alive
+		c.endpoint.EndEarlier(from.RaftID, now.Number)
 		return nil
 	})
 }
 
-// doubtRun refuses a node while an earlier start of it is connected. If that goes on, it is no connection that a dead process has left.
+// refuseOverlap refuses a node while an earlier incarnation of it is still connected. If the
+// overlap lasts, the old connection is not a leftover of a dead process, so the new node is refused
+// as a copy.
 func (c *Cluster) doubtRun(from transport.Identity, run raftstore.Run) error {
 	d := &c.runs.doubt
 	if d.run != run {
@@ -115,7 +128,8 @@ func copied(from transport.Identity) *transport.RefusedError {
 	}
 }
 
-// knowsRun reports whether a node has gone on from a start that others have seen. It is believed if that is too long ago to be told.
+// descendsFrom reports whether the history of node from contains the incarnation seen. If seen is
+// too old to be in the list that the node sends, the node is trusted.
 func knowsRun(from transport.Identity, seen raftstore.Run) bool {
 	if from.Starts < seen.Starts {
 		return false
@@ -124,12 +138,12 @@ func knowsRun(from transport.Identity, seen raftstore.Run) bool {
 	return ago >= uint64(len(from.Runs)) && len(from.Runs) >= runsMax || ago < uint64(len(from.Runs)) && from.Runs[len(from.Runs)-1-int(ago)] == seen.Number
 }
 
-// stopCopy ends this node's part in the cluster when another node takes it for a copy of one.
+// stopIfCopy fails the Raft loop if another node refuses this one as a copy.
 func (k *keeper) stopCopy(ctx context.Context) {
 	for _, p := range k.c.endpoint.Peers() {
 		if refused, ok := errors.AsType[*transport.RefusedError](p.Err); ok && refused.Copied && refused.By != "" {
 			failure := fault.Errorf(fault.Conflict, "this node does not take part in the cluster: %w", refused)
-			_ = k.c.call(ctx, func() { k.c.log.Fail(failure) }) // else it has ended already
+			_ = k.c.call(ctx, func() { k.c.log.Fail(failure) }) // fails only if the loop has exited already
 		}
 	}
 }
@@ -138,8 +152,10 @@ func remedyForCopies(tag string) string {
 	return fmt.Sprintf("If the one to keep is refused, run 'rookery cluster remove URL %s' with the URL of another node, and restart it with --join", tag)
 }
 
-// doubtFor is how long two starts of one node are seen together, at least, before the later one is taken for a copy.
+// overlapGrace is the minimum time for which two incarnations of a node must overlap before the
+// later one is treated as a copy.
 const doubtFor = 10 * time.Second
 
-// runsMax is how many starts a node tells of itself, and can have had since another one met it, without a doubt who it is.
+// incarnationsMax is how many incarnations a node lists in a handshake. It is therefore also how
+// often a node can restart between two contacts with a peer and still be verified.
 const runsMax = 64

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// wantStopped waits for a node to notice that it is a copy.
+// wantStopped waits until n has detected that it is a copy, and has stopped its Raft loop.
 func wantStopped(t *testing.T, n *node) {
 	t.Helper()
 	select {
@@ -27,10 +27,10 @@ func wantStopped(t *testing.T, n *node) {
 	}
 }
 
-// image returns the disk of a node as it is.
+// image returns a copy of the synced contents of the node's disk.
 func (n *node) image() *memfs.FS { return n.disk.AfterCrash(memfs.SyncedOnly, 1) }
 
-// A copy of a data directory never acts as the node that it was copied from, whoever of the two starts first.
+// A copy of a data directory never acts as the original node, whichever of the two starts first.
 func TestCluster_RefusesACopyOfANode(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -57,7 +57,8 @@ func TestCluster_RefusesACopyOfANode(t *testing.T) {
 	})
 }
 
-// A node that was restored from an old copy has forgotten votes. It is refused however often it starts, until it is removed and joins anew.
+// A node that was restored from an old copy has lost its later votes. It is refused however often
+// it restarts, until it is removed and joins again.
 func TestCluster_RefusesAnOldCopy(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -90,7 +91,8 @@ func TestCluster_RefusesAnOldCopy(t *testing.T) {
 	})
 }
 
-// A node that has lost what it confirmed to the leader in its last run ends with that, and not the process.
+// A node that has lost entries which it acknowledged during its last incarnation fails its Raft
+// loop, and does not crash the process.
 func TestCluster_NoticesThatTheEndOfItsLogIsLost(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
@@ -106,7 +108,8 @@ func TestCluster_NoticesThatTheEndOfItsLogIsLost(t *testing.T) {
 	})
 }
 
-// damaged returns the disk of a stopped node with a log that only opens if its end is given up.
+// corruptJournal returns a copy of image whose log opens only if the end of its journal is
+// discarded.
 func damaged(t *testing.T, left *memfs.FS) *memfs.FS {
 	t.Helper()
 	for part := range 10 {
@@ -126,14 +129,15 @@ func damaged(t *testing.T, left *memfs.FS) *memfs.FS {
 			return disk
 		}
 		if err == nil {
-			_ = c.Close() // what was damaged was not needed any more
+			_ = c.Close() // the corrupted record was no longer needed
 		}
 	}
 	t.Fatal("no damage is noticed")
 	return nil
 }
 
-// Who gives up the damaged end of a log may have forgotten votes: the others take the node for a copy.
+// A node that discards the corrupt end of its log may have lost votes, so its peers treat it as a
+// copy.
 func TestOpen_ForgetsWhoItIsWithADamagedLog(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
@@ -151,7 +155,8 @@ func TestOpen_ForgetsWhoItIsWithADamagedLog(t *testing.T) {
 	})
 }
 
-// A node that moves from one cluster to another one does not start anew: its connections from before would show two starts at once, and others would refuse the later one.
+// Joining or leaving a cluster does not start a new incarnation. Otherwise the node's existing
+// connections would make two incarnations overlap, and peers would refuse the later one.
 func TestCluster_JoiningIsNoStart(t *testing.T) {
 	inBubble(t, func(s *several) {
 		first := s.nodes[0]
@@ -171,7 +176,8 @@ func TestCluster_JoiningIsNoStart(t *testing.T) {
 	})
 }
 
-// What a process has left in the network ends when its node is back, not when it has been silent for long enough.
+// The connections of a crashed process are closed as soon as its node is back, without waiting for
+// the idle timeout.
 func TestCluster_EndsConnectionsOfEarlierStarts(t *testing.T) {
 	inBubble(t, func(s *several) {
 		first, last := s.nodes[0], s.nodes[2]
@@ -189,7 +195,7 @@ func TestCluster_EndsConnectionsOfEarlierStarts(t *testing.T) {
 	})
 }
 
-// Who waits for an answer that was lost, as the other node was cut off, asks again when that shows itself.
+// A dial that hangs because the other node was partitioned is retried when that node makes contact.
 func TestDial_BeginsAnewWhenTheNodeIsBack(t *testing.T) {
 	inBubble(t, func(s *several) {
 		first, last := s.nodes[0], s.nodes[2]

@@ -21,7 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// withKey gives o the key of all encrypted databases: n repeated.
+// withKey returns o with one encryption key for all databases, which consists of the byte n
+// repeated.
 func withKey(t failer, o cluster.Options, n byte) cluster.Options {
 	t.Helper()
 	random := rand.NewChaCha8([32]byte{n})
@@ -40,8 +41,8 @@ func openWithSecret(t *testing.T, fs vfs.FS) *cluster.Cluster {
 	return c
 }
 
-// What is said of an encrypted database, in any command and any outcome, is nowhere on the disk; all of it is there for who has the key, before
-// and after a restart.
+// No command or result for an encrypted database leaves plaintext on the disk. With the key,
+// everything is readable, before and after a restart.
 func TestSealed_NothingIsInClear(t *testing.T) {
 	const marker = "superman"
 	disk := memfs.New()
@@ -98,7 +99,7 @@ func TestSealed_NothingIsInClear(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	c = open(t, withKey(t, options(disk), 2)) // another key
+	c = open(t, withKey(t, options(disk), 2)) // the wrong key
 	err = c.ViewValues("db", func(v *values.View) error {
 		if n, err := v.Counts(); err != nil || n.CompareExchange != 2 {
 			t.Errorf("%+v, %v: they need no key", n, err)
@@ -114,7 +115,7 @@ func TestSealed_NothingIsInClear(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	c = open(t, options(disk)) // and none
+	c = open(t, options(disk)) // no key
 	_, err = c.Propose(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", "")})
 	if !strings.Contains(fmt.Sprint(err), `"db" is encrypted`) {
 		t.Errorf("got %v", err)
@@ -136,7 +137,8 @@ func wantNowhere(t *testing.T, disk *memfs.FS, words ...string) {
 	}
 }
 
-// A command that was sealed for a database does nothing to one that was made anew under its name meanwhile, nor does one in clear to an encrypted one.
+// A command that was sealed for a database has no effect on a database that was recreated under the
+// same name. Neither has a plaintext command on an encrypted database.
 func TestSealed_ForAnotherDatabase(t *testing.T) {
 	c := openWithSecret(t, memfs.New())
 	old, _ := c.State().Database("db")
@@ -146,7 +148,7 @@ func TestSealed_ForAnotherDatabase(t *testing.T) {
 		propose(t, c, state.CreateDatabase{Name: "db", Encrypted: encrypted})
 		for _, sealedFor := range []string{old.ID, ""} {
 			if sealedFor == "" && !encrypted {
-				continue // as it should be
+				continue // a valid combination
 			}
 			_, err := c.ProposeAsIs(t.Context(), cluster.Proposal{Command: newPut(t, "a", 0, "1", ""), SealedFor: sealedFor})
 			if _, ok := errors.AsType[*state.DatabaseMissingError](err); !ok {
@@ -162,7 +164,7 @@ func TestSealed_ForAnotherDatabase(t *testing.T) {
 	}
 }
 
-// Names that are put in order in several runs are all there, in order, once.
+// A listing that needs several sorting passes returns every name once, in order.
 func TestSealed_ListsMoreThanOneRun(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	c := openWithSecret(t, memfs.New(memfs.WithoutCrashes()))
@@ -194,7 +196,8 @@ func TestSealed_ListsMoreThanOneRun(t *testing.T) {
 	}
 }
 
-// The longest names and ids that are taken in clear are taken sealed, where they need more room; one that is longer is refused all the same.
+// The longest valid keys and IDs are also accepted when sealed, although sealing makes them longer.
+// A longer key is still rejected.
 func TestSealed_LongestNames(t *testing.T) {
 	c := openWithSecret(t, memfs.New())
 	key, id := strings.Repeat("k", values.CompareExchangeKeyBytesMax), strings.Repeat("d", values.CompareExchangeKeyBytesMax-len(values.GuardPrefix))
@@ -213,7 +216,8 @@ func TestSealed_LongestNames(t *testing.T) {
 	}
 }
 
-// A sealed text opens only as what it is, under its own name: who writes the log's files cannot put one value in the place of another.
+// A sealed value opens only in its own role and under its own name, so an attacker who can write
+// the log's files cannot swap values.
 func TestSealed_OpensInItsPlaceOnly(t *testing.T) {
 	c := openWithSecret(t, memfs.New())
 	d := mustDatabase(t, c, "db")
@@ -231,7 +235,7 @@ func TestSealed_OpensInItsPlaceOnly(t *testing.T) {
 		Documents: []values.DocumentWrite{{ID: "a", Document: value}},
 	})
 	a, b, doc := sealed.Exchanges[0], sealed.Exchanges[1], sealed.Documents[0]
-	const nonceText = 1 + 24*4/3 // of the JSON string
+	const nonceText = 1 + 24*4/3 // length of the nonce's prefix in the JSON string
 	if a.Key != doc.ID || string(a.Value[:nonceText]) == string(b.Value[:nonceText]) {
 		t.Fatalf("names are sealed alike, values never: %+v", sealed)
 	}
@@ -263,7 +267,7 @@ func TestSealed_OpensInItsPlaceOnly(t *testing.T) {
 	}
 }
 
-// Chance that fails keeps a command from being sealed, and so from the log.
+// If the source of randomness fails, the command is not sealed and does not enter the log.
 func TestSealed_WithoutChance(t *testing.T) {
 	o := withKey(t, options(memfs.New()), 1)
 	o.Encryption.Random = strings.NewReader("")

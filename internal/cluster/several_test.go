@@ -22,7 +22,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// several is a cluster of three nodes in one process, in a bubble: time moves on when all of them wait.
+// testCluster is a multi-node cluster in one process. It runs in a synctest bubble, so time
+// advances only when all nodes are blocked.
 type several struct {
 	t       *testing.T
 	network clustertest.Network
@@ -33,17 +34,18 @@ type node struct {
 	*cluster.Cluster
 	address string
 	starts  uint64
-	lossy   bool // it opens a damaged log
+	lossy   bool // sets Options.IgnoreInvalidJournal
 	disk    *memfs.FS
 	ticks   *time.Ticker
 	port    clustertest.Port
 	served  chan struct{}
 }
 
-// tick is the clock of elections: ten of them without a word from the leader start one.
+// tick is the Raft tick interval. Ten ticks without a message from the leader start an election.
 const tick = 30 * time.Millisecond
 
-// inBubble runs a test with three nodes. The seed is that of election times.
+// runThreeNodes runs test against a three-node cluster, once for each of several seeds. The seed
+// determines the randomized election timeouts.
 func inBubble(t *testing.T, test func(s *several)) {
 	t.Helper()
 	for seed := range uint64(3) {
@@ -80,7 +82,7 @@ func (s *several) start(n *node) {
 	s.t.Helper()
 	o := options(n.disk)
 	n.ticks = time.NewTicker(tick)
-	n.starts++ // no two of them draw the same
+	n.starts++ // each start gets a different random seed
 	port := s.network.Join(n.address)
 	n.port = port
 	o.Ticks, o.Network, o.Rand, o.SnapshotEvery = n.ticks.C, port, rand.New(rand.NewPCG(uint64(n.address[0]), n.starts)), 5
@@ -98,7 +100,8 @@ func (s *several) start(n *node) {
 	go func() { _ = n.Serve(port) }()
 }
 
-// closing closes port when the cluster has ended.
+// closeWhenDone closes port when the node's Raft loop has exited, and then closes the returned
+// channel.
 func (n *node) closing(port interface{ Close() error }) <-chan struct{} {
 	ended := make(chan struct{})
 	go func() {
@@ -117,7 +120,7 @@ func (s *several) stop(n *node) {
 	<-n.served
 }
 
-// decide has the cluster decide cmd, by way of n.
+// mustPropose proposes cmd on n, and fails the test on an error.
 func (s *several) decide(n *node, cmd state.Command) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
@@ -127,7 +130,7 @@ func (s *several) decide(n *node, cmd state.Command) {
 	}
 }
 
-// leader waits for a node that all of nodes take for the leader.
+// leader waits until all of nodes agree on one of them as the leader, and returns it.
 func (s *several) leader(nodes ...*node) *node {
 	s.t.Helper()
 	for range 1000 {
@@ -142,7 +145,8 @@ func (s *several) leader(nodes ...*node) *node {
 	return nil
 }
 
-// wantSame waits a while for all nodes to have the same, and returns it.
+// wantConverged waits a while, checks that all nodes have the same state and values, and returns
+// them as text.
 func (s *several) wantSame() string {
 	s.t.Helper()
 	time.Sleep(5 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
@@ -163,7 +167,7 @@ func TestCluster_ThreeNodesLoseOneAndGoOn(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
 		next := values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}}
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"}) // whoever leads
+		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"}) // whether or not it is the leader
 		s.decide(s.nodes[1], next)
 		s.wantSame()
 
@@ -171,7 +175,7 @@ func TestCluster_ThreeNodesLoseOneAndGoOn(t *testing.T) {
 		s.stop(leader)
 		s.nodes = s.without(leader)
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "without-one"})
-		for range 12 { // more than a snapshot leaves out
+		for range 12 { // enough entries for several snapshots
 			s.decide(s.nodes[1], next)
 		}
 
@@ -185,7 +189,8 @@ func TestCluster_ThreeNodesLoseOneAndGoOn(t *testing.T) {
 	})
 }
 
-// Who leads without knowing that it was cut off takes proposals, which others overtake. They are decided all the same, once.
+// A partitioned leader still accepts proposals, which the next leader's entries supersede. Propose
+// retries them, and they take effect once.
 func TestPropose_GoesOnAfterItWasOvertaken(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
@@ -216,7 +221,7 @@ func TestPropose_GoesOnAfterItWasOvertaken(t *testing.T) {
 	})
 }
 
-// Without a majority nothing is decided, and whoever waits for long learns why.
+// Without a majority nothing is committed, and a proposer that waits long enough gets the reason.
 func TestPropose_WithoutAMajority(t *testing.T) {
 	inBubble(t, func(s *several) {
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
@@ -240,7 +245,7 @@ func TestPropose_WithoutAMajority(t *testing.T) {
 	})
 }
 
-// After Barrier a node knows what another one was told before.
+// After Barrier, a node sees every command that another node has acknowledged before.
 func TestBarrier_KnowsWhatOthersWereTold(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
@@ -258,7 +263,8 @@ func TestBarrier_KnowsWhatOthersWereTold(t *testing.T) {
 	})
 }
 
-// A follower hears only later that something is decided. What it has shown, it knows after a power cut, though nobody else is there.
+// A follower learns of a commit only after the entry is durable. Any State that it has published
+// must survive a power cut, even if no other node is reachable.
 func TestOpen_KnowsWhatItHadShown(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	next := values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}}
@@ -288,7 +294,7 @@ func TestOpen_KnowsWhatItHadShown(t *testing.T) {
 	}
 }
 
-// Nodes that know nothing of each other become a cluster, whoever was there first, and however long it was alone.
+// Independent nodes form one cluster, no matter which started first or how long it ran alone.
 func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
@@ -305,11 +311,11 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 				}()
 				first := s.nodes[0]
 				s.decide(first, state.CreateDatabase{Name: "db"})
-				for range 20 { // its log begins long ago
+				for range 20 { // so that the start of its log is compacted
 					s.decide(first, values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}})
 				}
 				var joins sync.WaitGroup
-				for _, n := range s.nodes[1:] { // all at the same moment, and not all at the first node
+				for _, n := range s.nodes[1:] { // concurrently
 					joins.Go(func() {
 						result, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
 						if err != nil {
@@ -327,7 +333,7 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 				s.decide(last, state.CreateDatabase{Name: "by-the-last"})
 				s.wantSame()
 
-				// the leader goes, by way of another node
+				// Remove the leader through another node.
 				leader := s.leader(s.nodes...)
 				other := s.without(leader)[0]
 				if _, err := other.ChangeMembers(t.Context(), cluster.MemberChange{Remove: leader.Tag()}); err != nil {

@@ -19,7 +19,7 @@ func document(id string, guard uint64) values.DocumentWrite {
 	return values.DocumentWrite{ID: id, Guard: guard, Document: json.RawMessage(`{"of":` + fmt.Sprintf("%q", id) + `}`)}
 }
 
-// pendingOf returns the documents that wait for the databases, a line for each transaction.
+// pendingOf formats the pending transactions of a database, one per line.
 func pendingOf(t failer, c *cluster.Cluster, name string, after uint64) string {
 	t.Helper()
 	d, _ := c.State().Database(name)
@@ -108,7 +108,8 @@ func TestTransaction_RepeatedRequestsGetTheFirstOutcome(t *testing.T) {
 	if again, err := once("won", 0); err != nil || again.Index != won.Index || again.Transaction == nil {
 		t.Errorf("repeated: %+v, %v, want index %d", again, err, won.Index)
 	}
-	if _, again := once("lost", 0); lost == nil || again == nil || again.Error() != lost.Error() { // there is no such document now, and yet
+	// the conflict is repeated, although the document is deleted by now
+	if _, again := once("lost", 0); lost == nil || again == nil || again.Error() != lost.Error() {
 		t.Errorf("repeated after it lost: %v, want %v", again, lost)
 	}
 	if got := contents(t, c, "db"); got != "" {
@@ -148,7 +149,7 @@ func TestTransaction_RowsGoWhenConfirmed(t *testing.T) {
 			t.Errorf("%d rows left, want %d", got, left)
 		}
 	}
-	confirm(id1, "A", last, 5) // of another database that had the name
+	confirm(id1, "A", last, 5) // for another database that had the same name
 	confirm(d.ID, "B", last, 5)
 	confirm(d.ID, "A", last-2, 2)
 	if first, err := c.DatabasesWithTransactions(); err != nil || len(first) != 1 || first[d.ID] != last-1 {
@@ -166,7 +167,7 @@ func TestTransaction_RowsOfADeletedDatabaseGo(t *testing.T) {
 	propose(t, c, values.Transaction{Name: "db", Unguarded: true, Documents: []values.DocumentWrite{document("a", 0)}})
 	propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
 	index := propose(t, c, state.ConfirmDeletion{Name: "db", DatabaseID: d.ID, Tag: "A"}).Index
-	for c.ValuesGone() { // the loop removes them when nobody waits
+	for c.ValuesGone() { // the Raft loop purges them while it is idle
 		index = propose(t, c, state.SetNodeURL{Tag: "A", URL: fmt.Sprint("http://", index)}).Index
 	}
 	if first, err := c.DatabasesWithTransactions(); err != nil || len(first) != 0 {
@@ -174,7 +175,8 @@ func TestTransaction_RowsOfADeletedDatabaseGo(t *testing.T) {
 	}
 }
 
-// A new replica becomes a member while the newest documents are still on their way to it. It needs their rows to serve cluster-wide sessions.
+// A new replica can become a member while the latest documents are still being replicated to it. It
+// needs the stored transactions to serve cluster-wide sessions.
 func TestTransaction_RowsStayForAReplicaThatIsBeingFilled(t *testing.T) {
 	inBubble(t, func(s *several) {
 		n := s.nodes[0]

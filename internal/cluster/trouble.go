@@ -2,7 +2,8 @@ package cluster
 
 import "github.com/rookerydb/rookery/internal/cluster/transport"
 
-// Unreached returns the nodes that this one cannot connect to, by tag, each with the reason. It never waits.
+// UnreachableNodes returns the connection error for each node that this one cannot connect to, by
+// tag. It never blocks.
 func (c *Cluster) Unreached() map[string]error {
 	if c.endpoint == nil {
 		return nil
@@ -16,7 +17,8 @@ func (c *Cluster) Unreached() map[string]error {
 	return unreached
 }
 
-// Refusals returns the newest connections that this node has refused, with a number above after.
+// Refusals returns the recent connections that this node has refused and whose Number is greater
+// than after.
 func (c *Cluster) Refusals(after uint64) []transport.Refusal {
 	if c.endpoint == nil {
 		return nil

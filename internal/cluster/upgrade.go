@@ -10,12 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Upgrade says how far the nodes are on the way to a newer cluster version.
+// Upgrade describes the progress of the nodes toward a newer cluster version.
 type Upgrade struct {
 	ClusterVersion int
-	NewestVersion  int // that any node knows
+	NewestVersion  int // the highest version that any node supports
 	State          UpgradeState
-	Text           string // for people
+	Text           string // a summary for the operator
 	Nodes          []NodeBuild
 
 	reach int // the highest version that all nodes can switch to
@@ -24,14 +24,14 @@ type Upgrade struct {
 // UpgradeState says what an operator has to do about an upgrade.
 type UpgradeState string
 
-// The states.
+// The upgrade states.
 const (
-	UpgradeDone    UpgradeState = "Done"    // nothing
-	UpgradeReady   UpgradeState = "Ready"   // finish it
-	UpgradeWaiting UpgradeState = "Waiting" // see to the nodes that have an obstacle
+	UpgradeDone    UpgradeState = "Done"    // nothing to do
+	UpgradeReady   UpgradeState = "Ready"   // finish the upgrade
+	UpgradeWaiting UpgradeState = "Waiting" // fix the nodes that have an Obstacle
 )
 
-// Upgrade returns the state of the upgrade by the last greeting of each node. It waits for nobody.
+// Upgrade returns the state of the upgrade, based on each node's last handshake. It never blocks.
 func (c *Cluster) Upgrade() Upgrade {
 	now, self := c.State(), c.self()
 	builds := make([]NodeBuild, len(now.Nodes))
@@ -46,7 +46,8 @@ func (c *Cluster) Upgrade() Upgrade {
 	return judgeUpgrade(now.ClusterVersion(), builds)
 }
 
-// CheckUpgrade is Upgrade with what each node answers now. It takes two seconds at most.
+// CheckUpgrade is like Upgrade, but contacts each node for its current build. It takes at most two
+// seconds.
 func (c *Cluster) CheckUpgrade(ctx context.Context) Upgrade { return c.askBuilds(ctx, c.State()) }
 
 func (c *Cluster) askBuilds(ctx context.Context, now *state.State) Upgrade {
@@ -71,12 +72,14 @@ func (c *Cluster) askBuilds(ctx context.Context, now *state.State) Upgrade {
 	return judgeUpgrade(now.ClusterVersion(), builds)
 }
 
-// FinishUpgrade raises the cluster version as far as all nodes can follow, if all of them answer. Errors: *state.UpgradeError, and those of Barrier and Propose.
+// FinishUpgrade raises the cluster version to the highest one that all nodes support, provided that
+// all of them respond. Errors: *state.UpgradeError, and the errors of Barrier and Propose.
 //
-// A node that is downgraded between its answer and the decision stops at that entry of the log, and goes on when it is upgraded again. No protocol prevents that: an older build keeps
-// no promise of a newer one.
+// A node that is downgraded between its response and the commit stops at that log entry, and
+// continues once it is upgraded again. No protocol can prevent this, because an older build does
+// not honor the promises of a newer one.
 func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade, error) {
-	if err := c.Barrier(ctx); err != nil { // so that the nodes are asked that there are, and the decision follows soon
+	if err := c.Barrier(ctx); err != nil { // so that the list of nodes is current, and the commit follows soon
 		return Upgrade{}, err
 	}
 	now := c.State()
@@ -97,7 +100,8 @@ func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade,
 	return judgeUpgrade(c.State().ClusterVersion(), u.Nodes), nil
 }
 
-// judgeUpgrade says how a cluster at a version stands, which has these nodes.
+// evaluateUpgrade returns the upgrade state of a cluster that is at version and whose nodes run
+// builds.
 func judgeUpgrade(version int, builds []NodeBuild) Upgrade {
 	u := Upgrade{ClusterVersion: version, NewestVersion: version, Nodes: slices.Clone(builds), reach: state.NewestVersion}
 	for _, b := range builds {
@@ -123,7 +127,7 @@ func judgeUpgrade(version int, builds []NodeBuild) Upgrade {
 	return u
 }
 
-// obstacleAt says why the node keeps the cluster at a version.
+// obstacleAt returns a sentence on why the node keeps the cluster at version, or "" if it does not.
 func (b NodeBuild) obstacleAt(version int) string {
 	switch {
 	case b.NewestVersion == 0:

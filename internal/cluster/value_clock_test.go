@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// Who follows the compare-exchange values of a database hears of each change, and of no other database's.
+// ValuesChanged advances with each change of a database's compare-exchange values, and not with
+// changes in other databases.
 func TestValuesChanged(t *testing.T) {
 	c := openWithDatabase(t, options(memfs.New()))
 	propose(t, c, state.CreateDatabase{Name: "other"})

@@ -21,12 +21,12 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// valueModel is what rows ought to be, as maps.
+// valueModel is a model of the value store, built from maps.
 type valueModel struct {
 	values     map[string]modelValue // by lower-case key
 	identities map[string]modelIdentity
-	answers    map[string]string // of requests with an id
-	encrypted  bool              // keys are spelled as in the last put, identities in lower case
+	answers    map[string]string // by request ID
+	encrypted  bool              // keys then keep the case of their last put, and identities are in lower case
 }
 
 type modelValue struct {
@@ -45,7 +45,7 @@ func newValueModel() *valueModel {
 	return &valueModel{values: map[string]modelValue{}, identities: map[string]modelIdentity{}, answers: map[string]string{}}
 }
 
-// contents is what the test's function of this name gives for a database that is as the model says.
+// contents returns what the function contents should return for a database that matches the model.
 func (m *valueModel) contents() string {
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(m.values)) {
@@ -58,7 +58,7 @@ func (m *valueModel) contents() string {
 	return b.String()
 }
 
-// do returns what a command at index, which was not there before, is answered.
+// apply applies a new command at index, and returns the expected result as text.
 func (m *valueModel) do(cmd state.Command, index uint64, at time.Time) string {
 	switch c := cmd.(type) {
 	case values.PutCompareExchange:
@@ -146,14 +146,14 @@ func answerText(r cluster.Result) string {
 	return fmt.Sprint(r.Numbers)
 }
 
-// Random commands, some of them repeated, with restarts, snapshots after every few entries and databases made anew, leave what maps
-// would hold.
+// The value store matches the model under random commands, retried requests, restarts, frequent
+// snapshots and recreated databases.
 func TestValues_MatchMaps(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		encrypted := rapid.Bool().Draw(t, "encrypted")
 		fs := memfs.New(memfs.WithoutCrashes())
-		var hours atomic.Int64 // read by goroutines of the environment too
+		var hours atomic.Int64 // atomic, because the storage environment's goroutines read it too
 		clock := func() time.Time { return noon.Add(time.Duration(hours.Load()) * time.Hour) }
 		reopen := func() *cluster.Cluster {
 			o := withKey(t, options(fs), 1)
@@ -184,7 +184,7 @@ func TestValues_MatchMaps(t *testing.T) {
 				}
 				r := ask(id, cmd)
 				if _, repeated := m.answers[id]; repeated && id != "" {
-					return // another command may stand under the id; what matters is that nothing is changed
+					return // the ID may belong to another command; the model only checks that nothing changed
 				}
 				if got, want := answerText(r), m.do(cmd, r.Index, clock()); got != want {
 					t.Fatalf("%+v: got %s, want %s", cmd, got, want)
@@ -218,8 +218,8 @@ func TestValues_MatchMaps(t *testing.T) {
 	})
 }
 
-// After a power cut at any operation every acknowledged change of a value is there, once, and a client that repeats its last request gets what it would
-// have got.
+// After a power cut at any operation, every acknowledged change of a value has been applied exactly
+// once, and a client that retries its last request gets the original result.
 func TestValues_SurvivePowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	command := func(i int) state.Command {
@@ -237,7 +237,7 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 		_, err := c.Propose(t.Context(), cluster.Proposal{Command: command(i), RequestID: fmt.Sprint("request", i)})
 		return err
 	}
-	// work returns how many commands were acknowledged; -1 when not even the database was made.
+	// work returns the number of acknowledged commands, or -1 if the database was not created.
 	work := func(fs vfs.FS) int {
 		o := options(fs)
 		o.SnapshotEvery = 4
@@ -275,7 +275,8 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 		for _, mode := range memfs.CrashModes() {
 			cuts++
 			c := open(t, options(disk.AfterCrash(mode, uint64(op))))
-			for i := max(acked-1, 0); i < commands; i++ { // the last one acknowledged, the one that was cut off, and the rest
+			// the last acknowledged command, the interrupted one, and the rest
+			for i := max(acked-1, 0); i < commands; i++ {
 				if err := propose(c, i); err != nil {
 					t.Fatalf("op %d, %v, command %d: %v", op, mode, i, err)
 				}
@@ -292,7 +293,7 @@ func TestValues_SurvivePowerCuts(t *testing.T) {
 	t.Logf("%d crash images", cuts)
 }
 
-// withoutIndexes takes out the indexes, which a new leader's first entries move.
+// withoutIndexes removes the log indexes, which each new leader's first entry shifts.
 func withoutIndexes(text string) string {
 	var out []string
 	for line := range strings.Lines(text) {

@@ -20,7 +20,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// openWithDatabase opens a cluster whose rows are checked when the test ends, with a database called db.
+// openWithDatabase opens a cluster with a database named db. It checks the value store when the
+// test ends.
 func openWithDatabase(t testing.TB, o cluster.Options) *cluster.Cluster {
 	t.Helper()
 	c := open(t, o)
@@ -33,7 +34,7 @@ func checkValues(t testing.TB, c *cluster.Cluster) {
 	t.Helper()
 	for err := range c.CheckValues() {
 		if _, closed := errors.AsType[*storage.ClosedError](err); closed {
-			return // the test has opened the directory anew
+			return // the test has closed this cluster and reopened its directory
 		}
 		t.Errorf("check of values: %v", err)
 	}
@@ -59,7 +60,7 @@ type failer interface {
 	Fatal(...any)
 }
 
-// contents is all that a database has, one line a value.
+// contents formats the compare-exchange values and identities of a database, one per line.
 func contents(t failer, c *cluster.Cluster, name string) string {
 	t.Helper()
 	var b strings.Builder
@@ -183,7 +184,8 @@ func TestCompareExchange_Refuses(t *testing.T) {
 	}
 }
 
-// What is refused in the log, too, stands between others in one transaction and changes nothing.
+// A command that is rejected only when it is applied shares its storage transaction with other
+// commands, so it must not leave partial changes.
 func TestIdentities_RunOut(t *testing.T) {
 	c := openWithDatabase(t, options(memfs.New()))
 	propose(t, c, values.SeedIdentity{Name: "db", Identity: "users|", Value: math.MaxInt64})
@@ -252,9 +254,9 @@ func TestValues_RepeatedRequestActsOnce(t *testing.T) {
 		}
 		f("next", next, r1)
 		f("put", store, r2)
-		r3.Exchange.Value = nil // gone since
+		r3.Exchange.Value = nil // the value has been deleted since
 		f("clash", clash, r3)
-		r4.Exchange.Value = nil // not kept
+		r4.Exchange.Value = nil // the deleted value is not stored with the result
 		f("delete", remove, r4)
 		if got := contents(t, c, "db"); got != "users| 1\n" {
 			t.Errorf("contents: %s", got)
@@ -262,7 +264,8 @@ func TestValues_RepeatedRequestActsOnce(t *testing.T) {
 	}
 }
 
-// Expired values go with a command, the oldest first and a bounded number at once; other databases keep theirs.
+// A command deletes expired values, oldest first and a limited number at a time. Other databases
+// keep theirs.
 func TestCompareExchange_Expires(t *testing.T) {
 	c := openWithDatabase(t, options(memfs.New()))
 	at := func(d time.Duration) string {
@@ -307,7 +310,8 @@ func TestCompareExchange_Expires(t *testing.T) {
 	}
 }
 
-// The rows of a database go with it, also when it is made anew at once, and when there are more than one step takes.
+// The values of a deleted database are purged, even if it is recreated at once and the purge takes
+// several steps.
 func TestValues_GoWithTheirDatabase(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const rows = 2500
@@ -344,7 +348,7 @@ func TestValues_GoWithTheirDatabase(t *testing.T) {
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	c = open(t, o) // goes on with what is left
+	c = open(t, o) // resumes the purge
 	for c.ValuesGone() {
 		propose(t, c, state.SetDisabled{Names: []string{"db"}})
 	}
@@ -357,7 +361,8 @@ func TestValues_GoWithTheirDatabase(t *testing.T) {
 	checkValues(t, c)
 }
 
-// The log is read again after a restart; what it did to rows is not done again. Nor is it after a snapshot.
+// A restart replays the log, but does not apply its entries to the value store again, with or
+// without a snapshot.
 func TestValues_RestartActsOnNothingAgain(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	for _, every := range []int{1, 3, 1000} {

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// checkVersion refuses a command that nodes of older builds would stop at. A node that is alone has nobody to wait for, and raises the version instead: no further
-// than it must, to keep the way back to older builds.
+// checkVersion rejects a command that needs a higher cluster version, since nodes with older builds
+// would stop at it. A single-node cluster has no other nodes to wait for, so it raises the version
+// instead. It raises it only as far as needed, to keep a downgrade possible.
 func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
 	if state.StartsReplication(cmd) {
 		if err := c.PreferVersion(ctx, state.DurabilityVersion); err != nil {
@@ -21,7 +22,8 @@ func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
 	return c.RequireVersion(ctx, cmd.Type(), state.VersionFor(cmd))
 }
 
-// RequireVersion is checkVersion for anything that older builds cannot take part in. The error may be a *state.VersionError, which names what.
+// RequireVersion is checkVersion for any feature that older builds cannot take part in. If the
+// cluster version is too low, it returns a *state.VersionError that names the feature.
 func (c *Cluster) RequireVersion(ctx context.Context, what string, needs int) error {
 	if needs <= c.State().ClusterVersion() {
 		return nil
@@ -35,13 +37,14 @@ func (c *Cluster) RequireVersion(ctx context.Context, what string, needs int) er
 	return nil
 }
 
-// PreferVersion raises the version of a node that is alone, as far as its settings allow. A larger
-// cluster keeps its version, which is not an error.
+// PreferVersion raises the version of a single-node cluster, as far as the node's settings allow. A
+// larger cluster keeps its version, which is not an error.
 func (c *Cluster) PreferVersion(ctx context.Context, version int) error {
 	return c.raiseIfAlone(ctx, version)
 }
 
-// raiseIfAlone switches a cluster of one node to a version, or as near to it as the node's settings allow.
+// raiseIfAlone raises a single-node cluster to the given version, or as close to it as the node's
+// settings allow.
 func (c *Cluster) raiseIfAlone(ctx context.Context, to int) error {
 	to = min(to, buildOf(c.self()).Reach())
 	if !c.IsAlone() || c.State().ClusterVersion() >= to {
@@ -49,12 +52,13 @@ func (c *Cluster) raiseIfAlone(ctx context.Context, to int) error {
 	}
 	_, err := c.proposeUntilDone(ctx, Proposal{Command: state.RaiseVersion{To: to, Asked: []uint64{c.RaftID()}}})
 	if _, joined := errors.AsType[*state.UpgradeError](err); joined {
-		return nil // it is not alone any more
+		return nil // another node has joined in the meantime
 	}
 	return err
 }
 
-// checkNewcomer refuses a node that cannot, or may not, work at the version of the cluster. The error is a *JoinError.
+// checkNewcomer returns a *JoinError if the build or the settings of a joining node do not allow
+// the cluster's version.
 func (c *Cluster) checkNewcomer(peer transport.Identity, address string) error {
 	switch b, version := buildOf(peer), c.State().ClusterVersion(); {
 	case b.NewestVersion < version:
@@ -71,7 +75,8 @@ func (c *Cluster) checkNewcomer(peer transport.Identity, address string) error {
 	return nil
 }
 
-// tooOld refuses a member that was started with a build from before the cluster's version. Mostly it does not get this far, as it cannot read its own log.
+// checkOutdated refuses a member that runs a build from before the cluster's version. Such a node
+// rarely gets this far, because it cannot read its own log.
 func tooOld(from transport.Identity, version int) *transport.RefusedError {
 	knows := buildOf(from).NewestVersion
 	if knows >= version {
@@ -83,20 +88,21 @@ func tooOld(from transport.Identity, version int) *transport.RefusedError {
 	}
 }
 
-// NodeBuild says which cluster versions a node can work at.
+// NodeBuild describes which cluster versions a node supports.
 type NodeBuild struct {
 	Tag            string
-	Build          string // version of the product; empty: the node does not tell
-	NewestVersion  int    // that its build knows; 0: the node was not reached
-	AllowedVersion int    // by its settings; 0: any
-	Obstacle       string // a sentence on why it holds an upgrade up; empty: it does not
+	Build          string // product version; empty if the node does not report it
+	NewestVersion  int    // the highest version that its build knows; 0 if the node was not reached
+	AllowedVersion int    // the highest version that its settings allow; 0 means no limit
+	Obstacle       string // a sentence on why it blocks an upgrade; empty if it does not
 }
 
 func buildOf(id transport.Identity) NodeBuild {
 	return NodeBuild{Tag: id.Tag, Build: id.Build, NewestVersion: max(state.FirstVersion, id.NewestVersion), AllowedVersion: id.AllowedVersion}
 }
 
-// Reach returns the highest cluster version that the node can switch to.
+// SupportedVersion returns the highest cluster version that both the build and the settings of the
+// node allow.
 func (b NodeBuild) Reach() int {
 	return min(b.NewestVersion, cmp.Or(b.AllowedVersion, b.NewestVersion))
 }

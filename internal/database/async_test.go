@@ -20,11 +20,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// signalling tells when its command has been run.
+// signaling wraps a command, and signals when it has run.
 type signalling struct {
 	database.Command
 	ran  chan struct{}
-	once sync.Once // a command that runs again, because another one in its batch was dropped, has told already
+	once sync.Once // signal only once, even if a rollback makes the command run again
 }
 
 func (s *signalling) Run(tx *storage.WriteTx, store *bundle.Store) error {
@@ -33,8 +33,9 @@ func (s *signalling) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return err
 }
 
-// ahead holds the journal write of the first command, and runs the others one after the other while it is held. open lets
-// the write go on with an error or nil, and returns the answers: of the first command, then of the others.
+// runPipelined blocks the journal write of the first command, and runs the others one by one while
+// it is blocked. release lets the write finish with the given error or nil, and returns the errors
+// of all commands, the first one first.
 func ahead(t *testing.T, db *database.DB, disk *errorfs.FS, first database.Command, others ...database.Command) (open func(error) []error) {
 	t.Helper()
 	g := disk.Hold(storagetest.IsJournalWrite)
@@ -54,8 +55,8 @@ func ahead(t *testing.T, db *database.DB, disk *errorfs.FS, first database.Comma
 	}
 }
 
-// TestDo_RunsTheNextBatchWhileOneIsWritten: what comes during a journal write is run at once, all of it in one batch, and
-// seen by nobody before both writes.
+// Commands that arrive during a journal write run at once, all in one batch. Readers see none of
+// them until the writes finish.
 func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db := open(t, disk)
@@ -82,7 +83,7 @@ func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 	}
 }
 
-// TestDo_AFailedWriteTakesTheNextBatchWithIt: nobody is told anything that follows from a state that never was.
+// No caller gets a result that depends on a state that never became durable.
 func TestDo_AFailedWriteTakesTheNextBatchWithIt(t *testing.T) {
 	for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
 		t.Run(cause.Error(), func(t *testing.T) {
@@ -92,10 +93,11 @@ func TestDo_AFailedWriteTakesTheNextBatchWithIt(t *testing.T) {
 			must(t, err)
 			must(t, db.Do(t.Context(), put("a", `{"v":0}`)))
 			conflict := put("a", `{}`)
-			conflict.In.Expected = docstore.At(vector(1)) // true before the first command, and again after its failure
+			// matches before the first command, and again after it fails
+			conflict.In.Expected = docstore.At(vector(1))
 			others := []database.Command{
 				put("b", `{}`), conflict, &database.Delete{ID: "a"},
-				&writesThen{id: "c", fail: func() error { return errors.New("guilty") }}, // drops the batch
+				&writesThen{id: "c", fail: func() error { return errors.New("guilty") }}, // forces a rollback
 			}
 			open := ahead(t, db, disk, put("a", `{"v":1}`), others...)
 			for i, err := range open(cause) {
@@ -123,7 +125,7 @@ func open2(t *testing.T, disk vfs.FS) *database.DB {
 	return db
 }
 
-// TestDo_FullDiskTakesTheNextBatchWithIt: a journal that cannot be made drops both batches, and the database works on.
+// If a journal cannot be created, both batches fail, and the database remains usable.
 func TestDo_FullDiskTakesTheNextBatchWithIt(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
@@ -132,7 +134,8 @@ func TestDo_FullDiskTakesTheNextBatchWithIt(t *testing.T) {
 	g := disk.Hold(func(op errorfs.Op) bool { return op.In(errorfs.Allocate, errorfs.Rename) })
 	var first, second, third error
 	var all sync.WaitGroup
-	all.Go(func() { first = db.Do(context.Background(), put("a", `{"s":"`+noise(60_000)+`"}`)) }) // needs a new journal
+	// needs a new journal
+	all.Go(func() { first = db.Do(context.Background(), put("a", `{"s":"`+noise(60_000)+`"}`)) })
 	<-g.Reached
 	ran := make(chan struct{}, 1)
 	all.Go(func() { second = db.Do(context.Background(), &signalling{Command: put("b", `{}`), ran: ran}) })
@@ -151,8 +154,8 @@ func TestDo_FullDiskTakesTheNextBatchWithIt(t *testing.T) {
 	}
 }
 
-// waitsThenFails lets the commit fail that its transaction builds on, and fails itself, so that its batch is dropped: the
-// others in it must not run again.
+// waitsThenFails makes the commit below its transaction fail, and then fails itself to force a
+// rollback. The other commands in its batch must not run again.
 type waitsThenFails struct {
 	database.Command
 	open chan<- error
@@ -170,7 +173,7 @@ func (w *waitsThenFails) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return errors.New("guilty")
 }
 
-// noise does not compress.
+// noise returns n random characters, which compress poorly.
 func noise(n int) string {
 	random := rand.New(rand.NewPCG(1, uint64(n)))
 	b := make([]byte, n)

@@ -6,10 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// PutAttachment attaches a content, which Uploads has read, to a document.
+// PutAttachment attaches a content that was read by Uploads to a document.
 type PutAttachment struct {
 	In  bundle.PutAttachment
-	Of  *Put // nil, or the put earlier in the same batch whose document is meant, as only then its id is known
+	Of  *Put // if not nil, an earlier put in the same batch that supplies the document ID once it has run
 	Out bundle.Attached
 }
 
@@ -25,11 +25,12 @@ func (c *PutAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err error
 // SizeBytes implements Command.
 func (c *PutAttachment) SizeBytes() int { return len(c.In.Content.Rest) }
 
-// DeleteAttachment removes an attachment; a missing one is no error unless the expectation says so.
+// DeleteAttachment removes an attachment. It succeeds for a missing attachment, unless Expected
+// requires one.
 type DeleteAttachment struct {
 	DocumentID, Name string
 	Expected         docstore.Expected
-	DocumentVector   string // of the document afterwards; empty when there was nothing to delete
+	DocumentVector   string // the document's new change vector; empty if there was nothing to delete
 }
 
 // Run implements Command.
@@ -41,7 +42,7 @@ func (c *DeleteAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err er
 // SizeBytes implements Command.
 func (c *DeleteAttachment) SizeBytes() int { return len(c.DocumentID) }
 
-// CopyAttachment attaches what a document has to another one, or under another name.
+// CopyAttachment copies an attachment to another document or to another name.
 type CopyAttachment struct {
 	In  bundle.TakeAttachment
 	Out bundle.Attached
@@ -56,7 +57,7 @@ func (c *CopyAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err erro
 // SizeBytes implements Command.
 func (c *CopyAttachment) SizeBytes() int { return len(c.In.DocumentID) }
 
-// MoveAttachment is CopyAttachment that leaves nothing behind.
+// MoveAttachment is like CopyAttachment, but removes the source attachment.
 type MoveAttachment struct {
 	In  bundle.TakeAttachment
 	Out bundle.Attached

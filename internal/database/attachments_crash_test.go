@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A power cut in the middle of an upload leaves the attachment whole, when it was acknowledged, or no trace of it once the cleaner has run.
+// After a power cut during an upload, the attachment is either complete or, once the cleaner has
+// run, leaves no data behind. An acknowledged attachment is always complete.
 func TestUpload_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -43,7 +44,8 @@ func TestUpload_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// givesWay is chance that lets other goroutines run first: whatever works on a database that is being opened does so before the next part of it is there.
+// yieldingSource is a random source that yields the CPU. It makes any goroutine that starts too
+// early during Open run before the database is fully initialized.
 type givesWay struct{ rand.Source }
 
 func (s givesWay) Uint64() uint64 {
@@ -87,7 +89,8 @@ func wantWholeOrNothing(t *testing.T, disk *memfs.FS, content string, acked bool
 	}
 }
 
-// Whoever reads a content reads it to its end, also when its last attachment is deleted meanwhile; then it goes.
+// A reader can read a content to its end even if its last attachment is deleted meanwhile. The
+// content is removed afterwards.
 func TestContent_StaysWhileItIsRead(t *testing.T) {
 	db, err := database.Open(smallOptions(memfs.New(memfs.WithoutCrashes())))
 	must(t, err)

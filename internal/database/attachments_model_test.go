@@ -26,10 +26,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// attached is what the model knows of an attachment.
+// modelAttachment is the model of an attachment.
 type attached struct{ name, contentType, content string }
 
-// holder is a document with its attachments, by lower-case name, and what its revisions hold.
+// attachedDocument is the model of a document: its attachments by lower-case name, and the
+// attachments of its revisions.
 type holder struct {
 	exists      bool
 	attachments map[string]attached
@@ -38,14 +39,14 @@ type holder struct {
 
 const revisionsKept = 3
 
-// written makes the revision that a write of the document makes.
+// addRevision adds the revision that a write of the document creates.
 func (h *holder) written() {
 	now := slices.SortedFunc(maps.Values(h.attachments), func(a, b attached) int { return cmp.Compare(strings.ToLower(a.name), strings.ToLower(b.name)) })
 	h.revisions = append(h.revisions, now)
 	h.revisions = h.revisions[max(0, len(h.revisions)-revisionsKept):]
 }
 
-// attachmentMachine is a database beside what it should hold.
+// attachmentMachine pairs a database with a model of its expected contents.
 type attachmentMachine struct {
 	disk  *memfs.FS
 	db    *database.DB
@@ -85,12 +86,13 @@ func (m *attachmentMachine) reopen(t *rapid.T) {
 
 func drawDocument(t *rapid.T) string { return rapid.SampledFrom(attachmentIDs).Draw(t, "id") }
 
-// drawName gives names in two casings, which mean the same.
+// drawName draws from a set that has one name in two casings.
 func drawName(t *rapid.T) string {
 	return rapid.SampledFrom([]string{"a.png", "A.png", "ß ünï", "b"}).Draw(t, "name")
 }
 
-// drawContent gives few contents, so that they meet: of no byte, less than a chunk, and more than is written ahead.
+// drawContent draws from a small set of contents, so that they often repeat. Their lengths range
+// from empty to long enough to be written in advance.
 func drawContent(t *rapid.T) string {
 	length := rapid.SampledFrom([]int{0, 9, 9, bundle.ChunkBytes + 1, 4 * bundle.ChunkBytes, 5*bundle.ChunkBytes + 3}).Draw(t, "length")
 	b := make([]byte, length)
@@ -201,7 +203,8 @@ func (m *attachmentMachine) take(t *rapid.T, moves bool) {
 func (m *attachmentMachine) move(t *rapid.T) { m.take(t, true) }
 func (m *attachmentMachine) copy(t *rapid.T) { m.take(t, false) }
 
-// wantSame compares lists, contents and counts, and looks for problems.
+// check compares the lists, contents and counts with the model, and runs the store's consistency
+// check.
 func (m *attachmentMachine) wantSame(t *rapid.T) {
 	var want attachment.Stats
 	unique := map[string]bool{}
@@ -272,7 +275,7 @@ func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []attached) {
 	}
 }
 
-// wantNothingLeft removes all holders, and finds that no chunk has stayed.
+// wantNothingLeft deletes all documents and revisions, and checks that no chunk remains.
 func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 	m.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
 	for _, id := range attachmentIDs {

@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Await returns when something was written after an etag, with the last etag that can be read then. That may be at once. Whoever follows the change feed reads on from where it is, and comes back here when there is
-// nothing left. Errors are those of ctx, and *ClosedError.
+// Await waits until the database has a readable write after the given etag, and returns the last
+// readable etag. It returns at once if such a write exists. A reader of the change feed calls it
+// whenever it has read to the end. It returns the error of ctx, or a *ClosedError.
 func (db *DB) Await(ctx context.Context, after int64) (last int64, err error) {
 	var written <-chan struct{}
 	for {
@@ -18,7 +19,7 @@ func (db *DB) Await(ctx context.Context, after int64) (last int64, err error) {
 		}
 		if written == nil {
 			written = db.awaited.next()
-			continue // a write may have come before the channel
+			continue // check again, because a commit may have happened before the channel existed
 		}
 		select {
 		case <-written:
@@ -39,9 +40,12 @@ func (db *DB) lastEtag() (last int64, err error) {
 	return last, err
 }
 
-// awaited is the next commit, for those who wait for one. While nobody does, a commit costs one look at a pointer.
+// commitSignal wakes the goroutines that wait for the next commit. Without waiters, it costs a
+// commit one atomic load.
 //
-// No commit is missed: a waiter puts the channel there and then looks at the newest snapshot, a commit publishes its snapshot and then looks for the channel. So one of them sees the other.
+// No wakeup is lost. A waiter installs the channel and then reads the newest snapshot, while a
+// commit publishes its snapshot and then looks for the channel. At least one of them sees the
+// other.
 type awaited struct{ channel atomic.Pointer[chan struct{}] }
 
 // next returns a channel that the next call of wake closes.
@@ -57,7 +61,7 @@ func (a *awaited) next() <-chan struct{} {
 	}
 }
 
-// wake is called when a commit can be read.
+// wake wakes all waiters. It is called when a commit has become readable.
 func (a *awaited) wake() {
 	if a.channel.Load() == nil || planted.Is(planted.ForgetWaiter) {
 		return

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// BenchmarkAwait is what a commit pays for the wake-up: while nobody waits, and with a waiter each time.
+// BenchmarkAwait measures the cost of the wakeup for a commit, with no waiter and with one.
 func BenchmarkAwait(b *testing.B) {
 	b.Run("waiters=0", func(b *testing.B) {
 		var db database.DB

@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// PositionOf returns the position of a committed batch: a replica that has come so far has all of it. That of a retry may be on another replica.
+// PositionOf returns the position of a committed batch: any replica that has reached it has the
+// whole batch. For a retried batch, the position may belong to the replica that ran the first
+// attempt.
 func (db *DB) PositionOf(b *Batch) changevector.Entry {
 	if b.Once != nil {
 		v, _ := changevector.Parse(b.Once.Out.Position) // a receipt has exactly one entry
@@ -20,10 +22,11 @@ func (db *DB) PositionOf(b *Batch) changevector.Entry {
 	return changevector.Entry{Tag: tag, Etag: b.Etag, DatabaseID: id}
 }
 
-// AwaitKnown returns when this replica has all writes up to a position. If ctx ends first, the error is a *BehindError.
+// AwaitKnown waits until this replica has all writes up to position. If ctx ends first, it returns
+// a *BehindError.
 func (db *DB) AwaitKnown(ctx context.Context, position changevector.Vector) error {
 	for {
-		written := db.awaited.next() // before the look, so that no commit is missed
+		written := db.awaited.next() // before reading the snapshot, so that no commit is missed
 		var known changevector.Vector
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
 			known, err = db.store.Known(tx)
@@ -41,10 +44,9 @@ func (db *DB) AwaitKnown(ctx context.Context, position changevector.Vector) erro
 	}
 }
 
-// BehindError reports a replica that lacks writes which the caller depends on.
+// BehindError reports that the replica lacks writes that the caller depends on.
 type BehindError struct{ Wanted, Known changevector.Vector }
 
-// Kind implements the fault package's contract.
 func (e *BehindError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *BehindError) Error() string {

@@ -13,19 +13,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Env is the environment of the documents, for a backup to export and to follow. Writes go through Do.
+// Env returns the storage environment of the documents, so that a backup can export it and follow
+// its journal. Writes must go through Do.
 func (db *DB) Env() *storage.Env { return db.env }
 
-// Env is the environment itself, for a backup to export. That of an index closes when the index is deleted or replaced.
+// Env returns the storage environment, so that a backup can export it. The environment of an index
+// is closed when the index is deleted or replaced.
 func (e Environment) Env() *storage.Env { return e.env }
 
-// IndexDir is where the database in dir has the index whose directory is called name.
+// IndexDir returns the path of the index directory called name, for the database in dir.
 func IndexDir(dir, name string) string { return path.Join(dir, IndexesDirName, name) }
 
-// OpenReadOnly opens the database in o.Dir to read its documents: it has no indexes, cleans nothing, and refuses writes with
-// *storage.ReadOnlyError. Journals are applied to the data file first, as a long log does not fit into memory; nothing else changes.
+// OpenReadOnly opens the database in o.Dir for reading its documents. The result has no indexes,
+// runs no cleanup, and rejects writes with a *storage.ReadOnlyError. OpenReadOnly first applies the
+// journals to the data file, because a long journal might not fit into memory. It changes nothing
+// else.
 //
-// *storage.MissingError when there is no database; other errors as of Open.
+// It returns a *storage.MissingError if there is no database. Other errors are the same as for
+// Open.
 func OpenReadOnly(o Options) (*DB, error) {
 	env, err := o.openExisting()
 	if err == nil {
@@ -43,19 +48,20 @@ func OpenReadOnly(o Options) (*DB, error) {
 	return db, err
 }
 
-// OpenCopy is OpenReadOnly of a copy of this database's files, with its key and under its ID.
+// OpenCopy is like OpenReadOnly for a copy of this database's files. It uses this database's key
+// and ID.
 func (db *DB) OpenCopy(fsys vfs.FS, dir string) (*DB, error) {
 	return OpenReadOnly(db.CopyOptions(fsys, dir))
 }
 
-// CopyOptions returns the options of a scratch database in dir, with this one's key and ID.
+// CopyOptions returns the options for a scratch database in dir, with the key and the ID of db.
 func (db *DB) CopyOptions(fsys vfs.FS, dir string) Options {
 	o := db.options
 	o.FS, o.Dir, o.Rand = fsys, dir, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
 	return o
 }
 
-// openExisting opens the environment without anything in the background.
+// openExisting opens an existing environment without background flushing.
 func (o *Options) openExisting() (*storage.Env, error) {
 	if _, err := o.FS.Stat(path.Join(o.Dir, storage.DataFileName)); err != nil {
 		return nil, errors.Join(&storage.MissingError{Dir: o.Dir}, err)
@@ -65,10 +71,12 @@ func (o *Options) openExisting() (*storage.Env, error) {
 	return storage.Open(environment)
 }
 
-// CopyTo copies the database in from.Dir, which nobody may have open, into the empty directory to.Dir, with the Encryption of to.
-// Documents, etags, change vectors and tombstones stay the same; indexes are left out. report, if not nil, is called after each step.
+// CopyTo copies the database in from.Dir, which must not be open, into the empty directory to.Dir,
+// using to.Encryption. Documents, etags, change vectors and tombstones are preserved; indexes are
+// not copied. If report is not nil, it is called after each step.
 //
-// After an error, also that of ctx, to.Dir holds half a database, which the caller removes.
+// After an error, including the end of ctx, to.Dir holds a partial database that the caller must
+// remove.
 func CopyTo(ctx context.Context, from, to Options, report func(storage.CopyProgress)) (err error) {
 	source, err := from.openExisting()
 	if err != nil {
@@ -93,11 +101,12 @@ func CopyTo(ctx context.Context, from, to Options, report func(storage.CopyProgr
 			report(progress)
 		}
 	}
-	return source.Failed() // damage was met: what was copied is not all of it
+	return source.Failed() // if the source turned out to be corrupt, the copy is incomplete
 }
 
-// AdoptIndexes makes the indexes in o.Dir those of the copy o.DatabaseID, after they were restored with its documents. Nobody may have
-// the database open. An index that cannot be used is removed, and so built again.
+// AdoptIndexes assigns the indexes in o.Dir to the replica o.DatabaseID, after they were restored
+// together with its documents. The database must not be open. An unusable index is removed, so that
+// it is rebuilt.
 func AdoptIndexes(o Options) error {
-	return index.Adopt(o.indexes(&DB{})) // it looks at no documents
+	return index.Adopt(o.indexes(&DB{})) // Adopt reads no documents
 }

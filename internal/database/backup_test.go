@@ -40,8 +40,9 @@ func copyDirectory(t *testing.T, from, to vfs.FS, dir string) {
 	}
 }
 
-// withUsersIndexed opens the database with an index of users, runs the commands, removes all tombstones, and returns how many rows
-// the index has and the ID of its environment, which changes when it is rebuilt.
+// withUsersIndexed opens the database with an index of users, runs the commands, and purges all
+// tombstones. It returns the number of index entries and the ID of the index's environment, which
+// changes when the index is rebuilt.
 func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Command) (rows int, files string) {
 	t.Helper()
 	db, err := database.Open(o)
@@ -54,7 +55,7 @@ func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Com
 		must(t, db.Do(t.Context(), c))
 	}
 	must(t, x.Wait(t.Context()))
-	for tombstones := int64(1); tombstones > 0; { // a batch that is on its way holds them back
+	for tombstones := int64(1); tombstones > 0; { // an indexing batch in progress holds tombstones back
 		_, err = db.CleanTombstones(t.Context(), 1000)
 		must(t, errors.Join(err, db.View(func(tx *storage.ReadTx) (err error) {
 			tombstones, err = db.Store().CountTombstones(tx, 0)
@@ -74,7 +75,7 @@ func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
 	o := optionsOn(disk)
 	indexes := database.IndexDir(o.Dir, "")
 	withUsersIndexed(t, o, put("users/0", someUser), &database.Delete{ID: "users/0"})
-	must(t, disk.RemoveAll(indexes)) // the next one begins after a tombstone has gone
+	must(t, disk.RemoveAll(indexes)) // so that the next index starts after a tombstone was purged
 	_, first := withUsersIndexed(t, o, put("users/1", someUser), put("users/2", someUser))
 	copyDirectory(t, disk, aside, indexes)
 	withUsersIndexed(t, o, put("users/3", someUser), put("orders/1", `{"@metadata":{"@collection":"Orders"}}`), &database.Delete{ID: "orders/1"})

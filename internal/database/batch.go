@@ -10,24 +10,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// batch is the commands that one committer commits together.
+// batch holds the commands that one committer commits together.
 type batch struct {
 	db        *DB
 	commands  []*pending
-	sizeBytes int              // of the commands' documents
-	waited    int              // commands that waited at its beginning
-	base      *storage.Pending // the commit that the batch was begun on: the answers hold only if it becomes durable
+	sizeBytes int // the total size of the commands' documents
+	waited    int // the length of the queue when the batch started
+	// the commit that the batch started on; the outcomes are valid only if it becomes durable
+	base *storage.Pending
 
-	touched  []string         // collections in which something was written
-	written  []changes.Change // what the commands did, noted while somebody watches
-	recorder *recorder        // nil when nothing was recorded at its beginning
-	place    uint64           // among the batches of the recording
+	touched  []string         // the collections that the batch wrote to
+	written  []changes.Change // the change events of the commands, recorded only while there are subscribers
+	recorder *recorder        // nil if no recording was active when the batch started
+	place    uint64           // the batch's sequence number in the recording
 
-	compressed []*compression.Session // what compressed documents in the transactions that were committed
+	compressed []*compression.Session // the compression sessions of the committed transactions
 }
 
-// run runs the commands in one transaction, and returns its commit for the caller to wait for. A command that fails after
-// it changed something has its answer, and the others run again without it.
+// run runs the commands in one transaction, and returns the commit for the caller to wait on. If a
+// command fails after changing something, it keeps its error, and the others run again without it.
 func (b *batch) run() (*storage.Pending, error) {
 	for range dropCountMax {
 		commit, dropped, err := b.try()
@@ -41,8 +42,9 @@ func (b *batch) run() (*storage.Pending, error) {
 	return nil, b.runOneByOne()
 }
 
-// try runs those that have no answer yet, and those that come while the commit before is being written. It reports dropped
-// when a command failed after it had changed something: then nothing is committed.
+// try runs the commands that have not failed yet, and those that arrive while the previous commit
+// is being written. If a command fails after changing something, try commits nothing and reports
+// rolledBack.
 func (b *batch) try() (commit *storage.Pending, dropped bool, err error) {
 	b.written = b.written[:0]
 	tx, err := b.begin()
@@ -63,8 +65,8 @@ func (b *batch) try() (commit *storage.Pending, dropped bool, err error) {
 	return commit, false, b.wrap(err)
 }
 
-// begin begins a transaction. When the commit below the batch failed, it fails with it: commands are not run again on another
-// state than the one that they were taken for.
+// begin starts a write transaction. If the commit that the batch started on has failed, the batch
+// fails too: commands never run again on a different state than the one that they started on.
 func (b *batch) begin() (*storage.WriteTx, error) {
 	tx, err := b.db.env.Write()
 	if err != nil {
@@ -73,7 +75,7 @@ func (b *batch) begin() (*storage.WriteTx, error) {
 	if b.base == nil {
 		b.base = tx.Base()
 	}
-	if b.base != tx.Base() { // it is done
+	if b.base != tx.Base() { // the base commit has finished
 		if err := b.base.Wait(); err != nil {
 			tx.Rollback()
 			return nil, b.wrap(err)
@@ -82,7 +84,8 @@ func (b *batch) begin() (*storage.WriteTx, error) {
 	return tx, nil
 }
 
-// runIn runs p, unless it has its answer. It reports guilty when p failed and the transaction must be dropped.
+// runIn runs p in tx, unless p has already failed. It reports whether p failed in a way that
+// requires a rollback.
 func (b *batch) runIn(tx *storage.WriteTx, p *pending) (guilty bool) {
 	if p.err != nil {
 		return false
@@ -96,8 +99,9 @@ func (b *batch) runIn(tx *storage.WriteTx, p *pending) (guilty bool) {
 	return p.err != nil && (tx.Changes() != before || isPanic(p.err)) && !planted.Is(planted.KeepRefused)
 }
 
-// grow takes more of the commands that waited when the batch began, and, while the commit before is being written, of those that
-// came since, as ours could only wait for it. It is false when the batch is complete.
+// grow adds more commands to the batch, and returns false when the batch is complete. It takes the
+// commands that were queued when the batch started. While the previous commit is being written, it
+// also takes new arrivals, because this batch would have to wait for that commit anyway.
 func (b *batch) grow(tx *storage.WriteTx) bool {
 	q, before := b.db.queue, tx.Base()
 	for b.hasRoom() {
@@ -119,8 +123,9 @@ func (b *batch) grow(tx *storage.WriteTx) bool {
 	return false
 }
 
-// isWorthAWrite says that the disk should not wait for more: as many commands wait in the queue, or fewer, and make the next
-// batch while this one is being written.
+// isWorthWriting reports whether the batch is large enough that the disk should not wait for more.
+// That is the case if it has many bytes, or many commands and at least as many as remain queued.
+// The remaining ones form the next batch while this one is written.
 func (b *batch) isWorthAWrite() bool {
 	n := len(b.commands)
 	return b.sizeBytes >= worthBytes || n >= worthCount && n >= b.db.queue.count()
@@ -130,7 +135,7 @@ func (b *batch) hasRoom() bool {
 	return len(b.commands) < batchCountMax && b.sizeBytes < min(b.db.queue.bytesMax, enoughBytes)
 }
 
-// runOneByOne gives each command that has no answer yet a transaction of its own.
+// runOneByOne runs each command that has not failed yet in its own transaction.
 func (b *batch) runOneByOne() error {
 	b.written = b.written[:0]
 	for _, p := range b.commands {
@@ -155,8 +160,9 @@ func (b *batch) runOneByOne() error {
 	return nil
 }
 
-// settle gives all commands their outcome, where the transaction ended with err. What was refused in a transaction that failed,
-// or on top of one, was refused because of a state that never was: only a defect keeps its own error.
+// setOutcomes sets the final error of every command, given that the transaction ended with err. If
+// the transaction or its base failed, that error replaces the commands' own, because they were
+// rejected on the basis of a state that never became durable. Only a panic is kept.
 func (b *batch) settle(err error) {
 	if failed := b.base.Wait(); failed != nil {
 		err = b.wrap(failed)
@@ -168,7 +174,8 @@ func (b *batch) settle(err error) {
 	}
 }
 
-// record adds the commands to the recording: the memory of many is their callers' again as soon as they are answered.
+// record adds the commands to the recording. It must run before the callers are woken, because they
+// may then reuse the commands' memory.
 func (b *batch) record() {
 	if b.recorder == nil {
 		return
@@ -183,32 +190,34 @@ func (b *batch) record() {
 	b.recorder.leave(b.place, entries)
 }
 
-// isHousekeeping reports whether nobody asked for cmd, and nothing can be seen of it.
+// isHousekeeping reports whether cmd is internal work without a visible effect, which is not
+// recorded.
 func isHousekeeping(cmd Command) bool {
 	switch c := cmd.(type) {
 	case *writeAhead, *cleanContent, *expireReceipts:
 		return true
-	case *Batch: // one that will come again, a retry that wrote nothing, or uploads that are settled
+	case *Batch: // a batch that will be resubmitted, a retry that wrote nothing, or a flush of uploads
 		return c.notYet || c.Once != nil && c.Once.Replayed || len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
 	}
 	return false
 }
 
-// keepSession keeps what compressed documents in tx until that is durable, or failed.
+// keepSession keeps the compression session of tx until the commit is durable or has failed.
 func (b *batch) keepSession(tx *storage.WriteTx) {
 	if s := b.db.store.TakeSession(tx); s != nil {
 		b.compressed = append(b.compressed, s)
 	}
 }
 
-// learn lets the compression learn from what was committed; it sees for itself what was not.
+// commitSessions passes the committed documents to dictionary training. A session detects by itself
+// whether its commit has failed.
 func (b *batch) learn() {
 	for _, s := range b.compressed {
 		s.Committed()
 	}
 }
 
-// answer wakes the callers.
+// wakeCallers wakes the goroutines that wait for the batch's commands.
 func (b *batch) answer() {
 	for _, p := range b.commands {
 		p.wake <- answered
@@ -248,8 +257,10 @@ func (db *DB) returnBatch(b *batch) {
 	db.batches.Put(b)
 }
 
-// noteWrites has the next command's writes noted if somebody watches, and returns how many are noted so far. It is asked for each
-// command: a watch that was confirmed before a command came shall hear of it, even if the batch had begun.
+// recordEvents turns the recording of change events on or off for the next command, depending on
+// whether there are subscribers. It returns the number of events so far. It runs before each
+// command, because a watch that was confirmed before a command arrived must see that command, even
+// if the batch had already started.
 func (b *batch) noteWrites() int {
 	if b.db.changes.Watched() {
 		b.db.store.NoteChanges(&b.written)

@@ -8,40 +8,42 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// BatchRun is what one turn of the committer did: commands that shared a transaction, or few transactions when some of them failed.
+// BatchRun describes one batch: the commands of one committer's turn. They shared one transaction,
+// or a few if some of them failed.
 type BatchRun struct {
 	Start    time.Time     // UTC
-	Duration time.Duration // until the batch was durable; waiting in the queue is not part of it
+	Duration time.Duration // until the batch was durable, not counting the time in the queue
 	Commands int
-	Refused  int // of the commands; they changed nothing
-	Bytes    int // of documents that the commands carried
+	Refused  int // the commands that failed and changed nothing
+	Bytes    int // the size of the documents that the commands carried
 }
 
-// BatchFigures are the figures of all batches since the database was opened.
+// BatchStats holds the totals of all batches since the database was opened.
 type BatchFigures struct {
 	Count, Commands, Refused uint64
 	Bytes                    int64
 	Time, Longest            time.Duration
-	Largest                  int // commands in one batch
+	Largest                  int // the highest number of commands in one batch
 	Histogram                iometrics.Histogram
-	Recent                   []BatchRun // the newest, oldest first
+	Recent                   []BatchRun // the most recent batches, oldest first
 }
 
-// batchLog remembers the batches.
+// batchLog collects the statistics of batches.
 type batchLog struct {
 	now func() time.Time
 
-	mu      sync.Mutex   // guards what follows; never held while a batch runs
+	mu      sync.Mutex   // guards the fields below; never held while a batch runs
 	figures BatchFigures // without Recent
-	recent  []BatchRun   // a ring of batchesKeptMax; the newest lies before place figures.Count modulo that
+	recent  []BatchRun   // a ring buffer of batchesKeptMax; the next slot is stats.Count modulo that size
 }
 
-// add remembers a batch that ran from start until now and whose commands have not been told.
+// add records a batch that ran from start until now. It must be called before the batch's callers
+// are woken.
 func (l *batchLog) add(start time.Time, batch []*pending) BatchRun {
 	b := BatchRun{Start: start.UTC(), Duration: max(0, l.now().Sub(start))}
 	for _, p := range batch {
 		if errors.Is(p.err, errNotYet) {
-			continue // it comes again
+			continue // the command will be resubmitted
 		}
 		b.Commands++
 		b.Bytes += p.cmd.SizeBytes()
@@ -68,7 +70,7 @@ func (l *batchLog) add(start time.Time, batch []*pending) BatchRun {
 	return b
 }
 
-// Batches returns the figures, and the newest batches.
+// Batches returns the batch statistics, including the most recent batches.
 func (db *DB) Batches() BatchFigures {
 	l := &db.batchLog
 	l.mu.Lock()

@@ -13,12 +13,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// TestBatches_CountWhatWasMerged: commands that waited together are one batch, refused ones are told apart.
+// Commands that were queued together form one batch, and rejected ones are counted separately.
 func TestBatches_CountWhatWasMerged(t *testing.T) {
 	db := open(t, memfs.New())
 	queued(t, db, []database.Command{put("a", `{}`), &writesThen{id: "bad", fail: func() error { return errors.New("guilty") }}, put("b", `{}`)})
 	b := db.Batches()
-	if len(b.Recent) != 2 { // the blocker's, and that of those who waited behind it
+	if len(b.Recent) != 2 { // the blocking command's batch, and the batch of the commands queued behind it
 		t.Fatalf("%+v", b)
 	}
 	last := b.Recent[1]
@@ -31,7 +31,7 @@ func TestBatches_CountWhatWasMerged(t *testing.T) {
 	}
 }
 
-// TestBatches_KeepsTheNewest: in their order, however many there were.
+// The most recent batches are listed in order, however many have run.
 func TestBatches_KeepsTheNewest(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
@@ -52,7 +52,7 @@ func TestBatches_KeepsTheNewest(t *testing.T) {
 	}
 }
 
-// TestEnvironments_TellTheirIO: the events of the environment are those of the database's commits.
+// The environment's I/O events reflect the database's commits.
 func TestEnvironments_TellTheirIO(t *testing.T) {
 	db := open(t, memfs.New())
 	envs := db.Environments()
@@ -67,7 +67,8 @@ func TestEnvironments_TellTheirIO(t *testing.T) {
 		t.Fatal(err)
 	}
 	events, _ := envs[0].IO.Since(last, 10, nil)
-	if !slices.ContainsFunc(events, func(e iometrics.Event) bool { return e.Kind == iometrics.JournalWrite }) { // the next journal may be made beside it
+	// the next journal may be created at the same time
+	if !slices.ContainsFunc(events, func(e iometrics.Event) bool { return e.Kind == iometrics.JournalWrite }) {
 		t.Errorf("%+v", events)
 	}
 	if open := envs[0].Transactions(); len(open) != 0 {
@@ -84,7 +85,7 @@ func TestEnvironments_TellTheirIO(t *testing.T) {
 	<-db.Closing()
 }
 
-// TestBatches_TellsOfThoseThatFailed: commands that a broken disk took with it were not committed.
+// Commands that fail because of a broken disk count as refused.
 func TestBatches_TellsOfThoseThatFailed(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db, err := database.Open(smallOptions(disk))

@@ -8,20 +8,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A caller who has batch after batch, and waits for each, leaves a processor idle while one is written and the disk idle while the next one runs. With Begin both work.
+// A caller that writes a stream of batches and waits for each leaves the CPU idle while a batch is
+// written, and the disk idle while the next one runs. Begin lets the two overlap.
 
-// Begun is a batch on its way.
+// PendingBatch is a batch that Begin has submitted.
 type Begun struct {
 	batch *Batch
 	done  chan struct{}
 	err   error
 }
 
-// errNotYet refuses a batch that would be applied without the one before it. Nobody outside is told.
+// errOutOfOrder rejects a batch that would be applied without its predecessor. It never reaches a
+// caller.
 var errNotYet = errors.New("the batch before this one is not applied yet")
 
-// Begin is Do for a batch that must be applied only if after is, and behind it; after may be nil. It returns at once, and the caller must Wait.
-// When after fails, the batch is not applied and has the same error.
+// Begin is an asynchronous Do. The batch is applied only after the batch after, which may be nil.
+// If after fails, the batch is not applied and fails with the same error. Begin returns at once,
+// and the caller must call Wait.
 func (db *DB) Begin(ctx context.Context, batch *Batch, after *Begun) *Begun {
 	b := &Begun{batch: batch, done: make(chan struct{})}
 	if after != nil {
@@ -30,12 +33,12 @@ func (db *DB) Begin(ctx context.Context, batch *Batch, after *Begun) *Begun {
 	go func() {
 		defer close(b.done)
 		defer func() {
-			if v := recover(); v != nil { // no caller is on this stack to survive it
+			if v := recover(); v != nil { // no caller on this goroutine could recover from the panic
 				b.err = &PanicError{Value: v, Stack: debug.Stack()}
 			}
 		}()
 		b.err = db.Do(ctx, batch)
-		batch.after = nil // or each batch of a stream would keep all before it
+		batch.after = nil // otherwise each batch of a stream would keep all earlier ones in memory
 		if !errors.Is(b.err, errNotYet) {
 			return
 		}
@@ -46,16 +49,16 @@ func (db *DB) Begin(ctx context.Context, batch *Batch, after *Begun) *Begun {
 	return b
 }
 
-// Done is closed when Wait would return at once.
+// Done returns a channel that is closed when Wait would no longer block.
 func (b *Begun) Done() <-chan struct{} { return b.done }
 
-// Wait returns what Do would.
+// Wait waits for the batch and returns the error that Do would have returned.
 func (b *Begun) Wait() error {
 	<-b.done
 	return b.err
 }
 
-// isNotYet says that tx could become durable without the batch that this one is to follow.
+// isOutOfOrder reports whether tx could become durable without the batch that c must follow.
 func (c *Batch) isNotYet(tx *storage.WriteTx) bool {
 	c.notYet = c.after != nil && !tx.Includes(c.after.ranIn)
 	return c.notYet

@@ -33,7 +33,7 @@ func TestBegin_RunsWhileTheOneBeforeIsWritten(t *testing.T) {
 	}
 }
 
-// All are begun at once, so they reach the queue in any order.
+// All batches are begun at once, so they reach the queue in any order.
 func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
 	const guilty = 30
 	db, errGuilty := open(t, memfs.New(memfs.WithoutCrashes())), errors.New("guilty")
@@ -61,7 +61,8 @@ func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
 	}
 }
 
-// The first has run without an error, and only its commit has failed. There would be room for the second.
+// The first batch runs without an error, and only its commit fails. The disk would have space for
+// the second.
 func TestBegin_AppliesNothingBehindAFailedCommit(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())

@@ -21,8 +21,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// BenchmarkDo is durable puts of new documents of 1 KB on the disk of the temporary directory, by so many callers. A server runs
-// with more slots than processors: use -cpu 6 on two of them.
+// BenchmarkDo measures durable puts of new 1 KB documents in the temporary directory, with varying
+// numbers of callers. A server runs with a GOMAXPROCS above its number of CPUs, so use -cpu 6 on
+// two cores.
 func BenchmarkDo(b *testing.B) {
 	doc, err := jsondoc.Parse([]byte(`{"text":"` + strings.Repeat("rookery ", 125) + `"}`))
 	must(b, err)
@@ -57,8 +58,8 @@ func BenchmarkDo(b *testing.B) {
 	}
 }
 
-// handOvers is about how often a goroutine that was ready has begun to run, since the program began: the runtime looks at one
-// of eight.
+// goroutineSwitches estimates how often a runnable goroutine has started to run since the program
+// began. The runtime samples one in eight.
 func handOvers() (n uint64) {
 	const sampled = 8
 	sample := []metrics.Sample{{Name: "/sched/latencies:seconds"}}
@@ -69,7 +70,8 @@ func handOvers() (n uint64) {
 	return n * sampled
 }
 
-// BenchmarkDo_Revisions is what revisions cost: 32 callers overwrite 10,000 documents of 1 KB that hardly compress, and each version is kept, or none.
+// BenchmarkDo_Revisions measures the cost of revisions. 32 callers overwrite 10,000 documents of 1
+// KB that compress poorly, and either every version is kept or none.
 func BenchmarkDo_Revisions(b *testing.B) {
 	const writers, documents = 32, 10_000
 	text := noise(1 << 20)
@@ -103,8 +105,10 @@ func BenchmarkDo_Revisions(b *testing.B) {
 	}
 }
 
-// BenchmarkDo_Notification is the time from the end of a commit's journal write until its caller runs again, and until somebody does who awaits the change feed: on
-// an idle machine, and with a goroutine that computes for each core. Use -cpu 6 on two cores, as a server has it, and -cpu 2 for Go's default.
+// BenchmarkDo_Notification measures the time from the end of a commit's journal write until its
+// caller resumes, and until a goroutine in Await does. It runs on an idle machine and with one busy
+// goroutine per core. On two cores, use -cpu 6 for the server's setting and -cpu 2 for Go's
+// default.
 func BenchmarkDo_Notification(b *testing.B) {
 	for _, busy := range []int{0, runtime.NumCPU()} {
 		b.Run(fmt.Sprintf("busy=%d", busy), func(b *testing.B) {

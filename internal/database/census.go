@@ -6,11 +6,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// TakeCensus deletes what was deleted while this copy was away, as far as a part of another copy's documents tells. With the last part it knows what is settled.
+// ApplyCensus deletes the documents that were deleted elsewhere while this replica was
+// disconnected, using one part of another replica's document list. After the last part, it advances
+// the settled vector.
 type TakeCensus struct {
 	Part    bundle.Census
 	Settled changevector.Vector
-	Deleted int // afterwards
+	Deleted int // the result: the number of documents deleted
 }
 
 // Run implements Command.
@@ -25,7 +27,7 @@ func (c *TakeCensus) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 func (c *TakeCensus) SizeBytes() int { return 0 }
 
 // RemoveMissing deletes the counters and time series entries that another replica has deleted while
-// this one was away.
+// this one was disconnected.
 type RemoveMissing struct{ Missing bundle.Probe }
 
 // Run implements Command.

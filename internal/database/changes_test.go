@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// watchAll joins db with a watch of all documents.
+// watchAll subscribes to all document changes of db.
 func watchAll(t testing.TB, db *database.DB) *changes.Subscription {
 	t.Helper()
 	s := changes.NewSubscription()
@@ -29,7 +29,8 @@ func watchAll(t testing.TB, db *database.DB) *changes.Subscription {
 	return s
 }
 
-// told takes what waits for s: "Put id", with the etag where it is asked for.
+// takeEvents returns the queued document events of s in the form "Put id", followed by the etag if
+// etags is true.
 func told(t testing.TB, s *changes.Subscription, etags bool) (out []string) {
 	t.Helper()
 	list, err := s.Take(nil)
@@ -54,10 +55,10 @@ func wantTold(t testing.TB, s *changes.Subscription, want ...string) {
 	}
 }
 
-// TestChanges_WhatWasRefusedIsNotTold: a command that failed after it wrote something takes the batch with it; the others run again and
-// are told once.
+// A command that fails after writing rolls back its batch. The other commands run again, and their
+// changes are published only once.
 func TestChanges_WhatWasRefusedIsNotTold(t *testing.T) {
-	for _, guilty := range []int{1, 12} { // twelve are too many for starting over: then commands run one by one
+	for _, guilty := range []int{1, 12} { // twelve exceed the rollback limit, so the commands run one by one
 		db := open(t, memfs.New())
 		s := watchAll(t, db)
 		cmds := []database.Command{put("a", `{}`)}
@@ -76,7 +77,8 @@ func TestChanges_WhatWasRefusedIsNotTold(t *testing.T) {
 	}
 }
 
-// TestChanges_AreToldWhenDurable: what waits for its journal write is told nobody; then all in the order of commits, before the answers.
+// Changes are not published while their journal write is pending. They are then published in commit
+// order, before Do returns.
 func TestChanges_AreToldWhenDurable(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db := open(t, disk)
@@ -89,7 +91,8 @@ func TestChanges_AreToldWhenDurable(t *testing.T) {
 	wantTold(t, s, "Put a", "Put b", "Put c")
 }
 
-// TestChanges_OfAFailedCommitAreNotTold, nor those of the batch that ran on top of it.
+// The changes of a failed commit are not published, nor are the changes of the batch that ran on
+// top of it.
 func TestChanges_OfAFailedCommitAreNotTold(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db, err := database.Open(smallOptions(disk))
@@ -105,13 +108,13 @@ func TestChanges_OfAFailedCommitAreNotTold(t *testing.T) {
 	wantTold(t, s)
 }
 
-// TestChanges_InTheOrderOfCommits: many writers of one document, each of whom finds its own change told when it is answered, and the
-// document as new as that. Run it with the race detector.
+// Many writers update one document. Each finds that its own change has been published when Do
+// returns. Run this test with the race detector.
 func TestChanges_InTheOrderOfCommits(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	s := watchAll(t, db)
 	const writers, each = 16, 50
-	var mu sync.Mutex // guards seen, and the order of takes
+	var mu sync.Mutex // guards seen, and serializes the calls of Take
 	var seen []string
 	var all sync.WaitGroup
 	for range writers {
@@ -139,11 +142,11 @@ func TestChanges_InTheOrderOfCommits(t *testing.T) {
 	}
 }
 
-// TestChanges_AWatchInTheMiddleOfABatch: whoever joins while a batch runs hears of the commands that came afterwards.
+// A subscription that joins while a batch is running sees the commands that arrive afterwards.
 func TestChanges_AWatchInTheMiddleOfABatch(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db := open(t, disk)
-	open := ahead(t, db, disk, put("a", `{}`), put("b", `{}`)) // b is in a batch that grows
+	open := ahead(t, db, disk, put("a", `{}`), put("b", `{}`)) // b is in a batch that is still growing
 	s := watchAll(t, db)
 	late := make(chan error, 1)
 	ran := make(chan struct{})
@@ -156,7 +159,7 @@ func TestChanges_AWatchInTheMiddleOfABatch(t *testing.T) {
 	wantTold(t, s, "Put c")
 }
 
-// TestChanges_OfAReplay are those of the commands that were recorded.
+// A replay publishes the changes of the recorded commands.
 func TestChanges_OfAReplay(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
@@ -177,7 +180,7 @@ func TestChanges_OfAReplay(t *testing.T) {
 	wantTold(t, s, "Put a/1", "Put a/2", "Delete a/1", "Delete a/2")
 }
 
-// BenchmarkDo_Watched is puts by one caller in memory, with so many who watch.
+// BenchmarkDo_Watched measures in-memory puts by one caller, with varying numbers of subscribers.
 func BenchmarkDo_Watched(b *testing.B) {
 	for _, watchers := range []int{0, 1, 100} {
 		b.Run(fmt.Sprintf("watchers=%d", watchers), func(b *testing.B) {

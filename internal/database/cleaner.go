@@ -11,22 +11,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// cleaner removes contents that nothing refers to any more, and uploads that were given up or that a crash has cut off. It has a goroutine only while there is
-// something to do; Close waits for that.
+// cleaner removes unreferenced attachment contents, and uploads that were abandoned or interrupted
+// by a crash. It has a goroutine only while there is work, and Close waits for that goroutine.
 //
-// What it removes it has seen in a committed state, in which nothing refers to it; and it asks who uses it after that. A reader says what it uses first, and then looks whether
-// that is still referred to (content.go). So one of the two sees the other.
+// The cleaner never removes a content that is being read. It first finds an unreferenced content in
+// a committed state, and then checks for readers. A reader first registers, and then checks that
+// the content is still referenced (content.go). At least one of them sees the other.
 type cleaner struct {
 	db *DB
 
-	mu      sync.Mutex // guards what follows; never held while a command runs
+	mu      sync.Mutex // guards the fields below; never held while a command runs
 	uploads map[blob.Number]*Uploads
 	readers map[blob.Number]int
-	spared  bool // something was left because somebody reads it
-	awake   bool // the goroutine runs
-	again   bool // and shall look once more
+	spared  bool // a content was skipped because it has a reader
+	awake   bool // the goroutine is running
+	again   bool // the goroutine must make another pass
 	closed  bool
-	idle    sync.Cond // signalled when the goroutine ends; uses mu
+	idle    sync.Cond // signaled when the goroutine exits; uses mu
 
 	published map[*Uploads][]blob.Blob // complete uploads that other replicas may read; guarded by mu
 }
@@ -36,7 +37,7 @@ func (c *cleaner) open(db *DB) {
 	c.idle.L = &c.mu
 }
 
-// close waits for the goroutine.
+// close stops the cleaner and waits for its goroutine.
 func (c *cleaner) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -46,7 +47,7 @@ func (c *cleaner) close() {
 	}
 }
 
-// wake has it look for something to remove, when there may be anything.
+// wake schedules a pass if there are loose streams.
 func (c *cleaner) wake() {
 	var stats blob.Stats
 	err := c.db.View(func(tx *storage.ReadTx) error {
@@ -68,7 +69,7 @@ func (c *cleaner) wake() {
 	}
 }
 
-// run looks until there is nothing to do.
+// run makes passes until no more are requested.
 func (c *cleaner) run() {
 	for c.more() {
 		if err := c.clean(); err != nil {
@@ -79,7 +80,7 @@ func (c *cleaner) run() {
 	}
 }
 
-// more says whether to look again; else the goroutine has ended.
+// shouldRun reports whether another pass is requested. If not, it marks the goroutine as stopped.
 func (c *cleaner) more() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,7 +93,7 @@ func (c *cleaner) more() bool {
 	return false
 }
 
-// clean removes all that is there to be removed.
+// clean removes all loose streams that are not in use.
 func (c *cleaner) clean() error {
 	var garbage []blob.Number
 	err := c.db.View(func(tx *storage.ReadTx) error {
@@ -120,7 +121,7 @@ func (c *cleaner) clean() error {
 	return nil
 }
 
-// unused returns those of the numbers that nobody uploads or reads.
+// unused returns the stream numbers that have neither an active upload nor a reader.
 func (c *cleaner) unused(numbers []blob.Number) []blob.Number {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -141,7 +142,8 @@ func (c *cleaner) isClosed() bool {
 	return c.closed
 }
 
-// beginUpload notes whose the number of an upload is. It is called by the writer; when the transaction is dropped the number may be given to another, whose it is then.
+// beginUpload records that u owns the stream number n. The writer calls it. If the transaction is
+// rolled back, the number may be assigned to another upload, which then becomes its owner.
 func (c *cleaner) beginUpload(u *Uploads, n blob.Number) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,7 +151,7 @@ func (c *cleaner) beginUpload(u *Uploads, n blob.Number) {
 	u.numbers = append(u.numbers, n)
 }
 
-// endUploads says that u writes no more.
+// endUploads releases the streams of u, which writes no more.
 func (c *cleaner) endUploads(u *Uploads) {
 	c.mu.Lock()
 	delete(c.published, u)
@@ -162,7 +164,7 @@ func (c *cleaner) endUploads(u *Uploads) {
 	c.wake()
 }
 
-// beginRead keeps a content until endRead, if it is there by then.
+// beginRead protects a content from removal until endRead, provided that it still exists.
 func (c *cleaner) beginRead(n blob.Number) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -182,7 +184,7 @@ func (c *cleaner) endRead(n blob.Number) {
 	}
 }
 
-// cleanContent is the command that removes a part of a content.
+// cleanContent is the command that removes some of the chunks of a loose stream.
 type cleanContent struct {
 	number blob.Number
 	gone   bool

@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Written is the outcome of a put: what the caller needs to know of the stored document.
+// PutResult describes the document that a put has stored.
 type Written struct {
-	ID           string // as stored, completed by the server where asked
+	ID           string // as stored, including any part that the server generated
 	Collection   string
 	ChangeVector string
 	Etag         int64
@@ -30,7 +30,7 @@ func written(d docstore.Document) Written {
 // Put stores one document.
 type Put struct {
 	In       docstore.Put
-	Identity bool // In.ID ends with a number that the cluster has just given out
+	Identity bool // In.ID ends with an identity value that the cluster has just issued
 	Out      Written
 }
 
@@ -47,11 +47,12 @@ func (c *Put) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *Put) SizeBytes() int { return len(c.In.Data) }
 
-// Delete removes one document; a missing one is no error unless the expectation says so.
+// Delete removes one document. It succeeds for a missing document, unless Expected requires one.
 type Delete struct {
 	ID       string
 	Expected docstore.Expected
-	// Automatic says that the server decided on the delete; see docstore.Store.DeleteAutomatically.
+	// Automatic indicates that the server decided on the delete; see
+	// docstore.Store.DeleteAutomatically.
 	Automatic bool
 	Out       Deleted
 
@@ -59,10 +60,10 @@ type Delete struct {
 	output *index.Made
 }
 
-// Deleted is the outcome of a delete.
+// DeleteResult is the result of a delete.
 type Deleted struct {
 	Existed      bool
-	ChangeVector string // of the tombstone; empty when there was nothing to delete
+	ChangeVector string // the change vector of the tombstone; empty if there was nothing to delete
 }
 
 // Run implements Command.
@@ -89,11 +90,12 @@ func (c *Delete) delete(tx *storage.WriteTx, store *bundle.Store) (docstore.Tomb
 // SizeBytes implements Command.
 func (c *Delete) SizeBytes() int { return len(c.ID) }
 
-// SaveRevision keeps a document as it is now as a revision, whatever the configuration says.
+// SaveRevision saves the current version of a document as a revision, regardless of the
+// configuration.
 type SaveRevision struct {
 	ID    string
 	Out   Written
-	Saved bool // false when the newest revision is that already
+	Saved bool // false if that revision already existed
 }
 
 // Run implements Command.
@@ -109,10 +111,10 @@ func (c *SaveRevision) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *SaveRevision) SizeBytes() int { return len(c.ID) }
 
-// DeletePrefix removes all documents whose ids begin with Prefix.
+// DeletePrefix removes all documents with the given ID prefix.
 type DeletePrefix struct {
 	Prefix string
-	Count  int // how many there were
+	Count  int // the result: the number of documents deleted
 }
 
 // Run implements Command.
@@ -125,21 +127,21 @@ func (c *DeletePrefix) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *DeletePrefix) SizeBytes() int { return len(c.Prefix) }
 
-// Batch runs its commands in order as one: all are committed, or nothing. Later ones see what earlier ones did.
+// Batch runs its commands in order, atomically. Each command sees the effects of the earlier ones.
 type Batch struct {
-	Reads    ReadSet // what has to be so before the first of them
+	Reads    ReadSet // must be unchanged before the first command runs
 	Commands []Command
-	Once     *Once // nil: the batch is applied each time it is run
-	Failed   int   // which of them was refused, when that was what refused the batch
-	Etag     int64 // the last one of the database when they had run
+	Once     *Once // if nil, the batch is applied each time it is submitted
+	Failed   int   // the index of the rejected command, if a command caused the batch to fail
+	Etag     int64 // the database's last etag after the commands have run
 
-	// See begin.go. They belong to the committer.
+	// These fields order the batches of Begin (begin.go). The committer owns them.
 	after  *Batch
-	ranIn  *storage.WriteTx // with success, when it was last run
+	ranIn  *storage.WriteTx // the transaction of the last run, if it succeeded
 	notYet bool
 }
 
-// Run implements Command. The error is that of the read set, or the first command's that fails.
+// Run checks the read set and runs the commands. It returns the first error.
 func (c *Batch) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	switch c.ranIn = nil; {
 	case c.isNotYet(tx):
@@ -178,7 +180,7 @@ func (c *Batch) SizeBytes() int {
 	return n
 }
 
-// NextHiLo takes a range of ids for a client.
+// NextHiLo issues a HiLo range to a client.
 type NextHiLo struct {
 	In  docstore.HiLoRequest
 	Out docstore.HiLoRange
@@ -193,7 +195,7 @@ func (c *NextHiLo) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // SizeBytes implements Command.
 func (c *NextHiLo) SizeBytes() int { return len(c.In.Tag) }
 
-// ReturnHiLo gives the unused end of a range back.
+// ReturnHiLo returns the unused end of a HiLo range.
 type ReturnHiLo struct {
 	Tag       string
 	Last, End int64

@@ -9,32 +9,34 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// CompactionStage says what a compaction is doing.
+// CompactionStage is the current stage of a compaction.
 type CompactionStage string
 
-// The stages, in their order.
+// The stages, in order.
 const (
-	CompactionCopies CompactionStage = "copying" // nothing of the original has changed yet, nor in the next one
+	CompactionCopies CompactionStage = "copying" // the original is unchanged during this stage and the next
 	CompactionChecks CompactionStage = "checking the copy"
 	CompactionSwaps  CompactionStage = "putting the copy in place"
 )
 
-// CompactionProgress says how far a compaction is.
+// CompactionProgress describes the progress of a compaction.
 type CompactionProgress struct {
 	Stage CompactionStage
 	storage.CopyProgress
-	BytesBefore int64 // of all files of the database
+	BytesBefore int64 // the size of all files of the database
 }
 
-// Compact rewrites the database in o.Dir, which nobody may have open, so that its files hold nothing but what is live.
-// Documents, ids, etags, change vectors and tombstones stay the same. report, if not nil, is called after each step, in this
-// goroutine.
+// Compact rewrites the database in o.Dir, which must not be open, so that its files hold only live
+// data. Documents, IDs, etags, change vectors and tombstones are preserved. If report is not nil,
+// it is called after each step, in the caller's goroutine.
 //
-// When ctx ends before the copy is put in place, the database stays as it was, and the error is that of ctx. A crash at any
-// time leaves the database as it was or compacted; the next open cleans up. Other errors are those of storage's
-// Compaction and Copy; the database can be opened after each of them, unless its files were damaged before.
+// If ctx ends before the copy replaces the original, the database is unchanged and Compact returns
+// the error of ctx. A crash at any point leaves the database either unchanged or compacted, and the
+// next open cleans up. Other errors come from storage.Compaction and storage.Copy. The database can
+// be opened after any of them, unless its files were already corrupt.
 //
-// Where the disk is full, it is tried once more with the room of the pages that the database does not use.
+// If the disk is full, Compact tries once more after freeing the space of the database's unused
+// pages.
 func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (storage.CompactionResult, error) {
 	result, err := compactIn(ctx, o.environment(), false, report)
 	if isDiskFull(err) {

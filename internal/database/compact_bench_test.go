@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// BenchmarkCompact compacts a database of documents of about 1 KiB on the disk, a third of which were deleted. The bytes a
-// second are those of the files after it.
+// BenchmarkCompact compacts an on-disk database of documents of about 1 KiB, a third of which were
+// deleted. The throughput refers to the size of the files after compaction.
 func BenchmarkCompact(b *testing.B) {
 	const documents = 60_000
 	o := smallOptions(vfs.OS())

@@ -19,14 +19,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// manyBatches make a compaction of a few hundred kilobytes go through many transactions, with flushes and syncs between.
+// manyBatches returns options under which a compaction of a few hundred kilobytes takes many
+// transactions, with flushes and syncs between them.
 func manyBatches(fsys vfs.FS) database.Options {
 	o := smallOptions(fsys)
 	o.Storage.MaxUnflushedBytes = 8 << 20
 	return o
 }
 
-// filled makes a database by the seed, with holes from deleted and replaced documents, and returns what is in it.
+// fillDatabase creates a database from seed, with free space left by deleted and replaced
+// documents, and returns a model of its contents.
 func filled(t testing.TB, fsys vfs.FS, seed uint64, commands int) *model {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 4))
@@ -49,7 +51,8 @@ func (s *step) checkOn(t testing.TB, db *database.DB) {
 	}
 }
 
-// wantSame opens the database, which must hold want, be sound, and take writes that a power cut does not undo.
+// wantIntact opens the database, and checks that it matches want, is consistent, and accepts writes
+// that survive a power cut.
 func wantSame(t *testing.T, name string, disk *memfs.FS, want *model) {
 	t.Helper()
 	db, err := database.Open(smallOptions(disk))
@@ -102,7 +105,7 @@ func TestCompact_KeepsAllAndGivesBackSpace(t *testing.T) {
 	}
 }
 
-// wantProgress: stages in order, entries that rise to the total.
+// wantProgress checks that the stages are in order, and that the entry count rises to the total.
 func wantProgress(t *testing.T, steps []database.CompactionProgress) {
 	t.Helper()
 	if len(steps) < 5 {
@@ -145,7 +148,8 @@ func TestCompact_StoppedLeavesTheOriginal(t *testing.T) {
 	}
 }
 
-// TestCompact_SurvivesPowerCut cuts the power at each operation of a compaction: what is found is what was there before.
+// TestCompact_SurvivesPowerCut cuts the power at each file operation of a compaction. The contents
+// must be unchanged.
 func TestCompact_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds, perOp := uint64(2), 4
@@ -185,7 +189,7 @@ func TestCompact_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// stateOf tells how far a compaction was, by what it left.
+// compactionState infers how far a compaction got from the files that it left.
 func stateOf(disk *memfs.FS) string {
 	has := func(name string) bool {
 		_, err := disk.Stat("db1/" + name)
@@ -202,7 +206,7 @@ func stateOf(disk *memfs.FS) string {
 	return "neither"
 }
 
-// cutAgain cuts the power while the database is opened, and returns what is left then.
+// cutAgain cuts the power while the database is being opened, and returns the resulting disk image.
 func cutAgain(t *testing.T, name string, left *memfs.FS, random *rand.Rand) *memfs.FS {
 	t.Helper()
 	whole := left.AfterCrash(memfs.AllWritten, 0)
@@ -219,8 +223,8 @@ func cutAgain(t *testing.T, name string, left *memfs.FS, random *rand.Rand) *mem
 	return dying.AfterCrash(memfs.CrashModes()[random.IntN(4)], random.Uint64())
 }
 
-// TestCompact_AnySingleOperationMayFail fails each operation once, with an error and with a full disk: the original works on, or the
-// copy in its place.
+// TestCompact_AnySingleOperationMayFail makes each file operation fail once, with an I/O error and
+// with a full disk. Afterwards either the original or the copy that replaced it must work.
 func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	step, cuts := 1, uint64(4)
@@ -248,7 +252,8 @@ func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 			default:
 				outcomes["left "+stateOf(inner)]++
 			}
-			// What a failed operation left may be lost in a power cut, and the database goes on from either.
+			// A power cut may lose what a failed operation left behind. The database must recover
+			// in both cases.
 			for i := range cuts {
 				mode := memfs.CrashModes()[(uint64(n)+i)%4]
 				wantSame(t, fmt.Sprintf("%s, then a power cut, %v %d", name, mode, i), inner.AfterCrash(mode, i), want)
@@ -265,7 +270,7 @@ func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 	}
 }
 
-// TestCompact_StaleMarkerIsDropped: a marker whose removal was lost must not undo what was written since.
+// If the removal of a swap marker is lost, the marker must not undo later writes.
 func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -273,7 +278,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
 	must(t, err)
 	stale := -1
-	for op := range disk.OpCount() { // the first image with a marker and a whole copy
+	for op := range disk.OpCount() { // find the first image with a marker and a complete copy
 		if stateOf(disk.CrashAt(op, memfs.SyncedOnly, 0)) == "marked" {
 			stale = op
 			break
@@ -284,7 +289,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	}
 	left := disk.CrashAt(stale, memfs.SyncedOnly, 0)
 	hidden := []string{"swap", "compact"}
-	for _, name := range hidden { // as if they had been removed when the database was opened the next time
+	for _, name := range hidden { // hide the files, as if the next open had removed them
 		must(t, left.Rename("db1/"+name, name))
 	}
 	db, err := database.Open(smallOptions(left))
@@ -303,7 +308,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	if testing.Short() {
 		chances = 2
 	}
-	for op := range recorded.OpCount() + 1 { // dropping it may be cut off, too
+	for op := range recorded.OpCount() + 1 { // dropping the marker may be interrupted too
 		for chance := range chances {
 			name := fmt.Sprintf("dropping cut off at operation %d, chance %d", op, chance)
 			wantSame(t, name, recorded.CrashAt(op, memfs.RandomSubset, chance), want)

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// BenchmarkCompression_Disk loads 100,000 orders of 1.1 KB, 500 in a command, and compacts them: MB is what all files take then. Run it with -benchtime 1x.
+// BenchmarkCompression_Disk loads 100,000 orders of 1.1 KB, 500 per command, and compacts the
+// database. The metric MB is the size of all files afterwards. Run it with -benchtime 1x.
 func BenchmarkCompression_Disk(b *testing.B) {
 	for _, packs := range []bool{false, true} {
 		b.Run(fmt.Sprint("compressed=", packs), func(b *testing.B) {

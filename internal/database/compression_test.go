@@ -15,13 +15,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// packed is a database of compressed orders on a recorded disk, and the text of each by its id.
+// compressedDB is a database of compressed orders, with the expected text of each by ID.
 type packed struct {
 	*database.DB
 	orders *compressiontest.Orders
 	texts  map[string]string
 	next   int
-	states []map[string]string // after so many commands
+	states []map[string]string // the expected texts after each number of commands
 }
 
 func openPacked(t *testing.T, o database.Options) *packed {
@@ -33,7 +33,7 @@ func openPacked(t *testing.T, o database.Options) *packed {
 	return &packed{DB: db, orders: compressiontest.NewOrders(1), texts: map[string]string{}, states: []map[string]string{{}}}
 }
 
-// write puts 16 orders in one command. There are 200 ids.
+// write puts 16 orders in one command, cycling through 200 IDs.
 func (p *packed) write(t *testing.T) {
 	t.Helper()
 	var batch database.Batch
@@ -47,7 +47,8 @@ func (p *packed) write(t *testing.T) {
 	p.states = append(p.states, maps.Clone(p.texts))
 }
 
-// learn writes until there are so many dictionaries in the registry, which are trained in the background, and a while longer.
+// writeUntilTrained writes until background training has registered the given number of
+// dictionaries, and then a little longer.
 func (p *packed) learn(t *testing.T, dictionaries uint64) {
 	t.Helper()
 	for known := uint64(0); known < dictionaries; {
@@ -59,7 +60,7 @@ func (p *packed) learn(t *testing.T, dictionaries uint64) {
 	}
 }
 
-// newest returns the id of the newest dictionary in the registry; 0 when there is none.
+// newestDictionary returns the ID of the newest registered dictionary, or 0 if there is none.
 func (p *packed) newest(t *testing.T) (id uint64) {
 	t.Helper()
 	must(t, p.View(func(tx *storage.ReadTx) error {
@@ -73,7 +74,7 @@ func (p *packed) newest(t *testing.T) (id uint64) {
 	return id
 }
 
-// wantTexts reads all documents, and checks the database.
+// wantTexts compares all documents with texts, and runs the store's consistency check.
 func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]string) {
 	t.Helper()
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -90,8 +91,8 @@ func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]stri
 	}))
 }
 
-// A power cut at any time leaves documents that can be read, with the dictionaries that they need: also while these are trained, registered,
-// and replaced by others.
+// After a power cut at any point, all documents are readable and have the dictionaries that they
+// need, even if a dictionary was being trained, registered or replaced.
 func TestCompression_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -133,8 +134,9 @@ func reopened(t *testing.T, disk *memfs.FS) *packed {
 	return p
 }
 
-// Compacting copies compressed documents as they are, with their dictionaries, which serve the writes that follow. So it does in an encrypted
-// database, whose files beside the environment are sealed with another key from then on.
+// Compaction copies compressed documents unchanged, together with their dictionaries, which later
+// writes still use. This also holds for an encrypted database, whose dictionary files are sealed
+// with another key afterwards.
 func TestCompact_KeepsCompressedDocuments(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	for _, encrypted := range []bool{false, true} {

@@ -6,10 +6,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// AddConflict adds a version of a document that another copy of the database has written without knowing of what is here.
+// AddConflict adds a version of a document that another replica has written concurrently with the
+// local one.
 type AddConflict struct {
 	In    docstore.Version
-	Added bool // false: there is no conflict; see docstore.Store.AddConflict
+	Added bool // false if there is no conflict; see docstore.Store.AddConflict
 }
 
 // Run implements Command.

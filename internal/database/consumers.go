@@ -13,26 +13,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Consumer is somebody who follows the change feed of a database (bundle.Store.Feed) and is running. Until it says that it has taken something in, the tombstones of that stay, also while it is not running. Its
-// methods may be called by any number of goroutines.
+// Consumer is a running reader of a database's change feed (bundle.Store.Feed). Tombstones are kept
+// until the consumer has acknowledged them, even while it is not running. A Consumer is safe for
+// concurrent use.
 type Consumer struct {
 	db   *DB
 	name string
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	position int64
-	why      string // it stands still; empty: it does not
-	overdue  bool   // see Abandon
+	why      string // why the consumer makes no progress; empty if it does
+	overdue  bool   // see SetOverdue
 }
 
-// consumers are those that are running. Which there are besides is in the tree of bundle.Store.Consumers.
+// consumers tracks the running consumers. bundle.Store.Consumers lists all registered ones.
 type consumers struct {
 	mu      sync.Mutex // guards running
 	running map[string]*Consumer
 }
 
-// Follow begins to run the consumer with that name, which says what it is for: replication/…, subscriptions/…. One that is not registered is from now on: it begins at etag 0, with all there is. It goes on where it was
-// after a restart, and is there until Unfollow.
+// Follow begins to run the consumer with that name, which says what it is for: replication/…,
+// subscriptions/…. One that is not registered is from now on: it begins at etag 0, with all there
+// is. It goes on where it was after a restart, and is there until Unfollow.
 //
 // fault.Invalid, fault.Conflict, and those of Do.
 func (db *DB) Follow(ctx context.Context, name string) (*Consumer, error) {
@@ -49,12 +51,16 @@ func (db *DB) Follow(ctx context.Context, name string) (*Consumer, error) {
 	return c, nil
 }
 
-// Unfollow removes a consumer that is not needed any more, and so what only it has held back. That there is none is no error. One that is running learns of it from Take.
+// RemoveConsumer unregisters a consumer, so that the tombstones that only it needed can be purged.
+// It succeeds even if the consumer does not exist. A running consumer learns of its removal from
+// Acknowledge.
 func (db *DB) Unfollow(ctx context.Context, name string) error {
 	return db.Do(ctx, &unfollow{name: name})
 }
 
-// UnfollowAll is Unfollow for the consumers with a prefix of which goes says so. It gets the name, and how many traces of deletes stay for it.
+// RemoveConsumers unregisters the consumers with the given name prefix for which shouldRemove
+// returns true. shouldRemove receives the name, and the number of deletion markers that are kept
+// for that consumer.
 func (db *DB) UnfollowAll(ctx context.Context, prefix string, goes func(name string, heldBack int64) bool) error {
 	var all Batch
 	err := db.View(func(tx *storage.ReadTx) error {
@@ -81,17 +87,19 @@ func (db *DB) UnfollowAll(ctx context.Context, prefix string, goes func(name str
 	return db.Do(ctx, &all)
 }
 
-// Position returns the etag after which the consumer has to read on.
+// Position returns the etag after which the consumer must continue reading.
 func (c *Consumer) Position() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.position
 }
 
-// Take says that the consumer needs nothing any more that was written up to an etag. That is durable when Take returns, together with what the other commands have written: all or nothing. It is a write, so who
-// takes many small batches should not say so after each.
+// Acknowledge records that the consumer no longer needs any change up to the given etag. The new
+// position is committed atomically with the commands in with, and is durable when Acknowledge
+// returns. Each call is a write, so a consumer of many small batches should not acknowledge every
+// one.
 //
-// *bundle.MissingConsumerError after Unfollow, and those of Do.
+// It returns a *bundle.MissingConsumerError after RemoveConsumer, or an error from Do.
 func (c *Consumer) Take(ctx context.Context, upto int64, with ...Command) error {
 	take := takeIn{name: c.name, upto: upto}
 	if err := c.db.Do(ctx, &Batch{Commands: append(slices.Clip(with), &take), Failed: -1}); err != nil {
@@ -107,14 +115,15 @@ func (c *Consumer) advance(position int64) {
 	c.position = max(c.position, position)
 }
 
-// Stand says why the consumer does not go on, for people who wonder why tombstones stay: "disk full". Empty: it goes on.
+// SetStallReason records why the consumer makes no progress, such as "disk full", for operators who
+// investigate retained tombstones. An empty reason means that it is making progress.
 func (c *Consumer) Stand(why string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.why = why
 }
 
-// HeldBack returns how many tombstones stay for the consumer.
+// HeldBack returns the number of tombstones that are kept for the consumer.
 func (c *Consumer) HeldBack() (n int64, err error) {
 	err = c.db.View(func(tx *storage.ReadTx) (err error) {
 		n, err = c.db.store.CountTombstones(tx, c.Position())
@@ -123,14 +132,16 @@ func (c *Consumer) HeldBack() (n int64, err error) {
 	return n, err
 }
 
-// Abandon says whether tombstones go although the consumer has not seen them: it has been away for too long, and will learn in another way of what was deleted. Deleted ranges of time series still stay.
+// SetOverdue sets whether tombstones may be purged before the consumer has seen them. It is for a
+// consumer that has been disconnected for too long, and will learn of the deletes in another way.
+// Deleted ranges of time series are still kept.
 func (c *Consumer) Abandon(overdue bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.overdue = overdue
 }
 
-// Close says that the consumer is not running any more. It stays registered. Idempotent.
+// Close marks the consumer as not running. It stays registered. Close is idempotent.
 func (c *Consumer) Close() { c.db.consumers.remove(c) }
 
 func (c *Consumer) isOverdue() bool {
@@ -148,7 +159,7 @@ func (c *Consumer) status() string {
 	return "Running"
 }
 
-// add is false when one of that name runs already.
+// add adds c, and returns false if a consumer with that name is already running.
 func (l *consumers) add(c *Consumer) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -180,16 +191,17 @@ func (l *consumers) status(name string) (status string, overdue bool) {
 	return c.status(), c.isOverdue()
 }
 
-// ConsumerState says how far a consumer of the change feed is.
+// ConsumerState describes the progress of a consumer of the change feed.
 type ConsumerState struct {
-	Name     string // of an index with indexes/ before it
-	Position int64  // etag up to which it needs nothing of what tells of deletes
-	HeldBack int64  // tombstones, and deleted ranges of time series, that were written after that
-	Overdue  bool   // tombstones do not stay for it
-	Status   string // Running, Starting, Not running, Paused, Disabled, Error, or why it stands still in words of its own
+	Name     string // for an index, its name with the prefix "indexes/"
+	Position int64  // the etag up to which it needs no deletion markers
+	HeldBack int64  // the number of tombstones and other deletion markers after Position
+	Overdue  bool   // tombstones are not kept for it
+	Status   string // Running, Starting, Not running, Paused, Disabled, Error, or its stall reason
 }
 
-// Consumers returns all who follow the database, the indexes first, each kind by name.
+// Consumers returns all consumers of the change feed: first the indexes and then the others, each
+// sorted by name.
 func (db *DB) Consumers() (list []ConsumerState, err error) {
 	err = db.View(func(tx *storage.ReadTx) (err error) {
 		if list, err = db.consumersIn(tx); err != nil {
@@ -208,7 +220,7 @@ func (db *DB) Consumers() (list []ConsumerState, err error) {
 	return list, err
 }
 
-// consumersIn returns them without what they hold back.
+// consumersIn returns the consumers, without setting HeldBack.
 func (db *DB) consumersIn(tx *storage.ReadTx) (list []ConsumerState, err error) {
 	followers, known, err := db.indexes.Followers(tx)
 	if err != nil {
@@ -230,7 +242,7 @@ func (db *DB) consumersIn(tx *storage.ReadTx) (list []ConsumerState, err error) 
 	return list, nil
 }
 
-// takenIn returns the etags up to which nobody needs what tells of deletes.
+// purgeLimits returns the etags up to which no consumer needs deletion markers.
 func (db *DB) takenIn(tx *storage.ReadTx) (bundle.Upto, error) {
 	upto := bundle.UptoEtag(math.MaxInt64)
 	list, err := db.consumersIn(tx)
@@ -246,7 +258,7 @@ func (db *DB) takenIn(tx *storage.ReadTx) (bundle.Upto, error) {
 	return upto, err
 }
 
-// follow registers a consumer.
+// registerConsumer is the command that registers a consumer.
 type follow struct {
 	name     string
 	position int64
@@ -261,7 +273,7 @@ func (c *follow) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // SizeBytes implements Command.
 func (c *follow) SizeBytes() int { return len(c.name) }
 
-// takeIn moves a consumer on.
+// advanceConsumer is the command that advances a consumer's position.
 type takeIn struct {
 	name           string
 	upto, position int64
@@ -276,7 +288,7 @@ func (c *takeIn) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // SizeBytes implements Command.
 func (c *takeIn) SizeBytes() int { return len(c.name) }
 
-// unfollow removes a consumer.
+// unregisterConsumer is the command that removes a consumer.
 type unfollow struct{ name string }
 
 // Run implements Command.

@@ -38,7 +38,8 @@ func wantConsumers(t *testing.T, db *databasetest.DB, want ...database.ConsumerS
 	}
 }
 
-// A consumer holds back the tombstones that it has not taken in, whether it is running or not, until it is removed.
+// A consumer holds back the tombstones that it has not acknowledged until it is removed, whether it
+// is running or not.
 func TestFollow_HoldsBackTombstones(t *testing.T) {
 	db := openFollowed(t)
 	defer func() { db.MustClose() }()
@@ -56,7 +57,7 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 	}
 	clean(0)
 	must(t, c.Take(t.Context(), 3))
-	must(t, c.Take(t.Context(), 1)) // it never goes back
+	must(t, c.Take(t.Context(), 1)) // the position never decreases
 	c.Stand("disk full")
 	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 3, HeldBack: 2, Status: "disk full"})
 	clean(1)
@@ -72,7 +73,7 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 	if c.Position() != 3 {
 		t.Errorf("it goes on at %d, want 3", c.Position())
 	}
-	must(t, c.Take(t.Context(), 1<<40)) // more than was written
+	must(t, c.Take(t.Context(), 1<<40)) // beyond the last etag
 	wantConsumers(t, db, database.ConsumerState{Name: "etl/a", Position: 6, Status: "Running"})
 	db.MustPut("users/4", `{}`)
 	db.MustDo(&database.Delete{ID: "users/4"})
@@ -86,7 +87,7 @@ func TestFollow_HoldsBackTombstones(t *testing.T) {
 	db.MustView(func(*storage.ReadTx) error { return nil })
 }
 
-// Deleted ranges of time series wait as tombstones do.
+// Deleted ranges of time series are held back like tombstones.
 func TestFollow_HoldsBackDeletedRanges(t *testing.T) {
 	db := openFollowed(t)
 	defer db.MustClose()
@@ -129,7 +130,7 @@ func TestFollow_Refuses(t *testing.T) {
 	}
 }
 
-// What a consumer writes with its position is there exactly if the position is.
+// A consumer's commands are committed if and only if its position is.
 func TestTake_WritesWithOthers(t *testing.T) {
 	db := openFollowed(t)
 	defer db.MustClose()
@@ -145,13 +146,15 @@ func TestTake_WritesWithOthers(t *testing.T) {
 	wantConsumers(t, db, database.ConsumerState{Name: "a", Position: 1, HeldBack: 1, Status: "Running"})
 }
 
-// TestCrash_KeepsPositions cuts the power at each operation of the disk: a consumer is where it last said, or where it was about to say.
+// TestCrash_KeepsPositions cuts the power at each file operation. A consumer's position must be the
+// last acknowledged one, or the one that was being written.
 func TestCrash_KeepsPositions(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
-	var begun, acked []int // operations at which each position began to be written, and was answered
+	// the operation counts at which each position started to be written, and was acknowledged
+	var begun, acked []int
 	step := func(fn func() error) {
 		t.Helper()
 		begun = append(begun, disk.OpCount())
@@ -176,7 +179,7 @@ func TestCrash_KeepsPositions(t *testing.T) {
 		must(t, err)
 		list, err := db.Consumers()
 		must(t, err)
-		position := -1 // it is not registered
+		position := -1 // the consumer is not registered
 		if len(list) == 2 {
 			position = int(list[1].Position)
 		}
@@ -187,7 +190,7 @@ func TestCrash_KeepsPositions(t *testing.T) {
 	}
 }
 
-// A compaction keeps consumers where they are.
+// Compaction preserves the positions of consumers.
 func TestCompact_KeepsPositions(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
@@ -210,7 +213,7 @@ func TestCompact_KeepsPositions(t *testing.T) {
 	}
 }
 
-// Whoever waits is woken before the write is answered, and a commit leaves nothing behind for who does not wait.
+// A waiter is woken before Do returns. Without waiters, a commit leaves no channel behind.
 func TestAwait_WakesWithTheCommit(t *testing.T) {
 	db := openFollowed(t)
 	defer db.MustClose()
@@ -238,7 +241,7 @@ func TestAwait_WakesWithTheCommit(t *testing.T) {
 	}
 }
 
-// Close ends the waiting.
+// Close wakes the waiters with an error.
 func TestAwait_EndsWithTheDatabase(t *testing.T) {
 	db := openFollowed(t)
 	ended := make(chan error)
@@ -252,7 +255,8 @@ func TestAwait_EndsWithTheDatabase(t *testing.T) {
 	}
 }
 
-// TestFollow_ManyAtOnce has consumers follow writers to the end, while tombstones go and others look: each consumer meets every document as it was last, or its tombstone.
+// TestFollow_ManyAtOnce runs consumers alongside writers, tombstone cleanup and status queries.
+// Each consumer must see the last version of every document, or its tombstone.
 func TestFollow_ManyAtOnce(t *testing.T) {
 	db := openFollowed(t)
 	defer db.MustClose()
@@ -311,7 +315,7 @@ func TestFollow_ManyAtOnce(t *testing.T) {
 	}
 }
 
-// takeBatch waits for changes, reads some of them and says so.
+// consumeBatch waits for changes, reads up to limit of them, and acknowledges them.
 func takeBatch(db *database.DB, c *database.Consumer, there map[string]bool, most int) error {
 	if _, err := db.Await(context.Background(), c.Position()); err != nil {
 		return err
@@ -344,7 +348,7 @@ func takeBatch(db *database.DB, c *database.Consumer, there map[string]bool, mos
 	return c.Take(context.Background(), upto)
 }
 
-// Indexes come first, by name, and say why they stand still.
+// Indexes are listed first, sorted by name, with their status.
 func TestConsumers_ListsIndexes(t *testing.T) {
 	db := openFollowed(t)
 	defer db.MustClose()
@@ -362,7 +366,8 @@ func TestConsumers_ListsIndexes(t *testing.T) {
 	db.MustDo(&database.Delete{ID: "users/1"})
 	wantConsumers(
 		t, db, database.ConsumerState{Name: "indexes/A", Position: 1, HeldBack: 1, Status: "Paused"},
-		database.ConsumerState{Name: "indexes/B", Position: 2, Status: "Disabled"}, // it has never had the document
+		// this index never had the document
+		database.ConsumerState{Name: "indexes/B", Position: 2, Status: "Disabled"},
 		database.ConsumerState{Name: "a", HeldBack: 1, Status: "Running"},
 	)
 }

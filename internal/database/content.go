@@ -7,21 +7,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Content reads a stored content, however slowly, without a snapshot that would hold back memory and journals meanwhile: each chunk is copied from the newest state.
-// The content stays until Close, even when the last attachment of it is deleted. It is for one goroutine.
+// ContentReader reads an attachment's content at any speed. It holds no snapshot between reads,
+// which would retain memory and journals; instead it copies each chunk from the newest state. The
+// content is kept until Close, even if its last attachment is deleted. A ContentReader is not safe
+// for concurrent use.
 type Content struct {
 	db    *DB
-	view  func(func(tx *storage.ReadTx) error) error // of the state that chunks are copied from
+	view  func(func(tx *storage.ReadTx) error) error // opens the snapshot that chunks are copied from
 	blob  blob.Blob
 	off   int64
-	chunk []byte // a copy of the one at place
-	place int64  // -1: none
+	chunk []byte // a copy of the chunk at chunkIndex
+	place int64  // -1 if no chunk is loaded
 	err   error
 }
 
-// OpenContent returns a reader of a content, which must be closed. *blob.MissingError when there is no such content (any more).
+// OpenContent returns a reader for a content. The caller must close it. OpenContent returns a
+// *blob.MissingError if the content does not exist.
 func (db *DB) OpenContent(h blob.Hash) (*Content, error) {
-	// Staged uploads come first: one that is attached meanwhile is a stored content before it ends.
+	// Check the staged uploads first. One that is attached meanwhile is stored as a blob before its
+	// upload ends, so it cannot be missed.
 	if b, ok := db.cleaner.beginReadUpload(h); ok {
 		return &Content{db: db, view: db.View, blob: b, place: -1}, nil
 	}
@@ -34,7 +38,7 @@ func (db *DB) OpenContent(h blob.Hash) (*Content, error) {
 		if now, err := db.lookUpContent(h, db.View); err == nil && now.Number == b.Number {
 			return &Content{db: db, view: db.View, blob: b, place: -1}, nil
 		}
-		db.cleaner.endRead(b.Number) // it went just now, and may have come again
+		db.cleaner.endRead(b.Number) // the content was just removed, and may have been stored again
 	}
 }
 
@@ -49,13 +53,14 @@ func (db *DB) lookUpContent(h blob.Hash, view func(func(tx *storage.ReadTx) erro
 	return b, err
 }
 
-// Close lets the content go.
+// Close releases the content.
 func (c *Content) Close() { c.db.cleaner.endRead(c.blob.Number) }
 
-// Err returns the first error of Read but for io.EOF: for callers behind which it is lost.
+// Err returns the error of the last chunk that Read loaded, if any. It is for callers that pass c
+// to code that discards read errors.
 func (c *Content) Err() error { return c.err }
 
-// Read implements io.Reader.
+// Read reads from the current chunk, loading it first if necessary.
 func (c *Content) Read(p []byte) (int, error) {
 	if c.off >= c.blob.Length {
 		return 0, io.EOF
@@ -70,7 +75,7 @@ func (c *Content) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// load copies a chunk.
+// load copies the chunk with the given index.
 func (c *Content) load(place int64) error {
 	return c.view(func(tx *storage.ReadTx) error {
 		chunk, err := c.db.store.Blobs().Chunk(tx, c.blob, place)
@@ -81,7 +86,7 @@ func (c *Content) load(place int64) error {
 	})
 }
 
-// Seek implements io.Seeker. A place behind the end is allowed, and reads as the end.
+// Seek sets the offset of the next read. Seeking past the end is allowed; Read then returns io.EOF.
 func (c *Content) Seek(offset int64, whence int) (_ int64, err error) {
 	c.off, err = c.blob.SeekFrom(c.off, offset, whence)
 	return c.off, err

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ChangeCounters runs ops on the counters of one document.
+// ChangeCounters applies operations to the counters of one document.
 type ChangeCounters struct {
 	ID  string
 	Ops []counter.Op
@@ -31,8 +31,8 @@ func (c *ChangeCounters) SizeBytes() int {
 	return n
 }
 
-// counterFields are the fields of a recorded command: the id, then for each op what it does, the number and the name. What was merged is not
-// for this database to repeat.
+// counterFields encodes c for a recording: the document ID, and then the kind, value and name of
+// each operation. A command with a merge cannot be replayed, and is recorded as recording.Other.
 func counterFields(c *ChangeCounters) (recording.Kind, [][]byte) {
 	fields := make([][]byte, 1, 1+len(c.Ops))
 	fields[0] = []byte(c.ID)
@@ -46,7 +46,7 @@ func counterFields(c *ChangeCounters) (recording.Kind, [][]byte) {
 	return recording.Counters, fields
 }
 
-// countersOf puts together what counterFields took apart.
+// decodeCounters reverses counterFields.
 func countersOf(fields [][]byte) (Command, error) {
 	const nameOff = 9
 	if len(fields) == 0 {

@@ -46,7 +46,7 @@ func totals(t *testing.T, db *database.DB) map[string]int64 {
 	return all
 }
 
-// TestChangeCounters_SurvivesPowerCut: after a power cut there is every change that had its answer, at most one more, and counters agree
+// After a power cut, every acknowledged change is present, and at most one more. The counters agree
 // with their documents.
 func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
@@ -105,7 +105,7 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// TestReplay_CountsAgain: a recording leads to the same counters.
+// Replaying a recording produces the same counters.
 func TestReplay_CountsAgain(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
@@ -129,8 +129,9 @@ func TestReplay_CountsAgain(t *testing.T) {
 	}
 }
 
-// BenchmarkChangeCounters is durable increments on the disk of the temporary directory, by so many callers: of one counter; of one
-// counter in each of 10,000 documents; of the counters of one document that has 10,000.
+// BenchmarkChangeCounters measures durable increments in the temporary directory, with varying
+// numbers of callers. It covers one counter, one counter in each of 10,000 documents, and 10,000
+// counters in one document.
 func BenchmarkChangeCounters(b *testing.B) {
 	const many = 10_000
 	for _, shape := range []struct {

@@ -25,15 +25,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// history is one run of commands on a recorded disk.
+// history is one run of commands on a disk that records its operations.
 type history struct {
 	disk   *memfs.FS
-	states []*model // after so many commands
-	began  []int    // operation at which each command began, from the first on
-	acked  []int    // operation before which it was answered
+	states []*model // the expected state after each number of commands
+	began  []int    // the disk operation at which each command started
+	acked  []int    // the disk operation before which each command was acknowledged
 	stats  storage.Stats
 	merged int         // commands that shared a transaction with others
-	faults *errorfs.FS // disk, to hold its journal writes
+	faults *errorfs.FS // wraps disk, to block its journal writes
 }
 
 func smallOptions(fsys vfs.FS) database.Options {
@@ -47,7 +47,8 @@ func smallOptions(fsys vfs.FS) database.Options {
 	}
 }
 
-// record runs commands, alone and together, with flushes, syncs and reopenings between them, all by the seed.
+// record runs commands, singly and in batches, with flushes, syncs and restarts between them. The
+// seed determines the whole run.
 func record(t *testing.T, seed uint64, commands int) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record()), states: []*model{newModel()}}
@@ -94,7 +95,8 @@ func (h *history) alone(t *testing.T, db *database.DB, random *rand.Rand) {
 	h.states = append(h.states, s.after)
 }
 
-// together queues n commands while the committer is held, one behind the other, so that they share a transaction.
+// runMerged queues n commands in order while the committer is blocked, so that they share a
+// transaction.
 func (h *history) together(t *testing.T, db *database.DB, random *rand.Rand, n int) {
 	t.Helper()
 	b := newBlocker()
@@ -123,7 +125,7 @@ func (h *history) together(t *testing.T, db *database.DB, random *rand.Rand, n i
 	h.merged += n
 }
 
-// ahead runs a put, and n commands on top of it while it is written.
+// runPipelined runs a put, and n commands on top of it while it is being written.
 func (h *history) ahead(t *testing.T, db *database.DB, random *rand.Rand, n int) {
 	t.Helper()
 	steps := []step{h.last().nextPut(h.last().clone(), random)}
@@ -143,7 +145,7 @@ func (h *history) ahead(t *testing.T, db *database.DB, random *rand.Rand, n int)
 	}
 }
 
-// check compares a command's answer with what the model says.
+// check compares a command's result with the model.
 func (s *step) check(t *testing.T, err error) {
 	t.Helper()
 	if s.refused {
@@ -165,13 +167,15 @@ func (h *history) addStats(db *database.DB) {
 	h.stats.CommitsAhead += s.CommitsAhead
 }
 
-// allowed are the states that may be found after a power cut at operation op: what was answered, and more of what had begun.
+// allowed returns the valid states after a power cut at operation op. They include all acknowledged
+// commands, and possibly later ones that had started.
 func (h *history) allowed(op int) []*model {
 	answered, begun := answeredAndBegun(h.acked, h.began, op)
 	return h.states[answered : begun+1]
 }
 
-// answeredAndBegun returns how many commands were answered before an operation, and how many had begun.
+// ackedAndStarted returns how many commands were acknowledged before operation op, and how many had
+// started.
 func answeredAndBegun(acked, began []int, op int) (answered, begun int) {
 	for i := range acked {
 		if acked[i] <= op {
@@ -184,7 +188,7 @@ func answeredAndBegun(acked, began []int, op int) (answered, begun int) {
 	return answered, max(answered, begun)
 }
 
-// rare counts what a run of crash images must have met, or it proves little.
+// crashCoverage counts the rare situations that a run of crash images must cover to be meaningful.
 type rare struct {
 	recycled, rotated, grown, headers, merged, ahead       int
 	inFlightKept, inFlightLost, replayed, diedAgain, fresh int
@@ -204,9 +208,9 @@ func (r *rare) want(t *testing.T) {
 	}
 }
 
-// TestDo_SurvivesPowerCut cuts the power at operations of seeded runs. ROOKERY_CRASH_IMAGES is the number of images that
-// the storage floor tries; a tenth of them is this floor's share, because each is read whole. ROOKERY_CRASH_SEED
-// replays a run.
+// TestDo_SurvivesPowerCut cuts the power at disk operations of seeded runs. ROOKERY_CRASH_IMAGES is
+// the number of images that the storage layer tests. This test uses a tenth of them, because it
+// reads each image completely. ROOKERY_CRASH_SEED reproduces a run.
 func TestDo_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 600
@@ -234,7 +238,7 @@ func TestDo_SurvivesPowerCut(t *testing.T) {
 	seen.want(t)
 }
 
-// numberFrom reads a number from the environment.
+// envNumber returns the number in an environment variable, or fallback.
 func numberFrom(variable string, otherwise uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(variable), 10, 64); err == nil {
 		return n
@@ -242,7 +246,8 @@ func numberFrom(variable string, otherwise uint64) uint64 {
 	return otherwise
 }
 
-// crash recovers from so many images, spread evenly over the operations, in all modes.
+// crash recovers from the given number of images, spread evenly over the operations and crash
+// modes.
 func (h *history) crash(t *testing.T, seed uint64, images int, seen *rare) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
@@ -259,8 +264,8 @@ func (h *history) crash(t *testing.T, seed uint64, images int, seen *rare) {
 	}
 }
 
-// recover opens the image: it must be in a state that is allowed, sound, and take new writes that a second power cut does
-// not lose.
+// recover opens a crash image. The database must be in an allowed state, be consistent, and accept
+// new writes that survive a second power cut.
 func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, seen *rare) {
 	t.Helper()
 	db, err := database.Open(smallOptions(left))
@@ -284,7 +289,9 @@ func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, see
 		s.check(t, db.Do(t.Context(), s.cmd))
 		found = s.after
 	}
-	if op%2 == 0 { // what Close writes is lost; without it thousands of databases would stay in memory
+	// cut the power before Close; Close is still needed, or thousands of databases would stay in
+	// memory
+	if op%2 == 0 {
 		left = left.AfterCrash(memfs.SyncedOnly, 0)
 		seen.diedAgain++
 	}
@@ -315,7 +322,7 @@ func (r *rare) note(db *database.DB, allowed []*model, at int) {
 	}
 }
 
-// read returns all that is in the database, in the form of a model. It sees that etags rise.
+// read returns the contents of the database as a model. It also checks that etags increase.
 func read(t *testing.T, db *database.DB) *model {
 	t.Helper()
 	m := newModel()
@@ -354,7 +361,7 @@ func read(t *testing.T, db *database.DB) *model {
 	return m
 }
 
-// wantSound checks pages, tables and documents, and the counts that are kept against those of the model.
+// wantConsistent checks pages, tables and documents, and compares the stored counts with the model.
 func wantSound(t *testing.T, name string, db *database.DB, m *model) {
 	t.Helper()
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -402,7 +409,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// clip shortens a difference: documents may be long.
+// clip truncates a diff, because documents may be long.
 func clip(s string) string {
 	const clipBytes = 4000
 	if len(s) <= clipBytes {

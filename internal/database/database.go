@@ -23,61 +23,64 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression"
 )
 
-// Options says what to open. Name, Dir, FS, NodeTag, DatabaseID, Now and Rand are required.
+// Options configures a database. Name, Dir, FS, NodeTag, DatabaseID, Now and Rand are required.
 type Options struct {
 	Name       string
-	Dir        string // of the environment; created when missing
+	Dir        string // the directory of the storage environment; created if missing
 	FS         vfs.FS
 	NodeTag    string // the node's tag in change vectors, such as A
-	DatabaseID string // of this copy, 22 characters of base64
-	GroupID    string // of the database that it is a copy of; empty: DatabaseID
+	DatabaseID string // the ID of this replica: 22 characters of base64
+	GroupID    string // the ID of the database that this is a replica of; defaults to DatabaseID
 	Now        func() time.Time
-	Rand       *rand.Rand // owned by the database from here on
+	Rand       *rand.Rand // owned by the database after Open
 	Logger     *slog.Logger
 	Storage    StorageOptions
-	// BatchBytesMax bounds the documents in one transaction, in bytes: larger ones make larger journal records, and hold more in
-	// memory. Default 16 MiB.
+	// BatchBytesMax limits the size of the documents in one transaction. A higher limit makes
+	// journal records larger and uses more memory. The default is 16 MiB.
 	BatchBytesMax int
-	Values        index.Values // the compare-exchange values of the database, for indexes; nil: there are none
-	// Scripts runs patches. It is the caller's, who closes it after the database. Nil: patches by script are refused.
+	Values        index.Values // the database's compare-exchange values, for indexes; may be nil
+	// Scripts runs patches. The caller owns it, and closes it after the database. If it is nil,
+	// scripted patches are rejected.
 	Scripts *script.Engine
-	// ScriptLimits bound one script; zero fields mean the defaults of package script.
+	// ScriptLimits limits each script. Zero fields select the defaults of package script.
 	ScriptLimits script.Limits
-	// TrainAfterDocuments is how many documents of a collection that is to be compressed are seen before a dictionary is trained on them; see
-	// compression.Options. Default 1024.
+	// TrainAfterDocuments is the number of documents of a compressed collection that are sampled
+	// before a dictionary is trained; see compression.Options. The default is 1024.
 	TrainAfterDocuments int
-	// Encryption has the key of an encrypted database; nil for others. Readers may outlive Close, and need the key until they
-	// end: leave it to the collector.
+	// Encryption holds the key of an encrypted database, and is nil otherwise. Readers may outlive
+	// Close and need the key until they end, so leave its destruction to the garbage collector.
 	Encryption *storage.Encryption
-	// WriteGuard is called before each write, and refuses it by returning an error. It must not block.
-	// Nil allows all writes.
+	// WriteGuard is called before each write, and refuses it by returning an error. It must not
+	// block. Nil allows all writes.
 	WriteGuard func() error
 }
 
-// StorageOptions are the settings of a database's environment. Zero values mean storage's defaults.
+// StorageOptions configures a database's storage environment. Zero values select the defaults of
+// package storage.
 type StorageOptions struct {
-	// What an operator may change.
+	// Settings that an operator may change.
 
-	CompressAboveBytes   int           // journal records above this many bytes are compressed
-	SyncEvery            time.Duration // longest time between a flush and the sync after it
-	SlowIOAfter          time.Duration // a write or sync that takes longer is reported as slow
-	NoMapping            bool          // pages are read into memory, the data file is not mapped
-	FlushAboveBytes      int64         // changed pages kept before they are written to the data file
-	MaxUnflushedBytes    int64         // bound of all page versions in memory; a compaction's transactions are a part of it
-	PoolBytesMax         int64         // released page buffers kept for the next transactions
-	TxPageBytesMax       int64         // pages that one transaction holds where the file is not mapped
-	PulseBytes           int64         // a long walk reads before it moves to the newest state
-	HeldBackBytesMax     int64         // journals that one reader may keep on the disk; default 512 MiB
-	HeldLogBytesMax      int64         // journals that wait for a continuous backup; default 10 GiB
-	IgnoreInvalidJournal bool          // open in spite of a damaged journal, losing what comes after the damage
+	CompressAboveBytes int           // journal records larger than this are compressed
+	SyncEvery          time.Duration // the longest time between a flush and the following sync
+	SlowIOAfter        time.Duration // a write or sync that takes longer is reported as slow
+	NoMapping          bool          // read pages into memory instead of mapping the data file
+	FlushAboveBytes    int64         // the size of changed pages that triggers a flush
+	// limits all page versions in memory; a compaction sizes its transactions from it
+	MaxUnflushedBytes    int64
+	PoolBytesMax         int64 // limits the released page buffers kept for later transactions
+	TxPageBytesMax       int64 // limits the pages that one transaction holds if the file is not mapped
+	PulseBytes           int64 // how much a long scan reads before it moves to the newest state
+	HeldBackBytesMax     int64 // limits the journals that one reader may retain on disk; default 512 MiB
+	HeldLogBytesMax      int64 // limits the journals retained for a continuous backup; default 10 GiB
+	IgnoreInvalidJournal bool  // open despite a corrupt journal, losing everything after the corruption
 
-	// Small ones make rotation, flush and sync happen in a short run.
+	// Small values make a short run exercise journal rotation, flushes and syncs.
 
-	JournalBytesMin, JournalBytesMax int64 // sizes of the first journal file and of the largest
-	ManualFlush                      bool  // nothing is flushed or synced in the background
+	JournalBytesMin, JournalBytesMax int64 // the sizes of the first and of the largest journal file
+	ManualFlush                      bool  // disables flushing and syncing in the background
 }
 
-// environment returns the options of the database's environment.
+// environment returns the options for the database's storage environment.
 func (o *Options) environment() storage.Options {
 	return storage.Options{
 		FS: o.FS, Dir: o.Dir, Logger: o.Logger, Now: o.Now, Rand: o.Rand, Encryption: o.Encryption,
@@ -99,7 +102,7 @@ func (o *Options) environment() storage.Options {
 	}
 }
 
-// compression returns the options of what compresses documents in env.
+// compression returns the options for the compression service of env.
 func (o *Options) compression(env *storage.Env) compression.Options {
 	c := compression.Options{
 		Env: env, FS: o.FS, Dir: o.Dir, Now: o.Now, Logger: o.Logger, Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())),
@@ -111,31 +114,32 @@ func (o *Options) compression(env *storage.Env) compression.Options {
 	return c
 }
 
-// DestroyKey ends the key of an encrypted database that nothing has open with o; else the collector does.
+// DestroyKey destroys the encryption key in o, if there is one. No database may be open with o. If
+// DestroyKey is not called, the garbage collector destroys the key.
 func (o *Options) DestroyKey() {
 	if o.Encryption != nil {
 		o.Encryption.Key.Destroy()
 	}
 }
 
-// DB is an open database. Its methods may be called by any number of goroutines.
+// DB is an open database. It is safe for concurrent use.
 type DB struct {
 	name  string
 	id    string
-	group string // id of the database that this is a copy of
+	group string // the ID of the database that this is a replica of
 	env   *storage.Env
 	store *bundle.Store
 	queue *writeQueue
 
 	patches     patch.Runner
-	compression *compression.Service // of bodies
+	compression *compression.Service // compresses document bodies
 
-	options  Options                  // of Open
-	recorder atomic.Pointer[recorder] // nil while nothing is recorded
+	options  Options                  // as passed to Open
+	recorder atomic.Pointer[recorder] // nil unless a recording is active
 	closing  chan struct{}
-	close    func() // of closing, once
+	close    func() // closes closing, once
 
-	refused   atomic.Pointer[refusal] // nil when the last write was taken
+	refused   atomic.Pointer[refusal] // nil if storage accepted the last write
 	awaited   awaited
 	written   awaitedCollections
 	consumers consumers
@@ -147,22 +151,23 @@ type DB struct {
 	holders  holders
 	batchLog batchLog
 	stalls   stallLog
-	batches  sync.Pool // *batch
-	pendings sync.Pool // *pending
+	batches  sync.Pool // of *batch
+	pendings sync.Pool // of *pending
 	cleaner  cleaner
 	indexes  *index.Set
 }
 
-// Open opens the database in o.Dir, creating it when there is none. Errors are storage's.
+// Open opens the database in o.Dir, and creates it if it does not exist. Errors come from package
+// storage.
 func Open(o Options) (*DB, error) {
 	db, err := open(o, o.environment())
 	if err == nil {
-		db.cleaner.wake() // last: it writes at once, like everybody who has the database
+		db.cleaner.wake() // last, because the cleaner starts writing at once and needs a complete database
 	}
 	return db, err
 }
 
-// open is Open without the cleaner's first look.
+// open is Open without starting the cleaner.
 func open(o Options, environment storage.Options) (*DB, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -196,7 +201,8 @@ func open(o Options, environment storage.Options) (*DB, error) {
 	return db, nil
 }
 
-// Close answers the writes that wait, ends a recording and all leases, then closes the environment. Calling it again does nothing.
+// Close completes the queued writes, ends any recording and all leases, and closes the environment.
+// It is idempotent.
 func (db *DB) Close() error {
 	db.close()
 	db.indexes.Close()
@@ -210,49 +216,50 @@ func (db *DB) Close() error {
 // Name returns the name the database was created with.
 func (db *DB) Name() string { return db.name }
 
-// ID returns the ID of this replica: 22 characters of base64. Change vectors have this ID, or that
-// of one of the replica's epochs.
+// ID returns the ID of this replica: 22 characters of base64. Change vectors contain this ID, or
+// the ID of one of the replica's epochs.
 func (db *DB) ID() string { return db.id }
 
-// GroupID returns the id of the database that this is a copy of.
+// GroupID returns the ID of the database that this is a replica of.
 func (db *DB) GroupID() string { return db.group }
 
-// Failed returns why the database accepts no writes any more, or nil.
+// Failed returns the error that has permanently stopped writes, or nil.
 func (db *DB) Failed() error { return db.env.Failed() }
 
-// Trim gives away memory that is kept for the next transactions; see storage.Env.Trim.
+// Trim releases the memory that is kept for later transactions; see storage.Env.Trim.
 func (db *DB) Trim() {
 	db.env.Trim()
 	db.compression.Trim()
 }
 
-// StorageStats returns the figures of the environment, without reading a page.
+// StorageStats returns the statistics of the storage environment, without reading any page.
 func (db *DB) StorageStats() storage.Stats { return db.env.Stats() }
 
-// Store returns the documents and what belongs to them, to be read within View.
+// Store returns the store of documents and extensions, for reading within View.
 func (db *DB) Store() *bundle.Store { return db.store }
 
-// Changes tells whoever joins it of every document that is written, in the order of the commits: after the write is durable and to be
-// read, and before its caller is answered.
+// Changes returns the hub that publishes every write, in commit order. A change is published after
+// it is durable and readable, and before its Do returns.
 func (db *DB) Changes() *changes.Hub { return &db.changes }
 
-// View runs fn on one snapshot. What fn reads lies in pages and is valid until it returns.
+// View runs fn on a snapshot. Data that fn reads points into pages, and is valid only until fn
+// returns.
 func (db *DB) View(fn func(tx *storage.ReadTx) error) error { return db.env.View(fn) }
 
-// Stats are figures of one moment.
+// Stats holds the statistics of a database at one point in time.
 type Stats struct {
 	Documents    docstore.Stats
 	Series       seriesstore.Stats
 	Attachments  attachment.Stats
 	Storage      storage.Stats
-	Counters     int64 // groups of counters: one for a document with few of them
-	WritesQueued int   // commands that wait for a batch
+	Counters     int64 // counter groups; a document with few counters has one
+	WritesQueued int   // commands waiting in the write queue
 }
 
-// WritesQueued is how many commands wait for a batch.
+// WritesQueued returns the number of commands waiting in the write queue.
 func (db *DB) WritesQueued() int { return db.queue.count() }
 
-// Stats reads the database's figures from one snapshot.
+// Stats reads the database's statistics from one snapshot.
 func (db *DB) Stats() (Stats, error) {
 	s := Stats{Storage: db.env.Stats(), WritesQueued: db.WritesQueued()}
 	err := db.View(func(tx *storage.ReadTx) (err error) {

@@ -10,16 +10,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Decided writes the documents of one cluster-wide transaction, which was decided before and cannot be refused any more. It does so once: the
-// store remembers the index with them. So transactions have to come in the order of their indexes.
+// ApplyClusterTx writes the documents of one cluster-wide transaction, which the cluster has
+// already committed and which can no longer be rejected. It applies each transaction only once,
+// because the store records the log index together with the documents. Transactions must therefore
+// be applied in index order.
 type Decided struct {
-	Decision docstore.Decision // of the transaction; Nth is set for each document
+	Decision docstore.Decision // identifies the transaction; Run sets Nth for each document
 	Writes   []DecidedWrite
 
-	written bool // else they were there already
+	written bool // false if the transaction had already been applied
 }
 
-// DecidedWrite is one document of it.
+// ClusterTxWrite is the put or delete of one document in a cluster-wide transaction.
 type DecidedWrite struct {
 	ID         string
 	Data       jsondoc.Doc // nil deletes the document
@@ -35,8 +37,9 @@ func (c *Decided) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	at := c.Decision
-	// Replication may have delivered the whole transaction already, and later deletes of its documents
-	// whose tombstones are gone. Writing the documents again would bring them back.
+	// Replication may have delivered the whole transaction already, followed by deletes of its
+	// documents whose tombstones have been purged. Writing the documents again would bring them
+	// back.
 	replicated, err := store.Known(tx)
 	if err != nil {
 		return err
@@ -62,7 +65,8 @@ func (c *Decided) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return store.SetLastDecision(tx, at)
 }
 
-// run writes the document. One that is in another collection by now, which only an ordinary write can have done, gives way.
+// run writes the document. If an ordinary write has meanwhile put it into another collection, run
+// deletes that document first.
 func (w *DecidedWrite) run(tx *storage.WriteTx, store *bundle.Store, at docstore.Decision) error {
 	at.Base = w.Base
 	if w.Data == nil {
@@ -88,7 +92,7 @@ func (c *Decided) SizeBytes() int {
 	return n
 }
 
-// singles yields commands that do what c did in another database, where nothing was decided.
+// eachCommand yields ordinary commands that reproduce the effect of c in another database.
 func (c *Decided) singles(yield func(Command) bool) bool {
 	if !c.written {
 		return true
@@ -105,8 +109,8 @@ func (c *Decided) singles(yield func(Command) bool) bool {
 	return true
 }
 
-// LastDecision returns the index of the last cluster-wide transaction whose documents are in the database; 0: there was none. id is that of
-// docstore.Decision.
+// LastClusterTx returns the index of the last cluster-wide transaction that the database has
+// applied, or 0 if there is none. id is the ID field of docstore.Decision.
 func (db *DB) LastDecision(id string) (index int64, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		index, err = db.store.LastDecision(tx, id)

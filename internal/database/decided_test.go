@@ -16,7 +16,8 @@ import (
 
 const decisionID = "decisionsdecisionsdeci"
 
-// newDecided returns the transaction with that index; writes are "id=document", or "id=" for a delete.
+// newClusterTx returns the transaction with the given index. Each write is "id=document", or "id="
+// for a delete.
 func newDecided(t testing.TB, index int64, writes ...string) *database.Decided {
 	t.Helper()
 	c := &database.Decided{Decision: docstore.Decision{Index: index, ID: decisionID, At: time.Unix(1_800_000_000, 0).UTC()}}
@@ -33,7 +34,7 @@ func newDecided(t testing.TB, index int64, writes ...string) *database.Decided {
 	return c
 }
 
-// show returns id, flags, change vector and body of each document, in the order of the ids.
+// describeDocuments returns the ID, flags, change vector and body of each document, in ID order.
 func show(t testing.TB, db *database.DB) string {
 	t.Helper()
 	var b strings.Builder
@@ -67,27 +68,27 @@ func TestDecided_ActsOnceAndIsTheSameOnAllNodes(t *testing.T) {
 			t.Errorf("got\n%swant\n%s", got, want)
 		}
 	}
-	do(newDecided(t, 7, `a={"n":1}`, `b/={"n":2}`)) // an id that asks for a number elsewhere
+	do(newDecided(t, 7, `a={"n":1}`, `b/={"n":2}`)) // in an ordinary put, the ID "b/" would be completed
 	want("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
 	do(newDecided(t, 7, `a={"n":3}`))
 	do(newDecided(t, 6, `a={"n":4}`))
 	want("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
 
-	// an ordinary write keeps what says that it came after the transaction
+	// An ordinary write keeps the entry that orders it after the transaction.
 	data, err := jsondoc.Parse([]byte(`{"n":5,"@metadata":{"@collection":"Users"}}`))
 	must(t, err)
 	do(&database.Delete{ID: "a"})
 	do(&database.Put{In: docstore.Put{ID: "a", Data: data}})
 	want("a [] [A:4-db, RAFT:7-c] {\"n\":5,\"@metadata\":{\"@collection\":\"Users\"}}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
 
-	// what was decided wins over it, though it is in another collection
+	// A transaction replaces that document, although it is in another collection.
 	do(&database.Batch{Commands: []database.Command{newDecided(t, 8, `a={"n":6}`), newDecided(t, 9, `b/=`, `c=`)}})
 	want("a [FromClusterTransaction] [A:4-db, RAFT:8-c] {\"n\":6}\n")
 	if last, err := db.LastDecision(decisionID); last != 9 || err != nil {
 		t.Errorf("LastDecision() = %d, %v, want 9", last, err)
 	}
 
-	// files that came from another cluster do not swallow what this one decides
+	// The last index from another cluster must not suppress the transactions of this one.
 	other := newDecided(t, 2, `a={"n":7}`)
 	other.Decision.ID = databaseID
 	do(other)

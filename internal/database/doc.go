@@ -1,34 +1,52 @@
-// Package database is one open database: its environment, its documents, and the one road by which they change.
+// Package database implements one open database: its storage environment, its documents, and the
+// single path through which they are written.
 //
 // Start at DB.Do (write.go) for writes and DB.View (database.go) for reads.
 //
-// A write is a Command. Do puts it into the queue; whoever finds the queue without a committer becomes the committer: it
-// takes what waits, runs all of it in one storage transaction, hands the role to the first command that came meanwhile, writes
-// one journal record, and answers its batch. So a lone writer commits in its own goroutine, and many writers share one
-// journal write. The next batch runs while the one before is written, and takes what comes for so long; nobody is
-// answered before both are durable, and if the first fails so does the second. A batch never waits to be filled.
+// Writes use group commit, without a dedicated writer goroutine. A write is a Command, which Do
+// adds to the write queue. A caller that finds the queue without a committer becomes the committer,
+// also called the writer. It takes the waiting commands as a batch, runs them in one storage
+// transaction, passes the role to the first command that has arrived since, waits for one journal
+// record to be written, and wakes the callers of its batch. A single caller thus commits in its own
+// goroutine, and concurrent callers share one journal write.
 //
-// A caller with batch after batch has two on their way with Begin (begin.go). Batches that take long are kept with their cause (stalls.go).
+// Commits are pipelined. The next batch runs while the previous one is being written, and accepts
+// new commands until that write ends. Its callers are woken only when both batches are durable, and
+// if the first fails, so does the second. A batch never waits just to fill up.
 //
-// Requests and operations run inside WithWriteConcern or RunLoad (replicas.go), which see their
-// commands through the context, and wait for the other replicas before the caller acknowledges them.
+// A rejected command fails alone. If it has not changed anything, the batch continues. Otherwise
+// the transaction is rolled back, and the other commands run again without it.
 //
-// A command that is refused fails alone: if it had changed nothing yet the batch simply goes on; if it had, the
-// transaction is dropped and the others run again without it.
+// A caller that writes a stream of batches can keep two in flight with Begin (begin.go). Slow
+// batches are logged with their cause (stalls.go).
 //
-// What is written is told to those who watch the database (outbox.go; package changes): after it is durable and can be read, so that
-// who hears of it finds it; before its caller is answered, so that a watch that begins after an answer hears nothing of it,
-// and whoever has an answer knows that all who watch were told.
+// Requests and operations run inside WithWriteConcern or RunLoad (replicas.go), which track their
+// commands through the context, and wait for the other replicas before the caller acknowledges the
+// writes.
 //
-// Who follows all changes reads them from bundle.Store.Feed, waits for more with Await (await.go), and is registered as a consumer (consumers.go), so that what tells of deletes stays until it was seen (forget.go).
+// Changes are published to subscribers (outbox.go, package changes) after they are durable and
+// readable, so a subscriber can always read what it is notified of. They are published before Do
+// returns, so a watch that starts after a response does not see that write, and a caller that has
+// its response knows that all subscribers were notified.
 //
-// A snapshot can be leased, for several requests to read it (lease.go), and a batch can say what was read before it (read_set.go).
+// A reader of all changes uses bundle.Store.Feed, and waits for more with Await (await.go). It
+// registers as a consumer (consumers.go), so that tombstones are not purged before it has seen them
+// (purge.go).
 //
-// Commands can be recorded to a file (recorder.go; its bytes are those of package recording) and run again (replay.go).
+// A snapshot can be leased so that several requests read the same state (lease.go), and a batch can
+// require that the data read before it is unchanged (read_set.go).
 //
-// Contents of attachments may be longer than a transaction: uploads.go writes them ahead, content.go reads them without a snapshot for long, and cleaner.go
-// removes those that nobody needs.
+// Commands can be recorded to a file (recorder.go, in the format of package recording) and replayed
+// (replay.go).
 //
-// The package starts one goroutine, the cleaner's, while it has something to do, and one for each Begin. Lock order: writeQueue.mu is never held while a command runs, a transaction
-// commits or a change is published; leases.mu is held while a read transaction is opened or closed; outbox.publishing stands above outbox.mu.
+// An attachment can be larger than a transaction. uploads.go writes its content in advance,
+// content.go reads it without holding a snapshot for long, and cleaner.go removes unreferenced
+// contents.
+//
+// The package starts one goroutine for the cleaner while it has work, and one for each Begin.
+// Locking:
+//   - writeQueue.mu is never held while a command runs, a transaction commits or a change is
+//     published.
+//   - leases.mu is held while a read transaction is opened or closed.
+//   - outbox.publishing is acquired before outbox.mu.
 package database

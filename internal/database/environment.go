@@ -5,24 +5,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// Environment is one of the environments that a database consists of, to be looked at from outside.
+// Environment describes one of a database's storage environments, for monitoring.
 type Environment struct {
-	Name string // unique among those of its type
-	Type string // what it holds: "Documents" or "Index"
+	Name string // unique among the environments of its type
+	Type string // "Documents" or "Index"
 	Dir  string
 	IO   *iometrics.Recorder
 	env  *storage.Env
 }
 
-// Transactions are those that are open in the environment.
+// Transactions returns the open transactions of the environment.
 func (e Environment) Transactions() []storage.Transaction { return e.env.Transactions() }
 
-// Report says what takes its disk space; see storage.Env.Report.
+// Report describes how the environment uses its disk space; see storage.Env.Report.
 func (e Environment) Report(details bool, stop func() error) (storage.Report, error) {
 	return e.env.Report(details, stop)
 }
 
-// Environments returns the database's environments: the one with the documents, then those of the indexes by their names.
+// Environments returns the database's environments: first the one with the documents, and then the
+// indexes, sorted by name.
 func (db *DB) Environments() []Environment {
 	list := []Environment{{Name: "documents", Type: "Documents", Dir: db.options.Dir, IO: db.env.IO(), env: db.env}}
 	for _, x := range db.indexes.All() {
@@ -33,7 +34,7 @@ func (db *DB) Environments() []Environment {
 	return list
 }
 
-// DiskBytes is what the database takes on disk: the data files and journals of all its environments.
+// DiskBytes returns the size of the data files and journals of all the database's environments.
 func (db *DB) DiskBytes() int64 {
 	var total int64
 	for _, e := range db.Environments() {
@@ -43,5 +44,6 @@ func (db *DB) DiskBytes() int64 {
 	return total
 }
 
-// Closing is closed when Close begins: for those who look at the database for long.
+// Closing returns a channel that is closed when Close begins, so that long-running readers can
+// stop.
 func (db *DB) Closing() <-chan struct{} { return db.closing }

@@ -9,46 +9,42 @@ import (
 // ClosedError reports a call on a database that is closed or closing.
 type ClosedError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *ClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ClosedError) Error() string { return fmt.Sprintf("database %q is closed", e.Name) }
 
-// LeaseOverError reports a token that stands for no leased snapshot, any more or at all.
+// LeaseOverError reports a token whose lease has ended or never existed.
 type LeaseOverError struct{}
 
-// Kind implements the fault package's contract.
 func (*LeaseOverError) Kind() fault.Kind { return fault.NotFound }
 
 func (*LeaseOverError) Error() string {
 	return "snapshot not found: it expired, was closed, was dropped to free memory for writes, or belongs to another node; open a new snapshot and read again"
 }
 
-// LeasesError reports that no more snapshots can be leased now.
+// LeasesError reports that the limit of leased snapshots has been reached.
 type LeasesError struct{}
 
-// Kind implements the fault package's contract.
 func (*LeasesError) Kind() fault.Kind { return fault.Unavailable }
 
 func (*LeasesError) Error() string {
 	return fmt.Sprintf("%d snapshots of the database are open, which is the limit: close unused snapshots, or try again later", LeasesMax)
 }
 
-// PanicError reports a command that panicked: a defect of ours. Nothing of the command was committed.
+// PanicError reports a command that panicked, which is a bug. None of the command's writes were
+// committed.
 type PanicError struct {
 	Value any
 	Stack []byte
 }
 
-// Kind implements the fault package's contract.
 func (e *PanicError) Kind() fault.Kind { return fault.Internal }
 
 func (e *PanicError) Error() string { return fmt.Sprintf("command panicked: %v", e.Value) }
 
-// RecordingNameError reports a name that a recording may not have.
+// RecordingNameError reports an invalid name for a recording.
 type RecordingNameError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *RecordingNameError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RecordingNameError) Error() string {
@@ -59,18 +55,17 @@ func (e *RecordingNameError) Error() string {
 // RecordingStateError reports a recording that cannot be started or stopped now.
 type RecordingStateError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (e *RecordingStateError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RecordingStateError) Error() string { return e.Why }
 
-// RecordingStoppedError reports a recording that ended by itself. What came before is in the file, perhaps without the end.
+// RecordingStoppedError reports a recording that was stopped by an error. The file has the earlier
+// commands, although its end may be missing.
 type RecordingStoppedError struct {
 	File string
 	Err  error
 }
 
-// Kind implements the fault package's contract.
 func (e *RecordingStoppedError) Kind() fault.Kind { return fault.Of(e.Err) }
 
 func (e *RecordingStoppedError) Error() string {
@@ -79,13 +74,12 @@ func (e *RecordingStoppedError) Error() string {
 
 func (e *RecordingStoppedError) Unwrap() error { return e.Err }
 
-// ReplayError reports a replay that could not go on.
+// ReplayError reports a replay that was stopped by an error.
 type ReplayError struct {
-	Done Replayed // before
+	Done Replayed // the progress before the error
 	Err  error
 }
 
-// Kind implements the fault package's contract.
 func (e *ReplayError) Kind() fault.Kind { return fault.Of(e.Err) }
 
 func (e *ReplayError) Error() string {

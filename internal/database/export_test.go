@@ -4,15 +4,16 @@ import (
 	"context"
 )
 
-// DoOnce is Do without trying again.
+// DoOnce is like Do, but does not retry.
 func (db *DB) DoOnce(ctx context.Context, cmd Command) error { return db.commitOnce(ctx, cmd) }
 
-// HeldBytesMax is what uploads of one request keep in memory.
+// UploadBufferBytesMax limits the upload data that one request keeps in memory.
 const HeldBytesMax = heldBytesMax
 
-// IsAwaited says whether somebody waits for a commit, and NextCommit returns what the next one closes.
+// IsAwaited reports whether a goroutine waits for a commit. NextCommit returns the channel that the
+// next commit closes.
 func (db *DB) IsAwaited() bool             { return db.awaited.channel.Load() != nil }
 func (db *DB) NextCommit() <-chan struct{} { return db.awaited.next() }
 
-// Wake is what a commit does for those who wait.
+// Wake wakes the waiters, as a commit does.
 func (db *DB) Wake() { db.awaited.wake() }

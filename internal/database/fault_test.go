@@ -16,7 +16,7 @@ import (
 
 var errDisk = errors.New("input/output error")
 
-// journalWrites lets every write to a journal fail.
+// failJournalWrites makes every write to a journal fail.
 func journalWrites(op errorfs.Op) error {
 	if op.In(errorfs.WriteAt) && strings.Contains(op.Name, "journal") {
 		return errDisk
@@ -24,8 +24,8 @@ func journalWrites(op errorfs.Op) error {
 	return nil
 }
 
-// A journal that cannot be written ends writing for good: what it holds now is not known. Reads go on, and opening anew
-// finds all that was answered.
+// A failed journal write stops all writes permanently, because the journal's content is now
+// unknown. Reads continue, and reopening the database recovers all acknowledged writes.
 func TestDo_FailedJournalEndsWritesAlone(t *testing.T) {
 	disk := memfs.New()
 	failing := errorfs.New(disk)
@@ -37,7 +37,7 @@ func TestDo_FailedJournalEndsWritesAlone(t *testing.T) {
 	for i, err := range queued(t, db, cmds) {
 		wantFailed(t, fmt.Sprint("queued command ", i), err)
 	}
-	failing.Fail(nil) // too late: nothing is tried again
+	failing.Fail(nil) // too late: the database does not retry
 	wantFailed(t, "a later put", db.Do(t.Context(), put("c", `{}`)))
 	wantFailed(t, "Failed", db.Failed())
 	if got := text(t, db, "a"); got != `{"v":1}` || text(t, db, "b") != "" {
@@ -64,7 +64,7 @@ func wantFailed(t *testing.T, what string, err error) {
 	}
 }
 
-// A full disk refuses writes and nothing else; when there is room again they go on, again and again.
+// A full disk only rejects writes. They succeed again each time space becomes available.
 func TestDo_FullDiskIsAPassingTrouble(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
@@ -84,7 +84,7 @@ func TestDo_FullDiskIsAPassingTrouble(t *testing.T) {
 		if db.Failed() != nil || text(t, db, fmt.Sprint("doc/", stored)) != "" || text(t, db, "doc/0") == "" {
 			t.Errorf("round %d: failed %v, or the refused document is there, or the first one is not", round, db.Failed())
 		}
-		// what is refused for other reasons is told as such, full disk or not
+		// a write that is rejected for another reason reports that reason, even on a full disk
 		wrong := put("doc/0", `{}`)
 		wrong.In.Expected = docstore.Missing()
 		if _, ok := errors.AsType[*docstore.ConflictError](db.Do(t.Context(), wrong)); !ok {

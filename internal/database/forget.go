@@ -7,13 +7,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// forgottenMax is how many tombstones one transaction removes: some milliseconds for which other writes wait.
+// purgeBatchMax limits the tombstones that one transaction purges, so that other writes wait only a
+// few milliseconds.
 const forgottenMax = 1024
 
-// Forget removes what is left of deletes, of writes up to an etag. See bundle.Store.Forget.
+// PurgeTombstones removes the deletion markers within Limits. See bundle.Store.Forget.
 type Forget struct {
 	Upto bundle.Upto
-	Most int // of each kind
+	Most int // the maximum number of markers of each kind
 	Out  bundle.Traces
 }
 
@@ -26,7 +27,9 @@ func (c *Forget) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // SizeBytes implements Command.
 func (c *Forget) SizeBytes() int { return 0 }
 
-// CleanTombstones removes what tells of deletes up to an etag, as far as all consumers have come, but for those that are overdue, and returns how many tombstones of documents it were. It ends early with ctx.
+// CleanTombstones purges the deletion markers up to the given etag that all consumers have
+// acknowledged. For tombstones it ignores overdue consumers. It returns the number of document
+// tombstones removed, and stops early if ctx ends.
 func (db *DB) CleanTombstones(ctx context.Context, upto int64) (removed int, err error) {
 	for {
 		var some bool

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// An index that has not heard of a delete keeps its tombstone, whatever others know.
+// A tombstone is kept until every index has processed it.
 func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer db.MustClose()
@@ -23,7 +23,7 @@ func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 	db.MustPut("users/1", `{"N":1,"@metadata":{"@collection":"Users"}}`)
 	db.MustPut("users/2", `{"N":1,"@metadata":{"@collection":"Users"}}`)
 	db.MustDo(&database.Delete{ID: "users/2"})
-	clean(0) // nobody knows yet which indexes there are
+	clean(0) // the index definitions are not known yet
 	must(t, db.Indexes().Follow([]byte(`{"A":{"Name":"A","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
 	x, err := db.Indexes().Index("A")
 	must(t, err)
@@ -43,7 +43,8 @@ func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 	}
 }
 
-// An index keeps tombstones of its own collections only: those of others go while it is paused, and while it is disabled, also after a restart.
+// An index holds back only the tombstones of its own collections. Others are purged while it is
+// paused or disabled, even after a restart.
 func TestCleanTombstones_OfOtherCollections(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer func() { db.MustClose() }()
@@ -69,7 +70,7 @@ func TestCleanTombstones_OfOtherCollections(t *testing.T) {
 	x, err := db.Indexes().Index("A")
 	must(t, err)
 	must(t, x.Wait(t.Context()))
-	x.Pause() // waits for a batch that may have begun before the next writes: while it works it needs all that came since
+	x.Pause() // waits for any running batch, which would hold back all later tombstones
 	comeAndGo("sessions/1")
 	clean(1)
 	db.MustReopen()
@@ -78,7 +79,7 @@ func TestCleanTombstones_OfOtherCollections(t *testing.T) {
 	clean(1)
 	db.MustDo(&database.Delete{ID: "users/1"})
 	comeAndGo("sessions/3")
-	clean(0) // they go up to one etag, and the user was deleted first
+	clean(0) // purging stops at one etag, and the user was deleted first
 	follow("Normal")
 	x, err = db.Indexes().Index("A")
 	must(t, err)

@@ -9,10 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Revert brings one document to the state that a revision keeps.
+// Revert restores one document from a revision.
 type Revert struct {
-	ID, ChangeVector string // of the document, and of its state then
-	Changed          bool   // false: it was as it was then already
+	ID, ChangeVector string // the document ID, and the change vector of the revision
+	Changed          bool   // false if the document already matched the revision
 }
 
 // Run implements Command. fault.Invalid.
@@ -31,11 +31,11 @@ func (c *Revert) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *Revert) SizeBytes() int { return len(c.ID) + len(c.ChangeVector) }
 
-// RevertTo brings documents to their states at a time.
+// RevertTo reverts documents to their states at a given time.
 type RevertTo struct {
 	IDs     []string
 	At      time.Time
-	Changed int // how many were not as they were then
+	Changed int // the result: the number of documents that changed
 }
 
 // Run implements Command.
@@ -56,13 +56,14 @@ func (c *RevertTo) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *RevertTo) SizeBytes() int { return 0 }
 
-// RemoveRevisions removes revisions of documents, as many as one transaction should: those of some states, or those that the configuration does not keep.
+// RemoveRevisions removes up to Limit revisions of the given documents in one transaction: either
+// those that match Filter, or those that the configuration does not keep.
 type RemoveRevisions struct {
 	IDs     []string
-	Enforce *docstore.Enforce // the configuration decides; nil: States says what goes
+	Enforce *docstore.Enforce // if not nil, enforce the configuration and ignore Filter
 	States  docstore.States
 	Most    int
-	Removed int // when it is Most, there may be more
+	Removed int // the result; if it equals Limit, more may remain
 }
 
 // Run implements Command.

@@ -12,27 +12,30 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Holder is somebody who keeps an old state of the database: what was committed since cannot leave the journals.
+// SnapshotHolder describes a reader that holds an old snapshot. The journals of all later commits
+// must be retained until it ends.
 type Holder struct {
 	What      string       // such as "GET /databases/shop/streams/docs"
-	Since     time.Time    // when it came
-	State     storage.TxID // the last transaction that it sees
-	HeldBytes int64        // of journals that are kept because of it
+	Since     time.Time    // when the reader started
+	State     storage.TxID // the last transaction that the snapshot includes
+	HeldBytes int64        // the size of the journals retained for it
 }
 
-// Holding is one reader's part in it. It belongs to the request that reads, which shows it when it begins to wait for its client: until
-// then nobody has to know. The zero value is ready.
+// SnapshotHold tracks the snapshot of one reader. The request that reads owns it, and registers it
+// only when it starts to wait for its client, because until then the hold is brief. The zero value
+// is ready to use.
 type Holding struct {
 	db     *DB
-	tx     *storage.ReadTx // nil while nothing is read
+	tx     *storage.ReadTx // nil outside ViewHeld
 	holder Holder
-	place  int64 // of its state
+	place  int64 // the journal offset of the snapshot
 	end    func()
 	shown  bool
-	over   atomic.Int64 // bytes that were held when it was ended; 0: it was not
+	over   atomic.Int64 // the retained bytes at the time the reader was aborted; 0 if it was not
 }
 
-// ViewBy is View by a reader that may take long; with a token it is ViewLease.
+// ViewHeld is like View for a reader that may take long, and tracks the snapshot in h. If token is
+// not empty, it reads that leased snapshot, like ViewLease.
 func (db *DB) ViewBy(h *Holding, token string, fn func(tx *storage.ReadTx) error) error {
 	tx, err := db.readBy(token)
 	if err != nil {
@@ -54,10 +57,11 @@ func (db *DB) readBy(token string) (*storage.ReadTx, error) {
 	return db.leases.read(token, db.options.Now())
 }
 
-// Show has the reader listed among the Holders until its View ends. end is called when it holds back too much: it must make the reader
-// return soon, from whatever it waits for, and return at once itself. Err tells then why.
+// Register lists the reader in Holders until its ViewHeld returns. abort is called if the reader
+// retains too many journals. It must not block, and must make the reader return soon, whatever it
+// is waiting for. Err then returns the reason.
 func (h *Holding) Show(what string, since time.Time, end func()) {
-	if h.tx == nil || h.shown { // nothing is held, or that is known
+	if h.tx == nil || h.shown { // no snapshot is held, or it is already registered
 		return
 	}
 	h.shown, h.end = true, end
@@ -65,7 +69,7 @@ func (h *Holding) Show(what string, since time.Time, end func()) {
 	h.db.holders.add(h)
 }
 
-// IsShown says whether the reader is listed.
+// IsRegistered reports whether the reader is listed in Holders.
 func (h *Holding) IsShown() bool { return h.shown }
 
 func (h *Holding) hide() {
@@ -87,10 +91,10 @@ func (h *Holding) Err() error {
 	return nil
 }
 
-// holders are those of a database that are shown.
+// holders tracks the registered holds of a database.
 type holders struct {
 	count atomic.Int32 // len(list)
-	mu    sync.Mutex   // guards what follows; held while a reader is ended
+	mu    sync.Mutex   // guards list; held while a reader is aborted
 	list  []*Holding
 }
 
@@ -108,7 +112,8 @@ func (hs *holders) remove(h *Holding) {
 	hs.count.Store(int32(len(hs.list)))
 }
 
-// Holders returns who keeps a state for long, the oldest state first: requests whose client takes its time, and leased snapshots.
+// Holders returns the long-lived snapshots, oldest first: those of requests with slow clients, and
+// leased ones.
 func (db *DB) Holders() []Holder {
 	var list []Holder
 	db.holders.mu.Lock()
@@ -127,7 +132,8 @@ func (db *DB) Holders() []Holder {
 	return list
 }
 
-// heldBackMax is how much one reader may hold back: a part of the bound only on a full disk.
+// heldBackMax returns the journal bytes that one reader may retain. The limit is lower if the disk
+// is nearly full.
 func (db *DB) heldBackMax() int64 {
 	if db.env.IsShort() {
 		return db.options.Storage.HeldBackBytesMax / heldBackPartWhenShort
@@ -135,7 +141,7 @@ func (db *DB) heldBackMax() int64 {
 	return db.options.Storage.HeldBackBytesMax
 }
 
-// endHolders ends the readers that hold back too much.
+// abortHolders aborts the readers that retain too many journals.
 func (db *DB) endHolders() {
 	if db.holders.count.Load() == 0 {
 		return

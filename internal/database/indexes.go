@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// IndexesDirName is the directory of the indexes, below that of the database.
+// IndexesDirName is the subdirectory of a database that holds its indexes.
 const IndexesDirName = "Indexes"
 
-// indexes returns the options of the indexes of db.
+// indexes returns the options for the indexes of db.
 func (o *Options) indexes(db *DB) index.Options {
 	return index.Options{
 		Database: o.Name, DatabaseID: o.DatabaseID, FS: o.FS, Dir: path.Join(o.Dir, IndexesDirName), Now: o.Now, Logger: o.Logger,
@@ -26,13 +26,16 @@ func (o *Options) indexes(db *DB) index.Options {
 	}
 }
 
-// Indexes returns the indexes of the database. There are none until Follow tells which there are to be.
+// Indexes returns the indexes of the database. The set is empty until index.Set.Follow supplies the
+// definitions.
 func (db *DB) Indexes() *index.Set { return db.indexes }
 
-// maker stores the documents that indexes make of their groups.
+// reduceOutputWriter stores the documents that map-reduce indexes produce from their reduce
+// results.
 type maker struct{ db *DB }
 
-// Make implements index.Maker.
+// The output documents are written in one batch. If one is rejected, its Err is set, and the batch
+// is retried without it.
 func (m maker) Make(ctx context.Context, made []index.Made) error {
 	left := make([]*index.Made, 0, len(made))
 	for i := range made {

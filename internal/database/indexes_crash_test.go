@@ -22,7 +22,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// records are the definitions that a database has one after the other: an automatic index, one that is wider, and definitions that look at other documents, the second with a change.
+// definitionSteps returns three successive sets of index definitions: an auto-index, then a wider
+// one together with a static index that loads other documents, and then a changed version of that
+// static index.
 func records(t testing.TB) []func(*index.Set) error {
 	t.Helper()
 	empty := open(t, memfs.New()).Indexes()
@@ -49,7 +51,8 @@ func records(t testing.TB) []func(*index.Set) error {
 	}
 }
 
-// randomWrite is a write of one of few users and cities, which now and then change the collection.
+// randomWrite returns a write to one of a few users and cities. Sometimes it moves a document to
+// another collection.
 func randomWrite(random *rand.Rand) database.Command {
 	id := fmt.Sprint("users/", random.IntN(12))
 	city := fmt.Sprint("cities/", random.IntN(4))
@@ -72,12 +75,13 @@ func randomWrite(random *rand.Rand) database.Command {
 	return put(id, fmt.Sprintf(`{"name":"n%d","city":%q,"@metadata":{"@collection":"Users"}}`, random.IntN(5), city))
 }
 
-// isOtherCollection tells a write that was refused because the document is in another collection.
+// isOtherCollection reports whether a write was rejected because the document is in another
+// collection.
 func isOtherCollection(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "collection")
 }
 
-// wantIndexed compares all that the indexes have with what the documents say.
+// wantIndexed compares all indexes with the documents.
 func wantIndexed(t testing.TB, name string, db *database.DB) {
 	t.Helper()
 	for _, x := range db.Indexes().All() {
@@ -86,7 +90,7 @@ func wantIndexed(t testing.TB, name string, db *database.DB) {
 		if err == nil {
 			r, err = x.Read()
 		}
-		if _, removed := errors.AsType[*index.RemovedError](err); removed { // another one has taken its place
+		if _, removed := errors.AsType[*index.RemovedError](err); removed { // the index has been replaced
 			wantIndexed(t, name, db)
 			return
 		}
@@ -115,7 +119,8 @@ func wantIndexed(t testing.TB, name string, db *database.DB) {
 	}
 }
 
-// wantGrouped compares the groups of an index with what the documents say: how many have each name.
+// wantGrouped compares the reduce results of an index with the number of documents that have each
+// name.
 func wantGrouped(t testing.TB, name string, db *database.DB, r *index.Reading) {
 	t.Helper()
 	got, want := map[string]int64{}, map[string]int64{}
@@ -164,7 +169,8 @@ func hits(t testing.TB, r *index.Reading, field, text string) (ids []string) {
 	return ids
 }
 
-// indexed returns what an index is to have in a field, by looking at each document. With names the cities are those of the documents that are referred to.
+// expectedTerms returns the expected terms of a field with their document IDs, by scanning the
+// documents. If loadCities is true, the terms are the names of the referenced cities.
 func indexed(t testing.TB, db *database.DB, field string, names bool) map[string][]string {
 	t.Helper()
 	want := map[string][]string{}
@@ -193,7 +199,8 @@ func indexed(t testing.TB, db *database.DB, field string, names bool) map[string
 	return want
 }
 
-// After a power cut at any operation, the indexes say the same as the documents, whatever the cut has left of both.
+// After a power cut at any operation, the indexes agree with the documents, whatever survived of
+// each.
 func TestIndexes_SurvivePowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 60
@@ -217,7 +224,7 @@ func TestIndexes_SurvivePowerCut(t *testing.T) {
 		if random.IntN(4) == 0 {
 			for _, x := range db.Indexes().All() {
 				if err := x.Wait(t.Context()); err != nil {
-					t.Log(err) // it was replaced meanwhile
+					t.Log(err) // the index was replaced meanwhile
 				}
 			}
 		}

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// An index that does not say it is stale has what every write left that was answered before; and one that was waited for has it in any case.
+// An index that is not stale reflects every write that was acknowledged earlier. After a wait, that
+// always holds.
 func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
 	rounds := 300
 	if !testing.Short() {
@@ -24,7 +25,7 @@ func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	x, _ := provide(t, db, index.Need{Collection: "Users", Fields: []index.NeedField{{Path: "v"}}})
 	const writers = 4
-	var answered [writers]atomic.Int64 // the value that each writer's document has at least
+	var answered [writers]atomic.Int64 // the lowest value that each writer's document can have
 	var done atomic.Bool
 	var running sync.WaitGroup
 	for w := range writers {
@@ -54,7 +55,7 @@ func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
 		if fresh%2 == 0 {
 			must(t, x.Wait(t.Context()))
 			for w, v := range valuesIn(t, x, writers) {
-				if v < before[w] && v != 0 { // 0: it has just been deleted, to be written again
+				if v < before[w] && v != 0 { // 0 means that the document is currently deleted
 					t.Fatalf("after a wait, writer %d has %d, and %d was answered before", w, v, before[w])
 				}
 			}
@@ -72,7 +73,7 @@ func TestIndexes_FreshnessMissesNoAnsweredWrite(t *testing.T) {
 	t.Logf("fresh in %d of %d looks", fresh, rounds)
 }
 
-// Whoever waits after his write finds it, every time.
+// A caller that waits after its write always finds that write in the index.
 func TestIndexes_WaitHasWhatWasWritten(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	x, _ := provide(t, db, index.Need{Collection: "Users", Fields: []index.NeedField{{Path: "v"}}})
@@ -92,7 +93,7 @@ func TestIndexes_WaitHasWhatWasWritten(t *testing.T) {
 	}
 }
 
-// Each change in the collection makes an index stale that does not work, and nothing else does.
+// Every change in its collection makes a paused index stale, and nothing else does.
 func TestIndexes_StaleAfterEachChange(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	x, _ := provide(t, db, index.Need{Collection: "Users", Fields: []index.NeedField{{Path: "v"}}})
@@ -118,7 +119,7 @@ func TestIndexes_StaleAfterEachChange(t *testing.T) {
 	f(false)
 }
 
-// valuesIn returns which value of each writer the index has.
+// valuesIn returns the indexed value of each writer.
 func valuesIn(t testing.TB, x *index.Index, writers int64) []int64 {
 	t.Helper()
 	r, err := x.Read()
@@ -134,7 +135,7 @@ func valuesIn(t testing.TB, x *index.Index, writers int64) []int64 {
 	return values
 }
 
-// wantSameIfFresh compares index and documents, unless the index says that it is stale.
+// wantSameIfFresh compares the index with the documents, unless the index is stale.
 func wantSameIfFresh(t testing.TB, db *database.DB, x *index.Index) (fresh bool) {
 	t.Helper()
 	r, err := x.Read()

@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// An index that met a full disk, or had too many files open, goes on when that has passed, without a reset: whether it was about to be
-// made or to write.
+// An index that hit a full disk or the limit of open files resumes without a reset once the
+// condition ends, whether it was being created or writing.
 func TestIndexes_GoOnAfterAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	for _, cause := range []error{vfs.ErrNoSpace, vfs.ErrExhausted} {

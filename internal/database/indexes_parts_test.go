@@ -23,7 +23,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// partsRecord is a record with indexes over counters and time series: with all of a kind or those of one name, with documents that they look at, and with groups.
+// extensionIndexes defines indexes over counters and time series: for all names or a single one,
+// with loaded documents, and with a reduce.
 const partsRecord = `{
 	"Likes": {"Name":"Likes","Maps":["from c in counters.Users.Likes select new { row = c.DocumentId + \" \" + c.Name + \" \" + c.Value }"]},
 	"Counters": {"Name":"Counters","Maps":["from c in counters select new { row = c.DocumentId + \" \" + c.Name + \" \" + c.Value + \" \" + LoadDocument(\"cities/1\", \"Cities\").name }"]},
@@ -35,7 +36,8 @@ const partsRecord = `{
 		"Reduce":"from r in results group r by r.Name into g select new { Name = g.Key, Value = g.Sum(x => x.Value), Count = g.Sum(x => x.Count) }"}
 }`
 
-// nextPartsCommand writes counters, series, their documents, and the one that maps look at.
+// nextExtensionCommand returns a write to counters, time series, their documents, or the document
+// that the maps load.
 func nextPartsCommand(t *testing.T, random *rand.Rand, n int) database.Command {
 	t.Helper()
 	id := fmt.Sprintf("users/%d", random.IntN(3))
@@ -75,7 +77,7 @@ func nextPartsCommand(t *testing.T, random *rand.Rand, n int) database.Command {
 	return nextSeriesCommand(t, random)
 }
 
-// Indexes over counters and series have, after any history, what is made of the documents from scratch.
+// After any history, indexes over counters and time series match entries computed from scratch.
 func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := uint64(4)
@@ -119,7 +121,7 @@ func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
 	}
 }
 
-// wantParts compares all rows of the indexes with what the documents say.
+// wantExtensionEntries compares the entries of all indexes with the documents.
 func wantParts(t *testing.T, name string, db *database.DB) {
 	t.Helper()
 	want := partsOf(t, db)
@@ -157,7 +159,7 @@ func wantParts(t *testing.T, name string, db *database.DB) {
 	}
 }
 
-// partsOf returns the rows that the indexes of partsRecord are to have.
+// expectedEntries returns the entries that the indexes in extensionIndexes must have.
 func partsOf(t *testing.T, db *database.DB) map[string][]string {
 	t.Helper()
 	rows := map[string][]string{}
@@ -221,7 +223,7 @@ func partsOf(t *testing.T, db *database.DB) map[string][]string {
 	return rows
 }
 
-// One changed counter costs its own rows, and one appended entry those of its segment.
+// A changed counter re-indexes only that counter, and an appended entry only its segment.
 func TestIndexes_MapOnlyWhatHasChanged(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	db := open(t, memfs.New(memfs.WithoutCrashes()))

@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// automaticOf is the member of a record with these indexes.
+// autoIndexesJSON returns the auto-index property of a database record with the given indexes.
 func automaticOf(t testing.TB, list ...*index.Automatic) []byte {
 	t.Helper()
 	members := map[string]json.RawMessage{}
@@ -34,7 +34,8 @@ func automaticOf(t testing.TB, list ...*index.Automatic) []byte {
 	return text
 }
 
-// provide has an automatic index made for a need, as a server does, and returns it.
+// ensureAutoIndex returns the auto-index that satisfies n, and creates it as a server would if
+// there is none.
 func provide(t testing.TB, db *database.DB, n index.Need, others ...*index.Automatic) (*index.Index, *index.Automatic) {
 	t.Helper()
 	x, missing := db.Indexes().Find(n)
@@ -49,7 +50,8 @@ func provide(t testing.TB, db *database.DB, n index.Need, others ...*index.Autom
 	return x, missing
 }
 
-// find returns the ids of the documents with a value in a field, and whether the answer is stale.
+// find returns the IDs of the documents that have a value in a field, and whether the result is
+// stale.
 func find(t testing.TB, db *database.DB, x *index.Index, field, value string) (ids []string, stale bool) {
 	t.Helper()
 	r, err := x.Read()
@@ -71,7 +73,7 @@ func find(t testing.TB, db *database.DB, x *index.Index, field, value string) (i
 	return ids, stale
 }
 
-// findFresh waits before it looks.
+// findFresh is like find, but first waits until the index is up to date.
 func findFresh(t testing.TB, db *database.DB, x *index.Index, field, value string) []string {
 	t.Helper()
 	must(t, x.Wait(t.Context()))
@@ -141,9 +143,10 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 	}
 }
 
-// An automatic index is idle when nobody asks it while others are asked, and not needed after three days of that; a database that nobody asks keeps its indexes.
+// An auto-index becomes idle if it is not queried while others are, and obsolete after three days
+// of that. A database without any queries keeps its indexes.
 func TestIndexes_IdleAndObsolete(t *testing.T) {
-	var minutes atomic.Int64 // loops look at the clock as well
+	var minutes atomic.Int64 // the indexing goroutines read the clock too
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
 	o.Now = func() time.Time { return time.Unix(1e9, 0).Add(time.Duration(minutes.Load()) * time.Minute) }
 	db, err := database.Open(o)
@@ -176,7 +179,7 @@ func TestIndexes_IdleAndObsolete(t *testing.T) {
 	want(index.StateIdle, "Auto/Users/Byname")
 }
 
-// An index whose files are damaged fails alone, says so, and can be built anew.
+// An index with corrupt files reports the error without affecting others, and can be reset.
 func TestIndexes_DamagedOneFailsAlone(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	db := open(t, disk)
@@ -223,7 +226,7 @@ func isFaulty(err error) bool {
 	return ok
 }
 
-// An index over counters follows each change of one, and documents that come and go.
+// An index over counters reflects every counter change, and the creation and deletion of documents.
 func TestIndexes_OverCounters(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	user := put("users/1", `{"@metadata":{"@collection":"Users"}}`)

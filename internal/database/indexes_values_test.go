@@ -17,10 +17,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// values are compare-exchange values of a cluster that is not there.
+// fakeValues holds compare-exchange values without a cluster.
 type values struct {
 	mu  sync.Mutex
-	all map[string]exchanged // never changed, but replaced
+	all map[string]exchanged // copy-on-write
 	at  uint64
 }
 
@@ -61,13 +61,13 @@ func (v *values) Get(key string) (jsondoc.Doc, uint64, bool, error) {
 	return x.object, x.index, ok, nil
 }
 
-// Rows that were made with compare-exchange values have, after any history, those that are there now.
+// After any history, index entries that load compare-exchange values reflect the current values.
 func TestIndexes_FollowCompareExchange(t *testing.T) {
 	seed := numberFrom("ROOKERY_SEED", 1)
 	random := rand.New(rand.NewPCG(seed, 2))
 	v := &values{}
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
-	o.Values, o.BatchBytesMax = v, 1<<9 // referrers of a value are mapped over several batches
+	o.Values, o.BatchBytesMax = v, 1<<9 // the documents that refer to a value are mapped over several batches
 	const record = `{"X":{"Name":"X","Fields":{"row":{"Storage":"Yes"}},
 		"Maps":["from u in docs.Users let v = LoadCompareExchangeValue(u.key) select new { row = Id(u) + \" \" + (v == null ? \"none\" : v.city) }"]}}`
 	var db *database.DB
@@ -122,7 +122,7 @@ func TestIndexes_FollowCompareExchange(t *testing.T) {
 	}
 }
 
-// storedRows returns the field row of all rows, after a wait, in order.
+// storedRows waits for an index, and returns the sorted values of its stored field "row".
 func storedRows(t *testing.T, db *database.DB, name string) (rows []string) {
 	t.Helper()
 	x, err := db.Indexes().Index(name)

@@ -9,27 +9,29 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Lease is a snapshot that is kept for several requests: all of them read the same committed state.
+// Lease is a snapshot that is kept open for several requests, so that all of them read the same
+// committed state.
 type Lease struct {
-	Token   string    // names the lease; nobody can guess it
-	Expires time.Time // by the clock of the database
-	State   State     // what is read
+	Token   string    // identifies the lease; unguessable
+	Expires time.Time // by the database's clock
+	State   State     // the state that the snapshot shows
 }
 
-// State names a committed state of this copy of the database.
+// State identifies a committed state of this replica.
 type State struct {
-	Etag         int64  // of the last write before it
-	ChangeVector string // of the database
+	Etag         int64  // the etag of the last write that it includes
+	ChangeVector string // the change vector of the database
 }
 
-// leases are the snapshots of a database that are kept for others.
+// leases holds the leased snapshots of a database.
 //
-// A lease costs nothing while nothing is written. So nobody has to watch the clock for it: each batch of writes drops what has expired
-// (yield), and a server does so now and then for what writes of before hold.
+// A lease costs nothing while nothing is written, so expiration needs no timer. Each write batch
+// drops the expired leases (ExpireSnapshots), and the server does so periodically to free what
+// earlier writes have left retained.
 type leases struct {
 	count atomic.Int32 // len(byToken)
 
-	mu      sync.Mutex // guards what follows; held while a transaction is opened or closed, never while one is read
+	mu      sync.Mutex // guards the fields below; held while a transaction is opened or closed, never during a read
 	closed  bool
 	byToken map[string]*lease
 }
@@ -37,14 +39,15 @@ type leases struct {
 type lease struct {
 	Lease
 
-	what  string // for whom it is
+	what  string // shown in Holders
 	begun time.Time
-	tx    *storage.ReadTx // reads nothing: it keeps the state for those that Again opens
+	tx    *storage.ReadTx // pins the state; readers use their own transactions from Again
 }
 
-// BeginLease keeps the newest committed state for that long, at most LeaseMax.
+// BeginLease leases the newest committed state for the given duration, capped at LeaseMax.
 //
-// *LeasesError when there are too many, *ClosedError, and errors of reading the state.
+// It returns a *LeasesError if there are too many leases, a *ClosedError, or an error from reading
+// the state.
 func (db *DB) BeginLease(length time.Duration) (Lease, error) {
 	return db.beginLease("snapshot of a client", min(length, LeaseMax))
 }
@@ -66,7 +69,8 @@ func (db *DB) beginLease(what string, length time.Duration) (Lease, error) {
 	return l.Lease, nil
 }
 
-// stateOf names the state that tx sees. It reads in a transaction of its own, so that tx holds neither pages nor keys.
+// stateOf returns the state that tx sees. It reads in a separate transaction, so that tx holds
+// neither pages nor keys.
 func (db *DB) stateOf(tx *storage.ReadTx) (State, error) {
 	reader := tx.Again()
 	defer reader.Close()
@@ -91,7 +95,8 @@ func (ls *leases) add(name string, l *lease, now time.Time) error {
 	return nil
 }
 
-// RenewLease makes a lease last for that long from now on, but not longer than LeaseMax after it began. *LeaseOverError.
+// RenewLease makes a lease expire the given duration from now, but no later than LeaseMax after it
+// began. It returns a *LeaseOverError if the lease has ended.
 func (db *DB) RenewLease(token string, length time.Duration) (Lease, error) {
 	now := db.options.Now()
 	db.leases.mu.Lock()
@@ -104,7 +109,8 @@ func (db *DB) RenewLease(token string, length time.Duration) (Lease, error) {
 	return l.Lease, nil
 }
 
-// EndLease gives a lease back. Requests that read on it go on to their end. *LeaseOverError.
+// EndLease ends a lease. Requests that are reading its snapshot can finish. It returns a
+// *LeaseOverError if the lease has already ended.
 func (db *DB) EndLease(token string) error {
 	db.leases.mu.Lock()
 	defer db.leases.mu.Unlock()
@@ -115,7 +121,8 @@ func (db *DB) EndLease(token string) error {
 	return err
 }
 
-// ViewLease is View on the state that is leased, for any number of callers at once. *LeaseOverError when the lease is over: never another state.
+// ViewLease is like View on a leased snapshot, and may be called concurrently. If the lease has
+// ended, it returns a *LeaseOverError; it never reads another state instead.
 func (db *DB) ViewLease(token string, fn func(tx *storage.ReadTx) error) error {
 	return db.ViewBy(new(Holding), token, fn)
 }
@@ -138,7 +145,7 @@ func (ls *leases) findLocked(token string, now time.Time) (*lease, error) {
 	return l, nil
 }
 
-// dropLocked ends those leases that are over.
+// dropLocked ends the leases for which shouldDrop returns true.
 func (ls *leases) dropLocked(over func(*lease) bool) {
 	for token, l := range ls.byToken {
 		if over(l) {
@@ -149,9 +156,9 @@ func (ls *leases) dropLocked(over func(*lease) bool) {
 	ls.count.Store(int32(len(ls.byToken)))
 }
 
-// YieldLeases ends the leases that have expired or hold back too much of the disk; and all of them when the memory for page versions runs
-// short: no write is ever refused because somebody wants to read an old state at leisure. It ends other readers that hold back too much as
-// well. Each batch of writes does so.
+// ExpireSnapshots ends the leases that have expired or that retain too many journals, and aborts
+// other readers that retain too many. If the memory for page versions runs low, it ends all leases,
+// so that a slow reader never causes a write to be rejected. Every write batch calls it.
 func (db *DB) YieldLeases() {
 	db.endHolders()
 	if db.leases.count.Load() == 0 {
@@ -163,10 +170,11 @@ func (db *DB) YieldLeases() {
 	db.leases.dropLocked(func(l *lease) bool { return tight || !now.Before(l.Expires) || db.env.HeldBack(l.tx.Place()) > most })
 }
 
-// MemoryIsTight tells that old states take much of the memory for page versions: who reads one at leisure should let go of it.
+// MemoryIsTight reports whether old snapshots take up much of the memory for page versions. Slow
+// readers should then release their snapshots.
 func (db *DB) MemoryIsTight() bool { return db.env.MemoryIsTight() }
 
-// close ends all leases for good, so that the environment can be closed.
+// close ends all leases and rejects new ones, so that the environment can be closed.
 func (ls *leases) close() {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()

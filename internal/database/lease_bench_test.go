@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// benchOpen opens a database with so many documents of about 300 bytes.
+// benchOpen opens a database with the given number of documents of about 300 bytes.
 func benchOpen(b *testing.B, disk vfs.FS, documents int) *database.DB {
 	b.Helper()
 	db, err := database.Open(database.Options{
@@ -39,8 +39,8 @@ func benchPut(i int) *database.Put {
 	return put(fmt.Sprint("users/", i), `{"text":"`+strings.Repeat("x", 260)+`","@metadata":{"@collection":"Users"}}`)
 }
 
-// BenchmarkDo_Leases writes over random documents with 64 writers while nobody, or somebody all the time, holds a snapshot. Run it for 30 s: that is how
-// long one lives.
+// BenchmarkDo_Leases overwrites random documents with 64 writers, with and without a leased
+// snapshot open at all times. Run it for 30 s, the lifetime of a lease.
 func BenchmarkDo_Leases(b *testing.B) {
 	for _, every := range []time.Duration{0, database.LeaseMax, time.Second} {
 		b.Run(fmt.Sprintf("begun-every=%v", every), func(b *testing.B) {
@@ -66,7 +66,8 @@ func BenchmarkDo_Leases(b *testing.B) {
 	}
 }
 
-// holdLeases begins a lease now and each time that every has passed, and returns the most memory that page versions took.
+// holdLeases begins a lease at once and then at the interval every. It returns the peak memory of
+// page versions.
 func holdLeases(b *testing.B, db *database.DB, every time.Duration, stop chan struct{}) (most int64) {
 	b.Helper()
 	clock := time.NewTicker(100 * time.Millisecond)
@@ -88,7 +89,8 @@ func holdLeases(b *testing.B, db *database.DB, every time.Duration, stop chan st
 	}
 }
 
-// BenchmarkDo_ReadSet is one writer that puts one document and has read so many others, without the time of a disk.
+// BenchmarkDo_ReadSet measures one in-memory writer that puts one document with read sets of
+// various sizes.
 func BenchmarkDo_ReadSet(b *testing.B) {
 	db := benchOpen(b, memfs.New(memfs.WithoutCrashes()), 100_000)
 	random := rand.New(rand.NewPCG(1, 2))

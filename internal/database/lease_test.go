@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// leased returns a document's JSON as it is in the leased state, or "over".
+// leased returns a document's JSON from a leased snapshot, or "over" if the lease has ended.
 func leased(t testing.TB, db *database.DB, token, id string) (out string) {
 	t.Helper()
 	err := db.ViewLease(token, func(tx *storage.ReadTx) error {
@@ -32,7 +32,7 @@ func leased(t testing.TB, db *database.DB, token, id string) (out string) {
 	return out
 }
 
-// openAt opens a database whose clock stands at *now.
+// openAt opens a database whose clock reads *now.
 func openAt(t testing.TB, now *time.Time, change func(*database.Options)) *database.DB {
 	t.Helper()
 	opts := smallOptions(memfs.New(memfs.WithoutCrashes()))
@@ -46,7 +46,7 @@ func openAt(t testing.TB, now *time.Time, change func(*database.Options)) *datab
 	return db
 }
 
-// What has expired is let go by the next write, whoever held it.
+// The next write releases an expired lease.
 func TestLease_ExpiresByTheClockOfTheDatabase(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	db := openAt(t, &now, nil)
@@ -98,7 +98,8 @@ func TestLease_CountIsBounded(t *testing.T) {
 	must(t, err)
 }
 
-// Leases are for convenience, writes are not: before one is refused for want of memory, all leases go.
+// Writes have priority over leases: all leases end before a write would be refused for lack of
+// memory.
 func TestLease_MakesRoomForWrites(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	now := time.Unix(1_700_000_000, 0)
@@ -115,7 +116,7 @@ func TestLease_MakesRoomForWrites(t *testing.T) {
 	}
 }
 
-// A database with leases closes, and unlocks its directory, at once.
+// A database with open leases closes and unlocks its directory at once.
 func TestClose_EndsLeases(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	db := open(t, disk)
@@ -133,7 +134,8 @@ func TestClose_EndsLeases(t *testing.T) {
 	}
 }
 
-// Many read one state while it is written over, renewed and ended: each sees that state or that it is over.
+// Many readers share a snapshot while it is overwritten and its lease ends. Each sees either that
+// snapshot or a *LeaseOverError.
 func TestLease_ManyReaders(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))

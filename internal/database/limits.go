@@ -6,71 +6,86 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
-// Bounds of scripts; those of a single one are Options.ScriptLimits.
+// Limits on the scripts of one command. Options.ScriptLimits limits each single script.
 const (
-	scriptsTimeMax  = 30 * time.Second      // all scripts of one command, ahead of the writer: no honest batch takes as long
-	urgentTimeMax   = 50 * time.Millisecond // the same in the writer, while all others wait: a thousand common patches of one document
-	planAttemptsMax = 4                     // plans of one command before a slow script is given up
+	// total time for planning before the writer's turn; no legitimate batch takes this long
+	scriptsTimeMax = 30 * time.Second
+	// total time in the writer, which blocks all other writes; enough for a thousand typical
+	// patches
+	urgentTimeMax   = 50 * time.Millisecond
+	planAttemptsMax = 4 // attempts to plan one command before a slow script is rejected
 )
 
-// Bounds of the write queue. They keep memory and latency of one batch in hand; passing the count is an error of kind fault.Unavailable.
+// Bounds of the write queue. They keep memory and latency of one batch in hand; passing the count
+// is an error of kind fault.Unavailable.
 const (
-	queueCountMax = 65536    // commands that may wait; more means that the disk is far behind its callers
+	queueCountMax = 65536    // queued commands; more means that the disk is far behind the callers
 	batchCountMax = 8192     // commands in one transaction; a larger batch only adds latency
-	batchBytesMax = 16 << 20 // bytes of documents in one transaction unless Options say otherwise, so that one journal record stays small
-	takeCountMax  = 16       // commands taken out of the queue at once, so that a batch can end in between
-	worthCount    = 32       // commands that are worth a write of their own when as many wait
-	worthBytes    = 1 << 20  // bytes of documents that are
-	enoughBytes   = 4 << 20  // no more is merged into a batch that has as many: it would save nothing, wait longer, and outgrow the buffers that are kept
-	dropCountMax  = 8        // dropped transactions in one batch before its commands run one by one
+	batchBytesMax = 16 << 20 // the default for Options.BatchBytesMax, which keeps journal records small
+	takeCountMax  = 16       // commands taken from the queue at once, so that a batch can end between takes
+	// commands that justify a journal write of their own, if no more than that remain queued
+	worthCount = 32
+	worthBytes = 1 << 20 // bytes of documents that justify a journal write of their own
+	// a batch this large takes no more commands: merging would save nothing, add latency, and
+	// outgrow the pooled buffers
+	enoughBytes  = 4 << 20
+	dropCountMax = 8 // rollbacks in one batch before its commands run one by one
 
-	// keptBytesMax is kept of the disk for removals: the pages that the tombstones of a large database may take at once, 4 MiB, and what leads
-	// to them.
+	// reservedBytesMax is the disk space reserved for deletes: 4 MiB for the pages that the
+	// tombstones of a large database may take at once, plus the pages that point to them.
 	keptBytesMax = 4<<20 + 512<<10
 
-	// A compaction on a full disk commits and syncs the copy in small steps, so that it needs few journals; documents of many MiB may be too large
-	// for that.
+	// A compaction on a full disk commits and syncs the copy in small steps, so that it needs few
+	// journals. Documents of many MiB may be too large for these limits.
 	frugalUnflushedBytes = 64 << 20
 	frugalJournalBytes   = 1 << 20
 
-	// heldBackBytesMax is the default of StorageOptions.HeldBackBytesMax: what journals take anyway where writes are many. On a full disk it is a
-	// part of that.
+	// heldBackBytesMax is the default of StorageOptions.HeldBackBytesMax. It is about what journals
+	// take anyway under a heavy write load. On a full disk, the limit is divided by
+	// lowSpaceHeldBackDivisor.
 	heldBackBytesMax      = 512 << 20
 	heldBackPartWhenShort = 16
 
-	// batchesKeptMax is how many batches are listed one by one: a quarter of a second of the quickest, 56 bytes each.
+	// batchesKeptMax is the number of recent batches that are listed individually: a quarter of a
+	// second's worth at the highest rate, at 56 bytes each.
 	batchesKeptMax = 512
 
-	// A batch of stallMin is a stall: a hundred commits of a solid-state disk. The stallsMax longest are listed, for stallsKeptFor.
+	// A batch that takes at least stallMin, the time of a hundred commits on an SSD, is a stall.
+	// The stallsMax longest stalls are listed for stallsKeptFor.
 	stallMin      = 10 * time.Millisecond
 	stallsMax     = 10
 	stallsKeptFor = 10 * time.Minute
 
-	writtenKeepMax = 8192 // noted writes whose memory a batch leaves to the next
+	writtenKeepMax = 8192 // the largest capacity of a change event slice that a batch passes on for reuse
 
-	recordingNameMax     = 200       // bytes, so that every file system takes the name
-	recordingBufferBytes = 256 << 10 // of a recording are handed to the operating system at once
+	recordingNameMax     = 200       // in bytes, so that every file system accepts the name
+	recordingBufferBytes = 256 << 10 // a recording is written to its file in pieces of this size
 
-	// LeaseMax is how long a leased snapshot lives, renewed or not: so long its page versions may stay in memory, and journals on
-	// the disk.
+	// LeaseMax is the maximum lifetime of a leased snapshot, including renewals. Its page versions
+	// may stay in memory, and its journals on disk, for that long.
 	LeaseMax = 30 * time.Second
-	// longReadMax is how long a LongRead keeps one state, while memory is not short: an export of 100 GB.
+	// longReadMax is how long a LongRead keeps one snapshot if memory allows. It is enough for an
+	// export of 100 GB.
 	longReadMax = time.Hour
-	// LeasesMax is how many snapshots of a database may be leased at once. Each commit looks at all states that are kept.
+	// LeasesMax limits the leased snapshots of a database. Every commit examines all open
+	// snapshots.
 	LeasesMax = 256
-	// ReadSetMax is how many documents, prefixes and collections a batch may have read: they are checked while other writes wait,
-	// 60 ms for so many (BenchmarkDo_ReadSet).
+	// ReadSetMax limits the documents, prefixes and collections in a read set. They are checked
+	// while other writes wait, which takes 60 ms at this limit (BenchmarkDo_ReadSet).
 	ReadSetMax = 10_000
-	// prefixChangesMax is how many changes since the read are looked at for those under a prefix; when there are more the
-	// prefix counts as changed.
+	// prefixChangesMax limits the changes that are scanned to check a prefix in a read set. If
+	// there are more, the prefix counts as changed.
 	prefixChangesMax = 4096
-	// pieceBytes of an upload are written by one transaction: enough for the speed of a disk, and what an upload takes in memory.
+	// uploadPartBytes is the part of an upload that one transaction writes. It is enough to reach
+	// disk speed, and is also the memory that an upload uses.
 	pieceBytes = 4 * bundle.ChunkBytes
-	// heldBytesMax bounds what the uploads of one request keep in memory until their command runs; the others are written ahead.
+	// uploadBufferBytesMax limits the upload data that one request keeps in memory until its
+	// command runs. The rest is written in advance.
 	heldBytesMax = 8 << 20
-	// stagedBytesMin is the size from which a content is staged. A smaller one delays later writes no
-	// longer than a full batch of replication does.
+	// stagedBytesMin is the size from which a content is staged. A smaller one delays later writes
+	// no longer than a full replication batch does.
 	stagedBytesMin = 2 << 20
-	// cleanChunksMax bounds the chunks removed by one transaction, which the commands of others wait for.
+	// cleanChunksMax limits the chunks that one transaction removes, because other commands wait
+	// for it.
 	cleanChunksMax = 64
 )

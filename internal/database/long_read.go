@@ -7,21 +7,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// LongRead reads one state of the database for as long as it takes, a visit at a time. Between visits it holds nothing that a write would need: when the memory for page
-// versions runs short it gives the state up, and goes on with the newest one. It is for one goroutine.
+// LongRead reads one snapshot for a long time, in a series of View calls. Between the calls it
+// holds nothing that could block a write: if the memory for page versions runs low, it loses its
+// snapshot and continues on the newest one. A LongRead is not safe for concurrent use.
 type LongRead struct {
 	db    *DB
 	token string
-	Moves int // how often it went on with a newer state
+	Moves int // how often the read has moved to a newer snapshot
 }
 
-// BeginLongRead begins with the newest committed state. Errors are those of BeginLease.
+// BeginLongRead starts a read on the newest committed state. The errors are the same as for
+// BeginLease.
 func (db *DB) BeginLongRead() (*LongRead, error) {
 	l, err := db.beginLease("export", longReadMax)
 	return &LongRead{db: db, token: l.Token}, err
 }
 
-// View runs fn on the state. What fn reads is valid until it returns, so it should read a bounded part, and go on from a key the next time.
+// View runs fn on the snapshot. Data that fn reads is valid only until it returns, so fn should
+// read a limited amount and resume from a key in the next call.
 func (l *LongRead) View(fn func(tx *storage.ReadTx) error) error {
 	err := l.db.ViewLease(l.token, fn)
 	if over := (*LeaseOverError)(nil); !errors.As(err, &over) {
@@ -36,15 +39,16 @@ func (l *LongRead) View(fn func(tx *storage.ReadTx) error) error {
 	return l.db.ViewLease(l.token, fn)
 }
 
-// OpenContent returns a reader of a content of the state, which must be closed. *blob.MissingError when the state has none such.
+// OpenContent returns a reader for a content in the snapshot. The caller must close it. OpenContent
+// returns a *blob.MissingError if the snapshot has no such content.
 func (l *LongRead) OpenContent(h blob.Hash) (*Content, error) {
 	b, err := l.db.lookUpContent(h, l.View)
 	if err != nil {
 		return nil, err
 	}
-	l.db.cleaner.beginRead(b.Number) // so that it stays, as a rule, when the read has to go on with a newer state
+	l.db.cleaner.beginRead(b.Number) // this usually preserves the content if the read must move to a newer snapshot
 	return &Content{db: l.db, view: l.View, blob: b, place: -1}, nil
 }
 
-// Close lets the state go.
-func (l *LongRead) Close() { _ = l.db.EndLease(l.token) } // an error says that it is over already
+// Close releases the snapshot.
+func (l *LongRead) Close() { _ = l.db.EndLease(l.token) } // an error only means that the lease has already ended

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Groups become documents, which other indexes follow. What is made has no revisions.
+// Reduce results become documents, which other indexes can index. These documents get no revisions.
 func TestIndexes_MakeDocuments(t *testing.T) {
 	db := open(t, memfs.New())
 	policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":{}}`))

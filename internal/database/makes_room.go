@@ -7,10 +7,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A full disk refuses what grows. What only removes must go on, as it is the way out: storage keeps some pages for it, and it is not
-// refused because of others in its batch.
+// A full disk rejects writes that need space. Commands that only delete must still succeed, because
+// they are the way to free space. Storage reserves some pages for them, and they do not fail
+// because of other commands in their batch.
 
-// makesRoom says whether cmd only removes.
+// onlyDeletes reports whether cmd only deletes data.
 func makesRoom(cmd Command) bool {
 	switch c := cmd.(type) {
 	case *Delete, *DeletePrefix, *DeleteAttachment, *RemoveRevisions, *Forget, *unfollow, *expireReceipts, *cleanContent:
@@ -26,7 +27,8 @@ func makesRoom(cmd Command) bool {
 	return false
 }
 
-// commit commits cmd with others. A removal that a full disk refused is tried once more: a sync may have given journals back.
+// commit commits cmd in a batch. A delete that fails because the disk is full is retried once,
+// because a sync may have freed journals meanwhile.
 func (db *DB) commit(ctx context.Context, cmd Command) error {
 	err := db.commitOnce(ctx, cmd)
 	if err != nil && isDiskFull(err) && makesRoom(cmd) {
@@ -40,7 +42,7 @@ func isDiskFull(err error) bool {
 	return full
 }
 
-// makesRoom says whether all commands of the batch that have no answer yet only remove.
+// onlyDeletes reports whether all commands of the batch that have not failed only delete data.
 func (b *batch) makesRoom() bool {
 	for _, p := range b.commands {
 		if p.err == nil && !makesRoom(p.cmd) {
@@ -50,8 +52,9 @@ func (b *batch) makesRoom() bool {
 	return true
 }
 
-// refuseGrowth answers the commands that may have asked for room, if it was this batch that a full disk refused, and others are left to
-// be run without them.
+// rejectGrowth handles a batch that failed because the disk is full. If the batch has both deletes
+// and other commands, it fails the others with err and returns true, so that the deletes run again
+// without them.
 func (b *batch) refuseGrowth(err error) (others bool) {
 	if !isDiskFull(err) || b.base.Wait() != nil {
 		return false

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// On a full disk documents can be deleted, also in one batch with writes that are refused, and what they leave is written again.
+// On a full disk, documents can be deleted, even in the same batch as writes that are refused. The
+// freed space is reused.
 func TestDo_DeletesOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -27,7 +28,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		must(t, db.Env().Sync())
 	}
 	chance := rand.New(rand.NewPCG(3, 4))
-	letters := make([]byte, 3000) // that do not compress to less than a tombstone
+	letters := make([]byte, 3000) // random, so that they do not compress to less than a tombstone
 	for i := range letters {
 		letters[i] = 'a' + byte(chance.IntN(26))
 	}
@@ -37,7 +38,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		for refused := 0; refused < 2; {
 			err := db.Do(t.Context(), put(fmt.Sprint("doc/", stored), text))
 			switch _, full := errors.AsType[*storage.DiskFullError](err); {
-			case full: // of journals that a sync gives back, or of pages
+			case full: // out of pages, or of journals, which a sync frees
 				settle()
 				refused++
 			case err != nil:
@@ -49,7 +50,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		}
 		return stored
 	}
-	for range 30 { // until there are journals that can be used again
+	for range 30 { // until there are journals to recycle
 		must(t, db.Do(t.Context(), put("warm", text)))
 		settle()
 	}

@@ -15,17 +15,18 @@ import (
 
 const databaseID = "0123456789012345678901"
 
-// entry is a document or a tombstone as the model has it. text is empty in a tombstone.
+// entry is a document or a tombstone in the model. text is empty for a tombstone.
 type entry struct {
 	id, vector, collection, text string
 	etag                         int64
 }
 
-// model is what a database should hold, in the simplest form. States that were handed out are never changed.
+// model is the simplest form of what a database should hold. A state is never modified after it has
+// been returned.
 type model struct {
-	documents, tombstones map[string]entry // by lower-case id
+	documents, tombstones map[string]entry // by lower-case ID
 	etag                  int64
-	hiLo                  int64 // the highest number given out
+	hiLo                  int64 // the highest number issued
 }
 
 func newModel() *model { return &model{documents: map[string]entry{}, tombstones: map[string]entry{}} }
@@ -38,10 +39,11 @@ func (m *model) equal(o *model) bool {
 	return m.etag == o.etag && maps.Equal(m.documents, o.documents) && maps.Equal(m.tombstones, o.tombstones)
 }
 
-// vector is the change vector of the write with this etag: documents of the model were never anywhere else.
+// vector returns the change vector of the write with the given etag. The model has only one
+// replica.
 func vector(etag int64) string { return fmt.Sprintf("A:%d-%s", etag, databaseID) }
 
-// put returns the state after a put.
+// put applies a put to m.
 func (m *model) put(id, collection, text string) {
 	key := strings.ToLower(id)
 	m.etag++
@@ -85,15 +87,15 @@ func (m *model) counts() map[string][2]int64 {
 	return out
 }
 
-// step is one command, the state it leads to, and how to see that its outcome is the right one.
+// step holds one command, the state that it leads to, and a function that checks its result.
 type step struct {
 	cmd     database.Command
-	refused bool // it must fail, with a conflict
+	refused bool // the command must fail with a conflict
 	after   *model
 	outcome func() error
 }
 
-// next draws a command that is asked of the state m.
+// next draws a command to run on the state m.
 func (m *model) next(random *rand.Rand) step {
 	after := m.clone()
 	switch n := random.IntN(100); {
@@ -111,7 +113,8 @@ func (m *model) next(random *rand.Rand) step {
 	return m.nextRefused(after, random)
 }
 
-// drawID gives ids so few that they meet, in two casings; the collection follows from the id.
+// drawID draws from a small set of IDs in two casings, so that they often repeat. The ID determines
+// the collection.
 func drawID(random *rand.Rand) (id, collection string) {
 	n := random.IntN(90)
 	collection = [...]string{"Users", "Orders", docstore.EmptyCollection}[n%3]
@@ -149,12 +152,12 @@ func putCommand(id, text string, e docstore.Expected) *database.Put {
 	return &database.Put{In: docstore.Put{ID: id, Expected: e, Data: doc}}
 }
 
-// drawExpected gives an expectation that holds.
+// drawExpected draws a precondition that the document satisfies.
 func (m *model) drawExpected(id string, random *rand.Rand) docstore.Expected {
 	if random.IntN(2) == 0 {
 		return docstore.Any()
 	}
-	return docstore.At(m.documents[strings.ToLower(id)].vector) // empty: missing
+	return docstore.At(m.documents[strings.ToLower(id)].vector) // an empty vector means missing
 }
 
 func (m *model) nextPut(after *model, random *rand.Rand) step {
@@ -206,7 +209,7 @@ func (m *model) nextDeletePrefix(after *model, random *rand.Rand) step {
 	}}
 }
 
-// nextBatch draws several commands that are one; each is drawn from the state that the ones before it leave.
+// nextBatch draws a batch. Each command is drawn from the state that the earlier ones leave.
 func (m *model) nextBatch(after *model, random *rand.Rand) step {
 	var batch database.Batch
 	var outcomes []func() error
@@ -244,7 +247,8 @@ func (m *model) nextHiLo(after *model) step {
 	}}
 }
 
-// nextRefused draws a command with an expectation that does not hold; every other time it has done something by then.
+// nextRefused draws a command whose precondition fails. Half of the time, it has already written
+// something by then.
 func (m *model) nextRefused(after *model, random *rand.Rand) step {
 	id, collection := drawID(random)
 	wrong := putCommand(id, drawText(collection, random), docstore.At(vector(m.etag+100)))

@@ -15,18 +15,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Once makes a Batch take effect once, however often and wherever it is sent. See ADR 0060.
+// Idempotency makes a Batch take effect at most once, however often and to whichever node it is
+// sent. See ADR 0060.
 type Once struct {
 	ID    receipt.ID
-	Tried []string // tags of the nodes that may have run the batch already
-	// Respond turns the outcomes of the commands into the response that is kept. It runs in the writer; an error rolls the batch back.
+	Tried []string // the tags of the nodes that may already have run the batch
+	// Respond builds the response to store from the results of the commands. It runs in the writer.
+	// An error rolls the batch back.
 	Respond func() ([]byte, error)
 
 	Out      receipt.Receipt
-	Replayed bool // Out is of an earlier attempt: the commands have not run, and have no outcomes
+	Replayed bool // Out is the receipt of an earlier attempt; the commands have not run and have no results
 }
 
-// run runs batch unless it has a receipt. Besides the errors of batch: fault.Invalid, *UnsafeRetryError.
+// run runs batch unless it has a receipt. Besides the errors of batch: fault.Invalid,
+// *UnsafeRetryError.
 func (o *Once) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
 	last, ok, err := store.Receipts().Get(tx, o.ID.Writer)
 	if err != nil {
@@ -45,7 +48,7 @@ func (o *Once) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error
 	if err := batch.runCommands(tx, store); err != nil {
 		return err
 	}
-	if err := o.checkRetry(tx, store, batch); err != nil { // only now is it known what scripts write
+	if err := o.checkRetry(tx, store, batch); err != nil { // only now are the writes of scripts known
 		return err
 	}
 	response, err := o.Respond()
@@ -56,7 +59,7 @@ func (o *Once) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error
 	return err
 }
 
-// checkRetry refuses a batch that would count twice if another node has run it, too.
+// checkRetry rejects a batch that would take effect twice if another node has also run it.
 func (o *Once) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
 	self, _ := store.Owner()
 	r := retry{others: slices.DeleteFunc(slices.Clone(o.Tried), func(tag string) bool { return tag == self })}
@@ -72,13 +75,14 @@ func (o *Once) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err
 	return nil
 }
 
-// retry is what a replica knows about the other nodes that may have run a write.
+// retryCheck holds what this replica knows about the other nodes that may have run a write.
 type retry struct {
 	others []string
 	known  changevector.Vector
 }
 
-// hazard says why two runs of cmd on different replicas would not merge into one; it is empty if they would. cmd has run.
+// hazard returns the reason why two runs of cmd on different replicas would not merge into one, or
+// "" if they would. cmd must have run.
 func (r *retry) hazard(cmd Command) string {
 	switch c := cmd.(type) {
 	case *Batch:
@@ -120,7 +124,8 @@ func isOwnDocument(w *patch.Write, id string) bool {
 	return w.OfDocument() && strings.EqualFold(w.ID, id)
 }
 
-// overtaken recognises a document with a change of one of the other nodes that came through a third one. That change may be the write itself, ahead of its receipt.
+// checkOvertaken detects a document that includes a change by one of the other nodes that arrived
+// through a third node. That change may be this very write, ahead of its receipt.
 func (r *retry) overtaken(vector string) string {
 	v, err := changevector.Parse(vector)
 	if err != nil || slices.ContainsFunc(v, r.lacks) {
@@ -136,7 +141,8 @@ func (r *retry) lacks(e changevector.Entry) bool {
 	if r.known.Latest(e.Tag, e.DatabaseID).Etag > 0 {
 		return !r.known.Includes(e)
 	}
-	// If the node is known under another ID, the entry is of the database from which the document was imported.
+	// If the node is known under another ID, the entry belongs to the database that the document
+	// was imported from.
 	return !slices.ContainsFunc(r.known, func(k changevector.Entry) bool { return k.Tag == e.Tag })
 }
 
@@ -147,7 +153,6 @@ type UnsafeRetryError struct {
 	Why   string
 }
 
-// Kind implements the fault package's contract.
 func (e *UnsafeRetryError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *UnsafeRetryError) Error() string {

@@ -8,27 +8,30 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// outbox holds what commits have to tell those who watch, until the commits are durable.
+// outbox holds the change events of commits until they are durable, and then publishes them in
+// commit order.
 //
-// A batch puts its changes in while its goroutine has the role of the committer, so in the order of commits. Batches end in any
-// order, as their goroutines get a processor; each publishes its own changes and, before them, those that others have not
-// come to yet. So a caller who has its answer knows that its changes were published, and nobody waits for a goroutine
-// that has not run.
+// A batch adds its events while its goroutine is the committer, so they are queued in commit order.
+// Batches can finish in any order, depending on scheduling. Each one publishes all earlier events
+// that are still queued, and then its own. So when Do returns, its changes have been published, and
+// no batch has to wait for a goroutine that has not been scheduled.
 type outbox struct {
-	publishing sync.Mutex // held by who publishes, so that the order holds; above mu, never taken by a committer
+	// serializes publishing, to preserve the order; acquired before mu, and never by the committer
+	publishing sync.Mutex
 
-	mu      sync.Mutex // guards what follows; held for a moment
-	letters []letter   // in the order of their commits
-	taken   uint64     // letters that were here before them
+	mu      sync.Mutex // guards the fields below; held only briefly
+	letters []letter   // in commit order
+	taken   uint64     // the number of notifications that have left the queue
 }
 
-// letter is what one commit has to tell.
+// commitNotification holds the change events of one commit.
 type letter struct {
-	commit *storage.Pending // nil: durable already
+	commit *storage.Pending // nil if the commit is already durable
 	list   []changes.Change
 }
 
-// put adds what the transactions that end with commit have written, if anything, and returns its place; 0 for nothing.
+// put queues the events of the transactions that end with commit, and returns their sequence
+// number. It returns 0 if there are no events.
 func (o *outbox) put(commit *storage.Pending, written []changes.Change) (place uint64) {
 	if len(written) == 0 {
 		return 0
@@ -40,7 +43,8 @@ func (o *outbox) put(commit *storage.Pending, written []changes.Change) (place u
 	return o.taken + uint64(len(o.letters))
 }
 
-// publish tells of the letters up to that place, whose commits have ended.
+// publish publishes the notifications up to the given sequence number. Their commits must have
+// finished.
 func (o *outbox) publish(to *changes.Hub, place uint64) {
 	if place == 0 {
 		return
@@ -52,13 +56,13 @@ func (o *outbox) publish(to *changes.Hub, place uint64) {
 		if !ok {
 			return
 		}
-		if l.commit.Wait() == nil { // else it never was
+		if l.commit.Wait() == nil { // the events of a failed commit are discarded
 			to.Publish(l.list)
 		}
 	}
 }
 
-// take takes out the first letter, if its place is at most last.
+// take removes the first notification from the queue, if its sequence number is at most last.
 func (o *outbox) take(last uint64) (letter, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -12,25 +12,27 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Patch changes a document by script; see package patch. Do runs the script ahead on a snapshot, so that the writer only has to check that
-// nothing has moved, and to write.
+// Patch changes a document with a script; see package patch. Do runs the script in advance on a
+// snapshot, so the writer only has to check that the script's inputs are unchanged, and then apply
+// its writes.
 type Patch struct {
 	In  patch.Request
 	Out patch.Outcome
 
 	runner  *patch.Runner
-	plan    *patch.Plan // made ahead, or by the writer when there was none or it did not hold any more
-	refused error       // why there was none
-	urgent  *patch.Turn // in the writer, of all patches of one command
+	plan    *patch.Plan // made in advance, or by the writer if there was no valid plan
+	refused error       // why planning in advance failed
+	urgent  *patch.Turn // the time budget in the writer, shared by all patches of one command
 }
 
-// planner is a command with something to be done before the writer's turn.
+// planner is a command that has work to do before the writer's turn.
 type planner interface {
-	// makePlan does that on newest snapshots. ahead is the time that all of the command has, urgent what it will have in the writer.
+	// makePlan does that work on the newest snapshots. ahead is the command's time budget for it,
+	// and urgent is the budget that the command will have in the writer.
 	makePlan(ctx context.Context, db *DB, ahead, urgent *patch.Turn) error
 }
 
-// plansAhead tells whether cmd has scripts to be run.
+// asPlanner returns cmd as a planner if it has scripts to run.
 func plansAhead(cmd Command) (planner, bool) {
 	p, ok := cmd.(planner)
 	if b, isBatch := cmd.(*Batch); isBatch {
@@ -39,8 +41,9 @@ func plansAhead(cmd Command) (planner, bool) {
 	return p, ok
 }
 
-// doPlanned is Do for a command with scripts. What they read may move before the writer's turn; then it runs them again itself, unless that takes
-// too long, which sends the command back to here.
+// doPlanned is Do for a command with scripts. The data that they read may change before the
+// writer's turn. The writer then runs them again itself. If that takes too long, the command
+// returns here and is planned again.
 func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
 	for attempt := 1; ; attempt++ {
 		ahead := patch.Turn{Left: scriptsTimeMax}
@@ -81,7 +84,7 @@ func (c *Patch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.Turn)
 	return nil
 }
 
-// Test tells what the patch would do, and writes nothing.
+// DryRunPatch sets c.Out to what the patch would do, without writing anything.
 func (db *DB) Test(ctx context.Context, c *Patch) error {
 	if err := c.makePlan(ctx, db, &patch.Turn{Left: scriptsTimeMax}, nil); err != nil {
 		return err
@@ -90,7 +93,7 @@ func (db *DB) Test(ctx context.Context, c *Patch) error {
 	return nil
 }
 
-// Run implements Command. Only Do prepares a patch for it.
+// Run applies the patch. It must be called through Do, which prepares the patch.
 func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	var holds bool
 	var err error
@@ -107,7 +110,7 @@ func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return err
 }
 
-// planAgain runs the script on what is there now, while all others wait.
+// replan runs the script on the current state in the writer, which blocks all other writes.
 func (c *Patch) planAgain(tx *storage.WriteTx) error {
 	plan, err := c.runner.Plan(context.Background(), tx, &c.In, c.urgent)
 	if err != nil && c.urgent.Left <= 0 {
@@ -130,7 +133,7 @@ func (c *Patch) SizeBytes() int {
 	return c.In.SizeBytes()
 }
 
-// hasPlanners tells whether one of the commands has something to do ahead.
+// hasPlanners reports whether any command in the batch is a planner.
 func (c *Batch) hasPlanners() bool {
 	for _, cmd := range c.Commands {
 		if _, ok := plansAhead(cmd); ok {
@@ -140,8 +143,9 @@ func (c *Batch) hasPlanners() bool {
 	return false
 }
 
-// makePlan lets each command plan in turn, on what those before it will leave as far as that is known; the rest is found out in the writer. So is most of what is
-// refused here: one before it may change what the script reads, or be refused first.
+// makePlan plans each command in turn, taking the known writes of earlier commands into account.
+// The writer handles the rest. Most planning errors are also left to the writer, because an earlier
+// command may change what the script reads, or be rejected first.
 func (c *Batch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.Turn) error {
 	for _, cmd := range c.Commands {
 		switch cmd := cmd.(type) {
@@ -158,18 +162,18 @@ func (c *Batch) makePlan(ctx context.Context, db *DB, ahead, urgent *patch.Turn)
 	return nil
 }
 
-// isHopeless says that a script is refused whatever it reads, or has taken more time or memory than the writer would give it.
+// isPermanentScriptError reports whether a script fails regardless of what it reads, or has
+// exceeded the time or memory that the writer would give it.
 func isHopeless(err error) bool {
 	_, isParse := errors.AsType[*script.ParseError](err)
 	_, isLimit := errors.AsType[*script.LimitError](err)
 	return isParse || isLimit
 }
 
-// SlowPatchError reports a script that was too slow to be run while all writes wait for it, as had to be because what it reads has changed since it
-// was run ahead. Nothing was written.
+// SlowPatchError reports a script that had to run again in the writer because its inputs had
+// changed, and that was too slow to run there. Nothing was written.
 type SlowPatchError struct{ ID string }
 
-// Kind implements the fault package's contract.
 func (e *SlowPatchError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *SlowPatchError) Error() string {
@@ -177,7 +181,7 @@ func (e *SlowPatchError) Error() string {
 		"make the script faster", e.ID, urgentTimeMax)
 }
 
-// Scripts returns what runs scripts of this database, and their limits; nil when there is nothing that does.
+// Scripts returns the database's script engine, which may be nil, and the limits for its scripts.
 func (db *DB) Scripts() (*script.Engine, script.Limits) {
 	return db.options.Scripts, db.options.ScriptLimits
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// patchable is a document of the model.
+// patchable is a document in the model.
 type patchable struct {
 	N     int            `json:"n"`
 	Items []int          `json:"items"`
 	Map   map[string]int `json:"map"`
 }
 
-// change is a small patch, and the same in Go. It has the other documents at hand.
+// change is a small patch script and its equivalent in Go, which can access all documents.
 type change struct {
 	script string
 	apply  func(d *patchable, v int, all map[string]*patchable)
@@ -61,7 +61,8 @@ var smallChanges = []change{
 	}},
 }
 
-// Batches of patches, where some follow others on one document, leave what the same in Go leaves.
+// Batches of patches, some of them on the same document, have the same effect as their Go
+// equivalents.
 func TestPatch_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(rt *rapid.T) {

@@ -20,7 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// openScripted opens a database in memory that runs scripts.
+// openScripted opens a database that can run scripts.
 func openScripted(t testing.TB, disk vfs.FS, limits script.Limits) *database.DB {
 	t.Helper()
 	engine := script.New(script.Options{})
@@ -52,7 +52,8 @@ func patchOf(id, source string, args ...string) *database.Patch {
 	return c
 }
 
-// Each patch reads what others are changing: alone, twice in a batch, and with a second document that must keep pace.
+// Concurrent patches read what others are changing: singly, twice in one batch, and together with a
+// second document that must stay in step.
 func TestPatch_LosesNoUpdate(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	for _, id := range []string{"a", "b"} {
@@ -88,7 +89,7 @@ func TestPatch_LosesNoUpdate(t *testing.T) {
 	}
 }
 
-// slowScript takes far longer than the writer has time for, in few steps.
+// slowScript runs for far longer than the writer allows, but takes few steps.
 const slowScript = `/(a*)*\1b/.test('a'.repeat(29)); this.v++`
 
 func TestPatch_SlowOnesDoNotHoldUpTheWriter(t *testing.T) {
@@ -96,7 +97,7 @@ func TestPatch_SlowOnesDoNotHoldUpTheWriter(t *testing.T) {
 	if err := db.Do(t.Context(), put("a", `{"v":0}`)); err != nil {
 		t.Fatal(err)
 	}
-	// ahead of the writer a script has its own limit
+	// Before the writer's turn, a script is subject only to its own limit.
 	var limit *script.LimitError
 	if err := db.Do(t.Context(), patchOf("a", slowScript)); !errors.As(err, &limit) || limit.Limit != script.Time {
 		t.Errorf("alone: %v, want a LimitError of time", err)
@@ -105,7 +106,7 @@ func TestPatch_SlowOnesDoNotHoldUpTheWriter(t *testing.T) {
 	if err := db.Do(t.Context(), batch); !errors.As(err, &limit) || limit.Limit != script.Time {
 		t.Errorf("behind a put: %v, want a LimitError of time", err)
 	}
-	// here only the writer learns that there will be no document
+	// Here only the writer finds out that the document will not exist.
 	var slow *database.SlowPatchError
 	patched := patchOf("a", `this.v++`)
 	patched.In.IfMissing.Script = slowScript
@@ -121,7 +122,8 @@ func TestPatch_SlowOnesDoNotHoldUpTheWriter(t *testing.T) {
 	}
 }
 
-// What a script is told ahead of the writer may not be so any more when its turn comes, in a batch: only there is it refused.
+// In a batch, the state that a script sees during planning may differ by its turn in the writer.
+// Only a failure in the writer rejects it.
 func TestPatch_IsRefusedForWhatIsSoInItsTurn(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))

@@ -10,41 +10,41 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// ReadSet is what the writer of a batch has read before. The batch happens only if all of it is still so: as if reading and
-// writing were one step.
+// ReadSet lists the data that a client read before it built a batch. The batch is applied only if
+// all of it is unchanged, so the reads and the writes act as one atomic step.
 //
-// Documents are compared one by one. Of prefixes and collections it is asked whether anything in them was written or deleted after Since,
-// the etag of the state that was read; so documents count that came in between, and others that the reader never saw.
+// Documents are compared individually. A prefix or a collection counts as changed if any document
+// in it was written or deleted after Since, the etag of the state that was read. That includes new
+// documents, and documents that the client never saw.
 type ReadSet struct {
 	Documents   []ReadDocument
 	Since       int64
-	Prefixes    []string // of ids
-	Collections []string // AllDocuments stands for the whole database
+	Prefixes    []string // ID prefixes
+	Collections []string // AllDocuments means the whole database
 }
 
-// AllDocuments names no collection but all of them.
+// AllDocuments is the collection name that means all collections.
 const AllDocuments = "@all_docs"
 
-// ReadDocument is a document that was read, or looked for.
+// ReadDocument is a document that was read, or found to be missing.
 type ReadDocument struct {
 	ID   string
 	Seen docstore.Expected
 }
 
-// MovedError reports what of a read set is not so any more. Nothing was written.
+// MovedError reports the parts of a read set that have changed. Nothing was written.
 type MovedError struct {
-	Documents   []MovedDocument // all of them
+	Documents   []MovedDocument // all documents that have changed
 	Prefixes    []string
 	Collections []string
 }
 
-// MovedDocument is a document that is not as it was read.
+// MovedDocument is a document that has changed since it was read.
 type MovedDocument struct {
 	ID           string
-	Seen, Actual string // change vectors; empty: there was, or is, no document
+	Seen, Actual string // change vectors; empty if the document was, or is, missing
 }
 
-// Kind implements the fault package's contract.
 func (*MovedError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *MovedError) Error() string {
@@ -63,7 +63,7 @@ func (e *MovedError) Error() string {
 	return "changed since it was read: " + strings.Join(what, ", ") + ". Nothing was written; reload and retry"
 }
 
-// check returns a *MovedError when something has moved.
+// check returns a *MovedError if anything in the read set has changed.
 func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	if planted.Is(planted.SkipReadSet) {
 		return nil
@@ -82,7 +82,7 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	if err != nil {
 		return err
 	}
-	lost := r.Since > last // an older copy of the database was put back: the state that was read is none of it
+	lost := r.Since > last // the database was replaced by an older copy, which never had the state that was read
 	for _, prefix := range r.Prefixes {
 		changed, err := store.PrefixChanged(tx, prefix, r.Since, prefixChangesMax)
 		if err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// CleanReceipts removes the receipts that no retry needs any more, and counts them. It ends early with ctx.
+// CleanReceipts removes the receipts that no retry needs any more, and returns their number. It
+// stops early if ctx ends.
 func (db *DB) CleanReceipts(ctx context.Context) (removed int, err error) {
 	cmd := expireReceipts{now: db.options.Now()}
 	for {

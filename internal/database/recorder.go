@@ -20,14 +20,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// recordingsName is the directory within that of the database in which recordings lie.
+// recordingsDirName is the subdirectory of a database that holds its recordings.
 const recordingsName = "recordings"
 
-// StartRecording writes every command to a new file from now on, with its outcome, until StopRecording or Close. name is a
-// file name without directories: letters, digits, '.', '_' and '-'.
+// StartRecording writes every later command and its outcome to a new file, until StopRecording or
+// Close. name is a file name without directories, made of letters, digits, '.', '_' and '-'.
 //
-// *RecordingNameError; *RecordingStateError when something is being recorded, the file is there, or the database is encrypted: a
-// recording is not.
+// It returns a *RecordingNameError for an invalid name. It returns a *RecordingStateError if a
+// recording is already active, if the file exists, or if the database is encrypted, because
+// recordings are not.
 func (db *DB) StartRecording(name string) error {
 	if !isRecordingName(name) {
 		return &RecordingNameError{Name: name}
@@ -78,9 +79,11 @@ func (db *DB) newRecorder(name string) (*recorder, error) {
 	return r, nil
 }
 
-// StopRecording ends the recording; when it returns nil all that was answered since its start is in the file, durably.
+// StopRecording ends the recording. If it returns nil, every command that completed since the start
+// is durably in the file.
 //
-// *RecordingStateError when nothing is recorded; *RecordingStoppedError when it had ended by itself.
+// It returns a *RecordingStateError if no recording is active, and a *RecordingStoppedError if an
+// error had already stopped it.
 func (db *DB) StopRecording() error {
 	r := db.recorder.Swap(nil)
 	if r == nil {
@@ -89,32 +92,34 @@ func (db *DB) StopRecording() error {
 	return r.stop()
 }
 
-// stopAtClose ends a recording that was forgotten.
+// stopAtClose stops a recording that is still active when the database closes.
 func (db *DB) stopAtClose() {
 	if r := db.recorder.Swap(nil); r != nil {
-		_ = r.stop() // it was logged
+		_ = r.stop() // the error has been logged
 	}
 }
 
-// recorder is one recording on its way to its file. A batch enters while it has the role of the committer, so in the order of
-// transactions, and leaves before it is answered, in any order.
+// recorder writes one recording to its file. A batch calls enter while it is the committer, so
+// batches enter in transaction order. It calls leave before its callers are woken, which may happen
+// in any order.
 type recorder struct {
 	db   *DB
 	name string
 	file vfs.File
 
-	mu      sync.Mutex // guards what follows; held while the file is written, which nothing waits for but other batches
-	idle    sync.Cond  // signalled when a batch leaves; uses mu
-	entered uint64     // batches so far
-	left    uint64     // those of them whose entries are in buf, or in the file
+	mu      sync.Mutex // guards the fields below; held while the file is written, which blocks only other batches
+	idle    sync.Cond  // signaled when a batch leaves; uses mu
+	entered uint64     // the number of batches that have entered
+	left    uint64     // the number of batches whose entries are in buf or in the file
 	early   map[uint64][]byte
 	buf     []byte // to be written at off
 	off     int64
 	stopped bool
-	err     error // why the recording ended by itself
+	err     error // the error that stopped the recording
 }
 
-// enter returns the place of a batch; false when the recording was stopped just now.
+// enter returns the sequence number for a batch. It returns false if the recording has just been
+// stopped.
 func (r *recorder) enter() (place uint64, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -125,7 +130,8 @@ func (r *recorder) enter() (place uint64, ok bool) {
 	return r.entered - 1, true
 }
 
-// leave adds the entries of the batch with the place, when all before it have left.
+// leave submits the entries of the batch with the given sequence number. They are appended once all
+// earlier batches have left.
 func (r *recorder) leave(place uint64, entries []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -147,7 +153,8 @@ func (r *recorder) leave(place uint64, entries []byte) {
 	}
 }
 
-// writeLocked hands the buffer to the operating system. When that fails the recording has ended: writing goes on without it.
+// writeLocked writes the buffer to the file. If that fails, the recording ends, and the database
+// continues without it.
 func (r *recorder) writeLocked() {
 	if r.err != nil {
 		return
@@ -156,12 +163,12 @@ func (r *recorder) writeLocked() {
 	r.off += int64(len(r.buf))
 	r.buf = r.buf[:0]
 	if cap(r.buf) > 4*recordingBufferBytes {
-		r.buf = nil // of one huge batch
+		r.buf = nil // release the memory of a huge batch
 	}
 	r.endLocked(err)
 }
 
-// endLocked remembers err, unless it is nil, as the end of the recording.
+// endLocked ends the recording with err, unless err is nil.
 func (r *recorder) endLocked(err error) {
 	if err == nil || r.err != nil {
 		return
@@ -196,7 +203,7 @@ func diskFull(err error) error {
 	return err
 }
 
-// appendRecorded appends the entry of a command that has its outcome.
+// appendRecorded appends the recording entry for a completed command.
 func appendRecorded(dst []byte, p *pending, at time.Time) []byte {
 	e := recording.Entry{Tx: uint64(p.tx), At: at, Committed: p.err == nil}
 	if p.err != nil {
@@ -206,7 +213,8 @@ func appendRecorded(dst []byte, p *pending, at time.Time) []byte {
 	return recording.AppendEntry(dst, e)
 }
 
-// fieldsOf takes a command apart; see recording.Kind.
+// encodeCommand returns the kind and the fields that represent cmd in a recording; see
+// recording.Kind.
 func fieldsOf(cmd Command) (recording.Kind, [][]byte) {
 	switch c := cmd.(type) {
 	case *Put:
@@ -248,8 +256,9 @@ func fieldsOf(cmd Command) (recording.Kind, [][]byte) {
 	return recording.Other, nil
 }
 
-// singles yields the commands that cmd consists of, those of batches, cluster-wide transactions and schedules in it too. A patch consists of what its script wrote: to run that again would ask
-// the clock, and the state of the cluster.
+// simpleCommands yields the simple commands that cmd consists of, expanding batches, cluster-wide
+// transactions and schedules. A patch expands to the writes of its script, because running the
+// script again would depend on the clock and on the cluster's state.
 func singles(cmd Command) iter.Seq[Command] {
 	return func(yield func(Command) bool) { eachSingle(cmd, yield) }
 }
@@ -286,7 +295,7 @@ func eachSingle(cmd Command, yield func(Command) bool) bool {
 	return yield(cmd)
 }
 
-// commandOfWrite returns the command that does the same.
+// commandOfWrite returns the command that is equivalent to a script's write.
 func commandOfWrite(w *patch.Write) Command {
 	switch {
 	case w.Counter != nil:

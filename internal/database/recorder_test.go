@@ -35,7 +35,7 @@ func fileOf(t *testing.T, disk vfs.FS) []byte {
 	return b
 }
 
-// withoutVectors is a state as another database can have it, too.
+// withoutVectors returns m without change vectors, which differ between databases.
 func (m *model) withoutVectors() *model {
 	m = m.clone()
 	for _, entries := range []map[string]entry{m.documents, m.tombstones} {
@@ -47,8 +47,8 @@ func (m *model) withoutVectors() *model {
 	return m
 }
 
-// TestReplay_GivesEqualDocuments: whatever was run, alone, together or refused, an empty database with
-// another id gets the same by the recording.
+// Replaying a recording into an empty database with another ID produces the same documents, whether
+// the commands ran singly, were merged or were rejected.
 func TestReplay_GivesEqualDocuments(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := 6
@@ -90,7 +90,7 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 	}
 }
 
-// TestReplay_TakesOverIdsThatWereMade: an id by chance cannot be made again.
+// A replay must reuse generated IDs, because a random ID cannot be generated again.
 func TestReplay_TakesOverIdsThatWereMade(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
@@ -100,7 +100,7 @@ func TestReplay_TakesOverIdsThatWereMade(t *testing.T) {
 	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{guid, numbered}}))
 	must(t, db.StopRecording())
 	opts := smallOptions(memfs.New())
-	opts.Rand = rand.New(rand.NewPCG(3, 4)) // other chance, other ids
+	opts.Rand = rand.New(rand.NewPCG(3, 4)) // another seed generates other IDs
 	other, err := database.Open(opts)
 	must(t, err)
 	defer other.Close()
@@ -112,7 +112,7 @@ func TestReplay_TakesOverIdsThatWereMade(t *testing.T) {
 	}
 }
 
-// TestRecording_TellsWhatHappened: every command in the order of transactions, with its outcome.
+// A recording lists every command with its outcome, in transaction order.
 func TestRecording_TellsWhatHappened(t *testing.T) {
 	disk := memfs.New()
 	db := open2(t, disk)
@@ -125,7 +125,7 @@ func TestRecording_TellsWhatHappened(t *testing.T) {
 		t.Fatal("no conflict")
 	}
 	must(t, db.Do(t.Context(), &database.Delete{ID: "A"}))
-	must(t, db.Do(t.Context(), &counted{Command: put("c", `{}`)})) // a command that recordings do not know
+	must(t, db.Do(t.Context(), &counted{Command: put("c", `{}`)})) // a command type that cannot be recorded
 	must(t, db.StopRecording())
 
 	r, err := recording.NewReader(bytes.NewReader(fileOf(t, disk)))
@@ -185,14 +185,14 @@ func TestRecording_OneAtATime(t *testing.T) {
 	state("the same file", db.StartRecording("first.rec"))
 	must(t, db.StartRecording("second.rec"))
 	must(t, db.Do(t.Context(), put("a", `{}`)))
-	must(t, db.Close()) // ends it
+	must(t, db.Close()) // Close ends the recording
 	b, err := vfs.ReadFile(disk, "db1/recordings/second.rec")
 	if err != nil || len(b) <= recording.HeaderBytes {
 		t.Errorf("%d bytes of a recording that Close ended, %v", len(b), err)
 	}
 }
 
-// TestRecording_StopsOnAFullDisk, once and with a warning, and commands go on as if there was none.
+// A recording stops on a full disk and logs one warning. Commands continue unaffected.
 func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inner := memfs.New(memfs.WithoutCrashes())
@@ -228,10 +228,12 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	}
 }
 
-// TestRecording_HoldsAllThatWasAnswered: it is started and stopped while many write.
+// A recording has every acknowledged command of concurrent writers, even if it is stopped during
+// further writes.
 func TestRecording_HoldsAllThatWasAnswered(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
-	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil }) // a disk takes its time: others run ahead
+	// simulate a slow disk, so that batches overlap
+	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil })
 	db := open(t, disk)
 	must(t, db.StartRecording("first.rec"))
 	const writers, each = 8, 60
@@ -272,7 +274,7 @@ func TestRecording_HoldsAllThatWasAnswered(t *testing.T) {
 	}
 }
 
-// TestStopRecording_WaitsForWhatRuns: a batch that was taken before the end belongs to the recording.
+// A batch that started before StopRecording is part of the recording.
 func TestStopRecording_WaitsForWhatRuns(t *testing.T) {
 	disk := memfs.New()
 	db := open(t, disk)
@@ -282,7 +284,8 @@ func TestStopRecording_WaitsForWhatRuns(t *testing.T) {
 	go func() { held <- db.Do(context.Background(), b) }()
 	<-b.started
 	go func() { stopped <- db.StopRecording() }()
-	for i := 0; db.StartRecording(fmt.Sprint("next", i)) != nil; i++ { // until the first one is on its way to the end
+	// wait until StopRecording has detached the first recording
+	for i := 0; db.StartRecording(fmt.Sprint("next", i)) != nil; i++ {
 		runtime.Gosched()
 	}
 	close(b.release)
@@ -298,7 +301,7 @@ func TestStopRecording_WaitsForWhatRuns(t *testing.T) {
 	}
 }
 
-// TestReplay_RefusesWhatIsNoRecording, and says how far it came.
+// Replay rejects invalid input, and reports how far it got.
 func TestReplay_RefusesWhatIsNoRecording(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()

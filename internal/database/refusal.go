@@ -7,16 +7,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// refusalCounts is how long a refused write speaks for those to come: another one may be smaller, and find room.
+// refusalValidFor is how long a refused write is taken to predict later ones. It is limited,
+// because a smaller write may still fit.
 const refusalCounts = 10 * time.Second
 
-// refusal is the last write, which the storage has refused.
+// refusal records that storage refused the last write.
 type refusal struct {
 	err error
 	at  time.Time
 }
 
-// CanWrite returns why writes are refused at the moment, or nil. After one was refused it finds out by itself when that has passed.
+// CanWrite returns the reason why writes are currently refused, or nil. After a refusal, it detects
+// by itself when writes are possible again.
 func (db *DB) CanWrite() error {
 	if err := db.env.CanWrite(); err != nil {
 		return err
@@ -38,7 +40,9 @@ func (db *DB) CanWrite() error {
 	return nil
 }
 
-// Refused returns why the last write found no room, or nil when it did. Unlike CanWrite it touches no file, and does not know whether there is room by now.
+// LastRefusal returns the error of the last write if it failed for lack of disk space or memory,
+// and nil otherwise. Unlike CanWrite it does no I/O, and does not know whether space has become
+// available since.
 func (db *DB) Refused() error {
 	if last := db.refused.Load(); last != nil {
 		return last.err
@@ -46,7 +50,7 @@ func (db *DB) Refused() error {
 	return nil
 }
 
-// noteRefusal remembers whether the storage takes writes, as the last one has shown.
+// recordRefusal records whether storage refused the last write, whose result was err.
 func (db *DB) noteRefusal(err error) {
 	if err == nil {
 		if db.refused.Load() != nil {
@@ -61,7 +65,7 @@ func (db *DB) noteRefusal(err error) {
 	}
 }
 
-// checkGuard applies Options.WriteGuard. It exempts commands that acknowledge nothing to anyone:
+// checkGuard applies Options.WriteGuard. It exempts commands that acknowledge nothing to a client:
 // local bookkeeping, and transactions that the cluster has already committed. A database needs
 // those to open and to serve reads.
 func (db *DB) checkGuard(cmd Command) error {

@@ -13,19 +13,21 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Replayed says what a replay did.
+// ReplayResult describes what a replay did.
 type Replayed struct {
-	Commands     int  // run
-	Transactions int  // in which they were recorded, and run again
-	Skipped      int  // commands that had been refused, or that are of no kind that can be run again
-	CutShort     bool // the recording ends in the middle of an entry; all before it were run
+	Commands     int  // the commands that were run
+	Transactions int  // the transactions that they were recorded in, and run in again
+	Skipped      int  // the commands that had been rejected, or whose kind cannot be replayed
+	CutShort     bool // the recording ends in the middle of an entry; all earlier entries were run
 }
 
-// Replay runs the commands of a recording, those that shared a transaction in one again. What had been refused is not tried, and
-// expectations are not looked at: they held when the recording was made, and its change vectors are not those of this database. Ids
-// that the other database completed are taken over. So an empty database gets equal documents.
+// Replay runs the commands of a recording. Commands that shared a transaction share one again.
+// Rejected commands are skipped, and preconditions are ignored: they held when the recording was
+// made, and its change vectors belong to another database. IDs that the recorded database generated
+// are reused, so an empty database ends up with equal documents.
 //
-// *ReplayError says how far it came; what was run before it stays.
+// A *ReplayError reports how far the replay got. The commands that ran before the error remain
+// committed.
 func (db *DB) Replay(ctx context.Context, from io.Reader) (Replayed, error) {
 	p := player{db: db}
 	reader, err := recording.NewReader(from)
@@ -50,7 +52,7 @@ func (db *DB) Replay(ctx context.Context, from io.Reader) (Replayed, error) {
 	return p.done, err
 }
 
-// player gathers the commands of one transaction.
+// replayer collects the commands of one recorded transaction and runs them together.
 type player struct {
 	db    *DB
 	batch Batch
@@ -58,7 +60,7 @@ type player struct {
 	done  Replayed
 }
 
-// play adds the command of e, after those of another transaction were run.
+// play adds the command of e. If e starts a new transaction, it first runs the collected commands.
 func (p *player) play(ctx context.Context, e recording.Entry) error {
 	if e.Tx != p.tx {
 		if err := p.flush(ctx); err != nil {
@@ -91,7 +93,8 @@ func (p *player) flush(ctx context.Context) error {
 	return nil
 }
 
-// commandOf puts together what fieldsOf took apart. at is when the command was answered. It copies what it keeps.
+// decodeCommand reverses encodeCommand. at is the time when the command completed. The result does
+// not point into fields.
 func (p *player) commandOf(kind recording.Kind, fields [][]byte, at time.Time) (Command, error) {
 	f := fieldReader{fields: fields}
 	var cmd Command
@@ -105,7 +108,7 @@ func (p *player) commandOf(kind recording.Kind, fields [][]byte, at time.Time) (
 		cmd = &Put{In: docstore.Put{ID: id, Expected: docstore.Any(), Data: data, Separator: separator[0]}}
 	case recording.Delete:
 		cmd = &Delete{ID: string(f.next())}
-		f.next() // the expectation
+		f.next() // skip the precondition
 	case recording.DeletePrefix:
 		cmd = &DeletePrefix{Prefix: string(f.next())}
 	case recording.Counters:
@@ -114,7 +117,8 @@ func (p *player) commandOf(kind recording.Kind, fields [][]byte, at time.Time) (
 		return p.batchOf(fields, at)
 	case recording.NextHiLo:
 		c := &NextHiLo{In: docstore.HiLoRequest{Tag: string(f.next()), LastSize: f.number()}}
-		if last := f.next(); len(last) == 8 { // as long ago as it was then: the size of the range goes by that
+		// preserve the age of the last range, which determines the size of the next
+		if last := f.next(); len(last) == 8 {
 			ago := at.Sub(time.Unix(0, int64(binary.BigEndian.Uint64(last))))
 			c.In.LastRangeAt = p.db.options.Now().Add(-ago)
 		}
@@ -138,7 +142,8 @@ func (p *player) commandOf(kind recording.Kind, fields [][]byte, at time.Time) (
 	return cmd, nil
 }
 
-// batchOf puts a batch together. Batches have no batches in them. What cannot be run again is left out, and counted.
+// decodeBatch decodes a batch, which cannot contain other batches. It skips and counts the commands
+// that cannot be replayed.
 func (p *player) batchOf(fields [][]byte, at time.Time) (Command, error) {
 	b := &Batch{Commands: make([]Command, 0, len(fields))}
 	for _, field := range fields {
@@ -162,7 +167,7 @@ func (p *player) batchOf(fields [][]byte, at time.Time) (Command, error) {
 	return b, nil
 }
 
-// fieldReader hands out fields one after the other, and remembers whether there were enough.
+// fieldReader returns fields one at a time, and records whether any were missing or malformed.
 type fieldReader struct {
 	fields [][]byte
 	short  bool

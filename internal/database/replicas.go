@@ -8,17 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/blob"
 )
 
-// Replicas is what a database needs from the other replicas of its group. Package replication
+// Replicas gives a database access to the other replicas of its group. Package replication
 // implements it. The methods may be called concurrently.
 type Replicas interface {
 	// RequiresMajority reports whether the write concern of the database is Majority.
 	RequiresMajority() bool
 	// AwaitMajority returns nil when a majority of the replicas has the writes durably.
 	AwaitMajority(ctx context.Context, w Writes) error
-	// Throttle delays the next batch of a load while the majority lags. The error is that of ctx.
+	// Throttle delays the next batch of a load while the majority lags. It fails only if ctx ends.
 	Throttle(ctx context.Context) error
 	// Stage copies an uploaded content to the other replicas before a command attaches it. It is
-	// best effort, and the error is that of ctx.
+	// best effort, and fails only if ctx ends.
 	Stage(ctx context.Context, h blob.Hash) error
 }
 
@@ -36,7 +36,7 @@ type Writes struct {
 	// Etag is the last etag of this replica when the last command had run.
 	Etag int64
 	// HasNoOp is set if a command succeeded without changing anything, as a delete of a deleted
-	// document does. Its result may then rest on a write of another replica.
+	// document does. Its result may then depend on a write of another replica.
 	HasNoOp bool
 	// Replayed has the positions of earlier attempts whose receipts answered a retried write.
 	Replayed changevector.Vector
@@ -151,7 +151,7 @@ func (db *DB) writesOf(p *pending) Writes {
 }
 
 // untracked returns a context whose commands are neither tracked nor throttled. It is for commands
-// that replication does not carry, such as the pieces of an upload.
+// that are not replicated, such as the parts of an upload.
 func (db *DB) untracked(ctx context.Context) context.Context {
 	if db.trackerOf(ctx) == nil {
 		return ctx

@@ -10,28 +10,32 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Replicated stores a batch of what another copy of the database has sent, and how far that is, in one transaction. Sending it again does no harm.
+// ReplicationBatch stores a batch of changes from another replica, together with the new position
+// in that replica's feed, in one transaction. Applying the same changes again is harmless.
 //
-// *blob.MissingError when a content is neither here nor written ahead: it went since somebody looked. Nothing was stored then.
+// It fails with a *blob.MissingError, and stores nothing, if a content is neither stored nor
+// uploaded. That happens if the content was removed after the receiver had checked for it.
 type Replicated struct {
-	Source   string          // id of the other copy
-	From, To bundle.Position // in its change feed; From is that of the batch before
+	Source   string          // the ID of the sending replica
+	From, To bundle.Position // positions in the sender's change feed; From is the To of the previous batch
 	Items    []bundle.Item
-	Contents bundle.Contents    // of attachments, written ahead
-	Lost     map[blob.Hash]bool // contents that the source does not have any more: the items are stored without them
+	Contents bundle.Contents    // the attachment contents that were uploaded in advance
+	Lost     map[blob.Hash]bool // contents that the sender no longer has; the items are stored without them
 
-	// Known is what the source has, as far as this copy has it with this batch; Settled is what all copies have.
+	// Known is the part of the sender's known vector that this replica also has after the batch.
+	// Settled is the sender's settled vector.
 	Known, Settled changevector.Vector
 
-	// Foreign, in place of Items, is what a database outside the group has sent. Its batches need not follow on each other, and it tells nothing of what is known or settled.
+	// External replaces Items for a batch from a database outside the group. Such batches need not
+	// be consecutive, and carry no known or settled vector.
 	Foreign *bundle.Foreign
 
-	Out           changevector.Vector // what this copy has afterwards
-	Repeated      int                 // items that were here already
+	Out           changevector.Vector // the result: this replica's known vector after the batch
+	Repeated      int                 // the result: the number of items that this replica already had
 	RepeatedBytes int
 }
 
-// changes returns the items, wherever they come from.
+// allItems returns the items of the batch, whether it is external or not.
 func (c *Replicated) changes() []bundle.Item {
 	if c.Foreign == nil {
 		return c.Items
@@ -125,7 +129,7 @@ func (c *Replicated) SizeBytes() (n int) {
 
 func sizeOf(item *bundle.Item) int { return len(item.Data) + len(item.Row) }
 
-// Settle notes what all copies of the database have.
+// AdvanceSettled records that every replica has the writes in Vector.
 type Settle struct{ Vector changevector.Vector }
 
 // Run implements Command.
@@ -136,7 +140,8 @@ func (c *Settle) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *Settle) SizeBytes() int { return 0 }
 
-// Learn records that this replica has every write in Vector, or a later version of the same item.
+// AdvanceKnown records that this replica has every write in Vector, or a later version of the same
+// item.
 type Learn struct{ Vector changevector.Vector }
 
 // Run implements Command.

@@ -14,27 +14,29 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The commands of an import: they store what comes from elsewhere, as it was there.
+// This file has the commands of an import, which store data as it was in another database.
 
-// Restore stores a document with all that is attached to it.
+// Restore stores an imported document with its attachments.
 type Restore struct {
-	In         bundle.Restored
-	Compare    bool // asks for Found
-	KeepOthers bool // with Compare: a document of another collection is not replaced, but a *docstore.CollectionMismatchError; nor is one whose ID differs in case
+	In      bundle.Restored
+	Compare bool // compare the document with the existing one, and set Found
+	// KeepOthers applies if Compare is set. It prevents replacing a document in another collection
+	// (a *docstore.CollectionMismatchError), or one whose ID differs in case.
+	KeepOthers bool
 
-	Missing []bundle.Attachment // left out, as their contents are nowhere
+	Missing []bundle.Attachment // the attachments that were omitted because their contents are unavailable
 	Found   Found
 }
 
-// Found is what had the ID of a restored document before.
+// Found describes what was stored under the ID of an imported document.
 type Found uint8
 
-// What can be found.
+// The values of Found.
 const (
 	FoundNothing   Found = iota
-	FoundSame            // and nothing was written
-	FoundOther           // another version
-	FoundElsewhere       // a document of another collection
+	FoundSame            // the same document; nothing was written
+	FoundOther           // another version of the document
+	FoundElsewhere       // a document in another collection
 )
 
 // Run implements Command.
@@ -56,7 +58,8 @@ func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	return err
 }
 
-// Foresee sets Found without writing. It compares the fields and the metadata of the documents, not their extensions.
+// DryRun sets Found without writing. It compares the fields and the metadata of the documents, not
+// their extensions.
 func (c *Restore) Foresee(tx storage.Tx, store *bundle.Store) error {
 	there, err := c.find(tx, store)
 	if c.Found == FoundOther && there.Etag != 0 && bytes.Equal(there.Data, c.In.Put.Data) {
@@ -65,7 +68,8 @@ func (c *Restore) Foresee(tx storage.Tx, store *bundle.Store) error {
 	return err
 }
 
-// find sets Found as if any document that is there were different. It returns that document, unless it is in conflict.
+// find sets Found, assuming that any existing document differs from the imported one. It returns
+// the existing document, unless that is in conflict.
 func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, error) {
 	if c.Found = FoundNothing; !c.Compare {
 		return docstore.Document{}, nil
@@ -80,13 +84,13 @@ func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, e
 	}
 	given, _ := c.In.Put.Data.Root().Path("@metadata.@collection")
 	switch collection := cmp.Or(given.Str(), docstore.EmptyCollection); {
-	case c.KeepOthers && there.ID != c.In.Put.ID: // where the key comes from, these are two documents
+	case c.KeepOthers && there.ID != c.In.Put.ID: // in the source of the import, these are two different keys
 		return there, &docstore.InvalidIDError{ID: c.In.Put.ID, Why: "IDs are case-insensitive, and " + strconv.Quote(there.ID) + " already exists; take the IDs from another field"}
 	case strings.EqualFold(there.Collection, collection):
 		c.Found = FoundOther
 	case c.KeepOthers && there.Collection != docstore.EmptyCollection:
 		return there, &docstore.CollectionMismatchError{ID: there.ID, Existing: there.Collection, Given: collection}
-	case there.Collection == docstore.EmptyCollection: // it only gets the collection that it lacked
+	case there.Collection == docstore.EmptyCollection: // the document only gains the collection that it lacked
 		c.Found = FoundOther
 	default:
 		c.Found = FoundElsewhere
@@ -94,7 +98,8 @@ func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, e
 	return there, nil
 }
 
-// givesWay reports whether the document says that fewer ids were given out than the one that is there: ids must not be given out again.
+// isOlderHiLo reports whether the imported document is a HiLo document whose Max does not exceed
+// the stored one's. It must be skipped, so that no ID is issued twice.
 func (c *Restore) givesWay(tx *storage.WriteTx, store *bundle.Store) (bool, error) {
 	if collection, _ := c.In.Put.Data.Root().Path("@metadata.@collection"); collection.Str() != docstore.HiLoCollection {
 		return false, nil
@@ -113,11 +118,11 @@ func (c *Restore) givesWay(tx *storage.WriteTx, store *bundle.Store) (bool, erro
 // SizeBytes implements Command.
 func (c *Restore) SizeBytes() int { return len(c.In.Put.Data) }
 
-// RestoreRevision stores a revision.
+// RestoreRevision stores an imported revision.
 type RestoreRevision struct {
 	In       docstore.RestoredRevision
 	Contents bundle.Contents
-	Stored   bool // false: it was there
+	Stored   bool // false if the revision already existed
 	Missing  []bundle.Attachment
 }
 
@@ -130,7 +135,7 @@ func (c *RestoreRevision) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 // SizeBytes implements Command.
 func (c *RestoreRevision) SizeBytes() int { return len(c.In.Data) }
 
-// RestoreVersion adds a version of a document that was in conflict.
+// RestoreVersion adds an imported version of a document that was in conflict.
 type RestoreVersion struct{ In docstore.Version }
 
 // Run implements Command.
@@ -142,11 +147,11 @@ func (c *RestoreVersion) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *RestoreVersion) SizeBytes() int { return len(c.In.Data) }
 
-// RestoreCounters gives counters the values that they had. The document keeps its time.
+// RestoreCounters sets counters to their imported values. The document keeps its time.
 type RestoreCounters struct {
 	ID         string
 	Ops        []counter.Op
-	InConflict bool // the document is, so nothing was written
+	InConflict bool // the document is in conflict, so nothing was written
 }
 
 // Run implements Command.
@@ -158,7 +163,8 @@ func (c *RestoreCounters) Run(tx *storage.WriteTx, store *bundle.Store) (err err
 	return err
 }
 
-// unlessInConflict tells an error that says that a document is in conflict from others.
+// splitInConflict returns true and no error if err is a *docstore.InConflictError. Otherwise it
+// returns false and err.
 func unlessInConflict(err error) (bool, error) {
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 		return true, nil
@@ -169,11 +175,12 @@ func unlessInConflict(err error) (bool, error) {
 // SizeBytes implements Command.
 func (c *RestoreCounters) SizeBytes() int { return (&ChangeCounters{ID: c.ID, Ops: c.Ops}).SizeBytes() }
 
-// RestoreSeries writes entries of a time series as they were stored. The document keeps its time.
+// RestoreSeries writes imported time series entries in their stored form. The document keeps its
+// time.
 type RestoreSeries struct {
 	ID, Name   string
 	Entries    []timeseries.Entry
-	InConflict bool // the document is, so nothing was written
+	InConflict bool // the document is in conflict, so nothing was written
 }
 
 // Run implements Command.
@@ -187,11 +194,12 @@ func (c *RestoreSeries) SizeBytes() int {
 	return (&ChangeSeries{In: bundle.SeriesChange{ID: c.ID, Name: c.Name, Appends: c.Entries}}).SizeBytes()
 }
 
-// RestoreDeletedRange deletes the entries of a time series that were deleted elsewhere. The document keeps its time.
+// RestoreDeletedRange deletes a time series range that was deleted in the source of the import. The
+// document keeps its time.
 type RestoreDeletedRange struct {
 	ID, Name   string
 	Range      bundle.SeriesRange
-	InConflict bool // the document is, so nothing was deleted
+	InConflict bool // the document is in conflict, so nothing was deleted
 }
 
 // Run implements Command.

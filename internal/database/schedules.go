@@ -9,19 +9,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// MeetSchedule does what documents ask for whose time on a schedule has come: it deletes them, or touches them.
+// ApplySchedule expires or refreshes the documents that are due on a schedule.
 type MeetSchedule struct {
 	On   docstore.Schedule
 	Now  time.Time
-	Most int // documents
-	Done int // of them
+	Most int // the maximum number of documents to process
+	Done int // the result: the number of documents processed
 
-	writes []Command // that do the same where there is no schedule
+	writes []Command // equivalent ordinary commands, for recordings
 }
 
 // Run implements Command.
 func (c *MeetSchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	ids := make([]string, 0, c.Most) // before the first change, which moves pages
+	ids := make([]string, 0, c.Most) // collect the IDs first, because a write invalidates the cursor
 	for id, err := range store.Due(tx, c.On, c.Now) {
 		if err != nil {
 			return err
@@ -45,7 +45,8 @@ func (c *MeetSchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 			return err
 		}
 		if touched {
-			put := docstore.Put{ID: d.ID, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator} // the next write uses the memory again
+			// the next write reuses the buffer
+			put := docstore.Put{ID: d.ID, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator}
 			c.writes = append(c.writes, &Put{In: put, Out: Written{ID: d.ID}})
 		}
 	}
@@ -55,12 +56,12 @@ func (c *MeetSchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *MeetSchedule) SizeBytes() int { return 0 }
 
-// TrackDates finds the times of documents that were stored before these were kept.
+// TrackDates adds documents that an older release has stored to the schedule indexes.
 type TrackDates struct {
-	After int64 // etag
-	Most  int   // documents that are looked at
-	Last  int64 // etag of the last of them
-	Done  bool  // there are no more
+	After int64 // the etag to start after
+	Most  int   // the maximum number of documents to examine
+	Last  int64 // the result: the etag of the last document examined
+	Done  bool  // the result: no documents remain
 }
 
 // Run implements Command.

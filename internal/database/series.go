@@ -24,7 +24,7 @@ func (c *ChangeSeries) Run(tx *storage.WriteTx, store *bundle.Store) (err error)
 
 // SizeBytes implements Command.
 func (c *ChangeSeries) SizeBytes() int {
-	const entryBytes = 24 // with one value; many have no more
+	const entryBytes = 24 // the size of an entry with one value, which is the common case
 	return len(c.In.ID) + len(c.In.Name) + entryBytes*(len(c.In.Appends)+len(c.In.Increments))
 }
 
@@ -43,12 +43,13 @@ func (c *CopySeries) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // SizeBytes implements Command.
 func (c *CopySeries) SizeBytes() int { return len(c.In.ID) + len(c.In.TargetID) }
 
-// ApplySeriesPolicies rolls up a time series and removes what is too old, as much as one transaction should.
+// ApplySeriesPolicies rolls up a time series and enforces its retention. It does at most one
+// transaction's worth of work.
 type ApplySeriesPolicies struct {
 	ID, Name string
 	Policies *timeseries.Configuration
 	Now      timeseries.Instant
-	More     bool // there is more to do
+	More     bool // the result: more work remains
 }
 
 // Run implements Command.
@@ -60,7 +61,7 @@ func (c *ApplySeriesPolicies) Run(tx *storage.WriteTx, store *bundle.Store) (err
 // SizeBytes implements Command.
 func (c *ApplySeriesPolicies) SizeBytes() int { return len(c.ID) }
 
-// fieldsOfSeries are those of a recorded ChangeSeries; see recording.Kind.
+// seriesFields encodes a ChangeSeries for a recording; see recording.Kind.
 func fieldsOfSeries(in *bundle.SeriesChange) [][]byte {
 	var deletes []byte
 	for _, r := range in.Deletes {
@@ -69,7 +70,7 @@ func fieldsOfSeries(in *bundle.SeriesChange) [][]byte {
 	return [][]byte{[]byte(in.ID), []byte(in.Name), deletes, appendEntries(nil, in.Appends), appendEntries(nil, in.Increments)}
 }
 
-// appendEntries appends entries one by one: time, number of values, values, length of the tag, tag.
+// appendEntries appends each entry as its timestamp, number of values, values, tag length and tag.
 func appendEntries(dst []byte, entries []timeseries.Entry) []byte {
 	for _, e := range entries {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(e.At))
@@ -105,7 +106,7 @@ func decodeEntries(src []byte) (entries []timeseries.Entry, err error) {
 	return entries, nil
 }
 
-// seriesOf puts a ChangeSeries together.
+// decodeChangeSeries decodes a recorded ChangeSeries.
 func seriesOf(f *fieldReader) (Command, error) {
 	c := &ChangeSeries{In: bundle.SeriesChange{ID: string(f.next()), Name: string(f.next())}}
 	const rangeBytes = 16
@@ -124,7 +125,7 @@ func seriesRange(src []byte) bundle.SeriesRange {
 	return bundle.SeriesRange{From: timeseries.Instant(binary.BigEndian.Uint64(src)), To: timeseries.Instant(binary.BigEndian.Uint64(src[8:]))}
 }
 
-// seriesCopyOf puts a CopySeries together.
+// decodeCopySeries decodes a recorded CopySeries.
 func seriesCopyOf(f *fieldReader) Command {
 	return &CopySeries{In: bundle.SeriesCopy{
 		ID: string(f.next()), Name: string(f.next()), TargetID: string(f.next()), TargetName: string(f.next()),

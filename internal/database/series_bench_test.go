@@ -18,8 +18,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// BenchmarkSeries appends entries of one value, a second apart, to series of 100 documents, by 32 callers and so many entries at once; and reads
-// ranges of a thousand entries. The disk is that of the temporary directory.
+// BenchmarkSeries appends single-value entries, one second apart, to the series of 100 documents,
+// with 32 callers and various batch sizes. It also reads ranges of a thousand entries. The database
+// is in the temporary directory.
 func BenchmarkSeries(b *testing.B) {
 	for _, batch := range []int{1, 100} {
 		b.Run(fmt.Sprintf("append/entries=%d", batch), func(b *testing.B) { benchmarkAppends(b, batch) })

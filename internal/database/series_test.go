@@ -17,7 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// nextSeriesCommand is a write of a document, or mostly of its series: appends, increments, deletes, copies, policies.
+// nextSeriesCommand returns a write to a document or, more often, to its time series: an append,
+// increment, delete, copy or policy run.
 func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 	t.Helper()
 	id := fmt.Sprintf("users/%d", random.IntN(3))
@@ -53,7 +54,7 @@ func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 	return &database.ChangeSeries{In: in}
 }
 
-// seriesOf returns all series as text, and fails when something is not sound.
+// dumpSeries returns all time series as text, and runs the store's consistency check.
 func seriesOf(t *testing.T, name string, db *database.DB) string {
 	t.Helper()
 	var text strings.Builder
@@ -81,7 +82,8 @@ func seriesOf(t *testing.T, name string, db *database.DB) string {
 	return text.String()
 }
 
-// TestSeries_SurvivePowerCut: after a power cut at any operation there is what was answered, whole, and perhaps what had begun.
+// After a power cut at any operation, all acknowledged commands are present, and possibly the one
+// in progress.
 func TestSeries_SurvivePowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -116,7 +118,7 @@ func TestSeries_SurvivePowerCut(t *testing.T) {
 	}
 }
 
-// TestSeries_AreReplayedAndCompacted: both give the same series as there were.
+// Both replay and compaction preserve the time series.
 func TestSeries_AreReplayedAndCompacted(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
@@ -126,7 +128,7 @@ func TestSeries_AreReplayedAndCompacted(t *testing.T) {
 	for range 150 {
 		cmd := nextSeriesCommand(t, random)
 		if _, ok := cmd.(*database.ApplySeriesPolicies); ok {
-			continue // a database applies its own
+			continue // policy runs are not recorded
 		}
 		if err := db.Do(t.Context(), cmd); err != nil && !strings.Contains(err.Error(), "does not exist") {
 			t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 
 // Stage copies a large content of these uploads to the other replicas, so that the writes after the
 // command that attaches it need not wait for its transfer. It does nothing for a small content.
-// OpenContent finds the content from now until Close. Errors are those of Do.
+// OpenContent finds the content from now until Close. The errors are the same as for Do.
 func (u *Uploads) Stage(ctx context.Context, c *bundle.Content) error {
 	replicas := u.db.replicas.Load()
 	if replicas == nil || c.Length < stagedBytesMin {
@@ -22,7 +22,8 @@ func (u *Uploads) Stage(ctx context.Context, c *bundle.Content) error {
 	return (*replicas).Stage(ctx, c.Hash)
 }
 
-// Adopt takes over what other has written ahead. other must not be in use, and needs no Close.
+// Adopt takes ownership of the data that other has written. other must not be in use, and need not
+// be closed.
 func (u *Uploads) Adopt(other *Uploads) {
 	c := &u.db.cleaner
 	c.mu.Lock()

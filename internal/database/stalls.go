@@ -10,37 +10,40 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// Stall is a batch that took long, and so held up all writes behind it.
+// Stall is a slow batch, which delayed all writes queued after it.
 type Stall struct {
 	BatchRun
 	Cause Cause
-	Index string // of CauseIndex
+	Index string // the name of the index, for CauseIndex
 }
 
-// Cause is what took most of the time of a stall, judged by what went on meanwhile.
+// Cause is the activity that took most of a stall's time, inferred from what else happened during
+// it.
 type Cause string
 
-// The causes. The first five kept a write to the journal waiting for the disk.
+// The causes. The first five mean that a journal write had to wait for the disk.
 const (
-	CauseFlush        Cause = "Flush"      // pages were written to the data file
-	CauseSync         Cause = "Sync"       // the data file was made durable
-	CauseNewJournal   Cause = "NewJournal" // the next journal was filled with zeros
-	CauseIndex        Cause = "Index"      // an index wrote
-	CauseDisk         Cause = "Disk"       // nothing else of this database used it
-	CauseFileGrowth   Cause = "FileGrowth"
-	CauseBackpressure Cause = "Backpressure" // the batch had to flush first: memory or journals were at their bound
+	CauseFlush      Cause = "Flush"      // pages were being flushed to the data file
+	CauseSync       Cause = "Sync"       // the data file was being synced
+	CauseNewJournal Cause = "NewJournal" // the next journal was being filled with zeros
+	CauseIndex      Cause = "Index"      // an index was writing
+	CauseDisk       Cause = "Disk"       // nothing else in this database was using the disk
+	CauseFileGrowth Cause = "FileGrowth"
+	// the batch had to flush first, because memory or journals were at their limit
+	CauseBackpressure Cause = "Backpressure"
 	CauseLarge        Cause = "LargeTransaction"
 	CauseCollector    Cause = "GarbageCollection"
-	CauseProcessor    Cause = "CPU" // commands ran, or waited for a processor
+	CauseProcessor    Cause = "CPU" // commands were running, or waiting for a CPU
 )
 
-// stallLog keeps the longest stalls of each of the last minutes, so that shorter ones take the place of those that expire.
+// stallLog keeps the longest stalls of each recent minute, so that shorter ones move up when longer
+// ones expire.
 type stallLog struct {
 	mu      sync.Mutex // guards longest
-	longest []Stall    // the longest first
+	longest []Stall    // sorted by duration, longest first
 }
 
-// Stalls returns the longest batches of the last minutes, the longest first.
+// Stalls returns the slowest batches of the last few minutes, longest first.
 func (db *DB) Stalls() []Stall {
 	l := &db.stalls
 	l.mu.Lock()
@@ -49,7 +52,8 @@ func (db *DB) Stalls() []Stall {
 	return slices.Clone(l.longest[:min(len(l.longest), stallsMax)])
 }
 
-// noteStall keeps a batch that is among the longest. throttled says that it had to make room.
+// recordStall records a batch if it is among the slowest. throttled reports whether storage applied
+// backpressure to it.
 func (db *DB) noteStall(run BatchRun, throttled bool) {
 	if run.Duration < stallMin || !db.stalls.hasRoom(run) {
 		return
@@ -69,11 +73,11 @@ func (db *DB) noteStall(run BatchRun, throttled bool) {
 	db.stalls.add(s)
 }
 
-// evidence is what went on during a stall.
+// stallTrace holds the activity that was observed during a stall.
 type evidence struct {
 	throttled, collected bool
-	own                  iometrics.Spent // of the documents' environment
-	index                string          // that used the disk most
+	own                  iometrics.Spent // the I/O time of the documents' environment
+	index                string          // the index that used the disk most
 	indexBusy            time.Duration
 }
 
@@ -92,7 +96,7 @@ func (e *evidence) causeOf(run BatchRun) Cause {
 		return CauseLarge
 	case waitedForDisk:
 		return CauseDisk
-	case e.own[iometrics.JournalFill] >= half: // and the commit had no file to go to
+	case e.own[iometrics.JournalFill] >= half: // the commit had no journal file to write to
 		return CauseNewJournal
 	case e.collected:
 		return CauseCollector
@@ -100,7 +104,7 @@ func (e *evidence) causeOf(run BatchRun) Cause {
 	return CauseProcessor
 }
 
-// busiest returns what used the disk most beside the journal.
+// busiest returns the activity, other than journal writes, that used the disk most.
 func (e *evidence) busiest() (cause Cause, busy time.Duration) {
 	for _, other := range [...]struct {
 		cause Cause
@@ -118,7 +122,7 @@ func (e *evidence) busiest() (cause Cause, busy time.Duration) {
 	return cause, busy
 }
 
-// collectedBetween says whether a garbage collection has ended in that time.
+// collectedBetween reports whether a garbage collection ended between start and end.
 func collectedBetween(start, end time.Time) bool {
 	var stats debug.GCStats
 	debug.ReadGCStats(&stats)
@@ -133,7 +137,8 @@ func (l *stallLog) hasRoom(run BatchRun) bool {
 	return last < 0 || l.longest[last].Duration < run.Duration
 }
 
-// nthOfMinute returns the place of the nth longest stall that began in the same minute as at; -1 if there are fewer.
+// nthOfMinute returns the index of the nth longest stall that began in the same minute as at, or -1
+// if there are fewer.
 func (l *stallLog) nthOfMinute(n int, at time.Time) int {
 	for i := range l.longest {
 		if l.longest[i].Start.Unix()/60 == at.Unix()/60 {

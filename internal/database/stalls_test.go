@@ -14,7 +14,7 @@ import (
 
 func TestStalls_NameWhatWentOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journal, data atomic.Int64 // how long a write or sync takes
+		var journal, data atomic.Int64 // the latency of a write or sync
 		o := smallOptions(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, _ int) error {
 			switch {
 			case strings.HasSuffix(name, ".journal"):

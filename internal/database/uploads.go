@@ -13,20 +13,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Uploads are the contents of one request on their way into the database. What is long is written ahead of the command that attaches it, in transactions of its own; so a
-// content may be longer than memory. Until that command has run nobody sees anything of it, and afterwards what no command took is cleaned away.
+// Uploads manages the attachment contents that one request uploads. A long content is written in
+// advance, in separate transactions before the command that attaches it, so it may be larger than
+// memory. Nothing is visible until that command has run. Afterwards the cleaner removes any content
+// that no command has attached.
 //
-// It is for one goroutine.
+// An Uploads is not safe for concurrent use.
 type Uploads struct {
 	db        *DB
-	heldBytes int           // of rests that wait in memory for their command
-	numbers   []blob.Number // written ahead
+	heldBytes int           // the size of the content tails that are buffered until their command runs
+	numbers   []blob.Number // the streams written in advance
 }
 
-// NewUploads returns no uploads yet. Whoever asks for them must Close them, when the command that attaches them has its answer.
+// NewUploads returns an empty Uploads. The caller must close it after the command that attaches the
+// contents has completed.
 func (db *DB) NewUploads() *Uploads { return &Uploads{db: db} }
 
-// Close lets go of what was written ahead and no command has taken.
+// Close releases the data that was written in advance and that no command has attached.
 func (u *Uploads) Close() {
 	if len(u.numbers) > 0 {
 		u.db.cleaner.endUploads(u)
@@ -34,18 +37,18 @@ func (u *Uploads) Close() {
 	}
 }
 
-// Upload takes one content piece by piece, for those who cannot wait in Read for it.
+// Upload receives one content through Write calls, for callers that cannot block in Uploads.Read.
 type Upload struct {
 	upload
-	piece []byte // up to pieceBytes that are not written yet
+	piece []byte // up to uploadPartBytes that are not written yet
 }
 
-// Begin begins another content.
+// Begin starts the upload of another content.
 func (u *Uploads) Begin() *Upload {
 	return &Upload{upload: upload{uploads: u, hash: sha256.New()}}
 }
 
-// Write takes the next bytes. Errors are those of Do.
+// Write appends p to the content. The errors are the same as for Do.
 func (r *Upload) Write(ctx context.Context, p []byte) error {
 	r.hash.Write(p)
 	r.content.Length += int64(len(p))
@@ -62,12 +65,13 @@ func (r *Upload) Write(ctx context.Context, p []byte) error {
 	return nil
 }
 
-// Finish returns the content, of which some may still be in memory.
+// Finish ends the upload and returns the content, part of which may still be in memory.
 func (r *Upload) Finish(ctx context.Context) (bundle.Content, error) {
 	return r.finish(ctx, r.piece)
 }
 
-// Settle writes what is still held in memory of these contents, in one transaction: so many short ones cost one write.
+// Flush writes the buffered parts of the given contents in one transaction, so that many short
+// contents cost only one write.
 func (u *Uploads) Settle(ctx context.Context, contents []*bundle.Content) error {
 	var batch Batch
 	for _, c := range contents {
@@ -94,10 +98,11 @@ func (u *Uploads) Settle(ctx context.Context, contents []*bundle.Content) error 
 	return nil
 }
 
-// pieces are what an upload is read into.
+// partPool holds the buffers that uploads are read into.
 var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 
-// Read reads a content to its end, and stages it. Errors are those of from as they are, and those of Do.
+// Read reads a content to its end, and stages it. It returns the errors of from unchanged, and the
+// errors of Do.
 func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, error) {
 	piece, _ := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(piece)
@@ -122,12 +127,13 @@ func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, err
 	}
 }
 
-// fill reads until p is full, or from has ended. Unlike io.ReadFull it tells that from a stream that was cut off.
+// fill reads until p is full or from reaches EOF. Unlike io.ReadFull, it distinguishes a normal end
+// from a truncated stream.
 func fill(p []byte, from io.Reader) (n int, ended bool, err error) {
 	for n < len(p) {
 		read, err := from.Read(p[n:])
 		n += read
-		if err == io.EOF { // a wrapped one is a failure of something else
+		if err == io.EOF { // a wrapped EOF is a failure of something else
 			return n, true, nil
 		}
 		if err != nil {
@@ -137,7 +143,7 @@ func fill(p []byte, from io.Reader) (n int, ended bool, err error) {
 	return n, false, nil
 }
 
-// upload is one content on its way.
+// uploadState holds the state of one content that is being uploaded.
 type upload struct {
 	uploads *Uploads
 	hash    hash.Hash
@@ -154,7 +160,8 @@ func (r *upload) writeAhead(ctx context.Context, piece []byte) error {
 	return nil
 }
 
-// finish keeps the rest in memory for the command that attaches the content, unless others have taken the room.
+// finish buffers the tail of the content for the command that attaches it. If other contents have
+// used up the buffer limit, it writes the tail instead.
 func (r *upload) finish(ctx context.Context, rest []byte) (bundle.Content, error) {
 	r.hash.Sum(r.content.Hash[:0])
 	if r.uploads.heldBytes+len(rest) > heldBytesMax {
@@ -166,11 +173,11 @@ func (r *upload) finish(ctx context.Context, rest []byte) (bundle.Content, error
 	return r.content, nil
 }
 
-// writeAhead is the command that stores a piece of an upload.
+// writeUploadPart is the command that stores one part of an upload.
 type writeAhead struct {
 	cleaner *cleaner
 	uploads *Uploads
-	content bundle.Content // as it was before
+	content bundle.Content // the state before this part
 	piece   []byte
 	out     bundle.Content
 }

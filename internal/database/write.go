@@ -11,22 +11,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Command is one write: all of it is committed, or nothing.
+// Command is one atomic write.
 //
-// Run does the work in tx and leaves its outcome in the command. It may be called again from the start, when the
-// transaction was dropped because of another command, so it must set its whole outcome each time. What it keeps must not
-// lie in a page. It neither commits nor rolls back.
+// Run does the work in tx and stores its result in the command. It may be called again if the
+// transaction is rolled back because of another command, so it must set its whole result each time.
+// The result must not point into pages. Run neither commits nor rolls back.
 type Command interface {
 	Run(tx *storage.WriteTx, store *bundle.Store) error
-	// SizeBytes is about how many bytes of documents the command carries, to bound a batch.
+	// SizeBytes returns the approximate size of the documents that the command carries. It is used
+	// to limit the size of a batch.
 	SizeBytes() int
 }
 
 // Do runs cmd and returns once it is durable, or why it was refused.
 //
-// Commands of concurrent callers share one transaction and one journal write. When ctx ends before the command is taken
-// into a batch, it is withdrawn and ctx's error is returned; later the outcome is waited for. Errors are the command's
-// own, fault.Unavailable, *ClosedError, and those of storage's commit.
+// Commands of concurrent callers share one transaction and one journal write. When ctx ends before
+// the command is taken into a batch, it is withdrawn and ctx's error is returned; later the outcome
+// is waited for. Errors are the command's own, fault.Unavailable, *ClosedError, and those of
+// storage's commit.
 //
 // If ctx comes from WithWriteConcern or RunLoad, the command is recorded there.
 func (db *DB) Do(ctx context.Context, cmd Command) error {
@@ -39,7 +41,8 @@ func (db *DB) Do(ctx context.Context, cmd Command) error {
 	return db.commit(ctx, cmd)
 }
 
-// commitOnce puts cmd into the queue, and commits a batch if it is first there.
+// commitOnce queues cmd and waits for its outcome. If cmd is first in the queue, the caller commits
+// the batch.
 func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -60,7 +63,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	}
 	if leads {
 		db.commitBatch()
-		<-p.wake // its own answer, sent by commitBatch
+		<-p.wake // receive the signal that commitBatch has sent for this command
 	}
 	if err == nil {
 		err = p.err
@@ -74,8 +77,9 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	return err
 }
 
-// commitBatch is the write loop's one turn: take what waits, run it, pass the role on, write it, tell those who watch, answer. The next committer
-// runs its batch on top of this one while this one is written.
+// commitBatch is one turn of the committer. It takes the waiting commands, runs them, and passes
+// the role on. It then waits for the journal write, publishes the changes, and wakes the callers.
+// The next committer runs its batch on top of this one while this one is being written.
 func (db *DB) commitBatch() {
 	start, throttles := db.batchLog.now(), db.env.Throttles()
 	db.YieldLeases()
@@ -128,8 +132,8 @@ func (db *DB) runPending(tx *storage.WriteTx, p *pending) (err error) {
 	return err
 }
 
-// runCommand runs one command. A panic becomes the command's error, because the committer also stands for others: they
-// must not wait for ever on account of one defect.
+// runCommand runs one command. A panic becomes the command's error, because the committer also
+// works for other callers, which must not wait forever because of one bug.
 func (db *DB) runCommand(tx *storage.WriteTx, cmd Command) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -140,7 +144,8 @@ func (db *DB) runCommand(tx *storage.WriteTx, cmd Command) (err error) {
 	return cmd.Run(tx, db.store)
 }
 
-// isPanic tells a defect from a refusal: what a command did before it panicked is never trusted.
+// isPanic reports whether err comes from a panic. The transaction is never trusted after a command
+// has panicked in it.
 func isPanic(err error) bool {
 	var p *PanicError
 	return errors.As(err, &p)

@@ -9,42 +9,43 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// signal is what a waiting command is told.
+// signal is the reason why a waiting caller is woken.
 type signal uint8
 
 const (
-	answered signal = iota // its outcome is in pending.err
-	lead                   // it stands first in the queue and shall commit the next batch
+	answered signal = iota // the command has completed, and its outcome is in pending.err
+	lead                   // the command is first in the queue, and its caller must commit the next batch
 )
 
 // pending is a command in the queue.
 type pending struct {
 	cmd  Command
 	err  error
-	tx   storage.TxID // that it ran in last
-	wake chan signal  // capacity 1: the sender never waits, and each turn sends once
+	tx   storage.TxID // the transaction that the command last ran in
+	wake chan signal  // capacity 1; each turn sends once, so the sender never blocks
 
 	// If tracked is set, the writer records the last etag before and after the command.
 	tracked               bool
 	etagBefore, etagAfter int64
 }
 
-// writeQueue holds the commands that wait for a batch and says who commits the next one.
+// writeQueue holds the commands that wait for a batch, and decides which caller commits the next
+// one.
 type writeQueue struct {
-	name     string // of the database, for errors
-	bytesMax int    // documents in one batch
+	name     string // the database name, for errors
+	bytesMax int    // limits the size of the documents in one batch
 
-	// bell wakes the committer whose batch may grow: something came, or there is no reason to wait any more. Capacity 1, as
-	// one ring is as good as many.
+	// wakeup wakes a committer whose batch can still grow, when a command arrives or the previous
+	// write ends. It has capacity 1, so that signals coalesce.
 	bell chan struct{}
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	waiting []*pending
-	led     bool // somebody is the committer, or was told to be
-	growing bool // the committer waits for the bell
-	writing int  // batches that were run, and are not written yet
+	led     bool // a caller is the committer, or has been signaled to become it
+	growing bool // the committer is waiting on wakeup
+	writing int  // the number of batches that have run and are not written yet
 	closed  bool
-	idle    sync.Cond // signalled when writing falls; uses mu
+	idle    sync.Cond // signaled when writing decreases; uses mu
 }
 
 func newWriteQueue(name string, bytesMax int) *writeQueue {
@@ -53,7 +54,7 @@ func newWriteQueue(name string, bytesMax int) *writeQueue {
 	return q
 }
 
-// add puts p into the queue. It returns true when the caller has to commit the next batch.
+// add queues p. It returns true if the caller must commit the next batch.
 func (q *writeQueue) add(p *pending) (leads bool, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -76,8 +77,9 @@ func (q *writeQueue) add(p *pending) (leads bool, err error) {
 	return true, nil
 }
 
-// wait blocks until p is answered (false) or has to commit the next batch (true). A command that nobody has taken yet is
-// withdrawn when ctx ends; one that is running is waited for, because its outcome is not ours to decide any more.
+// wait blocks until p has completed (false) or its caller must commit the next batch (true). If ctx
+// ends while p is still queued, wait withdraws it. Once p is in a batch, it can no longer be
+// canceled, so wait waits for its outcome.
 func (q *writeQueue) wait(ctx context.Context, p *pending) (leads bool, err error) {
 	select {
 	case s := <-p.wake:
@@ -90,7 +92,8 @@ func (q *writeQueue) wait(ctx context.Context, p *pending) (leads bool, err erro
 	}
 }
 
-// withdraw takes p out of the queue. It is false when p was taken into a batch or told to lead.
+// withdraw removes p from the queue. It returns false if p has been taken into a batch or signaled
+// to commit.
 func (q *writeQueue) withdraw(p *pending) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -106,8 +109,9 @@ func (q *writeQueue) withdraw(p *pending) bool {
 	return false
 }
 
-// takeMore moves a few commands that wait into b: as many as its limits allow, at least one into an empty batch. When there was none
-// it is false; with await the bell then rings for the next one that comes.
+// takeMore moves a few queued commands into b, within the batch's limits. An empty batch always
+// gets at least one. takeMore returns false if it moved none. In that case, if await is true, the
+// next command that arrives signals wakeup.
 func (q *writeQueue) takeMore(b *batch, await bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -115,7 +119,7 @@ func (q *writeQueue) takeMore(b *batch, await bool) bool {
 	for n < min(len(q.waiting), takeCountMax) && (len(b.commands) == 0 || b.hasRoom()) {
 		size := q.waiting[n].cmd.SizeBytes()
 		if len(b.commands) > 0 && b.sizeBytes+size > q.bytesMax {
-			b.sizeBytes = q.bytesMax // full, though not to the last byte
+			b.sizeBytes = q.bytesMax // mark the batch as full
 			break
 		}
 		b.commands = append(b.commands, q.waiting[n])
@@ -129,8 +133,8 @@ func (q *writeQueue) takeMore(b *batch, await bool) bool {
 	return n > 0
 }
 
-// handOver gives the role of the committer to the first command that waits, or to nobody. The batch of the one who had it
-// is yet to be written.
+// handOver passes the committer role to the caller of the first queued command, or leaves it vacant
+// if the queue is empty. The previous committer's batch has yet to be written.
 func (q *writeQueue) handOver() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -142,15 +146,16 @@ func (q *writeQueue) handOver() {
 	q.led = false
 }
 
-// written says that the batch of a former committer is written, or failed: a batch that grew meanwhile shall end. That one is
-// written next, before anybody is answered.
+// finishWrite records that an earlier committer's batch has been written or has failed, so a batch
+// that has been growing meanwhile must close. It yields the CPU, so that this next batch starts its
+// write before any caller is woken.
 func (q *writeQueue) written() {
 	if q.endGrowing() {
 		runtime.Gosched()
 	}
 }
 
-// endGrowing is true when a batch waited for that.
+// endGrowing wakes the committer, and reports whether its batch was waiting for more commands.
 func (q *writeQueue) endGrowing() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -167,14 +172,14 @@ func (q *writeQueue) ring() {
 	}
 }
 
-// count returns how many commands wait.
+// count returns the number of queued commands.
 func (q *writeQueue) count() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return len(q.waiting)
 }
 
-// close refuses new commands and waits until those in the queue are answered.
+// close rejects new commands, and waits until the queued ones have completed.
 func (q *writeQueue) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -46,7 +46,7 @@ func put(id, text string) *database.Put {
 	return &database.Put{In: docstore.Put{ID: id, Expected: docstore.Any(), Data: doc}}
 }
 
-// text returns a document's JSON as stored, or "" when there is none.
+// text returns a document's stored JSON, or "" if it does not exist.
 func text(t testing.TB, db *database.DB, id string) (out string) {
 	t.Helper()
 	err := db.View(func(tx *storage.ReadTx) error {
@@ -85,7 +85,8 @@ func isClosed(err error) bool {
 	return errors.As(err, &closed)
 }
 
-// blocker is a command that stops in the middle of its batch until it is let go, so that a test can fill the queue.
+// blocker is a command that blocks its batch until it is released, so that a test can fill the
+// queue.
 type blocker struct {
 	once             sync.Once
 	started, release chan struct{}
@@ -103,7 +104,7 @@ func (b *blocker) Run(*storage.WriteTx, *bundle.Store) error {
 
 func (b *blocker) SizeBytes() int { return 0 }
 
-// writesThen changes something and then fails, as a command with a defect in its middle would.
+// writeThenFail is a command that writes a document and then fails.
 type writesThen struct {
 	id   string
 	fail func() error
@@ -120,13 +121,14 @@ func (w *writesThen) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (w *writesThen) SizeBytes() int { return 10 }
 
-// queued starts all commands while the committer is held, so that they share one batch, and returns their errors.
+// runQueued starts all commands while the committer is blocked, so that they share one batch, and
+// returns their errors.
 func queued(t *testing.T, db *database.DB, cmds []database.Command) []error {
 	t.Helper()
 	return queuedBy(t, db, db.Do, cmds)
 }
 
-// queuedBy is queued for another way to run them.
+// runQueuedWith is like runQueued, but runs the commands with do.
 func queuedBy(t *testing.T, db *database.DB, do func(context.Context, database.Command) error, cmds []database.Command) []error {
 	t.Helper()
 	b := newBlocker()
@@ -147,7 +149,7 @@ func queuedBy(t *testing.T, db *database.DB, do func(context.Context, database.C
 	return errs
 }
 
-// waitQueued spins until n commands wait.
+// waitQueued spins until n commands are queued.
 func waitQueued(t *testing.T, db *database.DB, n int) {
 	t.Helper()
 	deadline := time.Now().Add(10 * time.Second)
@@ -229,7 +231,8 @@ func TestDo_FailsTheGuiltyCommandAlone(t *testing.T) {
 	})
 }
 
-// More guilty commands than the batch is tried again for: the rest run one by one, still each with its own outcome.
+// If more commands fail than a batch allows rollbacks, the rest run one by one, and each still gets
+// its own outcome.
 func TestDo_ManyGuiltyCommands(t *testing.T) {
 	db := open(t, memfs.New())
 	guilty := errors.New("guilty")
@@ -326,7 +329,7 @@ func TestClose_AnswersWhatWaits(t *testing.T) {
 	}
 }
 
-// Many writers at once on few documents: each sees its own write, and the counters add up.
+// With many concurrent writers, each sees its own writes, and the counts add up.
 func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
 	disk := memfs.New()
 	db := open(t, disk)
@@ -353,7 +356,7 @@ func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
 	}
 }
 
-// TestDo_KeepsBatchesWithinTheirBytes: what waits is cut into transactions of the size that the options give.
+// Queued commands are split into transactions of the configured size.
 func TestDo_KeepsBatchesWithinTheirBytes(t *testing.T) {
 	o := smallOptions(memfs.New())
 	o.BatchBytesMax = 2500

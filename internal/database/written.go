@@ -7,15 +7,16 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Written returns a channel that is closed when the next commit can be read that has written to a collection, in any casing; without a collection, to any. Take it before
-// looking at a snapshot, so that no commit is missed.
+// NextWrite returns a channel that is closed when the next commit that writes to a collection
+// becomes readable. The name is case-insensitive, and an empty name means any collection. Call it
+// before reading a snapshot, so that no commit is missed.
 func (db *DB) Written(collection string) <-chan struct{} {
 	return db.written.next(string(docstore.Folded(collection)))
 }
 
-// awaitedCollections is the next commit to each collection that somebody waits for.
+// collectionSignals wakes the goroutines that wait for the next commit to a collection.
 type awaitedCollections struct {
-	used atomic.Bool // until then, a commit takes no lock
+	used atomic.Bool // set by the first waiter; until then, commits take no lock
 
 	mu       sync.Mutex // guards channels
 	channels map[string]chan struct{}
@@ -36,7 +37,8 @@ func (w *awaitedCollections) next(folded string) <-chan struct{} {
 	return c
 }
 
-// wake is called when a commit can be read. The empty name among touched stands for all.
+// wake wakes the waiters of the touched collections. It is called when a commit has become
+// readable. An empty name in touched means all collections.
 func (w *awaitedCollections) wake(touched []string) {
 	if len(touched) == 0 || !w.used.Load() {
 		return

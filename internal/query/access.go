@@ -8,20 +8,21 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// allRows is the size of a page without a limit.
+// allRows is the page size of a query without a limit.
 const allRows = math.MaxInt
 
-// accessKind says how the documents of an answer are found.
+// accessKind is the way in which the document store finds the documents of a query.
 type accessKind uint8
 
 const (
-	accessAll    accessKind = iota // every document of the source, in the order of their last writes
-	accessIDs                      // the documents with the ids, in that order
-	accessPrefix                   // the documents whose ids begin with prefix, in the order of ids
-	accessNone                     // no document: the condition is false
+	accessAll    accessKind = iota // every document of the source, in etag order
+	accessIDs                      // the documents with the given IDs
+	accessPrefix                   // the documents whose IDs start with prefix, in ID order
+	accessNone                     // no documents: the condition is false
 )
 
-// access is how the documents are found. ids holds each id once, letters' case ignored.
+// accessPath describes how a query without an index finds its documents. ids has no duplicates,
+// ignoring case.
 type access struct {
 	kind   accessKind
 	ids    []string
@@ -41,7 +42,8 @@ func (a access) String() string {
 	}
 }
 
-// planWhere chooses the access for a condition that isDirect has let pass; c may be nil.
+// planWhere chooses the access path for a condition that isStoreCondition has accepted. c may be
+// nil.
 func (b *planner) planWhere(c rql.Condition) access {
 	switch c := c.(type) {
 	case *rql.Compare:
@@ -58,7 +60,7 @@ func (b *planner) planWhere(c rql.Condition) access {
 	return access{}
 }
 
-// isDirect reports whether the document store answers the condition by itself.
+// isStoreCondition reports whether the document store can evaluate c without an index.
 func (b *planner) isDirect(c rql.Condition) bool {
 	var operand rql.Value
 	switch c := c.(type) {
@@ -81,7 +83,8 @@ func (b *planner) isDirect(c rql.Condition) bool {
 	return ok && b.isID(id)
 }
 
-// byIDs finds the texts among the values: nothing else is equal to an id, and = does not look into arrays.
+// byIDs returns an access path for the strings among values. No other kind of value can equal an
+// ID, and the = operator does not look inside arrays.
 func (b *planner) byIDs(values []jsondoc.Value) access {
 	ids := distinct(onlyTexts(values))
 	if len(ids) == 0 {

@@ -12,16 +12,17 @@ import (
 	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
-// asked is a field that a query looks at in the index that it names.
+// queriedField is a field that a query uses in an explicitly named index.
 type asked struct {
 	rql.Pos
 
 	name     string
-	optional bool // of a facet, which has nothing to tell then
+	optional bool // used by a facet, which is empty if the field is missing
 }
 
-// checkFields refuses fields that the index cannot have: mostly they are mistyped, and an empty answer would not tell. What any row ever had is no mistake,
-// whatever the definition says. Facets get a hint instead.
+// checkFields rejects fields that the index cannot have. Such a field is usually a typo, which an
+// empty result would hide. A field that any index entry has ever had is accepted, regardless of the
+// definition. For a facet, an unknown field produces a hint instead of an error.
 func (x *Index) checkFields(all []asked) (hints []schema.Hint, err error) {
 	if x.Fields == nil {
 		return nil, nil

@@ -54,7 +54,8 @@ func BenchmarkNewPlan(b *testing.B) {
 	}
 }
 
-// BenchmarkProject is one row of 1 KiB: whole, by fields, and for comparison through a document taken apart as Go sees JSON.
+// BenchmarkProject measures the output of one 1 KiB row: whole, as selected fields, and as a
+// JavaScript projection.
 func BenchmarkProject(b *testing.B) {
 	d := newShop(b)
 	lines := strings.Repeat(`{"Product":"products/11-A","ProductName":"Queso Cabrales","PricePerUnit":14.50,"Quantity":12,"Discount":0.05},`, 6)
@@ -99,7 +100,7 @@ func BenchmarkProject(b *testing.B) {
 	}
 }
 
-// What an index finds costs what the page costs, not what matches.
+// The cost of an index query depends on the size of the page, not on the number of matches.
 func BenchmarkRun_OnIndex(b *testing.B) {
 	x := newIndexed(b)
 	for i := range 10_000 {

@@ -10,16 +10,17 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
 )
 
-// seen remembers the rows that select distinct has let pass. The zero value has none.
+// distinctSet remembers the rows that select distinct has accepted. The zero value is an empty set.
 type seen struct {
 	hashes map[xxh3.Uint128]bool
 	parser jsondoc.Parser
-	text   []byte // of a row, as JSON
-	row    []byte // the same as a jsondoc.Doc
-	key    []byte // the same bytes for rows that are the same
+	text   []byte // the current row as JSON
+	row    []byte // the current row as a jsondoc.Doc
+	key    []byte // canonical encoding of the current row: equal rows have equal keys
 }
 
-// isNew tells whether no row before had the same columns. Values that make one group are the same, however they are written: 7 and 7.0.
+// isDistinct reports whether no earlier row had the same column values. Values are compared like
+// group by keys, so 7 equals 7.0.
 func (r *Result) isNew(row *Row) (bool, error) {
 	p := &r.projector
 	if err := p.moveTo(r, row); err != nil {
@@ -34,7 +35,7 @@ func (r *Result) isNew(row *Row) (bool, error) {
 	return s.add()
 }
 
-// add notes the row in text, and tells whether it was not there.
+// add adds the row in s.text to the set and reports whether it is new.
 func (s *seen) add() (bool, error) {
 	var err error
 	if s.row, err = s.parser.Append(s.row[:0], s.text); err != nil {

@@ -1,23 +1,31 @@
-// Package query plans a parsed query and runs it on one snapshot.
+// Package query plans a parsed RQL query and executes it against one snapshot.
 //
-// Start at NewPlan (plan.go): it reads the tree clause by clause, puts in the values of the parameters, and ends in a Plan or
-// in an error that names what cannot be done and where it stands. Plan.Run (run.go) counts and prepares; Result.Rows (rows.go)
-// then reads one row at a time, Result.AppendRow (projection.go) makes of it what select asks for, and Result.Includes (include.go)
-// reads what the rows refer to.
+// Start at NewPlanWith (plan.go). It walks the syntax tree clause by clause and binds the query
+// parameters. It returns a Plan, or an error that names the unsupported construct and its position.
+// Plan.Run (run.go) counts the matches and prepares a Result. Result.Rows (rows.go) then reads one
+// row at a time, Result.AppendRow (projection.go) applies the select clause to a row, and
+// Result.Includes (include.go) reads the documents that the rows refer to.
 //
-// The first half decides which rows there are. A plan has an access (access.go) where the document store answers by itself: all documents of a
-// source, documents by id, documents by a prefix of their ids, or none; never stale, and nothing is built for it. All others have a lookup
-// (lookup.go): what an index is asked, and what it must have to answer.
+// Execution has two stages. The first stage finds the rows. If the document store can evaluate the
+// query without an index, the plan has an accessPath (access.go): all documents of the source,
+// documents by ID, documents by ID prefix, or no documents. Such results are never stale, and no
+// index is built for them. Every other plan has a lookup (lookup.go), which holds the index query
+// and the requirements that an index must meet to serve it.
 //
-// The second half is the same for every row, whoever found it. filter and distinct (filter.go) need to look at all matches before the first one is
-// returned, and note which of them stay. Columns (select.go) are copied as text out of the stored document, which is never taken apart. JavaScript
-// (select_script.go) becomes one program for the whole query, which is run for each row; errors are told at their place in the query
-// (script_text.go). Time series have a language of their own (select_series.go).
+// The second stage is the same for every row, however it was found. The filter clause and select
+// distinct (filter.go) scan all matches before the first row is returned, and record which matches
+// pass. Columns (select.go) are copied as JSON text from the stored document, which is never
+// decoded. The JavaScript of a select clause (select_script.go) is compiled into one program that
+// runs once per row; its errors are reported at their position in the query (script_text.go). Time
+// series have their own sublanguage (select_series.go).
 //
-// A plan lists the fields that it names (mentions.go), so that package schema can tell which of them no document has.
+// A plan lists the fields that it refers to (mentions.go), so that package schema can warn about
+// fields that no document has.
 //
-// A subscription brings its rows itself, so a Matcher (matcher.go) has the second half only. Matches (matches.go) makes the items of one batch.
+// A subscription supplies its own rows, so a Matcher (matcher.go) has only the second stage. A
+// MatchBatch (match_batch.go) builds the items of one batch.
 //
-// It knows nothing of HTTP and of how documents are stored. Plans hold no transaction and may be run many times, also at once; a
-// Result belongs to the transaction it was made in and to one goroutine.
+// The package knows nothing about HTTP or the storage format of documents, and starts no
+// goroutines. A Plan holds no transaction and may be run many times, including concurrently. A
+// Result belongs to the transaction in which it was created, and to one goroutine.
 package query

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// damage overwrites every value of a tree with bytes that nobody wrote.
+// corrupt overwrites every value of a tree with garbage.
 func (d *database) damage(t *testing.T, tree string) {
 	t.Helper()
 	d.update(t, func(tx *storage.WriteTx) error {
@@ -38,7 +38,8 @@ func (d *database) damage(t *testing.T, tree string) {
 	})
 }
 
-// What the store cannot read is an error of kind Corrupt, from whichever step reads it, and never a shorter answer.
+// Unreadable data must produce an error of kind Corrupt from the step that reads it, never a
+// shorter result.
 func TestRun_ReportsDamage(t *testing.T) {
 	f := func(tree, text, wantStep string) {
 		t.Helper()
@@ -67,7 +68,7 @@ func TestRun_ReportsDamage(t *testing.T) {
 	f("documents.id", "from Users include one", "Includes")
 }
 
-// steps runs the plan and returns the name of the step that ends in an error.
+// runUntilError runs the plan and returns the name of the step that failed.
 func (d *database) steps(p *query.Plan) (step string, err error) {
 	err = d.env.View(func(tx *storage.ReadTx) error {
 		step = "Run"

@@ -8,29 +8,28 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// InvalidError reports a query that is RQL but cannot be answered as it is written.
+// InvalidError reports a query that is valid RQL but cannot be executed as written.
 type InvalidError = condition.InvalidError
 
-// SorterError reports an ordering by code that the server does not have.
+// SorterError reports an order by clause that names a custom sorter that does not exist.
 type SorterError struct {
 	rql.Pos
-	Name string // as the query writes it
+	Name string // as written in the query
 }
 
-// Kind reports fault.Invalid.
 func (e *SorterError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *SorterError) Error() string {
 	return fmt.Sprintf("%s: sorter '%s' does not exist; create it, or order by a field as string, long, double or alphaNumeric", e.Place(), e.Name)
 }
 
-// ParameterError reports a parameter that has no value, or one that cannot stand where it is used.
+// ParameterError reports a query parameter that has no value, or whose value is invalid where it is
+// used.
 type ParameterError = condition.ParameterError
 
-// TooManyError reports an answer that would have to be sorted in memory and is too large for that.
+// TooManyIDsError reports a result that would have to be sorted in memory but is too large.
 type TooManyError struct{ Max int }
 
-// Kind reports fault.TooLarge.
 func (e *TooManyError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *TooManyError) Error() string {

@@ -11,26 +11,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// sourceState says how far a source has come. Etags only grow, and a write gives its document a new one. So as long as the
-// newest etag is the same nothing was written, and as long as the count is the same too, nothing was deleted.
+// sourceState is the version of the documents that a query reads. Etags only grow, and every write
+// gives its document a new one. So if the last etag is unchanged, nothing was written; if the
+// document count is also unchanged, nothing was deleted.
 type sourceState struct {
-	replica   string // etags are counted by each replica: equal numbers on two of them say nothing
+	replica   string // each replica has its own etags, which are not comparable across replicas
 	documents int64
 	lastEtag  int64
-	values    uint64 // of compare-exchange, where the answer depends on them
+	values    uint64 // version of the compare-exchange values, if the result depends on them
 }
 
-// readsOthers tells whether something else than the documents of the source is in the answer.
+// readsRelated reports whether the result contains data other than the documents of the source.
 func (p *Plan) readsOthers() bool {
 	return p.includes != nil || len(p.loads) > 0 || p.selection != nil && p.selection.related
 }
 
-// sourceState reads the counts that are kept of the source. What rows refer to may be of any collection: with it, it is the etag of
-// the whole store, which deletes raise as well.
+// sourceState reads the document count and the last etag of the source. Related documents may be in
+// any collection, so a plan that reads them uses the etag of the whole store, which deletes also
+// advance.
 func (p *Plan) sourceState(tx storage.Tx, db *Database) (state sourceState, err error) {
 	store := db.Store.Documents()
 	_, state.replica = db.Store.Owner()
-	if p.volatile { // the clock makes another answer of the same data
+	if p.volatile { // the same data gives a different result at a different time
 		state.values = uint64(db.Now.UnixNano())
 	}
 	if p.exchange && db.Values != nil {
@@ -57,7 +59,8 @@ func (p *Plan) sourceState(tx storage.Tx, db *Database) (state sourceState, err 
 	return state, nil
 }
 
-// identity hashes what was asked, with the compare-exchange values that became part of it.
+// queryHash hashes the query, its parameters, and the external values that were bound into the
+// plan, such as compare-exchange values.
 func identity(q *rql.Query, params jsondoc.Doc, exchanged []byte) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(q.String()))
@@ -69,7 +72,8 @@ func identity(q *rql.Query, params jsondoc.Doc, exchanged []byte) uint64 {
 	return h.Sum64()
 }
 
-// etag hashes what was asked together with how far source and index have come (FNV-1a, 64 bits).
+// etag computes the etag of a result: a 64-bit FNV-1a hash of the query, the page, and the state of
+// the source and of the index.
 func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 	b := append(make([]byte, 0, 160), s.replica...)
 	for _, n := range [...]uint64{p.identity, uint64(s.documents), uint64(s.lastEtag), s.values, uint64(page.Start), uint64(page.Size)} {
@@ -88,7 +92,8 @@ func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 	return int64(h.Sum64())
 }
 
-// AddHints makes hints a part of the answer, and so of its etag: they depend on more than the rows do, such as on the names of other collections.
+// AddHints adds hints to the result and mixes them into its etag. Hints depend on more than the
+// rows do, for example on the names of other collections.
 func (r *Result) AddHints(hints []schema.Hint) {
 	if len(hints) == 0 {
 		return

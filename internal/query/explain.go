@@ -6,13 +6,13 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// scorePart is a part of the condition that gives some of the score.
+// scoreClause is a clause of the condition that contributes to the score.
 type scorePart struct {
 	text string
 	of   func(row uint64) (float64, error)
 }
 
-// partsOf takes a condition apart into what is added up to the score: what and and or join.
+// scoreClauses splits q into the clauses whose scores are summed: the operands of and and or.
 func (r *Result) partsOf(found *inverted.Result, q inverted.Query) (all []scorePart, err error) {
 	var terms []inverted.Query
 	switch q := q.(type) {
@@ -20,7 +20,8 @@ func (r *Result) partsOf(found *inverted.Result, q inverted.Query) (all []scoreP
 		terms = q.Terms
 	case inverted.Or:
 		for _, term := range q.Terms {
-			if _, ok := term.(inverted.And); ok { // it counts as a whole, or not at all
+			// a conjunction inside a disjunction scores as a whole or not at all
+			if _, ok := term.(inverted.And); ok {
 				term = inverted.Or{Terms: []inverted.Query{term}}
 			}
 			terms = append(terms, term)
@@ -47,7 +48,8 @@ func (r *Result) partsOf(found *inverted.Result, q inverted.Query) (all []scoreP
 	return []scorePart{{conditionText(q), of}}, nil
 }
 
-// explain tells how the score of a row came to be: the whole first, then its parts.
+// explain returns the explanation of a row's score: the total first, then the contribution of each
+// clause.
 func (r *Result) explain(row *Row) ([]string, error) {
 	why := []string{fmt.Sprintf("%v = relevance score for %s (BM25, multiplied by boosts)", row.Score, conditionText(r.plan.lookup.query))}
 	if len(r.parts) < 2 {

@@ -7,12 +7,13 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// MatchesDown is what Rows reads for order by id() desc, with a smaller bound than sortedIDsMax.
+// ByIDDesc is the scan that Rows uses for order by id() desc, with a limit smaller than
+// sortedIDsMax.
 func (r *Result) MatchesDown(most int) iter.Seq2[docstore.Document, error] {
 	return r.byIDDown(most)
 }
 
-// Request returns what the plan asks an index; ok is false when the document store answers by itself.
+// Request returns the index request of the plan. ok is false if the plan uses no index.
 func (p *Plan) Request() (r inverted.Request, ok bool) {
 	if p.lookup == nil {
 		return r, false

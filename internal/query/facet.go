@@ -11,37 +11,39 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// allMatches is how clients know the facet without a field, and its one value.
+// allResultsFacet is the name by which clients know a facet without a field, and also its only
+// value.
 const allMatches = "@AllResults"
 
 // facet counts the matches by the values of a field, or by ranges.
 type facet struct {
 	name   string
-	field  string // empty: by ranges, or all together
+	field  string // empty for a range facet, and for a facet over all matches
 	ranges []facetRange
-	sums   []string // names of the fields that are added up
+	sums   []string // the fields whose numbers are aggregated
 	shown  []facetValue
 
 	order     string // ValueAsc, ValueDesc, CountAsc or CountDesc
 	start     int
 	most      int
-	remaining bool // tell the terms that were cut off
+	remaining bool // list the terms that fall after the page
 }
 
 // facetRange is one of the ranges of a facet.
 type facetRange struct {
-	text  string // with the values of parameters
+	text  string // the range as RQL, with parameter values substituted
 	holds inverted.Query
 }
 
-// facetValue is what is told of each value: what the numbers of one field come to. Several aggregations can share a name.
+// facetAggregation describes the aggregates of one numeric field that are reported for each facet
+// value. Several aggregate functions can share a name.
 type facetValue struct {
-	name                         string // empty: there are no aggregations
-	sum                          int    // which of sums
-	total, least, greatest, mean bool   // what is told of it
+	name                         string // empty if the facet has no aggregations
+	sum                          int    // index into facet.aggregatedFields
+	total, least, greatest, mean bool   // the aggregates to report
 }
 
-// facets reads facet(…): one, or as many as a set-up document has.
+// facets translates facet(…) into one facet, or into all the facets of a setup document.
 func (t *translator) facets(f *rql.Facet, alias string) []summary {
 	if f.Setup != nil {
 		return t.facetsOfSetup(f)
@@ -75,7 +77,7 @@ func (t *translator) newFacet(o options, at rql.Pos) *facet {
 	return f
 }
 
-// add has the numbers of a field added up, and what they come to told under a name.
+// addAggregation requests an aggregate function over a numeric field, reported under name.
 func (f *facet) add(function, field, name string) {
 	if name == "" {
 		name = field
@@ -103,7 +105,8 @@ func (f *facet) add(function, field, name string) {
 	}
 }
 
-// finish settles the name, and what is told when nothing is added up.
+// finish sets the final name of the facet. If the facet has no aggregations, finish adds an empty
+// one, so that each value is still reported with its count.
 func (f *facet) finish(alias string) {
 	switch {
 	case alias != "":
@@ -116,7 +119,7 @@ func (f *facet) finish(alias string) {
 	}
 }
 
-// fieldOfRange returns the field that a range is about.
+// fieldOfRange returns the field that a range condition applies to.
 func fieldOfRange(c rql.Condition) string {
 	switch c := c.(type) {
 	case *rql.And:
@@ -129,7 +132,7 @@ func fieldOfRange(c rql.Condition) string {
 	return ""
 }
 
-// withValues returns a range as text, with the values of parameters as they are.
+// formatRange formats a range condition with its parameters replaced by their values.
 func (t *translator) withValues(c rql.Condition) string {
 	value := func(v rql.Value) rql.Value {
 		if _, ok := v.(*rql.Param); !ok {
@@ -137,7 +140,7 @@ func (t *translator) withValues(c rql.Condition) string {
 		}
 		got := t.value(v)
 		if got.Kind() == jsondoc.String {
-			return &rql.NumberLit{Text: got.Str()} // which is written as it stands
+			return &rql.NumberLit{Text: got.Str()} // a NumberLit is printed verbatim, without quotes
 		}
 		return &rql.NumberLit{Text: string(got.Raw())}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// counted is a value of a facet, and the matches that have it.
+// facetBucket is a facet value with the count and aggregates of the matches that have it.
 type counted struct {
 	text string
 	inverted.Bucket
@@ -52,7 +52,8 @@ func (f *facet) appendJSON(dst []byte, r *Result, found *inverted.Result) ([]byt
 	return append(dst, '}'), nil
 }
 
-// count returns the values in their order: ranges as the query has them, terms as the options say.
+// count returns the buckets of the facet. Ranges are in query order, and terms in the order that
+// the options specify.
 func (f *facet) count(found *inverted.Result) ([]counted, error) {
 	if f.field == "" {
 		return f.countRanges(found)
@@ -99,7 +100,8 @@ func (f *facet) countRanges(found *inverted.Result) ([]counted, error) {
 	return all, nil
 }
 
-// referTo notes the documents whose ids are terms of a facet, where include names its field.
+// includeFacetTerms treats the terms of a facet as document IDs and includes those documents, if
+// the include clause names the facet's field.
 func (r *Result) referTo(field string, all []counted) {
 	in := r.plan.includes
 	if in == nil || field == "" {
@@ -115,7 +117,7 @@ func (r *Result) referTo(field string, all []counted) {
 	}
 }
 
-// appendJSON appends what is told of a value.
+// appendJSON appends the count and the aggregates of one bucket.
 func (s *facetValue) appendJSON(dst []byte, v *counted) []byte {
 	dst = append(dst, `{"Name":`...)
 	if s.name == "" {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// facetsOfSetup reads the facets that a document describes, as clients store them.
+// facetsFromSetup reads the facets of a facet setup document, in the format that clients store.
 func (t *translator) facetsOfSetup(f *rql.Facet) (all []summary) {
 	id, _ := t.text(f.Setup)
 	var doc jsondoc.Doc
@@ -54,7 +54,7 @@ func optionsIn(o options) options {
 	return options{v}
 }
 
-// addRangeText reads a range that stands in a document.
+// addRangeText parses a range from a setup document and adds it to the facet.
 func (t *translator) addRangeText(to *facet, text string, f *rql.Facet) {
 	q, err := rql.Parse("from Documents where " + text)
 	if err != nil {
@@ -67,7 +67,7 @@ func (t *translator) addRangeText(to *facet, text string, f *rql.Facet) {
 	}
 }
 
-// aggregationsIn reads {"Sum": ["Total", {"Name": "Total", "DisplayName": "All"}], "Max": …}.
+// addAggregations parses {"Sum": ["Total", {"Name": "Total", "DisplayName": "All"}], "Max": …}.
 func (t *translator) aggregationsIn(to *facet, o options) {
 	functions, _ := o.member("Aggregations")
 	for i := range functions.Len() {
@@ -87,7 +87,7 @@ func (t *translator) aggregationsIn(to *facet, o options) {
 	}
 }
 
-// fieldCalled returns the name that the index has for a field whose path does not stand in the query.
+// fieldByPath returns the index field name for a path that does not appear in the query text.
 func (t *translator) fieldCalled(path string) string {
 	if t.need == nil {
 		return path

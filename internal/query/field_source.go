@@ -7,24 +7,24 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// FieldSource says where the fields of select are taken from.
+// FieldSource specifies where the fields of a select clause are read from.
 type FieldSource uint8
 
-// The sources. The strict ones make an error of a field that is not there, where others have null.
+// Field sources. With a strict source, a missing field is an error rather than null.
 const (
-	FromBoth           FieldSource = iota // from the index where it stores the field, else from the document
-	FromIndex                             // from the index; fields that it does not store are left out
-	FromIndexStrict                       // from the index
-	FromDocument                          // from the document
-	FromDocumentStrict                    // from the document
+	FromBoth           FieldSource = iota // the index if it stores the field, otherwise the document
+	FromIndex                             // the index; fields that it does not store are omitted
+	FromIndexStrict                       // the index only
+	FromDocument                          // the document
+	FromDocumentStrict                    // the document only
 )
 
 var fieldSources = [...]string{"Default", "FromIndex", "FromIndexOrThrow", "FromDocument", "FromDocumentOrThrow"}
 
-// String returns the name that clients know.
+// String returns the name that clients use.
 func (s FieldSource) String() string { return fieldSources[s] }
 
-// UnmarshalText reads such a name, in any case; empty is FromBoth.
+// UnmarshalText parses a name as returned by String, ignoring case. An empty name means FromBoth.
 func (s *FieldSource) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
 		*s = FromBoth
@@ -39,13 +39,13 @@ func (s *FieldSource) UnmarshalText(text []byte) error {
 	return fmt.Errorf("%q says nothing of where fields are taken from", text)
 }
 
-// MissingFieldError reports a field that is not where the request wants it taken from.
+// MissingFieldError reports a field that is missing from the strict source that the request
+// specifies.
 type MissingFieldError struct {
 	ID, Field string
 	Source    FieldSource
 }
 
-// Kind reports fault.Invalid.
 func (e *MissingFieldError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *MissingFieldError) Error() string {
@@ -56,7 +56,8 @@ func (e *MissingFieldError) Error() string {
 	return fmt.Sprintf("select %s for %s: the field is not in %s, and the request wants it from there (%s)", e.Field, e.ID, where, e.Source)
 }
 
-// showRepeated gives each row of the index where the rows of a document can differ: when select has fields that the index stores.
+// keepDuplicatesIfStored makes the query return every matching index entry, rather than one per
+// document, if it selects a stored field. Only then can the rows of one document differ.
 func (r *Result) showRepeated() error {
 	sel := r.plan.selection
 	if sel == nil || r.page.Fields >= FromDocument {
@@ -76,7 +77,6 @@ func (r *Result) showRepeated() error {
 	return nil
 }
 
-// append implements columnValue.
 func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 	if f.of > 0 {
 		dst, ok := p.loaded[f.of-1].append(dst, f.appendIn)

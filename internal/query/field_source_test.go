@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// storedFields is what an index stores of a row.
+// storedFields is a fake for the stored fields of an index entry.
 type storedFields struct{ doc jsondoc.Doc }
 
 func (s storedFields) Field(name string) (jsondoc.Value, bool, error) {

@@ -10,16 +10,16 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// filter is what the filter clause asks of each match, and of how many.
+// filter is the plan of the filter and filter_limit clauses.
 type filter struct {
-	text  rql.Condition // nil: nothing
+	text  rql.Condition // nil if there is only a filter_limit
 	scope condition.Scope
-	tests []*program // the calls of declared functions among the conditions
+	tests []*program // programs for the conditions that call declared functions; parallel to calls
 	calls []*rql.Test
-	most  int // matches that are looked at
+	most  int // maximum number of matches to scan
 }
 
-// planFilter returns nil when there is neither filter nor filter_limit.
+// planFilter returns nil if the query has neither filter nor filter_limit.
 func (b *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 	if c == nil && limit == nil {
 		return nil
@@ -44,8 +44,9 @@ func (f *filter) addTest(b *planner, t *rql.Test, expression string) {
 	f.tests = append(f.tests, b.program(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") }))
 }
 
-// withTests returns c with a test in the place of each comparison of a declared function's value, total(o) > 5: conditions know fields only, so that the script
-// has to compare.
+// extractScriptTests returns c with a script test in place of each comparison on the result of a
+// declared function, such as total(o) > 5. Package condition can only compare fields, so the script
+// has to do the comparison.
 func (b *planner) withTests(c rql.Condition, f *filter) rql.Condition {
 	switch c := c.(type) {
 	case *rql.And:
@@ -82,7 +83,8 @@ var scriptOperators = [...]string{
 	rql.Equal: "===", rql.NotEqual: "!==", rql.Less: "<", rql.LessOrEqual: "<=", rql.Greater: ">", rql.GreaterOrEqual: ">=",
 }
 
-// condition returns the condition of the filter, whose declared functions are run for the row that r's projector is at.
+// condition compiles the condition of the filter. Its declared functions run on the current row of
+// r's projector.
 func (f *filter) condition(r *Result) (*condition.Condition, error) {
 	scope := f.scope
 	scope.Call = func(t *rql.Test) (condition.Caller, error) {
@@ -96,12 +98,14 @@ func (f *filter) condition(r *Result) (*condition.Condition, error) {
 	return condition.New(f.text, scope)
 }
 
-// sifted says which of the matches are in the answer, where that cannot be told without looking at them: after filter, and where equal rows come once.
-// They are looked at once to count them, and noted, as an answer has only a part of them.
+// filteredMatches records which matches are in the result when that can only be decided by reading
+// them: for filter and select distinct. All matches are scanned once to compute the total. The
+// outcome is recorded so that reading the page, which is only part of them, need not evaluate them
+// again.
 type sifted struct {
-	kept    []uint64 // a bit for each match
-	scanned int      // matches that were looked at
-	total   int64    // those that were kept
+	kept    []uint64 // bitmap with one bit per match
+	scanned int      // number of matches scanned
+	total   int64    // number of matches kept
 }
 
 func (s *sifted) keep(i int) {
@@ -114,7 +118,7 @@ func (s *sifted) keep(i int) {
 
 func (s *sifted) has(i int) bool { return i>>6 < len(s.kept) && s.kept[i>>6]&(1<<(i&63)) != 0 }
 
-// sift looks at the matches, if that is needed to know what the answer has.
+// applyFilter scans the matches if the query has a filter clause or select distinct.
 func (r *Result) sift() error {
 	f, distinct := r.plan.filter, r.plan.selection != nil && r.plan.selection.distinct
 	if f == nil && !distinct {
@@ -174,7 +178,8 @@ func (r *Result) passes(c *condition.Condition, row *Row) (bool, error) {
 	return c.Holds(row.Document.ID, doc)
 }
 
-// withLoaded returns the row with the documents that load finds for it, each as a member called as its alias.
+// withLoaded returns the row's document with one extra field for each item of the load clause. The
+// field is named after the alias and holds the loaded documents.
 func (r *Result) withLoaded(row *Row) (jsondoc.Doc, error) {
 	p, doc := &r.projector, row.Document.Data
 	for i := range p.loaded {

@@ -2,11 +2,11 @@ package query
 
 import "strings"
 
-// fold returns s in the form in which ids and collections compare: each character in lower case by itself, as the document
-// store has it in its keys.
+// fold returns s in the form in which IDs and collection names are compared: each character is
+// lowercased on its own, as in the keys of the document store.
 func fold(s string) string { return strings.ToLower(s) }
 
-// distinct returns the ids in their order, each once, letters' case ignored.
+// distinctIDs removes duplicates from ids in place, ignoring case and preserving order.
 func distinct(ids []string) []string {
 	seen := make(map[string]bool, len(ids))
 	out := ids[:0]

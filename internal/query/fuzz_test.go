@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Whatever can be read is planned, or refused; what is planned and needs no index gives rows that are JSON, or fails for a reason that is the query's.
+// Every query that parses is either planned or rejected. A plan without an index yields rows that
+// are valid JSON, or fails with an error that blames the query.
 func FuzzRows(f *testing.F) {
 	for _, text := range []string{
 		"from Orders as o load o.Company as c, o.Lines[].Product as p[] filter c.City = 'x' or p.Price > 3 select c, p, o, id(c), c.Name, p[].Name, o.'a.b'",

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// groupNames are the names that select gives to keys and aggregates: where and order by may use them.
+// groupAliases holds the aliases that select gives to keys and aggregates. The where and order by
+// clauses may use them.
 type groupNames map[string]rql.Value
 
 func (b *planner) groupNames(q *rql.Query) groupNames {
@@ -28,7 +29,8 @@ func (b *planner) groupNames(q *rql.Query) groupNames {
 
 func (t *translator) grouped() bool { return t.need != nil && len(t.need.GroupBy) > 0 }
 
-// planGroups notes keys, and the aggregates that select shows.
+// planGroups records the group by keys and the aggregates of the select clause as index
+// requirements.
 func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 	for _, k := range keys {
 		t.need.GroupBy = append(t.need.GroupBy, index.NeedKey{Path: t.includePath(k.Path), Array: k.Array})
@@ -50,7 +52,7 @@ func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 	}
 }
 
-// aggregate returns the name of key(), count() or sum(field) in the rows of groups.
+// aggregate returns the name that key(), count() or sum(field) has in a reduce result.
 func (t *translator) aggregate(c *rql.Call) string {
 	switch {
 	case !t.grouped():
@@ -69,14 +71,15 @@ func (t *translator) aggregate(c *rql.Call) string {
 	return ""
 }
 
-// isAggregate tells whether a field of groups is a count or a sum.
+// isAggregate reports whether the named field of a reduce result is a count or a sum.
 func (t *translator) isAggregate(name string) bool {
 	return t.grouped() && slices.ContainsFunc(t.need.Fields, func(f index.NeedField) bool {
 		return (f.Kind == index.Count || f.Kind == index.Sum) && f.Name() == name
 	})
 }
 
-// groupField returns what a field means in a query with group by: a key, a name that select gives, or an aggregated field.
+// groupField resolves a path in a query with group by to a field of the reduce result. The path may
+// be a key, a select alias or an aggregated field.
 func (t *translator) groupField(p *rql.Path) string {
 	path := t.includePath(p)
 	for _, k := range t.need.GroupBy {
@@ -99,7 +102,7 @@ func (t *translator) groupField(p *rql.Path) string {
 	return ""
 }
 
-// column returns what stands in a column behind group by, and how the column is called when the query does not say.
+// column returns the value and the default name of a column in a query with group by.
 func (t *translator) column(v rql.Selected) (value columnValue, name string) {
 	switch v := v.(type) {
 	case *rql.Path:
@@ -131,7 +134,8 @@ func (t *translator) column(v rql.Selected) (value columnValue, name string) {
 	return nil, ""
 }
 
-// keyColumn returns the key of a group: with several keys, an object of them.
+// keyColumn returns the column for key(). If there are several keys, its value is an object with
+// one field per key.
 func (t *translator) keyColumn() (value columnValue, name string) {
 	keys := t.need.GroupBy
 	if len(keys) == 1 {
@@ -144,7 +148,7 @@ func (t *translator) keyColumn() (value columnValue, name string) {
 	return all, "key()"
 }
 
-// groupValue is a field of the row of a group.
+// groupValue is a column that holds one field of a reduce result.
 type groupValue struct{ field string }
 
 func (g groupValue) append(dst []byte, p *projector) ([]byte, bool, error) {
@@ -155,7 +159,7 @@ func (g groupValue) append(dst []byte, p *projector) ([]byte, bool, error) {
 	return v.AppendJSON(dst), true, nil
 }
 
-// groupKeys is an object of several fields of the row of a group.
+// groupKeys is a column that holds an object with several fields of a reduce result.
 type groupKeys []string
 
 func (g groupKeys) append(dst []byte, p *projector) ([]byte, bool, error) {

@@ -10,32 +10,33 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// told is what include asks of the search itself, beside the documents that rows refer to.
+// searchExtras holds the items of the include clause that ask about the search itself rather than
+// for related documents: highlights, explanations and timings.
 type told struct {
 	highlights   []highlight
 	explanations bool
-	explainedBy  string // the field whose value names a row of groups; empty: the id
+	explainedBy  string // the field whose value identifies a reduce result; empty means the ID
 	timings      bool
 }
 
-// highlight asks for the parts of a field that the search has found.
+// highlight requests the fragments of a field that contain search terms.
 type highlight struct {
-	name      string // as the query calls it
-	field     string // as the index does
-	path      string // in the document
-	length    int    // of a fragment, in characters
-	most      int    // fragments of each row
-	by        string // as told.explainedBy
+	name      string // field name in the query
+	field     string // field name in the index
+	path      string // path in the document
+	length    int    // in characters
+	most      int    // maximum number of fragments per row
+	by        string // like searchExtras.explanationKey
 	pre, post []string
 }
 
-// Clients show what is found so, unless they say otherwise: each word has a colour of its own.
+// These are the default highlight tags that clients expect. Each distinct term gets its own color.
 var (
 	highlightColours = []string{"yellow", "lawngreen", "aquamarine", "magenta", "palegreen", "coral", "wheat", "khaki", "lime", "deepskyblue"}
 	highlightEnd     = []string{"</b>"}
 )
 
-// planTold notes what an item of include asks of the search.
+// planSearchExtra plans a highlight, explanations or timings item of the include clause.
 func (b *planner) planTold(item rql.Include) {
 	if b.told == nil {
 		b.told = &told{}
@@ -75,13 +76,13 @@ func (b *planner) highlight(x *rql.IncludeHighlight) highlight {
 	return h
 }
 
-// keyed is what is told of one row, under its name.
+// keyedTexts holds the fragments or the explanation of one row, under the row's key.
 type keyed struct {
 	key   string
 	texts []string
 }
 
-// tell notes what the search tells of a row of the page.
+// collectSearchExtras records the highlights and the explanation for a row of the page.
 func (r *Result) tell(row *Row) error {
 	in := r.plan.told
 	if in == nil || r.db.Index == nil {
@@ -107,7 +108,8 @@ func (r *Result) tell(row *Row) error {
 	return nil
 }
 
-// keyOf returns the name under which things are told of a row: its id, or a value of it.
+// rowKey returns the key under which a row's highlights or explanation are reported: the document
+// ID, or the value of the groupKey field of a reduce result.
 func keyOf(row *Row, by string) string {
 	if by == "" || row.IsDocument() {
 		return row.Document.ID
@@ -119,7 +121,8 @@ func keyOf(row *Row, by string) string {
 	return string(v.Raw())
 }
 
-// fragments returns the parts of the row's field that have words of the search, marked.
+// fragments returns the fragments of the row's field that contain search terms, with the terms
+// wrapped in tags.
 func (r *Result) fragments(h *highlight, row *Row) (all []string, err error) {
 	visit := func(v jsondoc.Value) bool {
 		if v.Kind() != jsondoc.String {
@@ -143,7 +146,7 @@ func (r *Result) fragments(h *highlight, row *Row) (all []string, err error) {
 	return all, err
 }
 
-// cut appends fragments of a text that have marks in them.
+// appendFragments cuts text into fragments around the marks and appends them to all.
 func (h *highlight) cut(all []string, text string, marks []inverted.Mark) []string {
 	colours := map[string]int{}
 	for len(marks) > 0 && len(all) < h.most {
@@ -168,7 +171,7 @@ func (h *highlight) cut(all []string, text string, marks []inverted.Mark) []stri
 	return all
 }
 
-// wholeWords returns s without the word at its end that goes on in rest.
+// trimPartialWord returns s without its last word if that word continues in rest.
 func wholeWords(s, rest string) string {
 	if i := strings.LastIndexByte(s, ' '); i >= 0 && rest != "" && rest[0] != ' ' {
 		return s[:i]
@@ -176,7 +179,8 @@ func wholeWords(s, rest string) string {
 	return s
 }
 
-// window returns a part of the text of the wanted length that has the mark in it, about a quarter behind its beginning, and does not cut the word before it.
+// window returns the bounds of a fragment of the requested length that contains m. The mark starts
+// about a quarter into the fragment, and the fragment does not start in the middle of a word.
 func (h *highlight) window(text string, m inverted.Mark) (start, end int) {
 	start = m.Start
 	for range h.length / 4 {
@@ -198,10 +202,11 @@ func (h *highlight) window(text string, m inverted.Mark) (start, end int) {
 	return start, max(end, m.End)
 }
 
-// Timed tells whether the query asks how long its steps take.
+// WantsTimings reports whether the query has include timings().
 func (p *Plan) Timed() bool { return p.told != nil && p.told.timings }
 
-// AppendTold appends what include asks of the search: members of an object, each with a comma in front. It is known when Rows has ended.
+// AppendSearchExtras appends the highlights and explanations as JSON properties, each preceded by a
+// comma. Call it after Rows has finished.
 func (r *Result) AppendTold(dst []byte) []byte {
 	in := r.plan.told
 	if in == nil {

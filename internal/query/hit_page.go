@@ -7,8 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// hitPage yields the rows of the page, and reads no others. The page begins at a match, not at a row: rows that stand for a document which came
-// before are matches too. Whoever wants the next page adds them to its start, so Skipped counts them.
+// yieldIndexPage yields the rows of the requested page without reading any other documents. The
+// page start counts matches, not rows: a duplicate index entry of an earlier document is also a
+// match. Result.Skipped counts those matches, so that a client can add them to the start of its
+// next page.
 func (r *Result) hitPage(yield func(Row, error) bool) {
 	found, err := r.search()
 	if err != nil {
@@ -33,17 +35,17 @@ func (r *Result) hitPage(yield func(Row, error) bool) {
 	p.yield(yield)
 }
 
-// pageOfHits gathers hits, so that their documents are looked up together.
+// hitBatch collects hits so that their documents can be looked up together.
 type pageOfHits struct {
 	r          *Result
 	documents  *docstore.Lookups
-	left, gone int // rows that the page still takes; hits whose documents are there no more
-	row        Row // one for all: a row is large, and note takes its address
+	left, gone int // rows still needed for the page; hits whose documents no longer exist
+	row        Row // reused for all hits: a Row is large, and collectExtras takes its address
 
 	count    int
 	hits     [docstore.LookupsMax]inverted.Hit
 	ids      [docstore.LookupsMax]string
-	repeated [docstore.LookupsMax]int // matches that were passed over before each
+	repeated [docstore.LookupsMax]int // number of duplicates skipped before each hit
 }
 
 var pagesOfHits = sync.Pool{New: func() any { return new(pageOfHits) }}
@@ -54,7 +56,8 @@ func (p *pageOfHits) release() {
 	pagesOfHits.Put(p)
 }
 
-// yield hands on the rows of what was gathered. It is false when the page is complete, no more is wanted, and after an error.
+// flush yields the rows for the collected hits. It returns false if the page is complete, the
+// consumer stopped, or an error occurred.
 func (p *pageOfHits) yield(yield func(Row, error) bool) bool {
 	r, count := p.r, p.count
 	p.count = 0
@@ -76,7 +79,7 @@ func (p *pageOfHits) yield(yield func(Row, error) bool) bool {
 			err = r.note(&p.row)
 		}
 		row := p.row
-		p.row = Row{} // a large document is not kept while its client takes its time
+		p.row = Row{} // do not pin a large document while a slow client reads
 		if !yield(row, err) || err != nil {
 			return false
 		}

@@ -11,22 +11,23 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// inclusion is what the include clause asks for beside the rows.
+// includePlan is the plan of the include clause, apart from its searchExtras.
 type inclusion struct {
 	documents []reference
 	counters  []counterInclusion
 	series    []seriesInclusion
-	exchange  []field // to keys of compare-exchange values
+	exchange  []field // paths to the keys of compare-exchange values
 	revisions []revisionInclusion
-	// own says why results of a reduce cannot have what is asked for: it belongs to the document of each result. nil: it does not.
+	// groupErr is the error to return if the rows are reduce results. It is set if an item includes
+	// data of the row's own document, and is nil otherwise.
 	own *InvalidError
 }
 
-// reference is where ids stand, or parts of them.
+// reference is a path to document IDs, or to parts of IDs.
 type reference struct {
 	field
 
-	made docstore.Reference // its path is the field
+	made docstore.Reference // builds an ID from a value; its Path is the field
 }
 
 func (b *planner) reference(p *rql.Path) reference {
@@ -66,7 +67,8 @@ func (b *planner) planIncludes(items []rql.Include) *inclusion {
 	return in
 }
 
-// belongs notes that what is included belongs to the document of each result.
+// requireDocument records, if ofRow is set, that an item includes data of the row's own document
+// and so cannot apply to reduce results.
 func (in *inclusion) belongs(own bool, at rql.Pos, what string) {
 	if own && in.own == nil {
 		in.own = &InvalidError{
@@ -75,18 +77,20 @@ func (in *inclusion) belongs(own bool, at rql.Pos, what string) {
 	}
 }
 
-// includeSet gathers what the rows refer to, in the order in which it is met, each once.
+// includeSet collects what the rows refer to, without duplicates and in order of first appearance.
 type includeSet struct {
 	ids       []string
 	seen      map[string]bool
-	keys      []string // of compare-exchange values
+	keys      []string // keys of compare-exchange values
 	counters  []IncludedCounters
 	series    []IncludedSeries
 	revisions []IncludedRevision
-	// countersAt finds a document in counters, and hasSeries a part in series.
+	// counterIndex maps a document ID to its position in counters. hasSeries is the set of the
+	// ranges in series.
 	countersAt map[string]int
 	hasSeries  map[IncludedSeries]bool
-	// missed are the paths at which the row's document has nothing: they may speak of what select makes of it.
+	// unresolved holds the paths at which the current row's document has no value. They may refer
+	// to fields of the projection instead.
 	missed []*reference
 }
 
@@ -102,7 +106,7 @@ func (s *includeSet) addID(id string) {
 	s.ids = append(s.ids, id)
 }
 
-// dropIDs forgets all but the first n ids.
+// truncateIDs removes all but the first n IDs.
 func (s *includeSet) dropIDs(n int) {
 	for _, id := range s.ids[n:] {
 		delete(s.seen, fold(id))
@@ -110,14 +114,14 @@ func (s *includeSet) dropIDs(n int) {
 	s.ids = s.ids[:n]
 }
 
-// addKey notes the key of a compare-exchange value.
+// addKey adds the key of a compare-exchange value.
 func (s *includeSet) addKey(key string) {
 	if key != "" && !slices.Contains(s.keys, key) {
 		s.keys = append(s.keys, key)
 	}
 }
 
-// gather notes what a row of the page refers to.
+// collectIncludes adds everything that a row of the page refers to to r.included.
 func (r *Result) gather(row *Row) error {
 	in := r.plan.includes
 	if in == nil {
@@ -133,7 +137,7 @@ func (r *Result) gather(row *Row) error {
 	}
 	r.included.missed = r.included.missed[:0]
 	for i := range in.documents {
-		if f := &in.documents[i]; len(f.steps) == 0 { // an alias of load
+		if f := &in.documents[i]; len(f.steps) == 0 { // an alias from the load clause
 			p.references(&f.field, r.included.addID)
 		} else if !p.ids(f, r.included.addID) {
 			r.included.missed = append(r.included.missed, f)
@@ -151,7 +155,7 @@ func (r *Result) gather(row *Row) error {
 	return p.gatherRevisions(in.revisions)
 }
 
-// ids calls fn with the ids that f makes; false when there are no values at all.
+// eachID calls fn with each ID that f produces. It reports whether the path has any values.
 func (p *projector) ids(f *reference, fn func(id string)) bool {
 	some := false
 	p.each(&f.field, func(v jsondoc.Value) bool {
@@ -162,7 +166,7 @@ func (p *projector) ids(f *reference, fn func(id string)) bool {
 	return some
 }
 
-// texts calls fn with the texts at f; false when there are no values at all.
+// eachString calls fn with each string at f. It reports whether the path has any values.
 func (p *projector) texts(f *field, fn func(string)) bool {
 	some := false
 	p.each(f, func(v jsondoc.Value) bool {
@@ -174,7 +178,8 @@ func (p *projector) texts(f *field, fn func(string)) bool {
 	return some
 }
 
-// references calls fn with the ids that f stands for: nil for the row itself, an alias, or a path to ids.
+// eachReference calls fn with each document ID that f denotes. f is an alias, a path to IDs, or nil
+// for the row itself.
 func (p *projector) references(f *field, fn func(id string)) {
 	switch {
 	case f == nil:
@@ -190,7 +195,8 @@ func (p *projector) references(f *field, fn func(id string)) {
 	}
 }
 
-// gatherProjected looks for ids in the text of a projected row, at the paths where its document has nothing.
+// collectProjectedIncludes looks for IDs in the JSON of a projected row, at the paths where the
+// row's document has no value.
 func (r *Result) gatherProjected(text []byte) error {
 	if r.plan.includes == nil || len(r.included.missed) == 0 {
 		return nil
@@ -208,15 +214,15 @@ func (r *Result) gatherProjected(text []byte) error {
 	return nil
 }
 
-// Includes returns the documents that the rows refer to at the paths of the include clause, and those that scripts asked for: those of the rows that
-// were read so far, in the order in which they were met, each once. Ids without a document are left out. Their Data lies in pages:
-// valid until the transaction ends.
+// Includes returns the documents that the include clause and scripts requested for the rows read so
+// far, without duplicates and in order of first appearance. IDs without a document are skipped.
+// Document.Data points into pages and is valid until the transaction ends.
 func (r *Result) Includes() ([]docstore.Document, error) {
 	var docs []docstore.Document
 	for _, id := range r.included.ids {
 		doc, ok, err := r.store.Get(r.tx, id)
 		if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
-			continue // nobody can say what it is
+			continue // a document in conflict has no single version to include
 		}
 		if err != nil {
 			return nil, fmt.Errorf("include document %q: %w", id, err)
@@ -228,15 +234,16 @@ func (r *Result) Includes() ([]docstore.Document, error) {
 	return docs, nil
 }
 
-// Included is what comes with the rows beside documents. Each list is nil when the query asks for nothing of the kind.
+// Included holds the included data other than documents. Each list is nil if the query requests
+// nothing of that kind.
 type Included struct {
-	Keys      []string // of compare-exchange values
+	Keys      []string // keys of compare-exchange values
 	Counters  []IncludedCounters
 	Series    []IncludedSeries
 	Revisions []IncludedRevision
 }
 
-// Included returns what the rows that were read so far refer to beside documents.
+// Included returns the included data, other than documents, of the rows read so far.
 func (r *Result) Included() Included {
 	in, s := r.plan.includes, &r.included
 	all := Included{Keys: s.keys, Counters: s.counters, Series: s.series, Revisions: s.revisions}

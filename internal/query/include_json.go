@@ -8,10 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// Drain is given what has been appended so far, again and again, and returns what to go on appending to: so a long text can be sent in parts, or given up.
+// FlushFunc is called repeatedly with the output appended so far, and returns the buffer to
+// continue appending to. It lets the caller send long output in pieces, or abort with an error.
 type Drain func(text []byte) ([]byte, error)
 
-// AppendCounters appends the counters that come with the rows: an object from document to counters, null for those that are missing.
+// AppendCounters appends the included counters as an object that maps each document ID to its
+// counters. A missing counter is null.
 func (r *Result) AppendCounters(dst []byte, drain Drain) (_ []byte, err error) {
 	dst = append(dst, '{')
 	for i, in := range r.included.counters {
@@ -26,7 +28,8 @@ func (r *Result) AppendCounters(dst []byte, drain Drain) (_ []byte, err error) {
 	return append(dst, '}'), nil
 }
 
-// AppendCounterNames appends an object from document to the names of the counters that were asked for, none for all.
+// AppendCounterNames appends an object that maps each document ID to the names of the requested
+// counters. An empty list means all counters.
 func (r *Result) AppendCounterNames(dst []byte) []byte {
 	dst = append(dst, '{')
 	for i, in := range r.included.counters {
@@ -39,7 +42,8 @@ func (r *Result) AppendCounterNames(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// AppendSeries appends the parts of time series that come with the rows: an object from document to name to ranges.
+// AppendSeries appends the included time series as an object that maps each document ID to series
+// names, and each name to its ranges.
 func (r *Result) AppendSeries(dst []byte, drain Drain) (_ []byte, err error) {
 	dst = append(dst, '{')
 	for i, ofDocument := range groupSeries(r.included.series, func(s IncludedSeries) string { return s.ID }) {
@@ -80,7 +84,7 @@ func (r *Result) appendIncludedRange(dst []byte, part IncludedSeries, drain Drai
 	return append(bundle.AppendSeriesRange(append(dst, ']'), part.From, part.To, count), '}'), nil
 }
 
-// groupSeries puts the parts with one key together, in the order of their first one.
+// groupSeries groups the ranges by key. The groups are in order of first appearance.
 func groupSeries(list []IncludedSeries, keyOf func(IncludedSeries) string) (groups [][]IncludedSeries) {
 	places := map[string]int{}
 	for _, part := range list {
@@ -95,7 +99,7 @@ func groupSeries(list []IncludedSeries, keyOf func(IncludedSeries) string) (grou
 	return groups
 }
 
-// appendComma appends what stands before the i-th item of a list.
+// appendComma appends the separator that precedes item i of a list.
 func appendComma(dst []byte, i int) []byte {
 	if i > 0 {
 		return append(dst, ',')
@@ -103,7 +107,7 @@ func appendComma(dst []byte, i int) []byte {
 	return dst
 }
 
-// appendLabel appends what stands before the value of the i-th member of an object.
+// appendPropertyName appends the separator, the name and the colon for property i of an object.
 func appendLabel(dst []byte, i int, name string) []byte {
 	return append(jsondoc.AppendString(appendComma(dst, i), name), ':')
 }

@@ -11,16 +11,16 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// counterInclusion is counters(…).
+// counterInclude is a counters(…) item of the include clause.
 type counterInclusion struct {
-	of    *field // nil: of the row
+	of    *field // nil means the row's document
 	names []string
 }
 
-// IncludedCounters are counters that come with a row.
+// IncludedCounters names the counters of one document that are included in a result.
 type IncludedCounters struct {
 	ID    string
-	Names []string // none: all there are
+	Names []string // empty means all counters
 }
 
 func (b *planner) includeCounters(x *rql.IncludeCounters) counterInclusion {
@@ -35,7 +35,7 @@ func (b *planner) source(p *rql.Path) *field {
 	return &f
 }
 
-// namesOf returns the texts among values, and among the items of parameters that are arrays.
+// stringArgs returns the strings among values, including the items of array parameters.
 func (b *planner) namesOf(values []rql.Value) []string {
 	var names []string
 	for _, v := range values {
@@ -68,12 +68,12 @@ func (s *includeSet) addCounters(id string, names []string) {
 		return
 	}
 	switch c := &s.counters[i]; {
-	case len(c.Names) == 0: // all of them already
+	case len(c.Names) == 0: // all counters are already included
 	case len(names) > 0 && len(names) <= len(c.Names) && slices.Equal(c.Names[:len(names)], names):
 	case len(names) == 0:
 		c.Names = nil
 	default:
-		for _, name := range names { // many rows may refer to one document
+		for _, name := range names { // many rows may refer to the same document
 			if !slices.Contains(c.Names, name) {
 				c.Names = append(slices.Clip(c.Names), name)
 			}
@@ -81,20 +81,21 @@ func (s *includeSet) addCounters(id string, names []string) {
 	}
 }
 
-// allSeries is the name that stands for all time series of a document.
+// allSeries is the name that selects all time series of a document.
 const allSeries = "@all_timeseries"
 
-// seriesInclusion is timeseries(…) in include.
+// seriesInclude is a timeseries(…) item of the include clause.
 type seriesInclusion struct {
-	of       *field // nil: of the row
+	of       *field // nil means the row's document
 	name     string
 	kind     rql.RangeKind
 	from, to timeseries.Instant
-	count    int      // with first and last: entries, where length says nothing
-	length   rql.Span // or a length of time
+	count    int      // for first and last: the number of entries, if length is zero
+	length   rql.Span // for first and last: a duration
 }
 
-// IncludedSeries is a part of a time series that comes with a row. Open ends are the first and the last time there is.
+// IncludedSeries is a range of a time series that is included in a result. An open end is
+// timeseries.InstantMin or timeseries.InstantMax.
 type IncludedSeries struct {
 	ID, Name string
 	From, To timeseries.Instant
@@ -123,7 +124,7 @@ func (b *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclusion {
 	return in
 }
 
-// unit reads the name of a unit of time, as clients write it: 'Month'.
+// unit parses the name of a time unit as clients write it, such as 'Month'.
 func (b *planner) unit(v rql.Value) rql.TimeUnit {
 	text := strings.ToLower(b.textValue(v).text)
 	for u := rql.Millisecond; u <= rql.Year; u++ {
@@ -164,7 +165,8 @@ func (p *projector) addSeries(id string, in *seriesInclusion) error {
 	return nil
 }
 
-// addSeriesRange finds out where the first or last entries that are asked for end or begin.
+// addSeriesRange includes one range of a series. For first and last, it resolves the requested
+// count or duration to an end or start time.
 func (p *projector) addSeriesRange(id, name string, in *seriesInclusion) error {
 	part := IncludedSeries{ID: id, Name: name, From: in.from, To: in.to}
 	if in.kind == rql.RangeFirst || in.kind == rql.RangeLast {
@@ -197,20 +199,22 @@ func (p *projector) addSeriesRange(id, name string, in *seriesInclusion) error {
 	return nil
 }
 
-// revisionInclusion is one argument of revisions(…): where change vectors stand, a change vector, or a date.
+// revisionInclude is one argument of revisions(…): a path to change vectors, a change vector, or a
+// date.
 type revisionInclusion struct {
 	at     *field
 	vector string
 	before string
 }
 
-// IncludedRevision is a revision that comes with a row.
+// IncludedRevision is a revision that is included in a result.
 type IncludedRevision struct {
-	Before   string // the date it was asked for by; empty where it was by its change vector
+	Before   string // the requested date; empty if the revision was requested by change vector
 	Revision docstore.Document
 }
 
-// includeRevisions takes a text for a path unless it is a date or a change vector: clients write paths in quotes.
+// includeRevisions plans revisions(…). Clients quote paths, so a string is treated as a path unless
+// it is a date or a change vector.
 func (b *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclusion {
 	var list []revisionInclusion
 	for _, arg := range x.Args {

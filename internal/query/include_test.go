@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// come runs a query to its last row and returns what comes with the rows.
+// runIncludes reads all rows of a query and returns what they include.
 func (d *database) come(t testing.TB, text, params string) (ids []string, in query.Included) {
 	t.Helper()
 	p, err := plan(t, text, params)
@@ -58,7 +58,7 @@ func TestIncludes_Documents(t *testing.T) {
 	f("from Orders include Company, 'Lines[].Product'", "companies/1", "products/1", "products/2", "companies/2")
 	f("from Orders as o load o.Company as c include c", "companies/1", "companies/2")
 	f("from Orders include 'Refs.$Values', 'Refs.$Keys', 'Number(products/)'", "products/2", "companies/2", "products/1")
-	// a path that is none of the document is one of the projected row
+	// A path that the document does not have refers to the projected row.
 	f("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
 	f("from Orders as o select o.Company as who include who limit 1", "companies/1")
 	f("declare function f(o) { include(o.Company); return { a: 1 } } from Orders as o select f(o)", "companies/1", "companies/2")
@@ -103,7 +103,8 @@ func TestIncludes_Parts(t *testing.T) {
 	f("cmpxchg(Name), cmpxchg(Doctor)", "", query.Included{Keys: []string{"Ann", "people/2"}})
 }
 
-// What belongs to documents is part of the etag: documents do not change with the values of their counters.
+// The etag must cover document extensions, because a document does not change when the value of one
+// of its counters does.
 func TestIncludes_Etag(t *testing.T) {
 	d := hearts(t)
 	add := func() {
@@ -138,7 +139,8 @@ func TestIncludes_Etag(t *testing.T) {
 	}
 }
 
-// Scripts that ask for the time have another answer later, so that clients must not keep the old one.
+// A script that reads the clock gives a different result later, so clients must not reuse the
+// cached one.
 func TestRun_EtagOfWhatTheTimeChanges(t *testing.T) {
 	d := newShop(t)
 	f := func(text string, changes bool) {

@@ -15,20 +15,21 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// moreLike holds for rows that have words in common with a document. Which words tell something is known by the index, so the condition is settled when it
-// is asked: embedding All makes it a query that can stand among others until then.
+// moreLikeThisQuery matches rows that share terms with a base document. Choosing the terms requires
+// index statistics, so Result.rewrite replaces it with a primitive query at search time. It embeds
+// inverted.All only so that it can be part of a query tree until then.
 type moreLike struct {
 	inverted.All
-	base   inverted.Query // finds the document; nil when it came with the query
+	base   inverted.Query // finds the base document; nil if the query supplies the document
 	given  jsondoc.Value
-	fields []string // empty: all
+	fields []string // empty means all fields
 
 	timesMin, rowsMin, rowsMax int
 	rowsPercentMax             int
 	lengthMin, lengthMax       int // in characters
 	wordsMax                   int
-	boost                      float64 // 0: words count alike
-	stopWords                  string  // a document with words that say nothing; empty for none
+	boost                      float64 // 0 gives all terms the same weight
+	stopWords                  string  // ID of a document with stop words; empty for none
 	pos                        rql.Pos
 }
 
@@ -60,7 +61,7 @@ func (t *translator) moreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 		return m
 	}
 	m.given = t.value(c.Document)
-	if m.given.Kind() == jsondoc.String { // clients send the document as text
+	if m.given.Kind() == jsondoc.String { // clients send the document as a JSON string
 		doc, err := jsondoc.Parse([]byte(m.given.Str()))
 		if err != nil {
 			t.wrong(c.Document.Pos, "the document cannot be read: "+err.Error(), "")
@@ -70,7 +71,8 @@ func (t *translator) moreLikeThis(c *rql.MoreLikeThis) inverted.Query {
 	return m
 }
 
-// settled returns q with everything in it that only the index could know.
+// rewrite replaces the parts of q that depend on the contents of the index with primitive queries,
+// like Lucene's Query.rewrite.
 func (r *Result) settled(q inverted.Query) (_ inverted.Query, err error) {
 	switch q := q.(type) {
 	case moreLike:
@@ -104,14 +106,16 @@ func (r *Result) allSettled(terms []inverted.Query) ([]inverted.Query, error) {
 	return terms, nil
 }
 
-// tellingWord is a word of the document, and how much it says of it: often there, seldom elsewhere (Spärck Jones, 1972).
+// weightedTerm is a term of the base document with its TF-IDF weight. The weight is high if the
+// term is frequent in that document and rare in others (Spärck Jones, 1972).
 type tellingWord struct {
 	field, text string
-	full        bool // the field is one of full text
+	full        bool // the field is a full-text field
 	weight      float64
 }
 
-// wordsLike makes a search for the words that say most of a document.
+// rewriteMoreLikeThis returns a query for the terms of the base document that have the highest
+// weights.
 func (r *Result) wordsLike(m *moreLike) (inverted.Query, error) {
 	rows := r.db.Index.Rows
 	id, err := r.baseOf(m)
@@ -170,14 +174,16 @@ func (r *Result) wordsLike(m *moreLike) (inverted.Query, error) {
 	return inverted.And{Terms: []inverted.Query{any, inverted.Not{Term: inverted.IDs{IDs: []string{id}}}}}, nil
 }
 
-// tells reports whether a word is one by which documents can be found that are alike. all is how many rows there are.
+// accepts reports whether a term satisfies the frequency and length limits of m. rowCount is the
+// number of rows in the index.
 func (m *moreLike) tells(w *inverted.Word, all int) bool {
 	length := utf8.RuneCountInString(w.Text)
 	return w.Times >= m.timesMin && w.Rows >= max(m.rowsMin, 1) && w.Rows <= m.rowsMax && w.Rows*100 <= all*m.rowsPercentMax &&
 		length >= m.lengthMin && length <= m.lengthMax
 }
 
-// baseOf returns the id of the document that others are to be like; empty when it came with the query, or is not there.
+// baseDocumentID returns the ID of the base document. It returns "" if the query supplies the
+// document, or if no document matches.
 func (r *Result) baseOf(m *moreLike) (string, error) {
 	if m.base == nil {
 		return "", nil
@@ -192,20 +198,21 @@ func (r *Result) baseOf(m *moreLike) (string, error) {
 	return "", nil
 }
 
-// wordsOf returns the words of a field: of the document in the index, or of the one that came with the query, whose members are found in any letters' case.
+// baseTerms returns the terms of one field of the base document. They come from the index, or from
+// the document that the query supplies, whose field names are matched case-insensitively.
 func wordsOf(rows *inverted.Reader, m *moreLike, id, field string) ([]inverted.Word, error) {
 	if m.base != nil {
 		return rows.WordsOf(id, field)
 	}
 	name := strings.TrimSuffix(strings.TrimPrefix(field, "search("), ")")
 	found := textAt(m.given, name)
-	if found == "" { // indexes often have fields of objects as their own
+	if found == "" { // an index often exposes a nested field as a top-level field
 		found = textBelow(m.given, name)
 	}
 	return rows.WordsIn(field, found)
 }
 
-// textBelow returns the texts at a path below the objects in v, however deep.
+// nestedTextAt returns the text at path in the objects nested in v, at any depth.
 func textBelow(v jsondoc.Value, path string) string {
 	if v.Kind() != jsondoc.Object && v.Kind() != jsondoc.Array {
 		return ""
@@ -221,7 +228,8 @@ func textBelow(v jsondoc.Value, path string) string {
 	return strings.Trim(strings.Join(lines, "\n"), "\n")
 }
 
-// textAt returns the texts at a path below v, a line for each, as an index has them; letters' case in the names does not count.
+// textAt returns the values at path in v as an index sees them, one per line. Field names are
+// matched case-insensitively.
 func textAt(v jsondoc.Value, path string) string {
 	switch {
 	case v.Kind() == jsondoc.Array:
@@ -242,7 +250,7 @@ func textAt(v jsondoc.Value, path string) string {
 	return textAt(next, rest)
 }
 
-// stopWords reads {"StopWords": ["a", "the"]}.
+// stopWords loads the stop words document of m, which has the form {"StopWords": ["a", "the"]}.
 func (r *Result) stopWords(m *moreLike) (map[string]bool, error) {
 	if m.stopWords == "" {
 		return nil, nil

@@ -1,31 +1,41 @@
 package query
 
-// sortedIDsMax bounds how many ids are held in memory to yield them in descending order: about 64 MiB with ids of 40 bytes.
+// sortedIDsMax limits the number of IDs that are held in memory to yield them in descending order:
+// about 64 MiB with 40-byte IDs.
 const sortedIDsMax = 1 << 20
 
-// fieldsMax bounds how many fields a query can have an automatic index made for. Every write of the collection pays for each of them.
+// fieldsMax limits the number of fields that a query can require of an auto-index. Every write to
+// the collection pays for each field.
 const fieldsMax = 200
 
-// relatedMax is how many documents that rows refer to are kept while an answer is made, so that they need not be looked up again.
+// relatedCacheMax limits the number of related documents that a query caches to avoid repeated
+// lookups.
 const relatedMax = 1024
 
-// relatedBytesMax bounds them where they are large: 16 MiB for each query that runs.
+// relatedCacheBytesMax limits the total size of the cached related documents, for each running
+// query.
 const relatedBytesMax = 16 << 20
 
-// distinctMax bounds how many different rows select distinct remembers: about 64 MiB.
+// distinctMax limits the number of distinct rows that select distinct tracks: about 64 MiB.
 const distinctMax = 1 << 20
 
-// stepsAhead is how many runs of scripts a query may spend the steps of before its rows have brought them: some rows may have long arrays, if most have not.
+// stepCreditRuns is the number of script runs whose step budget a query may spend in advance. It
+// allows some rows to have long arrays, as long as most do not.
 const stepsAhead = 100
 
-// seriesRowsMax bounds how many entries or buckets of a time series one row of an answer has: some 64 MiB of text.
+// seriesRowsMax limits the number of time series entries or buckets in one row: about 64 MiB of
+// JSON.
 const seriesRowsMax = 500_000
 
-// includedMax bounds how many documents one answer brings beside its rows; their ids are kept until the last row.
+// includedMax limits the number of documents that one result includes. Their IDs are kept in memory
+// until the last row.
 const includedMax = 1 << 20
 
-// batchIncludedBytesMax bounds the documents, the counters and the time series that come with one batch of a subscription, each: they are held until it is acknowledged.
+// batchIncludedBytesMax limits the size of the included data in one subscription batch, separately
+// for documents, counters and time series. The data is held until the batch is acknowledged.
 const batchIncludedBytesMax = 16 << 20
 
-// calledMax bounds how many functions that the conditions of a subscription call are looked up when it is created. Others fail with the first document.
+// checkedCallsMax limits the number of functions called by a subscription's conditions whose
+// existence is checked when the subscription is created. Further unknown functions fail on the
+// first document.
 const calledMax = 64

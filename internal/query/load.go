@@ -9,10 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// loadItem is "path as alias", or "path as alias[]" for all the documents whose ids are at the path.
+// loadItem is one item of the load clause: "path as alias", or "path as alias[]" to load all
+// documents whose IDs are at the path.
 type loadItem struct {
 	from  field
-	given *jsondoc.Value // the ids, where a parameter has them; else nil
+	given *jsondoc.Value // the IDs, if they come from a parameter; otherwise nil
 	alias string
 	array bool
 }
@@ -39,13 +40,13 @@ func (b *planner) planLoad(items []rql.LoadItem) []loadItem {
 	return b.loads
 }
 
-// isLoaded tells whether p begins with the alias of a document that load finds.
+// isLoaded reports whether p starts with an alias from the load clause.
 func (b *planner) isLoaded(p *rql.Path) bool {
 	f := b.field(p)
 	return f.of > 0
 }
 
-// loaded is what one item of load has found for a row.
+// loadedDocs holds the documents that one item of the load clause found for a row.
 type loaded struct {
 	docs  []docstore.Document
 	array bool
@@ -58,7 +59,8 @@ func (l *loaded) first() *docstore.Document {
 	return &l.docs[0]
 }
 
-// append appends what each gives of the documents: an array for an alias with [], else of the only one.
+// append appends the output of each for the documents: an array for an alias with [], otherwise the
+// value for the single document.
 func (l *loaded) append(dst []byte, each func([]byte, *docstore.Document) ([]byte, bool)) ([]byte, bool) {
 	if !l.array {
 		if len(l.docs) == 0 {
@@ -80,7 +82,7 @@ func (l *loaded) append(dst []byte, each func([]byte, *docstore.Document) ([]byt
 	return append(dst, ']'), true
 }
 
-// load reads the documents that the load clause asks for.
+// load reads the documents of the load clause for the current row.
 func (p *projector) load() error {
 	items := p.r.plan.loads
 	if len(items) == 0 {
@@ -110,7 +112,7 @@ func (p *projector) load() error {
 	return nil
 }
 
-// each calls fn with the ids until it returns false.
+// each calls fn with each ID until fn returns false.
 func (l *loadItem) each(p *projector, fn func(id jsondoc.Value) bool) {
 	if l.given != nil {
 		eachBelow(*l.given, nil, fn)
@@ -119,14 +121,15 @@ func (l *loadItem) each(p *projector, fn func(id jsondoc.Value) bool) {
 	p.each(&l.from, fn)
 }
 
-// read returns the document called id, or nil. Rows that follow each other often refer to the same ones, so some are kept.
+// loadRelated returns the document with the given ID, or nil. Consecutive rows often refer to the
+// same documents, so it caches them.
 func (r *Result) read(id string) (*docstore.Document, error) {
 	if doc, ok := r.related[id]; ok {
 		return doc, nil
 	}
 	doc, ok, err := r.store.Get(r.tx, id)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
-		ok, err = false, nil // nobody can say what it is
+		ok, err = false, nil // a document in conflict has no single version to load
 	}
 	if err != nil {
 		return nil, fmt.Errorf("load document %q: %w", id, err)

@@ -10,19 +10,21 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// lookup is what an index is asked, instead of the document store.
+// lookup is the part of a plan that an index evaluates in place of the document store.
 type lookup struct {
 	query inverted.Query
 	order []inverted.Order
-	// sorters are the code that orders with ByKey have, by their place in order.
+	// sorters holds the custom sorters of the inverted.ByKey orderings, by position in order.
 	sorters map[int]sorter
-	need    *index.Need // what an automatic index must have; nil when the query names its index
-	asked   []asked     // the fields that the named one must have
-	// summaries are what select asks of all matches together. Then there are no other rows, and they have an order of their own.
+	need    *index.Need // what an auto-index must provide; nil if the query names its index
+	asked   []asked     // the fields that the named index must have
+	// summaries holds the facets and suggestions of the select clause. If there are any, they are
+	// the only rows of the result, and order does not apply.
 	summaries []summary
 }
 
-// planLookup turns where and order by into what an index is asked. Which fields they look at is gathered on the way.
+// planLookup translates the where and order by clauses into an index query, and collects the fields
+// that they use.
 func (b *planner) planLookup(q *rql.Query) *lookup {
 	t := &translator{planner: b, groups: b.groupNames(q)}
 	b.lookup = t
@@ -47,20 +49,21 @@ func (b *planner) planLookup(q *rql.Query) *lookup {
 	return l
 }
 
-// translator turns conditions and orderings into those of an index.
+// translator translates RQL conditions and orderings into those of package inverted.
 type translator struct {
 	*planner
 	need   *index.Need
 	asked  []asked
 	groups groupNames
 	exact  bool // inside exact(…)
-	// automatic: the query names an index that the server has made. It has a field of its own for each way to ask, but where it groups.
+	// namesAutoIndex is set if the query names an auto-index without group by. Such an index has a
+	// separate field for each way in which a path is queried.
 	automatic bool
 
 	sorters map[int]sorter
 }
 
-// operand returns the name that the index has for what stands left of an operator.
+// operand returns the index field name for the left side of an operator.
 func (t *translator) operand(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
@@ -81,7 +84,7 @@ func (t *translator) operand(v rql.Value) string {
 	return ""
 }
 
-// plain is the kind of fields that comparisons look at.
+// comparisonKind returns the kind of field that a comparison uses.
 func (t *translator) plain() index.FieldKind {
 	if t.exact {
 		return index.Exact
@@ -89,14 +92,14 @@ func (t *translator) plain() index.FieldKind {
 	return index.Plain
 }
 
-// checkBuiltIn refuses functions that the query declares: an index knows nothing of them.
+// checkBuiltIn rejects functions that the query declares, because an index cannot evaluate them.
 func (t *translator) checkBuiltIn(c *rql.Call) {
 	if t.declared(c) != nil {
 		t.wrong(c.Pos, fmt.Sprintf("the function %s() is not supported in index queries", c.Name), "use it in a filter clause, or compute its value in an index")
 	}
 }
 
-// checkID refuses the id of anything but the document itself.
+// checkID rejects id() of anything but the queried document.
 func (t *translator) checkID(c *rql.Call) {
 	switch {
 	case !t.isID(c):
@@ -106,7 +109,7 @@ func (t *translator) checkID(c *rql.Call) {
 	}
 }
 
-// field returns the name of a field, and notes that the index needs it.
+// field returns the index field name for p, and records that the query uses the field.
 func (t *translator) field(p *rql.Path, kind index.FieldKind) string {
 	path := t.includePath(p)
 	switch {
@@ -125,7 +128,7 @@ func (t *translator) field(p *rql.Path, kind index.FieldKind) string {
 	return t.want(index.NeedField{Kind: kind, Path: path})
 }
 
-// want adds a field to the need, once.
+// require adds f to the index requirements, unless it is already there, and returns its name.
 func (t *translator) want(f index.NeedField) string {
 	name := f.Name()
 	for i := range t.need.Fields {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query"
 )
 
-// planned checks what plans say of themselves.
+// planChecker returns a function that plans a query and checks the String of the plan.
 func planned(t *testing.T) func(text, params, want string) {
 	t.Helper()
 	return func(text, params, want string) {
@@ -40,23 +40,23 @@ func TestNewPlan_Conditions(t *testing.T) {
 	f("A all in ($p)", `{"p":[1,2]}`, " by A", "(A = 1 and A = 2)")
 	f("A all in ()", "", " by A", "all")
 	f("A = $p", `{"p":{"x":1}}`, " by A", `A = {"x":1}`)
-	f("A != $p", `{"p":[1]}`, " by A", "(A exists and not none)") // no value is an array
+	f("A != $p", `{"p":[1]}`, " by A", "(A exists and not none)") // no indexed value is an array
 	f("exists(A) and (true or false)", "", " by A", "(A exists and (all or none))")
 	f("startsWith(A, 'x') and endsWith(A, 'y')", "", " by A", `(A begins with "x" and A ends with "y")`)
 	f("regex(A, '^x') or exact(regex(A, '^x'))", "", " by A and exact(A)", `(A fits "(?i)^x" or exact(A) fits "^x")`)
-	// open sides, as clients write them
+	// Unbounded ends, as clients write them.
 	f("A between null and 5", "", " by A", "A in […, 5]")
 	f("A between $a and $b", `{"a":"*","b":"NULL"}`, " by A", "A exists")
 	f("A < 'NULL' and A > '*' and A > 'NULL'", "", " by A", `(A exists and A exists and A in ("NULL", …])`)
 	f("A < true", "", " by A", `A in […, "true")`)
-	// fields with letters' case, and without, are two
+	// The case-sensitive and the case-insensitive form of a path are separate fields.
 	f("exact(A = 'x' and (B = 'y' or exact(C = 1))) and A = 'x'", "", " by exact(A) and exact(B) and exact(C) and A",
 		`((exact(A) = "x" and (exact(B) = "y" or exact(C) = 1)) and A = "x")`)
-	// one field, however its name is written
+	// Different spellings of a name refer to the same field.
 	f("o.'Zip Code' = 1 and 'Zip Code' = 2", "", " by Zip Code", "(Zip Code = 1 and Zip Code = 2)")
 	f("o.A.'Zip Code' = 1 and 'A.Zip Code' = 2", "", " by A.Zip Code", "(A.Zip Code = 1 and A.Zip Code = 2)")
 	f("o.'v1.2' = 1 and v1.x = 2", "", " by 'v1.2' and v1.x", "('v1.2' = 1 and v1.x = 2)")
-	// ids are no field that an index would have to have
+	// id() does not require a field in the index.
 	f("id() = 'a' and id(o) != 'b'", "", "", "(ids a and not ids b)")
 	f("id() in ('a', 'A', 5) and startsWith(id(), 'x') and A = 1", "", " by A", `(ids a and id() begins with "x" and A = 1)`)
 	f("id() > 'a' and id() > null", "", "", `(id() in ("a", …] and all)`)
@@ -126,7 +126,7 @@ func TestNewPlan_Orders(t *testing.T) {
 }
 
 func TestNewPlan_Times(t *testing.T) {
-	f := planned(t) // without a clock
+	f := planned(t) // the clock is at its zero value
 	f("from Orders where A = today() and B = now().Year", "", `an index for Orders by A and B: (A = "0001-01-01T00:00:00.0000000Z" and B = 1)`)
 }
 
@@ -140,7 +140,7 @@ func TestNewPlan_Groups(t *testing.T) {
 	f("from Orders group by array(Tags) where key() = $k order by Count", `{"k":["a"]}`, `an index for Orders by Count in groups of array(Tags): array(Tags) = ["a"], by Count as double`)
 }
 
-// Behind the name of an index stand the names of its fields; nothing has to be made for the query.
+// A query that names its index uses the field names of that index, and needs no auto-index.
 func TestNewPlan_NamedIndexes(t *testing.T) {
 	f := planned(t)
 	f("from index 'Orders/ByTotal'", "", "index Orders/ByTotal: all")

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// lucene reads the text of lucene(field, text): words, "phrases", wild*cards, [a TO b], like~0.7, boosts^2, AND, OR, NOT, + and -, and parentheses, as
-// the syntax of Lucene's classic query parser has them (lucene.apache.org, queryparsersyntax). Everything is about the one field.
+// luceneParser parses the text of lucene(field, text) in the syntax of Lucene's classic query
+// parser (lucene.apache.org, queryparsersyntax): terms, "phrases", wild*cards, [a TO b], fuzzy~0.7,
+// boosts^2, AND, OR, NOT, +, - and parentheses. All clauses apply to the one field.
 type lucene struct {
 	t     *translator
 	field string
@@ -37,7 +38,8 @@ func (p *lucene) wrong(what string) {
 	p.text = ""
 }
 
-// clauses reads up to a closing parenthesis or the end. Of clauses without AND, + or - any may hold; AND makes both of its sides necessary.
+// clauses parses up to a closing parenthesis or the end of the text. Clauses without AND, + or -
+// are optional (Lucene's SHOULD). AND makes both of its operands required (MUST).
 func (p *lucene) clauses() inverted.Query {
 	if p.depth++; p.depth > rql.DepthMax {
 		p.wrong("it nests too deep")
@@ -48,7 +50,7 @@ func (p *lucene) clauses() inverted.Query {
 	for p.skip(); p.text != "" && p.text[0] != ')'; p.skip() {
 		switch {
 		case p.accept("AND ") || p.accept("&&"):
-			if len(wanted) > 0 { // its left side
+			if len(wanted) > 0 { // the left operand becomes required
 				needed = append(needed, wanted[len(wanted)-1])
 				wanted = wanted[:len(wanted)-1]
 			}
@@ -75,7 +77,8 @@ func (p *lucene) clauses() inverted.Query {
 	return inverted.And{Terms: needed}
 }
 
-// anyPositive tells whether something must hold; else one of those that may does.
+// anyPositive reports whether terms has a clause that is not a negation. If it has none, at least
+// one optional clause must match.
 func anyPositive(terms []inverted.Query) bool {
 	for _, q := range terms {
 		if _, ok := q.(inverted.Not); !ok {
@@ -93,7 +96,7 @@ func (p *lucene) accept(s string) bool {
 	return ok
 }
 
-// clause reads one thing to look for, and its boost.
+// clause parses one clause and its boost.
 func (p *lucene) clause() (q inverted.Query) {
 	p.skip()
 	switch {
@@ -117,7 +120,7 @@ func (p *lucene) clause() (q inverted.Query) {
 	return q
 }
 
-// quoted reads up to the closing quote, and steps over it.
+// quoted parses up to and including the closing quote.
 func (p *lucene) quoted() string {
 	var words strings.Builder
 	for i := 0; i < len(p.text); i++ {
@@ -136,7 +139,8 @@ func (p *lucene) quoted() string {
 	return ""
 }
 
-// suffix reads a number behind a sign; otherwise when there is none.
+// numberSuffix parses sign followed by a number. It returns fallback if the text does not start
+// with sign.
 func (p *lucene) suffix(sign byte, otherwise float64) float64 {
 	if p.text == "" || p.text[0] != sign {
 		return otherwise
@@ -153,7 +157,7 @@ func (p *lucene) suffix(sign byte, otherwise float64) float64 {
 	return n
 }
 
-// span reads "a TO b" and the bracket behind. An asterisk is an open end.
+// rangeClause parses "a TO b" and the closing bracket. An asterisk is an open end.
 func (p *lucene) span(closing string, open bool) inverted.Query {
 	inside, rest, ok := strings.Cut(p.text, closing)
 	low, high, both := strings.Cut(inside, " TO ")
@@ -175,7 +179,7 @@ func (p *lucene) span(closing string, open bool) inverted.Query {
 	return r
 }
 
-// word reads a word, which may have wildcards in it, or ~ behind it.
+// termClause parses a term, which may contain wildcards or be followed by ~.
 func (p *lucene) word() inverted.Query {
 	var w, pattern strings.Builder
 	wild := false
@@ -221,7 +225,7 @@ func (p *lucene) word() inverted.Query {
 	return inverted.Equal{Field: p.field, Value: textOf(w.String())}
 }
 
-// quotedSign returns a byte of a word as a regular expression has it.
+// quoteRegexByte escapes c for use in a regular expression.
 func quotedSign(c byte) string {
 	if strings.IndexByte(`\.+*?()|[]{}^$`, c) >= 0 {
 		return `\` + string(rune(c))
@@ -229,9 +233,10 @@ func quotedSign(c byte) string {
 	return string([]byte{c})
 }
 
-// phrase holds for a text that has the words of another in the same order, with nothing between them; with a distance in any order, and at most so many others
-// among them. Whether a field has words or whole texts is known by the index, so it is settled when
-// it is asked.
+// phraseQuery matches text that contains the words of the phrase consecutively and in order. With a
+// nonzero distance, the words may be in any order, with at most distance other words among them.
+// Only the index knows whether the field is analyzed, so Result.rewrite replaces the query at
+// search time.
 type phrase struct {
 	inverted.All
 	field, text string
@@ -243,7 +248,7 @@ func (r *Result) settledPhrase(p *phrase) (inverted.Query, error) {
 	if err != nil || f == nil || f.Options.Indexing != entry.Search {
 		return inverted.Equal{Field: p.field, Value: textOf(p.text)}, err
 	}
-	words := strings.NewReplacer(`"`, " ", "*", " ").Replace(p.text) // which mean something in a search
+	words := strings.NewReplacer(`"`, " ", "*", " ").Replace(p.text) // these characters are special in search()
 	if p.distance == 0 {
 		return inverted.Search{Field: p.field, Text: `"` + words + `"`}, nil
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Any text ends in a plan or an error, and soon.
+// Planning any text terminates promptly with a plan or an error.
 func FuzzLucene(f *testing.F) {
 	for _, text := range []string{`+a -(b OR "c d"~2)^3 AND [1 TO *] NOT t?e*~0.5`, `((((`, `\`, `^`, `~`, `a^b`, `]`, "ä*ö", `AND AND`, `- -`} {
 		f.Add(text)

@@ -13,24 +13,27 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// Matcher is the query of a subscription, ready to be given documents one at a time (see Matches). It never changes, so any number of goroutines may use it.
+// Matcher is the compiled query of a subscription. It is given documents one at a time (see
+// MatchBatch). A Matcher is immutable and safe for concurrent use.
 //
-// It is a Plan without the half that finds rows: where becomes its filter, and load, select and include are those of queries.
+// It is a Plan without the stage that finds rows: the where clause becomes its filter, and load,
+// select and include work as in queries.
 type Matcher struct {
 	plan  Plan
-	holds *condition.Condition // of where, if that has no JavaScript: then batches share it
-	key   *field               // nil: there is no ordering key
+	holds *condition.Condition // the where clause, if it has no JavaScript; shared by all batches
+	key   *field               // the ordering key; nil if there is none
 }
 
-// MatcherOptions is what a Matcher needs beside its query.
+// MatcherOptions configures a Matcher.
 type MatcherOptions struct {
-	// OrderBy is the path of the ordering key; empty for none.
+	// OrderBy is the path of the ordering key, or empty for none.
 	OrderBy string
-	// Scripts compiles the JavaScript at once, so that a mistake in it is refused now. With nil it shows with the first document.
+	// Scripts, if set, compiles the JavaScript immediately, so that NewMatcher reports its errors.
+	// If it is nil, they surface on the first document.
 	Scripts *script.Engine
 }
 
-// NewMatcher reads and checks the query of a subscription. Errors show their place in the text.
+// NewMatcher parses and validates the query of a subscription. Errors show their position in text.
 func NewMatcher(text string, o MatcherOptions) (*Matcher, error) {
 	s, err := rql.ParseSubscription(text)
 	if err != nil {
@@ -59,7 +62,7 @@ func NewMatcher(text string, o MatcherOptions) (*Matcher, error) {
 	return m, nil
 }
 
-// checkScripts compiles all JavaScript, and makes sure that the functions that conditions call exist.
+// checkScripts compiles all JavaScript and verifies that the functions called by conditions exist.
 func (m *Matcher) checkScripts(db *Database, called []rql.Script) error {
 	var programs []*program
 	if m.plan.filter != nil {
@@ -76,7 +79,7 @@ func (m *Matcher) checkScripts(db *Database, called []rql.Script) error {
 	return checkCalled(db.Scripts, called)
 }
 
-// planKey reads the path of the ordering key, which may begin with the alias.
+// planKey parses the path of the ordering key, which may start with the alias.
 func (b *planner) planKey(text string) (*field, error) {
 	if text == "" {
 		return nil, nil
@@ -96,7 +99,7 @@ func (b *planner) planKey(text string) (*field, error) {
 	return &f, nil
 }
 
-// Collection returns the collection as the query writes it; empty for @all_docs.
+// Collection returns the collection as written in the query, or "" for @all_docs.
 func (m *Matcher) Collection() string { return m.plan.collection }
 
 // Revisions reports whether the items are pairs of revisions.
@@ -105,7 +108,8 @@ func (m *Matcher) Revisions() bool { return m.plan.revisions }
 // HasIncludes reports whether the query has an include clause.
 func (m *Matcher) HasIncludes() bool { return m.plan.includes != nil }
 
-// Covers reports whether documents of the collection belong to the subscription. @all_docs leaves out those from which clients take their IDs.
+// CoversCollection reports whether documents of the collection belong to the subscription.
+// @all_docs excludes the HiLo documents.
 func (m *Matcher) Covers(collection string) bool {
 	if m.plan.all {
 		return !strings.EqualFold(collection, docstore.HiLoCollection)
@@ -113,7 +117,8 @@ func (m *Matcher) Covers(collection string) bool {
 	return strings.EqualFold(collection, m.plan.collection) || fold(collection) == fold(m.plan.collection)
 }
 
-// Key returns the ordering key of a document or revision; empty when it has none. Values that = takes for equal have one key.
+// Key returns the ordering key of a document or revision, or "" if it has none. Values that are
+// equal under = have the same key.
 func (m *Matcher) Key(doc *docstore.Document) string {
 	if m.key == nil {
 		return ""
@@ -124,7 +129,7 @@ func (m *Matcher) Key(doc *docstore.Document) string {
 		return ""
 	}
 	value, err := jsondoc.Parse(text)
-	if err != nil { // nested too deep by the array around it
+	if err != nil { // the enclosing array made the value nest too deeply
 		return fold(string(text))
 	}
 	if value.Root().Kind() == jsondoc.Array {
@@ -134,7 +139,8 @@ func (m *Matcher) Key(doc *docstore.Document) string {
 	return key
 }
 
-// isDocumentsFault tells errors that would come again with this document, but not with others, from those of the server and of the query.
+// isDocumentError reports whether err is specific to one document: it would recur for that document
+// but not for others. Errors of the server and of the query are not.
 func isDocumentsFault(err error) bool {
 	return isA[*script.ScriptError](err) || isA[*script.LimitError](err) || isA[*script.ResultError](err) || isA[*script.EngineError](err) ||
 		!isA[*script.ParseError](err) && !isA[*ScriptsMissingError](err) && isRefusal(err)

@@ -32,7 +32,7 @@ func newSubscribed(t testing.TB) *database {
 	return d
 }
 
-// batch is what a subscription made of the documents in subscribed.
+// batch is the output of a subscription for the documents in subscribedIDs.
 type batch struct {
 	ids, items, exceptions []string
 	includes               query.BatchIncludes
@@ -75,7 +75,7 @@ func (d *database) inView(t testing.TB, fn func(tx *storage.ReadTx) error) {
 	}
 }
 
-// match gives each document to m in a snapshot of its own.
+// match passes each document to m, each in its own snapshot.
 func (d *database) match(t testing.TB, m *query.Matcher) (b batch) {
 	t.Helper()
 	var matches *query.Matches
@@ -102,7 +102,7 @@ func (d *database) match(t testing.TB, m *query.Matcher) (b batch) {
 	return b
 }
 
-// conditions are queries, and the users that they match.
+// conditionCases pairs queries with the numbers of the users that they match.
 var conditions = [][2]string{
 	{"from 'Users' as doc", "123"},
 	{"from users", "123"},
@@ -112,7 +112,7 @@ var conditions = [][2]string{
 	{"from Users where exact(Name = 'ann')", ""},
 	{"from Users where not (Age between 18 and 40) and startsWith(Name, 'b')", "3"},
 	{"from Users as u where id(u) = 'USERS/2' or exists(@metadata.seen)", "12"},
-	// a missing field is null
+	// A missing field is null.
 	{"from Users where Done != true", "23"},
 	{"from Users where Boss = null", "23"},
 	{"from Users where Boss != null", "1"},
@@ -136,7 +136,7 @@ var conditions = [][2]string{
 	{"from Users where this.Age > 40", "3"},
 	{"from Users where Name.startsWith('A') && Math.abs(Age) < 18", "2"},
 	{"from Users where Done", "1"},
-	// both in one
+	// RQL and JavaScript combined
 	{"from Users as u where u.Name.startsWith('A') and not u.Done", "2"},
 	{"from Users as u where Age in (17, 45) and (!u.Tags or u.Age % 2 == 0)", "3"},
 	{"from Users as u where u.Done OR name = 'x'\r\ninclude u.Boss", "1"},
@@ -199,7 +199,7 @@ func TestMatcher_Projections(t *testing.T) {
 	f("from Orders as o where o.Number load o.Company as c select { City: c.City.toUpperCase() }", `{"City":"LONDON"}`)
 	f("declare function project(d) { if (d.Age > 40) return { Age: d.Age, Older: true }; return { Age: d.Age }; }\n from Users as d where d.Age > 20 select project(d)",
 		`{"Age":31}`, `{"Age":45,"Older":true}`)
-	// null and undefined skip the document
+	// A projection that returns null or undefined skips the document.
 	f("declare function f(d) { if (d.Age == 17) return { a: 1 }; if (d.Done) return null } from Users as d select f(d)", `{"a":1}`)
 }
 
@@ -216,7 +216,7 @@ func TestMatcher_ScriptErrorIsOneDocuments(t *testing.T) {
 		}
 	}
 	f("throw new Error('boom')", "line 2, column 36: Error: boom")
-	f("for (let i = 0; i < 6000; i++);", "10000 steps") // what others left is not its own
+	f("for (let i = 0; i < 6000; i++);", "10000 steps") // steps left over by other documents do not carry over
 	f("put('a', {})", "put() is not offered")
 }
 
@@ -403,7 +403,8 @@ func TestMatcher_Key(t *testing.T) {
 	}
 }
 
-// refusals are queries with a ‸ where they are wrong, and a part of what is said.
+// rejectionCases pairs invalid queries with a part of the expected message. A ‸ marks the position
+// of the error.
 var refusals = [][2]string{
 	{"from Users ‸order by Name", "set the option OrderBy"},
 	{"from Users as u where !u.Done ‸order by Name", "cannot use order by"},
@@ -473,7 +474,8 @@ func TestMatches_PlainDocumentAllocatesNothing(t *testing.T) {
 	})
 }
 
-// FuzzMatcher: a query is refused as the user's fault, or it makes valid items of any document without an error.
+// FuzzMatcher checks that a query is either rejected as a user error, or produces valid items for
+// every document without an error.
 func FuzzMatcher(f *testing.F) {
 	for i, c := range append(conditions[:len(conditions):len(conditions)], refusals...) {
 		if !testing.Short() || i%8 == 0 {

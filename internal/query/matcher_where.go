@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// missingAsNull returns c with = and != taking a missing field for null, as JavaScript does. Workers count on it: "where Done != true" must bring documents
-// that nobody has marked yet.
+// missingAsNull rewrites c so that = and != treat a missing field as null, as JavaScript does.
+// Workers rely on this: "where Done != true" must match documents that have no Done field yet.
 func missingAsNull(c rql.Condition) rql.Condition {
 	switch c := c.(type) {
 	case *rql.And:
@@ -55,7 +55,8 @@ func equalOrMissing(left *rql.Path, right rql.Value) rql.Condition {
 	return equal
 }
 
-// scriptTest returns the program of a JavaScript condition. As in the conditions around it, a field needs no alias in front: a name that JavaScript does not know is one.
+// scriptTest returns the program for a JavaScript condition. As in the surrounding RQL conditions,
+// a field needs no alias prefix: any name that is not a JavaScript global refers to a field.
 func (b *planner) scriptTest(s *rql.Script) *program {
 	fields := b.freeNames(s)
 	return b.program(func(t *scriptText, tolerant bool) {
@@ -68,7 +69,9 @@ func (b *planner) scriptTest(s *rql.Script) *program {
 	})
 }
 
-// freeNames returns the names in s that the query has not given to anything, and notes those that are called. Names that s binds itself may be among them: they hide ours.
+// freeNames returns the identifiers in s that the query does not define, and records those that are
+// called in b.calledNames. The result may contain names that s binds itself; its own bindings
+// shadow the generated ones.
 func (b *planner) freeNames(s *rql.Script) (names []string) {
 	tokens := javascript.Tokens(s.Text)
 	seen := map[string]bool{}
@@ -89,7 +92,8 @@ func (b *planner) freeNames(s *rql.Script) (names []string) {
 	return names
 }
 
-// takenNames cannot be variables, or are some in each program. Words behind which a value begins are missing: the scanner knows them.
+// reservedNames cannot be variables, or are already defined in every program. Keywords that are
+// followed by a value are not listed, because the scanner recognizes them.
 var takenNames = strings.Fields(`args arguments async break continue debugger enum eval export false finally getMetadata globalThis id implements import interface
 	load null package private protected public static super this true try undefined`)
 
@@ -97,13 +101,14 @@ func (b *planner) isBound(name string) bool {
 	return slices.Contains(takenNames, name) || b.isGiven(name)
 }
 
-// isGiven reports whether the query gives the name to a document or a function.
+// isDeclaredName reports whether the query defines name as an alias or a function.
 func (b *planner) isGiven(name string) bool {
 	return name == b.alias || slices.ContainsFunc(b.loads, func(l loadItem) bool { return l.alias == name }) ||
 		slices.ContainsFunc(b.declarations, func(d rql.Declaration) bool { return d.Name == name })
 }
 
-// bindRevisions lets id() and getMetadata() take Previous and Current, which to the engine are members like others.
+// bindRevisions makes id() and getMetadata() accept Previous and Current, which the script engine
+// sees as ordinary nested objects.
 func (b *planner) bindRevisions(t *scriptText) {
 	if !b.isGiven("id") {
 		t.add(`const id=d=>globalThis.id(d)??d?.["@metadata"]?.["@id"]??null;`)
@@ -113,7 +118,8 @@ func (b *planner) bindRevisions(t *scriptText) {
 	}
 }
 
-// checkCalled refuses the first of the names that is no function of JavaScript: each document would fail on it.
+// checkCalled returns an error for the first name that is not a JavaScript function, since every
+// document would fail on it.
 func checkCalled(engine *script.Engine, called []rql.Script) error {
 	for _, name := range called {
 		p, err := engine.Compile("typeof globalThis."+name.Text, script.Expression)

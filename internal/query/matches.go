@@ -11,33 +11,35 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Matches makes the items of one batch of a subscription, and gathers what they include. It belongs to one goroutine.
+// MatchBatch builds the items of one subscription batch and collects their includes. It is not safe
+// for concurrent use.
 type Matches struct {
 	matcher *Matcher
 	r       Result
 	row     Row
 	holds   *condition.Condition
-	ready   bool   // the scripts are compiled
-	pair    []byte // the text of two revisions
+	ready   bool   // the scripts have been compiled
+	pair    []byte // buffer for the JSON of a pair of revisions
 }
 
-// Match is what became of one document.
+// Match is the outcome of matching one document.
 type Match struct {
 	OK        bool   // an item was appended
-	Exception string // why a script failed on this document; its item has metadata only
+	Exception string // the error of a script that failed on this document; the item then has only metadata
 }
 
-// Begin begins a batch in a snapshot.
+// Begin starts a batch that reads from tx.
 func (m *Matcher) Begin(ctx context.Context, tx storage.Tx, db Database) *Matches {
 	return &Matches{matcher: m, holds: m.holds, r: Result{plan: &m.plan, ctx: ctx, tx: tx, db: db, store: db.Store.Documents(), background: true}}
 }
 
-// Resume goes on with the batch in a later snapshot.
+// Resume continues the batch in a later snapshot.
 func (b *Matches) Resume(tx storage.Tx) {
 	b.r.tx, b.r.related = tx, nil
 }
 
-// Append appends the item of a document, unless it does not match. The error is never one document's fault; with it dst comes back as it was.
+// Append appends the item for doc if doc matches. Errors specific to one document are reported in
+// the Match, never as the error result. On error, dst is returned unchanged.
 func (b *Matches) Append(dst []byte, doc *docstore.Document) ([]byte, Match, error) {
 	if !b.matcher.Covers(doc.Collection) {
 		return dst, Match{}, nil
@@ -53,13 +55,14 @@ func (b *Matches) Append(dst []byte, doc *docstore.Document) ([]byte, Match, err
 	return item, Match{OK: ok}, nil
 }
 
-// isPlain reports whether each document is sent as it is.
+// isPassThrough reports whether every document is sent unchanged.
 func (b *Matches) isPlain() bool {
 	p := b.r.plan
 	return p.filter == nil && p.selection == nil && p.includes == nil
 }
 
-// AppendRevision is Append for a revision and the one before it, which may be nil. The revision of a delete is written as null.
+// AppendRevision is like Append for a revision and its predecessor, which may be nil. A delete
+// revision is written as null.
 func (b *Matches) AppendRevision(dst []byte, previous, current *docstore.Document) ([]byte, Match, error) {
 	if !b.matcher.Covers(current.Collection) {
 		return dst, Match{}, nil
@@ -79,7 +82,8 @@ func (b *Matches) AppendRevision(dst []byte, previous, current *docstore.Documen
 	b.pair = append(b.pair, '}')
 	pair := *current
 	var err error
-	if pair.Data, err = jsondoc.Parse(b.pair); err != nil { // two documents may be too large or too deep for one
+	// the pair may be too large or too deep for one document
+	if pair.Data, err = jsondoc.Parse(b.pair); err != nil {
 		return b.failed(dst, current, err)
 	}
 	return b.Append(dst, &pair)
@@ -92,7 +96,8 @@ func appendRevision(dst []byte, revision *docstore.Document) []byte {
 	return revision.AppendJSON(dst)
 }
 
-// AppendDeleted appends the item that tells of a delete. No condition applies to it: nothing is left to look at.
+// AppendDeleted appends the item for a deleted document. Conditions do not apply, because a
+// tombstone has no content to test.
 func AppendDeleted(dst []byte, t *docstore.Tombstone) []byte {
 	dst = jsondoc.AppendString(append(dst, `{"@metadata":{"@collection":`...), t.Collection)
 	dst = jsondoc.AppendString(append(dst, `,"@change-vector":`...), t.ChangeVector)
@@ -101,7 +106,7 @@ func AppendDeleted(dst []byte, t *docstore.Tombstone) []byte {
 	return append(dst, `","@deleted":true}}`...)
 }
 
-// appendRow filters and projects b.row. Only a document that gives an item adds to the includes.
+// appendRow filters and projects b.row. Only a document that produces an item adds to the includes.
 func (b *Matches) appendRow(dst []byte) (item []byte, ok bool, err error) {
 	if err := b.prepare(); err != nil {
 		return dst, false, err
@@ -115,11 +120,11 @@ func (b *Matches) appendRow(dst []byte) (item []byte, ok bool, err error) {
 	if ok, err := r.passes(b.holds, &b.row); !ok {
 		return dst, false, err
 	}
-	r.included.missed = nil // of the row before
+	r.included.missed = nil // left over from the previous row
 	if item, err = r.AppendRow(dst, &b.row); err != nil || r.projector.nothing {
 		return dst, false, err
 	}
-	if included > includedMax { // workers load what is missing
+	if included > includedMax { // workers load the missing documents themselves
 		return item, true, nil
 	}
 	if err = r.gather(&b.row); err == nil && r.plan.selection != nil {
@@ -142,7 +147,7 @@ func (b *Matches) prepare() (err error) {
 	return err
 }
 
-// failed appends the item of a document that err is about; it returns err where that is about something else.
+// appendFailure appends a metadata-only item if err is specific to doc. Otherwise it returns err.
 func (b *Matches) failed(dst []byte, doc *docstore.Document, err error) ([]byte, Match, error) {
 	if b.r.ctx.Err() != nil || !isDocumentsFault(err) {
 		return dst, Match{}, err
@@ -150,18 +155,21 @@ func (b *Matches) failed(dst []byte, doc *docstore.Document, err error) ([]byte,
 	return doc.AppendMetadataOnly(dst), Match{OK: true, Exception: err.Error()}, nil
 }
 
-// BatchIncludes is what comes with a batch: JSON objects by document ID, or nil where there is nothing.
+// BatchIncludes holds the included data of a batch. Each field is a JSON object keyed by document
+// ID, or nil if there is no such data.
 type BatchIncludes struct {
 	Documents              []byte
 	Counters, CounterNames []byte
 	TimeSeries             []byte
 }
 
-// errBatchFull gives up includes of one kind.
+// errBatchFull aborts the output of one kind of included data.
 var errBatchFull = errors.New("too much is included")
 
-// Includes reads what the items refer to, in the current snapshot. Documents beyond batchIncludedBytesMax are left out, and so are all counters or time series if they
-// pass it: a session loads what it was not given, whereas an error would stop the subscription for good.
+// Includes reads the data that the items refer to from the current snapshot. It omits the documents
+// beyond batchIncludedBytesMax, and omits all counters or all time series if they exceed that
+// limit. A client session loads what is missing, whereas an error would stop the subscription
+// permanently.
 func (b *Matches) Includes() (in BatchIncludes, err error) {
 	r := &b.r
 	if in.Documents, err = b.includedDocuments(); err != nil {
@@ -202,7 +210,7 @@ func (b *Matches) includedDocuments() ([]byte, error) {
 	return append(text, '}'), nil
 }
 
-// withinBound returns what write appends; nil if that is too much.
+// appendWithinLimit returns the output of write, or nil if it exceeds batchIncludedBytesMax.
 func withinBound(write func([]byte, Drain) ([]byte, error)) ([]byte, error) {
 	text, err := write(nil, func(text []byte) ([]byte, error) {
 		if len(text) > batchIncludedBytesMax {

@@ -10,10 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
-// Collection returns the collection that the query reads, as it spells it; empty for all documents, and when it names an index.
+// Collection returns the collection as written in the query. It returns "" if the query reads all
+// documents or names an index.
 func (p *Plan) Collection() string { return p.collection }
 
-// named is a field of the collection's documents that a query names, in one of the forms that a plan has. Making a path of it allocates, and is rarely needed.
+// fieldMention is a document field that a query refers to, in one of the forms that a plan uses.
+// Converting it to a path string allocates and is rarely needed.
 type named struct {
 	indexed string
 	field   *field
@@ -21,11 +23,12 @@ type named struct {
 	filter  *rql.Path
 }
 
-// eachNamed calls fn with them. What scripts read, and the fields of loaded documents, cannot be told.
+// eachMention calls fn for each field of the collection that the plan refers to. It does not cover
+// fields that scripts read, or fields of loaded documents.
 func (p *Plan) eachNamed(fn func(named)) {
 	if need := p.Need(); need != nil {
 		need.EachPath(func(path string) { fn(named{indexed: path}) })
-		if len(need.GroupBy) > 0 { // the other clauses speak of groups
+		if len(need.GroupBy) > 0 { // the other clauses refer to reduce results
 			return
 		}
 	}
@@ -69,13 +72,14 @@ func (p *Plan) eachNamed(fn func(named)) {
 	}
 }
 
-// mayBeSelected reports whether an included path may speak of what select makes, and not of the document.
+// mayBeSelected reports whether an include path may refer to a field of the projection rather than
+// of the document.
 func (p *Plan) mayBeSelected(f *field) bool {
 	sel := p.selection
 	return sel != nil && len(f.steps) > 0 && (sel.program != nil || sel.has(f.steps[0].name))
 }
 
-// eachFiltered calls fn with the paths in a condition of filter.
+// eachFilterMention calls fn for each path in a filter condition.
 func eachFiltered(c rql.Condition, fn func(named)) {
 	var operand rql.Value
 	switch c := c.(type) {
@@ -111,7 +115,8 @@ func eachFiltered(c rql.Condition, fn func(named)) {
 
 var namesSeed = maphash.MakeSeed()
 
-// NamesHash implements schema.Names. It does not allocate.
+// NamesHash returns a hash of the collection and the mentioned fields, for schema.Names. It does
+// not allocate.
 func (p *Plan) NamesHash() uint64 {
 	sum := uint64(0)
 	add := func(name string) { sum = sum*1099511628211 + maphash.String(namesSeed, name) }
@@ -141,7 +146,8 @@ func (p *Plan) NamesHash() uint64 {
 	return sum
 }
 
-// Mentions implements schema.Names. Metadata is left out: the server adds to what documents have of it.
+// Mentions returns the fields that the query refers to, for schema.Names. It omits metadata fields,
+// because the server adds some that stored documents do not have.
 func (p *Plan) Mentions() (list []schema.Mention) {
 	p.eachNamed(func(n named) {
 		m := schema.Mention{Path: n.indexed, Indexed: n.indexed != ""}
@@ -167,7 +173,7 @@ func (p *Plan) Mentions() (list []schema.Mention) {
 	return list
 }
 
-// path returns the field as jsondoc.Value.Walk takes it.
+// path returns the field in the syntax of jsondoc.Value.Walk.
 func (f *field) path() string {
 	quoted := field{steps: slices.Clone(f.steps)}
 	for i, s := range f.steps {

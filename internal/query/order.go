@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// orderings says in terms of the index what order by says.
+// orderings translates the order by clause into index orderings.
 func (t *translator) orderings(items []rql.OrderItem) []inverted.Order {
 	if len(items) == 0 {
 		return nil
@@ -21,7 +21,7 @@ func (t *translator) orderings(items []rql.OrderItem) []inverted.Order {
 				o.By = inverted.ByDouble
 			}
 		case *rql.Call:
-			if t.checkBuiltIn(by); t.err != nil { // what follows counts on the arguments of built-in functions
+			if t.checkBuiltIn(by); t.err != nil { // the code below relies on the arguments of built-in functions
 				return nil
 			}
 			t.orderByCall(&o, by, item.As)
@@ -37,7 +37,8 @@ func (t *translator) orderings(items []rql.OrderItem) []inverted.Order {
 
 var orderTypes = [...]inverted.By{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric}
 
-// orderByCall reads an ordering by a function. Counts and sums are numbers, and ordered so unless the query says otherwise.
+// orderByCall translates an ordering by a function. Counts and sums are sorted as numbers unless
+// the query specifies a type.
 func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, as rql.OrderType) {
 	switch c.Name {
 	case "id":

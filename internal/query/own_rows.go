@@ -6,17 +6,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// An index of counters or time series has many rows of a document. Without a select, what a query finds there are these rows, with all fields that the index stores.
+// An index on counters or time series has many entries per document. Without a select clause, a
+// query on such an index returns these entries, with all of their stored fields.
 
-// repeated says whether each row of the index is one of the answer, not each document.
+// keepsDuplicates reports whether the result has one row per index entry rather than one per
+// document.
 func (r *Result) repeated() bool { return r.page.Repeated || r.db.Index.Parts && !r.page.Documents }
 
-// ownRows says whether rows go out as the index has them.
+// returnsStoredRows reports whether rows are built from the stored fields of the index.
 func (r *Result) ownRows() bool {
 	return r.plan.selection == nil && r.db.Index != nil && r.db.Index.Parts && !r.page.Documents
 }
 
-// appendOwn appends a row as the index has it.
+// appendStoredRow appends the stored fields of a row as a JSON object.
 func (r *Result) appendOwn(dst []byte, row *Row) ([]byte, error) {
 	names, err := r.ownFields()
 	if err != nil {
@@ -41,7 +43,8 @@ func (r *Result) appendOwn(dst []byte, row *Row) ([]byte, error) {
 	return dst, r.gatherProjected(dst[start:])
 }
 
-// ownFields returns the fields that rows of the index can have, in the order of its definition.
+// storedRowFields returns the fields that entries of the index can have, in the order of its
+// definition.
 func (r *Result) ownFields() ([]string, error) {
 	if r.own != nil {
 		return r.own, nil

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query"
 )
 
-// Clients send the page in the request, in a limit clause, or in both: the start counts once, the smaller size counts.
+// Clients send the page in the request, in a limit clause, or in both. The offset applies once, and
+// the smaller size wins.
 func TestRun_PageOfRequestAndQuery(t *testing.T) {
 	d := newDatabase(t)
 	defer d.close(t)
@@ -29,10 +30,10 @@ func TestRun_PageOfRequestAndQuery(t *testing.T) {
 	f("from Letters", "", 4, 3, "e", "f")
 	f("from Letters", "", 9, 3)
 	f("from Letters", "", 0, 0)
-	// both describe the same page
+	// The request and the clause describe the same page.
 	f("from Letters limit $p0, $p1", `{"p0":2,"p1":3}`, 2, 3, "c", "d", "e")
 	f("from Letters limit $p0, $p1", `{"p0":null,"p1":3}`, 0, 3, "a", "b", "c")
-	// a size of zero stands in the query only
+	// Clients send a size of zero only in the limit clause.
 	f("from Letters limit $p0, $p1", `{"p0":null,"p1":0}`, 0, math.MaxInt32)
 	f("from Letters limit 1", "", 0, 1, "a")
 	f("from Letters limit 4", "", 3, 2, "a", "b")

@@ -7,22 +7,24 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Page is the part of the answer that the request asks for beside the query: how many rows to leave out, how many to give
-// at most, and where fields are taken from. A Size of zero gives no rows; for all of them it is the largest int.
+// Page holds the options that a request gives outside the query text: how many rows to skip, the
+// maximum number to return, and where to read fields from. A Size of zero returns no rows;
+// math.MaxInt returns all of them.
 type Page struct {
 	Start, Size int
 	Fields      FieldSource
-	Entries     bool // what the index has of each match, instead of the document
-	Repeated    bool // an index may have several rows of a document: all that match are given, not only the first
-	Documents   bool // rows are documents, also where an index has others, of their counters and time series
+	Entries     bool // return the index entry of each match instead of its document
+	Repeated    bool // return every matching index entry of a document, not only the first
+	Documents   bool // return documents even from an index on counters or time series
 }
 
-// limits is what the limit clause says. Clients that write a limit clause send the same page in the request as well: so a start
-// is never applied twice, and the smaller size counts.
+// limitClause is the plan of the limit clause. Clients that write a limit clause also send the same
+// page in the request, so the offset must not be applied twice. The smaller of the two sizes
+// applies.
 type limits struct {
-	given  bool // there is a limit clause: the request's start does not count
+	given  bool // the query has a limit clause, so the start of the request is ignored
 	offset int
-	size   int // math.MaxInt when not given
+	size   int // math.MaxInt if not specified
 }
 
 func (l limits) page(asked Page) Page {
@@ -45,11 +47,12 @@ func (b *planner) planLimit(l *rql.Limit) limits {
 	return all
 }
 
-// count returns a whole number from 0; fallback for null and for what was not given. Numbers over the largest int are that.
+// count returns v as a non-negative integer, or fallback if v is null or absent. Numbers above the
+// largest int are clamped to it.
 func (b *planner) count(v rql.Value, fallback int) int {
 	switch v := v.(type) {
 	case *rql.NumberLit:
-		n, _ := v.Int64() // the parser has seen to it
+		n, _ := v.Int64() // validated by the parser
 		return int(n)
 	case *rql.Param:
 		value, err := b.params.of(v)

@@ -5,10 +5,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// parameters are the values that came with the query.
+// parameters holds the values of the query parameters.
 type parameters struct{ doc jsondoc.Doc }
 
-// of returns the value of the parameter p. A parameter without a value is a *ParameterError.
+// get returns the value of the parameter p, or a *ParameterError if it has none.
 func (ps parameters) of(p *rql.Param) (jsondoc.Value, error) {
 	if len(ps.doc) > 0 {
 		if v, ok := ps.doc.Root().Field(p.Name); ok {

@@ -10,53 +10,55 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Plan is a query that can be run: parameters are put in, and everything it asks for can be done.
+// Plan is an executable query: its parameters are bound and all of its clauses are validated.
 type Plan struct {
 	all        bool    // from @all_docs
-	collection string  // as the query writes it; letters' case does not matter
-	index      string  // from index; empty for the others
-	lookup     *lookup // what an index is asked; nil when the document store answers by itself, as access and order say
+	collection string  // as written in the query; case-insensitive
+	index      string  // the name in "from index"; otherwise empty
+	lookup     *lookup // the index query; nil if the document store finds the rows by access and order
 	access     access
 	order      order
 	limits     limits
-	includes   *inclusion // nil: nothing
+	includes   *inclusion // nil without an include clause
 	loads      []loadItem
 	filter     *filter
-	selection  *selection         // nil: rows stay as they are
+	selection  *selection         // nil if rows are returned unchanged
 	series     map[string]*series // declared time series that scripts may call
-	exchange   bool               // compare-exchange values are read
-	volatile   bool               // scripts ask for the time or for chance
-	told       *told              // what include asks of the search; nil for nothing
-	revisions  bool               // of a subscription whose rows are pairs of revisions
+	exchange   bool               // the query reads compare-exchange values
+	volatile   bool               // the result depends on the time or on random numbers
+	told       *told              // highlights, explanations and timings; nil if none are requested
+	revisions  bool               // for a subscription whose rows are pairs of revisions
 	params     jsondoc.Doc
-	identity   uint64 // a hash of query and parameters, for the etag
+	identity   uint64 // hash of the query and its parameters, for the etag
 }
 
-// order is the order of the rows.
+// rowOrder is the order of the rows of a query that uses no index.
 type order uint8
 
 const (
-	orderStored order = iota // as the access yields them
+	orderStored order = iota // the natural order of the access path
 	orderIDUp
 	orderIDDown
 )
 
-// NewPlan plans q with the values of its parameters: an object, or nil when there are none.
+// NewPlan plans q. params is a JSON object with the values of the query parameters, or nil.
 //
-// The error is an *InvalidError or a *ParameterError, among others of this package.
+// The error is an *InvalidError, a *ParameterError, or another error type of this package.
 func NewPlan(q *rql.Query, params jsondoc.Doc) (*Plan, error) {
 	return NewPlanWith(q, params, Outside{})
 }
 
-// Outside is what planning looks at besides the query.
+// PlanEnv gives the planner access to data outside the query.
 type Outside struct {
-	Values   Values                                     // for comparisons with cmpxchg(); nil: there are none
-	Document func(id string) (jsondoc.Doc, bool, error) // for facets that a document describes; nil: there are none
-	Sorter   func(name string) (code string, ok bool)   // for order by custom(…); nil: there are none
-	Now      time.Time                                  // for now() and today()
+	// for comparisons with cmpxchg(); nil means there are no values
+	Values   Values
+	Document func(id string) (jsondoc.Doc, bool, error) // loads facet setup documents; nil means there are none
+	// finds sorters for order by custom(…); nil means there are none
+	Sorter func(name string) (code string, ok bool)
+	Now    time.Time // for now() and today()
 }
 
-// NewPlanWith is NewPlan for queries whose conditions and facets may be stored.
+// NewPlanWith is like NewPlan for queries that may depend on the data in env.
 func NewPlanWith(q *rql.Query, params jsondoc.Doc, outside Outside) (*Plan, error) {
 	b := planner{outside: outside, params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: scriptsOf(q)}
 	b.refuseClauses(q)
@@ -85,27 +87,28 @@ func NewPlanWith(q *rql.Query, params jsondoc.Doc, outside Outside) (*Plan, erro
 	return p, nil
 }
 
-// planner holds what planning needs everywhere. The first error sticks.
+// planner holds the state shared by all steps of planning. It keeps only the first error.
 type planner struct {
 	outside Outside
 	params  parameters
 	alias   string
 	loads   []loadItem
-	group   *translator // of a query with group by; else nil
-	// declarations are the functions and time series of the query, scripts all JavaScript in it, and calls those of its functions in select.
+	group   *translator // set for a query with group by
+	// declarations holds the functions and time series that the query declares, scripts holds all
+	// of its JavaScript, and calls holds the calls of declared functions in select.
 	declarations []rql.Declaration
 	scripts      []*rql.Script
 	calls        []*rql.Call
-	series       map[string]*series // those that are declared, by name, once they are planned
-	tagTests     int                // conditions on tags of entries so far
-	exchange     bool               // set by what reads compare-exchange values
+	series       map[string]*series // declared time series that have been planned, by name
+	tagTests     int                // number of conditions on time series tags so far
+	exchange     bool               // set by any clause that reads compare-exchange values
 	told         *told
-	lookup       *translator  // of a query that needs an index; else nil
-	chance       bool         // set by what comes out otherwise each time
-	exchanged    []byte       // values that conditions were given from outside
-	related      bool         // set by what reads other things than the row's document
-	revisions    bool         // see Plan
-	called       []rql.Script // names that JavaScript conditions call, and that the query does not declare
+	lookup       *translator  // set for a query that needs an index
+	chance       bool         // set by any clause whose result differs between runs
+	exchanged    []byte       // values from env that were bound into the plan
+	related      bool         // set by any clause that reads more than the row's document
+	revisions    bool         // see Plan.revisions
+	called       []rql.Script // functions that JavaScript conditions call and the query does not declare
 	err          error
 }
 
@@ -115,12 +118,12 @@ func (b *planner) fail(err error) {
 	}
 }
 
-// wrong reports what cannot be answered, and what to write instead.
+// reject records an *InvalidError that says what is wrong and what to write instead.
 func (b *planner) wrong(at rql.Pos, what, instead string) {
 	b.fail(&InvalidError{Pos: at, What: what, Instead: instead})
 }
 
-// refuseClauses refuses the clauses of which nothing is supported.
+// rejectUnsupported rejects clauses that a query cannot have at all.
 func (b *planner) refuseClauses(q *rql.Query) {
 	if q.Update != nil {
 		b.wrong(q.Update.Pos, "a query cannot change documents", "to run the update clause, send the query with PATCH instead of POST")
@@ -139,12 +142,12 @@ func (b *planner) planFrom(f *rql.From, p *Plan) {
 	}
 }
 
-// needsIndex reports whether the document store cannot answer the query by itself.
+// needsIndex reports whether the document store cannot evaluate q without an index.
 func (b *planner) needsIndex(q *rql.Query) bool {
 	return q.From.Kind == rql.Index || len(q.GroupBy) > 0 || q.Where != nil && !b.isDirect(q.Where) || !b.isDirectOrder(q.OrderBy) || hasSummaries(q.Select)
 }
 
-// isDirectOrder reports whether the document store has the order: none, or that of ids.
+// isStoreOrder reports whether the document store can produce the order: either none, or by ID.
 func (b *planner) isDirectOrder(items []rql.OrderItem) bool {
 	if len(items) != 1 {
 		return len(items) == 0
@@ -153,7 +156,7 @@ func (b *planner) isDirectOrder(items []rql.OrderItem) bool {
 	return ok && b.isID(by) && items[0].As <= rql.OrderString
 }
 
-// planOrder reads what isDirectOrder has let pass.
+// planOrder plans an order by clause that isStoreOrder has accepted.
 func (b *planner) planOrder(items []rql.OrderItem) order {
 	switch {
 	case len(items) == 0:
@@ -169,15 +172,16 @@ func (b *planner) isAlias(v rql.Selected) bool {
 	return ok && b.alias != "" && path.Text() == b.alias
 }
 
-// isID reports whether c is id(), or id(alias) with the alias of from.
+// isID reports whether c is id(), or id(alias) with the alias of the from clause.
 func (b *planner) isID(c *rql.Call) bool {
 	return c.Name == "id" && (len(c.Args) == 0 || b.isAlias(c.Args[0]))
 }
 
-// Index returns the name of the index that the query asks for; empty when it leaves that to the server.
+// Index returns the name of the index that the query names, or "" if the server chooses.
 func (p *Plan) Index() string { return p.index }
 
-// Need returns what an index must have to answer; nil when the query names its index, or the document store answers by itself.
+// Requirements returns what an index must provide to serve the query. It returns nil if the query
+// names its index or needs none.
 func (p *Plan) Need() *index.Need {
 	if p.lookup == nil {
 		return nil
@@ -185,11 +189,11 @@ func (p *Plan) Need() *index.Need {
 	return p.lookup.need
 }
 
-// NeedsIndex tells whether Run must be given an index.
+// NeedsIndex reports whether Run must be given an index.
 func (p *Plan) NeedsIndex() bool { return p.lookup != nil }
 
-// IndexName returns what clients are told as the name of the index that answered: "collection/Orders" with the name as the query
-// writes it, or "AllDocs".
+// IndexName returns the index name that is reported to clients for a query without an index:
+// "AllDocs", or "collection/Orders" with the collection as written in the query.
 func (p *Plan) IndexName() string {
 	if p.all {
 		return "AllDocs"
@@ -197,10 +201,10 @@ func (p *Plan) IndexName() string {
 	return "collection/" + p.collection
 }
 
-// HasIncludes says whether the query asks for documents that its rows refer to.
+// HasIncludes reports whether the query has an include clause.
 func (r *Result) HasIncludes() bool { return r.plan.includes != nil }
 
-// String describes the plan in one line, for people and tests.
+// String describes the plan in one line, for debugging and tests.
 func (p *Plan) String() string {
 	var s strings.Builder
 	switch {

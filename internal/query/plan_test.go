@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// plan parses and plans; params is a JSON object, or empty for none.
+// plan parses and plans a query. params is a JSON object, or empty for none.
 func plan(t rapid.TB, text, params string) (*query.Plan, error) {
 	t.Helper()
 	q, err := rql.Parse(text)
@@ -47,7 +47,7 @@ func TestNewPlan(t *testing.T) {
 	f("from Orders where false", "", "collection/Orders: nothing")
 	f("from Orders where id() = 'orders/1-A'", "", "collection/Orders: ids orders/1-A")
 	f("from Orders as o where id(o) == $p0", `{"p0":"orders/1-A"}`, "collection/Orders: ids orders/1-A")
-	// what is not a text is equal to no id
+	// A value that is not a string equals no ID.
 	f("from Orders where id() = 5", "", "collection/Orders: nothing")
 	f("from Orders where id() = null", "", "collection/Orders: nothing")
 	f("from Orders where id() = $p", `{"p":["orders/1-A"]}`, "collection/Orders: nothing")
@@ -59,13 +59,13 @@ func TestNewPlan(t *testing.T) {
 	f("from Orders where startsWith(id(), '')", "", "collection/Orders: ids that begin with ")
 	f("from Orders order by id()", "", "collection/Orders: all documents, by id")
 	f("from Orders as o order by id(o) as string desc", "", "collection/Orders: all documents, by id descending")
-	// the limit clause in all its forms
+	// All forms of the limit clause.
 	f("from Orders limit 5", "", "collection/Orders: all documents, from 0, at most 5")
 	f("from Orders limit $p0, $p1", `{"p0":null,"p1":25}`, "collection/Orders: all documents, from 0, at most 25")
 	f("from Orders limit 3, null", "", "collection/Orders: all documents, from 3")
 	f("from Orders offset 3", "", "collection/Orders: all documents, from 3")
 	f("from Orders limit 10 offset 1_000", "", "collection/Orders: all documents, from 1000, at most 10")
-	// paths of includes: below the alias, whole paths in quotes, names in quotes
+	// Include paths: with an alias, quoted as a whole, and with quoted names.
 	f("from Orders as o include o.Company, Employee, 'o.Lines[].Product', o.'a.b'.c[], 'it''s', 'it''s'.x", "",
 		"collection/Orders: all documents, including Company, including Employee, including Lines[].Product, including a.b.c[], including it's, including it's.x")
 }

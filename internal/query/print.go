@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// String describes the question to the index in one line, for people and tests.
+// String describes the index query in one line, for debugging and tests.
 func (l *lookup) String() string {
 	var w strings.Builder
 	w.WriteString(conditionText(l.query))
@@ -22,7 +22,7 @@ func (l *lookup) String() string {
 	return w.String()
 }
 
-// needText describes which index is asked for: Orders by Total and search(Name).
+// formatRequirements describes the required index, for example "Orders by Total and search(Name)".
 func needText(n *index.Need) string {
 	collection := n.Collection
 	if collection == "" {
@@ -53,7 +53,7 @@ func needText(n *index.Need) string {
 	return s
 }
 
-// conditionText prints a condition with all its parentheses.
+// formatCondition formats a condition, fully parenthesized.
 func conditionText(q inverted.Query) string {
 	switch q := q.(type) {
 	case inverted.All:

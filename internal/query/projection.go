@@ -7,23 +7,23 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// projector makes of the rows of one answer what select asks for. Members are copied as text from where they are stored: a document is not taken
-// apart for it.
+// projector applies the select clause to the rows of one result. It copies fields as JSON text from
+// where they are stored, without decoding the document.
 type projector struct {
 	r      *Result
 	row    *Row
-	loaded []loaded // by item of load
+	loaded []loaded // one for each item of the load clause
 
-	computed jsondoc.Doc    // what declared functions made of the row's columns; nil until it is asked for
-	metadata jsondoc.Value  // what a script put into the metadata of the row
-	nothing  bool           // the program that makes the whole row gave null or undefined
-	more     []script.Value // arguments of programs
+	computed jsondoc.Doc    // results of the declared functions for the current row; nil until first needed
+	metadata jsondoc.Value  // metadata that the projection added to the row
+	nothing  bool           // the program that builds the whole row returned null or undefined
+	more     []script.Value // reusable buffer for program arguments
 	host     host
-	inner    []byte // of a column that is the row
-	seen     seen   // the rows of select distinct
+	inner    []byte // buffer for a column that is the whole row
+	seen     seen   // the rows seen by select distinct
 }
 
-// AppendRow appends what the query makes of a row that Rows yielded.
+// AppendRow appends the JSON of a row that Rows yielded, with the select clause applied.
 func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
 	if row.Made != nil {
 		return append(dst, row.Made...), nil
@@ -48,13 +48,13 @@ func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
 	return dst, r.gatherProjected(dst[start:])
 }
 
-// moveTo makes row the one that values are taken from.
+// moveTo makes row the current row and runs the load clause for it.
 func (p *projector) moveTo(r *Result, row *Row) error {
 	p.r, p.row, p.computed, p.metadata, p.nothing = r, row, nil, jsondoc.Value{}, false
 	return p.load()
 }
 
-// appendMembers appends the columns, each with a comma behind.
+// appendColumns appends the columns as JSON properties, each followed by a comma.
 func (p *projector) appendMembers(dst []byte, sel *selection) ([]byte, error) {
 	if sel.metadata {
 		p.metadata, _ = p.row.Document.Data.Root().Field(metadataName)
@@ -88,14 +88,16 @@ func (p *projector) appendMembers(dst []byte, sel *selection) ([]byte, error) {
 	return dst, nil
 }
 
-// appendMetadata appends the metadata of a projected row as the last member. It tells clients not to take the row for a document.
+// appendMetadata appends the metadata of a projected row as its last property. The @projection flag
+// keeps clients from treating the row as a document.
 func (p *projector) appendMetadata(dst []byte) []byte {
 	dst = append(dst, `"@metadata":{"@projection":true`...)
 	if p.row.IsDocument() {
 		doc := &p.row.Document
 		dst = jsondoc.AppendString(append(dst, `,"@id":`...), doc.ID)
 		dst = jsondoc.AppendString(append(dst, `,"@collection":`...), doc.Collection)
-		dst = append(append(dst, `,"@change-vector":"`...), doc.ChangeVector...) // letters, digits and signs that JSON takes as they are
+		// a change vector needs no JSON escaping
+		dst = append(append(dst, `,"@change-vector":"`...), doc.ChangeVector...)
 		if doc.Flags != 0 {
 			dst = doc.Flags.Append(append(dst, `","@flags":"`...))
 		}
@@ -110,7 +112,8 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 	return append(p.row.appendSearch(dst), '}')
 }
 
-// document returns the row's document, or one that load has found for it; nil when there is none.
+// document returns the row's document if source is 0, and otherwise the document that load item
+// source-1 found. It returns nil if there is none.
 func (p *projector) document(of int) *docstore.Document {
 	if of == 0 {
 		return &p.row.Document
@@ -118,7 +121,8 @@ func (p *projector) document(of int) *docstore.Document {
 	return p.loaded[of-1].first()
 }
 
-// wholeDocument is a column that holds the row's document, or a loaded one.
+// wholeDocument is a column that holds the row's document (0) or a loaded document, numbered like
+// field.source.
 type wholeDocument int
 
 func (of wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
@@ -143,7 +147,8 @@ func (f *field) appendIn(dst []byte, doc *docstore.Document) ([]byte, bool) {
 	return dst, false
 }
 
-// appendServerMetadata appends what is not in the stored document, but in its metadata as clients read it.
+// appendServerMetadata appends a metadata field that clients see but that is not part of the stored
+// document.
 func appendServerMetadata(dst []byte, doc *docstore.Document, steps []step) ([]byte, bool) {
 	if len(steps) == 1 {
 		switch steps[0].name {
@@ -154,7 +159,8 @@ func appendServerMetadata(dst []byte, doc *docstore.Document, steps []step) ([]b
 		case "@last-modified":
 			return append(instant.Append(append(dst, '"'), doc.LastModified), '"'), true
 		}
-		if steps[0].name == "@nested-object-types" { // clients ask for it in each projection, and few documents have it
+		// clients request this in every projection, and few documents have it
+		if steps[0].name == "@nested-object-types" {
 			return dst, false
 		}
 	}

@@ -13,10 +13,11 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// host is the database as the scripts of a query see it: they read, and they add to what is included.
+// scriptHost is the database as the scripts of a query see it. Scripts can read data and add
+// includes, but cannot write.
 type host struct{ p *projector }
 
-// Call implements script.Host.
+// Call runs the host function with the given name.
 func (h *host) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	r := h.p.r
 	text := textArgument(args, 0)
@@ -60,7 +61,7 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	return script.Value{}, &script.NotOfferedError{Name: name}
 }
 
-// each calls fn with the texts among the arguments, and among the items of those that are arrays.
+// eachString calls fn with each string among args, including the items of arrays.
 func (h *host) each(args []script.Value, fn func(string)) {
 	for _, arg := range args {
 		if arg.Doc != nil {
@@ -74,10 +75,11 @@ func (h *host) each(args []script.Value, fn func(string)) {
 	}
 }
 
-// load returns a document, or null. What is no id has no document, so that load(o.Company) needs no check.
+// load returns a document, or null. A value that is not an ID also gives null, so that
+// load(o.Company) needs no check.
 func (h *host) load(id string) (script.Value, error) {
 	read := h.document
-	if id != "" && h.p.r.plan.revisions { // the row has the id of a document, but is none
+	if id != "" && h.p.r.plan.revisions { // the row has a document's ID, but is a pair of revisions
 		read = h.p.r.read
 	}
 	doc, err := read(id)
@@ -87,7 +89,8 @@ func (h *host) load(id string) (script.Value, error) {
 	return script.Value{Doc: doc.Data, ID: doc.ID}, nil
 }
 
-// document returns the document called id: that of the row, which the script asks for most, or another one; nil when there is none.
+// document returns the document with the given ID, or nil. Scripts most often ask for the row's own
+// document, which needs no lookup.
 func (h *host) document(id string) (*docstore.Document, error) {
 	if id == "" {
 		return nil, nil
@@ -113,7 +116,7 @@ func (h *host) describe(what, id string) (script.Value, error) {
 	return script.Value{Doc: all.Root().At(0).Doc()}, nil
 }
 
-// counter returns the total of a counter, or what each copy of the database added to it.
+// counter returns the total of a counter or, for counterRaw, the contribution of each replica.
 func (h *host) counter(what, id, name string) (script.Value, error) {
 	found, ok, err := h.p.r.db.Store.Counter(h.p.r.tx, id, name)
 	switch {
@@ -132,7 +135,8 @@ func (h *host) counter(what, id, name string) (script.Value, error) {
 	return parsed(append(text, '}'), nil)
 }
 
-// series runs a declared time series: its name, then its arguments, with ids in the place of documents.
+// series runs a declared time series. args holds its name and then its arguments, with IDs in place
+// of documents.
 func (h *host) series(args []script.Value) (script.Value, error) {
 	s := h.p.r.plan.series[textArgument(args, 0)]
 	if s == nil {
@@ -154,7 +158,8 @@ func textArgument(args []script.Value, i int) string {
 	return args[i].Doc.Root().Str()
 }
 
-// instantArgument reads a date, or milliseconds since 1970; open when it was left out.
+// instantArgument parses argument i as a date or as Unix milliseconds. It returns fallback if the
+// argument is omitted.
 func instantArgument(function string, args []script.Value, i int, open timeseries.Instant) (timeseries.Instant, error) {
 	if i >= len(args) || args[i].Doc == nil {
 		return open, nil
@@ -176,7 +181,7 @@ func instantOf(function string, v jsondoc.Value, open timeseries.Instant) (times
 	return timeseries.InstantOf(at), nil
 }
 
-// parsed returns a JSON text as a value for the script, unless there is an error.
+// parseScriptValue converts JSON text to a script value. If err is not nil, it returns err instead.
 func parsed(text []byte, err error) (script.Value, error) {
 	if err != nil {
 		return script.Value{}, err

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawJSON draws a value whose members have the names that drawPath asks for.
+// drawJSON draws a JSON value whose field names are the ones that the test's paths use.
 func drawJSON(t *rapid.T, depth int) string {
 	kinds := 9
 	if depth == 0 {
@@ -33,8 +33,9 @@ func drawJSON(t *rapid.T, depth int) string {
 	return rapid.SampledFrom([]string{"null", "true", "0", "1.5", "9007199254740993", `"text"`, `"é\n"`, `""`}).Draw(t, "scalar")
 }
 
-// Objects of plain members are made without the engine; parentheses around a member send the same to it.
-// Numbers are drawn in their shortest form, which is how the engine writes those that are on their own.
+// An object of plain fields takes the fast path, and parentheses around each field force the same
+// projection through the script engine. Numbers are drawn in their shortest form, which is how the
+// engine writes a number that is not nested in a copied value.
 func TestSelect_PlainObjectsAreWhatTheEngineMakes(t *testing.T) {
 	d := newShop(t)
 	rapid.Check(t, func(rt *rapid.T) {

@@ -8,22 +8,24 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// field is a path of select, load or include: where it begins, and the names from there on.
+// field is a path in a select, load or include clause: the document that it starts from, and the
+// steps from there.
 type field struct {
-	of    int // 0: the row; n: what the n-th item of load has found
+	of    int // 0 for the row; n for the documents of the nth load item
 	steps []step
-	// whole is a name in quotes that could be read as a path too. Clients put whole paths in quotes, and names with dots as well: a member with
-	// that very name goes first.
+	// literalName is set for a quoted name that could also be a path. Clients quote both whole
+	// paths and names that contain dots, so a field with exactly this name takes precedence.
 	whole string
 }
 
-// step is one name on the way.
+// step is one segment of a path.
 type step struct {
 	name  string
-	items bool // followed by []: go on with each item
+	items bool // followed by []: continue with each item of the array
 }
 
-// field finds out what p begins with: the alias of from, one of load, or a member of the row.
+// field resolves p, which starts with the alias of the from clause, an alias of the load clause, or
+// a field of the row.
 func (b *planner) field(p *rql.Path) field {
 	segments := p.Segments
 	if len(segments) == 1 && segments[0].Quoted && strings.ContainsAny(segments[0].Name, ".[") {
@@ -41,7 +43,7 @@ func (b *planner) field(p *rql.Path) field {
 	return b.below(steps)
 }
 
-// below takes the alias off that steps begin with, if they do.
+// stripAlias returns the field for steps, removing the first step if it is an alias.
 func (b *planner) below(steps []step) field {
 	if b.alias != "" && steps[0].name == b.alias {
 		return field{steps: steps[1:]}
@@ -54,7 +56,7 @@ func (b *planner) below(steps []step) field {
 	return field{steps: steps}
 }
 
-// pathSteps reads a path that was written in quotes: Lines[].Product.
+// pathSteps parses a quoted path such as Lines[].Product.
 func pathSteps(path string) []step {
 	var steps []step
 	for name := range strings.SplitSeq(path, ".") {
@@ -64,7 +66,7 @@ func pathSteps(path string) []step {
 	return steps
 }
 
-// text returns the path without the alias in front, which is how a column is called that has no name of its own.
+// text returns the path without its alias. It is the default name of a column.
 func (f *field) text() string {
 	var w strings.Builder
 	for i, s := range f.steps {
@@ -79,13 +81,14 @@ func (f *field) text() string {
 	return w.String()
 }
 
-// isMetadata tells whether the field is the metadata of a document, or lies in it.
+// isMetadata reports whether the field is a document's metadata or a part of it.
 func (f *field) isMetadata() bool { return len(f.steps) > 0 && f.steps[0].name == metadataName }
 
 const metadataName = "@metadata"
 
-// appendField appends what stands at steps below v as JSON: one value where the way leads through objects only, and an array of all that is found where
-// it leads through the items of arrays. false: there is nothing, and nothing was appended.
+// appendField appends the value at steps in v as JSON. If the path passes only through objects,
+// that is a single value; if it passes through arrays, it is an array of all values found. If there
+// is no value, appendField appends nothing and returns false.
 func appendField(dst []byte, v jsondoc.Value, steps []step) ([]byte, bool) {
 	for i, s := range steps {
 		if v.Kind() == jsondoc.Array {
@@ -103,7 +106,7 @@ func appendField(dst []byte, v jsondoc.Value, steps []step) ([]byte, bool) {
 	return v.AppendJSON(dst), true
 }
 
-// appendEntries appends an array of what stands at steps below the entries of a dictionary.
+// appendEntries appends an array of the values at steps in each entry of a dictionary.
 func appendEntries(dst []byte, v jsondoc.Value, name string, steps []step) ([]byte, bool) {
 	start := len(dst)
 	for entry := range v.Entries(name) {
@@ -121,7 +124,7 @@ func appendEntries(dst []byte, v jsondoc.Value, name string, steps []step) ([]by
 	return append(dst, ']'), true
 }
 
-// appendItems appends an array of what stands at steps below each item of v.
+// appendItems appends an array of the values at steps in each item of v.
 func appendItems(dst []byte, v jsondoc.Value, steps []step) []byte {
 	dst = append(dst, '[')
 	start := len(dst)
@@ -132,7 +135,8 @@ func appendItems(dst []byte, v jsondoc.Value, steps []step) []byte {
 	return append(dst, ']')
 }
 
-// appendEach appends what stands at steps below the items of v, each with a comma behind. Arrays on the way are gone through.
+// appendEach appends the values at steps in each item of v, each followed by a comma. It flattens
+// arrays along the path.
 func appendEach(dst []byte, v jsondoc.Value, steps []step) []byte {
 	for i := range v.Len() {
 		dst = appendBelow(dst, v.At(i), steps)
@@ -160,7 +164,8 @@ func appendBelow(dst []byte, v jsondoc.Value, steps []step) []byte {
 	return append(v.AppendJSON(dst), ',')
 }
 
-// appendTo appends the value of the field in v, or null. A name that could be a path is looked for as it stands first.
+// appendTo appends the value of the field in v and reports whether there is one. It tries
+// literalName before the path.
 func (f *field) appendTo(dst []byte, v jsondoc.Value) ([]byte, bool) {
 	if f.whole != "" {
 		if found, ok := v.Field(f.whole); ok {
@@ -172,7 +177,8 @@ func (f *field) appendTo(dst []byte, v jsondoc.Value) ([]byte, bool) {
 
 func quoted(name string) string { return fmt.Sprintf("%q", name) }
 
-// find returns the first value of the field for the row that p is at, arrays gone through; false when there is none.
+// find returns the first value of the field in the current row, flattening arrays. It returns false
+// if there is none.
 func (p *projector) find(f *field) (found jsondoc.Value, ok bool) {
 	p.each(f, func(v jsondoc.Value) bool {
 		found, ok = v, true
@@ -181,7 +187,7 @@ func (p *projector) find(f *field) (found jsondoc.Value, ok bool) {
 	return found, ok
 }
 
-// each calls fn with the values of the field, arrays gone through, until it returns false.
+// each calls fn with each value of the field, flattening arrays, until fn returns false.
 func (p *projector) each(f *field, fn func(jsondoc.Value) bool) {
 	if f.of == 0 {
 		f.eachIn(p.row.Document.Data.Root(), fn)
@@ -226,7 +232,8 @@ func eachBelow(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool 
 	return true
 }
 
-// reference returns the id of the document that f stands for: an alias, or a field with an id.
+// reference returns the ID of the document that f denotes. f is an alias or a field that holds an
+// ID.
 func (p *projector) reference(f *field) string {
 	if len(f.steps) > 0 {
 		v, _ := p.find(f)
@@ -238,5 +245,6 @@ func (p *projector) reference(f *field) string {
 	return ""
 }
 
-// includePath returns a path as text: below the document, without the alias in front, in the form in which jsondoc walks it.
+// includePath returns p relative to the document, without the alias, in the syntax of
+// jsondoc.Value.Walk.
 func (b *planner) includePath(p *rql.Path) string { return p.Below(b.alias) }

@@ -10,17 +10,17 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// ScriptsMissingError reports a query with JavaScript to a database that runs none.
+// ScriptsMissingError reports a query with JavaScript on a database that has no script engine.
 type ScriptsMissingError struct{}
 
-// Kind reports fault.Invalid.
 func (e *ScriptsMissingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ScriptsMissingError) Error() string {
 	return "the query has JavaScript in it, and this database runs no scripts"
 }
 
-// compile compiles what the rows will need, so that a script that is none fails before the first row is sent.
+// compile compiles the program of the select clause, so that an invalid script fails before the
+// first row is sent.
 func (r *Result) compile() (err error) {
 	if sel := r.plan.selection; sel != nil && sel.program != nil {
 		if r.program, err = r.db.compile(sel.program); err != nil {
@@ -42,7 +42,7 @@ func (db *Database) compile(p *program) (*script.Program, error) {
 	return compiled, err
 }
 
-// run runs a program for the row that p is at and returns the text of its value; nil for undefined.
+// run runs a program on the current row and returns its result as JSON, or nil for undefined.
 func (p *projector) run(source *program, compiled *script.Program) ([]byte, error) {
 	r := p.r
 	in := script.Input{
@@ -65,7 +65,8 @@ func (p *projector) run(source *program, compiled *script.Program) ([]byte, erro
 	return result.Returned, nil
 }
 
-// runScript runs one of the scripts of the query. They share their steps: each run brings as many as the limits of one have, and may take what others left.
+// runScript runs one script of the query. All runs share a step budget: each run adds the per-run
+// limit to it, and may use the steps that earlier runs left over.
 func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Result, error) {
 	in.Limits = r.db.Limits.WithDefaults()
 	if in.Background = r.background; in.Background { // one document must not use up the steps of the next
@@ -78,7 +79,8 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 	return result, err
 }
 
-// argument returns the loaded document as a program gets it; of an alias with [], the ids, which the program loads itself.
+// argument returns the loaded document as a program argument. For an alias with [], it returns the
+// IDs, and the program loads the documents itself.
 func (l *loaded) argument() script.Value {
 	if l.array {
 		ids := []byte{'['}
@@ -96,8 +98,8 @@ func (l *loaded) argument() script.Value {
 
 var jsonNull, _ = jsondoc.Parse([]byte("null"))
 
-// appendObject appends the members of the object that a program made of the row, each with a comma behind. Something that is no object becomes a member with
-// the name of the column.
+// appendObject appends the properties of the object that the program built from the row, each
+// followed by a comma. A result that is not an object becomes one property, named after the column.
 func (p *projector) appendObject(dst []byte, sel *selection) ([]byte, error) {
 	text, err := p.run(sel.program, p.r.program)
 	if err != nil {
@@ -118,7 +120,8 @@ func (p *projector) appendObject(dst []byte, sel *selection) ([]byte, error) {
 	return append(append(append(dst, sel.columns[0].label...), text...), ','), nil
 }
 
-// withoutMetadata appends the members of an object but its metadata, which becomes a part of the row's.
+// appendWithoutMetadata appends the properties of an object except @metadata, which it saves to be
+// merged into the row's metadata.
 func (p *projector) withoutMetadata(dst, text []byte) ([]byte, error) {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
@@ -134,7 +137,7 @@ func (p *projector) withoutMetadata(dst, text []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// appendInner appends what is between the braces of an object, with a comma behind.
+// appendProperties appends the text between the braces of a non-empty object, followed by a comma.
 func appendInner(dst, object []byte) []byte {
 	if len(object) == len("{}") {
 		return dst
@@ -142,7 +145,7 @@ func appendInner(dst, object []byte) []byte {
 	return append(append(dst, object[1:len(object)-1]...), ',')
 }
 
-// isServerMetadata tells the keys that a projected row has of its own.
+// isServerMetadata reports whether name is a metadata key that the server sets on a projected row.
 func isServerMetadata(name string) bool {
 	switch name {
 	case "@projection", "@id", "@collection", "@change-vector", "@flags", "@last-modified", "@index-score", "@spatial":

@@ -16,7 +16,8 @@ func TestSelect_JavaScript(t *testing.T) {
 		}
 		d.wantRows(t, head+" from Orders as o where id() = 'orders/1' "+rest, `{"p":"x","min":5,"unused":1,"c":"companies/1","ps":["products/1",null,"products/2"]}`, want)
 	}
-	// plain members run without the engine, all else in it; what is missing is null in both
+	// Plain fields take the fast path and everything else runs in the engine. A missing value is
+	// null in both.
 	one("select { Company: o.Company, 'a b': o.ShipTo.City, Gone: o.Gone.At.All, Lines: o.Lines.Product }", `{"Company":"companies/1","a b":"London","Gone":null,"Lines":null}`)
 	one("select { Company: o.Company, Gone: o.Gone.At.All, Big: o.Big, n: o.Lines.length }", `{"Company":"companies/1","Gone":null,"Big":9007199254740993,"n":3}`)
 	one("select { Total: o.Lines.filter(l => l.Product).map(l => l.Quantity).reduce((a, b) => a + b, 0), p: $p }", `{"Total":15,"p":"x"}`)
@@ -31,7 +32,7 @@ func TestSelect_JavaScript(t *testing.T) {
 	one("select { a: toStringWithFormat(1234567.891, 'N2'), b: toStringWithFormat(o.Freight, '0.0'), c: toStringWithFormat(7, 'D3'), "+
 		"d: toStringWithFormat(o.ShippedAt, 'ddd d MMM yyyy, HH:mm'), e: toStringWithFormat('2024-01-02T03:04:05', \"yyyy'y'MM\") }",
 		`{"a":"1,234,567.89","b":"32.4","c":"007","d":"Sat 9 Mar 2024, 10:00","e":"2024y01"}`)
-	// declared functions: in an object, as columns, and as the row itself
+	// Declared functions: inside an object, as columns, and as the whole row.
 	one("declare function f(x, n) { return x.Lines.filter(l => l.Quantity > n).length } from select { a: f(o, 2) }", `{"a":2}`)
 	one("declare function f(x, n) { return x.Lines.filter(l => l.Quantity > n).length } from select f(o, $min) as a, o.Freight, f(o, 100)", `{"a":1,"Freight":32.380,"f":0}`)
 	one("declare function f(x, $min) { return x.Lines.filter(l => l.Quantity > $min).length } from select f(o, 2)", `{"f":2}`)
@@ -45,7 +46,8 @@ func TestSelect_JavaScript(t *testing.T) {
 	d.wantRows(t, "from Orders as o load o.Company as c select distinct { l: c.City === 'London' }", "", `{"l":true}`, `{"l":false}`)
 }
 
-// A function that returns a document gives its own metadata to the row, but not what the server says of it.
+// A function that returns a document passes the document's custom metadata to the row, but cannot
+// override the metadata that the server sets.
 func TestSelect_JavaScriptMetadata(t *testing.T) {
 	d := newShop(t)
 	rows, err := d.ask(t, "declare function all(o) { o.Lines = 1; return o } from Orders as o where id() = 'orders/1' select all(o)", "")
@@ -59,7 +61,7 @@ func TestSelect_JavaScriptMetadata(t *testing.T) {
 	}
 }
 
-// Errors of scripts name their place in the query.
+// Script errors report their position in the query.
 func TestSelect_JavaScriptErrors(t *testing.T) {
 	d := newShop(t)
 	f := func(text, want string) {
@@ -76,7 +78,7 @@ func TestSelect_JavaScriptErrors(t *testing.T) {
 	f("from Orders as o select { x: (() => { for (;;); })() }", "script stopped: over the limit on steps")
 }
 
-// One row may take many steps, as long as not all do, and none may go on for ever.
+// One row may take many steps as long as not all rows do, and no script may run forever.
 func TestSelect_ScriptsShareTheirSteps(t *testing.T) {
 	d := newShop(t)
 	f := func(rounds, want string) {

@@ -12,28 +12,28 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// seriesReader reads one series for a row.
+// seriesReader reads one time series for one row.
 type seriesReader struct {
 	r       *Result
 	s       *series
-	answers map[tagAnswer]bool // what conditions said of tags
-	keys    map[string]string  // by tag: what entries are grouped by
+	answers map[tagAnswer]bool // cached results of conditions on tags
+	keys    map[string]string  // cached group keys, by tag
 }
 
-// SeriesTooLongError reports more rows of a time series than one row of an answer can have.
+// SeriesTooLongError reports more time series entries or buckets than one row can hold.
 type SeriesTooLongError struct {
 	Document, Name string
 	Max            int
 }
 
-// Kind reports fault.TooLarge.
 func (e *SeriesTooLongError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *SeriesTooLongError) Error() string {
 	return fmt.Sprintf("time series %q of %s has more than %d entries for one row: use a shorter range, or group by a time interval", e.Name, e.Document, e.Max)
 }
 
-// appendSeries appends what a query over a time series gives for the row; args are those of a declared one: ids where it takes documents.
+// appendSeries appends the result of a time series query for the current row. args holds the
+// arguments of a declared time series, with IDs in place of documents.
 func (p *projector) appendSeries(dst []byte, s *series, args []jsondoc.Doc) ([]byte, error) {
 	id := ""
 	if i := s.from.argument; i >= 0 && i < len(args) {
@@ -61,7 +61,8 @@ func (p *projector) appendSeries(dst []byte, s *series, args []jsondoc.Doc) ([]b
 	return reader.appendBuckets(dst, id, timeseries.Aggregate(timeseries.Samples(entries, timeseries.IsRollup(s.name)), s.question))
 }
 
-// shifted yields entries by the clocks of a place that are ahead of UTC, so that days and other frames are those of the place.
+// shifted adds a UTC offset to the time of each entry, so that days and other frames follow local
+// time.
 func shifted(entries iter.Seq2[timeseries.Entry, error], ahead timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
 	if ahead == 0 {
 		return entries
@@ -75,7 +76,8 @@ func shifted(entries iter.Seq2[timeseries.Entry, error], ahead timeseries.Instan
 	}
 }
 
-// seriesRange opens the series and says which part of it is meant; last and first count from its ends.
+// seriesRange opens the series and resolves the range to read. The last and first ranges are
+// relative to the ends of the series.
 func (p *projector) seriesRange(id string, s *series, args []jsondoc.Doc) (view timeseries.View, from, to timeseries.Instant, ok bool, err error) {
 	view, record, ok, err := p.r.db.Store.Series(p.r.tx, id, s.name)
 	if err != nil || !ok {
@@ -96,7 +98,8 @@ func (p *projector) seriesRange(id string, s *series, args []jsondoc.Doc) (view 
 	return view, from, to, true, err
 }
 
-// seriesEnd returns the instant of a bound for the row; open where there is none.
+// resolveSeriesBound returns the instant of a bound for the current row, or fallback if there is
+// none.
 func (p *projector) seriesEnd(b *seriesBound, args []jsondoc.Doc, open timeseries.Instant) (timeseries.Instant, error) {
 	var v jsondoc.Value
 	switch {
@@ -118,7 +121,7 @@ func (p *projector) seriesEnd(b *seriesBound, args []jsondoc.Doc, open timeserie
 	return instantOf("timeseries", v, open)
 }
 
-// entries yields those that the condition holds for, with what they are grouped by in the place of their tag.
+// entries yields the entries that satisfy the where clause, with the group key in place of the tag.
 func (p *seriesReader) entries(all iter.Seq2[timeseries.Entry, error]) iter.Seq2[timeseries.Entry, error] {
 	if p.s.where == nil && p.s.by == nil {
 		return all
@@ -139,7 +142,8 @@ func (p *seriesReader) entries(all iter.Seq2[timeseries.Entry, error]) iter.Seq2
 	}
 }
 
-// key returns the member of the tag's document that entries are grouped by.
+// key returns the group key for a tag: the value of the group by field in the document that the tag
+// names.
 func (p *seriesReader) key(tag string) (string, error) {
 	if key, ok := p.keys[tag]; ok || tag == "" {
 		return key, nil
@@ -224,7 +228,7 @@ var measureNames = [...]string{
 	timeseries.StandardDeviation: "StandardDeviation",
 }
 
-// comma appends a comma before the items after the first.
+// comma appends a comma unless i is the first item.
 func comma(dst []byte, i int) []byte {
 	if i > 0 {
 		dst = append(dst, ',')
@@ -243,7 +247,8 @@ func appendTag(dst []byte, tag string) []byte {
 	return jsondoc.AppendString(dst, tag)
 }
 
-// appendValues appends a list of numbers. JSON has none for some: those are texts, which clients read as what they are.
+// appendValues appends an array of scaled numbers. JSON cannot represent NaN and the infinities, so
+// they are written as strings, which clients parse as numbers.
 func appendValues(dst []byte, values []float64, scale float64) []byte {
 	dst = append(dst, '[')
 	for i, v := range values {

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// hearts has two patients; the first has been measured eight times, every 20 minutes from ten to ten, by two watches.
+// newHeartRateDatabase returns a database with two patients. The first has eight measurements, one
+// every 20 minutes from 09:50, taken alternately by two watches.
 func hearts(t testing.TB) *database {
 	t.Helper()
 	d := newShop(t)
@@ -58,11 +59,11 @@ func TestSelect_TimeSeries(t *testing.T) {
 	f("from HeartRate select min(), average()", `{"Results":[`+bucket("09:50", "12:10", "null", `[8,8],"Min":[60,0],"Average":[63.5,3.5]`)+`],"Count":8}`)
 	f("from HeartRate between null and $from group by 1d", `{"Results":[{"From":"2024-03-01T00:00:00.0000000Z","To":"2024-03-02T00:00:00.0000000Z","Key":null,`+
 		`"Count":[1,1],"Min":[60,0],"Max":[60,0],"First":[60,0],"Last":[60,0],"Average":[60,0],"Sum":[60,0]}],"Count":1}`)
-	// days of a place where it was still February at 09:50
+	// Days in a time zone where it is still February at 09:50 UTC.
 	f("from HeartRate group by 1 day select sum() offset '-10:00'", `{"Results":[`+
 		`{"From":"2024-02-29T00:00:00.0000000Z","To":"2024-03-01T00:00:00.0000000Z","Key":null,"Count":[1,1],"Sum":[60,0]},`+
 		`{"From":"2024-03-01T00:00:00.0000000Z","To":"2024-03-02T00:00:00.0000000Z","Key":null,"Count":[7,7],"Sum":[448,28]}],"Count":8}`)
-	// between 10:10 and 11:10 there is nothing
+	// There are no entries between 10:10 and 11:10.
 	f("from HeartRate where Value in (61, 64) group by 30 min with interpolation(linear) select first()", `{"Results":[`+
 		bucket("10:00", "10:30", "null", `[1,1],"First":[61,1]`)+`,`+bucket("10:30", "11:00", "null", `[0,0],"First":[62.5,2.5]`)+`,`+
 		bucket("11:00", "11:30", "null", `[1,1],"First":[64,4]`)+`],"Count":2}`)
@@ -75,9 +76,9 @@ func TestSelect_DeclaredTimeSeries(t *testing.T) {
 	const one = `{"Results":[{"From":"2024-03-01T09:50:00.0000000Z","To":"2024-03-01T12:10:00.0000000Z","Key":null,"Count":[8,8],"Max":[67,7]}],"Count":8}`
 	const most = "declare timeseries most(p) { from p.HeartRate select max() } "
 	d.wantRows(t, most+"from People as p where id() = 'people/1' select most(p) as m", "", `{"m":`+one+`}`)
-	// without a name of its own the result is the row
+	// Without an alias, the result is the row itself.
 	d.wantRows(t, most+"from People as p where id() = 'people/1' select most(p)", "", one)
-	// from JavaScript, and with the id of another document
+	// Called from JavaScript, and with the ID of another document.
 	d.wantRows(t, most+"from People as p where id() = 'people/2' select { m: most('people/1').Results[0].Max[0], none: most(p).Count }", "", `{"m":67,"none":0}`)
 	d.wantRows(t, "declare timeseries part(p, from, to) { from p.HeartRate between from and to } from People as p where id() = 'people/1' "+
 		"select { n: part(p, '2024-03-01T12:00:00', null).Count }", "", `{"n":1}`)
@@ -85,7 +86,8 @@ func TestSelect_DeclaredTimeSeries(t *testing.T) {
 		`{"n":["watches/a","watches/b"]}`)
 }
 
-// The ends of a range may be fields: of the row, of a loaded document, or of a document that a declared series is given.
+// The ends of a range may be fields of the row, of a loaded document, or of a document passed to a
+// declared time series.
 func TestSelect_TimeSeriesBetweenFields(t *testing.T) {
 	d := hearts(t)
 	f := func(declare, series, want string) {

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// shop is a small database that many tests of select look at.
+// shop holds the documents of a small database that many select tests share.
 var shop = map[string]string{
 	"companies/1": `{"Name":"Around the Horn","City":"London","Contact":{"Name":"Thomas","Phones":["555-1","555-2"]},"@metadata":{"@collection":"Companies"}}`,
 	"companies/2": `{"Name":"Bólido","City":null,"@metadata":{"@collection":"Companies"}}`,
@@ -52,7 +52,7 @@ func (d *database) putText(t testing.TB, id, text string) {
 	})
 }
 
-// ask returns the rows of an answer as clients get them.
+// queryJSON runs a query and returns its rows as clients receive them.
 func (d *database) ask(t testing.TB, text, params string) (rows []string, err error) {
 	t.Helper()
 	p, err := plan(t, text, params)
@@ -85,11 +85,11 @@ func (d *database) ask(t testing.TB, text, params string) (rows []string, err er
 func (d *database) world() query.Database {
 	return query.Database{
 		Store: d.store, Scripts: d.scripts, Values: d.values, Now: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC).Add(d.late),
-		Limits: script.Limits{Time: time.Minute}, // steps end scripts, on slow machines as well
+		Limits: script.Limits{Time: time.Minute}, // the step limit stops scripts, even on slow machines
 	}
 }
 
-// values are compare-exchange values: JSON by key.
+// compareExchangeValues is a fake that maps keys to JSON values.
 type values map[string]string
 
 func (v values) CompareExchange(key string) (jsondoc.Doc, bool, error) {
@@ -103,7 +103,7 @@ func (v values) CompareExchange(key string) (jsondoc.Doc, bool, error) {
 
 func (v values) State() (uint64, error) { return uint64(len(v)), nil }
 
-// bare returns a row without its metadata, which every row has last.
+// withoutMetadata returns a row without its @metadata property.
 func bare(t testing.TB, row string) string {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(row))
@@ -116,7 +116,7 @@ func bare(t testing.TB, row string) string {
 	return string(doc.Text())
 }
 
-// wantRows checks the rows of an answer, without their metadata.
+// wantRows runs a query and checks its rows, ignoring their metadata.
 func (d *database) wantRows(t testing.TB, text, params string, want ...string) {
 	t.Helper()
 	rows, err := d.ask(t, text, params)
@@ -148,13 +148,13 @@ func TestSelect(t *testing.T) {
 		t.Helper()
 		f("from Orders as o where id() = 'orders/1' "+text, `{"p":"Freight","k":{"a":1}}`, want)
 	}
-	// numbers keep their digits; what is missing is null
+	// Numbers keep their digits, and a missing value is null.
 	one("select Freight, o.Big, o.Nothing, Nothing.At.All", `{"Freight":32.380,"Big":9007199254740993,"Nothing":null,"Nothing.At.All":null}`)
 	one("select ShipTo.City, ShipTo.City as Town, ShipTo", `{"ShipTo.City":"London","Town":"London","ShipTo":{"City":"London","first.name":"Ann"}}`)
-	// arrays on the way give an array, whether the path says so or not
+	// A path through an array gives an array, with or without [].
 	one("select Lines[].Product, Lines.Quantity as q", `{"Lines[].Product":["products/1","products/2"],"q":[12,3,1]}`)
 	one("select Lines[].Tags as t, Lines[].Tags[] as u", `{"t":[["a","b"],[]],"u":["a","b"]}`)
-	// a text in quotes is a field, by its name or by a path
+	// A quoted string is a field name or a path.
 	one("select 'first.name', ShipTo.'first.name' as f, 'ShipTo.City' as c", `{"first.name":"Bob","f":"Ann","c":"London"}`)
 	one("select id(), id() as Id, id(o) as Other", `{"id()":"orders/1","Id":"orders/1","Other":"orders/1"}`)
 	one("select 1_000 as n, true as yes, null as nothing, $k, $p as q", `{"n":1000,"yes":true,"nothing":null,"k":{"a":1},"q":"Freight"}`)
@@ -162,19 +162,19 @@ func TestSelect(t *testing.T) {
 		`{"c":"Orders","i":"orders/1","s":true,"__PROJECTED_NESTED_OBJECT_TYPES__":null}`)
 	one("select OrderedAt.Year as y, o.OrderedAt.DayOfWeek as d, Freight.Year as n, 'Refs.$Keys' as k, 'Refs.$Values' as v",
 		`{"y":2024,"d":"Friday","n":null,"k":["companies/2"],"v":["products/2"]}`)
-	// related documents
+	// Related documents.
 	one("load Company as c, o.Lines[].Product as ps[] select c.Name, c.Contact.Phones[] as Phones, ps[].Name as Products, id(c) as Id",
 		`{"Name":"Around the Horn","Phones":["555-1","555-2"],"Products":["Chai","Tofu"],"Id":"companies/1"}`)
 	one("select cmpxchg('best').by.name, cmpxchg('other') as o, cmpxchg('none') as n, counter('likes')", `{"name":"Ann","o":5,"n":null,"likes":null}`)
 	one("load Company as c, Lines[].Product as p select c.Name, p.Name", `{"Name":"Around the Horn","p.Name":"Chai"}`)
 	f("from Orders as o load o.Company as c select c.Name as n, id(c) as i", "",
 		`{"n":"Around the Horn","i":"companies/1"}`, `{"n":"Bólido","i":"companies/2"}`, `{"n":null,"i":null}`)
-	// equal rows come once, whatever page is asked for
+	// With distinct, equal rows appear once, whichever page is requested.
 	f("from Orders select Freight as f", "", `{"f":32.380}`, `{"f":11.5}`, `{"f":1.150e1}`)
 	f("from Orders select distinct Freight as f", "", `{"f":32.380}`, `{"f":11.5}`)
 	f("from Orders select distinct Freight as f limit 1, 5", "", `{"f":11.5}`)
 	f("from Orders select distinct Freight as f limit 2, 5", "")
-	// filter looks at documents, in their order
+	// filter tests the documents in order.
 	f("from Orders as o filter o.Freight < 20 select id() as i", "", `{"i":"orders/2"}`, `{"i":"orders/3"}`)
 	f("from Orders filter Freight < $max select id() as i limit 1", `{"max":20}`, `{"i":"orders/2"}`)
 	f("from Orders filter Freight < 20 filter_limit 2 select id() as i", "", `{"i":"orders/2"}`)

@@ -6,13 +6,13 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Clients write these texts where a range has no lower, or no upper bound.
+// Clients write these strings for a range without a lower or an upper bound.
 const (
 	noLowerBound = "*"
 	noUpperBound = "NULL"
 )
 
-// bounds are the ends of a range as the query writes them; nil where it writes none.
+// bounds holds the ends of a range as written in the query. An omitted end is nil.
 type bounds struct {
 	low, high         rql.Value
 	lowOpen, highOpen bool
@@ -22,13 +22,14 @@ func (t *translator) between(c *rql.Between) inverted.Query {
 	return t.within(t.operand(c.Operand), bounds{low: c.Low, high: c.High})
 }
 
-// within asks for values in a range. Both ends are numbers, or both are texts: values of different kinds have no order.
+// rangeQuery returns a query for the values within b. Both ends must be numbers or both strings,
+// because values of different kinds are not ordered.
 func (t *translator) within(field string, b bounds) inverted.Query {
 	r := inverted.Range{Field: field, LowOpen: b.lowOpen, HighOpen: b.highOpen}
 	r.Low = t.bound(b.low, noLowerBound)
 	r.High = t.bound(b.high, noUpperBound)
 	switch {
-	case r.Low == nil && r.High == nil: // nothing is left but that there is a value
+	case r.Low == nil && r.High == nil: // an unbounded range only requires that the field exists
 		return exists(field)
 	case r.Low != nil && r.High != nil && r.Low.Kind() != r.High.Kind():
 		t.wrong(b.high.Position(), "a range cannot begin with a "+kindName(r.Low)+" and end with a "+kindName(r.High), "give both bounds in one kind")
@@ -43,7 +44,7 @@ func kindName(v *jsondoc.Value) string {
 	return "text"
 }
 
-// bound returns one end of a range; nil for an open one.
+// bound returns one end of a range, or nil if that end is unbounded.
 func (t *translator) bound(v rql.Value, open string) *jsondoc.Value {
 	if v == nil {
 		return nil
@@ -60,7 +61,7 @@ func (t *translator) bound(v rql.Value, open string) *jsondoc.Value {
 		}
 		return &value
 	case jsondoc.Bool:
-		text := textOf(string(value.Raw())) // true and false are ordered as texts
+		text := textOf(string(value.Raw())) // booleans are ordered as strings
 		return &text
 	case jsondoc.Array, jsondoc.Object:
 	}

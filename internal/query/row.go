@@ -10,56 +10,60 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// Database is what a query reads beside its transaction.
+// Database holds everything that a query reads other than its transaction.
 type Database struct {
 	Store   *bundle.Store
-	Scripts *script.Engine // nil: queries with JavaScript are refused
-	Limits  script.Limits  // of the script of one row
-	Values  Values         // compare-exchange values; nil: there are none
-	Now     time.Time      // what scripts are told
-	Index   *Index         // of plans that need one; nil for others
+	Scripts *script.Engine // if nil, queries with JavaScript are rejected
+	Limits  script.Limits  // script limits for one row
+	Values  Values         // nil means there are no values
+	Now     time.Time      // the current time, as scripts see it
+	Index   *Index         // set for plans that need an index; otherwise nil
 }
 
-// Values are the compare-exchange values of a database, which the cluster keeps.
+// CompareExchangeValues gives access to the compare-exchange values of a database, which the
+// cluster stores.
 type Values interface {
-	// CompareExchange returns the object under key; false when there is none.
+	// CompareExchange returns the value for key, or false if there is none.
 	CompareExchange(key string) (jsondoc.Doc, bool, error)
-	// State returns another number whenever a value may have changed.
+	// State returns a number that changes whenever a value may have changed.
 	State() (uint64, error)
 }
 
-// Row is one row of an answer as it was found, before select makes something else of it.
+// Row is one row of a result, before the select clause is applied.
 type Row struct {
-	// Document is what the row is about. Of a row that was made of many by map-reduce only Data is set, to the row itself.
+	// Document is the matching document. For a reduce result, only Data is set, and holds the
+	// result.
 	Document docstore.Document
-	Indexed  bool   // it was found by an index, not by the collection
-	Stored   Stored // what the index keeps of it; nil for nothing
+	Indexed  bool   // an index found the row, rather than the document store
+	Stored   Stored // the stored fields of the index entry; nil if there are none
 	Scored   bool
-	Score    float64  // how well it matches, if Scored
-	Spatial  *Spatial // how far it is, where the answer is ordered by that
-	Made     []byte   // the row as it goes out, of facets and suggestions; nil for all others
+	Score    float64  // the relevance score, if Scored is set
+	Spatial  *Spatial // set if the result is ordered by distance
+	Made     []byte   // the final JSON of a facet, a suggestion or a raw index entry; otherwise nil
 
-	hit uint64 // the row of the index
+	hit uint64 // the row number in the index
 }
 
-// Stored are the fields that an index keeps with an entry, to be read without the document.
+// StoredFields gives access to the fields that an index stores with an entry, which can be read
+// without loading the document.
 type Stored interface {
-	// Field returns a stored value; false when the index stores no such field for this entry.
+	// Field returns a stored value, or false if the index stores no such field for this entry.
 	Field(name string) (jsondoc.Value, bool, error)
 }
 
-// Spatial is where a row lies, as clients read it in the metadata.
+// Spatial holds the distance and location of a row, as reported in its metadata.
 type Spatial struct {
 	Distance, Latitude, Longitude float64
-	Placed                        bool // the place is known: it is not when an index made it up
+	Placed                        bool // the coordinates are known; false if a static index computed them
 }
 
-// IsDocument tells a document from a row of map-reduce.
+// IsDocument reports whether the row is a document rather than a reduce result.
 func (r *Row) IsDocument() bool { return r.Document.ID != "" }
 
-// appendSearch appends what the search tells of a row, as members behind others of its metadata.
+// appendSearchMetadata appends the score and the spatial data as metadata properties, each preceded
+// by a comma.
 func (r *Row) appendSearch(dst []byte) []byte {
-	if r.Scored && r.Score == 1 { // as all rows have that were not searched for
+	if r.Scored && r.Score == 1 { // fast path: the score of every row in a query without full-text search
 		dst = append(dst, `,"@index-score":1`...)
 	} else if r.Scored {
 		dst = strconv.AppendFloat(append(dst, `,"@index-score":`...), r.Score, 'g', -1, 64)
@@ -75,7 +79,7 @@ func (r *Row) appendSearch(dst []byte) []byte {
 	return dst
 }
 
-// AppendJSON appends the row as clients read it, whole.
+// AppendJSON appends the whole row in the form that clients read.
 func (r *Row) AppendJSON(dst []byte) []byte {
 	var buf [searchBytes]byte
 	if r.IsDocument() {
@@ -90,7 +94,7 @@ func (r *Row) AppendJSON(dst []byte) []byte {
 	return append(r.appendSearch(dst), "}}"...)
 }
 
-// AppendMetadataOnly appends the row as AppendJSON would, if metadata were all there is in it.
+// AppendMetadataOnly is like AppendJSON, but omits everything except the metadata.
 func (r *Row) AppendMetadataOnly(dst []byte) []byte {
 	var buf [searchBytes]byte
 	if r.IsDocument() {
@@ -100,5 +104,5 @@ func (r *Row) AppendMetadataOnly(dst []byte) []byte {
 	return append(r.appendSearch(dst), "}}"...)
 }
 
-// searchBytes has room for what appendSearch usually writes.
+// searchMetadataBytes is large enough for the usual output of appendSearchMetadata.
 const searchBytes = 160

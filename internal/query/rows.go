@@ -8,11 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Rows yields the page of the answer, one row at a time. It ends at its first error.
+// Rows yields the requested page of the result, one row at a time. It stops at the first error.
 //
-// Documents of a source come in the order of their last writes, those by ids in the order of the ids asked for, those by a
-// prefix in the order of their ids; order by id() overrules that. An index has an order of its own. Data lies in pages: valid until the transaction ends.
-// Every row that is yielded adds to what Includes returns.
+// Without an index, documents come in etag order, or in ID order for an ID prefix; order by id()
+// overrides both. With an index, they come in the order of the index search. Document.Data points
+// into pages and is valid until the transaction ends. Every yielded row adds to the documents that
+// Includes returns.
 func (r *Result) Rows() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		if r.page.Size <= 0 {
@@ -61,7 +62,7 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 	}
 }
 
-// candidates yields all that was found, before filter.
+// candidates yields all matches, before the filter clause is applied.
 func (r *Result) candidates() iter.Seq2[Row, error] {
 	if r.plan.lookup != nil {
 		return r.hits()
@@ -78,7 +79,7 @@ func (r *Result) candidates() iter.Seq2[Row, error] {
 	}
 }
 
-// matches yields all documents of the answer in their order.
+// storeMatches yields all matching documents of a plan without an index, in result order.
 func (r *Result) matches() iter.Seq2[docstore.Document, error] {
 	p := r.plan
 	switch {
@@ -107,8 +108,8 @@ func each(docs []docstore.Document) iter.Seq2[docstore.Document, error] {
 	}
 }
 
-// byID yields the documents of the source whose ids begin with the prefix (all of them when there is none), by id. It passes
-// over the documents of other collections.
+// byID yields the documents of the source whose IDs start with the prefix, which may be empty, in
+// ID order. It skips the documents of other collections.
 func (r *Result) byID() iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for doc, err := range r.store.ByPrefix(r.tx, docstore.PrefixQuery{Prefix: r.plan.access.prefix}) {
@@ -125,8 +126,9 @@ func (r *Result) byID() iter.Seq2[docstore.Document, error] {
 	}
 }
 
-// byIDDown is byID the other way round. The store reads ids upwards, so the ids are noted first, most of them at most, and the
-// documents read after.
+// byIDDesc is like byID in descending order. The store only scans IDs in ascending order, so
+// byIDDesc first collects the IDs, failing if there are more than limit, and then reads the
+// documents.
 func (r *Result) byIDDown(most int) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		var ids []string
@@ -151,7 +153,8 @@ func (r *Result) byIDDown(most int) iter.Seq2[docstore.Document, error] {
 	}
 }
 
-// sortedIDs returns a sorted copy, in the order in which the store has them times direction.
+// sortedIDs returns a copy of ids sorted as in the store. direction is 1 for ascending and -1 for
+// descending order.
 func sortedIDs(ids []string, direction int) []string {
 	return slices.SortedFunc(slices.Values(ids), func(a, b string) int { return direction * cmp.Compare(fold(a), fold(b)) })
 }

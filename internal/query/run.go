@@ -14,47 +14,54 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Result is the answer to a query in one snapshot. Rows and Includes read on in the transaction that Run was given.
+// Result is the result of a query in one snapshot. Rows and Includes continue to read from the
+// transaction that was passed to Run.
 type Result struct {
 	IndexName string // see Plan.IndexName
-	Total     int64  // how many rows there are, whatever the page
-	Scanned   int64  // how many matches filter has looked at; 0 without it
-	Skipped   int64  // matches among those of the page that gave no row; known when Rows has ended
-	Etag      int64  // another one whenever the answer may have changed; the same as long as no document did
-	Stale     bool   // documents were written that the index has not taken in
+	Total     int64  // number of rows in all pages
+	Scanned   int64  // number of matches that the filter clause scanned; 0 without a filter
+	Skipped   int64  // matches within the page that produced no row; final once Rows has finished
+	Etag      int64  // changes whenever the result may have changed; constant while no document changes
+	Stale     bool   // the index has not yet processed all written documents
 	IndexedAt time.Time
-	Hints     []schema.Hint // at names that are probably mistakes; see AddHints
+	Hints     []schema.Hint // warnings about names that are probably misspelled; see AddHints
 
-	searched *inverted.Result // what counting has found, until Rows takes it
-	// highlighted has the fragments for each highlight of the query, explained how scores came to be; both by row.
+	searched *inverted.Result // the search that computed Total, until Rows consumes it
+	// highlights holds the fragments for each highlight of the query, and explanations holds the
+	// score explanations. Both have one element per row.
 	highlighted [][]keyed
 	explained   []keyed
-	parts       []scorePart // of the condition, where scores are to be explained
-	own         []string    // the fields of own rows of the index, once one was made
-	summaries   [][]byte    // the rows of a query for facets or suggestions
+	parts       []scorePart // the scoring clauses of the condition, if explanations are requested
+	own         []string    // cached result of storedRowFields
+	summaries   [][]byte    // the rows of a facet or suggestion query
 	plan        *Plan
 	ctx         context.Context //nolint:containedctx // ends scripts with the request: a result is read in the call it was made in
 	tx          storage.Tx
 	db          Database
 	store       *docstore.Store
 	page        Page
-	found       []docstore.Document // of accessIDs, in the order of the answer
+	found       []docstore.Document // the documents for accessIDs, in result order
 	included    includeSet
-	sifted      *sifted // nil: every match is in the answer
+	sifted      *sifted // nil if every match is in the result
 
-	program     *script.Program // of select, compiled; nil when it needs none
-	projector   projector
-	related     map[string]*docstore.Document // documents that rows refer to, by id as it was written; nil for missing ones
-	runs, steps int64                         // of scripts: how many there were, and what they took
-	background  bool                          // of a subscription: its scripts run behind others, each with steps of its own
-	// relatedBytes is the size of related, as far as it may be in memory of its own: what is compressed is.
+	program   *script.Program // the compiled program of the select clause; nil if there is none
+	projector projector
+	// cache of related documents, by ID as written; nil for a missing document
+	related     map[string]*docstore.Document
+	runs, steps int64 // number of script runs so far, and the steps that they used
+	// for a subscription: scripts run at low priority, each with its own step budget
+	background bool
+	// relatedBytes is the total size of the documents in related. They may occupy heap memory: a
+	// compressed document does.
 	relatedBytes int
 }
 
-// Run counts the matches and prepares the rows. page comes from the request; a limit clause in the query goes first, see limits. When the plan NeedsIndex,
-// db has a snapshot of it.
+// Run counts the matches and prepares the result. page comes from the request; a limit clause in
+// the query takes precedence (see limitClause). If NeedsIndex is true, db.Index must be a snapshot
+// of the index.
 //
-// Errors are those of the store and of the index, and an *InvalidError for fields that the index cannot have.
+// Run returns errors of the store and of the index, and an *InvalidError for fields that the index
+// cannot have.
 func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (*Result, error) {
 	store := db.Store.Documents()
 	r := &Result{IndexName: p.IndexName(), plan: p, ctx: ctx, tx: tx, db: db, store: store, page: p.limits.page(page)}
@@ -90,10 +97,10 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 	return r, r.sift()
 }
 
-// OnPage returns how many of the matches are on the page.
+// PageCount returns the number of matches on the requested page.
 func (r *Result) OnPage() int64 { return max(0, min(r.Total-int64(r.page.Start), int64(r.page.Size))) }
 
-// count returns how many documents match; all is how many the source has.
+// count returns the number of matches. sourceCount is the number of documents in the source.
 func (r *Result) count(all int64) (int64, error) {
 	if r.plan.lookup != nil {
 		return r.countInIndex()
@@ -113,8 +120,8 @@ func (r *Result) count(all int64) (int64, error) {
 	}
 }
 
-// findIDs reads the documents with the ids. Without an order of its own the query has them as the collection does: the one
-// written last comes last.
+// findIDs reads the documents for accessIDs. Without order by, they are sorted by etag, as in a
+// collection scan.
 func (r *Result) findIDs() error {
 	ids := r.plan.access.ids
 	switch r.plan.order {
@@ -122,7 +129,7 @@ func (r *Result) findIDs() error {
 		ids = sortedIDs(ids, 1)
 	case orderIDDown:
 		ids = sortedIDs(ids, -1)
-	case orderStored: // sorted below, when the etags are known
+	case orderStored: // sorted below, once the etags are known
 	}
 	for _, id := range ids {
 		doc, ok, err := r.store.Get(r.tx, id)
@@ -150,7 +157,7 @@ func (r *Result) countPrefix() (int64, error) {
 	return n, nil
 }
 
-// inSource reports whether the document belongs to what the query reads.
+// inSource reports whether doc belongs to the source that the from clause names.
 func (p *Plan) inSource(doc *docstore.Document) bool {
 	return p.all || doc.Collection == p.collection || fold(doc.Collection) == fold(p.collection)
 }

@@ -23,7 +23,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// database is a store in memory and the naive answer to everything: the list of its documents in the order of their last writes.
+// database is an in-memory store together with a naive model of it: the list of its documents in
+// the order of their last writes.
 type database struct {
 	env   *storage.Env
 	store *bundle.Store
@@ -31,13 +32,13 @@ type database struct {
 
 	scripts *script.Engine
 	values  values
-	late    time.Duration // what the clock of queries is past its usual time
+	late    time.Duration // added to the clock that queries see
 }
 
-// stored is one document as the naive evaluator sees it.
+// modelDoc is a document in the naive model.
 type stored struct {
 	id, collection string
-	refs           []string // what stands in the member refs, an array of ids
+	refs           []string // the array of IDs in the refs field
 }
 
 func newDatabase(t rapid.TB) *database {
@@ -56,7 +57,7 @@ func (d *database) close(t rapid.TB) {
 	}
 }
 
-// put writes the document, or writes it again.
+// put creates or overwrites the document.
 func (d *database) put(t rapid.TB, doc stored) {
 	var text strings.Builder
 	text.WriteString(`{"refs":[`)
@@ -80,7 +81,7 @@ func (d *database) put(t rapid.TB, doc stored) {
 		return err
 	})
 	if i := d.find(doc.id); i >= 0 {
-		doc.id = d.docs[i].id // the casing of the first write stays
+		doc.id = d.docs[i].id // the ID keeps the casing of the first write
 		d.docs = slices.Delete(d.docs, i, i+1)
 	}
 	d.docs = append(d.docs, doc)
@@ -113,7 +114,7 @@ func (d *database) find(id string) int {
 	return slices.IndexFunc(d.docs, func(s stored) bool { return strings.EqualFold(s.id, id) })
 }
 
-// answer is what came of a query.
+// outcome is the observable result of a query.
 type answer struct {
 	IDs      []string
 	Included []string
@@ -121,7 +122,8 @@ type answer struct {
 	Index    string
 }
 
-// run parses, plans and runs; it also returns the etag, and checks that the answer is the same twice.
+// run parses, plans and runs a query twice, checks that both runs agree, and returns the result and
+// its etag.
 func (d *database) run(t rapid.TB, text, params string, page query.Page) (answer, int64) {
 	t.Helper()
 	p, err := plan(t, text, params)
@@ -170,16 +172,16 @@ func read(r *query.Result) (answer, error) {
 
 var wholePage = query.Page{Size: math.MaxInt}
 
-// ---- the naive evaluator
+// The naive evaluator.
 
-// question is a query in pieces, which the naive evaluator answers from the list.
+// querySpec is a query in structured form, which the naive evaluator can run on the model.
 type question struct {
-	source        string // empty: @all_docs
+	source        string // empty means @all_docs
 	ids           []string
 	prefix        string
 	kind          string // "", "ids", "prefix", "true"
 	order         string // "", "up", "down"
-	offset, limit int    // -1: not in the query
+	offset, limit int    // -1 means absent from the query
 	include       string // "", or a path
 	page          query.Page
 }
@@ -227,7 +229,7 @@ func (q question) params() string {
 	return string(append(b, '}'))
 }
 
-// naive answers q by looking at every document.
+// naive evaluates q by scanning every document.
 func (d *database) naive(q question) answer {
 	matches := q.filter(d.docs)
 	a := answer{Total: int64(len(matches)), Index: "AllDocs"}
@@ -289,7 +291,7 @@ func (q question) filter(docs []stored) []stored {
 	return out
 }
 
-// ---- drawing
+// Generators.
 
 var (
 	someIDs         = []string{"users/1-A", "users/2-A", "Users/10-A", "orders/1-A", "ORDERS/2-A", "ördérs/3", "x", "users"}
@@ -335,7 +337,7 @@ func drawQuestion(t *rapid.T) question {
 	return q
 }
 
-// Whatever was written, a query answers what a look at every document would.
+// After any sequence of writes, a query returns the same result as a scan of all documents.
 func TestRun_MatchesNaive(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d := newDatabase(rt)
@@ -353,7 +355,7 @@ func TestRun_MatchesNaive(t *testing.T) {
 	})
 }
 
-// step writes or deletes one document.
+// randomWrite writes or deletes one document.
 func (d *database) step(t *rapid.T) {
 	id := rapid.SampledFrom(someIDs).Draw(t, "id")
 	if rapid.IntRange(0, 3).Draw(t, "step") == 0 {
@@ -362,12 +364,12 @@ func (d *database) step(t *rapid.T) {
 	}
 	collection := rapid.SampledFrom(someCollections).Draw(t, "collection")
 	if i := d.find(id); i >= 0 {
-		collection = d.docs[i].collection // a document stays in its collection
+		collection = d.docs[i].collection // a document cannot change its collection
 	}
 	d.put(t, stored{id: anyCase(t, id), collection: collection, refs: drawIDs(t, 0)})
 }
 
-// The etag stays when nothing was written, and changes with everything that changes the answer.
+// The etag is stable while nothing is written, and changes whenever the result changes.
 func TestRun_EtagFollowsTheAnswer(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d := newDatabase(rt)
@@ -391,7 +393,7 @@ func TestRun_EtagFollowsTheAnswer(t *testing.T) {
 	})
 }
 
-// What is asked is part of the etag: query, parameters and page.
+// The etag covers the query, its parameters and the page.
 func TestRun_EtagTellsQuestionsApart(t *testing.T) {
 	d := newDatabase(t)
 	defer d.close(t)
@@ -415,7 +417,7 @@ func TestRun_EtagTellsQuestionsApart(t *testing.T) {
 	f("from Users where id() = $p", `{"p":"b"}`, wholePage)
 }
 
-// versions returns the change vectors of the documents.
+// changeVectors returns the change vectors of the documents.
 func (d *database) versions(t rapid.TB, ids []string) []string {
 	t.Helper()
 	var all []string

@@ -21,8 +21,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// TestSameAnswer_ByIndexAndByLook asks an index and looks at each document, before and after documents change and the index is opened
-// again. Both must find the same, in an order that is right. make answers asks more.
+// TestSameAnswer_IndexAndScan runs random queries on an index and on a scan of all documents,
+// before and after documents change and the index is reopened. Both must find the same documents,
+// in a valid order. "make answers" runs more queries.
 func TestSameAnswer_ByIndexAndByLook(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -32,7 +33,7 @@ func TestSameAnswer_ByIndexAndByLook(t *testing.T) {
 		l := newLibrary(t)
 		defer l.close(t)
 		if rapid.IntRange(0, 299).Draw(t, "many") == 299 {
-			l.copies = 400 // lists of rows become bitmaps, in several blocks, and are read in other ways
+			l.copies = 400 // posting lists become bitmaps with several blocks, which use other code paths
 		}
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
 			l.change(t)
@@ -50,10 +51,10 @@ func TestSameAnswer_ByIndexAndByLook(t *testing.T) {
 
 const questionsARound = 25
 
-// library has documents, and one index with every field that a question can need.
+// indexFixture holds documents and one index with every field that a generated query can need.
 type library struct {
 	shelf  querytest.Shelf
-	copies int // how many documents have the same content
+	copies int // number of documents that share the same content
 	disk   *memfs.FS
 	env    *storage.Env
 	w      *inverted.Writer
@@ -136,7 +137,7 @@ func (l *library) change(t *rapid.T) {
 
 func idOf(n int) string { return "things/" + strconv.Itoa(n) }
 
-// write puts a document, or deletes it when doc is nil.
+// write puts a document, or deletes it if doc is nil.
 func (l *library) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.Entry) {
 	t.Helper()
 	var err error
@@ -152,7 +153,7 @@ func (l *library) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.Entry)
 	}
 }
 
-// entryOf returns the row of a document: for each field the array of its values.
+// entryOf returns the index entry of a document, in which each field holds an array of its values.
 func entryOf(doc jsondoc.Doc) entry.Entry {
 	var e entry.Entry
 	for _, f := range allFields() {
@@ -173,7 +174,7 @@ func entryOf(doc jsondoc.Doc) entry.Entry {
 	return e
 }
 
-// ask puts a question to the index and holds the answer against the documents.
+// checkQuery runs a query on the index and checks the result against the documents.
 func (l *library) ask(t rapid.TB, q querytest.Question) {
 	t.Helper()
 	plan, err := query.NewPlan(q.Query, q.Params)
@@ -182,7 +183,7 @@ func (l *library) ask(t rapid.TB, q querytest.Question) {
 	}
 	request, ok := plan.Request()
 	if !ok {
-		return // the document store answers by itself
+		return // the query needs no index
 	}
 	var ids []string
 	l.view(t, func(tx storage.Tx) error {

@@ -11,18 +11,19 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// scriptText is a program put together from the JavaScript of a query and what binds it to a row. It remembers where in the query each piece
-// stands, so that errors can tell.
+// scriptText is a program assembled from the JavaScript of a query and the generated code that
+// binds it to a row. It keeps a source map, so that errors can be reported at their position in the
+// query.
 type scriptText struct {
 	text   strings.Builder
 	pieces []piece
 }
 
-// piece is a part of the program that was copied from the query.
+// sourceSpan is a part of the program that was copied from the query.
 type piece struct {
-	off    int // in the program
+	off    int // offset in the program
 	script *rql.Script
-	from   int // where it begins in the script
+	from   int // offset in the script
 }
 
 func (t *scriptText) add(parts ...string) {
@@ -31,7 +32,8 @@ func (t *scriptText) add(parts ...string) {
 	}
 }
 
-// addScript adds a script of the query. With tolerant, members that are missing are undefined, however long the chain.
+// addScript adds a script from the query. If tolerant is set, property accesses become optional
+// chains, so that a missing field yields undefined at any depth.
 func (t *scriptText) addScript(s *rql.Script, tolerant bool) {
 	at := 0
 	if tolerant {
@@ -49,7 +51,7 @@ func (t *scriptText) copy(s *rql.Script, from, to int) {
 	t.add(s.Text[from:to])
 }
 
-// advance returns the place behind text, which begins at p.
+// advance returns the position after text, which starts at p.
 func advance(p rql.Pos, text string) rql.Pos {
 	p.Off += len(text)
 	if n := strings.Count(text, "\n"); n > 0 {
@@ -61,7 +63,8 @@ func advance(p rql.Pos, text string) rql.Pos {
 	return p
 }
 
-// place returns where in the query the program's line and column are, and the script that is there; nil for what was not copied from the query.
+// queryPosition maps a line and column of the program to a position in the query and the script at
+// that position. The script is nil for generated code.
 func (t *scriptText) place(line, col int) (rql.Pos, *rql.Script) {
 	text, off := t.text.String(), 0
 	for ; line > 1; line-- {
@@ -88,7 +91,7 @@ func (t *scriptText) place(line, col int) (rql.Pos, *rql.Script) {
 	return rql.Pos{}, nil
 }
 
-// inQuery returns an error of the engine with its place in the query.
+// relocateError returns a script error with its position translated to the query.
 func (t *scriptText) inQuery(err error) error {
 	if e, ok := errors.AsType[*script.ScriptError](err); ok {
 		moved := *e
@@ -106,12 +109,14 @@ func (t *scriptText) inQuery(err error) error {
 	return err
 }
 
-// linesOf returns a text in which s stands where it stands in the query.
+// paddedSource returns the text of s, padded so that it has the same line and column as in the
+// query.
 func linesOf(s *rql.Script) string {
 	return strings.Repeat("\n", s.Line-1) + strings.Repeat(" ", s.Col-1) + s.Text
 }
 
-// isName tells whether s can be a variable of JavaScript, which aliases and parameters with signs in them cannot.
+// isIdentifier reports whether s can be a JavaScript variable name. Aliases and parameters that
+// contain punctuation cannot.
 func isName(s string) bool {
 	for i := range len(s) {
 		c := s[i]
@@ -122,7 +127,8 @@ func isName(s string) bool {
 	return s != ""
 }
 
-// expression returns an operand of the query as JavaScript over the variables that bind makes.
+// expression returns an RQL operand as a JavaScript expression over the variables that bind
+// declares.
 func (b *planner) expression(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
@@ -144,7 +150,7 @@ func (b *planner) expression(v rql.Value) string {
 }
 
 func (b *planner) pathExpression(p *rql.Path) string {
-	if b.group != nil && !b.isAlias(p) { // rows of groups have no members in members
+	if b.group != nil && !b.isAlias(p) { // reduce results have no nested fields
 		return "this[" + string(jsondoc.AppendString(nil, b.group.groupField(p))) + "]"
 	}
 	f := b.field(p)

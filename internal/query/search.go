@@ -12,24 +12,28 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// Index is a snapshot of an index. It must be older than that of the documents: then it never knows more than they do.
+// Index is a snapshot of an index. It must be taken before the snapshot of the documents, so that
+// the index is never ahead of them.
 type Index struct {
 	Name      string
 	Rows      *inverted.Reader
-	IndexedAt time.Time // of its last change
-	Etag      int64     // another one whenever rows may have changed
-	Temporary bool      // only this node has it, and responses say so
-	Stale     bool      // documents have changes that are not in the rows
-	Fields    []string  // that rows can have; nil when there can be others
+	IndexedAt time.Time // time of the last change to the index
+	Etag      int64     // changes whenever the entries may have changed
+	Temporary bool      // only this node has the index; responses report this
+	Stale     bool      // some document changes are not indexed yet
+	Fields    []string  // the fields that entries can have; nil if they can have any field
 
-	// Parts says that rows are about parts of documents, such as counters, of which a document has many. They are what queries find there; see own_rows.go.
+	// OnExtensions is set for an index on counters or time series, which has many entries per
+	// document. Queries return those entries; see stored_rows.go.
 	Parts bool
 
-	// Group returns the row of a group by the name that it was found under. It is nil when the rows are about documents.
+	// Group returns the reduce result with the name that a hit gives as its ID. It is nil if the
+	// entries refer to documents.
 	Group func(name string) (jsondoc.Doc, bool, error)
 }
 
-// countInIndex finds the matches, and notes what is known of the index.
+// countInIndex searches the index, records the state of the index in r, and returns the number of
+// matches.
 func (r *Result) countInIndex() (int64, error) {
 	index := r.db.Index
 	if index == nil {
@@ -44,7 +48,8 @@ func (r *Result) countInIndex() (int64, error) {
 	return int64(found.Total), nil
 }
 
-// search asks the index. What counting has found is handed on; it can be read once.
+// search runs the index query. A search result can be read only once, so the first call after
+// countInIndex takes over its result, and later calls search again.
 func (r *Result) search() (*inverted.Result, error) {
 	if found := r.searched; found != nil {
 		r.searched = nil
@@ -69,10 +74,12 @@ func (r *Result) search() (*inverted.Result, error) {
 	return found, err
 }
 
-// likely returns how many hits will be taken, if it is a page of them: the largest int for all.
+// expectedHits returns the number of hits needed to reach the end of the page, or math.MaxInt for
+// all hits.
 func (r *Result) likely() int { return r.page.Start + min(r.page.Size, math.MaxInt-r.page.Start) }
 
-// seeded gives random() without a seed one that is another each time, but the same for one answer.
+// withRandomSeeds gives each unseeded random() ordering a seed that differs between runs but is
+// constant within one result.
 func (r *Result) seeded(all []inverted.Order) []inverted.Order {
 	if !r.plan.volatile {
 		return all
@@ -86,7 +93,7 @@ func (r *Result) seeded(all []inverted.Order) []inverted.Order {
 	return all
 }
 
-// hits yields all that the index finds, as rows. What was deleted since it was indexed is passed over.
+// hits yields a row for each hit. It skips documents that were deleted after they were indexed.
 func (r *Result) hits() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		found, err := r.search()
@@ -111,7 +118,7 @@ func (r *Result) hits() iter.Seq2[Row, error] {
 	}
 }
 
-// entryOf tells what the index has of a match, as an object.
+// indexEntryJSON returns the terms that the index has for a hit, as a JSON object.
 func (r *Result) entryOf(hit *inverted.Hit) ([]byte, error) {
 	values, err := r.db.Index.Rows.Values(hit.Row)
 	if err != nil {
@@ -137,7 +144,7 @@ func (r *Result) entryOf(hit *inverted.Hit) ([]byte, error) {
 	return append(dst, "}}"...), nil
 }
 
-// note gathers what is told of a row of the page besides itself.
+// collectExtras records the highlights, the explanation and the includes for a row of the page.
 func (r *Result) note(row *Row) error {
 	if err := r.tell(row); err != nil {
 		return err
@@ -145,7 +152,8 @@ func (r *Result) note(row *Row) error {
 	return r.gather(row)
 }
 
-// readHit sets row, which is empty, to what a hit is about; false when that is there no more. document reads it by its id.
+// readHit fills row, which must be empty, from hit, and calls document to read the document by ID.
+// It returns false if the document no longer exists.
 func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (docstore.Document, bool, error)) (ok bool, err error) {
 	if err := r.ctx.Err(); err != nil {
 		return false, r.askFailed(err)
@@ -153,7 +161,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (
 	row.Stored = storedFields{r.db.Index.Rows, hit.Row}
 	row.Indexed, row.Scored, row.Score, row.hit = true, true, hit.Score, hit.Row
 	if r.page.Entries {
-		if row.Made, err = r.entryOf(hit); err != nil || r.plan.filter == nil { // which looks at documents
+		if row.Made, err = r.entryOf(hit); err != nil || r.plan.filter == nil { // a filter needs the document too
 			return true, err
 		}
 	}
@@ -166,7 +174,7 @@ func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (
 	return ok, nil
 }
 
-// documentOf reads the document that a hit names, or the result of its group.
+// documentOf reads the document or the reduce result that a hit names.
 func (r *Result) documentOf(id string) (d docstore.Document, ok bool, err error) {
 	if group := r.db.Index.Group; group != nil {
 		d.Data, ok, err = group(id)
@@ -177,13 +185,12 @@ func (r *Result) documentOf(id string) (d docstore.Document, ok bool, err error)
 
 func (r *Result) askFailed(err error) error { return fmt.Errorf("ask index %q: %w", r.IndexName, err) }
 
-// storedFields are what the index keeps of a row.
+// storedFields reads the stored fields of one index entry.
 type storedFields struct {
 	rows *inverted.Reader
 	row  uint64
 }
 
-// Field implements Stored.
 func (s storedFields) Field(name string) (jsondoc.Value, bool, error) {
 	return s.rows.Stored(s.row, name)
 }

@@ -21,7 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// indexed is a database with an index beside it: a row for each line of a document.
+// indexedDatabase is a database with an index that has one entry for each item in a document's
+// lines.
 type indexed struct {
 	*database
 	rows *storage.Env
@@ -43,7 +44,8 @@ func newIndexed(t testing.TB) *indexed {
 	return x
 }
 
-// write stores the document and indexes it: each item of lines is a row, with its fields and those of the document.
+// write stores and indexes a document. Each item of lines becomes an entry with the item and the
+// document's other fields.
 func (x *indexed) write(t testing.TB, id, text string) {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
@@ -57,7 +59,7 @@ func (x *indexed) write(t testing.TB, id, text string) {
 	x.index(t, id, doc)
 }
 
-// index has the document in the index, whatever is stored.
+// index adds doc to the index without storing it.
 func (x *indexed) index(t testing.TB, id string, doc jsondoc.Doc) {
 	t.Helper()
 	var fields []entry.Field
@@ -88,14 +90,15 @@ func (x *indexed) index(t testing.TB, id string, doc jsondoc.Doc) {
 	}
 }
 
-// ask runs a query on both snapshots, and returns the ids of its rows.
+// queryIDs runs a query on snapshots of the index and the documents, and returns the IDs of its
+// rows.
 func (x *indexed) ask(t *testing.T, text string, page query.Page) (rows []string, r *query.Result) {
 	t.Helper()
 	r = x.asked(t, text, "", page, func(_ *query.Result, row *query.Row) { rows = append(rows, row.Document.ID) })
 	return rows, r
 }
 
-// asked runs a query on both snapshots, and calls each with its rows.
+// queryEach runs a query on snapshots of the index and the documents, and calls each for every row.
 func (x *indexed) asked(t *testing.T, text, params string, page query.Page, each func(*query.Result, *query.Row)) (r *query.Result) {
 	t.Helper()
 	p, err := plan(t, text, params)
@@ -151,7 +154,7 @@ func TestRun_ReadsWhatAnIndexFinds(t *testing.T) {
 	f("from Shops where id() in ('shops/4', 'shops/2', 'x') and size > 0 order by id() desc", 2, "Shops/4", "Shops/2")
 	f("from index Shops where size > 5 order by size as long filter city != 'bonn'", 2, "Shops/1", "Shops/3")
 
-	// deleted after it was indexed: the page goes on behind it
+	// A document that was deleted after it was indexed is skipped, and the page continues after it.
 	x.delete(t, "Shops/1")
 	got, r := x.ask(t, "from Shops order by size as long", query.Page{Start: 1, Size: 2})
 	if diff := cmp.Diff([]string{"Shops/3", "Shops/2"}, got); diff != "" || r.Skipped != 1 || r.Total != 4 {
@@ -159,7 +162,8 @@ func TestRun_ReadsWhatAnIndexFinds(t *testing.T) {
 	}
 }
 
-// A client asks for the next page behind what it was given and what was skipped. So it sees each document once, whatever the size of its pages.
+// A client starts the next page after the returned and the skipped matches. It then sees each
+// document once, for any page size.
 func TestRun_PagesOverRepeatedDocuments(t *testing.T) {
 	x := newIndexed(t)
 	x.write(t, "a", `{"lines":[1,4,9]}`)
@@ -188,7 +192,7 @@ func TestRun_PagesOverRepeatedDocuments(t *testing.T) {
 	}
 }
 
-// So it is where not every match gives a row, or where a document gives several.
+// Paging also works if some matches produce no row, or if a document produces several.
 func TestRun_PagesOfRowsThatAreSifted(t *testing.T) {
 	x := newIndexed(t)
 	x.write(t, "a", `{"lines":[1,4,9],"kind":"x"}`)
@@ -221,7 +225,7 @@ func TestRun_PagesOfRowsThatAreSifted(t *testing.T) {
 	f("from index X where line > 2 order by line as long select distinct line", "bacddda")
 }
 
-// The parts of an explanation add up to the score.
+// The clauses of an explanation add up to the score.
 func TestRun_ExplainsScores(t *testing.T) {
 	x := newIndexed(t)
 	x.write(t, "a", `{"body":"cats and dogs chase cats","city":"Ulm"}`)
@@ -271,7 +275,7 @@ func TestRun_EtagFollowsIndexAndDocuments(t *testing.T) {
 		t.Errorf("got %d, %d, %d, want three", first, deleted, written)
 	}
 	stored := etag()
-	if x.index(t, "b", jsondoc.Doc{}); etag() == stored { // it has caught up with what was written before
+	if x.index(t, "b", jsondoc.Doc{}); etag() == stored { // the index catches up with an earlier write
 		t.Errorf("the index has changed: got %d again", stored)
 	}
 }
@@ -297,7 +301,7 @@ func TestRun_MoreLikeThis(t *testing.T) {
 	f("cb", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+all+`,"Boost":null}}`)
 	f("c", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+all+`,"StopWordsDocumentId":"stop"}}`)
 	f("", "from index X where moreLikeThis(id() = 'nobody')", "")
-	// phrases of lucene() are settled in the same way
+	// Phrases in lucene() go through the same rewrite.
 	f("a", "from index X where lucene(body, '\"dogs chase\"')", "")
 	f("", `from index X where lucene(body, '"chase dogs" OR "cats dogs" OR "cats chase"~0')`, "")
 	f("a", `from index X where lucene(body, '"chase dogs"~1')`, "")

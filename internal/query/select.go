@@ -7,33 +7,34 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// selection is what a select clause makes of a row. A nil one leaves rows as they are.
+// selection is the plan of a select clause. A nil selection returns rows unchanged.
 type selection struct {
 	distinct bool
-	related  bool // something else than the row's document is read: counters, time series, other documents
+	related  bool // reads more than the row's document: counters, time series or other documents
 	columns  []column
-	plain    bool     // a JavaScript object, which takes nothing from the index
-	program  *program // computes the columns that are calls of declared functions
-	object   bool     // the program makes the whole row; columns has the name of what is no object
-	metadata bool     // what clients have put into the metadata of the document is in that of the row: select @metadata
-	flat     bool     // the only column is an object, and is the row itself
+	plain    bool     // a plain JavaScript object literal, which never reads stored fields
+	program  *program // computes the columns that call declared functions
+	object   bool     // the program builds the whole row; columns only names a result that is not an object
+	metadata bool     // select @metadata: the row's metadata includes the document's custom metadata
+	flat     bool     // the only column is an object, which becomes the row itself
 }
 
-// column is one member of a projected row.
+// column is one property of a projected row.
 type column struct {
 	name  string
-	label []byte // the name as JSON, with a colon behind
+	label []byte // the name as a JSON string, followed by a colon
 	value columnValue
 }
 
-// columnValue is what stands in a column.
+// columnValue computes the value of a column.
 type columnValue interface {
-	// append appends the value of the row that p is at as JSON; false when there is none, and then nothing is appended.
+	// append appends the value for p's current row as JSON. If there is no value, it appends
+	// nothing and returns false.
 	append(dst []byte, p *projector) ([]byte, bool, error)
 }
 
-// planSelect returns what select makes of each row; nil when rows stay as they are, as they do for *, and for the alias alone. Whole documents are there
-// once each, so distinct changes nothing then.
+// planSelect plans the select clause. It returns nil if rows are returned unchanged, as for select *
+// or the bare alias. Whole documents are already unique, so distinct has no effect in that case.
 func (b *planner) planSelect(s *rql.Select) *selection {
 	switch {
 	case s == nil:
@@ -62,7 +63,7 @@ func (b *planner) addColumn(sel *selection, item *rql.SelectItem) {
 	if item.Alias != "" {
 		name = item.Alias
 	}
-	if sel.has(name) && item.Alias == "" { // c.Name, e.Name: the second keeps its alias
+	if sel.has(name) && item.Alias == "" { // in c.Name, e.Name the second column keeps its alias prefix
 		if path, ok := item.Value.(*rql.Path); ok {
 			name = path.Text()
 		}
@@ -86,7 +87,8 @@ func isWholeMetadata(v columnValue) bool {
 	return ok && f.of == 0 && f.isMetadata() && len(f.steps) == 1
 }
 
-// SeriesFields returns the names of the columns that have results of time series, which clients want to know.
+// SeriesFields returns the names of the columns that hold time series results. Clients need them in
+// the response.
 func (r *Result) SeriesFields() []string {
 	var names []string
 	if sel := r.plan.selection; sel != nil && !sel.flat {
@@ -108,7 +110,7 @@ func (sel *selection) has(name string) bool {
 	return false
 }
 
-// columnOf returns what stands in a column, and how the column is called when the query does not say.
+// columnOf returns the value and the default name of a column.
 func (b *planner) columnOf(item *rql.SelectItem) (value columnValue, name string) {
 	if b.group != nil {
 		return b.group.column(item.Value)
@@ -163,7 +165,7 @@ func (b *planner) callColumn(c *rql.Call) (value columnValue, name string) {
 	return scriptColumn(len(b.calls) - 1), c.Name
 }
 
-// constant is a value that is the same for each row: its JSON text.
+// constant is the JSON text of a value that is the same for every row.
 type constant []byte
 
 func (c constant) append(dst []byte, _ *projector) ([]byte, bool, error) {
@@ -178,7 +180,7 @@ func (b *planner) constant(v rql.Value) constant {
 	case *rql.NumberLit:
 		text := strings.ReplaceAll(v.Text, "_", "")
 		doc, err := jsondoc.Parse([]byte(text))
-		if err != nil { // 007: numbers of the language may begin with zeros
+		if err != nil { // unlike JSON, RQL allows leading zeros: 007
 			f, _ := v.Float64()
 			return appendNumber(nil, f)
 		}

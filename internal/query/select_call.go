@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// appendNumber appends f as JSON has it.
+// appendNumber appends f as a JSON number.
 func appendNumber(dst []byte, f float64) []byte { return strconv.AppendFloat(dst, f, 'g', -1, 64) }
 
-// documentID is id(): that of the row, or of a loaded document.
+// documentID is the column id(), for the row (0) or a loaded document, numbered like field.source.
 type documentID int
 
 func (of documentID) append(dst []byte, p *projector) ([]byte, bool, error) {
@@ -21,9 +21,10 @@ func (of documentID) append(dst []byte, p *projector) ([]byte, bool, error) {
 	return jsondoc.AppendString(dst, doc.ID), true, nil
 }
 
-// counterValue is counter('name') or counter(document, 'name'): the total.
+// counterValue is the column counter('name') or counter(document, 'name'), which holds the
+// counter's total.
 type counterValue struct {
-	of   field // a document, or a field with the id of one
+	of   field // a document alias, or a field that holds a document ID
 	name textValue
 }
 
@@ -55,7 +56,7 @@ func (c *counterValue) append(dst []byte, p *projector) ([]byte, bool, error) {
 	return strconv.AppendInt(dst, found.Total, 10), true, nil
 }
 
-// exchangeValue is cmpxchg(key).path.
+// compareExchangeValue is the column cmpxchg(key).path.
 type exchangeValue struct {
 	key  textValue
 	path []step
@@ -85,7 +86,7 @@ func (e *exchangeValue) append(dst []byte, p *projector) ([]byte, bool, error) {
 	return dst, ok, nil
 }
 
-// textValue is a text that stands in the query, or in a field of each row.
+// stringOperand is a string that is either fixed in the query or read from a field of each row.
 type textValue struct {
 	text string
 	from *field
@@ -111,7 +112,7 @@ func (b *planner) textValue(v rql.Value) textValue {
 	return textValue{}
 }
 
-// label is how a column is called by its text.
+// columnName returns the default name of a column that has t as its argument.
 func (t *textValue) label(written rql.Value) string {
 	if t.from != nil {
 		return t.from.text()

@@ -7,8 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// plainObject returns the columns of a JavaScript object whose members are nothing but members of documents, { Name: o.Name, City: o.ShipTo.City }, as
-// most are. They need no engine. nil: it is something else, or it might be.
+// plainObject is the fast path for the most common JavaScript projection: an object literal whose
+// values are only document fields, such as { Name: o.Name, City: o.ShipTo.City }. Such a projection
+// needs no script engine. plainObject returns nil unless text is certainly of that form.
 func (b *planner) plainObject(text string) *selection {
 	rest := objectReader(strings.TrimSuffix(strings.TrimPrefix(text, "{"), "}"))
 	sel := &selection{plain: true}
@@ -32,7 +33,7 @@ func (b *planner) plainObject(text string) *selection {
 	return sel
 }
 
-// plainMember reads o.ShipTo.City: one or more members below an alias.
+// plainMember resolves an alias followed by one or more field names, such as o.ShipTo.City.
 func (b *planner) plainMember(names []string) (*plainField, bool) {
 	if len(names) < 2 {
 		return nil, false
@@ -46,10 +47,11 @@ func (b *planner) plainMember(names []string) (*plainField, bool) {
 			f.of = i + 1
 		}
 	}
-	return f, f.of >= 0 && !slices.Contains(f.names, "length") // of a text or an array
+	return f, f.of >= 0 && !slices.Contains(f.names, "length") // may be the length of a string or an array
 }
 
-// plainField is a member of a document as JavaScript reads it: it goes through objects only.
+// plainField is a document field with JavaScript semantics: its path passes only through objects,
+// never through arrays.
 type plainField struct {
 	of    int
 	names []string
@@ -71,7 +73,7 @@ func (f *plainField) append(dst []byte, p *projector) ([]byte, bool, error) {
 	return v.AppendJSON(dst), true, nil
 }
 
-// objectReader reads the little of JavaScript that plain objects are made of.
+// objectReader parses the subset of JavaScript that plainObject accepts.
 type objectReader string
 
 func (r *objectReader) skipBlank() { *r = objectReader(strings.TrimLeft(string(*r), " \t\r\n")) }
@@ -85,7 +87,7 @@ func (r *objectReader) sign(c byte) bool {
 	return true
 }
 
-// word reads a name; empty when there is none.
+// identifier consumes an identifier. It returns "" if there is none.
 func (r *objectReader) word() string {
 	r.skipBlank()
 	i := 0
@@ -97,7 +99,7 @@ func (r *objectReader) word() string {
 	return word
 }
 
-// key reads a name, or a text without escapes.
+// key consumes an identifier, or a string literal without escapes.
 func (r *objectReader) key() (string, bool) {
 	r.skipBlank()
 	for _, quote := range [...]byte{'\'', '"'} {

@@ -7,11 +7,13 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// program is JavaScript of the query that is run for each row. It comes in two spellings: one in which missing members are undefined, and the query's
-// own, for texts in which the first does not compile.
+// program is JavaScript from the query that runs once per row. It has two variants: tolerant, in
+// which missing fields yield undefined, and strict, the original text, which is used if the
+// tolerant variant does not compile.
 type program struct{ tolerant, strict scriptText }
 
-// program puts a program together: the names that the query gives to things, its functions, and then what end adds.
+// program assembles a program from the bindings of the query's aliases and parameters, its declared
+// functions, and the code that end adds.
 func (b *planner) program(end func(t *scriptText, tolerant bool)) *program {
 	p := &program{}
 	for _, tolerant := range [...]bool{true, false} {
@@ -38,8 +40,9 @@ func (b *planner) program(end func(t *scriptText, tolerant bool)) *program {
 	return p
 }
 
-// bind makes the aliases and parameters of the query variables of the program. Those that no script speaks of are left out, as programs are kept by their
-// text and lists of parameters can be long.
+// bind declares the aliases and parameters of the query as variables. It omits parameters that no
+// script mentions, because compiled programs are cached by their text and parameter lists can be
+// long.
 func (b *planner) bind(t *scriptText) {
 	if isName(b.alias) {
 		t.add("const ", b.alias, "=this;")
@@ -68,7 +71,7 @@ func (b *planner) bind(t *scriptText) {
 	t.add("\n")
 }
 
-// mentions reports whether a script of the query has the text in it.
+// scriptsContain reports whether any script of the query contains text.
 func (b *planner) mentions(text string) bool {
 	for _, s := range b.scripts {
 		if strings.Contains(s.Text, text) {
@@ -78,7 +81,7 @@ func (b *planner) mentions(text string) bool {
 	return false
 }
 
-// scriptsOf lists the JavaScript of a query.
+// scriptsOf returns the JavaScript parts of q.
 func scriptsOf(q *rql.Query) []*rql.Script {
 	var list []*rql.Script
 	for i := range q.Declarations {
@@ -104,7 +107,7 @@ func (b *planner) planObject(s *rql.Script) *selection {
 	})}
 }
 
-// declared returns the declaration of a function that the query calls; nil for functions of the language.
+// declared returns the declaration of the function that c calls, or nil for a built-in function.
 func (b *planner) declared(c *rql.Call) *rql.Declaration {
 	for i := range b.declarations {
 		if b.declarations[i].Name == c.Name {
@@ -114,7 +117,8 @@ func (b *planner) declared(c *rql.Call) *rql.Declaration {
 	return nil
 }
 
-// scriptColumn is a column that a declared function computes: its place among those.
+// scriptColumn is a column that a declared function computes. Its value is its position among such
+// columns.
 type scriptColumn int
 
 func (i scriptColumn) append(dst []byte, p *projector) ([]byte, bool, error) {
@@ -130,8 +134,8 @@ func (i scriptColumn) append(dst []byte, p *projector) ([]byte, bool, error) {
 	return p.computed.Root().At(int(i)).AppendJSON(dst), true, nil
 }
 
-// planCalls makes the program of the columns that declared functions compute. The only column without a name of its own is not a member of the row but
-// the row itself, where it is an object.
+// planCalls builds the program for the columns that call declared functions. If such a call is the
+// only column, has no alias and returns an object, that object becomes the row itself.
 func (b *planner) planCalls(sel *selection, items []rql.SelectItem) {
 	if len(b.calls) == 0 {
 		return

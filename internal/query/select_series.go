@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// series is a query over one time series, planned: the content of timeseries(…) and of declare timeseries.
+// seriesPlan is the plan of a query over one time series: the body of timeseries(…) or declare
+// timeseries.
 type series struct {
 	from     seriesSource
 	name     string
@@ -21,15 +22,18 @@ type series struct {
 	tagged   bool // load Tag as …
 	where    seriesTest
 	question timeseries.Query
-	raw      bool               // entries are wanted as they are
-	by       []step             // group by this member of the document that the tag names; nil: by the tag itself, where question says so
-	shift    timeseries.Instant // of the times that are told
+	raw      bool // return the raw entries, without aggregation
+	// the group by field in the document that the tag names; if nil, query.ByTag groups by the tag
+	// itself
+	by    []step
+	shift timeseries.Instant // UTC offset added to the reported times
 }
 
-// seriesSource says whose series it is: an alias of the query, or an argument of a declared one.
+// seriesSource identifies the document that owns a series: an alias of the query, or an argument of
+// a declared time series.
 type seriesSource struct {
-	of       int // as in field
-	argument int // -1: none
+	of       int // numbered like field.source
+	argument int // index of the argument; -1 for none
 }
 
 // seriesSpan is the part of the series that is read.
@@ -39,14 +43,15 @@ type seriesSpan struct {
 	length   rql.Span
 }
 
-// seriesBound is an end of a range: an instant; an argument that has one; or a field of the row, or of the document that an argument names.
+// seriesBound is one end of a range. It is a constant instant, an argument, a field of the row, or
+// a field of the document that an argument names.
 type seriesBound struct {
 	at       timeseries.Instant
-	argument int    // -1: none
-	field    *field // nil: none
+	argument int    // index of the argument; -1 for none
+	field    *field // nil for none
 }
 
-// planSeries plans t; params are the names of its arguments, if it is declared with some.
+// planSeries plans t. params holds the parameter names of a declared time series.
 func (b *planner) planSeries(t *rql.TimeSeries, params []string) *series {
 	b.related = true
 	s := &series{raw: t.GroupBy == nil && len(t.Select) == 0, tagged: t.TagAlias != ""}
@@ -69,7 +74,9 @@ func (b *planner) planSeries(t *rql.TimeSeries, params []string) *series {
 	return s
 }
 
-// seriesSource finds out whose series p names: HeartRate is one of the row, or of the first argument; u.HeartRate one of what u stands for.
+// seriesSource resolves the owner of the series that p names. HeartRate belongs to the first
+// argument, if there is one, or else to the row. u.HeartRate belongs to the document that u
+// denotes.
 func (b *planner) seriesSource(p *rql.Path, params []string, s *series) {
 	s.from.argument = -1
 	s.name = p.Segments[len(p.Segments)-1].Name
@@ -112,7 +119,7 @@ func (b *planner) seriesBound(v rql.Value, params []string, open timeseries.Inst
 	return seriesBound{at: b.instant(v, open), argument: -1}
 }
 
-// instant reads a date that stands in the query or in a parameter; open for null.
+// instant parses a date literal or parameter. It returns fallback for null.
 func (b *planner) instant(v rql.Value, open timeseries.Instant) timeseries.Instant {
 	text := ""
 	switch v := v.(type) {
@@ -139,7 +146,7 @@ func (b *planner) instant(v rql.Value, open timeseries.Instant) timeseries.Insta
 	return timeseries.InstantOf(at)
 }
 
-// seriesShift reads an offset of hours and minutes: '03:00', '-05:30:00'.
+// seriesOffset parses a UTC offset such as '03:00' or '-05:30:00'.
 func (b *planner) seriesShift(v rql.Value) timeseries.Instant {
 	text := b.textValue(v).text
 	bare, negative := strings.CutPrefix(strings.TrimPrefix(text, "+"), "-")
@@ -162,7 +169,8 @@ func (b *planner) seriesGroup(t *rql.TimeSeries, s *series) {
 		return
 	}
 	s.question.Frame = seriesFrame(g.Span)
-	s.question.Fill = timeseries.Fill(g.Interpolation) // both are in the order none, linear, nearest, last, next
+	// both enums have the order none, linear, nearest, last, next
+	s.question.Fill = timeseries.Fill(g.Interpolation)
 	if g.By == nil {
 		return
 	}
@@ -190,7 +198,7 @@ func seriesFrame(s rql.Span) timeseries.Frame {
 	return timeseries.Frame{Millis: int64(s.Count) * millisOf[s.Unit]}
 }
 
-// away returns the instant that lies a length of time before at, or after it.
+// addSpan returns the instant that is s after at if after is set, and s before at otherwise.
 func away(at timeseries.Instant, s rql.Span, after bool) timeseries.Instant {
 	frame := seriesFrame(s)
 	if after {
@@ -203,14 +211,15 @@ func away(at timeseries.Instant, s rql.Span, after bool) timeseries.Instant {
 	return max(timeseries.InstantMin, min(timeseries.InstantMax, at-timeseries.Instant(frame.Millis)))
 }
 
-// measureOf is the order of the language.
+// measureKinds maps the aggregate functions of RQL to those of package timeseries.
 var measureOf = [...]timeseries.MeasureKind{
 	rql.TimeMin: timeseries.Min, rql.TimeMax: timeseries.Max, rql.TimeSum: timeseries.Total, rql.TimeAverage: timeseries.Average,
 	rql.TimeFirst: timeseries.First, rql.TimeLast: timeseries.Last, rql.TimeCount: timeseries.Count, rql.TimeSlope: timeseries.Slope,
 	rql.TimeStandardDeviation: timeseries.StandardDeviation, rql.TimePercentile: timeseries.Percentile,
 }
 
-// seriesMeasures returns what is computed of each bucket: without select all that can be told of rollups too. Counts are there in any case.
+// seriesMeasures returns the aggregates to compute for each bucket. Without select, these are all
+// aggregates that can also be computed from rollups. Counts are always computed.
 func seriesMeasures(t *rql.TimeSeries) []timeseries.Measure {
 	if len(t.Select) == 0 {
 		return []timeseries.Measure{
@@ -235,11 +244,12 @@ func seriesMeasures(t *rql.TimeSeries) []timeseries.Measure {
 	return list
 }
 
-// seriesCall is a column that a time series makes: that of timeseries(…), or a call of a declared one with its arguments.
+// seriesCall is a column that holds a time series result: timeseries(…), or a call of a declared
+// time series with its arguments.
 type seriesCall struct {
 	series *series
 	args   []field
-	fixed  []constant // in the place of arguments that are values
+	fixed  []constant // parallel to args; set for the arguments that are constants
 }
 
 func (b *planner) seriesCall(c *rql.Call, d *rql.Declaration) *seriesCall {

@@ -9,11 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// seriesTest tells whether an entry is wanted; nil wants all.
+// seriesPredicate reports whether an entry matches. A nil predicate matches all entries.
 type seriesTest func(p *seriesReader, e *timeseries.Entry) (bool, error)
 
-// seriesWhere plans the condition of a time series. What is asked of values and times is answered by comparing numbers; what is asked of the tag or of its
-// document by package condition, once for each tag.
+// seriesWhere plans the where clause of a time series query. Conditions on values and times become
+// numeric comparisons. Conditions on the tag or its document are evaluated by package condition,
+// once per tag.
 func (b *planner) seriesWhere(c rql.Condition, tagAlias string) seriesTest {
 	switch c := c.(type) {
 	case nil:
@@ -68,7 +69,8 @@ func (b *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesTe
 	return tests
 }
 
-// every holds when all of the tests do; with all false, when any of them does.
+// combinePredicates returns the conjunction of tests if all is set, and their disjunction
+// otherwise.
 func every(tests []seriesTest, all bool) seriesTest {
 	return func(p *seriesReader, e *timeseries.Entry) (bool, error) {
 		for _, test := range tests {
@@ -80,7 +82,7 @@ func every(tests []seriesTest, all bool) seriesTest {
 	}
 }
 
-// operandOf returns the field that a condition speaks of, if it speaks of one.
+// operandOf returns the field that c tests, or nil if there is none.
 func operandOf(c rql.Condition) *rql.Path {
 	var v rql.Value
 	switch c := c.(type) {
@@ -101,7 +103,8 @@ func operandOf(c rql.Condition) *rql.Path {
 	return path
 }
 
-// tagTest asks the tag, as a member Tag, or the document that it names.
+// tagTest returns a predicate that evaluates c on the tag, presented as a field named Tag, or on
+// the document that the tag names.
 func (b *planner) tagTest(c rql.Condition, alias string, ofDocument bool) seriesTest {
 	holds, err := condition.New(c, condition.Scope{Alias: alias, Params: b.params.doc})
 	if err != nil {
@@ -128,13 +131,14 @@ func (b *planner) tagTest(c rql.Condition, alias string, ofDocument bool) series
 	}
 }
 
-// tagAnswer is a tag, and which condition was asked of it.
+// tagResultKey identifies the cached result of one condition for one tag.
 type tagAnswer struct {
 	tag   string
 	place int
 }
 
-// tagDocument returns what a condition on a tag looks at: {"Tag": …}, or the document with that id, {} when there is none.
+// tagDocument returns the document that a tag condition is evaluated on: {"Tag": …}, or, if
+// ofDocument is set, the document with that ID, or {} if it does not exist.
 func (p *seriesReader) tagDocument(tag string, ofDocument bool) (doc jsondoc.Doc, id string, err error) {
 	text := []byte("{}")
 	if ofDocument {
@@ -154,7 +158,7 @@ func (p *seriesReader) tagDocument(tag string, ofDocument bool) (doc jsondoc.Doc
 	return doc, "", err
 }
 
-// numberTest compares a value of each entry.
+// numberTest returns a predicate that compares one value of each entry.
 func (b *planner) numberTest(c rql.Condition, of func(*timeseries.Entry) (float64, bool)) seriesTest {
 	holds := b.rangeTest(c, func(v rql.Value) float64 {
 		switch v := v.(type) {
@@ -180,13 +184,14 @@ func (b *planner) numberTest(c rql.Condition, of func(*timeseries.Entry) (float6
 	}
 }
 
-// timeTest compares the time of each entry. Milliseconds since 1970 are exact as a float64 for some 285,000 years.
+// timeTest returns a predicate that compares the time of each entry. A float64 holds Unix
+// milliseconds exactly for about 285,000 years.
 func (b *planner) timeTest(c rql.Condition) seriesTest {
 	holds := b.rangeTest(c, func(v rql.Value) float64 { return float64(b.instant(v, 0)) })
 	return func(_ *seriesReader, e *timeseries.Entry) (bool, error) { return holds(float64(e.At)), nil }
 }
 
-// rangeTest makes a test of numbers of a condition; number reads its operands.
+// rangeTest converts c to a predicate on numbers. number evaluates the operands of c.
 func (b *planner) rangeTest(c rql.Condition, number func(rql.Value) float64) func(float64) bool {
 	switch c := c.(type) {
 	case *rql.Compare:

@@ -19,30 +19,30 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// sorter is JavaScript that somebody has put under a name: a function from a value to what rows are ordered by instead, size => ['s', 'm', 'l'].indexOf(size).
-// custom(field, 'name') orders by it.
+// sorter is a named, user-defined JavaScript function that maps a field value to a sort key, such
+// as size => ['s', 'm', 'l'].indexOf(size). A query uses it with order by custom(field, 'name').
 type sorter struct{ name, code string }
 
-// SorterCodeError reports a sorter that cannot be had, or that failed.
+// SorterCodeError reports a sorter that is invalid or that failed at run time.
 type SorterCodeError struct {
 	Name  string
 	Cause error
 }
 
-// Kind reports fault.Invalid: the code is at fault.
 func (e *SorterCodeError) Kind() fault.Kind { return fault.Invalid }
 
-// Unwrap returns what is wrong.
 func (e *SorterCodeError) Unwrap() error { return e.Cause }
 
 func (e *SorterCodeError) Error() string { return fmt.Sprintf("sorter %q: %v", e.Name, e.Cause) }
 
-// classText finds the C# classes that clients of other servers put as sorters. JavaScript has no colon behind the name of a class.
+// csharpClassPattern recognizes the C# classes that clients written for other servers send as
+// sorters. In JavaScript, no colon follows a class name.
 var classText = regexp.MustCompile(`\bclass\s+\w+\s*:`)
 
 const sorterForm = "a sorter is a JavaScript function that turns a field value into a sort key, such as size => ['s', 'm', 'l'].indexOf(size)"
 
-// CheckSorter says why code cannot be a sorter. *SorterCodeError, and *ScriptsMissingError.
+// CheckSorter returns an error if code is not a valid sorter: a *SorterCodeError or a
+// *ScriptsMissingError.
 func CheckSorter(ctx context.Context, engine *script.Engine, name, code string) error {
 	if classText.MatchString(code) {
 		return &SorterCodeError{name, errors.New("sorters in C# are not supported: " + sorterForm)}
@@ -61,7 +61,7 @@ func CheckSorter(ctx context.Context, engine *script.Engine, name, code string) 
 	return err
 }
 
-// asExpression returns code without what ends a statement.
+// asExpression strips trailing semicolons and white space from code.
 func asExpression(code string) string { return strings.TrimRight(code, "; \t\r\n") }
 
 func compileSorter(engine *script.Engine, name, code string) (*wrapped, error) {
@@ -69,7 +69,8 @@ func compileSorter(engine *script.Engine, name, code string) (*wrapped, error) {
 	return w, w.compile("return (\n", asExpression(code), "\n)", script.Maker)
 }
 
-// wrapped is the code of a sorter within a program. Errors are told at their place in the code.
+// compiledSorter is the code of a sorter wrapped in a program. Errors are reported at their
+// position in the sorter's code.
 type wrapped struct {
 	engine  *script.Engine
 	name    string
@@ -98,7 +99,7 @@ func (w *wrapped) run(run func(*script.Program, script.Input) (script.Result, er
 	return result.Returned, nil
 }
 
-// orderBySorter reads custom(field, 'name'), the i-th ordering.
+// orderBySorter translates custom(field, 'name'), which is ordering number i.
 func (t *translator) orderBySorter(o *inverted.Order, c *rql.Call, i int) {
 	o.By = inverted.ByKey
 	if path, ok := c.Args[0].(*rql.Path); ok {
@@ -121,7 +122,7 @@ func (t *translator) orderBySorter(o *inverted.Order, c *rql.Call, i int) {
 	t.exchanged = append(t.exchanged, code...)
 }
 
-// sorted returns the order of a lookup, with what its sorters make of values.
+// orderWithSorters returns the orderings of l with their sorters compiled into key functions.
 func (r *Result) sorted(l *lookup) ([]inverted.Order, error) {
 	if len(l.sorters) == 0 {
 		return l.order, nil
@@ -138,10 +139,12 @@ func (r *Result) sorted(l *lookup) ([]inverted.Order, error) {
 	return all, nil
 }
 
-// keysMax is how many values a sorter remembers the key of: mostly there are far fewer of them than rows.
+// sortKeyCacheMax limits the number of values whose sort keys are cached. There are usually far
+// fewer distinct values than rows.
 const keysMax = 1 << 14
 
-// keyOf returns what the index orders rows by: what the sorter makes of a value, as bytes that sort the same way.
+// sortKeyFunc returns the key function for the index. It runs the sorter on a value and encodes the
+// result as bytes that sort in the same order.
 func (r *Result) keyOf(sorter *wrapped) inverted.KeyOf {
 	known := map[string][]byte{}
 	return func(dst, value []byte) ([]byte, error) {
@@ -173,7 +176,8 @@ func (r *Result) keyOf(sorter *wrapped) inverted.KeyOf {
 	}
 }
 
-// What a sorter returns sorts by its kind first. An array sorts by its items, and comes before a longer one that begins with it.
+// Type tags of sort keys. The results of a sorter are ordered by type first. Arrays are ordered by
+// their items, and an array sorts before a longer one that it is a prefix of.
 const (
 	keyEnd byte = iota
 	keyNull

@@ -15,7 +15,8 @@ import (
 
 var spatialRelations = [...]inverted.Relation{inverted.Within, inverted.Contains, inverted.Intersects, inverted.Disjoint}
 
-// spatial translates spatial.within(field, shape) and its relatives. The error that a query allows is not needed: shapes are compared exactly.
+// spatial translates spatial.within(field, shape) and the related functions. The error tolerance of
+// the query is validated but not used, because shapes are compared exactly.
 func (t *translator) spatial(c *rql.Spatial) inverted.Query {
 	q := inverted.Spatial{Field: t.place(c.Field), Relation: spatialRelations[c.Func]}
 	args := c.Shape.Args
@@ -35,7 +36,8 @@ func (t *translator) spatial(c *rql.Spatial) inverted.Query {
 	return q
 }
 
-// coordinates reads a point. Automatic indexes have places on the Earth; others may have a plane, without degrees.
+// coordinates reads a point. Auto-indexes use geographic coordinates; a static index may use a
+// Cartesian plane, whose coordinates are not limited to degrees.
 func (t *translator) coordinates(args []rql.Value) (latitude, longitude float64) {
 	if t.need == nil {
 		return t.number(args[0], "a latitude", -math.MaxFloat64, math.MaxFloat64), t.number(args[1], "a longitude", -math.MaxFloat64, math.MaxFloat64)
@@ -60,7 +62,7 @@ func (t *translator) unit(args []rql.Value) inverted.Unit {
 	return inverted.UnitOfField
 }
 
-// wkt reads a shape, which may be written as the four sides of a rectangle: 2 2 4 4.
+// wkt reads a shape in WKT. A rectangle may also be written as its four bounds: 2 2 4 4.
 func (t *translator) wkt(v rql.Value) string {
 	text, _ := t.text(v)
 	if sides := strings.Fields(text); len(sides) == 4 && isNumber(sides[0]) {
@@ -77,7 +79,7 @@ func isNumber(s string) bool {
 	return err == nil
 }
 
-// place returns the name of a spatial field.
+// spatialField returns the index field name of a spatial field.
 func (t *translator) place(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:
@@ -105,7 +107,8 @@ func (t *translator) pathOf(v rql.Value) string {
 	return ""
 }
 
-// orderByDistance reads spatial.distance(field, shape, round). The distance from a shape is that from its middle.
+// orderByDistance translates spatial.distance(field, shape, round). The distance from a shape is
+// measured from its center.
 func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 	o.By = inverted.ByDistance
 	o.Field = t.place(c.Args[0])
@@ -130,7 +133,8 @@ func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 	}
 }
 
-// distanceOf returns how far a hit is, and where it lies; nil when the answer is not ordered by that, or the row has no place.
+// distanceOf returns the distance and location of a hit. It returns nil if the result is not
+// ordered by distance or the row has no location.
 func (l *lookup) distanceOf(hit *inverted.Hit, row *Row) *Spatial {
 	for _, o := range l.order {
 		if o.By != inverted.ByDistance {
@@ -149,7 +153,8 @@ func (l *lookup) distanceOf(hit *inverted.Hit, row *Row) *Spatial {
 	return nil
 }
 
-// placeOf reads the place of a field that an automatic index has made of two numbers of the document, or of a text.
+// locationOf reads the location of an auto-index field from doc: either two numbers or a WKT
+// string.
 func (l *lookup) placeOf(field string, doc jsondoc.Doc) (latitude, longitude float64) {
 	for _, f := range l.need.Fields {
 		if f.Name() != field {

@@ -10,14 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// suggestion asks for terms that are spelt like others.
+// suggestion requests the terms of a field that are spelled similarly to the given words.
 type suggestion struct {
 	name  string
 	field string
 	at    rql.Pos
 	words []string
 	like  inverted.Likeness
-	named bool // the index is one of the user's, who says which fields have suggestions
+	named bool // the query names its index, whose definition must enable suggestions for the field
 }
 
 func (t *translator) suggestion(c *rql.Call, alias string) summary {

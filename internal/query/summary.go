@@ -8,13 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// summary is a column of select that tells of all matches together: facets and suggestions. Each makes one row of the answer.
+// summary is a select item that describes all matches together: a facet or a suggestion. Each
+// summary produces one row of the result.
 type summary interface {
-	// appendJSON appends the row as clients read it.
+	// appendJSON appends the row in the form that clients read.
 	appendJSON(dst []byte, r *Result, found *inverted.Result) ([]byte, error)
 }
 
-// hasSummaries reports whether select asks for summaries.
+// hasSummaries reports whether s selects any facets or suggestions.
 func hasSummaries(s *rql.Select) bool {
 	if s == nil {
 		return false
@@ -37,7 +38,7 @@ func isSummary(v rql.Selected) bool {
 	return false
 }
 
-// planSummaries reads the columns of a query that has summaries, which then are all that it has.
+// planSummaries plans the select clause of a query with summaries, which cannot have other columns.
 func (t *translator) planSummaries(q *rql.Query) (all []summary) {
 	switch {
 	case !hasSummaries(q.Select):
@@ -67,7 +68,7 @@ func (t *translator) planSummaries(q *rql.Query) (all []summary) {
 	return all
 }
 
-// sumUp makes the rows of a query with summaries.
+// computeSummaries builds the rows of a query with summaries.
 func (r *Result) sumUp() error {
 	for _, s := range r.plan.lookup.summaries {
 		text, err := s.appendJSON(nil, r, r.searched)
@@ -80,8 +81,9 @@ func (r *Result) sumUp() error {
 	return nil
 }
 
-// options are what a parameter says of a facet, a suggestion, and others: an object whose members are found in any letters' case, as clients differ in that.
-// Null is as good as missing. A text that is such an object in JSON will do, as queries can hold no object themselves.
+// options is the options object of a facet, a suggestion or a similar function. Property names are
+// matched case-insensitively, because clients differ in casing, and null is treated as missing. RQL
+// has no object literals, so a string that contains a JSON object is also accepted.
 type options struct{ v jsondoc.Value }
 
 func (b *planner) options(v rql.Value) options {

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query"
 )
 
-// told runs a query for facets or suggestions, and returns its rows as they go out.
+// querySummaries runs a facet or suggestion query and returns its rows as JSON.
 func (x *indexed) told(t *testing.T, text, params string) []string {
 	t.Helper()
 	var rows []string

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestTasks runs testdata/tasks.txt: work on arrays and dates for which other languages have a function each.
+// TestTasks runs the cases in testdata/tasks.txt: common operations on arrays and dates, for which
+// other query languages have dedicated functions.
 func TestTasks(t *testing.T) {
 	text, err := os.ReadFile("testdata/tasks.txt")
 	if err != nil {

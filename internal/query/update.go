@@ -8,22 +8,23 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Update is a query whose documents are changed by a script.
+// Update is a patch by query: a query whose documents are changed by a script.
 type Update struct {
 	Plan   *Plan  // finds the documents
-	Script string // a patch for each of them: the document is this, parameters stand in args
+	Script string // the patch to run on each document; the document is this, and parameters are in args
 
 	text scriptText
 }
 
-// NewUpdate plans a query that has an update clause. Errors are those of NewPlan, and an *InvalidError when it has none.
+// NewUpdate plans a query with an update clause. It returns the errors of NewPlan, and an
+// *InvalidError if the clause is missing.
 func NewUpdate(q *rql.Query, params jsondoc.Doc, outside Outside) (*Update, error) {
 	if q.Update == nil {
 		return nil, &InvalidError{Pos: q.From.Pos, What: "the query has no update clause", Instead: "add update { … } at the end"}
 	}
 	find := *q
 	find.Update, find.Load, find.Declarations = nil, nil, nil
-	if q.Filter != nil { // which may speak of both
+	if q.Filter != nil { // the filter may refer to loaded documents and declared functions
 		find.Load, find.Declarations = q.Load, q.Declarations
 	}
 	plan, err := NewPlanWith(&find, params, outside)
@@ -46,10 +47,10 @@ func NewUpdate(q *rql.Query, params jsondoc.Doc, outside Outside) (*Update, erro
 	return u, b.err
 }
 
-// InQuery returns an error of the script with its place in the query.
+// RelocateError returns a script error with its position translated to the query.
 func (u *Update) InQuery(err error) error { return u.text.inQuery(err) }
 
-// loadInScript makes a variable of each item of load.
+// bindLoads declares a variable for each item of the load clause.
 func (b *planner) loadInScript(t *scriptText, items []rql.LoadItem) {
 	for _, item := range items {
 		from := b.loadedInScript(item)
@@ -64,10 +65,10 @@ func (b *planner) loadInScript(t *scriptText, items []rql.LoadItem) {
 	}
 }
 
-// loadedInScript is an expression for the documents of one item.
+// loadExpression returns a JavaScript expression that loads the documents of one item.
 func (b *planner) loadedInScript(item rql.LoadItem) string {
 	if item.ID != nil {
-		b.value(item.ID) // which must be there
+		b.value(item.ID) // fails if the parameter has no value
 		return "[args[" + string(jsondoc.AppendString(nil, item.ID.Name)) + "]].flat().map(id => load(id))"
 	}
 	from := "this"

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// value returns what stands right of an operator. After an error it is null.
+// value evaluates the right side of an operator. After an error it returns null.
 func (b *planner) value(v rql.Value) jsondoc.Value {
 	switch v := v.(type) {
 	case *rql.StringLit:
@@ -38,7 +38,7 @@ func (b *planner) value(v rql.Value) jsondoc.Value {
 	return jsondoc.Value{}
 }
 
-// list returns the values of in. An array stands for its items, however deep.
+// list evaluates the operands of in. Arrays are flattened at any depth.
 func (b *planner) list(all []rql.Value) []jsondoc.Value {
 	values := make([]jsondoc.Value, 0, len(all))
 	for _, v := range all {
@@ -50,8 +50,8 @@ func (b *planner) list(all []rql.Value) []jsondoc.Value {
 	return values
 }
 
-// text returns what is compared with texts: a text, or what a number or truth value looks like. Null and objects are no text. The items of an
-// array are words one after the other.
+// text evaluates v as a string. Numbers and booleans are formatted, and the items of an array are
+// joined as words. It returns false for null and objects.
 func (b *planner) text(v rql.Value) (string, bool) {
 	value := b.value(v)
 	switch value.Kind() {
@@ -66,7 +66,7 @@ func (b *planner) text(v rql.Value) (string, bool) {
 	}
 }
 
-// number returns a number between least and most, both included.
+// number evaluates v as a number from low to high, inclusive.
 func (b *planner) number(v rql.Value, want string, least, most float64) float64 {
 	n, ok := b.value(v).Float64()
 	if b.err == nil && (!ok || n < least || n > most) {
@@ -75,7 +75,7 @@ func (b *planner) number(v rql.Value, want string, least, most float64) float64 
 	return n
 }
 
-// numberValue reads a number of the query, which may be written as JSON does not: 007, 500_000.
+// numberValue converts an RQL number, which may have forms that JSON does not allow: 007, 500_000.
 func (b *planner) numberValue(v *rql.NumberLit) jsondoc.Value {
 	if f, _ := v.Float64(); math.IsInf(f, 0) {
 		b.wrong(v.Pos, "the number "+v.Text+" is out of range", "numbers reach up to 1.7e308")
@@ -92,10 +92,10 @@ func (b *planner) numberValue(v *rql.NumberLit) jsondoc.Value {
 	return literal(digits)
 }
 
-// textOf returns s as a value of JSON.
+// stringValue returns s as a JSON value.
 func textOf(s string) jsondoc.Value { return literal(string(jsondoc.AppendString(nil, s))) }
 
-// literal reads a JSON text that was made here.
+// mustParse parses JSON text that this package generated.
 func literal(text string) jsondoc.Value {
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
@@ -104,7 +104,8 @@ func literal(text string) jsondoc.Value {
 	return doc.Root()
 }
 
-// callValue returns the value of a function right of an operator. A compare-exchange value that is not there is null.
+// callValue evaluates a function call on the right side of an operator. A missing compare-exchange
+// value is null.
 func (b *planner) callValue(c *rql.Call) jsondoc.Value {
 	switch c.Name {
 	case "cmpxchg":
@@ -138,7 +139,7 @@ func (b *planner) callValue(c *rql.Call) jsondoc.Value {
 	return value
 }
 
-// timeValue returns a time as documents have it, or a part of it: now().Year.
+// timeValue returns at in the date format of documents, or a part of it, as in now().Year.
 func (b *planner) timeValue(c *rql.Call, at time.Time) jsondoc.Value {
 	value := textOf(string(instant.Append(nil, at)))
 	for _, s := range c.Member {

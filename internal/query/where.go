@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// condition says in terms of the index what c says in RQL. docs/querying.md is what both mean.
+// condition translates an RQL condition into an index query. docs/querying.md defines the semantics
+// of both.
 func (t *translator) condition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Constant:
@@ -45,7 +46,7 @@ func (t *translator) condition(c rql.Condition) inverted.Query {
 	return t.special(c)
 }
 
-// special translates what is about scores, spelling and places.
+// searchCondition translates the conditions that involve scoring, fuzzy matching or locations.
 func (t *translator) special(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Boost:
@@ -104,20 +105,21 @@ func (t *translator) compare(c *rql.Compare) inverted.Query {
 	}
 }
 
-// equal compares a field with one value. Ids are found without looking at terms.
+// equal returns a query that compares a field with one value. IDs are looked up directly, not
+// through terms.
 func (t *translator) equal(field string, v jsondoc.Value) inverted.Query {
 	switch {
 	case v.Kind() == jsondoc.Array && !t.grouped():
-		return inverted.None{} // no value of a document is an array; a key of groups can be one
+		return inverted.None{} // arrays are indexed item by item; only a group key can be a whole array
 	case field != inverted.FieldID:
 		return inverted.Equal{Field: field, Value: v}
 	case v.Kind() == jsondoc.String:
 		return inverted.IDs{IDs: []string{v.Str()}}
 	}
-	return inverted.None{} // an id is a text
+	return inverted.None{} // an ID is always a string
 }
 
-// different holds where the field is there and equal does not hold.
+// notEqual returns a query that matches if the field exists and equal does not match.
 func different(field string, equal inverted.Query) inverted.Query {
 	if field == inverted.FieldID {
 		return inverted.Not{Term: equal}
@@ -176,7 +178,7 @@ func (t *translator) match(c *rql.Match) inverted.Query {
 	return m
 }
 
-// sought returns the text that startsWith and its like look for.
+// matchText returns the string argument of startsWith and similar functions.
 func (b *planner) sought(c *rql.Match) string {
 	text := b.value(c.Text)
 	if b.err == nil && text.Kind() != jsondoc.String {
@@ -185,7 +187,7 @@ func (b *planner) sought(c *rql.Match) string {
 	return text.Str()
 }
 
-// pattern checks a regular expression, and lets it overlook letters' case where that does not count.
+// pattern validates a regular expression and makes it case-insensitive outside exact(…).
 func (t *translator) pattern(text string, at rql.Pos) string {
 	if len(text) > condition.PatternBytesMax {
 		t.wrong(at, fmt.Sprintf("the pattern has more than %d bytes", condition.PatternBytesMax), "")

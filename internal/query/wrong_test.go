@@ -15,10 +15,12 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/wrong.txt anew; read the difference as a reviewer")
 
-// TestNewPlan_WrongQueries holds what people are told about queries that can be read but not answered against testdata/wrong.txt. What cannot
-// even be read is in package rql, testdata/errors.txt.
+// TestNewPlan_ErrorMessages compares the error messages for queries that parse but cannot be
+// planned with the golden file testdata/wrong.txt. Syntax errors are covered by testdata/errors.txt
+// in package rql.
 //
-// Cases are divided by lines of "====", a query from what is said about it by "----". A line "with {…}" behind the query has its parameters.
+// A line "====" separates cases, and a line "----" separates a query from its message. A line "with
+// {…}" after the query gives its parameters.
 func TestNewPlan_WrongQueries(t *testing.T) {
 	const name = "testdata/wrong.txt"
 	data, err := os.ReadFile(name)

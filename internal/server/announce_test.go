@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Who opens a node alone under another address finds it there.
+// A single node that is opened with a new URL has that URL in its state when Open returns.
 func TestOpen_AnnouncesItsAddress(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
@@ -28,7 +28,8 @@ func TestOpen_AnnouncesItsAddress(t *testing.T) {
 	}
 }
 
-// Three nodes that start with new addresses have no leader, who could decide them, before they are open.
+// When all three nodes of a cluster start with new URLs, no leader can commit the URLs until the
+// nodes are open. Open must therefore not wait for a leader.
 func TestOpen_NeedsNoLeader(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -11,21 +11,26 @@ import (
 	"github.com/rookerydb/rookery/internal/server/audit"
 )
 
-// AuditDirName is the directory of the audit log in the data directory, unless the settings name another one.
+// AuditDirName is the name of the audit log's directory in the data directory. It is used unless
+// the settings name another directory.
 const AuditDirName = "audit"
 
-// Audit records an event that does not come by HTTP, such as a node that joins. It does nothing on a node without an audit log. Events with the
-// outcome audit.Refused are counted by their From, so strangers may cause any number of them.
+// Audit records an event that does not originate from an HTTP request, such as a node joining the
+// cluster. It does nothing on a node without an audit log. Events with the outcome audit.Refused
+// are aggregated by their From field, so it is safe to record any number of them for
+// unauthenticated peers.
 func (s *Server) Audit(e audit.Entry) {
 	if s.audit != nil {
 		s.audit.Record(e)
 	}
 }
 
-// AuditLog returns the node's audit log; nil unless the node is secured or the settings name a directory for it. The caller does not close it.
+// AuditLog returns the node's audit log. It returns nil unless the node is secured or the settings
+// name a directory for the log. The caller must not close it.
 func (s *Server) AuditLog() *audit.Log { return s.audit }
 
-// openAudit opens the audit log. Only a secured node anchors it: an anchor would mark the state of any other cluster as secured.
+// openAudit opens the audit log, if the node has one. Only a secured node stores anchors in the
+// cluster state, because an anchor would mark the state of an unsecured cluster as secured.
 func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 	c := s.config.Audit
 	options := audit.Options{FS: s.fs, Dir: path.Join(s.config.DataDir, AuditDirName), KeepFor: c.KeepFor, KeepBytes: c.KeepBytes, Now: s.now, Logger: s.log}
@@ -44,13 +49,15 @@ func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 	return nil
 }
 
-// sparingAnchors stores no anchors on a full disk: they would use up the last room in the cluster's log, which deleting a database needs.
+// diskAwareAnchors wraps audit.Anchors so that no anchors are stored while the disk is full. They
+// would use up the last free space of the Raft log, which is needed to delete a database.
 type sparingAnchors struct {
 	audit.Anchors
 	s *Server
 }
 
-// Store implements audit.Anchors. An anchor that lets old files go is stored anyway.
+// Store stores the anchor unless the disk is full. An anchor that advances First is stored in any
+// case, because it allows old audit files to be deleted.
 func (a sparingAnchors) Store(ctx context.Context, next audit.Anchor, version uint64) error {
 	if old, _ := a.Load(); old.First == next.First {
 		if err := a.s.probeRoom(a.s.layout.roomCheck() + ".audit"); errors.Is(err, vfs.ErrNoSpace) {

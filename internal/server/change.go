@@ -17,9 +17,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Propose puts a command into the cluster's log, and returns when this node has begun to act on it: what Database finds
-// from then on is what was decided. requestID may be empty. It takes Cluster.OperationTimeoutInSec at most; errors are
-// those of cluster.Propose and of the command.
+// Propose commits a command to the Raft log, and returns when this node has begun to act on it:
+// from then on, Database reflects the command. requestID may be empty. Propose takes at most
+// Cluster.OperationTimeoutInSec. It returns the errors of cluster.Cluster.Propose and of the
+// command.
 func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
@@ -33,9 +34,11 @@ func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Comman
 	return result, err
 }
 
-// CreateDatabase makes a database, and returns when it can be used on this node. On a full disk it makes none: *storage.DiskFullError. A *replica.LoadError means
-// that it was decided and could not be opened. A record that asks for encryption is refused with *EncryptionRefusedError where that cannot
-// be had.
+// CreateDatabase creates a database, and returns when the database can be used on this node.
+//
+// If the disk is full, it creates nothing and returns a *storage.DiskFullError. If the record asks
+// for encryption and the server cannot provide it, it returns an *EncryptionRefusedError. A
+// *replica.LoadError means that the creation was committed, but the database could not be opened.
 func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state.CreateDatabase) (cluster.Result, error) {
 	cmd.Prefer = s.NodeTag()
 	var err error
@@ -53,7 +56,7 @@ func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state
 		return result, err
 	}
 	if !holds(s.cluster.State(), cmd.Name, s.NodeTag()) {
-		return result, nil // on other nodes, or deleted since
+		return result, nil // the database is on other nodes, or was already deleted
 	}
 	if _, err = s.Database(ctx, cmd.Name); err != nil {
 		err = fmt.Errorf("database %q was created, but is not available on this node yet: %w", cmd.Name, err)
@@ -61,19 +64,21 @@ func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state
 	return result, err
 }
 
-// checkRoom refuses a new database that the disk has no room for: once it is decided it would exist, though nobody could use it.
+// checkDiskSpace returns a *storage.DiskFullError if the disk has no space for a new database. The
+// check precedes the proposal, because a committed database would exist even though it could not be
+// used.
 func (s *Server) checkRoom(name string) error {
 	now := s.cluster.State()
 	if _, exists := now.DatabaseID(name); exists || len(now.Nodes) > 1 {
-		return nil // the request is repeated, or wrong; or the database may come to another node
+		return nil // The request is a retry or a duplicate, or the database may be placed on another node.
 	}
 	if err := s.probeRoom(s.layout.roomCheck()); errors.Is(err, vfs.ErrNoSpace) {
 		return &storage.DiskFullError{Err: fmt.Errorf("create database %q: %w", name, err)}
 	}
-	return nil // whatever else is wrong, opening the database will say it
+	return nil // any other error is reported when the database is opened
 }
 
-// probeRoom makes a file of the size of a new database, and removes it.
+// probeDiskSpace allocates a file with the size of a new database, and removes it again.
 func (s *Server) probeRoom(name string) error {
 	f, err := s.fs.Open(name, vfs.Write|vfs.Create)
 	if err != nil {
@@ -82,16 +87,18 @@ func (s *Server) probeRoom(name string) error {
 	return errors.Join(f.Allocate(0, replica.InitialBytes), f.Close(), s.fs.Remove(name))
 }
 
+// hasEnabledReplica reports whether the named database is enabled and has a replica on the node
+// with the given tag.
 func holds(decided *state.State, name, tag string) bool {
 	d, ok := decided.Database(name)
 	return ok && !d.Disabled && d.Topology.Has(tag)
 }
 
-// UpdateDatabase replaces a database's record.
+// UpdateDatabase replaces the record of a database.
 func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state.UpdateDatabase) (result cluster.Result, err error) {
 	d, ok := s.taskConfig.SyncedState(ctx).Database(cmd.Name)
 	if !ok {
-		d = &state.Database{Name: cmd.Name} // the cluster says that it is missing
+		d = &state.Database{Name: cmd.Name} // the command will report that the database is missing
 	}
 	if cmd.Record, err = backups.RemoveFromRecord(d, cmd.Record); err != nil {
 		return result, err
@@ -102,9 +109,12 @@ func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state
 	})
 }
 
-// DeleteDatabases begins to delete databases, and waits up to wait (0: Cluster.OperationTimeoutInSec) until all nodes that
-// can be reached have removed their copies. pending are the tags of nodes that have not: their copies go later. A *DatabaseEraseError
-// means that files are left here that could not be removed, a *membership.LastMemberError that nothing was done.
+// DeleteDatabases starts to delete databases, and waits until all reachable nodes have removed
+// their replicas. It waits for at most wait; 0 means Cluster.OperationTimeoutInSec. pending lists
+// the tags of the nodes that still have a replica, which they will remove later.
+//
+// A *DatabaseEraseError means that some files on this node could not be removed. A
+// *membership.LastMemberError means that nothing was deleted.
 func (s *Server) DeleteDatabases(
 	ctx context.Context, requestID string, cmd state.DeleteDatabases, wait time.Duration,
 ) (result cluster.Result, pending []string, err error) {
@@ -133,7 +143,8 @@ func (s *Server) DeleteDatabases(
 	return result, s.awaitOthers(bounded, result.Outcomes), nil
 }
 
-// awaitOthers waits until no node that can be reached has a copy to delete, or ctx has ended, and returns the nodes that still have one.
+// awaitRemovalOnPeers waits until no reachable node has a replica left to delete, or until ctx
+// ends. It returns the tags of the nodes that still have one.
 func (s *Server) awaitOthers(ctx context.Context, deleted []state.Outcome) (pending []string) {
 	look := time.NewTicker(peersLookEvery)
 	defer look.Stop()
@@ -160,11 +171,12 @@ func (s *Server) awaitOthers(ctx context.Context, deleted []state.Outcome) (pend
 	}
 }
 
-// awaitRemoval waits until the database called name, which is being deleted, is gone from this node.
+// awaitRemoval waits until the named database, which is being deleted, has been removed from this
+// node.
 func (s *Server) awaitRemoval(ctx context.Context, name string) error {
 	u, ok := s.replicas.Load().find(name)
 	if !ok || u.Record.Deletion == state.NotDeleting {
-		return nil // gone already, and perhaps made anew
+		return nil // already removed, and possibly created again
 	}
 	select {
 	case <-u.settled:
@@ -177,43 +189,48 @@ func (s *Server) awaitRemoval(ctx context.Context, name string) error {
 	return nil
 }
 
-// SetDisabled opens or closes databases for use. A closed one answers nobody from then on; an opened one may still be on
-// its way, and Database waits for it.
+// SetDisabled disables or enables databases. When it returns, a disabled database rejects all
+// callers. An enabled database may still be loading, in which case Database waits for it.
 func (s *Server) SetDisabled(ctx context.Context, requestID string, cmd state.SetDisabled) (cluster.Result, error) {
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// SetLockMode protects databases from deletion, or not.
+// SetLockMode sets whether databases are protected from deletion.
 func (s *Server) SetLockMode(ctx context.Context, requestID string, cmd state.SetLockMode) (cluster.Result, error) {
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// PutSettings replaces a database's settings. They take effect when the database is opened the next time.
+// PutSettings replaces the settings of a database. They take effect the next time that the database
+// is opened.
 func (s *Server) PutSettings(ctx context.Context, requestID string, cmd state.PutSettings) (cluster.Result, error) {
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// PutRecordFields replaces members of a database's record, such as the configuration of revisions. When it returns, this node follows them.
+// PutRecordFields replaces properties of a database record, such as the revisions configuration.
+// When it returns, they are in effect on this node.
 func (s *Server) PutRecordFields(ctx context.Context, requestID string, cmd state.PutRecordFields) (cluster.Result, error) {
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// PutIndexes puts and removes indexes of a database. When it returns, this node has begun to build them.
+// PutIndexes adds, replaces and removes indexes of a database. When it returns, this node has begun
+// to build them.
 func (s *Server) PutIndexes(ctx context.Context, requestID string, cmd state.PutIndexes) (cluster.Result, error) {
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// PutCode puts and removes analyzers or sorters. When it returns, this node follows them.
+// PutCode adds, replaces and removes analyzers or sorters. When it returns, the change is in effect
+// on this node.
 func (s *Server) PutCode(ctx context.Context, requestID string, cmd state.PutCode) (cluster.Result, error) {
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// PutClientConfiguration replaces what clients are told.
+// PutClientConfiguration replaces the configuration that the server sends to clients.
 func (s *Server) PutClientConfiguration(ctx context.Context, requestID string, cmd state.PutClientConfiguration) (cluster.Result, error) {
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// AwaitIndex returns when this node follows all that was decided up to an index of the cluster's log. It takes Cluster.OperationTimeoutInSec at most.
+// AwaitIndex waits until this node has acted on all commands up to the given Raft index. It takes
+// at most Cluster.OperationTimeoutInSec.
 func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
@@ -221,7 +238,7 @@ func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 	return err
 }
 
-// awaitReplicaMap waits for a replicaMap that follows the State of index or a later one.
+// awaitReplicaMap waits for a replicaMap that reflects the cluster state at index or later.
 func (s *Server) awaitReplicaMap(ctx context.Context, index uint64) (*replicaMap, error) {
 	for {
 		d := s.replicas.Load()
@@ -238,20 +255,22 @@ func (s *Server) awaitReplicaMap(ctx context.Context, index uint64) (*replicaMap
 	}
 }
 
-// ProposeValues is Propose for commands about compare-exchange values and identities, which open and close nothing: it returns
-// when the command is applied here.
+// ProposeValues is like Propose for commands on compare-exchange values and identities. These
+// commands do not open or close databases, so it returns as soon as this node has applied the
+// command.
 func (s *Server) ProposeValues(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	return s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
 }
 
-// PromoteReplica makes the copy of a database on a node a member of its group.
+// PromoteReplica makes the replica of a database on a node a member of its database group.
 func (s *Server) PromoteReplica(ctx context.Context, requestID string, cmd state.PromoteReplica) (cluster.Result, error) {
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// Record returns the record of a database after catching up with the leader, or a *state.DatabaseMissingError.
+// Record returns the record of a database after catching up with the leader. It returns a
+// *state.DatabaseMissingError if the database does not exist.
 func (s *Server) Record(ctx context.Context, database string) (*state.Database, error) {
 	return s.taskConfig.Record(ctx, database)
 }

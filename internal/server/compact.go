@@ -8,15 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Compact rewrites the files of a database on this node, so that they hold nothing but what is live, and returns when the
-// database can be used again. Meanwhile its callers get *replica.CompactingError; other databases and other nodes serve.
-// report is called after each step, in a goroutine of the server.
+// Compact rewrites the files of a database on this node so that they contain only live data, and
+// returns when the database can be used again. In the meantime, callers of the database get a
+// *replica.CompactingError; other databases and other nodes are not affected. report is called
+// after each step, from a goroutine of the server.
 //
-// When ctx ends, when the server closes, or when the database is deleted or disabled, the compaction is given up and the
-// database stays as it was; so it does after any error.
+// The compaction is canceled when ctx ends, when the server closes, or when the database is deleted
+// or disabled. After a cancellation or any other error, the database is unchanged.
 //
-// Errors: *InMemoryError, those of database.Compact, *cluster.DatabaseMissingError, *replica.ServerClosedError; *replica.CompactingError
-// when it is being compacted already.
+// Compact returns an *InMemoryError, a *state.DatabaseMissingError, a *replica.ServerClosedError,
+// an error of database.Compact, or a *replica.CompactingError if the database is already being
+// compacted.
 func (s *Server) Compact(
 	ctx context.Context, name string, report func(database.CompactionProgress),
 ) (result storage.CompactionResult, err error) {

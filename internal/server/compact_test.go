@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// put stores a document: that of a range of ids.
+// putHiLo stores one document, the HiLo document for tag, by allocating a range of IDs.
 func put(t *testing.T, db *database.DB, tag string) {
 	t.Helper()
 	cmd := &database.NextHiLo{}
@@ -38,7 +38,7 @@ func count(t *testing.T, s *server.Server, name string) int64 {
 	return stats.Documents.Documents
 }
 
-// compaction is one that stops at its first step until it is told to go on.
+// pausedCompaction is a compaction that blocks at its first progress report until finish is called.
 type compaction struct {
 	begun, goOn chan struct{}
 	once        sync.Once
@@ -47,7 +47,8 @@ type compaction struct {
 	ended       chan struct{}
 }
 
-// beginCompaction returns when the compaction of name is at its first step, or has ended.
+// startCompaction starts to compact the named database, and returns when the compaction has paused
+// or ended.
 func beginCompaction(ctx context.Context, s *server.Server, name string) *compaction {
 	c := &compaction{begun: make(chan struct{}), goOn: make(chan struct{}), ended: make(chan struct{})}
 	go func() {
@@ -63,7 +64,7 @@ func beginCompaction(ctx context.Context, s *server.Server, name string) *compac
 	return c
 }
 
-// end lets it go on, and waits for it.
+// finish resumes the compaction, waits for it, and returns its error.
 func (c *compaction) end() error {
 	close(c.goOn)
 	<-c.ended
@@ -117,18 +118,21 @@ func TestCompact_CancelledBringsTheDatabaseBack(t *testing.T) {
 	}
 }
 
-// A decision of the cluster, and closing the server, end a compaction instead of waiting for it.
+// Deleting or disabling the database, or closing the server, cancels a compaction instead of
+// waiting for it.
 func TestCompact_GivesWayToADecision(t *testing.T) {
 	t.Parallel()
 	f := func(name string, decide func(s *server.Server) error, after string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			s := open(t, options(memfs.New()))
-			create(t, s, "Shop") // nothing is put: the write queue keeps channels, which must not leave the bubble
+			// No writes here: the write queue keeps channels, which must not leave the synctest
+			// bubble.
+			create(t, s, "Shop")
 			c := beginCompaction(t.Context(), s, "Shop")
 			decided := make(chan error, 1)
 			go func() { decided <- decide(s) }()
-			synctest.Wait() // until the decision waits for the compaction, which waits for us
+			synctest.Wait() // until the interruption waits for the paused compaction
 			if err := c.end(); !errors.Is(err, context.Canceled) {
 				t.Errorf("%s: the compaction ended with %v", name, err)
 			}
@@ -152,7 +156,7 @@ func TestCompact_GivesWayToADecision(t *testing.T) {
 	f("closed", func(s *server.Server) error { return s.Close() }, "")
 }
 
-// A database that is disabled can be compacted, and stays so.
+// A disabled database can be compacted, and stays disabled.
 func TestCompact_DisabledDatabase(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New()))
@@ -167,7 +171,7 @@ func TestCompact_DisabledDatabase(t *testing.T) {
 	wantError[*replica.DisabledError](t, err, fault.Unavailable)
 }
 
-// A compaction waits for those who still read.
+// A compaction waits for open read transactions.
 func TestCompact_WaitsForTheLastReader(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -212,7 +216,8 @@ func TestCompact_Refuses(t *testing.T) {
 	wantError[*server.InMemoryError](t, err, fault.Invalid)
 }
 
-// An encrypted database is compacted with its key, opened with it again, and shows no text afterwards.
+// An encrypted database is compacted and reopened with its key, and its files contain no plaintext
+// afterwards.
 func TestCompact_EncryptedDatabase(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()

@@ -6,9 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// follow lets the localReplica's database do what a newer record says without being opened anew; one that is being opened will do so then.
+// update passes a newer record to the replica, which applies it without reopening the database. A
+// database that is still being opened applies the record once it is open.
 func (u *localReplica) follow(s *Server, decided *state.State, record *state.Database) {
-	code := u.code.Swap(decided.CodeEtag) // of analyzers that all databases have
+	code := u.code.Swap(decided.CodeEtag) // tracks the analyzers that all databases share
 	upgraded := u.clusterVersion.Swap(int64(decided.ClusterVersion())) != int64(decided.ClusterVersion())
 	if old := u.SwapLatest(record); upgraded || old == nil || old.Etag != record.Etag ||
 		old.SubscriptionsEtag != record.SubscriptionsEtag || code != decided.CodeEtag {
@@ -20,19 +21,21 @@ func (u *localReplica) follow(s *Server, decided *state.State, record *state.Dat
 	u.ringValues()
 }
 
-// ringValues wakes the indexes that look at compare-exchange values: some may have changed.
+// notifyValuesChanged wakes the indexes that read compare-exchange values, because some of the
+// values may have changed.
 func (u *localReplica) ringValues() {
 	select {
 	case <-u.settled:
 		if u.DB != nil {
 			u.DB.Indexes().RingValues()
 		}
-	default: // indexes look once when they are opened
+	default: // not open yet; indexes check the values when they are opened
 	}
 }
 
-// configure hands the newest record to the open database. It is called after each of the two is there, so that whoever comes second
-// does it.
+// applyRecordIfSettled calls applyRecord, unless the database is still being opened. It is called
+// both after a new record is stored and after the replica has settled. The two events can race, and
+// whichever comes second applies the record.
 func (u *localReplica) configure(s *Server) {
 	select {
 	case <-u.settled:
@@ -42,7 +45,8 @@ func (u *localReplica) configure(s *Server) {
 	u.tell(s)
 }
 
-// tell lets the database follow the newest record, if it is open.
+// applyRecord configures the database, its replication links and its jobs from the latest record.
+// It does nothing if the database is not open.
 func (u *localReplica) tell(s *Server) {
 	if u.DB == nil {
 		return
@@ -51,7 +55,8 @@ func (u *localReplica) tell(s *Server) {
 	defer u.configuring.Unlock()
 	record, store := u.Latest(), u.DB.Store()
 	store.SetOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
-	// A member that cannot be followed was put by another version, or with the record.
+	// Invalid properties are only logged. They were stored by another version of the server, or as
+	// part of a whole record.
 	if policies, err := revisionPoliciesOf(record); err != nil {
 		s.log.Error("failed to apply the revisions configuration", "db", record.Name, "err", err)
 	} else {
@@ -83,7 +88,8 @@ func (u *localReplica) tell(s *Server) {
 	u.Jobs.Follow(record)
 }
 
-// revisionPoliciesOf reads the configuration of revisions. While the tasks of a restored database are off, it makes revisions as configured, and removes none.
+// revisionPoliciesOf parses the revisions configuration of a record. While the tasks of a restored
+// database are off, the returned policies create revisions as configured, but never purge any.
 func revisionPoliciesOf(record *state.Database) (*docstore.RevisionPolicies, error) {
 	all, err := docstore.ParseRevisionPolicies(record.Field("Revisions"))
 	if err != nil || all == nil || !record.KeepsExpired() {

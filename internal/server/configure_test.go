@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The configuration of revisions is in force when the answer comes, after a restart, and after the database was closed and opened.
+// The revisions configuration is in effect when PutRecordFields returns, after the database is
+// disabled and enabled, and after a restart.
 func TestServer_DatabasesFollowTheirConfiguration(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
@@ -48,7 +49,7 @@ func TestServer_DatabasesFollowTheirConfiguration(t *testing.T) {
 		}
 	}
 	want(mustFind(t, s, "db"), 0)
-	put(s, `{"Default":{}}`) // what was written before is the first revision of the next change
+	put(s, `{"Default":{}}`) // the next write also saves the existing version as a revision
 	want(mustFind(t, s, "db"), 2)
 	put(s, `{"Default":{"Disabled":true}}`)
 	want(mustFind(t, s, "db"), 2)

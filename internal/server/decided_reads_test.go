@@ -17,7 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// writeFunc is a command of the write loop. S is the store, whose package this one does not import.
+// writeFunc adapts a function to database.Command. S is the type of the store, which is inferred so
+// that this package need not import it.
 type writeFunc[S any] func(tx *storage.WriteTx) error
 
 func (f writeFunc[S]) Run(tx *storage.WriteTx, _ S) error { return f(tx) }
@@ -25,7 +26,8 @@ func (writeFunc[S]) SizeBytes() int                       { return 0 }
 
 func commandFor[S any](_ S, f func(tx *storage.WriteTx) error) writeFunc[S] { return f }
 
-// decideBoth has a transaction decided that writes x and y, or deletes them, and does not apply it to the database.
+// commitXY commits a cluster-wide transaction that writes body to x and y, or deletes them if body
+// is nil, and returns its Raft index. It does not apply the transaction to the database.
 func decideBoth(t *testing.T, s *server.Server, body json.RawMessage) uint64 {
 	t.Helper()
 	result, err := s.ProposeValues(t.Context(), "", values.Transaction{Name: "db", Documents: []values.DocumentWrite{
@@ -37,7 +39,8 @@ func decideBoth(t *testing.T, s *server.Server, body json.RawMessage) uint64 {
 	return result.Index
 }
 
-// replicateX writes x as replication does when it brings a part of the transaction at index.
+// replicateX writes only x, as replication does when it delivers part of the cluster-wide
+// transaction at index.
 func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index uint64, body json.RawMessage) error {
 	d, _ := s.Cluster().State().Database("db")
 	at := docstore.Decision{Index: int64(index), ID: d.Topology.ClusterTransactionID, At: d.Topology.Stamp.At}
@@ -52,7 +55,8 @@ func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index ui
 	return err
 }
 
-// overtake runs a request. After that has read its guards, another transaction writes body to x and y, and only x reaches the database.
+// withReplicationAhead runs request. After the request has read its guards, another transaction
+// writes body to x and y, and only x reaches the database.
 func overtake(t *testing.T, body json.RawMessage, request func(s *server.Server)) {
 	t.Helper()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
@@ -65,7 +69,7 @@ func overtake(t *testing.T, body json.RawMessage, request func(s *server.Server)
 	err := db.Do(t.Context(), commandFor(db.Store(), func(tx *storage.WriteTx) error {
 		decideBoth(t, s, json.RawMessage(`{"v":2}`))
 		running.Go(func() { request(s) })
-		for db.WritesQueued() == 0 && !t.Failed() { // the request has to apply that transaction first
+		for db.WritesQueued() == 0 && !t.Failed() { // wait until the request is queued to apply that transaction
 			runtime.Gosched()
 		}
 		return replicateX(s, db, tx, decideBoth(t, s, body), body)
@@ -100,7 +104,8 @@ func TestViewDecided_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) 
 	}
 }
 
-// After the recovery of a cluster, documents may be of transactions that its log has lost.
+// After a cluster recovery, a database may contain documents of transactions that the Raft log has
+// lost.
 func TestViewDecided_DoesNotWaitForALostTransaction(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))

@@ -25,9 +25,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// configured is a node in a bubble that can restart with other settings.
+// testNode is a node in a synctest bubble that can be restarted with different settings.
 type configured struct {
-	machine *memory.Machine // for the next start; most have none
+	machine *memory.Machine // used at the next start; usually nil
 	*server.Server
 	t       *testing.T
 	network *clustertest.Network
@@ -72,7 +72,7 @@ func (n *configured) restart(settings ...string) {
 		n.t.Fatal(err)
 	}
 	s.Membership().PublishAddress(o.URL, n.host)
-	go func() { _ = s.Cluster().Serve(port) }() // ends with the port
+	go func() { _ = s.Cluster().Serve(port) }() // returns when the port is closed
 	n.Server, n.stop = s, sync.OnceFunc(func() {
 		s.Membership().TransferLeadership(n.t.Context())
 		if err := errors.Join(port.Close(), s.Close()); err != nil {
@@ -86,7 +86,8 @@ func (n *configured) add(other *configured) error {
 	return err
 }
 
-// differing returns the problems with settings that n shows, each after the tag of its node.
+// settingMismatches returns the mismatched settings that n reports, each prefixed with the tag of
+// its node.
 func (n *configured) differing() (list []string) {
 	for _, node := range n.Monitor().ClusterOverview().Nodes {
 		for _, p := range node.Record.Problems {
@@ -103,7 +104,7 @@ func (n *configured) noted(text string) bool {
 	return slices.ContainsFunc(events, func(e eventlog.Event) bool { return strings.Contains(e.Text, text) })
 }
 
-// threeConfigured returns a cluster of A, B and C.
+// startThreeNodes starts a cluster with the nodes A, B and C.
 func threeConfigured(t *testing.T, settings ...string) (all []*configured) {
 	t.Helper()
 	network := &clustertest.Network{}
@@ -151,7 +152,8 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 			}
 		})
 	}
-	// Local and loud settings are not compared, and neither is spelling.
+	// Settings that concern only one node, or whose mismatch shows up as errors anyway, are not
+	// compared. Different spellings of one value count as equal.
 	f("--Storage.SlowIoInMs=7 --Logs.Mode=None --PublicServerUrl=http://b:9 --Security.AllowedHosts=b --License=secret --Cluster.OperationTimeoutInSec=015", "", "")
 	f("--Cluster.ElectionTimeoutInMs=60000", "Cluster.ElectionTimeoutInMs is 300 on node A (http://a) and 60000 on the joining node (http://b)", "")
 	f("--Cluster.OperationTimeoutInSec=5", "", "Cluster.OperationTimeoutInSec is 5 on node B and 15 on node A")
@@ -159,7 +161,7 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 	f("--Cluster.MaximalAllowedClusterVersion=1", "", "Cluster.MaximalAllowedClusterVersion is 1 on node B and unset on node A")
 }
 
-// Even the setting that keeps a node from joining can be changed node by node.
+// Even a setting that must match for a node to join can be changed one node at a time.
 func TestSettings_ChangeByRollingRestart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -183,7 +185,7 @@ func TestSettings_ChangeByRollingRestart(t *testing.T) {
 	})
 }
 
-// Traffic can hide heartbeats that come too seldom.
+// The cluster is left idle because traffic could mask heartbeats that are too infrequent.
 func TestCluster_IdleHasNoElections(t *testing.T) {
 	t.Parallel()
 	const idle = 10 * time.Minute
@@ -228,14 +230,14 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		if u := b.Cluster().Upgrade(); u.State != cluster.UpgradeReady || !b.noted(u.Text) || !b.logged(u.Text) {
 			t.Errorf("with all nodes able, or no event or line in the log: %+v", u)
 		}
-		c.stop() // what it said last is not enough
+		c.stop() // the version that C last reported is not enough
 		wantRefused("Node C is unreachable")
 		_, err = a.Propose(t.Context(), "", state.RaiseVersion{To: state.NewestVersion, Asked: []uint64{a.Cluster().RaftID(), b.Cluster().RaftID()}})
 		wantError[*state.UpgradeError](t, err, fault.Conflict)
 
 		c.restart()
 		<-time.After(3 * time.Second)
-		for _, n := range all { // again, it changes nothing
+		for _, n := range all { // repeating the upgrade changes nothing
 			if u, err := n.Membership().FinishUpgrade(t.Context(), ""); err != nil || u.State != cluster.UpgradeDone || u.ClusterVersion != state.NewestVersion {
 				t.Errorf("node %s: %+v, error %v", n.host, u, err)
 			}
@@ -246,7 +248,8 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 	})
 }
 
-// A member that was downgraded before it heard of the switch finds nothing in its own log that stops it.
+// A member that was downgraded before it learned of the new cluster version has nothing in its own
+// log that would stop it, so the other nodes must refuse it.
 func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// epochOptions returns how the localReplica's replica protects itself against files that were rolled back.
+// epochOptions returns the options with which the replica protects itself against a rollback of its
+// files.
 func (u *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	return &replication.EpochOptions{
 		Allowed: func() bool { return s.hasVersion(state.DurabilityVersion) },
@@ -23,8 +24,9 @@ func (u *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	}
 }
 
-// loadConsumed records how far the saved positions of the subscriptions reach into this replica's
-// writes. The positions are in the Raft log, so they outlast a rollback of the database's files.
+// loadConsumedEtag sets r.consumedEtag to the highest etag of this replica that the saved position
+// of any subscription includes. The positions are in the Raft log, so they survive a rollback of
+// the database's files.
 func (u *localReplica) loadConsumed(s *Server) {
 	d, ok := s.cluster.State().Database(u.Record.Name)
 	if !ok || d.ID != u.Record.ID {
@@ -36,7 +38,8 @@ func (u *localReplica) loadConsumed(s *Server) {
 	}
 }
 
-// hasVersion reports whether the cluster has a version, or is a single node that may raise it by itself.
+// hasVersion reports whether the cluster version is at least version, or this is a single node that
+// may raise it that far by itself.
 func (s *Server) hasVersion(version int) bool {
 	limit := s.config.Cluster.VersionMax
 	return s.cluster.State().ClusterVersion() >= version || s.cluster.IsAlone() && (limit == 0 || limit >= version)

@@ -17,7 +17,8 @@ import (
 
 var errDisk = errors.New("disk on fire")
 
-// failing lets operations of the kinds fail on names with part in them, while the switch is on.
+// failWhile returns a rule that fails operations of the given kinds on paths that contain part, as
+// long as on is true.
 func failing(on *atomic.Bool, part string, kinds ...errorfs.Kind) errorfs.Rule {
 	return func(op errorfs.Op) error {
 		if on.Load() && op.In(kinds...) && strings.Contains(op.Name, part) {
@@ -67,11 +68,11 @@ func TestOpen_ReportsDiskErrors(t *testing.T) {
 			t.Errorf("%v: a server came with the error", kind)
 		}
 		disk.Fail(nil)
-		open(t, options(disk)) // nothing is held any more
+		open(t, options(disk)) // the failed Open has released its locks
 	}
 }
 
-// A cluster log that has failed decides nothing more; databases that are open go on.
+// After the Raft log has failed, no more commands are committed, but open databases keep working.
 func TestServer_FailedLogLeavesDatabasesAlone(t *testing.T) {
 	t.Parallel()
 	disk := errorfs.New(memfs.New())
@@ -84,7 +85,7 @@ func TestServer_FailedLogLeavesDatabasesAlone(t *testing.T) {
 	create(t, s, "a")
 	disk.Fail(failing(&on, "System", errorfs.WriteAt, errorfs.Sync))
 	on.Store(true)
-	for range 2 { // the first finds out, the second is told
+	for range 2 { // the first call causes the failure, and the second finds the log failed
 		_, err = s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "b"})
 		wantError[*cluster.FailedError](t, err, fault.Unavailable)
 	}

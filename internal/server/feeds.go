@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// newFollower follows the saved positions of the subscriptions and ETL tasks on the replica that the localReplica has opened, whichever nodes own them.
+// newFollower returns a follower that tracks the saved positions of the subscriptions and ETL tasks
+// on the open replica, regardless of which nodes own them.
 func (u *localReplica) newFollower(s *Server) *feed.Follower {
 	tasks := func() (list []feed.Task, changed <-chan struct{}, ok bool) {
 		now, changed := s.cluster.Changed()

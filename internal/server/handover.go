@@ -16,10 +16,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// A node that deletes its copy of a database, while others keep theirs, may have writes that none of them has. It took no new ones since it heard of its deletion, and hands
-// over those from before first. The copy is opened again for that, by nobody else: so it makes no difference whether the node was running, or was away.
+// A replica that is deleted while other nodes keep the database may have writes that no other
+// replica has. It stopped accepting writes when its node learned of the deletion, and it hands over
+// the earlier ones before its files are removed. The database is reopened for the handover, out of
+// reach of clients, so the procedure is the same whether the node was running or down when the
+// deletion was committed.
 
-// isLeaving tells whether the localReplica deletes a copy of a database that others keep.
+// isLeaving reports whether r is deleting this node's replica of a database that other nodes keep.
 func (u *localReplica) isLeaving(s *Server) bool {
 	d, ok := s.cluster.State().Database(u.Record.Name)
 	if !ok || d.ID != u.Record.ID {
@@ -29,14 +32,17 @@ func (u *localReplica) isLeaving(s *Server) bool {
 	return leaves
 }
 
-// handOver returns when a member that stays has all that this copy has, when nobody wants it any more, or when ctx has ended.
+// handOver replicates the writes of a leaving replica to the remaining members. It returns when one
+// of them has all changes of this replica, when the handover is no longer needed because the
+// replica is not leaving any more, or when ctx ends.
 func (u *localReplica) handOver(ctx context.Context, s *Server) error {
 	if _, err := s.fs.Stat(s.layout.database(u.Record.Name)); errors.Is(err, fs.ErrNotExist) || !u.isLeaving(s) {
 		return nil
 	}
 	db, err := u.openDatabase(ctx, s)
 	if err != nil {
-		if fault.Of(err) != fault.Unavailable { // this may be why it is to be deleted
+		// The failure is permanent, and may be the reason why the replica is being deleted.
+		if fault.Of(err) != fault.Unavailable {
 			u.unread = true
 			s.log.Warn("a replica is deleted without a look at what only it may have", "db", u.Record.Name, "err", err)
 			return nil
@@ -76,13 +82,15 @@ func (u *localReplica) handOver(ctx context.Context, s *Server) error {
 	return nil
 }
 
-// openCopy is an open copy of a database with its links.
+// linkedDB is an open database with its replication links.
 type openCopy struct {
 	db    *database.DB
 	links *replication.Set
 }
 
-// contentsOf returns the copy from which other nodes fetch attachments: also one that hands over, or its documents with attachments would never arrive.
+// attachmentSource returns the replica from which other nodes fetch the content of attachments.
+// That includes a replica in handover; otherwise its documents with attachments could never be
+// handed over.
 func (s *Server) contentsOf(ctx context.Context, name, id string) (*openCopy, error) {
 	if u, ok := s.replicas.Load().find(name); ok && u.Record.ID == id {
 		if handing := u.handing.Load(); handing != nil {
@@ -96,7 +104,8 @@ func (s *Server) contentsOf(ctx context.Context, name, id string) (*openCopy, er
 	return &openCopy{u.DB, u.Links}, nil
 }
 
-// othersOf returns the copies of a database on other nodes among tags.
+// peerReplicas returns the replicas of a database on the nodes with the given tags, except the
+// replica on this node.
 func (s *Server) othersOf(record *state.Database, tags []string) (members []replication.Member) {
 	for _, tag := range tags {
 		if node, ok := s.cluster.State().Node(tag); ok && tag != s.NodeTag() {
@@ -106,7 +115,9 @@ func (s *Server) othersOf(record *state.Database, tags []string) (members []repl
 	return members
 }
 
-// putAside moves the files of a copy out of the way. If the node gets a copy again, that has to begin empty: an old one would bring back what was deleted meanwhile.
+// moveReplicaAside moves the files of a deleted replica into a new subdirectory of DataDir/Former.
+// If the node gets a replica of the database again, that replica must start empty: the old files
+// would resurrect documents that were deleted in the meantime.
 func (s *Server) putAside(name string) error {
 	from, to := s.layout.database(name), path.Join(s.layout.former(), s.now().UTC().Format(formerTime))
 	if _, err := s.fs.Stat(from); errors.Is(err, fs.ErrNotExist) {

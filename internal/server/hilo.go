@@ -14,17 +14,18 @@ const (
 	// opened to catch up. It covers connecting to the other nodes and a short backlog.
 	initialSyncWaitMax = 2 * time.Second
 
-	// hiLoTagLetters is the number of random letters in a one-time tag, which is about 37 bits.
-	// IDs are case-insensitive, so lower-case letters would add nothing.
+	// hiLoTagLetters is the number of random letters in a one-time tag, which gives about 37 bits
+	// of randomness. IDs are case-insensitive, so lower-case letters would add nothing.
 	hiLoTagLetters = 8
 )
 
-// HiLoTag returns the suffix for the IDs of the next HiLo range of a database. The caller must take
-// the range afterwards. Errors are those of Database.
+// HiLoTag returns the suffix for the IDs of the next HiLo range of a database. The caller must
+// allocate the range after this call. Like Database, HiLoTag waits while the database is being
+// opened, and returns an error if the database is not on this node.
 //
-// The suffix is normally the node's tag. But a replica cannot tell whether its files were replaced
-// by older ones, which lack ranges that were issued under that tag. Until it has caught up with a
-// majority, each range therefore gets a random tag of its own.
+// The suffix is normally the node's tag. However, a replica cannot detect whether its files were
+// replaced by older ones, which lack ranges that were issued under that tag. Until the replica has
+// caught up with a majority, each range therefore gets a random tag of its own.
 func (s *Server) HiLoTag(ctx context.Context, name string) (string, error) {
 	u, err := s.settled(ctx, name)
 	if err != nil {
@@ -49,10 +50,11 @@ type initialSync struct {
 	sources  []string      // tags of the nodes that have sent all of their changes
 	added    chan struct{} // closed when sources grows; nil if no caller is waiting
 	done     bool          // stays true when the group changes later
-	timedOut bool          // a caller has waited in vain, so later callers do not wait
+	timedOut bool          // a caller has timed out, so later callers do not wait
 }
 
-// add records that the replica has all changes that the node with that tag had when it connected.
+// add records that the replica has all changes that the node with the given tag had when it
+// connected.
 func (c *initialSync) add(tag string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

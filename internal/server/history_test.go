@@ -84,7 +84,8 @@ func TestHistory_OfASubscriptionComesFromItsOwner(t *testing.T) {
 	})
 }
 
-// One round of samples of an idle database, which is all that the history costs while nothing happens.
+// BenchmarkHistory_Sample measures one round of sampling an idle database, which is the entire cost
+// of the history on an idle server.
 func BenchmarkHistory_Sample(b *testing.B) {
 	s := open(b, options(memfs.New()))
 	fill(b, create(b, s, "db"), "Orders", 100)

@@ -19,7 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 )
 
-// ask finds the automatic index for fields of a collection, which is made when there is none, and asks it.
+// queryAutoIndex finds or creates the auto-index for the given fields of a collection, waits until
+// it is up to date, and reads from it.
 func ask(t *testing.T, s *server.Server, db *database.DB, collection string, paths ...string) {
 	t.Helper()
 	n := index.Need{Collection: collection}
@@ -60,7 +61,7 @@ func wantIndexes(t *testing.T, db *database.DB, want ...string) {
 	}
 }
 
-// An automatic index goes when a wider one has served as much for 15 seconds.
+// An auto-index is removed 15 seconds after an index with more fields has superseded it.
 func TestServer_RemovesAutoIndexesThatNobodyNeeds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -78,7 +79,8 @@ func TestServer_RemovesAutoIndexesThatNobodyNeeds(t *testing.T) {
 	})
 }
 
-// Indexes of an encrypted database have nothing of its documents in clear, in their files nor in the names of these, and open again with them.
+// The indexes of an encrypted database reveal nothing about its documents, either in the contents
+// or in the names of their files, and they are reopened with the database.
 func TestIndexes_OfEncryptedDatabase(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()

@@ -20,8 +20,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// keyringOptions says where the keys of a data directory are, as the settings have it. data is the file system of the
-// databases, disk that of a master key's file which the settings name.
+// keyringOptions returns the options of the keyring of a data directory, according to the settings.
+// data is the file system of the databases. disk is the file system of the master key file, if the
+// settings name one.
 func keyringOptions(c config.Config, data, disk vfs.FS, random io.Reader, now func() time.Time) keyring.Options {
 	at := layout{root: c.DataDir}
 	o := keyring.Options{
@@ -39,18 +40,21 @@ func keyringOptions(c config.Config, data, disk vfs.FS, random io.Reader, now fu
 	return o
 }
 
-// OpenKeyring opens the keyring of a data directory to look at it, whoever works there. It makes no master key.
+// OpenKeyring opens the keyring of a data directory for inspection, even while a server is using
+// the directory. It never creates a master key.
 func OpenKeyring(c config.Config, disk vfs.FS, random io.Reader, now func() time.Time) *keyring.Keyring {
 	o := keyringOptions(c, disk, disk, random, now)
 	o.Master.MakeFile = false
 	return keyring.New(o)
 }
 
-// LockKeyring opens the keyring of a data directory on which no server works; none can until the closer is closed. Close the
-// keyring, then the closer. *DataDirInUseError when there is one.
+// LockKeyring locks a data directory and opens its keyring. No server can use the directory until
+// the returned closer is closed. The caller closes the keyring first, and then the closer.
+// LockKeyring returns a *DataDirInUseError if a server is using the directory.
 func LockKeyring(c config.Config, disk vfs.FS, random io.Reader, now func() time.Time) (*keyring.Keyring, io.Closer, error) {
 	s := &Server{fs: disk, layout: layout{root: c.DataDir}}
-	if _, err := disk.Stat(s.layout.databases()); err != nil { // a slip in the name must not make another one
+	// a mistyped path must not create a new data directory
+	if _, err := disk.Stat(s.layout.databases()); err != nil {
 		return nil, nil, fmt.Errorf("%q is no data directory: %w", c.DataDir, err)
 	}
 	if err := s.lockDataDir(); err != nil {
@@ -59,12 +63,14 @@ func LockKeyring(c config.Config, disk vfs.FS, random io.Reader, now func() time
 	return keyring.New(keyringOptions(c, disk, disk, random, now)), s.lock, nil
 }
 
-// KeyOf says whose key is meant by the name of a database in the data directory, whatever its id is.
+// KeyringDatabase returns the value that identifies the named database to the keyring, regardless
+// of the database's ID.
 func KeyOf(c config.Config, name string) keyring.Database {
 	return keyring.Database{Name: name, Dir: layout{root: c.DataDir}.database(name)}
 }
 
-// mayEncrypt says whether record asks for an encrypted database. *EncryptionRefusedError when it does and cannot have one.
+// checkEncryption reports whether record asks for an encrypted database. It returns an
+// *EncryptionRefusedError if the record does, but the database cannot be encrypted.
 func (s *Server) mayEncrypt(ctx context.Context, name string, record json.RawMessage) (bool, error) {
 	wanted, err := state.WantsEncryption(record)
 	if err != nil || !wanted {
@@ -81,10 +87,12 @@ func (s *Server) mayEncrypt(ctx context.Context, name string, record json.RawMes
 
 type overTLSKey struct{}
 
-// OverTLS returns the context of a request that came over TLS, and so may carry encryption keys.
+// WithTLS marks ctx as the context of a request that arrived over TLS, and may therefore carry
+// encryption keys.
 func OverTLS(ctx context.Context) context.Context { return context.WithValue(ctx, overTLSKey{}, true) }
 
-// mayHandleKeys says whether keys may come and go with a request: *UnsecuredError if it may have come without TLS, unless the settings accept that.
+// checkKeyTransport checks that the request of ctx and its response may carry keys. It returns an
+// *UnsecuredError if the request may have arrived without TLS, unless the settings allow that.
 func (s *Server) mayHandleKeys(ctx context.Context) error {
 	if ctx.Value(overTLSKey{}) == nil && s.config.HasPlainURL() && !s.config.Encryption.Unsecured {
 		return &UnsecuredError{HasTLS: s.config.Secured()}
@@ -92,11 +100,13 @@ func (s *Server) mayHandleKeys(ctx context.Context) error {
 	return nil
 }
 
-// encryption returns with what the database of record is opened; nil when it is not encrypted. The key is destroyed by the
-// collector: readers may outlive the database, and need it until they end.
+// loadEncryption returns the encryption options with which the database of record is opened, or nil
+// if the database is not encrypted. The key is left to the garbage collector to destroy, because
+// readers may outlive the database and need the key until they finish.
 //
-// A database that has no file yet gets a new key, unless one was stored for it, or other nodes have replicas. One that has files and no key is not
-// opened: its key is lost, or its files are those of a plain database that had the name before.
+// A database that has no data file yet gets a new key, unless a key was stored for it or other
+// nodes have replicas of it. A database that has a data file but no key is not opened: either its
+// key is lost, or the files belong to an earlier, unencrypted database with the same name.
 func (s *Server) encryption(ctx context.Context, record *state.Database) (*storage.Encryption, error) {
 	if !record.Encrypted {
 		return nil, nil
@@ -112,7 +122,7 @@ func (s *Server) encryption(ctx context.Context, record *state.Database) (*stora
 			return nil, statErr
 		case len(record.Topology.Nodes()) == 1:
 			key, err = s.keys.Create(ctx, db)
-		default: // all replicas have one key
+		default: // all replicas share one key
 			key, err = s.sharedKey(ctx, record, db)
 		}
 	}
@@ -125,8 +135,11 @@ func (s *Server) encryption(ctx context.Context, record *state.Database) (*stora
 	return &storage.Encryption{Key: key, Memory: s.decrypted, Random: s.secrets}, nil
 }
 
-// keyOf returns the key of an encrypted database, for what the cluster keeps of it: that of the open database, or else, as while it is being opened, that
-// of its file. It waits for a database that is just being made. The key is left to the collector.
+// databaseKey returns the key of an encrypted database, with which the cluster encrypts the data
+// that it stores for the database. It uses the key of the open database if possible, and otherwise,
+// for example while the database is being opened, loads the key from its file. If the database is
+// just being created, it waits for that. The caller must not destroy the key; the garbage collector
+// does.
 func (s *Server) keyOf(d *state.Database) (*secret.Sealed, error) {
 	if u, ok := s.replicas.Load().find(d.Name); ok && u.Record.ID == d.ID {
 		select {
@@ -152,8 +165,12 @@ func (s *Server) keyOf(d *state.Database) (*secret.Sealed, error) {
 	return nil, err
 }
 
-// StoreKey keeps a key for the database called name, which is to be made encrypted, or has replicas elsewhere and waits for its key here. Errors: *EncryptionRefusedError,
-// *state.InvalidNameError, *state.DatabaseExistsError, *keyring.KeyExistsError, and those of the disk.
+// StoreKey stores a key for the named database. Either the database is about to be created with
+// encryption, or it has replicas on other nodes and its replica on this node is waiting for the
+// key.
+//
+// StoreKey returns an *EncryptionRefusedError, a *state.InvalidNameError, a
+// *state.DatabaseExistsError, a *keyring.KeyExistsError or a disk error.
 func (s *Server) StoreKey(ctx context.Context, name string, key *[secret.KeyBytes]byte) error {
 	if err := s.mayHandleKeys(ctx); err != nil {
 		return &EncryptionRefusedError{Name: name, Cause: err}
@@ -171,13 +188,14 @@ func (s *Server) StoreKey(ctx context.Context, name string, key *[secret.KeyByte
 	return err
 }
 
-// lacksKey tells whether this node is to have a replica of an encrypted database, and waits for its key.
+// lacksKey reports whether d is an encrypted database with several replicas, and the replica on
+// this node is still waiting for its key.
 func (s *Server) lacksKey(d *state.Database) bool {
 	has, err := s.keys.Has(KeyOf(s.config, d.Name))
 	return err == nil && !has && d.Encrypted && d.Topology.Has(s.NodeTag()) && len(d.Topology.Nodes()) > 1
 }
 
-// NewKey puts a key for a database, as random as the server has them, into key.
+// NewKey fills key with a new database key from the server's cryptographic random source.
 func (s *Server) NewKey(ctx context.Context, key *[secret.KeyBytes]byte) error {
 	if err := s.mayHandleKeys(ctx); err != nil {
 		return err
@@ -186,10 +204,11 @@ func (s *Server) NewKey(ctx context.Context, key *[secret.KeyBytes]byte) error {
 	return err
 }
 
-// MemoryOfSecrets tells of the memory that decrypted pages are kept in.
+// PageMemoryStats returns statistics of the memory that holds decrypted pages.
 func (s *Server) MemoryOfSecrets() secret.Stats { return s.decrypted.Stats() }
 
-// forgetSecrets ends the keyring and the memory of decrypted pages. A reader that outlives its database keeps its pages.
+// closeKeys closes the keyring and releases the memory for decrypted pages. The memory is not
+// released if a reader that has outlived its database still holds pages.
 func (s *Server) forgetSecrets() {
 	s.keys.Close()
 	if s.decrypted.Stats().UsedBytes == 0 {

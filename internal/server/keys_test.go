@@ -24,15 +24,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// allowed lets a server without TLS make encrypted databases. Not all machines that run tests let us lock memory.
+// allowEncryption holds the settings that let a server without TLS create encrypted databases. They
+// also tolerate a failure to lock memory, which some test machines do not permit.
 var allowed = []string{
 	"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
 }
 
-// marker is in every document that a test writes, so that it can be searched for.
+// marker is part of every document that these tests write, so that they can search the disk for
+// plaintext.
 const marker = "clark-kent-is-superman-"
 
-// createEncrypted asks for an encrypted database as clients do.
+// createEncrypted creates an encrypted database in the way that clients do.
 func createEncrypted(t testing.TB, s *server.Server, name string) error {
 	t.Helper()
 	_, err := s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: name, Record: json.RawMessage(`{"Encrypted":true}`)})
@@ -47,13 +49,13 @@ func mustCreateEncrypted(t testing.TB, s *server.Server, name string) *database.
 	return mustFind(t, s, name)
 }
 
-// write stores a document with the marker.
+// writeMarked stores a document that contains the marker.
 func write(t *testing.T, db *database.DB, id string) {
 	t.Helper()
 	put(t, db, marker+id)
 }
 
-// wantDocument fails unless the document that write stored is there.
+// wantDocument fails the test unless the document that writeMarked stored for id exists.
 func wantDocument(t *testing.T, db *database.DB, id string) {
 	t.Helper()
 	err := db.View(func(tx *storage.ReadTx) error {
@@ -68,13 +70,13 @@ func wantDocument(t *testing.T, db *database.DB, id string) {
 	}
 }
 
-// wantNowhere fails when a file of the disk holds one of words.
+// wantNotOnDisk fails the test if any file on the disk contains one of words.
 func wantNowhere(t testing.TB, disk *memfs.FS, words ...[]byte) {
 	t.Helper()
 	for _, name := range disk.Files() {
 		content, err := vfs.ReadFile(disk, name)
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // a journal that was used again meanwhile
+			continue // a journal file was recycled in the meantime
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -97,7 +99,7 @@ func TestEncrypted_LivesLikeAnyOther(t *testing.T) {
 	mustClose(t, s)
 	wantNowhere(t, disk, []byte(marker))
 
-	s = open(t, options(disk)) // what exists is opened without the setting
+	s = open(t, options(disk)) // an existing database opens without the setting
 	wantDocument(t, mustFind(t, s, "secret"), "a")
 	if record, _ := s.Cluster().State().Database("Secret"); !record.Encrypted {
 		t.Errorf("%+v", record)
@@ -141,7 +143,7 @@ func TestEncrypted_NeedsTLSOrThatSomebodyAcceptsTheRisk(t *testing.T) {
 	create(t, s, "plain")
 }
 
-// TestEncrypted_WithoutAMasterKeyNothingIsMade: what stands in the way is told before the cluster has decided anything.
+// A missing master key is reported before the cluster commits anything.
 func TestEncrypted_WithoutAMasterKeyNothingIsMade(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New(), append(allowed, "--Security.MasterKey.Path=no/such.key")...))
@@ -153,7 +155,7 @@ func TestEncrypted_WithoutAMasterKeyNothingIsMade(t *testing.T) {
 	}
 }
 
-// masterFile puts a master key where a setting names it.
+// writeMasterKey writes a master key file, and returns the setting that selects it.
 func masterFile(t testing.TB, disk vfs.FS, name string, first byte) string {
 	t.Helper()
 	if err := disk.MkdirAll("keys"); err != nil {
@@ -165,8 +167,8 @@ func masterFile(t testing.TB, disk vfs.FS, name string, first byte) string {
 	return "--Security.MasterKey.Path=keys/" + name
 }
 
-// TestEncrypted_WrongMasterKeyHarmsNoOther: the encrypted database is refused with the reason, all others run, and with the right
-// key it is there again.
+// With the wrong master key, the encrypted database fails to load and reports why, while all other
+// databases keep working. With the right key it loads again.
 func TestEncrypted_WrongMasterKeyHarmsNoOther(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
@@ -181,7 +183,7 @@ func TestEncrypted_WrongMasterKeyHarmsNoOther(t *testing.T) {
 	wantError[*replica.LoadError](t, err, fault.Unavailable)
 	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
 	wantDocument(t, mustFind(t, s, "plain"), "a")
-	write(t, mustCreateEncrypted(t, s, "other"), "a") // and new ones can be made under the key that there is
+	write(t, mustCreateEncrypted(t, s, "other"), "a") // new databases can be created under the current master key
 	if got := status(s); got != "other+ plain+ Secret!" {
 		t.Error(got)
 	}
@@ -193,7 +195,7 @@ func TestEncrypted_WrongMasterKeyHarmsNoOther(t *testing.T) {
 	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
 }
 
-// TestEncrypted_LostKeyFileIsTold: files without their key are not overwritten by new ones.
+// Database files whose key is missing are not overwritten by a new database.
 func TestEncrypted_LostKeyFileIsTold(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
@@ -217,7 +219,7 @@ func TestEncrypted_LostKeyFileIsTold(t *testing.T) {
 	wantDocument(t, mustFind(t, open(t, options(disk)), "Secret"), "a")
 }
 
-// TestEncrypted_SwappedFilesAreRefused: neither another database's key file nor another one's data is taken.
+// A database accepts neither the key file nor the data files of another database.
 func TestEncrypted_SwappedFilesAreRefused(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
@@ -300,8 +302,8 @@ func TestLockKeyring_WantsADataDirectoryOfItsOwn(t *testing.T) {
 	wantError[*server.DataDirInUseError](t, err, fault.Unavailable)
 }
 
-// TestEncrypted_SurvivesPowerCut: a database that was made is there, or was never acknowledged, wherever power is cut; its key
-// never gets lost on the way.
+// Wherever the power is cut, a database whose creation was acknowledged exists after the restart,
+// and no database loses its key.
 func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 	t.Parallel()
 	begun := memfs.New()
@@ -317,7 +319,7 @@ func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 			t.Fatalf("op %d: %v", op, err)
 		}
 		err = createEncrypted(t, s, "Secret")
-		_ = s.Close() // the disk is dead
+		_ = s.Close() // fails because the disk has lost power
 		for _, mode := range memfs.CrashModes() {
 			again := open(t, options(disk.AfterCrash(mode, uint64(op)), allowed...))
 			_, known := again.Cluster().State().Database("Secret")
@@ -337,7 +339,7 @@ func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// TestEncrypted_IsCompactedWithItsKey: what is left is encrypted as before, and opens.
+// The compacted files are encrypted with the same key, and can be opened after a restart.
 func TestEncrypted_IsCompactedWithItsKey(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
@@ -352,7 +354,7 @@ func TestEncrypted_IsCompactedWithItsKey(t *testing.T) {
 	wantDocument(t, mustFind(t, open(t, options(disk)), "Secret"), "a")
 }
 
-// TestEncrypted_MemoryIsGivenBack: an idle server holds no page in clear.
+// The server releases the memory of decrypted pages once no database uses it.
 func TestEncrypted_MemoryIsGivenBack(t *testing.T) {
 	s := open(t, options(memfs.New(), allowed...))
 	db := mustCreateEncrypted(t, s, "Secret")
@@ -371,7 +373,7 @@ func TestEncrypted_MemoryIsGivenBack(t *testing.T) {
 	}
 }
 
-// Who hears of an encrypted database before it has its key waits for that.
+// A command that reaches a new encrypted database before its key exists waits for the key.
 func TestEncrypted_ValuesWhileItIsMade(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New(), allowed...))
@@ -395,8 +397,9 @@ func TestEncrypted_ValuesWhileItIsMade(t *testing.T) {
 	}
 }
 
-// TestEncrypted_ClusterHoldsNothingInClear: documents of cluster-wide transactions, their ids, compare-exchange values and identities go through the
-// cluster's log. With a wrong master key a decided document waits; with the right one it comes.
+// The documents and IDs of cluster-wide transactions, compare-exchange values and identities all
+// pass through the Raft log, which must not contain them in plaintext. With the wrong master key, a
+// committed transaction stays pending; with the right key, it is applied.
 func TestEncrypted_ClusterHoldsNothingInClear(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
@@ -417,7 +420,8 @@ func TestEncrypted_ClusterHoldsNothingInClear(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	decided, err := s.ProposeValues(t.Context(), "", values.Transaction{ // and nobody takes it before the restart
+	// no request applies this one before the restart
+	decided, err := s.ProposeValues(t.Context(), "", values.Transaction{
 		Name: "db", Documents: []values.DocumentWrite{{ID: marker + "b", Document: json.RawMessage(`{"is":"` + marker + `"}`)}},
 	})
 	if err != nil {

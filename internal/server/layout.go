@@ -6,19 +6,19 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
-// Names in the data directory.
+// Names of the files and directories in the data directory.
 const (
 	lockName      = "lock"
-	systemName    = "System"    // the environment of the cluster's log
-	databasesName = "Databases" // one directory for each database
-	formerName    = "Former"    // what was there before the node joined a cluster
+	systemName    = "System"    // storage environment of the Raft log and cluster state
+	databasesName = "Databases" // contains one directory for each database
+	formerName    = "Former"    // files of deleted replicas, and from before a join
 	masterKeyName = "master.key"
-	probeName     = "probe" // written to see whether the disk responds
+	probeName     = "probe" // written to check that the disk responds
 	eventsName    = "events"
-	roomCheckName = "room.new" // there for a moment, to see whether a database fits
+	roomCheckName = "room.new" // temporary file that checks whether a database fits
 )
 
-// layout knows where things lie under the data directory.
+// layout computes the paths of files in the data directory.
 type layout struct{ root string }
 
 func (l layout) lock() string      { return path.Join(l.root, lockName) }
@@ -30,8 +30,8 @@ func (l layout) probe() string     { return path.Join(l.root, probeName) }
 func (l layout) events() string    { return path.Join(l.root, eventsName) }
 func (l layout) roomCheck() string { return path.Join(l.root, roomCheckName) }
 
-// database returns the directory of the database called name.
+// database returns the directory of the named database.
 func (l layout) database(name string) string { return path.Join(l.databases(), replica.DirName(name)) }
 
-// DatabaseDir returns the directory of the database called name under the data directory.
+// DatabaseDir returns the directory of the named database under dataDir.
 func DatabaseDir(dataDir, name string) string { return layout{root: dataDir}.database(name) }

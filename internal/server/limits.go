@@ -3,28 +3,34 @@ package server
 import "time"
 
 const (
-	// ticksPerElection is how many ticks of the cluster's clock make an election timeout.
+	// ticksPerElection is the number of Raft ticks in an election timeout.
 	ticksPerElection = 10
 
-	// retryEvery is how often a database that could not be opened is tried again, when the reason may pass by itself:
-	// a full disk, or a reader of before that still has the files.
+	// retryInterval is how often the server retries after a transient failure, for example to open
+	// a database when the disk is full or an earlier reader still has its files open.
 	retryEvery = 2 * time.Second
 
-	// unlockRetryEvery is how often work on the files of a closed database looks whether its last reader has gone.
+	// unlockRetryInterval is how often offline work checks whether the last reader of a closed
+	// database has finished. A new replica requests its encryption key at the same interval.
 	unlockRetryEvery = 50 * time.Millisecond
 
-	// unlockRetriesMax bounds that wait, to two minutes: no request should read longer.
+	// unlockRetriesMax limits the wait for the last reader to two minutes. No request should read
+	// for longer.
 	unlockRetriesMax = 2400
 
-	// pulseSilence is after how many election timeouts without a word another node is connected to anew.
+	// heartbeatIdleElections is the number of election timeouts without a message from another node
+	// after which the server reconnects to that node.
 	pulseSilence = 3
 
-	// handOverLookEvery is how often a copy that is to be deleted looks whether others have all that it has: mostly they have it at once.
+	// handoverPollInterval is how often a leaving replica checks whether another replica has all of
+	// its changes. It is short because that is usually the case at once.
 	handOverLookEvery = 20 * time.Millisecond
 
-	// peersLookEvery is how often who waits for other nodes looks whether they can be reached.
+	// peerPollInterval is how often a caller that waits for other nodes checks whether they are
+	// reachable.
 	peersLookEvery = 200 * time.Millisecond
 
-	// keyWait is how long a new replica of an encrypted database waits for its key, before it reports that it has none and tries again later.
+	// keyWaitMax is how long a new replica of an encrypted database waits for its key. After that,
+	// it reports that the key is missing and retries later.
 	keyWait = 5 * time.Second
 )

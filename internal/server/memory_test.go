@@ -17,10 +17,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 )
 
-// gauge is a file system whose meminfo says what a test wants.
+// fakeMeminfo is a file system whose proc/meminfo reports the available memory that a test has set.
 type gauge struct {
 	mu        sync.Mutex // guards available
-	available int64      // MiB
+	available int64      // in MiB
 }
 
 func (g *gauge) set(mib int64) {
@@ -36,7 +36,8 @@ func (g *gauge) Open(name string) (fs.File, error) {
 	return fstest.MapFS{"proc/meminfo": {Data: []byte(text)}}.Open(name)
 }
 
-// watched returns options of a server on a machine of 512 MiB, of which g says what is available, and what it logs.
+// monitoredOptions returns the options of a server on a machine with 512 MiB, whose available
+// memory g reports. It also returns the buffer that receives the server's log.
 func watched(g *gauge) (server.Options, *bytes.Buffer) {
 	o, text := options(memfs.New(), "--Memory.GiveBackAfterIdleInSec=3"), &bytes.Buffer{}
 	machine := memory.Look(g)
@@ -112,7 +113,7 @@ func TestServer_GivesMemoryBackOnceAfterAPeak(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := watched(&gauge{available: 400})
 		s := open(t, o)
-		passSeconds(30) // what opening took has been given back
+		passSeconds(30) // the memory that Open allocated has been released by then
 		before := s.Monitor().MemoryStatus().GivenBack
 		for range 4 {
 			peak = make([]byte, 16<<20)

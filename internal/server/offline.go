@@ -11,28 +11,33 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
-// offlineWork is work on the files of a database that nobody may have open meanwhile. A localReplica of its own does it: the localReplica
-// before it is closed, callers get reason, and a localReplica that brings the database back follows. When the record asks for
-// something else, such as deletion, the work is cancelled.
+// offlineWork is work on the files of a database that requires the database to be closed, such as
+// compaction. It runs in a localReplica of its own: that localReplica closes its predecessor and
+// returns reason to all callers, and is followed by another that reopens the database. The work is
+// canceled if the desired state of the database changes, for example because the database is
+// deleted.
 type offlineWork struct {
 	name   string
-	reason error // what callers of Database get while the work goes on
+	reason error // the error that Database returns while the work runs
 	run    func(ctx context.Context, o database.Options) error
 	cancel context.CancelFunc
-	done   chan error // capacity 1: the outcome, once
-	taken  bool       // the reconcile loop has found the database, and only it looks here
+	done   chan error // receives the result once; capacity 1
+	taken  bool       // whether the database was found; used only by the reconcile loop
 }
 
-// offline runs work on the database called name while it is closed on this node, and returns its error when callers can use
-// the database again. The options are those that the database is opened with. When ctx ends, the context of work ends.
+// runOffline closes the named database on this node, runs work on it, and returns the error of work
+// when callers can use the database again. work receives the options with which the database is
+// opened. Its context ends when ctx does.
 //
-// Errors before work begins: *state.DatabaseMissingError, *replica.ServerClosedError, the reason of other such work on the database.
+// If work cannot start, runOffline returns a *state.DatabaseMissingError, a *state.RestoringError,
+// a *replica.ServerClosedError, or the reason of other offline work that is running on the
+// database.
 func (s *Server) offline(ctx context.Context, name string, reason error, work func(ctx context.Context, o database.Options) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w := &offlineWork{name: name, reason: reason, cancel: cancel, done: make(chan error, 1)}
 	w.run = func(localReplica context.Context, o database.Options) error {
-		defer context.AfterFunc(localReplica, cancel)() // the server closes
+		defer context.AfterFunc(localReplica, cancel)() // cancel the work when the server closes
 		return work(ctx, o)
 	}
 	select {
@@ -47,12 +52,14 @@ func (s *Server) offline(ctx context.Context, name string, reason error, work fu
 	return err
 }
 
-// awaitReturn waits until another localReplica has taken the place of the one that did w, and has settled.
+// awaitReopen waits until the localReplica that ran w has been replaced, and its successor has
+// settled.
 func (s *Server) awaitReturn(ctx context.Context, w *offlineWork) {
 	for {
 		d := s.replicas.Load()
 		if u, ok := d.find(w.name); !ok || u.offline != w {
-			_, _ = s.Database(context.WithoutCancel(ctx), w.name) // its error is for those who want the database
+			// a failure to reopen is reported to the callers of the database
+			_, _ = s.Database(context.WithoutCancel(ctx), w.name)
 			return
 		}
 		select {
@@ -63,7 +70,8 @@ func (s *Server) awaitReturn(ctx context.Context, w *offlineWork) {
 	}
 }
 
-// refusal says why w cannot be done on the database of record, whose localReplica is u; nil when it can.
+// check returns an error if w cannot run on the database of record. r is the current localReplica
+// of the database, or nil.
 func (w *offlineWork) refusal(record *state.Database, u *localReplica) error {
 	switch {
 	case record.Deletion != state.NotDeleting:
@@ -76,7 +84,8 @@ func (w *offlineWork) refusal(record *state.Database, u *localReplica) error {
 	return nil
 }
 
-// newOfflineReplica returns a localReplica that does w after before. Callers get its reason from now on.
+// newOfflineReplica returns a localReplica that runs w after prev has ended. It is settled from the
+// start, so that callers get w.reason immediately.
 func newOfflineReplica(record *state.Database, before *localReplica, w *offlineWork) *localReplica {
 	u := newLocalReplica(record, before)
 	u.offline, u.err = w, w.reason
@@ -84,7 +93,7 @@ func newOfflineReplica(record *state.Database, before *localReplica, w *offlineW
 	return u
 }
 
-// workOffline does the localReplica's work.
+// runOfflineWork runs r.offline and sends the result to its done channel.
 func (u *localReplica) workOffline(ctx context.Context, s *Server) {
 	o, err := s.databaseOptions(ctx, u.Record)
 	if err == nil {
@@ -97,7 +106,8 @@ func (u *localReplica) workOffline(ctx context.Context, s *Server) {
 	u.offline.done <- err
 }
 
-// isBack tells whether the localReplica did work on a closed database and has ended: it is time to open the database.
+// needsReopen reports whether r has finished its offline work, so that the database must be opened
+// again.
 func (u *localReplica) isBack() bool { return u.offline != nil && u.hasEnded() }
 
 func (u *localReplica) hasEnded() bool {
@@ -109,7 +119,8 @@ func (u *localReplica) hasEnded() bool {
 	}
 }
 
-// onceUnlocked runs w when the readers of before have given the files free.
+// runWhenUnlocked runs w, and retries while readers of the closed database still hold the lock on
+// its files.
 func (s *Server) onceUnlocked(ctx context.Context, w *offlineWork, o database.Options) error {
 	retry := time.NewTicker(unlockRetryEvery)
 	defer retry.Stop()
@@ -127,7 +138,7 @@ func (s *Server) onceUnlocked(ctx context.Context, w *offlineWork, o database.Op
 	return w.run(ctx, o)
 }
 
-// ring wakes the reconcile loop; one ring is as good as many.
+// wakeReconciler wakes the reconcile loop. It never blocks; pending wakeups are coalesced.
 func (s *Server) ring() {
 	select {
 	case s.bell <- struct{}{}:

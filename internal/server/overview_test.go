@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
-// A node tells what is wrong with it, and that it has passed.
+// A node reports a full disk as a problem, and clears the problem when there is space again.
 func TestClusterOverview_FullDisk(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()

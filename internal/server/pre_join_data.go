@@ -11,14 +11,18 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// A node that joins a cluster may have files of databases: of some that were deleted without them, or because it was a node of that cluster before. A copy that was away does
-// not know what was deleted meanwhile, and would bring it back. So these files go to a directory of their own, and the node gets new copies.
+// A node that joins a cluster may still have database files, either of databases that were deleted
+// without erasing their files, or because it belonged to the same cluster earlier. Such a replica
+// has missed the deletions made in the meantime, and would resurrect the deleted documents. The
+// files are therefore moved to a separate directory, and the node gets new replicas.
 
-// formerTime is the name of a directory of files that were put aside: when that was.
+// formerDirLayout is the time layout for the subdirectories of DataDir/Former, each of which is
+// named after the time when its files were moved there.
 const formerTime = "2006-01-02T15-04-05.000"
 
-// putFormerAside closes all databases and puts their files aside, if they are from before this node joined. It tries until that is done, or nothing is left to do as the server
-// closes. It reports whether it had to.
+// movePreJoinDataAside closes all databases and moves their files aside, if they date from before
+// this node joined its cluster. It retries until it succeeds or the server closes. It reports
+// whether there was anything to do.
 func (s *Server) putFormerAside(ctx context.Context) bool {
 	if !s.cluster.HasFormerDatabases() || ctx.Err() != nil {
 		return false
@@ -49,7 +53,8 @@ func (s *Server) putFormerAside(ctx context.Context) bool {
 	}
 }
 
-// moveFormer moves the directories of all databases. Doing it again does no harm.
+// moveAllDatabasesAside moves the directories of all databases into a new subdirectory of
+// DataDir/Former. It is safe to call again after a failure.
 func (s *Server) moveFormer() error {
 	names, err := s.fs.List(s.layout.databases())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

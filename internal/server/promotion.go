@@ -18,34 +18,45 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// A promotable or a rehab finds out by itself whether it is current: it asks its mentor how far that is, and waits until its data and then its indexes are as far. If that
-// takes less than currentWithin, it tells the leader, whose observer promotes it. So it need not ever be equal to a mentor that is written to all the time.
+// A promotable or a rehab determines by itself whether it has caught up. It fetches the current
+// position of its mentor, and waits until first its data and then its indexes have reached that
+// position. If that takes less than catchUpLagMax, it reports this to the leader, whose observer
+// promotes it. The replica therefore never has to be exactly equal to its mentor, which might never
+// happen under continuous writes.
 
 const (
-	// currentWithin is how far a replica may be behind its mentor and count as up to date. It covers a round of relayed changes and a batch of an index.
+	// catchUpLagMax is how far a replica may lag behind its mentor and still count as up to date.
+	// It allows for one round of relayed changes and one indexing batch.
 	currentWithin = 5 * time.Second
-	// positionService answers the ID and the name of a database, with a space between, with the change vector of all that this node has of it.
+	// positionService is the name of the service between nodes that returns the position of a
+	// replica. The request is the ID and the name of a database, separated by a space. The response
+	// is a change vector that covers everything that the node has of that database.
 	positionService = "position"
 )
 
-// The kinds of messages of positionService.
+// Message kinds of positionService.
 const (
 	positionWanted = iota + 1
 	positionFound
 )
 
-// progress is what a replica has found out about itself in one topology. The times are those of the mentor's position that it has reached.
+// catchUpProgress records how far a replica has caught up. id is the database ID, and stamp
+// identifies the version of the topology for which the result is valid. dataAsOf and indexesAsOf
+// are the times at which the replica requested the latest mentor positions that its data and its
+// indexes have reached.
 type progress struct {
 	id            string
 	stamp         uint64
 	data, indexes time.Time
 }
 
+// status returns the progress as it is reported to the leader at the given time.
 func (p *progress) told(now time.Time) peers.CatchUp {
 	return peers.CatchUp{ID: p.id, Stamp: p.stamp, Data: now.Sub(p.data) < currentWithin, Indexes: now.Sub(p.indexes) < currentWithin}
 }
 
-// followCatchUps has each replica of this node that is not a member check itself, again and again, until ctx ends.
+// runCatchUpChecks periodically runs checkCaughtUp for each promotable and rehab on this node,
+// until ctx ends.
 func (s *Server) followCatchUps(ctx context.Context) {
 	tick := time.NewTicker(s.config.Cluster.Observer.CheckEvery)
 	defer tick.Stop()
@@ -53,7 +64,8 @@ func (s *Server) followCatchUps(ctx context.Context) {
 		d := s.replicas.Load()
 		var again <-chan time.Time
 		for key, u := range d.units {
-			if key != state.Key(u.Record.Name) || !u.isCatchingUp(s) { // each localReplica may stand there twice
+			// The map may hold a replica under two spellings of its name.
+			if key != state.Key(u.Record.Name) || !u.isCatchingUp(s) {
 				continue
 			}
 			if again = tick.C; u.status().Loaded && u.checking.CompareAndSwap(false, true) {
@@ -74,14 +86,15 @@ func (s *Server) followCatchUps(ctx context.Context) {
 	}
 }
 
-// isCatchingUp tells whether the localReplica's replica waits for the observer to promote it.
+// isCatchingUp reports whether the replica is waiting for the observer to promote it.
 func (u *localReplica) isCatchingUp(s *Server) bool {
 	record, tag := u.Latest(), s.NodeTag()
 	return s.cluster.State().ClusterVersion() >= state.ObserverVersion && record.Deletion == state.NotDeleting && !record.Disabled &&
 		(slices.Contains(record.Topology.Promotables, tag) || slices.Contains(record.Topology.Rehabs, tag))
 }
 
-// checkCurrent tries once to reach the position that the mentor has now, and notes how far that went.
+// checkCaughtUp makes one attempt to reach the current position of the mentor, and records how far
+// the replica got.
 func (u *localReplica) checkCurrent(ctx context.Context, s *Server) error {
 	record, began := u.Latest(), s.now()
 	ctx, cancel := context.WithTimeout(ctx, currentWithin)
@@ -91,7 +104,8 @@ func (u *localReplica) checkCurrent(ctx context.Context, s *Server) error {
 		p = *before
 	}
 	u.noteProgress(s, p)
-	if _, err := s.awaitReplicaMap(ctx, record.Etag); err != nil { // the database has the indexes of the record then
+	// afterwards the database has all indexes that the record defines
+	if _, err := s.awaitReplicaMap(ctx, record.Etag); err != nil {
 		return err
 	}
 	position, err := s.positionOf(ctx, s.cluster.State().Mentor(record, s.NodeTag()), record)
@@ -110,7 +124,8 @@ func (u *localReplica) checkCurrent(ctx context.Context, s *Server) error {
 		if x.Status() == "Disabled" {
 			continue
 		}
-		if err := x.Wait(ctx); err != nil && ctx.Err() != nil { // one that has failed, or is gone, will never be current
+		// Skip an index that has failed or was deleted: it will never be up to date.
+		if err := x.Wait(ctx); err != nil && ctx.Err() != nil {
 			return fmt.Errorf("wait for index %q: %w", x.Name(), err)
 		}
 	}
@@ -119,7 +134,7 @@ func (u *localReplica) checkCurrent(ctx context.Context, s *Server) error {
 	return nil
 }
 
-// noteProgress keeps p, and has the leader told at once if it is news.
+// recordProgress stores p, and notifies the leader immediately if the reported status has changed.
 func (u *localReplica) noteProgress(s *Server, p progress) {
 	now := s.now()
 	if before := u.progress.Swap(&p); before == nil || before.told(now) != p.told(now) {
@@ -127,7 +142,8 @@ func (u *localReplica) noteProgress(s *Server, p progress) {
 	}
 }
 
-// catchUps returns how far the promotables and rehabs of this node are, those first that are furthest.
+// catchUps returns the progress of the promotables and rehabs on this node. Replicas whose indexes
+// have caught up come first.
 func (s *Server) catchUps() (list []peers.CatchUp) {
 	now := s.now()
 	for key, u := range s.replicas.Load().units {
@@ -145,7 +161,7 @@ func (s *Server) catchUps() (list []peers.CatchUp) {
 	return list
 }
 
-// positionOf asks another node what it has of a database.
+// fetchPosition requests the position of a database's replica from the node with the given tag.
 func (s *Server) positionOf(ctx context.Context, tag string, record *state.Database) (changevector.Vector, error) {
 	conn, err := s.cluster.Dial(ctx, tag, positionService)
 	if err != nil {
@@ -166,7 +182,8 @@ func (s *Server) positionOf(ctx context.Context, tag string, record *state.Datab
 	return changevector.Parse(string(text))
 }
 
-// sendPosition answers another node. Without the database it just closes the connection.
+// sendPosition handles a connection to positionService. If the database is not open on this node,
+// it closes the connection without a response.
 func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 	kind, body, err := conn.Receive()
 	if err != nil || kind != positionWanted {
@@ -182,11 +199,13 @@ func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 	var known changevector.Vector
 	err = u.DB.View(func(tx *storage.ReadTx) (err error) { known, err = u.DB.Store().Known(tx); return err })
 	if err == nil && conn.Send(positionFound, known.AppendText(nil)) == nil {
-		_, _, _ = conn.Receive() // the other side closes when it has read all
+		_, _, _ = conn.Receive() // wait until the peer has read the response and closes
 	}
 }
 
-// filled makes this node's copy a member of its group, now that it has all that a member had, in a cluster whose version has no observer.
+// promoteWithoutObserver proposes to make this node's promotable a member, once it has received
+// everything that the member from had. It does so only in a cluster whose version predates the
+// observer.
 func (u *localReplica) filled(s *Server, from replication.Member) {
 	if s.cluster.State().ClusterVersion() >= state.ObserverVersion {
 		return

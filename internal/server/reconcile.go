@@ -8,14 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// reconcile follows the cluster's decisions until ctx ends. It is the only goroutine that publishes replicaMaps.
+// reconcile keeps the local replicas in line with the cluster state until ctx ends. While it runs,
+// it is the only goroutine that publishes replicaMaps.
 func (s *Server) reconcile(ctx context.Context) {
 	retry := time.NewTicker(retryEvery)
 	defer retry.Stop()
 	var work *offlineWork
 	for again := true; again; {
 		decided, changed := s.cluster.Changed()
-		for s.putFormerAside(ctx) { // a State that was read before knows nothing of the new cluster
+		for s.putFormerAside(ctx) { // A state that was read before the move may predate the new cluster.
 			decided, changed = s.cluster.Changed()
 		}
 		s.follow(ctx, decided, work)
@@ -23,8 +24,9 @@ func (s *Server) reconcile(ctx context.Context) {
 	}
 }
 
-// awaitReason waits for a reason to look again: the state changed, a database that could not be opened may open now, or
-// somebody wants work done on a closed one. It is false when ctx has ended.
+// awaitTrigger waits until there is a reason to reconcile again: the cluster state has changed
+// since applied, a replica that failed can be retried, or offline work was requested or has ended.
+// It returns the requested offline work, if any. The boolean result is false if ctx has ended.
 func (s *Server) awaitReason(ctx context.Context, followed *state.State, changed <-chan struct{}, retry <-chan time.Time) (*offlineWork, bool) {
 	for {
 		select {
@@ -51,16 +53,18 @@ func (s *Server) awaitReason(ctx context.Context, followed *state.State, changed
 	}
 }
 
-// passOver publishes the same replicaMap for a later State, in which only tasks have made progress: no localReplica looks at that.
+// advanceIndex republishes the current replicaMap with a later index. It is used for states in
+// which only the progress of tasks has changed, which no localReplica depends on.
 func (s *Server) passOver(index uint64) {
 	before := s.replicas.Load()
 	s.replicas.Store(&replicaMap{index: index, units: before.units, forgotten: before.forgotten, next: make(chan struct{})})
 	close(before.next)
 }
 
-// follow publishes the replicaMap of what is decided, and starts a localReplica for each database that has to change, and for work, if there is
-// any. What a caller finds from here on is what decided says; databases that are no longer wanted are closed behind its
-// back.
+// applyState publishes the replicaMap for the cluster state st. It starts a localReplica for each
+// database whose desired state has changed, and one for work, which may be nil. From then on
+// callers see the databases as st describes them, while the databases that are no longer needed are
+// closed in the background.
 func (s *Server) follow(ctx context.Context, decided *state.State, work *offlineWork) {
 	before := s.replicas.Load()
 	next := &replicaMap{index: decided.Index, units: make(map[string]*localReplica, len(before.units)), next: make(chan struct{})}
@@ -92,8 +96,10 @@ func (s *Server) follow(ctx context.Context, decided *state.State, work *offline
 	}
 }
 
-// forget closes databases that the State does not name any more. Usually this node has deleted them before; but a node that was away for long, or was removed from the
-// cluster, hears only that they are gone. Their files stay.
+// closeDropped closes the databases that are in prev but no longer in the cluster state, and keeps
+// them in next.dropped until they are closed. Usually this node has already deleted them. However,
+// a node that was down for a long time, or was removed from the cluster, only learns that they are
+// gone. Their files are kept.
 func (s *Server) forget(before, next *replicaMap) {
 	for _, units := range []map[string]*localReplica{before.units, before.forgotten} {
 		for name, u := range units {
@@ -115,7 +121,9 @@ func (s *Server) forget(before, next *replicaMap) {
 	}
 }
 
-// nextReplica returns the localReplica that record asks for after u, which may be u itself, and may be nil.
+// nextReplica returns the localReplica for record, given the current one, r, which may be nil. It
+// returns r itself if nothing has to change. If work is for this database, nextReplica either
+// returns a localReplica that runs it, or sends an error to work.done.
 func nextReplica(record *state.Database, u *localReplica, work *offlineWork) (next *localReplica, isNew bool) {
 	if work != nil && state.Key(work.name) == state.Key(record.Name) {
 		work.taken = true

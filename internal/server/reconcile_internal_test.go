@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// A node hears only that it has lost a database, and next that it has the same one again.
+// A database disappears from the node's cluster state without a deletion, and then reappears with
+// the same record.
 func TestNextReplica_ReopensForgottenDatabase(t *testing.T) {
 	t.Parallel()
 	record := &state.Database{Name: "db", ID: "id"}

@@ -11,7 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// RecoverCluster is cluster.Recover for the data directory o.Dir of a server that does not run. Errors: *DataDirInUseError, and those of cluster.Recover.
+// RecoverCluster runs cluster.Recover on o.Dir, the data directory of a stopped server. It returns
+// a *DataDirInUseError if a server is using the directory, and otherwise the errors of
+// cluster.Recover.
 func RecoverCluster(o cluster.Options, change bool) (plan cluster.Recovery, err error) {
 	l := layout{root: o.Dir}
 	if _, err := o.FS.Stat(path.Join(l.system(), storage.DataFileName)); errors.Is(err, fs.ErrNotExist) {

@@ -23,22 +23,30 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// localReplica brings one database of this node to the state that its record asks for: open, closed
-// or deleted. It does so once; when the record asks for another state, a new localReplica follows
-// it. Its fields are written before settled is closed, and read afterwards.
+// localReplica brings one database on this node to the desired state of its record: open, closed or
+// deleted. It does so only once. When the desired state changes, a new localReplica takes over,
+// waits for this one to end, and closes its database.
+//
+// A localReplica is settled when it has reached the desired state or has failed to. The fields that
+// describe the outcome are written before settled is closed, and other goroutines read them only
+// afterwards.
 type localReplica struct {
 	replica.Replica // DB is nil unless the database is open
 
-	before *localReplica // does its part first, and leaves its database to this one to close; nil for the first
+	// prev is the previous localReplica of the database, or nil. This one waits for it to end, and
+	// closes its database.
+	before *localReplica
 
-	again   bool         // the localReplica before has tried the same, and said so in the log
-	offline *offlineWork // what to do with the closed database instead; nil for most
+	again   bool         // prev failed at the same work and has logged the error
+	offline *offlineWork // work to run on the closed database instead; usually nil
 	settled chan struct{}
-	ended   chan struct{} // closed when the next localReplica may go on; after settled, which work on a closed database closes first
-	err     error         // why callers do not get a database; never nil when DB is nil
+	// ended is closed when the next localReplica may start. That is after settled is closed, which
+	// for offline work happens before the work begins.
+	ended chan struct{}
+	err   error // the error returned to callers; never nil if DB is nil
 
-	// The services' parts of an open database. The reconcile loop reads ongoing while the database is
-	// still being opened, so it is atomic.
+	// The state of each service for the open database. The field ongoing is atomic because the
+	// reconcile loop reads it while the database is still being opened.
 	clusterTx     *clustertx.Replica
 	subscriptions *subscriptions.Replica
 	backups       *backups.Replica
@@ -46,29 +54,33 @@ type localReplica struct {
 	monitor       *monitor.Replica
 	feeds         *feed.Follower
 
-	code        atomic.Uint64 // CodeEtag of the State that was followed last
-	configuring sync.Mutex    // held while it is told
+	code        atomic.Uint64 // CodeEtag of the last applied cluster state
+	configuring sync.Mutex    // serializes applyRecord
 
-	clusterVersion atomic.Int64 // of the State that was followed last
+	clusterVersion atomic.Int64 // cluster version of the last applied state
 
-	promoting atomic.Bool              // the cluster is being told that the copy is complete
-	checking  atomic.Bool              // the copy is finding out whether it is up to date
-	progress  atomic.Pointer[progress] // what came of that; nil if it never has
+	promoting atomic.Bool              // a PromoteReplica proposal is in flight
+	checking  atomic.Bool              // checkCaughtUp is running
+	progress  atomic.Pointer[progress] // result of checkCaughtUp; nil if it has never run
 
-	handing atomic.Pointer[openCopy] // while a copy that is being deleted hands over
+	handing atomic.Pointer[openCopy] // set while a leaving replica hands over its writes
 
 	synced initialSync
 
-	consumed atomic.Int64 // see loadConsumed
+	consumed atomic.Int64 // see loadConsumedEtag
 
-	existed bool // the replica was on this node when the server started, or has been open since
+	// existed is true if the replica was on this node when the server started, or has been open
+	// since then.
+	existed bool
 
-	unread bool // the copy could not be opened to hand over its writes
+	unread bool // the replica could not be opened to hand over its writes
 
-	forgotten bool // it is closed or being closed, as the State did not name it; only who publishes replicaMaps looks
+	// dropped is true if the database is closed or being closed because it is no longer in the
+	// cluster state. Only the goroutine that publishes replicaMaps uses it.
+	forgotten bool
 
 	closing atomic.Bool
-	closed  chan struct{} // closed when closeOpen has done its work
+	closed  chan struct{} // closed when closeOnce has finished
 }
 
 // desiredState is the part of a record that decides whether a database is open on this node. When
@@ -97,7 +109,8 @@ func newLocalReplica(record *state.Database, before *localReplica) *localReplica
 	return u
 }
 
-// mayWorkLater tells whether the localReplica has failed to open or delete its database for a reason that may pass by itself.
+// isRetryable reports whether r has failed to open or delete its database because of a transient
+// error.
 func (u *localReplica) mayWorkLater() bool {
 	select {
 	case <-u.settled:
@@ -111,7 +124,8 @@ func (u *localReplica) mayWorkLater() bool {
 	}
 }
 
-// run does the localReplica's part. When ctx ends, it leaves the database closed, as it was.
+// run closes the predecessor's database, and then reaches the desired state or runs the offline
+// work. If ctx ends first, it leaves the database closed and unchanged.
 func (u *localReplica) run(ctx context.Context, s *Server) {
 	u.closeBefore(s)
 	if u.offline != nil {
@@ -121,16 +135,17 @@ func (u *localReplica) run(ctx context.Context, s *Server) {
 		return
 	}
 	u.reach(ctx, s)
-	u.tell(s) // before anybody writes
+	u.tell(s) // configure the database before any caller can write to it
 	if u.DB != nil {
 		u.clusterTx.CatchUp(ctx)
 	}
 	close(u.settled)
-	u.configure(s) // a record that came since found the localReplica at work
+	u.configure(s) // apply a record that arrived before the replica settled
 	close(u.ended)
 }
 
-// reach brings the database to where the record says.
+// reachDesiredState opens or deletes the database, or leaves it closed, as the record requires. It
+// sets either r.DB or r.err.
 func (u *localReplica) reach(ctx context.Context, s *Server) {
 	switch {
 	case ctx.Err() != nil:
@@ -154,28 +169,30 @@ func (u *localReplica) reach(ctx context.Context, s *Server) {
 	}
 }
 
-// closeBefore waits for the localReplica before this one and closes what it has opened.
+// closePrevious waits for the previous localReplica to end, and closes its database.
 func (u *localReplica) closeBefore(s *Server) {
 	if u.before == nil {
 		return
 	}
 	if work := u.before.offline; work != nil {
-		work.cancel() // the record asks for something else, unless the work is done
+		work.cancel() // if the work is still running, the desired state has changed
 	}
 	<-u.before.ended
 	u.before.closeDatabase(s)
 	u.existed = u.before.Record.ID == u.Record.ID && (u.before.existed || u.before.DB != nil)
-	u.before = nil // it may be forgotten, with all before it
+	u.before = nil // let the garbage collector free the chain of predecessors
 }
 
-// closeDatabase closes what the settled localReplica has opened, if anything.
+// closeDatabase calls closeOnce and logs its error. r must be settled.
 func (u *localReplica) closeDatabase(s *Server) {
 	if err := u.closeOpen(); err != nil {
 		s.log.Error("database not closed cleanly", "db", u.Record.Name, "err", err)
 	}
 }
 
-// closeOpen closes what the settled localReplica has opened, if anything, and who works on it before that. Only the first call does so; others wait for it.
+// closeOnce closes the replication links, jobs and services that use the database, and then the
+// database itself, if it is open. r must be settled. Only the first call closes anything; later
+// calls wait for it and return nil.
 func (u *localReplica) closeOpen() error {
 	if u.closing.Swap(true) {
 		<-u.closed
@@ -194,7 +211,8 @@ func (u *localReplica) closeOpen() error {
 	return u.DB.Close()
 }
 
-// isSettled reports whether u has reached its desired state or has failed to, so that its fields may be read.
+// isSettled reports whether u has reached its desired state or has failed to, so that its fields
+// may be read.
 func (u *localReplica) isSettled() bool {
 	select {
 	case <-u.settled:
@@ -213,7 +231,8 @@ func (u *localReplica) isClosed() bool {
 	}
 }
 
-// open opens the database, when its turn comes: only so many are opened at a time.
+// open opens the database and creates its replication links, service state and jobs. It first waits
+// for a free slot, because only a limited number of databases are opened at a time.
 func (u *localReplica) open(ctx context.Context, s *Server) {
 	select {
 	case s.loads <- struct{}{}:
@@ -246,7 +265,7 @@ func (u *localReplica) open(ctx context.Context, s *Server) {
 	u.feeds = u.newFollower(s)
 }
 
-// openDatabase opens the database with its key, if it is encrypted.
+// openDatabase opens the database, with its key if it is encrypted.
 func (u *localReplica) openDatabase(ctx context.Context, s *Server) (*database.DB, error) {
 	o, err := s.databaseOptions(ctx, u.Record)
 	if err != nil {
@@ -263,14 +282,17 @@ func (u *localReplica) openDatabase(ctx context.Context, s *Server) (*database.D
 	return db, nil
 }
 
-// databaseOptions says how the database of record is opened on this node. Whoever opens nothing with them destroys the key.
+// databaseOptions returns the options with which this node opens the database of record. A caller
+// that does not open a database with them must call their DestroyKey method.
 func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (database.Options, error) {
 	encryption, err := s.encryption(ctx, record)
 	if err != nil {
 		return database.Options{}, err
 	}
 	c, err := s.config.OfDatabase(record.Settings)
-	if err != nil { // clients may have put it there with the whole record: it must not keep the database closed
+	// Clients can store invalid settings as part of a whole record. That must not prevent the
+	// database from opening.
+	if err != nil {
 		s.log.Warn("invalid database settings ignored", "db", record.Name, "err", err)
 	}
 	node, _ := s.cluster.State().Node(s.cluster.Tag())
@@ -300,15 +322,17 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 	}, nil
 }
 
-// remove hands over what others need, erases the files if the record says so, durably, and tells the cluster that nothing is left here, as soon as that takes commands.
-// Doing it again, after a crash in between, does no harm.
+// remove deletes this node's replica. It hands over the writes that other replicas lack, durably
+// erases the files if the record asks for that, and proposes ConfirmDeletion, retrying while the
+// cluster is unavailable. It is safe to repeat after a crash at any point.
 func (u *localReplica) remove(ctx context.Context, s *Server) error {
 	if err := u.handOver(ctx, s); err != nil {
 		return err
 	}
 	var err error
 	switch leaving, _ := u.Record.Topology.Leaves(s.NodeTag()); {
-	case u.Record.Deletion == state.HardDelete && !(u.unread && leaving.Replaced): // only a person gives up writes
+	case u.Record.Deletion == state.HardDelete && !(u.unread && leaving.Replaced):
+		// Only a user, not the observer, may discard writes that were not handed over.
 		err = s.erase(u.Record.Name)
 	case u.isLeaving(s):
 		err = s.putAside(u.Record.Name)
@@ -323,7 +347,7 @@ func (u *localReplica) remove(ctx context.Context, s *Server) error {
 			Name: u.Record.Name, DatabaseID: u.Record.ID, Tag: s.cluster.Tag(),
 		}})
 		if _, closed := errors.AsType[*cluster.ClosedError](err); closed || ctx.Err() != nil {
-			return nil // the server stops; the next start does it again
+			return nil // the server is stopping; the next start repeats the removal
 		}
 		if fault.Of(err) != fault.Unavailable || s.cluster.Failed() != nil {
 			return err
@@ -335,7 +359,7 @@ func (u *localReplica) remove(ctx context.Context, s *Server) error {
 	}
 }
 
-// status says how the localReplica's database is.
+// status returns the status of the database. It never waits.
 func (u *localReplica) status() DatabaseStatus {
 	st := DatabaseStatus{Name: u.Record.Name, Disabled: u.Record.Disabled}
 	select {

@@ -16,16 +16,17 @@ import (
 // replicaMap holds the local replicas of this node at one index of the cluster's state. The map is
 // immutable, but the replicas in it keep changing.
 type replicaMap struct {
-	index uint64 // of the State
-	// units are found by the name as it was given at creation and by its key, so that the usual spelling needs no
-	// lower-casing.
+	index uint64 // Raft index of the cluster state
+	// byName holds each replica both under the name with which its database was created and under
+	// state.Key of that name, so that the usual spelling is found without lower-casing it.
 	units map[string]*localReplica
-	// forgotten are those of databases that the State does not name any more, until they are closed; by their keys.
+	// dropped holds the replicas of databases that are no longer in the cluster state, by
+	// state.Key, until they are closed.
 	forgotten map[string]*localReplica
-	next      chan struct{} // closed when there is a newer replicaMap
+	next      chan struct{} // closed when a newer replicaMap is published
 }
 
-// find returns the localReplica of the database called name, in any case.
+// find returns the localReplica of the named database. Names are case-insensitive.
 func (d *replicaMap) find(name string) (*localReplica, bool) {
 	u, ok := d.units[name]
 	if !ok {
@@ -34,9 +35,12 @@ func (d *replicaMap) find(name string) (*localReplica, bool) {
 	return u, ok
 }
 
-// Database returns the open database called name, in any case. It waits with ctx while the database is being opened.
-// The caller does not close it. Errors: *state.DatabaseMissingError, *replica.DisabledError, *replica.LoadError,
-// *replica.ServerClosedError, and that of ctx.
+// Database returns the open database with the given name, which is case-insensitive. If the
+// database is being opened, Database waits until it is open or ctx ends. The caller must not close
+// the database.
+//
+// The errors include *state.DatabaseMissingError, *replica.DisabledError, *replica.LoadError,
+// *replica.ServerClosedError, and the error of ctx.
 func (s *Server) Database(ctx context.Context, name string) (*database.DB, error) {
 	u, err := s.settled(ctx, name)
 	if err != nil {
@@ -45,7 +49,8 @@ func (s *Server) Database(ctx context.Context, name string) (*database.DB, error
 	return u.DB, u.err
 }
 
-// Jobs returns how the background jobs of the database called name stand on this node. Errors are those of Database.
+// Jobs returns the state of the named database's background jobs on this node. It returns the same
+// errors as Database.
 func (s *Server) Jobs(ctx context.Context, name string) ([]job.State, error) {
 	u, err := s.settled(ctx, name)
 	if err != nil {
@@ -57,14 +62,16 @@ func (s *Server) Jobs(ctx context.Context, name string) ([]job.State, error) {
 	return u.Jobs.States(), nil
 }
 
-// settled returns the localReplica of the database called name when it has done its part.
+// awaitSettled returns the localReplica of the named database once it has settled. The database is
+// not necessarily open: the caller must check the err field.
 func (s *Server) settled(ctx context.Context, name string) (*localReplica, error) {
 	u, ok := s.replicas.Load().find(name)
 	if !ok {
 		return nil, s.missing(name)
 	}
 	if u.Record.Deletion != state.NotDeleting {
-		if err := s.elsewhere(name); err != nil { // it may take long to delete this copy, and others are there
+		// Deleting this replica may take long, so refer the caller to the other replicas at once.
+		if err := s.elsewhere(name); err != nil {
 			return nil, err
 		}
 	}
@@ -81,6 +88,7 @@ func (s *Server) settled(ctx context.Context, name string) (*localReplica, error
 	}
 }
 
+// missingError returns the error for a database that is not in the replicaMap.
 func (s *Server) missing(name string) error {
 	select {
 	case <-s.closing:
@@ -93,19 +101,22 @@ func (s *Server) missing(name string) error {
 	return &state.DatabaseMissingError{Name: name}
 }
 
-// DatabaseStatus says how one database is on this node.
+// DatabaseStatus is the status of one database on this node.
 type DatabaseStatus struct {
 	Name     string
 	Disabled bool
 	Loaded   bool
-	Err      error // why it is neither, when it failed to open; nil while it is being opened
+	// Err is the reason why an enabled database is unavailable: it failed to open, is being
+	// compacted, or has failed since it was loaded. It is nil while the database is being opened.
+	Err error
 }
 
 // Databases returns the status of every database that this node should have, sorted by name.
 func (s *Server) Databases() []DatabaseStatus {
 	var list []DatabaseStatus
 	for name, u := range s.replicas.Load().units {
-		if name == u.Record.Name && u.Record.Deletion == state.NotDeleting { // each localReplica may stand there twice
+		// The map may hold a replica under two spellings of its name.
+		if name == u.Record.Name && u.Record.Deletion == state.NotDeleting {
 			list = append(list, u.status())
 		}
 	}
@@ -115,7 +126,8 @@ func (s *Server) Databases() []DatabaseStatus {
 	return list
 }
 
-// elsewhere returns where the database called name is, if it is not here.
+// elsewhereError returns a *replica.ElsewhereError if the named database exists, but this node is
+// not in its topology. Otherwise it returns nil.
 func (s *Server) elsewhere(name string) error {
 	if d, ok := s.cluster.State().Database(name); ok && !d.Topology.Has(s.NodeTag()) {
 		return &replica.ElsewhereError{Name: d.Name, Nodes: d.Topology.Members}
@@ -123,7 +135,8 @@ func (s *Server) elsewhere(name string) error {
 	return nil
 }
 
-// settled yields each replica that has reached its desired state or has failed to, in no particular order.
+// settled yields each replica that has reached its desired state or has failed to, in no particular
+// order.
 func (d *replicaMap) settled() iter.Seq[*localReplica] {
 	return func(yield func(*localReplica) bool) {
 		for key, u := range d.units {
@@ -135,7 +148,8 @@ func (d *replicaMap) settled() iter.Seq[*localReplica] {
 	}
 }
 
-// openReplica returns the replica of the database with this name and ID, or nil if it is not open. It never waits.
+// findOpenReplica returns the replica of the database with the given name and ID, or nil if it is
+// not open. It never waits.
 func (s *Server) openReplica(name, id string) *localReplica {
 	u, ok := s.replicas.Load().find(name)
 	if !ok || u.Record.ID != id || !u.isSettled() || u.DB == nil || u.isClosed() {

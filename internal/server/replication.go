@@ -10,11 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// receiveChanges takes in what another copy of a database sends.
+// receiveChanges handles a connection on which another replica of a database sends its changes.
 func (s *Server) receiveChanges(ctx context.Context, conn *transport.Conn) {
 	open, err := replication.ReadOpen(conn)
 	if err != nil {
-		return // nobody waits for an answer
+		return // the peer is not waiting for a response
 	}
 	u, err := s.copyOf(ctx, open.Database, open.GroupID)
 	if err != nil {
@@ -27,15 +27,17 @@ func (s *Server) receiveChanges(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
-// sendContent sends the content of an attachment to another copy of its database.
+// sendContent sends the content of an attachment to another replica of its database.
 func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 	wanted, err := replication.ReadWanted(conn)
 	if err != nil {
-		return // nobody waits for an answer
+		return // the peer is not waiting for a response
 	}
 	from, err := s.contentsOf(ctx, wanted.Database, wanted.GroupID)
 	if err != nil {
-		s.log.Debug("an attachment is not sent to another node yet", "db", wanted.Database, "err", err) // a refusal would tell that it is gone
+		// Close the connection without a refusal, which the peer would take to mean that the
+		// attachment is gone.
+		s.log.Debug("an attachment is not sent to another node yet", "db", wanted.Database, "err", err)
 		return
 	}
 	if err := from.links.SendContent(conn, from.db, wanted); err != nil && ctx.Err() == nil {
@@ -58,7 +60,8 @@ func (s *Server) receiveStaging(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
-// copyOf returns the localReplica that has this node's copy of a database open.
+// awaitOpenReplica returns the open replica of the database with the given name and ID. It waits
+// while the database is being opened.
 func (s *Server) copyOf(ctx context.Context, name, id string) (*localReplica, error) {
 	u, err := s.settled(ctx, name)
 	if err != nil {
@@ -68,12 +71,13 @@ func (s *Server) copyOf(ctx context.Context, name, id string) (*localReplica, er
 		return nil, u.err
 	}
 	if u.Record.ID != id {
-		return nil, &state.DatabaseMissingError{Name: name} // one of the same name
+		return nil, &state.DatabaseMissingError{Name: name} // a different database with the same name
 	}
 	return u, nil
 }
 
-// link replicates the open database with the nodes that a record names.
+// updateLinks makes the open database replicate with the nodes and external destinations that
+// record lists, and updates its write quorum.
 func (u *localReplica) link(s *Server, record *state.Database) {
 	u.Links.SetQuorum(quorumOf(s.config, record, s.NodeTag()))
 	u.Links.SetLinks(ongoing.ExternalLinks(record))
@@ -84,7 +88,8 @@ func (u *localReplica) link(s *Server, record *state.Database) {
 	u.Links.Follow(s.othersOf(record, record.Topology.Nodes()), s.othersOf(record, leaving)...)
 }
 
-// mentoring says how the copy on the node called tag is to be fed, as far as this node knows.
+// mentoring returns which node should fill the replica on the node with the given tag, according to
+// this node's view of the cluster. It returns the zero value for a member.
 func (u *localReplica) mentoring(s *Server, tag string) replication.Mentoring {
 	record := u.Latest()
 	if slices.Contains(record.Topology.Members, tag) {
@@ -98,7 +103,8 @@ func (u *localReplica) mentoring(s *Server, tag string) replication.Mentoring {
 	}
 }
 
-// Replication returns how this node's copy of a database is linked with the others. Errors are those of Database.
+// Replication returns the state of the links between this node's replica of a database and the
+// other replicas. It returns the same errors as Database.
 func (s *Server) Replication(ctx context.Context, name string) ([]replication.LinkState, error) {
 	u, err := s.settled(ctx, name)
 	if err != nil {

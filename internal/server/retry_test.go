@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A database that met a full disk when it was enabled opens by itself when there is room, without another request or a restart.
+// A database that failed to open because the disk was full opens by itself once there is space,
+// without another request or a restart.
 func TestServer_OpensADatabaseWhenThereIsRoomAgain(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -50,7 +51,8 @@ func TestServer_OpensADatabaseWhenThereIsRoomAgain(t *testing.T) {
 	})
 }
 
-// A database that the disk has no room for is refused at once, and is not there when room comes.
+// A database for which the disk has no space is refused immediately, and does not appear when space
+// becomes available.
 func TestCreateDatabase_RefusedOnAFullDiskIsNotThereLater(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

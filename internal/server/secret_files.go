@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// secretFromFile reads the secret that an operator has put into a directory, as Docker and Kubernetes mount them. It goes around vfs for os.Root, which follows the links that Kubernetes
-// makes inside the directory and none that lead out of it.
+// secretFromFile reads a secret from a file in dir, where an operator has put it in the way that
+// Docker and Kubernetes mount secrets. It bypasses vfs in order to use os.Root, which follows the
+// symbolic links that Kubernetes creates inside the directory, but no link that leads out of it.
 func secretFromFile(dir, name string) (hidden.Value, error) {
 	if err := security.CheckSecretName(name); err != nil {
 		return hidden.Value{}, err
@@ -23,7 +24,7 @@ func secretFromFile(dir, name string) (hidden.Value, error) {
 	}
 	text, err := readSecretFile(dir, name)
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
-		err = failed.Err // readers of a status need not learn the server's paths
+		err = failed.Err // do not reveal the server's paths in the status of a task
 	}
 	if err != nil {
 		return hidden.Value{}, mistake.NoSecretFile.Errorf("cannot read secret %q from Security.SecretsDirectory (%v)", name, err)
@@ -37,7 +38,7 @@ func readSecretFile(dir, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = root.Close() }() // nothing was written
+	defer func() { _ = root.Close() }() // the directory was only read
 	switch info, err := root.Stat(name); {
 	case err != nil:
 		return nil, err

@@ -22,7 +22,8 @@ func TestSecret_ComesFromAFileInTheDirectory(t *testing.T) {
 	err := errors.Join(
 		os.MkdirAll(filepath.Join(dir, "..2030"), 0o700), os.Mkdir(filepath.Join(dir, "shop"), 0o700),
 		write("plain", "one\r\n"), write("shop/hook", "two"), write("empty", ""), write("large", strings.Repeat("x", 1<<20)), write("../outside", "private"),
-		write("..2030/mounted", "three"), os.Symlink("..2030", filepath.Join(dir, "..data")), os.Symlink("..data/mounted", filepath.Join(dir, "mounted")), // as Kubernetes does
+		// the layout that Kubernetes creates
+		write("..2030/mounted", "three"), os.Symlink("..2030", filepath.Join(dir, "..data")), os.Symlink("..data/mounted", filepath.Join(dir, "mounted")),
 		os.Symlink("../outside", filepath.Join(dir, "link")),
 	)
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// Secrets returns the cluster's secret store. A node without TLS has none: mistake.NoSecretStore.
+// Secrets returns the cluster's secret store. On a node without TLS, which has none, it returns a
+// mistake.NoSecretStore error.
 func (s *Server) Secrets() (*security.Secrets, error) {
 	if s.security == nil {
 		return nil, mistake.NoSecretStore.Errorf("this server has no secret store")
@@ -17,7 +18,8 @@ func (s *Server) Secrets() (*security.Secrets, error) {
 	return s.security.Secrets(), nil
 }
 
-// Secret implements hidden.Source for tasks that connect to other systems. It looks in the cluster's store, then among the files of Security.SecretsDirectory.
+// Secret returns the named secret, for tasks that connect to other systems. It looks in the
+// cluster's secret store first, and then in the files of Security.SecretsDirectory.
 func (s *Server) Secret(name string) (hidden.Value, error) {
 	dir := s.Config().SecretsDir
 	if s.security != nil {

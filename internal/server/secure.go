@@ -8,10 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// Security returns the credentials of the node and its cluster; nil if the node has no TLS address.
+// Security returns the service that holds the credentials of the node and its cluster, or nil if
+// the node has no TLS address.
 func (s *Server) Security() *security.Service { return s.security }
 
-// networkOf returns how the cluster reaches other nodes: by mutual TLS, if this one is secured.
+// clusterNetwork returns the network over which the cluster reaches other nodes. On a secured node
+// it uses mutual TLS, and comes with an authenticator; otherwise it is plain itself.
 func (s *Server) networkOf(plain transport.Network, peers *security.Peers) (transport.Network, transport.Guard) {
 	if plain == nil || !s.config.Secured() {
 		return plain, nil
@@ -19,7 +21,8 @@ func (s *Server) networkOf(plain transport.Network, peers *security.Peers) (tran
 	return peers, peers
 }
 
-// secure starts what a node with TLS needs. It refuses to serve secured data without authentication by accident.
+// openSecurity opens the security service on a node with TLS, and starts its loops. It fails if the
+// settings would accidentally serve the data of a secured cluster without authentication.
 func (s *Server) secure(ctx context.Context, o Options, peers *security.Peers) (err error) {
 	if s.cluster.State().Secured() {
 		if err := s.config.CheckPlainIsMeant(); err != nil {

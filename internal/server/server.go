@@ -42,49 +42,55 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// Options says what to open. Config, FS, Now, Rand and Logger are required.
+// Options configures a Server. Config, FS, Now, Rand and Logger are required.
 type Options struct {
 	Config  config.Config
-	FS      vfs.FS // ignored when Config.RunInMemory says so
+	FS      vfs.FS // ignored if Config.RunInMemory is set
 	Now     func() time.Time
-	Rand    *mathrand.Rand // owned by the server from here on
+	Rand    *mathrand.Rand // the server takes ownership of it
 	Logger  *slog.Logger
-	Version string // of the product, for those who ask
-	// Secrets is what keys and nonces are drawn from. Nil, as in a running server, is crypto/rand.
+	Version string // product version that the server reports
+	// CryptoRand is the source of keys and nonces. Nil, as in production, means crypto/rand.
 	Secrets io.Reader
-	// Machine is what this process may use. The sizes of caches and bounds follow it; nil means those of a large machine, and that
-	// nobody watches memory.
+	// Machine describes the resources that this process may use. Cache sizes and limits are derived
+	// from it. If it is nil, the server uses the sizes for a large machine and does not monitor
+	// memory.
 	Machine *memory.Machine
-	// URL is where clients reach this node, with the port that was really bound; the cluster learns it. Empty means that
-	// it is not reached from outside: the one known from before stays.
+	// URL is the address at which clients reach this node, with the port that was actually bound.
+	// The node announces it to the cluster. Empty means that the node is not reachable from
+	// outside; the cluster then keeps the URL that it already has.
 	URL string
-	// Hosts are the names and addresses for the certificate of a secured node.
+	// Hosts lists the host names and IP addresses for the certificate of a secured node.
 	Hosts []string
-	// Network leads to other nodes; nil: this one stays alone.
+	// Network connects to other nodes. If it is nil, the node stays a single-node cluster.
 	Network transport.Network
-	// OpenTarget leads to backup targets on other machines; nil: only folders can be used.
+	// OpenTarget connects to remote backup targets. If it is nil, only local folders can be used.
 	OpenTarget target.Connector
-	// Drivers lead to the systems that connection strings name. A task that needs one that is missing says so.
+	// Drivers connect to the systems that connection strings name. A task whose driver is missing
+	// reports an error.
 	Drivers load.Drivers
-	// Consumers do the same for queue sinks.
+	// Consumers are the corresponding drivers for queue sinks.
 	Consumers consume.Drivers
-	// Decided, if there is one, gets each decision of the cluster as this node applies it. It must not wait.
+	// OnApplied, if not nil, is called with each committed cluster command as this node applies it.
+	// It must not block.
 	Decided func(cluster.Decision)
-	// Sizes are zero in a running server. Small ones let files change, and snapshots be taken, in a short run.
+	// Sizes is zero in production. Tests set small values so that journal files are rotated and
+	// Raft snapshots are taken within a short run.
 	Sizes Sizes
 }
 
-// Sizes of what is kept until something else follows it. Zero means the default of the part that keeps it.
+// Sizes sets the thresholds at which the server starts a new journal file or takes a Raft snapshot.
+// A zero field means the default of the component concerned.
 type Sizes struct {
-	JournalBytesMin, JournalBytesMax int64 // of the first journal file of a database, and of the largest
-	SnapshotEvery                    int   // entries of the cluster's log between snapshots
+	JournalBytesMin, JournalBytesMax int64 // sizes of a database's first and largest journal file
+	SnapshotEvery                    int   // number of Raft log entries between snapshots
 }
 
-// Server is one node. Its methods may be called by any number of goroutines.
+// Server is one node of a cluster. Its methods are safe for concurrent use.
 type Server struct {
 	config    config.Config
 	fs        vfs.FS
-	disk      *monitor.Disk // watches fs
+	disk      *monitor.Disk // monitors fs
 	now       func() time.Time
 	log       *slog.Logger
 	version   string
@@ -92,19 +98,19 @@ type Server struct {
 	layout    layout
 	profile   memory.Profile
 	sizes     Sizes
-	requests  atomic.Uint64 // that have ended
+	requests  atomic.Uint64 // number of completed requests
 	events    *eventlog.Log
 
-	lock       io.Closer // of the data directory
+	lock       io.Closer // lock on the data directory
 	operations *operation.Registry
 	cluster    *cluster.Cluster
 	ticker     *time.Ticker
 	keys       *keyring.Keyring
 	security   *security.Service // nil without TLS
 	audit      *audit.Log        // may be nil
-	decrypted  *secret.Arena     // memory for pages
+	decrypted  *secret.Arena     // memory for decrypted pages
 	secrets    io.Reader
-	scripts    *script.Engine // of all databases
+	scripts    *script.Engine // shared by all databases
 	executor   *executor.Executor
 	pacer      *replication.Pacer
 
@@ -118,27 +124,36 @@ type Server struct {
 	ongoing       *ongoing.Service
 	monitor       *monitor.Service
 	replicas      atomic.Pointer[replicaMap]
-	loads         chan struct{} // holds one element for each database that is being opened
+	loads         chan struct{} // semaphore with one element for each database that is being opened
 
-	offlineWanted chan *offlineWork // to the reconcile loop; no capacity, so that none is forgotten in it
-	bell          chan struct{}     // capacity 1: a localReplica has ended whose database must be brought back
+	// offlineRequests passes work to the reconcile loop. It is unbuffered, so that no request is
+	// left in it when the loop exits.
+	offlineWanted chan *offlineWork
+	// reconcileWakeup signals that offline work has ended and its database must be reopened. Its
+	// capacity is 1.
+	bell chan struct{}
 
 	randMu sync.Mutex
 	rand   *mathrand.Rand
 
 	running context.Context    //nolint:containedctx // ends when Close begins, with what the server does by itself
 	closing <-chan struct{}    // closed when Close begins
-	stop    context.CancelFunc // of the goroutines below
+	stop    context.CancelFunc // cancels ctx, which stops the goroutines below
 	follows sync.WaitGroup     // the background loops of the server and its services
-	units   sync.WaitGroup
-	close   func() error // once
+	// replicaWork tracks the goroutines that work on individual replicas.
+	units sync.WaitGroup
+	close func() error // calls shutDown once
 
 	stopping  <-chan struct{}
 	beginStop context.CancelFunc
 }
 
-// Open opens the data directory and starts following the cluster. It returns when the cluster's log is ready; databases
-// are opened behind it, and Database waits for the one it is asked for. Errors: *DataDirInUseError, and cluster.Open's.
+// Open opens the data directory and starts to reconcile the node with the cluster state. It returns
+// when the Raft log is ready. Databases are opened in the background, and Database waits for the
+// one that it is called for.
+//
+// Open returns a *DataDirInUseError if another server is using the directory, and the errors of
+// cluster.Open.
 func Open(o Options) (*Server, error) {
 	s := &Server{
 		config: o.Config, fs: o.FS, now: o.Now, log: o.Logger, version: o.Version, startedAt: o.Now(), rand: o.Rand,
@@ -171,6 +186,8 @@ func Open(o Options) (*Server, error) {
 	return s, nil
 }
 
+// start opens the components of the server in order, and starts the background loops. If it fails,
+// Close releases whatever it has opened.
 func (s *Server) start(ctx context.Context, o Options) error {
 	if err := s.lockDataDir(); err != nil {
 		return err
@@ -205,7 +222,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	s.newServices(o)
 	s.backups.RemoveTempFiles()
 	s.membership.Announce(o.URL, "")
-	if !s.cluster.HasFormerDatabases() { // else reconcile begins with that
+	if !s.cluster.HasFormerDatabases() { // Otherwise reconcile first moves the old database files aside.
 		s.follow(ctx, s.cluster.State(), nil)
 	}
 
@@ -247,8 +264,8 @@ func (s *Server) lockDataDir() error {
 	return nil
 }
 
-// Close cancels operations, stops following the cluster, closes all databases, then the cluster's log, and gives the data directory free.
-// Calling it again returns the same.
+// Close cancels all operations, stops the background loops, closes all databases and then the Raft
+// log, and finally unlocks the data directory. Later calls return the same result.
 func (s *Server) Close() error { return s.close() }
 
 func (s *Server) shutDown() error {
@@ -260,7 +277,7 @@ func (s *Server) shutDown() error {
 	last := s.replicas.Swap(&replicaMap{next: make(chan struct{})})
 	close(last.next)
 	for name, u := range last.units {
-		if name == state.Key(u.Record.Name) { // each localReplica may stand there twice
+		if name == state.Key(u.Record.Name) { // The map may hold a replica under two spellings of its name.
 			err = errors.Join(err, u.closeOpen())
 		}
 	}
@@ -282,52 +299,57 @@ func (s *Server) shutDown() error {
 	return err
 }
 
-// Scripts returns what runs the scripts of all databases.
+// Scripts returns the script engine that all databases share.
 func (s *Server) Scripts() *script.Engine { return s.scripts }
 
-// Executor returns what runs queries and changes on the databases of this node.
+// Executor returns the executor that runs queries and writes on the databases of this node.
 func (s *Server) Executor() *executor.Executor { return s.executor }
 
-// Cluster returns the node's part in the cluster. The caller does not close it.
+// Cluster returns this node's handle on the cluster. The caller must not close it.
 func (s *Server) Cluster() *cluster.Cluster { return s.cluster }
 
-// Operations returns the long work of this node. The caller does not close it.
+// Operations returns the registry of this node's long-running operations. The caller must not close
+// it.
 func (s *Server) Operations() *operation.Registry { return s.operations }
 
 // NodeTag returns this node's tag, such as A.
 func (s *Server) NodeTag() string { return s.cluster.Tag() }
 
-// Version returns the product's version as Options gave it.
+// Version returns the product version from Options.
 func (s *Server) Version() string { return s.version }
 
-// CountRequest notes that the node has answered one.
+// CountRequest records that the node has completed a request.
 func (s *Server) CountRequest() { s.requests.Add(1) }
 
 // StartedAt returns when the server was opened.
 func (s *Server) StartedAt() time.Time { return s.startedAt }
 
-// PublicURL returns the address that clients shall use, when one is configured; empty otherwise.
+// PublicURL returns the configured address that clients should use, or the empty string if none is
+// configured.
 func (s *Server) PublicURL() string { return s.config.PublicURL }
 
 // Config returns the settings that the server was opened with.
 func (s *Server) Config() config.Config { return s.config }
 
-// newRand returns a generator for one part of the server, so that parts do not share one.
+// newRand returns a new random number generator, seeded from the server's, so that components do
+// not have to share one.
 func (s *Server) newRand() *mathrand.Rand {
 	s.randMu.Lock()
 	defer s.randMu.Unlock()
 	return mathrand.New(mathrand.NewPCG(s.rand.Uint64(), s.rand.Uint64()))
 }
 
-// Closing is closed when Close begins: for those who look at the server for long.
+// Closing returns a channel that is closed when Close begins. Long-running observers of the server
+// use it to stop.
 func (s *Server) Closing() <-chan struct{} { return s.closing }
 
-// bounded returns ctx with the bound of a cluster command, Cluster.OperationTimeoutInSec.
+// withOperationTimeout returns a context that ends after Cluster.OperationTimeoutInSec, the timeout
+// of a cluster command.
 func (s *Server) bounded(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 }
 
-// erase removes the directory of a database, durably.
+// erase durably removes the directory of a database.
 func (s *Server) erase(name string) error {
 	dir := s.layout.database(name)
 	if err := s.fs.RemoveAll(dir); err != nil {
@@ -339,7 +361,7 @@ func (s *Server) erase(name string) error {
 	return nil
 }
 
-// profileOf returns the sizes for the machine, with what an operator has set.
+// profileOf returns the memory profile for the machine, with the overrides from the settings.
 func profileOf(o Options) memory.Profile {
 	var limit memory.Limit
 	if o.Machine != nil {

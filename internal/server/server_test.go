@@ -78,7 +78,8 @@ func wantError[E error](t testing.TB, err error, kind fault.Kind) {
 	}
 }
 
-// status lists the databases: + loaded, - disabled, ! faulty.
+// status lists the databases, each followed by a mark: + for loaded, - for disabled, ! for an
+// error, and ? for anything else.
 func status(s *server.Server) string {
 	var list []string
 	for _, st := range s.Databases() {
@@ -167,7 +168,7 @@ func TestServer_RestartOpensWhatWasThere(t *testing.T) {
 	mustClose(t, s)
 
 	o := options(fs)
-	o.URL = "http://a:2" // a free port is another one each time
+	o.URL = "http://a:2" // an ephemeral port differs on each start
 	s = open(t, o)
 	for _, name := range []string{"a", "c d"} {
 		if got := mustFind(t, s, name).ID(); got != ids[name] {
@@ -255,7 +256,8 @@ func TestServer_DeleteErasesOrLeavesFiles(t *testing.T) {
 	}
 }
 
-// A power cut between the decision to delete and the removal of the last file leaves nothing behind after the restart.
+// A power cut between the commit of a deletion and the removal of the last file leaves no files
+// behind after the restart.
 func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	t.Parallel()
@@ -279,7 +281,8 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 	if testing.Short() {
 		step = 7
 	}
-	for op := counting.OpCount(); op >= 0; op -= step { // the end, where files go, is never left out
+	// Count down, so that the last operations, which remove the files, are always covered.
+	for op := counting.OpCount(); op >= 0; op -= step {
 		disk := memfs.New(memfs.DieAtOp(op))
 		created, deleted := work(disk)
 		for _, mode := range memfs.CrashModes() {
@@ -288,7 +291,8 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 	}
 }
 
-// wantDeletionDone opens what a power cut has left: the database that was created and deleted is there whole or not at all.
+// wantDeletionDone opens a server on the disk that a power cut has left. It checks that the
+// database, which the test was creating and deleting, is either intact or completely gone.
 func wantDeletionDone(t *testing.T, where string, left vfs.FS, created, deleted bool) {
 	t.Helper()
 	s, err := server.Open(options(left))
@@ -311,7 +315,8 @@ func wantDeletionDone(t *testing.T, where string, left vfs.FS, created, deleted 
 	}
 }
 
-// waitGone waits until no database is on its way out.
+// waitAllDeleted waits until the cluster state has no databases left, including any that are being
+// deleted.
 func waitGone(t *testing.T, s *server.Server) {
 	t.Helper()
 	for {
@@ -354,7 +359,7 @@ func TestServer_FaultyDatabaseLeavesOthersAlone(t *testing.T) {
 	if got, want := status(s), "bad! good+"; got != want {
 		t.Errorf("status = %q, want %q", got, want)
 	}
-	// It can be deleted, and made anew.
+	// The corrupt database can be deleted and created again.
 	if _, _, err := s.DeleteDatabases(t.Context(), "", state.DeleteDatabases{Names: []string{"bad"}, HardDelete: true}, 0); err != nil {
 		t.Fatal(err)
 	}
@@ -371,7 +376,7 @@ func TestServer_SecondServerOnTheSameDirectoryIsRefused(t *testing.T) {
 		t.Errorf("err = %v", err)
 	}
 	mustClose(t, s)
-	open(t, options(fs)) // the first has left
+	open(t, options(fs)) // the first server has released the lock
 }
 
 func TestServer_RunInMemoryTouchesNoDisk(t *testing.T) {
@@ -463,10 +468,10 @@ func TestDirName(t *testing.T) {
 	f("Shop", "shop")
 	f("a-b_c.9", "a-b_c.9")
 	f(".", "%2e")
-	f("..", "%2e.") // no way up
+	f("..", "%2e.") // cannot refer to the parent directory
 	f("../etc/passwd", "%2e.%2fetc%2fpasswd")
 	f(`a\b:c`, "a%5cb%3ac")
-	f("a%2fb", "a%252fb") // what looks escaped is escaped again
+	f("a%2fb", "a%252fb") // a name that looks escaped is escaped again
 	f("a~b", "a%7eb")     // only long names have a "~"
 	f("a b", "a%20b")
 	f("ä", "%c3%a4")
@@ -541,7 +546,7 @@ func BenchmarkOpen_Empty(b *testing.B) {
 	}
 }
 
-// TestDatabase_NamesTheWayOutOfADamagedJournal: the error tells of the setting that opens the database all the same.
+// The error for a damaged journal names the setting with which the database can be opened anyway.
 func TestDatabase_NamesTheWayOutOfADamagedJournal(t *testing.T) {
 	t.Parallel()
 	const setting = "Storage.Dangerous.IgnoreInvalidJournalErrors"

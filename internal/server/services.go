@@ -44,8 +44,9 @@ func (s *Server) Monitor() *monitor.Service { return s.monitor }
 // newServices creates the services. The cluster, the event log and security must be open.
 func (s *Server) newServices(o Options) {
 	node := serviceNode{s}
-	// Folders of backup targets are on the real disk even if the databases are in memory, and a slow
-	// target does not count as a stalled disk of the node. So targets use o.FS and not s.fs.
+	// Local backup targets are on the real disk even if the databases are in memory, and a slow
+	// target must not count as a disk stall of the node. Targets therefore use o.FS instead of
+	// s.fs.
 	targets := target.Options{
 		FS: o.FS, LocalRoot: s.config.Backup.LocalRoot, Programs: s.config.Backup.Programs,
 		Secrets: s, Connect: o.OpenTarget, Policy: s.config.Outgoing,

@@ -18,18 +18,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// keyService gives the key of an encrypted database to a node that has a replica of it. It needs mutual TLS. See ADR 0067.
+// keyService is the name of the service between nodes that sends the key of an encrypted database
+// to a node with a replica of it. It requires mutual TLS. See ADR 0067.
 const keyService = "database key"
 
-// Kinds of its messages.
+// Message kinds of keyService.
 const (
-	keyWanted  = iota + 1 // the ID and the name of the database, with a space between
-	keyFound              // the key
-	keyNone               // this node has neither a key nor data
-	keyUnknown            // it cannot tell yet
+	keyWanted  = iota + 1 // request: the database's ID and name, separated by a space
+	keyFound              // response: the key
+	keyNone               // response: the node has neither a key nor data
+	keyUnknown            // response: the node does not know yet
 )
 
-// sharedKey gets the key of a database from another node. The member with the first tag creates it, when all other replicas have none.
+// sharedKey fetches the key of a database from another node and stores it. If all other replicas
+// confirm that they have no key, the member with the lowest tag creates it.
 func (s *Server) sharedKey(ctx context.Context, record *state.Database, db keyring.Database) (*secret.Sealed, error) {
 	byHand := fmt.Errorf("store it on this node too (POST /admin/secrets?name=%s): %w", record.Name, &keyring.KeyMissingError{Name: record.Name})
 	if s.security == nil {
@@ -61,7 +63,8 @@ func (s *Server) sharedKey(ctx context.Context, record *state.Database, db keyri
 	}
 }
 
-// askForKey asks all other replicas at once. unsure are those that may have a key and have not sent it.
+// requestKeyFromPeers requests the key from all other replicas concurrently. key is nil if none of
+// them sent it. unknown lists the nodes that may have a key but have not sent it.
 func (s *Server) askForKey(ctx context.Context, record *state.Database) (key *[secret.KeyBytes]byte, unsure []string) {
 	ctx, found := context.WithCancel(ctx)
 	defer found()
@@ -104,7 +107,7 @@ func (s *Server) askNodeForKey(ctx context.Context, tag string, record *state.Da
 	return kind, body
 }
 
-// sendKey answers another node.
+// sendKey handles a connection to keyService.
 func (s *Server) sendKey(ctx context.Context, conn *transport.Conn) {
 	kind, body, err := conn.Receive()
 	if err != nil || kind != keyWanted || !s.config.Secured() {
@@ -114,10 +117,12 @@ func (s *Server) sendKey(ctx context.Context, conn *transport.Conn) {
 	kind, body = s.keyFor(ctx, conn.Peer.RaftID, id, name)
 	defer clear(body)
 	if conn.Send(kind, body) == nil {
-		_, _, _ = conn.Receive() // the other side closes when it has read all
+		_, _, _ = conn.Receive() // wait until the peer has read the response and closes
 	}
 }
 
+// keyForPeer returns the response to a key request from the node with the given Raft ID. Only a
+// node in the topology of the database gets the key.
 func (s *Server) keyFor(ctx context.Context, raftID uint64, id, name string) (kind byte, key []byte) {
 	now := s.cluster.State()
 	node, isMember := now.NodeByID(raftID)

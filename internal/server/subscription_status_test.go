@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// definedAs asks for a subscription to a collection.
+// subscriptionTo returns the definition of a subscription to a collection.
 func definedAs(name, collection string) subscriptions.Change {
 	return subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Define: func(def state.Subscription) (state.Subscription, error) {
 		def.Query = "from " + collection
@@ -53,7 +53,7 @@ func mustConnect(t testing.TB, s *server.Server, name string, o subscription.Wor
 	return w
 }
 
-// fill stores documents in a collection.
+// fill stores count documents in a collection.
 func fill(t testing.TB, db *database.DB, collection string, count int) {
 	t.Helper()
 	var batch database.Batch
@@ -92,7 +92,8 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 		<-time.After(time.Second)
 		fill(t, mustFind(t, c.Server, "db"), "Orders", 3)
 		w := mustConnect(t, c.Server, "s0", subscription.WorkerOptions{ID: "w", MaxDocs: 2})
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second) // a cluster never stands still, so the bubble would not notice
+		// The timers of a cluster never stop, so synctest would not detect a deadlock.
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		batch, err := w.Next(ctx)
 		if err == nil {
@@ -165,7 +166,8 @@ func TestSubscriptions_NeedClusterVersion3(t *testing.T) {
 	wantError[*state.VersionError](t, err, fault.Conflict)
 }
 
-// The position of an encrypted database is sealed, and still opens under another name and after a restart.
+// The saved position in an encrypted database is encrypted too, and can still be read after the
+// subscription is renamed and the server is restarted.
 func TestSubscription_KeepsASealedPosition(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// newJobs returns the background jobs of the database that u has opened.
+// newJobs returns the background jobs of the database that r has opened.
 func (u *localReplica) newJobs(s *Server) *job.Set {
 	return job.New(job.Options{
 		DB:                   u.DB,
@@ -40,8 +40,9 @@ func savedTasks(now *state.State, d *state.Database) []job.TaskStatus {
 	return job.Tasks(now, d, serviceJobs(nil, nil, nil)...)
 }
 
-// firstLive returns the first member that the node with a tag can reach. It owns all tasks at cluster version 1, where nodes of older builds choose likewise. While nodes are
-// cut off from each other, several may take themselves for the first.
+// firstReachableMember returns the tag of the first member that this node, whose tag is self, can
+// reach. At cluster version 1 that member owns all tasks, and nodes with older builds make the same
+// choice. During a network partition, several nodes may each consider themselves the first.
 func (u *localReplica) firstLive(own string) string {
 	links := u.Links.States()
 	for _, tag := range u.Latest().Topology.Members {
@@ -53,7 +54,8 @@ func (u *localReplica) firstLive(own string) string {
 	return ""
 }
 
-// Tasks returns how the tasks of a database stand. It never waits, and needs no replica on this node.
+// Tasks returns the status of all tasks of a database. It never waits, and does not need a replica
+// on this node.
 func (s *Server) Tasks(now *state.State, d *state.Database) []job.TaskStatus {
 	u := s.openReplica(d.Name, d.ID)
 	if u == nil {
@@ -66,7 +68,8 @@ func (s *Server) Tasks(now *state.State, d *state.Database) []job.TaskStatus {
 	return list
 }
 
-// Task returns how one task stands. Errors: *state.DatabaseMissingError, *job.TaskMissingError.
+// Task returns the status of one task. It returns a *state.DatabaseMissingError or a
+// *job.TaskMissingError if the database or the task does not exist.
 func (s *Server) Task(database, name string) (job.TaskStatus, error) {
 	now := s.cluster.State()
 	d, err := now.Find(database)
@@ -81,14 +84,15 @@ func (s *Server) Task(database, name string) (job.TaskStatus, error) {
 	return u.Jobs.WithLag(t), err
 }
 
-// TaskChange is what an operator asks of a task. What is zero stays.
+// TaskChange describes an operator's change to a task. A zero field leaves that property unchanged.
 type TaskChange struct {
 	Paused      *bool
 	Assign      *state.Assignment
 	RestartFrom string // job.Beginning, or a position
 }
 
-// ChangeTask has the cluster decide a change of a task. Errors: those of Database, Task and Propose, *job.PointError.
+// ChangeTask commits a change to a task. It returns the errors of Database, Task and Propose, or a
+// *job.PointError.
 func (s *Server) ChangeTask(ctx context.Context, requestID, database, name string, change TaskChange) (cluster.Result, error) {
 	u, err := s.settled(ctx, database)
 	if err != nil {
@@ -101,7 +105,9 @@ func (s *Server) ChangeTask(ctx context.Context, requestID, database, name strin
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	if to := change.Assign; to != nil && to.Mentor != "" && !u.Latest().Topology.Has(to.Mentor) { // before a mistake raises the version of a node that is alone
+	// Check this before proposing, so that an invalid request does not raise the cluster version of
+	// a single node.
+	if to := change.Assign; to != nil && to.Mentor != "" && !u.Latest().Topology.Has(to.Mentor) {
 		return cluster.Result{}, &state.NodeMissingError{Tag: to.Mentor, Database: u.Record.Name}
 	}
 	cmd := state.ChangeTask{Name: u.Record.Name, DatabaseID: u.Record.ID, Task: t.Task.TaskName, Paused: change.Paused, Assign: change.Assign}

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// BenchmarkTransact shows what a cluster-wide transaction with one document costs: three durable writes one after the other, which those that come
-// together share.
+// BenchmarkTransact measures a cluster-wide transaction with one document. It costs three
+// sequential durable writes, which concurrent transactions share.
 func BenchmarkTransact(b *testing.B) {
 	document := json.RawMessage(`{"name":"` + strings.Repeat("x", 1000) + `"}`)
 	for _, clients := range []int{1, 32} {

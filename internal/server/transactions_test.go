@@ -28,15 +28,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// wide is a cluster-wide session: it reads, changes and saves.
+// clusterSession simulates a cluster-wide session, which loads documents, changes them and saves
+// them.
 type wide struct {
 	s    *server.Server
 	cmd  values.Transaction
 	seen []string
-	read map[string]string // bodies by id; "" of those that were missing
+	read map[string]string // document bodies by ID; "" for a missing document
 }
 
-// load reads documents as a cluster-wide session does: guards first.
+// loadSession loads documents as a cluster-wide session does: it reads the guards first.
 func load(ctx context.Context, s *server.Server, ids ...string) (*wide, error) {
 	w := &wide{s: s, cmd: values.Transaction{Name: "db"}, read: map[string]string{}}
 	guards, err := s.ClusterTx().Guards("db", ids)
@@ -68,7 +69,8 @@ func load(ctx context.Context, s *server.Server, ids ...string) (*wide, error) {
 	})
 }
 
-// save puts each document as body says; "" deletes it.
+// save writes the text that body returns for each loaded document, or deletes the document if the
+// text is empty. It returns the Raft index of the transaction.
 func (w *wide) save(ctx context.Context, requestID string, body func(id string) string) (uint64, error) {
 	for i := range w.cmd.Documents {
 		w.cmd.Documents[i].Document = nil
@@ -101,20 +103,21 @@ func bodies(t testing.TB, db *database.DB) map[string]string {
 	return all
 }
 
-// committed is a transaction that was confirmed, for the serial model.
+// committedTx is an acknowledged transaction, recorded for the comparison with a serial execution.
 type committed struct {
-	index, after  uint64 // its place, and the newest place that was known when it began
+	index, after  uint64 // its Raft index, and the highest index acknowledged before it began
 	read, written map[string]string
 }
 
-// Sessions at once are as good as one after the other in the order of their indexes: each has read what the ones before it have left, and an answer
-// that was given before a session began stands before it.
+// Concurrent sessions are equivalent to a serial execution in the order of their Raft indexes. Each
+// session has read what its predecessors wrote, and a transaction that was acknowledged before a
+// session began is ordered before that session.
 func TestTransactions_AreSerializable(t *testing.T) {
 	t.Parallel()
 	const sessions, rounds = 8, 60
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")
-	var mu sync.Mutex // guards what follows
+	var mu sync.Mutex // guards the variables below
 	var history []committed
 	var newest uint64
 	conflicts := 0
@@ -136,7 +139,8 @@ func TestTransactions_AreSerializable(t *testing.T) {
 				written := map[string]string{}
 				for id, text := range w.read {
 					written[id] = ""
-					if text == "" || random.IntN(5) > 0 { // a delete of what was not there expects nothing
+					// Never delete a missing document, because such a delete checks no guard.
+					if text == "" || random.IntN(5) > 0 {
 						written[id] = fmt.Sprintf(`{"by":"%d/%d"}`, n, round)
 					}
 				}
@@ -185,7 +189,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 	}
 }
 
-// putOrdinary is an ordinary write.
+// putOrdinary stores a document outside of a cluster-wide transaction.
 func putOrdinary(ctx context.Context, db *database.DB, id, text string) error {
 	data, err := jsondoc.Parse([]byte(text))
 	if err != nil {
@@ -194,8 +198,9 @@ func putOrdinary(ctx context.Context, db *database.DB, id, text string) error {
 	return db.Do(ctx, &database.Put{In: docstore.Put{ID: id, Data: data}})
 }
 
-// After a power cut at any operation on either environment, decided transactions are in the database whole, once, and over what they came after:
-// an ordinary write that followed one is not undone by applying it again.
+// After a power cut at any operation on the cluster's or the database's environment, each committed
+// transaction is applied completely, exactly once, and in order. In particular, an ordinary write
+// that followed a transaction is not undone by applying that transaction again.
 func TestTransactions_SurvivePowerCuts(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -208,11 +213,13 @@ func TestTransactions_SurvivePowerCuts(t *testing.T) {
 	t.Run("encrypted", func(t *testing.T) { transactionsSurvivePowerCuts(t, 7, `{"Encrypted":true}`, allowed...) })
 }
 
-// transactionsSurvivePowerCuts cuts power at each stride-th operation of work on a database with the record.
+// transactionsSurvivePowerCuts runs a workload on a database with the given record, and cuts the
+// power at every stride-th disk operation.
 func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, settings ...string) {
 	t.Helper()
 	const steps = 5
-	// work returns how many steps were acknowledged. Step i puts a and b in one transaction, then c in it and in an ordinary write.
+	// work returns the number of acknowledged writes. Step i has two: a cluster-wide transaction
+	// that puts a, b and c, and then an ordinary write to c.
 	work := func(fs vfs.FS) (acked int) {
 		s, err := server.Open(options(fs, settings...))
 		if err != nil {
@@ -243,7 +250,7 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 		}
 		return acked
 	}
-	// state is what there is after so many steps.
+	// stateOf returns the expected documents after n acknowledged writes.
 	stateOf := func(n int) string {
 		if n == 0 {
 			return "map[]"
@@ -292,7 +299,8 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 	}
 }
 
-// repeatLast sends the request of the last acknowledged transaction again, which does nothing.
+// retryLastTransaction repeats the request of the last acknowledged transaction, and checks that
+// this changes nothing.
 func repeatLast(t *testing.T, s *server.Server, name string, acked int) {
 	t.Helper()
 	if acked == 0 {
@@ -332,13 +340,13 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 		}
 	}
 	disable(true)
-	result, err := s.ProposeValues(t.Context(), "", values.Transaction{ // as another node has it decided
+	result, err := s.ProposeValues(t.Context(), "", values.Transaction{ // as if another node had proposed it
 		Name: "db", Documents: []values.DocumentWrite{{ID: "a", Document: json.RawMessage(`{"n":1}`)}},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.ClusterTx().ApplyPending(t.Context()) // nothing can be done
+	s.ClusterTx().ApplyPending(t.Context()) // does nothing while the database is closed
 	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", result.Index)
 	wantError[*replica.DisabledError](t, err, fault.Unavailable)
 	disable(false)
@@ -346,7 +354,8 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 		t.Errorf("documents of the opened database: %v", got)
 	}
 
-	// one that no request waits for is found by looking, or by who knows of it
+	// A transaction that no request waits for is applied by ApplyPending, or by a caller that knows
+	// its index.
 	for i, find := range []func(index uint64){
 		func(uint64) { s.ClusterTx().ApplyPending(t.Context()) },
 		func(index uint64) {
@@ -397,7 +406,7 @@ func TestTransactions_OrdinaryWritesAreSeen(t *testing.T) {
 	w.seen[0] = "nonsense"
 	wantError[*clustertx.StaleDocumentError](t, save(w, nil, `{"n":5}`), fault.Conflict)
 
-	// a guard that was changed by hand does not shut the document for ever
+	// A guard that a user has changed directly does not lock the document forever.
 	guard := func(key string) (index uint64) {
 		err := s.Cluster().ViewValues("db", func(v *values.View) error {
 			value, _, err := v.Get(key)
@@ -422,7 +431,8 @@ func TestTransactions_OrdinaryWritesAreSeen(t *testing.T) {
 	}
 }
 
-// An ordinary write beside a cluster-wide transaction makes it fail, comes before it or after it. Whichever it is, the transaction is there whole or not at all.
+// An ordinary write that races with a cluster-wide transaction either makes it fail, or is ordered
+// before or after it. In each case the transaction is applied completely or not at all.
 func TestTransactions_BesideOrdinaryWrites(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))

@@ -9,12 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// quorumOf returns the quorum of a database on the node called self.
+// quorumOf returns the write quorum of a database for the node with the tag self.
 //
-// With the write concern Majority, the majority is that of the whole group, so that it shrinks
-// neither when members move to rehab nor while a restored database has only one member. A
-// promotable that stands in for another replica does not enlarge the group. With Local, only
-// clients that ask for replicas wait, and they count members and rehabs.
+// With the write concern Majority, the majority is computed over the whole database group, so that
+// it shrinks neither when members move to rehab nor while a restored database has only one member.
+// A promotable that replaces another replica does not enlarge the group. With Local, only clients
+// that ask to wait for replicas do so, and their quorum counts members and rehabs.
 func quorumOf(node config.Config, record *state.Database, self string) replication.Quorum {
 	c := node.Consistency
 	if len(record.Settings) > 0 {
@@ -40,7 +40,8 @@ func quorumOf(node config.Config, record *state.Database, self string) replicati
 	return replication.Quorum{Tags: tags, Needed: needed, Required: c.Majority, Timeout: c.WriteTimeout}
 }
 
-// isStandIn reports whether the replica on a node is to take the place of another one in the group.
+// isReplacement reports whether the replica on the node with the given tag is going to replace
+// another replica in the group.
 func isStandIn(t *state.Topology, tag string) bool {
 	if t.Has(t.Replacements[tag]) {
 		return true

@@ -12,23 +12,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// Assembly makes the files of an environment from what exports gave, for Open to recover. It needs no key.
+// An Assembly builds the files of an environment from the output of one or more exports. Open then
+// recovers these files as it would after a crash. An Assembly does not need the encryption key.
 //
 //	a, err := NewAssembly(fs, dir)
-//	err = a.WritePages(no, pages) // all of the full copy, then all of each increment
-//	err = a.AddRecord(bytes)      // the tail of the last export, and later records up to the wanted one
-//	err = a.Finish(header)        // of the last export
+//	err = a.WritePages(no, pages) // all pages of the full export, then of each incremental one
+//	err = a.AddRecord(bytes)      // the last export's tail, then records up to the restore point
+//	err = a.Finish(header)        // the last export's header
 //
-// The data file gets its name last: until then the directory holds no environment.
+// The data file is renamed to its final name last. Until then, the directory holds no environment.
 type Assembly struct {
 	opts Options
-	lock io.Closer // nil when it has ended
+	lock io.Closer // nil once the assembly is finished or aborted
 	data vfs.File
 	log  *journal.Rebuilder
 }
 
-// NewAssembly begins in dir, which is made when missing. What an earlier one left is removed; other files stay. The error wraps
-// fs.ErrExist when there is an environment.
+// NewAssembly starts an assembly in dir, creating the directory if necessary. It removes the
+// leftovers of an earlier assembly and leaves other files alone. If dir already holds an
+// environment, the error wraps fs.ErrExist.
 func NewAssembly(fsys vfs.FS, dir string) (*Assembly, error) {
 	a := &Assembly{opts: Options{FS: fsys, Dir: dir}}
 	err := fsys.MkdirAll(dir)
@@ -71,7 +73,8 @@ func (a *Assembly) removeFiles() (err error) {
 	return err
 }
 
-// WritePages writes whole pages from no on. Several goroutines may write those of one export; those of the next come after all of them.
+// WritePages writes whole pages, starting at page no. The pages of one export may be written
+// concurrently, but all of them must be written before any page of the next export.
 func (a *Assembly) WritePages(no PageNo, pages []byte) error {
 	if no < freespace.FirstPage || no > math.MaxInt64/pageBytes/2 || len(pages)%pageBytes != 0 {
 		return corruptPage(no, fmt.Errorf("%d bytes cannot be pages there", len(pages)))
@@ -82,14 +85,21 @@ func (a *Assembly) WritePages(no PageNo, pages []byte) error {
 	return nil
 }
 
-// AddRecord adds the Bytes of a LogRecord: first the one after the start of the last export, then each next one. It may run beside
-// WritePages. *CorruptError when it is damaged or does not follow; *NewerFormatError.
+// AddRecord appends a record, given as LogRecord.Bytes. Records must be added in order, beginning
+// with the first record after the start of the last export. AddRecord may run concurrently with
+// WritePages.
+//
+// It returns a *CorruptError if the record is corrupt or out of sequence, and a *NewerFormatError
+// if its format is too new.
 func (a *Assembly) AddRecord(record []byte) error {
 	return asDiskFull(asRecordError(a.log.Add(record)))
 }
 
-// Finish makes the environment durable, and ends the assembly; after an error Abandon is due. *CorruptError when the header is
-// damaged or the records do not follow it; *NewerFormatError.
+// Finish makes the environment durable and ends the assembly. If it fails, the caller must call
+// Abort.
+//
+// It returns a *CorruptError if the header is corrupt or the records do not follow it, and a
+// *NewerFormatError if the format is too new.
 func (a *Assembly) Finish(header []byte) error {
 	h, err := decodeExported(header)
 	if err != nil {
@@ -107,7 +117,7 @@ func (a *Assembly) Finish(header []byte) error {
 }
 
 func (a *Assembly) finishFiles(header []byte, size int64) error {
-	err := a.data.Allocate(0, size) // free pages were left out, and what is committed must have its place
+	err := a.data.Allocate(0, size) // exports omit free pages, but every page must have disk blocks
 	if err == nil {
 		err = a.data.Sync()
 	}
@@ -133,14 +143,14 @@ func (a *Assembly) closeData() error {
 	return data.Close()
 }
 
-// Abandon removes what was written, as far as it can: the next assembly there removes the rest. After a Finish that succeeded it does
-// nothing.
+// Abort removes the files written so far, on a best-effort basis; the next assembly in the
+// directory removes the rest. Abort does nothing after a successful Finish.
 func (a *Assembly) Abandon() {
 	if a.lock == nil {
 		return
 	}
 	_ = errors.Join(a.closeData(), a.log.Close())
-	if a.opts.FS.RemoveAll(a.opts.path(dataName)) == nil { // Finish may have failed at its last step
+	if a.opts.FS.RemoveAll(a.opts.path(dataName)) == nil { // Finish may have failed after the rename
 		_ = a.removeFiles()
 	}
 	_ = a.lock.Close()

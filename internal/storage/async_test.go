@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// putAsync is put without waiting until it is durable.
+// putAsync is like put, but does not wait for the commit to be durable.
 func putAsync(t testing.TB, env *storage.Env, key, value string) *storage.Pending {
 	t.Helper()
 	tx, err := env.Write()
@@ -80,7 +80,7 @@ func TestCommitAsync_OnlyTheNextTransactionRunsAhead(t *testing.T) {
 	}
 }
 
-// TestCommitAsync_IsWrittenByWhoeverNeedsIt: a committer that does not come holds nobody up.
+// A committer that never calls Wait must not block operations that depend on its commit.
 func TestCommitAsync_IsWrittenByWhoeverNeedsIt(t *testing.T) {
 	for name, need := range map[string]func(*storage.Env) error{
 		"commit":       func(env *storage.Env) error { return put(env, "b", "1") },
@@ -115,7 +115,8 @@ func TestCommitAsync_IsWrittenByWhoeverNeedsIt(t *testing.T) {
 	}
 }
 
-// TestCommitAsync_AFailureTakesTheNextOneWithIt, whatever the next one does, and however far it is.
+// A failed commit must fail the transaction that builds on it, whatever that transaction does and
+// however far it has progressed.
 func TestCommitAsync_AFailureTakesTheNextOneWithIt(t *testing.T) {
 	next := map[string]func(tx *storage.WriteTx) error{
 		"changes": func(tx *storage.WriteTx) error { putIn(t, tx, "a", "2"); return nil },
@@ -130,7 +131,8 @@ func TestCommitAsync_AFailureTakesTheNextOneWithIt(t *testing.T) {
 	}
 	for name, change := range next {
 		for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
-			for _, before := range []bool{false, true} { // whether it fails before the next transaction begins
+			// whether the commit fails before the next transaction begins
+			for _, before := range []bool{false, true} {
 				t.Run(fmt.Sprintf("%s/%v/early=%v", name, cause, before), func(t *testing.T) {
 					failNext(t, change, cause, before)
 				})
@@ -197,7 +199,7 @@ func failNext(t *testing.T, change func(*storage.WriteTx) error, cause error, ea
 	}
 }
 
-// TestCommitAsync_IsRefusedWhenTheDiskFailedMeanwhile: what ended before a failure and was not written by then never is.
+// A commit that is still pending when the environment fails must never be written.
 func TestCommitAsync_IsRefusedWhenTheDiskFailedMeanwhile(t *testing.T) {
 	inner := memfs.New(memfs.WithoutCrashes())
 	disk := errorfs.New(inner)
@@ -221,7 +223,7 @@ func TestCommitAsync_IsRefusedWhenTheDiskFailedMeanwhile(t *testing.T) {
 	}
 }
 
-// noise does not compress.
+// randomString returns n bytes of incompressible data.
 func noise(n int) string {
 	random := rand.New(rand.NewPCG(1, uint64(n)))
 	b := make([]byte, n)
@@ -231,12 +233,13 @@ func noise(n int) string {
 	return string(b)
 }
 
-// TestCommitAsync_ConcurrentWritersLoseNothing: many goroutines commit, roll back and read beside flush and sync; each
-// transaction adds one to a counter, so the counter tells how many there were in the order of the answers.
+// Many goroutines commit, roll back and read while flushes and syncs run. Each transaction
+// increments a counter, so a reader must never see a value below one that was already acknowledged.
 func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 	const writers, each = 8, 200
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
-	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil }) // a disk takes its time: others run ahead
+	// simulate disk latency, so that commits are pipelined
+	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil })
 	opts := storagetest.Options(disk)
 	opts.ManualFlush = false
 	opts.FlushAboveBytes, opts.SyncAboveBytes = 64<<10, 256<<10
@@ -278,7 +281,8 @@ func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 
 var errRefused = errors.New("refused")
 
-// addOne commits the counter and one; now and then a transaction is rolled back before.
+// incrementCounter increments the counter and returns its new value. Sometimes it rolls back a
+// first attempt.
 func addOne(env *storage.Env, random *rand.Rand) (n int64, err error) {
 	for refuse := random.IntN(4) == 0; ; refuse = false {
 		err := env.Update(func(tx *storage.WriteTx) error {
@@ -290,7 +294,7 @@ func addOne(env *storage.Env, random *rand.Rand) (n int64, err error) {
 			if err != nil {
 				return err
 			}
-			n = int64(len(value)) + 1 // a growing value, so that pages come and go
+			n = int64(len(value)) + 1 // the counter is the value's length, so that pages are allocated and freed
 			if err := tree.Put([]byte("counter"), make([]byte, n)); err != nil {
 				return err
 			}

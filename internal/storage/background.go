@@ -9,22 +9,23 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// background runs what commits leave for later, in three goroutines, so that a slow sync holds up neither flushing nor
-// the next journal. Each waits for its bell or its clock, and ends when quit is closed.
+// background holds the state of the goroutines that flush, sync and prepare journals. There are
+// three so that a slow sync delays neither flushes nor the next journal. Each waits for a
+// notification or a timer, and exits when quit is closed.
 type background struct {
-	quit    chan struct{} // nil when there are no goroutines
+	quit    chan struct{} // nil if the goroutines were not started
 	stopped sync.Once
 	running sync.WaitGroup
 
-	// Bells: one place each, as one ring is as good as many.
+	// Notification channels. Each has a capacity of one, so repeated notifications coalesce.
 	flushBell, syncBell, journalBell chan struct{}
-	dueBell                          chan struct{} // of a flush that may be spread; flushBell is of one that is needed now
-	hurryBell                        chan struct{} // ends the rest of a flush
+	dueBell                          chan struct{} // requests a paced flush; flushCh requests an immediate one
+	hurryBell                        chan struct{} // interrupts the pause of a paced flush
 
-	putOffAt atomic.Int64 // when it was last logged that something was put off, nanoseconds since 1970
+	putOffAt atomic.Int64 // time of the last warnDeferred message, in Unix nanoseconds
 }
 
-// startBackground starts the goroutines, unless the caller flushes by hand.
+// startBackground starts the goroutines, unless Options.ManualFlush or Options.ReadOnly is set.
 func (e *Env) startBackground() {
 	b := &e.background
 	b.flushBell, b.syncBell, b.journalBell = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
@@ -38,7 +39,7 @@ func (e *Env) startBackground() {
 	b.running.Go(e.runPreparer)
 }
 
-// stop ends the goroutines and waits for them.
+// stop stops the goroutines and waits for them to exit.
 func (b *background) stop() {
 	if b.quit == nil {
 		return
@@ -47,6 +48,7 @@ func (b *background) stop() {
 	b.running.Wait()
 }
 
+// notify sends on ch without blocking.
 func ring(bell chan struct{}) {
 	select {
 	case bell <- struct{}{}:
@@ -54,7 +56,8 @@ func ring(bell chan struct{}) {
 	}
 }
 
-// wakeAfterCommit rings for what the commit made due.
+// wakeAfterCommit wakes the flusher and the journal preparer if the commit of snap has left work
+// for them.
 func (e *Env) wakeAfterCommit(snap *snapshot) {
 	if e.flushIsDue(snap) {
 		ring(e.background.dueBell)
@@ -68,7 +71,7 @@ func (e *Env) flushIsDue(snap *snapshot) bool {
 	return snap.tableBytes > e.opts.FlushAboveBytes || snap.volume-e.flushed.Load().volume > e.opts.SyncAboveBytes/2
 }
 
-// runFlusher flushes when rung for, and when nothing was committed for FlushEvery.
+// runFlusher flushes when notified, and after FlushEvery has passed without a commit.
 func (e *Env) runFlusher() {
 	clock := time.NewTicker(e.opts.FlushEvery)
 	defer clock.Stop()
@@ -81,7 +84,7 @@ func (e *Env) runFlusher() {
 		case <-e.background.flushBell:
 		case <-e.background.dueBell:
 			if spread = true; !e.flushIsDue(e.chain.current.Load()) {
-				continue // it rang during the last flush, for what that has written
+				continue // stale notification, sent during the previous flush
 			}
 		case <-clock.C:
 			e.chain.reap()
@@ -98,7 +101,7 @@ func (e *Env) runFlusher() {
 
 func (e *Env) flushInBackground(spread bool) {
 	if e.beWritable() != nil {
-		return // who writes is told
+		return // the next writer gets the error
 	}
 	if err := e.flushPaced(spread); err != nil {
 		e.logUnlessFailed("flush", err)
@@ -109,7 +112,7 @@ func (e *Env) flushInBackground(spread bool) {
 	}
 }
 
-// runSyncer syncs when rung for, and every SyncEvery.
+// runSyncer syncs when notified, and every SyncEvery.
 func (e *Env) runSyncer() {
 	clock := time.NewTicker(e.opts.SyncEvery)
 	defer clock.Stop()
@@ -126,13 +129,13 @@ func (e *Env) runSyncer() {
 		before := e.synced.Load()
 		if err := e.sync(); err != nil {
 			e.logUnlessFailed("sync", err)
-		} else if e.journalsShort.Load() && e.synced.Load() != before { // else there is nothing to use again
+		} else if e.journalsShort.Load() && e.synced.Load() != before { // otherwise no journal was freed for reuse
 			ring(e.background.journalBell)
 		}
 	}
 }
 
-// runPreparer makes the next journal.
+// runPreparer prepares the next journal file when notified.
 func (e *Env) runPreparer() {
 	for {
 		select {
@@ -146,7 +149,8 @@ func (e *Env) runPreparer() {
 	}
 }
 
-// logUnlessFailed reports what will be tried again, now and then as long as that goes on; a failure was reported when it happened.
+// warnDeferred logs a background error that will be retried, at most once per slowLogEvery. It
+// ignores a *FailedError, which Env.fail has already logged.
 func (e *Env) logUnlessFailed(what string, err error) {
 	now, last := e.opts.Now().UnixNano(), e.background.putOffAt.Load()
 	if _, ok := errors.AsType[*FailedError](err); ok || last != 0 && now-last < int64(slowLogEvery) {

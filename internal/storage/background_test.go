@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// TestBackground_WritesBackWhatIsIdle: without more commits, what there is reaches the data file and then the disk. The time
-// is that of the test, which costs none.
+// Without further commits, the changes are first flushed and later synced. The test runs in virtual
+// time.
 func TestBackground_WritesBackWhatIsIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
@@ -34,11 +34,11 @@ func TestBackground_WritesBackWhatIsIdle(t *testing.T) {
 		after(0, 0, 0, true)
 		after(3*time.Second, 1, 0, true)
 		after(30*time.Second, 1, 1, false)
-		after(time.Hour, 1, 1, false) // nothing to do, nothing done
+		after(time.Hour, 1, 1, false) // no further flushes or syncs without changes
 	})
 }
 
-// TestBackground_GoesOnAfterAFullDisk: a flush that found no room is done when there is some, without anybody asking.
+// A flush that failed on a full disk is retried automatically once space is available.
 func TestBackground_GoesOnAfterAFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
@@ -46,7 +46,8 @@ func TestBackground_GoesOnAfterAFullDisk(t *testing.T) {
 		opts.ManualFlush, opts.JournalBytesMin = false, 1<<20
 		env := storagetest.OpenWith(t, opts)
 		must(t, put(env, "large", string(make([]byte, 400_000))))
-		disk.Fail(func(op errorfs.Op) error { // a file system that copies on write has no room reserved
+		// on a copy-on-write file system, preallocation does not reserve space
+		disk.Fail(func(op errorfs.Op) error {
 			if op.In(errorfs.WriteAt) && op.Name == dataFile {
 				return vfs.ErrNoSpace
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// backedUp is an environment that is written at random, and what a backup has of it.
+// backupFixture is an environment under a random workload, together with a backup of it.
 type backedUp struct {
 	t       *testing.T
 	random  *rand.Rand
@@ -25,13 +25,13 @@ type backedUp struct {
 	env     *storage.Env
 	work    *storagetest.Workload
 	digests map[storage.TxID]uint64
-	quiet   bool // an export does not write between its reads
+	quiet   bool // if set, nothing is committed between an export's reads
 
-	pages   []exportedPages // of all links, the older ones first
+	pages   []exportedPages // pages of all exports in the chain, oldest export first
 	header  []byte
-	start   storage.LogPoint // of the last link
+	start   storage.LogPoint // start of the last export
 	shipped storage.LogPoint // the last record in log
-	log     [][]byte         // after start
+	log     [][]byte         // the records after start
 }
 
 type exportedPages struct {
@@ -39,7 +39,7 @@ type exportedPages struct {
 	bytes []byte
 }
 
-// exportKinds are the ways in which pages lie in a file, and are read.
+// exportKinds lists the ways of storing and reading pages.
 var exportKinds = map[string]func(*storage.Options){
 	"plain":      func(*storage.Options) {},
 	"no mapping": func(o *storage.Options) { o.NoMapping = true },
@@ -67,7 +67,7 @@ func (b *backedUp) open() {
 	must(b.t, err)
 }
 
-// restart closes the environment, or cuts the power, and opens it again.
+// restart closes the environment, or simulates a power cut, and reopens it.
 func (b *backedUp) restart(crash bool) {
 	b.t.Helper()
 	if modes := memfs.CrashModes(); crash {
@@ -77,7 +77,7 @@ func (b *backedUp) restart(crash bool) {
 	b.open()
 }
 
-// write commits so many times, and flushes and syncs now and then.
+// write makes the given number of commits, with random flushes and syncs in between.
 func (b *backedUp) write(commits int) {
 	b.t.Helper()
 	for range commits {
@@ -92,7 +92,7 @@ func (b *backedUp) write(commits int) {
 	}
 }
 
-// export adds a link to the chain, with writes between its reads.
+// export adds an export to the backup chain, with commits between its reads.
 func (b *backedUp) export() {
 	b.t.Helper()
 	if b.header != nil && !b.env.Continues(b.start) {
@@ -137,7 +137,7 @@ func (b *backedUp) take(r storage.LogRecord) {
 	b.log, b.shipped = append(b.log, bytes.Clone(r.Bytes)), r.LogPoint
 }
 
-// ship reads what is new in the log, and advances the hold to one of these records.
+// ship reads the new log records, and advances the hold to a random one of them.
 func (b *backedUp) ship() {
 	b.t.Helper()
 	hold, err := b.env.HoldLog("log", b.shipped)
@@ -154,7 +154,7 @@ func (b *backedUp) ship() {
 	}
 }
 
-// assemble writes the chain with so many records.
+// assemble builds an environment on disk from the chain and the given number of log records.
 func (b *backedUp) assemble(disk vfs.FS, records int) error {
 	a, err := storage.NewAssembly(disk, storagetest.Dir)
 	if err != nil {
@@ -174,13 +174,13 @@ func (b *backedUp) assemble(disk vfs.FS, records int) error {
 	return a.Finish(b.header)
 }
 
-// wantRestored opens what was assembled, compares it, and writes to it.
+// wantRestored opens the assembled environment, checks its contents, and writes to it.
 func (b *backedUp) wantRestored(disk vfs.FS, records int) {
 	b.t.Helper()
 	opts := b.opts
 	opts.FS = disk
 	if b.random.IntN(2) == 0 {
-		opts.MaxUnflushedBytes = 64 << 10 // recovery writes pages on its way
+		opts.MaxUnflushedBytes = 64 << 10 // forces recovery to spill pages
 	}
 	env, err := storage.Open(opts)
 	must(b.t, err)
@@ -238,8 +238,9 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 	}
 }
 
-// Pages that were changed and then freed during the export are not in the copy, and recovery applies the changes to zeros. Encrypted
-// like that, all of them would be page 0, under one key and one nonce.
+// Pages that were modified and then freed during the export are missing from the copy, so recovery
+// applies their changes to zeros. If it encrypted them in that state, all would be sealed as page
+// 0, with the same key and nonce.
 func TestRecovery_EncryptsNoPageWithoutItsHeader(t *testing.T) {
 	b := newBackedUp(t, 0, memfs.New(), exportKinds["encrypted"])
 	fill := func(value byte) func(*storage.WriteTx) error {
@@ -272,7 +273,7 @@ func TestRecovery_EncryptsNoPageWithoutItsHeader(t *testing.T) {
 	}
 }
 
-// BenchmarkExport reads 64 MiB from the page cache, in the units that backups use.
+// BenchmarkExport reads 64 MiB from the page cache, with the buffer size that backups use.
 func BenchmarkExport(b *testing.B) {
 	for _, kind := range []string{"plain", "encrypted"} {
 		b.Run(kind, func(b *testing.B) {

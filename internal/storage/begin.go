@@ -7,11 +7,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// An environment that was recovered can be read at once. To be written it needs a new log, the recovered pages in its data file,
-// and a header that names both, so that recovery never depends on what it found twice. Where that has to wait for room on the
-// disk, all stays as recovery found it, and each write tries again, as does the flusher now and then.
+// A recovered environment is readable immediately. Before it accepts writes, it needs a new log,
+// the recovered pages in its data file, and a header that records both, so that a later recovery
+// never depends on the same leftovers of a crash again. If the disk is too full for that, the files
+// stay as recovery found them. Every write then retries the initialization, and so does the flusher
+// periodically.
 
-// beginWhenOpened readies a recovered environment for writing, if that can be done now.
+// tryInitWritable makes a freshly recovered environment writable if possible. It logs a transient
+// error, such as a full disk, and returns nil.
 func (e *Env) beginWhenOpened() error {
 	err := e.begin()
 	if err == nil || e.Failed() != nil || !vfs.Passes(err) {
@@ -21,7 +24,8 @@ func (e *Env) beginWhenOpened() error {
 	return nil
 }
 
-// beWritable readies the environment for writing, unless that was done. *DiskFullError, *FailedError, *ClosedError.
+// ensureWritable makes the environment writable unless it already is. It may return a
+// *DiskFullError, *FailedError or *ClosedError.
 func (e *Env) beWritable() error {
 	if e.writable.Load() {
 		return nil
@@ -47,8 +51,8 @@ func (e *Env) isClosed() bool {
 	return e.closed
 }
 
-// begin begins a new log, and brings data file and headers to the recovered state. After an error that passes it may be called
-// again, and goes on where it was.
+// initWritable creates a new log and brings the data file and the headers up to the recovered
+// state. After a transient error it may be called again, and resumes where it stopped.
 func (e *Env) begin() (err error) {
 	if e.log == nil {
 		if e.log, err = e.createLog(); err != nil {
@@ -64,7 +68,7 @@ func (e *Env) begin() (err error) {
 	}
 	upTo := e.chain.current.Load().mark
 	upTo.end = e.log.End()
-	e.flushed.Store(&upTo) // also when there was nothing to flush
+	e.flushed.Store(&upTo) // needed even if there was nothing to flush
 	if err := e.sync(); err != nil {
 		return err
 	}
@@ -75,7 +79,7 @@ func (e *Env) begin() (err error) {
 	return nil
 }
 
-// createLog begins the log behind the recovered state.
+// createLog creates a log that continues from the recovered state.
 func (e *Env) createLog() (*journal.Log, error) {
 	opts, prev := e.journalOptions(e.id), e.chain.current.Load().hash
 	opts.Replayed = e.replayed

@@ -18,13 +18,14 @@ import (
 
 const benchRowBytes = 404
 
-// openBench opens an environment on the real disk with the default options. Put TMPDIR on the disk to be measured.
+// openBench opens an environment on the real disk with the default options. Set TMPDIR to a
+// directory on the disk to be measured.
 func openBench(b *testing.B) *storage.Env {
 	b.Helper()
 	return openBenchWith(b, storage.Options{})
 }
 
-// openBenchWith opens an environment on the disk, with what opts say besides.
+// openBenchWith is like openBench, with additional options.
 func openBenchWith(b *testing.B, opts storage.Options) *storage.Env {
 	b.Helper()
 	opts.FS, opts.Dir, opts.Now, opts.Rand = vfs.OS(), b.TempDir(), time.Now, rand.New(rand.NewPCG(1, 2))
@@ -34,7 +35,7 @@ func openBenchWith(b *testing.B, opts storage.Options) *storage.Env {
 	return env
 }
 
-// putRow is what a table does for one put: a row, and its id under the key.
+// putRow imitates one table put: it inserts a row, and stores the row ID in an index under key.
 func putRow(tx *storage.WriteTx, key uint64, text []byte) error {
 	rows, err := tx.WriteSections("rows")
 	if err != nil {
@@ -56,7 +57,7 @@ func putRow(tx *storage.WriteTx, key uint64, text []byte) error {
 	return index.Put(k[:], v[:])
 }
 
-// rows are texts that do not repeat within any batch.
+// rows is a pool of random row data that does not repeat within a batch.
 type rows []byte
 
 func newRows() rows {
@@ -73,7 +74,7 @@ func (r rows) row(n uint64) []byte {
 	return r[off : off+benchRowBytes]
 }
 
-// BenchmarkCommit puts rows at random keys: so many a transaction, each transaction durable.
+// BenchmarkCommit inserts rows under random keys, in durable transactions of various sizes.
 func BenchmarkCommit(b *testing.B) {
 	for _, batch := range []int{1, 64, 1000} {
 		b.Run(fmt.Sprintf("row=404B/batch=%d", batch), func(b *testing.B) {
@@ -101,8 +102,9 @@ func BenchmarkCommit(b *testing.B) {
 	}
 }
 
-// BenchmarkCommit_Recorded tells what recording every write costs: an environment that records and one that does not commit in
-// turn, so that whatever else the machine does meets both. Compare the medians.
+// BenchmarkCommit_Recorded measures the cost of I/O metering. A metered and an unmetered
+// environment commit alternately, so that background load affects both equally. Compare the
+// medians.
 func BenchmarkCommit_Recorded(b *testing.B) {
 	for _, batch := range []int{1, 64} {
 		b.Run(fmt.Sprintf("row=404B/batch=%d", batch), func(b *testing.B) {
@@ -144,7 +146,7 @@ func BenchmarkCommit_Recorded(b *testing.B) {
 	}
 }
 
-// BenchmarkGet reads rows by random keys from what a bulk load left.
+// BenchmarkGet reads rows by random keys after a bulk load.
 func BenchmarkGet(b *testing.B) {
 	const count = 200_000
 	env, texts := openBench(b), newRows()
@@ -182,8 +184,8 @@ func BenchmarkGet(b *testing.B) {
 	})
 }
 
-// BenchmarkGet_InOneTransaction reads random rows that fit into the pages a transaction holds: what encryption, or reading pages
-// into memory, costs once they are there.
+// BenchmarkGet_InOneTransaction reads random rows from a data set that one transaction can pin
+// entirely. It measures the cost of encryption and of unmapped access once the pages are loaded.
 func BenchmarkGet_InOneTransaction(b *testing.B) {
 	for _, kind := range []struct {
 		name string
@@ -270,7 +272,8 @@ func BenchmarkRead(b *testing.B) {
 	})
 }
 
-// BenchmarkDisk is the limit of BenchmarkCommit: the same writes without an engine.
+// BenchmarkDisk gives the upper bound for BenchmarkCommit: it issues the same writes without the
+// engine.
 func BenchmarkDisk(b *testing.B) {
 	const fileBytes = 16 << 20
 	for _, size := range []int{4 << 10, 40 << 10, 560 << 10} {
@@ -293,7 +296,7 @@ func BenchmarkDisk(b *testing.B) {
 	}
 }
 
-// BenchmarkRecover opens an environment whose last 64 MiB or so are in the journals only.
+// BenchmarkRecover opens an environment that has about 64 MiB of journal records to replay.
 func BenchmarkRecover(b *testing.B) {
 	texts, disk := newRows(), memfs.New()
 	opts := storage.Options{

@@ -10,35 +10,38 @@ import (
 
 const pageBytes = page.SizeBytes
 
-// buffer is one version of a page, or of an overflow run, in memory. Once its transaction committed, its bytes never
-// change until it is released. The MAC field is zero: checksums are put in on the way to the data file.
+// A buffer is one in-memory version of a page or an overflow run. Once its transaction has
+// committed, its bytes are immutable until the buffer is released. The page's MAC field is zero:
+// checksums are added when the page is written to the data file.
 type buffer struct {
 	no    page.No
-	data  []byte // whole pages
-	tx    TxID   // that wrote it
-	born  TxID   // that made the page, unless it was taken from the data file; else 0
-	birth uint64 // number of the first snapshot that has it
-	owner owner  // the transaction that may change it
+	data  []byte // a whole number of pages
+	tx    TxID   // transaction that wrote this version
+	born  TxID   // transaction that created the page; 0 if the page came from the data file
+	birth uint64 // number of the first snapshot that contains this version
+	owner owner  // the transaction that may modify the buffer in place
 
-	before []byte // within that transaction: the version before, nil for a new page
-	hash   uint64 // during recovery: of the page after its last record
-	early  span   // within that transaction: what changed, encoded; empty when it was changed since
-	gone   bool   // within that transaction: freed again
+	before []byte // until commit: the previous version, or nil for a new page
+	hash   uint64 // during recovery: the page hash from its last journal record
+	early  span   // until commit: the pre-encoded change; empty if the page was modified since
+	gone   bool   // until commit: the transaction has freed the page again
 }
 
 func (b *buffer) pages() int { return len(b.data) / pageBytes }
 
-// pool keeps released buffers of single pages for reuse, and counts the memory of all that are out.
+// bufferPool keeps released single-page buffers for reuse, and counts the memory of all buffers in
+// use.
 type pool struct {
 	heldBytes atomic.Int64
-	bytesMax  int64      // of free buffers; set at open
-	secret    pageMemory // nil unless pages are secret: then their memory comes from there and goes back at once
+	bytesMax  int64      // limit on the total size of free; set by Open
+	secret    pageMemory // if encrypted, the source of all page memory, which is then never pooled; otherwise nil
 
 	mu   sync.Mutex
 	free []*buffer
 }
 
-// poisonByte fills released buffers under invariants: what still reads one fails loudly.
+// poisonByte overwrites released buffers in builds with invariants, so that a use after release
+// fails visibly.
 const poisonByte = 0xDB
 
 func poison(data []byte) {
@@ -49,13 +52,14 @@ func poison(data []byte) {
 	}
 }
 
-// take returns a buffer for page no. Its bytes are whatever they were. The error is that of secret memory.
+// get returns a buffer for page no with undefined contents. It fails only if secret memory cannot
+// be allocated.
 func (p *pool) take(no page.No, pages int) (*buffer, error) {
 	b, _, err := p.takeMemory(no, pages)
 	return b, err
 }
 
-// takeZero is take with all bytes zero.
+// getZeroed is like get, but zeroes the buffer.
 func (p *pool) takeZero(no page.No, pages int) (*buffer, error) {
 	b, fresh, err := p.takeMemory(no, pages)
 	if err == nil && !fresh {
@@ -64,7 +68,7 @@ func (p *pool) takeZero(no page.No, pages int) (*buffer, error) {
 	return b, err
 }
 
-// takeMemory is fresh when the memory was never used, and so is zero.
+// alloc is like get, and also reports whether the memory is freshly allocated and therefore zero.
 func (p *pool) takeMemory(no page.No, pages int) (b *buffer, fresh bool, err error) {
 	switch {
 	case p.secret != nil:
@@ -97,7 +101,7 @@ func (p *pool) takeFree() *buffer {
 	return b
 }
 
-// release takes back buffers that nobody can reach any more.
+// release returns buffers to the pool. They must be unreachable from every transaction.
 func (p *pool) release(buffers []*buffer) {
 	if len(buffers) == 0 {
 		return
@@ -125,7 +129,8 @@ func (p *pool) release(buffers []*buffer) {
 	}
 }
 
-// shrink gives half of the free buffers to the garbage collector; called when nothing happens.
+// shrink leaves half of the free buffers to the garbage collector. The flusher calls it while the
+// environment is idle.
 func (p *pool) shrink() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,6 +1,7 @@
 package storage
 
-// CanWrite returns why the environment takes no writes at all, or nil. *DiskFullError, *FailedError, *ClosedError.
+// CanWrite returns nil if the environment accepts writes at all. Otherwise it returns the reason: a
+// *DiskFullError, *FailedError or *ClosedError.
 func (e *Env) CanWrite() error {
 	if err := e.Failed(); err != nil {
 		return err
@@ -8,7 +9,9 @@ func (e *Env) CanWrite() error {
 	return e.beWritable()
 }
 
-// MakeRoom tries to get what a full disk has refused to a commit, so that another one finds it. Errors are as of CanWrite.
+// RetryAllocation tries to allocate the data file space and the journal that a commit was denied on
+// a full disk, so that they are available to the next commit. It returns the same errors as
+// CanWrite.
 func (e *Env) MakeRoom() error {
 	if err := e.data.allocate(e.refusedPages.Load()); err != nil {
 		return e.failUnlessPassing(err)

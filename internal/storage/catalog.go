@@ -7,9 +7,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// The catalog is a tree from names to structures: a byte for the kind, then the state as the structure encodes it.
+// The catalog is a B+tree that maps names to structures. Each value is one byte for the kind,
+// followed by the structure's encoded state.
 
-// structureKind says what a name in the catalog stands for. The numbers are part of the file format.
+// structureKind identifies the type of a structure in the catalog. The values are part of the file
+// format.
 type structureKind uint8
 
 const (
@@ -32,7 +34,7 @@ func (k structureKind) String() string {
 	}
 }
 
-// structureState is a decoded catalog value; the field of its kind is set.
+// structureState is a decoded catalog value. Only the field that matches kind is set.
 type structureState struct {
 	kind     structureKind
 	tree     btree.State
@@ -42,7 +44,7 @@ type structureState struct {
 
 const badCatalogValue = damage("the catalog has a value that makes no sense")
 
-// decodeStructure reads a catalog value.
+// decodeStructure decodes a catalog value.
 func decodeStructure(value []byte) (s structureState, err error) {
 	if len(value) == 0 {
 		return s, badCatalogValue
@@ -78,7 +80,7 @@ func appendStructure(dst []byte, s structureState) []byte {
 	}
 }
 
-// structureOf looks name up. found is false when the name stands for nothing.
+// lookupStructure looks up name in the catalog. found is false if there is no such structure.
 func structureOf(catalog btree.View, name string) (s structureState, found bool, err error) {
 	var key [NameBytesMax]byte
 	if len(name) == 0 || len(name) > NameBytesMax {
@@ -94,12 +96,14 @@ func structureOf(catalog btree.View, name string) (s structureState, found bool,
 	return s, true, nil
 }
 
-// damagedReader gives the same error for every page: it makes a view of a structure that the catalog could not tell of.
+// errReader returns the same error for every page. It backs the view of a structure whose catalog
+// lookup failed, which defers the error to the first use of the view.
 type damagedReader struct{ err error }
 
 func (r damagedReader) Page(PageNo) ([]byte, error) { return nil, r.err }
 
-// damagedState leads a view to its reader at once.
+// errViewState describes a non-empty tree, so that the first access to the view reaches its
+// errReader.
 var damagedState = btree.State{Root: 1, Depth: 1}
 
 func treeIn(tx Tx, name string) (btree.View, bool) {

@@ -12,17 +12,17 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// changeSet is what one transaction changed, until it is committed or dropped.
+// A changeSet holds the changes of one transaction until it commits or rolls back.
 type changeSet struct {
-	dirty     []*buffer  // its versions, in the order they were made; some are gone again
-	freed     []freedRun // runs of its base that are free now
-	bytes     int64      // of dirty
-	payload   []byte     // of the journal record, once described
+	dirty     []*buffer  // page versions in creation order, including versions freed since
+	freed     []freedRun // runs of the base snapshot that the transaction freed
+	bytes     int64      // total size of dirty
+	payload   []byte     // payload of the journal record, valid once encoded is set
 	described bool
-	frames    frames // pages of the file that it read
+	frames    frames // pages that the transaction read from the data file
 
-	early    []byte // parts of the payload that were encoded before its end; see prepare
-	prepared int    // of dirty
+	early    []byte // page changes that were encoded ahead of the commit; see prepare
+	prepared int    // number of elements of dirty that prepare has processed
 }
 
 type freedRun struct {
@@ -30,7 +30,7 @@ type freedRun struct {
 	pages int
 }
 
-// describe builds the payload of the journal record: what became free, then what changed.
+// encode builds the payload of the journal record: first the freed runs, then the page changes.
 func (c *changeSet) describe() {
 	if c.described {
 		return
@@ -43,7 +43,7 @@ func (c *changeSet) describe() {
 	for _, f := range c.freed {
 		c.payload = journal.AppendFree(c.payload, uint64(f.no), f.pages)
 	}
-	early := c.early // the other one's is another, or a longer one
+	early := c.early // read before the helper goroutine starts, which may extend or reallocate the slice
 	beside, wait := c.describeBeside()
 	for i, b := range c.dirty {
 		if i == beside {
@@ -53,7 +53,8 @@ func (c *changeSet) describe() {
 		if b.gone {
 			continue
 		}
-		if page.Number(b.data) != b.no || page.RunLen(b.data) != b.pages() { // Assert would allocate its arguments
+		// checked here because Assert would allocate its arguments
+		if page.Number(b.data) != b.no || page.RunLen(b.data) != b.pages() {
 			invariant.Assert(false, "page %d of %d pages calls itself %d of %d",
 				b.no, b.pages(), page.Number(b.data), page.RunLen(b.data))
 		}
@@ -71,8 +72,9 @@ func (c *changeSet) describe() {
 	c.described = true
 }
 
-// describeBeside encodes the second half of many changes on another processor. It returns where that begins: wait must be called
-// before anything from there on is looked at.
+// encodeHalfAsync encodes the second half of a large change set in another goroutine. It returns
+// the index in c.dirty at which that half starts. The caller must call wait before it accesses any
+// buffer from that index on.
 func (c *changeSet) describeBeside() (from int, wait func()) {
 	if len(c.dirty)-c.prepared < manyPages() || c.isSecret() {
 		return len(c.dirty), nil
@@ -91,7 +93,9 @@ func (c *changeSet) describeBeside() (from int, wait func()) {
 	return from, done.Wait
 }
 
-// newBytes is the size of the pages that had no version before. Most are full, so a payload has about as much: one that grew to megabytes would be copied five times.
+// newPageBytes returns the total size of the pages that have no previous version. Most new pages
+// are full, so this approximates the payload size. Without that estimate, a payload that grows to
+// megabytes would be copied five times.
 func newBytes(versions []*buffer) (n int) {
 	for _, b := range versions {
 		if b.before == nil && !b.gone {
@@ -101,12 +105,13 @@ func newBytes(versions []*buffer) (n int) {
 	return n
 }
 
-// appendChange appends what the transaction changed in the page.
+// appendChange appends the encoded difference between b and its previous version to dst.
 func (b *buffer) appendChange(dst []byte) []byte {
 	return journal.AppendPage(dst, uint64(b.no), xxh3.Hash(b.data), b.before, b.data)
 }
 
-// manyPages is how many changes are worth a goroutine: about 300 us of work. Tests do with less, to meet it often.
+// parallelPagesMin returns the number of changed pages that justifies a second goroutine: about 300
+// µs of work. It is lower in builds with invariants, so that tests exercise that path often.
 func manyPages() int {
 	if invariant.Enabled {
 		return 4
@@ -114,8 +119,9 @@ func manyPages() int {
 	return 256
 }
 
-// someVersions is how many further versions make it worth while to encode them early: the newest are changed again more often
-// than others, as the page is that new rows go to. Tests do with less.
+// preEncodePagesMin returns how many new page versions must accumulate before prepare encodes them.
+// The newest versions, such as the page that receives new rows, are the most likely to change
+// again. The number is lower in builds with invariants.
 func someVersions() int {
 	if invariant.Enabled {
 		return 1
@@ -123,7 +129,8 @@ func someVersions() int {
 	return 8
 }
 
-// prepare encodes the changes of pages that may be complete. One that is changed again is encoded again by describe.
+// prepare encodes, ahead of the commit, the changes of pages that may already be final. If such a
+// page is modified again, encode encodes it again.
 func (c *changeSet) prepare() {
 	if len(c.dirty)-c.prepared < someVersions() {
 		return
@@ -137,7 +144,7 @@ func (c *changeSet) prepare() {
 			continue
 		}
 		if cap(c.early)-len(c.early) < journal.PageChangeBytesMax(len(b.data)) {
-			return // no part of it may be left behind in memory that grew
+			return // growing the slice would leave a copy of page data in the old array
 		}
 		c.encodeEarly(b)
 	}
@@ -149,13 +156,14 @@ func (c *changeSet) encodeEarly(b *buffer) {
 	b.early = span{at, len(c.early) - at}
 }
 
-// earlyBytes bounds what is encoded early: the changes of some hundred pages.
+// preEncodeBytesMax limits what prepare encodes, to the changes of a few hundred pages.
 const earlyBytes = 256 << 10
 
-// span is a part of changeSet.early.
+// A span is a range of changeSet.preEncoded.
 type span struct{ at, bytes int }
 
-// makeRoom makes the payload large enough for whatever the pages are: a slice that grew would leave parts of it behind in memory.
+// reservePayload makes the payload large enough for the worst case. It is used for encrypted
+// environments, where growing the slice would leave plaintext behind in the old array.
 func (c *changeSet) makeRoom() {
 	room := len(c.freed) * 2 * binary.MaxVarintLen64
 	for _, b := range c.dirty {
@@ -169,7 +177,8 @@ func (c *changeSet) makeRoom() {
 
 func (c *changeSet) isSecret() bool { return c.frames.from != nil && c.frames.from.vault != nil }
 
-// seal ends the right to change the versions, and returns those that are not in the table.
+// freeze makes the versions immutable. It returns the versions that the transaction freed again,
+// which are not in the page table.
 func (c *changeSet) seal() (dead []*buffer) {
 	for _, b := range c.dirty {
 		b.before = nil
@@ -180,10 +189,11 @@ func (c *changeSet) seal() (dead []*buffer) {
 	return dead
 }
 
-// empty says whether there is nothing to commit.
+// empty reports whether there is nothing to commit.
 func (c *changeSet) empty() bool { return len(c.dirty) == 0 && len(c.freed) == 0 }
 
-// reset forgets the changes, and keeps memory unless one huge transaction made it large.
+// reset discards the changes. It keeps the slices for reuse, unless a huge transaction has made
+// them large.
 func (c *changeSet) reset() {
 	const keep = 1 << 14
 	c.frames.drop()

@@ -11,13 +11,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Problem is something that Check found wrong.
+// A Problem is an inconsistency found by Check.
 type Problem struct {
-	Name string // of the structure; empty for the catalog and the free space
+	Name string // name of the structure; empty for the catalog and the free space bitmap
 	Err  error
 }
 
-// Kind is Corrupt.
 func (Problem) Kind() fault.Kind { return fault.Corrupt }
 
 func (p Problem) Error() string {
@@ -29,14 +28,14 @@ func (p Problem) Error() string {
 
 func (p Problem) Unwrap() error { return p.Err }
 
-// Check walks everything that tx can see and yields what is wrong, a thousand problems at most: every page against its
-// checksum, the order and counts of every structure, and that each page in use belongs to one structure and no other is
-// marked as busy.
+// Check walks everything that tx can see and yields up to 1,000 problems. It verifies the checksum
+// of every page, the order and counts of every structure, that each page in use belongs to exactly
+// one structure, and that no other page is marked as in use.
 //
-// It reads the whole data file in use, and keeps one bit a page in memory.
+// Check reads all used pages of the data file, and needs one bit of memory per page.
 func Check(tx Tx) iter.Seq[Problem] { return checkThrough(tx, tx.distrustful()) }
 
-// checkThrough is Check by a reader that verifies each page each time.
+// checkWith is like Check, but reads through pages, which must verify each page on every access.
 func checkThrough(tx Tx, pages btree.Reader) iter.Seq[Problem] {
 	return func(yield func(Problem) bool) {
 		if err := tx.settle(); err != nil {
@@ -50,15 +49,15 @@ func checkThrough(tx Tx, pages btree.Reader) iter.Seq[Problem] {
 	}
 }
 
-// checker is one run of Check.
+// checker holds the state of one run of Check.
 type checker struct {
 	tx      Tx
-	pages   btree.Reader // verifies each page each time
+	pages   btree.Reader // verifies each page on every access
 	next    PageNo
-	reached []uint64 // a bit for each page that belongs to a structure
+	reached []uint64 // bitmap of the pages that belong to a structure
 	yield   func(Problem) bool
 	found   int
-	stopped bool // the consumer wants no more
+	stopped bool // the caller has stopped iterating, or problemsMax was reached
 	name    string
 }
 
@@ -80,7 +79,7 @@ func (c *checker) all(problems iter.Seq[error]) {
 	}
 }
 
-// structures checks the catalog and whatever it names.
+// checkStructures checks the catalog and every structure in it.
 func (c *checker) structures() {
 	catalog := btree.NewView(c.pages, c.tx.catalogView().State())
 	c.all(btree.Check(catalog, c.reach))
@@ -111,7 +110,7 @@ func (c *checker) structure(s structureState) {
 	}
 }
 
-// reach notes that a run of pages belongs to the structure that is being checked.
+// markReached records that a run of pages belongs to the structure being checked.
 func (c *checker) reach(no page.No, pages int) {
 	if no < freespace.FirstPage || no >= c.next || PageNo(pages) > c.next-no {
 		c.problemf("pages %d to %d lie outside of the file, which has %d", no, no+PageNo(pages)-1, c.next)
@@ -127,13 +126,13 @@ func (c *checker) reach(no page.No, pages int) {
 
 func (c *checker) isReached(no PageNo) bool { return c.reached[no/64]&(1<<(no%64)) != 0 }
 
-// freeSpace compares the bitmap with what was reached.
+// checkFreeSpace compares the free space bitmap with the pages that were reached.
 func (c *checker) freeSpace() {
 	view := freespace.View{Pages: c.pages, Next: c.next}
 	for no := range view.BitmapPages() {
 		c.reach(no, 1)
 	}
-	expect := freespace.FirstPage // the first page of which nothing is known yet
+	expect := freespace.FirstPage // the first page not yet accounted for
 	for run, err := range view.FreeRuns() {
 		if err != nil {
 			c.problem(err)
@@ -150,8 +149,8 @@ func (c *checker) freeSpace() {
 	c.busy(expect, c.next)
 }
 
-// busy reports pages from..to-1, which are marked as busy, if nothing leads to them. When something was damaged, what it
-// leads to is not known, and they are not reported.
+// checkLeaks reports the unreachable pages in [from, to), all of which are marked as in use. It
+// reports nothing after an earlier problem, because the pages below a corrupt page are unknown.
 func (c *checker) busy(from, to PageNo) {
 	if c.found > 0 {
 		return
@@ -163,8 +162,9 @@ func (c *checker) busy(from, to PageNo) {
 	}
 }
 
-// freshReader reads a snapshot without trusting that a page was verified before. Walks give back what they looked at; see
-// btree.Scope.
+// verifyingReader reads a snapshot and verifies each page of the data file on every access, even if
+// it was verified before. It implements page.Scope, so walks can release the pages that they have
+// visited.
 type freshReader struct{ tx *ReadTx }
 
 func (r freshReader) Page(no PageNo) ([]byte, error) {

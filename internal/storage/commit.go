@@ -6,12 +6,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Commit makes the changes durable and then visible. When it returns nil they survive a power cut; on any error nothing
-// of them is visible. The transaction has ended either way.
+// Commit makes the changes durable and then visible. If it returns nil, they survive a power cut;
+// if it returns an error, none of them is visible. The transaction has ended either way.
 //
-// Errors: the first error of a structure that was changed; *DiskFullError, and the environment works on;
-// *journal.TooLargeError; *FailedError when the journal could not be written: then it is unknown whether the changes will
-// be there after the next open. A commit that builds on another one fails with that one's error.
+// The possible errors are:
+//   - the first error from modifying a structure in this transaction;
+//   - *DiskFullError, after which the environment remains usable;
+//   - *journal.TooLargeError;
+//   - *FailedError if the journal could not be written, in which case the changes may or may not be
+//     present after the next Open;
+//   - the error of the pending commit that this transaction builds on.
 func (tx *WriteTx) Commit() error {
 	p, err := tx.CommitAsync()
 	if err != nil {
@@ -20,14 +24,16 @@ func (tx *WriteTx) Commit() error {
 	return p.Wait()
 }
 
-// CommitAsync ends the transaction and passes the turn on before the changes are durable: the next transaction runs on them
-// while their record is written. Only when Wait of the result returns nil may anybody be told that they are committed.
-// On an error nothing of them is left, and there is nothing to wait for.
+// CommitAsync ends the transaction and releases the writer lock before the changes are durable, so
+// that the next transaction can run on top of them while their journal record is written. The
+// caller must not report the changes as committed until Wait on the result has returned nil. If
+// CommitAsync returns an error, the changes are discarded and there is nothing to wait for.
 //
-// One commit is written at a time: it waits for the one that the transaction builds on. Errors as of Commit.
+// Only one commit is written at a time, so CommitAsync first waits for the commit that this
+// transaction builds on. It returns the same errors as Commit.
 func (tx *WriteTx) CommitAsync() (*Pending, error) {
 	invariant.Assert(tx.w != nil, "write transaction ended before Commit")
-	defer tx.Rollback() // does nothing once pending
+	defer tx.Rollback() // no-op once the commit is pending
 	w := tx.w
 	if err := w.storeHandles(); err != nil {
 		return nil, err
@@ -40,9 +46,9 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 		tx.committed, tx.commit = true, before
 		w.end()
 		tx.end()
-		return before, nil // what it read may still have to become durable
+		return before, nil // the state that the transaction read may not be durable yet
 	}
-	if err := w.env.Failed(); err != nil { // since we began
+	if err := w.env.Failed(); err != nil { // the environment may have failed since the transaction began
 		return nil, err
 	}
 	if err := w.describeEarly(); err != nil {
@@ -64,10 +70,12 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 	return p, nil
 }
 
-// describeEarly builds the payload now instead of when it is written: while the commit before is being written there is
-// nothing better to do, and whoever might exceed the bound of a record must learn it before others build on it.
+// encodeEarly builds the payload now, rather than when the record is written, in two cases. If the
+// previous commit is still being written, the writer would otherwise be idle. If the payload might
+// exceed the record size limit, the error must surface before another transaction builds on this
+// one.
 func (w *writer) describeEarly() error {
-	const mayExceed = journal.PayloadBytesMax / 2 // a payload is shorter than twice the pages in it
+	const mayExceed = journal.PayloadBytesMax / 2 // a payload is less than twice the size of its pages
 	if w.pending.Done() && w.bytes < mayExceed {
 		return nil
 	}

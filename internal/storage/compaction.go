@@ -12,39 +12,42 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Compaction makes a second environment beside one that nobody has open, and puts it in its place: files only grow, so
-// that is how space comes back to the disk.
+// A Compaction builds a second environment next to one that is not open, and then swaps it in. Data
+// files only grow, so this is how space is returned to the file system.
 //
-//	c, err := BeginCompaction(opts)  // opens the original, and an empty environment in the directory compact
-//	…                                // the caller copies: see Copier
+//	c, err := BeginCompaction(opts)  // opens the source, and an empty target in compact/
+//	…                                // the caller copies the data; see Copy
 //	err = c.Seal(stop)               // makes the copy durable and checks all of it
-//	result, err := c.Swap()          // from the marker on, the copy is what the directory stands for
-//	err = c.Close()                  // removes the copy, unless it was swapped
+//	result, err := c.Swap()          // writes the swap marker and moves the files
+//	err = c.Close()                  // removes the copy, unless it was swapped in
 //
-// The directory stays locked throughout. Up to the marker, which Swap writes, an error, a crash or Close leaves the original as it
-// was. It must be used by one goroutine at a time.
+// The directory stays locked throughout. The swap marker is the commit point: until Swap has
+// written it, an error, a crash or Close leaves the original unchanged. A Compaction is not safe
+// for concurrent use.
 //
-// The copy has an id of its own: journals of the one can never be taken for the other's, and in encrypted environments
-// no key is used again for other bytes.
+// The copy gets a new environment ID. Its journals can therefore never be mistaken for the
+// original's, and an encrypted environment never reuses a derived key for different data.
 type Compaction struct {
-	opts           Options // of the original
+	opts           Options // options of the original
 	lock           io.Closer
 	source, target *Env // nil when closed
 	before         int64
 	sealed, moving bool
 }
 
-// CompactionResult says what a compaction gained.
+// CompactionResult describes the outcome of a compaction.
 type CompactionResult struct {
-	BytesBefore, BytesAfter int64 // of all files of the environment, journals included
-	// UnshippedCommits is how many commits a LogHold still waited for. They are in the copy, but their log is gone.
+	BytesBefore, BytesAfter int64 // total size of the environment's files, including journals
+	// UnshippedCommits is the number of commits that a LogHold had not yet advanced past. Their
+	// changes are in the copy, but their log records are lost.
 	UnshippedCommits uint64
 }
 
-// BeginCompaction opens the environment of opts and creates the one that will replace it. What an earlier compaction left is
-// finished or removed first. The copy gets the same options; Rand gives it its id.
+// BeginCompaction opens the environment described by opts and creates the one that will replace it.
+// It first finishes or removes the leftovers of an earlier compaction. The copy uses the same
+// options, and draws its ID from opts.Rand.
 //
-// Errors are those of Open, and *MissingError.
+// It returns the same errors as Open, and *MissingError if there is no environment.
 func BeginCompaction(opts Options) (*Compaction, error) {
 	opts = opts.withDefaults()
 	invariant.Assert(opts.Rand != nil, "a compaction needs Rand")
@@ -83,7 +86,7 @@ func (c *Compaction) open() (err error) {
 	return err
 }
 
-// keptLock is closed by an environment that does not own its lock.
+// borrowedLock is a no-op lock for an environment whose directory lock is owned by the Compaction.
 type keptLock struct{}
 
 // Close does nothing.
@@ -95,26 +98,29 @@ func (c *Compaction) targetOptions() Options {
 	return opts
 }
 
-// Source is the original. The caller only reads it, and ends its transactions before Swap.
+// Source returns the original environment. The caller must only read it, and must close its
+// transactions before Swap.
 func (c *Compaction) Source() *Env { return c.source }
 
-// Target is the copy, empty at first.
+// Target returns the copy, which is initially empty.
 func (c *Compaction) Target() *Env { return c.target }
 
-// BytesBefore is the length of all files of the original.
+// BytesBefore returns the total size of the original's files.
 func (c *Compaction) BytesBefore() int64 { return c.before }
 
-// Seal ends the writing of the copy: it is made durable, opened anew as after a restart, checked as a whole, and cut to the
-// length that it needs. stop is asked before each page; an error from it is returned.
+// Seal finishes the copy: it makes the copy durable, reopens it as after a restart, checks all of
+// it, and truncates it to the size that it needs. Seal calls stop before each page and returns its
+// error, if any.
 //
-// *CopyError when the check finds anything.
+// It returns a *CopyError if the check finds a problem.
 func (c *Compaction) Seal(stop func() error) error {
 	invariant.Assert(c.target != nil && !c.sealed, "compaction sealed twice, or closed")
 	if err := c.closeTarget(); err != nil {
 		return err
 	}
 	opts := c.targetOptions()
-	if err := journal.RemoveSpares(c.journalFiles()); err != nil { // lest the next log begins in a large one
+	// so that the next log does not start in a large spare file
+	if err := journal.RemoveSpares(c.journalFiles()); err != nil {
 		return err
 	}
 	target, err := Open(opts)
@@ -142,10 +148,11 @@ func (c *Compaction) closeTarget() error {
 	return target.Close()
 }
 
-// CheckAll is Check for a copy that was made elsewhere. It asks stop before each page, and its first problem is a *CopyError.
+// CheckAll runs Check on a copy that was made without a Compaction. It calls stop before each page,
+// and returns the first problem as a *CopyError.
 func (e *Env) CheckAll(stop func() error) error { return checkAll(e, stop) }
 
-// checkAll is Check that can be stopped, and whose first problem is an error.
+// checkAll runs Check until stop returns an error, and returns the first problem as a *CopyError.
 func checkAll(env *Env, stop func() error) error {
 	tx, err := env.Read()
 	if err != nil {
@@ -163,13 +170,12 @@ func checkAll(env *Env, stop func() error) error {
 	return stopped
 }
 
-// stoppable asks before each page.
+// stoppableReader calls stop before it reads each page.
 type stoppable struct {
 	pages btree.Reader
 	stop  func() error
 }
 
-// Page implements btree.Reader.
 func (s stoppable) Page(no PageNo) ([]byte, error) {
 	if err := s.stop(); err != nil {
 		return nil, err
@@ -177,7 +183,7 @@ func (s stoppable) Page(no PageNo) ([]byte, error) {
 	return s.pages.Page(no)
 }
 
-// Mark implements page.Scope, if the pages do.
+// Mark forwards to the underlying reader if that is a page.Scope.
 func (s stoppable) Mark() int {
 	if scope, ok := s.pages.(page.Scope); ok {
 		return scope.Mark()
@@ -185,7 +191,7 @@ func (s stoppable) Mark() int {
 	return 0
 }
 
-// Release implements page.Scope, if the pages do.
+// Release forwards to the underlying reader if that is a page.Scope.
 func (s stoppable) Release(mark int) {
 	if scope, ok := s.pages.(page.Scope); ok {
 		scope.Release(mark)
@@ -197,8 +203,8 @@ func (c *Compaction) journalFiles() (vfs.FS, string) {
 	return opts.FS, opts.journalDir()
 }
 
-// trim cuts the copy's data file to so many pages, removes what is of use only while pages are written, and makes all names
-// durable.
+// trim truncates the copy's data file to the given number of pages, removes spare journals and
+// image files, which are only needed for writing, and syncs the directories.
 func (c *Compaction) trim(pages int64) error {
 	opts := c.targetOptions()
 	if err := journal.RemoveSpares(c.journalFiles()); err != nil {
@@ -218,7 +224,7 @@ func (c *Compaction) trim(pages int64) error {
 	return nil
 }
 
-// cut makes a file durably so long, if it is longer.
+// truncateFile durably truncates the file to length, if it is longer.
 func cut(fsys vfs.FS, name string, length int64) (err error) {
 	f, err := fsys.Open(name, vfs.Write)
 	if err != nil {
@@ -235,9 +241,9 @@ func cut(fsys vfs.FS, name string, length int64) (err error) {
 	return f.Sync()
 }
 
-// Swap puts the sealed copy in the place of the original. No transaction of the source may be open.
+// Swap replaces the original with the sealed copy. No transaction may be open on the source.
 //
-// When it fails, the directory stands for the original or for the copy, which are equal; the next Open settles which.
+// If Swap fails, the next Open settles on either the original or the copy. Both hold the same data.
 func (c *Compaction) Swap() (CompactionResult, error) {
 	invariant.Assert(c.sealed && c.source != nil, "compaction swapped before it was sealed, or after it was closed")
 	unshipped := c.source.holds.waitedFor()
@@ -259,12 +265,12 @@ func (c *Compaction) Swap() (CompactionResult, error) {
 	return CompactionResult{BytesBefore: c.before, BytesAfter: after, UnshippedCommits: unshipped}, err
 }
 
-// marker closes the original and says which two environments are there.
+// closeSource closes the original and returns the swap marker that identifies both environments.
 func (c *Compaction) marker() (m swapMarker, err error) {
 	if n := c.source.chain.readerCount(); n > 0 {
 		invariant.Assert(false, "%d transactions read the original while it is replaced", n)
 	}
-	if err := c.source.Failed(); err != nil { // damage was met: what was copied is not all of it
+	if err := c.source.Failed(); err != nil { // a read hit corruption, so the copy is incomplete
 		return m, err
 	}
 	source := c.source
@@ -280,7 +286,8 @@ func (c *Compaction) marker() (m swapMarker, err error) {
 	return swapMarker{old: old.env, new: replacement.env, sequence: old.sequence}, err
 }
 
-// Close closes what is open, removes the copy unless Swap has begun to put it in place, and unlocks the directory. Idempotent.
+// Close closes both environments, removes the copy unless Swap has started to move it into place,
+// and unlocks the directory. It is idempotent.
 func (c *Compaction) Close() error {
 	if c.lock == nil {
 		return nil
@@ -300,9 +307,10 @@ func (c *Compaction) Close() error {
 	return err
 }
 
-// abort closes an environment that is going to be removed: nothing is flushed.
+// abort closes, without flushing, an environment that is about to be removed.
 func (e *Env) abort() error {
-	e.failure.CompareAndSwap(nil, &FailedError{Dir: e.opts.Dir, Err: errAborted}) // not by fail: nobody has to hear of it
+	// bypasses fail, which would log an error
+	e.failure.CompareAndSwap(nil, &FailedError{Dir: e.opts.Dir, Err: errAborted})
 	return e.Close()
 }
 

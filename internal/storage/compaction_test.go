@@ -18,12 +18,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// trees are two structures that lead nowhere else.
+// treeParts returns the parts for the two self-contained trees that these tests use.
 func trees() []storage.Part {
 	return []storage.Part{storage.TreePart("tree"), storage.FixedTreePart("fixed")}
 }
 
-// shuffled puts n entries into both, in no order, and deletes every third again: pages are left half full.
+// fillFragmented inserts n entries into both trees in random order and then deletes every third
+// one, which leaves the pages half full.
 func shuffled(t *testing.T, disk *memfs.FS, n int, seed uint64) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 1))
@@ -50,7 +51,7 @@ func putBoth(tx *storage.WriteTx, i int, random *rand.Rand) error {
 	}
 	size := random.IntN(60)
 	if i%200 == 0 {
-		size = 3000 + random.IntN(30_000) // in overflow runs
+		size = 3000 + random.IntN(30_000) // stored in an overflow run
 	}
 	if err := tree.Put(fmt.Appendf(nil, "key %07d", i), make([]byte, size)); err != nil {
 		return err
@@ -89,14 +90,14 @@ func mustHave(found bool, err error) error {
 	return err
 }
 
-// smallBatches make a copy of little go through many transactions.
+// smallBatches returns options under which even a small copy takes many transactions.
 func smallBatches(disk *memfs.FS) storage.Options {
 	opts := storagetest.Options(disk)
 	opts.MaxUnflushedBytes = 16 << 20
 	return opts
 }
 
-// compact does a whole compaction.
+// compact runs a complete compaction.
 func compact(opts storage.Options, parts []storage.Part) (result storage.CompactionResult, err error) {
 	c, err := storage.BeginCompaction(opts)
 	if err != nil {
@@ -141,7 +142,8 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 	must(t, env.View(func(tx *storage.ReadTx) error {
 		tree, _ := tx.Tree("tree")
 		fixed, _ := tx.FixedTree("fixed")
-		// 13,333 entries: 508 in a full fixed leaf; about 47 bytes each in the other, whose longest entries leave gaps.
+		// There are 13,333 entries. A full fixed-size leaf holds 508. In the other tree, an entry
+		// takes about 47 bytes, and the longest entries leave unused space.
 		if got, want := fixed.State().LeafPages, uint64(13_333/508+1); got != want {
 			t.Errorf("the fixed-size tree has %d leaves, %d full ones would do", got, want)
 		}
@@ -204,7 +206,8 @@ func wantEntries(t *rapid.T, disk *memfs.FS, want map[string][]byte) {
 	}
 }
 
-// TestCompaction_OrderOfOperations: nothing moves before the marker is durable, and it goes when the moves are.
+// No file may move before the marker is durable, and the marker is removed only after the moves are
+// durable.
 func TestCompaction_OrderOfOperations(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
@@ -216,7 +219,7 @@ func TestCompaction_OrderOfOperations(t *testing.T) {
 		if op.NewName == "env/swap" {
 			got = []string{}
 		}
-		if got != nil && !strings.Contains(op.Name, "images") { // which only encrypted ones have
+		if got != nil && !strings.Contains(op.Name, "images") { // only encrypted environments have image files
 			got = append(got, op.Kind.String()+" "+path.Base(op.Name))
 		}
 	}
@@ -281,7 +284,7 @@ func TestCompaction_SealCanBeStopped(t *testing.T) {
 	}
 }
 
-// TestCompaction_DamageIsNotCopied: a page that is not what was written stops the copy.
+// A corrupt page must stop the copy.
 func TestCompaction_DamageIsNotCopied(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
@@ -305,8 +308,8 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 	}
 }
 
-// TestCompaction_SurvivesPowerCut cuts the power at each operation. Package database does so with documents; this also runs where
-// pages are encrypted.
+// TestCompaction_SurvivesPowerCut cuts the power at every file operation of a compaction. Package
+// database has a similar test with documents; this one also runs with encrypted pages.
 func TestCompaction_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	perOp := 3
@@ -339,7 +342,7 @@ func TestCompaction_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// TestCompaction_NeedsLittleMemory copies and reports more than a transaction may hold in memory.
+// TestCompaction_NeedsLittleMemory copies and reports on more data than a transaction may pin.
 func TestCompaction_NeedsLittleMemory(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -360,7 +363,7 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 	}
 }
 
-// TestCompaction_OfEncryptedIsEncrypted: under the same key, with an id and so with page keys of its own.
+// The copy is encrypted under the same key. It has a new ID, and therefore its own page keys.
 func TestCompaction_OfEncryptedIsEncrypted(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const text = "a text that no file may hold as it is"

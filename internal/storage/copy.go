@@ -6,56 +6,62 @@ import (
 	"slices"
 )
 
-// Part copies some structures of an environment into an empty one. It goes through its work in batches, and remembers
-// where it stands.
+// A Part copies a group of structures from one environment into an empty one. It works in batches
+// and remembers its position between them.
 //
-// TreePart and FixedTreePart copy what leads nowhere else. Structures that hold places of each other, as the indexes of a table hold
-// row ids, are copied together by whoever knows that.
+// TreePart and FixedTreePart copy self-contained structures. Structures that refer to locations in
+// each other, as the indexes of a table refer to row IDs, must be copied by a single Part that
+// knows about the references.
 type Part interface {
-	// Names are the structures that the part copies. Each belongs to one part.
+	// Names returns the names of the structures that the part copies. Each structure belongs to one
+	// part.
 	Names() []string
-	// Entries is how many entries Copy will count, as the original's states say.
+	// Entries returns the number of entries that Copy will count, according to the source's
+	// structure states.
 	Entries(from Tx) uint64
-	// Copy goes on until the batch is full, or the part is done. What it has kept from the batch before is its own, as
-	// each has transactions of its own on the same state of the original.
+	// Copy copies entries until the batch is full or the part is done. Each batch uses new
+	// transactions on the same state of the source, so the part must own any bytes that it keeps
+	// between calls.
 	Copy(b *Batch) (done bool, err error)
 }
 
-// Batch is one write transaction of a copy, and a read transaction on the original.
+// A Batch pairs a read transaction on the source with a write transaction on the copy.
 type Batch struct {
 	From  *ReadTx
 	To    *WriteTx
 	count uint64
 }
 
-// Count notes that an entry was copied.
+// Count records that one entry was copied.
 func (b *Batch) Count() { b.count++ }
 
-// Full says whether the batch should be committed: because of what was written, or because of the pages that are held in
-// memory. One entry at least goes into each.
+// Full reports whether the batch should be committed, because it has written enough or holds too
+// many pages in memory. Every batch copies at least one entry.
 func (b *Batch) Full() bool {
 	opts := &b.To.w.env.opts
 	return b.To.changedBytes() >= opts.MaxUnflushedBytes/copyBatchPart ||
 		b.From.HeldBytes() >= opts.TxPageBytesMax/copyHeldPart || b.To.w.frames.heldBytes() >= opts.TxPageBytesMax/copyHeldPart
 }
 
-// changedBytes is the memory of the page versions that the transaction has made.
+// changedBytes returns the memory used by the page versions that the transaction has created.
 func (tx *WriteTx) changedBytes() int64 { return tx.w.tableBytes - tx.w.base.tableBytes }
 
-// CopyProgress says how far a copy is.
+// CopyProgress describes the progress of a copy.
 type CopyProgress struct {
-	Structure      string // that is being copied, the first name of its part
-	Entries, Total uint64 // of all parts
-	Bytes          int64  // of the copy's pages so far
+	Structure      string // first name of the part being copied
+	Entries, Total uint64 // entries copied so far and in total, over all parts
+	Bytes          int64  // size of the copy's pages so far
 }
 
-// Copy fills to, which is empty, with what from holds, in transactions of bounded size, and yields after each of them how far
-// it is. Whoever stops before the end has half a copy.
+// Copy copies the contents of from into the empty environment to, in transactions of bounded size,
+// and yields its progress after each one. A caller that stops early is left with a partial copy.
 //
-// All structures must belong to parts; those of parts that the original does not have are passed over. In the end the copy
-// has the same names with the same number of entries. Nobody may write to from meanwhile.
+// Every structure of from must belong to a part; parts whose structures do not exist are skipped.
+// At the end, Copy verifies that the copy has the same names with the same entry counts. The source
+// must not be written during the copy.
 //
-// Errors end the sequence: *UnknownStructureError and *CopyError; those of the parts, of reading and of committing.
+// An error ends the sequence. It is an *UnknownStructureError, a *CopyError, or an error from a
+// part, a read or a commit.
 func Copy(from, to *Env, parts []Part) iter.Seq2[CopyProgress, error] {
 	return func(yield func(CopyProgress, error) bool) {
 		c := &copier{from: from, to: to, parts: parts}
@@ -81,16 +87,16 @@ func Copy(from, to *Env, parts []Part) iter.Seq2[CopyProgress, error] {
 	}
 }
 
-// copier is one run of Copy.
+// copier holds the state of one run of Copy.
 type copier struct {
 	from, to *Env
-	parts    []Part // those of which the original has something
-	tx       TxID   // of the original
+	parts    []Part // after plan: the parts that have a structure in the source
+	tx       TxID   // the source's transaction when the copy started
 	unsynced int64  // bytes committed since the last sync of the copy
 	progress CopyProgress
 }
 
-// plan finds out what there is to copy.
+// plan selects the parts to copy and counts their entries.
 func (c *copier) plan() error {
 	tx, err := c.from.Read()
 	if err != nil {
@@ -137,7 +143,8 @@ func hasAny(names []string, there map[string]bool) bool {
 	return false
 }
 
-// structuresIn yields what the catalog names, by name. It ends early, with the error in err, when the catalog is damaged.
+// structuresIn yields the catalog's structures in name order. If the catalog is corrupt, it stops
+// early and stores the error in *err.
 func structuresIn(tx Tx, err *error) iter.Seq2[string, structureState] {
 	return func(yield func(string, structureState) bool) {
 		cursor := tx.catalogView().Cursor()
@@ -155,7 +162,7 @@ func structuresIn(tx Tx, err *error) iter.Seq2[string, structureState] {
 	}
 }
 
-// batch copies and commits one batch of p.
+// copyBatch copies and commits one batch of p.
 func (c *copier) batch(p Part) (done bool, err error) {
 	c.progress.Structure = p.Names()[0]
 	from, err := c.from.Read()
@@ -183,7 +190,8 @@ func (c *copier) batch(p Part) (done bool, err error) {
 	return done, c.settle(size)
 }
 
-// settle writes the copy to its data file now and then, so that neither memory nor journals grow with it.
+// maybeFlush flushes and syncs the copy periodically, so that memory and journals do not grow with
+// its size.
 func (c *copier) settle(committed int64) error {
 	c.unsynced += committed
 	if c.unsynced < c.to.opts.MaxUnflushedBytes/copySyncPart {
@@ -196,7 +204,8 @@ func (c *copier) settle(committed int64) error {
 	return c.to.Sync()
 }
 
-// compare sees that the copy has what the original has, as far as states tell.
+// compare checks that the copy has all structures of the source, as far as their states show: same
+// kind, entry count and value size.
 func (c *copier) compare() error {
 	from, err := c.from.Read()
 	if err != nil {
@@ -222,7 +231,7 @@ func (c *copier) compare() error {
 	return err
 }
 
-// entries is the number of entries, or of rows.
+// entries returns the number of entries in a tree, or of rows in a section set.
 func (s *structureState) entries() uint64 {
 	switch s.kind {
 	case kindTree:

@@ -4,7 +4,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// TreePart copies the tree called name, entry by entry in the order of the keys.
+// TreePart returns a Part that copies the named tree in key order.
 func TreePart(name string) Part { return &treePart{name: name} }
 
 type treePart struct {
@@ -12,16 +12,13 @@ type treePart struct {
 	last []byte // the last key copied; nil before the first
 }
 
-// Names implements Part.
 func (p *treePart) Names() []string { return []string{p.name} }
 
-// Entries implements Part.
 func (p *treePart) Entries(from Tx) uint64 {
 	tree, _ := from.Tree(p.name)
 	return tree.Entries()
 }
 
-// Copy implements Part.
 func (p *treePart) Copy(b *Batch) (done bool, err error) {
 	to, err := b.To.WriteTree(p.name)
 	if err != nil {
@@ -49,7 +46,7 @@ func (p *treePart) Copy(b *Batch) (done bool, err error) {
 	return true, c.Err()
 }
 
-// resume places c behind the last key.
+// resume positions c at the first entry after the last key copied.
 func (p *treePart) resume(c *btree.Cursor) bool {
 	if p.last == nil {
 		return c.First()
@@ -57,25 +54,22 @@ func (p *treePart) resume(c *btree.Cursor) bool {
 	return c.Seek(p.last) && c.Next()
 }
 
-// FixedTreePart copies the fixed-size tree called name.
+// FixedTreePart returns a Part that copies the named fixed-size tree.
 func FixedTreePart(name string) Part { return &fixedTreePart{name: name} }
 
 type fixedTreePart struct {
 	name  string
 	begun bool
-	last  uint64 // the last key copied, when begun
+	last  uint64 // the last key copied; valid if started is set
 }
 
-// Names implements Part.
 func (p *fixedTreePart) Names() []string { return []string{p.name} }
 
-// Entries implements Part.
 func (p *fixedTreePart) Entries(from Tx) uint64 {
 	tree, _ := from.FixedTree(p.name)
 	return tree.Entries()
 }
 
-// Copy implements Part.
 func (p *fixedTreePart) Copy(b *Batch) (done bool, err error) {
 	from, found := b.From.FixedTree(p.name)
 	if !found {

@@ -14,8 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// TestCommit_SurvivesPowerCutBesideFlushAndSync cuts the power while the goroutines of the environment run: operations of
-// commits, flushes and syncs come between each other as they never do in a recorded run.
+// TestCommit_SurvivesPowerCutDuringFlushAndSync cuts the power while the background goroutines run.
+// The file operations of commits, flushes and syncs then interleave in ways that a recorded run
+// never produces.
 func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 400
@@ -31,7 +32,7 @@ func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
 	must(t, err)
 
 	w := storagetest.NewWorkload(77)
-	digests := []uint64{w.Digest()} // appended before acked is raised, read when nobody commits
+	digests := []uint64{w.Digest()} // appended to before acked is raised; read only while no commit runs
 	var acked atomic.Int64
 	var cuts []cut
 	for i := range images {
@@ -43,7 +44,8 @@ func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
 		}
 		c := cut{from: acked.Load(), name: fmt.Sprintf("image %d, %v", i, memfs.CrashModes()[i%4])}
 		c.disk = disk.AfterCrash(memfs.CrashModes()[i%4], uint64(i))
-		c.to = acked.Load() + 2 // one may have been in flight, and one that ran ahead been written by a flush
+		// one commit may be in flight, and a flush may have written the pipelined one after it
+		c.to = acked.Load() + 2
 		cuts = append(cuts, c)
 		close(stop)
 		must(t, <-done)
@@ -61,14 +63,15 @@ func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
 	must(t, env.Close())
 }
 
-// cut is what a power cut left, and the commits that may be the last one there.
+// crashImage is the disk after a power cut, with the range of commits that may be the last one on
+// it.
 type cut struct {
 	name     string
 	disk     *memfs.FS
 	from, to int64
 }
 
-// commitUntil commits until stop is closed, each transaction ahead of the one before.
+// commitUntil makes pipelined commits until stop is closed.
 func commitUntil(stop chan struct{}, env *storage.Env, w *storagetest.Workload, digests *[]uint64, acked *atomic.Int64) error {
 	var before *storage.Pending
 	for {
@@ -80,7 +83,8 @@ func commitUntil(stop chan struct{}, env *storage.Env, w *storagetest.Workload, 
 		if err := before.Wait(); err != nil {
 			return err
 		}
-		acked.Store(int64(len(*digests) - 2)) // all but the last; one without changes has nothing to wait for, and counts too
+		// all but the last; an empty commit has nothing to wait for, but counts too
+		acked.Store(int64(len(*digests) - 2))
 		select {
 		case <-stop:
 			err := p.Wait()

@@ -16,17 +16,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// history is one run of a workload on a recorded disk.
+// history is one run of a workload on a disk that records its operations.
 type history struct {
 	disk    *memfs.FS
-	digests []uint64 // of the state after so many commits
-	began   []int    // operation at which each commit began, from the first on
-	acked   []int    // operation before which it was confirmed
+	digests []uint64 // digests[n] is the state after n commits
+	began   []int    // for each commit, the disk operation at which it began
+	acked   []int    // for each commit, the disk operation before which it was confirmed
 	stats   storage.Stats
-	depth   int // of the tree
+	depth   int // final depth of the tree
 }
 
-// record runs commits with flushes, syncs and reopenings between them, all by the seed.
+// recordHistory runs commits with flushes, syncs and reopens in between, all determined by seed.
 func record(t *testing.T, seed uint64, commits int) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record())}
@@ -36,7 +36,7 @@ func record(t *testing.T, seed uint64, commits int) *history {
 	must(t, err)
 	w := storagetest.NewWorkload(seed)
 	h.digests = append(h.digests, w.Digest())
-	var pending *storage.Pending // nil also after a commit without changes, which counts like any other
+	var pending *storage.Pending // also nil after an empty commit, which counts like any other
 	confirm := func() {
 		if len(h.acked) < len(h.digests)-1 {
 			must(t, pending.Wait())
@@ -51,7 +51,7 @@ func record(t *testing.T, seed uint64, commits int) *history {
 		confirm()
 		h.digests = append(h.digests, w.Digest())
 		if pending = next; random.IntN(2) == 0 {
-			confirm() // else the next one runs ahead
+			confirm() // otherwise the next commit is pipelined
 		}
 		switch n := random.IntN(40); {
 		case n < 6:
@@ -90,8 +90,8 @@ func (h *history) addStats(env *storage.Env) {
 	h.stats.CommitsAhead += s.CommitsAhead
 }
 
-// allowed are the states that may be found after a power cut at operation op: what was confirmed, and one more when its
-// commit had begun.
+// allowed returns the states that recovery may find after a power cut at operation op: the last
+// confirmed state, and the next one if its commit had begun.
 func (h *history) allowed(op int) []uint64 {
 	confirmed, _ := slices.BinarySearchFunc(h.acked, op, func(at, op int) int {
 		if at <= op {
@@ -106,7 +106,7 @@ func (h *history) allowed(op int) []uint64 {
 	return digests
 }
 
-// rare counts what a run of crash images must have met, or it proves little.
+// crashCoverage counts the rare events that a run must exercise in order to be meaningful.
 type rare struct {
 	storage.Stats
 	depth int
@@ -128,7 +128,7 @@ func TestCommit_SurvivesPowerCut(t *testing.T) {
 		seed = n
 	}
 	const commits = 200
-	var seen rare // of all histories
+	var seen rare // totals over all histories
 	var mu sync.Mutex
 	var done atomic.Int64
 	t.Run("history", func(t *testing.T) {
@@ -180,7 +180,8 @@ func (r *rare) want(t *testing.T) {
 	}
 }
 
-// crash recovers from so many images, spread evenly over the operations, in all modes.
+// crash recovers from the given number of crash images, spread evenly over the operations and crash
+// modes.
 func (h *history) crash(t *testing.T, seed uint64, images int, seen *rare) int {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
@@ -202,7 +203,7 @@ func (h *history) crash(t *testing.T, seed uint64, images int, seen *rare) int {
 	return images
 }
 
-// crashAgain cuts the power during recovery, and returns what is left then.
+// crashAgain cuts the power during recovery, and returns the resulting disk.
 func (h *history) crashAgain(t *testing.T, name string, left *memfs.FS, random *rand.Rand, seen *rare) *memfs.FS {
 	t.Helper()
 	whole := left.AfterCrash(memfs.AllWritten, 0)
@@ -221,7 +222,8 @@ func (h *history) crashAgain(t *testing.T, name string, left *memfs.FS, random *
 	return dying.AfterCrash(modes[random.IntN(len(modes))], random.Uint64())
 }
 
-// recover opens the image twice: both times it must be in a state that is allowed, and sound.
+// recover opens the image twice. Both times, the environment must be in an allowed state and pass
+// Check.
 func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, seen *rare) {
 	t.Helper()
 	allowed := h.allowed(op)
@@ -244,7 +246,7 @@ func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, see
 		}
 		storagetest.Check(t, env)
 		if i == 0 && op%2 == 0 {
-			left = left.AfterCrash(memfs.SyncedOnly, 0) // without Close
+			left = left.AfterCrash(memfs.SyncedOnly, 0) // crash instead of closing
 			continue
 		}
 		if err := env.Close(); err != nil {
@@ -253,7 +255,7 @@ func (h *history) recover(t *testing.T, name string, left *memfs.FS, op int, see
 	}
 }
 
-// recoveryOptions give every third recovery so little memory that it must write pages before it is done.
+// recoveryOptions gives every third recovery so little memory that it has to spill pages.
 func recoveryOptions(left *memfs.FS, op int) storage.Options {
 	opts := storagetest.Options(left)
 	if op%3 == 0 {

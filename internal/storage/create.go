@@ -14,11 +14,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// firstTx is the transaction that creating an environment counts as: its state is empty but for the free space.
+// firstTx is the ID of the transaction that creates an environment. Its state holds nothing but the
+// free space bitmap.
 const firstTx TxID = 1
 
-// create makes an environment. The data file gets its name last and durably after all else: while it has none, there is
-// no environment, and what a crash left is made anew.
+// create creates a new environment. The data file is durably renamed to its final name as the last
+// step. Until then there is no environment, and the next Open starts over on whatever a crash has
+// left.
 func (e *Env) create() error {
 	if err := e.refuseLostData(); err != nil {
 		return err
@@ -48,26 +50,28 @@ func (e *Env) create() error {
 	return e.createFiles(h, data)
 }
 
-// refuseLostData stops when headers tell of transactions whose data file is gone: making a new one would hide the loss.
+// checkDataFileNotLost returns an error if the headers show that the environment was in use
+// although its data file is missing. Creating a new data file would hide that loss.
 func (e *Env) refuseLostData() error {
 	h, err := openHeaders(&e.opts, 0)
 	if err != nil {
 		if _, ok := errors.AsType[*NewerFormatError](err); ok {
 			return err
 		}
-		return nil // what a crash left of headers, or nothing
+		return nil // there are no headers, or only partial ones from a crash
 	}
 	last := h.current()
 	if err := h.close(); err != nil {
 		return err
 	}
-	if last.sequence > uint64(len(headerNames)) { // written since creating, so the environment was open once
+	// a header was written after creation, so the environment has been open
+	if last.sequence > uint64(len(headerNames)) {
 		return &CorruptError{File: dataName, Err: fmt.Errorf("the file is missing, headers tell of transaction %d", last.tx)}
 	}
 	return nil
 }
 
-// createFiles writes both headers and the data file, and names them.
+// createFiles durably writes both headers and then the data file.
 func (e *Env) createFiles(h header, data []byte) error {
 	for i, name := range headerNames {
 		h.sequence = uint64(i + 1)
@@ -78,7 +82,7 @@ func (e *Env) createFiles(h header, data []byte) error {
 	return vfs.WriteFileDurable(e.opts.FS, e.opts.path(dataName), data)
 }
 
-// firstPages returns the data file of an empty environment, and sets m's next page.
+// initialPages returns the contents of an empty environment's data file, and sets m.nextPage.
 func (e *Env) firstPages(m *mark) ([]byte, error) {
 	pages := seedPages{}
 	space, err := freespace.Create(pages)
@@ -97,7 +101,7 @@ func (e *Env) firstPages(m *mark) ([]byte, error) {
 	return data, nil
 }
 
-// sealFirst seals a page of a new environment.
+// sealInitialPage checksums or encrypts a page of a new environment.
 func (e *Env) sealFirst(p []byte) error {
 	if e.vault == nil {
 		page.Seal(p)
@@ -112,7 +116,8 @@ func (e *Env) sealFirst(p []byte) error {
 	return nil
 }
 
-// seedPages are the verbs of the free space before there is an environment.
+// seedPages implements freespace.Pages in memory, to build the first bitmap before the environment
+// exists.
 type seedPages map[PageNo][]byte
 
 func (s seedPages) Page(no PageNo) ([]byte, error) { return s.Copy(no) }

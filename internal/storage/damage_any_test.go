@@ -19,19 +19,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// patient is an environment to be damaged.
+// damageTarget is an environment whose files the test corrupts.
 type patient struct {
 	kind      string
 	disk      *memfs.FS
-	digests   []uint64        // all its states; the newest header has the one at 40, or a later one
-	algorithm crypt.Algorithm // 0 in a plain one
+	digests   []uint64        // all its states; the newest header records commit 40 or a later one
+	algorithm crypt.Algorithm // 0 if not encrypted
 }
 
-// patients are the kinds there are, each with the operation of a compaction after which it is taken.
+// damageTargets lists the kinds of environments. Some are captured at a given step of a compaction.
 var patients = []struct {
 	kind      string
 	algorithm crypt.Algorithm
-	taken     func(disk *memfs.FS) bool // nil: there is no compaction
+	taken     func(disk *memfs.FS) bool // reports whether the compaction is at that step; nil for no compaction
 }{
 	{"plain", 0, nil},
 	{"AES-GCM", crypt.AESGCM, nil},
@@ -54,7 +54,8 @@ func isMoving(disk *memfs.FS) bool {
 	return exists(disk, "env/swap") && !exists(disk, "env/compact/data") && exists(disk, "env/compact/header.two")
 }
 
-// newPatient makes the environment with this number; kinds go round.
+// newDamageTarget creates the environment with the given number. Consecutive numbers cycle through
+// the kinds.
 func newPatient(t *testing.T, number uint64) patient {
 	t.Helper()
 	kind := patients[number%uint64(len(patients))]
@@ -69,7 +70,8 @@ func newPatient(t *testing.T, number uint64) patient {
 	return p
 }
 
-// compact begins a compaction and keeps what a power cut leaves of it.
+// compact runs a compaction, and keeps the crash image of the first operation at which reached is
+// true.
 func (p *patient) compact(t *testing.T, taken func(*memfs.FS) bool) {
 	t.Helper()
 	disk := p.disk.AfterCrash(memfs.AllWritten, 0, memfs.Record())
@@ -78,7 +80,7 @@ func (p *patient) compact(t *testing.T, taken func(*memfs.FS) bool) {
 	_, err := compact(opts, storagetest.Parts())
 	must(t, err)
 	p.close(opts)
-	p.digests = p.digests[len(p.digests)-1:] // the copy has but one
+	p.digests = p.digests[len(p.digests)-1:] // the copy has only the last state
 	for op := range disk.OpCount() {
 		if p.disk = disk.CrashAt(op, memfs.AllWritten, 0); taken(p.disk) {
 			return
@@ -94,17 +96,18 @@ func (p *patient) options(disk vfs.FS) storage.Options {
 	return storagetest.Options(disk)
 }
 
-// close releases what encryption holds, after the environment.
+// close releases the memory used for encryption. The environment must be closed first.
 func (*patient) close(opts storage.Options) {
 	if opts.Encryption != nil {
 		opts.Encryption.Memory.Close()
 	}
 }
 
-// TestDamage_IsFoundOrHarmless damages any place of any file. Whatever is read afterwards was committed once; a journal
-// cut at its end may lose the last commits, as a torn write does, and nothing else may be lost without an error.
+// TestDamage_IsFoundOrHarmless corrupts random locations in all files. Whatever is read afterwards
+// must be a state that was committed. Damage at the end of the log may lose the last commits, as a
+// torn write does; any other loss must be reported as an error.
 //
-// ROOKERY_DAMAGE_FAULTS is the number of faults, ROOKERY_DAMAGE_SEED replays a run.
+// ROOKERY_DAMAGE_FAULTS sets the number of faults, and ROOKERY_DAMAGE_SEED replays a run.
 func TestDamage_IsFoundOrHarmless(t *testing.T) {
 	tiertest.Medium(t)
 	faults := 4000
@@ -146,14 +149,14 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 	}
 }
 
-// damages are all that may happen to a file.
+// damageKinds lists the ways in which a file can be corrupted.
 var damages = []string{"flip", "zero", "misdirect", "stray", "tear", "cut", "exchange"}
 
-// harm is one damage.
+// injectedDamage describes one corruption.
 type harm struct {
 	how         string
-	file, other string // other is where a stray page comes from, or what file is exchanged with
-	at, from    uint32 // places, to be taken modulo lengths
+	file, other string // other is the source of a stray page, or the file to exchange with
+	at, from    uint32 // offsets, taken modulo the file length
 	bit         int
 }
 
@@ -162,12 +165,12 @@ func drawDamage(disk *memfs.FS, random *rand.Rand) harm {
 	h := harm{how: damages[random.IntN(len(damages))], at: random.Uint32(), from: random.Uint32(), bit: random.IntN(8)}
 	h.file, h.other = files[random.IntN(len(files))], files[random.IntN(len(files))]
 	if random.IntN(3) == 0 {
-		h.file = files[0] // the data file, or that of the copy
+		h.file = files[0] // the data file of the environment or of its compacted copy
 	}
 	return h
 }
 
-// kindOfFile is what the first damaged file is for.
+// kindOfFile classifies the damaged file h.file.
 func (h harm) kindOfFile() string {
 	switch base := path.Base(h.file); {
 	case strings.Contains(h.file, "/compact/"):
@@ -187,19 +190,20 @@ func (h harm) kindOfFile() string {
 	}
 }
 
-// tailLost is how many of the last commits the damage may lose unnoticed, if it hit their records: those that one bit or one page can
-// hit, and any number when a journal was cut or exchanged. A record in the middle is missed.
+// lostCommitsMax returns how many of the last commits the damage may lose undetected if it hits
+// their records. That is as many as one bit or one page can affect, or any number if a journal was
+// truncated or exchanged. The loss of a record in the middle of the log is always detected.
 func (h harm) tailLost() int {
 	exchanged := h.how == "exchange"
 	switch {
 	case !strings.Contains(h.file, "journal") && !(exchanged && strings.Contains(h.other, "journal")):
 		return 0
 	case exchanged || h.how == "cut":
-		return 20 // as many as came after the last sync
+		return 20 // the number of commits after the last sync
 	case h.how == "flip":
 		return 1
 	default:
-		return page.SizeBytes / 4096 // which is the least that a record takes
+		return page.SizeBytes / 4096 // 4096 is the minimum size of a record
 	}
 }
 
@@ -207,7 +211,7 @@ func (h harm) String() string {
 	return fmt.Sprintf("%s of %s at %d (from %d of %s)", h.how, h.file, h.at, h.from, h.other)
 }
 
-// inflict does it.
+// apply corrupts the files on disk.
 func (h harm) inflict(disk *memfs.FS) {
 	var other []byte
 	disk.Corrupt(h.other, func(b []byte) []byte { other = bytes.Clone(b); return b })
@@ -226,7 +230,7 @@ func (h harm) inflict(disk *memfs.FS) {
 	}
 }
 
-// change returns b with the damage.
+// corrupt returns b with the damage applied.
 func (h harm) change(b, other []byte) []byte {
 	at := place(h.at, len(b))
 	start := at / page.SizeBytes * page.SizeBytes
@@ -253,10 +257,11 @@ func (h harm) change(b, other []byte) []byte {
 	return b
 }
 
-// place turns a drawn number into one below n. An int of 32 bits does not hold all that are drawn.
+// offsetIn reduces a random number to [0, n). It uses uint64 because a 32-bit int cannot hold every
+// uint32.
 func place(drawn uint32, n int) int { return int(uint64(drawn) % uint64(n)) }
 
-// wantTruth opens what is left and reads all of it.
+// classify opens the damaged environment, reads all of it, and returns the outcome.
 func (p *patient) wantTruth(t *testing.T, disk *memfs.FS, h harm) (outcome string) {
 	t.Helper()
 	opts := p.options(disk)

@@ -24,14 +24,15 @@ const (
 	headerTwo = storagetest.Dir + "/header.two"
 )
 
-// written returns a disk with an environment, some of whose commits are only in the journals, and all its states.
+// crashedDisk returns a disk with an environment whose last commits are only in the journals, and
+// the digests of all its states.
 func written(t *testing.T, seed uint64) (*memfs.FS, []uint64) {
 	t.Helper()
 	disk := memfs.New()
 	return writtenWith(t, storagetest.Options(disk), disk, seed)
 }
 
-// writtenWith is written with these options, which are for disk.
+// crashedDiskWith is like crashedDisk, with the given options, whose FS must be disk.
 func writtenWith(t *testing.T, opts storage.Options, disk *memfs.FS, seed uint64) (*memfs.FS, []uint64) {
 	t.Helper()
 	w := storagetest.NewWorkload(seed)
@@ -93,7 +94,8 @@ func TestOpen_LeavesANewerFormatAlone(t *testing.T) {
 	}
 }
 
-// What a later version committed is in records that this one cannot read. The log must not seem to end before them.
+// Commits by a newer release are in records that this release cannot read. Recovery must not
+// mistake them for the end of the log.
 func TestOpen_LeavesANewerJournalAlone(t *testing.T) {
 	disk, _ := written(t, 4)
 	last, at, newest := "", 0, uint64(0)
@@ -108,7 +110,7 @@ func TestOpen_LeavesANewerJournalAlone(t *testing.T) {
 	}
 	disk.Corrupt(last, func(b []byte) []byte {
 		binary.LittleEndian.PutUint16(b[at+16:], journal.Version+1)
-		b[at+8]++ // whatever that version hashes
+		b[at+8]++ // a newer version may compute the hash differently
 		return b
 	})
 	before := contents(t, disk)
@@ -124,11 +126,12 @@ func TestOpen_LeavesANewerJournalAlone(t *testing.T) {
 			t.Error("files were changed")
 		}
 	}
-	disk.Corrupt(last, func(b []byte) []byte { b[at+8]--; return b }) // it is ours after all, with a damaged version
+	// now it is a current record with a corrupt version field
+	disk.Corrupt(last, func(b []byte) []byte { b[at+8]--; return b })
 	storagetest.Open(t, disk)
 }
 
-// contents are all files of the environment but the lock.
+// fingerprintFiles returns the name, size and hash of every file except the lock.
 func contents(t *testing.T, disk *memfs.FS) string {
 	t.Helper()
 	var all strings.Builder
@@ -156,7 +159,7 @@ func TestOpen_IgnoresAnInvalidJournalWhenTold(t *testing.T) {
 	disk, digests := written(t, 6)
 	journals, err := disk.List(storagetest.Dir + "/journals")
 	must(t, err)
-	second := journals[1] // the first goes on where the header says; names of spares come last
+	second := journals[1] // the first journal is the one that the header points to; spares sort last
 	disk.Corrupt(storagetest.Dir+"/journals/"+second, func(b []byte) []byte { b[300]++; return b })
 	var corrupt *storage.CorruptError
 	if _, err := storage.Open(storagetest.Options(disk)); !errors.As(err, &corrupt) {
@@ -171,7 +174,7 @@ func TestOpen_IgnoresAnInvalidJournalWhenTold(t *testing.T) {
 	}
 	must(t, env.Update(func(tx *storage.WriteTx) error { _, err := tx.WriteTree("new"); return err }))
 	must(t, env.Close())
-	storagetest.Open(t, disk) // without the option: the loss is behind us
+	storagetest.Open(t, disk) // the option is no longer needed
 }
 
 func TestRead_OfADamagedPageRefusesWritesFromThenOn(t *testing.T) {
@@ -212,7 +215,7 @@ func damageEachPage(b []byte) []byte {
 	return b
 }
 
-// TestRead_VerifiesAPageAgainAfterItWasWritten: that a page was sound once says nothing of its next version.
+// Having verified one version of a page proves nothing about the next one.
 func TestRead_VerifiesAPageAgainAfterItWasWritten(t *testing.T) {
 	disk := memfs.New()
 	env, err := storage.Open(storagetest.Options(disk))

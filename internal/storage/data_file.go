@@ -11,32 +11,34 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// dataFile writes pages to the data file, sealed, and makes it grow. It belongs to whoever flushes.
+// dataFile seals pages, by checksumming or encrypting them, writes them to the data file in
+// batches, and grows the file. It is owned by the holder of Env.flushMu.
 type dataFile struct {
 	file   *sharedFile
-	pages  int64       // that the view has
-	view   *fileView   // of all of it
-	mapped bool        // views are mappings
+	pages  int64       // number of pages that view covers
+	view   *fileView   // view of the whole file
+	mapped bool        // whether views are memory mappings
 	crypto *pageCrypto // nil unless pages are encrypted
 
-	sealed  []byte // pages on their way to the file
+	sealed  []byte // the current batch: sealed pages that are not yet written
 	runs    []sealedRun
-	written int64 // bytes since open
-	short   bool  // a full disk had no room for images
-	mixed   bool  // the last flush failed: the file may have a part of its pages
+	written int64 // bytes written since Open
+	short   bool  // the disk was too full to extend an image file
+	mixed   bool  // the last flush failed, so the file may hold only some of its pages
 
-	allocating sync.Mutex   // held while the file grows; writers make it grow as well
-	allocated  atomic.Int64 // pages that it has on the disk
-	grown      atomic.Int64 // times
+	allocating sync.Mutex   // held while the file grows, which commits trigger too
+	allocated  atomic.Int64 // pages allocated on disk
+	grown      atomic.Int64 // number of times that the file has grown
 }
 
-// sealedRun is neighbouring pages in dataFile.sealed.
+// A sealedRun is a range of adjacent pages in dataFile.sealed.
 type sealedRun struct {
 	no       page.No
-	from, to int // in sealed
+	from, to int // offsets in sealed
 }
 
-// openDataFile shows an existing file of at least pages pages.
+// openDataFile wraps an existing file, which must be at least pages pages long, and creates its
+// first view.
 func openDataFile(file vfs.File, pages page.No, mapped bool) (*dataFile, error) {
 	size, err := file.Size()
 	if err != nil {
@@ -54,8 +56,8 @@ func openDataFile(file vfs.File, pages page.No, mapped bool) (*dataFile, error) 
 	return d, nil
 }
 
-// reserve makes the file at least pages long, and shows all of it. The new view is for the next snapshot. Errors that pass are passed
-// on, and it may be tried again.
+// reserve grows the file to at least the given number of pages, and creates a view of all of it for
+// the next snapshot. It may be retried after a transient error.
 func (d *dataFile) reserve(pages page.No) error {
 	if int64(pages) <= d.pages {
 		return nil
@@ -66,7 +68,8 @@ func (d *dataFile) reserve(pages page.No) error {
 	return d.show()
 }
 
-// show makes a view of the whole file when it has grown since the last one, which may not show what was written after that.
+// refreshView creates a view of the whole file if the file has grown since the last view was
+// created. The old view might not reflect writes made after the file grew.
 func (d *dataFile) show() error {
 	long := d.allocated.Load()
 	if long == d.pages {
@@ -81,8 +84,9 @@ func (d *dataFile) show() error {
 	return nil
 }
 
-// allocate gives the file disk blocks for so many pages at least: twice as many as before, or growPagesMax more; when there is no room
-// for that, as many as needed. It may be called beside a flush.
+// allocate allocates disk blocks for at least need pages. It doubles the file, but by no more than
+// growPagesMax pages. If the disk is too full for that, it allocates only what is needed. It may be
+// called concurrently with a flush.
 func (d *dataFile) allocate(need int64) error {
 	d.allocating.Lock()
 	defer d.allocating.Unlock()
@@ -107,7 +111,8 @@ func (d *dataFile) extend(have, pages int64) error {
 	return nil
 }
 
-// put seals a copy of b and writes it, at the latest with the next finish. Pages come in ascending order.
+// put adds a sealed copy of b to the batch, which the next writeBatch writes at the latest. Pages
+// must be added in ascending order.
 func (d *dataFile) put(b *buffer) error {
 	if len(d.sealed)+len(b.data) > d.sealedBytesMax() {
 		if err := d.finish(); err != nil {
@@ -130,7 +135,8 @@ func (d *dataFile) put(b *buffer) error {
 	return nil
 }
 
-// read fills p with page no, or the run there, as a version in memory has it; see recovery.load.
+// read fills p with page no, or the overflow run that starts there, in the form of an in-memory
+// version: decrypted and without a checksum. See recovery.load.
 func (d *dataFile) read(p []byte, no page.No) error {
 	if uint64(no) >= uint64(d.pages) {
 		return nil
@@ -145,10 +151,11 @@ func (d *dataFile) read(p []byte, no page.No) error {
 	return nil
 }
 
-// end is the page behind r.
+// end returns the number of the first page after r.
 func (r sealedRun) end() page.No { return r.no + page.No((r.to-r.from)/pageBytes) }
 
-// sealedBytesMax is how much is gathered before it is written: more where each time costs a sync.
+// batchBytesMax returns how many bytes are batched before they are written. Encrypted batches are
+// larger, because each one costs a sync.
 func (d *dataFile) sealedBytesMax() int {
 	switch {
 	case d.short:
@@ -159,8 +166,8 @@ func (d *dataFile) sealedBytesMax() int {
 	return runBytesMax
 }
 
-// finish writes what put has gathered. An encrypted page that is torn by a power cut is lost whole, so its image is made
-// durable elsewhere before.
+// writeBatch writes the pages that put has batched. An encrypted page that is torn by a power cut
+// is lost entirely, so its image is first made durable in a separate file.
 func (d *dataFile) finish() error {
 	if len(d.runs) == 0 {
 		return nil
@@ -176,13 +183,14 @@ func (d *dataFile) finish() error {
 	d.written += int64(len(d.sealed))
 	d.abandon()
 	if cap(d.sealed) > 2*d.sealedBytesMax() {
-		d.sealed = nil // one large value must not hold memory for good
+		d.sealed = nil // do not retain a large buffer because of one large value
 	}
 	return nil
 }
 
-// writeImages makes images of what put has gathered durable. On a full disk they take the place of those before, whose pages are synced for
-// that; and as the file may be too short for all that is gathered, less of it is from then on.
+// writeImages makes the images of the batched pages durable. If the disk is full, it syncs the data
+// file, which makes the earlier images obsolete, and overwrites them. Because the image file may be
+// too short for a full batch, later batches are smaller.
 func (d *dataFile) writeImages() error {
 	if d.crypto == nil {
 		return nil
@@ -202,7 +210,7 @@ func (d *dataFile) writeImages() error {
 	return d.crypto.writeImages(d.sealed)
 }
 
-// abandon forgets what put has gathered, after an error.
+// resetBatch discards the batch, after it was written or after an error.
 func (d *dataFile) abandon() {
 	d.sealed, d.runs = d.sealed[:0], d.runs[:0]
 	if d.crypto != nil {
@@ -210,7 +218,7 @@ func (d *dataFile) abandon() {
 	}
 }
 
-// sync makes durable what was written.
+// sync makes the written pages durable.
 func (d *dataFile) sync() error {
 	if planted.Is(planted.SkipDataSync) {
 		return nil
@@ -218,7 +226,7 @@ func (d *dataFile) sync() error {
 	return d.file.Sync()
 }
 
-// close ends the use of the file; views that have readers stay.
+// close releases the file. Views that still have readers remain valid.
 func (d *dataFile) close() error {
 	d.view.drop()
 	err := d.file.release()

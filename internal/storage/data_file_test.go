@@ -9,11 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// hugeFile stands for a data file of any length: it remembers the length and has no bytes.
+// hugeFile fakes a data file of any size. It tracks its length, but stores no data.
 type hugeFile struct {
-	vfs.File // nil: nothing else is called
+	vfs.File // nil, because no other method is called
 	bytes    int64
-	room     int64 // the length that the disk has room for
+	room     int64 // the length at which the disk is full
 	asked    []int64
 }
 
@@ -26,14 +26,16 @@ func (f *hugeFile) Allocate(off, length int64) error {
 	return nil
 }
 
-// grow returns how many pages a file of that many has when need are needed, on a disk with room for that many.
+// grow reserves need pages in a file of the given number of pages, on a disk with space for
+// pagesMax. It returns the new number of pages.
 func grow(t *testing.T, pages, need, room int64) (int64, error) {
 	t.Helper()
 	f := &hugeFile{bytes: pages * pageBytes, room: room * pageBytes}
 	d := &dataFile{file: &sharedFile{File: f}, pages: pages}
 	d.allocated.Store(pages)
 	var err error
-	if d.view, err = newFileView(d.file, pages, nil, false); err != nil { // nothing is mapped: so long a mapping no test can have
+	// unmapped, because a test cannot map that much
+	if d.view, err = newFileView(d.file, pages, nil, false); err != nil {
 		t.Fatal(err)
 	}
 	d.file.users.Add(1)
@@ -57,12 +59,12 @@ func TestDataFile_DoublesToAGibibyteThenGrowsByOne(t *testing.T) {
 		}
 	}
 	f(0, 3, growPagesMin)
-	f(growPagesMin, growPagesMin, growPagesMin) // enough
+	f(growPagesMin, growPagesMin, growPagesMin) // already large enough
 	f(growPagesMin, growPagesMin+1, 2*growPagesMin)
 	f(growPagesMin, 1000, 1000) // more than double
 	f(gib/2, gib/2+1, gib)
 	f(gib-1, gib, 2*gib-2) // the last doubling
-	f(gib, gib+1, 2*gib)   // the first step, as large as the doubling would be
+	f(gib, gib+1, 2*gib)   // the first fixed step, which equals a doubling
 	f(gib+1, gib+2, 2*gib+1)
 	f(2*gib, 2*gib+1, 3*gib) // no doubling any more
 	f(1000*gib, 1000*gib+1, 1001*gib)

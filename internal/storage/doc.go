@@ -1,14 +1,33 @@
-// Package storage keeps named trees, fixed-size trees and section sets in one directory, an environment: one writer at a
-// time, readers on snapshots, and nothing lost that a commit confirmed.
+// Package storage is the transactional storage engine. An environment is a directory that holds
+// named B+trees, fixed-size trees and section sets (row heaps), together called structures. It has
+// one writer at a time, readers use immutable snapshots, and a commit that has returned nil
+// survives a crash.
 //
-// Start at Open (open.go). A write is Env.Update (write_tx.go) to WriteTx.Commit (commit.go); a read is Env.View
-// (read_tx.go) to ReadTx.Page. What follows in the background is flush.go; what follows a crash is recover.go. How an
-// environment is made as small as what it holds is compaction.go, and what takes its space report.go. DESIGN.md tells the
-// whole, with what happens at which crash.
+// A commit appends its changes to the write-ahead log, which is stored in journal files, and keeps
+// the new page versions in memory. Later, a flush writes these versions to the data file. A sync
+// then makes the data file durable, updates the headers, and frees the journals that recovery no
+// longer needs.
 //
-// It decides durability, isolation and recovery. It knows nothing of rows, documents or indexes; the bytes of journals,
-// pages and trees belong to the packages below it.
+// Start at Open (open.go). The write path leads from Env.Update (write_tx.go) to WriteTx.Commit
+// (commit.go), and the read path from Env.View (read_tx.go) to ReadTx.Page. Flush and sync are in
+// flush.go, crash recovery in recover.go, compaction in compaction.go, and space usage reports in
+// report.go. DESIGN.md describes the whole design, including the outcome of a crash at each step.
 //
-// Locks, in the order in which they are taken: beginning; flushTurn or syncTurn, never both but in Close; turn; then chain.mu or
-// pool.mu or those of the journal; frames.mu, then vault.mu, then those of package secret. The turns are held across I/O: they are places in a queue, not guards of fields.
+// This package is responsible for durability, isolation and recovery. It knows nothing about rows,
+// documents or indexes, and it leaves the byte layouts of journals, pages and trees to its
+// subpackages.
+//
+// Unless Options.ManualFlush or Options.ReadOnly is set, an Env runs four goroutines until Close:
+// the flusher, the syncer and the journal preparer (background.go), and a watchdog that logs slow
+// I/O and old readers (watchdog.go).
+//
+// Locks are acquired in this order:
+//   - Env.initMu
+//   - Env.flushMu or Env.syncMu (only Close holds both)
+//   - Env.writerMu
+//   - snapshotChain.mu, bufferPool.mu, or the locks of package journal
+//   - frameCache.mu, then keyCache.mu, then the locks of package secret
+//
+// flushMu, syncMu and writerMu are held across I/O: they serialize whole operations rather than
+// guard fields.
 package storage

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Dump writes the newest committed state as text in a stable order: the state, the free pages, then each structure by
-// name. What is damaged is written as a line that says so. The error is that of w, or *ClosedError.
+// Dump writes the newest committed state to w as text in a stable order: a summary, the free pages,
+// then each structure by name. Corruption is reported as a line of the output. Dump returns an
+// error from w, or a *ClosedError.
 func (e *Env) Dump(w io.Writer) error {
 	return e.View(func(tx *ReadTx) error {
 		out := bufio.NewWriter(w)
@@ -26,7 +27,7 @@ func (e *Env) Dump(w io.Writer) error {
 				return err
 			}
 		}
-		return out.Flush() // reports what any line before met
+		return out.Flush() // also returns the error of any earlier write
 	})
 }
 
@@ -50,7 +51,7 @@ func dumpStructure(out io.Writer, tx Tx, name string) error {
 		return err
 	}
 	if s == nil {
-		return nil // its name came from the catalog
+		return nil // not expected: the name came from the catalog
 	}
 	switch s.kind {
 	case kindTree:

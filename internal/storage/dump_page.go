@@ -10,10 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// DumpPage writes the header of a page as text, and whether the page is as it was written. Like Dump, it shows the newest committed
-// state: a page may be in the journals only, and has no checksum then.
+// DumpPage writes a page's header to w as text, along with the result of verifying the page. Like
+// Dump, it shows the newest committed state, so the page may be unflushed and have no checksum yet.
 //
-// The error is that of w, that the environment has no such page, that the file cannot be read, or *ClosedError.
+// It returns an error if writing to w fails, the page does not exist, or the data file cannot be
+// read, and a *ClosedError after Close.
 func (e *Env) DumpPage(w io.Writer, no PageNo) error {
 	return e.View(func(tx *ReadTx) error {
 		if no >= tx.nextPage() {
@@ -24,7 +25,7 @@ func (e *Env) DumpPage(w io.Writer, no PageNo) error {
 			return err
 		}
 		free, err := freespace.View{Pages: tx, Next: tx.nextPage()}.IsFree(no)
-		if err == nil && free { // a damaged bitmap says nothing of the page
+		if err == nil && free { // if the bitmap is corrupt, dump the page anyway
 			_, err = fmt.Fprintf(w, "page %d: free\n", no)
 			return err
 		}
@@ -37,13 +38,13 @@ func (e *Env) DumpPage(w io.Writer, no PageNo) error {
 	})
 }
 
-// pageHead is the header of a page, or of the overflow run that the page belongs to.
+// pageHeader describes the header of a page, or of the overflow run that contains the page.
 type pageHead struct {
-	first     PageNo // the page that has it
+	first     PageNo // the page that holds the header
 	bytes     [page.HeaderBytes]byte
-	journaled bool // the data file does not have it yet
+	journaled bool // this version is not in the data file yet
 	encrypted bool
-	damage    error // why it is not what was written
+	damage    error // why verification failed; nil if it passed
 }
 
 func (tx *ReadTx) pageHead(no PageNo) (h pageHead, err error) {
@@ -70,7 +71,8 @@ func (tx *ReadTx) pageHead(no PageNo) (h pageHead, err error) {
 	return h, nil
 }
 
-// journaled returns the version of page no that the data file does not have, alone or in an overflow run; nil when the file has it.
+// unflushedVersion returns the unflushed page version or overflow run that contains page no. It
+// returns nil if the data file has the current version.
 func (tx *ReadTx) journaled(no PageNo) *buffer {
 	for first := no; first >= freespace.FirstPage && no-first < page.RunPagesMax; first-- {
 		if b := tx.snap.table.get(first); b != nil {
@@ -83,8 +85,8 @@ func (tx *ReadTx) journaled(no PageNo) *buffer {
 	return nil
 }
 
-// runAround returns the first page of the overflow run in the data file that page no continues, or no itself. Only first pages
-// have a header with their own number.
+// findRunStart returns the first page of the overflow run in the data file that contains page no,
+// or no itself if there is none. Only the first page of a run has a header with its own number.
 func (tx *ReadTx) runAround(no PageNo) (PageNo, error) {
 	var head [page.HeaderBytes]byte
 	for first := no - 1; first >= freespace.FirstPage && no-first < page.RunPagesMax; first-- {
@@ -101,7 +103,7 @@ func (tx *ReadTx) runAround(no PageNo) (PageNo, error) {
 	return no, nil
 }
 
-// text has the fields in the order and by the names of docs/format/page.md.
+// text formats the header, with the field names and order of docs/format/page.md.
 func (h *pageHead) text(no PageNo) string {
 	p := h.bytes[:]
 	if h.first != no {
@@ -133,7 +135,7 @@ func (h *pageHead) text(no PageNo) string {
 	return text
 }
 
-// verdict says whether the page is as it was written.
+// status describes the result of verifying the page.
 func (h *pageHead) verdict() string {
 	var sum *page.ChecksumError
 	var tag *crypt.TamperError

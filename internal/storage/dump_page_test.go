@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// dumpedPages returns what DumpPage writes of each page, and its error for the one behind the last.
+// dumpedPages returns the output of DumpPage for every page, and its error for the first page past
+// the end.
 func dumpedPages(env *storage.Env) (pages []string, beyond error) {
 	for no := storage.PageNo(0); ; no++ {
 		var text strings.Builder
@@ -23,7 +24,7 @@ func dumpedPages(env *storage.Env) (pages []string, beyond error) {
 	}
 }
 
-// reopenedPages is dumpedPages of an environment that is opened for it, read-only.
+// reopenedPages opens the environment read-only and returns its dumpedPages.
 func reopenedPages(t *testing.T, opts storage.Options) (pages []string, beyond error) {
 	t.Helper()
 	opts.ReadOnly = true
@@ -33,7 +34,8 @@ func reopenedPages(t *testing.T, opts storage.Options) (pages []string, beyond e
 	return dumpedPages(env)
 }
 
-// wantDumped returns the number of the first page whose text has all of words.
+// wantDumped returns the number of the first page whose dump contains all of words, and fails the
+// test if there is none.
 func wantDumped(t *testing.T, pages []string, words ...string) int {
 	t.Helper()
 	for no, text := range pages {
@@ -74,8 +76,10 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 		wantDumped(t, pages, fmt.Sprintf("page %d: in the overflow run that starts at page %d\n", run+3, run))
 
 		disk.Corrupt(dataFile, func(b []byte) []byte {
-			b[(leaf+1)*page.SizeBytes-1]++                                              // a byte of an entry
-			copy(b[run*page.SizeBytes:(run+1)*page.SizeBytes], b[leaf*page.SizeBytes:]) // another page in its place
+			// corrupt a byte of an entry
+			b[(leaf+1)*page.SizeBytes-1]++
+			// overwrite a page with another one
+			copy(b[run*page.SizeBytes:(run+1)*page.SizeBytes], b[leaf*page.SizeBytes:])
 			return b
 		})
 		pages, _ = reopenedPages(t, opts(disk))
@@ -97,7 +101,7 @@ func TestDumpPage_ShowsHeaders(t *testing.T) {
 	}
 }
 
-// A page that is only in the journals has no checksum yet, and a page that was freed says nothing.
+// An unflushed page has no checksum yet, and a freed page is shown without its header.
 func TestDumpPage_TellsWherePagesAre(t *testing.T) {
 	opts := encrypted(memfs.New(), crypt.AESGCM)
 	env := storagetest.OpenWith(t, opts)

@@ -12,38 +12,41 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// Encryption says how an encrypted environment is opened.
+// Encryption holds the options of an encrypted environment.
 type Encryption struct {
-	// Key is the database's. It is opened while it is needed, and must not be destroyed before the environment is closed.
+	// Key is the database's encryption key. It is unsealed only while needed, and must not be
+	// destroyed before the environment is closed.
 	Key *secret.Sealed
-	// Memory is where decrypted pages are kept; several environments may share it.
+	// Memory holds decrypted pages. Several environments may share it.
 	Memory *secret.Arena
-	// Algorithm is for an environment that is created; others know theirs. Zero takes what suits the processor.
+	// Algorithm is used when the environment is created; an existing environment keeps its own.
+	// Zero selects the algorithm that suits the CPU.
 	Algorithm crypt.Algorithm
-	// Random gives the nonces, and must be fit for keys: crypto/rand, except in tests.
+	// Random is the source of nonces. It must be cryptographically secure: crypto/rand, except in
+	// tests.
 	Random io.Reader
 }
 
-// KeyError reports an environment that was opened with the wrong key, without one although it is encrypted, or with one
-// although it is not.
+// KeyError reports that an encrypted environment was opened with the wrong key or with none, or
+// that an unencrypted environment was opened with a key.
 type KeyError struct {
 	Dir    string
-	Reason string // lower case
+	Reason string // in lower case
 }
 
-// Kind is Forbidden.
 func (*KeyError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *KeyError) Error() string { return fmt.Sprintf("environment %q: %s", e.Dir, e.Reason) }
 
-// vault has the keys of an encrypted environment ready while somebody needs them, and wipes them after the last one.
+// keyCache holds the derived keys of an encrypted environment while they are in use. It counts
+// references, and wipes the keys when the last one is released.
 type vault struct {
 	key       *secret.Sealed
 	algorithm crypt.Algorithm
 	env       journal.EnvID
 	random    io.Reader
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	users int
 	keys  *crypt.Keys
 }
@@ -52,7 +55,8 @@ func newVault(e *Encryption, algorithm crypt.Algorithm, env journal.EnvID) *vaul
 	return &vault{key: e.Key, algorithm: algorithm, env: env, random: e.Random}
 }
 
-// open returns the keys, which stay until close. Each open needs its close.
+// acquire returns the keys, deriving them if necessary. They are valid until the matching call to
+// release.
 func (v *vault) open() *crypt.Keys {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -73,7 +77,7 @@ func (v *vault) close() {
 	}
 }
 
-// headerMAC authenticates the bytes of a header.
+// headerMAC returns the MAC of the encoded header b.
 func (v *vault) headerMAC(b []byte) [crypt.TagBytes]byte {
 	defer v.close()
 	return v.open().HeaderMAC(b)
@@ -85,30 +89,32 @@ func (v *vault) SealRecord(payload []byte, tag *[crypt.TagBytes]byte, nonce [cry
 	v.open().SealRecord(payload, tag, nonce, tx, associated)
 }
 
-// OpenRecord decrypts what SealRecord encrypted; see journal.Cipher.
+// OpenRecord decrypts a payload that SealRecord encrypted; see journal.Cipher.
 func (v *vault) OpenRecord(payload []byte, tag [crypt.TagBytes]byte, nonce [crypt.NonceBytes]byte, tx uint64, associated []byte) error {
 	defer v.close()
 	return v.open().OpenRecord(payload, tag, nonce, tx, associated)
 }
 
-// Nonce returns a random one, for a journal record.
+// Nonce returns a random nonce for a journal record.
 func (v *vault) Nonce() (nonce [crypt.NonceBytes]byte, err error) {
 	_, err = io.ReadFull(v.random, nonce[:])
 	return nonce, err
 }
 
-// Algorithm is what records say of their encryption.
+// Algorithm returns the algorithm number that is stored in record headers.
 func (v *vault) Algorithm() uint8 { return uint8(v.algorithm) }
 
-// Sealer seals what belongs to an encrypted environment but lies in files of its own beside it.
+// A Sealer encrypts data that belongs to an encrypted environment but is stored in separate files.
 type Sealer struct{ vault *vault }
 
-// Sealer returns false for a plain environment: what lies beside it is in clear, too.
+// Sealer returns the environment's Sealer. If the environment is not encrypted, it returns false,
+// and related files are stored unencrypted too.
 func (e *Env) Sealer() (s *Sealer, encrypted bool) {
 	return &Sealer{vault: e.vault}, e.vault != nil
 }
 
-// Seal appends plain to dst, encrypted: a random nonce, the tag, and as many bytes as plain has. bound must be the same for Unseal.
+// Seal encrypts plain and appends the result to dst: a random nonce, the tag, and len(plain) bytes
+// of ciphertext. Unseal must be given the same associated data.
 func (s *Sealer) Seal(dst, plain, bound []byte) ([]byte, error) {
 	nonce, err := s.vault.Nonce()
 	if err != nil {
@@ -118,13 +124,14 @@ func (s *Sealer) Seal(dst, plain, bound []byte) ([]byte, error) {
 	return s.vault.open().SealBeside(dst, plain, bound, nonce), nil
 }
 
-// Unseal appends what Seal was given to dst. *crypt.TamperError when sealed or bound are not what they were.
+// Unseal decrypts the output of Seal and appends the plaintext to dst. It returns a
+// *crypt.TamperError if sealed or associated has changed.
 func (s *Sealer) Unseal(dst, sealed, bound []byte) ([]byte, error) {
 	defer s.vault.close()
 	return s.vault.open().OpenBeside(dst, sealed, bound)
 }
 
-// secretMemory is memory for decrypted pages.
+// secretMemory allocates memory for decrypted pages from a secret.Arena.
 type secretMemory struct{ arena *secret.Arena }
 
 func (m secretMemory) take(bytes int) ([]byte, error) { return m.arena.Take(bytes) }

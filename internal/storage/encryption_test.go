@@ -20,14 +20,14 @@ import (
 
 var algorithms = []crypt.Algorithm{crypt.AESGCM, crypt.ChaCha20Poly1305}
 
-// encrypted is storagetest.Options with encryption.
+// encrypted returns storagetest.Options with encryption enabled.
 func encrypted(disk vfs.FS, a crypt.Algorithm) storage.Options {
 	opts := storagetest.Options(disk)
 	opts.Encryption = storagetest.Encryption(a, 7)
 	return opts
 }
 
-// TestEncrypted_NoFileHasTheText: whatever is written, at any moment, no file of the environment shows it.
+// No file of the environment may contain plaintext at any time.
 func TestEncrypted_NoFileHasTheText(t *testing.T) {
 	const marker = "Quoth the rook, for evermore"
 	for _, a := range algorithms {
@@ -67,7 +67,8 @@ func wantAbsent(t *testing.T, disk *memfs.FS, marker string) {
 	}
 }
 
-// TestEncrypted_AsksForItsKey: every mismatch of key and files is told as what it is, and nothing is changed.
+// Each mismatch between the key and the files has its own error message, and leaves the files
+// unchanged.
 func TestEncrypted_AsksForItsKey(t *testing.T) {
 	f := func(created, opened *storage.Encryption, want string) {
 		t.Helper()
@@ -113,8 +114,8 @@ func otherKey(t *testing.T) *storage.Encryption {
 	return e
 }
 
-// TestEncrypted_FindsEveryTamperedPlace changes a bit of each page, puts another page and an older one in its place, and cuts the file there: what is read
-// afterwards is what was written, or an error.
+// For each page, the test flips a bit, substitutes another page, substitutes an older version, and
+// truncates the file there. Reads must then return either the correct data or an error.
 func TestEncrypted_FindsEveryTamperedPlace(t *testing.T) {
 	const seed = 11
 	for _, a := range algorithms {
@@ -148,7 +149,7 @@ func TestEncrypted_FindsEveryTamperedPlace(t *testing.T) {
 				}
 			}
 		}
-		if found < changes/3 { // the others hit pages that are free, or changed nothing
+		if found < changes/3 { // the other changes hit free pages or have no effect
 			t.Errorf("%v: only %d of %d changes were found", a, found, changes)
 		}
 	}
@@ -161,7 +162,7 @@ func fileBytes(t *testing.T, disk *memfs.FS, name string) []byte {
 	return bytes.Clone(b)
 }
 
-// tamper returns files that each have one change at the page that begins at at.
+// tamper returns variants of the intact file, each with one change to the page at offset at.
 func tamper(random *rand.Rand, at int, sound, older []byte) [][]byte {
 	with := func(p []byte) []byte {
 		b := bytes.Clone(sound)
@@ -178,14 +179,15 @@ func tamper(random *rand.Rand, at int, sound, older []byte) [][]byte {
 	return files
 }
 
-// readsRight opens the environment to read and says whether all of it was read as it was written; anything else but an error
-// fails the test. An older version of the same page may be put back unseen, if the structures agree: nothing tells it from what
-// the disk lost.
+// readsCorrectly opens the environment read-only and reports whether all data was read correctly.
+// Wrong data without an error fails the test. An older version of a page can go undetected if the
+// structures remain consistent, because it is indistinguishable from a lost write.
 func readsRight(t *testing.T, disk *memfs.FS, a crypt.Algorithm, want uint64) bool {
 	t.Helper()
 	opts := encrypted(disk, a)
 	opts.ReadOnly = true
-	defer opts.Encryption.Memory.Close() // after the environment: hundreds of them would take half a gigabyte
+	// runs after env.Close; hundreds of leaked arenas would take half a gigabyte
+	defer opts.Encryption.Memory.Close()
 	env, err := storage.Open(opts)
 	if err != nil {
 		return false
@@ -205,7 +207,7 @@ func readsRight(t *testing.T, disk *memfs.FS, a crypt.Algorithm, want uint64) bo
 	return err == nil
 }
 
-// TestEncrypted_NoKeyIsOpenAtRest: when nothing runs, the key is sealed and no memory for pages is in use.
+// While the environment is idle, the key is sealed and no page memory is in use.
 func TestEncrypted_NoKeyIsOpenAtRest(t *testing.T) {
 	opts := encrypted(memfs.New(), crypt.AESGCM)
 	env := storagetest.OpenWith(t, opts)
@@ -228,7 +230,7 @@ func TestEncrypted_NoKeyIsOpenAtRest(t *testing.T) {
 	}
 }
 
-// TestSealer_GivesBackWhatWasSealed, and only that, only for what it was bound to.
+// Unseal returns the plaintext only for unmodified input with the same associated data.
 func TestSealer_GivesBackWhatWasSealed(t *testing.T) {
 	env := storagetest.OpenWith(t, encrypted(memfs.New(), crypt.AESGCM))
 	s, isEncrypted := env.Sealer()

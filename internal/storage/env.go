@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// Env is one open environment: a data file, its headers and its journals. All methods may be called by several
-// goroutines at once.
+// Env is an open environment: a data file with its headers and journals. It is safe for concurrent
+// use.
 type Env struct {
 	opts  Options
 	id    journal.EnvID
@@ -21,38 +21,39 @@ type Env struct {
 	chain chain
 	pool  pool
 	frameSource
-	readers sync.Pool // of *ReadTx
+	readers sync.Pool // idle *ReadTx values
 	io      *iometrics.Recorder
 
-	failure atomic.Pointer[FailedError] // the first failure, after which nothing is written
+	failure atomic.Pointer[FailedError] // the first permanent failure, after which nothing is written
 
-	beginning sync.Mutex  // held while the log is begun; see begin.go
-	writable  atomic.Bool // it was: before, the environment is there to be read
-	replayed  uint64      // the last journal with records, as recovery has found it
+	beginning sync.Mutex  // held during initWritable; see writable.go
+	writable  atomic.Bool // set when initWritable has succeeded; until then only reads work
+	replayed  uint64      // number of the last journal in which recovery found records
 
-	turn                sync.Mutex   // the writer's: held from Write to CommitAsync or Rollback, and to publish a flush
-	log                 *journal.Log // for others than who begins it only when writable
+	// the writer lock: held from Write to CommitAsync or Rollback, and to publish a flush
+	turn                sync.Mutex
+	log                 *journal.Log // until writable is set, only the holder of initMu may use it
 	writer              writer
 	writing, committing openWrite
 	owners              owner
 	closed              bool
 
-	filesClosed, unlocked atomic.Bool // the last steps of Close; see releaseUnread
+	filesClosed, unlocked atomic.Bool // the last steps of Close; see unlockIfUnused
 
 	flushTurn   sync.Mutex   // held while pages are written to the data file
-	flushWanted atomic.Int32 // how many wait for flushTurn; see takeFlushTurn
+	flushWanted atomic.Int32 // number of goroutines waiting for flushMu; see lockFlush
 	data        *dataFile
-	flushed     atomic.Pointer[mark] // the data file has everything up to here, perhaps not durably
+	flushed     atomic.Pointer[mark] // the last state written to the data file, possibly not durable yet
 
-	syncTurn sync.Mutex // held while the data file is synced and a header written
+	syncTurn sync.Mutex // held while the data file is synced and the headers are written
 	headers  *headers
 	vault    *vault               // nil unless encrypted
-	synced   atomic.Pointer[mark] // the newest header
+	synced   atomic.Pointer[mark] // the state in the newest header
 
 	holds holds
 
-	refusedPages  atomic.Int64 // length of the data file that the last commit wanted for which there was no room
-	journalsShort atomic.Bool  // a full disk refused a journal: flush and sync at once, to have used ones back
+	refusedPages  atomic.Int64 // data file length in pages that the last commit refused on a full disk asked for
+	journalsShort atomic.Bool  // the disk was too full for a journal: flush and sync promptly to recycle old ones
 
 	counts     counts
 	background background
@@ -61,7 +62,7 @@ type Env struct {
 
 // View and Update are in read_tx.go and write_tx.go, Open is in open.go.
 
-// Failed returns the *FailedError that keeps the environment from being written, or nil.
+// Failed returns the *FailedError that prevents writes to the environment, or nil.
 func (e *Env) Failed() error {
 	if f := e.failure.Load(); f != nil {
 		return f
@@ -69,23 +70,26 @@ func (e *Env) Failed() error {
 	return nil
 }
 
-// IO is what the environment has asked of its disk since it was opened. It stays valid after Close.
+// IO returns the recorder of the environment's disk operations since Open. It remains valid after
+// Close.
 func (e *Env) IO() *iometrics.Recorder { return e.io }
 
-// fail makes the environment refuse writes for good, because of err, and returns the refusal.
+// fail puts the environment into the failed state, in which it permanently refuses writes. It
+// returns the *FailedError of the first failure.
 func (e *Env) fail(err error) error {
 	f := &FailedError{Dir: e.opts.Dir, Err: err}
 	if e.failure.CompareAndSwap(nil, f) {
 		e.opts.Logger.Error("storage environment failed", "dir", e.opts.Dir, "err", err)
 		if tx, err := e.Read(); err == nil {
-			tx.snap.file.forgetVerified() // its blocks of bits are those of older mappings too
+			tx.snap.file.forgetVerified() // older mappings share these bits, so they are reset too
 			tx.Close()
 		}
 	}
 	return e.Failed()
 }
 
-// failUnlessPassing turns an error from writing into what callers see: a full disk and the like pass, anything else is for good.
+// failUnlessTransient converts a write error for callers. A transient error, such as a full disk,
+// becomes a *DiskFullError; any other error fails the environment.
 func (e *Env) failUnlessPassing(err error) error {
 	if err == nil || e.Failed() == nil && vfs.Passes(err) {
 		return asDiskFull(err)
@@ -93,19 +97,22 @@ func (e *Env) failUnlessPassing(err error) error {
 	return e.fail(err)
 }
 
-// sawDamage notes that a reader met damaged bytes: what is written on top of them could only spread the damage.
+// failIfCorrupt fails the environment if the read error err reports corruption, because further
+// writes could only spread it. It returns err.
 func (e *Env) sawDamage(err error) error {
 	if fault.Of(err) == fault.Corrupt && e.failure.Load() == nil {
-		_ = e.fail(err) // the reader gets err itself
+		_ = e.fail(err) // the reader gets the original error
 	}
 	return err
 }
 
-// Close flushes and syncs, stops the background and closes the files. Reads and writes are refused from then on; it waits
-// for the write transaction that is open, while read transactions that are open stay valid. The directory stays locked until
-// the last of them ends. Idempotent.
+// Close flushes and syncs, stops the background goroutines, and closes the files. It waits for an
+// open write transaction, and new transactions are refused from then on. Open read transactions
+// remain valid, and the directory stays locked until the last of them is closed. Close is
+// idempotent.
 //
-// Everything that was committed is safe whatever Close returns: what it could not flush is in the journals.
+// Committed data is safe whatever Close returns: anything that it could not flush is in the
+// journals.
 func (e *Env) Close() error {
 	e.turn.Lock()
 	if e.closed {
@@ -117,10 +124,10 @@ func (e *Env) Close() error {
 	e.turn.Unlock()
 
 	e.background.stop()
-	e.beginning.Lock() // whoever tries to begin the log ends first, and nobody does so later
+	e.beginning.Lock() // waits for a running initWritable; none can start later
 	defer e.beginning.Unlock()
 	err := e.settle()
-	e.flushTurn.Lock() // before the chain closes: a flush that is publishing would open it again
+	e.flushTurn.Lock() // before the chain is closed, because a flush that publishes would reopen it
 	defer e.flushTurn.Unlock()
 	e.syncTurn.Lock()
 	defer e.syncTurn.Unlock()
@@ -135,8 +142,9 @@ func (e *Env) Close() error {
 	return errors.Join(err, e.releaseUnread())
 }
 
-// releaseUnread releases what readers held, once the environment is closed, and the lock after the last of them: whoever
-// opens the directory next writes pages that they read from the file.
+// unlockIfUnused releases the snapshots of a closed environment that have no readers, and unlocks
+// the directory once the last reader is gone. Unlocking earlier would let the next Open overwrite
+// pages that these readers still read from the data file.
 func (e *Env) releaseUnread() error {
 	e.chain.reap()
 	if !e.filesClosed.Load() || e.chain.readerCount() > 0 || !e.unlocked.CompareAndSwap(false, true) {
@@ -145,7 +153,8 @@ func (e *Env) releaseUnread() error {
 	return e.lock.Close()
 }
 
-// settle writes everything to the data file, as far as readers let it, so that the next open has nothing to replay.
+// flushAndSync writes as much to the data file as open readers allow, so that the next Open has
+// nothing to replay.
 func (e *Env) settle() error {
 	if !e.writable.Load() || e.Failed() != nil {
 		return nil

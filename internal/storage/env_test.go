@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// TestEnv_OnARealDisk: what holds in memory holds on the file system of this machine, with the goroutines running.
+// The workload of the in-memory tests must also pass on the real file system, with the background
+// goroutines running.
 func TestEnv_OnARealDisk(t *testing.T) {
 	opts := storagetest.Options(vfs.OS())
 	opts.Dir, opts.ManualFlush = t.TempDir(), false
@@ -34,7 +35,7 @@ func TestEnv_OnARealDisk(t *testing.T) {
 	}
 }
 
-// TestDump_IsStable: the same commits make the same bytes, and Dump shows them in the same order.
+// The same commits produce the same bytes, and Dump prints them in the same order.
 func TestDump_IsStable(t *testing.T) {
 	dump := func() string {
 		opts := storagetest.Options(memfs.New())

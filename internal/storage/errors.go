@@ -10,14 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// CorruptError reports stored bytes that are not what was written. Nothing of them was handed out.
+// CorruptError reports that stored bytes differ from what was written. None of these bytes were
+// returned to the caller.
 type CorruptError struct {
-	File string  // data, header, journal: which part of the environment
-	Page page.No // in the data file; zero when no single page is meant
-	Err  error   // what was found
+	File string  // the affected part of the environment, such as "data", "header" or "journal"
+	Page page.No // page in the data file; zero if the error is not about one page
+	Err  error   // the underlying problem
 }
 
-// Kind is Corrupt.
 func (*CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {
@@ -29,12 +29,12 @@ func (e *CorruptError) Error() string {
 
 func (e *CorruptError) Unwrap() error { return e.Err }
 
-// DiskFullError reports a transaction that was dropped because the disk has no room, or the system is short of something else that
-// it will have again, such as files that may be open: vfs.ErrExhausted is in Err then. The environment works on: reads as before,
-// writes when that has passed.
+// DiskFullError reports that a transaction was discarded because the disk is full, or because
+// another resource, such as file descriptors, is temporarily exhausted. In the second case, Err
+// wraps vfs.ErrExhausted. The environment remains usable: reads are unaffected, and writes succeed
+// once the shortage is over.
 type DiskFullError struct{ Err error }
 
-// Kind is Unavailable.
 func (*DiskFullError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *DiskFullError) Error() string {
@@ -46,16 +46,17 @@ func (e *DiskFullError) Error() string {
 
 func (e *DiskFullError) Unwrap() error { return e.Err }
 
-// IsDiskFull says whether err is a *DiskFullError that room on the disk would help.
+// IsDiskFull reports whether err is a *DiskFullError that freeing disk space would resolve.
 func IsDiskFull(err error) bool {
 	_, refused := errors.AsType[*DiskFullError](err)
 	return refused && !errors.Is(err, vfs.ErrExhausted)
 }
 
-// noRetry hides what err wraps: a sync that failed because the disk is full failed for good all the same.
+// permanentError hides the wrapped error from errors.Is, so that it is not treated as transient. A
+// failed sync is permanent even if the cause was a full disk.
 type noRetry struct{ err error }
 
-// forGood returns err as one that does not pass.
+// asPermanent returns err in a form that is not treated as transient.
 func forGood(err error) error {
 	if vfs.Passes(err) {
 		return noRetry{err}
@@ -65,14 +66,13 @@ func forGood(err error) error {
 
 func (e noRetry) Error() string { return e.err.Error() }
 
-// ReaderTooOldError reports a write that was refused because page versions which old readers hold back fill
-// Options.MaxUnflushedBytes. Writes go on when these readers close.
+// ReaderTooOldError reports that a write was refused because the page versions retained for old
+// readers exceed Options.MaxUnflushedBytes. Writes succeed again once these readers close.
 type ReaderTooOldError struct {
 	HeldBytes, BoundBytes int64
-	Age                   time.Duration // of the oldest snapshot in use, since it was replaced
+	Age                   time.Duration // time since the oldest snapshot in use was superseded
 }
 
-// Kind is Unavailable.
 func (*ReaderTooOldError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ReaderTooOldError) Error() string {
@@ -83,7 +83,6 @@ func (e *ReaderTooOldError) Error() string {
 // ClosedError reports a call on an environment after Close.
 type ClosedError struct{ Dir string }
 
-// Kind is Unavailable.
 func (*ClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ClosedError) Error() string { return fmt.Sprintf("environment %q is closed", e.Dir) }
@@ -91,21 +90,20 @@ func (e *ClosedError) Error() string { return fmt.Sprintf("environment %q is clo
 // ReadOnlyError reports a write to an environment that was opened with Options.ReadOnly.
 type ReadOnlyError struct{ Dir string }
 
-// Kind is Forbidden.
 func (*ReadOnlyError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *ReadOnlyError) Error() string {
 	return fmt.Sprintf("environment %q is open to read only", e.Dir)
 }
 
-// FailedError reports that the environment takes no more writes, because its disk failed or holds damaged bytes. Reads
-// go on. Only opening it anew can help.
+// FailedError reports that the environment accepts no more writes, because its disk failed or holds
+// corrupt data. Reads continue to work. Only reopening the environment clears the failure.
 type FailedError struct {
 	Dir string
 	Err error // the first failure
 }
 
-// Kind is Unavailable, or Corrupt when damaged bytes were the cause.
+// Kind returns fault.Corrupt if corruption caused the failure, and fault.Unavailable otherwise.
 func (e *FailedError) Kind() fault.Kind {
 	if fault.Of(e.Err) == fault.Corrupt {
 		return fault.Corrupt
@@ -119,14 +117,16 @@ func (e *FailedError) Error() string {
 
 func (e *FailedError) Unwrap() error { return e.Err }
 
-// NewerFormatError reports files of a later version. Nothing was changed.
+// NewerFormatError reports files written in a newer format than this program reads. The files were
+// not modified.
 type NewerFormatError struct {
-	Dir             string
-	Part            string // of the environment, when it has a version of its own: "journal", "images", "compaction marker"
-	Found, Readable uint32 // versions
+	Dir string
+	// the affected part, if it is versioned separately: "journal", "file of images", "compaction
+	// marker"
+	Part            string
+	Found, Readable uint32 // the version found, and the newest one supported
 }
 
-// Kind is Invalid.
 func (*NewerFormatError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NewerFormatError) Error() string {
@@ -141,18 +141,17 @@ func (e *NewerFormatError) Error() string {
 // NameError reports a name that is empty or longer than NameBytesMax.
 type NameError struct{ Bytes int }
 
-// Kind is Invalid.
 func (*NameError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NameError) Error() string {
 	return fmt.Sprintf("name of %d bytes: must have 1 to %d", e.Bytes, NameBytesMax)
 }
 
-// SwapPendingError reports that a compaction was interrupted while its result moved into the place of the environment, and
-// that the environment was opened to read only: neither the old files nor the new ones can be read as they lie.
+// SwapPendingError reports a read-only Open of an environment whose compaction was interrupted
+// during the swap. Neither the old files nor the new ones are readable in that state.
 type SwapPendingError struct{ Dir string }
 
-// Kind is Unavailable: opening it to write helps.
+// Kind returns fault.Unavailable, because opening the environment for writing finishes the swap.
 func (*SwapPendingError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *SwapPendingError) Error() string {
@@ -160,30 +159,30 @@ func (e *SwapPendingError) Error() string {
 		"or run rookery compact on it, to finish that; then it can be read again", e.Dir)
 }
 
-// MissingError reports a directory without an environment, where one must be.
+// MissingError reports that a directory does not hold the environment that it should.
 type MissingError struct{ Dir string }
 
-// Kind is NotFound.
 func (*MissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *MissingError) Error() string {
 	return fmt.Sprintf("directory %q holds no environment: it has no file %q", e.Dir, dataName)
 }
 
-// UnknownStructureError reports a structure that a copy was not told how to copy. Nothing is left out silently.
+// UnknownStructureError reports that Copy found a structure for which it has no Part. Copy never
+// skips a structure silently.
 type UnknownStructureError struct{ Name, StructureKind string }
 
-// Kind is Invalid.
 func (*UnknownStructureError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *UnknownStructureError) Error() string {
 	return fmt.Sprintf("the %s %q is of no kind that can be copied here: it would be lost", e.StructureKind, e.Name)
 }
 
-// CopyError reports a copy that does not hold what the original holds.
+// CopyError reports that a copy differs from the original.
 type CopyError struct{ Name, Why string }
 
-// Kind is Corrupt: the original contradicts itself, or the copy was not written as it was meant.
+// Kind returns fault.Corrupt: either the original is inconsistent, or the copy was written
+// incorrectly.
 func (*CopyError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CopyError) Error() string { return fmt.Sprintf("copy of %q: %s", e.Name, e.Why) }

@@ -15,18 +15,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// brief is a short sequence of acts on a small environment, and what must be in it after each.
+// shortRun runs a short sequence of actions on a small environment, and records the expected
+// states.
 type brief struct {
 	t      *testing.T
 	disk   *memfs.FS
 	env    *storage.Env
-	states []string // after so many commits
-	began  []int    // operation at which each commit began
-	acked  []int    // operation before which it was confirmed
-	last   int      // operation at which the last act began
+	states []string // states[n] is the contents after n commits
+	began  []int    // for each commit, the disk operation at which it began
+	acked  []int    // for each commit, the disk operation before which it was confirmed
+	last   int      // the disk operation at which the last action began
 }
 
-// acts are what a sequence is made of.
+// actions are the steps that sequences are built from.
 var acts = []struct {
 	name string
 	do   func(*brief)
@@ -74,7 +75,7 @@ func (b *brief) rotate() {
 	}
 }
 
-// briefOptions make journals of a few records.
+// shortRunOptions returns options under which a journal holds only a few records.
 func briefOptions(disk *memfs.FS) storage.Options {
 	opts := storagetest.Options(disk)
 	opts.JournalBytesMax = 24 << 10
@@ -107,7 +108,7 @@ func (b *brief) commit(change func(*storage.WriteTx) error) {
 	b.states = append(b.states, entriesOf(b.t, b.env))
 }
 
-// entriesOf is all that an environment of trees holds.
+// entriesOf renders the entire contents of an environment that holds only trees.
 func entriesOf(t *testing.T, env *storage.Env) string {
 	t.Helper()
 	all := map[string]string{}
@@ -132,7 +133,7 @@ func entriesOf(t *testing.T, env *storage.Env) string {
 	return b.String()
 }
 
-// playBrief plays a sequence from the start, and closes the environment.
+// playSequence runs a sequence on a copy of start, and closes the environment.
 func playBrief(t *testing.T, start *memfs.FS, sequence []int) *brief {
 	t.Helper()
 	b := &brief{t: t, disk: start.AfterCrash(memfs.AllWritten, 0, memfs.Record())}
@@ -146,7 +147,7 @@ func playBrief(t *testing.T, start *memfs.FS, sequence []int) *brief {
 	return b
 }
 
-// allowed are the states that may be found after a power cut at operation op.
+// allowed returns the states that recovery may find after a power cut at operation op.
 func (b *brief) allowed(op int) []string {
 	from, to := 0, 0
 	for i := range b.acked {
@@ -160,8 +161,9 @@ func (b *brief) allowed(op int) []string {
 	return b.states[from : to+1]
 }
 
-// TestShortSequences_SurvivePowerCut plays every sequence of at most two acts, and cuts the power at every operation of the last
-// act and of closing, in every mode; cuts before it are those of the shorter sequence. ROOKERY_SEQUENCE_LENGTH=3 plays longer ones.
+// TestShortSequences_SurvivePowerCut runs every sequence of up to two actions. It cuts the power,
+// in every crash mode, at every operation of the last action and of Close; the shorter sequences
+// cover the earlier operations. Set ROOKERY_SEQUENCE_LENGTH=3 for longer sequences.
 func TestShortSequences_SurvivePowerCut(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -183,7 +185,8 @@ func TestShortSequences_SurvivePowerCut(t *testing.T) {
 	}
 }
 
-// briefStart is an environment with two trees, all in the data file, and a spare journal.
+// initialDisk returns a disk with an environment that has two fully flushed trees and a spare
+// journal.
 func briefStart(t *testing.T) *memfs.FS {
 	t.Helper()
 	b := &brief{t: t, disk: memfs.New()}
@@ -207,7 +210,7 @@ func power(base, exponent int) int {
 	return n
 }
 
-// digits are the acts of the sequence with this number.
+// sequenceOf returns the n action indexes of the sequence with the given number.
 func digits(number, n int) []int {
 	sequence := make([]int, n)
 	for i := range sequence {
@@ -230,7 +233,7 @@ func (b *brief) cutEverywhere(name string) (images, replayed int) {
 		for _, mode := range memfs.CrashModes() {
 			chances := uint64(2)
 			if mode == memfs.SyncedOnly || mode == memfs.AllWritten {
-				chances = 1 // they use none
+				chances = 1 // these modes are deterministic
 			}
 			for chance := range chances {
 				at := fmt.Sprintf("%s: operation %d, %v %d", name, op, mode, chance)

@@ -12,30 +12,35 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Export copies an environment while it is written: a header, the pages as they are whenever each is read, and the log from the
-// header to the end of the copy. Recovery makes one state of these, as after a crash; see Assembly.
+// An Export copies an environment while it is being written, like a PostgreSQL base backup. The
+// copy consists of a header, the pages in whichever version each has when it is read, and the log
+// from that header to the end of the copy. Recovery turns these into a consistent state, as it does
+// after a crash; see Assembly.
 //
-// It needs no transaction and, as a rule, no lock. A page that is in use from the start to the end verifies as one of its versions in
-// between, to which the log applies. Any other page is free at the end, or whole in the log. Only a page that does not verify is looked
-// at again while nothing is flushed. Damage is reported, and does not fail the environment.
+// An Export needs no transaction, and usually no lock. A page that is in use from the start to the
+// end is copied in one of its versions from that period, and the log applies correctly to any of
+// them. Every other page is either free at the end or completely contained in the log. Only a page
+// that fails verification is read again with flushes paused. Corruption is reported to the caller,
+// but does not fail the environment.
 //
-// It must be used by one goroutine at a time, and closed.
+// An Export is not safe for concurrent use, and must be closed.
 type Export struct {
 	env    *Env
 	header header
 	hold   *LogHold
-	file   vfs.File // its own, which spares the page cache
+	file   vfs.File // a separate handle, opened so that it does not pollute the page cache
 
 	next      PageNo
-	window    []byte // pages from windowNo on
+	window    []byte // read-ahead buffer with the pages from windowStart on
 	windowNo  PageNo
-	bitmap    bitmapPage // of the span of next, at any time since the start
-	section   extent     // the last one that the walk has entered
+	bitmap    bitmapPage // the bitmap page that covers next, as of any time since the start
+	section   extent     // the last section that the scan has entered
 	readBytes int64
 }
 
-// Export begins a copy, and holds the log from its start until Close. Errors are those of Flush and Sync, but a full disk only makes
-// the tail longer.
+// Export starts a copy, and retains the log from the copy's start until Export.Close. It flushes
+// and syncs first, and returns the errors of Flush and Sync, except that a full disk only makes the
+// tail longer.
 func (e *Env) Export() (*Export, error) {
 	if err := e.unlessClosed(e.Failed); err != nil {
 		return nil, err
@@ -58,7 +63,7 @@ func (e *Env) Export() (*Export, error) {
 	return x, nil
 }
 
-// Header is what Assembly.Finish needs.
+// Header returns the encoded header to pass to Assembly.Finish.
 func (x *Export) Header() []byte {
 	if planted.Is(planted.LateHeader) {
 		return appendSigned(nil, x.env.headers.current(), x.env.vault)
@@ -66,36 +71,42 @@ func (x *Export) Header() []byte {
 	return appendSigned(nil, x.header, x.env.vault)
 }
 
-// Start is the commit that the header stands for. Its Tx is since for the next increment; see Env.Continues.
+// Start returns the commit that the header describes. Its Tx is the since argument for the next
+// incremental export; see Env.DescendsFrom.
 func (x *Export) Start() LogPoint { return x.header.point() }
 
-// Pages is where the walk ends: pages from there on came into use after the start, and are in the log.
+// Pages returns the page number at which the scan ends. Later pages were allocated after the start,
+// so the log contains them.
 func (x *Export) Pages() PageNo { return x.header.nextPage }
 
-// ReadBytes is how much of the data file was read so far.
+// ReadBytes returns the number of bytes read from the data file so far.
 func (x *Export) ReadBytes() int64 { return x.readBytes }
 
-// Seek makes Next go on at page no. A run that begins before it is left out.
+// Seek makes Next continue at page no. An overflow run that starts before no is skipped.
 func (x *Export) Seek(no PageNo) { x.next = max(no, freespace.FirstPage) }
 
-// Tail yields the log from the start to the last commit, as LogHold.Records does. Once the pages are read, the copy can be restored to
-// its last record, or to the start if there is none, and to no earlier point.
+// Tail yields the log records from the start to the last commit, like LogHold.Records. If it is
+// called after all pages have been read, the copy can be restored to the last of these records, or
+// to the start if there are none, but to no earlier point.
 func (x *Export) Tail() iter.Seq2[LogRecord, error] { return x.hold.Records() }
 
-// Close lets go of the log. Idempotent.
+// Close releases the hold on the log. It is idempotent.
 func (x *Export) Close() {
-	_ = x.hold.Release() // one without a name writes nothing
+	_ = x.hold.Release() // cannot fail: releasing an unnamed hold writes nothing
 	if x.file != nil {
-		_ = x.file.Close() // opened to read only
+		_ = x.file.Close() // the file is read-only
 		x.file = nil
 	}
 }
 
-// Next returns the next pages that were written after transaction since, from no on: adjacent pages, as many as the capacity of buf
-// takes but one at least, or one whole run. They lie in buf if they fit. After a MiB without any it returns none, and the page that
-// it has come to, so that the caller can pause or stop. Free pages are left out; all others are verified, whatever their age.
+// Next returns the next pages that were written after transaction since, and the number of the
+// first of them. The result is either one whole overflow run, or as many adjacent pages as fit into
+// the capacity of buf, but at least one. It uses buf if it fits. After scanning 1 MiB without a
+// match, Next returns no pages and its current position, so that the caller can pause or stop. Free
+// pages are skipped; all others are verified, regardless of their age.
 //
-// io.EOF at the end; *CorruptError for a damaged page that is in use; *ClosedError, *FailedError; errors of reading.
+// Next returns io.EOF at the end, and a *CorruptError if a page in use is corrupt. It may also
+// return a *ClosedError, a *FailedError or a read error.
 func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err error) {
 	if planted.Is(planted.SinceHigh) && since > 0 {
 		since++
@@ -103,7 +114,7 @@ func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err erro
 	if err := x.env.unlessEnded(); err != nil {
 		return 0, nil, err
 	}
-	if v := x.env.vault; v != nil { // derive the keys once, and not for each page
+	if v := x.env.vault; v != nil { // derive the keys once rather than for each page
 		v.open()
 		defer v.close()
 	}
@@ -116,7 +127,7 @@ func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err erro
 		wanted := p != nil && TxID(page.Tx(p)) > since
 		switch {
 		case len(pages) > 0 && (err != nil || !wanted || span > 1):
-			return no, pages, nil // the next call meets it again
+			return no, pages, nil // the next call reads this page again
 		case err != nil:
 			return 0, nil, err
 		case wanted && len(pages) == 0:
@@ -138,7 +149,8 @@ func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err erro
 	return no, pages, nil
 }
 
-// unlessEnded returns why the data file cannot be trusted to be this environment's any more, without taking a lock.
+// checkUsable returns an error if the environment is closed or has failed, in which case the data
+// file can no longer be trusted to be this environment's. It takes no lock.
 func (e *Env) unlessEnded() error {
 	if e.chain.current.Load() == nil {
 		return &ClosedError{Dir: e.opts.Dir}
@@ -146,7 +158,8 @@ func (e *Env) unlessEnded() error {
 	return e.Failed()
 }
 
-// look returns the page or run at x.next, verified, or nil when it need not be copied; and how many pages that settles.
+// nextRun returns the verified page or overflow run at x.next, or nil if it need not be copied, and
+// the number of pages to advance by.
 func (x *Export) look() (p []byte, span PageNo, err error) {
 	no := x.next
 	if x.bitmap.no != bitmapOf(no) {
@@ -169,7 +182,8 @@ func (x *Export) look() (p []byte, span PageNo, err error) {
 	return p, span, err
 }
 
-// read returns the page or run at no, from the window if that has it, else from a new one of so many bytes. Nothing is verified.
+// read returns the page or overflow run at no, without verifying it. If the window does not contain
+// the page, read refills it with up to windowBytes.
 func (x *Export) read(no PageNo, windowBytes int) ([]byte, error) {
 	if no < x.windowNo || no-x.windowNo >= PageNo(len(x.window)/pageBytes) {
 		if err := x.fill(no, int(min(PageNo(windowBytes/pageBytes), max(x.Pages(), no+1)-no))); err != nil {
@@ -183,12 +197,13 @@ func (x *Export) read(no PageNo, windowBytes int) ([]byte, error) {
 			return nil, err
 		}
 		p = x.window
-		pages = min(pages, runAt(p, no)) // it may have changed meanwhile
+		pages = min(pages, runAt(p, no)) // the page may have changed between the two reads
 	}
 	return p[:pages*pageBytes], nil
 }
 
-// runAt is how many pages belong to p, as far as its header is to be believed.
+// runLenAt returns the length in pages of the run that starts with p, or 1 if p's header is
+// implausible for page no.
 func runAt(p []byte, no PageNo) int {
 	if page.Number(p) != no || page.OverflowBytes(p) > page.OverflowBytesMax {
 		return 1
@@ -196,10 +211,12 @@ func runAt(p []byte, no PageNo) int {
 	return page.RunLen(p)
 }
 
-// fill reads so many pages into the window; what lies behind the end of the file is zero.
+// fill reads the given number of pages into the window. Bytes beyond the end of the file read as
+// zero.
 func (x *Export) fill(no PageNo, pages int) error {
 	size := pages * pageBytes
-	if cap(x.window) < size || cap(x.window) > max(size, 4*exportWindowBytes) { // one large value must not hold memory for good
+	// do not retain a large buffer because of one large value
+	if cap(x.window) < size || cap(x.window) > max(size, 4*exportWindowBytes) {
 		x.window = make([]byte, size)
 	}
 	x.window, x.windowNo = x.window[:size], no
@@ -213,7 +230,8 @@ func (x *Export) fill(no PageNo, pages int) error {
 	return nil
 }
 
-// verify returns a *CorruptError unless p is page no as it was written. It takes note of the header of a section.
+// verify returns a *CorruptError unless p is an intact page no. If p is a section header, verify
+// records the section in x.section.
 func (x *Export) verify(p []byte, no PageNo) error {
 	return x.open(p, no, func(plain []byte) {
 		if page.KindOf(plain) == page.SectionHeader && !x.section.has(no) {
@@ -222,7 +240,7 @@ func (x *Export) verify(p []byte, no PageNo) error {
 	})
 }
 
-// open verifies p, and shows it to use in clear.
+// withPlaintext verifies p, decrypts it if necessary, and calls use with the plaintext.
 func (x *Export) open(p []byte, no PageNo, use func(plain []byte)) (err error) {
 	plain := p
 	if v := x.env.vault; v == nil {

@@ -10,10 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// A page that is marked as busy and does not verify is damaged, unless it was being written, has been freed since, lies within a run
-// that begins before it, or belongs to a section that has not come to it. This file tells which.
+// A page that is marked as in use but fails verification is not necessarily corrupt. It may have
+// been read in the middle of a write, have been freed since, be a continuation page of an overflow
+// run, or belong to a section that has not created it yet. This file distinguishes these cases from
+// corruption.
 
-// whileStill runs fn while the data file holds one committed state, and keeps flushes waiting.
+// withFlushPaused calls fn while the data file holds exactly one committed state. Flushes block
+// until fn returns.
 func (x *Export) whileStill(fn func() error) error {
 	e := x.env
 	e.takeFlushTurn()
@@ -31,11 +34,11 @@ func (x *Export) whileStill(fn func() error) error {
 	if e.data.mixed {
 		return &DiskFullError{Err: fmt.Errorf("the data file waits for room: %w", vfs.ErrNoSpace)}
 	}
-	x.window = x.window[:0] // it may be of before
+	x.window = x.window[:0] // the window may predate the last flush
 	return fn()
 }
 
-// examine is look for a page that did not verify, while the file is still.
+// recheck is like nextRun, for a page that failed verification. Flushes must be paused.
 func (x *Export) examine(no PageNo) (p []byte, span PageNo, err error) {
 	if err := x.readBitmap(no); err != nil || x.bitmap.isFree(no) {
 		return nil, 1, err
@@ -48,7 +51,7 @@ func (x *Export) examine(no PageNo) (p []byte, span PageNo, err error) {
 	if !damaged {
 		return p, PageNo(len(p) / pageBytes), err
 	}
-	owner, err := x.extentAt(x.section.no) // as a rule it is the section that the walk is in
+	owner, err := x.extentAt(x.section.no) // usually the page belongs to the section that the scan is in
 	if err == nil && !owner.has(no) {
 		owner, err = x.ownerOf(no)
 	}
@@ -63,8 +66,9 @@ func (x *Export) examine(no PageNo) (p []byte, span PageNo, err error) {
 	return nil, owner.no + owner.pages - no, nil
 }
 
-// ownerOf returns the run or section that begins before page no and has it, or an empty extent. The pages that a section has not
-// made yet may hold anything, also the header of a section that was freed: so what has an owner itself owns nothing.
+// ownerOf returns the overflow run or section that starts before page no and contains it, or an
+// empty extent. Pages that a section has not created yet may hold anything, including the header of
+// a freed section. A candidate that is itself inside another extent is therefore not the owner.
 func (x *Export) ownerOf(no PageNo) (extent, error) {
 	for at := no - 1; at > x.bitmap.no && !x.bitmap.isFree(at); at-- {
 		found, err := x.extentAt(at)
@@ -78,14 +82,16 @@ func (x *Export) ownerOf(no PageNo) (extent, error) {
 			}
 			return outer, err
 		}
-		if found.pages > 0 && no-at >= section.SectionPagesMax { // no section reaches so far, and no run has this page
+		// too far back for a section, and runs cannot overlap this page
+		if found.pages > 0 && no-at >= section.SectionPagesMax {
 			break
 		}
 	}
 	return extent{}, nil
 }
 
-// extentAt returns the extent of the page at at, which is empty unless that verifies and is marked as busy.
+// extentAt returns the extent that starts at page at. It is empty unless the page is marked as in
+// use and passes verification.
 func (x *Export) extentAt(at PageNo) (found extent, err error) {
 	if at <= x.bitmap.no || bitmapOf(at) != x.bitmap.no || x.bitmap.isFree(at) {
 		return extent{}, nil
@@ -101,12 +107,14 @@ func (x *Export) extentAt(at PageNo) (found extent, err error) {
 	return found, err
 }
 
-// extent is the pages of a run or a section. Of those after the first, made are pages of their own.
+// An extent is the page range of an overflow run or a section. For a section, created is the number
+// of pages after the first that have been initialized as individual pages.
 type extent struct{ no, pages, made PageNo }
 
+// contains reports whether no is one of the extent's pages after the first.
 func (e extent) has(no PageNo) bool { return e.no < no && no < e.no+e.pages }
 
-// extentOf is for a page or run in clear.
+// extentOf returns the extent of the plaintext page or run p.
 func extentOf(p []byte, no PageNo) extent {
 	if page.KindOf(p) == page.SectionHeader {
 		if pages, made, err := section.ReadHeader(p, no); err == nil {
@@ -116,7 +124,7 @@ func extentOf(p []byte, no PageNo) extent {
 	return extent{no: no, pages: PageNo(len(p) / pageBytes)}
 }
 
-// bitmapPage is a copy of one page of the free space.
+// bitmapPage is a copy of one page of the free space bitmap.
 type bitmapPage struct {
 	no   PageNo
 	data []byte
@@ -124,16 +132,15 @@ type bitmapPage struct {
 
 func bitmapOf(no PageNo) PageNo { return no - (no-freespace.FirstPage)%freespace.SpanPages }
 
-// Page implements freespace.Reader.
 func (b *bitmapPage) Page(PageNo) ([]byte, error) { return b.data, nil }
 
-// isFree is for a page of its span.
+// isFree reports whether page no, which b must cover, is free.
 func (b *bitmapPage) isFree(no PageNo) bool {
 	free, err := freespace.View{Pages: b, Next: no + 1}.IsFree(no)
-	return free && err == nil // what is no bitmap frees nothing
+	return free && err == nil // an invalid bitmap marks no page as free
 }
 
-// readBitmap reads the bitmap that tells of page no, while the file is still.
+// readBitmap reads the bitmap page that covers page no. Flushes must be paused.
 func (x *Export) readBitmap(no PageNo) error {
 	at := bitmapOf(no)
 	p, err := x.read(at, pageBytes)

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// TestCommit_IsRefusedWhenASyncFailedMeanwhile: a transaction that began before the failure must not be confirmed after it.
+// A transaction that began before a failure must not be confirmed after it.
 func TestCommit_IsRefusedWhenASyncFailedMeanwhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
@@ -49,8 +49,8 @@ func TestCommit_IsRefusedWhenASyncFailedMeanwhile(t *testing.T) {
 	})
 }
 
-// TestPrepare_FailureIsForGood: a directory sync that failed beside the commits may have lost the name of a journal, and
-// one that succeeds later does not prove the contrary.
+// A failed background sync of the journal directory may have lost a journal's directory entry, and
+// a later successful sync does not prove otherwise.
 func TestPrepare_FailureIsForGood(t *testing.T) {
 	for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
 		synctest.Test(t, func(t *testing.T) {
@@ -59,7 +59,7 @@ func TestPrepare_FailureIsForGood(t *testing.T) {
 			opts.ManualFlush = false
 			env := storagetest.OpenWith(t, opts)
 			disk.Fail(errorfs.Nth(0, cause, errorfs.SyncDir))
-			must(t, put(env, "key", "value")) // rings for the next journal
+			must(t, put(env, "key", "value")) // wakes the journal preparer
 			synctest.Wait()
 			if _, ok := errors.AsType[*storage.FailedError](put(env, "key", "other")); !ok {
 				t.Errorf("%v: commits go on after a failed sync of the journals' directory", cause)
@@ -68,7 +68,7 @@ func TestPrepare_FailureIsForGood(t *testing.T) {
 	}
 }
 
-// TestCommit_TriesAgainWithASpareThatAFullDiskRefused: a journal that could not be renamed is not lost.
+// A spare journal whose rename failed on a full disk remains available.
 func TestCommit_TriesAgainWithASpareThatAFullDiskRefused(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	env := storagetest.Open(t, disk)
@@ -87,7 +87,8 @@ func TestCommit_TriesAgainWithASpareThatAFullDiskRefused(t *testing.T) {
 	must(t, put(env, "key", "value"))
 }
 
-// TestSync_GoesOnWhenAFullDiskKeepsAJournal: a used journal that cannot be renamed waits; nothing depends on it.
+// A used journal that cannot be renamed on a full disk is retired by a later sync. Nothing else
+// depends on it.
 func TestSync_GoesOnWhenAFullDiskKeepsAJournal(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	env := storagetest.Open(t, disk)
@@ -111,8 +112,7 @@ func TestSync_GoesOnWhenAFullDiskKeepsAJournal(t *testing.T) {
 	}
 }
 
-// TestClose_KeepsTheDirectoryUntilTheLastReader: pages that a reader takes from the file must not be written by the next
-// environment.
+// The next Open must not overwrite pages that an open reader still reads from the data file.
 func TestClose_KeepsTheDirectoryUntilTheLastReader(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env, err := storage.Open(storagetest.Options(disk))
@@ -136,8 +136,7 @@ func TestClose_KeepsTheDirectoryUntilTheLastReader(t *testing.T) {
 	storagetest.Open(t, disk)
 }
 
-// TestOpen_NoticesThatADataFileNeverSyncedIsGone: what was committed is only in the journals, and headers still tell of
-// the first transaction.
+// Here all commits are only in the journals, and the headers still record the first transaction.
 func TestOpen_NoticesThatADataFileNeverSyncedIsGone(t *testing.T) {
 	disk := memfs.New()
 	env, err := storage.Open(storagetest.Options(disk))
@@ -164,7 +163,8 @@ func journalsOf(t *testing.T, disk vfs.FS) (names []string) {
 	return names
 }
 
-// flushedBehindTheHeader returns a disk whose data file has pages that are newer than the header, and than some journals.
+// flushedPastHeader returns a disk whose data file has pages that are newer than the header and
+// than some journals.
 func flushedBehindTheHeader(t *testing.T) *memfs.FS {
 	t.Helper()
 	disk := memfs.New()
@@ -183,8 +183,9 @@ func flushedBehindTheHeader(t *testing.T) *memfs.FS {
 	return left
 }
 
-// TestOpen_IgnoresJournalsWhenPagesAreNewer: the data file has what transactions behind the damage wrote, so that pages agree
-// with no record and come from later transactions; the last resort opens and reads all the same.
+// The data file contains changes from transactions after the damaged record, so some pages match no
+// replayed record and carry later transaction IDs. IgnoreInvalidJournal must still open the
+// environment and allow reads.
 func TestOpen_IgnoresJournalsWhenPagesAreNewer(t *testing.T) {
 	for name, damage := range map[string]func(disk *memfs.FS, journals []string){
 		"missing": func(disk *memfs.FS, journals []string) { must(t, disk.Remove(journals[0])) },
@@ -213,8 +214,8 @@ func TestOpen_IgnoresJournalsWhenPagesAreNewer(t *testing.T) {
 	}
 }
 
-// TestFail_VerifiesPagesAnew: after a failure nothing that the disk shows is taken on trust, also not pages that were
-// verified before.
+// After a failure the disk is no longer trusted, so even pages that were verified before are
+// verified again.
 func TestFail_VerifiesPagesAnew(t *testing.T) {
 	inner := memfs.New(memfs.WithoutCrashes())
 	disk := errorfs.New(inner)

@@ -18,8 +18,9 @@ import (
 
 var errDisk = errors.New("input/output error")
 
-// script runs a workload with flushes, syncs and one reopening until the first error. The environment is nil when it is not
-// open any more; digests are the states up to the last one confirmed.
+// runScript runs a workload with flushes, syncs and one reopen, until the first error. It returns
+// the environment, or nil if that is no longer open. It stores the states up to the last confirmed
+// commit in digests.
 func script(opts storage.Options, seed uint64, commits int, w *storagetest.Workload, digests *[]uint64) (*storage.Env, error) {
 	random := rand.New(rand.NewPCG(seed, 3))
 	*digests = []uint64{w.Digest()}
@@ -37,7 +38,7 @@ func script(opts storage.Options, seed uint64, commits int, w *storagetest.Workl
 			return env, err
 		}
 		ahead = confirmation{p, w.Digest()}
-		if random.IntN(3) == 0 { // else the next one runs ahead
+		if random.IntN(3) == 0 { // otherwise the next commit is pipelined
 			err = ahead.wait(digests)
 		}
 		if err == nil && random.IntN(6) == 0 {
@@ -47,10 +48,10 @@ func script(opts storage.Options, seed uint64, commits int, w *storagetest.Workl
 			err = env.Sync()
 		}
 		if err != nil {
-			_ = ahead.wait(digests) // a flush that failed may have written it
+			_ = ahead.wait(digests) // a failed flush may still have written the commit
 			return env, err
 		}
-		if ahead.p.Done() { // a flush wrote it: when that failed, the next commit does not build on it
+		if ahead.p.Done() { // a flush wrote the commit; if that failed, the next commit would not build on it
 			if err := ahead.wait(digests); err != nil {
 				return env, err
 			}
@@ -71,13 +72,13 @@ func script(opts storage.Options, seed uint64, commits int, w *storagetest.Workl
 	return nil, env.Close()
 }
 
-// confirmation is a commit to wait for, and the state after it.
+// pendingCommit is a commit to wait for, and the digest of the state after it.
 type confirmation struct {
 	p      *storage.Pending
 	digest uint64
 }
 
-// wait adds the state to those confirmed.
+// wait waits for the commit and, if it succeeds, appends its state to digests.
 func (c *confirmation) wait(digests *[]uint64) error {
 	err := c.p.Wait()
 	if err == nil && c.p != nil {
@@ -87,7 +88,8 @@ func (c *confirmation) wait(digests *[]uint64) error {
 	return err
 }
 
-// sameError is the error of a commit, given that the one that built on it has the same.
+// sameError returns failed, the error of a commit, after checking that the commit that built on it
+// failed with the same error.
 func sameError(failed, next error) error {
 	if next == nil || !errors.Is(next, failed) {
 		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", failed, next) //nolint:errorlint // printed
@@ -95,8 +97,9 @@ func sameError(failed, next error) error {
 	return failed
 }
 
-// TestFault_AnySingleOperationMayFail fails each operation of some scripts once, with an error and with a full disk. The
-// environment says so in a typed error, goes on reading, never retries, and has everything confirmed when opened anew.
+// TestFault_AnySingleOperationMayFail fails each file operation of several scripts once, with an
+// I/O error and with a full disk. The environment must return a typed error, keep serving reads,
+// never retry, and have every confirmed commit after it is reopened.
 func TestFault_AnySingleOperationMayFail(t *testing.T) {
 	scripts, step := 3, 1
 	if testing.Short() {
@@ -158,7 +161,7 @@ func failOnce(t *testing.T, seed uint64, n int, cause error, want []uint64, seen
 	wantAfterReopen(t, name, inner, want, len(digests)-1)
 }
 
-// wantUsable: a full disk is a passing trouble.
+// wantUsable checks that a full disk was treated as a transient error.
 func wantUsable(t *testing.T, name string, env *storage.Env, digests []uint64) {
 	t.Helper()
 	if env.Failed() != nil {
@@ -177,7 +180,7 @@ func wantUsable(t *testing.T, name string, env *storage.Env, digests []uint64) {
 	}
 }
 
-// wantFailed: reads go on, writes are refused, and nothing is retried.
+// wantFailed checks that reads still work, writes are refused, and nothing is retried.
 func wantFailed(t *testing.T, name string, env *storage.Env, digests []uint64) {
 	t.Helper()
 	if got := digestOf(t, env); got != digests[len(digests)-1] {
@@ -246,7 +249,8 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 	for range 30 {
 		must(t, w.Commit(env))
 	}
-	left := disk.AfterCrash(memfs.SyncedOnly, 0, memfs.Record()) // nothing was flushed: all is in the journals
+	// nothing was flushed, so all commits are only in the journals
+	left := disk.AfterCrash(memfs.SyncedOnly, 0, memfs.Record())
 	ops := left.OpCount()
 	opts := storagetest.Options(left)
 	opts.ReadOnly = true
@@ -275,7 +279,7 @@ func TestCommit_GoesOnWhenSpaceIsBack(t *testing.T) {
 	env := storagetest.Open(t, disk)
 	must(t, put(env, "before", "1"))
 	disk.SetSizeBytesMax(disk.UsedBytes() + 1<<10)
-	for range 3 { // again and again: nothing wears out
+	for range 3 { // repeated failures must have no cumulative effect
 		err := error(nil)
 		for i := 0; err == nil && i < 100; i++ {
 			err = put(env, fmt.Sprint("full ", i), string(make([]byte, 1000)))
@@ -295,12 +299,12 @@ func TestCommit_GoesOnWhenSpaceIsBack(t *testing.T) {
 	must(t, put(env, "after", string(make([]byte, 100_000))))
 }
 
-// TestCommit_LivesOnUsedJournalsWhenTheDiskIsFull: a sync gives back journals, so a full disk stops changes of what is there
-// no longer than that.
+// A sync frees journals for reuse, so a full disk blocks updates of existing data only until the
+// next sync.
 func TestCommit_LivesOnUsedJournalsWhenTheDiskIsFull(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env := storagetest.Open(t, disk)
-	for range 3 { // until every file is there that flushing makes
+	for range 3 { // until flushes have created all their files
 		must(t, put(env, "key", "value"))
 		must(t, env.Flush())
 	}
@@ -323,7 +327,8 @@ func TestCommit_LivesOnUsedJournalsWhenTheDiskIsFull(t *testing.T) {
 	}
 }
 
-// What was committed has its place in the data file: a full disk refuses the commit, and no flush.
+// Committed pages always have space in the data file. A full disk therefore fails commits, but
+// never a flush.
 func TestFlush_NeedsNoRoom(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	opts := storagetest.Options(disk)
@@ -331,7 +336,7 @@ func TestFlush_NeedsNoRoom(t *testing.T) {
 	opts.JournalBytesMax = opts.JournalBytesMin
 	env := storagetest.OpenWith(t, opts)
 	must(t, put(env, "before", "1"))
-	must(t, env.Flush()) // an encrypted environment has its files of images then
+	must(t, env.Flush()) // creates the image files of an encrypted environment
 	disk.SetSizeBytesMax(disk.UsedBytes() + 1<<20)
 	count, err := 0, error(nil)
 	for ; err == nil && count < 3000; count++ {

@@ -11,30 +11,34 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// fileView is the data file as snapshots read it. A file that grew gets a new one; old snapshots keep theirs.
+// A fileView gives snapshots read access to the data file. When the file grows it gets a new view,
+// and older snapshots keep theirs.
 //
-// It is a mapping, or, where pages cannot be used as they lie in the file, a length: pages are then read into the frames
-// of the transaction that asks.
+// A view is normally a memory mapping. If pages cannot be used in place, the view only records the
+// file's length, and pages are read into the frameCache of the calling transaction.
 //
-// In a mapping, one bit a page remembers that its checksum was verified since it was last written, so that it is computed
-// once and not at each access. A failure of the environment clears all bits: what the disk shows from then on is not taken
-// on trust. A bit is set by readers and cleared by the flusher before it writes the page: no reader reads that page
-// from the file then, since flushing never passes the oldest reader.
+// A mapped view keeps one bit per page, which records that the checksum was verified since the page
+// was last written. The checksum is thus computed once rather than on every access. Readers set the
+// bit, and the flusher clears it before it writes the page. That is safe because a flush never
+// passes the oldest reader, so no reader reads that page from the file at that time. When the
+// environment fails, all bits are cleared, because the disk can no longer be trusted.
 type fileView struct {
 	file     *sharedFile
 	pages    int64
-	region   vfs.Mapping // nil when pages are read into frames
+	region   vfs.Mapping // nil if pages are read into frames
 	bytes    []byte
 	verified []*verifiedBits
-	users    atomic.Int64 // the dataFile and snapshots
+	users    atomic.Int64 // references from the dataFile and from snapshots
 }
 
-// verifiedPages is how many pages one block of bits covers: 512 MiB of file, so a growing file shares its blocks.
+// verifiedPages is the number of pages that one block of verified bits covers: 512 MiB of the file.
+// The views of a growing file share their blocks.
 const verifiedPages = 1 << 16
 
 type verifiedBits [verifiedPages / 64]atomic.Uint64
 
-// newFileView shows the first pages of file, for one user. before is the view that it takes the place of, or nil.
+// newFileView returns a view of the first pages of file, with one reference. prev is the view that
+// it replaces, or nil.
 func newFileView(file *sharedFile, pages int64, before *fileView, mapped bool) (*fileView, error) {
 	v := &fileView{file: file, pages: pages}
 	v.users.Store(1)
@@ -61,8 +65,9 @@ func (v *fileView) mapFile(before *fileView) (err error) {
 	return nil
 }
 
-// page returns page no, or the whole overflow run that starts there, as the data file has it; in f when there is no mapping.
-// *CorruptError when it is not what was written, or was written after transaction newest.
+// page returns page no, or the whole overflow run that starts there, from the data file. Without a
+// mapping, the page is read into f. It returns a *CorruptError if the page fails verification or
+// was written after transaction newest.
 func (v *fileView) page(no page.No, newest TxID, f *frames) ([]byte, error) {
 	if uint64(no) >= uint64(v.pages) {
 		return nil, corruptPage(no, fmt.Errorf("the file has %d pages", v.pages))
@@ -84,10 +89,10 @@ func (v *fileView) page(no page.No, newest TxID, f *frames) ([]byte, error) {
 	return from[:n:n], nil
 }
 
-// verifyAnew looks at page no as it lies in a mapping now, whether it was verified before or not.
+// reverify verifies page no in the mapping, even if it was verified before.
 func (v *fileView) verifyAnew(no page.No) error {
 	if v.region == nil || uint64(no) >= uint64(v.pages) {
-		return nil // frames are verified whenever they are filled
+		return nil // frames are verified whenever they are loaded
 	}
 	if err := page.Verify(v.bytes[no*pageBytes:], no); err != nil {
 		return corruptPage(no, err)
@@ -95,6 +100,7 @@ func (v *fileView) verifyAnew(no page.No) error {
 	return nil
 }
 
+// checkAge returns a *CorruptError if page p was written after transaction newest.
 func checkAge(p []byte, no page.No, newest TxID) error {
 	if tx := TxID(page.Tx(p)); tx > newest {
 		return corruptPage(no, fmt.Errorf("written by transaction %d, read as of %d", tx, newest))
@@ -102,7 +108,7 @@ func checkAge(p []byte, no page.No, newest TxID) error {
 	return nil
 }
 
-// read fills p with what the file has from page no on; what lies behind its end is zero.
+// read fills p from the file, starting at page no. Bytes beyond the end of the file read as zero.
 func (v *fileView) read(p []byte, no page.No) error {
 	if off := uint64(no) * pageBytes; off < uint64(len(v.bytes)) {
 		clear(p[copy(p, v.bytes[off:]):])
@@ -128,7 +134,7 @@ func (v *fileView) setVerified(no page.No) {
 	v.verified[no/verifiedPages][no%verifiedPages/64].Or(1 << (no % 64))
 }
 
-// clearVerified makes the next reader verify the pages from no on.
+// clearVerified forces the next reader of the given pages to verify them.
 func (v *fileView) clearVerified(no page.No, pages int) {
 	if v.region == nil || planted.Is(planted.TrustOldVerdict) {
 		return
@@ -138,7 +144,7 @@ func (v *fileView) clearVerified(no page.No, pages int) {
 	}
 }
 
-// forgetVerified makes the next reader of every page verify it.
+// clearAllVerified forces the next reader of every page to verify it.
 func (v *fileView) forgetVerified() {
 	for _, block := range v.verified {
 		for i := range block {
@@ -147,7 +153,8 @@ func (v *fileView) forgetVerified() {
 	}
 }
 
-// drop ends the view with its last user. An error of that says nothing that anyone could act on: the bytes were only read.
+// release drops one reference, and closes the view with the last one. Errors are ignored, because
+// the view was only read and callers could not act on them.
 func (v *fileView) drop() {
 	if v.users.Add(-1) > 0 {
 		return
@@ -158,14 +165,14 @@ func (v *fileView) drop() {
 	_ = v.file.release()
 }
 
-// sharedFile is the open data file. Views without a mapping read from it after the environment was closed, as long as they
-// have readers.
+// sharedFile is the open data file with a reference count. Unmapped views keep reading from it
+// after the environment is closed, for as long as they have readers.
 type sharedFile struct {
 	vfs.File
-	users atomic.Int64 // views, and the dataFile
+	users atomic.Int64 // references from views and from the dataFile
 }
 
-// release closes the file with its last user.
+// release drops one reference, and closes the file with the last one.
 func (s *sharedFile) release() error {
 	if s.users.Add(-1) > 0 {
 		return nil

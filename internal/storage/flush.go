@@ -10,14 +10,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Flush writes the committed pages to the data file, up to the oldest snapshot that is read. They stay in the journals
-// until Sync.
+// Flush writes committed pages to the data file, up to the oldest snapshot that has readers. Their
+// records stay in the journals until Sync.
 //
-// *DiskFullError when the file cannot grow; nothing is lost, and it may be tried again. *FailedError, *ClosedError.
+// If the file cannot grow, Flush returns a *DiskFullError; nothing is lost, and the call may be
+// retried. It may also return a *FailedError or *ClosedError.
 func (e *Env) Flush() error { return e.unlessClosed(e.flush) }
 
-// Sync makes durable what was flushed, and frees the journals that only it needed. *FailedError, *ClosedError;
-// *DiskFullError when a journal could not be freed, which only costs space.
+// Sync makes the flushed pages durable, and frees the journals that recovery no longer needs.
+//
+// It returns a *DiskFullError if a journal could not be freed, which only wastes space. It may also
+// return a *FailedError or *ClosedError.
 func (e *Env) Sync() error { return e.unlessClosed(e.sync) }
 
 func (e *Env) unlessClosed(act func() error) error {
@@ -33,14 +36,16 @@ func (e *Env) unlessClosed(act func() error) error {
 	return act()
 }
 
-// flush is Flush. It is in four steps: choose a snapshot that no reader is older than, write what it changed, publish a
-// snapshot without these versions, and remember how far the file is.
+// flush implements Flush in four steps. It chooses a snapshot that no reader is older than, writes
+// that snapshot's unflushed page versions, publishes a snapshot without these versions, and records
+// how far the data file has advanced.
 //
-// A reader takes a page from the file only if its snapshot has no version of it, and what the file gets here is not newer
-// than any reader: so pages never change under a reader.
+// Invariant: a page never changes under a reader. A reader takes a page from the data file only if
+// its snapshot has no in-memory version of it. Every reader's snapshot is at least as new as the
+// flushed one, so it has an in-memory version of each page that the flush writes.
 func (e *Env) flush() error { return e.flushPaced(false) }
 
-// flushPaced is flush, spread over time if so wanted; see pace.go.
+// flushPaced is like flush, but spreads the writes over time if paced is set; see pace.go.
 func (e *Env) flushPaced(spread bool) error {
 	e.takeFlushTurn()
 	defer e.flushTurn.Unlock()
@@ -53,7 +58,7 @@ func (e *Env) flushPaced(spread bool) error {
 	}
 	defer func() {
 		snap.readers.Add(-1)
-		e.chain.reap() // what was flushed is not needed any more, and may be secret
+		e.chain.reap() // release the flushed versions promptly, as they may hold decrypted data
 	}()
 	if snap.tx <= e.flushed.Load().tx {
 		return nil
@@ -68,7 +73,7 @@ func (e *Env) flushPaced(spread bool) error {
 	}
 	written, err := e.writePages(snap, pace)
 	if err != nil && e.data.short && !short {
-		written, err = e.writePages(snap, nil) // with less at a time
+		written, err = e.writePages(snap, nil) // retry with smaller batches
 	}
 	op.DoneBytes(e.data.written-already, err)
 	e.data.mixed = err != nil
@@ -76,13 +81,14 @@ func (e *Env) flushPaced(spread bool) error {
 		return e.failUnlessPassing(err)
 	}
 	e.publishFlushed(written)
-	upTo := snap.mark // a copy: the snapshot must not stay reachable
+	upTo := snap.mark // copied, so that the snapshot does not stay reachable
 	e.flushed.Store(&upTo)
 	e.counts.flushed(written, e.opts.Now().Sub(started))
 	return nil
 }
 
-// writePages writes the versions that are newer than the last flush to the data file.
+// writePages writes the page versions of snap that are newer than the last flush to the data file,
+// and returns them.
 func (e *Env) writePages(snap *snapshot, pace *pacer) (written []*buffer, err error) {
 	defer e.data.abandon()
 	err = e.data.reserve(snap.nextPage)
@@ -99,7 +105,7 @@ func (e *Env) writePages(snap *snapshot, pace *pacer) (written []*buffer, err er
 	begun, seen := e.data.written, e.data.written
 	for b := range snap.table.all() {
 		if b.tx <= last {
-			continue // there since an earlier flush; this snapshot is older than that flush's
+			continue // already written by an earlier flush, which published after snap was created
 		}
 		if err := e.data.put(b); err != nil {
 			return nil, err
@@ -113,17 +119,18 @@ func (e *Env) writePages(snap *snapshot, pace *pacer) (written []*buffer, err er
 	if err := e.data.finish(); err != nil {
 		return nil, err
 	}
-	return written, e.data.show() // a writer may have made it grow meanwhile
+	return written, e.data.show() // a commit may have grown the file in the meantime
 }
 
-// publishFlushed makes a snapshot current that takes the written versions from the file, unless they were replaced since.
+// publishFlushed publishes a snapshot that reads the written pages from the data file, except for
+// pages that have been modified since.
 func (e *Env) publishFlushed(written []*buffer) {
 	e.turn.Lock()
 	defer e.turn.Unlock()
 	e.writer.finish()
 	current := e.chain.current.Load()
 	if current == nil {
-		return // closed
+		return // the environment is closed
 	}
 	e.owners++
 	next := &snapshot{
@@ -141,7 +148,8 @@ func (e *Env) publishFlushed(written []*buffer) {
 	e.chain.publish(next, garbage)
 }
 
-// sync is Sync: first the data file, then both headers one after the other, then the journals before them.
+// sync implements Sync. It syncs the data file, writes the two headers one after the other, and
+// then retires the journals that precede them.
 func (e *Env) sync() error {
 	e.syncTurn.Lock()
 	defer e.syncTurn.Unlock()
@@ -156,7 +164,7 @@ func (e *Env) sync() error {
 	if err := e.data.sync(); err != nil {
 		return e.fail(err)
 	}
-	for i := range headerNames { // both, so that no journal has to be kept for the older one
+	for i := range headerNames { // write both, so that no journal has to be kept for an older header
 		if planted.Is(planted.OneHeader) && i > 0 {
 			break
 		}
@@ -169,19 +177,22 @@ func (e *Env) sync() error {
 		first++
 	}
 	err := e.holds.retire(first, upTo)
-	e.synced.Store(upTo) // not before journals are gone: commits that wait for a sync wait for room, too
+	e.synced.Store(upTo) // only now, because commits that wait for a sync also wait for the journal space
 	e.counts.synced(e.opts.Now().Sub(started))
 	if err != nil {
-		return e.failUnlessPassing(err) // nothing depends on it: the next sync tries again
+		return e.failUnlessPassing(err) // harmless: the next sync tries again
 	}
 	return nil
 }
 
-// Throttles grows each time that a write transaction has to flush before it may begin.
+// Throttles returns the number of times that a write transaction had to flush before it could
+// begin.
 func (e *Env) Throttles() uint64 { return e.counts.throttles.Load() }
 
-// relieve makes room for page versions when they are at their bound, or says why it cannot; and waits for a flush and a
-// sync when those in the background fall far behind the commits, or a full disk has no room for another journal.
+// throttleWrite applies backpressure before a write transaction begins. If page versions exceed
+// their memory limit, it flushes them, and returns an error if that does not help. It also calls
+// catchUp, which flushes and syncs if the background goroutines have fallen far behind or the disk
+// is too full for another journal.
 func (e *Env) relieve() error {
 	if err := e.beWritable(); err != nil {
 		return err
@@ -204,14 +215,16 @@ func (e *Env) relieve() error {
 	}
 	age, found := e.chain.oldestReaderAge(e.opts.Now())
 	if !found {
-		return nil // commits of others came between; the next flush has them
+		return nil // other commits came in between; the next flush writes them
 	}
 	return &ReaderTooOldError{HeldBytes: held, BoundBytes: e.opts.MaxUnflushedBytes, Age: age}
 }
 
-// catchUp flushes and syncs when four times as much was journaled as should make the background do so: commits that cost
-// less than syncs would pile up journals. It does so too when there is no room for the next journal: what is synced is used again.
-// What an old reader or a full disk holds back stays behind, and refuses no write.
+// catchUp flushes and syncs in the caller's goroutine once the unsynced log exceeds four times
+// SyncAboveBytes. Otherwise journals would pile up whenever commits are cheaper than syncs. It does
+// the same if there is no space for the next journal, because a sync frees journals for reuse. A
+// backlog caused by an old reader or a full disk is left as it is, and does not make the write
+// fail.
 func (e *Env) catchUp() error {
 	snap := e.chain.current.Load()
 	if e.opts.ManualFlush || snap == nil || e.Failed() != nil ||
@@ -228,7 +241,7 @@ func (e *Env) catchUp() error {
 	return nil
 }
 
-// commitError turns an error of the journal into what Commit returns.
+// commitError converts a journal error into the error that Commit returns.
 func (e *Env) commitError(err error) error {
 	if _, ok := errors.AsType[*journal.TooLargeError](err); ok {
 		return err
@@ -241,8 +254,9 @@ func (e *Env) commitError(err error) error {
 	return &DiskFullError{Err: err}
 }
 
-// prepareJournal makes the next journal. *DiskFullError: the commit that needs the file tries again and reports it; any other failure
-// is for good, as it is in a commit: a later sync that succeeds says nothing of what an earlier one lost.
+// prepareJournal prepares the next journal file. After a *DiskFullError, the commit that needs the
+// file retries and reports the error. Any other error is permanent, as it is in a commit: a later
+// sync that succeeds does not prove that the failed one lost nothing.
 func (e *Env) prepareJournal() error {
 	if err := e.log.Prepare(); err != nil {
 		return e.commitError(err)
@@ -251,8 +265,8 @@ func (e *Env) prepareJournal() error {
 	return nil
 }
 
-// oldestReaderAge is how long ago newer changes than the oldest snapshot with readers has were committed; false when nobody
-// reads an old snapshot.
+// oldestReaderAge returns the time since the oldest snapshot with readers was superseded by a newer
+// commit. It returns false if no old snapshot has readers.
 func (c *chain) oldestReaderAge(now time.Time) (time.Duration, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,63 +11,65 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Names in the directory of an environment.
+// Names of the files in an environment's directory.
 const (
 	dataName       = "data"
 	lockName       = "lock"
 	journalDirName = "journals"
 	holdsName      = "holds"
-	newSuffix      = ".new" // of files that are being created
+	newSuffix      = ".new" // appended to the name of a file while it is being created
 )
 
-// headerNames are written in turn, so that a torn write leaves the other one.
+// headerNames are the two header files. They are written alternately, so that a torn write leaves
+// the other one intact.
 var headerNames = [2]string{"header.one", "header.two"}
 
-// FormatVersion is the newest format that this code reads. Plain environments have plainVersion still, so that older programs
-// read them.
+// FormatVersion is the newest format version that this code reads. Unencrypted environments are
+// still written with plainVersion, so that older releases can read them.
 const (
 	FormatVersion = 2
 	plainVersion  = 1
 )
 
-// headerBytes is the length of a header file: one block, written at once.
+// headerBytes is the length of a header file: one block, written in one call.
 const headerBytes = journal.BlockBytes
 
-// headerMagic begins a header file: "rookenv1", little-endian.
+// headerMagic starts a header file. It is "rookenv1" as a little-endian integer.
 const headerMagic uint64 = 0x31766e656b6f6f72
 
-// Offsets in a header file. All numbers are little-endian; bytes not named are zero. Magic, version and checksum stay
-// where they are in all later versions, so that an older program can say that it cannot read a newer file.
+// Field offsets in a header file. All integers are little-endian, and unlisted bytes are zero. The
+// magic, version and checksum must keep their offsets in all future versions, so that an older
+// release can recognize a file that is too new.
 const (
 	magicOff     = 0                // u64
 	versionOff   = 8                // u32, FormatVersion
-	pageSizeOff  = 12               // u32, bytes of a page
-	envOff       = 16               // 16 bytes, id of the environment
-	sequenceOff  = 32               // u64, counts header writes; the greater one is newer
+	pageSizeOff  = 12               // u32, page size in bytes
+	envOff       = 16               // 16 bytes, environment ID
+	sequenceOff  = 32               // u64, incremented by each header write; the higher one is newer
 	txOff        = 40               // u64, the data file holds everything up to this transaction
-	nextPageOff  = 48               // u64, pages of the data file in use
-	journalOff   = 56               // u64, number of the journal in which the log goes on
-	offsetOff    = 64               // u64, where in it, in bytes
-	hashOff      = 72               // u64, of that transaction's record
+	nextPageOff  = 48               // u64, number of data file pages in use
+	journalOff   = 56               // u64, number of the journal in which the log continues
+	offsetOff    = 64               // u64, byte offset in that journal
+	hashOff      = 72               // u64, hash of the transaction's record
 	catalogOff   = 80               // btree.StateBytes, state of the catalog
-	timeOff      = 128              // i64, when that transaction was committed, in nanoseconds since 1970; 0 when unknown
-	algorithmOff = headerBytes - 40 // u8, crypt.Algorithm of an encrypted environment, else 0
-	headerMACOff = headerBytes - 24 // 16 bytes, crypt.Keys.HeaderMAC of all before it; zero in a plain environment
-	checkOff     = headerBytes - 8  // u64, XXH3-64 of all before it
+	timeOff      = 128              // i64, commit time of the transaction in Unix nanoseconds; 0 if unknown
+	algorithmOff = headerBytes - 40 // u8, crypt.Algorithm, or 0 if not encrypted
+	headerMACOff = headerBytes - 24 // 16 bytes, crypt.Keys.HeaderMAC of all preceding bytes; zero if not encrypted
+	checkOff     = headerBytes - 8  // u64, XXH3-64 of all preceding bytes
 )
 
-// header is the contents of a header file.
+// header is a decoded header file.
 type header struct {
 	mark
 	version  uint32
 	env      journal.EnvID
 	sequence uint64
 
-	algorithm crypt.Algorithm // zero when plain
+	algorithm crypt.Algorithm // zero if not encrypted
 	mac       [crypt.TagBytes]byte
 }
 
-// appendSigned appends the headerBytes bytes of h, with its MAC when there is a vault.
+// appendSignedHeader is like appendHeader, but also computes the MAC if v is not nil.
 func appendSigned(dst []byte, h header, v *vault) []byte {
 	if v != nil {
 		h.mac = v.headerMAC(appendHeader(nil, h)[:headerMACOff])
@@ -75,7 +77,7 @@ func appendSigned(dst []byte, h header, v *vault) []byte {
 	return appendHeader(dst, h)
 }
 
-// appendHeader appends the headerBytes bytes of h.
+// appendHeader appends the encoding of h, which is headerBytes long, to dst.
 func appendHeader(dst []byte, h header) []byte {
 	base := len(dst)
 	dst = append(dst, make([]byte, headerBytes)...)
@@ -98,12 +100,13 @@ func appendHeader(dst []byte, h header) []byte {
 	return dst
 }
 
-// damage says why bytes are no header.
+// corruption is an error that explains why stored bytes are invalid.
 type damage string
 
 func (d damage) Error() string { return string(d) }
 
-// decodeHeader reads what appendHeader wrote. The error is a damage, or *NewerFormatError without directory.
+// decodeHeader is the inverse of appendHeader. It returns a corruption error, or a
+// *NewerFormatError whose Dir is not set.
 func decodeHeader(b []byte) (header, error) {
 	if len(b) != headerBytes {
 		return header{}, damage("not the length of a header")
@@ -153,5 +156,6 @@ func (o *Options) path(name string) string { return path.Join(o.Dir, name) }
 
 func (o *Options) journalDir() string { return path.Join(o.Dir, journalDirName) }
 
-// DataFileName is the file by which a directory is known as an environment.
+// DataFileName is the name of the data file, whose presence identifies a directory as an
+// environment.
 const DataFileName = dataName

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// sampleHeader has no field that is zero.
+// sampleHeader is a header whose fields have distinct, nonzero values.
 var sampleHeader = header{
 	version: FormatVersion, env: journal.EnvID{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}, sequence: 0x1112131415161718,
 	mark: mark{
@@ -47,7 +47,8 @@ func TestHeader_FindsEveryFlippedBit(t *testing.T) {
 	}
 }
 
-// FuzzDecodeHeader: no bytes make it panic, and what it accepts is encoded as it was.
+// FuzzDecodeHeader checks that decodeHeader never panics, and that every header it accepts survives
+// a round trip.
 func FuzzDecodeHeader(f *testing.F) {
 	f.Add(appendHeader(nil, sampleHeader))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -61,7 +62,7 @@ func FuzzDecodeHeader(f *testing.F) {
 	})
 }
 
-// TestFormat_AgreesWithTheDocuments: the offsets in docs/format are those in the code.
+// The offsets in docs/format must match the constants in the code.
 func TestFormat_AgreesWithTheDocuments(t *testing.T) {
 	f := func(file string, want []string) {
 		t.Helper()
@@ -82,7 +83,8 @@ func TestFormat_AgreesWithTheDocuments(t *testing.T) {
 	})
 }
 
-// documented are the rows of the offset table in a file: offset, bytes, first word of the field.
+// documentedOffsets returns the rows of the offset table in a format document. Each has the offset,
+// the size, and the first word of the field's description.
 func documented(t *testing.T, file string) []string {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/format/" + file)
@@ -106,7 +108,8 @@ func documented(t *testing.T, file string) []string {
 	return rows
 }
 
-// TestTable_MatchesMap changes a table under several owners and keeps older versions beside: none of them changes.
+// TestTable_MatchesMap modifies a page table under successive owners, and checks that the earlier
+// versions of the table do not change.
 func TestTable_MatchesMap(t *testing.T) {
 	random := rand.New(rand.NewPCG(31, 32))
 	type version struct {

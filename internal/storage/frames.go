@@ -10,26 +10,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// frames are the pages of the data file that one transaction has read into memory of its own, where the file is not mapped
-// or its pages are encrypted. They end with the transaction.
+// A frameCache holds the pages that one transaction has read from the data file into its own
+// memory. It is used if the file is not mapped or is encrypted, and is emptied when the transaction
+// ends.
 //
-// A page that was asked for is held: its bytes stay where they are, for whoever got them. Held pages form a stack, so that
-// a walk gives back what it looked at on its way down; see release. Pages given back stay as a cache, in which the one
-// used longest ago makes room for others.
+// A page that has been returned to a caller is pinned, so its bytes remain valid. Pinned pages form
+// a stack, which lets a tree walk unpin everything that it visited below a node; see release.
+// Unpinned pages stay in an LRU cache.
 type frames struct {
 	from *frameSource
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	byPage map[PageNo]*frame
-	stack  []*frame // held, in the order in which they were asked for
-	bytes  int64    // of all
-	// The cached ones, a ring through a head: cached.next was used last, cached.before longest ago.
+	stack  []*frame // pinned frames, in the order in which they were requested
+	bytes  int64    // total size of all frames, pinned or not
+	// lru is the sentinel of a circular list of the unpinned frames. lru.next is the most recently
+	// used frame, and lru.prev the least recently used.
 	cached      frame
 	cachedBytes int64
-	keys        *crypt.Keys // opened with the first page, closed with the last; nil in a plain environment
+	keys        *crypt.Keys // acquired with the first page and released by reset; nil if not encrypted
 }
 
-// frame is one page, or one overflow run.
+// A frame holds one page or one overflow run.
 type frame struct {
 	no           PageNo
 	data         []byte
@@ -37,19 +39,19 @@ type frame struct {
 	next, before *frame
 }
 
-// frameSource is what all frames of an environment share.
+// frameSource holds what all frame caches of an environment share.
 type frameSource struct {
 	memory      pageMemory
 	vault       *vault // nil unless encrypted
-	bytesMax    int64  // one transaction may hold
-	cachedBytes int64  // one transaction may keep beside
+	bytesMax    int64  // limit on pinned bytes per transaction
+	cachedBytes int64  // limit on unpinned, cached bytes per transaction
 	counts      *counts
 }
 
-// PagesHeldError reports a transaction that holds all the pages that it may. It can read on after ReadTx.Forget.
+// PagesHeldError reports that a transaction has reached its limit of pinned pages. It can continue
+// to read after ReadTx.ReleasePages.
 type PagesHeldError struct{ Bytes int64 }
 
-// Kind is TooLarge.
 func (*PagesHeldError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *PagesHeldError) Error() string {
@@ -71,7 +73,7 @@ func (f *frames) page(v *fileView, no PageNo, newest TxID) ([]byte, error) {
 	return fr.data, nil
 }
 
-// load reads a page that is not here.
+// load reads a page that is not in the cache, and adds it.
 func (f *frames) load(v *fileView, no PageNo, newest TxID) (*frame, error) {
 	data, err := f.read(v, no)
 	if err != nil {
@@ -91,7 +93,7 @@ func (f *frames) load(v *fileView, no PageNo, newest TxID) (*frame, error) {
 	return fr, nil
 }
 
-// read returns the page in memory that is ours to give back, verified.
+// read reads and verifies page no. The caller must return the memory to f.source.
 func (f *frames) read(v *fileView, no PageNo) ([]byte, error) {
 	data, err := f.take(pageBytes)
 	if err != nil {
@@ -109,7 +111,7 @@ func (f *frames) read(v *fileView, no PageNo) ([]byte, error) {
 	return data, nil
 }
 
-// verify makes sure that data is page no as it was written, and decrypts it.
+// verify checks that data is an intact page no, and decrypts it in place if it is encrypted.
 func (f *frames) verify(data []byte, no PageNo) error {
 	v := f.from.vault
 	if v == nil {
@@ -121,7 +123,8 @@ func (f *frames) verify(data []byte, no PageNo) error {
 	return f.keys.OpenPage(data, data, no)
 }
 
-// fill reads the page into data, or the whole run into larger memory in its place.
+// fill reads page no into data. If the page starts an overflow run, fill frees data and returns a
+// larger buffer with the whole run.
 func (f *frames) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 	if err := v.read(data, no); err != nil {
 		return data, err
@@ -145,7 +148,7 @@ func (f *frames) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 	return run, v.read(run[pageBytes:], no+1)
 }
 
-// take returns memory of n bytes, after cached pages made room for it.
+// alloc returns n bytes of memory, after evicting cached pages to make space for them.
 func (f *frames) take(n int) ([]byte, error) {
 	if held := f.bytes - f.cachedBytes; held+int64(n) > f.from.bytesMax {
 		return nil, &PagesHeldError{Bytes: held}
@@ -154,7 +157,7 @@ func (f *frames) take(n int) ([]byte, error) {
 	return f.from.memory.take(n)
 }
 
-// hold puts fr on the stack, unless it is there.
+// pin pushes fr onto the stack, unless it is already pinned.
 func (f *frames) hold(fr *frame) {
 	if fr.held {
 		return
@@ -166,14 +169,14 @@ func (f *frames) hold(fr *frame) {
 	f.stack = append(f.stack, fr)
 }
 
-// mark returns the height of the stack of held pages, for release.
+// mark returns the height of the stack of pinned pages, for a later call to release.
 func (f *frames) mark() int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return len(f.stack)
 }
 
-// release gives back the pages that were asked for since mark and were not held then: their bytes are invalid from now on.
+// release unpins the pages that were pinned since mark was taken. Their bytes become invalid.
 func (f *frames) release(mark int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -187,14 +190,14 @@ func (f *frames) release(mark int) {
 	f.trim(f.from.cachedBytes)
 }
 
-// heldBytes is how much is held.
+// pinnedBytes returns the total size of the pinned pages.
 func (f *frames) heldBytes() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.bytes - f.cachedBytes
 }
 
-// trim gives cached pages away, those used longest ago first, until budget bytes at most are left.
+// evict frees unpinned pages, least recently used first, until at most budget bytes of them remain.
 func (f *frames) trim(budget int64) {
 	for f.cachedBytes > max(budget, 0) {
 		last := f.cached.before
@@ -221,7 +224,7 @@ func (f *frames) unlink(fr *frame) {
 	f.cachedBytes -= int64(len(fr.data))
 }
 
-// drop ends all frames; what they held is invalid from now on. The frames can be used again.
+// reset frees all frames, which invalidates their bytes. The cache can then be reused.
 func (f *frames) drop() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -13,10 +13,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// What was committed can be read after a crash although the disk has room for nothing, and as soon as it has some, writes go on.
+// After a crash, committed data is readable even if the disk is completely full. Writes resume as
+// soon as space is available.
 func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 	disk, digests := written(t, 7)
-	spare := func() { // as an earlier release, or a user, may have left it
+	spare := func() { // an earlier release, or a user, may have left no spare journals
 		names, err := disk.List(storagetest.Dir + "/journals")
 		must(t, err)
 		for _, name := range names {
@@ -38,7 +39,7 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 				t.Errorf("%s: got %v, want *DiskFullError", what, err)
 			}
 		}
-		must(t, env.Close()) // and nothing has changed for the next one
+		must(t, env.Close()) // the next Open must find the same state
 		env = storagetest.Open(t, disk)
 	}
 	reader, err := env.Read()
@@ -56,7 +57,8 @@ func isDiskFull(err error) bool {
 	return ok
 }
 
-// A server that is started again on a full disk needs no more room than it had: not even to write where nothing grows.
+// A server that restarts on a full disk needs no additional space, not even for writes that do not
+// grow the data.
 func TestOpen_NeedsNoRoom(t *testing.T) {
 	disk := memfs.New()
 	env, err := storage.Open(storagetest.Options(disk))
@@ -77,7 +79,8 @@ func TestOpen_NeedsNoRoom(t *testing.T) {
 	}
 }
 
-// A full disk refuses what needs more pages, with some in hand for deletions; these make room for the next writes.
+// On a full disk, transactions that need more pages are refused, but deletions can use a reserve.
+// They free space for later writes.
 func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	opts := storagetest.Options(disk)
@@ -96,7 +99,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 			if err != nil && !isDiskFull(err) {
 				t.Fatal(err)
 			}
-			if err != nil { // for a journal, or for good
+			if err != nil { // either a journal is needed, or the disk is really full
 				settle()
 				count--
 				tries++
@@ -122,7 +125,8 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 			}
 			graves, err := tx.WriteTree("tombstones")
 			must(t, err)
-			return graves.Put([]byte(fmt.Sprintf("grave %05d", i)), []byte(value[:1000])) // before anything is free
+			// needs new pages before any are freed
+			return graves.Put([]byte(fmt.Sprintf("grave %05d", i)), []byte(value[:1000]))
 		})
 	}
 	refused := 0
@@ -137,7 +141,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	}
 	for i := range 20 {
 		if err := update(true, i); err != nil {
-			settle() // a journal may have been short
+			settle() // there may have been no space for a journal
 			must(t, update(true, i))
 		}
 	}
@@ -161,7 +165,8 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	}
 }
 
-// Too many open files, or too little memory, stop a commit and no more, whichever file it was about.
+// Running out of file descriptors or memory fails only the commit, whichever file operation it
+// hits.
 func TestCommit_GoesOnAfterAShortage(t *testing.T) {
 	for _, kind := range []errorfs.Kind{errorfs.Open, errorfs.Rename, errorfs.SyncDir, errorfs.Allocate, errorfs.Map} {
 		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))

@@ -8,12 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// handle is a structure that a transaction opened to write. Its state goes into the catalog at commit; then the handle
-// stays for the next transaction.
+// A handle is a structure that a write transaction has opened. Commit stores its state in the
+// catalog, and the handle is then reused by the next transaction.
 type handle struct {
 	name     string
-	kind     structureKind // zero: the name was looked up, and stands for nothing
-	stored   []byte        // its catalog value when it was opened; nil when it is new
+	kind     structureKind // zero if the name was looked up and does not exist
+	stored   []byte        // the value currently in the catalog; nil for a new structure
 	tree     *btree.Tree
 	fixed    *btree.FixedTree
 	sections *section.Sections
@@ -21,7 +21,8 @@ type handle struct {
 
 func (h *handle) isNothing() bool { return h.kind == 0 }
 
-// WriteTree opens the tree called name to be changed; created when missing. It is valid until the transaction ends.
+// WriteTree opens the tree called name to be changed; created when missing. It is valid until the
+// transaction ends.
 //
 // *NameError, fault.Conflict when the name stands for something else, *CorruptError.
 func (tx *WriteTx) WriteTree(name string) (*btree.Tree, error) {
@@ -32,8 +33,11 @@ func (tx *WriteTx) WriteTree(name string) (*btree.Tree, error) {
 	return h.tree, nil
 }
 
-// WriteFixedTree opens the fixed-size tree called name to be changed; created when missing, with values of valueBytes
-// bytes each, 0 to btree.FixedValueBytesMax. Errors as of WriteTree; *btree.ValueSizeError when it is there with another size.
+// WriteFixedTree opens the named fixed-size tree for writing, creating it if necessary. valueBytes
+// is the size of each value, from 0 to btree.FixedValueBytesMax.
+//
+// It returns the same errors as WriteTree, and a *btree.ValueSizeError if the tree exists with
+// another value size.
 func (tx *WriteTx) WriteFixedTree(name string, valueBytes int) (*btree.FixedTree, error) {
 	if valueBytes < 0 || valueBytes > btree.FixedValueBytesMax {
 		return nil, &btree.ValueSizeError{Bytes: valueBytes, Want: btree.FixedValueBytesMax}
@@ -49,7 +53,8 @@ func (tx *WriteTx) WriteFixedTree(name string, valueBytes int) (*btree.FixedTree
 	return h.fixed, nil
 }
 
-// WriteSections opens the section set called name to be changed; created when missing. Errors as of WriteTree.
+// WriteSections opens the named section set for writing, creating it if necessary. It returns the
+// same errors as WriteTree.
 func (tx *WriteTx) WriteSections(name string) (*section.Sections, error) {
 	h, err := tx.w.open(name, structureState{kind: kindSections})
 	if err != nil {
@@ -58,7 +63,8 @@ func (tx *WriteTx) WriteSections(name string) (*section.Sections, error) {
 	return h.sections, nil
 }
 
-// Drop frees the structure called name with all its pages. A name that stands for nothing is no error.
+// Drop deletes the named structure and frees all its pages. It succeeds even if the structure does
+// not exist.
 func (tx *WriteTx) Drop(name string) error {
 	if err := tx.settle(); err != nil {
 		return err
@@ -87,7 +93,8 @@ func (w *writer) dropStructure(name string, s structureState) (err error) {
 	return err
 }
 
-// open returns the handle of name, made when this is the first time; fresh is its state when the catalog has none.
+// open returns the handle for name, creating it on first use. initial is the state to use if the
+// catalog has no such structure.
 func (w *writer) open(name string, fresh structureState) (*handle, error) {
 	if len(name) == 0 || len(name) > NameBytesMax {
 		return nil, &NameError{Bytes: len(name)}
@@ -109,8 +116,10 @@ func (w *writer) open(name string, fresh structureState) (*handle, error) {
 	return h, nil
 }
 
-// look returns the handle of name for who only reads, made when there is room for one: looking the same names up in the catalog for each row
-// costs as much as looking for the row. What stands for nothing has a handle, too. nil when there is no room, or the catalog is damaged.
+// lookup returns the handle for name on behalf of a read, creating it if fewer than handlesKeptMax
+// exist. This caches the catalog lookup, which would otherwise cost as much as finding each row.
+// Missing structures get a handle too. lookup returns nil if the cache is full or the catalog is
+// corrupt.
 func (w *writer) look(name string) *handle {
 	h := w.find(name)
 	if h != nil || len(w.handles) >= handlesKeptMax || len(name) == 0 || len(name) > NameBytesMax {
@@ -134,7 +143,8 @@ func (w *writer) openStored(name string, fresh structureState) (*handle, error) 
 	return w.addHandle(name, s, found), nil
 }
 
-// addHandle makes the handle of a structure with that state; stored says that the catalog has it.
+// addHandle creates the handle for a structure with state s. stored reports whether the structure
+// is in the catalog.
 func (w *writer) addHandle(name string, s structureState, stored bool) *handle {
 	h := &handle{name: name, kind: s.kind}
 	if stored {
@@ -152,7 +162,8 @@ func (w *writer) addHandle(name string, s structureState, stored bool) *handle {
 	return h
 }
 
-// find returns the handle of name, nil when there is none. Transactions open a handful; a map would cost more.
+// findHandle returns the handle for name, or nil. Transactions open only a few structures, so a
+// linear search is cheaper than a map.
 func (w *writer) find(name string) *handle {
 	for _, h := range w.handles {
 		if h.name == name {
@@ -171,7 +182,7 @@ func (w *writer) forget(name string) {
 	}
 }
 
-// storeHandles puts the states that changed into the catalog.
+// storeHandles writes the states that have changed to the catalog.
 func (w *writer) storeHandles() error {
 	for _, h := range w.handles {
 		if h.isNothing() {

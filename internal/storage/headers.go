@@ -9,18 +9,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// headers are the two header files. Each tells what the data file holds; after a crash between their writes the older one tells
-// what it held before.
+// headerFiles manages the two header files. Each records the state that the data file holds. After
+// a crash between the two writes, the older header still records the previous state.
 type headers struct {
 	files  [2]vfs.File
 	valid  [2]bool
 	last   [2]header
-	raw    [2][headerBytes]byte // as they were at open
-	newest int                  // index of the newest valid one
+	raw    [2][headerBytes]byte // file contents at Open
+	newest int                  // index of the newest valid header
 	vault  *vault               // nil unless encrypted
 }
 
-// openHeaders reads both files. One of them may be missing or damaged: the other one is used, and the first write mends it.
+// openHeaders reads both header files. If one is missing or corrupt, the other is used, and the
+// next write repairs it.
 func openHeaders(opts *Options, mode vfs.Mode) (*headers, error) {
 	h := &headers{}
 	var problems error
@@ -52,8 +53,8 @@ func openHeaders(opts *Options, mode vfs.Mode) (*headers, error) {
 	return h, nil
 }
 
-// unlock compares the headers with the MACs under the keys in v. A header that does not agree is not used; when none does, it is
-// the key that is wrong, or both were changed by somebody who has it not.
+// authenticate verifies the headers' MACs with the keys in v, and marks a header that fails as
+// invalid. If both fail, either the key is wrong or both headers were tampered with.
 func (h *headers) unlock(dir string, v *vault) error {
 	h.vault = v
 	for i := range h.files {
@@ -89,11 +90,11 @@ func (h *headers) read(i int, opts *Options, mode vfs.Mode) error {
 	return err
 }
 
-// current is the newest header.
+// current returns the newest valid header.
 func (h *headers) current() header { return h.last[h.newest] }
 
-// write puts m into the older file and returns when it is durable. After an error that passes the newer one still counts, and it may
-// be tried again.
+// write durably writes m to the older header file. After a transient error, the newer header
+// remains current and the call may be retried.
 func (h *headers) write(m mark) error {
 	next := h.current()
 	next.mark = m
@@ -114,7 +115,7 @@ func (h *headers) write(m mark) error {
 	return nil
 }
 
-// firstJournal is the lowest journal that a recovery from either header may read.
+// firstJournal returns the number of the lowest journal that recovery from either header may read.
 func (h *headers) firstJournal() uint64 {
 	first := h.current().end.Journal
 	if other := 1 - h.newest; h.valid[other] {

@@ -1,10 +1,12 @@
 package storage
 
-// Place says where among all commits the state lies that tx sees, in bytes of journal records; see Env.HeldBack.
+// JournalOffset returns the number of journal bytes committed up to tx's snapshot; see
+// Env.RetainedBytes.
 func (tx *ReadTx) Place() int64 { return tx.snap.volume }
 
-// HeldBack is how many bytes of journal records, before compression, were committed after a state at that place. As long as somebody
-// reads it they stay on the disk.
+// RetainedBytes returns the uncompressed size of the journal records committed after offset, which
+// is a result of ReadTx.JournalOffset. These records stay on disk for as long as that snapshot has
+// readers.
 func (e *Env) HeldBack(place int64) int64 {
 	if now := e.chain.current.Load(); now != nil {
 		return max(0, now.volume-place)
@@ -12,5 +14,5 @@ func (e *Env) HeldBack(place int64) int64 {
 	return 0
 }
 
-// IsShort says that there was no room for the next journal, and still is none as far as is known.
+// JournalSpaceLow reports whether the last attempt to get a journal file failed for lack of space.
 func (e *Env) IsShort() bool { return e.journalsShort.Load() }

@@ -12,25 +12,29 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// holds decides which journals go: those that neither recovery nor a LogHold needs.
+// holdRegistry tracks the LogHolds and decides which journals can be retired: journals that neither
+// recovery nor any hold needs.
 //
-// Its file has the names of the holds, not their places: after Open a hold keeps all journals that are there. So following the log
-// costs no write.
+// The holds file stores the names of the holds, but not their journal positions. After Open, a hold
+// therefore retains all existing journals, and in exchange advancing a hold never costs a write.
 type holds struct {
 	env  *Env
-	fs   vfs.FS // the environment's, but it does not call back when the disk is full
-	disk vfs.FS // as it was given
+	fs   vfs.FS // the environment's file system, without the reclaimingFS wrapper
+	disk vfs.FS // the file system that was passed to Open
 
-	mu     sync.Mutex // guards what follows, and is held while journals go; below all other locks of the environment
+	// guards the fields below; held while journals are retired, and acquired after all other Env
+	// locks
+	mu     sync.Mutex
 	log    *journal.Log
 	all    []*LogHold
-	starts []heldPoint // of exports, the oldest first
+	starts []heldPoint // start points of past exports, oldest first
 	needed uint64      // the first journal that recovery may read
-	behind bool        // journals before it may be there for a hold
+	behind bool        // journals before firstNeeded may still exist because of a hold
 	closed bool
 }
 
-// load reads the file, once recovery has come to transaction last. Unless the history that it tells of goes on, it is removed.
+// load reads the holds file after recovery has reached transaction last. If the file does not
+// belong to the recovered history, load removes it.
 func (h *holds) load(last TxID, needed uint64, lostCommits bool) error {
 	h.needed = needed
 	b, err := vfs.ReadFile(h.fs, h.env.opts.path(holdsName))
@@ -42,7 +46,7 @@ func (h *holds) load(last TxID, needed uint64, lostCommits bool) error {
 	}
 	file, err := decodeHolds(b)
 	switch {
-	case err == nil && file.env != h.env.id: // of before a compaction
+	case err == nil && file.env != h.env.id: // the file predates a compaction
 	case err != nil, lostCommits, file.last > last:
 		h.env.opts.Logger.Warn("backup state does not match the data files; the next backup will be a full one", "dir", h.env.opts.Dir)
 	default:
@@ -58,7 +62,7 @@ func (h *holds) load(last TxID, needed uint64, lostCommits bool) error {
 	return h.fs.SyncDir(h.env.opts.Dir)
 }
 
-// saveLocked writes the file.
+// saveLocked durably writes the holds file.
 func (h *holds) saveLocked() error {
 	if h.closed {
 		return &ClosedError{Dir: h.env.opts.Dir}
@@ -72,14 +76,15 @@ func (h *holds) saveLocked() error {
 	return asDiskFull(vfs.WriteFileDurable(h.fs, h.env.opts.path(holdsName), appendHolds(nil, file)))
 }
 
-// saveOrWarnLocked is for what may be lost: a hold then keeps too much after the next Open, or the next backup is a full one.
+// saveOrWarnLocked saves changes whose loss is tolerable, and only logs a failure. At worst, a hold
+// retains too much after the next Open, or the next backup is a full one.
 func (h *holds) saveOrWarnLocked() {
 	if err := h.saveLocked(); err != nil {
 		h.env.opts.Logger.Warn("failed to save backup state", "dir", h.env.opts.Dir, "err", err)
 	}
 }
 
-// close notes how far the holds have come, for a compaction to tell.
+// close saves the progress of the named holds, so that a compaction can report unshipped commits.
 func (h *holds) close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -95,7 +100,7 @@ func (h *holds) useLog(log *journal.Log) {
 	h.log = log
 }
 
-// add makes a hold without a name.
+// add creates an unnamed hold, which is not persisted.
 func (h *holds) add(at journal.Start) *LogHold {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -104,11 +109,14 @@ func (h *holds) add(at journal.Start) *LogHold {
 	return hold
 }
 
-// name makes hold the durable one of that name.
+// persist names hold, moves it to at, and makes it durable. It replaces any other hold with that
+// name.
 func (h *holds) name(hold *LogHold, name string, at journal.Start) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if hold.at = at; hold.ended != "" && at.Journal >= h.needed { // it gave way while it kept everything, and needs nothing of that
+	// revive a hold that was revoked while it retained everything, if it needs none of the lost
+	// journals
+	if hold.at = at; hold.ended != "" && at.Journal >= h.needed {
 		hold.ended, h.all = "", append(h.all, hold)
 	}
 	if err := hold.endedLocked(); err != nil {
@@ -125,7 +133,7 @@ func (h *holds) name(hold *LogHold, name string, at journal.Start) error {
 	return err
 }
 
-// noteStart remembers the start of an export; see Env.Continues.
+// recordExportStart remembers the start point of an export; see Env.DescendsFrom.
 func (h *holds) noteStart(start heldPoint) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -136,7 +144,7 @@ func (h *holds) noteStart(start heldPoint) {
 	h.saveOrWarnLocked()
 }
 
-// endLocked ends the holds that match, and returns those with names.
+// endLocked ends the matching holds for the given reason, and returns the named ones among them.
 func (h *holds) endLocked(why string, match func(*LogHold) bool) (named []*LogHold) {
 	h.all = slices.DeleteFunc(h.all, func(hold *LogHold) bool {
 		if !match(hold) {
@@ -159,7 +167,7 @@ func (h *holds) release(match func(*LogHold) bool) error {
 	return h.saveLocked()
 }
 
-// waitedFor is how many commits the hold that is furthest behind has not passed.
+// maxLag returns the number of commits by which the slowest hold trails the log.
 func (h *holds) waitedFor() (commits uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -169,20 +177,22 @@ func (h *holds) waitedFor() (commits uint64) {
 	return commits
 }
 
-// retire lets the journals before needed go, as far as they are not held; both headers have synced.
+// retire retires the journals before needed that no hold retains. Both headers must durably record
+// the state synced.
 func (h *holds) retire(needed uint64, synced *mark) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.needed = needed
 	for _, hold := range h.all {
-		if hold.at.Tx == uint64(synced.tx) { // it waits for nothing before the header, whatever files a restart has begun
+		// a caught-up hold needs nothing before the header, even if a restart has started new files
+		if hold.at.Tx == uint64(synced.tx) {
 			hold.at.Position = synced.end
 		}
 	}
 	return h.retireLocked()
 }
 
-// retireReleased lets go what was held at the last sync and is not any more.
+// retireReleased retires the journals that were held at the last sync and have been released since.
 func (h *holds) retireReleased() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -206,12 +216,13 @@ func (h *holds) retireLocked() error {
 	return h.log.Retire(first)
 }
 
-// keptLocked is how many bytes of files are there only for the hold.
+// retainedBytesLocked returns the size of the journals that hold needs but recovery does not.
 func (h *holds) keptLocked(hold *LogHold) int64 {
 	return h.log.BytesBetween(journal.Position{Journal: hold.at.Journal}, journal.Position{Journal: h.needed})
 }
 
-// boundLocked ends holds that keep too much.
+// enforceLimitLocked revokes holds that retain more than Options.HeldLogBytesMax or too large a
+// share of the available disk space.
 func (h *holds) boundLocked() {
 	bound := h.env.opts.HeldLogBytesMax
 	free, known := vfs.FreeBytes(h.disk, h.env.opts.Dir)
@@ -227,13 +238,14 @@ func (h *holds) gaveWayLocked(ended []*LogHold) {
 		h.env.opts.Logger.Warn("log removed before it was backed up", "dir", h.env.opts.Dir, "hold", hold.name, "reason", hold.ended)
 	}
 	if len(ended) > 0 {
-		_ = h.saveLocked() // the disk may be full still; then the hold is back after the next Open, and gives way again
+		_ = h.saveLocked() // if the disk is still full, the hold returns at the next Open and is revoked again
 	}
 }
 
 const reasonDiskFull = "it was removed because the disk was full"
 
-// giveWay removes the journals that only holds need, and says whether that has made room.
+// reclaim revokes the holds that retain journals, and deletes the journals that only holds needed.
+// It reports whether that freed any space.
 func (h *holds) giveWay() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -246,7 +258,8 @@ func (h *holds) giveWay() bool {
 	return err == nil
 }
 
-// giveWayBeforeLog is giveWay for a log that could not be begun.
+// reclaimWithoutLog is like reclaim, for the case that the new log could not be created after
+// recovery.
 func (h *holds) giveWayBeforeLog() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -260,14 +273,14 @@ func (h *holds) giveWayBeforeLog() bool {
 	return removed > 0 && err == nil
 }
 
-// yieldingFS is the file system of an environment: what a full disk refuses is tried again when holds have given way. So no writer of
-// any of its files has to think of them.
+// reclaimingFS wraps an environment's file system. When an operation fails because the disk is
+// full, it reclaims the space retained by holds and retries. Code that writes the environment's
+// files can therefore ignore holds.
 type yieldingFS struct {
 	vfs.FS
 	holds *holds
 }
 
-// Open implements vfs.FS.
 func (y yieldingFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := y.FS.Open(name, mode)
 	if errors.Is(err, vfs.ErrNoSpace) && y.holds.giveWay() {

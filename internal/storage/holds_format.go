@@ -7,18 +7,19 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// holdsMagic begins the file of the holds: "rookhld1", little-endian. After it, all little-endian:
+// holdsMagic starts the holds file. It is "rookhld1" as a little-endian integer. The remaining
+// fields are little-endian too:
 //
-//	16 bytes  the environment
-//	u64       its last transaction when the file was written
-//	u32       number of starts; each: u64 transaction, u64 hash
-//	          holds, up to the checksum; each: u64 transaction, u16 length of the name, the name
-//	u64       XXH3-64 of all before it
+//	16 bytes  environment ID
+//	u64       last transaction when the file was written
+//	u32       number of export starts; each: u64 transaction, u64 hash
+//	          holds, up to the checksum; each: u64 transaction, u16 name length, name
+//	u64       XXH3-64 of all preceding bytes
 const holdsMagic uint64 = 0x31646c686b6f6f72
 
 const holdsHeadBytes = 8 + 16 + 8 + 4
 
-// holdsFile is the contents of that file.
+// holdsFile is a decoded holds file.
 type holdsFile struct {
 	env    journal.EnvID
 	last   TxID
@@ -33,7 +34,7 @@ type heldPoint struct {
 
 type heldName struct {
 	name string
-	tx   TxID // it had come so far at least
+	tx   TxID // the hold had advanced at least this far
 }
 
 func appendHolds(dst []byte, f holdsFile) []byte {
@@ -49,7 +50,7 @@ func appendHolds(dst []byte, f holdsFile) []byte {
 	return le.AppendUint64(dst, xxh3.Hash(dst[base:]))
 }
 
-// decodeHolds reads what appendHolds wrote. The error is a damage.
+// decodeHolds is the inverse of appendHolds. Its errors have type corruption.
 func decodeHolds(b []byte) (holdsFile, error) {
 	le, end := binary.LittleEndian, len(b)-8
 	if end < holdsHeadBytes || le.Uint64(b) != holdsMagic || le.Uint64(b[end:]) != xxh3.Hash(b[:end]) {

@@ -8,19 +8,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// Identity says whose pages and records a backup has, and what it takes to read them. A compaction changes the ID; a restore keeps it.
+// Identity identifies the environment that a backup's pages and records belong to, and the formats
+// needed to read them. A compaction changes the ID; a restore preserves it.
 type Identity struct {
 	ID            string // 32 hexadecimal digits
 	Format        uint32
 	JournalFormat uint32
 	Encrypted     bool
-	Algorithm     uint8 `json:",omitempty"` // of the encryption
+	Algorithm     uint8 `json:",omitempty"` // crypt.Algorithm, if encrypted
 }
 
-// backupDir stands for the directory in errors about an environment that has none yet.
+// backupDir is the placeholder directory name in errors about an environment that exists only as a
+// backup.
 const backupDir = "backup"
 
-// Identity never changes while the environment is open.
+// Identity returns the environment's identity, which does not change while it is open.
 func (e *Env) Identity() Identity {
 	h := header{version: plainVersion, env: e.id}
 	if e.vault != nil {
@@ -36,7 +38,7 @@ func (h *header) identity() Identity {
 	}
 }
 
-// Check returns a *NewerFormatError when this program cannot open such an environment.
+// Check returns a *NewerFormatError if this release cannot open an environment with this identity.
 func (i Identity) Check() error {
 	switch {
 	case i.Format > FormatVersion, i.Algorithm != 0 && !crypt.Algorithm(i.Algorithm).Known():

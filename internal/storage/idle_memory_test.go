@@ -22,14 +22,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// The masked secrets reach the child in its environment; it must not hold them as they are anywhere but where storage keeps them.
+// idleDir is the environment variable that marks the child process. The child receives the secrets
+// XORed with idleMask, so that any unmasked copy in its memory belongs to the storage engine.
 const (
 	idleDir  = "ROOKERY_TEST_IDLE_DIR"
 	idleMask = 0xA5
 )
 
-// TestEncrypted_IdleProcessHasNothingInClear writes and reads in another process, and looks through all of its memory while it has
-// an open environment and nothing to do.
+// TestEncrypted_IdleProcessHasNothingInClear writes and reads in a child process, and then searches
+// that process's memory for plaintext and the key while its environment is open but idle.
 func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	if dir := os.Getenv(idleDir); dir != "" {
 		idleChild(t, dir)
@@ -39,8 +40,8 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	_, _ = rand.Read(marker)
 	_, _ = rand.Read(key)
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestEncrypted_IdleProcessHasNothingInClear$", "-test.v")
-	// A signal that interrupts copying leaves the registers of that moment in the frame of its handler, out of our reach; the
-	// runtime sends them to make goroutines give way.
+	// A signal that interrupts a copy leaves the registers in the signal handler's frame, where
+	// they cannot be wiped. The runtime uses signals for preemption, so turn that off.
 	child.Env = append(os.Environ(), idleDir+"="+t.TempDir(), "GODEBUG=asyncpreemptoff=1")
 	in, err := child.StdinPipe()
 	must(t, err)
@@ -71,7 +72,8 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	}
 }
 
-// waitFor reads until a line is want, and returns what came instead when none is.
+// waitFor reads lines until one equals want, and returns "". If there is no such line, it returns
+// the output that it read.
 func waitFor(lines *bufio.Scanner, want string) (said string) {
 	var all []string
 	for lines.Scan() {
@@ -90,7 +92,8 @@ func masked(b []byte) []byte {
 	return b
 }
 
-// idleChild is the other process: it fills an environment with values that have the marker, reads them, and waits.
+// idleChild runs in the child process. It fills an environment with values that contain the marker,
+// reads them, and waits.
 func idleChild(t *testing.T, dir string) {
 	t.Helper()
 	in := bufio.NewReader(os.Stdin)
@@ -154,7 +157,7 @@ func idleChild(t *testing.T, dir string) {
 	must(t, env.Close())
 }
 
-// inMemory counts the places where a process has what in memory that it can write.
+// countInMemory counts the occurrences of pattern in the writable memory of process pid.
 func inMemory(t *testing.T, pid int, what []byte) (hits int) {
 	t.Helper()
 	maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", pid))
@@ -170,7 +173,7 @@ func inMemory(t *testing.T, pid int, what []byte) (hits int) {
 			continue
 		}
 		b := make([]byte, to-from)
-		n, _ := mem.ReadAt(b, from) // parts that were never touched cannot be read
+		n, _ := mem.ReadAt(b, from) // regions that were never touched cannot be read
 		read += int64(n)
 		hits += bytes.Count(b[:n], what)
 	}

@@ -12,30 +12,35 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// imageNames are the files that hold copies of encrypted pages while the data file may have them torn.
+// imageNames are the files that protect encrypted pages against torn writes, like InnoDB's
+// doublewrite buffer. They hold a copy, or image, of each such page until it is durable in the data
+// file.
 var imageNames = [2]string{"images.one", "images.two"}
 
-// imagesMagic begins a batch of images: "rookimg1", little-endian.
+// imagesMagic starts a batch of images. It is "rookimg1" as a little-endian integer.
 const imagesMagic uint64 = 0x31676d696b6f6f72
 
-// imagesVersion is the last character of imagesMagic, which later versions count up.
+// imagesVersion is the last character of imagesMagic. Future formats increment it.
 const imagesVersion = imagesMagic >> 56
 
-// A batch is a head, an entry for each image, and, from the next whole page on, the images in the same order. Offsets in
-// the head; all numbers are little-endian.
+// A batch consists of a header, one entry per image, and, from the next page boundary on, the
+// images in the same order. These are the field offsets in the header. All integers are
+// little-endian.
 const (
-	imagesMagicOff  = 0  // u64
-	imagesHashOff   = 8  // u64, XXH3-64 of the head from here on, the entries and the images
-	imagesEnvOff    = 16 // 16 bytes, id of the environment
-	imagesTxOff     = 32 // u64, the flush writes the state after this transaction
-	imagesPrevOff   = 40 // u64, hash of the batch before it in the file, 0 for the first: batches of an earlier use do not follow
-	imagesBytesOff  = 48 // u64, bytes of images
-	imagesCountOff  = 56 // u32, images
+	imagesMagicOff = 0  // u64
+	imagesHashOff  = 8  // u64, XXH3-64 of the rest of the header, the entries and the images
+	imagesEnvOff   = 16 // 16 bytes, environment ID
+	imagesTxOff    = 32 // u64, the transaction whose state the flush writes
+	// u64, hash of the previous batch in the file, or 0; exposes stale batches in a reused file
+	imagesPrevOff   = 40
+	imagesBytesOff  = 48 // u64, total size of the images
+	imagesCountOff  = 56 // u32, number of images
 	imagesHeadBytes = 64
-	imageEntryBytes = 12 // u64 page number, u32 pages
+	imageEntryBytes = 12 // u64 page number, u32 page count
 )
 
-// image is where one page, or one overflow run, lies: in the gathered pages, or in a file of images.
+// An image locates the copy of one page or overflow run, either in dataFile.sealed or in an image
+// file.
 type image struct {
 	no    page.No
 	pages int
@@ -43,27 +48,28 @@ type image struct {
 	file  int
 }
 
-// images are the two files of images. The one in use grows by a batch at a time, and begins anew when all its pages are in
-// the data file durably; while they are not, the other one is used if it can be.
+// imageStore manages the two image files. Batches are appended to the current file, which is
+// rewound once all its pages are durable in the data file. While they are not, a flush switches to
+// the other file if that one is free.
 type images struct {
 	opts    *Options
 	env     journal.EnvID
-	tx      TxID // of the flush
+	tx      TxID // the transaction being flushed
 	current int
 	files   [2]imageFile
 	batch   []byte
-	found   map[page.No]image // by recovery: the newest image of each page
+	found   map[page.No]image // during recovery: the newest image of each page
 }
 
-// imageFile is one of the two.
+// imageFile is the state of one image file.
 type imageFile struct {
-	file vfs.File // nil when there is none yet
-	off  int64    // where the next batch goes
-	prev uint64   // hash of the batch before
-	upTo TxID     // free when the data file has everything up to here durably
+	file vfs.File // nil if the file does not exist yet
+	off  int64    // offset of the next batch
+	prev uint64   // hash of the previous batch
+	upTo TxID     // the file is free once the data file is synced up to this transaction
 }
 
-// openImages reads what is there, for recovery.
+// openImages opens the existing image files and indexes their images for recovery.
 func openImages(opts *Options, env journal.EnvID) (*images, error) {
 	s := &images{opts: opts, env: env, found: map[page.No]image{}}
 	mode := vfs.Write
@@ -86,10 +92,12 @@ func openImages(opts *Options, env journal.EnvID) (*images, error) {
 	return s, nil
 }
 
-// neverFree keeps the images that recovery found from being overwritten before it is done.
+// keepForRecovery is an imageFile.upTo that prevents images from being overwritten before recovery
+// is complete.
 const neverFree = ^TxID(0)
 
-// recovered says that the data file has everything durably: no image is needed any more.
+// finishRecovery frees both files. It is called once the recovered state is durable in the data
+// file.
 func (s *images) recovered() {
 	s.found = nil
 	for i := range s.files {
@@ -98,10 +106,11 @@ func (s *images) recovered() {
 	}
 }
 
-// reset begins the file anew.
+// reset rewinds the file, so that the next batch is written at its start.
 func (f *imageFile) reset() { f.off, f.prev = 0, 0 }
 
-// begin chooses the file for a flush up to transaction upTo, when the data file has everything up to synced durably.
+// begin chooses the file for a flush up to transaction upTo. The data file is durable up to
+// transaction synced.
 func (s *images) begin(synced, upTo TxID) {
 	other := 1 - s.current
 	switch {
@@ -115,8 +124,9 @@ func (s *images) begin(synced, upTo TxID) {
 	s.files[s.current].upTo = max(s.files[s.current].upTo, upTo)
 }
 
-// canBeginAnew says whether the file in use has images of this run alone: once the data file has their pages durably, nobody needs
-// them, and it may be used from its start where there is no room to make it longer.
+// canRewind reports whether the current file holds only images written since recovery. These are
+// obsolete once the data file is synced, so the file can be rewound if the disk is too full to
+// extend it.
 func (s *images) canBeginAnew() bool {
 	f := &s.files[s.current]
 	return f.off > 0 && f.upTo != neverFree
@@ -124,13 +134,14 @@ func (s *images) canBeginAnew() bool {
 
 func (s *images) beginAnew() { s.files[s.current].reset() }
 
-// hasRoom says whether the file in use may grow again to what a flush makes it at most.
+// hasSpace reports whether the current file can be extended to the size of the largest batch. It
+// allocates that space.
 func (s *images) hasRoom() bool {
 	f := s.files[s.current].file
 	return f != nil && f.Allocate(0, imagesBytesMax+pageBytes) == nil
 }
 
-// write appends a batch, durably. The images lie in sealed.
+// write durably appends a batch. entries locates the images in sealed.
 func (s *images) write(of []image, sealed []byte) error {
 	f := &s.files[s.current]
 	if err := s.create(f); err != nil {
@@ -154,7 +165,8 @@ func (s *images) write(of []image, sealed []byte) error {
 	return nil
 }
 
-// create makes the files, if there are none: both, as a full disk may have no room for the other one when it is wanted.
+// create creates the image files if f does not exist. It creates both, because the disk may be full
+// by the time that the second one is needed.
 func (s *images) create(f *imageFile) error {
 	if f.file != nil {
 		return nil
@@ -181,7 +193,7 @@ func (s *images) create(f *imageFile) error {
 	return nil
 }
 
-// appendBatch appends the bytes of a batch: whole pages.
+// appendBatch appends an encoded batch, whose size is a whole number of pages, to dst.
 func (s *images) appendBatch(dst []byte, prev uint64, of []image, sealed []byte) []byte {
 	head := imagesHead(len(of))
 	base := len(dst)
@@ -200,18 +212,18 @@ func (s *images) appendBatch(dst []byte, prev uint64, of []image, sealed []byte)
 	for _, m := range of {
 		dst = append(dst, sealed[m.at:m.at+int64(m.pages)*pageBytes]...)
 	}
-	b = dst[base:] // it may lie elsewhere now
+	b = dst[base:] // append may have reallocated dst
 	binary.LittleEndian.PutUint64(b[imagesBytesOff:], uint64(len(b)-head))
 	binary.LittleEndian.PutUint64(b[imagesHashOff:], xxh3.Hash(b[imagesEnvOff:]))
 	return dst
 }
 
-// imagesHead is how many bytes stand before the images of a batch.
+// imagesDataOff returns the offset of the first image in a batch of count images.
 func imagesHead(count int) int {
 	return (imagesHeadBytes + count*imageEntryBytes + pageBytes - 1) / pageBytes * pageBytes
 }
 
-// scan finds the images in both files, those of later batches in place of earlier ones.
+// scan indexes the images in both files. Images in later batches supersede earlier ones.
 func (s *images) scan() error {
 	newest := map[page.No]TxID{}
 	for i := range s.files {
@@ -225,8 +237,8 @@ func (s *images) scan() error {
 	return nil
 }
 
-// scanFile notes the images of one file that are newer than those noted before, and leaves the file so that it goes on behind
-// them.
+// scanFile indexes the images in file i that are not older than the ones already indexed, and
+// positions the file after its last valid batch.
 func (s *images) scanFile(i int, newest map[page.No]TxID) error {
 	f := &s.files[i]
 	size, err := f.file.Size()
@@ -239,7 +251,7 @@ func (s *images) scanFile(i int, newest map[page.No]TxID) error {
 			return err
 		}
 		if b.bytes == 0 || b.prev != f.prev {
-			return nil // torn, never finished, or of an earlier use of the file
+			return nil // the batch is torn, incomplete, or left from an earlier use of the file
 		}
 		for _, m := range b.images {
 			if newest[m.no] <= b.tx {
@@ -255,15 +267,16 @@ func (s *images) scanFile(i int, newest map[page.No]TxID) error {
 	}
 }
 
-// imageBatch is a decoded batch; bytes is zero when there is none.
+// imageBatch is a decoded batch. bytes is zero if there is no valid batch.
 type imageBatch struct {
 	tx         TxID
 	hash, prev uint64
 	bytes      int64
-	images     []image // at: from the start of the batch
+	images     []image // image.at is relative to the start of the batch
 }
 
-// readBatch reads the batch at off. What is no valid batch is none, without an error; *NewerFormatError for one of a later version.
+// readBatch reads the batch at off. If there is no valid batch, it returns the zero imageBatch and
+// no error. It returns a *NewerFormatError for a batch in a newer format.
 func (s *images) readBatch(f vfs.File, off, size int64) (imageBatch, error) {
 	var head [imagesHeadBytes]byte
 	if size-off < pageBytes {
@@ -281,13 +294,13 @@ func (s *images) readBatch(f vfs.File, off, size int64) (imageBatch, error) {
 	if !later || err != nil {
 		return batch, err
 	}
-	if batch.bytes > 0 { // it is ours, and only its magic is damaged
+	if batch.bytes > 0 { // the batch is valid in the current format, so only its magic is corrupt
 		return imageBatch{}, nil
 	}
 	return imageBatch{}, &NewerFormatError{Dir: s.opts.Dir, Part: "file of images", Found: uint32(magic>>56 - '0'), Readable: uint32(imagesVersion - '0')}
 }
 
-// readWhole reads the batch that head begins with.
+// readBatchBody reads and decodes the whole batch whose header is head.
 func (s *images) readWhole(f vfs.File, head []byte, off, size int64) (imageBatch, error) {
 	count := binary.LittleEndian.Uint32(head[imagesCountOff:])
 	bytes := binary.LittleEndian.Uint64(head[imagesBytesOff:])
@@ -301,7 +314,8 @@ func (s *images) readWhole(f vfs.File, head []byte, off, size int64) (imageBatch
 	return decodeBatch(whole, int(count)), nil
 }
 
-// decodeBatch reads a batch of so many images; none when its hash or its lengths do not agree.
+// decodeBatch decodes a batch of count images. It returns the zero imageBatch if the hash or the
+// lengths do not match.
 func decodeBatch(b []byte, count int) imageBatch {
 	if xxh3.Hash(b[imagesEnvOff:]) != binary.LittleEndian.Uint64(b[imagesHashOff:]) {
 		return imageBatch{}

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// eventsOf renders what was recorded after a sequence, a line an event.
+// eventsOf renders the events recorded after the given sequence number, one per line.
 func eventsOf(env *storage.Env, after uint64) string {
 	events, lost := env.IO().Since(after, iometrics.EventsMax, nil)
 	var b strings.Builder
@@ -30,7 +30,7 @@ func eventsOf(env *storage.Env, after uint64) string {
 	return b.String()
 }
 
-// TestIO_OfAKnownLoad: creating, committing, flushing and syncing leave these events, and no others.
+// Creating, committing, flushing and syncing record exactly these events.
 func TestIO_OfAKnownLoad(t *testing.T) {
 	storagetest.PlainOnly(t, "images of encrypted pages are written besides")
 	opts := storagetest.Options(memfs.New())
@@ -86,8 +86,8 @@ Sync header.two 0
 	f("nothing to do", func() error { must(t, env.Flush()); return env.Sync() }, "")
 }
 
-// TestIO_SumsAreThoseOfStats: the bytes of the events are those that the environment counted itself, and the events are what
-// the disk saw.
+// The event totals must match both the environment's own statistics and the operations that the
+// disk saw.
 func TestIO_SumsAreThoseOfStats(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	opts := storagetest.Options(disk)
@@ -108,7 +108,7 @@ func TestIO_SumsAreThoseOfStats(t *testing.T) {
 	for _, total := range env.IO().Totals() {
 		sums[total.Kind] = total
 	}
-	created := int64(262144) // data.new, written before there was an environment
+	created := int64(262144) // data.new, which is written before the environment exists
 	f := func(what string, got, want int64) {
 		t.Helper()
 		if got != want || want == 0 {
@@ -120,7 +120,8 @@ func TestIO_SumsAreThoseOfStats(t *testing.T) {
 	f("flushes", int64(sums[iometrics.Flush].Count), int64(s.Flushes))
 	f("flushed bytes", sums[iometrics.Flush].Bytes, s.FlushedBytes)
 	f("bytes of runs", sums[iometrics.DataWrite].Bytes, s.FlushedBytes+created)
-	f("zeros", sums[iometrics.JournalFill].Bytes, s.Journals.MadeBytes+opts.JournalBytesMin) // one was made while creating
+	// one journal was created along with the environment
+	f("zeros", sums[iometrics.JournalFill].Bytes, s.Journals.MadeBytes+opts.JournalBytesMin)
 
 	var writes, syncs, written int64
 	for _, op := range disk.Ops() {
@@ -146,12 +147,12 @@ func TestIO_SumsAreThoseOfStats(t *testing.T) {
 	f("syncs on the disk", int64(sums[iometrics.Sync].Count), syncs)
 }
 
-// TestIO_RecordsFailures: what failed is there, and says so.
+// A failed operation is recorded and marked as failed.
 func TestIO_RecordsFailures(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	env := storagetest.OpenWith(t, storagetest.Options(disk))
 	last := env.IO().Last()
-	disk.Fail(func(op errorfs.Op) error { // reads go on: where files are not mapped, a commit reads first
+	disk.Fail(func(op errorfs.Op) error { // let reads succeed, because without a mapping a commit reads first
 		if op.In(errorfs.ReadAt) {
 			return nil
 		}
@@ -165,7 +166,7 @@ func TestIO_RecordsFailures(t *testing.T) {
 	}
 }
 
-// TestIO_RecordsRecovery: opening what was not closed tells how much of the journals was applied.
+// Opening an environment after a crash records how many journal bytes were replayed.
 func TestIO_RecordsRecovery(t *testing.T) {
 	disk := memfs.New()
 	opts := storagetest.Options(disk)

@@ -12,13 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// journalsMax is what the journals of one writer may take on the disk, as DESIGN.md says.
+// journalsMax returns the limit on journal disk space that DESIGN.md promises.
 func journalsMax(opts storage.Options) int64 {
 	const sparesAndThree = 8 + 3
 	return 4*opts.SyncAboveBytes + sparesAndThree*opts.JournalBytesMax
 }
 
-// hotSet rewrites the same hundred keys, a few in each transaction, as an index does that keeps totals.
+// hotSet rewrites the same hundred keys, a few per transaction, like an index that maintains
+// totals.
 type hotSet struct {
 	env     *storage.Env
 	bound   int64
@@ -27,7 +28,7 @@ type hotSet struct {
 	before  *storage.Pending
 }
 
-// commit runs one transaction ahead of the one before, and checks the journals.
+// commit makes one pipelined commit and checks the size of the journals.
 func (h *hotSet) commit(t *testing.T, keys int) {
 	t.Helper()
 	tx, err := h.env.Write()
@@ -55,7 +56,7 @@ func (h *hotSet) look(t *testing.T) {
 	}
 }
 
-// want says whether the run was long enough to prove anything.
+// wantCoverage fails the test if the run was too short to be meaningful.
 func (h *hotSet) want(t *testing.T) {
 	t.Helper()
 	must(t, h.before.Wait())
@@ -66,7 +67,7 @@ func (h *hotSet) want(t *testing.T) {
 	}
 }
 
-// hotSetOptions let flush and sync be triggered by volume alone.
+// hotSetOptions returns options under which only the amount of data triggers flushes and syncs.
 func hotSetOptions(fs vfs.FS) storage.Options {
 	opts := storagetest.Options(fs)
 	opts.ManualFlush = false
@@ -75,8 +76,8 @@ func hotSetOptions(fs vfs.FS) storage.Options {
 	return opts
 }
 
-// TestJournals_StayBoundedUnderAHotSet: rewriting the same keys for long must not pile up journals, though few pages wait
-// to be flushed. The bound holds after every single commit.
+// Rewriting the same keys for a long time must not pile up journals, even though few pages are
+// unflushed. The limit must hold after every commit.
 func TestJournals_StayBoundedUnderAHotSet(t *testing.T) {
 	commits := 60_000
 	if testing.Short() {
@@ -90,7 +91,7 @@ func TestJournals_StayBoundedUnderAHotSet(t *testing.T) {
 	h.want(t)
 }
 
-// TestJournals_StayBoundedOnARealDisk is the same where syncs cost what they cost.
+// TestJournals_StayBoundedOnARealDisk repeats the previous test with real sync latencies.
 func TestJournals_StayBoundedOnARealDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for the disk")
@@ -104,8 +105,8 @@ func TestJournals_StayBoundedOnARealDisk(t *testing.T) {
 	h.want(t)
 }
 
-// TestJournals_GrowWithALongReaderByWhatIsCommitted, and fall back when it is gone: nothing that the reader may take from the
-// data file is written meanwhile.
+// A long-running reader blocks the flush of any page that it might read from the data file.
+// Journals then grow by the amount committed, and shrink again once the reader closes.
 func TestJournals_GrowWithALongReaderByWhatIsCommitted(t *testing.T) {
 	commits := 10_000
 	if testing.Short() {
@@ -133,7 +134,7 @@ func TestJournals_GrowWithALongReaderByWhatIsCommitted(t *testing.T) {
 		}
 		old.Close()
 		for range commits {
-			h.commit(t, 3) // the first ones flush and sync all that has piled up
+			h.commit(t, 3) // the first commits flush and sync the backlog
 		}
 		h.bound, h.most = journalsMax(opts), 0
 		for range commits {
@@ -143,8 +144,8 @@ func TestJournals_GrowWithALongReaderByWhatIsCommitted(t *testing.T) {
 	h.want(t)
 }
 
-// TestJournals_StayBoundedUnderASteadyTrickle: a hundred updates a second on the same pages for half an hour, never so many
-// that memory has to be given back, and never a pause in which everything would be flushed.
+// The test makes a hundred updates per second to the same pages for half an hour. That never
+// triggers a flush by memory, and never leaves an idle period that would trigger one.
 func TestJournals_StayBoundedUnderASteadyTrickle(t *testing.T) {
 	span := 30 * time.Minute
 	if testing.Short() {

@@ -2,22 +2,24 @@ package storage
 
 import "sync/atomic"
 
-// knownMax is how many structures a snapshot remembers: those of a store of documents. Others are looked up each time. Names that stand for nothing have
-// missingMax places of their own: somebody may ask for many of them.
+// cachedStructuresMax is the number of structures that a snapshot caches, enough for a document
+// store. Further structures are looked up on every use. Names that do not exist get
+// cachedMissingMax separate slots, because callers may ask for many of them.
 const (
 	knownMax   = 16
 	missingMax = 8
 )
 
-// known holds structures of one snapshot that readers looked up in its catalog: two lookups in the catalog for each row cost a
-// fifth of a point read. A place is filled once and never changes, so that readers need no lock.
+// catalogCache caches the catalog lookups of one snapshot. Without it, the two lookups per row cost
+// a fifth of a point read. Each slot is written once and is immutable afterwards, so readers need
+// no lock.
 type known struct {
 	structures [knownMax]knownStructure
 	missing    [missingMax]knownName
 }
 
 type knownName struct {
-	filling, ready atomic.Bool // ready after the rest of the place is written
+	filling, ready atomic.Bool // ready is set after the rest of the slot has been written
 	name           string
 }
 
@@ -28,7 +30,7 @@ type knownStructure struct {
 
 func (k *knownName) is(name string) bool { return k.ready.Load() && k.name == name }
 
-// find returns the state of the structure called name as tx's catalog has it; nil when it stands for nothing.
+// find returns the state of the named structure in tx's catalog, or nil if it does not exist.
 func (k *known) find(tx *ReadTx, name string) (*structureState, error) {
 	for i := 0; i < knownMax && k.structures[i].filling.Load(); i++ {
 		if one := &k.structures[i]; one.is(name) {
@@ -51,7 +53,8 @@ func (k *known) find(tx *ReadTx, name string) (*structureState, error) {
 	return k.keep(name, s), nil
 }
 
-// take says whether the place was free, and is the caller's now. Two readers may keep the same name twice: it costs a place.
+// claim tries to reserve the slot for the caller, and reports whether it was free. Two racing
+// readers may cache the same name twice, which only wastes a slot.
 func (k *knownName) take() bool { return !k.filling.Load() && !k.filling.Swap(true) }
 
 func (k *known) keep(name string, s structureState) *structureState {
@@ -75,11 +78,11 @@ func (k *known) keepMissing(name string) {
 	}
 }
 
-// structure returns the state of the structure called name; nil when it stands for nothing.
+// structure returns the state of the named structure, or nil if it does not exist.
 func (tx *ReadTx) structure(name string) (*structureState, error) {
 	k := tx.snap.known.Load()
 	if k == nil {
-		k = new(known) // on the first look at a snapshot: most are never read
+		k = new(known) // allocated lazily, because most snapshots are never read
 		if !tx.snap.known.CompareAndSwap(nil, k) {
 			k = tx.snap.known.Load()
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// A snapshot remembers some of its structures. Whichever of them come first, by however many goroutines: every
-// structure is found as this snapshot has it, those above the number that it remembers too.
+// A snapshot caches only some of its structures. Concurrent readers must find every structure in
+// the snapshot's state, in any lookup order, including structures that do not fit into the cache.
 func TestRead_FindsEveryStructureOfItsSnapshot(t *testing.T) {
 	const structures = 40
 	env := storagetest.Open(t, memfs.New())
@@ -71,12 +71,13 @@ func TestRead_AllocatesNothingOnceWarm(t *testing.T) {
 		}
 		tx.Close()
 	})
-	if allocs >= 1 { // a collection between two runs may empty the pool of transactions
+	if allocs >= 1 { // a GC between two runs may empty the transaction pool
 		t.Errorf("a read allocates %v times, want none", allocs)
 	}
 }
 
-// A write transaction remembers what names stand for that it only looked up: also those that stand for nothing, until they do.
+// A write transaction caches its catalog lookups, including misses. Creating or dropping a
+// structure must update that cache.
 func TestWrite_FindsWhatItLookedUpBefore(t *testing.T) {
 	env := storagetest.Open(t, memfs.New())
 	want := func(tx storage.Tx, there bool) {

@@ -8,22 +8,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// LogHold keeps the log after a point, for somebody who reads it behind the writer. It gives way when the disk is full, and above
-// Options.HeldLogBytesMax: a backup never makes a database refuse writes. Its methods may be called by several goroutines.
+// A LogHold retains the log after a given point for a reader that trails the writer, like a
+// PostgreSQL replication slot. The hold is revoked if the disk fills up or it exceeds
+// Options.HeldLogBytesMax, so a backup never causes a database to refuse writes. A LogHold is safe
+// for concurrent use.
 type LogHold struct {
 	holds *holds
-	name  string // empty for that of an export, which ends with the process
+	name  string // empty for the hold of an Export, which is not persisted
 
-	// Guarded by holds.mu.
-	at     journal.Start    // its position is that of the next record, or before it
-	recent [2]journal.Start // behind the last records that were read, so that Advance need not read them again
-	ended  string           // why it holds nothing any more
+	// The fields below are guarded by holdRegistry.mu.
+	at     journal.Start    // its Position is at or before the next record
+	recent [2]journal.Start // positions after the last two records read, so that Advance need not reread them
+	ended  string           // why the hold has ended; empty while it is active
 }
 
-// HoldLog keeps the log after a point until the hold is advanced or released, also across Close and crashes. It takes the place of a
-// hold with that name, unless it fails. After Open such a hold keeps all that it kept before, and HoldLog finds the point in it again.
+// HoldLog retains the log after the given point until the hold is advanced or released, even across
+// Close and crashes. On success, it replaces any hold with the same name. After Open, a persisted
+// hold retains everything that it retained before, and the caller calls HoldLog again to locate its
+// point.
 //
-// *LogGoneError when the log after that point is gone, or is another; *NameError; errors of CanWrite and of writing a file.
+// HoldLog returns a *LogGoneError if the log after that point was removed or belongs to another
+// history. It may also return a *NameError, an error of CanWrite, or an error from writing the
+// holds file.
 func (e *Env) HoldLog(name string, after LogPoint) (*LogHold, error) {
 	if len(name) == 0 || len(name) > NameBytesMax {
 		return nil, &NameError{Bytes: len(name)}
@@ -31,7 +37,7 @@ func (e *Env) HoldLog(name string, after LogPoint) (*LogHold, error) {
 	if err := e.unlessClosed(e.Failed); err != nil {
 		return nil, err
 	}
-	hold := e.holds.add(journal.Start{}) // all files stay while the point is looked for
+	hold := e.holds.add(journal.Start{}) // retains all journals during the search
 	at, err := e.findInLog(after)
 	if err == nil {
 		err = e.holds.name(hold, name, at)
@@ -42,7 +48,7 @@ func (e *Env) HoldLog(name string, after LogPoint) (*LogHold, error) {
 	return hold, nil
 }
 
-// findInLog returns where the log goes on after p.
+// findInLog returns the position at which the log continues after p.
 func (e *Env) findInLog(p LogPoint) (journal.Start, error) {
 	last := e.chain.current.Load()
 	if last == nil {
@@ -69,7 +75,7 @@ func checkAt(at journal.Start, p LogPoint) error {
 	return nil
 }
 
-// LogHolds returns the names of the holds, sorted.
+// LogHolds returns the sorted names of the holds.
 func (e *Env) LogHolds() (names []string) {
 	e.holds.mu.Lock()
 	defer e.holds.mu.Unlock()
@@ -82,18 +88,22 @@ func (e *Env) LogHolds() (names []string) {
 	return names
 }
 
-// ReleaseLog releases the hold with that name, if there is one.
+// ReleaseLog releases the named hold, if it exists.
 func (e *Env) ReleaseLog(name string) error {
 	return e.holds.release(func(hold *LogHold) bool { return name != "" && hold.name == name })
 }
 
-// Release ends the hold; its journals go with the next sync. After an error it is back at the next Open. Idempotent.
+// Release ends the hold, and the next sync retires its journals. If Release returns an error, the
+// hold reappears at the next Open. Release is idempotent.
 func (h *LogHold) Release() error {
 	return h.holds.release(func(hold *LogHold) bool { return hold == h })
 }
 
-// Records yields the records after the hold's point, up to the last commit when the loop begins. Their Bytes are valid until the
-// next one. The loop may call Advance. Errors end it: *LogGoneError, *ClosedError, those of reading.
+// Records yields the records after the hold's point, up to the last commit at the time that the
+// iteration starts. A record's Bytes are valid until the next record is yielded. The loop body may
+// call Advance.
+//
+// The sequence stops at the first error, which is a *LogGoneError, a *ClosedError or a read error.
 func (h *LogHold) Records() iter.Seq2[LogRecord, error] {
 	return func(yield func(LogRecord, error) bool) {
 		f, last, err := h.follow()
@@ -118,7 +128,7 @@ func (h *LogHold) Records() iter.Seq2[LogRecord, error] {
 	}
 }
 
-// follow begins to read at the hold's point.
+// follow returns a reader positioned at the hold's point, and the last committed transaction.
 func (h *LogHold) follow() (f *journal.Follower, last TxID, err error) {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
@@ -142,7 +152,8 @@ func (h *LogHold) endedLocked() error {
 
 func pointAt(at journal.Start) LogPoint { return LogPoint{Tx: TxID(at.Tx), Hash: at.Hash} }
 
-// explain says why the record after at could not be read.
+// readError converts err, the error from reading the record after at, into the error for the
+// caller.
 func (h *LogHold) explain(at journal.Start, err error) error {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
@@ -155,7 +166,8 @@ func (h *LogHold) explain(at journal.Start, err error) error {
 	return err
 }
 
-// Advance lets go of the log up to a later point; an earlier one changes nothing. It writes nothing. Errors as of Records.
+// Advance moves the hold forward, which releases the log up to that point. It ignores an earlier
+// point, and writes nothing to disk. It returns the same errors as Records.
 func (h *LogHold) Advance(to LogPoint) error {
 	f, last, err := h.follow()
 	if err != nil {
@@ -194,7 +206,8 @@ func (h *LogHold) recall(tx TxID) (journal.Start, bool) {
 	return journal.Start{}, false
 }
 
-// HeldBytes is about how many bytes of journals lie after the hold's point, padding included; 0 when no record does, or it has ended.
+// HeldBytes returns the approximate size of the log after the hold's point, including padding. It
+// returns 0 if there are no such records or the hold has ended.
 func (h *LogHold) HeldBytes() int64 {
 	h.holds.mu.Lock()
 	defer h.holds.mu.Unlock()
@@ -205,8 +218,9 @@ func (h *LogHold) HeldBytes() int64 {
 	return h.holds.log.BytesBetween(h.at.Position, last.end)
 }
 
-// Continues says whether the environment is known to have passed through the start of an earlier export. Only then do the pages
-// that are newer than it make an increment: after older files were put back, the same numbers stand for other transactions.
+// DescendsFrom reports whether the environment's history is known to include start, the start point
+// of an earlier export. Only then do the pages newer than start form a valid incremental backup: if
+// older files were restored in the meantime, the same IDs denote different transactions.
 func (e *Env) Continues(start LogPoint) bool {
 	e.holds.mu.Lock()
 	defer e.holds.mu.Unlock()

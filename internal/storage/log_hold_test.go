@@ -25,7 +25,7 @@ func (b *backedUp) hold(name string) *storage.LogHold {
 	return hold
 }
 
-// settledJournals is how many journals are in use once all is synced.
+// journalsAfterSync flushes and syncs, and returns the number of journals still in use.
 func (b *backedUp) settledJournals() int {
 	b.t.Helper()
 	must(b.t, errors.Join(b.env.Flush(), b.env.Sync()))
@@ -62,7 +62,7 @@ func TestLogHold_EndsAndJournalsGo(t *testing.T) {
 			t.Fatalf("%d journals with %d bytes are held", b.settledJournals(), hold.HeldBytes())
 		}
 		must(t, end(b, hold))
-		if b.settledJournals() != 1 || hold.HeldBytes() != 0 { // without another commit
+		if b.settledJournals() != 1 || hold.HeldBytes() != 0 { // no further commit is needed
 			t.Errorf("%s: %d journals with %d bytes are left", how, b.settledJournals(), hold.HeldBytes())
 		}
 		_, err := b.env.HoldLog("b", b.shipped)
@@ -88,7 +88,7 @@ func TestLogHold_GivesWayToItsBound(t *testing.T) {
 	}
 }
 
-// The disk has room for the database and the journals between two syncs, but not for all journals.
+// The disk has space for the database and the journals between two syncs, but not for all journals.
 func TestLogHold_GivesWayToAFullDisk(t *testing.T) {
 	for _, atOpen := range []bool{false, true} {
 		b := newBackedUp(t, 3, memfs.New(), asItIs)
@@ -172,7 +172,7 @@ func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
 	}
 }
 
-// shortly returns the first number under -short.
+// ifShort returns short under -short, and long otherwise.
 func shortly(short, long int) int {
 	if testing.Short() {
 		return short
@@ -201,7 +201,7 @@ func TestCompaction_TellsOfUnshippedLog(t *testing.T) {
 	}
 }
 
-// Flushes run in the background here, and may be in the middle of a page that is read.
+// Flushes run in the background here, so the export may read a page while it is being written.
 func TestExport_BesideAWriter(t *testing.T) {
 	for _, change := range exportKinds {
 		b := newBackedUp(t, 7, memfs.New(memfs.WithoutCrashes()), func(o *storage.Options) {
@@ -238,7 +238,7 @@ func isClosed(c chan struct{}) bool {
 	}
 }
 
-// exportAll returns how many pages an export has from page from on.
+// exportAll runs an export starting at page from, and returns the number of pages exported.
 func exportAll(env *storage.Env, from storage.PageNo) (count int, err error) {
 	x, err := env.Export()
 	if err != nil {
@@ -256,7 +256,7 @@ func exportAll(env *storage.Env, from storage.PageNo) (count int, err error) {
 	return count, err
 }
 
-// The check of the whole environment is the judge of whether a page is in use.
+// A full Check serves as the oracle for whether a page is in use.
 func TestExport_NamesDamageExactlyWhereCheckDoes(t *testing.T) {
 	for _, kind := range []string{"plain", "encrypted"} {
 		b := newBackedUp(t, 8, memfs.New(), exportKinds[kind])
@@ -267,7 +267,8 @@ func TestExport_NamesDamageExactlyWhereCheckDoes(t *testing.T) {
 		unused := 0
 		for no := storage.PageNo(2); no < x.Pages(); no += storage.PageNo(shortly(5, 1)) {
 			if _, err := exportAll(b.env, no); err != nil {
-				t.Fatalf("%s, from page %d on: %v", kind, no, err) // also from within a run or a section
+				// starting inside a run or a section must work too
+				t.Fatalf("%s, from page %d on: %v", kind, no, err)
 			}
 			flip := func(file []byte) []byte { file[int(no)*page.SizeBytes+100]++; return file }
 			b.disk.Corrupt(storagetest.Dir+"/data", flip)

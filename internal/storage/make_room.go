@@ -9,10 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/freespace"
 )
 
-// MakeRoom gives the disk blocks of free pages of the original back, so that a full disk has room for the copy. The original stays as
-// it is; when it is not replaced, its file gets its blocks again as far as there is room. No transaction of the source may be open.
+// DiscardFreePages punches holes for the free pages of the original, to make space for the copy on
+// a full disk. The original's data is unchanged. If the original ends up not being replaced, the
+// holes are filled again as far as space permits. No transaction may be open on the source.
 //
-// Errors are those of reading the original, and of its file. Where the file system cannot do it nothing happens.
+// It returns errors from reading the original and from its data file. It does nothing if the file
+// system cannot punch holes.
 func (c *Compaction) MakeRoom() error {
 	if err := c.source.discardFree(); err != nil {
 		return fmt.Errorf("give back free pages: %w", err)
@@ -20,7 +22,8 @@ func (c *Compaction) MakeRoom() error {
 	return nil
 }
 
-// discardFree gives back the blocks of what was never in use, and then, when the header says the same as memory, of pages that were.
+// discardFree first discards the blocks of pages that were never used. It then flushes and syncs,
+// so that the header matches the state in memory, and discards the blocks of free pages.
 func (e *Env) discardFree() error {
 	tx, err := e.Read()
 	if err != nil {
@@ -47,12 +50,13 @@ func (e *Env) discardFree() error {
 	return nil
 }
 
-// fillHoles gives a data file the blocks that MakeRoom took: what is committed must have its place. A disk without room for that refuses
-// a flush later.
+// fillHoles reallocates the blocks that DiscardFreePages released, because every committed page
+// must have disk space. If the disk is too full, fillHoles succeeds anyway, and a later flush fails
+// instead.
 func fillHoles(opts *Options) error {
 	f, err := opts.FS.Open(opts.path(dataName), vfs.Write)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // whoever opens the environment says so
+		return nil // Open reports the missing file
 	}
 	if err != nil {
 		return err

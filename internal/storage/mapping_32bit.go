@@ -2,6 +2,6 @@
 
 package storage
 
-// mappingForbidden: an address space of 32 bits has no room for the files of a database. The build tag makes other programs
-// behave the same, for tests.
+// mappingForbidden is set because a 32-bit address space is too small for database files. The
+// nomapping build tag lets tests get the same behavior on other platforms.
 const mappingForbidden = true

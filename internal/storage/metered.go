@@ -8,20 +8,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// newMeteredFS returns fs as the environment of o uses it.
+// newMeteredFS wraps o.FS so that it records its writes and syncs in io.
 func newMeteredFS(o *Options, io *iometrics.Recorder) vfs.FS {
 	return meteredFS{FS: o.FS, dir: path.Clean(o.Dir), io: io}
 }
 
-// meteredFS is a file system that tells an environment's recorder of each write and each sync. What the operation is for follows
-// from the name of the file, so nobody who writes one has to remember to tell.
+// meteredFS is a file system that reports every write and sync to an environment's recorder. It
+// derives the kind of operation from the file name, so the code that writes files needs no
+// instrumentation.
 type meteredFS struct {
 	vfs.FS
-	dir string // of the environment: events have names within it
+	dir string // the environment's directory; file names in events are relative to it
 	io  *iometrics.Recorder
 }
 
-// Open implements vfs.FS.
 func (m meteredFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := m.FS.Open(name, mode)
 	if err != nil || mode&vfs.Write == 0 {
@@ -31,7 +31,6 @@ func (m meteredFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	return &meteredFile{File: f, io: m.io, name: within, writes: writeKind(within)}, nil
 }
 
-// SyncDir implements vfs.FS.
 func (m meteredFS) SyncDir(dir string) error {
 	op := m.io.Begin(iometrics.Sync, m.within(dir), 0)
 	err := m.FS.SyncDir(dir)
@@ -39,7 +38,7 @@ func (m meteredFS) SyncDir(dir string) error {
 	return err
 }
 
-// within is name as seen from the environment's directory.
+// relative returns name relative to the environment's directory.
 func (m meteredFS) within(name string) string {
 	if name == m.dir {
 		return "."
@@ -47,7 +46,7 @@ func (m meteredFS) within(name string) string {
 	return strings.TrimPrefix(name, m.dir+"/")
 }
 
-// writeKind says what writes to the file called name are for.
+// writeKind returns the kind under which writes to the named file are recorded.
 func writeKind(name string) iometrics.Kind {
 	dir, base := path.Split(strings.TrimSuffix(name, newSuffix))
 	switch {
@@ -57,7 +56,7 @@ func writeKind(name string) iometrics.Kind {
 		return iometrics.HeaderWrite
 	case dir == journalDirName+"/" && name == dir+base:
 		return iometrics.JournalWrite
-	case dir == journalDirName+"/": // has no name of its own until it is full of zeros
+	case dir == journalDirName+"/": // a journal has a temporary name while it is being zero-filled
 		return iometrics.JournalFill
 	default:
 		return iometrics.OtherWrite
@@ -81,7 +80,7 @@ func (f *meteredFile) WriteAt(p []byte, off int64) (int, error) {
 
 func (f *meteredFile) Allocate(off, length int64) error {
 	kind, bytes := iometrics.DataGrow, length
-	if f.writes == iometrics.JournalFill { // the zeros come next, and have the bytes
+	if f.writes == iometrics.JournalFill { // the bytes are counted when the zeros are written
 		kind, bytes = f.writes, 0
 	}
 	op := f.io.Begin(kind, f.name, bytes)

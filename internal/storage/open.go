@@ -11,12 +11,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// Open opens the environment in Options.Dir, and creates it when there is none.
+// Open opens the environment in opts.Dir, creating it if necessary. It first finishes or removes an
+// interrupted compaction; see Compaction.
 //
-// Everything that a Commit confirmed is there, to be read whatever room the disk has. Where it has none to write, writes are refused
-// with *DiskFullError until there is. What an interrupted compaction left is finished or removed first; see
-// Compaction. Errors: *vfs.LockedError when it is open elsewhere; *NewerFormatError; *CorruptError when headers, journals or
-// pages of the last transactions are damaged; *DiskFullError when there was no environment yet; *SwapPendingError. Nothing stays open.
+// Every confirmed commit is readable after Open, however full the disk is. If there is no space to
+// write, writes fail with *DiskFullError until there is.
+//
+// If Open fails, it leaves nothing open. The possible errors include:
+//   - *vfs.LockedError if the environment is already open;
+//   - *NewerFormatError;
+//   - *CorruptError if the headers, the journals or the pages of the last transactions are corrupt;
+//   - *DiskFullError if the environment had to be created;
+//   - *SwapPendingError.
 func Open(opts Options) (*Env, error) {
 	opts = opts.withDefaults()
 	if !opts.ReadOnly {
@@ -31,7 +37,8 @@ func Open(opts Options) (*Env, error) {
 	return openLocked(opts, lock)
 }
 
-// openLocked is Open with the lock held. It belongs to the environment from here on, also when opening fails.
+// openLocked is like Open, for a caller that holds the directory lock. It takes ownership of lock,
+// even if it fails.
 func openLocked(opts Options, lock io.Closer) (*Env, error) {
 	e := &Env{opts: opts, lock: lock, io: iometrics.New(iometrics.Options{Now: opts.Now, SlowAfter: opts.SlowIOAfter})}
 	if !opts.unrecorded {
@@ -57,7 +64,7 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 	return e, nil
 }
 
-// open does the steps of opening; abandon undoes those that were done.
+// open performs the steps of opening. If it fails, closeAfterFailedOpen undoes the completed steps.
 func (e *Env) open() error {
 	if err := settleSwap(&e.opts); err != nil {
 		return err
@@ -77,7 +84,7 @@ func (e *Env) open() error {
 	return e.recover()
 }
 
-// exists says whether the data file is there: creating names it last.
+// exists reports whether the data file exists. It is the last file that create puts in place.
 func (e *Env) exists() (bool, error) {
 	_, err := e.opts.FS.Stat(e.opts.path(dataName))
 	if err == nil {
@@ -89,7 +96,7 @@ func (e *Env) exists() (bool, error) {
 	return false, nil
 }
 
-// openFiles opens headers and data file.
+// openFiles opens the headers and the data file.
 func (e *Env) openFiles() (err error) {
 	headerMode, dataMode := vfs.Write|vfs.Create, vfs.Write
 	if e.opts.ReadOnly {
@@ -120,7 +127,8 @@ func (e *Env) openFiles() (err error) {
 	return nil
 }
 
-// unlock readies the keys for what the header says, and has it prove that they are the right ones.
+// loadKeys checks the encryption options against header h, sets up the keys, and verifies them
+// against the headers' MACs.
 func (e *Env) unlock(h header) error {
 	given := e.opts.Encryption
 	switch {
@@ -137,7 +145,7 @@ func (e *Env) unlock(h header) error {
 	return e.headers.unlock(e.opts.Dir, e.vault)
 }
 
-// openCrypto readies what encrypted pages need besides keys.
+// openCrypto sets up the nonces and image files for encrypted pages.
 func (e *Env) openCrypto() error {
 	images, err := openImages(&e.opts, e.id)
 	if err != nil {
@@ -148,7 +156,7 @@ func (e *Env) openCrypto() error {
 	return nil
 }
 
-// abandon closes what a failed open had opened.
+// closeAfterFailedOpen closes whatever a failed open has left open.
 func (e *Env) abandon() error {
 	e.watchdog.stop()
 	e.chain.close()
@@ -165,7 +173,7 @@ func (e *Env) abandon() error {
 	return errors.Join(err, e.lock.Close())
 }
 
-// asDiskFull gives what passes the type that callers know.
+// asDiskFull wraps a transient error in a *DiskFullError, and returns other errors unchanged.
 func asDiskFull(err error) error {
 	_, full := errors.AsType[*DiskFullError](err)
 	_, failed := errors.AsType[*FailedError](err)

@@ -10,83 +10,101 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// Options says how an environment is kept. FS, Dir and Now are required; Rand too when the environment may have to be
-// created. The zero value of all others means the default.
+// Options configures an environment. FS, Dir and Now are required, and so is Rand if the
+// environment may have to be created. In all other fields, zero selects the default.
 type Options struct {
 	FS     vfs.FS
-	Dir    string // made when missing, but for its parents' permissions
+	Dir    string // created if missing, provided that the permissions of its parents allow it
 	Logger *slog.Logger
-	Now    func() time.Time // for ages in Stats, durations of I/O, and the times that label commits; no order depends on it
-	Rand   *rand.Rand       // gives a new environment its id
+	Now    func() time.Time // for ages in Stats, I/O durations and commit times; no ordering depends on it
+	Rand   *rand.Rand       // source of a new environment's ID
 
-	// JournalBytesMin is the size of the first journal file; the following ones double up to JournalBytesMax. Small files
-	// are changed often, large ones take disk space and time to prepare. Default 64 KiB and 16 MiB:
-	// filling a new file with zeros costs as much as writing records there, and all files between two syncs are new at first.
+	// JournalBytesMin is the size of the first journal file. Later files double in size up to
+	// JournalBytesMax. Small files are rotated often, while large ones take disk space and time to
+	// prepare: zero-filling a new file costs as much as writing its records, and until the first
+	// sync every file is new. The defaults are 64 KiB and 16 MiB.
 	JournalBytesMin, JournalBytesMax int64
-	// CompressAboveBytes is the size of a transaction's changes from which on they are compressed. Compressing small ones
-	// saves no block on disk. Default 4 KiB; negative means never.
+	// CompressAboveBytes is the size above which a transaction's changes are compressed.
+	// Compressing smaller ones would not save a disk block. The default is 4 KiB; a negative value
+	// disables compression.
 	CompressAboveBytes int
-	// FlushAboveBytes is how many bytes of changed pages are kept in memory before they are written to the data file in the
-	// background. Small values write hot pages again and again; large ones take memory and recovery time. Default 64 MiB.
+	// FlushAboveBytes is the amount of unflushed pages that triggers a background flush. Small
+	// values rewrite hot pages often; large values cost memory and recovery time. The default is 64
+	// MiB.
 	FlushAboveBytes int64
-	// FlushEvery is how long nothing has to be committed before changed pages are written anyway. Default 1 s.
+	// FlushEvery is the time without commits after which unflushed pages are flushed regardless of
+	// their size. The default is 1 s.
 	FlushEvery time.Duration
-	// SyncEvery is how long after a flush the data file is made durable, so that journals are freed. Default 30 s.
+	// SyncEvery is the interval at which flushed pages are made durable, which frees journals. The
+	// default is 30 s.
 	SyncEvery time.Duration
-	// SyncAboveBytes is how many bytes of journal records, before they are compressed, are written before pages are flushed and synced
-	// whatever else; it bounds recovery time and the disk space of journals, to about twice itself. Default 128 MiB, and at least twice
-	// FlushAboveBytes: half of it makes a flush due as well, and should not do so first.
+	// SyncAboveBytes is the uncompressed size of journal records that forces a flush and a sync. It
+	// limits the log that recovery replays, and the disk space of the journals, to about twice this
+	// value. The default is 128 MiB, or twice FlushAboveBytes if that is more: half of
+	// SyncAboveBytes also triggers a flush, and should not do so before FlushAboveBytes does.
 	SyncAboveBytes int64
-	// SlowIOAfter is how long one write or sync may take, ended or not, before it is counted and logged as slow. Small values cry
-	// wolf on cheap disks; with large ones a hanging disk is noticed by its users first. Default 1 s.
+	// SlowIOAfter is the duration after which a write or sync, finished or not, is counted and
+	// logged as slow. Small values cause false alarms on cheap disks; with large values, users
+	// notice a hanging disk first. The default is 1 s.
 	SlowIOAfter time.Duration
-	// OldReaderAfter is how long after its state was replaced a read transaction is logged: it keeps page versions in memory and
-	// journals on the disk. Small values blame honest exports; with large ones memory may be at its bound first. Default 30 s;
-	// negative means never.
+	// OldReaderAfter is how long a read transaction may stay open after its snapshot was superseded
+	// before it is logged. Such a reader retains page versions in memory and journals on disk.
+	// Small values flag legitimate exports; with large values, memory may reach its limit first.
+	// The default is 30 s; a negative value disables the message.
 	OldReaderAfter time.Duration
-	// PulseBytes is how much a long walk reads before it moves to the newest state; see ReadTx.Renew. Small values make
-	// walks less of one piece; large ones hold back more. Default 32 MiB, half of that in 32-bit programs.
+	// PulseBytes is how much a long scan reads before it moves to the newest snapshot; see
+	// ReadTx.Renew. With small values a scan spans more snapshots; large values retain more pages.
+	// The default is 32 MiB, or 16 MiB on 32-bit platforms.
 	PulseBytes int64
-	// MaxUnflushedBytes bounds the memory of page versions that wait for the data file, or for readers to end. Above it
-	// Write is refused. Default 1 GiB.
+	// MaxUnflushedBytes limits the memory of page versions that are unflushed or retained for
+	// readers. Above the limit, Write is refused. The default is 1 GiB.
 	MaxUnflushedBytes int64
 
-	// KeptBytesMax is how much of the data file is kept for transactions that make room, at most, when the disk is full; see
-	// WriteTx.MakesRoom. Small files keep less. Default 0.
+	// DeleteReserveBytesMax limits the space in the data file that is reserved for deleting
+	// transactions on a full disk; see WriteTx.UseDeleteReserve. Small files reserve less. The
+	// default is 0.
 	KeptBytesMax int64
 
-	// HeldLogBytesMax is how many bytes of journals a LogHold may keep beyond those that recovery needs, and never more than a quarter
-	// of the disk's room. Small values end a continuous backup at each outage of its target. Default 10 GiB.
+	// HeldLogBytesMax limits the journals that a LogHold may retain beyond what recovery needs. A
+	// hold is also limited to a quarter of the available disk space. With small values, every
+	// outage of the backup target interrupts a continuous backup. The default is 10 GiB.
 	HeldLogBytesMax int64
 
-	// PoolBytesMax is how much memory of released page buffers is kept for the next transactions. Less costs allocations
-	// under load. Default 64 MiB.
+	// PoolBytesMax limits the memory of released page buffers that are kept for reuse. Small values
+	// cause more allocations under load. The default is 64 MiB.
 	PoolBytesMax int64
 
-	// NoMapping reads pages of the data file into memory of the transaction that asks for them, where the address space has no
-	// room for a mapping. It is always so in 32-bit programs. A page costs a system call then.
+	// NoMapping makes transactions read pages into their own memory instead of mapping the data
+	// file, at the cost of a system call per page. It is meant for address spaces that are too
+	// small for a mapping, and is always set on 32-bit platforms.
 	NoMapping bool
-	// TxPageBytesMax bounds the memory of pages that one transaction holds, where the file is not mapped; reads above it fail
-	// with *PagesHeldError. Default 256 MiB, a quarter of that in 32-bit programs.
+	// TxPageBytesMax limits the pages that one transaction may pin if the file is not mapped. Reads
+	// beyond the limit fail with *PagesHeldError. The default is 256 MiB, or 64 MiB on 32-bit
+	// platforms.
 	TxPageBytesMax int64
-	// TxCacheBytes is how much memory one transaction keeps of pages that it does not hold any more; see ReadTx.Forget. Default 1 MiB.
+	// TxCacheBytes limits the unpinned pages that one transaction caches; see ReadTx.ReleasePages.
+	// The default is 1 MiB.
 	TxCacheBytes int64
 
-	// Encryption is given exactly when the environment is, or shall be, encrypted; see *KeyError.
+	// Encryption must be set if and only if the environment is encrypted, or is to be created
+	// encrypted; see KeyError.
 	Encryption *Encryption
 
-	// ReadOnly opens what is there without changing it: records of the journals are applied in memory. Write is refused.
+	// ReadOnly opens an existing environment without modifying it. Journal records are applied in
+	// memory only, and Write is refused.
 	ReadOnly bool
-	// IgnoreInvalidJournal opens with what is before an invalid journal record, although later transactions follow: the last
-	// resort of an admin. It loses them, and pages that hold parts of them may be read.
+	// IgnoreInvalidJournal recovers up to the first invalid journal record, even if later
+	// transactions follow it. It is an administrator's last resort: the later transactions are
+	// lost, and reads may see pages that contain some of their changes.
 	IgnoreInvalidJournal bool
-	// ManualFlush leaves flush, sync and preparing journals to calls of Flush and Sync: no goroutines.
+	// ManualFlush disables the background goroutines. Flushing, syncing and preparing journals are
+	// then left to calls of Flush and Sync.
 	ManualFlush bool
 
-	unrecorded bool // the files are not metered: for the benchmark that tells what metering costs
+	unrecorded bool // disables I/O metering, for the benchmark that measures its cost
 }
 
-// withDefaults returns o with the defaults filled in. Missing parts that have none are a programmer's mistake.
+// withDefaults returns o with the defaults filled in. It panics if a required field is missing.
 func (o Options) withDefaults() Options {
 	invariant.Assert(o.FS != nil && o.Dir != "" && o.Now != nil, "storage.Options needs FS, Dir and Now")
 	invariant.Assert(o.Encryption == nil || (o.Encryption.Key != nil && o.Encryption.Memory != nil && o.Encryption.Random != nil),

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// TestOrder_OfOperations: the story of a commit, a flush and a sync as the disk sees it.
+// TestOrder_OfOperations checks the exact sequence of file operations for commits, a flush and a
+// sync.
 func TestOrder_OfOperations(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	env := storagetest.Open(t, disk)
@@ -30,7 +31,7 @@ func TestOrder_OfOperations(t *testing.T) {
 	note("sync", env.Sync)
 	note("sync again", env.Sync)
 	imagesAtFlush := ""
-	if storagetest.Encrypted { // only of the bitmap: the other pages are new
+	if storagetest.Encrypted { // only the bitmap page needs an image; the other pages are new
 		imagesAtFlush = `  create env/images.one
   allocate env/images.one 0+262144
   sync env/images.one

@@ -2,15 +2,17 @@ package storage
 
 import "time"
 
-// A flush that writes as fast as it can takes the disk and a processor from the commits, whose callers then queue up for as long as it lasts. So a flush in the
-// background rests between its writes, as a spread checkpoint of PostgreSQL does: it is done by the time that a quarter as much again has been changed.
+// A flush at full speed competes with commits for the disk and a CPU, so writers queue up for as
+// long as it lasts. A background flush therefore pauses between its writes, like a spread
+// checkpoint in PostgreSQL. It is paced to finish by the time that new changes amount to a quarter
+// of the threshold that triggered it.
 
-// pacer spreads one flush.
+// A pacer spreads the writes of one flush over time.
 type pacer struct {
 	env          *Env
-	bytes        int64 // that the flush has to write, at most
-	held, volume int64 // at its beginning
-	tx           TxID  // the newest commit at the last look
+	bytes        int64 // upper bound on the bytes that the flush writes
+	held, volume int64 // page version memory and journal offset when the flush started
+	tx           TxID  // the newest commit at the previous check
 	rested       time.Duration
 }
 
@@ -18,7 +20,9 @@ func (e *Env) newPacer(of *snapshot) *pacer {
 	return &pacer{env: e, bytes: of.tableBytes, held: e.pool.heldBytes.Load(), volume: of.volume, tx: of.tx}
 }
 
-// rest waits while the flush is ahead of its schedule with so many bytes written, commits come, and nobody waits for it. A nil pacer never waits.
+// pause waits for as long as the flush, having written the given number of bytes, is ahead of
+// schedule, commits keep arriving, and no goroutine is waiting for the flush. A nil pacer never
+// waits.
 func (p *pacer) rest(written int64) {
 	for p != nil && p.mayRest(written) {
 		timer := time.NewTimer(flushRestStep)
@@ -47,7 +51,8 @@ func (p *pacer) mayRest(written int64) bool {
 	return float64(written) > due*float64(p.bytes)
 }
 
-// takeFlushTurn waits for the flush that is under way, which rests no more from now on.
+// lockFlush acquires flushMu. If a paced flush is running, it makes that flush continue without
+// pauses.
 func (e *Env) takeFlushTurn() {
 	if e.flushTurn.TryLock() {
 		return

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// A flush of three writes is due, and each takes 2 ms. While small commits come it takes its time, but not when anything speaks against that.
+// The flush consists of three writes of 2 ms each. It should pause while small commits keep
+// arriving, but not if commits stop, change a lot, or memory is needed.
 func TestFlush_RestsWhileCommitsComeAndNobodyWaits(t *testing.T) {
 	t.Run("plain", func(t *testing.T) { testRests(t, 1, func() *storage.Encryption { return nil }) })
 	t.Run("encrypted", func(t *testing.T) {
@@ -23,7 +24,7 @@ func TestFlush_RestsWhileCommitsComeAndNobodyWaits(t *testing.T) {
 	})
 }
 
-// testRests has flushes that write so many MiB at a time.
+// testFlushPacing runs the cases for flushes that write mib MiB at a time.
 func testRests(t *testing.T, mib int, encryption func() *storage.Encryption) {
 	t.Helper()
 	small := func(env *storage.Env, step int) error { return put(env, "small", fmt.Sprint(step)) }

@@ -6,21 +6,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// pageCrypto encrypts pages on their way to the data file, and keeps their images until they are there durably. It belongs
-// to whoever flushes.
+// pageCrypto encrypts pages as they are flushed, and keeps their images until they are durable in
+// the data file. It is owned by the holder of Env.flushMu.
 type pageCrypto struct {
 	vault  *vault
 	nonces *crypt.Nonces
 	images *images
 
-	// Of one flush.
+	// State of the current flush.
 	keys    *crypt.Keys
 	nonce   [crypt.NonceBytes]byte
-	flushed TxID    // the data file had everything up to here before
-	guarded []image // gathered pages that the log may know only by their changes
+	flushed TxID    // the last transaction written by the previous flush
+	guarded []image // batched pages for which the log may contain only differences
 }
 
-// begin readies the keys for writing pages as of transaction upTo. end must follow.
+// begin acquires the keys for flushing up to transaction upTo. After it succeeds, the caller must
+// call end.
 func (c *pageCrypto) begin(flushed, synced, upTo TxID) (err error) {
 	if c.nonce, err = c.nonces.Flush(); err != nil {
 		return err
@@ -38,8 +39,9 @@ func (c *pageCrypto) end() {
 	}
 }
 
-// seal encrypts sealed[at:], a copy of b. Unless the log since the last flush has all of the page, an image of it is wanted:
-// torn, it would be nothing that changes could be applied to.
+// seal encrypts sealed[at:], which is a copy of b. The page needs an image unless it was created
+// after the last flush, in which case the log contains all of it. A torn encrypted page is
+// unreadable, so recovery would have no base to apply the logged differences to.
 func (c *pageCrypto) seal(sealed []byte, at int, b *buffer) {
 	c.keys.SealPage(sealed[at:], c.nonce)
 	if b.born <= c.flushed {
@@ -47,7 +49,7 @@ func (c *pageCrypto) seal(sealed []byte, at int, b *buffer) {
 	}
 }
 
-// writeImages makes the images of the gathered pages durable.
+// writeImages makes the images of the batched pages durable.
 func (c *pageCrypto) writeImages(sealed []byte) error {
 	if len(c.guarded) == 0 || planted.Is(planted.SkipImages) {
 		return nil
@@ -55,11 +57,12 @@ func (c *pageCrypto) writeImages(sealed []byte) error {
 	return c.images.write(c.guarded, sealed)
 }
 
-// abandon forgets what was gathered.
+// resetBatch discards the list of batched pages.
 func (c *pageCrypto) abandon() { c.guarded = c.guarded[:0] }
 
-// open decrypts a page as the data file has it, or, when a power cut tore it there, as its image has it. What neither has is
-// zero: it was made later, or recovery finds that it is not what it should be.
+// open decrypts p, which was read from page no of the data file. If a power cut has torn the page,
+// open uses its image instead. If neither is valid, it zeroes p: either a later record creates the
+// page, or recovery detects the mismatch.
 func (c *pageCrypto) open(p []byte, no page.No) error {
 	keys := c.vault.open()
 	defer c.vault.close()

@@ -2,13 +2,14 @@ package storage
 
 import "sync"
 
-// pageMemory gives memory for pages outside of the page table: whole pages, whose bytes are whatever they were.
+// pageMemory allocates memory for pages outside the page table. Sizes are whole pages, and the
+// initial contents are undefined.
 type pageMemory interface {
 	take(bytes int) ([]byte, error)
 	give(data []byte)
 }
 
-// heapMemory is ordinary collected memory.
+// heapMemory allocates from the Go heap, and pools single pages.
 type heapMemory struct{ single sync.Pool }
 
 func (m *heapMemory) take(bytes int) ([]byte, error) {

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// bigEnv is an environment without mapping that holds count values of a kilobyte, all in the data file. A transaction may hold
-// held bytes of pages, and keep cached bytes.
+// newUnmappedEnv returns an unmapped environment with count flushed values of 1 KiB. A transaction
+// may pin held bytes and cache another cached bytes.
 func bigEnv(t *testing.T, count int, held, cached int64) *storage.Env {
 	t.Helper()
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
@@ -41,14 +41,14 @@ func valueOf(i int) []byte {
 	return bytes.Repeat(binary.LittleEndian.AppendUint64(nil, uint64(i)), 128)
 }
 
-// TestReadTx_ReadsMuchInLittleMemory: a walk over more than a transaction may hold goes on after Forget, and what it keeps
-// stays within its bound.
+// With ReleasePages, a transaction can scan more than it may pin, and its memory stays within the
+// limit.
 func TestReadTx_ReadsMuchInLittleMemory(t *testing.T) {
 	const count, held, cache = 20_000, 256 << 10, 128 << 10
 	env := bigEnv(t, count, held, cache)
 	err := env.View(func(tx *storage.ReadTx) error {
 		for i := range count {
-			tree, _ := tx.Tree("t") // a page of the catalog
+			tree, _ := tx.Tree("t") // reads a page of the catalog
 			got, found, err := tree.Get(fmt.Appendf(nil, "%08d", i))
 			if err != nil || !found || !bytes.Equal(got, valueOf(i)) {
 				return fmt.Errorf("value %d: found %v, %d bytes, error %w", i, found, len(got), err)
@@ -71,7 +71,8 @@ func TestReadTx_ReadsMuchInLittleMemory(t *testing.T) {
 	}
 }
 
-// TestReadTx_RefusesToHoldTooMuch: without Forget a walk ends with an error, and bytes from before stay valid.
+// Without ReleasePages, a long scan ends with an error, and the bytes returned earlier remain
+// valid.
 func TestReadTx_RefusesToHoldTooMuch(t *testing.T) {
 	env := bigEnv(t, 3000, 256<<10, 0)
 	err := env.View(func(tx *storage.ReadTx) error {
@@ -97,7 +98,7 @@ func TestReadTx_RefusesToHoldTooMuch(t *testing.T) {
 	}
 }
 
-// TestCheck_NeedsLittleMemory: a check walks a file of any size in the memory of one transaction.
+// Check walks a file of any size within the memory limit of one transaction.
 func TestCheck_NeedsLittleMemory(t *testing.T) {
 	env := bigEnv(t, 20_000, 512<<10, 64<<10)
 	storagetest.Check(t, env)

@@ -8,27 +8,29 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// Pending is a commit on its way to the disk: nobody reads its changes yet but the next write transaction, which builds on
-// them. A nil *Pending is one that was durable before.
+// A Pending is a commit that is not yet known to be durable. Until it is, only the next write
+// transaction, which builds on it, sees its changes. A nil *Pending represents a commit that is
+// already durable.
 //
-// It is written by the first who calls Wait: as a rule its committer, else whoever cannot go on without it (the next commit, a
-// flush, Close). So no goroutine is needed, and a committer that is slow to come holds nobody up.
+// The first goroutine that calls Wait writes the journal record. That is usually the committer, but
+// it can be any operation that depends on the commit: the next commit, a flush, or Close. No
+// dedicated goroutine is needed, and a committer that is slow to call Wait blocks nothing.
 type Pending struct {
 	env  *Env
 	once sync.Once
-	done atomic.Bool // err is final
+	done atomic.Bool // set once err is final
 
-	// Of the one who writes, until done.
+	// Until done is set, the fields below belong to the goroutine that writes the record.
 	set     *changeSet
-	snap    *snapshot // complete but for the place of the record
-	garbage []*buffer // versions that the snapshot replaces
+	snap    *snapshot // complete except for the record's position
+	garbage []*buffer // page versions that snap supersedes
 	err     error
 }
 
 var errPanicked = errors.New("a panic while a commit was written")
 
-// Wait returns when the commit is durable and readers see it, or why it never will be: see WriteTx.Commit. It may be called
-// by several goroutines, any number of times.
+// Wait blocks until the commit is durable and visible to readers, or returns the reason why it
+// failed; see WriteTx.Commit. It may be called any number of times, from any goroutine.
 func (p *Pending) Wait() error {
 	if p == nil {
 		return nil
@@ -37,19 +39,20 @@ func (p *Pending) Wait() error {
 	return p.err
 }
 
-// Done says whether Wait would return at once.
+// Done reports whether Wait would return immediately.
 func (p *Pending) Done() bool { return p == nil || p.done.Load() }
 
-// write writes the record and publishes the snapshot. The commit before it is durable: there was no Pending until it was.
+// write writes the record and publishes the snapshot. The previous commit is already durable,
+// because CommitAsync waited for it before creating p.
 func (p *Pending) write() {
 	e, finished := p.env, false
 	defer func() {
 		e.committing.end()
-		if !finished { // what was published is not known, so its memory is never used again
+		if !finished { // after a panic it is unknown what was published, so never reuse the buffers
 			p.set.dirty, p.err = nil, e.fail(errPanicked)
 		}
 		p.done.Store(true)
-		if p.err != nil && e.turn.TryLock() { // else the one who has the turn, or the next, retires it
+		if p.err != nil && e.turn.TryLock() { // otherwise the current or next holder of the lock retires it
 			e.writer.retire()
 			e.turn.Unlock()
 		}
@@ -60,15 +63,15 @@ func (p *Pending) write() {
 	} else {
 		p.publish(written)
 	}
-	p.snap, p.garbage = nil, nil // snapshots must not stay reachable
+	p.snap, p.garbage = nil, nil // do not keep the snapshot reachable
 	finished = true
 }
 
-// journal writes the record.
+// appendRecord encodes the changes and appends them to the log.
 func (p *Pending) journal() (journal.Appended, error) {
 	e := p.env
 	p.set.describe()
-	if err := e.Failed(); err != nil { // since the transaction began
+	if err := e.Failed(); err != nil { // the environment may have failed since the transaction began
 		return journal.Appended{}, err
 	}
 	var state [recordStateBytes]byte
@@ -84,7 +87,7 @@ func (p *Pending) journal() (journal.Appended, error) {
 	return written, nil
 }
 
-// publish makes the state the current snapshot.
+// publish makes the committed state the current snapshot.
 func (p *Pending) publish(written journal.Appended) {
 	e, snap := p.env, p.snap
 	snap.end, snap.hash = written.End, written.Hash
@@ -96,7 +99,8 @@ func (p *Pending) publish(written journal.Appended) {
 	e.wakeAfterCommit(snap)
 }
 
-// pend makes the changes a pending commit, the only one: the one before is done. The next transaction begins on it.
+// makePending turns the transaction's changes into the pending commit, on which the next
+// transaction builds. There is at most one, so the previous commit must be done.
 func (w *writer) pend() *Pending {
 	w.retire()
 	w.env.committing.take(&w.env.writing)
@@ -114,8 +118,9 @@ func (w *writer) pend() *Pending {
 	return w.pending
 }
 
-// retire takes note of how the last commit ended, once it has. After a failure nothing that was learned from it holds; no
-// transaction may be open on it then.
+// retirePending clears the pending commit if it is done. If the commit failed, retirePending also
+// releases its buffers and drops the cached state derived from it; no transaction may then be open
+// on top of it.
 func (w *writer) retire() {
 	p := w.pending
 	if p == nil || !p.Done() {
@@ -129,7 +134,8 @@ func (w *writer) retire() {
 	w.pending, w.ahead = nil, nil
 }
 
-// finish waits until nothing is pending. An error is the committer's.
+// waitPending waits for the pending commit, if any. It ignores the commit's error, which the
+// committer receives.
 func (w *writer) finish() {
 	_ = w.pending.Wait()
 	w.retire()

@@ -1,15 +1,17 @@
 package storage
 
-// Renew moves the transaction to the newest committed state, as if it had been closed and opened anew: everything that was
-// got from it before is invalid. So a long walk lets go of what it holds back, at a place where it can go on from a key. It
-// must not run beside other uses of the transaction.
+// Renew moves the transaction to the newest snapshot, as if it had been closed and reopened.
+// Everything obtained from it before becomes invalid. A long scan calls Renew at a point where it
+// can resume from a key, to release the pages and journals that it retains. Renew must not run
+// concurrently with other uses of the transaction.
 //
-// *ClosedError after Close of the environment; then the transaction stays where it is, and can be read on.
+// If the environment is closed, Renew returns a *ClosedError, and the transaction remains usable on
+// its old snapshot.
 func (tx *ReadTx) Renew() error {
 	e, old := tx.env, tx.snap
 	next := e.chain.acquire()
 	if next == nil {
-		_ = e.releaseUnread() // what our look at the chain may have kept Close from releasing
+		_ = e.releaseUnread() // the brief reference taken by acquire may have kept Close from unlocking
 		return &ClosedError{Dir: e.opts.Dir}
 	}
 	tx.snap = next
@@ -20,12 +22,13 @@ func (tx *ReadTx) Renew() error {
 	return nil
 }
 
-// PulseBytes is how much a walk should read before it calls Renew: Options.PulseBytes.
+// PulseBytes returns Options.PulseBytes, the amount that a scan should read between calls to Renew.
 func (tx *ReadTx) PulseBytes() int64 { return tx.env.opts.PulseBytes }
 
-// leave takes one reader off the snapshot.
+// releaseSnapshot removes one reader from snap.
 func (e *Env) leave(snap *snapshot) {
 	if snap.readers.Add(-1) == 0 && e.chain.current.Load() == nil {
-		_ = e.releaseUnread() // closed before its readers; an error of closing the lock file is nobody's
+		// the environment was closed earlier, so there is no caller to report an unlock error to
+		_ = e.releaseUnread()
 	}
 }

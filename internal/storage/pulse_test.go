@@ -19,7 +19,7 @@ import (
 func TestRenew_MovesToTheNewestState(t *testing.T) {
 	env := storagetest.Open(t, memfs.New())
 	must(t, put(env, "a", "1"))
-	must(t, env.Flush()) // what is read comes from the file
+	must(t, env.Flush()) // so that reads come from the data file
 	tx, err := env.Read()
 	must(t, err)
 	defer tx.Close()
@@ -50,7 +50,8 @@ func TestRenew_MovesToTheNewestState(t *testing.T) {
 	}
 }
 
-// TestRenew_IsSafeBesideWriters: many readers move on while pages come, go and are flushed; each state is whole.
+// Several readers renew while pages are allocated, freed and flushed. Every snapshot that they see
+// must be consistent.
 func TestRenew_IsSafeBesideWriters(t *testing.T) {
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	opts.ManualFlush = false
@@ -92,8 +93,8 @@ func TestRenew_IsSafeBesideWriters(t *testing.T) {
 	readers.Wait()
 }
 
-// TestLongReaders_HoldOneVersionOfAPageEach: beside so many readers of different age, memory is at most one version of each
-// page for each of them and one for the newest state, and the data file takes no more pages than without readers.
+// With several readers of different ages, memory holds at most one version of each page per reader,
+// plus one for the newest state. The data file uses no more pages than without readers.
 func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 	commits := 4000
 	if testing.Short() {
@@ -108,7 +109,8 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 			for range n {
 				must(t, put(env, fmt.Sprintf("key %04d", random.IntN(2000)), string(make([]byte, 50+random.IntN(100)))))
 				s := env.Stats()
-				// Versions that go are released when a snapshot is published, so one commit may come on top.
+				// Dead versions are released when the next snapshot is published, so allow for one
+				// extra commit.
 				const slack = 16 * 8192
 				if bound := int64(readers+1)*int64(s.UsedPages)*8192 + slack; s.HeldBytes > bound {
 					t.Fatalf("%d bytes held beside %d readers, want at most %d", s.HeldBytes, readers, bound)
@@ -143,7 +145,7 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 	}
 }
 
-// TestOldReader_IsLoggedOnce, and memory that runs short as well, with who holds it.
+// An old reader is logged once. So is high memory use, along with the reader that causes it.
 func TestOldReader_IsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logText
@@ -161,7 +163,7 @@ func TestOldReader_IsLoggedOnce(t *testing.T) {
 		must(t, put(env, "a", "1"))
 		tx, err := env.Read()
 		must(t, err)
-		wait(time.Hour) // it reads the newest state, which holds nothing
+		wait(time.Hour) // a reader of the newest snapshot retains nothing
 		if count(oldReader) != 0 {
 			t.Errorf("logged a reader of the newest state:\n%s", log.String())
 		}

@@ -9,26 +9,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// ReadTx reads the environment as of one commit. It may be used by several goroutines, and must be closed once.
+// A ReadTx reads a snapshot of the environment as of one commit. It is safe for concurrent use, and
+// must be closed exactly once.
 //
-// While it is open, versions of pages that it may read stay in memory and the data file does not advance past it: see
-// Stats.OldestReaderAge.
+// While it is open, the page versions that it can read stay in memory, and flushes do not advance
+// past it; see Stats.OldestReaderAge.
 type ReadTx struct {
 	env    *Env
 	snap   *snapshot
-	frames frames // pages that were read into memory; unused where the file is mapped
+	frames frames // pages read into memory; unused if the file is mapped
 }
 
-// Read opens a read transaction on the newest committed state. It takes no lock and does not allocate.
+// Read opens a read transaction on the newest snapshot. It takes no lock and does not allocate.
 //
-// *ClosedError after Close; a failed environment can be read.
+// It returns a *ClosedError after Close. A failed environment remains readable.
 func (e *Env) Read() (*ReadTx, error) {
 	snap := e.chain.acquire()
 	if snap == nil {
-		_ = e.releaseUnread() // what our look at the chain may have kept Close from releasing
+		_ = e.releaseUnread() // the brief reference taken by acquire may have kept Close from unlocking
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
-	if planted.Is(planted.ShowEarly) && e.writer.ahead != nil { // in this order: ahead is the writer's
+	// the order matters: only the writer may normally read pendingSnap
+	if planted.Is(planted.ShowEarly) && e.writer.ahead != nil {
 		snap.readers.Add(-1)
 		snap = e.writer.ahead
 		snap.readers.Add(1)
@@ -38,7 +40,7 @@ func (e *Env) Read() (*ReadTx, error) {
 	return tx, nil
 }
 
-// View calls fn with a read transaction that ends with it.
+// View calls fn with a read transaction, which it closes when fn returns.
 func (e *Env) View(fn func(*ReadTx) error) error {
 	tx, err := e.Read()
 	if err != nil {
@@ -48,16 +50,19 @@ func (e *Env) View(fn func(*ReadTx) error) error {
 	return fn(tx)
 }
 
-// Again opens another transaction on the state that tx sees, however old that is. It needs a Close of its own, and must not run
-// beside that of tx. So somebody can keep a state for others: a transaction that reads nothing itself holds no page and no key.
+// Clone opens another transaction on the same snapshot as tx, however old that is. The clone must
+// be closed separately, and Clone must not run concurrently with tx.Close.
+//
+// This lets one transaction keep a snapshot alive for others: as long as it reads nothing itself,
+// it pins no pages and holds no encryption keys.
 func (tx *ReadTx) Again() *ReadTx {
 	other := tx.env.readers.Get().(*ReadTx)
 	other.snap = tx.snap
-	other.snap.readers.Add(1) // tx keeps it from being released meanwhile
+	other.snap.readers.Add(1) // safe, because tx keeps the snapshot alive
 	return other
 }
 
-// Close ends the transaction. tx must not be used any more.
+// Close ends the transaction. tx must not be used afterwards.
 func (tx *ReadTx) Close() {
 	snap := tx.snap
 	invariant.Assert(snap != nil, "read transaction closed twice")
@@ -70,10 +75,11 @@ func (tx *ReadTx) Close() {
 	e.leave(snap)
 }
 
-// ID is the last transaction whose changes are seen.
+// ID returns the ID of the last write transaction that tx sees.
 func (tx *ReadTx) ID() TxID { return tx.snap.tx }
 
-// Page returns page no or the overflow run that starts there; see btree.Reader. *CorruptError when the file is damaged.
+// Page returns page no, or the overflow run that starts there; see btree.Reader. It returns a
+// *CorruptError if the page is corrupt.
 func (tx *ReadTx) Page(no PageNo) ([]byte, error) {
 	if b := tx.snap.table.get(no); b != nil {
 		return b.data, nil
@@ -85,21 +91,22 @@ func (tx *ReadTx) Page(no PageNo) ([]byte, error) {
 	return p, nil
 }
 
-// Forget ends the validity of all bytes that were got from tx so far, and of cursors: as if the transaction had been opened
-// anew on the same snapshot. Where pages are read into memory, walks over more than a transaction may hold call it now and
-// then; where the file is mapped it does nothing.
+// ReleasePages unpins all pages that tx has read. It invalidates all byte slices and cursors
+// obtained from tx, as if the transaction had been reopened on the same snapshot. A scan over more
+// than Options.TxPageBytesMax must call it periodically. It does nothing if the file is mapped.
 func (tx *ReadTx) Forget() { tx.frames.release(0) }
 
-// HeldBytes is how much memory the pages take whose bytes are still valid; 0 where the file is mapped. See Forget.
+// HeldBytes returns the size of the pages that tx has pinned, or 0 if the file is mapped. See
+// ReleasePages.
 func (tx *ReadTx) HeldBytes() int64 { return tx.frames.heldBytes() }
 
-// Tree returns the tree called name; see Tx.
+// Tree returns the named tree; see Tx.
 func (tx *ReadTx) Tree(name string) (btree.View, bool) { return treeIn(tx, name) }
 
-// FixedTree returns the fixed-size tree called name; see Tx.
+// FixedTree returns the named fixed-size tree; see Tx.
 func (tx *ReadTx) FixedTree(name string) (btree.FixedView, bool) { return fixedTreeIn(tx, name) }
 
-// Sections returns the section set called name; see Tx.
+// Sections returns the named section set; see Tx.
 func (tx *ReadTx) Sections(name string) (section.View, bool) { return sectionsIn(tx, name) }
 
 // Names yields the names of all structures; see Tx.

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// put sets one key of a tree in a transaction of its own.
+// put sets one key of a tree in its own transaction.
 func put(env *storage.Env, key, value string) error {
 	return env.Update(func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("tree")
@@ -98,7 +98,8 @@ func TestRollback_LeavesNothing(t *testing.T) {
 	}
 }
 
-// TestWrite_OldReaderBoundsMemory: a reader that stays blocks flushing, not writing, until versions fill the bound.
+// A long-running reader blocks flushes but not writes, until page versions reach their memory
+// limit.
 func TestWrite_OldReaderBoundsMemory(t *testing.T) {
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	opts.MaxUnflushedBytes = 2 << 20
@@ -108,7 +109,7 @@ func TestWrite_OldReaderBoundsMemory(t *testing.T) {
 	must(t, put(env, "a", "1"))
 	old, err := env.Read()
 	must(t, err)
-	for i := range 300 { // rewriting few pages costs few versions, however long a reader stays
+	for i := range 300 { // rewriting a few pages retains only a few versions, however old the reader is
 		must(t, put(env, "a", fmt.Sprint(i)))
 	}
 	if s := env.Stats(); s.HeldBytes > 1<<20 || s.OldestReaderAge < 300*time.Second || s.Readers != 1 {
@@ -128,8 +129,8 @@ func TestWrite_OldReaderBoundsMemory(t *testing.T) {
 	must(t, put(env, "a", "again"))
 }
 
-// TestEnv_ConcurrentReadersSeeWholeCommits moves amounts between accounts while flush, sync and old readers go on beside:
-// their sum is the same in each snapshot.
+// TestEnv_ConcurrentReadersSeeWholeCommits transfers amounts between accounts while flushes, syncs
+// and old readers run concurrently. The sum must be the same in every snapshot.
 func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 	const accounts, start, movesMin, movesMax = 400, 1000, 1500, 200_000
 	opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
@@ -157,7 +158,7 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				for range 1 + i*2 { // some readers stay for several looks
+				for range 1 + i*2 { // some readers stay open for several scans
 					if got := sum(tx); got != accounts*start {
 						t.Errorf("reader %d, look %d: sum %d, want %d", i, n, got, accounts*start)
 						stop.Store(true)
@@ -213,7 +214,8 @@ func sum(tx storage.Tx) (total uint64) {
 	return total
 }
 
-// TestRollback_GivesBackFreePages: what a transaction learned of pages that it took and gave back is not true any more.
+// A rollback must discard the transaction's free space hints, because the pages that it allocated
+// are free again.
 func TestRollback_GivesBackFreePages(t *testing.T) {
 	env := storagetest.Open(t, memfs.New(memfs.WithoutCrashes()))
 	refused := errors.New("refused")
@@ -228,7 +230,7 @@ func TestRollback_GivesBackFreePages(t *testing.T) {
 		})
 	}
 	must(t, change(20_000, nil))
-	must(t, change(10, nil)) // frees most of them
+	must(t, change(10, nil)) // frees most of the pages
 	used := env.Stats().UsedPages
 	for range 3 {
 		if err := change(20_000, refused); !errors.Is(err, refused) {
@@ -241,7 +243,7 @@ func TestRollback_GivesBackFreePages(t *testing.T) {
 	}
 }
 
-// TestAgain_ReadsTheSameState: one transaction keeps a state for others, and needs no key for that.
+// One transaction can keep a snapshot alive for its clones without holding the encryption keys.
 func TestAgain_ReadsTheSameState(t *testing.T) {
 	for _, opts := range []storage.Options{storagetest.Options(memfs.New()), encrypted(memfs.New(), crypt.AESGCM)} {
 		env := storagetest.OpenWith(t, opts)

@@ -2,16 +2,16 @@ package storage
 
 import "time"
 
-// readerWatch logs readers that stay for long: each snapshot once, when it was replaced longer ago than
-// Options.OldReaderAfter while it is still read; and once when page versions fill half of their bound, until they fill less
-// than a quarter.
+// readerMonitor logs long-running readers. It warns once for each snapshot that still has readers
+// Options.OldReaderAfter after it was superseded. It also warns when page versions exceed half of
+// their memory limit, and not again until they have dropped below a quarter.
 type readerWatch struct {
 	env    *Env
 	warned TxID // the newest transaction whose readers were logged
-	tight  bool // it was logged that memory is short
+	tight  bool // the memory warning has been logged
 }
 
-// look is called now and then.
+// check logs any new warnings. The watchdog calls it periodically.
 func (w *readerWatch) look() {
 	oldest := w.old()
 	held, bound := w.env.pool.heldBytes.Load(), w.env.opts.MaxUnflushedBytes
@@ -26,15 +26,17 @@ func (w *readerWatch) look() {
 	}
 }
 
-// MemoryIsTight tells that page versions fill half of what they may: who keeps old states for convenience should let go of them
-// now, before writes are refused.
+// MemoryIsTight reports whether page versions use more than half of Options.MaxUnflushedBytes.
+// Callers that can do without their old snapshots should then close them, before writes are
+// refused.
 func (e *Env) MemoryIsTight() bool { return e.pool.heldBytes.Load() > e.opts.MaxUnflushedBytes/2 }
 
-// old logs the readers that became old, and returns those of the oldest snapshot; none when nobody reads an old one.
+// logOldReaders logs the readers that have become old. It returns the readers of the oldest
+// snapshot, or the zero Transaction if no superseded snapshot has readers.
 func (w *readerWatch) old() (oldest Transaction) {
 	for _, tx := range w.env.chain.appendReaders(nil, w.env.opts.Now()) {
 		if tx.ReplacedAge > oldest.ReplacedAge {
-			oldest = tx // the first of them: later ones were replaced later
+			oldest = tx // the first match, as later snapshots were superseded later
 		}
 		if limit := w.env.opts.OldReaderAfter; limit < 0 || tx.ReplacedAge < max(limit, time.Nanosecond) || tx.ID <= w.warned {
 			continue
@@ -47,7 +49,7 @@ func (w *readerWatch) old() (oldest Transaction) {
 	return oldest
 }
 
-// unflushedBytes is the size of the newest versions that the data file does not have.
+// unflushedBytes returns the size of the current page versions that are not in the data file.
 func (e *Env) unflushedBytes() int64 {
 	if snap := e.chain.current.Load(); snap != nil {
 		return snap.tableBytes

@@ -12,15 +12,18 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// recoverOwner is the owner of page tables during recovery.
+// recoverOwner owns the page table during recovery.
 const recoverOwner owner = 1
 
-// recover applies the journals to what the newest header describes, proves the pages, and publishes the first snapshot.
+// recover replays the log on top of the state in the newest header, verifies the resulting pages,
+// and publishes the first snapshot.
 //
-// Ranges in records are absolute, so it does not matter which of its versions since the header, or which mixture of them,
-// the data file holds of a page: the last record leads all of them to the same bytes, and its hash proves that.
+// After a crash, the data file may hold any version of a page since the header, or a torn mixture
+// of versions. That does not matter, because records store absolute byte ranges: every byte that
+// differs between these versions is overwritten by some record, so replay always produces the same
+// page. The hash in the page's last record confirms the result.
 func (e *Env) recover() (err error) {
-	if e.vault != nil { // open the keys once, and not for each page
+	if e.vault != nil { // derive the keys once rather than for each page
 		e.vault.open()
 		defer e.vault.close()
 	}
@@ -50,7 +53,7 @@ func (e *Env) recover() (err error) {
 	e.owners = recoverOwner
 	if end.Ignored != nil {
 		e.opts.Logger.Warn("invalid journal ignored", "dir", e.opts.Dir, "err", end.Ignored)
-		r.mark.tx = max(r.mark.tx, TxID(end.TxSeen)) // no page may seem to come from the future
+		r.mark.tx = max(r.mark.tx, TxID(end.TxSeen)) // so that no page appears to come from a future transaction
 	}
 	r.mark.end = end.Position
 	r.publish()
@@ -61,7 +64,7 @@ func (e *Env) recover() (err error) {
 		return err
 	}
 	if e.replayed = end.Journal; end.Ignored != nil {
-		e.replayed = 0 // later files have records
+		e.replayed = 0 // later journals contain records too
 	}
 	return e.beginWhenOpened()
 }
@@ -78,7 +81,7 @@ func (e *Env) journalOptions(id journal.EnvID) journal.Options {
 	}
 }
 
-// recordCipher is nil in a plain environment.
+// recordCipher returns the cipher for journal records, or nil if the environment is not encrypted.
 func (e *Env) recordCipher() journal.Cipher {
 	if e.vault == nil {
 		return nil
@@ -86,7 +89,8 @@ func (e *Env) recordCipher() journal.Cipher {
 	return e.vault
 }
 
-// asCorrupt gives errors of the journal's contents the type that callers know.
+// asCorrupt wraps errors about the contents of a journal in a *CorruptError, and returns other
+// errors unchanged.
 func asCorrupt(err error) error {
 	var log *journal.CorruptError
 	var record *journal.DecodeError
@@ -96,23 +100,24 @@ func asCorrupt(err error) error {
 	return err
 }
 
-// IsInvalidJournal says whether err is what Options.IgnoreInvalidJournal would let pass.
+// IsInvalidJournal reports whether err is an error that Options.IgnoreInvalidJournal would
+// suppress.
 func IsInvalidJournal(err error) bool {
 	_, ok := errors.AsType[*journal.CorruptError](err)
 	return ok
 }
 
-// recovery is the state that records are applied to.
+// recovery holds the state that journal records are applied to.
 type recovery struct {
 	env        *Env
 	mark       mark
 	table      table
 	tableBytes int64
-	noRoom     bool             // the data file cannot take pages now
-	proofs     map[PageNo]proof // of recovered pages that were written to the data file already
+	noRoom     bool             // a spill failed with a transient error, so all pages stay in memory
+	proofs     map[PageNo]proof // expected checksums of the pages that spill has written to the data file
 }
 
-// proof is what the last record says of a page or run.
+// pageChecksum is the hash and length of a page or overflow run, according to its last record.
 type proof struct {
 	hash  uint64
 	pages int
@@ -141,7 +146,7 @@ func (r *recovery) apply(record journal.Record) error {
 		return nil
 	}
 	if err := r.spill(); vfs.Passes(err) {
-		r.noRoom = true // better more memory than no data
+		r.noRoom = true // better to exceed the memory limit than to fail to open
 		r.env.data.abandon()
 		for b := range r.table.all() {
 			delete(r.proofs, b.no)
@@ -200,7 +205,8 @@ func (r *recovery) drop(old *buffer) {
 	}
 }
 
-// load takes a page from the data file, whatever state it is in; what the file does not have is zero.
+// load reads a page from the data file without verifying it. Anything that the file lacks reads as
+// zero.
 func (r *recovery) load(no PageNo, pages int) (*buffer, error) {
 	b, err := r.env.pool.takeZero(no, pages)
 	if err != nil {
@@ -213,7 +219,8 @@ func (r *recovery) load(no PageNo, pages int) (*buffer, error) {
 	return b, nil
 }
 
-// spill writes the pages to the data file, to bound memory. Later records may change them once more.
+// spill writes the recovered pages to the data file to limit memory use. Later records may modify
+// them again.
 func (r *recovery) spill() error {
 	if err := r.env.data.reserve(r.mark.nextPage); err != nil {
 		return err
@@ -227,7 +234,8 @@ func (r *recovery) spill() error {
 	}
 	var written []*buffer
 	for b := range r.table.all() {
-		// A page that the file no longer had when its changes came is freed by a later record. It has no header to be encrypted by.
+		// If the data file no longer held a page when its changes were replayed, a later record
+		// frees that page. It has no valid header, which encryption needs, so it is skipped.
 		if r.env.data.crypto == nil || page.Number(b.data) == b.no && page.RunLen(b.data) == b.pages() {
 			if err := r.env.data.put(b); err != nil {
 				return err
@@ -245,8 +253,8 @@ func (r *recovery) spill() error {
 	return nil
 }
 
-// prove compares each recovered page with the hash in its last record: an error in a part of it that no record touched
-// is found as well.
+// verify compares each recovered page with the hash in its last record. This also detects
+// corruption in parts of the page that no record touched.
 func (r *recovery) prove() error {
 	for b := range r.table.all() {
 		if xxh3.Hash(b.data) != b.hash {
@@ -269,7 +277,7 @@ func (r *recovery) prove() error {
 
 const errNotAsRecorded = damage("after recovery it is not what its last journal record says")
 
-// publish makes the recovered state the first snapshot, which has the pages from then on.
+// publish publishes the recovered state as the first snapshot, which takes ownership of the pages.
 func (r *recovery) publish() {
 	r.env.chain.publish(&snapshot{
 		mark: r.mark, table: r.table, tableBytes: r.tableBytes, file: r.env.data.view,
@@ -277,7 +285,8 @@ func (r *recovery) publish() {
 	r.table, r.tableBytes = table{}, 0
 }
 
-// giveBack returns the pages of a recovery that failed: memory of encrypted ones is not collected, and would stay in clear.
+// releasePages releases the pages of a failed recovery. The memory of decrypted pages is not
+// garbage collected, so their plaintext would otherwise remain.
 func (r *recovery) giveBack() {
 	var pages []*buffer
 	for b := range r.table.all() {

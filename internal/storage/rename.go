@@ -2,7 +2,8 @@ package storage
 
 import "fmt"
 
-// Rename calls the structure from by another name from now on. A name that stands for nothing is no error. *NameError; *NameTakenError when to stands for something.
+// Rename renames the structure from to to. It does nothing if from does not exist. It returns a
+// *NameError if to is invalid, and a *NameTakenError if to already exists.
 func (tx *WriteTx) Rename(from, to string) error {
 	if len(to) == 0 || len(to) > NameBytesMax {
 		return &NameError{Bytes: len(to)}
@@ -29,7 +30,7 @@ func (tx *WriteTx) Rename(from, to string) error {
 	return tx.w.stick(tx.w.catalog.Put([]byte(to), appendStructure(nil, *s)))
 }
 
-// NameTakenError reports a new name that another structure has.
+// NameTakenError reports that the new name in a Rename belongs to another structure.
 type NameTakenError struct{ Name string }
 
 func (e *NameTakenError) Error() string { return fmt.Sprintf("the name %q is taken", e.Name) }

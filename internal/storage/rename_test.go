@@ -40,7 +40,7 @@ func TestRename(t *testing.T) {
 		if err := tx.Rename("new", "old"); !errors.As(err, new(*storage.NameTakenError)) {
 			t.Errorf("to a name that is taken: %v", err)
 		}
-		if err := put(tx, "new", "3"); err != nil { // what this transaction did goes along
+		if err := put(tx, "new", "3"); err != nil { // uncommitted changes are renamed with the tree
 			return err
 		}
 		if err := errors.Join(tx.Drop("old"), tx.Rename("new", "old"), tx.Rename("missing", "else")); err != nil {

@@ -10,50 +10,51 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Report says what takes the space of an environment. Sizes are bytes.
+// Report describes the space usage of an environment. Sizes are in bytes.
 //
-// Of the data file, ReservedBytes, BitmapBytes, FreeBytes, PreallocatedBytes and the Bytes of all Structures are all there is:
-// together they are DataBytes and BeyondBytes.
+// ReservedBytes, BitmapBytes, FreeBytes, PreallocatedBytes and the Bytes of all Structures add up
+// to exactly DataBytes + BeyondBytes.
 type Report struct {
-	Tx                TxID
-	DataBytes         int64             // length of the data file
-	BeyondBytes       int64             // pages in use behind its end: none, unless a full disk keeps what was recovered in memory
-	ReservedBytes     int64             // pages before the first that can be used
-	BitmapBytes       int64             // which pages are free
-	FreeBytes         int64             // pages that held something once, and will be used again
-	PreallocatedBytes int64             // pages behind the last one that was ever used
-	Structures        []StructureReport // the catalog first, its name empty, then by name
+	Tx        TxID
+	DataBytes int64 // size of the data file
+	// used pages past the end of the file; 0 unless a full disk keeps recovered pages in memory
+	BeyondBytes       int64
+	ReservedBytes     int64             // pages before the first usable page
+	BitmapBytes       int64             // the free space bitmap
+	FreeBytes         int64             // freed pages, available for reuse
+	PreallocatedBytes int64             // pages after the last page ever used
+	Structures        []StructureReport // the catalog, with an empty name, followed by the others in name order
 	HeaderBytes       int64             // both header files
-	Images            []FileReport      // copies of encrypted pages on their way to the data file
+	Images            []FileReport      // image files, which protect encrypted pages against torn writes
 	Journals          []FileReport
-	UnflushedBytes    int64 // of memory: newest versions of pages that the data file does not have
+	UnflushedBytes    int64 // memory used by current page versions that are not in the data file
 }
 
-// StructureReport says what one structure takes.
+// StructureReport describes the space usage of one structure.
 type StructureReport struct {
 	Name, Kind    string
-	Entries       uint64 // rows, of a section set
-	Depth         int    // levels, of a tree
+	Entries       uint64 // entries of a tree, or rows of a section set
+	Depth         int    // number of levels; trees only
 	BranchPages   uint64
 	LeafPages     uint64
-	SectionPages  uint64 // those that hold nothing yet included
+	SectionPages  uint64 // includes pages that are still unused
 	OverflowPages uint64
-	Bytes         int64 // of all these pages
+	Bytes         int64 // total size of the pages above
 
-	// Details, which are zero unless they were asked for.
+	// The fields below are zero unless details were requested.
 
-	UsedBytes int64   // of Bytes, what headers, entries or rows take
-	Density   float64 // UsedBytes of Bytes, from 0 to 1; of an empty structure 1
+	UsedBytes int64   // the part of Bytes used by headers, entries or rows
+	Density   float64 // UsedBytes / Bytes, from 0 to 1; 1 for an empty structure
 	Rows      section.Usage
 }
 
-// FileReport is a file and its length.
+// FileReport holds the name and size of a file.
 type FileReport struct {
 	Name  string
 	Bytes int64
 }
 
-// TotalBytes is the length of all files.
+// TotalBytes returns the total size of all files.
 func (r *Report) TotalBytes() int64 {
 	total := r.DataBytes + r.HeaderBytes
 	for _, f := range slices.Concat(r.Images, r.Journals) {
@@ -62,10 +63,11 @@ func (r *Report) TotalBytes() int64 {
 	return total
 }
 
-// Report describes the newest committed state. Without details it reads the catalog and the bitmaps of free pages; with
-// them all pages but overflow runs. stop is asked before each page then, if it is not nil, and an error from it is returned.
+// Report describes the newest committed state. Without details, it reads only the catalog and the
+// free space bitmap. With details, it reads all pages except overflow runs; it then calls stop, if
+// not nil, before each page and returns its error, if any.
 //
-// *CorruptError, *ClosedError; those of listing the journals.
+// It may also return a *CorruptError, a *ClosedError, or an error from listing the journals.
 func (e *Env) Report(details bool, stop func() error) (r Report, err error) {
 	err = e.View(func(tx *ReadTx) error {
 		r = Report{
@@ -78,7 +80,8 @@ func (e *Env) Report(details bool, stop func() error) (r Report, err error) {
 		if err := r.addFreeSpace(tx); err != nil {
 			return err
 		}
-		r.addDataFile(tx.nextPage(), e.data.allocated.Load()) // after tx began: the file has what it had then, or more
+		// read after tx began, so the file is at least as long as it was then
+		r.addDataFile(tx.nextPage(), e.data.allocated.Load())
 		return nil
 	})
 	if err != nil {
@@ -89,7 +92,7 @@ func (e *Env) Report(details bool, stop func() error) (r Report, err error) {
 }
 
 func (r *Report) addStructures(tx *ReadTx, details bool, stop func() error) (err error) {
-	pages := tx.distrustful() // its walks hold little memory
+	pages := tx.distrustful() // this reader lets walks unpin pages as they go
 	if stop != nil {
 		pages = stoppable{pages: pages, stop: stop}
 	}
@@ -114,7 +117,7 @@ func (r *Report) addStructures(tx *ReadTx, details bool, stop func() error) (err
 	return err
 }
 
-// reportOf is what the state of a structure tells.
+// reportOf returns the part of a report that follows from the structure's state alone.
 func reportOf(name string, s structureState) StructureReport {
 	r := StructureReport{Name: name, Kind: s.kind.String(), Entries: s.entries()}
 	switch s.kind {
@@ -133,7 +136,7 @@ func (r *StructureReport) addTree(s btree.State) {
 	r.Depth, r.BranchPages, r.LeafPages, r.OverflowPages = int(s.Depth), s.BranchPages, s.LeafPages, s.OverflowPages
 }
 
-// measure adds the details.
+// measure walks the structure and fills in the details.
 func (r *StructureReport) measure(pages btree.Reader, s structureState) (err error) {
 	var used uint64
 	switch s.kind {
@@ -162,14 +165,15 @@ func (r *Report) addFreeSpace(tx *ReadTx) error {
 	return err
 }
 
-// addDataFile compares the pages that were ever used with the length of the file.
+// addDataFile fills in the sizes that follow from the file's length and the number of pages ever
+// used.
 func (r *Report) addDataFile(next PageNo, filePages int64) {
 	r.DataBytes = filePages * pageBytes
 	r.PreallocatedBytes = max(0, filePages-int64(next)) * pageBytes
 	r.BeyondBytes = max(0, int64(next)-filePages) * pageBytes
 }
 
-// addFiles lists all journals, those that are kept for reuse too, and images.
+// addFiles lists the journals, including spares, and the image files.
 func (r *Report) addFiles(opts *Options) error {
 	names, err := opts.FS.List(opts.journalDir())
 	if err != nil {
@@ -180,7 +184,8 @@ func (r *Report) addFiles(opts *Options) error {
 	return nil
 }
 
-// filesOf looks at those of the files that are there: some may not be, or be no more.
+// statFiles returns the sizes of the named files. It skips files that do not exist or were just
+// removed.
 func filesOf(fsys vfs.FS, dir string, names []string) (list []FileReport) {
 	for _, name := range names {
 		if info, err := fsys.Stat(path.Join(dir, name)); err == nil {

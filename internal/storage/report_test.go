@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// wantSums: what the parts take is what the files have, to the byte.
+// wantSums checks that the parts of the report add up to exactly the sizes of the files.
 func wantSums(t *testing.T, disk *memfs.FS, r storage.Report) {
 	t.Helper()
 	data, err := disk.Stat("env/data")
@@ -63,7 +63,7 @@ func TestReport_SumsAreTheFiles(t *testing.T) {
 	}
 }
 
-// Details agree with the pages, and density with what one would count.
+// The details must match the page counts, and the used bytes must match a calculation by hand.
 func TestReport_Details(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env := storagetest.Open(t, disk)
@@ -114,7 +114,8 @@ func TestReport_Details(t *testing.T) {
 		by[s.Name] = s
 	}
 	tree, fixed, rows := by["tree"], by["fixed"], by["rows"]
-	// header, slot, entry with a reference of 12 bytes; header and value of the run
+	// The leaf has a header, a slot, and an entry with a 12-byte reference. The overflow run has a
+	// header and the value.
 	if want := int64(64+2+4+1+12) + 64 + 10_000; tree.UsedBytes != want || tree.LeafPages != 1 || tree.OverflowPages != 2 || tree.Bytes != 3*8192 {
 		t.Errorf("tree: %+v, want %d bytes used", tree, want)
 	}

@@ -18,14 +18,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// variant is a set of options that must not change any answer.
+// A variant is a combination of options, none of which may affect the results.
 type variant struct {
-	storage.Options                 // without FS
-	algorithm       crypt.Algorithm // 0 in a plain environment
-	async           bool            // commits run ahead of each other, else each waits
+	storage.Options                 // FS is not set
+	algorithm       crypt.Algorithm // 0 if not encrypted
+	async           bool            // whether commits are pipelined
 }
 
-// String says what the variant sets.
+// String describes the variant's options.
 func (v *variant) String() string {
 	return fmt.Sprintf("journals of %d to %d KiB, compress above %d, flush above %d KiB, sync above %d KiB, unflushed at most %d KiB, "+
 		"pulse %d, cache %d KiB, no mapping %v, encryption %d, manual %v, async %v", v.JournalBytesMin>>10, v.JournalBytesMax>>10,
@@ -33,7 +33,8 @@ func (v *variant) String() string {
 		v.TxCacheBytes>>10, v.NoMapping, v.algorithm, v.ManualFlush, v.async)
 }
 
-// drawVariant is decided by its number: how pages are read goes round, chance has the rest.
+// randomVariant returns the variant with the given number. The way of reading pages cycles with the
+// number; the other options are pseudo-random.
 func drawVariant(number uint64) *variant {
 	random := rand.New(rand.NewPCG(number, 21))
 	v := &variant{Options: storagetest.Options(nil), async: random.IntN(2) == 0}
@@ -43,7 +44,8 @@ func drawVariant(number uint64) *variant {
 	v.CompressAboveBytes = oneOf(random, -1, 1, 4<<10)
 	v.FlushAboveBytes = oneOf[int64](random, 1, 64<<10, 64<<20)
 	v.SyncAboveBytes = oneOf[int64](random, 16<<10, 256<<10, 128<<20)
-	v.MaxUnflushedBytes = oneOf[int64](random, 448<<10, 1<<20, 1<<30) // the first holds any one transaction, hardly more
+	// the smallest barely fits the largest transaction
+	v.MaxUnflushedBytes = oneOf[int64](random, 448<<10, 1<<20, 1<<30)
 	v.PulseBytes = oneOf[int64](random, 1, 16<<10, 16<<20)
 	v.TxCacheBytes = oneOf[int64](random, 8<<10, 64<<10, 1<<20)
 	v.FlushEvery = oneOf(random, time.Millisecond, time.Hour)
@@ -58,14 +60,15 @@ func drawVariant(number uint64) *variant {
 		v.algorithm = crypt.ChaCha20Poly1305
 	}
 	if v.algorithm != 0 {
-		v.Encryption = storagetest.Encryption(v.algorithm, byte(number)) // one for all openings: its nonces go on
+		// shared by all reopens, so that nonces do not repeat
+		v.Encryption = storagetest.Encryption(v.algorithm, byte(number))
 	}
 	return v
 }
 
 func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
 
-// sameSeen counts what the runs must have met, or they prove little.
+// variantCoverage counts the events that the runs must exercise in order to be meaningful.
 type sameSeen struct {
 	ahead, rolledBack, refused, reopened, cut, compacted, oldRead, renewed, flushed, synced, recycled, replayed, spilled atomic.Int64
 }
@@ -85,12 +88,13 @@ func (s *sameSeen) want(t *testing.T) {
 	}
 }
 
-// TestOptions_GiveTheSameAnswer runs histories under many options: each step must leave the state that it leaves under all
-// others. ROOKERY_SAME_ANSWER_RUNS is how many runs there are, ROOKERY_SAME_ANSWER_SEED the history to begin with.
+// TestOptions_GiveTheSameAnswer runs random histories under many combinations of options. Each step
+// must produce the same state under all of them. ROOKERY_SAME_ANSWER_RUNS sets the number of runs,
+// and ROOKERY_SAME_ANSWER_SEED the first history.
 func TestOptions_GiveTheSameAnswer(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
-	const variants = 8 // of options for one history
+	const variants = 8 // option variants per history
 	runs, steps := numberOr("ROOKERY_SAME_ANSWER_RUNS", 40), 2000
 	if testing.Short() {
 		runs, steps = 16, 300
@@ -120,7 +124,7 @@ func numberOr(name string, otherwise int) int {
 	return otherwise
 }
 
-// sameRun is one history under one variant.
+// variantRun runs one history under one variant.
 type sameRun struct {
 	*variant
 	t       *testing.T
@@ -129,13 +133,13 @@ type sameRun struct {
 	disk    *memfs.FS
 	env     *storage.Env
 	w       *storagetest.Workload
-	pending []*storage.Pending // not waited for yet
+	pending []*storage.Pending // commits that have not been waited for
 	readers []oldReader
-	answers map[int]uint64 // digests after so many commits, of the variants before and of this one
+	answers map[int]uint64 // state by number of commits, shared by all variants of the history
 	seen    *sameSeen
 }
 
-// oldReader is a transaction that stays open, and what it saw first.
+// oldReader is a long-running read transaction and the digest that it first saw.
 type oldReader struct {
 	tx     *storage.ReadTx
 	digest uint64
@@ -146,7 +150,8 @@ func (r *sameRun) play(steps int) {
 	r.disk, r.w = memfs.New(), storagetest.NewWorkload(r.seed)
 	r.open()
 	for r.step = range steps {
-		random := rand.New(rand.NewPCG(r.seed, uint64(r.step))) // whatever the variant made of earlier steps
+		// independent of how the variant affected earlier steps
+		random := rand.New(rand.NewPCG(r.seed, uint64(r.step)))
 		r.act(random.IntN(1000), random)
 		if r.t.Failed() {
 			r.fail("the check")
@@ -230,7 +235,8 @@ func (r *sameRun) commit(random *rand.Rand) {
 	}
 }
 
-// write does what needs a write transaction, and ends the readers that stand in its way.
+// write calls do, which needs a write transaction. If old readers block it, write closes them and
+// retries.
 func (r *sameRun) write(do func() error) {
 	err := do()
 	if _, old := errors.AsType[*storage.ReaderTooOldError](err); old {
@@ -248,7 +254,7 @@ func (r *sameRun) wait() {
 	r.pending = nil
 }
 
-// look waits for what was committed, and compares the state with what it is under other options.
+// verify waits for pending commits, and compares the state with the result under other options.
 func (r *sameRun) look() {
 	r.wait()
 	if digestOf(r.t, r.env) != r.answer(r.w.Commits()) {
@@ -266,7 +272,7 @@ func (r *sameRun) answer(commits int) uint64 {
 	return r.answers[commits]
 }
 
-// beginReader sees a state that may still be on its way to the disk, or none later than that.
+// beginReader opens a reader. It must see the last confirmed commit or one of the pending ones.
 func (r *sameRun) beginReader(random *rand.Rand) {
 	if len(r.readers) >= 3 {
 		r.readers[0].tx.Close()
@@ -290,7 +296,8 @@ func (r *sameRun) beginReader(random *rand.Rand) {
 	r.readers = append(r.readers, oldReader{tx, digest})
 }
 
-// readAgain sees that old states have not changed, and ends a reader now and then.
+// recheckReaders checks that the snapshots of open readers have not changed, and sometimes closes a
+// reader.
 func (r *sameRun) readAgain(random *rand.Rand) {
 	for _, old := range r.readers {
 		if r.digestIn(old.tx) != old.digest {
@@ -338,7 +345,8 @@ func (r *sameRun) reopen() {
 	r.seen.reopened.Add(1)
 }
 
-// cut goes on with what a power cut leaves, all of it confirmed. Every other recovery has little memory.
+// powerCut waits for all commits, cuts the power, and continues on the resulting disk. Half of the
+// recoveries run with little memory.
 func (r *sameRun) cut(random *rand.Rand) {
 	r.wait()
 	left := r.disk.AfterCrash(oneOf(random, memfs.CrashModes()...), random.Uint64())

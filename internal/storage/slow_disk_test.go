@@ -17,17 +17,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// slowDisk is an environment on a disk that takes its time, in a bubble of time that belongs to the test.
+// slowDisk is an environment on a disk with configurable latency, running in a synctest bubble.
 type slowDisk struct {
 	t   *testing.T
 	env *storage.Env
 	log *logText
 
 	mu    sync.Mutex
-	delay func(name string, bytes int) (time.Duration, error) // nil: quick
+	delay func(name string, bytes int) (time.Duration, error) // nil means no delay
 }
 
-// onSlowDisk runs a scenario. Background flushes and syncs keep out of it: the test calls them.
+// onSlowDisk runs a scenario. The flush and sync timers are set so that they never fire; the
+// scenario calls Flush and Sync itself.
 func onSlowDisk(t *testing.T, scenario func(d *slowDisk)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -53,7 +54,8 @@ func (d *slowDisk) wait(name string, bytes int) error {
 	return err
 }
 
-// takes makes writes, or syncs when bytes are 0, of files whose names hold part take so long and end with err.
+// delayFiles makes the writes, or the syncs if syncs is set, of files whose names contain part take
+// latency and then return err.
 func (d *slowDisk) takes(part string, syncs bool, takes time.Duration, err error) {
 	d.become(func(name string, bytes int) (time.Duration, error) {
 		if strings.Contains(name, part) && syncs == (bytes == 0) {
@@ -69,7 +71,7 @@ func (d *slowDisk) become(delay func(name string, bytes int) (time.Duration, err
 	d.delay = delay
 }
 
-// begin runs act beside the test; the channel gives its outcome.
+// startBlocked runs op in a goroutine and checks that it blocks. The channel delivers its result.
 func (d *slowDisk) begin(act func() error) <-chan error {
 	done := make(chan error, 1)
 	go func() { done <- act() }()
@@ -82,13 +84,13 @@ func (d *slowDisk) begin(act func() error) <-chan error {
 	return done
 }
 
-// pass lets time pass, and what is due happen.
+// advance advances the virtual clock and waits until all goroutines are idle.
 func (d *slowDisk) pass(t time.Duration) {
 	time.Sleep(t) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
 	synctest.Wait()
 }
 
-// wantReads fails unless cached pages are read in no time at all.
+// wantReads checks that reading cached pages takes no time.
 func (d *slowDisk) wantReads() {
 	d.t.Helper()
 	before := time.Now()
@@ -103,7 +105,7 @@ func (d *slowDisk) wantReads() {
 	}
 }
 
-// wantLogged fails unless the log holds so many lines with all parts.
+// wantLogged checks that exactly count log lines contain all of parts.
 func (d *slowDisk) wantLogged(count int, parts ...string) {
 	d.t.Helper()
 	found := 0
@@ -121,7 +123,7 @@ func (d *slowDisk) wantLogged(count int, parts ...string) {
 	}
 }
 
-// wantSlow fails unless so many operations were counted as slow.
+// wantSlow checks that count operations were counted as slow.
 func (d *slowDisk) wantSlow(count uint64) {
 	d.t.Helper()
 	if got := d.env.Stats().SlowIO; got != count {
@@ -129,7 +131,7 @@ func (d *slowDisk) wantSlow(count uint64) {
 	}
 }
 
-// logText collects a log.
+// logBuffer collects log output. It is safe for concurrent use.
 type logText struct {
 	mu   sync.Mutex
 	text strings.Builder
@@ -147,7 +149,8 @@ func (l *logText) String() string {
 	return l.text.String()
 }
 
-// TestSlowDisk_HangingJournalWrite: it is reported within five seconds, reads go on, and so do writes when it comes back.
+// A hanging journal write is reported within five seconds. Reads continue, and writes resume when
+// the disk recovers.
 func TestSlowDisk_HangingJournalWrite(t *testing.T) {
 	onSlowDisk(t, func(d *slowDisk) {
 		d.takes(".journal", false, 30*time.Second, nil)
@@ -173,7 +176,7 @@ func TestSlowDisk_HangingJournalWrite(t *testing.T) {
 	})
 }
 
-// TestSlowDisk_SlowSync: a sync of the data file holds up neither reads nor commits.
+// A slow sync of the data file blocks neither reads nor commits.
 func TestSlowDisk_SlowSync(t *testing.T) {
 	onSlowDisk(t, func(d *slowDisk) {
 		must(t, d.env.Flush())
@@ -193,7 +196,7 @@ func TestSlowDisk_SlowSync(t *testing.T) {
 	})
 }
 
-// TestSlowDisk_SlowFlush: commits and reads go on beside a flush whose writes are slow, and what it wrote is then read.
+// Commits and reads continue during a slow flush, and the flushed pages are readable afterwards.
 func TestSlowDisk_SlowFlush(t *testing.T) {
 	storagetest.PlainOnly(t, "images of encrypted pages are written besides")
 	onSlowDisk(t, func(d *slowDisk) {
@@ -217,7 +220,7 @@ func TestSlowDisk_SlowFlush(t *testing.T) {
 	})
 }
 
-// TestSlowDisk_OneMegabyteASecond: all is slow and nothing breaks; single small writes do not count as slow.
+// Everything works on a uniformly slow disk, and single small writes do not count as slow.
 func TestSlowDisk_OneMegabyteASecond(t *testing.T) {
 	onSlowDisk(t, func(d *slowDisk) {
 		d.become(func(_ string, bytes int) (time.Duration, error) {
@@ -248,7 +251,8 @@ func TestSlowDisk_OneMegabyteASecond(t *testing.T) {
 	})
 }
 
-// TestSlowDisk_HangsThenFails: a sync that hangs and then fails ends writing; it is reported before, while nobody knows.
+// A sync that hangs and then fails stops all writes. It is reported while it hangs, before its
+// outcome is known.
 func TestSlowDisk_HangsThenFails(t *testing.T) {
 	onSlowDisk(t, func(d *slowDisk) {
 		must(t, d.env.Flush())
@@ -268,7 +272,7 @@ func TestSlowDisk_HangsThenFails(t *testing.T) {
 	})
 }
 
-// TestSlowDisk_WhileOpening: the watchdog is there before the environment is.
+// The watchdog is already running while the environment is being opened.
 func TestSlowDisk_WhileOpening(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &slowDisk{t: t, log: &logText{}}
@@ -290,7 +294,8 @@ func TestSlowDisk_WhileOpening(t *testing.T) {
 	})
 }
 
-// incompressible is text that compression cannot shorten, so that the disk gets it all.
+// incompressible returns n bytes that the journal cannot compress, so that all of them reach the
+// disk.
 func incompressible(n int) string {
 	texts := newRows()
 	return string(texts[:n])

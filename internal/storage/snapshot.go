@@ -12,41 +12,47 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// TxID numbers the write transactions of an environment, from 1 in the order of their commits.
+// A TxID identifies a write transaction. IDs start at 1 and follow commit order.
 type TxID uint64
 
-// mark is what a header file remembers of a transaction: the state after it, and where its log goes on.
+// commitState describes the environment after a commit, and the position at which the log
+// continues. A header file stores one.
 type mark struct {
 	tx       TxID
-	nextPage page.No // pages that the data file needs
+	nextPage page.No // number of pages that the data file needs
 	catalog  btree.State
-	end      journal.Position // behind its record
-	hash     uint64           // of its record
-	time     int64            // of its commit, in nanoseconds since 1970; 0 when an older program wrote it
-	volume   int64            // bytes that recovery would apply of all journaled since open, before compression; not in the header
+	end      journal.Position // the position after the commit's record
+	hash     uint64           // hash of the commit's record
+	time     int64            // commit time in Unix nanoseconds; 0 if written by an older release
+	// uncompressed bytes journaled since Open, a measure of recovery work; not stored in the header
+	volume int64
 }
 
-// snapshot is the environment after a transaction, for any number of readers. All but readers and known is immutable.
+// A snapshot is the state of the environment after a transaction, shared by any number of readers.
+// Apart from readers, catalogCache and the fields guarded by the chain, it is immutable.
 type snapshot struct {
 	mark
-	number     uint64 // counts snapshots, also those that a flush makes; the maker sets it, as versions are born in it
+	// sequence number, which flushes also advance; assigned on creation, because
+	// buffer.firstSnapshot refers to it
+	number     uint64
 	table      table
-	tableBytes int64 // of the versions in table
+	tableBytes int64 // total size of the versions in table
 	file       *fileView
-	known      atomic.Pointer[known] // nil until somebody reads
+	known      atomic.Pointer[known] // nil until the first lookup
 
-	_       [64]byte // readers count beside, not on, the cache line that they read
+	_       [64]byte // keeps the readers counter off the cache lines that readers only load
 	readers atomic.Int64
 	_       [56]byte
 
-	// Guarded by chain.mu.
+	// The fields below are guarded by snapshotChain.mu.
 	older, newer *snapshot
-	garbage      []*buffer // versions that older snapshots have and this one has not
+	garbage      []*buffer // page versions that older snapshots contain and this one does not
 	publishedAt  time.Time
 	replacedAt   time.Time // when a newer transaction was published; zero until then
 }
 
-// chain is the list of snapshots that somebody may read: the current one, and older ones with readers.
+// snapshotChain is the list of live snapshots: the current one, and older ones that still have
+// readers.
 type chain struct {
 	current atomic.Pointer[snapshot] // nil when closed
 	pool    *pool
@@ -56,10 +62,13 @@ type chain struct {
 	oldest *snapshot
 }
 
-// acquire returns the current snapshot with one reader more, or nil when the chain is closed.
+// acquire adds a reader to the current snapshot and returns it, or returns nil if the chain is
+// closed.
 //
-// Counting comes before the second look at current: whoever replaces current later sees the reader; if it was replaced
-// before, the snapshot may be gone, and nothing of it was touched.
+// It takes no lock: it increments the reader count first, and then checks that the snapshot is
+// still current. If it is, a goroutine that replaces it later is certain to see the reader. If it
+// is not, the snapshot may already have been reaped, so acquire retries without having touched its
+// pages.
 func (c *chain) acquire() *snapshot {
 	for {
 		s := c.current.Load()
@@ -74,7 +83,8 @@ func (c *chain) acquire() *snapshot {
 	}
 }
 
-// acquireOldest returns the oldest snapshot that somebody reads, else the current one, with one reader more.
+// acquireOldest adds a reader to the oldest snapshot that has readers, or else to the current one,
+// and returns it.
 func (c *chain) acquireOldest() *snapshot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -87,7 +97,8 @@ func (c *chain) acquireOldest() *snapshot {
 	return nil
 }
 
-// publish makes s the current snapshot. garbage are the versions that the one before has and s has not.
+// publish makes s the current snapshot. garbage lists the page versions that the previous snapshot
+// contains and s does not.
 func (c *chain) publish(s *snapshot, garbage []*buffer) {
 	now := c.now()
 	c.mu.Lock()
@@ -96,7 +107,7 @@ func (c *chain) publish(s *snapshot, garbage []*buffer) {
 	s.file.users.Add(1)
 	s.older = before
 	if before != nil {
-		if s.number != before.number+1 { // Assert would allocate its arguments
+		if s.number != before.number+1 { // checked here because Assert would allocate its arguments
 			invariant.Assert(false, "snapshot %d follows %d: one that was pending was overtaken", s.number, before.number)
 		}
 		before.newer = s
@@ -112,7 +123,7 @@ func (c *chain) publish(s *snapshot, garbage []*buffer) {
 	dead.bury(c.pool)
 }
 
-// reap releases what no reader needs any more; publish does so too.
+// reap releases the snapshots and page versions that no reader needs any more. publish reaps too.
 func (c *chain) reap() {
 	c.mu.Lock()
 	dead := c.reapLocked()
@@ -120,13 +131,13 @@ func (c *chain) reap() {
 	dead.bury(c.pool)
 }
 
-// close makes acquire fail. What readers hold is released when reap is called after them.
+// close makes acquire fail. Snapshots that still have readers are released by a later call to reap.
 func (c *chain) close() {
 	c.current.Store(nil)
 	c.reap()
 }
 
-// remains is what is released outside the lock.
+// reapList collects the buffers and views to release once the lock is dropped.
 type remains struct {
 	buffers []*buffer
 	views   []*fileView
@@ -150,8 +161,13 @@ func (c *chain) reapLocked() remains {
 	return dead
 }
 
-// removeLocked takes s out of the chain. Versions that only s had are dead: those in the garbage of the next snapshot
-// that were born after the snapshot before s.
+// removeLocked unlinks s from the chain, and adds the page versions that only s contained to dead.
+//
+// A version is visible from the snapshot that created it up to the one that superseded it, which
+// lists it as garbage. The garbage of s's successor is thus visible to s but to no newer snapshot.
+// A version in that list is dead if it was created after s's predecessor, because no older snapshot
+// contains it either. The rest stays with the successor, which also inherits the garbage of s. A
+// long-running reader therefore retains only the versions that it can read, not all versions since.
 func (c *chain) removeLocked(s *snapshot, dead *remains) {
 	dead.views = append(dead.views, s.file)
 	older, newer := s.older, s.newer
@@ -160,7 +176,7 @@ func (c *chain) removeLocked(s *snapshot, dead *remains) {
 	} else {
 		c.oldest = newer
 	}
-	if newer == nil { // the last one, after close
+	if newer == nil { // s is the newest snapshot, so the chain is closed
 		for b := range s.table.all() {
 			if older == nil {
 				dead.buffers = append(dead.buffers, b)
@@ -171,7 +187,7 @@ func (c *chain) removeLocked(s *snapshot, dead *remains) {
 	newer.older = older
 	if older == nil {
 		if dead.buffers == nil {
-			dead.buffers = newer.garbage // as after most commits: no copy
+			dead.buffers = newer.garbage // the common case after a commit, which needs no copy
 		} else {
 			dead.buffers = append(dead.buffers, newer.garbage...)
 		}

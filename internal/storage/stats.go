@@ -7,39 +7,41 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// Stats counts what the environment holds and what it did since it was opened.
+// Stats describes the current state of an environment and its activity since Open.
 type Stats struct {
-	Tx              TxID // the last committed transaction
-	DataBytes       int64
-	UsedPages       uint64 // numbers given out once, free ones among them
-	Journals        journal.Stats
-	UnflushedBytes  int64         // newest versions of pages that the data file does not have
-	HeldBytes       int64         // all versions in memory, those for old readers too
-	Readers         int64         // read transactions that are open
-	OldestReaderAge time.Duration // how long ago the oldest snapshot that is read was replaced; 0 when it is the newest
-	UnsyncedBytes   int64         // of journal records since what the newest header has, before compression
+	Tx             TxID // the last committed transaction
+	DataBytes      int64
+	UsedPages      uint64 // pages ever allocated, including pages that are free now
+	Journals       journal.Stats
+	UnflushedBytes int64 // current page versions that are not in the data file
+	HeldBytes      int64 // all page versions in memory, including versions retained for old readers
+	Readers        int64 // open read transactions
+	// time since the oldest snapshot with readers was superseded; 0 if it is the newest
+	OldestReaderAge time.Duration
+	UnsyncedBytes   int64 // uncompressed size of the journal records after the newest header
 
 	Commits, Flushes, Syncs    uint64
-	CommitsAhead               uint64 // of transactions that ran on a state that was not durable yet
-	JournaledBytes             int64  // written for records, with padding
+	CommitsAhead               uint64 // pipelined commits, which built on a commit that was not yet durable
+	JournaledBytes             int64  // bytes written for records, including padding
 	FlushedBytes, FlushedPages int64
-	FlushTime, SyncTime        time.Duration // in all
+	FlushTime, SyncTime        time.Duration // cumulative
 	FilesGrown                 uint64
-	FramesRead                 int64  // pages and runs that transactions read into memory, where the file is not mapped
-	RecoveredRecords           int    // applied at open
-	SlowIO                     uint64 // writes and syncs that took longer than Options.SlowIOAfter, or do so now; see IO
-	RecoveredBytes             int64
-	RecoverySpills             int // times that recovery wrote pages to the data file to save memory
+	FramesRead                 int64 // pages and overflow runs read into memory because the file is not mapped
+	RecoveredRecords           int   // records replayed by Open
+	// writes and syncs, finished or not, that exceeded Options.SlowIOAfter; see Env.IO
+	SlowIO         uint64
+	RecoveredBytes int64
+	RecoverySpills int // times that recovery wrote pages to the data file to limit its memory
 }
 
-// counts are the running totals.
+// counters holds the running totals behind Stats.
 type counts struct {
 	commits, ahead, flushes, syncs atomic.Uint64
 	throttles                      atomic.Uint64
 	journaledBytes                 atomic.Int64
 	flushedBytes, flushedPages     atomic.Int64
 	flushTime, syncTime            atomic.Int64
-	recoveredRecords, recoverBytes int64 // set at open, as is spills
+	recoveredRecords, recoverBytes int64 // set by Open, like spills
 	spills                         int
 	framesRead                     atomic.Int64
 }
@@ -58,7 +60,8 @@ func (c *counts) synced(took time.Duration) {
 	c.syncTime.Add(int64(took))
 }
 
-// Stats may be called at any time; after Close it says what was counted until then.
+// Stats returns the environment's statistics. It may be called at any time; after Close, it returns
+// the final totals.
 func (e *Env) Stats() Stats {
 	c := &e.counts
 	s := Stats{

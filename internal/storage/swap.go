@@ -10,12 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// A compaction makes a second environment in the directory compact, complete and durable, and then writes the marker. From
-// then on, and not before, the second one is what the directory stands for: its files move into the place of the old
-// ones by rename, and whoever opens the directory next goes on where a crash stopped that. DESIGN.md has the table.
+// A compaction builds a complete and durable second environment in the directory compact, and then
+// writes the swap marker. The marker is the commit point. Once it exists, the copy is the real
+// environment: its files are renamed over the old ones, and after a crash the next Open finishes
+// the renames. DESIGN.md lists the crash points.
 
-// settleSwap brings a directory to one environment again: it finishes a swap that has its marker, and removes what a
-// compaction without marker left. The lock must be held. *SwapPendingError when that would have to write and may not.
+// recoverSwap leaves exactly one environment in the directory. It finishes a swap whose marker
+// exists, and removes the leftovers of a compaction that has no marker. The caller must hold the
+// directory lock. It returns a *SwapPendingError if there is a marker and opts.ReadOnly is set.
 func settleSwap(opts *Options) error {
 	marker, found, err := readSwap(opts)
 	if opts.ReadOnly {
@@ -43,13 +45,13 @@ func settleSwap(opts *Options) error {
 	return dropCompact(opts)
 }
 
-// copyState is how far the files of the copy have moved, if there is a marker.
+// copyState describes how many of the copy's files have been moved, given that a marker exists.
 type copyState uint8
 
 const (
-	gone       copyState = iota // there is no directory: all of it was moved, or it was given up
-	complete                    // nothing was moved yet, because the data file moves first
-	beingMoved                  // the data file was moved, others perhaps not
+	gone       copyState = iota // there is no compact directory: everything was moved or discarded
+	complete                    // the data file, which moves first, is still in compact
+	beingMoved                  // the data file was moved, but other files may remain
 )
 
 func lookAtCompact(opts *Options) (copyState, error) {
@@ -63,7 +65,7 @@ func lookAtCompact(opts *Options) (copyState, error) {
 	return complete, nil
 }
 
-// finishSwapIfStands begins to move a complete copy, unless the marker is of no use any more.
+// finishSwapIfValid swaps in a complete copy, or discards it if the marker is stale.
 func finishSwapIfStands(opts *Options, m swapMarker) error {
 	stands, err := swapStands(opts, m)
 	if err != nil {
@@ -76,7 +78,8 @@ func finishSwapIfStands(opts *Options, m swapMarker) error {
 	return finishSwap(opts, m)
 }
 
-// readSwap reads the marker, if there is one. The error may be a damage.
+// readSwap reads the swap marker, if there is one. The error has type corruption if the marker is
+// invalid.
 func readSwap(opts *Options) (marker swapMarker, found bool, err error) {
 	b, err := vfs.ReadFile(opts.FS, opts.path(swapName))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -97,8 +100,9 @@ func isDamage(err error) bool {
 	return ok
 }
 
-// swapStands says whether the marker speaks of the two environments that are there, and the old one is as it was copied.
-// Both are whole while it is asked. What cannot be read does not stand: the old environment is the safe choice then.
+// markerIsValid reports whether the marker names the two environments that are present, and the old
+// one is unchanged since it was copied. No file may have been moved yet. If the headers of either
+// are corrupt, it reports false, because keeping the old environment is then the safe choice.
 func swapStands(opts *Options, m swapMarker) (bool, error) {
 	old, oldErr := headerOf(*opts, opts.Dir)
 	replacement, newErr := headerOf(*opts, opts.compactPath(""))
@@ -120,8 +124,8 @@ func headerOf(opts Options, dir string) (header, error) {
 	return h.current(), h.close()
 }
 
-// finishSwap moves what is still in compact to where it belongs, and removes the marker. Each step may have been done
-// before.
+// finishSwap moves the remaining files of the copy into place and removes the marker. Every step is
+// idempotent.
 func finishSwap(opts *Options, m swapMarker) error {
 	for _, step := range []func(*Options) error{moveFiles, moveJournals, removeImages, syncMoves} {
 		if err := step(opts); err != nil {
@@ -155,7 +159,8 @@ func moveFiles(opts *Options) error {
 	return nil
 }
 
-// moveJournals moves the whole directory into the place of the old one: among its files, old and new could not be told apart.
+// moveJournals replaces the journal directory as a whole, because old and new journal files could
+// not be distinguished in one directory.
 func moveJournals(opts *Options) error {
 	from := opts.compactPath(journalDirName)
 	if found, err := there(opts.FS, from); err != nil || !found {
@@ -167,7 +172,8 @@ func moveJournals(opts *Options) error {
 	return opts.FS.Rename(from, opts.journalDir())
 }
 
-// removeImages removes the images of the old environment; the new one has none before its next flush.
+// removeImages removes the old environment's image files. The new one has none until its next
+// flush.
 func removeImages(opts *Options) error {
 	for _, name := range imageNames {
 		if found, err := there(opts.FS, opts.path(name)); err != nil || !found {
@@ -183,12 +189,14 @@ func removeImages(opts *Options) error {
 	return nil
 }
 
-// syncMoves makes the moves durable: first that the files are here, then that they are there no more.
+// syncMoves makes the renames durable. It syncs the destination directory before the source
+// directory.
 func syncMoves(opts *Options) error {
 	return errors.Join(opts.FS.SyncDir(opts.Dir), opts.FS.SyncDir(opts.compactPath("")))
 }
 
-// dropCopy removes a copy that takes the place of nothing, and gives the original the room back that was made for it.
+// dropCopy removes a copy that will not be swapped in, and reallocates the space that the original
+// gave up for it.
 func dropCopy(opts *Options) error {
 	if err := dropCompact(opts); err != nil {
 		return err
@@ -196,8 +204,9 @@ func dropCopy(opts *Options) error {
 	return fillHoles(opts)
 }
 
-// dropCompact removes the marker and the directory compact, if they are there. The directory gets another name first, so
-// that no crash leaves a marker beside half of it, which would look as if the other half had been moved.
+// dropCompact removes the marker and the compact directory, if they exist. The directory is renamed
+// first. Otherwise a crash could leave the marker next to a half-deleted copy, which would look
+// like a half-moved one.
 func dropCompact(opts *Options) error {
 	marked, err := there(opts.FS, opts.path(swapName))
 	if err == nil && marked {
@@ -238,7 +247,8 @@ func giveUpCompact(opts *Options) error {
 	return opts.FS.SyncDir(opts.Dir)
 }
 
-// writeSwap makes the marker durable. After an error it may be there or not; swapStands copes with both.
+// writeSwap durably writes the swap marker. After an error the marker may or may not exist;
+// recovery handles both cases with markerIsValid.
 func writeSwap(opts *Options, m swapMarker) error {
 	if planted.Is(planted.UnmarkedSwap) {
 		f, err := opts.FS.Open(opts.path(swapName), vfs.Write|vfs.Create)
@@ -259,10 +269,10 @@ func there(fsys vfs.FS, name string) (bool, error) {
 	return err == nil, err
 }
 
-// compactPath is name in the directory compact.
+// compactPath returns the path of name in the compact directory.
 func (o *Options) compactPath(name string) string { return path.Join(o.Dir, compactDirName, name) }
 
-// envBytes is the length of all files of the environment.
+// envBytes returns the total size of the environment's files.
 func envBytes(opts *Options) (int64, error) {
 	names := []string{opts.path(dataName), opts.path(headerNames[0]), opts.path(headerNames[1])}
 	for _, name := range imageNames {

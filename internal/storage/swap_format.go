@@ -7,41 +7,43 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Names that a compaction uses in the directory of its environment.
+// Names of the files that a compaction creates in the environment's directory.
 const (
-	compactDirName = "compact"         // the environment that takes the place of this one; nothing before the marker is there
-	droppedDirName = "compact.dropped" // the same, given up
-	swapName       = "swap"            // the marker: the environment in compact is complete
+	compactDirName = "compact"         // the replacement environment; ignored until the marker exists
+	droppedDirName = "compact.dropped" // the compact directory, while it is being deleted
+	swapName       = "swap"            // the swap marker: the environment in compact is complete
 )
 
-// swapVersion is the format of the marker that this code writes, and the newest it reads.
+// swapVersion is the marker format that this code writes, and the newest that it reads.
 const swapVersion = 1
 
-// swapMagic begins a marker: "rookswp1", little-endian.
+// swapMagic starts a marker. It is "rookswp1" as a little-endian integer.
 const swapMagic uint64 = 0x317077736b6f6f72
 
-// Offsets in the marker. All numbers are little-endian; bytes not named are zero. Magic, version and checksum stay where
-// they are in all later versions. docs/format/swap.md says the same.
+// Field offsets in the marker, as documented in docs/format/swap.md. All integers are
+// little-endian, and unlisted bytes are zero. The magic, version and checksum must keep their
+// offsets in all future versions.
 const (
 	swapMagicOff    = 0  // u64
 	swapVersionOff  = 8  // u32, swapVersion
-	swapOldOff      = 16 // 16 bytes, id of the environment that is replaced
-	swapNewOff      = 32 // 16 bytes, id of the one that replaces it
+	swapOldOff      = 16 // 16 bytes, ID of the original environment
+	swapNewOff      = 32 // 16 bytes, ID of the replacement
 	swapSequenceOff = 48 // u64, sequence of the old environment's newest header
-	swapCheckOff    = 56 // u64, XXH3-64 of all before it
+	swapCheckOff    = 56 // u64, XXH3-64 of all preceding bytes
 
 	swapBytes = 64
 )
 
-// swapMarker is the contents of the marker.
+// swapMarker is a decoded swap marker.
 type swapMarker struct {
 	old, new journal.EnvID
-	// sequence is that of the newest header of the old environment when it was copied. Opening it writes a newer one, so
-	// that a marker never takes the place of what was written after the copy.
+	// sequence is the sequence number of the old environment's newest header when it was copied.
+	// Opening the environment writes a newer header, so a stale marker can never replace data that
+	// was written after the copy.
 	sequence uint64
 }
 
-// appendSwap appends the swapBytes bytes of m.
+// appendSwap appends the encoding of m, which is swapBytes long, to dst.
 func appendSwap(dst []byte, m swapMarker) []byte {
 	base := len(dst)
 	dst = append(dst, make([]byte, swapBytes)...)
@@ -55,7 +57,8 @@ func appendSwap(dst []byte, m swapMarker) []byte {
 	return dst
 }
 
-// decodeSwap reads what appendSwap wrote. The error is a damage, or *NewerFormatError without directory.
+// decodeSwap is the inverse of appendSwap. It returns a corruption error, or a *NewerFormatError
+// whose Dir is not set.
 func decodeSwap(b []byte) (swapMarker, error) {
 	switch {
 	case len(b) != swapBytes:

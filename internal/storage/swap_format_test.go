@@ -30,7 +30,8 @@ func TestSwapMarker_FindsEveryFlippedBit(t *testing.T) {
 	}
 }
 
-// FuzzDecodeSwap: no bytes make it panic, and what it accepts is encoded as it was.
+// FuzzDecodeSwap checks that decodeSwap never panics, and that every marker it accepts survives a
+// round trip.
 func FuzzDecodeSwap(f *testing.F) {
 	f.Add(appendSwap(nil, sampleMarker))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -44,7 +45,7 @@ func FuzzDecodeSwap(f *testing.F) {
 	})
 }
 
-// The page and the constants say the same.
+// docs/format/swap.md must match the constants.
 func TestSwapMarker_AsDocumented(t *testing.T) {
 	page, err := os.ReadFile("../../docs/format/swap.md")
 	if err != nil {

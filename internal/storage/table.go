@@ -6,30 +6,34 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Fan-out of the page table: 64 children a node keep a copied node near half a kilobyte, and the tree shallow.
+// The fan-out of the page table is 64, which keeps the tree shallow and a copied node near half a
+// kilobyte.
 const (
 	tableBits = 6
 	tableFan  = 1 << tableBits
 	tableMask = tableFan - 1
 )
 
-// table maps page numbers to the versions that are not in the data file. The zero table is empty.
+// A pageTable maps page numbers to the page versions that are not in the data file. The zero value
+// is an empty table.
 //
-// It is an immutable radix tree, copied along the path of a change as in Clojure's vectors (Bagwell, Ideal Hash Trees).
-// A change names its owner: nodes that the same owner made are changed in place, so that a transaction copies each node
-// once. Once published, no owner of a table is used again.
+// It is a persistent radix tree with path copying, like Clojure's vectors (Bagwell, "Ideal Hash
+// Trees"). Every modification names an owner. Nodes created by the same owner are modified in
+// place, so a transaction copies each node at most once. Once a table is published, its owner IDs
+// are never used again, which makes it immutable.
 type table struct {
 	root   *tableNode
-	height uint // levels of nodes above the leaves, 1 or more when root is set
+	height uint // levels of nodes above the leaves; at least 1 if root is set
 }
 
-// owner is the right to change nodes in place. Zero is nobody.
+// An ownerID identifies the transaction or flush that may modify a node in place. Zero means no
+// owner.
 type owner uint64
 
-// tableNode has nodes below it, or leaves when it stands just above them.
+// A tableNode is an inner node. It uses leaves at height 1, and nodes above that.
 type tableNode struct {
 	owner  owner
-	used   int // children that are set
+	used   int // number of non-nil children
 	nodes  [tableFan]*tableNode
 	leaves [tableFan]*tableLeaf
 }
@@ -40,7 +44,7 @@ type tableLeaf struct {
 	buffers [tableFan]*buffer
 }
 
-// get returns the version of page no, nil when the data file has the newest.
+// get returns the version of page no, or nil if the data file has the current version.
 func (t table) get(no page.No) *buffer {
 	n := t.root
 	if n == nil || uint64(no)>>(tableBits*(t.height+1)) != 0 {
@@ -58,7 +62,7 @@ func (t table) get(no page.No) *buffer {
 	return leaf.buffers[no&tableMask]
 }
 
-// set puts b under its number and returns what was there.
+// set stores b under its page number and returns the version that it replaces, if any.
 func (t *table) set(by owner, b *buffer) (before *buffer) {
 	t.reach(by, b.no)
 	n := t.root
@@ -75,7 +79,7 @@ func (t *table) set(by owner, b *buffer) (before *buffer) {
 	return before
 }
 
-// reach makes the tree high enough for no, and its root by's own.
+// growRoot makes the tree tall enough for page no, and makes its root mutable for owner.
 func (t *table) reach(by owner, no page.No) {
 	if t.root == nil {
 		t.root, t.height = &tableNode{owner: by}, 1
@@ -90,7 +94,7 @@ func (t *table) reach(by owner, no page.No) {
 	}
 }
 
-// remove takes the version of page no out and returns it; nil when there was none.
+// remove removes the version of page no and returns it, or returns nil if there is none.
 func (t *table) remove(by owner, no page.No) *buffer {
 	b := t.get(no)
 	if b == nil {
@@ -103,7 +107,8 @@ func (t *table) remove(by owner, no page.No) *buffer {
 	return b
 }
 
-// remove says whether n is empty afterwards. n is by's own.
+// remove removes page no from the subtree and reports whether n is now empty. n must belong to
+// owner.
 func (n *tableNode) remove(by owner, no page.No, height uint) (empty bool) {
 	i := int(no >> (tableBits * height) & tableMask)
 	if height > 1 {
@@ -122,7 +127,7 @@ func (n *tableNode) remove(by owner, no page.No, height uint) (empty bool) {
 	return n.used == 0
 }
 
-// own returns child i, made or copied when it is not by's own.
+// mutableChild returns child i, creating or copying it unless it already belongs to owner.
 func (n *tableNode) own(by owner, i int) *tableNode {
 	child := n.nodes[i]
 	switch {
@@ -157,7 +162,7 @@ func (n *tableNode) copy(by owner) *tableNode {
 	return &copied
 }
 
-// all yields the versions by page number.
+// all yields the versions in page number order.
 func (t table) all() iter.Seq[*buffer] {
 	return func(yield func(*buffer) bool) {
 		if t.root != nil {

@@ -2,12 +2,13 @@ package storage
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// InMemory says whether pages are used where they lie. Where they are read into frames, each one that is asked for costs
-// memory until it is given back.
+// InMemory reports whether pages are accessed in place, through a mapping. If not, every requested
+// page is read into a frame and costs memory until it is released.
 func (tx *ReadTx) InMemory() bool { return tx.snap.file.region != nil }
 
-// Touch asks memory for spots of pages that will be read; see page.Toucher. The loop is short, so that the processor has
-// all loads under way before the first one ends, and it verifies nothing: Page does.
+// Prefetch loads the given page locations into the CPU cache; see page.Prefetcher. The loop is kept
+// short so that the CPU issues all loads before the first one completes. It verifies nothing; Page
+// does that.
 func (tx *ReadTx) Touch(at []page.Spot) (seen uint64) {
 	mapped, versions := tx.snap.file.bytes, tx.snap.table
 	for _, s := range at {

@@ -5,40 +5,42 @@ import (
 	"time"
 )
 
-// TxKind says what a Transaction describes.
+// TxKind is the kind of a Transaction.
 type TxKind uint8
 
-// The kinds.
+// The kinds of transactions.
 const (
 	Reading    TxKind = iota // read transactions on one snapshot
-	Writing                  // the write transaction that is open
-	Committing               // the one before it, whose record is not durable yet
+	Writing                  // the open write transaction
+	Committing               // the previous write transaction, whose record is not durable yet
 )
 
-// String returns the name that answers use.
+// String returns the name used in API responses.
 func (k TxKind) String() string { return [...]string{"Read", "Write", "Commit"}[k] }
 
-// Transaction describes a transaction that has not ended, or several that read the same snapshot.
+// Transaction describes an active write transaction, or all read transactions on one snapshot.
 type Transaction struct {
 	Kind  TxKind
-	ID    TxID  // of the write transaction; of the last one that the readers see
-	Count int64 // of read transactions on the snapshot; 1 for a write transaction
-	// OldestAge is how long ago the write transaction began. Readers do not say when they come: theirs is the age of the
-	// snapshot, which none of them is older than.
+	ID    TxID  // the write transaction's ID, or the last transaction that the readers see
+	Count int64 // number of readers of the snapshot; 1 for a write transaction
+	// OldestAge is the time since the write transaction began. Readers do not record their start
+	// time, so for them it is the age of the snapshot, which is an upper bound.
 	OldestAge time.Duration
-	// ReplacedAge is how long ago newer changes were committed: readers are at least so old, and hold back flushes for so long.
-	// 0 while their snapshot is the newest one, and for a write transaction.
+	// ReplacedAge is the time since a newer commit superseded the snapshot. The readers are at
+	// least this old, and have blocked flushes for this long. It is 0 for the newest snapshot and
+	// for a write transaction.
 	ReplacedAge time.Duration
-	// PagesHeld is how many versions of pages are in memory for the transaction only: those that it made, or that it or
-	// older ones may still read while newer ones do not.
+	// PagesHeld is the number of page versions that are in memory only for this transaction. For a
+	// writer, these are the versions that it created. For readers, they are the versions that this
+	// or an older snapshot can read but newer ones cannot.
 	PagesHeld int
-	// HeldBytes is how much was journaled since the state that is read, before compression: it stays on the disk for the readers. 0 for a
-	// write transaction.
+	// HeldBytes is the uncompressed size of the journal records after the snapshot, which stay on
+	// disk because of its readers. It is 0 for a write transaction.
 	HeldBytes int64
 }
 
-// Transactions returns what has not ended: the write transaction first, if there is one, then the commit that is being written, then readers from the oldest snapshot
-// to the newest.
+// Transactions lists the active transactions: first the open write transaction and the pending
+// commit, if any, then the readers from the oldest snapshot to the newest.
 func (e *Env) Transactions() []Transaction {
 	now := e.opts.Now()
 	var list []Transaction
@@ -51,10 +53,10 @@ func (e *Env) Transactions() []Transaction {
 	return e.chain.appendReaders(list, now)
 }
 
-// openWrite is what others may know of a write transaction, which sets it.
+// writeStatus publishes the progress of a write transaction to other goroutines.
 type openWrite struct {
-	tx    atomic.Uint64 // 0 when there is none
-	since atomic.Int64  // nanoseconds since 1970
+	tx    atomic.Uint64 // 0 if there is no transaction
+	since atomic.Int64  // Unix nanoseconds
 	pages atomic.Int64
 }
 
@@ -64,7 +66,7 @@ func (w *openWrite) begin(id TxID, now time.Time) {
 	w.tx.Store(uint64(id))
 }
 
-// take makes w the transaction that from is.
+// copyFrom makes w describe the same transaction as from.
 func (w *openWrite) take(from *openWrite) {
 	w.pages.Store(from.pages.Load())
 	w.since.Store(from.since.Load())
@@ -82,8 +84,9 @@ func (w *openWrite) look(kind TxKind, now time.Time) (Transaction, bool) {
 	return Transaction{Kind: kind, ID: TxID(id), Count: 1, OldestAge: age, PagesHeld: int(w.pages.Load())}, true
 }
 
-// replacedAge is how long ago a newer transaction was committed; 0 when there is none. A flush replaces snapshots too, but
-// what it leaves is no older state. Needs chain.mu.
+// replacedAge returns the time since a newer transaction was committed, or 0 if there is none. A
+// flush also publishes a new snapshot, but that does not count because it has the same data. The
+// caller must hold snapshotChain.mu.
 func (s *snapshot) replacedAge(now time.Time) time.Duration {
 	if s.replacedAt.IsZero() {
 		return 0
@@ -91,7 +94,7 @@ func (s *snapshot) replacedAge(now time.Time) time.Duration {
 	return max(0, now.Sub(s.replacedAt))
 }
 
-// appendReaders appends an element for each snapshot that is read.
+// appendReaders appends a Transaction for each snapshot that has readers.
 func (c *chain) appendReaders(list []Transaction, now time.Time) []Transaction {
 	c.mu.Lock()
 	defer c.mu.Unlock()

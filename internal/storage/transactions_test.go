@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// TestTransactions_AreListedWhileOpen: the writer, and readers by what they see, with what they keep in memory.
+// Transactions lists the writer, and the readers grouped by snapshot, along with the pages that
+// each retains.
 func TestTransactions_AreListedWhileOpen(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	opts := storagetest.Options(memfs.New())

@@ -1,14 +1,14 @@
 package storage
 
-// Trim gives memory to the garbage collector that the environment keeps for its next transactions, and has changed pages written
-// to the data file soon. It is for a machine that is short of memory, or a process that is idle; the next transactions
-// pay for it with allocations. It returns at once.
+// Trim releases the environment's pooled buffers to the garbage collector and requests a background
+// flush. It returns immediately. Trim is meant for when memory is low or the process is idle,
+// because the next transactions have to allocate their buffers again.
 func (e *Env) Trim() {
 	e.pool.empty()
 	ring(e.background.flushBell)
 }
 
-// empty gives all free buffers away.
+// drain drops all free buffers.
 func (p *pool) empty() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// openInBubble opens an environment in memory with the background goroutines, in a bubble.
+// openInBubble opens an in-memory environment with its background goroutines. The caller must be in
+// a synctest bubble.
 func openInBubble(t *testing.T, change func(o *storage.Options)) *storage.Env {
 	t.Helper()
 	o := storage.Options{FS: memfs.New(), Dir: "env", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), FlushEvery: time.Hour}
@@ -21,7 +22,7 @@ func openInBubble(t *testing.T, change func(o *storage.Options)) *storage.Env {
 	return env
 }
 
-// putPages writes values of 1,500 bytes under so many keys in one transaction.
+// putPages writes the given number of 1,500-byte values in one transaction.
 func putPages(t *testing.T, env *storage.Env, keys int) {
 	t.Helper()
 	tx, err := env.Write()

@@ -11,24 +11,27 @@ import (
 // PageNo is the number of a page in the data file.
 type PageNo = page.No
 
-// Tx is what can be read in a transaction of either kind. Bytes that come from it are valid until the transaction ends,
-// in a write transaction until the next change of the structure that they came from.
+// Tx is the read interface shared by ReadTx and WriteTx. Byte slices obtained from it are valid
+// until the transaction ends or, in a write transaction, until the next change to the structure
+// that they came from.
 type Tx interface {
-	// ID is the transaction whose state is read; in a write transaction its own.
+	// ID returns the ID of the transaction whose state is read. For a write transaction, that is
+	// its own ID.
 	ID() TxID
-	// Tree returns the tree called name; false when there is none of that name and kind. FixedTree and Sections do the
-	// same for theirs. When the catalog is damaged they return a view that gives the *CorruptError at its first use.
+	// Tree returns the named tree, or false if there is no structure of that name and kind.
+	// FixedTree and Sections do the same for the other kinds. If the catalog is corrupt, they
+	// return a view that fails with the *CorruptError on first use.
 	Tree(name string) (btree.View, bool)
 	FixedTree(name string) (btree.FixedView, bool)
 	Sections(name string) (section.View, bool)
-	// Names yields the names of all structures, sorted by their bytes. It ends early when the catalog is damaged; Check
-	// says how.
+	// Names yields the names of all structures in byte order. It stops early if the catalog is
+	// corrupt; Check reports the details.
 	Names() iter.Seq[string]
 
-	settle() error // makes catalogView agree with what was changed
+	settle() error // makes catalogView reflect the transaction's changes
 	catalogView() btree.View
-	structure(name string) (*structureState, error) // nil: the name stands for nothing
+	structure(name string) (*structureState, error) // returns nil if the structure does not exist
 	pageReader() btree.Reader
-	distrustful() btree.Reader // verifies each page of the file each time
+	distrustful() btree.Reader // returns a reader that verifies each page of the file on every access
 	nextPage() PageNo
 }

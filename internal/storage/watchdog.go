@@ -8,24 +8,24 @@ import (
 )
 
 const (
-	// watchEvery is how often the watchdog looks at the operations that are going on. With the default of SlowIOAfter, one
-	// that hangs is reported two seconds after it began.
+	// watchEvery is the interval at which the watchdog checks running operations. With the default
+	// SlowIOAfter, a hanging operation is reported within two seconds of its start.
 	watchEvery = time.Second
-	// slowLogEvery is how often slow operations of a kind that came to an end are logged: a disk that is slow is so all
-	// the time, and the log is on the same disk.
+	// slowLogEvery is the minimum interval between log messages about completed slow operations of
+	// one kind. A slow disk tends to stay slow, and the log is on the same disk.
 	slowLogEvery = time.Minute
 )
 
-// watchdog logs writes and syncs that take too long, and readers that stay too long, in a goroutine of its own: those that the
-// others sit in cannot say so.
-// It begins before the environment is opened, and ends after the files are closed.
+// watchdog logs slow writes and syncs, and long-running readers. It has its own goroutine, because
+// a goroutine that is blocked in I/O cannot report it. It starts before the environment's files are
+// opened, and stops after they are closed.
 type watchdog struct {
-	quit    chan struct{} // nil when there is no goroutine
+	quit    chan struct{} // nil if the goroutine was not started
 	stopped sync.Once
 	running sync.WaitGroup
 }
 
-// startWatchdog starts the goroutine, unless the caller wants none.
+// startWatchdog starts the goroutine, unless Options.ManualFlush or Options.ReadOnly is set.
 func (e *Env) startWatchdog() {
 	if e.opts.ManualFlush || e.opts.ReadOnly {
 		return
@@ -34,7 +34,7 @@ func (e *Env) startWatchdog() {
 	e.watchdog.running.Go(e.runWatchdog)
 }
 
-// stop ends the goroutine and waits for it.
+// stop stops the goroutine and waits for it to exit.
 func (w *watchdog) stop() {
 	if w.quit == nil {
 		return
@@ -59,14 +59,15 @@ func (e *Env) runWatchdog() {
 	}
 }
 
-// slowLog writes about slow operations, each kind not more often than slowLogEvery; one that hangs always.
+// slowIOLogger logs slow operations. Completed ones are logged at most once per slowLogEvery for
+// each kind; a hanging operation is always logged.
 type slowLog struct {
 	env   *Env
 	watch *iometrics.Watch
 	kinds map[iometrics.Kind]*slowKind
 }
 
-// slowKind is what of a kind was not logged yet.
+// slowOps aggregates the slow operations of one kind that have not been logged yet.
 type slowKind struct {
 	loggedAt time.Time
 	longest  iometrics.Event
@@ -92,7 +93,7 @@ func (l *slowLog) look() {
 	}
 }
 
-// note counts e among what is to be logged of its kind; the longest stands for all.
+// add counts e toward the next message for its kind, which shows the longest operation.
 func (l *slowLog) note(e iometrics.Event) {
 	if l.kinds == nil {
 		l.kinds = map[iometrics.Kind]*slowKind{}

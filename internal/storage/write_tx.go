@@ -7,22 +7,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// WriteTx is the one write transaction of an environment. It sees its own changes; nobody else does before Commit. It must
-// be used by one goroutine at a time, and ended by Commit or Rollback; then neither it nor what it opened may be used.
+// A WriteTx is the single write transaction of an environment. It sees its own changes, which are
+// invisible to readers until Commit. It is not safe for concurrent use, and must be ended by Commit
+// or Rollback. After that, neither the transaction nor the structures that it opened may be used.
 //
-// After an error from a structure that was being changed, only Rollback makes sense; Commit then returns that error.
+// Once modifying a structure has failed, the transaction can only be rolled back; Commit returns
+// that error.
 type WriteTx struct {
-	w *writer // nil when it has ended
+	w *writer // nil once the transaction has ended
 
 	committed bool     // CommitAsync has succeeded
-	commit    *Pending // what it returned
+	commit    *Pending // the result of CommitAsync
 }
 
-// Write waits for its turn and begins a write transaction. The commit before it may still be on its way to the disk, see
-// Base.
+// Write waits for the writer lock and begins a write transaction. The previous commit may not be
+// durable yet; see WriteTx.Base.
 //
-// *ClosedError, *ReadOnlyError, *FailedError; *ReaderTooOldError or *DiskFullError when memory of page versions is at its
-// bound and flushing cannot free any: try again later.
+// It may return a *ClosedError, *ReadOnlyError or *FailedError. If page versions are at their
+// memory limit and a flush cannot free any, it returns a *ReaderTooOldError or *DiskFullError, and
+// the caller may retry later.
 func (e *Env) Write() (*WriteTx, error) {
 	if e.opts.ReadOnly {
 		return nil, &ReadOnlyError{Dir: e.opts.Dir}
@@ -44,33 +47,36 @@ func (e *Env) Write() (*WriteTx, error) {
 	return &WriteTx{w: &e.writer}, nil
 }
 
-// MakesRoom says that the transaction deletes, and may use what is kept of the data file for that when the disk is full.
+// UseDeleteReserve declares that the transaction deletes data. On a full disk, it may then use the
+// part of the data file that is reserved for deletions; see Options.DeleteReserveBytesMax.
 func (tx *WriteTx) MakesRoom() { tx.w.makesRoom = true }
 
-// Update calls fn with a write transaction, which is committed when fn returns nil, else rolled back.
+// Update calls fn with a write transaction. It commits the transaction if fn returns nil, and rolls
+// it back otherwise.
 func (e *Env) Update(fn func(*WriteTx) error) error {
 	tx, err := e.Write()
 	if err != nil {
 		return err
 	}
-	defer tx.Rollback() // does nothing after Commit; lets others write when fn panics
+	defer tx.Rollback() // no-op after Commit; releases the writer lock if fn panics
 	if err := fn(tx); err != nil {
 		base := tx.Base()
 		tx.Rollback()
 		if failed := base.Wait(); failed != nil {
-			return failed // fn may have refused because of a state that never was
+			return failed // fn's error may be based on a state that was never committed
 		}
 		return err
 	}
 	return tx.Commit()
 }
 
-// Base is the commit that the transaction builds on while that is, or was at its beginning, not durable; nil when there
-// was none. If it fails, so does this transaction, and what was read in it has never been. While it is not Done, Commit
-// would wait for it.
+// Base returns the commit that the transaction builds on if that commit was still pending when the
+// transaction began, and nil otherwise. If the base fails, so does this transaction, and whatever
+// it read was never committed. Until the base is Done, Commit would wait for it.
 func (tx *WriteTx) Base() *Pending { return tx.w.pending }
 
-// Includes says whether tx can become durable only with the changes of earlier, which is tx itself or one that has ended. It is false for nil.
+// Includes reports whether tx can only become durable together with the changes of earlier, which
+// must be tx itself or a transaction that has ended. It returns false if earlier is nil.
 func (tx *WriteTx) Includes(earlier *WriteTx) bool {
 	if earlier == nil || earlier == tx {
 		return earlier == tx
@@ -78,15 +84,15 @@ func (tx *WriteTx) Includes(earlier *WriteTx) bool {
 	return earlier.committed && (earlier.commit == tx.Base() || earlier.commit.Done() && earlier.commit.Wait() == nil)
 }
 
-// Prepare does a part of what Commit will have to, for as long as there is nothing better to do: while the commit is being
-// written that the transaction builds on. It may be called often. Without it, Commit does the same.
+// Prepare does some of Commit's encoding work in advance. It is meant to use the idle time while
+// the base commit is being written. Calling it is optional, and it may be called repeatedly.
 func (tx *WriteTx) Prepare() {
 	if tx.w.err == nil {
 		tx.w.prepare()
 	}
 }
 
-// Rollback drops all changes. After Commit or Rollback it does nothing.
+// Rollback discards all changes. It does nothing after Commit or Rollback.
 func (tx *WriteTx) Rollback() {
 	if tx.w == nil {
 		return
@@ -95,7 +101,7 @@ func (tx *WriteTx) Rollback() {
 	tx.end()
 }
 
-// end gives up the turn.
+// end releases the writer lock.
 func (tx *WriteTx) end() {
 	tx.w.env.writing.end()
 	turn := &tx.w.env.turn
@@ -103,13 +109,14 @@ func (tx *WriteTx) end() {
 	turn.Unlock()
 }
 
-// ID is the number that the transaction will have when it commits.
+// ID returns the ID that the transaction will have once it commits.
 func (tx *WriteTx) ID() TxID { return tx.w.id }
 
-// Changes grows with each page that is made, opened for change or freed. While it stays the same, nothing was changed.
+// Changes returns a counter that increases whenever a page is allocated, opened for modification or
+// freed. If two calls return the same value, nothing was changed in between.
 func (tx *WriteTx) Changes() uint64 { return tx.w.changes }
 
-// Tree returns the tree called name as it is now; see Tx.
+// Tree returns the current state of the named tree; see Tx.
 func (tx *WriteTx) Tree(name string) (btree.View, bool) {
 	if h := tx.w.look(name); h != nil {
 		return h.treeView()
@@ -117,7 +124,9 @@ func (tx *WriteTx) Tree(name string) (btree.View, bool) {
 	return treeIn(tx, name)
 }
 
-// OpenTree returns the tree called name as the transaction changes it, without creating it; nil when it cannot be had so. A lookup in it finds the way for a change of the same key.
+// OpenTree returns the transaction's writable handle for the named tree, without creating the tree.
+// It returns nil if no handle is available. A lookup through the handle remembers its path, which
+// speeds up a following change to the same key.
 func (tx *WriteTx) OpenTree(name string) *btree.Tree {
 	if h := tx.w.look(name); h != nil {
 		return h.tree
@@ -125,7 +134,7 @@ func (tx *WriteTx) OpenTree(name string) *btree.Tree {
 	return nil
 }
 
-// FixedTree returns the fixed-size tree called name as it is now; see Tx.
+// FixedTree returns the current state of the named fixed-size tree; see Tx.
 func (tx *WriteTx) FixedTree(name string) (btree.FixedView, bool) {
 	if h := tx.w.look(name); h != nil {
 		return h.fixedView()
@@ -133,7 +142,7 @@ func (tx *WriteTx) FixedTree(name string) (btree.FixedView, bool) {
 	return fixedTreeIn(tx, name)
 }
 
-// Sections returns the section set called name as it is now; see Tx.
+// Sections returns the current state of the named section set; see Tx.
 func (tx *WriteTx) Sections(name string) (section.View, bool) {
 	if h := tx.w.look(name); h != nil {
 		return h.sectionsView()
@@ -143,13 +152,14 @@ func (tx *WriteTx) Sections(name string) (section.View, bool) {
 
 // Names yields the names of all structures; see Tx.
 func (tx *WriteTx) Names() iter.Seq[string] {
-	_ = tx.settle() // sticks: Commit reports it
+	_ = tx.settle() // the error is sticky, so Commit reports it
 	return namesIn(tx)
 }
 
 func (tx *WriteTx) settle() error { return tx.w.storeHandles() }
 
-// catalogView has the states as of the last settle; structures that the transaction opened are known beside it.
+// catalogView returns the catalog as of the last updateCatalog. The handles of open structures may
+// have newer states.
 func (tx *WriteTx) catalogView() btree.View { return tx.w.catalog.View() }
 
 func (tx *WriteTx) structure(name string) (*structureState, error) {

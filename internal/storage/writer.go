@@ -10,37 +10,39 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// writer is what write transactions, one after the other, work with: the verbs that structures change pages by, and what
-// has been changed so far. It belongs to whoever has the turn.
+// writer holds the state of the current write transaction and is reused by the next one. It
+// implements the page operations through which structures make changes, and tracks these changes.
+// It is owned by the holder of Env.writerMu.
 //
-// The catalog and the structures that were opened stay for the next transaction, unless one is rolled back or fails: opening
-// them anew would cost a small transaction as much as its changes do.
+// The catalog and the opened structures stay open for the next transaction, unless a transaction is
+// rolled back or fails. Reopening them would cost a small transaction as much as its changes do.
 type writer struct {
 	env  *Env
-	base *snapshot // the newest state: the current snapshot, or that of the pending commit
+	base *snapshot // the newest state: the pending commit's snapshot, or else the current one
 	id   TxID
 
-	pending *Pending  // the last commit, from its end until retire saw how it ended
-	ahead   *snapshot // its state
+	pending *Pending  // the last commit, until retirePending has seen its outcome
+	ahead   *snapshot // the snapshot of pending
 
 	owner      owner
-	table      table // base's, with our versions
+	table      table // base's table plus this transaction's versions
 	tableBytes int64
 	space      *freespace.Space
 	hints      freespace.Hints
-	catalog    *btree.Tree // nil when it must be opened
+	catalog    *btree.Tree // nil if it must be reopened
 	handles    []*handle
-	entry      []byte // of the catalog, on its way there
+	entry      []byte // scratch buffer for encoding a catalog entry
 
-	*changeSet              // one of sets
-	sets       [2]changeSet // ours, and that of the pending commit
-	garbage    []*buffer    // versions of base that we replaced or freed
-	changes    uint64       // calls of the verbs that change pages, in all transactions
-	err        error        // the first error of a verb
-	makesRoom  bool         // see WriteTx.MakesRoom
+	*changeSet              // points into sets
+	sets       [2]changeSet // one for this transaction and one for the pending commit
+	garbage    []*buffer    // versions of base that this transaction has replaced or freed
+	changes    uint64       // number of mutating page operations, over all transactions
+	err        error        // the first error of a page operation
+	makesRoom  bool         // see WriteTx.UseDeleteReserve
 }
 
-// begin starts a transaction on the newest state, which may be one that is still being written; the turn is ours.
+// begin starts a transaction on the newest state, which may not be durable yet. The caller must
+// hold Env.writerMu.
 func (w *writer) begin(e *Env) {
 	w.env = e
 	if w.changeSet == nil {
@@ -61,7 +63,7 @@ func (w *writer) begin(e *Env) {
 	}
 }
 
-// end forgets the transaction.
+// end clears the per-transaction state.
 func (w *writer) end() {
 	w.base, w.space, w.table, w.garbage = nil, nil, table{}, nil
 	if len(w.handles) > handlesKeptMax {
@@ -71,14 +73,15 @@ func (w *writer) end() {
 	w.retire()
 }
 
-// drop undoes all changes.
+// rollback discards all changes.
 func (w *writer) drop() {
 	w.env.pool.release(w.dirty)
 	w.forgetStructures()
 	w.end()
 }
 
-// forgetStructures forgets what was learned from states that will never be committed.
+// dropCaches drops the free space hints and open structures, which may reflect a state that will
+// never be committed.
 func (w *writer) forgetStructures() {
 	if !planted.Is(planted.KeepHints) {
 		w.hints.Drop()
@@ -89,7 +92,8 @@ func (w *writer) forgetStructures() {
 	w.catalog, w.handles = nil, nil
 }
 
-// Page returns page no, or the overflow run that starts there, with our changes; see btree.Reader.
+// Page returns page no, or the overflow run that starts there, including this transaction's
+// changes; see btree.Reader.
 func (w *writer) Page(no PageNo) ([]byte, error) {
 	if b := w.table.get(no); b != nil {
 		return b.data, nil
@@ -101,7 +105,7 @@ func (w *writer) Page(no PageNo) ([]byte, error) {
 	return p, nil
 }
 
-// Alloc returns a new page, or a run of pages for one large value; see btree.Pages.
+// Alloc allocates a new page, or an overflow run for one large value; see btree.Pages.
 func (w *writer) Alloc(pages int) (PageNo, []byte, error) {
 	no, err := w.AllocRun(pages)
 	if err != nil {
@@ -114,15 +118,17 @@ func (w *writer) Alloc(pages int) (PageNo, []byte, error) {
 	return no, b.data, nil
 }
 
-// AllocRun takes a run of numbers for pages of their own; Create makes each of them. See section.Pages.
+// AllocRun reserves consecutive page numbers for individual pages, each of which Create initializes
+// later; see section.Pages.
 func (w *writer) AllocRun(pages int) (PageNo, error) {
 	w.changes++
 	no, err := w.space.Alloc(pages, 0)
 	return no, w.stick(err)
 }
 
-// Create makes page no, zero bytes but for the transaction. It must be of an AllocRun and not made yet, or a bitmap page
-// that comes into use; see section.Pages and freespace.Pages.
+// Create initializes page no, which is zero except for its transaction ID. The page must be an
+// uninitialized page from AllocRun, or a bitmap page that is coming into use; see section.Pages and
+// freespace.Pages.
 func (w *writer) Create(no PageNo) ([]byte, error) {
 	if w.table.get(no) != nil {
 		invariant.Assert(false, "page %d exists already", no)
@@ -134,7 +140,7 @@ func (w *writer) Create(no PageNo) ([]byte, error) {
 	return b.data, nil
 }
 
-// create makes the version of a page or run that has none, of zero bytes.
+// create creates the first, zeroed version of a page or overflow run.
 func (w *writer) create(no PageNo, pages int) (*buffer, error) {
 	w.changes++
 	b, err := w.env.pool.takeZero(no, pages)
@@ -147,7 +153,8 @@ func (w *writer) create(no PageNo, pages int) (*buffer, error) {
 	return b, w.bound()
 }
 
-// Copy returns page no, or the overflow run that starts there, to be changed; see btree.Pages.
+// Copy returns a writable version of page no, or of the overflow run that starts there. It copies
+// the page on its first use in the transaction; see btree.Pages.
 func (w *writer) Copy(no PageNo) ([]byte, error) {
 	w.changes++
 	old := w.table.get(no)
@@ -176,7 +183,7 @@ func (w *writer) Copy(no PageNo) ([]byte, error) {
 	return b.data, w.bound()
 }
 
-// put makes b our version of its page.
+// put makes b this transaction's version of its page.
 func (w *writer) put(b *buffer) {
 	b.owner, b.tx, b.birth = w.owner, w.id, w.base.number+1
 	w.dirty = append(w.dirty, b)
@@ -186,14 +193,15 @@ func (w *writer) put(b *buffer) {
 	w.leave(w.table.set(w.owner, b))
 }
 
-// leave accounts for a version that is ours no more.
+// supersede accounts for a version that was just removed from the transaction's page table. old may
+// be nil.
 func (w *writer) leave(old *buffer) {
 	if old == nil {
 		return
 	}
 	w.tableBytes -= int64(len(old.data))
 	if old.owner == w.owner {
-		old.gone = true // its bytes may still be looked at until we end
+		old.gone = true // not released yet: callers may read its bytes until the transaction ends
 		return
 	}
 	if w.garbage == nil {
@@ -202,7 +210,7 @@ func (w *writer) leave(old *buffer) {
 	w.garbage = append(w.garbage, old)
 }
 
-// bound refuses transactions that change more than may be held in memory.
+// checkSize fails the transaction if its changes exceed Options.MaxUnflushedBytes.
 func (w *writer) bound() error {
 	if changed := w.tableBytes - w.base.tableBytes; changed > w.env.opts.MaxUnflushedBytes {
 		return w.stick(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the bound", changed))
@@ -210,8 +218,9 @@ func (w *writer) bound() error {
 	return nil
 }
 
-// allocate sees to it that the data file has room for the pages that the transaction added: what is committed must be there to be
-// flushed, or journals could never be used again on a full disk. Some room is kept for transactions that make room.
+// allocate makes sure that the data file has disk space for the pages that the transaction added.
+// Committed pages must always be flushable, or journals could never be recycled on a full disk.
+// allocate also maintains the delete reserve; see WriteTx.UseDeleteReserve.
 func (w *writer) allocate() error {
 	next, data := w.space.NextPage(), w.env.data
 	if next == w.base.nextPage {
@@ -231,7 +240,7 @@ func (w *writer) allocate() error {
 	return w.env.failUnlessPassing(err)
 }
 
-// Free gives back page no, or the overflow run that starts there; see btree.Pages.
+// Free frees page no, or the overflow run that starts there; see btree.Pages.
 func (w *writer) Free(no PageNo) error {
 	w.changes++
 	p, err := w.Page(no)
@@ -247,7 +256,7 @@ func (w *writer) Free(no PageNo) error {
 	return w.stick(w.space.Free(no, pages))
 }
 
-// FreeRun gives back the pages of an AllocRun, made or not; see section.Pages.
+// FreeRun frees the pages of an AllocRun, whether or not they were initialized; see section.Pages.
 func (w *writer) FreeRun(first PageNo, pages int) error {
 	w.changes++
 	for no := first; no < first+PageNo(pages); no++ {
@@ -257,7 +266,8 @@ func (w *writer) FreeRun(first PageNo, pages int) error {
 	return w.stick(w.space.Free(first, pages))
 }
 
-// stick remembers the first error, so that a caller who goes on cannot commit half a change.
+// setErr records the transaction's first error, so that a caller that ignores it cannot commit a
+// partial change. It returns err.
 func (w *writer) stick(err error) error {
 	if err != nil && w.err == nil {
 		w.err = err

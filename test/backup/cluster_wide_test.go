@@ -34,7 +34,8 @@ func exchangeCommand(key string, index uint64, value int) object {
 	return object{"Type": "CompareExchangePUT", "Id": key, "Index": index, "Document": object{"Object": value}}
 }
 
-// transact runs a cluster-wide transaction that must end with the given status, and returns its index.
+// transact runs a cluster-wide transaction, checks that the response has the status want, and
+// returns the transaction's index.
 func (n *testNode) transact(want int, database string, commands ...object) uint64 {
 	n.t.Helper()
 	status, response, err := n.try("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": commands})
@@ -44,7 +45,8 @@ func (n *testNode) transact(want int, database string, commands ...object) uint6
 	return decode[struct{ TransactionIndex uint64 }](n.t, response).TransactionIndex
 }
 
-// changeVector loads a document. query may add parameters to its ID.
+// changeVector loads a document and returns its change vector. query is the document ID, optionally
+// followed by more URL parameters.
 func (n *testNode) changeVector(database, query string) string {
 	n.t.Helper()
 	type document struct {
@@ -69,7 +71,7 @@ func (n *testNode) backUpOnce(database, kind, folder string) {
 	n.completed(database, n.ok("POST", "/databases/"+database+"/admin/backup", request))
 }
 
-// wantGuarded checks that the documents of createGuarded have atomic guards that work.
+// wantGuarded checks that the documents from createGuarded have working atomic guards.
 func (n *testNode) wantGuarded(database string) {
 	n.t.Helper()
 	wantParts(n.t, n.ok("GET", "/databases/"+database+"/cmpxchg?startsWith="+values.GuardPrefix, nil), "items/1", "items/2")
@@ -79,7 +81,7 @@ func (n *testNode) wantGuarded(database string) {
 	n.transact(http.StatusCreated, database, deleteCommand("items/1", seen))
 	n.transact(http.StatusConflict, database, putCommand("items/1", seen))
 
-	seen = n.changeVector(database, "items/2") // as a query returns it, without the guard
+	seen = n.changeVector(database, "items/2") // as a query would return it, without the guard's entry
 	n.transact(http.StatusCreated, database, putCommand("items/2", seen))
 	n.transact(http.StatusConflict, database, putCommand("items/2", seen))
 	n.transact(http.StatusCreated, database, deleteCommand("items/2", n.changeVector(database, "items/2")))
@@ -92,7 +94,7 @@ func TestRestore_KeepsAtomicGuards(t *testing.T) {
 			t.Parallel()
 			from, to := startNode(t), startNode(t)
 			from.create("Busy", 1, nil)
-			for i := range 50 { // the log of the other cluster stays shorter
+			for i := range 50 { // makes this cluster's Raft log longer than the other one's
 				from.transact(http.StatusCreated, "Busy", exchangeCommand(fmt.Sprint("keys/", i), 0, i))
 			}
 			from.createGuarded("Shop")
@@ -122,7 +124,7 @@ func TestImport_KeepsAtomicGuards(t *testing.T) {
 	n := startNode(t)
 	n.createGuarded("Shop")
 	from := "Shop"
-	for _, into := range []string{"First", "Second"} { // the documents of First have new change vectors
+	for _, into := range []string{"First", "Second"} { // the import gives the documents in First new change vectors
 		dump := n.ok("POST", "/databases/"+from+"/smuggler/export", object{})
 		n.create(into, 1, nil)
 		n.importDump(into, dump)
@@ -153,7 +155,7 @@ func (n *testNode) importDump(database, dump string) {
 	}
 }
 
-// Each transaction adds a document and a value, and overwrites a shared value.
+// Each transaction adds a document and a compare-exchange value, and overwrites a shared value.
 func TestRestore_ToAnyPointKeepsTransactionsWhole(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		t.Run(fmt.Sprint("encrypted=", encrypted), func(t *testing.T) {
@@ -202,7 +204,8 @@ func TestRestore_ToAnyPointKeepsTransactionsWhole(t *testing.T) {
 	}
 }
 
-// The tombstones have entries of the original's transactions and of the restored database's.
+// The tombstones' change vectors have entries for cluster-wide transactions of both the original
+// and the restored database.
 func TestRestore_TombstonesOfClusterWideWritesAreRemoved(t *testing.T) {
 	t.Parallel()
 	nodes, folder := startCluster(t, 3), t.TempDir()
@@ -230,7 +233,8 @@ func TestRestore_TombstonesOfClusterWideWritesAreRemoved(t *testing.T) {
 	}
 }
 
-// Replication has delivered a transaction whose log entry only the lost nodes had.
+// Replication has delivered the documents of a transaction whose Raft entry was only on the lost
+// nodes.
 func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)

@@ -1,5 +1,6 @@
-// Package backup tests backups and restores with whole nodes, through the HTTP API.
+// Package backup tests backups and restores on complete nodes, through the HTTP API.
 //
-// Start at startNode and startCluster (node_test.go). The nodes run inside the test's process, so a test can give one a disk in memory and cut its power.
-// All tests are skipped under -short; "make backups" runs them.
+// Start at startNode and startCluster (node_test.go). The nodes run in the test's process, so a
+// test can give a node an in-memory disk and simulate a power cut. All tests are skipped with
+// -short; "make backups" runs them.
 package backup

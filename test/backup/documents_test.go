@@ -13,7 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// shopWithBackup creates Shop with two users, of whom one has an attachment, a counter and a time series, and backs it up. It returns the members of a request that name the backup.
+// shopWithBackup creates the database Shop with two users, one of which has an attachment, a
+// counter and a time series, and backs it up. It returns the request properties that identify the
+// backup.
 func shopWithBackup(n *testNode, kind string, encrypted bool) (source object) {
 	n.t.Helper()
 	folder := n.t.TempDir()

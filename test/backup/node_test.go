@@ -23,13 +23,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// patience is how long a test waits for what must happen, on a machine that may be very busy.
+// waitTimeout bounds every wait for an expected event. It allows for a very busy machine.
 const patience = 90 * time.Second
 
 // object is a JSON object in a request.
 type object = map[string]any
 
-// testNode is a running node, and a client of it.
+// testNode is a running node with an HTTP client for it.
 type testNode struct {
 	*node.Node
 	t    testing.TB
@@ -40,13 +40,15 @@ type testNode struct {
 	kill func() // also called when the test ends
 }
 
-// startNode starts a node without TLS that allows encrypted databases. Settings are written as on the command line.
+// startNode starts a node without TLS that allows encrypted databases. settings are command-line
+// arguments.
 func startNode(t testing.TB, settings ...string) *testNode {
 	t.Helper()
 	return startNodeOn(t, nil, t.TempDir(), settings...)
 }
 
-// startNodeOn is startNode with its data in dir, on a disk; nil is the real one.
+// startNodeOn is like startNode, but keeps the data in dir on the given disk. A nil disk means the
+// real file system.
 func startNodeOn(t testing.TB, disk vfs.FS, dir string, settings ...string) *testNode {
 	t.Helper()
 	skipIfShort(t)
@@ -70,7 +72,8 @@ func startNodeOn(t testing.TB, disk vfs.FS, dir string, settings ...string) *tes
 	return n
 }
 
-// startCluster starts secured nodes that all vote. Requests come from the first administrator.
+// startCluster starts a secured cluster of count voting nodes. Requests are sent as the first
+// administrator.
 func startCluster(t testing.TB, count int, settings ...string) []*testNode {
 	t.Helper()
 	skipIfShort(t)
@@ -107,7 +110,7 @@ func skipIfShort(t testing.TB) {
 	}
 }
 
-// try sends a request. body is nil, a string, or anything that has a JSON form.
+// try sends a request. body is nil, a string, or a value to encode as JSON.
 func (n *testNode) try(method, path string, body any) (status int, answer string, err error) {
 	text, isText := body.(string)
 	if !isText && body != nil {
@@ -132,7 +135,7 @@ func (n *testNode) try(method, path string, body any) (status int, answer string
 	return resp.StatusCode, string(b), err
 }
 
-// ok sends a request that must succeed, and returns the answer.
+// ok sends a request that must succeed, and returns the response body.
 func (n *testNode) ok(method, path string, body any) string {
 	n.t.Helper()
 	status, answer, err := n.try(method, path, body)
@@ -142,7 +145,8 @@ func (n *testNode) ok(method, path string, body any) string {
 	return answer
 }
 
-// refused sends a request that must get a status, and an answer with all parts in it.
+// wantRefused sends a request, and checks that the response has the given status and contains all
+// parts.
 func (n *testNode) refused(status int, method, path string, body any, parts ...string) {
 	n.t.Helper()
 	got, answer, err := n.try(method, path, body)
@@ -152,7 +156,7 @@ func (n *testNode) refused(status int, method, path string, body any, parts ...s
 	wantParts(n.t, answer, parts...)
 }
 
-// create makes a database with more members in its record; record may be nil.
+// create creates a database. record holds additional properties of its record, and may be nil.
 func (n *testNode) create(name string, replicas int, record object) {
 	n.t.Helper()
 	if record == nil {
@@ -162,7 +166,7 @@ func (n *testNode) create(name string, replicas int, record object) {
 	n.ok("PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", name, replicas), record)
 }
 
-// db returns a database of the node, for package backuptest.
+// db returns the node's open database, for use with package backuptest.
 func (n *testNode) db(name string) *database.DB {
 	n.t.Helper()
 	db, err := n.Server.Database(n.t.Context(), name)
@@ -170,13 +174,14 @@ func (n *testNode) db(name string) *database.DB {
 	return db
 }
 
-// operationState is how an operation stands.
+// operationState is the response of /operations/state.
 type operationState struct {
 	Status           string
 	Result, Progress json.RawMessage
 }
 
-// awaitOperation returns how the operation ended that an answer has begun. database is empty for those of the server.
+// awaitOperation waits for the operation whose ID is in response, and returns its final state.
+// database is empty for a server-wide operation.
 func (n *testNode) awaitOperation(database, answer string) (state operationState) {
 	n.t.Helper()
 	path := fmt.Sprint("/operations/state?id=", decode[struct{ OperationID int64 }](n.t, answer).OperationID)
@@ -190,7 +195,8 @@ func (n *testNode) awaitOperation(database, answer string) (state operationState
 	return state
 }
 
-// completed is awaitOperation for one that must succeed. It returns the result.
+// awaitCompleted is like awaitOperation, but requires the operation to succeed, and returns its
+// result.
 func (n *testNode) completed(database, answer string) string {
 	n.t.Helper()
 	state := n.awaitOperation(database, answer)
@@ -200,7 +206,7 @@ func (n *testNode) completed(database, answer string) string {
 	return string(state.Result)
 }
 
-// restored is the result of a restore.
+// restoreResult is the result of a restore operation.
 type restored struct {
 	DatabaseID, Kind, SourceDatabase, Timeline, LastFileName string
 	Transaction                                              uint64
@@ -209,7 +215,8 @@ type restored struct {
 	TasksOff, Notes                                          []string
 }
 
-// restore restores a backup in a folder as the database called name. more are further members of the request; it may be nil.
+// restore restores the backup in folder as the database name. more holds additional request
+// properties, and may be nil.
 func (n *testNode) restore(name, folder string, more object) restored {
 	n.t.Helper()
 	return decode[restored](n.t, n.completed("", n.ok("POST", "/admin/restore/database", restoreRequest(name, folder, more))))
@@ -221,7 +228,7 @@ func restoreRequest(name, folder string, more object) object {
 	return request
 }
 
-// await looks again and again until something is true.
+// await polls cond until it returns true. It fails the test after waitTimeout.
 func await(t testing.TB, what string, isTrue func() bool) {
 	t.Helper()
 	look, limit := time.NewTicker(5*time.Millisecond), time.After(patience)
@@ -235,7 +242,8 @@ func await(t testing.TB, what string, isTrue func() bool) {
 	}
 }
 
-// countFrom returns the number in an environment variable that raises the size of a test, or else the default.
+// intFromEnv returns the integer in an environment variable, or fallback if there is none. Such
+// variables scale up a test.
 func countFrom(variable string, otherwise int) int {
 	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
 		return n
@@ -267,7 +275,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// logText is what a node has logged.
+// logBuffer collects the log of a node.
 type logText struct {
 	mu   sync.Mutex
 	text strings.Builder

@@ -22,7 +22,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 
-// restoreFails checks that a restore is refused, or fails, with all parts in its error, and leaves nothing.
+// restoreFails checks that a restore is rejected or fails, that its error contains all parts, and
+// that it leaves nothing behind.
 func (n *testNode) restoreFails(name, folder string, more object, parts ...string) {
 	n.t.Helper()
 	status, answer, err := n.try("POST", restoreRoute, restoreRequest(name, folder, more))
@@ -63,7 +64,7 @@ func TestRestore_NamesADamagedFile(t *testing.T) {
 	}
 }
 
-// needsFile tells whether a restore of the newest point reads a file.
+// needsFile reports whether a restore to the latest point reads the named file.
 func needsFile(t *testing.T, n *testNode, folder, name string) bool {
 	t.Helper()
 	b, err := n.Server.Backups().Open(t.Context(), restore.Source{BackupLocation: folder})
@@ -135,19 +136,20 @@ func TestRestore_RefusesBeforeTheFirstByte(t *testing.T) {
 	n.restore("Official", "shop", object{"EncryptionKey": key, "BackupEncryptionSettings": object{"EncryptionMode": "UseDatabaseKey"}, "ShardRestoreSettings": nil})
 }
 
-// smallDisk says that it has little room.
+// smallDisk is a file system that reports only 1 MiB of free space.
 type smallDisk struct{ vfs.FS }
 
 func (smallDisk) FreeBytes(string) (int64, bool) { return 1 << 20, true }
 
-// gatedDisk stops whoever opens the data file of the database Copy, until the test lets it go on.
+// gatedDisk blocks every Open of the data file of the database Copy, until the test closes proceed.
+// It signals reached when an Open is blocked.
 type gatedDisk struct {
 	vfs.FS
 	reached, proceed chan struct{}
 }
 
 func (d gatedDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {
-	if strings.Contains(name, "/Databases/copy/data") { // not that of a restore drill
+	if strings.Contains(name, "/Databases/copy/data") { // does not match the data file of a restore drill
 		select {
 		case d.reached <- struct{}{}:
 			<-d.proceed
@@ -193,7 +195,9 @@ func TestRestore_IsCanceledOrDeleted(t *testing.T) {
 	}
 }
 
-// The power is cut at steps all over one restore; ROOKERY_RESTORE_CUTS=100000 takes each. Afterwards the database is whole, or it goes away with all its files.
+// The test simulates power cuts at points spread over one restore; ROOKERY_RESTORE_CUTS=100000
+// covers every file operation. After each cut, the database is either complete, or deleted with all
+// its files.
 func TestRestore_PowerCuts(t *testing.T) {
 	seed := uint64(countFrom("SEED", int(time.Now().UnixNano()%1e9)))
 	for name, c := range map[string]struct {

@@ -22,16 +22,17 @@ import (
 
 const (
 	restoreRoute = "/admin/restore/database"
-	// plainWord is in a document of each shop, where nothing compresses it.
+	// plaintextMarker is stored uncompressed in a document of every shop, so that tests can search
+	// files for it.
 	plainWord = "Qz7pVx19LmTa4kEw"
 )
 
 var backupKinds = []string{"Snapshot", "Backup"}
 
-// keyOfByte returns an encryption key as requests have it.
+// keyOfByte returns a base64-encoded encryption key that consists of the byte b.
 func keyOfByte(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
 
-// shop is a database with content of every kind, and a backup task that runs only when it is asked to.
+// shop is a database with every kind of content, and a backup task that runs only on demand.
 type shop struct {
 	*testNode
 	name, folder string
@@ -39,7 +40,8 @@ type shop struct {
 	rng          *rand.Rand
 }
 
-// newShop makes one. record and definition have further members, and may be nil.
+// newShop creates a shop. record and definition hold additional properties for the database record
+// and the backup task, and may be nil.
 func newShop(n *testNode, name, folder, kind string, record, definition object) *shop {
 	n.t.Helper()
 	s := &shop{testNode: n, name: name, folder: folder, rng: rand.New(rand.NewPCG(7, uint64(len(name))))}
@@ -74,7 +76,7 @@ func (s *shop) backUp(full bool) {
 	s.completed(s.name, s.ok("POST", fmt.Sprintf("/databases/%s/admin/backup/database?taskId=%d&isFullBackup=%t", s.name, s.task, full), nil))
 }
 
-// chain makes a full backup and an increment.
+// backUpChain takes a full backup, changes the data, and takes an incremental backup.
 func (s *shop) chain() {
 	s.t.Helper()
 	s.backUp(true)
@@ -82,7 +84,7 @@ func (s *shop) chain() {
 	s.backUp(false)
 }
 
-// contents returns the digests of a database's documents and of what the cluster keeps for it.
+// contents returns digests of a database's documents and of its data in the cluster state.
 func (n *testNode) contents(name string) backuptest.Contents {
 	n.t.Helper()
 	all := backuptest.Digest(n.t, n.db(name))
@@ -92,7 +94,7 @@ func (n *testNode) contents(name string) backuptest.Contents {
 	return all
 }
 
-// wantNoTrace checks that the name is free, and that no file is left.
+// wantNoTrace checks that the database name is free, and that none of its files remain.
 func (n *testNode) wantNoTrace(name string) {
 	n.t.Helper()
 	if _, taken := n.Server.Cluster().State().DatabaseID(name); taken {
@@ -120,7 +122,7 @@ func filesBelow(t testing.TB, dir string) (names []string) {
 func hasPlainWord(t testing.TB, dir string) bool {
 	t.Helper()
 	return slices.ContainsFunc(filesBelow(t, dir), func(name string) bool {
-		b, _ := os.ReadFile(name) // an open database may have removed it
+		b, _ := os.ReadFile(name) // an open database may have removed the file meanwhile
 		return bytes.Contains(b, []byte(plainWord))
 	})
 }
@@ -130,8 +132,8 @@ func TestRestore_EachKindAndEncryption(t *testing.T) {
 	sources := []struct {
 		name      string
 		encrypted bool
-		settings  object // of the backup
-		key       string // that a restore needs
+		settings  object // encryption settings of the backup
+		key       string // key that a restore needs
 	}{
 		{"plain", false, nil, ""},
 		{"plain-sealed", false, object{"EncryptionMode": "UseProvidedKey", "Key": backupKey}, backupKey},
@@ -161,7 +163,8 @@ func TestRestore_EachKindAndEncryption(t *testing.T) {
 						t.Errorf("%s: %+v", name, got)
 					}
 				}
-				if kind == "Snapshot" && source.name == "not-sealed" { // only its pages can tell
+				// only decrypting the pages can detect a wrong key
+				if kind == "Snapshot" && source.name == "not-sealed" {
 					for _, encrypted := range []bool{true, false} {
 						to.restoreFails("Wrong", s.folder, object{"Encrypted": encrypted, "BackupEncryptionSettings": object{"Key": newKey}}, "wrong key")
 					}
@@ -257,7 +260,7 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		if !got.Time.Equal(point.Time) || got.Transaction < uint64(point.Tx) || name == "ByTx" && got.Transaction != uint64(point.Tx) || got.Timeline == "" {
 			t.Fatalf("%s: got %+v, want %+v", name, got, point)
 		}
-		if got.Transaction == uint64(point.Tx) { // else the clock is too coarse to tell two commits apart
+		if got.Transaction == uint64(point.Tx) { // otherwise the clock is too coarse to distinguish two commits
 			backuptest.Equal(t, backuptest.ExactDigest(t, n.db(name)), want)
 		}
 		wantParts(t, n.ok("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`, fmt.Sprintf(`"Transaction":%d`, got.Transaction), got.Timeline)
@@ -431,7 +434,9 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 			t.Errorf("new writes were in conflict: before %+v, after %+v", stats.Documents, after.Documents)
 		}
 		wantParts(t, a.ok("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
-		if kind == "Snapshot" { // what tells a subscription or a client that this database has the original's writes
+		// subscriptions and clients rely on this entry to see that the database has the original's
+		// writes
+		if kind == "Snapshot" {
 			wantKnown(t, b, name, a.db(kind).ID())
 		}
 		audit := b.ok("GET", "/admin/audit", nil)
@@ -441,7 +446,8 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 	}
 }
 
-// replicated returns the digest of a database without the flags of documents. Each replica derives those, and they differ for a document whose revisions are from an earlier collection.
+// replicatedContents returns the digest of a database without document flags. Each replica derives
+// the flags itself, and they differ for a document whose revisions are from an earlier collection.
 func (n *testNode) replicated(name string) backuptest.Contents {
 	n.t.Helper()
 	all := backuptest.Digest(n.t, n.db(name))
@@ -453,7 +459,7 @@ func (n *testNode) replicated(name string) backuptest.Contents {
 
 var documentFlags = regexp.MustCompile(`flags="[^"]*"`)
 
-// catchUp returns when n knows all that the other node has seen decided.
+// catchUp waits until n has applied every Raft entry that other has applied.
 func (n *testNode) catchUp(with *testNode) {
 	n.t.Helper()
 	must(n.t, n.Server.AwaitIndex(n.t.Context(), with.Server.Cluster().State().Index))

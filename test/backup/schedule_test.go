@@ -19,10 +19,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// hardlyEver is February 29 when that is a Sunday.
+// rareSchedule is a cron expression that almost never fires: on February 29, if that is a Sunday.
 const hardlyEver = "0 0 29 2 */7"
 
-// taskState is a part of what GET /databases/{db}/admin/backups tells of a task.
+// taskState is part of a task's entry in the response of GET /databases/{db}/admin/backups.
 type taskState struct {
 	TaskID               uint64
 	Owner                string
@@ -49,13 +49,14 @@ func (n *testNode) runNow(database string, id uint64) (answer string) {
 	return n.ok("POST", fmt.Sprintf("/databases/%s/admin/backup/database?isFullBackup=true&taskId=%d", database, id), nil)
 }
 
-// awaitText waits until the answer to a GET has a text.
+// awaitText waits until the response to a GET of path contains text.
 func (n *testNode) awaitText(path, text string) {
 	n.t.Helper()
 	await(n.t, path+" says "+text, func() bool { return strings.Contains(n.ok("GET", path, nil), text) })
 }
 
-// securedOn starts a secured node whose clock is ahead by some time. It founds a cluster, or joins that of first.
+// startSecuredNode starts a secured node whose clock runs clockOffset nanoseconds ahead. The node
+// joins the cluster of first, or creates a cluster if first is nil.
 func securedOn(t *testing.T, ahead *atomic.Int64, first *nodetest.Node, settings ...string) (*testNode, *nodetest.Node) {
 	t.Helper()
 	skipIfShort(t)
@@ -78,10 +79,10 @@ func securedOn(t *testing.T, ahead *atomic.Int64, first *nodetest.Node, settings
 	return n, one
 }
 
-// wantNowhere looks for a secret in the files below a directory, and in texts.
+// wantNoSecret checks that secret occurs neither in the files under dir nor in texts.
 func wantNowhere(t *testing.T, secret, dir string, texts ...string) {
 	t.Helper()
-	var forms []string // as it is, and inside Base64 at each offset
+	var forms []string // the secret in base64, at each of the three alignments
 	for i := range 3 {
 		forms = append(forms, base64.StdEncoding.EncodeToString([]byte(secret[i:i+(len(secret)-i)/3*3])))
 	}
@@ -89,7 +90,7 @@ func wantNowhere(t *testing.T, secret, dir string, texts ...string) {
 		return slices.ContainsFunc(append(forms, secret), func(form string) bool { return bytes.Contains(text, []byte(form)) })
 	}
 	must(t, filepath.WalkDir(dir, func(name string, e fs.DirEntry, err error) error {
-		if content, _ := os.ReadFile(name); has(content) { // a file may go meanwhile
+		if content, _ := os.ReadFile(name); has(content) { // the file may be deleted meanwhile
 			t.Errorf("%s has the secret", name)
 		}
 		return nil
@@ -103,7 +104,7 @@ func wantNowhere(t *testing.T, secret, dir string, texts ...string) {
 
 func TestSchedule_GoesOnWhenItsOwnerIsKilled(t *testing.T) {
 	t.Parallel()
-	var ahead atomic.Int64 // so that a minute begins soon after the kill, unless the machine is busy
+	var ahead atomic.Int64 // makes a minute start soon after the kill, unless the machine is busy
 	ahead.Store(int64(time.Until(time.Now().Truncate(time.Minute).Add(2*time.Minute - 8*time.Second))))
 	a, first := securedOn(t, &ahead, nil)
 	b, _ := securedOn(t, &ahead, first)
@@ -132,20 +133,22 @@ func TestSchedule_GoesOnWhenItsOwnerIsKilled(t *testing.T) {
 	seen := map[int64]bool{}
 	for _, made := range decode[points](t, a.ok("POST", "/admin/restore/points", object{"BackupLocation": minutes})).Databases[0].Backups {
 		if minute := made.Time.Unix() / 60; made.Time.After(killed) {
-			if seen[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 { // one that moves again may repeat what it could not save
+			// a task that moves again may repeat a backup that it could not record
+			if seen[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 {
 				t.Errorf("the minute of %v has two backups", made.Time)
 			}
 			seen[minute] = true
 		}
 	}
 
-	// Any member takes requests, and tells of the owner's operation.
+	// Any member accepts requests, and reports the state of the owner's operation.
 	owner, other := a, b
 	if a.taskState("shop", continuous).Owner == "B" {
 		owner, other = b, a
 	}
 	owner.ok("PUT", "/databases/shop/docs?id=after", "{}")
-	await(t, "a backup was made on request", func() bool { // on a busy machine the task may lose its leader
+	// on a busy machine, the task may lose contact with the leader
+	await(t, "a backup was made on request", func() bool {
 		return other.awaitOperation("shop", other.runNow("shop", continuous)).Status == "Completed"
 	})
 	a.restore("copy", logs, nil)
@@ -154,7 +157,8 @@ func TestSchedule_GoesOnWhenItsOwnerIsKilled(t *testing.T) {
 
 func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	t.Parallel()
-	nodes := startCluster(t, 2, "--Cluster.ElectionTimeoutInMs=3000", "--Backup.MaxNumberOfConcurrentBackups=1") // so that it stays on its node
+	// the long timeout keeps the task on its node
+	nodes := startCluster(t, 2, "--Cluster.ElectionTimeoutInMs=3000", "--Backup.MaxNumberOfConcurrentBackups=1")
 	a, b := nodes[0], nodes[1]
 	a.create("shop", 2, nil)
 	slow := func() uint64 {
@@ -213,7 +217,8 @@ func TestSchedule_KeepsAdministratorsOfADatabaseInsideIt(t *testing.T) {
 		secured.Want(admin, http.StatusForbidden, "GET", "/periodic-backup/status?name=other&taskId=1", "")
 		secured.Want(admin, http.StatusForbidden, "GET", "/periodic-backup?name=other&taskId=1", "")
 
-		// What is allowed, or what an operator has defined, they may change and run.
+		// A database administrator may change and run a task with an allowed target, or one that an
+		// operator has defined.
 		who, place := admin, "shop"
 		if root == "" {
 			who, place = secured.Admin, folder

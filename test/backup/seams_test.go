@@ -50,7 +50,7 @@ func TestSchedule_IsUnprotectedWhileItsOwnerIsGone(t *testing.T) {
 		d, _ := now.Database("shop")
 		return !a.Server.Backups().SavedStatus(now, d).Tasks[0].Status.LastBackup.IsZero()
 	})
-	b.kill() // A has no majority, so nobody decides that B is away; but it takes writes
+	b.kill() // A loses its majority, so B is never marked away, but A still accepts writes
 	a.ok("PUT", "/databases/shop/docs?id=a", "{}")
 	ahead.Store(int64(time.Hour))
 	status := a.ok("GET", "/databases/shop/admin/backups", nil)
@@ -97,7 +97,8 @@ func TestRestore_AnIndexWithAnAnalyzerOfItsOwn(t *testing.T) {
 			note := object{"Text": "A-B c", "@metadata": object{"@collection": "Notes"}}
 			n.ok("PUT", "/databases/shop/docs?id=one", note)
 			search("shop", 1)
-			n.ok("POST", "/databases/shop/admin/indexes/stop", nil) // so that the restored one has work to do at once
+			// gives the restored index work to do as soon as it opens
+			n.ok("POST", "/databases/shop/admin/indexes/stop", nil)
 			n.ok("PUT", "/databases/shop/docs?id=two", note)
 			n.completed("shop", n.ok("POST", "/databases/shop/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}))
 			n.restore("copy", folder, nil)

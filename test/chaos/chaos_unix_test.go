@@ -25,24 +25,26 @@ var (
 	outFlag     = flag.String("out", "", "folder for the logs of a failed run")
 )
 
-// moving is a database on two of the three nodes, whose replicas are replaced. nodes.Database is on all.
+// movingDB is a database on two of the three nodes, so that its replicas can be replaced.
+// nodes.Database is on all three.
 const moving = "moving"
 
 var databases = []string{nodes.Database, moving}
 
-// shortTimes let a fault of longFault lead to a replacement.
+// shortTimeouts makes the observer replace a replica within a fault that lasts longFault.
 var shortTimes = []string{
 	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
 	"--Cluster.TimeBeforeMovingToRehabInSec=3", "--Cluster.TimeBeforeAddingReplicaInSec=4",
 }
 
-// longFault is the least length of every third fault. Up to 4 s are added to each, so the others end in the middle of an election or a demotion.
+// longFault is the minimum duration of every third fault. All faults last up to 4 s longer, so the
+// others end in the middle of an election or a demotion.
 const longFault = 6 * time.Second
 
-// clockLayout lets a fault be found in the logs of the nodes.
+// clockLayout formats the time of a fault, so that it can be found in the nodes' logs.
 const clockLayout = "15:04:05.000"
 
-// See the package.
+// TestChaos is described in the package comment.
 func TestChaos(t *testing.T) {
 	if *binaryFlag == "" {
 		t.Skip("no -binary: see make chaos")
@@ -86,7 +88,8 @@ func TestChaos(t *testing.T) {
 	logDecisions(t, c)
 }
 
-// prepare creates the second database, and gives both an expiration task and the document that has the counters.
+// prepare creates movingDB. It gives both databases an expiration task, and the document that holds
+// the counters.
 func prepare(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	do := func(request string, body any) {
@@ -101,7 +104,8 @@ func prepare(t *testing.T, c *nodes.Cluster) {
 	}
 }
 
-// forceReplacement cuts node A off until its replica is replaced, so that even the shortest run has one with writes that no other node knows.
+// forceReplacement isolates node A until its replica has been replaced. This way, even the shortest
+// run replaces a replica that has writes which no other node has.
 func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	t.Logf("%s isolate A until C has replaced it", time.Now().Format(clockLayout))
@@ -117,7 +121,8 @@ func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	})
 }
 
-// inflict lets one fault follow another, often before the cluster has got over the last. All have ended when it returns.
+// injectFaults injects one fault after another for length, often before the cluster has recovered
+// from the previous one. All faults have ended when it returns.
 func inflict(t *testing.T, c *nodes.Cluster, random *rand.Rand, length time.Duration) {
 	t.Helper()
 	for n, began := 0, time.Now(); time.Since(began) < length; n++ {
@@ -138,7 +143,7 @@ func inflict(t *testing.T, c *nodes.Cluster, random *rand.Rand, length time.Dura
 	}
 }
 
-// logDecisions shows how much the observer had to do.
+// logDecisions logs how many decisions of each kind the observer made.
 func logDecisions(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	var log struct{ ObserverLog []struct{ Action string } }

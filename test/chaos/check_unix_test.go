@@ -14,14 +14,15 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// contents is what a replica has.
+// replicaContents holds the data of one replica.
 type contents struct {
-	documents map[string]string // by ID: what its writer wrote
+	documents map[string]string // the value that the writer stored, by document ID
 	counters  map[string]int
-	digest    string // of both, with the change vectors
+	digest    string // hash of documents, change vectors and counters
 }
 
-// checkDatabase waits until the group is whole and its replicas are equal, and compares them with what was acknowledged.
+// checkDatabase waits until the database group is complete, and its replicas are equal and match
+// the acknowledged writes.
 func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer) {
 	t.Helper()
 	var has contents
@@ -60,7 +61,8 @@ func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer)
 	}
 }
 
-// wholeGroup returns the members of a database once it has as many as it should, and no other replicas.
+// completeGroup returns the members of a database. It returns an error unless the group has the
+// expected number of members, and no promotables or rehabs.
 func wholeGroup(ctx context.Context, c *nodes.Cluster, asked int, db string) ([]string, error) {
 	var record struct {
 		Topology struct{ Members, Promotables, Rehabs []string }
@@ -112,7 +114,7 @@ func read(ctx context.Context, c *nodes.Cluster, db string, node int) (contents,
 	return has, nil
 }
 
-// check compares a replica with what the writers were told.
+// check compares the replica with the acknowledgments that the writers received.
 func (has contents) check(writers []*writer) error {
 	var wrong []string
 	for _, w := range writers {
@@ -141,7 +143,8 @@ func (has contents) check(writers []*writer) error {
 	return nil
 }
 
-// checkOwners wants all nodes to name the same owner for each task, which has claimed it, and so is the only one to run it.
+// checkOwners checks that all nodes report the same owner for each task, and that the owner has
+// claimed the task, and is therefore the only node that runs it.
 func checkOwners(ctx context.Context, c *nodes.Cluster) error {
 	var first map[string]string
 	for node := range nodes.Count {

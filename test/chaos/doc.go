@@ -1,6 +1,9 @@
-// Package chaos kills, pauses and cuts off the processes of a cluster at random while clients write to all of them, and then checks that the cluster has
-// looked after itself: "make chaos". The observer has short times, so replicas go to rehab and are replaced, and tasks move.
+// Package chaos randomly kills, pauses and partitions the processes of a cluster while clients
+// write to all of them, and then checks that the cluster has healed itself. Run it with "make
+// chaos". The observer uses short timeouts, so replicas move to rehab and are replaced, and tasks
+// change owners.
 //
-// Start at TestChaos (chaos_unix_test.go). TestFailoverTimes measures how long clients and elections wait for a sick node: "make failover-times".
-// TestSubscriptionKills kills the owner of a subscription under a worker: "make subscription-kills".
+// Start at TestChaos (chaos_unix_test.go). TestFailoverTimes ("make failover-times") measures how
+// long clients and elections take to give up on an unhealthy node. TestSubscriptionKills ("make
+// subscription-kills") kills the owner of a subscription while a worker is connected.
 package chaos

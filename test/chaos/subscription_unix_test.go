@@ -19,14 +19,16 @@ import (
 
 var killsFlag = flag.Int("kills", 0, "how often TestSubscriptionKills kills the owner")
 
-// A worker of the Go client follows a subscription while clients write to all three nodes, and its owner is killed again and again. It misses nothing, and gets nothing again that was
-// confirmed. The gaps are printed, not judged: they depend on the machine.
+// A Go client worker consumes a subscription while clients write to all three nodes, and the
+// subscription's owner is killed repeatedly. The worker must miss no document, and must not receive
+// a confirmed document again. The delivery gaps are logged but not checked, because they depend on
+// the machine.
 func TestSubscriptionKills(t *testing.T) {
 	if *killsFlag == 0 {
 		t.Skip("no -kills: see make subscription-kills")
 	}
 	c := nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: *outFlag, Settings: []string{"--Cluster.StatsStabilizationTimeInSec=0"}})
-	joined := time.After(6 * time.Second) // until then the observer excuses the silence of a new node
+	joined := time.After(6 * time.Second) // until then, the observer tolerates an unresponsive new node
 	store, err := client.Open(t.Context(), client.Config{URLs: c.PublicURLs(), Database: nodes.Database})
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +57,7 @@ func TestSubscriptionKills(t *testing.T) {
 
 	var gaps []time.Duration
 	for i := range *killsFlag {
-		owner := nodes.Tag((c.Leader() + i) % nodes.Count) // every third time it is the leader
+		owner := nodes.Tag((c.Leader() + i) % nodes.Count) // the leader, every third time
 		c.Until("the subscription is assigned", func() error {
 			return store.Subscriptions().Update(ctx, client.Subscription{Name: name, Query: "from Orders", MentorNode: owner})
 		})
@@ -83,16 +85,17 @@ func TestSubscriptionKills(t *testing.T) {
 	})
 }
 
-// ledger compares what was written with what a worker gets. Each document is written once.
+// deliveryLog compares the written documents with the documents that a worker receives. Each
+// document is written once.
 type ledger struct {
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	written   map[string]bool
 	given     map[string]bool
 	confirmed map[string]bool
-	batch     []string // the last one
+	batch     []string // IDs in the latest batch
 	arrivals  []arrival
 	repeated  int
-	wrong     []string // repeated after they were confirmed
+	wrong     []string // documents that were delivered again after their confirmation
 }
 
 type arrival struct {
@@ -100,7 +103,7 @@ type arrival struct {
 	at   time.Time
 }
 
-// write writes up to 500 documents a second to a node.
+// write writes up to 500 documents per second to a node.
 func (l *ledger) write(ctx context.Context, c *nodes.Cluster, node int) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -154,7 +157,8 @@ func (l *ledger) missed() (ids []string) {
 	return ids
 }
 
-// next returns the first batch after a moment from certain nodes.
+// awaitBatch waits for the first batch that arrives later than after, from a node for which isFrom
+// returns true.
 func (l *ledger) next(c *nodes.Cluster, after time.Time, isFrom func(node string) bool) (found arrival) {
 	c.Until("a batch comes", func() error {
 		l.mu.Lock()
@@ -169,7 +173,8 @@ func (l *ledger) next(c *nodes.Cluster, after time.Time, isFrom func(node string
 	return found
 }
 
-// killOwner returns the time from the kill to the next batch, once the node is back.
+// killOwner kills the owner, and returns the time from the kill until the next batch. Before it
+// returns, it restarts the node and waits for it to rejoin.
 func (l *ledger) killOwner(t *testing.T, c *nodes.Cluster, owner string) time.Duration {
 	t.Helper()
 	l.next(c, time.Now(), func(node string) bool { return node == owner })
@@ -180,7 +185,8 @@ func (l *ledger) killOwner(t *testing.T, c *nodes.Cluster, owner string) time.Du
 	gap := next.at.Sub(killed).Round(time.Millisecond)
 	t.Logf("%s killed (the leader was %s): %s goes on after %v", owner, leader, next.node, gap)
 	c.Restart(node)
-	l.next(c, time.Now(), func(node string) bool { return node == owner }) // it moves back
+	// the subscription moves back to its mentor
+	l.next(c, time.Now(), func(node string) bool { return node == owner })
 	for node := range nodes.Count {
 		c.Until("all replicas are connected", func() error {
 			probe := nodes.Batch(nodes.Put("probes/"+nodes.Tag(node), nodes.Object{}))

@@ -16,7 +16,8 @@ import (
 
 var timesFlag = flag.Int("times", 0, "how often TestFailoverTimes measures each figure")
 
-// TestFailoverTimes prints figures in real time, with the default settings, TCP and the real disk. It fails only on errors: test/failover has the bounds, in virtual time.
+// TestFailoverTimes measures failover in real time, with default settings, TCP and a real disk. It
+// fails only on errors; test/failover checks the bounds, in virtual time.
 func TestFailoverTimes(t *testing.T) {
 	if *timesFlag == 0 {
 		t.Skip("no -times: see make failover-times")
@@ -25,7 +26,7 @@ func TestFailoverTimes(t *testing.T) {
 	measure := func(what string, once func() time.Duration) {
 		var all []time.Duration
 		for range *timesFlag {
-			<-time.After(rand.N(500 * time.Millisecond)) // any moment between two heartbeats or probes
+			<-time.After(rand.N(500 * time.Millisecond)) // start at a random point between two heartbeats or probes
 			all = append(all, once().Round(time.Millisecond))
 		}
 		slices.Sort(all)
@@ -35,7 +36,8 @@ func TestFailoverTimes(t *testing.T) {
 	measure("longest gap of 4 Go clients when their host vanishes", func() time.Duration { return longestGap(t, c) })
 }
 
-// replaceLeader returns the time until both other nodes know a new leader, and the old one has given up the title.
+// replaceLeader stalls the leader's disk. It returns the time until both other nodes know a new
+// leader, and the old leader has stepped down.
 func replaceLeader(t *testing.T, c *nodes.Cluster) time.Duration {
 	t.Helper()
 	sick := c.Leader()
@@ -56,7 +58,8 @@ func replaceLeader(t *testing.T, c *nodes.Cluster) time.Duration {
 
 type entry struct{ Number int }
 
-// longestGap returns the longest wait for a save while the node that takes them vanishes.
+// longestGap returns the longest latency of a save while the node that receives the saves becomes
+// unreachable.
 func longestGap(t *testing.T, c *nodes.Cluster) time.Duration {
 	t.Helper()
 	store, err := client.Open(t.Context(), client.Config{URLs: c.PublicURLs(), Database: nodes.Database})
@@ -93,6 +96,6 @@ func longestGap(t *testing.T, c *nodes.Cluster) time.Duration {
 	c.Cut(nodes.Vanished(int(group.Nodes[0].ClusterTag[0] - 'A'))...)
 	writing.Wait()
 	c.Heal()
-	<-time.After(time.Second) // for the node to catch up
+	<-time.After(time.Second) // let the node catch up
 	return slices.Max(gaps)
 }

@@ -11,38 +11,40 @@ import (
 )
 
 const (
-	// writeEvery keeps a run of half an hour to some 100,000 documents a database, which the check holds in memory.
+	// writeInterval limits a run of half an hour to roughly 100,000 documents per database, which
+	// the final check holds in memory.
 	writeEvery = 25 * time.Millisecond
 	// writeTimeout is how long a writer waits for a paused node.
 	writeTimeout = 2 * time.Second
 	countersID   = "counters"
-	// expiringPrefix begins the IDs of documents that the expiration task has to delete.
+	// expiringPrefix is the ID prefix of the documents that the expiration task must delete.
 	expiringPrefix = "expiring/"
 )
 
-// outcome is what must be true of a document in the end.
+// outcome is the expected final state of a document.
 type outcome int
 
 const (
-	unknown outcome = iota // a write or delete was not acknowledged
+	unknown outcome = iota // a write or delete was not acknowledged, so either state is valid
 	stored
 	deleted
 )
 
-// writer writes to one database on one node, whatever happens to that. Each of its documents has an ID of its own.
+// writer writes to one database through one node, regardless of faults on that node. Every document
+// that it writes has a new ID.
 type writer struct {
 	cluster *nodes.Cluster
 	db      string
 	node    int
 
 	documents        map[string]outcome
-	counted, doubted int // increments of its counter that were acknowledged, and that were not
+	counted, doubted int // increments of the writer's counter
 }
 
 func (w *writer) run(ctx context.Context) {
 	clock := time.NewTicker(writeEvery)
 	defer clock.Stop()
-	var last struct{ ID, ChangeVector string } // the newest document that was acknowledged
+	var last struct{ ID, ChangeVector string } // the latest acknowledged document
 	for n := 0; ; n++ {
 		select {
 		case <-clock.C:
@@ -52,7 +54,8 @@ func (w *writer) run(ctx context.Context) {
 		id := fmt.Sprintf("%s/%d", nodes.Tag(w.node), n)
 		switch {
 		case n%10 == 3 && last.ID != "":
-			// With the change vector, a new replica that does not have the document yet refuses instead of deleting nothing.
+			// The change vector makes a new replica that lacks the document reject the delete,
+			// instead of acknowledging a no-op.
 			w.documents[last.ID] = unknown
 			if w.send(ctx, nodes.Object{"Type": "DELETE", "Id": last.ID, "ChangeVector": last.ChangeVector}, nil) {
 				w.documents[last.ID] = deleted
@@ -81,7 +84,7 @@ func (w *writer) run(ctx context.Context) {
 	}
 }
 
-// send reports whether a command was acknowledged.
+// send sends a batch with one command, and reports whether it was acknowledged.
 func (w *writer) send(ctx context.Context, command nodes.Object, response any) bool {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()

@@ -2,6 +2,7 @@
 // "make deep PARTS='crash fuzz'".
 //
 // Start at parts (parts.go), the table of parts. With -within, as in CI, the command runs as many
-// parts as fit into the time: first the parts whose sources changed in the last day of commits, then
-// the others. The commit hash rotates the others, so that successive commits cover all of them.
+// parts as fit into the time: first the parts whose sources changed in the last day of commits,
+// then the others. The commit hash rotates the others, so that successive commits cover all of
+// them.
 package main

@@ -13,7 +13,8 @@ type part struct {
 	// duration is the usual time on two cores after "make test", including the builds that only
 	// this part needs.
 	duration time.Duration
-	// installs is set if the part downloads servers or needs root. -within never selects such a part.
+	// installs is set if the part downloads servers or needs root. -within never selects such a
+	// part.
 	installs bool
 }
 

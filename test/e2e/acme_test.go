@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
 )
 
-// awaitPublic returns when a client that only trusts the authority accepts the server under a name.
+// awaitTrustedCertificate waits until a client that trusts only the ACME authority accepts the
+// server's certificate for name.
 func awaitPublic(t *testing.T, p *acmetest.Pebble, s *server, name string) {
 	t.Helper()
 	roots := p.Roots()

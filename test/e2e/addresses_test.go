@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// All nodes start with new addresses at once. One of them is enough to find the others, told by --join or by an operator.
+// All nodes restart with new addresses at the same time. The address of one node is enough to find
+// the others, whether it comes from --join or from an operator.
 func TestCluster_MovesToNewAddresses(t *testing.T) {
 	c := startNodes(t, 3)
 	for _, seed := range []bool{true, false} {
@@ -48,7 +49,8 @@ func TestCluster_MovesToNewAddresses(t *testing.T) {
 	}
 }
 
-// occupy takes the place of a node that is gone: whoever connects there meets somebody else.
+// occupy listens on the former address of a node, and closes every connection, as an unrelated
+// process might.
 func occupy(t *testing.T, address string) {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address)

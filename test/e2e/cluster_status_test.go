@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// clusterStatus is what a node tells of the whole cluster.
+// clusterStatus is the response of /admin/cluster/status.
 type clusterStatus struct {
 	Leader string
 	Nodes  []struct {
@@ -35,7 +35,8 @@ func statusOf(t *testing.T, s *server) (c clusterStatus) {
 	return c
 }
 
-// isWhole tells whether a node knows three that respond, with so many documents each and no lag.
+// isHealthy reports whether the status shows three responsive nodes, each with the given number of
+// documents, and no replication lag.
 func (c *clusterStatus) isWhole(documents int) bool {
 	replicas, links := 0, 0
 	for _, n := range c.Nodes {
@@ -58,7 +59,8 @@ func (c *clusterStatus) isWhole(documents int) bool {
 	return len(c.Nodes) == 3 && replicas == 3 && links == 6
 }
 
-// Every node shows all of the cluster: who is up, what each replica has, and what one lacks whose node is down.
+// Every node reports on the whole cluster: which nodes are up, what each replica has, and what the
+// replica on a stopped node is missing.
 func TestCluster_StatusOnEveryNode(t *testing.T) {
 	c := startNodes(t, 3)
 	write := func(prefix string) {

@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// nodes are the processes of a cluster.
+// testCluster holds the server processes of a cluster.
 type nodes struct {
 	t       *testing.T
 	dirs    []string
 	servers []*server
 }
 
-// startNodes starts n processes that form a cluster, with a database on all of them.
+// startNodes starts a cluster of n processes, with the database Kills on all of them.
 func startNodes(t *testing.T, n int) *nodes {
 	t.Helper()
 	c := &nodes{t: t}
@@ -39,7 +39,7 @@ func startNodes(t *testing.T, n int) *nodes {
 	return c
 }
 
-// until waits for something to be so on all nodes.
+// waitUntil waits until cond is true for every node. It fails the test after a minute.
 func (c *nodes) until(what string, is func(*server) bool) {
 	c.t.Helper()
 	deadline := time.Now().Add(time.Minute)
@@ -53,7 +53,7 @@ func (c *nodes) until(what string, is func(*server) bool) {
 	}
 }
 
-// field returns a member of the body, by its way there.
+// field returns the JSON value at the given path of property names in the body.
 func (a answer) field(t *testing.T, names ...string) json.RawMessage {
 	t.Helper()
 	text := json.RawMessage(a.body)
@@ -67,13 +67,15 @@ func (a answer) field(t *testing.T, names ...string) json.RawMessage {
 	return text
 }
 
-// documents returns what a node has, as text.
+// documents returns a node's documents as JSON text.
 func documents(t *testing.T, s *server) string {
 	t.Helper()
 	return string(s.must(t, "GET", "/databases/Kills/docs?startsWith=docs/&pageSize=1000000", "").body)
 }
 
-// same waits until all nodes have the same documents, and returns them. Each round asks all nodes anew: a write that was saved and not acknowledged may reach a node at any time.
+// awaitConvergence waits until all nodes have the same documents, and returns them. Every attempt
+// reads all nodes again, because a write that was stored but not acknowledged may reach a node at
+// any time.
 func (c *nodes) same() string {
 	c.t.Helper()
 	deadline := time.Now().Add(time.Minute)
@@ -95,7 +97,8 @@ func (c *nodes) same() string {
 	}
 }
 
-// firstDifference quotes the place where a text differs from the first one.
+// firstDifference quotes the surroundings of the first place where one of the texts differs from
+// all[0].
 func firstDifference(all []string) string {
 	for i, text := range all[1:] {
 		at := 0
@@ -110,7 +113,8 @@ func firstDifference(all []string) string {
 	return "nowhere"
 }
 
-// Each node takes writes while one is killed, again and again. Nothing that was acknowledged is lost, and in the end all nodes have the same.
+// All nodes receive writes while one of them is killed, repeatedly. No acknowledged write is lost,
+// and the nodes converge.
 func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 	smokeTest(t)
 	loops := killLoops(t)
@@ -131,7 +135,7 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 					id := fmt.Sprintf("docs/%d-%d-%d", loop, i, n)
 					a, err := s.request(ctx, "PUT", "/databases/Kills/docs?id="+id, fmt.Sprintf(`{"V":%q,"@metadata":{"@collection":"Kills"}}`, id))
 					if err != nil {
-						return // it was killed, or the loop is over
+						return // the node was killed, or the iteration is over
 					}
 					if a.status != 201 {
 						t.Errorf("PUT %s: status %d: %s", id, a.status, a.body)
@@ -151,7 +155,7 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 			<-enough
 		}
 		c.servers[victim].kill()
-		for range 50 { // the others go on
+		for range 50 { // the other nodes keep accepting writes
 			<-enough
 		}
 		cancel()
@@ -174,7 +178,8 @@ func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
 	}
 }
 
-// A database gets another replica while it is used, and loses one; each node tells where it is.
+// A database gains a replica while it is in use, and then loses one. Every node reports where the
+// database is.
 func TestCluster_MovesADatabase(t *testing.T) {
 	c := startNodes(t, 2)
 	a, b := c.servers[0], c.servers[1]
@@ -206,14 +211,14 @@ func TestCluster_MovesADatabase(t *testing.T) {
 	}
 }
 
-// One node at a time deletes what has expired. When it fails, the next one does.
+// Only one node at a time deletes expired documents. When it fails, another one takes over.
 func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 	c := startNodes(t, 3)
 	c.until("all are linked", func(s *server) bool {
 		return strings.Count(string(s.must(t, "GET", "/databases/Kills/debug/replication", "").body), `"Connected":true`) == 2
 	})
 	c.servers[0].must(t, "POST", "/databases/Kills/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`)
-	// workers returns who has looked for expired documents.
+	// workers returns the servers that have run the expiration job.
 	workers := func() (list []*server) {
 		for _, s := range c.servers {
 			jobs := string(s.must(t, "GET", "/databases/Kills/debug/jobs", "").body)
@@ -239,7 +244,8 @@ func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 	}
 }
 
-// A node that is told to delete its replica may have writes that no other node has. They are not lost, even if all others are away.
+// A node that must delete its replica may have writes that no other node has. They are not lost,
+// even if all other replicas are down.
 func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 	c := startNodes(t, 3)
 	a, b := c.servers[0], c.servers[1]
@@ -271,7 +277,7 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 	}
 }
 
-// A node can come back as soon as it was removed, although it may not have heard of that yet.
+// A node can rejoin right after its removal, even if it has not learned of the removal yet.
 func TestCluster_TakesBackARemovedNodeAtOnce(t *testing.T) {
 	c := startNodes(t, 3)
 	a, b := c.servers[0], c.servers[1]

@@ -20,18 +20,23 @@ import (
 const (
 	importWriters = 8
 	importReaders = 2
-	importBatch   = 500 // documents in a request
-	importSize    = 500 // bytes of text in a document, about
+	importBatch   = 500 // documents per request
+	importSize    = 500 // approximate bytes of text per document
 	outOfMemory   = 3 * time.Second
 )
 
-// A server that the kernel gives little memory imports many documents with several clients while others read, and does not end.
-// Then it is given less than it needs, in the middle of its work: it ends, and nothing that it acknowledged is lost.
+// A server under a kernel memory limit imports many documents from several clients while others
+// read, and does not crash. The limit is then lowered below its needs in the middle of the import.
+// The server exits, but loses no acknowledged write.
 //
-// The kernel's limit is one on writable memory of its own (RLIMIT_DATA), which needs no rights. Mapped files are not in it, as the
-// kernel may drop those; what was given back to the system still is, so that a server of 128 MiB needs more than that, and what is
-// resident is looked at. ROOKERY_SMALL_RUN may name a command that confines the server harder, such as systemd-run with a limit.
-// ROOKERY_IMPORT_DOCUMENTS and ROOKERY_MEMORY_LOOPS say how much is imported and how often memory is taken away.
+// The limit is RLIMIT_DATA, which covers private writable memory and needs no privileges. It
+// excludes mapped files, which the kernel can evict, but still counts memory that the process has
+// released to the system. A server that is configured for 128 MiB therefore needs a higher limit,
+// and the test checks its resident memory instead.
+//
+// ROOKERY_SMALL_RUN may name a command that confines the server more strictly, such as systemd-run
+// with a memory limit. ROOKERY_IMPORT_DOCUMENTS sets the number of documents, and
+// ROOKERY_MEMORY_LOOPS how often the limit is lowered.
 func TestServer_ImportsWithinConfinedMemory(t *testing.T) {
 	documents, rounds := loops(t, "ROOKERY_IMPORT_DOCUMENTS", 24_000), loops(t, "ROOKERY_MEMORY_LOOPS", 2)
 	for _, mib := range []int64{256, 128} {
@@ -62,8 +67,8 @@ func TestServer_ImportsWithinConfinedMemory(t *testing.T) {
 	}
 }
 
-// startConfined starts the server on dir, with a limit for the memory of its own that the kernel keeps. Stacks of threads are
-// small, because all of a stack counts, used or not.
+// startConfined starts the server on dir, with a kernel limit on its private memory. It also makes
+// thread stacks small, because the limit counts a whole stack whether or not it is used.
 func startConfined(t *testing.T, limit int64, dir string, more ...string) *server {
 	t.Helper()
 	cmd := command(t, append(serveArgs(dir), more...)...)
@@ -71,10 +76,10 @@ func startConfined(t *testing.T, limit int64, dir string, more ...string) *serve
 	return startCommand(t, exec.Command(args[0], append(args[1:], cmd.Args...)...))
 }
 
-// residentPeak returns the most bytes that were resident so far, mapped files among them.
+// residentPeak returns the peak resident size in bytes, including mapped files.
 func (s *server) residentPeak() int64 { return s.processBytes("VmHWM") }
 
-// processBytes returns a figure of memory that the system keeps for the process; 0 when it is gone.
+// processBytes returns a memory field of /proc/PID/status in bytes, or 0 if the process has exited.
 func (s *server) processBytes(name string) int64 {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.cmd.Process.Pid))
 	_, rest, _ := strings.Cut(string(text), "\n"+name+":")
@@ -83,16 +88,16 @@ func (s *server) processBytes(name string) int64 {
 	return kib << 10
 }
 
-// importing is writers that number their batches, and which of those were acknowledged.
+// importLoad runs writers that number their batches, and tracks which batches were acknowledged.
 type importing struct {
 	server *server
-	acked  [importWriters]atomic.Int64 // batches, from 0 on
-	peak   atomic.Int64                // the most bytes of its own that the server was seen with
-	// out of memory or killed, of the ends so far
+	acked  [importWriters]atomic.Int64 // number of acknowledged batches per writer; batches are numbered from 0
+	peak   atomic.Int64                // highest anonymous memory of the server so far, in bytes
+	// how often the server ran out of memory, and how often it had to be killed
 	outOfMemory, killed int
 }
 
-// count is how many documents were acknowledged.
+// count returns the number of acknowledged documents.
 func (i *importing) count() int64 {
 	var batches int64
 	for w := range i.acked {
@@ -101,7 +106,8 @@ func (i *importing) count() int64 {
 	return batches * importBatch
 }
 
-// run lets all work until so many documents are there, or, with end, until the server is gone, which end sees to.
+// run runs the writers and readers until the given number of documents is stored. If crash is not
+// nil, run calls it to bring the server down, and the load ends with the server.
 func (i *importing) run(t *testing.T, documents int, end func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
@@ -130,7 +136,8 @@ func (i *importing) run(t *testing.T, documents int, end func()) {
 	readers.Wait()
 }
 
-// put writes the next batch of a writer. It returns false when the server is gone, which only an expected end excuses.
+// put writes the next batch of writer w. It returns false if the write fails, which also fails the
+// test unless the server is gone and crashExpected is set.
 func (i *importing) put(ctx context.Context, t *testing.T, w int, expected bool) bool {
 	t.Helper()
 	number := i.acked[w].Load()
@@ -156,7 +163,7 @@ func (i *importing) put(ctx context.Context, t *testing.T, w int, expected bool)
 	return true
 }
 
-// read gets documents that were acknowledged, until ctx ends or the server does.
+// read reads acknowledged documents until ctx is canceled or the server exits.
 func (i *importing) read(ctx context.Context, t *testing.T, chance *rand.Rand) {
 	t.Helper()
 	for ctx.Err() == nil {
@@ -176,8 +183,8 @@ func (i *importing) read(ctx context.Context, t *testing.T, chance *rand.Rand) {
 	}
 }
 
-// takeMemoryAway waits until some more batches are there, allows the server less memory than it has, and waits for its end. A
-// server that gets along for a while is killed.
+// starveMemory waits for a few more batches, lowers the server's memory limit below its usage, and
+// waits for it to exit. It kills a server that survives for oomTimeout.
 func (i *importing) takeMemoryAway(t *testing.T, round int) {
 	t.Helper()
 	for from := i.count(); i.count() < from+int64(4+round%5)*importBatch; time.Sleep(time.Millisecond) {
@@ -204,7 +211,8 @@ func (i *importing) takeMemoryAway(t *testing.T, round int) {
 	}
 }
 
-// wantCount looks that the last acknowledged batch of each writer is there, that all batches are whole, and that none are too many.
+// wantCount checks that the last acknowledged batch of each writer is stored, that no batch is
+// partial, and that there are not too many documents.
 func (i *importing) wantCount(t *testing.T) {
 	t.Helper()
 	for w := range i.acked {
@@ -224,5 +232,5 @@ func (i *importing) wantCount(t *testing.T) {
 	}
 }
 
-// tail is the end of a text that may be long.
+// tail returns the last 4,000 bytes of text.
 func tail(text string) string { return text[max(0, len(text)-4000):] }

@@ -12,19 +12,20 @@ import (
 
 const (
 	smallDiskSize  = "64m"
-	impossibleSize = 128 << 20 // of random letters: these fit into five eighths of it, which is still more than the disk
+	impossibleSize = 128 << 20 // this many random letters compress to five eighths, which still exceeds the disk
 	fillWriters    = 4
-	fillTime       = 60 * time.Second // far more than filling takes
-	resumeTime     = 5 * time.Second  // from room on the disk to the first write
-	keptOfARound   = 5                // documents that stay for all later rounds
+	fillTime       = 60 * time.Second // far longer than filling takes
+	resumeTime     = 5 * time.Second  // from freeing space until the first successful write
+	keptOfARound   = 5                // documents that are kept for all later rounds
 	keptSizeMax    = 4 << 10
 	fillPayloadMax = 256 << 10
-	renewBelow     = 28 << 20 // room that a round begins with
+	renewBelow     = 28 << 20 // free space that a round needs at its start
 )
 
-// A full disk refuses writes and takes none of what was there. When there is room again, writing goes on by itself: in the server
-// that saw the disk full, in one that was killed then and started again with room, and in one that was started on the full disk.
-// ROOKERY_DISK_LOOPS says how many rounds.
+// A full disk makes writes fail, but loses no data. Once there is space again, writes resume
+// without intervention: in the server that saw the disk fill up, in one that was killed and
+// restarted with free space, and in one that was started on the full disk. ROOKERY_DISK_LOOPS sets
+// the number of rounds.
 func TestServer_OutlivesAFullDisk(t *testing.T) {
 	rounds := loops(t, "ROOKERY_DISK_LOOPS", 3)
 	const seed = 11
@@ -47,25 +48,25 @@ func TestServer_OutlivesAFullDisk(t *testing.T) {
 	t.Logf("%d writes refused, %d databases renewed; longest time from room to the first write: %v", f.refusals, f.renewed, f.longest)
 }
 
-// filling is a disk that is filled and freed, and what was acknowledged on it.
+// diskFullTest repeatedly fills and frees a disk, and tracks the acknowledged writes.
 type filling struct {
 	disk   smallDisk
 	chance *rand.Rand
 	server *server
 
-	mu        sync.Mutex        // guards what follows, while writers work
-	acked     map[string]string // id to the text of "V"
-	sizeBytes int               // acknowledged in this round
-	refused   []string          // ids of this round that were answered with an error
-	unknown   map[string]string // ids of this round without an answer
+	mu        sync.Mutex        // guards the fields below while writers run
+	acked     map[string]string // value of the field V, by document ID
+	sizeBytes int               // bytes acknowledged in this round
+	refused   []string          // IDs of this round's writes that got an error response
+	unknown   map[string]string // this round's writes that got no response
 
 	refusals int
-	renewed  int // databases that were replaced because they had grown
+	renewed  int // how often the database was recreated because it had grown
 
-	longest map[string]time.Duration // by what happened on the full disk
+	longest map[string]time.Duration // longest time until writes resumed, by scenario
 }
 
-// round fills the disk, does one of four things on the full disk, frees it, and looks at everything.
+// round fills the disk, runs one of four scenarios, frees the disk, and verifies all documents.
 func (f *filling) round(t *testing.T, round int) {
 	t.Helper()
 	f.sizeBytes, f.refused, f.unknown = 0, nil, map[string]string{}
@@ -83,7 +84,7 @@ func (f *filling) round(t *testing.T, round int) {
 		f.startOnFullDisk(t)
 		f.resume(t, round, "a server started on the full disk", resumeTime)
 	case 2:
-		f.fill(t, round, 1) // the others are killed at work
+		f.fill(t, round, 1) // kills the server while the other writers are still active
 		f.startOnFullDisk(t)
 		f.resume(t, round, "a server killed at work and started on the full disk", resumeTime)
 	case 3:
@@ -98,7 +99,8 @@ func (f *filling) round(t *testing.T, round int) {
 	f.forget(t, round)
 }
 
-// renew puts an empty database in the place of one that has grown to most of the disk: files keep the room of what was deleted.
+// recreateIfGrown replaces the database with an empty one if it has grown to fill most of the disk.
+// Its files do not shrink when documents are deleted.
 func (f *filling) renew(t *testing.T) {
 	t.Helper()
 	if f.disk.freeBytes(t) >= renewBelow {
@@ -110,7 +112,8 @@ func (f *filling) renew(t *testing.T) {
 	f.server.createDatabase(t, "Full")
 }
 
-// startOnFullDisk starts the server where there is no room at all: what is there can be read, and deleted. Then it frees the disk.
+// startOnFullDisk starts the server on a completely full disk, and checks that documents can be
+// read and deleted. It then frees the disk.
 func (f *filling) startOnFullDisk(t *testing.T) {
 	t.Helper()
 	f.disk.fill(t)
@@ -125,7 +128,8 @@ func (f *filling) startOnFullDisk(t *testing.T) {
 	f.disk.free(t)
 }
 
-// fill lets writers put documents until so many of them were refused. When that is not all of them, it kills the server then.
+// fill runs the writers until refused of them have had a write rejected. If refused is less than
+// the number of writers, it then kills the server.
 func (f *filling) fill(t *testing.T, round, refused int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), fillTime)
@@ -148,11 +152,12 @@ func (f *filling) fill(t *testing.T, round, refused int) {
 	}
 	writers.Wait()
 	if t.Failed() {
-		t.FailNow() // what follows would only say it again, for each document
+		t.FailNow() // later checks would only repeat the failure for each document
 	}
 }
 
-// put writes one document of random size, which does not compress well. It returns false when it was not stored.
+// put writes one poorly compressible document of random size. It returns false if the write was not
+// acknowledged.
 func (f *filling) put(ctx context.Context, t *testing.T, id string, chance *rand.Rand) bool {
 	t.Helper()
 	value := randomText(chance, 1<<chance.IntN(19))
@@ -180,7 +185,7 @@ func (f *filling) put(ctx context.Context, t *testing.T, id string, chance *rand
 	return true
 }
 
-// randomText is between half of size and size letters long, and at most fillPayloadMax.
+// randomText returns between size/2 and about size random letters, but at most fillPayloadMax.
 func randomText(chance *rand.Rand, size int) string {
 	b := make([]byte, size/2+chance.IntN(size/2+1)+1)
 	for i := range b {
@@ -189,12 +194,13 @@ func randomText(chance *rand.Rand, size int) string {
 	return string(b[:min(len(b), fillPayloadMax)])
 }
 
-// wantDiskFull looks that a refusal says what it is, in the way that clients have a class for.
+// wantDiskFull checks that a response is a disk-full error, of the type that clients map to an
+// exception class.
 func wantDiskFull(t *testing.T, what string, a answer) {
 	t.Helper()
 	var body struct {
 		Type, Message string
-		Problem       string `json:"type"` // without it, Type would take either
+		Problem       string `json:"type"` // keeps the case-insensitive decoder from putting "type" into Type
 	}
 	a.decode(t, &body)
 	if a.status != 500 || !strings.HasSuffix(body.Type, ".DiskFullException") || !strings.Contains(body.Message, "disk full") {
@@ -202,7 +208,7 @@ func wantDiskFull(t *testing.T, what string, a answer) {
 	}
 }
 
-// resume writes until a write is taken; the disk has just got room.
+// resume retries a write until it succeeds. The caller has just freed space on the disk.
 func (f *filling) resume(t *testing.T, round int, what string, within time.Duration) {
 	t.Helper()
 	start := time.Now()
@@ -224,7 +230,8 @@ func (f *filling) resume(t *testing.T, round int, what string, within time.Durat
 	f.longest[what] = max(f.longest[what], time.Since(start).Round(time.Millisecond))
 }
 
-// settle takes up what had no answer: it is there whole or not at all. What was refused is not there.
+// resolveUnacked checks that each write without a response is either complete or absent, and counts
+// the complete ones as acknowledged. It also checks that rejected writes are absent.
 func (f *filling) settle(t *testing.T) {
 	t.Helper()
 	for id, value := range f.unknown {
@@ -241,7 +248,7 @@ func (f *filling) settle(t *testing.T) {
 	}
 }
 
-// wantAll reads all that was acknowledged.
+// wantAll checks every acknowledged document.
 func (f *filling) wantAll(t *testing.T) {
 	t.Helper()
 	for id, value := range f.acked {
@@ -254,7 +261,7 @@ func (f *filling) wantAll(t *testing.T) {
 	}
 }
 
-// forget deletes most of a round, so that the disk has room for the next.
+// deleteRound deletes most documents of a round, to make space for the next one.
 func (f *filling) forget(t *testing.T, round int) {
 	t.Helper()
 	kept, prefix := 0, fmt.Sprintf("full/%d-", round)
@@ -271,7 +278,8 @@ func (f *filling) forget(t *testing.T, round int) {
 	}
 }
 
-// On a full disk, deleting and compacting give the disk its room back: also in a server that was started there.
+// On a full disk, deleting and compacting free space, even in a server that was started on the full
+// disk.
 func TestServer_MakesRoomOnAFullDisk(t *testing.T) {
 	disk := mountSmallDisk(t, "24m")
 	f := &filling{disk: disk, chance: rand.New(rand.NewPCG(12, 0)), acked: map[string]string{}, unknown: map[string]string{}}

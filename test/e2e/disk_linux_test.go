@@ -8,10 +8,12 @@ import (
 	"testing"
 )
 
-// smallDisk is a file system of its own with room for sizeBytes, and a ballast file in it beside what is tested.
+// smallDisk is a separate file system of limited size. A ballast file next to the server's data
+// controls its free space.
 type smallDisk struct{ dir string }
 
-// mountSmallDisk makes a file system in memory; it is gone when the test ends. Only root may, so others skip the test.
+// mountSmallDisk mounts a tmpfs for the duration of the test. This needs root, so the test is
+// skipped for other users.
 func mountSmallDisk(t *testing.T, sizeBytes string) smallDisk {
 	t.Helper()
 	if testing.Short() {
@@ -24,18 +26,18 @@ func mountSmallDisk(t *testing.T, sizeBytes string) smallDisk {
 	t.Cleanup(func() {
 		if err := syscall.Unmount(d.dir, 0); err != nil {
 			t.Errorf("unmount %s: %v", d.dir, err)
-			_ = syscall.Unmount(d.dir, syscall.MNT_DETACH) // or else removing the directory fails too
+			_ = syscall.Unmount(d.dir, syscall.MNT_DETACH) // otherwise removing the directory would fail too
 		}
 	})
 	return d
 }
 
-// data is the directory for the server.
+// data returns the server's data directory.
 func (d smallDisk) data() string { return filepath.Join(d.dir, "data") }
 
 func (d smallDisk) ballast() string { return filepath.Join(d.dir, "ballast") }
 
-// freeBytes is what the file system has left.
+// freeBytes returns the free space of the file system.
 func (d smallDisk) freeBytes(t *testing.T) int64 {
 	t.Helper()
 	var stat syscall.Statfs_t
@@ -45,7 +47,7 @@ func (d smallDisk) freeBytes(t *testing.T) int64 {
 	return int64(stat.Bavail) * int64(stat.Bsize) //nolint:unconvert // it is 32 bits wide in 32-bit programs
 }
 
-// leave lets the ballast take all but the last bytes.
+// fillAllBut grows the ballast until only the given number of bytes is free.
 func (d smallDisk) leave(t *testing.T, bytes int64) {
 	t.Helper()
 	file, err := os.Create(d.ballast())
@@ -53,7 +55,7 @@ func (d smallDisk) leave(t *testing.T, bytes int64) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	for tries := 1; ; tries++ { // what is tested may take room between the look and the taking
+	for tries := 1; ; tries++ { // the server may use space between the check and the allocation
 		take := d.freeBytes(t) - bytes
 		if take <= 0 {
 			t.Fatalf("%d bytes are free before the disk is filled, %d were to stay: what is tested keeps too much", take+bytes, bytes)
@@ -71,7 +73,7 @@ func (d smallDisk) leave(t *testing.T, bytes int64) {
 	}
 }
 
-// free gives the room of the ballast back.
+// free deletes the ballast.
 func (d smallDisk) free(t *testing.T) {
 	t.Helper()
 	if err := os.Remove(d.ballast()); err != nil {
@@ -79,7 +81,7 @@ func (d smallDisk) free(t *testing.T) {
 	}
 }
 
-// fill lets the ballast take all that is left.
+// fill grows the ballast until the disk is full.
 func (d smallDisk) fill(t *testing.T) {
 	t.Helper()
 	file, err := os.OpenFile(d.ballast(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)

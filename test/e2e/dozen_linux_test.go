@@ -6,13 +6,14 @@ import (
 	"testing"
 )
 
-// dozen is how many servers share the machine.
+// dozen is the number of servers that share the machine.
 const dozen = 12
 
-// dozenMiB is the memory that each of them is given.
+// dozenMiB is the memory limit of each server.
 const dozenMiB = 512
 
-// A dozen servers live on one machine, each with one processor and little memory: all take writes at the same time, and answer.
+// A dozen servers run on one machine, each with one CPU and little memory. All of them accept
+// writes at the same time, and stay responsive.
 func TestServer_ADozenShareTheMachine(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the real binary")

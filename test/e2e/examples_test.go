@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// notRun has a part of each example that this test cannot run, and why.
+// skippedExamples maps a substring of each example that this test cannot run to the reason.
 var notRun = map[string]string{
 	"s3://":                  "needs S3; test/targets has it",
 	"connection-string test": "needs PostgreSQL; TestConnectionString_PutsAndTests runs it",
@@ -21,10 +21,11 @@ var notRun = map[string]string{
 	"operation kill-query":   "needs the ID of a query that is running; TestOperation_CancelsAndKills runs it",
 }
 
-// endless finds the examples that run until they are interrupted.
+// longRunningExample matches the examples that run until they are interrupted.
 var endless = regexp.MustCompile(`^rookery (serve|demo$|demo --nodes|logs follow|logs requests|subscribe )|--follow`)
 
-// before has the commands that make what the examples of a command take for granted. $D is the database, $U its server.
+// setupScripts holds, by command, the shell commands that create what its examples assume. $D is
+// the URL of the database, and $U the URL of its server.
 var before = map[string]string{
 	"import": `printf 'Sku,Name\n1,Tea\n' > products.csv; echo '{"Freight":1}' > orders.jsonl; rookery export $D shop.ravendbdump`,
 	"document conflict": `rookery database conflict-resolution $D --latest=false; echo '{}' | rookery document put $D users/1 - --collection Users
@@ -45,7 +46,7 @@ var before = map[string]string{
 		openssl pkcs12 -export -passout pass: -inkey server.key -in server.pem -out server.pfx`,
 }
 
-// story is the examples of one help text. They run one after the other in one shell.
+// exampleScript holds the examples of one help text. They run in order, in one shell.
 type story struct {
 	path  string
 	lines []string
@@ -53,7 +54,8 @@ type story struct {
 
 var listedCommand = regexp.MustCompile(`(?m)^  ([a-z-]+) +[A-Z]`)
 
-// storiesOf returns the examples of a command and of all below it, without those that only repeat lines of a group.
+// collectExamples returns the examples of a command and of its subcommands. It omits a help text
+// whose examples only repeat lines of a parent command, which are passed in inherited.
 func storiesOf(t *testing.T, path string, told []string) (all []story) {
 	t.Helper()
 	_, help := runToEnd(t, append(strings.Fields(path), "--help")...)
@@ -73,7 +75,8 @@ func storiesOf(t *testing.T, path string, told []string) (all []story) {
 	return all
 }
 
-// Every example of every help text succeeds: against the demo, or else a cluster, a secured server, or the files of a stopped one.
+// Every example in every help text succeeds. It runs against the demo or, as needed, against a
+// cluster, a secured server, or the files of a stopped server.
 func TestExamples_Run(t *testing.T) {
 	for _, program := range []string{"bash", "curl", "jq", "openssl", "timeout"} {
 		if _, err := exec.LookPath(program); err != nil {
@@ -112,14 +115,15 @@ lines:
 			t.Fatalf("%s: this test has no such server", line)
 		}
 		if endless.MatchString(line) {
-			placed = "timeout 2 " + placed + " || [ $? = 124 ]" // it was still running
+			placed = "timeout 2 " + placed + " || [ $? = 124 ]" // 124 means that it was still running
 		}
 		if strings.Contains(line, "node replace") {
-			placed = "kill -9 " + spare + "; until " + placed + "; do sleep 0.2; done" // it is for a node that the cluster has missed
+			// the command requires a node that the cluster knows to be down
+			placed = "kill -9 " + spare + "; until " + placed + "; do sleep 0.2; done"
 		}
 		script += placed + "\n"
 	}
-	binary, _ := rookeryBinary() // it has printed the help
+	binary, _ := rookeryBinary() // cannot fail, since the binary has already printed the help
 	if err := os.Symlink(binary, filepath.Join(dir, "rookery")); err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +140,8 @@ lines:
 	}
 }
 
-// stage starts what a story needs. spare is the URL of a node to add, or the process ID of one to lose.
+// setUp starts the servers that the examples need. spare is the URL of a node to add, or the
+// process ID of a node to kill.
 func (s story) stage(t *testing.T, dir string) (url, spare string) {
 	t.Helper()
 	text, data := strings.Join(s.lines, "\n"), filepath.Join(dir, "data")
@@ -154,7 +159,8 @@ func (s story) stage(t *testing.T, dir string) (url, spare string) {
 				t.Fatal(err)
 			}
 		}
-		fill(strings.TrimPrefix(url, "https://")+"/Northwind", "--cert", filepath.Join(dir, "admin.pfx")) // credentials mean https
+		// credentials imply https
+		fill(strings.TrimPrefix(url, "https://")+"/Northwind", "--cert", filepath.Join(dir, "admin.pfx"))
 	case slices.Contains([]string{"cluster", "cluster recover", "node", "database replica"}, s.path):
 		c := startNodes(t, 3)
 		url, spare = c.servers[0].url, strconv.Itoa(c.servers[2].cmd.Process.Pid)

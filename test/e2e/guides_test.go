@@ -16,17 +16,20 @@ import (
 
 var update = flag.Bool("update", false, "write into README.md and docs/guides what the commands there print; read the difference as a reviewer")
 
-// fenced finds a block of shell commands and the block behind it with what they print, if there is one.
+// shellBlock matches a fenced block of shell commands, and the optional block after it that shows
+// their output.
 var fenced = regexp.MustCompile("(?s)```sh\n(.*?)```\n(?:```text\n(.*?)```\n)?")
 
-// changing finds what differs from run to run: ids of databases, instants, how long something took, and how much the cluster decided before.
+// volatileOutput matches output that differs between runs: database IDs, timestamps, durations and
+// Raft indexes.
 var changing = regexp.MustCompile(`A:(\d+)-[\w+/]{22}|\d{4}-\d\d-\d\dT[\d:.]+Z|\b\d+ ms\b|"RaftCommandIndex":\d+`)
 
-// blockTime is far more than the commands of one block take.
+// blockTimeout is far longer than the commands of one block take.
 const blockTime = time.Minute
 
-// Every command in README.md and in the guides does what is shown there. One server is enough for all: README.md comes first and needs a new one; each guide
-// finds the database Northwind as `rookery demo` makes it, whatever others did to theirs.
+// Every command in README.md and in the guides prints the output that is shown there. All of them
+// share one server. README.md runs first, because it needs a new server, and each guide gets a
+// fresh Northwind database as `rookery demo` creates it.
 func TestGuides_AreTrue(t *testing.T) {
 	smokeTest(t)
 	for _, program := range []string{"bash", "curl"} {
@@ -42,7 +45,7 @@ func TestGuides_AreTrue(t *testing.T) {
 	t.Run("README.md", func(t *testing.T) { follow(t, s, "../../README.md") })
 	for _, path := range guides {
 		if filepath.Base(path) == "failover.md" {
-			continue // it is a session with the demo, whose tests run it
+			continue // this guide is a session with the demo, and the demo's tests run it
 		}
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			s.createDatabase(t, "Northwind")
@@ -53,7 +56,7 @@ func TestGuides_AreTrue(t *testing.T) {
 	}
 }
 
-// follow runs the commands of a text one after another and compares what they print.
+// runGuide runs the commands of a Markdown file in order, and compares their output with the file.
 func follow(t *testing.T, s *server, path string) {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -67,7 +70,7 @@ func follow(t *testing.T, s *server, path string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir() // for the files that the commands make
+	dir := t.TempDir() // for the files that the commands create
 	places := strings.NewReplacer("http://127.0.0.1:8080", s.url, "bin/rookery", binary)
 	shown := strings.NewReplacer(s.url, "http://127.0.0.1:8080", binary, "bin/rookery")
 	now := fenced.ReplaceAllStringFunc(string(text), func(block string) string {
@@ -99,7 +102,7 @@ func follow(t *testing.T, s *server, path string) {
 	}
 }
 
-// steady replaces what differs from run to run.
+// normalizeOutput masks the parts of text that differ between runs.
 func steady(text string) string {
 	return strings.TrimSpace(changing.ReplaceAllString(text, "…$1"))
 }

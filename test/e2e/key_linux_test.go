@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// TestEncrypted_IdleServerHasNoKeyInMemory looks through all memory of a server that has used its keys and now has nothing to do.
+// TestEncrypted_IdleServerHasNoKeyInMemory scans all memory of a server that has used its keys and
+// is now idle.
 func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	dir := t.TempDir()
 	stop(t, startServer(t, dir))
@@ -20,12 +21,13 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// a signal that interrupts copying leaves the registers of that moment in the frame of its handler
+	// A preemption signal during a copy would save registers, and thus key bytes, in the frame of
+	// the signal handler.
 	t.Setenv("GODEBUG", "asyncpreemptoff=1")
 	s := startServer(t, dir, encrypting...)
 	createSecret(t, s, "Secret")
 	wantSecret(t, s, "Secret")
-	// an operation that opens no keys, so that the transaction before has ended
+	// Send a request that uses no keys, to make sure that the previous transaction has ended.
 	s.must(t, "GET", "/build/version", "")
 	for name, text := range map[string]string{"database key": key, "master key": string(master)} {
 		text = strings.TrimSpace(text)
@@ -45,7 +47,7 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	stop(t, s)
 }
 
-// inMemoryOf returns the mapping of the process that holds word; empty when none does.
+// findInMemory returns the mapping of process pid that contains word, or "" if there is none.
 func inMemoryOf(t *testing.T, pid int, word string) string {
 	t.Helper()
 	maps, err := os.Open(fmt.Sprintf("/proc/%d/maps", pid))

@@ -11,14 +11,16 @@ import (
 	"time"
 )
 
-// encrypting lets a server make encrypted databases: it has no TLS, and the machine may not let us lock memory.
+// encryptionArgs allows a server to create encrypted databases although it has no TLS, and the
+// machine may not permit locking memory.
 var encrypting = []string{
 	"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
 }
 
 const marker = "Clark Kent is Superman"
 
-// runWith runs the binary with standard input and settings of the environment, and returns exit code, standard output and error.
+// runWith runs the binary with the given standard input and additional environment variables. It
+// returns the exit code, standard output and standard error.
 func runWith(t *testing.T, input string, env []string, args ...string) (code int, out, errors string) {
 	t.Helper()
 	cmd := command(t, args...)
@@ -35,7 +37,7 @@ func runWith(t *testing.T, input string, env []string, args ...string) (code int
 	return cmd.ProcessState.ExitCode(), stdout.String(), stderr.String()
 }
 
-// mustRun is runWith that must succeed, and returns standard output.
+// mustRun is like runWith, but requires success and returns only standard output.
 func mustRun(t *testing.T, input string, env []string, args ...string) string {
 	t.Helper()
 	code, out, errors := runWith(t, input, env, args...)
@@ -45,7 +47,7 @@ func mustRun(t *testing.T, input string, env []string, args ...string) string {
 	return out
 }
 
-// createSecret makes an encrypted database with one document.
+// createSecret creates an encrypted database with one document.
 func createSecret(t *testing.T, s *server, name string) {
 	t.Helper()
 	s.must(t, "PUT", "/admin/databases?name="+name, `{"Encrypted":true}`)
@@ -66,7 +68,7 @@ func stop(t *testing.T, s *server) {
 	}
 }
 
-// filesWith names the files below dir that hold word.
+// filesWith returns the files under dir that contain word.
 func filesWith(t *testing.T, dir string, word []byte) (found []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(name string, entry fs.DirEntry, err error) error {
@@ -90,7 +92,8 @@ func isKey(text string) bool {
 	return err == nil && len(key) == 32
 }
 
-// TestKey_OfADatabaseGoesToASafeAndBack: the key is printed on demand, and puts a database right whose key file is lost.
+// The key of a database can be printed on request, and storing it again recovers a database whose
+// key file is lost.
 func TestKey_OfADatabaseGoesToASafeAndBack(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir, encrypting...)
@@ -183,7 +186,7 @@ func TestKey_Rotate(t *testing.T) {
 	wantSecret(t, s, "One")
 	wantSecret(t, s, "Two")
 	stop(t, s)
-	// the old one is good for nothing any more
+	// The old master key no longer works.
 	if err := os.WriteFile(master, before, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -192,7 +195,8 @@ func TestKey_Rotate(t *testing.T) {
 	}
 }
 
-// TestKey_RotateWhereOthersKeepTheMasterKey: from one in the environment to one in a file, over a time in which both do.
+// The master key is rotated from one in the environment to one in a file. During the transition,
+// both keys work.
 func TestKey_RotateWhereOthersKeepTheMasterKey(t *testing.T) {
 	dir, file := t.TempDir(), filepath.Join(t.TempDir(), "next.key")
 	old, next := strings.TrimSpace(mustRun(t, "", nil, "key", "generate")), mustRun(t, "", nil, "key", "generate")

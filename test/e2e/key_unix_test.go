@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// keeper writes a program that is asked for the master key.
+// masterKeyProgram writes a shell script that supplies the master key, and returns the setting that
+// selects it.
 func keeper(t *testing.T, script string) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "keeper")
@@ -19,7 +20,8 @@ func keeper(t *testing.T, script string) string {
 	return "--Security.MasterKey.Exec=" + name
 }
 
-// TestMasterKey_FromAProgram: with the program the database is there; without a good answer it alone is not, and the reason is told.
+// The encrypted database loads if the program supplies the master key. If the program fails, only
+// that database is unavailable, and the error gives the reason.
 func TestMasterKey_FromAProgram(t *testing.T) {
 	dir := t.TempDir()
 	key := strings.TrimSpace(mustRun(t, "", nil, "key", "generate"))
@@ -63,7 +65,8 @@ func TestMasterKey_FromAProgram(t *testing.T) {
 	f("echo AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=", "wrapped under master key")
 }
 
-// TestMasterKey_ThatOthersMayReadIsRefused, and so is one that is lost.
+// The server refuses a master key file that other users can read, and does not replace one that is
+// lost.
 func TestMasterKey_ThatOthersMayReadIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir, encrypting...)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A compaction that is killed at any moment leaves the database with all that was in it, and the next one works.
+// Killing a compaction at any point loses no data, and the next compaction succeeds.
 func TestCompact_KilledLeavesTheDatabaseWhole(t *testing.T) {
 	const seed, batches = 11, 40
 	chance := rand.New(rand.NewPCG(seed, 0))
@@ -46,7 +46,7 @@ func TestCompact_KilledLeavesTheDatabaseWhole(t *testing.T) {
 	}
 }
 
-// batchOf is a batch of 100 documents of about 2 KiB that do not compress to nothing.
+// batchOf returns a batch request with 100 poorly compressible documents of about 2 KiB each.
 func batchOf(batch int, chance *rand.Rand) string {
 	var commands []string
 	for i := range 100 {
@@ -59,7 +59,8 @@ func batchOf(batch int, chance *rand.Rand) string {
 	return `{"Commands":[` + strings.Join(commands, ",") + `]}`
 }
 
-// killCompaction begins to compact the database called Shop and kills that after a while, if it has not ended by then.
+// killCompaction starts to compact the database Shop, and kills the process after the given delay,
+// unless it has finished by then.
 func killCompaction(t *testing.T, dir string, after time.Duration) {
 	t.Helper()
 	cmd := command(t, "compact", dir, "Shop")
@@ -71,7 +72,7 @@ func killCompaction(t *testing.T, dir string, after time.Duration) {
 	_ = cmd.Wait()
 }
 
-// compactionState tells what a killed compaction left in the directory of its database.
+// compactionState describes what a killed compaction left in the database's directory.
 func compactionState(dir string) string {
 	has := func(name string) bool {
 		_, err := os.Stat(filepath.Join(dir, name))
@@ -86,7 +87,7 @@ func compactionState(dir string) string {
 	return "nothing"
 }
 
-// documents reads the count from an answer with statistics.
+// documentCount returns the number of documents in a statistics response.
 func (a answer) documents(t *testing.T) (n int64) {
 	t.Helper()
 	var stats struct{ CountOfDocuments int64 }

@@ -14,13 +14,13 @@ import (
 	"time"
 )
 
-// killLoops is how often the server is killed: ROOKERY_KILL_LOOPS, or a few.
+// killLoops returns how often to kill the server: ROOKERY_KILL_LOOPS, or 5.
 func killLoops(t *testing.T) int {
 	t.Helper()
 	return loops(t, "ROOKERY_KILL_LOOPS", 5)
 }
 
-// loops is how often a test goes round: what the variable says, or fallback.
+// loops returns the number of iterations in an environment variable, or fallback if it is not set.
 func loops(t *testing.T, variable string, fallback int) int {
 	t.Helper()
 	text := os.Getenv(variable)
@@ -34,10 +34,11 @@ func loops(t *testing.T, variable string, fallback int) int {
 	return n
 }
 
-// killWriters is how many clients write when the server is killed.
+// killWriters is the number of clients that are writing when the server is killed.
 const killWriters = 16
 
-// Whatever was acknowledged before the process was killed is there after it starts again, whole, and in no half of a batch.
+// Every write that was acknowledged before a kill is intact after the restart, and no batch is
+// partly applied.
 func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 	smokeTest(t)
 	loops := killLoops(t)
@@ -66,20 +67,21 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 	}
 }
 
-// history is what was sent and what was acknowledged.
+// history records which writes were sent, and which were acknowledged.
 type history struct {
 	mu       sync.Mutex        // guards the maps
-	acked    map[string]string // id to the text of "V" in the document; ids are written once
-	inFlight map[string]string // sent, without an answer when the server was killed
-	floor    map[int]int       // writer to the last acknowledged number of its counter document and pair
-	ceiling  map[int]int       // writer to the last number that was sent
+	acked    map[string]string // value of the field V, by document ID; each ID is written once
+	inFlight map[string]string // writes that had no response when the server was killed
+	floor    map[int]int       // last acknowledged number in the pair of documents, by writer
+	ceiling  map[int]int       // last number sent, by writer
 }
 
 func newHistory() *history {
 	return &history{acked: map[string]string{}, inFlight: map[string]string{}, floor: map[int]int{}, ceiling: map[int]int{}}
 }
 
-// writeUntilKilled lets all writers work until so many writes were acknowledged, and kills the server while they go on.
+// writeUntilKilled runs the writers until the given number of writes is acknowledged, and then
+// kills the server while they are still writing.
 func (h *history) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -95,7 +97,7 @@ func (h *history) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
 					once.Do(func() { close(enough) })
 				}
 			}
-			once.Do(func() { close(enough) }) // a writer that cannot go on must not keep the test waiting
+			once.Do(func() { close(enough) }) // a writer that has failed must not leave the test waiting
 		})
 	}
 	<-enough
@@ -106,8 +108,8 @@ func (h *history) writeUntilKilled(t *testing.T, s *server, loop, writes int) {
 	}
 }
 
-// write makes one write of a kind that depends on n: a new document, or a counter and a pair of documents in one batch.
-// It returns false when the server is gone.
+// write performs one write, chosen by n: either a new document, or a batch that updates the
+// writer's pair of documents. It returns false once the server is gone.
 func (h *history) write(ctx context.Context, t *testing.T, s *server, loop, w, n int) bool {
 	t.Helper()
 	if n%4 == 3 {
@@ -131,7 +133,7 @@ func (h *history) write(ctx context.Context, t *testing.T, s *server, loop, w, n
 	return true
 }
 
-// writeBatch raises writer w's number in two documents at once: they must never differ.
+// writeBatch increments writer w's number in two documents in one batch. The two must never differ.
 func (h *history) writeBatch(ctx context.Context, t *testing.T, s *server, w int) bool {
 	t.Helper()
 	h.mu.Lock()
@@ -161,7 +163,7 @@ func (h *history) set(m map[string]string, id, value string) {
 	m[id] = value
 }
 
-// check looks at what this loop wrote, at all pairs, and at some older documents.
+// check verifies the documents of this iteration, all pairs, and a sample of older documents.
 func (h *history) check(t *testing.T, s *server, loop int, chance *rand.Rand) {
 	t.Helper()
 	prefix := fmt.Sprintf("kills/%d-", loop)
@@ -174,14 +176,14 @@ func (h *history) check(t *testing.T, s *server, loop int, chance *rand.Rand) {
 		if got, found := load(t, s, id); found && got != value {
 			t.Errorf("%s was not acknowledged and is there in half: got %q, want %q or nothing", id, got, value)
 		} else if found {
-			h.acked[id] = value // it happened; from now on it has to stay
+			h.acked[id] = value // the write was applied, so it must persist from now on
 		}
 	}
 	clear(h.inFlight)
 	h.checkPairs(t, s)
 }
 
-// checkAll looks at everything, and that nothing else is there.
+// checkAll verifies every acknowledged document, and that there are no others.
 func (h *history) checkAll(t *testing.T, s *server) {
 	t.Helper()
 	for id, value := range maps.All(h.acked) {
@@ -204,7 +206,8 @@ func (h *history) wantDocument(t *testing.T, s *server, id, value string) {
 	}
 }
 
-// checkPairs looks that both documents of each batch have the same number, between the last acknowledged and the last sent.
+// checkPairs checks that both documents of each pair have the same number, which is between the
+// last one acknowledged and the last one sent.
 func (h *history) checkPairs(t *testing.T, s *server) {
 	t.Helper()
 	for w, sent := range h.ceiling {
@@ -221,13 +224,13 @@ func (h *history) checkPairs(t *testing.T, s *server) {
 	}
 }
 
-// load returns "V" of a document.
+// load returns the field V of a document in the database Kills, and whether the document exists.
 func load(t *testing.T, s *server, id string) (string, bool) {
 	t.Helper()
 	return loadFrom(t, s, "Kills", id)
 }
 
-// loadFrom returns "V" of a document of a database.
+// loadFrom is like load, but for the given database.
 func loadFrom(t *testing.T, s *server, database, id string) (string, bool) {
 	t.Helper()
 	a, err := s.request(t.Context(), "GET", "/databases/"+database+"/docs?id="+id, "")

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// A server that has run alone since an earlier release becomes the first node of a cluster without a restart, and its databases get replicas.
+// A standalone server with data from an earlier release becomes the first node of a cluster without
+// a restart, and its databases can get replicas.
 func TestCluster_BeginsWithOldDatabases(t *testing.T) {
 	dir := t.TempDir()
 	if out, err := exec.Command("tar", "-xzf", "../released/testdata/3894add/data.tar.gz", "-C", dir).CombinedOutput(); err != nil {
@@ -29,7 +30,7 @@ func TestCluster_BeginsWithOldDatabases(t *testing.T) {
 	}
 }
 
-// A leader that is stopped as planned has another one lead before its process ends.
+// On a graceful shutdown, the leader transfers leadership before its process exits.
 func TestCluster_HandsOverWhenItsLeaderStops(t *testing.T) {
 	c := startNodes(t, 3)
 	leader := func(s *server) string {
@@ -46,7 +47,7 @@ func TestCluster_HandsOverWhenItsLeaderStops(t *testing.T) {
 			now = append(now, leader(s))
 		}
 	}
-	if now[0] == before && now[1] == before { // one of them leads; the other one may have to hear that
+	if now[0] == before && now[1] == before { // one of them is the leader; the other may not know that yet
 		t.Errorf("after node %s has ended, all others still take it for the leader", before)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// memoryStats is what the test reads of the answer.
+// memoryStats is the part of the memory statistics that the tests use.
 type memoryStats struct {
 	Resident, Explained, Anonymous int64
 	TimesGivenBack                 int
@@ -29,7 +29,8 @@ func (s *server) memory(t *testing.T) memoryStats {
 	return stats
 }
 
-// putLarge writes large documents from several clients at once, and returns the most memory that was seen meanwhile.
+// putLarge writes large documents from several clients at once, and returns the peak anonymous
+// memory during the writes.
 func (s *server) putLarge(t *testing.T, clients, documents int) (peak int64) {
 	t.Helper()
 	text := strings.Repeat("x", 4<<20)
@@ -57,8 +58,9 @@ func (s *server) putLarge(t *testing.T, clients, documents int) (peak int64) {
 	}
 }
 
-// Memory goes back to the system after a peak, soon after the load: within a minute with the default of 15 seconds of idleness,
-// which is one second here. And what is left is accounted for.
+// The server returns memory to the system soon after a peak: within a minute with the default idle
+// time of 15 seconds, which this test lowers to one second. The statistics account for the memory
+// that remains.
 func TestServer_GivesMemoryBackAfterAPeak(t *testing.T) {
 	s := startServer(t, t.TempDir(), "--Memory.GiveBackAfterIdleInSec=1")
 	if s.memory(t).Resident == 0 {
@@ -98,7 +100,7 @@ func TestServer_PlansWithTheMemoryItIsGiven(t *testing.T) {
 	}
 }
 
-// smallBytes is the memory of the small machine: ROOKERY_SMALL_MIB, or 256 MiB.
+// smallBytes returns the memory limit for the low-memory tests: ROOKERY_SMALL_MIB, or 256 MiB.
 func smallBytes(t *testing.T) int64 {
 	t.Helper()
 	text := os.Getenv("ROOKERY_SMALL_MIB")
@@ -112,8 +114,9 @@ func smallBytes(t *testing.T) int64 {
 	return mib << 20
 }
 
-// A server that was given little memory stays within it under writes of several clients, small documents in batches and large ones,
-// and whole answers, and keeps what it has acknowledged. Under make small the kernel gives it no more.
+// A server with a low memory limit stays within it while several clients write batches of small
+// documents, write large documents and read large responses. It also keeps all acknowledged writes.
+// "make small" runs this test with a configurable limit.
 func TestServer_WorksWithinLittleMemory(t *testing.T) {
 	limit := smallBytes(t)
 	dir := t.TempDir()

@@ -9,7 +9,8 @@ import (
 	testnodes "github.com/rookerydb/rookery/test/nodes"
 )
 
-// A killed node is replaced, hands over its own writes when it returns, and loses its replica: with real processes, and as an operator sees it.
+// A killed node is replaced. When it returns, it hands over its unreplicated writes and loses its
+// replica. The test uses real processes, and checks the output that an operator would see.
 func TestObserver_ReplacesAKilledNode(t *testing.T) {
 	const a, b, spare = 0, 1, 2
 	c := testnodes.Start(t, testnodes.Options{Binary: command(t).Path, Replicas: 2, Settings: []string{

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// Two of three nodes die. The third one goes on alone, takes writes, and the others join it again.
+// Two of three nodes are lost. The third is recovered as a single-node cluster and accepts writes,
+// and the others then rejoin it.
 func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 	c := startNodes(t, 3)
 	c.servers[1].must(t, "PUT", "/admin/databases?name=There&replicationFactor=1", `{"DatabaseName":"There","Topology":{"Members":["B"]}}`)

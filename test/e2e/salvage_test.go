@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// salvaged reads an export file: the documents by id, as they are written there.
+// readSalvagedDump reads a dump file, and returns the JSON of each document by ID.
 func salvaged(t *testing.T, name string) map[string]string {
 	t.Helper()
 	file, err := os.Open(name)
@@ -42,7 +42,8 @@ func salvaged(t *testing.T, name string) map[string]string {
 	return found
 }
 
-// wreckedServer fills a database, kills the server, and returns what it answered for each document.
+// fillAndKillServer fills a database and kills the server. It returns the JSON that the server had
+// returned for each document.
 func wreckedServer(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	s := startServer(t, dir)
@@ -51,7 +52,7 @@ func wreckedServer(t *testing.T, dir string) map[string]string {
 	for i := range 300 {
 		id, size := fmt.Sprintf("docs/%d", i), 40
 		if i%50 == 7 {
-			size = 30_000 // several pages
+			size = 30_000 // spans several pages
 		}
 		s.must(t, "PUT", "/databases/Wreck/docs?id="+id, fmt.Sprintf(`{"N":%d,"Text":%q,"@metadata":{"@collection":"Docs"}}`, i, strings.Repeat("salvage ", size)))
 		if i%10 == 3 {
@@ -70,7 +71,8 @@ func wreckedServer(t *testing.T, dir string) map[string]string {
 	return want
 }
 
-// What a killed server had acknowledged comes out when headers are destroyed, and all that lies on sound pages when pages are.
+// With the headers destroyed, salvage recovers every document that a killed server had
+// acknowledged. With pages destroyed, it recovers the documents on the intact pages.
 func TestSalvage_GetsDocumentsOutOfAWreck(t *testing.T) {
 	dir, out := t.TempDir(), t.TempDir()
 	want := wreckedServer(t, dir)
@@ -110,7 +112,8 @@ func TestSalvage_GetsDocumentsOutOfAWreck(t *testing.T) {
 	}
 	f("without headers", []string{"--force", env, one}, one, 1, 0)
 	destroyPages(t, filepath.Join(env, "data"))
-	all := filepath.Join(out, "all") // by the server's data directory, as whoever does not know its insides would
+	// pass the server's data directory, as a user who does not know its layout would
+	all := filepath.Join(out, "all")
 	f("with pages destroyed", []string{dir, all}, filepath.Join(all, "Databases", "wreck"), 1, 250)
 }
 

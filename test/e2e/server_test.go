@@ -18,14 +18,15 @@ import (
 )
 
 const (
-	startTime = 15 * time.Second // far more than a start takes, even beside other tests
+	startTime = 15 * time.Second // far longer than a start takes, even while other tests run
 	stopTime  = 20 * time.Second
 )
 
-// builtIn is the folder of the binary that rookeryBinary has built; empty if no test has asked for one.
+// buildDir is the directory of the binary that rookeryBinary built. It is empty if none was built.
 var builtIn string
 
-// rookeryBinary returns the program under test, building it once when ROOKERY_BIN does not name one.
+// rookeryBinary returns the path of the program under test. Unless ROOKERY_BIN names one, it builds
+// the program on first use.
 var rookeryBinary = sync.OnceValues(func() (string, error) {
 	if named := os.Getenv("ROOKERY_BIN"); named != "" {
 		return filepath.Abs(named)
@@ -59,7 +60,7 @@ func smokeTest(t *testing.T) {
 	}
 }
 
-// command prepares the binary with args.
+// command returns a command that runs the binary with args.
 func command(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	name, _, _ := strings.Cut(t.Name(), "/")
@@ -73,7 +74,7 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return exec.Command(bin, args...)
 }
 
-// runToEnd runs the binary and returns its exit code and all it printed.
+// runToEnd runs the binary, and returns its exit code and combined output.
 func runToEnd(t *testing.T, args ...string) (int, string) {
 	t.Helper()
 	cmd := command(t, args...)
@@ -88,7 +89,7 @@ func runToEnd(t *testing.T, args ...string) (int, string) {
 	return cmd.ProcessState.ExitCode(), out.String()
 }
 
-// server is a running binary.
+// server is a running server process.
 type server struct {
 	url string
 	cmd *exec.Cmd
@@ -96,23 +97,24 @@ type server struct {
 	mu     sync.Mutex // guards output
 	output bytes.Buffer
 
-	ended chan struct{} // closed when the process is gone
+	ended chan struct{} // closed when the process has exited
 }
 
-// serveArgs are what every server here is started with.
+// serveArgs returns the arguments that every server in these tests starts with.
 func serveArgs(dir string) []string {
 	return []string{
 		"serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir, "--Setup.Mode=None", "--License.Eula.Accepted=true", "--Logs.Mode=None",
 	}
 }
 
-// startServer starts the binary on dir and waits for its address. It is killed when the test ends.
+// startServer starts a server on dir, and waits for its address. The server is killed when the test
+// ends.
 func startServer(t *testing.T, dir string, more ...string) *server {
 	t.Helper()
 	return startCommand(t, command(t, append(serveArgs(dir), more...)...))
 }
 
-// startCommand is startServer for a command that is prepared already.
+// startCommand is like startServer, but runs a prepared command.
 func startCommand(t *testing.T, cmd *exec.Cmd) *server {
 	t.Helper()
 	s := launch(t, cmd)
@@ -122,7 +124,8 @@ func startCommand(t *testing.T, cmd *exec.Cmd) *server {
 	return s
 }
 
-// launch starts cmd and waits until it says its address, or ends: then url is empty. It is killed when the test ends.
+// launch starts cmd, and waits until it prints its address or exits. In the latter case, the
+// server's url is empty. The process is killed when the test ends.
 func launch(t *testing.T, cmd *exec.Cmd) *server {
 	t.Helper()
 	s := &server{cmd: cmd, ended: make(chan struct{})}
@@ -161,20 +164,20 @@ func (s *server) Write(p []byte) (int, error) {
 	return s.output.Write(p)
 }
 
-// text returns all that the server printed so far.
+// log returns everything that the server has printed so far.
 func (s *server) text() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.output.String()
 }
 
-// kill ends the process at once, as a crash does.
+// kill kills the process, as in a crash, and waits for it to exit.
 func (s *server) kill() {
 	_ = s.cmd.Process.Kill()
 	<-s.ended
 }
 
-// terminate asks the server to end and returns its exit code.
+// terminate interrupts the server, waits for it to exit, and returns its exit code.
 func (s *server) terminate(t *testing.T) int {
 	t.Helper()
 	if err := s.cmd.Process.Signal(os.Interrupt); err != nil {
@@ -188,14 +191,14 @@ func (s *server) terminate(t *testing.T) int {
 	return s.cmd.ProcessState.ExitCode()
 }
 
-// answer is what came back for a request.
+// httpResponse is a response whose body has been read.
 type answer struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-// decode reads the body as JSON into to.
+// decode unmarshals the JSON body into to.
 func (a answer) decode(t *testing.T, to any) {
 	t.Helper()
 	if err := json.Unmarshal(a.body, to); err != nil {
@@ -203,7 +206,8 @@ func (a answer) decode(t *testing.T, to any) {
 	}
 }
 
-// request sends one request. The error is that of the connection: a status is no error here.
+// request sends one request. It returns an error only if the connection fails, not for an error
+// status.
 func (s *server) request(ctx context.Context, method, path, body string) (answer, error) {
 	r, err := http.NewRequestWithContext(ctx, method, s.url+path, strings.NewReader(body))
 	if err != nil {
@@ -218,7 +222,7 @@ func (s *server) request(ctx context.Context, method, path, body string) (answer
 	return answer{response.StatusCode, response.Header, text}, err
 }
 
-// must sends one request and fails the test unless its answer is a success.
+// must sends one request, and fails the test unless the response status is 2xx.
 func (s *server) must(t *testing.T, method, path, body string) answer {
 	t.Helper()
 	a, err := s.request(t.Context(), method, path, body)
@@ -231,7 +235,7 @@ func (s *server) must(t *testing.T, method, path, body string) answer {
 	return a
 }
 
-// createDatabase makes a database.
+// createDatabase creates a database with one replica.
 func (s *server) createDatabase(t *testing.T, name string) {
 	t.Helper()
 	s.must(t, "PUT", "/admin/databases?name="+name+"&replicationFactor=1", fmt.Sprintf(`{"DatabaseName":%q}`, name))

@@ -16,16 +16,17 @@ import (
 )
 
 const (
-	throttledBytes = 8 << 10          // a second, to the disk
-	stallingBytes  = 1 << 20          // of a document, which is many seconds then
-	warningTime    = 20 * time.Second // far more than it takes to tell of a slow disk
-	cachedReads    = 200              // documents that are read again and again
+	throttledBytes = 8 << 10          // bytes per second written to the disk
+	stallingBytes  = 1 << 20          // size of a document that takes many seconds to write at that rate
+	warningTime    = 20 * time.Second // far longer than it takes to report a slow disk
+	cachedReads    = 200              // documents that are read repeatedly
 )
 
-// throttle is a group of processes that write slowly to one disk.
+// throttle is a blkio cgroup that limits the write rate to one disk.
 type throttle struct{ dir, device string }
 
-// newThrottle makes a group for the disk that holds dir; it has no limit yet. Where that is not allowed, the test is skipped.
+// newThrottle creates an empty cgroup that limits writes to the disk of dir to throttledBytes per
+// second. It skips the test if that is not permitted.
 func newThrottle(t *testing.T, dir string) throttle {
 	t.Helper()
 	var stat syscall.Stat_t
@@ -51,18 +52,19 @@ func newThrottle(t *testing.T, dir string) throttle {
 	return g
 }
 
-// limit sets how many bytes a second the group writes; 0 is no limit.
+// limit sets the group's write rate in bytes per second; 0 means no limit.
 func (g throttle) limit(bytes int) error {
 	return os.WriteFile(filepath.Join(g.dir, "blkio.throttle.write_bps_device"), fmt.Appendf(nil, "%s %d", g.device, bytes), 0)
 }
 
-// add takes a process into the group.
+// add moves a process into the group.
 func (g throttle) add(pid int) error {
 	return os.WriteFile(filepath.Join(g.dir, "cgroup.procs"), []byte(strconv.Itoa(pid)), 0)
 }
 
-// While the disk hangs on a write, what is in memory is answered, and the server tells of the disk: in the log, and as a
-// performance hint, before the write has ended. What it acknowledges in the end is there.
+// While a write is stalled on the disk, the server still serves reads from memory. It reports the
+// slow disk in the log and as a performance hint, before the write has finished. The write is
+// durable once it is acknowledged.
 func TestServer_AnswersAndWarnsWhileTheDiskIsSlow(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the real binary")
@@ -78,7 +80,7 @@ func TestServer_AnswersAndWarnsWhileTheDiskIsSlow(t *testing.T) {
 	}
 
 	lift := func() { _ = slow.limit(0) }
-	defer lift() // also when the test fails: a process that waits for the disk cannot be killed
+	defer lift() // also if the test fails, because a process that is blocked on the disk cannot be killed
 	stall := time.Now()
 	text := randomText(rand.New(rand.NewPCG(5, 0)), stallingBytes)
 	written := make(chan time.Duration, 1)
@@ -108,8 +110,9 @@ func (s *server) put(t *testing.T, id, value string) {
 	}
 }
 
-// readWhileSlow reads until the server has told of the slow disk in both ways, and returns how long reads took, and when it told.
-// When the write has ended before that, it says so by an error.
+// readWhileSlow reads documents until the server has reported the slow disk both in the log and as
+// a hint. It returns the read latencies, and the time until each report. It fails the test if the
+// write finishes first.
 func (s *server) readWhileSlow(t *testing.T, stall time.Time, written chan time.Duration) (reads []time.Duration, logged, hinted time.Duration) {
 	t.Helper()
 	for i := 0; (logged == 0 || hinted == 0) && time.Since(stall) < warningTime; i++ {

@@ -11,12 +11,12 @@ import (
 	"testing"
 )
 
-// smallPackages are the suites that run on the small machine, in short mode.
+// smallPackages lists the packages whose short tests run with little memory.
 var smallPackages = []string{"./internal/storage/...", "./internal/storage/table/...", "./internal/documents/docstore/...", "./internal/database/..."}
 
-// The storage suite runs in a process that never has more memory than a small machine: the collector is told three quarters of
-// it, and the system says afterwards how much it was at most. ROOKERY_SMALL_RUN may name a command that confines it for real, such
-// as systemd-run with a limit; nothing here needs root.
+// The storage tests stay within the memory of a small machine. GOMEMLIMIT is set to three quarters
+// of the limit, and the peak resident size is checked afterwards. ROOKERY_SMALL_RUN may name a
+// command that enforces the limit, such as systemd-run. The test does not need root.
 func TestSmall_StorageSuiteWithinLittleMemory(t *testing.T) {
 	if os.Getenv("ROOKERY_SMALL_MIB") == "" {
 		t.Skip("set ROOKERY_SMALL_MIB, or use make small")
@@ -45,7 +45,8 @@ func TestSmall_StorageSuiteWithinLittleMemory(t *testing.T) {
 	}
 }
 
-// buildSuite compiles the tests of a package. Compiling takes more memory than the small machine has.
+// buildSuite compiles the tests of a package. This is a separate step because compiling needs more
+// memory than the limit.
 func buildSuite(t *testing.T, name, root string) string {
 	t.Helper()
 	suite := filepath.Join(t.TempDir(), "suite")
@@ -57,8 +58,8 @@ func buildSuite(t *testing.T, name, root string) string {
 	return suite
 }
 
-// runWithin runs a program with a limit for its collector, and returns the most memory that was resident. The system counts what
-// this process had when it started the other one, so it must not be much.
+// runWithin runs a program with GOMEMLIMIT derived from limit, and returns its peak resident size.
+// The kernel includes this process's size at the time of the fork, so this process must stay small.
 func runWithin(t *testing.T, limit int64, dir string, args ...string) (peak int64) {
 	t.Helper()
 	args = append(strings.Fields(os.Getenv("ROOKERY_SMALL_RUN")), args...)

@@ -17,7 +17,8 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// wantRefusal runs the binary with args and checks that it ends at once, with an error that says all of words.
+// wantRefusal runs the binary with args, and checks that it exits immediately with an error that
+// contains all of words.
 func wantRefusal(t *testing.T, args []string, words ...string) {
 	t.Helper()
 	code, out := runToEnd(t, args...)
@@ -40,11 +41,11 @@ func TestStart_RefusesASecondServerOnTheSameData(t *testing.T) {
 	s := startServer(t, dir)
 	s.createDatabase(t, "One")
 	wantRefusal(t, serveArgs(dir), filepath.Base(dir))
-	s.must(t, "GET", "/databases/One/stats", "") // the first one did not notice
+	s.must(t, "GET", "/databases/One/stats", "") // the first server is unaffected
 	if code := s.terminate(t); code != 0 {
 		t.Errorf("exit code: got %d", code)
 	}
-	startServer(t, dir) // and now it may
+	startServer(t, dir) // the directory is free again
 }
 
 func TestStart_NamesTheSettingThatWasMeant(t *testing.T) {
@@ -79,7 +80,7 @@ func TestStart_RefusesToBeReachableFromOutsideUnlessToldTwice(t *testing.T) {
 	}
 }
 
-// A directory written by a later version is left as it is: every byte.
+// A data directory of a later format version is left unchanged, byte for byte.
 func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
 	smokeTest(t)
 	dir := t.TempDir()
@@ -98,8 +99,9 @@ func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
 	}
 }
 
-// raiseFormat writes a later version into every header file, with a checksum that agrees, and returns how many there are.
-// The places of version and checksum are fixed for all versions; docs/format has them.
+// raiseFormat writes a later format version, with a matching checksum, into every header file. It
+// returns the number of files. The offsets of version and checksum are the same in all versions;
+// see docs/format.
 func raiseFormat(t *testing.T, dir string) int {
 	t.Helper()
 	const versionOff, checkOff, headerBytes = 8, 4088, 4096
@@ -122,7 +124,7 @@ func raiseFormat(t *testing.T, dir string) int {
 	return count
 }
 
-// fingerprint returns a hash for each file below dir, but for lock files, which say nothing.
+// fingerprint returns a hash of each file under dir, except for lock files, which hold no data.
 func fingerprint(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	found := map[string]string{}

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// However rookery subscribe is ended, it exits cleanly and leaves no temporary subscription.
+// Whether it is interrupted or its output is closed, rookery subscribe exits cleanly and deletes
+// its temporary subscription.
 func TestSubscribe_EndsCleanly(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.createDatabase(t, "shop")

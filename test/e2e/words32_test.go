@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// build32 compiles the binary for a 32-bit processor that this machine can stand in for.
+// build32 builds the binary for 386, which an amd64 Linux machine can run.
 func build32(t *testing.T) string {
 	t.Helper()
 	if testing.Short() {
@@ -31,8 +31,8 @@ func build32(t *testing.T) string {
 	return bin
 }
 
-// The 32-bit binary stores, answers, and keeps what it acknowledged when it is killed; and what it wrote is what the binary of this
-// machine reads, and the other way round.
+// The 32-bit binary stores and serves documents, and keeps acknowledged writes when it is killed.
+// It and the native binary can read each other's data.
 func TestServer_WorksAs32BitProgram(t *testing.T) {
 	narrow := build32(t)
 	dir := t.TempDir()
@@ -61,7 +61,7 @@ func TestServer_WorksAs32BitProgram(t *testing.T) {
 	}
 }
 
-// wantWords32 looks for the user by id and by a query, and counts all documents.
+// wantUserAndCount reads the user by ID and by a query, and checks the total number of documents.
 func wantWords32(t *testing.T, s *server, count int) {
 	t.Helper()
 	if got, _ := loadFrom(t, s, "Peak", "users/1"); got != "Ada" {

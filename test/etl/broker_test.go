@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// brokerChange is version n of orders/n, loaded to a target.
+// brokerChange returns a change to orders/n, with change vector A:n, that loads body to target.
 func brokerChange(t *testing.T, n int, target, body string) load.Change {
 	t.Helper()
 	return load.Change{ID: fmt.Sprint("orders/", n), ChangeVector: fmt.Sprint("A:", n), Rows: []load.Row{rowOf(t, target, body)}}
@@ -34,7 +34,7 @@ func brokerBegin(t *testing.T, driver load.Driver, o load.Options) load.Destinat
 	return d
 }
 
-// brokerRefused returns the changes that err blames.
+// wantRefused checks that err is a *load.RefusedError whose message contains part, and returns it.
 func brokerRefused(t *testing.T, err error, part string) *load.RefusedError {
 	t.Helper()
 	refused, ok := errors.AsType[*load.RefusedError](err)
@@ -44,7 +44,8 @@ func brokerRefused(t *testing.T, err error, part string) *load.RefusedError {
 	return refused
 }
 
-// brokerUnavailable wants an error after which the task waits, and tries again.
+// wantUnavailable checks that err contains part, and is an error after which the task would wait
+// and retry.
 func brokerUnavailable(t *testing.T, err error, part string) {
 	t.Helper()
 	if _, refused := errors.AsType[*load.RefusedError](err); err == nil || refused || errors.Is(err, load.ErrFenced) || !strings.Contains(err.Error(), part) {
@@ -61,7 +62,7 @@ func brokerOpen(t *testing.T, driver consume.Driver, o load.Options, stored map[
 	return c
 }
 
-// brokerReceive returns the messages up to the one with an ID, without markers.
+// receiveUntil receives messages up to the one with the ID last, and returns them without markers.
 func brokerReceive(t *testing.T, c consume.Consumer, last string) (all []consume.Message) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), outside.Patience)
@@ -93,14 +94,14 @@ func brokerWant(t *testing.T, c consume.Consumer, ids string) []consume.Message 
 	return got
 }
 
-// brokerTLS returns the settings of a server on 127.0.0.1, and its certificate.
+// brokerTLS returns a TLS configuration for a server on 127.0.0.1, and the server's certificate.
 func brokerTLS() (*tls.Config, *x509.Certificate) {
 	s := httptest.NewTLSServer(http.NotFoundHandler())
 	defer s.Close()
 	return &tls.Config{Certificates: s.TLS.Certificates, MinVersion: tls.VersionTLS12}, s.Certificate()
 }
 
-// brokerTask is what the tests read of a task's status.
+// brokerTask is the part of a task's status that the tests use.
 type brokerTask struct {
 	Name, Owner string
 	Details     struct{ Status, Reason string }
@@ -134,7 +135,8 @@ func brokerAwaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLea
 	return value
 }
 
-// brokerCountsThroughKills has a sink count messages while its owner is killed, and then all nodes. publish sends those with the numbers from, and up to to.
+// testSinkCountsAcrossKills checks that a sink counts every message once, while first its owner is
+// killed, and then all nodes. publish sends the messages numbered from to to, inclusive.
 func brokerCountsThroughKills(t *testing.T, connectionString nodes.Object, queue string, publish func(from, to int)) {
 	t.Helper()
 	const round = 6000
@@ -171,7 +173,7 @@ func brokerCountsThroughKills(t *testing.T, connectionString nodes.Object, queue
 		}
 		brokerAwaitValue(t, c, owner, "count", (i+1)*round)
 	}
-	publish(3*round+1, 3*round+1) // repeats would come before it
+	publish(3*round+1, 3*round+1) // any duplicates would arrive before this message
 	for node := range nodes.Count {
 		brokerAwaitValue(t, c, node, "last", 3*round+1)
 		if got := brokerAwaitValue(t, c, node, "count", 0); got != 3*round+1 {
@@ -180,7 +182,8 @@ func brokerCountsThroughKills(t *testing.T, connectionString nodes.Object, queue
 	}
 }
 
-// brokerRoundTrip sends documents out by ETL, twice, and has a sink count them as they come in again.
+// testRoundTrip sends documents to a queue by ETL, twice, and checks that a sink counts each of
+// them once as they come back.
 func brokerRoundTrip(t *testing.T, connectionString nodes.Object, queue string) {
 	t.Helper()
 	c := startNodes(t)

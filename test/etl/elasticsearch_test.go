@@ -21,7 +21,8 @@ import (
 
 var openSearch = &outside.Server{
 	Name: "opensearch",
-	// It refuses root, and its user may not be able to look into the checkout: so it gets a copy.
+	// OpenSearch refuses to run as root, and its user may not be able to read the checkout, so it
+	// runs from a copy.
 	Prepare: func(t *testing.T, dir string) {
 		t.Helper()
 		conda := filepath.Join(os.Getenv("ROOKERY_ETL"), "conda")
@@ -47,7 +48,7 @@ var openSearch = &outside.Server{
 	},
 }
 
-// searchIndex is an index of its own for a test, behind a proxy.
+// searchIndex is an index for a single test, reached through a proxy.
 type searchIndex struct {
 	t     *testing.T
 	name  string
@@ -76,7 +77,7 @@ func (x searchIndex) ask(method, path, body string, into any) error {
 	return json.NewDecoder(response.Body).Decode(&into)
 }
 
-// owner returns a destination that has begun.
+// owner returns a destination on which Begin has been called.
 func (x searchIndex) owner() load.Destination {
 	x.t.Helper()
 	o := load.Options{Targets: []string{x.name}, Node: testNode()}

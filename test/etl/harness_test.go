@@ -30,17 +30,19 @@ func needServers(t *testing.T) {
 	}
 }
 
-// program returns a command of those that tools/etl.sh has linked. It gets no environment but env and PATH.
+// program returns a command that runs one of the programs that tools/etl.sh has linked. Its
+// environment consists only of env and PATH.
 func program(t *testing.T, name string, env []string, args ...string) *exec.Cmd {
 	t.Helper()
-	path, err := filepath.EvalSymlinks(filepath.Join(os.Getenv("ROOKERY_ETL"), name)) // the server's user may not be able to look into the checkout
+	// the server's user may not be able to read the checkout
+	path, err := filepath.EvalSymlinks(filepath.Join(os.Getenv("ROOKERY_ETL"), name))
 	must(t, err)
 	cmd := exec.Command(path, args...)
 	cmd.Env = append(env, "PATH="+os.Getenv("PATH"))
 	return cmd
 }
 
-// runToEnd runs a command that prepares a server.
+// runToEnd runs a setup command, and fails the test if it fails.
 func runToEnd(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
 	if output, err := cmd.CombinedOutput(); err != nil {
@@ -48,12 +50,13 @@ func runToEnd(t *testing.T, cmd *exec.Cmd) {
 	}
 }
 
-// testNode is what destinations get in these tests.
+// testNode returns the load.Node that destinations get in these tests.
 func testNode() connection.Node {
 	return connection.Node{Policy: outside.OnlyHere(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)}
 }
 
-// startNodes runs three processes of the real binary, which can connect to 127.0.0.1 only.
+// startNodes starts a cluster of three processes of the real binary, which may connect only to
+// 127.0.0.1.
 func startNodes(t *testing.T, settings ...string) *nodes.Cluster {
 	t.Helper()
 	needServers(t)
@@ -64,10 +67,10 @@ func startNodes(t *testing.T, settings ...string) *nodes.Cluster {
 	return nodes.Start(t, nodes.Options{Binary: binary, Settings: append(settings, "--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1")})
 }
 
-// newName returns a name for a database, an index or a queue that no other test has.
+// newName returns a unique name for a database, an index or a queue.
 func newName() string { return "t" + strings.ToLower(rand.Text()[:12]) }
 
-// rowOf returns what loadTo(target, body) makes.
+// rowOf returns the row that loadTo(target, body) produces.
 func rowOf(t *testing.T, target, body string) load.Row {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(body))

@@ -1,6 +1,7 @@
 //go:build kfake
 
-// The broker of these tests is franz-go's, in their process. It is slow to compile, so only "make etl" sets the tag.
+// These tests use franz-go's in-process broker. It is slow to compile, so only "make etl" sets the
+// build tag.
 
 package etl_test
 
@@ -26,7 +27,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// kafkaStart runs a broker with the topic "t", which has one partition.
+// startKafka starts a broker with the topic "t", which has one partition.
 func kafkaStart(t *testing.T, more ...kfake.Opt) *kfake.Cluster {
 	t.Helper()
 	needServers(t)
@@ -36,7 +37,8 @@ func kafkaStart(t *testing.T, more ...kfake.Opt) *kfake.Cluster {
 	return broker
 }
 
-// kafkaOptions takes ConnectionOptions as name=value.
+// kafkaOptions returns destination options for broker. options are entries of ConnectionOptions,
+// written as name=value.
 func kafkaOptions(broker *kfake.Cluster, options ...string) load.Options {
 	o := load.Options{Node: testNode(), Task: "task", Source: "/databases/db/etl/out", Targets: []string{"t"}, Transform: definition.Transform{Script: "loadTo('t', this)"}}
 	o.Definition.Transforms = []definition.Transform{o.Transform}
@@ -81,12 +83,12 @@ func TestKafka_EndsTheOlderProducerButNotForGood(t *testing.T) {
 	must(t, send(t, old, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)))
 	owner := brokerBegin(t, kafka.NewDestination, o)
 	brokerUnavailable(t, send(t, old, load.Checkpoint{}, brokerChange(t, 2, "t", `{}`)), "another producer")
-	if report := old.Check(t.Context()); !report.Reachable { // which ends nobody
+	if report := old.Check(t.Context()); !report.Reachable { // Check does not fence the current producer
 		t.Fatal(report.Error)
 	}
 	must(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`)))
 
-	_, err := old.Begin(t.Context(), 1) // it has not heard yet that it is deposed
+	_, err := old.Begin(t.Context(), 1) // the former owner does not know yet that it was replaced
 	must(t, err)
 	brokerUnavailable(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`)), "another producer")
 	_, err = owner.Begin(t.Context(), 2)
@@ -171,7 +173,8 @@ func TestKafka_ConsumerStartsWhereItShould(t *testing.T) {
 	brokerUnavailable(t, first.Open(t.Context(), beyond), "has lost records")
 }
 
-// The client library would continue at another offset, and the sink would not report the missing records.
+// By default the client library would continue at another offset, and the sink would not report the
+// missing records.
 func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
 	broker := kafkaStart(t)
 	broker.ControlKey(kmsg.Fetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
@@ -185,7 +188,7 @@ func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
 		return response, nil, true
 	})
 	c := brokerOpen(t, kafka.NewConsumer, kafkaOptions(broker), nil, "t")
-	_, err := c.Receive(t.Context()) // the marker of the start offset
+	_, err := c.Receive(t.Context()) // receives the marker for the start offset
 	must(t, err)
 	_, err = c.Receive(t.Context())
 	brokerUnavailable(t, err, "OFFSET_OUT_OF_RANGE")
@@ -227,7 +230,7 @@ func kafkaString(broker *kfake.Cluster) nodes.Object {
 	return nodes.Object{"BrokerType": "Kafka", "KafkaConnectionSettings": nodes.Object{"BootstrapServers": broker.ListenAddrs()[0]}}
 }
 
-// The messages have no IDs, so it is the offsets that count them once.
+// The messages have no IDs, so only their offsets prevent double counting.
 func TestKafka_SinkCountsThroughKills(t *testing.T) {
 	broker := kafkaStart(t)
 	must(t, broker.CreateTopic("three", 3, nil))

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// currentSales runs the query of the manual in DuckDB.
+// currentSales runs the query from the manual in DuckDB.
 func currentSales(t *testing.T, dir string) (string, error) {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/etl-parquet.md")
@@ -45,7 +45,8 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 		return c
 	}
 	must(t, send(t, d, load.Checkpoint{}, order("a", 1, "1997", "1"), order("b", 2, "1997", "2", "3"), order("c", 3, "1998", "4"), order("d", 4, "1998", "5")))
-	must(t, send(t, d, load.Checkpoint{}, order("b", 2, "1997", "2", "3"), order("a", 5, "19/98", "1.5"), order("c", 6, ""), order("d", 7, ""))) // b is repeated
+	// b is repeated
+	must(t, send(t, d, load.Checkpoint{}, order("b", 2, "1997", "2", "3"), order("a", 5, "19/98", "1.5"), order("c", 6, ""), order("d", 7, "")))
 	must(t, send(t, d, load.Checkpoint{}, order("d", 8, "1998", "6")))
 	if got, err := currentSales(t, dir); got != `a,"é",1.5 b,"é",2.0 b,"é",3.0 d,"é",6.0` || err != nil {
 		t.Errorf("got %s, %v", got, err)

@@ -25,7 +25,8 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// rabbitNames is Erlang's name server, which RabbitMQ would otherwise start for good.
+// epmdServer is Erlang's name server. If RabbitMQ started it, it would keep running after the
+// tests.
 var rabbitNames = outside.Server{Name: "epmd", Command: func(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	return outside.Unprivileged(t, dir, program(t, "epmd", nil, "-address", "127.0.0.1", "-port", port))
@@ -34,7 +35,7 @@ var rabbitNames = outside.Server{Name: "epmd", Command: func(t *testing.T, dir, 
 var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Command: func(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	for name, text := range map[string]string{
-		"inetrc":        "{lookup,[file]}.\n", // or it waits for DNS
+		"inetrc":        "{lookup,[file]}.\n", // otherwise Erlang waits for DNS
 		"rabbitmq.conf": "max_message_size = 100000\nload_definitions = " + filepath.Join(dir, "accounts.json") + "\n",
 		"accounts.json": `{"vhosts":[{"name":"/"}],"users":[{"name":"all","password":"hunter2","tags":""},{"name":"none","password":"hunter2","tags":""}],
 			"permissions":[{"user":"all","vhost":"/","configure":".*","write":".*","read":".*"},{"user":"none","vhost":"/","configure":"^$","write":"^$","read":"^$"}]}`,
@@ -53,7 +54,7 @@ var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Com
 	}))
 }}
 
-// rabbitChannel connects as another client would, and waits for the server.
+// rabbitChannel waits for the server, and opens a channel as an independent client.
 func rabbitChannel(t *testing.T) (ch *amqp.Channel, address string) {
 	t.Helper()
 	needServers(t)
@@ -96,7 +97,7 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	}
 	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`)))
 
-	// What is not acknowledged comes again.
+	// Unacknowledged messages are redelivered.
 	c := brokerOpen(t, rabbitmq.NewConsumer, o, nil, name)
 	brokerWant(t, c, "A:1 A:2")
 	c.Close()
@@ -195,7 +196,7 @@ func TestRabbitMQ_RefusesWhatItCannotDeliver(t *testing.T) {
 	d := brokerBegin(t, rabbitmq.NewDestination, o)
 
 	changes := []load.Change{routed(1, exchange, "good", `{}`)}
-	for n := range 2500 { // more than wait for their confirms at once
+	for n := range 2500 { // more than can await their confirms at once
 		changes = append(changes, routed(100+n, exchange, "bad", `{}`))
 	}
 	if r := brokerRefused(t, send(t, d, load.Checkpoint{}, changes...), `no queue for the routing key "bad"`); !r.Loaded || len(r.Changes) != 2500 || r.Changes[0] != nil {
@@ -272,7 +273,7 @@ func TestRabbitMQ_Check(t *testing.T) {
 	f(o, "Reachable:true Server:RabbitMQ ")
 }
 
-// rabbitPassOn ends TLS in front of the server.
+// proxyTLS terminates TLS in front of the server.
 func rabbitPassOn(t *testing.T, from net.Listener, to string) {
 	t.Helper()
 	for {
@@ -286,7 +287,7 @@ func rabbitPassOn(t *testing.T, from net.Listener, to string) {
 		}
 		for _, pair := range [][2]net.Conn{{client, server}, {server, client}} {
 			go func() {
-				_, _ = io.Copy(pair[0], pair[1]) // until either ends
+				_, _ = io.Copy(pair[0], pair[1]) // until either side closes
 				pair[0].Close()
 			}()
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Each statement that a report names is run, after which there is nothing left to report.
+// The test runs every statement that the report suggests. Afterwards, the report is empty.
 func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.newDatabase(t)

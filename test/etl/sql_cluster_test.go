@@ -22,7 +22,8 @@ else {
 	for (const v of this.Values) loadToItems({Value: v});
 }`
 
-// Clients put, change and delete documents while the owner of the task is killed twice. Documents "once/" are written once, and go to an insert-only table.
+// Clients put, change and delete documents while the task's owner is killed twice. Documents with
+// the prefix "once/" are written only once, and go to an insert-only table.
 func TestSQL_SurvivesKilledOwners(t *testing.T) {
 	for _, s := range []*sqlServer{postgresServer, mariaServer} {
 		t.Run(s.Name, func(t *testing.T) {
@@ -78,7 +79,8 @@ func sqlOrderPut(id string, value int, values ...int) nodes.Object {
 
 func sqlDefine(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
 	t.Helper()
-	c.Until("the connection string is put", func() error { // it needs the newest cluster version
+	// retried, because the request needs the newest cluster version
+	c.Until("the connection string is put", func() error {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "dw", "Type": "Sql", "FactoryName": db.factory, "ConnectionString": db.connectionString()}, nil)
 	})
 	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/0", 1), sqlOrderPut("bad/1", -1), sqlOrderPut("orders/1", 1)), nil))
@@ -88,7 +90,8 @@ func sqlDefine(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
 	}, nil))
 }
 
-// sqlWrites writes to all nodes in turn, each with documents of its own. A request that fails is not repeated.
+// startSQLWrites writes to all nodes in turn, using separate documents for each node. Failed
+// requests are not retried.
 func sqlWrites(t *testing.T, c *nodes.Cluster) (stop func()) {
 	t.Helper()
 	seed := rand.Uint64()
@@ -129,7 +132,8 @@ func sqlTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
 	return owner
 }
 
-// sqlCompare runs the script by hand on the documents of each node.
+// compareSQLRows computes the script's rows from the documents of each node, and compares them with
+// the tables.
 func sqlCompare(ctx context.Context, c *nodes.Cluster, db *sqlDatabase) error {
 	got := db.run("SELECT 'orders', id, value FROM orders UNION ALL SELECT 'items', id, value FROM items UNION ALL SELECT 'log', id, value FROM log")
 	slices.Sort(got)

@@ -31,15 +31,18 @@ import (
 
 const sqlPassword = "not a; real 'secret"
 
-// sqlServer is PostgreSQL or MariaDB.
+// sqlServer describes a test server: PostgreSQL or MariaDB.
 type sqlServer struct {
 	*outside.Server
 	driver        load.Driver
 	factory       string
-	plain, commit string // the SSL Mode without TLS; a commit on the wire
-	// admin connects with all rights. Its function runs statements, and returns the rows of the last with "|" between their values.
-	admin           func(t *testing.T, address, database string) func(text string) ([]string, error)
-	system, account string // the database that is always there; the statement that makes the account %s with the password %s
+	plain, commit string // the SSL Mode that disables TLS, and the bytes of a COMMIT on the wire
+	// admin connects as the superuser. The function that it returns runs statements, and returns
+	// the rows of the last one, with values separated by "|".
+	admin func(t *testing.T, address, database string) func(text string) ([]string, error)
+	// a database that always exists, and the format string that creates a user from a name and a
+	// password
+	system, account string
 }
 
 var (
@@ -55,7 +58,7 @@ var (
 	}
 )
 
-// sqlIdentity is the certificate of both servers, for 127.0.0.1, and its key.
+// sqlIdentity returns the certificate for 127.0.0.1 that both servers use, and its key.
 var sqlIdentity = sync.OnceValues(newSQLIdentity)
 
 func newSQLIdentity() (certificate, key string) {
@@ -67,7 +70,7 @@ func newSQLIdentity() (certificate, key string) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: plain}))
 }
 
-// sqlWrite writes a file that belongs to the server's user.
+// writeServerFile writes a file that is owned by the server's user.
 func sqlWrite(t *testing.T, dir, name, text string) {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", `umask 077; cat >"$0"`, name)
@@ -130,7 +133,7 @@ func mariaPrepare(t *testing.T, dir string) {
 	sqlWrite(t, dir, "server.key", key)
 }
 
-// The server is as lax as it can be, which a task has to undo.
+// mariaCommand starts the server with the laxest settings, which an ETL task has to override.
 func mariaCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	return outside.Unprivileged(t, dir, program(t, "mariadbd", nil, "--no-defaults", "--datadir="+dir+"/data", "--bind-address=127.0.0.1", "--port="+port,
@@ -174,7 +177,7 @@ func mariaAdmin(t *testing.T, address, database string) func(string) ([]string, 
 	}
 }
 
-// sqlDatabase is a new database, with an account of the same name that reaches it through a proxy.
+// sqlDatabase is a new database, with a user of the same name that connects through a proxy.
 type sqlDatabase struct {
 	*sqlServer
 	t     *testing.T
@@ -183,7 +186,7 @@ type sqlDatabase struct {
 	query func(text string) ([]string, error)
 }
 
-// newDatabase has an account without rights.
+// newDatabase creates a database whose user has no privileges.
 func (s *sqlServer) newDatabase(t *testing.T) *sqlDatabase {
 	t.Helper()
 	needServers(t)
@@ -194,7 +197,7 @@ func (s *sqlServer) newDatabase(t *testing.T) *sqlDatabase {
 	return db
 }
 
-// withTables has an account that may do all.
+// withTables creates a database with the given schema, whose user has all privileges.
 func (s *sqlServer) withTables(t *testing.T, schema string) *sqlDatabase {
 	t.Helper()
 	db := s.newDatabase(t)
@@ -220,7 +223,8 @@ func (s *sqlServer) either(forPostgres, forMaria string) string {
 	return forMaria
 }
 
-// run puts the name of the database and the account in the place of NAME.
+// run executes statements as the superuser. It replaces NAME with the name of the database and its
+// user.
 func (db *sqlDatabase) run(text string) []string {
 	db.t.Helper()
 	rows, err := db.query(strings.ReplaceAll(text, " NAME", " "+db.name))
@@ -242,7 +246,8 @@ func (db *sqlDatabase) connectionString() string {
 	return fmt.Sprintf("Host=%s;Port=%s;Database=%s;Username=%[3]s;Password=%s;SSL Mode=%s", host, port, db.name, connection.Quote(sqlPassword), db.plain)
 }
 
-// options declares tables with the ID column "id". Those that begin with "log" are insert-only.
+// options returns options that declare tables with the ID column "id". Tables whose names start
+// with "log" are insert-only.
 func (db *sqlDatabase) options(tables ...string) load.Options {
 	o := load.Options{Task: "task", AnyTarget: true, Node: testNode()}
 	o.Connection.SQLSettings = connection.SQLSettings{ConnectionString: db.connectionString(), FactoryName: db.factory}
@@ -260,7 +265,7 @@ func (db *sqlDatabase) open(o load.Options) load.Destination {
 	return d
 }
 
-// sqlOwner is an owner of the task, which counts its batches.
+// sqlOwner acts as an owner of the task, and numbers its batches.
 type sqlOwner struct {
 	load.Destination
 	t      *testing.T
@@ -289,7 +294,7 @@ func (o *sqlOwner) send(position string, changes ...load.Change) error {
 	return send(o.t, o, o.at, changes...)
 }
 
-// sqlChange takes rows such as `orders {"total":1}`.
+// sqlChange returns a change with the given rows, each written as in `orders {"total":1}`.
 func sqlChange(t *testing.T, id string, rows ...string) load.Change {
 	t.Helper()
 	c := load.Change{ID: id, Replaces: true}

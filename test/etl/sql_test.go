@@ -87,7 +87,7 @@ func TestSQL_ShutsOutFormerOwners(t *testing.T) {
 	})
 }
 
-// All of them find that rookery_position is missing.
+// Every transform finds that the table rookery_position is missing, and they race to create it.
 func TestSQL_TransformsBeginAtOnce(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.shop(t)
@@ -105,7 +105,7 @@ func TestSQL_TransformsBeginAtOnce(t *testing.T) {
 	})
 }
 
-// The owner freezes inside its transaction, while it reads an attachment.
+// The owner hangs inside its transaction, while it reads an attachment.
 func TestSQL_TakesOverFromAFrozenOwner(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.withTables(t, "CREATE TABLE log (id text, file "+s.either("bytea", "blob")+")")
@@ -182,7 +182,7 @@ func TestSQL_WaitsForWhatIsNoDocumentsFault(t *testing.T) {
 		}
 		f("ALTER TABLE log RENAME TO gone", "ALTER TABLE gone RENAME TO log", "does not exist")
 		f("ALTER TABLE log RENAME COLUMN id TO doc", "ALTER TABLE log RENAME COLUMN doc TO id", "for the document ID")
-		if s == postgresServer { // MariaDB notices it with the next connection
+		if s == postgresServer { // MariaDB applies the change only to new connections
 			f("REVOKE INSERT ON log FROM NAME", "GRANT INSERT ON log TO NAME", "permission denied")
 		}
 		o.Definition.CommandTimeout = new(1)
@@ -208,7 +208,7 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.shop(t)
 		a := db.owner(1, o)
-		// named says whether the error tells the document.
+		// named is true if the error must identify the document.
 		f := func(named bool, text string, rows ...string) {
 			t.Helper()
 			err := a.send("bad", sqlChange(t, "o/1", `Orders {"Total":1,"Note":"a\nb"}`), sqlChange(t, "o/2", rows...), sqlOrder(t, "o/3", 3))

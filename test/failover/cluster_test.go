@@ -25,31 +25,32 @@ import (
 
 var hosts = []string{"a", "b", "c"}
 
-// fault is how a node treats the client.
+// fault is the way in which a node fails the client's requests.
 type fault int
 
 const (
 	healthy fault = iota
-	down          // it refuses connections
-	silent        // it neither runs requests nor answers them
-	crashes       // it runs the next write, has time to replicate it, and is down before it answers
-	resets        // the same, but only that connection breaks
+	down          // refuses connections
+	silent        // neither runs requests nor responds
+	crashes       // runs the next write and has time to replicate it, but goes down before it responds
+	resets        // like crashes, but only that connection breaks
 )
 
-// nodes is a cluster with the database "shop" on a, b and c, in that order of preference. It is the client's http.RoundTripper.
+// testCluster is a cluster with the database "shop" on the nodes a, b and c, in that order of
+// preference. It also serves as the client's http.RoundTripper.
 type nodes struct {
 	t        *testing.T
 	links    clustertest.Network
 	handlers map[string]http.Handler
 	machines map[string]*machine
 	store    *client.Store
-	settings []string // besides those that all tests have
+	settings []string // in addition to the settings of all tests
 
 	mu     sync.Mutex // guards faults
 	faults map[string]fault
 }
 
-// machine is a node with its disk.
+// testNode is a server with its disk, which outlives restarts.
 type machine struct {
 	*server.Server
 	disk   *memfs.FS
@@ -58,7 +59,8 @@ type machine struct {
 	stop   func()
 }
 
-// newCluster starts a cluster on which all nodes have accounts/1. The test runs in a bubble.
+// newCluster starts a cluster in which every node has the document accounts/1. The test must run in
+// a synctest bubble.
 func newCluster(t *testing.T) *nodes {
 	t.Helper()
 	c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}, faults: map[string]fault{}}
@@ -95,7 +97,7 @@ func (c *nodes) start(host string) *server.Server {
 	})
 	must(c.t, err)
 	s.Membership().PublishAddress("http://"+host, host)
-	go func() { _ = s.Cluster().Serve(port) }() // ends with the port
+	go func() { _ = s.Cluster().Serve(port) }() // returns when the port is closed
 	m.Server, m.stop = s, func() { must(c.t, errors.Join(port.Close(), s.Close())) }
 	c.t.Cleanup(m.stop)
 	c.handlers[host] = api.New(api.Options{Server: s, Now: time.Now, Logger: log})
@@ -108,7 +110,7 @@ func (c *nodes) set(host string, f fault) {
 	c.faults[host] = f
 }
 
-// settle ends all faults, and gives nodes and client the time to notice.
+// healAndSettle removes all faults, and gives the nodes and the client time to notice.
 func (c *nodes) settle() {
 	for _, host := range hosts {
 		c.set(host, healthy)
@@ -137,7 +139,7 @@ func (c *nodes) RoundTrip(req *http.Request) (*http.Response, error) {
 	}()
 	select {
 	case <-served:
-	case <-req.Context().Done(): // a write may wait for its disk, and its client need not
+	case <-req.Context().Done(): // the client can give up on a write that is blocked on the disk
 		return nil, req.Context().Err()
 	}
 	if f == healthy || req.Header.Get("Rookery-Write-Id") == "" {
@@ -148,7 +150,8 @@ func (c *nodes) RoundTrip(req *http.Request) (*http.Response, error) {
 	return nil, &net.OpError{Op: "read", Err: syscall.ECONNRESET}
 }
 
-// ask sends a request past all faults, and returns the body.
+// mustDo sends a request directly to a node, bypassing all faults, and returns the response body.
+// It fails the test on an error status.
 func (c *nodes) ask(host, method, path, body string) string {
 	c.t.Helper()
 	w := httptest.NewRecorder()
@@ -159,7 +162,8 @@ func (c *nodes) ask(host, method, path, body string) string {
 	return w.Body.String()
 }
 
-// wantEverywhere heals the cluster, and checks that each node's response to a read contains want.
+// wantEverywhere heals the cluster, and checks that every node's response to a GET of path contains
+// want.
 func (c *nodes) wantEverywhere(path, want string) {
 	c.t.Helper()
 	c.settle()

@@ -12,13 +12,13 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// isolate cuts a node off from the others, and gives all of them the time to notice.
+// isolate cuts a node off from the others, and gives all nodes time to notice.
 func (c *nodes) isolate(host string) {
 	c.links.Cut(host)
 	<-time.After(30 * time.Second)
 }
 
-// wantResponse checks the status of a response, and that its body contains text.
+// wantResponse sends a request, and checks the response status and that the body contains text.
 func (c *nodes) wantResponse(host, request, body string, status int, text string) {
 	c.t.Helper()
 	method, path, _ := strings.Cut(request, " ")

@@ -27,7 +27,7 @@ func (c *nodes) wantLogged(host, part string, times int) {
 	}
 }
 
-// wantCuts checks the links that a node shows as cut, such as "B>C".
+// wantCuts checks which links a node reports as cut, each written as in "B>C".
 func (c *nodes) wantCuts(host string, want ...string) {
 	c.t.Helper()
 	var got []string
@@ -48,7 +48,7 @@ func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
 		c.ask("a", "POST", "/databases/shop/admin/tasks/assign?name=Expiration&node=C", "")
 		<-time.After(time.Second)
 
-		// Two followers lose each other: only gossip shows that.
+		// Two followers lose contact with each other, which only gossip reveals.
 		c.links.CutLink("b", "c")
 		c.links.CutLink("c", "b")
 		<-time.After(25 * time.Second)
@@ -60,7 +60,8 @@ func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
 			c.wantLogged(host, "Node B can connect to node C again", 1)
 		}
 
-		// A node that stops is away, and no cut link. It learns afterward what was decided, once.
+		// A stopped node is reported as away, not as a cut link. After its restart, it logs what
+		// was committed meanwhile, exactly once.
 		c.machines["c"].stop()
 		<-time.After(10 * time.Second)
 		c.wantCuts("a")
@@ -76,7 +77,7 @@ func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
 			c.wantLogged(host, "Node C is back", 1)
 		}
 
-		// Elections follow each other faster than a node looks.
+		// Elections happen faster than a node polls for changes.
 		first := c.leadership("a").Term
 		for range 3 {
 			must(t, c.machines["a"].Membership().Reelect(t.Context()))
@@ -89,7 +90,7 @@ func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
 
 		c.wantLogged("c", "does not respond", 0)
 
-		// A node was removed while it was down.
+		// A node is removed while it is down.
 		c.machines["c"].stop()
 		<-time.After(10 * time.Second)
 		c.ask("a", "DELETE", "/admin/cluster/node?nodeTag=C", "")

@@ -32,7 +32,8 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 
 		c.links.Cut("a")
 		restart(oldCopy)
-		c.ask("a", "PUT", "/databases/shop/docs?id=early", `{}`) // it cannot know yet
+		// succeeds, because the node cannot know yet that it is excluded
+		c.ask("a", "PUT", "/databases/shop/docs?id=early", `{}`)
 		c.settle()
 
 		const reason = "its cluster refuses it"

@@ -16,7 +16,7 @@ type hiLoRange struct {
 // issuedIDs is the set of all IDs that the nodes have issued.
 type issuedIDs map[string]bool
 
-// next takes a range from a node, and fails the test if one of its IDs was issued before.
+// next requests a range from a node, and fails the test if any of its IDs was issued before.
 func (ids issuedIDs) next(c *nodes, host string) hiLoRange {
 	c.t.Helper()
 	var r hiLoRange
@@ -60,7 +60,7 @@ func TestHiLo_LostReplicaRepeatsNoID(t *testing.T) {
 		ids.next(c, "c")
 		c.settle()
 
-		// The node goes back to the oldest possible state of its replica.
+		// Roll the node's replica back to the oldest possible state.
 		m.stop()
 		must(t, m.disk.RemoveAll("data/Databases"))
 		c.links.Cut("c")

@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/membership"
 )
 
-// wantDrain checks whether a node is safe to stop, as another one says it, and that the response contains some texts.
+// wantDrain requests the drain status of node tag from host. It checks whether the node is safe to
+// stop, and that the response contains texts.
 func (c *nodes) wantDrain(host, tag string, safe bool, texts ...string) {
 	c.t.Helper()
 	body := c.ask(host, "GET", "/admin/cluster/drain?nodeTag="+tag, "")
@@ -46,7 +47,7 @@ func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 		c.wantMembers("shop", "BCA")
 		c.wantDrain("b", "A", true, `{"Name":"shop","State":"Replicated"}`, `{"Name":"solo","State":"OnlyHere"}`)
 
-		c.ask("a", "POST", "/admin/cluster/timeout", "") // it wins an election
+		c.ask("a", "POST", "/admin/cluster/timeout", "") // makes A win an election
 		c.settle()
 		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
 
@@ -60,7 +61,7 @@ func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 		<-time.After(10 * time.Second)
 		c.wantDrain("a", "A", false, "lose its majority; unreachable or draining: C")
 		c.settle()
-		<-time.After(time.Minute) // until the observer trusts it again
+		<-time.After(time.Minute) // wait until the observer trusts C again
 		c.wantDrain("c", "A", true)
 
 		c.ask("a", "POST", "/admin/cluster/drain?nodeTag=B", "")
@@ -90,7 +91,8 @@ func TestDrain_MovesReplicas(t *testing.T) {
 	})
 }
 
-// rebuild kills a node, and starts an empty one at its address. The result asks the cluster to take that in, as --join does.
+// rebuild stops a node, and starts an empty one at its address. The returned function asks the
+// cluster to add the new node, as --join does.
 func (c *nodes) rebuild(host string) (join func() error) {
 	m := c.machines[host]
 	m.stop()
@@ -116,7 +118,8 @@ func TestReplace_FillsARebuiltNodeAgainAndAgain(t *testing.T) {
 				written++
 			}
 		}
-		for _, isFilled := range []bool{true, false, true} { // the third time it has not got anything yet
+		// the third replacement happens before the node has received any data
+		for _, isFilled := range []bool{true, false, true} {
 			if slices.Contains(c.members("shop"), "A") {
 				write("a", 8)
 				<-time.After(time.Second)

@@ -30,7 +30,8 @@ func TestRemoveNode_SaysWhatMayBeLost(t *testing.T) {
 		c.ask("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["B","C"]}}`)
 		c.isolate("c")
 		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=B&force=true", "", http.StatusConflict, "no other member")
-		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "") // the refusal has cost it no replica
+		// the refused request has not removed B's replica
+		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "")
 		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusOK, "any writes to shop, two that it had not replicated are lost")
 	})
 }
@@ -53,7 +54,8 @@ func TestMembers_RefuseToLoseTheMajority(t *testing.T) {
 		for _, request := range []string{"POST /admin/cluster/demote?nodeTag=B", "DELETE /admin/cluster/node?nodeTag=B"} {
 			c.wantResponse("b", request, "", http.StatusConflict, "UnsafeMembershipChangeException")
 		}
-		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "") // the refusal has cost it no replica
+		// the refused requests have not removed B's replica
+		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "")
 		c.ask("a", "PUT", "/databases/shop/cmpxchg?key=k&index=0", `{"Object":1}`)
 		c.ask("a", "POST", "/admin/cluster/demote?nodeTag=B&force=true", "")
 	})

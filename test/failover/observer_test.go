@@ -24,7 +24,8 @@ var shortTimes = []string{
 	"--Cluster.TimeBeforeMovingToRehabInSec=2", "--Cluster.TimeBeforeAddingReplicaInSec=4",
 }
 
-// observed runs a test on three nodes, of which B and C have the database "shop", with an index and dynamic distribution.
+// runObserverTest runs a test on three nodes. B and C have the database "shop", with an index and
+// dynamic node distribution.
 func observed(t *testing.T, settings []string, test func(c *nodes)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -50,7 +51,8 @@ func (c *nodes) putOn(host, id string) {
 	c.ask(host, "PUT", "/databases/shop/docs?id="+id, `{"Balance":0,"@metadata":{"@collection":"Accounts"}}`)
 }
 
-// halt stops a node that has one write which nobody else has.
+// stopWithUnreplicatedWrite isolates a node, gives it one write that no other node has, and stops
+// it.
 func (c *nodes) halt(host string) {
 	c.t.Helper()
 	c.links.Cut(host)
@@ -65,7 +67,8 @@ func (c *nodes) revive(host string) {
 	c.set(host, healthy)
 }
 
-// group shows the members as node A knows them, then + promotables, ~ rehabs and - leaving replicas.
+// group formats the database group as node A sees it: the members, followed by promotables (+),
+// rehabs (~) and leaving replicas (-).
 func (c *nodes) group() string {
 	d, _ := c.machines["a"].Cluster().State().Database("shop")
 	text := strings.Join(d.Topology.Members, "")
@@ -103,7 +106,7 @@ func (c *nodes) groupAfter(d time.Duration, want string) {
 	}
 }
 
-// decisions returns those about the database, oldest first.
+// decisions returns the observer's decisions about the database, oldest first.
 func (c *nodes) decisions(host string) string {
 	var told struct {
 		ObserverLog []struct{ Action, Node string }
@@ -131,7 +134,8 @@ func (c *nodes) hasFiles(host string) bool {
 	return err == nil
 }
 
-// keepWriting has a client create an account five times a second. stop returns how many there are then.
+// keepWriting starts a client that creates five accounts per second. stop stops it, and returns the
+// total number of accounts.
 func (c *nodes) keepWriting() (stop func() int) {
 	store, err := client.Open(c.t.Context(), client.Config{URLs: []string{"http://a"}, Database: "shop", HTTPClient: &http.Client{Transport: c}})
 	must(c.t, err)
@@ -156,7 +160,8 @@ func (c *nodes) keepWriting() (stop func() int) {
 	return func() int { close(enough); return <-count }
 }
 
-// A node is lost and replaced while a client writes. When it returns, it hands over what only it has, and deletes its replica.
+// A node is lost and replaced while a client writes. When it returns, it hands over its
+// unreplicated writes, and deletes its replica.
 func TestObserver_ReplacesALostNode(t *testing.T) {
 	observed(t, shortTimes, func(c *nodes) {
 		for range 200 { // more etags than a new replica will have
@@ -189,7 +194,8 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 			c.t.Error("the files have not moved from B to A")
 		}
 
-		// B gets a replica again, whose first writes have etags that the others have seen from it before.
+		// B gets a replica again. Its first writes reuse etags that the other nodes have seen from
+		// its previous replica.
 		c.halt("c")
 		c.awaitGroup("AB -C")
 		c.putOn("b", "new/b")
@@ -198,7 +204,8 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 	})
 }
 
-// race loses B, and returns when its replacement A has all documents, and an index that is behind.
+// startReplacementRace stops B, and returns once its replacement A has all documents, but a stale
+// index.
 func (c *nodes) race() {
 	c.t.Helper()
 	c.halt("b")
@@ -241,7 +248,7 @@ func TestObserver_TheReplacementWins(t *testing.T) {
 	})
 }
 
-// The observer erases nothing that it could not look at.
+// The observer never deletes files that could not be read.
 func TestObserver_KeepsWhatCannotBeRead(t *testing.T) {
 	observed(t, shortTimes, func(c *nodes) {
 		c.halt("b")
@@ -258,7 +265,8 @@ func TestObserver_KeepsWhatCannotBeRead(t *testing.T) {
 	})
 }
 
-// A replica that is removed while its disk is full is deleted when there is space again, without a restart.
+// A replica that is removed while its disk is full is deleted once there is space again, without a
+// restart.
 func TestObserver_ALeavingReplicaOutlastsAFullDisk(t *testing.T) {
 	observed(t, nil, func(c *nodes) {
 		faults := c.machines["a"].faults
@@ -279,7 +287,7 @@ func TestObserver_ALeavingReplicaOutlastsAFullDisk(t *testing.T) {
 	})
 }
 
-// A replica becomes a member although no moment comes at which it has everything.
+// A replica is promoted even though, under constant writes, it is never completely up to date.
 func TestObserver_PromotesUnderLoad(t *testing.T) {
 	observed(t, nil, func(c *nodes) {
 		for i := 0; c.group() != "BCA"; i++ {
@@ -296,12 +304,12 @@ func TestObserver_PromotesUnderLoad(t *testing.T) {
 	})
 }
 
-// A majority does not shrink when members move to rehab.
+// The size of a majority does not shrink when members move to rehab.
 func TestObserver_RehabsCountForAMajority(t *testing.T) {
 	observed(t, shortTimes[:3], func(c *nodes) {
 		c.halt("b")
 		c.awaitGroup("C ~B")
-		<-time.After(time.Second) // until C knows, too
+		<-time.After(time.Second) // wait until C has applied the change too
 		w := httptest.NewRecorder()
 		c.handlers["c"].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), "POST",
 			"http://c/databases/shop/bulk_docs?numberOfReplicasToWaitFor=majority&waitForReplicasTimeout=00:00:01",
@@ -312,7 +320,7 @@ func TestObserver_RehabsCountForAMajority(t *testing.T) {
 	})
 }
 
-// The same course of things with the default times.
+// The same sequence of steps happens with the default timeouts.
 func TestObserver_DefaultTimes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("twenty virtual minutes take some seconds")

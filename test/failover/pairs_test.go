@@ -6,7 +6,8 @@ import (
 	"testing/synctest"
 )
 
-// feature is something that a database can be asked for, a write that uses it, and what every replica shows afterwards.
+// feature describes a database feature: its part of the database record, a write that uses it, and
+// what every replica must return afterwards.
 type feature struct {
 	name, record       string
 	method, path, body string
@@ -33,7 +34,8 @@ var features = []feature{
 	{name: "conflict script", record: `,"ConflictSolverConfig":{"ResolveByCollection":{"Docs":{"Script":"return {V: 'last', Merged: true};"}}}`, read: "/docs?id=a", want: `"Merged":true`},
 }
 
-// Each pair of features is used on both sides of a cut, on a document that both sides also change.
+// Each pair of features is used on the two sides of a partition, on a document that both sides also
+// change.
 func TestReplication_OfEachPairOfFeatures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes a cluster for each pair")

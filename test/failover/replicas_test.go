@@ -19,11 +19,12 @@ func TestReplica_HandsOverAttachments(t *testing.T) {
 		if got := c.ask("a", "GET", "/databases/shop/attachments?id=accounts/1&name=note", ""); got != "only on C" {
 			t.Errorf("the attachment is %q", got)
 		}
-		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=C", "") // refused until it is deleted
+		// would be refused if the old replica still existed
+		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=C", "")
 	})
 }
 
-// A replica that begins empty must not be taken for the one that its node had before.
+// A new, empty replica must not be mistaken for the previous replica on the same node.
 func TestReplica_AddedAgainLosesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -36,11 +36,12 @@ func like(_ context.Context, s *client.Session) error {
 	return s.Counters("accounts/1").Increment("likes", 1)
 }
 
-// writes are changes, and what a node shows when one was applied once.
+// writes lists kinds of change, each with the response that a node gives if the change was applied
+// exactly once.
 var writes = map[string]struct {
 	change     func(context.Context, *client.Session) error
 	path, want string
-	merges     bool // two runs on different nodes become one
+	merges     bool // applying the change on two nodes has the same result as applying it once
 }{
 	"put":    {deposit, firstAccount, `"Balance":1,`, true},
 	"create": {create("accounts/2"), "/stats", `"CountOfDocuments":2,`, true},
@@ -106,7 +107,8 @@ func TestRetry_ReturnsToANodeWhoseConnectionBroke(t *testing.T) {
 	})
 }
 
-// The first attempt comes back after the client has gone on. It must not replace what was written since.
+// The first attempt is replicated only after the client has made further writes. It must not
+// overwrite them.
 func TestRetry_LaterWritesWinOverTheFirstAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -122,7 +124,8 @@ func TestRetry_LaterWritesWinOverTheFirstAttempt(t *testing.T) {
 	})
 }
 
-// Node c changes the document right after the write, so b gets the write's effect a second before its receipt.
+// Node c changes the document right after the write, so b receives the write's effect a second
+// before its receipt.
 func TestRetry_OfAWriteThatOvertookItsReceipt(t *testing.T) {
 	for _, name := range []string{"put", "patch"} {
 		t.Run(name, func(t *testing.T) {
@@ -150,7 +153,7 @@ func TestRetry_AfterReplicasWereLate(t *testing.T) {
 		s := c.store.SessionWith(client.SessionOptions{Replicas: 2, ReplicasTimeout: time.Second})
 		must(t, like(t.Context(), s))
 		c.links.Cut("c")
-		for _, f := range []fault{healthy, down} { // b has the receipt, and waits for c as well
+		for _, f := range []fault{healthy, down} { // b has the receipt, but must also wait for c
 			c.set("a", f)
 			if err := s.SaveChanges(t.Context()); !is[*client.TimeoutError](err) {
 				t.Fatalf("got %v, want a timeout", err)
@@ -168,7 +171,7 @@ func TestRetry_OfASilentNodeTakesLessThanASecond(t *testing.T) {
 		s := c.store.Session()
 		must(t, deposit(t.Context(), s))
 		c.set("a", silent)
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second) // of virtual time
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second) // in virtual time
 		defer cancel()
 		must(t, s.SaveChanges(ctx))
 		c.wantEverywhere(firstAccount, `"Balance":1,`)

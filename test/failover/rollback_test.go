@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-// restartOn restarts a node on another disk.
+// restartOn restarts a node on the given disk.
 func (c *nodes) restartOn(host string, disk *memfs.FS) {
 	m := c.machines[host]
 	m.stop()
@@ -25,9 +25,10 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 	const afterRollback = 30
 	tests := []struct {
 		name string
-		// snapshot returns the files that node C comes back with.
+		// snapshot returns the disk that node C is rolled back to.
 		snapshot func(c *nodes) *memfs.FS
-		// isRefused means that the node sends its writes, but receives none.
+		// isRefused is set if the cluster refuses the node, which then sends its writes but
+		// receives none.
 		isRefused bool
 	}{
 		{name: "disk snapshot", snapshot: func(c *nodes) *memfs.FS { return copyDisk(c.t, c.machines["c"].disk) }},
@@ -39,7 +40,8 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 		{name: "disk snapshot without the latest decision", snapshot: func(c *nodes) *memfs.FS {
 			disk := copyDisk(c.t, c.machines["c"].disk)
 			c.ask("a", "PUT", "/databases/shop/cmpxchg?index=0&key=later", `{"Object":1}`)
-			c.restartOn("b", c.machines["b"].disk) // Node C has to admit a start that it cannot store.
+			// node C has to accept this start of B without being able to store it
+			c.restartOn("b", c.machines["b"].disk)
 			c.settle()
 			return disk
 		}},

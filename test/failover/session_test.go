@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// count returns how many accounts a session sees, and on which node.
+// count returns the number of accounts that a session sees, and the node that served the query.
 func count(t *testing.T, s *client.Session) (int, string, error) {
 	t.Helper()
 	var stats client.QueryStats
@@ -61,7 +61,7 @@ func TestSession_GetsAnErrorInsteadOfOldData(t *testing.T) {
 	})
 }
 
-// Both nodes count the same number of writes, and have different data.
+// Both nodes have the same number of writes, but different data.
 func TestCache_IsNotPoisonedByAFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -91,7 +91,7 @@ func TestTransact_StartsOverOnTheNextNode(t *testing.T) {
 	})
 }
 
-// A compaction copies all that replication and retries keep in the database.
+// A compaction preserves all the state that replication and retries keep in the database.
 func TestCompact_AReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

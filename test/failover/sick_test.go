@@ -21,17 +21,20 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// sameElections gives a test the same election timeouts each time: a split vote costs another one.
+// withFixedElectionTimeouts seeds the global random source, so that election timeouts are the same
+// in every run. Otherwise a split vote could add another timeout.
 func sameElections(t *testing.T) *testing.T {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, 1)
 	return t
 }
 
-// hang lets all writes of a node to files whose name contains part wait until heal is called.
+// stallWrites blocks a node's writes to all files whose name contains part, until heal is called.
 //
-// The storage holds mutexes while it writes, and virtual time stands still while a goroutine waits for a mutex. So the cluster must have settled before: a
-// flush that is due, or two commits at once, would stop the test. That is also why test/simulation has no such fault.
+// The storage holds mutexes while it writes, and virtual time does not advance while a goroutine
+// waits for a mutex. The cluster must therefore be idle when stallWrites is called: a pending
+// flush, or two concurrent commits, would hang the test. For the same reason, test/simulation has
+// no such fault.
 func (c *nodes) hang(host, part string) (heal func()) {
 	healed := make(chan error)
 	c.machines[host].faults.Fail(func(op errorfs.Op) error {
@@ -49,12 +52,12 @@ func (c *nodes) leadership(host string) cluster.Leadership {
 	return c.machines[host].Cluster().Leadership()
 }
 
-// leaders returns the nodes that call themselves the leader.
+// leaders returns the concatenated names of the nodes that consider themselves the leader.
 func (c *nodes) leaders() string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return c.leadership(host).Role != raft.Leader }), "")
 }
 
-// wantReason checks the last change of the leader that a node has seen.
+// wantReason checks that the latest leader change that a node has seen contains want.
 func (c *nodes) wantReason(host, want string) {
 	c.t.Helper()
 	changes := c.machines[host].Cluster().LeaderChanges(0)
@@ -63,7 +66,7 @@ func (c *nodes) wantReason(host, want string) {
 	}
 }
 
-// decide has the cluster decide something by way of a node.
+// propose commits a command to the Raft log through the given node.
 func (c *nodes) decide(host string, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), within)
 	defer cancel()
@@ -107,7 +110,7 @@ func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
 				for range 3 {
 					ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 					must(t, c.machines[c.leaders()].Cluster().HandOver(ctx))
-					_ = c.machines["a"].Cluster().Campaign(ctx) // it waits in vain if the log hangs
+					_ = c.machines["a"].Cluster().Campaign(ctx) // times out if the Raft log is stalled
 					cancel()
 					if <-time.After(time.Second); strings.Contains(c.leaders(), "a") {
 						t.Fatal("the sick node leads again")
@@ -126,7 +129,7 @@ func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
 	f("databases only", "Databases", handedOver, func(c *nodes) { c.ask("a", "PUT", "/databases/shop/docs?id=stuck", `{}`) })
 }
 
-// A sick leader is better than none.
+// A leader with a stalled disk is better than no leader.
 func TestHangingDisks_OfAllNodesLeaveALeader(t *testing.T) {
 	synctest.Test(sameElections(t), func(t *testing.T) {
 		c := newCluster(t)
@@ -172,7 +175,7 @@ func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 	synctest.Test(sameElections(t), func(t *testing.T) {
 		c := newCluster(t)
 		fill := func(host string) { c.machines[host].disk.SetSizeBytesMax(c.machines[host].disk.UsedBytes()) }
-		large := &note{Text: noise(1 << 20)} // more than the room that the files have left
+		large := &note{Text: noise(1 << 20)} // more than the free space inside the existing files
 		fill("a")
 		_, err := c.save("notes/1", large)
 		must(t, err)
@@ -224,7 +227,8 @@ func TestFlapping_CausesNoElection(t *testing.T) {
 	f("restarted", func(c *nodes) func() { c.machines["c"].stop(); return func() { c.start("c") } })
 }
 
-// Whenever a host vanishes, and whatever the client does next, it goes on within a second.
+// When a host becomes unreachable, the client continues within a second, whatever its next request
+// is.
 func TestVanishedHost_CostsAtMostASecond(t *testing.T) {
 	synctest.Test(sameElections(t), func(t *testing.T) {
 		c := newCluster(t)
@@ -278,7 +282,7 @@ func TestLeaderChanges_SayWhy(t *testing.T) {
 	})
 }
 
-// noise returns bytes that do not compress.
+// randomBytes returns n incompressible bytes.
 func noise(n int) []byte {
 	b := make([]byte, n)
 	_, _ = rand.NewChaCha8([32]byte{byte(n >> 20)}).Read(b) // never fails

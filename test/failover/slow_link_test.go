@@ -14,7 +14,7 @@ const (
 	loadCount      = 45_000
 )
 
-// limit slows the link between two nodes in both directions.
+// limitLink limits the bandwidth between two nodes in both directions.
 func (c *nodes) limit(a, b string, bytesPerSecond int) {
 	c.links.LimitLink(a, b, bytesPerSecond)
 	c.links.LimitLink(b, a, bytesPerSecond)
@@ -28,8 +28,9 @@ func (c *nodes) timeMajorityWrite() time.Duration {
 	return time.Since(began)
 }
 
-// during sends a request to A, and makes majority writes until some time after its response. It
-// returns the longest of them, and each state of the group that it has seen.
+// majorityWritesDuring sends a request to A, and performs majority writes until 15 seconds after
+// its response. It returns the longest latency of those writes, and every state of the database
+// group that it observed.
 func (c *nodes) during(request, body string) (longest time.Duration, groups string) {
 	c.t.Helper()
 	began := time.Now()
@@ -115,7 +116,8 @@ func TestSlowLink_DemotesNoReplicaThatHasADetour(t *testing.T) {
 	f("b", "c")
 }
 
-// A load neither waits for replicas that are gone, nor for ever for those that have stopped.
+// A bulk load does not wait for replicas that are unreachable, and waits only a limited time for
+// replicas that are stalled.
 func TestSlowLink_LoadProceedsWithoutReplicas(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it writes many documents")
@@ -149,7 +151,7 @@ func TestSlowLink_LargeAttachmentHoldsNothingBack(t *testing.T) {
 		c.limit("a", "b", 500_000)
 		c.limit("a", "c", 400_000)
 		content := make([]byte, 3<<20+1)
-		_, _ = rand.NewChaCha8([32]byte{}).Read(content) // it never fails
+		_, _ = rand.NewChaCha8([32]byte{}).Read(content) // never fails
 		const path = "/databases/shop/attachments?id=accounts/1&name=large"
 		if longest, _ := c.during("PUT "+path, string(content)); longest > 100*time.Millisecond {
 			t.Errorf("a majority write took %v", longest)

@@ -39,9 +39,9 @@ func (c *nodes) wantSameTasks(want string) {
 	}
 }
 
-// With -v, it tells how long the task has had no owner.
+// With -v, the test logs how long the task had no owner.
 func TestTask_MovesWithTheLossOfItsOwner(t *testing.T) {
-	for lost, other := range map[string]string{"a": "b", "c": "a"} { // a leads
+	for lost, other := range map[string]string{"a": "b", "c": "a"} { // a is the leader
 		synctest.Test(t, func(t *testing.T) {
 			c, tag := newCluster(t), strings.ToUpper(lost)
 			c.ask("a", "POST", shop+"/admin/expiration/config", `{"DeleteFrequencyInSec":1}`)
@@ -75,7 +75,8 @@ func TestTask_MovesWithTheLossOfItsOwner(t *testing.T) {
 	}
 }
 
-// Two nodes make the same passes without knowing of each other, in a database that would keep any conflict.
+// Two nodes independently run the same background passes, in a database that would leave any
+// conflict unresolved.
 func TestTask_TwoOwnersDoNoHarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -106,7 +107,8 @@ func TestTask_TwoOwnersDoNoHarm(t *testing.T) {
 	})
 }
 
-// A conflict that the script fails on is passed over, until the task is restarted or gets another script.
+// A conflict on which the script fails is skipped, until the task is restarted or gets a new
+// script.
 func TestTask_RestartsConflictResolution(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const name = "ConflictResolution"
@@ -133,7 +135,8 @@ func TestTask_RestartsConflictResolution(t *testing.T) {
 	})
 }
 
-// A single node deletes expired documents when its log has no room, and has no reason to raise its version. What it saves of an encrypted database is sealed.
+// A single node deletes expired documents even when its Raft log is out of space, and does not
+// raise the cluster version to do so. The saved progress of an encrypted database is encrypted.
 func TestTask_OnASingleNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}}

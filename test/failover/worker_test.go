@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
-// wires connects a client to the nodes by real HTTP in memory, so that responses stream.
+// pipeCluster connects a client to the nodes by real HTTP over in-memory pipes, so that responses
+// can be streamed.
 type wires struct {
 	*nodes
 	pipes map[string]*node.Pipe
@@ -27,7 +28,7 @@ type wires struct {
 	conns   map[string][]net.Conn
 }
 
-// wire is a connection that carries nothing while its node is silent.
+// faultyConn is a connection that drops all data while its node has the fault silent.
 type wire struct {
 	net.Conn
 	lost   func() bool
@@ -101,7 +102,7 @@ func (w *wires) hangUp(host string) {
 	}
 }
 
-// lose takes a node from the others, and treats the client as f says.
+// failNode cuts a node off from the others, and applies f to the client's connections.
 func (w *wires) lose(host string, f fault) {
 	w.links.Cut(host)
 	if w.set(host, f); f == down {
@@ -109,10 +110,10 @@ func (w *wires) lose(host string, f fault) {
 	}
 }
 
-// With -v, it tells how long the worker has had no batch.
+// With -v, the test logs how long the worker received no batch.
 func TestWorker_FollowsALostOwner(t *testing.T) {
 	for _, test := range []struct {
-		what, owner string // a leads
+		what, owner string // a is the leader
 		fault       fault
 		within      time.Duration
 	}{
@@ -158,15 +159,16 @@ func TestWorker_FollowsALostOwner(t *testing.T) {
 	}
 }
 
-// What docs/guides/queues.md says of a failover: the owner is cut off while a worker books a payment, and the next owner delivers that again.
+// This checks what docs/guides/queues.md says about failover. The owner is cut off while a worker
+// books a payment, and the next owner delivers the payment again.
 func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs four clusters")
 	}
 	for _, test := range []struct {
 		session client.SessionOptions
-		delayed bool // its refresh is an ordinary write
-		want    int  // nodes on which a transaction has booked the payment
+		delayed bool // the payment is delayed, and its refresh is an ordinary write
+		want    int  // number of nodes on which a transaction has booked the payment
 	}{
 		{client.SessionOptions{}, false, 2},
 		{client.SessionOptions{Replicas: client.Majority, ReplicasTimeout: time.Second}, false, 2},
@@ -199,7 +201,7 @@ func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 				t.Fatalf("got batches from %v, and %v", deliveries, err)
 			}
 			booked := 0
-			for _, host := range []string{"b", "c"} { // one of each side
+			for _, host := range []string{"b", "c"} { // one node on each side of the partition
 				booked += strings.Count(w.ask(host, "GET", shop+"/docs?id=accounts/ann", ""), "payments/1")
 			}
 			if booked != test.want {

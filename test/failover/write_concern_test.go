@@ -56,7 +56,8 @@ func (c *nodes) wantAcknowledged(host, request, body string, header ...string) {
 	}
 }
 
-// wantUnknown also checks the status: clients would send the write to the next node after a 503.
+// wantUnknown checks that a write times out with an unknown outcome. The status must be 500,
+// because after a 503 clients would send the write to the next node.
 func (c *nodes) wantUnknown(host, request, body string, header ...string) {
 	c.t.Helper()
 	status, response := c.send(host, request, body, header...)
@@ -99,7 +100,7 @@ func writeSamples() []writeSample {
 		{"DELETE /admin/revisions", "", `{"DocumentIds":["items/1"]}`},
 		{"POST /admin/restore/documents", "", `{"BackupLocation":"/backups/{db}","Into":"{db}","Ids":["items/1"]}`},
 		{"DELETE /queries", "", `{"Query":"from Items"}`},
-		{"DELETE /queries", "", `{"Query":"from Items"}`}, // likewise
+		{"DELETE /queries", "", `{"Query":"from Items"}`}, // also a repeat
 		{"POST /subscriptions/dead-letters/retry", "?name=all", `{"All":true}`},
 		{"POST /subscriptions/dead-letters/discard", "?name=all", `{"All":true}`},
 		{"POST /studio/sample-data", "?operateOnTypes=Documents", ""},
@@ -115,8 +116,8 @@ func (s writeSample) path() (method, path string) {
 	return method, inDatabase + path
 }
 
-// routesWithoutSample lists the routes of a database that need more than read access and have no
-// writeSample, by the reason for that.
+// routesWithoutSample lists the database routes that need more than read access but have no
+// writeSample, keyed by the reason.
 func routesWithoutSample() map[string]string {
 	return map[string]string{
 		"they share changeDeadLetters with the samples for subscriptions": `
@@ -193,7 +194,8 @@ func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 	})
 }
 
-// preparePair creates a database on A and B with all that writeSamples need, and an empty one.
+// preparePair creates two databases on A and B: one with everything that writeSamples needs, and an
+// empty one. It returns a replacer for the placeholders in the samples.
 func (c *nodes) preparePair(name string) *strings.Replacer {
 	c.t.Helper()
 	for _, name := range []string{name, name + "-empty"} {
@@ -253,7 +255,8 @@ func TestWriteConcern_CountsRehabsAndReceipts(t *testing.T) {
 
 		c.links.Cut("b")
 		c.wantUnknown("a", save, batch, "Rookery-Write-Id", "w/2")
-		c.wantUnknown("a", save, batch, "Rookery-Write-Id", "w/2") // the receipt is no better
+		// a retry that finds the receipt must wait for the majority too
+		c.wantUnknown("a", save, batch, "Rookery-Write-Id", "w/2")
 
 		c.links.Heal("c") // the rehab completes the majority
 		<-time.After(20 * time.Second)

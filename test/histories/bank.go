@@ -1,7 +1,9 @@
 package histories
 
-// CheckBank checks a history of transfers between accounts that begin at 0 and may be overdrawn. A transfer has the old balances in Reads and the new ones in
-// Writes. An operation without Writes reads all accounts at once: they must add up to 0. Final balances must show each acknowledged transfer once.
+// CheckBank checks a history of transfers between accounts, which start at 0 and may be overdrawn.
+// A transfer has the old balances in Reads and the new ones in Writes. An operation without Writes
+// reads all accounts at once, and their sum must be 0. The final balances must include each
+// acknowledged transfer exactly once.
 func CheckBank(history []Op) []Anomaly {
 	return checkGroups(history, func(ops []Op, found findings) {
 		least, most := balances(ops)
@@ -24,7 +26,8 @@ func CheckBank(history []Op) []Anomaly {
 	})
 }
 
-// balances returns the range in which each account must end. It is one number unless the outcome of a transfer is unknown.
+// balanceBounds returns the range of valid final balances for each account. The range is a single
+// value unless the outcome of a transfer is unknown.
 func balances(ops []Op) (least, most map[string]int) {
 	least, most = map[string]int{}, map[string]int{}
 	for _, op := range ops {

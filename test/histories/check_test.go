@@ -9,8 +9,10 @@ import (
 	"github.com/rookerydb/rookery/test/histories"
 )
 
-// parse reads operations such as "x=1 y:1,2 x<3": read 1 in x, read the list y, wrote 3 to x. Each follows the one before, unless it has "&" and runs at the same
-// time. "!" is a conflict, "?" an unknown outcome, "." a final read.
+// parse parses a history of operations that are separated by ";". For example, "x=1 y:1,2 x<3"
+// reads 1 from x, reads the list y, and writes 3 to x. Each operation starts after the previous one
+// has ended, unless it contains "&", which makes the two concurrent. "!" marks a conflict, "?" an
+// unknown outcome, and "." a final read.
 func parse(text string) (history []histories.Op) {
 	var now time.Duration
 	number := func(s string) int { n, _ := strconv.Atoi(s); return n }
@@ -70,9 +72,9 @@ func TestCheckRegisters(t *testing.T) {
 	f(bad, "x=0 x<1; x=0 x<2 &; x=2 .")             // lost update
 	f(bad, "x=0 x<1 !; x=0 .")                      // conflict without a cause
 	f(bad, "x=0 x<1 !; x=1 .")                      // refused, but written
-	f(bad, "x=0 x<1 ?; x=1; x=0 .")                 // seen, then gone
-	f(bad, "x=1; x=0 x<1 ?; x=1 .")                 // seen before it was sent
-	f(bad, "x=0 y=0 x<1 y<2; x=1 y=0 &; x=1 y=2 .") // half a transaction
+	f(bad, "x=0 x<1 ?; x=1; x=0 .")                 // read, then lost
+	f(bad, "x=1; x=0 x<1 ?; x=1 .")                 // read before it was sent
+	f(bad, "x=0 y=0 x<1 y<2; x=1 y=0 &; x=1 y=2 .") // partial transaction
 	f("unchecked", "x=0 x<1")
 }
 

@@ -15,18 +15,21 @@ import (
 
 type element struct{ Value int }
 
-// openStore returns the Go client. It reads from all nodes in turn, so mostly not where it has written.
+// openStore returns a Go client that reads from the nodes in turn, and so mostly not from the node
+// that it wrote to.
 func (r *run) openStore() *client.Store {
 	store, err := client.Open(r.t.Context(), client.Config{URLs: r.PublicURLs(), Database: nodes.Database, ReadBalance: client.RoundRobin})
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.t.Cleanup(func() { _ = store.Close(context.Background()) }) // the test's own context has ended
+	r.t.Cleanup(func() { _ = store.Close(context.Background()) }) // the test's context is already canceled
 	return store
 }
 
-// addWithClient is addToSet through the Go client, which fails over and retries by itself. A save that was applied twice shows as a duplicate if the server
-// generates the ID, and as a conflict with itself otherwise. Then it reads its own write.
+// addWithClient is like addToSet, but uses the Go client, which fails over and retries
+// automatically. A save that is applied twice shows up as a duplicate if the server generates the
+// ID, and as a conflict with itself otherwise. If the ID is known, addWithClient then checks that
+// it can read its own write.
 func addWithClient(ctx context.Context, u *user) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -44,7 +47,7 @@ func addWithClient(ctx context.Context, u *user) error {
 	case err == nil:
 		u.record(op, histories.OK)
 	case !errors.As(err, new(*client.UncertainError)) && (errors.As(err, new(*client.ConcurrencyError)) || errors.As(err, new(*client.NodesDownError))):
-		u.record(op, histories.Conflict) // the client says that nothing was written
+		u.record(op, histories.Conflict) // the client reports that nothing was written
 		return err
 	default:
 		u.record(op, histories.Unknown)

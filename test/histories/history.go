@@ -10,20 +10,22 @@ import (
 	"time"
 )
 
-// Outcome is what a client was told.
+// Outcome is the result of an operation, as its client saw it.
 type Outcome string
 
-// The outcomes.
+// The possible outcomes.
 const (
-	OK       Outcome = "ok"
-	Conflict Outcome = "conflict" // nothing was written; of a conditional write: because something had changed since it was read
-	Unknown  Outcome = "unknown"  // it may take effect at any time after it began, or never
+	OK Outcome = "ok"
+	// nothing was written; for a conditional write, because a value had changed since it was read
+	Conflict Outcome = "conflict"
+	Unknown  Outcome = "unknown" // the operation may take effect at any time after it began, or never
 )
 
-// never is the end of an operation whose client got no response.
+// never is the end time of an operation that got no response.
 const never = time.Duration(math.MaxInt64)
 
-// Op is one operation or transaction, as its client knows it. Each checker says what its reads and writes mean.
+// Op is one operation or transaction, as its client saw it. Each checker defines the meaning of its
+// reads and writes.
 type Op struct {
 	Client     string
 	Node       string
@@ -31,9 +33,10 @@ type Op struct {
 	Begin, End time.Duration // since the start of the run
 	Outcome    Outcome
 	Reads      map[string]int   `json:",omitempty"`
-	Lists      map[string][]int `json:",omitempty"` // that were read
+	Lists      map[string][]int `json:",omitempty"` // lists that were read
 	Writes     map[string]int   `json:",omitempty"`
-	Final      bool             `json:",omitempty"` // a read of the whole group, after all other clients have stopped
+	// a read of the whole group, after all other clients have stopped
+	Final bool `json:",omitempty"`
 }
 
 func (o Op) String() string {
@@ -51,14 +54,14 @@ func (o Op) String() string {
 	return b.String() + ": " + string(o.Outcome)
 }
 
-// Anomaly is something in a history that must not happen.
+// Anomaly is a violation of a guarantee that was found in a history.
 type Anomaly struct {
 	Kind     string
 	Group    string
 	Evidence []string
 }
 
-// evidenceMax is how many lines of evidence are printed.
+// evidenceMax is the maximum number of lines of evidence that are printed.
 const evidenceMax = 10
 
 func (a Anomaly) String() string {
@@ -69,17 +72,19 @@ func (a Anomaly) String() string {
 	return fmt.Sprintf("%s in %s\n  %s", a.Kind, a.Group, strings.Join(lines, "\n  "))
 }
 
-// findings are the evidence for each kind of anomaly in one group.
+// findings holds the evidence for each kind of anomaly in one group.
 type findings map[string][]string
 
 func (f findings) add(kind, format string, args ...any) {
 	f[kind] = append(f[kind], fmt.Sprintf(format, args...))
 }
 
-// anomaliesMax ends a check: groups with anomalies are slow to search, and more of them tell nothing new.
+// anomaliesMax is the number of anomalies after which a check stops. Groups with anomalies are slow
+// to search, and more of them add no information.
 const anomaliesMax = 5
 
-// checkGroups calls check with a copy of the operations of each group, in the order in which they began.
+// checkGroups calls check with a copy of each group's operations, sorted by start time. A group
+// without a final read is reported as unchecked.
 func checkGroups(history []Op, check func(ops []Op, found findings)) (anomalies []Anomaly) {
 	groups := map[string][]Op{}
 	for _, op := range history {
@@ -103,7 +108,7 @@ func checkGroups(history []Op, check func(ops []Op, found findings)) (anomalies 
 	return anomalies
 }
 
-// observed is the set of numbers that anybody has read.
+// observedValues is the set of values that any operation has read.
 type observed map[int]bool
 
 func observedIn(ops []Op) observed {
@@ -121,8 +126,10 @@ func observedIn(ops []Op) observed {
 	return seen
 }
 
-// settle tells whether an operation with an unknown outcome took effect before the final read. Each number is written once and read before it is
-// overwritten, so it did if one of its numbers was seen. That cannot be known of an operation that only deletes.
+// tookEffect reports whether an operation with an unknown outcome took effect before the final
+// read. Each value is written only once, and is read before it is overwritten, so the operation
+// took effect exactly if one of its values was read. known is false for an operation that only
+// deletes.
 func (seen observed) settle(op Op) (happened, known bool) {
 	for _, value := range op.Writes {
 		if value != 0 {

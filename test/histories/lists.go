@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/test/isolation"
 )
 
-// CheckLists checks that a list-append history is strictly serializable. A transaction reads its Lists, and appends the unique numbers in Writes to them.
+// CheckLists checks that a list-append history is strictly serializable. Each transaction reads the
+// lists in Lists, and appends the unique values in Writes to them.
 func CheckLists(history []Op) []Anomaly {
 	return checkGroups(history, func(ops []Op, found findings) {
 		seen := observedIn(ops)
@@ -20,7 +21,8 @@ func CheckLists(history []Op) []Anomaly {
 					op.Outcome = OK
 				}
 			}
-			// Only the order of times counts, and an int may be too small for them: they become the number of transactions that have begun.
+			// Only the order of times matters, and an int may be too small for durations. Represent
+			// each time by the number of transactions that had begun by then.
 			end, _ := slices.BinarySearchFunc(ops, op, func(other, op Op) int {
 				if other.Begin <= op.End {
 					return -1
@@ -49,7 +51,8 @@ func transaction(op Op, begin, end int) isolation.Txn {
 	return txn
 }
 
-// findLostAppends finds acknowledged appends that a final read lacks. If nobody has read them, they are part of no cycle.
+// findLostAppends reports acknowledged appends that are missing from a final read. The cycle search
+// cannot find an append that was never read.
 func findLostAppends(ops []Op, final Op, found findings) {
 	for _, op := range ops {
 		for _, key := range sortedKeys(op.Writes) {

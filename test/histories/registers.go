@@ -9,11 +9,14 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// searchTimeout bounds the search in one group, which usually takes milliseconds. A search that is cut short counts as an anomaly.
+// searchTimeout bounds the search in one group, which usually takes milliseconds. A search that
+// times out counts as an anomaly.
 const searchTimeout = time.Minute
 
-// CheckRegisters checks that a history of registers is linearizable. An operation atomically compares registers with its Reads and, if all are equal, does its
-// Writes. It reads all that it writes. 0 stands for a register that does not exist; every other number is written only once.
+// CheckRegisters checks that a history of registers is linearizable. An operation atomically
+// compares registers with its Reads and, if all are equal, applies its Writes. It reads every
+// register that it writes. 0 means that a register does not exist; every other value is written
+// only once.
 func CheckRegisters(history []Op) []Anomaly {
 	model := porcupine.Model{
 		Init:  func() any { return registers{} },
@@ -36,7 +39,7 @@ func CheckRegisters(history []Op) []Anomaly {
 	})
 }
 
-// registers is the state of the model. It is never changed in place.
+// registers is the state of the model. It is never modified in place.
 type registers map[string]int
 
 func (r registers) step(op Op) (possible bool, next registers) {
@@ -53,7 +56,8 @@ func (r registers) step(op Op) (possible bool, next registers) {
 	return true, next
 }
 
-// settleRegisters resolves unknown outcomes where it can: each one that is left may double the search.
+// resolveUnknown resolves unknown outcomes where possible, because each remaining one can double
+// the search space.
 func settleRegisters(ops []Op) (settled []Op) {
 	seen := observedIn(ops)
 	for _, op := range ops {
@@ -70,7 +74,8 @@ func settleRegisters(ops []Op) (settled []Op) {
 	return settled
 }
 
-// explain shows the end of the longest valid order, and the operation that cannot follow it.
+// explain reports the end of the longest valid linearization, and the operation that cannot follow
+// it.
 func explain(ops []Op, orders [][]int, found findings) {
 	const kind, shown = "not linearizable", 5
 	longest := slices.MaxFunc(append(orders, nil), func(a, b []int) int { return cmp.Compare(len(a), len(b)) })

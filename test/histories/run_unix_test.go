@@ -30,15 +30,17 @@ var (
 )
 
 const (
-	// clientsEach is the number of clients of a workload: one begins on each node.
+	// clientsPerWorkload is the number of clients of each workload. One starts on each node.
 	clientsEach = nodes.Count
-	// writesMin is how many writes of each workload must be acknowledged after each fault. A history in which little happens proves nothing.
+	// writesMin is the number of writes that each workload must get acknowledged after each fault.
+	// A history with little activity proves nothing.
 	writesMin = 20
-	// groupSteps is after how many steps a workload moves on to new keys: checkers take more than linear time.
+	// groupSteps is the number of steps after which a workload switches to new keys, because the
+	// checkers take more than linear time.
 	groupSteps = 300
 )
 
-// run is one test of a cluster.
+// testRun is the state of one run of TestHistories.
 type run struct {
 	*nodes.Cluster
 	t       *testing.T
@@ -46,16 +48,16 @@ type run struct {
 	seed    uint64
 	began   time.Time
 	numbers atomic.Int64
-	retried atomic.Int64 // requests that were sent to another node for lack of a response
+	retried atomic.Int64 // requests that were sent to another node because they got no response
 	repeats atomic.Int64 // requests that were sent to another node to compare the responses
 	active  []*recording
-	faults  bytes.Buffer // what happened when
+	faults  bytes.Buffer // log of the injected faults, with their times
 }
 
-// recording is a workload in a run.
+// workloadRun is a running workload and its recorded history.
 type recording struct {
 	workload
-	stop    func() // waits for the clients
+	stop    func() // stops the clients and waits for them
 	steps   atomic.Int64
 	written atomic.Int64 // acknowledged writes
 
@@ -63,7 +65,7 @@ type recording struct {
 	history []histories.Op
 }
 
-// See the package.
+// TestHistories is described in the package comment.
 func TestHistories(t *testing.T) {
 	if *binaryFlag == "" {
 		t.Skip("no -binary: see make histories")
@@ -122,7 +124,8 @@ func (r *run) start(w workload, nth int) *recording {
 	return rec
 }
 
-// inflict lets a fault last for a while, from less than an election to several of them. Most faults hit the leader.
+// injectFault keeps a fault active for a random time, from less than one election to several, and
+// then waits for progress. Most faults hit the leader.
 func (r *run) inflict(f nodes.Fault, random *rand.Rand) {
 	what, end := r.Inflict(f, random)
 	length := time.Duration(200+random.IntN(2800)) * time.Millisecond
@@ -136,7 +139,8 @@ func (r *run) inflict(f nodes.Fault, random *rand.Rand) {
 	r.awaitProgress()
 }
 
-// lose ends a node for good. It is cut off first, so that it takes along whatever it acknowledges on its own.
+// loseNode kills a node permanently. It isolates the node first, so that any write that the node
+// acknowledges on its own is lost with it.
 func (r *run) lose(node int) {
 	r.note("isolate " + nodes.Tag(node) + ", then lose it for good")
 	r.Cut(nodes.Between(node, nodes.Any, nodes.Everything)...)
@@ -161,7 +165,8 @@ func (r *run) awaitProgress() {
 	})
 }
 
-// finish stops some of the workloads, reads what they have left on the given nodes, and checks their histories.
+// finish stops the selected workloads, reads their final state on the given nodes, and checks their
+// histories.
 func (r *run) finish(which func(*recording) bool, on ...int) {
 	var stopped, rest []*recording
 	for _, w := range r.active {
@@ -185,7 +190,8 @@ func (r *run) finish(which func(*recording) bool, on ...int) {
 	}
 }
 
-// check adds the final reads to a history, and checks it.
+// check appends the final reads to a history, and checks it. It repeats both steps until the
+// history passes or the workload's convergence time is over.
 func (r *run) check(w *recording, on []int) []histories.Anomaly {
 	recorded := len(w.history)
 	for deadline := time.Now().Add(w.converges); ; <-time.After(200 * time.Millisecond) {

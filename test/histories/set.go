@@ -5,8 +5,9 @@ import "slices"
 // SetKey is the only key of a set history.
 const SetKey = "set"
 
-// CheckSet checks a history in which each operation adds the unique number Writes[SetKey] to a set. The final reads, Lists[SetKey], must all have the same
-// elements: each acknowledged one, none twice, and none that was refused or never sent.
+// CheckSet checks a history in which each operation adds the unique value Writes[SetKey] to a set.
+// All final reads, in Lists[SetKey], must have the same elements. They must include each
+// acknowledged value, no value twice, and no value that was refused or never sent.
 func CheckSet(history []Op) []Anomaly {
 	return checkGroups(history, func(ops []Op, found findings) {
 		var first *Op

@@ -14,14 +14,14 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// user is one client of a workload. It does one thing at a time.
+// workloadClient is one client of a workload. It runs one operation at a time.
 type user struct {
 	*run
 	rec    *recording
 	name   string
 	random *rand.Rand
-	node   int    // that gets its next request
-	group  string // of the keys of its current step
+	node   int    // receives the next request
+	group  string // key group of the current step
 	final  bool
 }
 
@@ -41,14 +41,16 @@ func (u *user) work(ctx context.Context) {
 
 func (u *user) move() { u.node = (u.node + 1 + u.random.IntN(nodes.Count-1)) % nodes.Count }
 
-// maybeMove mostly stays: clients that changed nodes all the time would all be waiting for the one that is cut off.
+// maybeSwitchNode switches to another node one time in ten. If clients switched constantly, they
+// would all end up waiting for the node that is cut off.
 func (u *user) maybeMove() {
 	if u.random.IntN(10) == 0 {
 		u.move()
 	}
 }
 
-// impatient bounds one request. Some wait long enough to get the response of a node that was paused or cut off.
+// withRequestTimeout returns the context for one request. Some requests wait long enough to get a
+// response from a node that was paused or cut off.
 func (u *user) impatient(ctx context.Context) (context.Context, context.CancelFunc) {
 	if u.final || u.random.IntN(5) == 0 {
 		return context.WithTimeout(ctx, 4*time.Second)
@@ -56,12 +58,12 @@ func (u *user) impatient(ctx context.Context) (context.Context, context.CancelFu
 	return context.WithTimeout(ctx, 300*time.Millisecond)
 }
 
-// number returns one that nobody else gets.
+// uniqueNumber returns a number that is unique within the run.
 func (u *user) number() int { return int(u.numbers.Add(1)) }
 
 func (u *user) id(key string) string { return u.group + "/" + key }
 
-// pick returns n of the keys.
+// pick returns n distinct random keys.
 func (u *user) pick(n int) (picked []string) {
 	for _, i := range u.random.Perm(len(keys))[:n] {
 		picked = append(picked, keys[i])
@@ -87,10 +89,13 @@ func (u *user) record(op histories.Op, outcome histories.Outcome) {
 	u.rec.history = append(u.rec.history, op)
 }
 
-// decide sends a request that the cluster decides on, and records op. send returns the index at which it was written, or 0 for a conflict.
+// sendRaftRequest sends a request that is committed through Raft, and records op. send returns the
+// log index of the write, or 0 for a conflict.
 //
-// Without a response, the request mostly goes to other nodes under the same ID. If it were run twice, it would conflict with itself, and the checkers would
-// find a write that was refused. Some requests are repeated although they got a response, and must get the same one.
+// A request that gets no response is usually retried on other nodes with the same request ID. If it
+// were applied twice, it would conflict with itself, and the checkers would find a write that took
+// effect although it was refused. Some requests are repeated even though they got a response, and
+// must get the same one.
 func (u *user) decide(ctx context.Context, op histories.Op, send func(ctx context.Context, requestID string) (int64, error)) error {
 	requestID := fmt.Sprint("request-", u.number())
 	try := func() (int64, error) {
@@ -131,7 +136,7 @@ func (u *user) decide(ctx context.Context, op histories.Op, send func(ctx contex
 	return nil
 }
 
-// load reads documents with one request of a cluster-wide session.
+// load reads documents with one request, as a cluster-wide session does.
 func (u *user) load(ctx context.Context, keys []string) ([]nodes.Document, error) {
 	ctx, cancel := u.impatient(ctx)
 	defer cancel()

@@ -13,13 +13,13 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// workload is what some clients do, and how their history is checked.
+// workload defines what a group of clients does, and how their history is checked.
 type workload struct {
 	name         string
-	step, read   action // read reads a whole group
+	step, read   action // read reads all keys of a group
 	check        func([]histories.Op) []histories.Anomaly
-	survivesLoss bool          // of one node for good
-	converges    time.Duration // how long final reads may be behind
+	survivesLoss bool          // must survive the permanent loss of one node
+	converges    time.Duration // how long final reads may be stale
 }
 
 type action func(context.Context, *user) error
@@ -36,7 +36,7 @@ var workloads = []workload{
 	{name: "set-majority", step: addToSet("?numberOfReplicasToWaitFor=majority"), read: readSet, check: histories.CheckSet, converges: replicatesWithin, survivesLoss: true},
 }
 
-// keys are those of each group: few, so that clients get in each other's way.
+// keys are the keys of each group. There are few of them, so that clients contend.
 var keys = []string{"a", "b", "c", "d"}
 
 func mix(actions ...action) action {
@@ -56,7 +56,7 @@ func readLists(ctx context.Context, u *user) error {
 	return nil
 }
 
-// appendToLists writes all that it reads, which makes a cluster-wide session serializable.
+// appendToLists writes every list that it reads, which makes a cluster-wide session serializable.
 func appendToLists(ctx context.Context, u *user) error {
 	op, picked := u.begin(), u.pick(1+u.random.IntN(2))
 	docs, err := u.load(ctx, picked)
@@ -76,7 +76,7 @@ func readDocuments(ctx context.Context, u *user) error {
 	return err
 }
 
-// loadNumbers is load, recorded as a read.
+// loadNumbers calls load, and records it as a read.
 func (u *user) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document, error) {
 	op := u.begin()
 	docs, err := u.load(ctx, keys)
@@ -90,7 +90,8 @@ func (u *user) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document
 	return docs, nil
 }
 
-// successor returns what to write over a register: a new number, or sometimes 0, which deletes it.
+// nextValue returns the value with which to overwrite a register: a new number, or sometimes 0,
+// which deletes it.
 func (u *user) successor(old int) int {
 	if old != 0 && u.random.IntN(5) == 0 {
 		return 0
@@ -132,7 +133,7 @@ func transfer(ctx context.Context, u *user) error {
 	return u.save(ctx, op, commands)
 }
 
-// exchange is a compare-exchange value, or the response to a change of one.
+// compareExchangeValue is a compare-exchange value, or the response to a change of one.
 type exchange struct {
 	Key        string
 	Index      int64
@@ -202,7 +203,8 @@ func swapValues(ctx context.Context, u *user) error {
 	return u.save(ctx, op, commands)
 }
 
-// addToSet stores each element as a document of its own, by an ordinary save with these parameters.
+// addToSet returns an action that stores each element as a separate document, using an ordinary
+// save with the given URL parameters.
 func addToSet(parameters string) action {
 	return func(ctx context.Context, u *user) error {
 		ctx, cancel := u.impatient(ctx)

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// Check lists the anomalies of a history. Each number may be appended once to a list, and the last transactions should read all
-// lists: what nobody has read has no place in the order.
+// Check returns the anomalies in a history. Each number may be appended to a list only once. The
+// last transactions should read all lists, because a write that was never read has no place in the
+// order.
 func Check(history []Txn) []Anomaly {
 	c := checker{txns: history, writer: map[element]int{}, order: map[string][]int{}}
 	c.findWriters()
@@ -28,13 +29,13 @@ type element struct {
 
 type checker struct {
 	txns   []Txn
-	writer map[element]int  // index of the transaction that appended it
-	order  map[string][]int // the longest list that was read; nil where lists contradict each other
-	edges  [][]edge         // by the transaction from which they go
+	writer map[element]int  // index of the transaction that appended each element
+	order  map[string][]int // longest list read for each key; nil if the reads contradict each other
+	edges  [][]edge         // outgoing edges, by transaction
 	found  []Anomaly
 }
 
-// edge says that one transaction must have come before another.
+// edge is a dependency: its source transaction must precede the transaction to.
 type edge struct {
 	to   int
 	kind edgeKind
@@ -46,7 +47,7 @@ type edgeKind string
 const (
 	writeWrite edgeKind = "was written over by"
 	writeRead  edgeKind = "was read by"
-	readWrite  edgeKind = "did not see" // the anti-dependency: what was read was written over later
+	readWrite  edgeKind = "did not see" // anti-dependency: the version that was read was overwritten later
 	inTime     edgeKind = "ended before"
 )
 
@@ -64,7 +65,8 @@ func (c *checker) findWriters() {
 	}
 }
 
-// reads calls fn with what each committed transaction read of others: without what it had appended itself.
+// forEachRead calls fn for each read of a committed transaction. The list excludes the
+// transaction's own appends.
 func (c *checker) reads(fn func(reader int, key string, list []int)) {
 	for i, t := range c.txns {
 		if t.Aborted {
@@ -81,7 +83,8 @@ func (c *checker) reads(fn func(reader int, key string, list []int)) {
 	}
 }
 
-// checkValues looks at each number that was read: it must be of a transaction that happened, and not a part of what that did.
+// checkValues checks every number that was read. It must come from a committed transaction (G1a),
+// and the list must not end in an intermediate write of that transaction (G1b).
 func (c *checker) checkValues() {
 	c.reads(func(reader int, key string, list []int) {
 		for i, v := range list {
@@ -98,7 +101,8 @@ func (c *checker) checkValues() {
 
 func last(list []int) int { return list[len(list)-1] }
 
-// findOrders takes the longest list of each key for the order of its writes; all others must be beginnings of it.
+// findOrders uses the longest list of each key as the order of its writes. All other reads must be
+// prefixes of it.
 func (c *checker) findOrders() {
 	c.reads(func(_ int, key string, list []int) {
 		if len(list) >= len(c.order[key]) {
@@ -107,10 +111,11 @@ func (c *checker) findOrders() {
 	})
 }
 
-// findLostUpdates finds lists that two transactions read alike and appended to; of sets that is no loss. Where lists contradict each other
-// without that, something else is wrong.
+// findLostUpdates reports two transactions that read the same version of a list and both appended
+// to it. For a set, that is not a lost update. If the reads of a key contradict each other without
+// a lost update, it reports Disorder.
 func (c *checker) findLostUpdates() {
-	readers := map[string]int{} // by key and list
+	readers := map[string]int{} // by key and version of the list
 	lost := map[string]bool{}
 	c.reads(func(reader int, key string, list []int) {
 		if isSet(key) || len(c.txns[reader].appended(key)) == 0 {

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/test/isolation"
 )
 
-// txn reads a transaction: "x=1,2 y= x+3" read 1 and 2 in x, nothing in y, and appended 3 to x; "!" in front: it was aborted.
-// s is a set. from and to say when it was.
+// txn parses a transaction. For example, "x=1,2 y= x+3" reads [1 2] from x, reads an empty y, and
+// appends 3 to x. A leading "!" marks it as aborted. The key s is a set. from and to are its start
+// and end times.
 func txn(name, text string, from, to int) isolation.Txn {
 	text, aborted := strings.CutPrefix(text, "!")
 	t := isolation.Txn{Name: name, Aborted: aborted, Begin: from, End: to}
@@ -42,13 +43,13 @@ func kinds(found []isolation.Anomaly) (list []isolation.Kind) {
 	return slices.Compact(list)
 }
 
-// Each anomaly is found in a small history that has it, and no other is.
+// Each anomaly is found in a small history that contains it, and no other anomaly is reported.
 func TestCheck_FindsEachAnomaly(t *testing.T) {
 	f := func(want isolation.Kind, texts ...string) {
 		t.Helper()
 		var history []isolation.Txn
 		for i, text := range texts {
-			history = append(history, txn(fmt.Sprint("T", i+1), text, 1, 2)) // all at the same time
+			history = append(history, txn(fmt.Sprint("T", i+1), text, 1, 2)) // all concurrent
 		}
 		found := isolation.Check(history)
 		if got := kinds(found); want == "" && got != nil || want != "" && !slices.Equal(got, []isolation.Kind{want}) {
@@ -75,7 +76,7 @@ func TestCheck_FindsEachAnomaly(t *testing.T) {
 	f(isolation.Disorder, "x+1", "x+2", "x=1,2", "x=2")
 }
 
-// What ended before another began must have been seen by it.
+// A transaction must see every transaction that ended before it began.
 func TestCheck_KnowsTheTime(t *testing.T) {
 	f := func(want string, history ...isolation.Txn) {
 		t.Helper()

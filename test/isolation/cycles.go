@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// connect draws the edges that the orders of the lists tell.
+// buildGraph adds the dependency edges that follow from the order of each list.
 func (c *checker) connect() {
 	c.edges = make([][]edge, len(c.txns))
 	for key, order := range c.order {
@@ -26,7 +26,8 @@ func (c *checker) connect() {
 			if next == reader {
 				continue
 			}
-			if len(list) == 0 || next != c.writer[element{key, last(list)}] { // else it read a part, which was told already
+			// otherwise it is an intermediate read, which checkValues has reported
+			if len(list) == 0 || next != c.writer[element{key, last(list)}] {
 				c.link(reader, next, readWrite, key)
 			}
 			break
@@ -41,7 +42,8 @@ func (c *checker) link(from, to int, kind edgeKind, key string) {
 	}
 }
 
-// findCycles looks for a way back from the end of each edge, over as few kinds of edges as will do: that makes the kind of the anomaly.
+// findCycles searches, for each edge, for a path from its target back to its source. It uses as few
+// kinds of edge as possible, since those kinds determine the kind of the anomaly.
 func (c *checker) findCycles() {
 	hopeless := c.hopeless()
 	for from := range c.edges {
@@ -56,7 +58,8 @@ func (c *checker) findCycles() {
 	}
 }
 
-// hopeless tells the transactions from which no way leads into a cycle: in a history without anomalies, all of them.
+// findAcyclic marks the transactions from which no path leads to a cycle, by repeatedly removing
+// those without outgoing edges. In a history without anomalies, it marks all of them.
 func (c *checker) hopeless() []bool {
 	before, ahead := make([][]int, len(c.txns)), make([]int, len(c.txns))
 	for i := range c.txns {
@@ -94,14 +97,14 @@ func (c *checker) cycle(from int, e edge) (Kind, []edge) {
 		if way := c.way(e.to, from, writeWrite, writeRead, inTime); way != nil {
 			return RealTime, way
 		}
-		return "", nil // those with anti-dependencies are found from these
+		return "", nil // a cycle with an anti-dependency is found when the search starts at that edge
 	}
 	if way := c.way(e.to, from, writeWrite, writeRead, inTime); way != nil {
 		switch {
 		case way[0].kind == inTime && len(way) == 1:
 			return RealTime, way
 		case isSet(e.key) && !slices.ContainsFunc(way, func(e edge) bool { return e.kind == writeRead }):
-			return Phantom, way // it wrote on the strength of a query that somebody's write made wrong
+			return Phantom, way // the transaction wrote based on a query that another write invalidated
 		case len(way) == 1:
 			return FracturedRead, way
 		}
@@ -114,9 +117,11 @@ func (c *checker) cycle(from int, e edge) (Kind, []edge) {
 	return WriteSkew, way
 }
 
-// way finds a shortest way over edges of these kinds; nil when there is none.
+// shortestPath returns a shortest path that uses only the given kinds of edge, or nil if there is
+// none.
 func (c *checker) way(from, to int, kinds ...edgeKind) []edge {
-	came := map[int]edge{from: {}} // to a transaction, by the edge; its own to is where from
+	// the edge by which each transaction was reached, reversed: its field to is the predecessor
+	came := map[int]edge{from: {}}
 	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
 		at := queue[0]
 		for _, e := range c.from(at, kinds) {
@@ -141,7 +146,8 @@ func wayBack(came map[int]edge, from, to int) (way []edge) {
 	return way
 }
 
-// from lists the edges of these kinds that go from a transaction; those of time are not drawn, there would be too many.
+// edgesFrom returns a transaction's outgoing edges of the given kinds. Real-time edges are computed
+// on demand, because there are too many to store.
 func (c *checker) from(at int, kinds []edgeKind) (list []edge) {
 	for _, e := range c.edges[at] {
 		if slices.Contains(kinds, e.kind) {

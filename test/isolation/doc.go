@@ -1,9 +1,12 @@
-// Package isolation finds out what transactions saw of each other, from nothing but what clients sent and got.
+// Package isolation detects isolation anomalies, using only what clients sent and received.
 //
-// Start at Check (check.go). Transactions append unique numbers to lists and read them, so that a list tells the order of its writes. From
-// that follows who must have come before whom; a cycle among them is an anomaly, and its edges say which. This is the method of
-// K. Kingsbury and P. Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", PVLDB 14(3), 2020, for lists.
+// Start at Check (check.go). Transactions append unique numbers to lists and read the lists, so
+// each list reveals the order of its writes. This yields a graph of dependencies between
+// transactions. A cycle in the graph is an anomaly, and the types of its edges classify it. This is
+// the list-append method of K. Kingsbury and P. Alvaro, "Elle: Inferring Isolation Anomalies from
+// Experimental Observations", PVLDB 14(3), 2020.
 //
-// The tests run it over HTTP in each mode that docs/isolation.md tells of, and hold that page to what they find. Those for clients on different nodes
-// (nodes_*_test.go) cut the network of a cluster, and look at the documents directly.
+// The tests run the checker over HTTP in each mode that docs/isolation.md describes, and compare
+// the results with the tables on that page. The tests with clients on different nodes
+// (nodes_*_test.go) partition a cluster, and inspect the documents directly.
 package isolation

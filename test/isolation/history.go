@@ -5,22 +5,23 @@ import (
 	"strings"
 )
 
-// SetPrefix begins the keys of lists whose elements are documents of their own: reading one is a query, by a predicate.
+// SetPrefix is the key prefix of lists whose elements are separate documents. Reading such a list
+// is a predicate read, by a query.
 const SetPrefix = "set/"
 
 // Op appends a number to a list, or reads the list.
 type Op struct {
 	Key    string
-	Append int   // 0: it is a read
-	Read   []int // the list as it was read, in the order of its writes
+	Append int   // the number to append; 0 for a read
+	Read   []int // the list that was read, in the order of its writes
 }
 
-// Txn is a transaction as its client knows it.
+// Txn is a transaction as its client saw it.
 type Txn struct {
 	Name       string
 	Ops        []Op
-	Aborted    bool // the server said that nothing of it happened
-	Begin, End int  // when it began and when its answer was there, in the same counting for all
+	Aborted    bool // the server reported that the transaction had no effect
+	Begin, End int  // times of its start and of its response, on a logical clock that all transactions share
 }
 
 func (t *Txn) appended(key string) (values []int) {
@@ -35,24 +36,25 @@ func (t *Txn) appended(key string) (values []int) {
 // Kind is a kind of anomaly.
 type Kind string
 
-// The kinds, with their names in the papers.
+// The kinds of anomaly, with their names in the literature.
 const (
-	DirtyWrite    Kind = "dirty write"     // G0: two transactions wrote over each other, one first here, the other there
-	DirtyRead     Kind = "dirty read"      // G1b, G1c: something was read that was not to stay, or that depends on its reader
-	AbortedRead   Kind = "aborted read"    // G1a: something was read that never happened
-	LostUpdate    Kind = "lost update"     // two read the same and wrote over it
-	FracturedRead Kind = "fractured read"  // one part of a transaction was seen, another was not
-	ReadSkew      Kind = "read skew"       // G-single: the same by way of other transactions
-	WriteSkew     Kind = "write skew"      // G2-item: each wrote what the other had read
-	Phantom       Kind = "phantom"         // G2: the same, where a query did not find what came later
-	RealTime      Kind = "real-time order" // something was not seen although it was complete before
-	Disorder      Kind = "disorder"        // lists that cannot be states of one list, and nobody lost an update
+	DirtyWrite Kind = "dirty write" // G0: two transactions wrote two keys in opposite orders
+	// G1b, G1c: a read of an intermediate write, or of a write that depends on the reader
+	DirtyRead     Kind = "dirty read"
+	AbortedRead   Kind = "aborted read"    // G1a: a read of a write that was never committed
+	LostUpdate    Kind = "lost update"     // two transactions read the same version, and both overwrote it
+	FracturedRead Kind = "fractured read"  // a reader saw only part of a transaction's writes
+	ReadSkew      Kind = "read skew"       // G-single: like a fractured read, but through other transactions
+	WriteSkew     Kind = "write skew"      // G2-item: each transaction overwrote what the other had read
+	Phantom       Kind = "phantom"         // G2: like write skew, but through a query that missed a later write
+	RealTime      Kind = "real-time order" // a reader missed a write that had completed before it began
+	Disorder      Kind = "disorder"        // reads that cannot be states of one list, without a lost update
 )
 
-// Anomaly is something that no serial order of the transactions explains.
+// Anomaly is an observation that no serial order of the transactions explains.
 type Anomaly struct {
 	Kind Kind
-	Why  []string // the transactions, and what makes each come before the next
+	Why  []string // the transactions involved, and the dependency of each on the previous one
 }
 
 func (a Anomaly) String() string { return fmt.Sprintf("%s: %s", a.Kind, strings.Join(a.Why, "; ")) }

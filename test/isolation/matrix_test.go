@@ -20,7 +20,8 @@ func typed[E error](err error) bool {
 
 const set = isolation.SetPrefix + "s"
 
-// scenarios lead to each anomaly, if it is possible at all: the steps of transactions in the one order that does.
+// scenarios holds, for each anomaly, the interleaving of transactions that causes it if the mode
+// allows it.
 var scenarios = map[isolation.Kind]func(w *world){
 	isolation.DirtyWrite: func(w *world) {
 		a, b := w.begin("A"), w.begin("B")
@@ -110,14 +111,15 @@ func look(w *world, name string, keys ...string) {
 	u.commit()
 }
 
-// check looks at all lists a last time, and returns the anomalies.
+// check reads all lists one last time, and returns the anomalies in the history.
 func (w *world) check() []isolation.Anomaly {
 	w.t.Helper()
 	look(w, "last", "x", "y", set, isolation.SetPrefix+"r")
 	return isolation.Check(w.history)
 }
 
-// promises reads the table under a heading of docs/isolation.md: for each mode, whether an anomaly is possible.
+// readMatrix parses the table under a heading of docs/isolation.md. The result says, for each mode
+// and anomaly, whether the anomaly is possible.
 func promises(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/isolation.md")
@@ -159,8 +161,9 @@ func promises(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	return table
 }
 
-// Every cell of the table for one node in docs/isolation.md: where an anomaly is possible its scenario must lead to it, elsewhere it must not, nor to
-// any other that is prevented.
+// This checks every cell of the single-node table in docs/isolation.md. If an anomaly is listed as
+// possible, its scenario must cause it. No scenario may cause an anomaly that is listed as
+// prevented.
 func TestMatrix(t *testing.T) {
 	table := promises(t, "One node")
 	for m, row := range table {
@@ -187,7 +190,8 @@ func wantPossible(t *testing.T, found []isolation.Anomaly, possible map[isolatio
 	}
 }
 
-// Clients that do whatever comes to their minds, all at once, find nothing that the table calls prevented.
+// Concurrent clients that run random transactions cause no anomaly that the table lists as
+// prevented.
 func TestMatrix_ManyClients(t *testing.T) {
 	for m, row := range promises(t, "One node") {
 		t.Run(string(m), func(t *testing.T) {
@@ -212,7 +216,7 @@ func TestMatrix_ManyClients(t *testing.T) {
 	}
 }
 
-// wander runs transactions of one to four steps.
+// runRandomTxns runs random transactions of one to four steps, as client c.
 func (w *world) wander(c, transactions int) {
 	random := rand.New(rand.NewPCG(7, uint64(c)))
 	keys := []string{"x", "y", set, isolation.SetPrefix + "r"}

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// transact writes a new document by a cluster-wide transaction.
+// transact creates a document with a cluster-wide transaction.
 func transact(t *testing.T, c *nodes.Cluster, node int, id string) {
 	t.Helper()
 	c.Until(id+" is saved", func() error {
@@ -29,7 +29,8 @@ func wantRefusal(t *testing.T, what string, err error, reason string) {
 	}
 }
 
-// A node that is cut off refuses each kind of linearizable read, and says why. With the log alone, it serves them again.
+// A node that is cut off refuses every kind of linearizable read, and gives the reason. It serves
+// them again as soon as Raft traffic is restored, even without replication.
 func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Settings: []string{"--Cluster.OperationTimeoutInSec=1"}})
@@ -65,7 +66,8 @@ func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 	}
 }
 
-// A replica that is being filled knows the guards of documents that it does not have. A session would take them for deleted, and overwrite them.
+// A replica that is being filled knows the atomic guards of documents that it does not have yet. A
+// session would mistake those documents for deleted, and overwrite them.
 func TestClusterWide_NeedsACompleteReplica(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Replicas: 2})
@@ -114,7 +116,8 @@ func TestClusterWide_RetryOnAnotherNode(t *testing.T) {
 		nodes.Put("x", nodes.Object{}), nodes.Put("y", nodes.Object{}), {"Type": "CompareExchangePUT", "Id": "l", "Index": 0, "Document": nodes.Object{"Object": 3}},
 	}})
 
-	// C hears of a later ordinary write before it hears of the transaction. It must not tell the client that the transaction has failed.
+	// C receives a later ordinary write before it learns of the transaction. It must not report to
+	// the client that the transaction failed.
 	docs, err := c.LoadClusterWide(t.Context(), nodeA, "x")
 	if err != nil {
 		t.Fatal(err)

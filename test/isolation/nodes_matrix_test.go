@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// Every cell of the table for several nodes in docs/isolation.md: the attempt must succeed if and only if the page calls the anomaly possible.
+// This checks every cell of the multi-node table in docs/isolation.md. The attempt to cause an
+// anomaly must succeed if and only if the page lists it as possible.
 func TestMatrix_SeveralNodes(t *testing.T) {
 	table := promises(t, "Several nodes")
 	if testing.Short() {
@@ -40,7 +41,8 @@ func TestMatrix_SeveralNodes(t *testing.T) {
 	}
 }
 
-// attempts try to cause each anomaly with clients on different nodes, and report whether it happened.
+// attempts holds, for each anomaly, a function that tries to cause it with clients on different
+// nodes, and reports whether it happened.
 var attempts = map[isolation.Kind]func(c *cell) bool{
 	isolation.DirtyWrite: func(c *cell) bool {
 		c.resolveToHighest()
@@ -96,7 +98,7 @@ func (c *cell) reset() {
 	c.converge()
 }
 
-// race commits two transactions on nodes that do not replicate, and returns the outcome.
+// race commits two transactions while replication is cut, and returns the final values of x and y.
 func (c *cell) race(first, second *transaction) [2]int {
 	c.split()
 	first.mustCommit()
@@ -107,13 +109,13 @@ func (c *cell) race(first, second *transaction) [2]int {
 // resolveToHighest makes the winner of a conflict depend on the document instead of on the clocks.
 func (c *cell) resolveToHighest() {
 	script := nodes.Object{"Script": "return docs.reduce((a, b) => a.Value > b.Value ? a : b);"}
-	for node := range nodes.Count { // each responds when it has the script
+	for node := range nodes.Count { // each node responds only once it has the script
 		solver := nodes.Object{"ResolveToLatest": true, "ResolveByCollection": nodes.Object{c.collection: script}}
 		c.must(c.Do(c.t.Context(), node, "POST /admin/replication/conflicts/solver?name="+nodes.Database, solver, nil))
 	}
 }
 
-// showsOne reports whether a reader on B sees x at 1, while tx is saved or afterwards.
+// seesOne reports whether a reader on B sees x = 1, during or after the commit of tx.
 func (c *cell) showsOne(tx *transaction, wantSaved bool) (seen bool) {
 	saved := make(chan bool, 1)
 	go func() { saved <- tx.commit() }()
@@ -126,9 +128,10 @@ func (c *cell) showsOne(tx *transaction, wantSaved bool) (seen bool) {
 	return seen || c.outcome()[0] == 1
 }
 
-// showsYWithoutX reports whether a reader on B can see what write does to y on A, but not what it does to x.
+// seesYWithoutX reports whether a reader on B can see write's change to y without its change to x.
+// write runs on A.
 func (c *cell) showsYWithoutX(write func()) bool {
-	if c.mode != singleRequest { // between two loads, as on one node
+	if c.mode != singleRequest { // first try writing between two loads, as on a single node
 		c.split()
 		reader := c.on(nodeB)
 		defer reader.s.End()
@@ -140,13 +143,14 @@ func (c *cell) showsYWithoutX(write func()) bool {
 		}
 		c.reset()
 	}
-	// Replication sends only the newest version of a document. While B is away, x changes again, after more than one batch of other writes.
+	// Replication sends only the newest version of a document. While B is cut off, x changes again,
+	// after more than one batch of other writes.
 	const batchBytes, pieces = 2 << 20, 8
 	c.split()
 	c.Break(nodes.Replication)
 	write()
 	for i := range 2 * pieces {
-		noise := make([]byte, batchBytes/pieces*3/4) // JSON makes 4 bytes of 3
+		noise := make([]byte, batchBytes/pieces*3/4) // base64 encodes 3 bytes as 4
 		_, _ = rand.Read(noise)                      // never fails
 		c.must(c.Do(c.t.Context(), nodeA, fmt.Sprint("PUT docs?id=filler/", i), nodes.Object{"Noise": noise}, nil))
 	}

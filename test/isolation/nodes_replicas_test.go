@@ -20,7 +20,8 @@ func wantStored(t *testing.T, c *nodes.Cluster, node int, id string) {
 	}
 }
 
-// A replica that confirms the writes of a node has those of its cluster-wide transactions too. Otherwise a later write would end the wait for one of them.
+// A replica that confirms a node's writes also has that node's cluster-wide transactions.
+// Otherwise, a later write would end the wait for such a transaction too early.
 func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{})
@@ -30,7 +31,7 @@ func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
 	wantStored(t, c, nodeC, "x")
 }
 
-// A member sends its own writes first. They alone must not make a new replica a member.
+// A member sends its own writes first. Those alone must not get a new replica promoted.
 func TestReplicas_BecomeMembersWithTheWritesOfAllNodes(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Replicas: 2})

@@ -14,7 +14,7 @@ import (
 
 const nodeA, nodeB, nodeC = 0, 1, 2
 
-// cell is one cell of the table for several nodes. It has documents of its own, x and y, which begin at 0.
+// cell is one cell of the multi-node table. It has its own documents x and y, which start at 0.
 type cell struct {
 	*nodes.Cluster
 	t          *testing.T
@@ -23,7 +23,7 @@ type cell struct {
 	collection string
 }
 
-// storeAt returns a client whose connections all lead to one node.
+// storeAt returns a client whose connections all go to one node.
 func storeAt(t *testing.T, url string) *client.Store {
 	t.Helper()
 	transport := &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
@@ -34,7 +34,7 @@ func storeAt(t *testing.T, url string) *client.Store {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = store.Close(context.Background()) // the test's own context has ended
+		_ = store.Close(context.Background()) // the test's context is already canceled
 		transport.CloseIdleConnections()
 	})
 	return store
@@ -49,10 +49,11 @@ func (c *cell) must(err error) {
 	}
 }
 
-// split stops replication. The log goes on, so that cluster-wide sessions get their chance too.
+// cutReplication stops replication between all nodes. Raft keeps working, so that cluster-wide
+// sessions can still commit.
 func (c *cell) split() { c.Cut(nodes.Cut{From: nodes.Any, To: nodes.Any, Traffic: nodes.Replication}) }
 
-// converge heals the network, and waits until all nodes have what A and B have written.
+// converge heals the network, and waits until all nodes have the writes of A and B.
 func (c *cell) converge() {
 	c.Heal()
 	for _, node := range []int{nodeA, nodeB} {
@@ -78,7 +79,7 @@ func (c *cell) outcome() (xy [2]int) {
 	return xy
 }
 
-// look reads x and y in one transaction.
+// read reads x and y in one transaction.
 func (c *cell) look(node int) [2]int {
 	xy, err := c.tryLook(c.t.Context(), node)
 	c.must(err)
@@ -148,7 +149,7 @@ func (tx *transaction) set(key string, value int) *transaction {
 	return tx
 }
 
-// setAbove sets a document to one more than it reads in another.
+// setAbove sets the document key to the value of the document other, plus one.
 func (tx *transaction) setAbove(key, other string) *transaction {
 	if tx.s != nil {
 		return tx.set(key, tx.get(other).Value+1)
@@ -158,7 +159,8 @@ func (tx *transaction) setAbove(key, other string) *transaction {
 	return tx
 }
 
-// claim stores a claim so that there is only one: a session if its query finds none, a single request after deleting all others.
+// claim stores a claim, with the intent that only one exists. A session stores it if its query
+// finds none; a single request first deletes all others.
 func (tx *transaction) claim() *transaction {
 	if tx.s == nil {
 		tx.commands = append(tx.commands, nodes.Object{"Type": "DELETE", "Id": tx.id("claims/"), "IdPrefixed": true})
@@ -181,7 +183,7 @@ func (c *cell) claims(s *client.Session) (n int) {
 	return n
 }
 
-// doom adds a write of y whose condition does not hold.
+// addFailingWrite adds a write of y whose precondition does not hold.
 func (tx *transaction) doom() *transaction {
 	switch tx.mode {
 	case singleRequest:
@@ -194,7 +196,7 @@ func (tx *transaction) doom() *transaction {
 	return tx
 }
 
-// commit saves, and reports whether that succeeded.
+// commit saves the transaction, and reports whether it succeeded.
 func (tx *transaction) commit() bool {
 	var err error
 	if tx.s == nil {

@@ -16,19 +16,19 @@ import (
 	"github.com/rookerydb/rookery/test/isolation"
 )
 
-// world is a node with a database, and what its clients did.
+// harness is a node with a database, and the history of its clients.
 type world struct {
 	t     *testing.T
 	url   string
 	store *client.Store
 	mode  mode
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	clock   int
 	history []isolation.Txn
 }
 
-// mode is a way to work with the database, by its name in docs/isolation.md.
+// mode is a way to use the database, named as in docs/isolation.md.
 type mode string
 
 const (
@@ -45,7 +45,7 @@ type (
 	item struct{ Value int }
 )
 
-// newWorld starts a node on a socket, as clients know it.
+// newHarness starts a node that listens on a real socket, as clients would use it.
 func newWorld(t *testing.T, m mode) *world {
 	t.Helper()
 	url := rookerytest.URL(t, rookerytest.Node(t))
@@ -56,7 +56,7 @@ func newWorld(t *testing.T, m mode) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = store.Close(context.Background()) }) // the test's own context has ended
+	t.Cleanup(func() { _ = store.Close(context.Background()) }) // the test's context is already canceled
 	return &world{t: t, url: url, store: store, mode: m}
 }
 
@@ -74,11 +74,12 @@ func (w *world) note(txn isolation.Txn) {
 	w.history = append(w.history, txn)
 }
 
-// unit is a transaction on its way. In the mode of single requests each call of read is one of its own, and so is commit.
+// openTxn is a transaction in progress. In the mode singleRequest, each call of read is a separate
+// transaction, and so is commit.
 type unit struct {
 	w    *world
 	s    *client.Session
-	wide *wideSession // in its mode s is for queries only
+	wide *wideSession // used in the mode clusterSession, in which s only runs queries
 	txn  isolation.Txn
 }
 
@@ -99,7 +100,8 @@ func (w *world) begin(name string) *unit {
 	return u
 }
 
-// isSet tells how a list is kept: as one document, or as one for each element, which a single request can append without reading.
+// isSet reports whether a list is stored as one document per element, rather than as a single
+// document. A single request can append to such a list without reading it.
 func (w *world) isSet(key string) bool {
 	return w.mode == singleRequest || strings.HasPrefix(key, isolation.SetPrefix)
 }
@@ -148,7 +150,8 @@ func (u *unit) readAtOnce(keys []string) {
 	u.w.note(txn)
 }
 
-// values lists the elements in the order in which they were written: that of their etags.
+// values returns the elements of a set in the order of their writes, which is the order of their
+// etags.
 func (u *unit) values(s *client.Session, rows []*item) (values []int) {
 	u.w.t.Helper()
 	etags := map[int]int{}
@@ -163,13 +166,14 @@ func (u *unit) values(s *client.Session, rows []*item) (values []int) {
 	return values
 }
 
-// ordered finds the number in a change vector that grows with each write: the etag, or the index in the log of the cluster.
+// writeOrderPattern matches the number in a change vector that grows with each write: the etag, or
+// the Raft index.
 var ordered = regexp.MustCompile(`(?:A|RAFT):(\d+)-`)
 
 func (u *unit) append(key string, value int) {
 	u.w.t.Helper()
 	if !u.w.isSet(key) && !slices.ContainsFunc(u.txn.Ops, func(op isolation.Op) bool { return op.Key == key }) {
-		u.read(key) // who appends to a document has to have it
+		u.read(key) // appending to a document requires loading it
 	}
 	id := fmt.Sprint(collection(key), "/", value)
 	switch {
@@ -198,7 +202,7 @@ func (u *unit) appendTo(id string, value int) {
 	doc.Values = append(doc.Values, value)
 }
 
-// commit saves, and tells whether that was possible.
+// commit saves the transaction, and reports whether it succeeded.
 func (u *unit) commit() bool {
 	u.w.t.Helper()
 	if u.w.mode == singleRequest {
@@ -216,7 +220,7 @@ func (u *unit) commit() bool {
 	return !u.txn.Aborted
 }
 
-// fail saves together with something that is refused.
+// commitFailing commits the transaction together with a command that the server rejects.
 func (u *unit) fail() {
 	u.w.t.Helper()
 	u.wide.poison()

@@ -8,22 +8,22 @@ import (
 	"net/url"
 )
 
-// wideSession is a session of the whole cluster as official clients have it; the Go client has none.
+// clusterWideSession implements a cluster-wide session over raw HTTP, as the official clients do.
 type wideSession struct {
 	w         *world
 	documents map[string]*wideDocument
-	commands  []map[string]any // besides the documents that were changed
+	commands  []map[string]any // in addition to the changed documents
 }
 
 type wideDocument struct {
-	vector  *string // nil when there was none
+	vector  *string // nil if the document did not exist
 	values  []int
 	changed bool
 }
 
 func (w *world) wide() *wideSession { return &wideSession{w: w, documents: map[string]*wideDocument{}} }
 
-// ask sends a request and returns its status.
+// do sends a request and returns the response status.
 func (s *wideSession) ask(method, path string, in, out any) int {
 	s.w.t.Helper()
 	body, err := json.Marshal(in)
@@ -71,12 +71,12 @@ func (s *wideSession) put(id string, vector *string, document any) {
 	s.commands = append(s.commands, map[string]any{"Type": "PUT", "Id": id, "OriginalChangeVector": vector, "Document": document})
 }
 
-// poison makes the save fail.
+// addFailingCommand makes the next save fail.
 func (s *wideSession) poison() {
 	s.commands = append(s.commands, map[string]any{"Type": "CompareExchangePUT", "Id": "none", "Index": 7, "Document": map[string]any{"Object": 1}})
 }
 
-// save tells whether what was changed could be saved.
+// save sends the changes, and reports whether they were committed.
 func (s *wideSession) save() bool {
 	s.w.t.Helper()
 	for id, d := range s.documents {

@@ -19,16 +19,18 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// chance decides: a seeded generator, or rapid, which finds the shortest history that fails.
+// randomSource makes the random choices. It is either a seeded generator, or rapid, which shrinks a
+// failure to the shortest history.
 type chance interface{ IntN(n int) int }
 
 type rapidly struct{ *rapid.T }
 
-// IntN implements chance.
+// IntN draws an integer in [0, n).
 func (r rapidly) IntN(n int) int { return rapid.IntRange(0, n-1).Draw(r.T, "chance") }
 
-// act is a command, and what it does to an estate. apply is called after the command ran, and may look at its answer: it returns errRefused when the
-// command must have been refused, and other errors when the answer is wrong. What it did until then is dropped.
+// action is a command together with its effect on the model. apply is called after the command has
+// run, and may inspect its result. It returns errRefused if the command must have been rejected,
+// and another error if the result is wrong. In both cases its changes to the model are discarded.
 type act struct {
 	what    string
 	cmd     database.Command
@@ -43,17 +45,20 @@ type upload struct {
 
 var errRefused = errors.New("this must be refused")
 
-// author draws acts. They do not depend on what is there, so ids are few: acts meet.
+// generator draws actions. They do not depend on the database's state, so it uses few IDs to make
+// them interact.
 type author struct {
 	chance
-	scripts  bool // there is an engine for them; set by landlord.open
-	replayed bool // acts are run again from a recording, which does not have what comes from other copies, and from policies of time series
+	scripts bool // the database has a script engine; set by harness.open
+	// the actions will be replayed from a recording, which omits remote versions and time series
+	// policies
+	replayed bool
 	decision int64
-	heard    rumour    // the last one
-	now      time.Time // for those who look after documents that name a time, and after time series
+	heard    rumour    // the last remote write that was drawn
+	now      time.Time // the clock for expiration, refresh and time series policies
 }
 
-// newAuthor returns an author for whom it is the time at which databases of these tests begin.
+// newGenerator returns a generator whose clock is at the start time of the test databases.
 func newAuthor(c chance) *author { return &author{chance: c, now: time.Unix(1_700_000_000, 0).UTC()} }
 
 func (a *author) id() (id, collection string) {
@@ -82,7 +87,7 @@ func (a *author) text(collection string) string {
 	return fmt.Sprintf(`%s,"@metadata":{%s%s}}`, text, first, dates)
 }
 
-// next draws any act.
+// next draws an action of any kind.
 func (a *author) next() act {
 	a.wait()
 	if a.IntN(5) == 0 {
@@ -180,7 +185,8 @@ func (a *author) deletePrefix() act {
 	}}
 }
 
-// forget removes all tombstones. What others have told of deleted documents is forgotten with them.
+// purgeTombstones purges all tombstones, and with them the knowledge of remote writes to deleted
+// documents.
 func (a *author) forget() act {
 	cmd := &database.Forget{Upto: bundle.UptoEtag(math.MaxInt64), Most: math.MaxInt}
 	return act{what: "forget what was deleted", cmd: cmd, apply: func(e *estate) error {
@@ -218,7 +224,8 @@ func (a *author) hiLo() act {
 	}}
 }
 
-// decided is a cluster-wide transaction. It comes twice now and then, and is written once.
+// applyClusterTx draws a cluster-wide transaction. Sometimes it repeats an index, which must be
+// applied only once.
 func (a *author) decided() act {
 	if a.IntN(4) > 0 || a.decision == 0 {
 		a.decision++
@@ -256,7 +263,8 @@ func collectionOf(id string) string {
 
 func (a *author) name() string { return pick(a, "a.png", "A.png", "b", "ß ünï") }
 
-// content gives few contents, so that they meet; one is longer than what is held in memory until its command runs.
+// content draws from a small set of contents, so that they often repeat. One is too long to be
+// buffered until its command runs.
 func (a *author) content() string {
 	length := pick(a, 0, 9, 9, 9, 3000, bundle.ChunkBytes+1)
 	if a.IntN(20) == 0 {
@@ -305,7 +313,7 @@ func (a *author) detach() act {
 	}}
 }
 
-// take copies an attachment, or moves it.
+// transfer copies or moves an attachment.
 func (a *author) take() act {
 	from, _ := a.id()
 	to, _ := a.id()
@@ -391,7 +399,8 @@ func apply(counters map[string]int64, op counter.Op) {
 
 const minute = timeseries.Instant(60_000)
 
-// seriesBegin is a full hour, some hours before the time of the first act: policies find what is old, and what is not over yet.
+// seriesBegin is a full hour, several hours before the first action, so that policies see both
+// expired entries and incomplete intervals.
 const seriesBegin = timeseries.Instant(1_699_984_800_000)
 
 func (a *author) at() timeseries.Instant { return seriesBegin + minute*timeseries.Instant(a.IntN(400)) }
@@ -413,7 +422,8 @@ func (a *author) changeSeries() act {
 	var list []timeseries.Entry
 	if n := pick(a, 0, 1, 5, 200); n > 0 {
 		seed := a.IntN(1000)
-		random := rand.New(rand.NewPCG(uint64(seed), 5)) // many draws would drown the shrinking
+		// drawing each entry from rapid would make shrinking too slow
+		random := rand.New(rand.NewPCG(uint64(seed), 5))
 		for range n {
 			list = append(list, timeseries.Entry{At: seriesBegin + minute*timeseries.Instant(random.IntN(400)), Values: []float64{float64(random.IntN(1000))}})
 		}
@@ -461,7 +471,8 @@ func (e *estate) changeSeries(in *bundle.SeriesChange) error {
 	return nil
 }
 
-// leaveSeries keeps a series that has entries. The document is written when it came or went.
+// storeSeries stores a series, or removes it if it is empty. The document is written if the series
+// was created or removed.
 func (e *estate) leaveSeries(key, name string, s entries, was bool) {
 	d := e.documents[key]
 	if delete(d.series, name); len(s) > 0 {
@@ -496,7 +507,7 @@ func (a *author) copySeries() act {
 	}}
 }
 
-// wrong is refused after it has done something, whenever it can do anything.
+// invalid draws a command that is rejected, if possible after it has already changed something.
 func (a *author) wrong() act {
 	id, _ := a.id()
 	always := func(*estate) error { return errRefused }
@@ -510,7 +521,7 @@ func (a *author) wrong() act {
 	}}}
 }
 
-// patch runs a script that changes the document, and what belongs to it.
+// patch draws a script that changes a document or one of its counters.
 func (a *author) patch() act {
 	id, _ := a.id()
 	n := a.IntN(1000)
@@ -545,7 +556,7 @@ func (a *author) patch() act {
 	}}
 }
 
-// batch is several acts that are one, now and then with a read set.
+// batch draws several actions that run as one batch, sometimes with a read set.
 func (a *author) batch() act {
 	cmd := &database.Batch{}
 	whole := act{cmd: cmd}
@@ -582,7 +593,9 @@ func (a *author) batch() act {
 	return whole
 }
 
-// moved says whether there is, or in the last two cases was, anything of what a batch has read nothing of.
+// readSetChanged reports whether a batch's read set is violated. The batch claims to have seen
+// nothing under a document ID (reads 0), a prefix (1) or a collection (2). For the last two,
+// deleted documents count too.
 func (e *estate) moved(reads int, id string) bool {
 	key := strings.ToLower(id)
 	if reads == 0 {

@@ -11,33 +11,35 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Documents that other copies of the database have written without knowing of what is here.
+// This file models documents that other replicas have written concurrently.
 
-// hearing is what is known of the writes of another copy, in one document.
+// remoteKey identifies the writes of one other replica to one document.
 type hearing struct{ key, copy string }
 
-// dispute is a document in conflict. Its owner has what belongs to the document, and the text of the version that was here.
+// modelConflict is a document in conflict. Its document has the extensions, and the text of the
+// version that was local.
 type dispute struct {
 	owner    *owner
 	versions []version
 }
 
-// version is one state of a document in conflict.
+// modelVersion is one conflicting version of a document.
 type version struct {
-	copy    string // that has written it; empty: this one
-	text    string // empty: it was deleted
-	version int    // the write, as revisions know it; of another copy: its number there, negative
+	copy    string // the replica that wrote it; empty for this one
+	text    string // empty for a delete
+	version int    // identifies the write, as in revisions; negative for the number of a remote write
 }
 
 func (e *estate) inConflict(id string) bool { return e.conflicts[strings.ToLower(id)] != nil }
 
-// rumour is a write of another copy. Who tells of it again tells the same. No text: it deleted the document.
+// remoteWrite is a write by another replica. Sending it again sends the same data. An empty text is
+// a delete.
 type rumour struct {
-	number         int // of all writes of other copies
+	number         int // the sequence number among all remote writes
 	id, copy, text string
 }
 
-// hear has another copy tell of a write: of a new one mostly, or of the last one again.
+// addConflict draws a remote write: usually a new one, and sometimes a repeat of the last.
 func (a *author) hear() act {
 	if a.IntN(4) > 0 || a.heard.number == 0 {
 		id, collection := a.id()
@@ -63,7 +65,8 @@ func (a *author) hear() act {
 	}}
 }
 
-// hear adds a version to those of a document, unless it is known, or there is none.
+// addConflict adds a conflicting version, unless it is already known or nothing is stored under its
+// ID.
 func (e *estate) hear(one rumour) (added bool) {
 	key := strings.ToLower(one.id)
 	d, c := e.documents[key], e.conflicts[key]
@@ -88,7 +91,8 @@ func (e *estate) hear(one rumour) (added bool) {
 	return true
 }
 
-// decide ends a conflict, as each write does: what was in conflict becomes revisions, and what belongs to the document is that of the next version.
+// resolveConflict ends a conflict, as every write does. The versions become revisions, and the next
+// version inherits the extensions.
 func (e *estate) decide(key string) (wasInConflict bool) {
 	c := e.conflicts[key]
 	if c == nil {
@@ -132,7 +136,7 @@ func versionText(text string) string {
 	return text
 }
 
-// conflicts writes down the versions of all documents in conflict.
+// conflicts dumps the versions of all documents in conflict.
 func (s *survey) conflicts() error {
 	versions := map[string][]docstore.Version{}
 	for v, err := range s.store.VersionsSince(s.tx, 0) {

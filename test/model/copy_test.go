@@ -14,20 +14,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// The history goes on in a copy: a new database into which all was imported.
+// This file continues a history in a new database, into which everything was imported.
 
-// copied is what a copy has. It knows nothing of what was deleted, nor of what was decided.
+// imported returns the model of an imported copy. It has no record of deletes, remote writes or
+// cluster-wide transactions.
 func (e *estate) copied() *estate {
 	c := e.clone()
 	c.tombstones, c.heard, c.decision, c.forgotten = map[string]string{}, map[hearing]int{}, 0, false
 	return c
 }
 
-// move exports the database, and imports it into another one, which is encrypted if this one is not, and compressed if this one is not. The rest of the history takes place there.
+// migrate exports the database and imports it into a new one with the opposite encryption and
+// compression settings. The history continues in the new database.
 func (l *landlord) move() {
 	l.t.Helper()
-	l.pass()                                       // what was deleted of series that are rolled up is told to the others by the next pass, and not by a file
-	for _, key := range sorted(l.want.conflicts) { // their versions would be those of the copy
+	// deletes reach the rollup series with the next pass, and a dump does not carry them
+	l.pass()
+	for _, key := range sorted(l.want.conflicts) { // an import would give the versions new change vectors
 		l.must("decide", l.db.Do(context.Background(), &database.Delete{ID: key}))
 		l.want.delete(key)
 	}

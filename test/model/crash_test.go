@@ -16,18 +16,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// chronicle is a history of acts over all extensions on a recorded disk.
+// recordedRun is a history of actions on all extensions, on a disk that records its operations.
 type chronicle struct {
 	name         string
 	options      database.Options // without a disk
 	disk         *memfs.FS
-	states       []*estate // after so many acts
-	texts        []string  // of states
-	began, acked []int     // operations, as in history
-	end          author    // as the acts left it
+	states       []*estate // the expected state after each number of actions
+	texts        []string  // the dumps of states
+	began, acked []int     // disk operations, as in history
+	end          author    // the generator after the last action
 }
 
-// writeChronicle runs acts by the seed. Every third one is encrypted, every other one compressed.
+// recordRun runs actions drawn from seed. Every third seed uses encryption, and every second one
+// compression.
 func writeChronicle(t *testing.T, seed uint64, acts int) *chronicle {
 	t.Helper()
 	c := &chronicle{name: fmt.Sprint("seed ", seed), disk: memfs.New(memfs.Record())}
@@ -46,7 +47,7 @@ func writeChronicle(t *testing.T, seed uint64, acts int) *chronicle {
 		l.alone(l.author.next())
 		c.acked = append(c.acked, c.disk.OpCount())
 		c.note(l)
-		l.db.WaitCleaned() // so that a seed gives the same operations each time
+		l.db.WaitCleaned() // so that a seed always produces the same disk operations
 		switch l.author.IntN(10) {
 		case 0:
 			must(t, l.db.Env().Flush())
@@ -64,9 +65,10 @@ func (c *chronicle) note(l *landlord) {
 	c.states, c.texts = append(c.states, l.want), append(c.texts, l.want.text())
 }
 
-// A power cut leaves all that was acknowledged, of documents and of what belongs to them, and nothing by half: each batch whole or not at all, each count right,
-// and no content that nobody needs once the cleaner has run. ROOKERY_CRASH_IMAGES and ROOKERY_CRASH_SEED are those of TestDo_SurvivesPowerCut; a fiftieth of the
-// images is this test's share.
+// After a power cut, all acknowledged writes of documents and extensions are present. Each batch is
+// either complete or absent, all counts are correct, and no unreferenced content remains once the
+// cleaner has run. ROOKERY_CRASH_IMAGES and ROOKERY_CRASH_SEED work as in TestDo_SurvivesPowerCut;
+// this test uses a fiftieth of the images.
 func TestDatabase_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 300
@@ -86,7 +88,7 @@ func TestDatabase_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// recover opens what a power cut leaves, and goes on with it.
+// recover opens the disk image after a power cut, and continues the history on it.
 func (c *chronicle) recover(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
 	t.Helper()
 	chance := random.Uint64()
@@ -111,7 +113,7 @@ func (c *chronicle) recover(t *testing.T, op int, mode memfs.CrashMode, random *
 	}))
 	l.acts = append(l.acts, name)
 	l.author.decision, l.author.now, l.author.heard = l.want.decision, c.end.now, c.end.heard
-	l.pass() // finishes what was cut off, and does nothing twice
+	l.pass() // must finish interrupted work without repeating any
 	for range 3 {
 		l.alone(l.author.next())
 	}

@@ -60,7 +60,8 @@ func smallOptions(fsys vfs.FS) database.Options {
 	}
 }
 
-// answeredAndBegun returns how many commands were answered before an operation, and how many had begun.
+// ackedAndStarted returns how many commands were acknowledged before operation op, and how many had
+// started.
 func answeredAndBegun(acked, began []int, op int) (answered, begun int) {
 	for i := range acked {
 		if acked[i] <= op {
@@ -83,7 +84,8 @@ func mustRapid(t rapid.TB, err error) {
 	}
 }
 
-// blocker is a command that stops in the middle of its batch until it is released, so that a test can fill the queue.
+// blocker is a command that stops in the middle of its batch until it is released, so that a test
+// can fill the queue.
 type blocker struct {
 	once             sync.Once
 	started, release chan struct{}

@@ -28,7 +28,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// landlord is a database beside the estate that should be in it.
+// harness pairs a database with a model of its expected contents.
 type landlord struct {
 	t        rapid.TB
 	author   *author
@@ -38,13 +38,14 @@ type landlord struct {
 	want     *estate
 	leases   []tenancy
 	moves    int
-	acts     []string // the newest, for who reads of a failure
+	acts     []string // descriptions of the recent actions, for failure messages
 }
 
-// tenancy is a snapshot that is kept, and what it must go on showing.
+// leasedSnapshot is a lease, and the dump that its snapshot must keep showing.
 type tenancy struct{ token, text string }
 
-// estateOptions are smallOptions with a clock that is never the same twice, as a file tells the newest revision from others by its time.
+// modelOptions returns smallOptions with a clock that never repeats, because an import identifies
+// the newest revision by its time.
 func estateOptions(fsys vfs.FS) database.Options {
 	o := smallOptions(fsys)
 	begin, ticks := o.Now(), atomic.Int64{}
@@ -52,7 +53,7 @@ func estateOptions(fsys vfs.FS) database.Options {
 	return o
 }
 
-// drawOptions draws settings that must not change any answer.
+// drawOptions draws settings that must not affect any result.
 func drawOptions(c chance, engine *script.Engine) (o database.Options, compress docstore.CompressionPolicy) {
 	o = estateOptions(memfs.New(memfs.WithoutCrashes()))
 	o.Scripts, o.TrainAfterDocuments = engine, 64
@@ -73,7 +74,7 @@ func (l *landlord) open() {
 	l.follow()
 }
 
-// follow has the database follow the policies of the estate.
+// applyPolicies sets the model's revision policies on the database.
 func (l *landlord) follow() {
 	l.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: l.want.policy})
 	if l.db.Store().SetConflictPolicy(nil); l.want.forgetful {
@@ -88,7 +89,7 @@ func (l *landlord) must(what string, err error) {
 	}
 }
 
-// prepare notes an act, and reads its uploads.
+// prepare logs an action and uploads its contents.
 func (l *landlord) prepare(a act) (done func()) {
 	l.t.Helper()
 	l.acts = append(l.acts, a.what)
@@ -101,7 +102,7 @@ func (l *landlord) prepare(a act) (done func()) {
 	return uploads.Close
 }
 
-// settle does to the estate what an act has done, which was answered err.
+// applyToModel applies an action that returned err to the model, and checks that the two agree.
 func (l *landlord) settle(a act, err error) {
 	l.t.Helper()
 	after := l.want.clone()
@@ -123,7 +124,8 @@ func (l *landlord) alone(a act) {
 	l.settle(a, l.db.Do(context.Background(), a.cmd))
 }
 
-// together runs acts one behind the other in one transaction. What is refused before it is queued was refused for what was so before all of them.
+// runMerged runs actions in order in one transaction. An action that is rejected before it is
+// queued is checked against the state before all of them.
 func (l *landlord) together(acts []act) {
 	l.t.Helper()
 	errs := make([]error, len(acts))
@@ -134,7 +136,7 @@ func (l *landlord) together(acts []act) {
 	go func() { held <- l.db.Do(context.Background(), b) }()
 	<-b.started
 	var all sync.WaitGroup
-	var refused atomic.Int64 // before they were queued
+	var refused atomic.Int64 // actions rejected before they were queued
 	for i, a := range acts {
 		before := refused.Load()
 		all.Go(func() {
@@ -157,7 +159,8 @@ func (l *landlord) together(acts []act) {
 	}
 }
 
-// waitQueued waits until n commands wait or were refused. The cleaner may be one of them, and then acts could change places.
+// waitQueued waits until n commands are queued or rejected. The cleaner must be idle: its command
+// would be counted too, and the actions could be reordered.
 func (l *landlord) waitQueued(n int, refused *atomic.Int64) {
 	l.t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; {
@@ -172,7 +175,7 @@ func (l *landlord) waitQueued(n int, refused *atomic.Int64) {
 	}
 }
 
-// step does anything that can be done to a database.
+// step performs one random operation on the database.
 func (l *landlord) step() {
 	l.t.Helper()
 	switch n := l.author.IntN(105); {
@@ -217,7 +220,7 @@ func (l *landlord) setPolicy() {
 	l.follow()
 }
 
-// lease keeps a snapshot, and gives the oldest back.
+// lease leases a snapshot, and ends the oldest lease if there are more than two.
 func (l *landlord) lease() {
 	l.t.Helper()
 	lease, err := l.db.BeginLease(database.LeaseMax)
@@ -238,7 +241,7 @@ func (l *landlord) reopen(between func() error) {
 	l.open()
 }
 
-// look compares the newest state, and all that are leased.
+// check compares the newest state and all leased snapshots with the model.
 func (l *landlord) look() {
 	l.t.Helper()
 	at := "after\n" + strings.Join(l.acts[max(0, len(l.acts)-6):], "\n") + "\n"
@@ -254,7 +257,7 @@ func (l *landlord) look() {
 	}
 }
 
-// clear deletes all documents and revisions, and finds that nothing has stayed of them.
+// clear deletes all documents and revisions, and checks that nothing of them remains.
 func (l *landlord) clear() {
 	l.t.Helper()
 	l.want.policy = &docstore.RevisionPolicy{PurgeOnDelete: true}
@@ -272,8 +275,9 @@ func (l *landlord) clear() {
 	wantNothingLeft(l.t, l.db)
 }
 
-// All commands, alone, in batches and together, leave in each database what maps hold: under any settings, over restarts and compactions, and
-// for whoever reads an old snapshot. rapid prints how to run a failure again.
+// All commands, run singly, in batches or merged, leave the database equal to the model. This holds
+// under any settings, across restarts and compactions, and for readers of old snapshots. rapid
+// prints how to reproduce a failure.
 func TestDatabase_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	engine := script.New(script.Options{})
@@ -291,7 +295,8 @@ func TestDatabase_MatchesModel(t *testing.T) {
 	})
 }
 
-// Any history can be recorded and run again: what cannot be, such as attachments, is passed over without an end to the rest. Documents, counters and series come out equal.
+// Any history can be recorded and replayed. Commands that cannot be replayed, such as attachments,
+// are skipped without stopping the rest. Documents, counters and time series end up equal.
 func TestDatabase_IsReplayed(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	engine := script.New(script.Options{})
@@ -320,10 +325,11 @@ func TestDatabase_IsReplayed(t *testing.T) {
 	}
 }
 
-// revisedOrSaved is what a document tells of revisions, which a replay makes by the policies of another time.
+// revisedOrSaved matches the revision state in a dump, which depends on the policies at the time of
+// the replay.
 var revisedOrSaved = regexp.MustCompile(`revised \w+, saved \w+`)
 
-// replayable are the lines of a text that a replay brings back.
+// replayable returns the lines of a dump that a replay must reproduce.
 func replayable(text string) (lines []string) {
 	for line := range strings.Lines(text) {
 		for _, kind := range []string{"document ", "  counter ", "  series "} {

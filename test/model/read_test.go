@@ -19,16 +19,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// survey writes down all that a database holds, by the methods that requests read it with.
+// dumper writes the contents of a database as text, using the same read methods as requests.
 type survey struct {
 	store    *bundle.Store
 	tx       *storage.ReadTx
-	vectors  bool // etags and change vectors too
+	vectors  bool // include etags and change vectors
 	text     strings.Builder
-	contents map[blob.Hash]bool // that were read
+	contents map[blob.Hash]bool // the contents that have been verified
 }
 
-// surveyOf returns the text that an estate gives. With vectors it tells two databases apart that were not written alike.
+// dumpDatabase returns the contents in the same form as dbModel.text. If vectors is true, the dump
+// also distinguishes databases that were written differently.
 func surveyOf(tx *storage.ReadTx, store *bundle.Store, vectors bool) (string, error) {
 	s := &survey{store: store, tx: tx, vectors: vectors, contents: map[blob.Hash]bool{}}
 	ids := map[string]string{}
@@ -81,7 +82,7 @@ func (s *survey) document(id string) error {
 	return s.parts(id, d.Extensions.Attachments)
 }
 
-// parts writes down what belongs to a document, which lists its attachments so.
+// extensions dumps the extensions of a document with the given attachment list.
 func (s *survey) parts(id string, attachments []byte) error {
 	list, err := attachment.ParseList(attachments)
 	if err != nil {
@@ -112,7 +113,7 @@ func attachmentText(a *attachment.Attachment) string {
 	return fmt.Sprintf("%s (%s), %d bytes, %x", a.Name, a.ContentType, a.Length, a.Hash[:])
 }
 
-// read reads a content, once, and sees that it is the one of that hash.
+// verifyContent reads a content once, and checks its hash.
 func (s *survey) read(h blob.Hash) error {
 	if s.contents[h] {
 		return nil
@@ -142,7 +143,8 @@ func (s *survey) series(id string) error {
 			return fmt.Errorf("series %s is there: %v, with %d entries, not %d, %w", r.Name, ok, record.Entries, r.Entries, err)
 		}
 		fmt.Fprintf(&s.text, "  series %s:", r.Name)
-		for e, err := range view.Page(timeseries.InstantMin, timeseries.InstantMax, 0, -1) { // sums of what each replica has added
+		// Page sums the increments of all replicas
+		for e, err := range view.Page(timeseries.InstantMin, timeseries.InstantMax, 0, -1) {
 			if err != nil {
 				return err
 			}
@@ -153,7 +155,7 @@ func (s *survey) series(id string) error {
 	return nil
 }
 
-// revisions reads those of each document that was ever there.
+// revisions dumps the revisions of all documents, including deleted ones.
 func (s *survey) revisions() error {
 	ids := map[string]bool{}
 	for r, err := range s.store.RevisionsSince(s.tx, 0) {
@@ -201,7 +203,7 @@ func (s *survey) revision(key string, r *docstore.Document) error {
 	return nil
 }
 
-// counts writes down tombstones, and the counts that are kept; documents is how many there are in truth.
+// counts dumps the tombstones and the stored counts. documents is the actual number of documents.
 func (s *survey) counts(documents int64, deleted map[string]string) error {
 	for _, key := range sorted(deleted) {
 		fmt.Fprintf(&s.text, "tombstone %s\n", deleted[key])
@@ -233,7 +235,8 @@ func (s *survey) counts(documents int64, deleted map[string]string) error {
 	return nil
 }
 
-// wantEstate compares a snapshot with what should be in it, and looks for problems in all of its stores.
+// wantDump compares a snapshot with the expected dump, and runs the consistency checks of all
+// stores.
 func wantEstate(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx, want string) {
 	t.Helper()
 	got, err := surveyOf(tx, db.Store(), false)
@@ -253,10 +256,11 @@ func wantNoProblems(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx
 	}
 }
 
-// what may stay when all documents and revisions are gone: what tells others of deletes, and what was learnt.
+// persistentTables names the structures that may have entries after all documents and revisions are
+// deleted: deletion markers, counts, state and trained dictionaries.
 var staying = []string{"tombstones", "departures", "collections", "docstore", "compression.", "counters", "timeseries-deleted", "timeseries-notes", "state"}
 
-// wantNothingLeft wants all tables but those to be empty.
+// wantNothingLeft checks that all structures except persistentTables are empty.
 func wantNothingLeft(t rapid.TB, db *database.DB) {
 	t.Helper()
 	db.WaitCleaned()

@@ -13,18 +13,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/rollup"
 )
 
-// Time series that are rolled up, and grow old.
+// This file models the rollup and retention of time series.
 
-// level is a series, or one into which it is rolled up, as a policy says.
+// level is the raw series or one of its rollup series, as a policy defines it.
 type level struct {
-	policy      string // empty: the series itself
+	policy      string // empty for the raw series
 	frame, kept timeseries.Instant
 }
 
 const hour = 60 * minute
 
-// levels are those of the series of a collection. Where the last one does not end, two levels never have something to do while the one before them has not, and a document
-// is written once for a series.
+// levels has the levels of each collection. If the last level has no retention, later levels never
+// have work while the first has none, so a document is written once per series.
 var levels = map[string][]level{
 	"Users":  {{kept: 2 * hour}, {policy: "ByHour", frame: hour, kept: 3 * hour}, {policy: "ByShift", frame: 3 * hour}},
 	"Orders": {{kept: hour}, {policy: "ByTen", frame: 10 * minute, kept: 3 * hour}},
@@ -37,7 +37,7 @@ func (l level) of(series string) string {
 	return series + "@" + l.policy
 }
 
-// seriesPolicies is the configuration that has the levels.
+// seriesPolicies returns the configuration that corresponds to levels.
 func seriesPolicies() *timeseries.Configuration {
 	value := func(i timeseries.Instant) timeseries.TimeValue {
 		if i == 0 {
@@ -59,7 +59,7 @@ func seriesPolicies() *timeseries.Configuration {
 	return c
 }
 
-// rollUp is a part of a pass over the series.
+// rollUp draws the policy work for one series.
 func (a *author) rollUp() act {
 	id, _ := a.id()
 	cmd := &database.ApplySeriesPolicies{ID: id, Name: pick(a, "HR", "HRV", "INC:Likes"), Policies: seriesPolicies(), Now: timeseries.InstantOf(a.now)}
@@ -71,14 +71,14 @@ func (a *author) rollUp() act {
 	}}
 }
 
-// rollUp does what policies want of a series.
+// rollUp applies the policies to one series of the model.
 func (e *estate) rollUp(key, series string, now timeseries.Instant) {
 	d := e.documents[key]
 	if d == nil {
 		return
 	}
 	d.begin()
-	changed := false // a series came or went
+	changed := false // a series was created or removed
 	set := func(name string, s entries) {
 		changed = changed || (len(s) > 0) != (len(d.series[name]) > 0)
 		if delete(d.series, name); len(s) > 0 {
@@ -92,11 +92,11 @@ func (e *estate) rollUp(key, series string, now timeseries.Instant) {
 			cutoff = now - l.kept
 		}
 		if i > 0 && l.kept > 0 {
-			cutoff -= cutoff % l.frame // of which a part is not too old, is kept
+			cutoff -= cutoff % l.frame // a frame is kept if any part of it is within the retention
 		}
 		if i+1 < len(list) {
 			next := list[i+1]
-			cutoff = min(cutoff, now-now%next.frame) // what is not over yet stays
+			cutoff = min(cutoff, now-now%next.frame) // the entries of an incomplete frame are kept
 			set(next.of(series), rolledUp(d.series[name], d.series[next.of(series)], next.frame, cutoff, now))
 		}
 		left := maps.Clone(d.series[name])
@@ -108,7 +108,9 @@ func (e *estate) rollUp(key, series string, now timeseries.Instant) {
 	}
 }
 
-// rolledUp returns what is to be known of all frames that are over: the sums of what is there, but of frames of which a part may have gone before cutoff, what is known already.
+// rolledUp returns the expected rollup entries for all complete frames. It aggregates the entries
+// in from, but keeps the known result for a frame that starts before cutoff, whose entries may be
+// partly removed.
 func rolledUp(from, known entries, frame, cutoff, now timeseries.Instant) entries {
 	sums := entries{}
 	for at, sum := range known {
@@ -133,7 +135,7 @@ func rolledUp(from, known entries, frame, cutoff, now timeseries.Instant) entrie
 	return sums
 }
 
-// rollUpAll has a pass do what is due.
+// rollUpAll runs all due time series policies on the model and the database.
 func (l *landlord) rollUpAll() {
 	l.t.Helper()
 	now := timeseries.InstantOf(l.author.now)

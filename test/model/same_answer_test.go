@@ -15,10 +15,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// variant is a choice of those options that work on the same bytes: each with and without each other.
+// variant is one combination of the options that affect how the same bytes are stored.
 type variant struct{ encrypted, compressed, unmapped bool }
 
-// allVariants are all of them, plain first.
+// allVariants returns all combinations, starting with the plain one.
 func allVariants() (all []variant) {
 	for i := range 8 {
 		all = append(all, variant{encrypted: i&1 != 0, compressed: i&2 != 0, unmapped: i&4 != 0})
@@ -34,9 +34,11 @@ func (v variant) apply(l *landlord) {
 	l.compress = docstore.CompressionPolicy{All: v.compressed, Revisions: v.compressed}
 }
 
-// TestDatabase_GivesTheSameAnswerUnderAllOptions plays each history under all variants: whether pages are mapped, encrypted, compressed, and, at random, how large
-// journals are must not change a byte of what is read, etags and change vectors included. ROOKERY_SAME_ANSWER_RUNS is how many runs the storage floor
-// tries; this one takes a quarter. ROOKERY_SAME_ANSWER_SEED is the history to begin with.
+// TestDatabase_GivesTheSameAnswerUnderAllOptions runs each history under all variants. Mapping,
+// encryption, compression and the randomly chosen journal size must not change any result,
+// including etags and change vectors. ROOKERY_SAME_ANSWER_RUNS is the number of runs that the
+// storage layer tests; this test uses a quarter of them. ROOKERY_SAME_ANSWER_SEED selects the first
+// history.
 func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const steps = 120
@@ -76,7 +78,7 @@ func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 	}
 }
 
-// answer is all that can be read of the newest state.
+// dump returns the complete contents of the newest state.
 func (l *landlord) answer() (text string) {
 	l.t.Helper()
 	l.must("view", l.db.View(func(tx *storage.ReadTx) (err error) {

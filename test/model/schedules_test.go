@@ -13,17 +13,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
 )
 
-// Documents that expire, and such as are refreshed. The clock of those who look after that is the author's: it goes on with each act, while the database's stands still, or leases would end.
+// This file models expiration and refresh. They use the generator's clock, which advances with each
+// action. The database's own clock barely moves, so that leases do not expire.
 
-// scheduleKeys are what documents call the schedules.
+// scheduleKeys has the metadata property of each schedule.
 var scheduleKeys = map[docstore.Schedule]string{docstore.Expiration: "@expires", docstore.Refresh: "@refresh"}
 
-// wait lets time pass.
+// advanceClock moves the generator's clock forward.
 func (a *author) wait() {
 	a.now = a.now.Add(time.Duration(pick(a, 0, 0, 1, 20, 150)) * time.Second)
 }
 
-// date draws a member of the metadata that names a time, or nothing.
+// date draws a metadata property with a time, or returns "".
 func (a *author) date(on docstore.Schedule) string {
 	if a.IntN(4) > 0 {
 		return ""
@@ -36,14 +37,14 @@ func dateMember(on docstore.Schedule, at string) string {
 	return fmt.Sprintf(`,%q:%q`, scheduleKeys[on], at)
 }
 
-// dateOf returns the time that a document names as it names it; empty: none.
+// dateOf returns the text of a document's time for a schedule, or "" if it has none.
 func dateOf(text string, on docstore.Schedule) string {
 	_, rest, _ := strings.Cut(text, dateMember(on, "")[:len(scheduleKeys[on])+5])
 	at, _, _ := strings.Cut(rest, `"`)
 	return at
 }
 
-// meet is a part of a pass of a keeper, or all of it.
+// applySchedule draws one batch of an expiration or refresh job.
 func (a *author) meet() act {
 	cmd := &database.MeetSchedule{On: pick(a, docstore.Expiration, docstore.Refresh), Now: a.now, Most: pick(a, 1, 2, 256)}
 	return act{what: fmt.Sprintf("meet %s at %s, at most %d", scheduleKeys[cmd.On], cmd.Now, cmd.Most), cmd: cmd, apply: func(e *estate) error {
@@ -54,7 +55,8 @@ func (a *author) meet() act {
 	}}
 }
 
-// meet does what is due, the longest overdue first, and returns for how many documents.
+// applySchedule processes up to limit due documents, the longest overdue first, and returns their
+// number.
 func (e *estate) meet(on docstore.Schedule, now time.Time, most int) int {
 	var due []string
 	for _, key := range sorted(e.documents) {
@@ -77,7 +79,8 @@ func (e *estate) meet(on docstore.Schedule, now time.Time, most int) int {
 	return len(due)
 }
 
-// pass has keepers do all that is due: once, whatever was done before.
+// runBackgroundJobs does all due expiration, refresh and rollup work. Each item must be processed
+// once, whatever ran before.
 func (l *landlord) pass() {
 	l.t.Helper()
 	l.acts = append(l.acts, fmt.Sprint("pass at ", l.author.now))

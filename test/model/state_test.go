@@ -12,37 +12,39 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// estate is what a whole database should hold, in the simplest form: documents with all that belongs to them, revisions and tombstones. What
-// etags and change vectors are is not its business, only which writes make revisions.
+// dbModel is the simplest form of what a whole database should hold: documents with their
+// extensions, revisions and tombstones. It does not model etags or change vectors, only which
+// writes create revisions.
 type estate struct {
-	documents  map[string]*owner   // by lower-case id
-	conflicts  map[string]*dispute // by lower-case id; then there is neither a document nor a tombstone
-	revisions  map[string][]past   // by lower-case id, oldest first
-	tombstones map[string]string   // ids by lower-case id
-	heard      map[hearing]int     // of other copies, up to which of their writes
+	documents  map[string]*owner   // by lower-case ID
+	conflicts  map[string]*dispute // by lower-case ID; such an ID has neither a document nor a tombstone
+	revisions  map[string][]past   // by lower-case ID, oldest first
+	tombstones map[string]string   // the original ID, by lower-case ID
+	heard      map[hearing]int     // the number of the last write seen from each other replica
 	writes     int
 	hiLo       int64
-	decision   int64 // the last cluster-wide transaction
+	decision   int64 // the index of the last cluster-wide transaction
 	policy     *docstore.RevisionPolicy
-	forgotten  bool // tombstones were removed
-	forgetful  bool // versions that were in conflict do not become revisions
+	forgotten  bool // tombstones have been purged
+	forgetful  bool // conflicting versions do not become revisions
 }
 
-// owner is a document with what belongs to it.
+// modelDocument is a document with its extensions.
 type owner struct {
 	id, collection, text string
 	attachments          map[string]attached // by lower-case name
 	counters             map[string]int64
 	series               map[string]entries // by name
-	revised              bool               // it tells that it has revisions
-	version              int                // the write that left it so
-	was                  *past              // before the act that changes it
+	revised              bool               // the document has the HasRevisions flag
+	version              int                // the number of its last write
+	was                  *past              // the state before the current action
 }
 
-// entries are values by time. What is rolled up has six; no slice is changed.
+// entries holds the values of a series by timestamp. A rollup entry has six values. The slices are
+// never modified.
 type entries map[timeseries.Instant][]float64
 
-// past is a revision: the text of what it keeps, and the contents that it holds.
+// modelRevision is a revision: its dump, and the attachment contents that it holds.
 type past struct {
 	text     string
 	contents []string
@@ -55,7 +57,7 @@ func newEstate() *estate {
 	}
 }
 
-// clone copies all that methods change.
+// clone copies everything that the methods modify.
 func (e *estate) clone() *estate {
 	c := *e
 	c.documents, c.revisions, c.tombstones = make(map[string]*owner, len(e.documents)), maps.Clone(e.revisions), maps.Clone(e.tombstones)
@@ -92,13 +94,14 @@ func (e *estate) policyOf(collection string) *docstore.RevisionPolicy {
 	return e.policy
 }
 
-// begin notes what the document is before something is done to it.
+// beginWrite records the state of the document before an action changes it.
 func (d *owner) begin() {
 	was := d.past()
 	d.was = &was
 }
 
-// wrote is what follows each write of a document. Its state before is kept, unless it was.
+// endWrite runs after each write of a document. It saves the previous state as a revision if
+// necessary, and then the new one.
 func (e *estate) wrote(key string) {
 	d := e.documents[key]
 	if d.was != nil && e.policyOf(d.collection) != nil && !e.known(key, d.version) {
@@ -114,7 +117,7 @@ func (e *estate) wrote(key string) {
 	}
 }
 
-// keep makes a revision of a document as it is.
+// addRevision saves the current state of a document as a revision.
 func (e *estate) keep(key string) {
 	e.revisions[key] = append(e.revisions[key], e.documents[key].past())
 }
@@ -127,12 +130,12 @@ func (d *owner) past() past {
 	return r
 }
 
-// known says whether there is a revision of what a write left.
+// hasRevision reports whether the given write of a document has a revision.
 func (e *estate) known(key string, version int) bool {
 	return slices.ContainsFunc(e.revisions[key], func(r past) bool { return r.version == version })
 }
 
-// saved says whether the newest revision is the document as it is.
+// isSaved reports whether the newest revision is the document's current state.
 func (e *estate) saved(key string) bool {
 	list := e.revisions[key]
 	return len(list) > 0 && list[len(list)-1].version == e.documents[key].version
@@ -194,7 +197,7 @@ func (e *estate) delete(id string) (existed bool) {
 	return true
 }
 
-// saveRevision is false where there is no document.
+// saveRevision saves a revision on request. It returns false if the document does not exist.
 func (e *estate) saveRevision(id string) bool {
 	key := strings.ToLower(id)
 	d := e.documents[key]
@@ -211,14 +214,15 @@ func (e *estate) saveRevision(id string) bool {
 	return true
 }
 
-// sorted returns the keys of a map in the order in which a database has names.
+// sorted returns the keys of a map in the case-insensitive order that the database uses.
 func sorted[V any](m map[string]V) []string {
 	return slices.SortedFunc(maps.Keys(m), func(a, b string) int { return cmp.Compare(strings.ToLower(a), strings.ToLower(b)) })
 }
 
-// Texts. The same are made of a database (read_test.go), line by line, so that a difference tells what it is.
+// Texts. The same are made of a database (read_test.go), line by line, so that a difference tells
+// what it is.
 
-// text is all that there is.
+// text returns the dump of the whole model.
 func (e *estate) text() string {
 	var b strings.Builder
 	for _, key := range sorted(e.documents) {
@@ -239,7 +243,7 @@ func (e *estate) text() string {
 	return b.String()
 }
 
-// string tells too whether the newest revision is the document as it is.
+// string dumps the document. saved reports whether its newest revision is its current state.
 func (d *owner) string(saved bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "document %s in %s, revised %v, saved %v: %s\n", d.id, d.collection, d.revised, saved, d.text)
@@ -247,7 +251,7 @@ func (d *owner) string(saved bool) string {
 	return b.String()
 }
 
-// writeParts writes down what belongs to the document.
+// writeExtensions dumps the document's extensions.
 func (d *owner) writeParts(b *strings.Builder) {
 	for _, name := range sorted(d.attachments) {
 		fmt.Fprintf(b, "  attachment %s\n", d.attachments[name].text())
@@ -268,7 +272,7 @@ func (a attached) text() string {
 	return fmt.Sprintf("%s (%s), %d bytes, %x", a.name, a.contentType, len(a.content), sha256.Sum256([]byte(a.content)))
 }
 
-// pastText is what a revision keeps of the document.
+// revisionText returns the dump of a revision of the document's current state.
 func (d *owner) pastText() string {
 	var lists []string
 	for _, name := range sorted(d.attachments) {
@@ -296,7 +300,7 @@ func pastText(body string, attachments []string, counters, series string) string
 	return fmt.Sprintf("%s, attachments %v, counters %s, series %s\n", body, attachments, counters, series)
 }
 
-// counts are those that a database keeps, or that its statistics show.
+// counts holds the counts that a database stores or reports in its statistics.
 type counts struct{ documents, tombstones, conflicts, versions, attachments, contents, revisions int64 }
 
 func (c counts) line() string { return fmt.Sprintf("counts %+v\n", c) }

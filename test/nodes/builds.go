@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// Stop shuts the processes of nodes down at the same time, as an operator does, and waits for them.
+// Stop gracefully shuts down the processes of the given nodes at the same time, and waits for them
+// to exit.
 func (c *Cluster) Stop(nodes ...int) {
 	c.t.Helper()
 	var ends []<-chan struct{}
@@ -22,12 +23,12 @@ func (c *Cluster) Stop(nodes ...int) {
 	}
 }
 
-// RestartAs starts a node that is down with another binary.
+// RestartAs starts a stopped node with another binary.
 func (c *Cluster) RestartAs(node int, binary string) {
 	other := *c
 	other.options.Binary = binary
 	other.Restart(node)
 }
 
-// Settings returns the settings of a node, as on the command line.
+// Settings returns the command-line settings of a node.
 func (c *Cluster) Settings(node int) []string { return slices.Clone(c.nodes[node].settings) }

@@ -21,19 +21,20 @@ const (
 	Count = 3
 	// Database is the name of the database that Start creates.
 	Database = "db"
-	// patience is how long anything may take that is bound to happen, even on an overloaded machine.
+	// waitTimeout bounds every wait for an expected event. It allows for an overloaded machine.
 	patience = time.Minute
 )
 
-// Options says how to run the nodes.
+// Options configures how the nodes run.
 type Options struct {
-	Binary   string   // of rookery; empty: the nodes run inside the test
-	LogDir   string   // gets a file for each node; empty: a temporary folder
-	Replicas int      // how many nodes, from the first one on, hold the database; 0: all
-	Settings []string // as on the command line
+	Binary   string   // path of rookery; if empty, the nodes run in the test's process
+	LogDir   string   // directory for one log file per node; if empty, a temporary one
+	Replicas int      // number of nodes that hold the database, starting with the first; 0 means all
+	Settings []string // command-line arguments
 }
 
-// Cluster is three nodes. Requests and cuts may come from any goroutine, everything else from that of the test.
+// Cluster is a cluster of three nodes. Requests and cuts may be made from any goroutine; all other
+// methods must be called from the test's goroutine.
 type Cluster struct {
 	*network
 	t       *testing.T
@@ -42,27 +43,28 @@ type Cluster struct {
 	nodes   []machine
 }
 
-// machine is what outlasts the restarts of a node.
+// nodeState holds the state of a node that survives its restarts.
 type machine struct {
-	publicURL, publicTCP string // of its proxies
+	publicURL, publicTCP string // addresses of the node's proxies
 	settings             []string
 	log                  *os.File
-	disk                 *errorfs.FS              // of a node inside the test
-	running              atomic.Pointer[instance] // the zero value while it is down
+	disk                 *errorfs.FS              // used only by an in-process node
+	running              atomic.Pointer[instance] // points to the zero value while the node is down
 }
 
 // instance is a running node.
 type instance struct {
-	http, tcp string      // where it listens
-	process   *os.Process // nil inside the test
+	http, tcp string      // listen addresses
+	process   *os.Process // nil for an in-process node
 	kill      func()
-	stop      func() (ended <-chan struct{}) // asks the process to shut down
+	stop      func() (ended <-chan struct{}) // starts a graceful shutdown of the process
 }
 
 // Tag returns the tag of a node.
 func Tag(node int) string { return string(rune('A' + node)) }
 
-// Start returns a cluster in which all nodes vote and the database is loaded. It ends with the test.
+// Start returns a cluster in which all nodes are voters and the database is loaded. The cluster is
+// stopped when the test ends.
 func Start(t *testing.T, o Options) *Cluster {
 	t.Helper()
 	dir := t.TempDir()
@@ -88,7 +90,7 @@ func Start(t *testing.T, o Options) *Cluster {
 	return c
 }
 
-// In returns the same cluster for use in a subtest.
+// ForSubtest returns a view of the same cluster that reports failures to the subtest t.
 func (c *Cluster) In(t *testing.T) *Cluster {
 	t.Helper()
 	sub := *c
@@ -96,7 +98,7 @@ func (c *Cluster) In(t *testing.T) *Cluster {
 	return &sub
 }
 
-// prepare gives a node its proxies, settings and log.
+// prepare sets up a node's proxies, settings and log file.
 func (c *Cluster) prepare(node int, dir string) {
 	m := &c.nodes[node]
 	m.running.Store(&instance{})
@@ -115,7 +117,7 @@ func (c *Cluster) prepare(node int, dir string) {
 	c.t.Cleanup(func() {
 		clients.Close()
 		peers.Close()
-		c.Break(Everything) // or the node waits for greetings that a cut holds back
+		c.Break(Everything) // otherwise the node would wait for handshakes that a cut is blocking
 		c.Kill(node)
 		m.log.Close()
 	})
@@ -155,13 +157,14 @@ type topology struct {
 	Topology struct{ AllNodes, Members map[string]string }
 }
 
-// topology returns what a node knows of the cluster; nothing if it does not respond.
+// topology returns a node's view of the cluster, or the zero value if the node does not respond.
 func (c *Cluster) topology(node int) (t topology) {
 	_ = c.Do(c.t.Context(), node, "GET /cluster/topology", nil, &t)
 	return t
 }
 
-// Leader waits for a node that takes itself for the leader. No node may be paused.
+// Leader waits until a node considers itself the leader, and returns that node. It must not be
+// called while a node is paused.
 func (c *Cluster) Leader() (leader int) {
 	c.Until("a node leads", func() error {
 		for leader = range Count {
@@ -174,7 +177,7 @@ func (c *Cluster) Leader() (leader int) {
 	return leader
 }
 
-// PublicURLs returns the addresses of the nodes for clients. They stay the same when a node restarts.
+// PublicURLs returns the nodes' client URLs. They stay the same across restarts.
 func (c *Cluster) PublicURLs() (urls []string) {
 	for i := range c.nodes {
 		urls = append(urls, c.nodes[i].publicURL)
@@ -191,14 +194,14 @@ func (c *Cluster) Restart(node int) {
 	c.nodes[node].running.Store(start(&c.nodes[node]))
 }
 
-// Kill ends a node without warning, if it runs.
+// Kill stops a node abruptly, if it is running.
 func (c *Cluster) Kill(node int) {
 	if was := c.nodes[node].running.Swap(&instance{}); was.kill != nil {
 		was.kill()
 	}
 }
 
-// HangDisk lets all writes of a node that runs inside the test wait, until heal is called or the test ends.
+// StallDisk blocks all disk writes of an in-process node, until heal is called or the test ends.
 func (c *Cluster) HangDisk(node int) (heal func()) {
 	healed := make(chan error)
 	c.nodes[node].disk.Fail(errorfs.From(0, &errorfs.WaitError{Until: healed}, errorfs.Changing()...))
@@ -207,7 +210,8 @@ func (c *Cluster) HangDisk(node int) (heal func()) {
 	return heal
 }
 
-// LeaderOf returns the tag of the leader as a node knows it; empty if it knows none, or does not respond.
+// LeaderOf returns the tag of the leader according to a node. It returns "" if the node knows no
+// leader, or does not respond.
 func (c *Cluster) LeaderOf(node int) string { return c.topology(node).Leader }
 
 // Signal sends a signal to the process of a node.
@@ -217,7 +221,7 @@ func (c *Cluster) Signal(node int, signal os.Signal) {
 	}
 }
 
-// Until calls try until it returns nil, and ends the test if it never does.
+// WaitUntil calls try until it returns nil. It fails the test after a minute.
 func (c *Cluster) Until(what string, try func() error) {
 	c.t.Helper()
 	for deadline := time.Now().Add(patience); ; <-time.After(10 * time.Millisecond) {

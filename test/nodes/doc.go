@@ -1,5 +1,7 @@
-// Package nodes runs a cluster of three nodes for tests, as processes or inside the test, on a network whose links can be cut.
+// Package nodes runs a three-node cluster for tests, either as processes or in the test's process,
+// on a network whose links can be cut.
 //
-// Start at Start (cluster.go). The nodes are not changed for this: each announces a proxy on the loopback interface as its public address (network.go).
-// Tests talk to one node at a time, without failover (requests.go).
+// Start at Start (cluster.go). The nodes need no test hooks: each one announces a proxy on the
+// loopback interface as its public address (network.go). Tests send requests to one node at a time,
+// without failover (requests.go).
 package nodes

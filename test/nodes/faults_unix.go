@@ -8,14 +8,16 @@ import (
 	"syscall"
 )
 
-// Fault hits a victim, or its link to one other node. The nodes must be processes.
+// Fault is a failure of a node, called the victim, or of its link to one other node. It requires
+// nodes that run as processes.
 type Fault struct {
 	name  string
 	begin func(c *Cluster, victim, other int) (end func())
 }
 
-// Inflict begins f, and returns what it has done and what ends that. It hits the leader more often than the others. What it draws from random does not
-// depend on who leads.
+// Inject starts f. It returns a description of the fault, and a function that ends it. The leader
+// is the victim more often than the other nodes. The numbers drawn from random do not depend on
+// which node is the leader.
 func (c *Cluster) Inflict(f Fault, random *rand.Rand) (what string, end func()) {
 	victim := random.IntN(Count)
 	if random.IntN(2) == 0 {
@@ -25,7 +27,7 @@ func (c *Cluster) Inflict(f Fault, random *rand.Rand) (what string, end func()) 
 	return strings.NewReplacer("$victim", Tag(victim), "$other", Tag(other)).Replace(f.name), f.begin(c, victim, other)
 }
 
-// Faults are kills, pauses and cuts.
+// Faults lists the available kills, pauses and network partitions.
 var Faults = []Fault{
 	{"kill $victim", func(c *Cluster, victim, _ int) func() { return kill(c, victim) }},
 	{"kill all nodes", func(c *Cluster, _, _ int) func() { return kill(c, 0, 1, 2) }},

@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// Traffic is what a cut stops: the prefix of the names of services between nodes.
+// Traffic selects what a cut blocks. It is a prefix of the names of the services between nodes.
 type Traffic string
 
 // The kinds of traffic.
@@ -19,29 +19,31 @@ const (
 	Everything  Traffic = ""
 	Log         Traffic = "messages"  // Raft
 	Replication Traffic = "replicate" // documents
-	Clients     Traffic = "clients"   // of PublicURLs; a cut of Everything leaves them alone
+	Clients     Traffic = "clients"   // connections to PublicURLs; a cut of Everything does not affect them
 )
 
-// Any stands for every node in a Cut.
+// Any matches every node in a Cut.
 const Any = -1
 
-// outside is the end of a connection that is no node. Only cuts of Clients affect it.
+// notANode identifies the end of a connection that is not a node. Only cuts of Clients affect it.
 const outside = -2
 
-// Cut stops the bytes that one node sends to another, whichever of them has opened the connection. As with lost packets, neither is told, and
-// the bytes arrive after the cut if the connection has lasted.
+// Cut blocks the bytes that one node sends to another, regardless of which node opened the
+// connection. As with lost packets, neither side is notified, and the bytes arrive after the cut
+// ends if the connection is still open.
 type Cut struct {
 	From, To   int
 	Traffic    Traffic
-	AfterBytes int // that each connection may still carry, counted from its beginning
+	AfterBytes int // bytes that each connection may carry before it is blocked, counted from its start
 }
 
-// Between returns the cuts of both directions between two nodes.
+// Between returns the cuts that block both directions between two nodes.
 func Between(a, b int, traffic Traffic) []Cut {
 	return []Cut{{From: a, To: b, Traffic: traffic}, {From: b, To: a, Traffic: traffic}}
 }
 
-// Vanished returns the cuts of a host that has lost its power or its network: it is silent to nodes and clients alike.
+// Unreachable returns the cuts for a host that has lost power or its network. It responds neither
+// to nodes nor to clients.
 func Vanished(node int) []Cut {
 	return append(Between(node, Any, Everything), Between(node, Any, Clients)...)
 }
@@ -62,11 +64,11 @@ func (f *flow) isStoppedBy(c Cut) bool {
 type network struct {
 	work sync.WaitGroup
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	changed sync.Cond
 	cuts    []Cut
-	open    map[net.Conn]string // the service of each connection that was accepted and not broken
-	nodes   map[string]int      // by the address of their proxy
+	open    map[net.Conn]string // service name of each accepted connection that is still open
+	nodes   map[string]int      // node numbers, by the address of their proxy
 	closed  bool
 }
 
@@ -83,13 +85,14 @@ func (n *network) change(do func()) {
 	n.changed.Broadcast()
 }
 
-// Cut replaces the cuts of the network.
+// Cut replaces the current cuts of the network.
 func (n *network) Cut(cuts ...Cut) { n.change(func() { n.cuts = cuts }) }
 
-// Heal ends all cuts.
+// Heal removes all cuts.
 func (n *network) Heal() { n.Cut() }
 
-// Break closes the connections of that traffic; Everything includes clients of PublicURLs. What a cut has held back of them is lost.
+// Break closes the connections that carry the given traffic. Here, Everything includes the clients
+// of PublicURLs. Bytes that a cut has blocked on these connections are lost.
 func (n *network) Break(traffic Traffic) {
 	n.change(func() {
 		for conn, service := range n.open {
@@ -101,14 +104,15 @@ func (n *network) Break(traffic Traffic) {
 	})
 }
 
-// close waits for all goroutines. The listeners must be closed, and the nodes ended.
+// close waits for all goroutines. The caller must have closed the listeners and stopped the nodes.
 func (n *network) close() {
 	n.change(func() { n.closed = true })
 	n.Break(Everything)
 	n.work.Wait()
 }
 
-// serve relays the connections of l to where target says, until l is closed. traffic is Clients for HTTP.
+// serve relays the connections of l to the address that target returns, until l is closed. traffic
+// is Clients for an HTTP listener.
 func (n *network) serve(l net.Listener, node int, traffic Traffic, target func() string) {
 	n.change(func() { n.nodes[l.Addr().String()] = node })
 	n.work.Go(func() {
@@ -167,7 +171,7 @@ func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func(
 	pump(callee, io.MultiReader(&begun, caller), flow{from: from, to: node, service: hello.Service})
 }
 
-// pass waits until no cut stops f, and reports whether its connection is still open.
+// awaitPassable waits until no cut blocks f, and reports whether its connection is still open.
 func (n *network) pass(conn net.Conn, f *flow) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -179,7 +183,9 @@ func (n *network) pass(conn net.Conn, f *flow) bool {
 	}
 }
 
-// greeting opens a connection between nodes (docs/format/cluster-connections.md). All nodes share one IP address, so only this tells who is calling.
+// helloRequest is the first message of a connection between nodes
+// (docs/format/cluster-connections.md). All nodes share one IP address, so only this message
+// identifies the caller.
 type greeting struct {
 	Service string
 	From    struct{ Address string }

@@ -15,7 +15,7 @@ import (
 // Object is a JSON object.
 type Object = map[string]any
 
-// ErrDown reports a request that was not sent, because its node is down.
+// ErrDown is returned for a request that was not sent because its node is down.
 var ErrDown = errors.New("the node is down")
 
 // StatusError is a response with a status of 400 or more.
@@ -34,7 +34,9 @@ func Status(err error) int {
 	return 0
 }
 
-// Do sends a request such as "GET /cluster/topology" to one node. A path without a leading slash is one of the database. in and out are the JSON bodies, or nil.
+// Do sends a request such as "GET /cluster/topology" to one node. A path without a leading slash is
+// relative to the database. in is encoded as the request body, and the response is decoded into
+// out; both may be nil.
 func (c *Cluster) Do(ctx context.Context, node int, request string, in, out any) (err error) {
 	address := c.nodes[node].running.Load().http
 	if address == "" {
@@ -71,7 +73,8 @@ func (c *Cluster) Do(ctx context.Context, node int, request string, in, out any)
 	return json.Unmarshal(text, out)
 }
 
-// Document is what the tests store: a number, or a list of numbers. A missing document is the zero value.
+// Document is the document type of the tests, which holds a number or a list of numbers. A missing
+// document is the zero value.
 type Document struct {
 	Value    int
 	Values   []int
@@ -99,13 +102,14 @@ func (c *Cluster) load(ctx context.Context, node int, query url.Values) ([]Docum
 	return found.Results, err
 }
 
-// Put returns the command of an ordinary batch that stores a document.
+// Put returns a batch command that stores a document.
 func Put(id string, body Object) Object { return Object{"Type": "PUT", "Id": id, "Document": body} }
 
 // Batch returns the body of a request to bulk_docs.
 func Batch(commands ...Object) Object { return Object{"Commands": commands} }
 
-// Replace returns the command of a cluster-wide transaction that replaces d by body, or deletes it if body is nil.
+// Replace returns a command for a cluster-wide transaction that replaces d with body, or deletes it
+// if body is nil.
 func (d Document) Replace(id string, body Object) Object {
 	command := Put(id, body)
 	if body == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
-// startInside starts a node in this process.
+// startInProcess starts a node in the test's process.
 func (c *Cluster) startInside(m *machine) *instance {
 	cfg, _, err := config.Parse(m.settings, nil, nil)
 	if err != nil {
@@ -36,7 +36,8 @@ func (c *Cluster) startInside(m *machine) *instance {
 	}}
 }
 
-// startProcess starts the binary. The ports that were free may be taken before it binds them, so it gets three tries.
+// startProcess starts the binary. It tries three times, because another process may take the chosen
+// ports before the node binds them.
 func (c *Cluster) startProcess(m *machine) *instance {
 	for range 3 {
 		if started := c.tryProcess(m); started != nil {
@@ -62,7 +63,7 @@ func (c *Cluster) tryProcess(m *machine) *instance {
 		c.t.Fatal(err)
 	}
 	ready, ended := make(chan struct{}), make(chan struct{})
-	var wanted atomic.Bool // the process is expected to run
+	var wanted atomic.Bool // an exit is a failure while this is set
 	go func() {
 		defer close(ended)
 		for lines := bufio.NewScanner(out); lines.Scan(); {
@@ -78,12 +79,12 @@ func (c *Cluster) tryProcess(m *machine) *instance {
 	}()
 	in.process, in.kill = cmd.Process, func() {
 		wanted.Store(false)
-		_ = cmd.Process.Kill() // fails if it has ended already
+		_ = cmd.Process.Kill() // fails if the process has already exited
 		<-ended
 	}
 	in.stop = func() <-chan struct{} {
 		wanted.Store(false)
-		_ = cmd.Process.Signal(syscall.SIGTERM) // likewise
+		_ = cmd.Process.Signal(syscall.SIGTERM) // fails if the process has already exited
 		return ended
 	}
 	select {

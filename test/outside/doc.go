@@ -1,4 +1,6 @@
-// Package outside runs other people's servers for tests, on loopback, and breaks connections to them.
+// Package outside runs third-party servers for tests on the loopback interface, and injects faults
+// into connections to them.
 //
-// Start at Server (server.go) and Proxy (proxy.go). Clients connect by OnlyHere, so that no test can reach another machine.
+// Start at Server (server.go) and Proxy (proxy.go). Clients connect with the policy LoopbackOnly,
+// so that no test can reach another machine.
 package outside

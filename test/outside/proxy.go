@@ -7,28 +7,31 @@ import (
 	"testing"
 )
 
-// Proxy passes connections on to a server, and breaks one of them, or all.
+// Proxy forwards connections to a server. It can break one connection at a chosen point, or all of
+// them.
 type Proxy struct {
 	Address, Server string
 
 	mu     sync.Mutex
 	plan   Cut
-	done   bool // the plan was carried out
-	turns  int  // how often the side that speaks has changed, over all connections
-	passed int  // bytes in both directions
+	done   bool // the cut has been applied
+	turns  int  // how often the direction of traffic has changed, over all connections
+	passed int  // bytes forwarded in both directions
 	down   bool
 	open   map[net.Conn]bool
 }
 
-// Cut says where a connection breaks: in the middle of the first bytes of a request or an answer, or after a number of bytes. Both count from 1.
+// Cut specifies where a connection breaks. Turn breaks it in the middle of the first bytes of the
+// nth request or response, and Bytes breaks it after that many bytes. Both count from 1.
 type Cut struct {
 	Turn, Bytes int
-	// After lets the first request with this text reach the server, and loses the answer.
+	// After lets the first request that contains this text reach the server, and drops the
+	// response.
 	After    string
-	Silently bool // it stays open, and nothing passes
+	Silently bool // keep the connection open, but forward nothing
 }
 
-// NewProxy listens until the test ends.
+// NewProxy starts a proxy for server, which listens until the test ends.
 func NewProxy(t *testing.T, server string) *Proxy {
 	t.Helper()
 	l := Listen(t)
@@ -67,7 +70,7 @@ func (p *Proxy) admit(client net.Conn) bool {
 	return !p.down
 }
 
-// SetDown begins or ends an outage, in which connections are closed at once.
+// SetDown starts or ends an outage, during which all connections are closed immediately.
 func (p *Proxy) SetDown(down bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -81,7 +84,7 @@ func (p *Proxy) SetDown(down bool) {
 
 type proxied struct {
 	client, speaker net.Conn
-	asked           bool // for what Cut.After names
+	asked           bool // a request has matched Cut.After
 	broken          bool
 }
 
@@ -100,7 +103,7 @@ func (p *Proxy) pass(c *proxied, from, to net.Conn) {
 	}
 }
 
-// decide returns how many of the bytes pass, and whether the connection is closed then.
+// applyCut returns how many bytes of b to forward, and whether to close the connection afterwards.
 func (p *Proxy) decide(c *proxied, from net.Conn, b []byte) (int, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,7 +128,8 @@ func (p *Proxy) decide(c *proxied, from net.Conn, b []byte) (int, bool) {
 	return len(b), false
 }
 
-// Next sets a new plan, and returns how many turns and bytes there were under the last.
+// SetCut replaces the current cut. It returns the number of turns and bytes since the previous
+// call, and resets both.
 func (p *Proxy) Next(plan Cut) (turns, bytes int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

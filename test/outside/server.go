@@ -15,10 +15,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/outgoing"
 )
 
-// Patience is how long a test waits for what must happen, on a machine that may be very busy.
+// WaitTimeout bounds every wait for an expected event. It allows for a very busy machine.
 const Patience = 2 * time.Minute
 
-// OnlyHere is the policy of all clients in these tests. It resolves no name and allows one address.
+// LoopbackOnly returns the connection policy for all clients in these tests. It resolves no names,
+// and allows only 127.0.0.1.
 func OnlyHere() outgoing.Policy {
 	here, _ := outgoing.ParseRule("127.0.0.1")
 	return outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{here}, Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
@@ -26,14 +27,15 @@ func OnlyHere() outgoing.Policy {
 	}}
 }
 
-// Server is a program that the tests of a package share. The first that needs it starts it, and TestMain calls StopAll.
+// Server is a program that the tests of a package share. The first test that needs it starts it,
+// and TestMain calls StopAll.
 type Server struct {
 	Name string
-	// Prepare, if there is one, fills the folder before the start.
+	// Prepare, if set, populates the server's directory before it starts.
 	Prepare func(t *testing.T, dir string)
-	// Command may be called again, with another port.
+	// Command returns the command that runs the server. It may be called again with another port.
 	Command func(t *testing.T, dir, port string) *exec.Cmd
-	// Signal ends the program with its children; nil kills it.
+	// Signal stops the program and its children. If it is nil, the program is killed.
 	Signal os.Signal
 
 	once    sync.Once
@@ -45,7 +47,8 @@ var running struct {
 	stops []func()
 }
 
-// Address returns "127.0.0.1:port" once the server listens there, which may be before it is ready.
+// Address starts the server if necessary, and returns "127.0.0.1:port" once it listens there. It
+// may not be ready for requests yet.
 func (s *Server) Address(t *testing.T) string {
 	t.Helper()
 	s.once.Do(func() {
@@ -71,7 +74,7 @@ func atEnd(stop func()) {
 	running.stops = append(running.stops, stop)
 }
 
-// StopAll ends the servers, the newest first, and removes their folders.
+// StopAll stops the servers in reverse order of their start, and removes their directories.
 func StopAll() {
 	running.Lock()
 	defer running.Unlock()
@@ -81,7 +84,8 @@ func StopAll() {
 	running.stops = nil
 }
 
-// Start runs a program until it listens. The port that was free may be taken before the program binds it, so it gets three tries.
+// Start starts a program, and waits until it listens. It tries three times, because another process
+// may take the chosen port before the program binds it.
 func Start(t *testing.T, command func(port string) *exec.Cmd) (address string, stop func() (output string)) {
 	t.Helper()
 	return start(t, nil, command)
@@ -100,7 +104,7 @@ func start(t *testing.T, signal os.Signal, command func(port string) *exec.Cmd) 
 		must(t, cmd.Start())
 		go func() {
 			defer close(ended)
-			_ = cmd.Wait() // it is killed
+			_ = cmd.Wait() // the error only reports the kill
 		}()
 		stop = func() string {
 			if signal != nil && cmd.Process.Signal(signal) == nil {
@@ -109,7 +113,7 @@ func start(t *testing.T, signal os.Signal, command func(port string) *exec.Cmd) 
 				case <-time.After(Patience):
 				}
 			}
-			_ = cmd.Process.Kill() // fails if it has ended already
+			_ = cmd.Process.Kill() // fails if the process has already exited
 			<-ended
 			return output.String()
 		}
@@ -138,7 +142,7 @@ func listens(t *testing.T, address string, ended <-chan struct{}) bool {
 	}
 }
 
-// Listen opens a free port until the test ends.
+// Listen listens on a free port until the test ends.
 func Listen(t *testing.T) net.Listener {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -147,7 +151,7 @@ func Listen(t *testing.T) net.Listener {
 	return l
 }
 
-// Await asks until try returns nil, and ends the test if it never does.
+// Await calls try until it returns nil. It fails the test after WaitTimeout.
 func Await(t *testing.T, what string, try func() error) {
 	t.Helper()
 	for limit := time.After(Patience); ; {

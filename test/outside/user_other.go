@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Unprivileged has a server start in its folder.
+// Unprivileged sets the working directory of cmd to dir.
 func Unprivileged(_ *testing.T, dir string, cmd *exec.Cmd) *exec.Cmd {
 	cmd.Dir = dir
 	return cmd

@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// Unprivileged has a server that refuses root run as "nobody" if the test is root, and gives it the folder in which it starts.
+// Unprivileged sets the working directory of cmd to dir. If the test runs as root, which some
+// servers refuse, it also makes cmd run as the user "nobody", and gives that user ownership of dir.
 func Unprivileged(t *testing.T, dir string, cmd *exec.Cmd) *exec.Cmd {
 	t.Helper()
 	cmd.Dir = dir

@@ -11,7 +11,7 @@ import (
 
 func TestPackages_AreReproducible(t *testing.T) {
 	dir, _ := checkout(t)
-	// Elsewhere, later, and with other habits.
+	// Build again in another directory, later, and with another umask and time zone.
 	sh(t, t.TempDir(), `umask 077; export TZ=Asia/Tokyo; git clone -q "$1" .; make deb tar image systemd; diff -r bin/packages "$1/bin/packages"`, dir)
 }
 
@@ -24,7 +24,7 @@ func TestPackages_AreMadeForARM(t *testing.T) {
 	wantIn(t, out, "arm64\n", "GOARCH=arm64", `"architecture":"arm64"`)
 }
 
-// Compiling for other systems takes minutes, and "make cross" does it.
+// This is only a dry run. Compiling for other systems takes minutes, and "make cross" covers it.
 func TestTar_IsForTheSystemThatIsNamed(t *testing.T) {
 	wantIn(t, sh(t, "../..", "make --dry-run tar GOOS=darwin GOARCH=arm64"), "GOOS=darwin go build", "bin/darwin-arm64")
 }
@@ -32,7 +32,7 @@ func TestTar_IsForTheSystemThatIsNamed(t *testing.T) {
 func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 	dir, version := checkout(t)
 	proxy := publish(t, dir, version)
-	// The modules that others have published come from the cache, which has the layout of a proxy.
+	// Third-party modules come from the module cache, which has the layout of a proxy.
 	const fromProxy = `export GOPROXY="file://$2,file://$(go env GOMODCACHE)/cache/download" GONOSUMDB='*' GOMODCACHE=$2.cache GOFLAGS="$GOFLAGS -modcacherw"; `
 	const embedding = `package main
 		import ("io"; "os"; "` + module + `")
@@ -55,7 +55,8 @@ func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 	}
 }
 
-// publish returns a directory that serves the sources in dir as a module proxy does. See https://go.dev/ref/mod#goproxy-protocol.
+// publish returns a directory that serves the sources in dir in the layout of a module proxy. See
+// https://go.dev/ref/mod#goproxy-protocol.
 func publish(t *testing.T, dir, version string) string {
 	t.Helper()
 	proxy := filepath.Join(t.TempDir(), "proxy")
@@ -63,7 +64,8 @@ func publish(t *testing.T, dir, version string) string {
 	sh(t, dir, `mkdir -p "$1"; echo "$2" >"$1/list"; echo "{\"Version\":\"$2\"}" >"$1/$2.info"; cp go.mod "$1/$2.mod"`, at, version)
 	var archive bytes.Buffer
 	w := zip.NewWriter(&archive)
-	for name := range strings.SplitSeq(sh(t, dir, `git ls-files -- $(git ls-files '*/go.mod' | sed 's|^|:!|; s|go.mod$||')`), "\n") { // without other modules
+	// excludes nested modules
+	for name := range strings.SplitSeq(sh(t, dir, `git ls-files -- $(git ls-files '*/go.mod' | sed 's|^|:!|; s|go.mod$||')`), "\n") {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		must(t, err)
 		entry, err := w.Create(module + "@" + version + "/" + name)

@@ -20,7 +20,7 @@ func TestDeb_InstallsUpgradesAndLeavesTheData(t *testing.T) {
 	older := filepath.Join(t.TempDir(), "older")
 	sh(t, dir, `git clone -q . "$1"; cd "$1"; git checkout -q "$2"; make deb; mv bin/packages/rookery_0.3.9_*.deb older.deb`, older, tag)
 	root := newDebian(t)
-	// This systemctl only takes notes.
+	// Install a fake systemctl that only records its arguments.
 	inside(t, root, `mkdir -p /run/systemd/system; printf '#!/bin/sh\necho "$@" >>/asked\n[ "${2-}" != is-enabled ] || echo enabled\n' >/usr/local/bin/systemctl; chmod 755 /usr/local/bin/systemctl`)
 	asked := func() string { return inside(t, root, "cat /asked; : >/asked") }
 
@@ -46,7 +46,8 @@ func TestDeb_InstallsUpgradesAndLeavesTheData(t *testing.T) {
 	stop()
 	stop = readService(t, root, debianUnit).start(t)
 	wantIn(t, anybody.want(t, http.StatusOK, "GET", "/build/version", ""), `"RookeryVersion":"`+version+`"`)
-	wantIn(t, anybody.want(t, http.StatusOK, "GET", "/", ""), `"Version":"`+version+`"`) // which the Studio shows
+	// the Studio shows this version
+	wantIn(t, anybody.want(t, http.StatusOK, "GET", "/", ""), `"Version":"`+version+`"`)
 	anybody.wantShop(t)
 	stop()
 

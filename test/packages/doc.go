@@ -1,6 +1,7 @@
-// Package packages tests the ways to install Rookery: "make packages-test" runs it.
+// Package packages tests the ways to install Rookery. Run it with "make packages-test".
 //
-// The tests copy the sources into a new repository, build there as a user would, and install into scratch roots, which they enter by chroot.
-// They run as root in a network namespace of their own. No container engine and no systemd is started: the tests do what those would, as the
-// image's configuration and the unit tell them.
+// The tests copy the sources into a new repository, build there as a user would, and install into
+// scratch root directories, which they enter with chroot. They run as root in a separate network
+// namespace. They start neither a container engine nor systemd, but emulate both, following the
+// image's configuration and the unit file.
 package packages

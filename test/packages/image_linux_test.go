@@ -23,7 +23,8 @@ type container struct {
 	}
 }
 
-// unpack has skopeo read the archive as OCI and as Docker would; it and umoci verify the digests.
+// unpack unpacks the image. skopeo reads the archive both as an OCI and as a Docker archive, and
+// skopeo and umoci verify the digests.
 func unpack(t *testing.T) container {
 	t.Helper()
 	dir := t.TempDir()
@@ -36,7 +37,7 @@ func unpack(t *testing.T) container {
 	return c
 }
 
-// command is a process of the container, with more variables in its environment.
+// command returns a command that runs in the container, with additional environment variables.
 func (c container) command(t *testing.T, args []string, env ...string) *exec.Cmd {
 	t.Helper()
 	var who syscall.Credential

@@ -16,15 +16,15 @@ import (
 
 const module = "github.com/rookerydb/rookery"
 
-// The scratch repository has a tag and one commit after it, at this time.
+// The scratch repository has this tag, followed by one commit. Both commits have this time.
 const (
 	tag        = "v0.3.9"
 	commitTime = "2026-01-31T12:00:00Z"
 )
 
 var (
-	debian  = os.Getenv("ROOKERY_DEBIAN") // a root to copy
-	scratch string                        // lives as long as the tests
+	debian  = os.Getenv("ROOKERY_DEBIAN") // root file system that the tests copy
+	scratch string                        // directory that exists for the whole test run
 )
 
 func TestMain(m *testing.M) {
@@ -44,7 +44,9 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// isolate makes sure that the servers of the tests, which take their default addresses, meet nobody else. It switches loopback on.
+// setUpNetworkNamespace checks that the network namespace is empty, so that the tests' servers,
+// which use their default addresses, cannot meet other processes. It then brings up the loopback
+// interface.
 func isolate() error {
 	if addresses, err := net.InterfaceAddrs(); err != nil || len(addresses) > 0 {
 		return fmt.Errorf("these tests need an empty network namespace, but there are the addresses %v (%w)", addresses, err)
@@ -69,7 +71,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// sh runs a script in dir, with args as $1 and so on, and returns what it prints.
+// sh runs a script in dir, with args as $1, $2 and so on, and returns its standard output.
 func sh(t *testing.T, dir, script string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "bash", append([]string{"-euo", "pipefail", "-c", script, "bash"}, args...)...)
@@ -94,7 +96,8 @@ func wantIn(t *testing.T, text string, parts ...string) {
 
 var makeCheckout sync.Once
 
-// checkout returns a repository with the sources as they are, its packages in bin/packages, and its version.
+// checkout returns a scratch repository with the current sources, and its version. The packages are
+// already built, in bin/packages.
 func checkout(t *testing.T) (dir, version string) {
 	t.Helper()
 	dir = filepath.Join(scratch, "checkout")
@@ -109,7 +112,7 @@ func checkout(t *testing.T) (dir, version string) {
 	return dir, "v0.3.10-0.20260131120000-" + sh(t, dir, "git rev-parse HEAD")[:12]
 }
 
-// packed returns the file of checkout that matches pattern.
+// packageFile returns the one file in the checkout's bin/packages that matches pattern.
 func packed(t *testing.T, pattern string) string {
 	t.Helper()
 	dir, _ := checkout(t)
@@ -120,7 +123,7 @@ func packed(t *testing.T, pattern string) string {
 	return names[0]
 }
 
-// newDebian returns the root of a new system.
+// newDebian returns the root directory of a fresh Debian system.
 func newDebian(t *testing.T) string {
 	t.Helper()
 	root := filepath.Join(t.TempDir(), "root")
@@ -128,7 +131,7 @@ func newDebian(t *testing.T) string {
 	return root
 }
 
-// inside is sh in a root.
+// shInRoot is like sh, but runs the script in a chroot.
 func inside(t *testing.T, root, script string, args ...string) string {
 	t.Helper()
 	return sh(t, "/", `exec chroot "$@"`, append([]string{root, "/usr/bin/env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "bash", "-euc", script, "bash"}, args...)...)

@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// serve starts a server and waits until it is available. stop sends SIGTERM to it and to what wraps it, and wants exit code 0.
+// serve starts a server, and waits until it is available. stop sends SIGTERM to the server and to
+// any wrapper process, and checks that it exits with code 0.
 func serve(t *testing.T, cmd *exec.Cmd) (stop func()) {
 	t.Helper()
 	var log strings.Builder
@@ -30,7 +31,7 @@ func serve(t *testing.T, cmd *exec.Cmd) (stop func()) {
 	must(t, err)
 	must(t, cmd.Start())
 	stop = sync.OnceFunc(func() {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) // Wait tells if it has ended before
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) // if it has already exited, Wait reports that
 		_, _ = io.Copy(io.Discard, out)
 		if err := cmd.Wait(); err != nil || strings.Contains(log.String(), "level=ERROR") || strings.Contains(log.String(), "msg=setting") {
 			t.Errorf("the server ended with %v:\n%s", err, &log)
@@ -43,7 +44,7 @@ func serve(t *testing.T, cmd *exec.Cmd) (stop func()) {
 	return stop
 }
 
-// user is somebody who reaches the server at localhost:8080.
+// apiUser is an HTTP client of the server at localhost:8080.
 type user struct {
 	url  string
 	http *http.Client
@@ -51,7 +52,8 @@ type user struct {
 
 var anybody = user{"http://localhost:8080", &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 
-// withTLS trusts the server of dataDir, and is its administrator or a stranger.
+// withTLS returns a client that trusts the server of dataDir. If admin is set, it presents the
+// administrator's certificate, and otherwise none.
 func withTLS(t *testing.T, dataDir string, admin bool) user {
 	t.Helper()
 	authority, err := os.ReadFile(filepath.Join(dataDir, "certificates/ca.pem"))
@@ -66,7 +68,7 @@ func withTLS(t *testing.T, dataDir string, admin bool) user {
 	return user{"https://localhost:8080", &http.Client{Transport: &http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}}}
 }
 
-// want sends a request, and returns the body of a response with that status.
+// want sends a request, checks the response status, and returns the body.
 func (u user) want(t *testing.T, status int, method, path, body string) string {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, u.url+path, strings.NewReader(body))
@@ -81,7 +83,8 @@ func (u user) want(t *testing.T, status int, method, path, body string) string {
 	return string(text)
 }
 
-// work creates the database Shop and does what needs most of the system: indexes, scripts, time zones, a backup and a compaction.
+// exercise creates the database Shop, and uses the features that need the most from the operating
+// system: indexes, scripts, time zones, a backup and a compaction.
 func (u user) work(t *testing.T, record string) {
 	t.Helper()
 	ctx := t.Context()
@@ -107,7 +110,7 @@ func (u user) work(t *testing.T, record string) {
 	u.want(t, http.StatusOK, "GET", "/admin/debug/memory/stats", "")
 }
 
-// wantShop checks that what work has stored is there.
+// wantShop checks that the data that exercise stored still exists.
 func (u user) wantShop(t *testing.T) {
 	t.Helper()
 	wantIn(t, u.want(t, http.StatusOK, "GET", "/databases/Shop/docs?id=orders/1-A", ""), `"Freight"`)

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// service is an installed unit: the values of each key.
+// service is an installed systemd unit, with the values of each of its keys.
 type service struct {
 	root string
 	keys map[string][]string
@@ -38,12 +38,14 @@ func assignments(t *testing.T, name string) []string {
 	return regexp.MustCompile(`(?m)^\w+=.*`).FindAllString(string(text), -1)
 }
 
-// start does what systemd would, apart from the sandbox, and waits for the notification. wrapper is put before the command.
+// start starts the service as systemd would, but without the sandbox, and waits for its readiness
+// notification. wrapper is prepended to the command.
 func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 	t.Helper()
 	owner := s.keys["User"][0] + ":" + s.keys["Group"][0]
 	inside(t, s.root, `cd /var/lib; mkdir -p -m "$1" $2; chown "$3" $2`, s.keys["StateDirectoryMode"][0], s.keys["StateDirectory"][0], owner)
-	manager, err := net.ListenPacket("unixgram", "@rookery-test") // abstract, so of this network namespace
+	// an abstract socket, so it is private to this network namespace
+	manager, err := net.ListenPacket("unixgram", "@rookery-test")
 	must(t, err)
 	defer manager.Close()
 
@@ -60,7 +62,7 @@ func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 	return stop
 }
 
-// systemCalls expands a list such as "@privileged @resources".
+// systemCalls expands a list such as "@privileged @resources" into the names of system calls.
 func systemCalls(t *testing.T, list string) (calls []string) {
 	t.Helper()
 	for name := range strings.FieldsSeq(list) {
@@ -79,7 +81,8 @@ func TestUnit_IsValidAndConfined(t *testing.T) {
 	if out := sh(t, root, `systemd-analyze verify --man=no --root="$PWD" rookery.service 2>&1`); out != "" {
 		t.Errorf("systemd-analyze verify:\n%s", out)
 	}
-	t.Log(sh(t, root, `systemd-analyze security --offline=true --threshold=15 --root="$PWD" rookery.service | tail -n 1`)) // an exposure of 1.5 of 10
+	// allows an exposure level of 1.5 out of 10
+	t.Log(sh(t, root, `systemd-analyze security --offline=true --threshold=15 --root="$PWD" rookery.service | tail -n 1`))
 }
 
 func TestUnit_AllowsAllThatTheServerDoes(t *testing.T) {

@@ -8,16 +8,18 @@ import (
 	"strings"
 )
 
-// answer is a request to a server on one of the data directories, and what a release answered.
+// recordedResponse is a request to a server on one of the data directories, and the response that a
+// release gave.
 type answer struct {
 	Data   string // "stopped" or "killed"
-	Ask    string // METHOD PATH BODY
+	Ask    string // the request, as "METHOD PATH BODY"
 	Status int
-	Answer json.RawMessage // as compared, see ask
+	Answer json.RawMessage // the comparable part of the response; see sendRecorded
 }
 
-// ask sends a request "METHOD PATH BODY", and gives as JSON what can be compared of its answer. SUM is GET with a hash of all
-// documents in the answer, RUN is POST of which the status counts alone.
+// sendRecorded sends a request of the form "METHOD PATH BODY", and returns the status and the
+// comparable part of the response as JSON. There are two pseudo-methods: SUM is a GET whose
+// documents are reduced to a hash, and RUN is a POST of which only the status counts.
 func (s *server) ask(text string) (int, json.RawMessage, error) {
 	method, rest, _ := strings.Cut(text, " ")
 	path, body, _ := strings.Cut(rest, " ")
@@ -34,12 +36,13 @@ func (s *server) ask(text string) (int, json.RawMessage, error) {
 	}
 	all, isObject := asObject(got)
 	switch {
-	case status >= 400: // texts for people may change, the class that programs look at may not
+	case status >= 400: // messages may change, but the exception class that programs check may not
 		if class, ok := all.get("Type"); ok {
 			return status, object{{"Type", class}}.text(), nil
 		}
 		return status, json.RawMessage("{}"), nil
-	case slices.Contains([]string{"RUN", "PUT", "PATCH", "DELETE"}, method): // has new change vectors and times
+	case slices.Contains([]string{"RUN", "PUT", "PATCH", "DELETE"}, method):
+		// these responses contain new change vectors and times
 		return status, json.RawMessage("{}"), nil
 	case method == "SUM":
 		sum, err := sumOf(all)
@@ -50,7 +53,8 @@ func (s *server) ask(text string) (int, json.RawMessage, error) {
 	return status, got, nil
 }
 
-// sumOf hashes documents: all that they have, and of the metadata what each release knows.
+// hashDocuments returns the number and the hash of the documents in a response. The hash covers all
+// their fields, and the metadata properties that every release has.
 func sumOf(answer object) (json.RawMessage, error) {
 	results, _ := answer.get("Results")
 	documents, ok := asArray(results)
@@ -68,7 +72,7 @@ func sumOf(answer object) (json.RawMessage, error) {
 			metadata, _ := asObject(m.value)
 			for _, name := range []string{"@id", "@collection", "@change-vector", "@last-modified", "@flags"} {
 				value, ok := metadata.get(name)
-				if !ok && name == "@collection" { // see differMember
+				if !ok && name == "@collection" { // see diffProperty
 					value = json.RawMessage(`"@empty"`)
 				}
 				fmt.Fprintf(&text, "%s:%s\n", name, value)
@@ -78,14 +82,16 @@ func sumOf(answer object) (json.RawMessage, error) {
 	return json.RawMessage(fmt.Sprintf(`{"Documents":%d,"Sum":%s}`, len(documents), hashed(text.Bytes()))), nil
 }
 
-// corrected are parts of questions that were answered wrongly: an index of time series gave documents in place of its rows.
+// correctedQueries lists substrings of queries that earlier releases answered wrongly: a time
+// series index returned documents instead of its index entries.
 var corrected = []string{"from index 'Users/Steps'"}
 
 func isCorrectedAnswer(a answer) bool {
 	return slices.ContainsFunc(corrected, func(part string) bool { return strings.Contains(a.Ask, part) })
 }
 
-// passing are members that say when, how fast or how large, and so differ from one opening to the next. Documents keep all of theirs.
+// volatileProperties lists the response properties that hold times, rates or sizes, and therefore
+// differ each time the data is opened. They are never removed from documents.
 var passing = strings.Fields(`
 	DurationInMs IndexTimestamp LastQueryTime ResultEtag LastQueryingTime LastIndexingTime MappedPerSecondRate ReducedPerSecondRate
 	SizeOnDisk TempBuffersSizeOnDisk Storage Pager MapAttempts MapSuccesses MapReferenceAttempts MapReferenceSuccesses ReduceAttempts ReduceSuccesses
@@ -93,10 +99,12 @@ var passing = strings.Fields(`
 	NumberOfTransactionMergerQueueOperations IsStale Stale LastDatabaseEtag LastDocEtag DatabaseChangeVector RaftCommandIndex IndexTimings
 	CountOfTimeSeriesDeletedRanges Is64Bit Stamp Etag LastRangeAt CreatedTimestamp CountOfIndexes MaxNumberOfOutputsPerDocument`)
 
-// longest is how many bytes of a document's member are kept as they are; of longer ones a hash will do.
+// inlineValueBytesMax is the size up to which a document's field is recorded verbatim. A longer
+// value is recorded as a hash.
 const longest = 1000
 
-// keep returns what is recorded of an answer.
+// normalize returns the part of a response that is recorded. It drops volatile properties, and
+// hashes long fields of documents.
 func keep(raw json.RawMessage) json.RawMessage {
 	if items, ok := asArray(raw); ok {
 		for i, item := range items {
@@ -123,8 +131,9 @@ func keep(raw json.RawMessage) json.RawMessage {
 	return all.text()
 }
 
-// differ says where an answer first differs from what was recorded, or "". Later releases may answer more members, but for those
-// of documents, which are compared byte for byte and in their order.
+// diffResponse describes the first difference between a response and its recording, or returns "".
+// A later release may add properties, except to documents, whose fields are compared byte for byte
+// and in order.
 func differ(where string, want, got json.RawMessage) string {
 	if isHashed(want) {
 		if !isHashed(got) {
@@ -147,7 +156,7 @@ func differ(where string, want, got json.RawMessage) string {
 		return differDocument(where, wants, now)
 	}
 	for _, m := range wants {
-		if slices.Contains(passing, m.name) { // recorded before it was known to pass
+		if slices.Contains(passing, m.name) { // recorded before it was known to be volatile
 			continue
 		}
 		if d := differMember(where, m, now, differ); d != "" {
@@ -157,7 +166,8 @@ func differ(where string, want, got json.RawMessage) string {
 	return ""
 }
 
-// isRebuilt tells an index that a newer version builds anew, beside the one that answers until that is done.
+// isReplacementIndex reports whether item is a side-by-side index, which a newer version builds
+// while the old index still serves queries.
 func isRebuilt(item json.RawMessage) bool {
 	all, _ := asObject(item)
 	name, _ := all.get("Name")
@@ -195,11 +205,12 @@ func differDocument(where string, wants, now object) string {
 }
 
 func differMember(where string, want member, now object, compare func(where string, want, got json.RawMessage) string) string {
-	if want.name == "@index-score" { // how well a text matches may be judged anew
+	if want.name == "@index-score" { // relevance scores may change between releases
 		return ""
 	}
 	got, ok := now.get(want.name)
-	if !ok && want.name == "@collection" && string(want.value) == `"@empty"` { // a document that has none comes back as it was sent
+	// a document without a collection is now returned as it was sent
+	if !ok && want.name == "@collection" && string(want.value) == `"@empty"` {
 		return ""
 	}
 	if !ok {

@@ -16,7 +16,7 @@ import (
 	"strings"
 )
 
-// publicPackages are those whose exported names are promised.
+// publicPackages lists the packages whose exported names are covered by the compatibility promise.
 var publicPackages = []string{
 	"github.com/rookerydb/rookery",
 	"github.com/rookerydb/rookery/client",
@@ -25,14 +25,14 @@ var publicPackages = []string{
 	"github.com/rookerydb/rookery/rookerytest",
 }
 
-// apiHead begins the text that writeAPI writes.
+// apiHeader is the start of the file that writeAPI writes.
 const apiHead = `// Package api uses all that the public packages exported, with its exact type: where something is removed or changed, it does not compile.
 // It was written when the release was recorded.
 package api
 
 `
 
-// writeAPI writes Go text that names all that the public packages export.
+// writeAPI writes a Go source file that refers to everything that the public packages export.
 func writeAPI(file string) error {
 	read, err := exportData(publicPackages)
 	if err != nil {
@@ -59,7 +59,7 @@ func writeAPI(file string) error {
 	return os.WriteFile(file, text, 0o644)
 }
 
-// exportData has the compiler's own description of packages read.
+// exportData returns an importer that reads the compiler's export data for packages.
 func exportData(packages []string) (types.Importer, error) {
 	list := exec.Command("go", append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, packages...)...)
 	list.Stderr = os.Stderr
@@ -76,10 +76,10 @@ func exportData(packages []string) (types.Importer, error) {
 	return importer.ForCompiler(token.NewFileSet(), "gc", open), nil
 }
 
-// apiWriter collects declarations that use names, and the packages they need.
+// apiWriter collects declarations that refer to exported names, and the imports that they need.
 type apiWriter struct {
 	own     *types.Package
-	doc     types.Type // what type parameters are set to
+	doc     types.Type // type argument for all type parameters
 	imports map[string]bool
 	body    bytes.Buffer
 }
@@ -92,10 +92,10 @@ func newAPIWriter() *apiWriter {
 
 func (w *apiWriter) linef(f string, a ...any) { fmt.Fprintf(&w.body, f+"\n", a...) }
 
-// unnamed is how export data call results without names.
+// unnamedResult matches the placeholder that export data uses for a result without a name.
 var unnamed = regexp.MustCompile(`#rv\d+ `)
 
-// name writes a type as a program outside does.
+// name formats a type as code in another package would write it.
 func (w *apiWriter) name(t types.Type) string {
 	return unnamed.ReplaceAllString(types.TypeString(t, func(p *types.Package) string {
 		if p == w.own {
@@ -131,12 +131,12 @@ func (w *apiWriter) function(full string, sig *types.Signature) {
 func (w *apiWriter) instantiate(t types.Type, n int) types.Type {
 	made, err := types.Instantiate(nil, t, slices.Repeat([]types.Type{w.doc}, n), false)
 	if err != nil {
-		panic("BUG: " + err.Error()) // only wrong counts are refused when nothing is validated
+		panic("BUG: " + err.Error()) // without validation, only a wrong number of arguments can fail
 	}
 	return made
 }
 
-// typeName names a type, its exported fields and methods.
+// typeName writes declarations for a type, and for its exported fields and methods.
 func (w *apiWriter) typeName(t types.Type) {
 	if named, ok := t.(*types.Named); ok && named.TypeParams().Len() > 0 {
 		t = w.instantiate(named, named.TypeParams().Len())
@@ -154,7 +154,7 @@ func (w *apiWriter) typeName(t types.Type) {
 		receiver = types.NewPointer(t)
 	}
 	for m := range types.NewMethodSet(receiver).Methods() {
-		if m.Obj().Exported() && len(m.Index()) == 1 { // those of embedded types are named with them
+		if m.Obj().Exported() && len(m.Index()) == 1 { // promoted methods are covered by their own types
 			w.method(receiver, m)
 		}
 	}
@@ -170,7 +170,7 @@ func (w *apiWriter) method(receiver types.Type, m *types.Selection) {
 	w.linef("var _ %s = (%s).%s", w.name(with), w.name(receiver), m.Obj().Name())
 }
 
-// source is the whole file.
+// source returns the complete, formatted file.
 func (w *apiWriter) source() ([]byte, error) {
 	var text bytes.Buffer
 	text.WriteString(apiHead + "import (\n")

@@ -12,20 +12,23 @@ import (
 	"time"
 )
 
-// backupKey protects nothing but made-up data.
+// backupKey protects only test data.
 const backupKey = "cm9va2VyeS1yZWxlYXNlZC1iYWNrdXBzLWtleS0zMmI="
 
-// recordedBackup is one folder of an archive of backups, with what its restores have to answer.
+// recordedBackup is one directory in an archive of backups, with the expected contents of its
+// restores.
 type recordedBackup struct {
 	Folder, Database, Type string
 	Key                    string `json:",omitempty"`
 	FullFile               string
-	Full, Newest           map[string]json.RawMessage // by path below the database
+	Full, Newest           map[string]json.RawMessage // expected responses, by path relative to the database
 
 	task int64
 }
 
-// backupChanges are made before the full backups, before the incremental ones, and before the end of the log. An encrypted database, whose pages do not compress, gets the first of each.
+// backupChanges holds three stages of writes: before the full backups, before the incremental ones,
+// and before the end of the log. The encrypted database, whose pages do not compress, gets only the
+// first write of each stage.
 var backupChanges = [3][]string{{
 	`PUT /docs?id=users/1 {"Name":"Ada","Big":12345678901234567890,"@metadata":{"@collection":"Users"}}`,
 	`POST /admin/revisions/config {"Collections":{"Users":{"MinimumRevisionsToKeep":2}}}`,
@@ -49,7 +52,7 @@ var backupChanges = [3][]string{{
 	`PUT /docs?id=users/4 {"Name":"Only in the log","@metadata":{"@collection":"Users"}}`,
 }}
 
-// backupQuestions are paths, and the member of each answer that a restore keeps.
+// backupReads lists paths, each with the property of its response that a restore must preserve.
 var backupQuestions = [][2]string{
 	{"/docs?startsWith=users/", "Results"},
 	{"/revisions?id=users/1", "Results"},
@@ -63,10 +66,11 @@ var backupQuestions = [][2]string{
 	{"/subscriptions", "Results"},
 }
 
-// ofTheOriginal are members that differ in a restored copy.
+// instanceProperties lists the properties that differ between a database and its restored copy.
 var ofTheOriginal = []string{"Index", "ChangeVector", "Etag", "SubscriptionId", "RaftCommandIndex", "Disabled", "NodeTag"}
 
-// RecordBackups writes testdata/backups/NAME.tar.gz: backups of each kind by a binary, which is that of the checkout if none is given.
+// RecordBackups writes testdata/backups/NAME.tar.gz, with a backup of each kind made by binary. If
+// binary is empty, it builds one from the checkout.
 func RecordBackups(root, name, binary string, progress io.Writer) (err error) {
 	archive := filepath.Join(root, "test", "released", "testdata", "backups", name+".tar.gz")
 	if _, err := os.Stat(archive); err == nil || filepath.Base(name) != name {
@@ -139,7 +143,8 @@ func (s *server) change(database string, lines []string) error {
 	return nil
 }
 
-// backUp follows a stage of backupChanges. A snapshot task becomes continuous only after its increment, which would else be the end of the log.
+// backUp runs the backups that follow a stage of backupChanges. A snapshot task becomes continuous
+// only after its incremental backup, which would otherwise be the end of the log.
 func (b *recordedBackup) backUp(s *server, dir string, stage int) (err error) {
 	if b.Newest, err = s.contents(b.Database); err != nil {
 		return err
@@ -183,7 +188,7 @@ func (b *recordedBackup) run(s *server, full bool) (file string, err error) {
 	return result.LocalBackup.FileName, err
 }
 
-// awaitLog returns when the target has all commits so far.
+// awaitLog waits until the target has all commits so far.
 func (b *recordedBackup) awaitLog(s *server) error {
 	now := time.Now()
 	return wait(func() bool {
@@ -193,7 +198,7 @@ func (b *recordedBackup) awaitLog(s *server) error {
 				Targets []struct{ RestorableUntil time.Time }
 			}
 		}
-		_ = s.read("/databases/"+b.Database+"/admin/backups", &status) // it is asked again
+		_ = s.read("/databases/"+b.Database+"/admin/backups", &status) // retried on failure
 		for _, t := range status.Tasks {
 			if t.TaskID == b.task && len(t.Targets) > 0 {
 				return t.Targets[0].RestorableUntil.After(now)
@@ -214,7 +219,8 @@ func (s *server) post(path string, body, into any) error {
 	return json.Unmarshal(text, into)
 }
 
-// operate begins an operation of the server, or of the database at base, and waits for its result.
+// runOperation starts an operation, and waits for its result. base is the path of the database, or
+// empty for a server-wide operation.
 func (s *server) operate(base, path string, body, result any) error {
 	var begun struct{ OperationID int64 }
 	if err := s.post(path, body, &begun); err != nil {
@@ -233,7 +239,8 @@ func (s *server) operate(base, path string, body, result any) error {
 	return json.Unmarshal(state.Result, result)
 }
 
-// contents asks backupQuestions. What is not found, or is no JSON, is told as a string.
+// contents returns the responses to backupReads. A response that is "not found", or is not JSON, is
+// returned as a string.
 func (s *server) contents(database string) (map[string]json.RawMessage, error) {
 	all := map[string]json.RawMessage{}
 	for _, q := range backupQuestions {

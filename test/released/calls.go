@@ -15,19 +15,20 @@ import (
 // call is a line of calls.txt with its outcome.
 type call struct {
 	Call   string
-	Status int             // that of HTTP, or the exit status of the command
-	Answer json.RawMessage // its form, see form; what commands print stays as it is
+	Status int             // HTTP status, or the exit code of the command
+	Answer json.RawMessage // shape of the response (see shapeOf); plain-text output of a command is kept verbatim
 }
 
-// stopCall is the line behind which calls work on the files of a server that has stopped.
+// stopCall is the line that stops the server. The calls after it work on its files.
 const stopCall = "stop"
 
-// aroundCalls lets calls stand as users type them.
+// shellPrelude defines shell functions, so that calls can be written as users type them.
 const aroundCalls = `curl() { command curl -s -m 60 --noproxy '*' -w '\n%{http_code}' "$@"; }
 rookery() { "$ROOKERY" "$@"; }
 `
 
-// runCalls has a shell run each call, with a fresh server and an empty folder. Each outcome goes to done as soon as it is there.
+// runCalls runs each call in a shell, against a new server and an empty directory. It passes each
+// outcome to done as soon as it is available.
 func runCalls(binary, dir string, calls []string, done func(call)) error {
 	data := filepath.Join(dir, "data")
 	s, err := start(binary, data)
@@ -58,12 +59,12 @@ func runCalls(binary, dir string, calls []string, done func(call)) error {
 	return nil
 }
 
-// outcome makes a call of what the shell printed.
+// parseOutcome converts the output of the shell into a call.
 func outcome(text string, exitCode int, printed string) (call, error) {
 	if !strings.HasPrefix(text, "curl ") {
 		answer := form(json.RawMessage(printed), formDepth)
 		if string(answer) == textForm {
-			answer = json.RawMessage(quote(printed)) // scripts read it
+			answer = json.RawMessage(quote(printed)) // scripts may parse this output
 		}
 		return call{text, exitCode, answer}, nil
 	}
@@ -74,7 +75,7 @@ func outcome(text string, exitCode int, printed string) (call, error) {
 	}
 	body := json.RawMessage(strings.TrimSpace(printed[:end]))
 	answer := form(body, formDepth)
-	if len(answer) > formBytes { // the description of all routes: paths with their methods
+	if len(answer) > formBytes { // for the description of all routes, keep only paths and methods
 		answer = form(body, 3)
 	} else if momentary.MatchString(text) {
 		answer = form(body, 2)
@@ -82,25 +83,28 @@ func outcome(text string, exitCode int, printed string) (call, error) {
 	return call{text, status, answer}, nil
 }
 
-// isCorrected tells a status that was wrong: to clients, 404 is an answer without a result, and not that there is no such route.
+// isCorrected reports whether a changed status is an intended fix. An unknown route now gives 400,
+// because clients read 404 as an empty result.
 func isCorrected(want, got call) bool {
 	return want.Status == 404 && got.Status == 400 && strings.Contains(string(want.Answer), "RouteNotFoundException")
 }
 
 const (
-	formDepth = 6    // how deep a form goes
-	formBytes = 5000 // a longer form goes less deep
+	formDepth = 6    // nesting depth of a shape
+	formBytes = 5000 // a larger shape is recorded with less depth
 	textForm  = `"text"`
 )
 
 var (
 	number = regexp.MustCompile(`^-?[0-9]`)
-	// What these answer depends on what the server does at the moment, so that only its outside is kept.
+	// The responses of these routes depend on what the server is doing, so only their top levels
+	// are recorded.
 	momentary = regexp.MustCompile(`/debug/|/admin/stats|/operations`)
 	class     = regexp.MustCompile(`^"[\w.]+Exception"$`)
 )
 
-// form has the members of an answer with their kinds; of an array the first item stands for all.
+// shapeOf returns the shape of a response: its properties with their JSON types, down to depth. The
+// first item of an array represents all of them.
 func form(raw json.RawMessage, depth int) json.RawMessage {
 	if len(raw) == 0 {
 		return json.RawMessage("{}")
@@ -125,7 +129,7 @@ func form(raw json.RawMessage, depth int) json.RawMessage {
 	}
 	switch {
 	case class.Match(raw):
-		return raw // programs tell errors apart by it
+		return raw // programs distinguish errors by their class
 	case raw[0] == '"':
 		return json.RawMessage(`"string"`)
 	case number.Match(raw):
@@ -136,8 +140,8 @@ func form(raw json.RawMessage, depth int) json.RawMessage {
 	return json.RawMessage(`"bool"`)
 }
 
-// lost names the first member that a form has no more, or that is of another kind, or "". What was null, or an empty array, may be
-// more now.
+// diffShape describes the first property that is missing from got or has another type, or returns
+// "". A value that was null or an empty array may now have content.
 func lost(where string, want, got json.RawMessage) string {
 	if string(want) == "null" || string(want) == "[]" && len(got) > 0 && got[0] == '[' {
 		return ""
@@ -159,7 +163,8 @@ func lost(where string, want, got json.RawMessage) string {
 			return lost(where+"[]", wants[0], now[0])
 		}
 	}
-	if class.Match(want) && class.Match(got) && path.Ext(string(want)) == path.Ext(string(got)) { // clients go by the last part
+	// clients use only the last part of the class name
+	if class.Match(want) && class.Match(got) && path.Ext(string(want)) == path.Ext(string(got)) {
 		return ""
 	}
 	return same(where, want, got)

@@ -13,8 +13,8 @@ var (
 	flagLine    = regexp.MustCompile(`(?m)^ +(?:-(\w), )?(?:    )?--([\w-]+)(?: (\w+))?(?:   |$)`)
 )
 
-// listCommands walks through --help from the command in path on, and returns each command and each flag as a line such as
-// "query -o --output string".
+// listCommands walks the --help output of the command in path and its subcommands. It returns one
+// line for each command and each flag, such as "query -o --output string".
 func listCommands(binary, path string) ([]string, error) {
 	help, err := exec.Command(binary, append(strings.Fields(path), "--help")...).CombinedOutput()
 	if err != nil {
@@ -31,7 +31,8 @@ func listCommands(binary, path string) ([]string, error) {
 			lines = append(lines, strings.Join(strings.Fields(path+" "+short+" --"+long+" "+kind), " "))
 		}
 	}
-	_, commands, _ := strings.Cut(examples.ReplaceAllString(string(help), "\n"), " [command]\n") // under one heading or several
+	// the commands may be under one heading or several
+	_, commands, _ := strings.Cut(examples.ReplaceAllString(string(help), "\n"), " [command]\n")
 	commands, _, _ = strings.Cut(commands, "\nFlags:\n")
 	for _, c := range commandLine.FindAllStringSubmatch(commands, -1) {
 		if c[1] == "help" {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// The comparisons are worth what they find here: want is part of the difference, or empty when there is none.
+// diffChecker returns a function that tests a comparison. Its argument want is a substring of the
+// expected difference, or empty if there should be none.
 func compared(t *testing.T, compare func(where string, want, got json.RawMessage) string) func(before, now, want string) {
 	t.Helper()
 	return func(before, now, want string) {
@@ -25,17 +26,17 @@ func TestDiffer_FindsWhatChanged(t *testing.T) {
 	f(`{"A":{"B":1}}`, `{"A":{}}`, ".A.B is gone")
 	f(`[1,2]`, `[1,2,3]`, "2 items before, 3 now")
 	f(`{"A":[{"B":1}]}`, `{"A":[{"B":2}]}`, ".A[0].B")
-	// an upgrade may build indexes anew
+	// An upgrade may rebuild indexes.
 	f(`{"CountOfIndexes":1,"Results":[{"Name":"A"}]}`, `{"CountOfIndexes":2,"Results":[{"Name":"A"},{"Name":"ReplacementOf/A"}]}`, "")
-	// a document is compared byte for byte, its metadata may have more
+	// A document is compared byte for byte, but its metadata may gain properties.
 	f(`{"A":1,"@metadata":{}}`, `{"A":1,"@metadata":{"@new":1}}`, "")
 	f(`{"A":1,"@metadata":{}}`, `{"A":1,"New":2,"@metadata":{}}`, "before")
 	f(`{"A":1,"B":2,"@metadata":{}}`, `{"B":2,"A":1,"@metadata":{}}`, "before")
 	f(`{"A":{"B":1},"@metadata":{}}`, `{"A":{"B":1,"C":2},"@metadata":{}}`, ".A")
-	// a document without a collection has no name for it any more
+	// A document without a collection no longer has the name "@empty".
 	f(`{"@metadata":{"@collection":"@empty","@id":"a"}}`, `{"@metadata":{"@id":"a"}}`, "")
 	f(`{"@metadata":{"@collection":"Users"}}`, `{"@metadata":{}}`, ".@collection is gone")
-	// long values are hashed
+	// Long values are hashed.
 	long := `"` + strings.Repeat("x", longest) + `"`
 	document := `{"A":` + long + `,"@metadata":{}}`
 	f(string(keep(json.RawMessage(document))), document, "")

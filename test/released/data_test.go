@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// Data that a release has stored opens, answers as it did, can be worked with, and is sound afterwards.
+// The data of every release opens, gives the same responses as before, can be modified, and passes
+// rookery check afterwards.
 func TestReleased_DataOpensWhole(t *testing.T) {
 	binary := underTest(t)
 	for _, folder := range releases(t) {
@@ -27,10 +28,12 @@ func TestReleased_DataOpensWhole(t *testing.T) {
 	}
 }
 
-// differencesMax is how many answers may differ before no more are asked for: something common to all is broken then.
+// differencesMax is the number of differing responses after which the comparison stops. At that
+// point, they probably have a common cause.
 const differencesMax = 10
 
-// compareAnswers opens a data directory and asks what the release was asked.
+// compareResponses opens a data directory, repeats the recorded requests, and compares the
+// responses.
 func compareAnswers(t *testing.T, binary, dir string, wants []answer) {
 	t.Helper()
 	s, err := start(binary, dir)
@@ -63,7 +66,8 @@ func compareAnswers(t *testing.T, binary, dir string, wants []answer) {
 	}
 }
 
-// Whoever changes a format records data in it, so that the next one who does cannot forget it.
+// A change to a format must come with a recording in that format, so that the next change is tested
+// against it.
 func TestReleased_DataOfEachFormatIsRecorded(t *testing.T) {
 	now, err := listFormats("../../internal")
 	must(t, err)
@@ -96,5 +100,5 @@ func TestUnrecorded_FindsNewFormats(t *testing.T) {
 	f("page.magic 0x2", true)
 	f("heap.version 1", false) // a new structure
 	f("heap.magic 0x3", false)
-	f("heap.version 2", true) // page.version under a new name, raised as well
+	f("heap.version 2", true) // page.version, renamed and raised at the same time
 }

@@ -34,7 +34,7 @@ func writeLines(name string, lines []string) error {
 	return os.WriteFile(name, []byte(strings.Join(lines, "\n")+"\n"), 0o644)
 }
 
-// readRecords reads a file of one JSON object a line.
+// readRecords reads a JSON Lines file.
 func readRecords[T any](name string) ([]T, error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -64,7 +64,7 @@ func writeRecords[T any](name string, all []T) error {
 	return os.WriteFile(name, text.Bytes(), 0o644)
 }
 
-// pack writes all that is in dir into a compressed archive.
+// pack writes the contents of dir to a compressed archive.
 func pack(dir, archive string) error {
 	file, err := os.Create(archive)
 	if err != nil {
@@ -82,7 +82,7 @@ func pack(dir, archive string) error {
 	return errors.Join(packed.Close(), compressed.Close(), file.Close())
 }
 
-// unpack writes what is in an archive into dir.
+// unpack extracts an archive into dir.
 func unpack(archive, dir string) error {
 	file, err := os.Open(archive)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// listFormats returns a line such as "storage.FormatVersion 2" for each constant in the Go files below dir that says which format of
-// something is written: versions, and the magic bytes before them. It has the names of packages and not their folders, so that they
-// can move.
+// listFormats returns a line such as "storage.FormatVersion 2" for each format constant in the Go
+// files under dir. Format constants are versions, and the magic bytes that precede them. The lines
+// use package names rather than directories, so that packages can move.
 func listFormats(dir string) ([]string, error) {
 	var lines []string
 	set := token.NewFileSet()
@@ -48,13 +48,15 @@ func formatsIn(pkg string, constants *ast.GenDecl) (lines []string) {
 	return lines
 }
 
-// saysFormat tells format constants from others: an offset "offVersion" is none, nor is the text of a product's version.
+// isFormatConstant reports whether a constant identifies a format. An offset such as "offVersion"
+// does not, nor does the product's version string.
 func saysFormat(name string, kind token.Token) bool {
 	name = strings.ToLower(name)
 	return !strings.HasPrefix(name, "off") && (strings.HasSuffix(name, "magic") || strings.HasSuffix(name, "version") && kind == token.INT)
 }
 
-// unrecorded returns those lines of now of which no release has data. A name that is new may have its first version.
+// unrecorded returns the lines of current for which no release has recorded data. A new name is
+// allowed at its first version.
 func unrecorded(now, recorded []string) (lines []string) {
 	known := map[string]bool{}
 	for _, line := range recorded {

@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// object is a JSON object with its members in their order, and their values byte for byte.
+// object is a JSON object that preserves the order of its properties, and their values byte for
+// byte.
 type object []member
 
 type member struct {
@@ -18,7 +19,7 @@ type member struct {
 	value json.RawMessage
 }
 
-// asObject reads an object; false when raw is something else.
+// asObject parses an object. It returns false if raw is not one.
 func asObject(raw json.RawMessage) (object, bool) {
 	decoder := json.NewDecoder(bytes.NewReader(raw))
 	if first, err := decoder.Token(); err != nil || first != json.Delim('{') {
@@ -39,12 +40,12 @@ func asObject(raw json.RawMessage) (object, bool) {
 	return all, true
 }
 
-// asArray reads an array; false when raw is something else.
+// asArray parses an array. ok is false if raw is not one.
 func asArray(raw json.RawMessage) (items []json.RawMessage, ok bool) {
 	return items, len(raw) > 0 && raw[0] == '[' && json.Unmarshal(raw, &items) == nil
 }
 
-// get returns the value of a member, and whether there is one.
+// get returns the value of a property, and whether it exists.
 func (o object) get(name string) (json.RawMessage, bool) {
 	i := slices.IndexFunc(o, func(m member) bool { return m.name == name })
 	if i < 0 {
@@ -53,7 +54,7 @@ func (o object) get(name string) (json.RawMessage, bool) {
 	return o[i].value, true
 }
 
-// text is the object as JSON, without blanks around values.
+// text returns the object as JSON, without whitespace around values.
 func (o object) text() json.RawMessage {
 	parts := make([]string, len(o))
 	for i, m := range o {
@@ -70,16 +71,17 @@ func arrayText(items []json.RawMessage) json.RawMessage {
 	return json.RawMessage("[" + strings.Join(parts, ",") + "]")
 }
 
-// quote writes a text as JSON, with all letters as they are.
+// quote encodes text as a JSON string, without escaping HTML characters.
 func quote(text string) string {
 	var b strings.Builder
 	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(text) // a string always has a form
+	_ = encoder.Encode(text) // encoding a string cannot fail
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// hashName is the first member of what stands for a value that is too long to be kept, or no JSON.
+// hashName is the first property of the object that replaces a value which is too long to record,
+// or is not JSON.
 const hashName = "@sha256"
 
 func hashed(raw []byte) json.RawMessage {

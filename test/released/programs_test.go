@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// need skips the test when a program is not there.
+// need skips the test if one of the programs is not installed.
 func need(t *testing.T, programs ...string) {
 	t.Helper()
 	for _, name := range programs {
@@ -20,7 +20,7 @@ func need(t *testing.T, programs ...string) {
 	}
 }
 
-// Calls of a release's users, as they type them.
+// The calls that users of a release would type still work.
 func TestReleased_CallsAnswerAsBefore(t *testing.T) {
 	need(t, "sh", "curl")
 	binary := underTest(t)
@@ -49,7 +49,8 @@ func TestReleased_CallsAnswerAsBefore(t *testing.T) {
 	}
 }
 
-// sampleOf returns a value for a kind of flag. The help may call a text or a number anything, such as "tag".
+// sampleOf returns a sample value for a flag of the given kind. The help may name the kind of a
+// string or a number freely, such as "tag".
 func sampleOf(kind string) []string {
 	switch kind {
 	case "":
@@ -66,7 +67,8 @@ func sampleOf(kind string) []string {
 	return []string{"1"}
 }
 
-// Each command gets each of its flags, and --help behind it: so flags are read, and nothing is done.
+// Each command is run with each of its flags, followed by --help, so that the flags are parsed but
+// nothing is done.
 func TestReleased_CommandsTakeTheirFlags(t *testing.T) {
 	binary := underTest(t)
 	for _, folder := range releases(t) {
@@ -89,7 +91,8 @@ func TestReleased_CommandsTakeTheirFlags(t *testing.T) {
 	}
 }
 
-// splitCommand reads a line such as "query -o --output string". Behind a command itself stands only --help, which is given anyway.
+// splitCommand parses a line such as "query -o --output string". The line for a command itself has
+// only --help, which the test passes anyway.
 func splitCommand(line string) (path string, flags []string, kind string) {
 	for word := range strings.FieldsSeq(line) {
 		switch {
@@ -106,10 +109,10 @@ func splitCommand(line string) (path string, flags []string, kind string) {
 	return path, flags, kind
 }
 
-// apiError is where the compiler finds that a name has changed.
+// apiError matches a compiler error in api.go, which means that an exported name has changed.
 var apiError = regexp.MustCompile(`(?m)^.*api\.go:(\d+):\d+: (.*)$`)
 
-// All names that the public packages exported are there, with their types.
+// Every name that the public packages exported still exists, with the same type.
 func TestReleased_GoPackagesExportTheSame(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles the whole program")
@@ -137,7 +140,8 @@ func TestReleased_GoPackagesExportTheSame(t *testing.T) {
 	}
 }
 
-// runBeside runs a command in dir while a fresh server runs, whose address is ROOKERY_URL.
+// runWithServer runs a command in dir while a new server is running. ROOKERY_URL holds the server's
+// address.
 func runBeside(t *testing.T, dir, name string, args ...string) {
 	t.Helper()
 	s, err := start(underTest(t), t.TempDir())

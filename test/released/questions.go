@@ -22,7 +22,7 @@ func readQueries(testdata string) ([]query, error) {
 
 func (q query) body() string { return `{"Query":` + quote(q.text) + `,"WaitForNonStaleResults":true}` }
 
-// ofDatabase is what is asked of every database, behind /databases/NAME.
+// databasePaths lists the paths that are read from every database, relative to /databases/NAME.
 var ofDatabase = []string{
 	"/stats/detailed", "/collections/stats", "/admin/record", "/configuration/client", "/revisions/config",
 	"/revisions/conflicts/config", "/expiration/config", "/refresh/config", "/documents-compression/config", "/timeseries/config",
@@ -30,7 +30,8 @@ var ofDatabase = []string{
 	"/indexes/stats", "/indexes/errors", "/subscriptions",
 }
 
-// afterwards is what is asked of a database at the end, in this order: the data is not only there, it can be worked with.
+// followUpRequests lists the final requests to each database, in order. They show that the data can
+// be modified as well as read.
 var afterwards = map[string][]string{
 	"Shop": {
 		"POST /databases/Shop/identity/next?name=invoices",
@@ -59,7 +60,8 @@ var afterwards = map[string][]string{
 	"KilledSecret": {`PUT /databases/KilledSecret/docs?id=new {"After":"the kill"}`, "GET /databases/KilledSecret/collections/stats"},
 }
 
-// questions finds out what there is to ask of the data of a server: for each database all that it has.
+// listRequests inspects the data of a server, and returns requests that cover everything in each of
+// its databases.
 func questions(s *server, queries []query) ([]string, error) {
 	all := []string{"GET /databases", "GET /admin/analyzers", "GET /admin/sorters"}
 	var list struct{ Databases []struct{ Name string } }
@@ -82,7 +84,7 @@ func questions(s *server, queries []query) ([]string, error) {
 func ofOne(s *server, database string, queries []query) ([]string, error) {
 	base := "/databases/" + database
 	var all []string
-	for _, q := range queries { // first, as they wait for the indexes
+	for _, q := range queries { // queries come first, because they wait for the indexes
 		if q.database == database {
 			all = append(all, "POST "+base+"/queries "+q.body())
 		}
@@ -94,7 +96,7 @@ func ofOne(s *server, database string, queries []query) ([]string, error) {
 	return append(all, documents...), err
 }
 
-// metadata is what a document's metadata says of its extensions.
+// metadata is the part of a document's metadata that describes its extensions.
 type metadata struct {
 	ID          string                  `json:"@id"`
 	Collection  string                  `json:"@collection"`
@@ -103,10 +105,12 @@ type metadata struct {
 	Series      []string                `json:"@timeseries"`
 }
 
-// someDocuments is how many documents of a large collection are asked for one by one; a sum covers the others.
+// sampledDocuments is the number of documents in a large collection that are requested
+// individually. A hash covers the rest.
 const someDocuments = 8
 
-// ofDocuments asks for each document with its extensions.
+// requestsForDocuments returns the requests for the documents of a database, and for their
+// extensions.
 func ofDocuments(s *server, database string) ([]string, error) {
 	base := "/databases/" + database
 	everything := base + "/docs?startsWith=&pageSize=100000"
@@ -127,7 +131,7 @@ func ofDocuments(s *server, database string) ([]string, error) {
 			all = append(all, ofDocument(base, m)...)
 		}
 	}
-	if database == "Shop" { // what is left of deleted ones
+	if database == "Shop" { // the remains of deleted documents
 		all = append(all, "GET "+base+"/revisions?id=products/gone", "GET "+base+"/revisions?id=secrets/1", "GET "+base+"/docs?id=products/gone")
 	}
 	return all, nil

@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// Record writes what later releases are compared with, into a folder called name below test/released/testdata of the checkout in root.
-// It tells each step to progress.
+// Record records a release for later releases to be compared with. It writes the directory
+// test/released/testdata/name in the checkout at root, and reports each step to progress.
 func Record(root, name string, progress io.Writer) (err error) {
 	if name == "" || filepath.Base(name) != name {
 		return fmt.Errorf("%q is no name for a folder", name)
@@ -18,7 +18,7 @@ func Record(root, name string, progress io.Writer) (err error) {
 	testdata := filepath.Join(root, "test", "released", "testdata")
 	folder := filepath.Join(testdata, name)
 	if err := os.Mkdir(folder, 0o755); err != nil {
-		return err // also when it is there: what is recorded stays
+		return err // also if it exists, since a recording is never overwritten
 	}
 	temporary, err := os.MkdirTemp("", "rookery-record-")
 	if err != nil {
@@ -56,7 +56,7 @@ func Record(root, name string, progress io.Writer) (err error) {
 // recorder writes the files of a release.
 type recorder struct {
 	root, testdata string
-	folder         string // of the release
+	folder         string // directory of the release
 	temporary      string
 	binary         string
 }
@@ -124,7 +124,7 @@ func (r *recorder) data() error {
 	return pack(written, filepath.Join(r.folder, "data.tar.gz"))
 }
 
-// answers opens the data as later releases will, and asks all there is to ask.
+// responses opens the data as later releases will, sends all requests, and records the responses.
 func (r *recorder) answers() error {
 	read := filepath.Join(r.temporary, "read")
 	if err := unpack(filepath.Join(r.folder, "data.tar.gz"), read); err != nil {

@@ -10,10 +10,10 @@ import (
 
 const testdata = "testdata"
 
-// built is the folder of the binary that is built when ROOKERY_BIN names none.
+// buildDir is the directory in which the binary is built if ROOKERY_BIN is not set.
 var built string
 
-// binary returns the program under test.
+// binary returns the path of the program under test, building it on first use if necessary.
 var binary = sync.OnceValues(func() (string, error) {
 	if named := os.Getenv("ROOKERY_BIN"); named != "" {
 		return filepath.Abs(named)
@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// underTest returns the program under test.
+// underTest returns the path of the program under test. It skips the test in short mode.
 func underTest(t *testing.T) string {
 	t.Helper()
 	if testing.Short() {
@@ -43,7 +43,7 @@ func underTest(t *testing.T) string {
 	return program
 }
 
-// releases returns the folders of all recorded releases.
+// releases returns the directories of all recorded releases.
 func releases(t *testing.T) []string {
 	t.Helper()
 	folders, err := filepath.Glob(filepath.Join(testdata, "*", "answers.ndjson"))
@@ -56,7 +56,7 @@ func releases(t *testing.T) []string {
 	return folders
 }
 
-// must ends the test unless err is nil.
+// must fails the test if err is not nil.
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {

@@ -15,28 +15,30 @@ import (
 )
 
 const (
-	patience   = time.Minute            // far more than a start, a stop or a rollup takes, even beside other tests
-	askedAgain = 100 * time.Millisecond // how often is asked for what comes by itself
+	// far longer than a start, a stop or a rollup takes, even while other tests run
+	patience   = time.Minute
+	askedAgain = 100 * time.Millisecond // between two checks for a background event
 )
 
-// encrypted is what a server needs for encrypted databases where there is no TLS, and where memory cannot be locked.
+// encryptionArgs allows encrypted databases without TLS, and on machines where memory cannot be
+// locked.
 var encrypted = []string{"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}
 
 // server is a running process of the binary under test. It listens on 127.0.0.1.
 type server struct {
 	url    string
 	cmd    *exec.Cmd
-	output bytes.Buffer  // what it logs; to be read when it has ended
-	ended  chan struct{} // closed when the process is gone
+	output bytes.Buffer  // the server's log; read it only after the process has exited
+	ended  chan struct{} // closed when the process has exited
 }
 
-// start runs a server on dir, on a free port. It ends with this process at the latest.
+// start starts a server on dir, on a free port. The server exits with this process at the latest.
 func start(binary, dir string) (*server, error) {
 	own := []string{"serve", "--ServerUrl=http://127.0.0.1:0", "--DataDir=" + dir, fmt.Sprintf("--Testing.ParentProcessId=%d", os.Getpid())}
 	return serve(exec.Command(binary, append(own, encrypted...)...))
 }
 
-// serve runs a command that starts a server, and waits until it says its address.
+// serve runs a command that starts a server, and waits until the server prints its address.
 func serve(cmd *exec.Cmd) (*server, error) {
 	s := &server{cmd: cmd, ended: make(chan struct{})}
 	cmd.Stderr = &s.output
@@ -54,7 +56,7 @@ func serve(cmd *exec.Cmd) (*server, error) {
 				address <- url
 			}
 		}
-		_ = cmd.Wait() // ProcessState tells
+		_ = cmd.Wait() // the result is in ProcessState
 		close(s.ended)
 	}()
 	select {
@@ -68,7 +70,7 @@ func serve(cmd *exec.Cmd) (*server, error) {
 	}
 }
 
-// stop asks the server to end, as an operator does.
+// stop shuts the server down gracefully.
 func (s *server) stop() error {
 	if err := s.cmd.Process.Signal(os.Interrupt); err != nil {
 		return err
@@ -85,13 +87,14 @@ func (s *server) stop() error {
 	}
 }
 
-// kill ends the server at once, as a crash does.
+// kill kills the server, as in a crash.
 func (s *server) kill() {
 	_ = s.cmd.Process.Kill()
 	<-s.ended
 }
 
-// request sends a request and reads the whole answer. A status is no error here.
+// request sends a request and reads the whole response. It does not treat an error status as an
+// error.
 func (s *server) request(method, path, body string) (status int, answer []byte, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -108,7 +111,7 @@ func (s *server) request(method, path, body string) (status int, answer []byte, 
 	return response.StatusCode, answer, err
 }
 
-// must is request, with every answer but a good one as an error.
+// must is like request, but returns an error unless the status is 2xx.
 func (s *server) must(method, path, body string) ([]byte, error) {
 	status, answer, err := s.request(method, path, body)
 	if err == nil && status/100 != 2 {
@@ -120,7 +123,7 @@ func (s *server) must(method, path, body string) ([]byte, error) {
 	return answer, nil
 }
 
-// read decodes what a GET answers.
+// read sends a GET and decodes the response.
 func (s *server) read(path string, into any) error {
 	answer, err := s.must("GET", path, "")
 	if err != nil {
@@ -129,7 +132,7 @@ func (s *server) read(path string, into any) error {
 	return json.Unmarshal(answer, into)
 }
 
-// until asks for path until the answer has all of texts.
+// awaitResponse polls path until the response contains all of texts.
 func (s *server) until(path string, texts ...string) error {
 	var answer []byte
 	err := wait(func() bool {
@@ -147,7 +150,7 @@ func (s *server) until(path string, texts ...string) error {
 	return nil
 }
 
-// wait returns when done says yes.
+// wait polls done until it returns true. It returns an error after waitTimeout.
 func wait(done func() bool) error {
 	again := time.NewTicker(askedAgain)
 	defer again.Stop()

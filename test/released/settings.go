@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// setting is a line "acts KEY=VALUE" of settings.txt; see there.
+// setting is a line of settings.txt, such as "acts KEY=VALUE". That file describes the format.
 type setting struct {
 	how, key, value string
 }
@@ -23,7 +23,7 @@ func readSettings(file string) ([]setting, error) {
 	return all, err
 }
 
-// told is what a server says of a setting.
+// effectiveSetting is a setting as the server reports it.
 type told struct {
 	Key, Value, Source, Default string
 	Acts                        bool
@@ -35,7 +35,8 @@ func tellSettings(s *server) ([]told, error) {
 	return answer.Settings, err
 }
 
-// missingSettings returns an error that names settings of the binary which settings.txt does not try.
+// missingSettings returns an error that lists the settings of the binary that settings.txt does not
+// cover.
 func missingSettings(binary, testdata, dir string) error {
 	s, err := start(binary, dir)
 	if err != nil {

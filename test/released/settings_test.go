@@ -13,7 +13,8 @@ import (
 	"testing"
 )
 
-// ways are those in which settings are given: what each makes of them, and what the server calls it.
+// settingSources lists the ways to pass settings. Each has the source name that the server reports,
+// and a function that turns settings into environment variables and arguments.
 var ways = []struct {
 	name, source string
 	give         func(t *testing.T, all []setting, dir string) (env, args []string)
@@ -56,7 +57,8 @@ var ways = []struct {
 	}},
 }
 
-// A server starts with all settings of a release, in each of the ways in which they are given, and tells what it has got.
+// A server starts with all settings of a release, passed in each of the supported ways, and reports
+// the values that it received.
 func TestReleased_SettingsAreTaken(t *testing.T) {
 	binary := underTest(t)
 	for _, folder := range releases(t) {
@@ -75,7 +77,8 @@ func TestReleased_SettingsAreTaken(t *testing.T) {
 				for _, s := range all {
 					if isAlone(s) {
 						t.Run(s.key, func(t *testing.T) {
-							checkSettings(t, binary, i, append([]setting{s}, together[:3]...)) // addresses and folder
+							// plus the addresses and the data directory
+							checkSettings(t, binary, i, append([]setting{s}, together[:3]...))
 						})
 					}
 				}
@@ -84,10 +87,11 @@ func TestReleased_SettingsAreTaken(t *testing.T) {
 	}
 }
 
-// placed fills in what differs from run to run.
+// expandPlaceholders fills in the values that differ from run to run.
 func placed(t *testing.T, all []setting, dir string) []setting {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0") // a server tells its PublicServerUrl, so both have to be the same free port
+	// a server prints its PublicServerUrl, so both URLs need the same free port
+	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	_, port, err := net.SplitHostPort(l.Addr().String())
 	must(t, err)
@@ -100,10 +104,11 @@ func placed(t *testing.T, all []setting, dir string) []setting {
 	return all
 }
 
-// refused finds the setting that an error names.
+// refusedSetting extracts the name of a setting from an error message.
 var refused = regexp.MustCompile(`setting "?([\w.]+)`)
 
-// checkSettings starts a server with all settings. One that is refused is an error, and the server is tried again without it.
+// checkSettings starts a server with all settings. If one is rejected, it reports an error, and
+// tries again without that setting.
 func checkSettings(t *testing.T, binary string, way int, all []setting) {
 	t.Helper()
 	dir := t.TempDir()
@@ -125,7 +130,7 @@ func checkSettings(t *testing.T, binary string, way int, all []setting) {
 			return
 		}
 		if strings.Contains(err.Error(), "address already in use") {
-			continue // somebody was faster
+			continue // another process took the port
 		}
 		m := refused.FindStringSubmatch(err.Error())
 		bad := slices.IndexFunc(all, func(s setting) bool { return m != nil && strings.EqualFold(s.key, m[1]) })
@@ -137,10 +142,11 @@ func checkSettings(t *testing.T, binary string, way int, all []setting) {
 	}
 }
 
-// problem says what is wrong with what a server tells of a setting that it was given, or "".
+// problem describes how the server's report of s differs from the value that was passed, or returns
+// "".
 func (s setting) problem(now []told, source string) string {
 	if s.value == "" {
-		return "" // as good as none
+		return "" // an empty value counts as not set
 	}
 	i := slices.IndexFunc(now, func(n told) bool { return n.Key == s.key })
 	switch {

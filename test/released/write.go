@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// writeData makes the two data directories of a release below dir.
+// writeData creates the two data directories of a release under dir.
 func writeData(binary, testdata, dir string) error {
 	queries, err := readQueries(testdata)
 	if err != nil {
@@ -27,7 +27,7 @@ func writeData(binary, testdata, dir string) error {
 	return writeKilled(binary, filepath.Join(dir, "killed"), queries)
 }
 
-// writeStopped makes a data directory with a bit of everything, and stops its server as it should be.
+// writeStopped creates a data directory that uses every feature, and stops its server cleanly.
 func writeStopped(binary, dir string, lines []string, queries []query) error {
 	s, err := start(binary, dir)
 	if err != nil {
@@ -51,7 +51,8 @@ func writeStopped(binary, dir string, lines []string, queries []query) error {
 	return s.stop()
 }
 
-// manyDocuments are requests that are too long to be typed: large values, and documents enough for dictionaries and rollups.
+// manyDocuments returns the requests that are too long for data.txt: large values, and enough data
+// for compression dictionaries and rollups.
 func manyDocuments() []string {
 	text := strings.Repeat("Owls see well at night, and hear better. ", 26000) // 1 MB
 	list := make([]string, 40000)
@@ -75,7 +76,7 @@ func manyDocuments() []string {
 			i, i, []string{"London", "Wien", "Bologna", "Łódź"}[i%4], i*7, i%100))
 	}
 	first := time.Date(2025, 11, 1, 0, 0, 0, 0, time.UTC)
-	for i := range 8 * 40 { // every three hours of 40 days, for policies to roll up
+	for i := range 8 * 40 { // every three hours for 40 days, for the policies to roll up
 		at := first.Add(time.Duration(3*i) * time.Hour).Format("2006-01-02T15:04:05.0000000Z")
 		beats = append(beats, fmt.Sprintf(`{"Timestamp":%q,"Values":[%d.5,%d],"Tag":"watches/%d"}`, at, 60+i%41, i%2, i%3))
 	}
@@ -85,7 +86,8 @@ func manyDocuments() []string {
 		`POST /databases/Shop/timeseries?docId=users/1 {"Name":"HeartRate","Appends":[`+strings.Join(beats, ",")+"]}")
 }
 
-// runQueries runs what is asked of databases: that makes automatic indexes, and waits for all that there are.
+// runQueries runs the queries of the given databases. This creates the auto-indexes, and waits for
+// all indexes.
 func runQueries(s *server, queries []query, databases ...string) error {
 	for _, database := range databases {
 		for _, q := range queries {
@@ -101,12 +103,13 @@ func runQueries(s *server, queries []query, databases ...string) error {
 }
 
 const (
-	writesBefore  = 300                  // acknowledged writes to each database before the server is killed
-	betweenWrites = 5 * time.Millisecond // so that the indexes keep up, and the archive stays small
-	killedEntries = 150                  // documents that are written again and again
+	writesBefore  = 300                  // acknowledged writes to each database
+	betweenWrites = 5 * time.Millisecond // lets the indexes keep up, and keeps the archive small
+	killedEntries = 150                  // number of documents, which are overwritten repeatedly
 )
 
-// writeKilled has two databases written to, one document after the other, and kills the server in the midst of it.
+// writeKilled writes to two databases, one document at a time, and kills the server while the
+// writes are in progress.
 func writeKilled(binary, dir string, queries []query) error {
 	s, err := start(binary, dir)
 	if err != nil {
@@ -126,7 +129,7 @@ func writeKilled(binary, dir string, queries []query) error {
 				return err
 			}
 		}
-		writers.Go(func() { writeEntries(s, name, &acknowledged[i]) }) // until the server is gone
+		writers.Go(func() { writeEntries(s, name, &acknowledged[i]) }) // runs until the server is gone
 	}
 	enough := func() bool { return acknowledged[0].Load() >= writesBefore && acknowledged[1].Load() >= writesBefore }
 	if err := errors.Join(runQueries(s, queries, names...), wait(enough)); err != nil {
@@ -137,7 +140,7 @@ func writeKilled(binary, dir string, queries []query) error {
 	return checkAcknowledged(binary, dir, names, acknowledged)
 }
 
-// writeEntries writes documents and their counters until one is refused.
+// writeEntries writes documents and increments their counters until a request fails.
 func writeEntries(s *server, database string, acknowledged *atomic.Int64) {
 	pause := time.NewTicker(betweenWrites)
 	defer pause.Stop()
@@ -156,7 +159,8 @@ func writeEntries(s *server, database string, acknowledged *atomic.Int64) {
 	}
 }
 
-// checkAcknowledged looks whether all that was acknowledged is there: in a copy, as opening changes the files.
+// checkAcknowledged checks that the acknowledged writes are stored. It opens a copy, because
+// opening changes the files.
 func checkAcknowledged(binary, dir string, names []string, acknowledged []atomic.Int64) error {
 	copied, err := os.MkdirTemp("", "rookery-killed-")
 	if err != nil {

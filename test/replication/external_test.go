@@ -19,7 +19,7 @@ func TestBothWays_MeetWithoutEcho(t *testing.T) {
 	}
 	b.run("replication", "add", b.shop, "http://"+toA.Address+"/Shop")
 	noise := make([]byte, 1<<20)
-	_, _ = rand.Read(noise) // so that no compression hides an echo
+	_, _ = rand.Read(noise) // incompressible, so that an echo would show in the byte count
 	large := base64.StdEncoding.EncodeToString(noise)
 	a.put(large, "large")
 	b.await(large, "large")
@@ -43,7 +43,7 @@ func TestConflicts_EndAlikeOnBothSides(t *testing.T) {
 	b.run("replication", "add", b.shop, a.shop)
 	a.await("late", "x", "y")
 	b.await("late", "x", "y")
-	a.put("after", "x") // descends from both
+	a.put("after", "x") // descends from both versions
 	b.await("after", "x")
 }
 

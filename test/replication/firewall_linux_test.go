@@ -45,7 +45,8 @@ func runProgram(t *testing.T, input string, line ...string) {
 	}
 }
 
-// newNamespace returns the name of a network namespace that has only its own loopback interface.
+// newNamespace creates a network namespace that has only a loopback interface, and returns its
+// name.
 func newNamespace(t *testing.T) string {
 	t.Helper()
 	name := "rookery-test-" + rand.Text()[:8]
@@ -57,7 +58,8 @@ func newNamespace(t *testing.T) string {
 	return name
 }
 
-// The two namespaces are linked with each other and with nothing else. The rules are loaded in the inner one only.
+// The two namespaces are connected only to each other. The firewall rules are loaded only in the
+// inner one.
 func TestFirewall_OnlyTheInnerSideConnects(t *testing.T) {
 	t.Parallel()
 	if needPrograms(t, "ip", "nft"); os.Geteuid() != 0 {
@@ -73,7 +75,7 @@ func TestFirewall_OnlyTheInnerSideConnects(t *testing.T) {
 	outer, inner := startIn(outerSpace, "10.99.0.1"), startIn(innerSpace, "10.99.0.2")
 	outer.run("replication", "add", outer.shop, inner.shop, "--to-cert="+inner.cert)
 	outer.put("1", "open")
-	inner.await("1", "open") // so it is the firewall that stops it below
+	inner.await("1", "open") // shows that it is the firewall that blocks the connection below
 	outer.run("task", "pause", outer.shop, "to-Shop")
 
 	runProgram(t, blocksOf(t, "nft")[0], "ip", "netns", "exec", innerSpace, "nft", "-f", "-")

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// grant lets a sink into the hub "stores", and connects it.
+// grant gives a sink access to the hub "stores", and connects it.
 func grant(hub, sink *server, name string, paths ...string) {
 	hub.t.Helper()
 	hub.run(append([]string{"replication", "hub", "grant", hub.shop, "stores", name}, paths...)...)
@@ -41,7 +41,8 @@ func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
 	}
 }
 
-// The five tests below answer the objections to a connection that the receiving side opens. See ADR 0102.
+// The five tests below address the objections to a connection that the receiving side opens. See
+// ADR 0102.
 
 func TestObjection_TheHubStaysInControl(t *testing.T) {
 	t.Parallel()
@@ -108,18 +109,20 @@ func TestObjection_SettingsOfBothSidesOnlyNarrow(t *testing.T) {
 	sink.await("1", "b/1")
 	sink.lacks("a/1", "c/1")
 
-	hub.run("replication", "hub", "grant", hub.shop, "stores", "one", "--hub-to-sink=*") // nothing changes on the sink's side
+	// without any change on the sink's side
+	hub.run("replication", "hub", "grant", hub.shop, "stores", "one", "--hub-to-sink=*")
 	sink.await("1", "c/1")
 	sink.lacks("a/1")
 }
 
-// group is a cluster of three nodes.
+// testCluster is a cluster of three nodes.
 type group struct {
 	*nodes.Cluster
 	t *testing.T
 }
 
-// startHubAndSink returns two clusters. The sink knows the address of the hub's node A only.
+// startHubAndSink starts two clusters. The sink is configured only with the address of the hub's
+// node A.
 func startHubAndSink(t *testing.T) (hub, sink group) {
 	t.Helper()
 	o := nodes.Options{Binary: binary(t), Settings: onlyHere}
@@ -153,7 +156,7 @@ func (g group) await(node int, id string, value int) {
 	})
 }
 
-// awaitConnected waits until a node tells that a sink is connected to a node of the hub.
+// awaitConnected waits until a node reports that a sink task is connected to the hub's node at url.
 func (g group) awaitConnected(node int, task, url string) {
 	g.t.Helper()
 	g.Until(task+" is connected to "+url, func() error {
@@ -176,10 +179,10 @@ func TestObjection_BothEndsFailOver(t *testing.T) {
 		hub.await(1, "up", round)
 	}
 	exchange(1)
-	sink.awaitConnected(1, "sink", hub.PublicURLs()[0]) // so the cluster has saved what the hub has told
+	sink.awaitConnected(1, "sink", hub.PublicURLs()[0]) // the sink's cluster has now saved the hub's topology
 	hub.Kill(0)
 	exchange(2)
-	sink.Kill(0) // the next owner has never reached the node in the connection string
+	sink.Kill(0) // the next owner has never connected to the node in the connection string
 	exchange(3)
 
 	hub.do(1, "PUT admin/tasks/pull-replication/hub", nodes.Object{"Name": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": "C"})
@@ -189,7 +192,7 @@ func TestObjection_BothEndsFailOver(t *testing.T) {
 
 func TestObjection_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 	hub, sink := startHubAndSink(t)
-	sink.addSink("second", 1, hub.PublicURLs()[1]) // as if an old owner went on
+	sink.addSink("second", 1, hub.PublicURLs()[1]) // simulates a former owner that keeps running
 	sink.awaitConnected(2, "sink", hub.PublicURLs()[0])
 	sink.awaitConnected(2, "second", hub.PublicURLs()[1])
 	var told struct{ OngoingTasks []any }

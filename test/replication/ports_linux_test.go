@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// socket is one of TCP or UDP, with its ports.
+// socket is a TCP or UDP socket, with its ports.
 type socket struct {
 	protocol, local, remote string
 	listens                 bool
@@ -27,7 +27,7 @@ func (s *server) sockets() (list []socket) {
 	files, err := filepath.Glob(proc + "/fd/*")
 	must(s.t, err)
 	for _, file := range files {
-		target, _ := os.Readlink(file) // it may be closed by now
+		target, _ := os.Readlink(file) // it may have been closed meanwhile
 		own[target] = true
 	}
 	port := func(address string) string {
@@ -46,7 +46,7 @@ func (s *server) sockets() (list []socket) {
 	return list
 }
 
-// listedPorts returns those that the manual calls open for a node without further settings.
+// listedPorts returns the ports that the manual lists as open for a node with default settings.
 func (s *server) listedPorts() (ports []string) {
 	s.t.Helper()
 	for _, row := range regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\|[^|]*\\| ([^|]*) \\| ([^|]*) \\|").FindAllStringSubmatch(manual(s.t), -1) {

@@ -19,7 +19,7 @@ import (
 
 var onlyHere = []string{"--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1"}
 
-// binary returns the program under test.
+// binary returns the path of the program under test. It skips the test if there is none.
 func binary(t *testing.T) string {
 	t.Helper()
 	path := os.Getenv("ROOKERY_BIN")
@@ -29,13 +29,13 @@ func binary(t *testing.T) string {
 	return path
 }
 
-// server is a process with a database Shop, and the shell of its administrator.
+// server is a server process with the database Shop. Its methods run commands as the administrator.
 type server struct {
 	t        *testing.T
 	url, dir string
 	shop     string   // URL/DATABASE
-	prefix   []string // of each command, to run it in a network namespace
-	cert     string   // of the administrator; empty if it is not secured
+	prefix   []string // prepended to each command, to run it in a network namespace
+	cert     string   // the administrator's certificate; empty if the server is not secured
 	pid      int
 	kill     func()
 }
@@ -68,10 +68,10 @@ func start(t *testing.T, prefix []string, settings ...string) *server {
 				urls <- strings.Fields(rest)[0]
 			}
 		}
-		_ = cmd.Wait() // it is killed
+		_ = cmd.Wait() // the error only reports the kill
 	}()
 	s.pid, s.kill = cmd.Process.Pid, sync.OnceFunc(func() {
-		_ = cmd.Process.Kill() // fails if it has ended already
+		_ = cmd.Process.Kill() // fails if the process has already exited
 		<-ended
 		_ = log.Close()
 	})
@@ -111,7 +111,8 @@ func (s *server) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// try runs a command with a text as its input. The error has what it has complained of.
+// try runs a command with the given standard input. If it fails, the error includes its standard
+// error.
 func (s *server) try(input string, args ...string) (string, error) {
 	cmd := s.command(args...)
 	cmd.Stdin = strings.NewReader(input)
@@ -131,7 +132,7 @@ func (s *server) run(args ...string) string {
 
 func (s *server) file(name string) string { return filepath.Join(s.dir, name) }
 
-// put stores documents whose Value is the same text.
+// put stores documents whose field Value is value.
 func (s *server) put(value string, ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
@@ -140,7 +141,7 @@ func (s *server) put(value string, ids ...string) {
 	}
 }
 
-// value is empty for a document that does not exist.
+// value returns the field Value of a document, or "" if the document does not exist.
 func (s *server) value(id string) string {
 	s.t.Helper()
 	out, err := s.try("", "document", "get", s.shop, id)
@@ -165,7 +166,8 @@ func (s *server) await(value string, ids ...string) {
 	}
 }
 
-// lacks proves something only after a later change has arrived, or while nothing is connected.
+// wantAbsent checks that the documents do not exist. This is meaningful only after a later change
+// has arrived, or while nothing is connected.
 func (s *server) lacks(ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
@@ -175,7 +177,7 @@ func (s *server) lacks(ids ...string) {
 	}
 }
 
-// awaitStatus waits until the list of tasks has all parts.
+// awaitStatus waits until the list of replication tasks contains all parts.
 func (s *server) awaitStatus(parts ...string) {
 	s.t.Helper()
 	outside.Await(s.t, "the status has "+strings.Join(parts, " and "), func() error {
@@ -194,7 +196,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// certificateOf returns a file with the certificate in the file of a sink.
+// certificateOf extracts the certificate from a sink file, and returns the path of the new file.
 func certificateOf(t *testing.T, sinkFile string) string {
 	t.Helper()
 	text, err := os.ReadFile(sinkFile)

@@ -13,9 +13,10 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-const sshd = "/usr/sbin/sshd" // it has to be started by its whole path
+const sshd = "/usr/sbin/sshd" // sshd must be started by its absolute path
 
-// startSSH returns a folder whose program ssh knows outer.example.com as a server on loopback.
+// startSSH starts an SSH server on loopback. It returns a directory with an ssh wrapper that
+// connects to that server in place of outer.example.com.
 func startSSH(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -24,7 +25,7 @@ func startSSH(t *testing.T) (dir string) {
 		runProgram(t, "", "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", in(key))
 	}
 	if os.Geteuid() == 0 {
-		must(t, os.MkdirAll("/run/sshd", 0o755)) // it refuses to start without that
+		must(t, os.MkdirAll("/run/sshd", 0o755)) // sshd refuses to start without it
 	}
 	address, stop := outside.Start(t, func(port string) *exec.Cmd {
 		return exec.Command(sshd, "-D", "-e", "-f", os.DevNull, "-h", in("host"), "-o", "ListenAddress=127.0.0.1:"+port, "-o", "AuthorizedKeysFile="+in("id.pub"),
@@ -56,7 +57,8 @@ func freePort(t *testing.T) string {
 	return portOf(l.Addr().String())
 }
 
-// startHidden starts a server that announces an address which the policy of the others refuses, so that there is no way around a tunnel.
+// startHidden starts a server that announces an address which the other servers' policy rejects, so
+// that the tunnel cannot be bypassed.
 func startHidden(t *testing.T) *server {
 	t.Helper()
 	url := "https://127.0.0.1:" + freePort(t)
@@ -65,7 +67,9 @@ func startHidden(t *testing.T) *server {
 	return s.withShop()
 }
 
-// Only the ports differ from the manual, and both sides share a folder in place of copying files. It runs alone, so that its ports stay free while the tunnel is down.
+// The test follows the manual, except that it uses other ports, and both sides share a directory
+// instead of copying files. It does not run in parallel, so that its ports stay free while the
+// tunnel is down.
 func TestTunnel_WorksAsTheManualSays(t *testing.T) {
 	needPrograms(t, "ssh", "ssh-keygen", sshd)
 	dir := startSSH(t)
@@ -87,7 +91,7 @@ func TestTunnel_WorksAsTheManualSays(t *testing.T) {
 				tunnel.Stderr = t.Output()
 				must(t, tunnel.Start())
 				kill := sync.OnceFunc(func() {
-					_ = tunnel.Process.Kill() // fails if it has ended already
+					_ = tunnel.Process.Kill() // fails if the process has already exited
 					_ = tunnel.Wait()
 				})
 				t.Cleanup(kill)

@@ -16,7 +16,7 @@ func estateShapes(seed uint64, acts int) salvagetest.EstateShape {
 	return salvagetest.EstateShape{Seed: seed, Acts: acts, Encrypted: seed%4 == 1, Compress: seed%4 == 2, Crash: seed%2 == 1}
 }
 
-// salvageEstate runs salvage on an estate.
+// salvageFixture runs salvage on a fixture.
 func salvageEstate(t testing.TB, e *salvagetest.Estate, shape salvagetest.EstateShape, change ...func(*salvage.Options)) outcome {
 	t.Helper()
 	if shape.Encrypted {
@@ -25,7 +25,7 @@ func salvageEstate(t testing.TB, e *salvagetest.Estate, shape salvagetest.Estate
 	return run(t, e.Disk, change...)
 }
 
-// What salvage writes of a sound database is imported as the same database, with all that belongs to its documents.
+// Importing the output for an intact database yields the same database, with all extensions.
 func TestRun_SavesWhatBelongsToDocuments(t *testing.T) {
 	tiertest.Medium(t)
 	for seed := range uint64(count(t, 16, 2)) {
@@ -33,7 +33,7 @@ func TestRun_SavesWhatBelongsToDocuments(t *testing.T) {
 		e := salvagetest.BuildEstate(t, shape)
 		got := salvageEstate(t, e, shape, func(o *salvage.Options) {
 			if seed%3 == 0 {
-				o.LedgerRowsMax = 40 // the rest goes through files
+				o.LedgerRowsMax = 40 // force spilling to temporary files
 			}
 		})
 		if got.report.Damage() {
@@ -63,11 +63,13 @@ func wantSameFacts(t testing.TB, want []string, got salvagetest.Facts) {
 	}
 }
 
-// Of a wrecked database all is saved that lies on sound pages, and nothing else comes out than what was true once.
+// From a corrupted database, everything on intact pages is recovered, and the output contains only
+// facts that were once true.
 func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
 	tiertest.Medium(t)
 	saved, lost, whole := map[string]int{}, map[string]int{}, 0
-	unseen := func() string { // a kind of which nothing was saved yet, or nothing lost: then the test shows less than it should
+	// returns a kind that was never recovered or never lost, which the test has not covered yet
+	unseen := func() string {
 		for _, kind := range []string{"document", "revision", "attachment", "counter", "entry"} {
 			if saved[kind] == 0 || lost[kind] == 0 {
 				return kind
@@ -75,11 +77,12 @@ func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
 		}
 		return ""
 	}
-	for seed := uint64(0); seed < uint64(count(t, 16, 4)) || unseen() != "" && seed < 100; seed++ { // where pages lie, and so which are wrecked, is another each time
+	// the page layout, and so the damage, differs from run to run
+	for seed := uint64(0); seed < uint64(count(t, 16, 4)) || unseen() != "" && seed < 100; seed++ {
 		shape := estateShapes(seed%4, 250)
 		e := salvagetest.BuildEstate(t, shape)
 		wrecked := salvagetest.Wreck(e.Disk, seed, []float64{0.2, 0.02, 0.002}[seed%3])
-		if seed%5 == 2 && !shape.Encrypted { // whose key depends on what a header says
+		if seed%5 == 2 && !shape.Encrypted { // an encrypted environment's keys depend on the ID in its headers
 			must(t, e.Disk.Remove(headerOne))
 			must(t, e.Disk.Remove(headerTwo))
 		}
@@ -115,7 +118,8 @@ func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
 	}
 }
 
-// wantNoneResurrected checks that a document of which no page is wrecked has what it had, and nothing of what was deleted. It returns how many there are.
+// wantNoneResurrected checks that a document with no corrupted pages has none of its deleted
+// extensions. It returns the number of such documents.
 func wantNoneResurrected(t testing.TB, e *salvagetest.Estate, copied salvagetest.Facts, wrecked map[page.No]bool) int {
 	t.Helper()
 	whole := map[string]bool{}
@@ -135,7 +139,8 @@ func wantNoneResurrected(t testing.TB, e *salvagetest.Estate, copied salvagetest
 	return len(whole)
 }
 
-// wantLostAttachmentsNamed checks that the report tells of each attachment that was lost while its document was saved.
+// wantLostAttachmentsReported checks that the report lists each lost attachment of a recovered
+// document.
 func wantLostAttachmentsNamed(t testing.TB, e *salvagetest.Estate, copied salvagetest.Facts, report *salvage.Report) {
 	t.Helper()
 	for fact := range e.Now {

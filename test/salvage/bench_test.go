@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// BenchmarkRun salvages a database of ROOKERY_SALVAGE_MB megabytes (64 without it) on the disk of the temporary folder. The
-// bytes per second are those of the data file, which is read twice. heap-MB is the memory of the process that the run had
-// from the system at its end.
+// BenchmarkRun salvages a database of ROOKERY_SALVAGE_MB megabytes (64 by default) in the temporary
+// directory on disk. Throughput refers to the size of the data file, which is read twice. heap-MB
+// is the heap that the process has obtained from the system by the end.
 func BenchmarkRun(b *testing.B) {
 	megabytes := 64
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_SALVAGE_MB")); err == nil {
@@ -39,7 +39,8 @@ func BenchmarkRun(b *testing.B) {
 	b.ReportMetric(float64(documents), "documents")
 }
 
-// BenchmarkRun_Belongings salvages 100 documents of which nearly all bytes are in attachments, counters and time series.
+// BenchmarkRun_Belongings salvages 100 documents whose data is almost entirely in attachments,
+// counters and time series.
 func BenchmarkRun_Belongings(b *testing.B) {
 	const documents = 100
 	dir := b.TempDir()

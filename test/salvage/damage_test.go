@@ -40,7 +40,7 @@ func crashShape(seed uint64) salvagetest.Shape {
 	return s
 }
 
-// wantAll checks that every live document is there, and that no deleted one is.
+// wantAll checks that all live documents were recovered, and no deleted ones.
 func (o outcome) wantAll(t testing.TB, d *salvagetest.Database) {
 	t.Helper()
 	o.wantNothingInvented(t, d)
@@ -48,7 +48,7 @@ func (o outcome) wantAll(t testing.TB, d *salvagetest.Database) {
 	o.wantDeletedGone(t, d, nil)
 }
 
-// Without both headers the journals are applied all the same, and everything is there.
+// Even if both headers are lost, the journals are applied and everything is recovered.
 func TestRun_NeedsNoHeaders(t *testing.T) {
 	for seed := range uint64(count(t, 10, 4)) {
 		d := salvagetest.Build(t, crashShape(seed))
@@ -69,7 +69,7 @@ func TestRun_NeedsNoHeaders(t *testing.T) {
 	}
 }
 
-// One header is enough, whichever it is.
+// Either header is enough.
 func TestRun_TakesTheOtherHeader(t *testing.T) {
 	for _, name := range []string{headerOne, headerTwo} {
 		d := salvagetest.Build(t, crashShape(5))
@@ -82,7 +82,8 @@ func TestRun_TakesTheOtherHeader(t *testing.T) {
 	}
 }
 
-// Every page that is no row's: trees, catalog, bitmaps, headers of sections.
+// Everything is recovered even if all pages without rows are destroyed: trees, catalog, bitmaps and
+// section headers.
 func TestRun_NeedsNothingButRows(t *testing.T) {
 	for seed := range uint64(count(t, 10, 4)) {
 		d := salvagetest.Build(t, smallShape(seed))
@@ -114,7 +115,7 @@ func TestRun_NeedsNothingButRows(t *testing.T) {
 	}
 }
 
-// pageBytes is the length of the page or run at an offset, if it is one.
+// pageBytes returns the length of the valid page or run at an offset, or one page if there is none.
 func pageBytes(b []byte, at int) int {
 	if p := b[at:]; int(page.Number(p))*page.SizeBytes == at && page.Verify(p, page.Number(p)) == nil {
 		return page.RunLen(p) * page.SizeBytes
@@ -127,7 +128,8 @@ func removeJournals(t testing.TB, disk *memfs.FS) {
 	must(t, disk.RemoveAll(journals))
 }
 
-// A data file cut anywhere, with garbage behind or not, and one of which only the name is left.
+// The data file is truncated at a random offset, with or without trailing garbage, or to zero
+// length.
 func TestRun_TakesWhatIsLeftOfTheDataFile(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(3, 4))
@@ -145,7 +147,7 @@ func TestRun_TakesWhatIsLeftOfTheDataFile(t *testing.T) {
 			}
 			return b
 		})
-		removeJournals(t, d.Disk) // used files may have the pages that were cut off
+		removeJournals(t, d.Disk) // recycled journals may contain the truncated pages
 		got := run(t, d.Disk)
 		got.wantNothingInvented(t, d)
 		wrecked := map[page.No]bool{}
@@ -159,7 +161,8 @@ func TestRun_TakesWhatIsLeftOfTheDataFile(t *testing.T) {
 	}
 }
 
-// What a file system leaves when it lost the data file, the headers, or both: journals hold all since they were last reused.
+// If the file system has lost the data file, and perhaps the headers too, the journals still hold
+// everything since they were last recycled.
 func TestRun_ReadsJournalsAlone(t *testing.T) {
 	for seed := range uint64(count(t, 10, 4)) {
 		shape := crashShape(seed)
@@ -181,7 +184,8 @@ func TestRun_ReadsJournalsAlone(t *testing.T) {
 	}
 }
 
-// A journal damaged anywhere costs what was changed since, and no more; the report says that something is missing.
+// Damage anywhere in a journal loses only later changes, and the report says that something is
+// missing.
 func TestRun_UsesWhatIsValidOfJournals(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(5, 6))
@@ -211,7 +215,7 @@ func TestRun_UsesWhatIsValidOfJournals(t *testing.T) {
 	}
 }
 
-// damageJournals destroys some blocks of some journals, or a whole one.
+// damageJournals corrupts or truncates some journals, partly or entirely.
 func damageJournals(t testing.TB, disk *memfs.FS, random *rand.Rand) {
 	t.Helper()
 	names, err := disk.List(journals)
@@ -232,7 +236,8 @@ func damageJournals(t testing.TB, disk *memfs.FS, random *rand.Rand) {
 	}
 }
 
-// A gap in the journals is named, pages that changed in it are listed, and what was written before it is there.
+// A gap in the journals is reported, the pages that changed in it are listed, and all earlier
+// writes are recovered.
 func TestRun_KeepsWhatCameBeforeAGap(t *testing.T) {
 	outdated := 0
 	for seed := range uint64(count(t, 10, 5)) {
@@ -268,7 +273,8 @@ func TestRun_KeepsWhatCameBeforeAGap(t *testing.T) {
 	}
 }
 
-// Without headers, what old journals say of a destroyed page may not be the last word: the page is listed.
+// Without headers, the version of a destroyed page in old journals may be outdated, so the page is
+// listed.
 func TestRun_ListsPagesThatMayBeOutdated(t *testing.T) {
 	d, got := wreckOnce(t, 26, 0.1)
 	listed := 0
@@ -282,7 +288,7 @@ func TestRun_ListsPagesThatMayBeOutdated(t *testing.T) {
 	}
 }
 
-// A header from before the last sync says nothing that the newer one does not say better.
+// A header from before the last sync is ignored in favor of the newer one.
 func TestRun_TakesTheNewerHeader(t *testing.T) {
 	d := salvagetest.Build(t, smallShape(2))
 	removeJournals(t, d.Disk)
@@ -302,11 +308,12 @@ func TestRun_TakesTheNewerHeader(t *testing.T) {
 	}
 }
 
-// When journals are lost altogether, pages of later transactions tell that the end is missing.
+// If all journals are lost, pages from later transactions reveal that the end of the log is
+// missing.
 func TestRun_NoticesThatTheEndIsMissing(t *testing.T) {
 	d := salvagetest.Build(t, smallShape(2))
 	old := salvagetest.Build(t, salvagetest.Shape{Seed: 2, Ops: 60, IDs: 150, Huge: 8})
-	for _, name := range []string{headerOne, headerTwo} { // as they were earlier
+	for _, name := range []string{headerOne, headerTwo} { // replace the headers with earlier ones
 		d.Disk.Corrupt(name, func([]byte) []byte { return read(t, old.Disk, name) })
 	}
 	removeJournals(t, d.Disk)
@@ -332,7 +339,7 @@ func TestRun_IgnoresJournalsWhenTold(t *testing.T) {
 	}
 }
 
-// Torn writes of a power cut are made whole by the journals.
+// The journals repair writes that a power cut has torn.
 func TestRun_MendsTornPages(t *testing.T) {
 	for seed := range uint64(count(t, 12, 3)) {
 		d := salvagetest.BuildTorn(t, crashShape(seed))
@@ -347,7 +354,7 @@ func TestRun_MendsTornPages(t *testing.T) {
 	}
 }
 
-// The data file alone, under another name, as a file system's rescue leaves it.
+// The input is only the data file under another name, as fsck leaves it in lost+found.
 func TestRun_TakesADataFileAlone(t *testing.T) {
 	d := salvagetest.Build(t, smallShape(4))
 	must(t, d.Disk.MkdirAll("lost+found"))
@@ -360,10 +367,11 @@ func TestRun_TakesADataFileAlone(t *testing.T) {
 	}
 }
 
-// Pages in the wrong places: what is on them was stored once, but perhaps not last.
+// The content of a misplaced page was once stored, but may not be the newest version.
 func TestRun_TakesMisplacedPagesAsPossiblyDeleted(t *testing.T) {
 	d := salvagetest.Build(t, salvagetest.Shape{Seed: 6, Ops: 400, IDs: 150})
-	d.Disk.Corrupt(salvagetest.Data, func(b []byte) []byte { return b[page.SizeBytes:] }) // all of them are one too low
+	// shift all pages down by one
+	d.Disk.Corrupt(salvagetest.Data, func(b []byte) []byte { return b[page.SizeBytes:] })
 	removeJournals(t, d.Disk)
 	got := run(t, d.Disk)
 	got.wantNothingInvented(t, d)
@@ -377,7 +385,7 @@ func TestRun_TakesMisplacedPagesAsPossiblyDeleted(t *testing.T) {
 	}
 }
 
-// Deleted documents come out, but marked as what they are.
+// Deleted documents are recovered, but as possibly deleted.
 func TestRun_FindsDeletedDocuments(t *testing.T) {
 	found := 0
 	for seed := range uint64(4) {

@@ -17,7 +17,7 @@ import (
 func TestRun_OpensCompressedBodies(t *testing.T) {
 	doc, err := jsondoc.Parse([]byte(`{"a":"` + strings.Repeat("compressed ", 200) + `"}`))
 	must(t, err)
-	lost := []byte{0xC1, 3, 70, 1, 2, 3, 4} // with dictionary 3
+	lost := []byte{0xC1, 3, 70, 1, 2, 3, 4} // compressed with dictionary 3, which does not exist
 	disk := salvagetest.Raw(t,
 		row.Append(nil, docrow.DocumentKind, salvagetest.Fields("long/1", 1, zdict.EncodeFast(nil, doc))...),
 		row.Append(nil, docrow.DocumentKind, salvagetest.Fields("lost/1", 2, lost)...),
@@ -32,9 +32,9 @@ func TestRun_OpensCompressedBodies(t *testing.T) {
 	}
 }
 
-// destroyDictionaries makes every page unreadable in which a dictionary begins, and returns how many there were.
+// destroyDictionaries clears every page in which a dictionary starts, and returns their number.
 func destroyDictionaries(data []byte) (n int) {
-	magic := []byte{0x37, 0xA4, 0x30, 0xEC} // of zstd's dictionaries
+	magic := []byte{0x37, 0xA4, 0x30, 0xEC} // magic number of zstd dictionaries
 	for at := 0; at+page.SizeBytes <= len(data); at += page.SizeBytes {
 		if p := data[at : at+page.SizeBytes]; bytes.Contains(p, magic) {
 			clear(p)
@@ -44,7 +44,8 @@ func destroyDictionaries(data []byte) (n int) {
 	return n
 }
 
-// What dictionaries are needed is found in either file beside the environment, or in the data file: two of the three may be lost.
+// The dictionaries are found in either sidecar file or in the data file, so any two of the three
+// may be lost.
 func TestRun_FindsDictionariesInThreePlaces(t *testing.T) {
 	for seed := range uint64(count(t, 6, 2)) {
 		shape := salvagetest.Shape{Seed: seed, Ops: 600, IDs: 200, Compress: true}

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// salvageBytes runs over an environment with these files, which must end without an error.
+// salvageBytes salvages an environment that consists of these files, and expects no error.
 func salvageBytes(t *testing.T, data, header, log []byte) outcome {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -26,7 +26,7 @@ func salvageBytes(t *testing.T, data, header, log []byte) outcome {
 	return run(t, disk)
 }
 
-// FuzzRun: no bytes in any of the files make a run panic or fail, and what it writes reads as an export.
+// FuzzRun checks that no file content makes Run panic or fail, and that the output is a valid dump.
 func FuzzRun(f *testing.F) {
 	d := salvagetest.Build(f, salvagetest.Shape{Seed: 1, Ops: 12, IDs: 8, Crash: true})
 	data, header := read(f, d.Disk, salvagetest.Data), read(f, d.Disk, headerOne)
@@ -39,8 +39,8 @@ func FuzzRun(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data, header, log []byte) { salvageBytes(t, data, header, log) })
 }
 
-// FuzzPages: pages whose checksums agree hold anything. The fuzzer sees bytes that were sealed after it changed them, so it gets behind
-// the checksum.
+// FuzzPages feeds Run pages with arbitrary content and valid checksums. It seals the pages after
+// the fuzzer has changed them, so that the fuzzer reaches the code beyond the checksum.
 func FuzzPages(f *testing.F) {
 	disk := salvagetest.Raw(f, salvagetest.Row(f, "a/1", 1, `{"a":1}`), salvagetest.Row(f, "a/2", 2, `{"t":"`+string(bytes.Repeat([]byte("x"), 20_000))+`"}`))
 	f.Add(read(f, disk, salvagetest.Data)[:12*page.SizeBytes])
@@ -56,7 +56,7 @@ func FuzzPages(f *testing.F) {
 	})
 }
 
-// FuzzRecord: what is in a record whose hash agrees may be anything.
+// FuzzRecord feeds Run journal records with arbitrary payloads and valid hashes.
 func FuzzRecord(f *testing.F) {
 	one := make([]byte, page.SizeBytes)
 	page.Init(one, 5, page.SectionData)

@@ -21,8 +21,9 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// Values near the largest that there can be (a run of pages has 508 MB), in a file of 9 GB with holes, so that places pass 4 GiB. It
-// takes a minute and 2 GB of memory: ROOKERY_SALVAGE_HUGE=1 runs it.
+// This test uses values near the maximum size (an overflow run holds 508 MB), in a sparse file of 9
+// GB, so that offsets exceed 4 GiB. It takes a minute and 2 GB of memory, and runs only with
+// ROOKERY_SALVAGE_HUGE=1.
 func TestRun_TakesHugeValues(t *testing.T) {
 	if os.Getenv("ROOKERY_SALVAGE_HUGE") == "" {
 		t.Skip("ROOKERY_SALVAGE_HUGE is not set")
@@ -39,7 +40,7 @@ func TestRun_TakesHugeValues(t *testing.T) {
 		_, err = file.WriteAt(hugeRun(at, i, doc), int64(at)*page.SizeBytes)
 		must(t, err)
 	}
-	other := row.Append(nil, 77, make([]byte, page.OverflowBytesMax-100)) // no document: only its length matters
+	other := row.Append(nil, 77, make([]byte, page.OverflowBytesMax-100)) // not a document; only its length matters
 	_, err = file.WriteAt(sealRun(3<<18, other), 3<<18*page.SizeBytes)
 	must(t, err)
 	must(t, file.Close())
@@ -58,7 +59,7 @@ func TestRun_TakesHugeValues(t *testing.T) {
 func hugeBody(n int, seed byte) []byte {
 	text := append(bytes.Repeat([]byte{'a' + seed}, 0), `{"text":"`...)
 	for i := uint64(seed); len(text) < n; i += 5 {
-		text = binary.AppendUvarint(text, 0x30303030+i%9) // plain letters, cheap to make
+		text = binary.AppendUvarint(text, 0x30303030+i%9) // cheap filler text
 		text = append(text, "0123456789abcdefghijklmnopqrstuvwxyz"[i%36])
 	}
 	for i, c := range text[9:] {
@@ -84,7 +85,7 @@ func sealRun(at page.No, value []byte) []byte {
 	return run
 }
 
-// wantTexts checks that the first 100 MB of each document's text are there, by their hash.
+// wantTexts checks, by hash, that the file has the first 100 MB of each document's text.
 func wantTexts(t *testing.T, name string, want map[uint64]bool) {
 	t.Helper()
 	file, err := os.Open(name)

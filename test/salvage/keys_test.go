@@ -12,7 +12,7 @@ import (
 
 var databaseKey = [salvage.KeyBytes]byte{1, 2, 3}
 
-// encryptedShape takes both ciphers in turn.
+// encryptedShape alternates between the two ciphers by seed.
 func encryptedShape(seed uint64) salvagetest.Shape {
 	s := smallShape(seed)
 	s.Key, s.Algorithm = &databaseKey, []crypt.Algorithm{crypt.AESGCM, crypt.ChaCha20Poly1305}[seed%2]
@@ -23,7 +23,7 @@ func withKey(key [salvage.KeyBytes]byte) func(*salvage.Options) {
 	return func(o *salvage.Options) { o.Encryption = salvage.WithKey(key) }
 }
 
-// Encrypted pages at random destroyed: as for plain ones.
+// Randomly destroyed pages have the same effect in an encrypted environment as in a plain one.
 func TestRun_OpensEncryptedPages(t *testing.T) {
 	outdated := 0
 	for seed := range uint64(count(t, 10, 6)) {
@@ -43,8 +43,8 @@ func TestRun_OpensEncryptedPages(t *testing.T) {
 	}
 }
 
-// Encrypted journals are applied, and pages that a power cut tore are taken from their images. The records name the environment,
-// on which the keys depend, when no header does.
+// Encrypted journals are applied, and torn pages are recovered from their images. Without headers,
+// the records supply the environment ID on which the keys depend.
 func TestRun_OpensEncryptedJournalsAndImages(t *testing.T) {
 	images, applied := 0, 0
 	for seed := range uint64(count(t, 10, 4)) {
@@ -73,7 +73,8 @@ func TestRun_OpensEncryptedJournalsAndImages(t *testing.T) {
 	}
 }
 
-// With another key, without one, and with one for plain files the run says so, and writes nothing.
+// A wrong key, a missing key, and a key for unencrypted files each cause a *KeyError, and nothing
+// is written.
 func TestRun_SaysWhatIsWrongWithTheKey(t *testing.T) {
 	f := func(d *salvagetest.Database, change ...func(*salvage.Options)) {
 		t.Helper()
@@ -90,7 +91,7 @@ func TestRun_SaysWhatIsWrongWithTheKey(t *testing.T) {
 	f(encrypted)
 	f(encrypted, withKey([salvage.KeyBytes]byte{9}))
 	f(salvagetest.Build(t, smallShape(1)), withKey(databaseKey))
-	must(t, encrypted.Disk.Remove(headerOne)) // and with them the environment's id
+	must(t, encrypted.Disk.Remove(headerOne)) // this also loses the environment ID
 	must(t, encrypted.Disk.Remove(headerTwo))
 	removeJournals(t, encrypted.Disk)
 	f(encrypted, withKey(databaseKey))

@@ -18,11 +18,13 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// When pages are there only in older versions, rows contradict each other. These tests make such rows, all of them in use.
+// If some pages survive only in older versions, their rows contradict each other. The tests in this
+// file construct such rows, all of them in use.
 
 func bigEndian(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
 
-// listingDocument is a document d that lists counters and time series, each a JSON array or "".
+// documentRow returns the row of document d with the given lists of counters and time series, each
+// a JSON array or "".
 func listingDocument(t testing.TB, etag int64, counters, series string) []byte {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`{}`))
@@ -39,7 +41,8 @@ func listingDocument(t testing.TB, etag int64, counters, series string) []byte {
 	return row.Append(nil, docrow.DocumentKind, fields...)
 }
 
-// group is a row with counters of d from first on; a value below zero stands for a deleted one.
+// counterGroupRow returns a row with the counters of d from the name first on. A negative value
+// marks a deleted counter.
 func group(first string, etag int64, names string, values ...int64) []byte {
 	var g countrow.Group
 	for i, name := range strings.Fields(names) {
@@ -52,7 +55,7 @@ func group(first string, etag int64, names string, values ...int64) []byte {
 	return row.Append(nil, countrow.Kind, []byte("d\x00"), []byte(first), bigEndian(etag), []byte("A:1"), countrow.AppendGroup(nil, &g))
 }
 
-// segment is a row with entries of a series of d: at these times, all of one value.
+// segmentRow returns a segment row of a series of d, with the same value at each of the times.
 func segment(t testing.TB, name string, etag int64, value float64, times ...timeseries.Instant) []byte {
 	t.Helper()
 	var b timeseries.Builder
@@ -66,7 +69,8 @@ func segment(t testing.TB, name string, etag int64, value float64, times ...time
 		timeseries.AppendKey(nil, timeseries.Key{At: times[0]}), bigEndian(etag), []byte("A:1"), b.AppendTo(nil))
 }
 
-// wantBelongings salvages rows, imports what comes out, and compares the facts that begin with what.
+// wantExtensions salvages rows, imports the output, and compares the facts of the kind what with
+// want. The report must mention lost.
 func wantBelongings(t *testing.T, what string, rows [][]byte, lost string, want ...string) {
 	t.Helper()
 	disk := salvagetest.Raw(t, rows...)
@@ -96,18 +100,19 @@ func TestBelongings_NewerGroupHasTheLastWord(t *testing.T) {
 		wantBelongings(t, "counter", rows, lost, want...)
 	}
 	listed := listingDocument(t, 20, `["a","M","z"]`, "")
-	// The first group is as it was before it was split: what the second has is newer.
+	// The first group is from before it was split, so the second group is newer.
 	f("", [][]byte{listed, group("", 10, "a M z", 1, 1, 1), group("m", 12, "M z", 2, 3)}, "M is 2", "a is 1", "z is 3")
 	f("", [][]byte{listed, group("m", 12, "M z", 2, 3), group("", 15, "a M z", 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
-	// Deleted in the newer one.
+	// A counter is deleted in the newer group.
 	f("", [][]byte{listed, group("", 10, "a M z", 1, 1, 1), group("m", 12, "M z", -2, 3)}, "a is 1", "z is 3")
-	// Not listed: deleted before the document was written, or made after it, when its newest version is lost.
+	// An unlisted counter was either deleted before the document was written, or created by a later
+	// version of the document that is lost.
 	f("", [][]byte{listed, group("", 10, "a M old z", 1, 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
 	f("", [][]byte{listed, group("", 30, "a M new z", 1, 1, 1, 1)}, "M is 1", "a is 1", "new is 1", "z is 1")
-	// Lost, and named.
+	// Losses are reported.
 	f(`d: its counter "z" is lost`, [][]byte{listed, group("", 10, "a M", 1, 1)}, "M is 1", "a is 1")
 	f("d: it has counters or time series, but no version of the document", [][]byte{group("", 10, "a", 1)})
-	f("", [][]byte{group("", 10, "a", -1)}) // all were deleted, and nobody lists them
+	f("", [][]byte{group("", 10, "a", -1)}) // all counters were deleted, and no document lists them
 }
 
 func TestBelongings_NewerSegmentHasTheLastWord(t *testing.T) {
@@ -118,13 +123,13 @@ func TestBelongings_NewerSegmentHasTheLastWord(t *testing.T) {
 	listed := listingDocument(t, 20, "", `["HR"]`)
 	one, two := "HR at 1 by  is [1]", "HR at 2 by  is [1]"
 	f("", [][]byte{listed, segment(t, "HR", 10, 1, 1, 2)}, one, two)
-	// The first segment is as it was before it was split, and an entry of the second was deleted since.
+	// The first segment is from before it was split, and an entry of the second was deleted since.
 	f("", [][]byte{listed, segment(t, "HR", 10, 1, 1, 2, 5, 6, 7), segment(t, "HR", 12, 9, 5, 7)}, one, two, "HR at 5 by  is [9]", "HR at 7 by  is [9]")
-	// The second segment was taken into the first one.
+	// The second segment was merged into the first.
 	f("", [][]byte{listed, segment(t, "HR", 12, 1, 1, 2, 5), segment(t, "HR", 10, 9, 2, 3)}, one, two, "HR at 5 by  is [1]")
 	// Two versions of one segment.
 	f("", [][]byte{listed, segment(t, "HR", 9, 9, 1, 2, 3), segment(t, "HR", 10, 1, 1, 2)}, one, two)
-	// Not listed: older or newer than the document.
+	// An unlisted series is either older or newer than the document.
 	f("", [][]byte{listed, segment(t, "HR", 10, 1, 1, 2), segment(t, "old", 10, 1, 1)}, one, two)
 	f("", [][]byte{listed, segment(t, "HR", 10, 1, 1, 2), segment(t, "new", 30, 1, 1)}, one, two, "new at 1 by  is [1]")
 	f(`d: its time series "HR" is lost`, [][]byte{listed})

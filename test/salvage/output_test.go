@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// tiny is a small database for tests of what is around it.
+// tinyDatabase builds a small database for tests that do not depend on its content.
 func tiny(t testing.TB) *salvagetest.Database {
 	t.Helper()
 	return salvagetest.Build(t, salvagetest.Shape{Seed: 9, Ops: 60, IDs: 30, Huge: 5, Crash: true})
@@ -27,7 +27,7 @@ func options(fs vfs.FS) salvage.Options {
 	return salvage.Options{FS: fs, Dir: salvagetest.Dir, Out: out, Now: clock()}
 }
 
-// wantError runs salvage and wants an error of type E.
+// wantError runs salvage, and expects an error of type E.
 func wantError[E error](t *testing.T, opts salvage.Options) {
 	t.Helper()
 	_, err := salvage.Run(opts)
@@ -49,7 +49,7 @@ func TestRun_RefusesPlaces(t *testing.T) {
 	if _, err := salvage.Run(opts); err != nil || string(read(t, d.Disk, "full/notes")) != "mine" {
 		t.Errorf("with Force: got %v", err)
 	}
-	opts.Out = salvagetest.Dir + "/out" // would write where nothing is written
+	opts.Out = salvagetest.Dir + "/out" // inside the source, which must stay unchanged
 	wantError[*salvage.OutputError](t, opts)
 	opts = options(d.Disk)
 	opts.Dir = "empty"
@@ -63,12 +63,12 @@ func TestRun_RefusesPlaces(t *testing.T) {
 	defer env.Close()
 	lock, err := d.Disk.Lock(salvagetest.Dir + "/lock")
 	if err == nil {
-		defer lock.Close() // the engine reads without it
+		defer lock.Close() // a read-only environment does not take the lock
 	}
 	wantError[*salvage.BusyError](t, options(d.Disk))
 }
 
-// The report on disk is the one that is returned.
+// The report on disk equals the returned one.
 func TestRun_WritesItsReport(t *testing.T) {
 	d := tiny(t)
 	d.Wreck(3, 0.2)
@@ -87,7 +87,7 @@ func TestRun_WritesItsReport(t *testing.T) {
 	}
 }
 
-// With hardly any memory the result is the same, byte for byte.
+// With very low memory limits, the result is exactly the same.
 func TestRun_NeedsLittleMemory(t *testing.T) {
 	for seed := range uint64(count(t, 6, 2)) {
 		d := salvagetest.Build(t, crashShape(seed))
@@ -111,7 +111,7 @@ func TestRun_NeedsLittleMemory(t *testing.T) {
 	}
 }
 
-// A disk that cannot read some places costs what lies there, and nothing else.
+// Read errors lose only the data in the unreadable blocks.
 func TestRun_GoesOnWhereTheDiskCannotRead(t *testing.T) {
 	random := rand.New(rand.NewPCG(7, 8))
 	for range count(t, 20, 5) {
@@ -148,7 +148,8 @@ func TestRun_GoesOnWhereTheDiskCannotRead(t *testing.T) {
 	}
 }
 
-// Whatever operation of the disk fails while writing: an error, or the whole result; nothing half made under a final name.
+// Whichever write operation fails, Run returns the error, and leaves no incomplete file under a
+// final name.
 func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 	d := tiny(t)
 	whole := run(t, d.Disk)
@@ -160,7 +161,7 @@ func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 		fired := false
 		rule := errorfs.Nth(n, boom, append(errorfs.Changing(), errorfs.Open)...)
 		disk.Fail(func(op errorfs.Op) error {
-			if !strings.HasPrefix(op.Name, out) { // what cannot be read is damage, no error
+			if !strings.HasPrefix(op.Name, out) { // a failed read of the source is damage, not an error
 				return nil
 			}
 			err := rule(op)
@@ -191,14 +192,14 @@ func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 	}
 }
 
-// Files that change between the two walks are noticed, not mixed.
+// A change of the files between the two passes is detected.
 func TestRun_NoticesChangingFiles(t *testing.T) {
 	d := salvagetest.Build(t, smallShape(1))
 	changed := false
 	size := int64(len(read(t, d.Disk, salvagetest.Data)))
 	opts := options(d.Disk)
 	opts.Progress = func(done, total int64) {
-		if done != total-size || changed { // the end of the first walk
+		if done != total-size || changed { // wait for the end of the first pass
 			return
 		}
 		changed = true

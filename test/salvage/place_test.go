@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// onePage is a page of its kind, written by transaction tx.
+// onePage returns a page of the given kind, written by transaction tx.
 func onePage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	p := make([]byte, page.SizeBytes)
 	page.Init(p, no, kind)
@@ -25,19 +25,20 @@ func onePage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	return p
 }
 
-// change is one page's in a record of its own.
+// journalChange is the change of one page, in its own journal record.
 type change struct {
 	tx      uint64
 	payload []byte
 }
 
-// newPage is the change that run is there from its transaction on.
+// newPage returns the change that writes run as a new page, in the run's own transaction.
 func newPage(run []byte) change {
 	clear(page.MAC(run))
 	return change{tx: page.Tx(run), payload: journal.AppendPage(nil, uint64(page.Number(run)), xxh3.Hash(run), nil, run)}
 }
 
-// handMade salvages a data file with these runs, and a journal with these changes. There are no headers.
+// salvagePages salvages a data file with the given runs, and a journal with the given changes.
+// There are no headers.
 func handMade(t *testing.T, stored [][]byte, log ...change) outcome {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -56,7 +57,7 @@ func handMade(t *testing.T, stored [][]byte, log ...change) outcome {
 	return run(t, disk)
 }
 
-// longRun is a run of four pages with a document.
+// longRun returns an overflow run of four pages that holds a document.
 func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`{"t":"` + strings.Repeat("long ", 5000) + `"}`))
@@ -69,7 +70,8 @@ func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
 	return run
 }
 
-// A page that was written where a long value was: whichever of them is in the file or in the journal, the newer one counts.
+// If a page and an overflow run overlap, the newer one wins, whether it is in the data file or in
+// the journal.
 func TestRun_TellsWhatIsNewerInsideOfRuns(t *testing.T) {
 	f := func(what string, stored [][]byte, log []change, documents, deleted string) {
 		t.Helper()
@@ -89,7 +91,7 @@ func TestRun_TellsWhatIsNewerInsideOfRuns(t *testing.T) {
 	f("the run is free again", nil, log(newPage(a()), change{tx: 6, payload: journal.AppendFree(nil, 10, 4)}), "", "")
 }
 
-// wantOnly checks that there is at most one document in either file, with this id; "" is none.
+// wantOnly checks that each file holds only the document with the given ID, or none for "".
 func (o outcome) wantOnly(t *testing.T, what, documents, deleted string) {
 	t.Helper()
 	f := func(file, want string, got map[string]string) {
@@ -103,7 +105,7 @@ func (o outcome) wantOnly(t *testing.T, what, documents, deleted string) {
 	f("possibly deleted", deleted, o.deleted)
 }
 
-// A page whose newest version cannot be rebuilt is taken in an older one, and listed.
+// If the newest version of a page cannot be rebuilt, an older one is used, and the page is listed.
 func TestRun_ListsOutdatedPages(t *testing.T) {
 	f := func(what string, outdated int, log ...change) {
 		t.Helper()
@@ -117,7 +119,7 @@ func TestRun_ListsOutdatedPages(t *testing.T) {
 	other := func(tx uint64) change { return newPage(onePage(40, page.Leaf, tx, 0)) }
 	unprovable := change{tx: 6, payload: journal.AppendPage(nil, 10, 1234, make([]byte, 4*page.SizeBytes), make([]byte, 4*page.SizeBytes))}
 	f("no gap", 0, a(), other(6))
-	f("a gap behind", 4, a(), other(9)) // 6 to 8 may have changed it
+	f("a gap behind", 4, a(), other(9)) // transactions 6 to 8 may have changed it
 	f("a gap before", 0, other(2), a(), other(6))
 	f("a change that cannot be proven", 4, a(), unprovable)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// Kinds of rows that this version does not know are counted, and never taken for documents.
+// Rows of unknown kinds are counted, and never mistaken for documents.
 func TestRun_CountsUnknownKinds(t *testing.T) {
 	const attachments = 6
 	long := bytes.Repeat([]byte("long"), 10_000)
@@ -35,7 +35,8 @@ func TestRun_CountsUnknownKinds(t *testing.T) {
 	}
 }
 
-// Rows that were deleted and never overwritten are found, in pages in use as well, and are told from the others.
+// Deleted rows that were never overwritten are found, even in pages that are in use, and are kept
+// apart from live rows.
 func TestRun_TellsDeletedRowsFromOthers(t *testing.T) {
 	long := `{"t":"` + strings.Repeat("x", 20_000) + `"}`
 	disk := salvagetest.RawDeleted(t, 2,
@@ -51,7 +52,7 @@ func TestRun_TellsDeletedRowsFromOthers(t *testing.T) {
 	}
 }
 
-// What has a sound checksum and yet makes no sense is reported with its id, and not written.
+// A malformed row with a valid checksum is reported with its ID, and is not written.
 func TestRun_RefusesRowsThatMakeNoSense(t *testing.T) {
 	f := func(want string, change func(fields [][]byte) [][]byte) {
 		t.Helper()
@@ -79,11 +80,12 @@ func TestRun_RefusesRowsThatMakeNoSense(t *testing.T) {
 	f("fields", func(fields [][]byte) [][]byte { return fields[:8] })
 	f("must be a JSON object", set(docrow.FieldData, scalar))
 	f("@metadata must be an object", set(docrow.FieldData, meta))
-	f("", set(docrow.FieldData, []byte(`{"a":1}`))) // text is no stored document
+	f("", set(docrow.FieldData, []byte(`{"a":1}`))) // JSON text is not the stored encoding
 	f("", set(docrow.FieldData, nil))
 }
 
-// The report names the document whose long value is damaged, as far as its id can be seen, and the lost pages in any case.
+// For a damaged overflow value, the report always lists the pages, and names the document if its ID
+// is readable.
 func TestRun_NamesDamagedLongValues(t *testing.T) {
 	body := `{"text":"` + strings.Repeat("0123456789", 5000) + `"}`
 	f := func(what, wantID string, at int) {

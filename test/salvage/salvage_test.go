@@ -20,20 +20,20 @@ import (
 
 const out = "out"
 
-// clock moves a second with each look.
+// clock returns a clock that advances by one second on each call.
 func clock() func() time.Time {
 	now := time.Unix(1_900_000_000, 0)
 	return func() time.Time { now = now.Add(time.Second); return now }
 }
 
-// outcome is what a run gave.
+// outcome is the result of a run.
 type outcome struct {
 	report    *salvage.Report
 	documents map[string]string
 	deleted   map[string]string
 }
 
-// run salvages what is on disk, and sees that the source stayed as it was.
+// run salvages the environment on disk, and checks that the source is unchanged.
 func run(t testing.TB, disk *memfs.FS, change ...func(*salvage.Options)) outcome {
 	t.Helper()
 	opts := salvage.Options{FS: disk, Dir: salvagetest.Dir, Out: out, Now: clock()}
@@ -60,7 +60,7 @@ func run(t testing.TB, disk *memfs.FS, change ...func(*salvage.Options)) outcome
 	}
 }
 
-// contents are all files that are not output.
+// sourceDigest returns the name, size and hash of all files except the output.
 func contents(t testing.TB, disk *memfs.FS) string {
 	t.Helper()
 	var all strings.Builder
@@ -89,7 +89,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// wantNothingInvented checks that each document was once committed just so.
+// wantNothingInvented checks that each recovered document was once committed in exactly that form.
 func (o outcome) wantNothingInvented(t testing.TB, d *salvagetest.Database) {
 	t.Helper()
 	for file, docs := range map[string]map[string]string{"documents": o.documents, "possibly deleted": o.deleted} {
@@ -104,8 +104,9 @@ func (o outcome) wantNothingInvented(t testing.TB, d *salvagetest.Database) {
 	}
 }
 
-// wantSound checks that each live document whose pages are not wrecked is there in its newest version, and that the report
-// lists each wrecked page that held a document which is not. It returns how many documents there had to be.
+// wantIntactRecovered checks that each live document on intact pages was recovered in its newest
+// version, and that the report lists each corrupted page of a document that was not. It returns the
+// number of documents on intact pages.
 func (o outcome) wantSound(t testing.TB, d *salvagetest.Database, wrecked map[page.No]bool) (sound int) {
 	t.Helper()
 	for id, live := range d.Live {
@@ -115,7 +116,7 @@ func (o outcome) wantSound(t testing.TB, d *salvagetest.Database, wrecked map[pa
 				continue
 			}
 			whole = false
-			if got != live.JSON && !o.lists(no) { // else journals had it
+			if got != live.JSON && !o.lists(no) { // otherwise it was recovered from the journals
 				t.Errorf("page %d, which held %q, is destroyed, and the report does not say so", no, id)
 			}
 		}
@@ -130,7 +131,7 @@ func (o outcome) wantSound(t testing.TB, d *salvagetest.Database, wrecked map[pa
 	return sound
 }
 
-// lists says whether the report calls a page damaged.
+// listsDamaged reports whether the report lists a page as damaged.
 func (o outcome) lists(no page.No) bool {
 	for _, d := range o.report.DamagedPages {
 		if d.First <= no && no <= d.Last {
@@ -140,7 +141,7 @@ func (o outcome) lists(no page.No) bool {
 	return false
 }
 
-// wantDeletedGone checks that ids whose tombstone is sound are not among the documents.
+// wantDeletedGone checks that IDs with an intact tombstone are not among the live documents.
 func (o outcome) wantDeletedGone(t testing.TB, d *salvagetest.Database, wrecked map[page.No]bool) {
 	t.Helper()
 	for id, no := range d.Deleted {
@@ -150,7 +151,8 @@ func (o outcome) wantDeletedGone(t testing.TB, d *salvagetest.Database, wrecked 
 	}
 }
 
-// count returns how many files to wreck: all, or fewer in -short.
+// count returns how many databases a test should corrupt: all, or fewer with -short.
+// ROOKERY_SALVAGE_FILES overrides both.
 func count(t testing.TB, all, short int) int {
 	t.Helper()
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_SALVAGE_FILES")); err == nil {
@@ -162,7 +164,7 @@ func count(t testing.TB, all, short int) int {
 	return all
 }
 
-// A database that nothing happened to comes out whole, without a word of damage.
+// An intact database is recovered completely, and no damage is reported.
 func TestRun_TakesAllOfASoundDatabase(t *testing.T) {
 	applied := 0
 	for seed := range uint64(count(t, 12, 4)) {
@@ -196,7 +198,8 @@ func TestRun_TakesAllOfASoundDatabase(t *testing.T) {
 	}
 }
 
-// Pages destroyed at random: what lies on sound pages is recovered, all of it; nothing is invented; each loss is listed.
+// With randomly destroyed pages, everything on intact pages is recovered, nothing is invented, and
+// each loss is listed.
 func TestRun_RecoversAllOnSoundPages(t *testing.T) {
 	shares := []float64{0.001, 0.01, 0.1}
 	lost, kept := 0, 0
@@ -216,7 +219,8 @@ func TestRun_RecoversAllOnSoundPages(t *testing.T) {
 	}
 }
 
-// wreckOnce builds a database by the seed, destroys that share of its pages and more, and checks what comes out.
+// corruptAndSalvage builds a database from the seed, destroys the given share of its pages and
+// perhaps other files, and checks the result of salvaging it.
 func wreckOnce(t *testing.T, seed uint64, share float64) (*salvagetest.Database, outcome) {
 	t.Helper()
 	d := salvagetest.Build(t, salvagetest.Shape{Seed: seed, Ops: 200 + int(seed%7)*60, IDs: 150, Huge: int(seed%4) * 4})
@@ -226,7 +230,7 @@ func wreckOnce(t *testing.T, seed uint64, share float64) (*salvagetest.Database,
 	got.wantNothingInvented(t, d)
 	sound := got.wantSound(t, d, wrecked)
 	got.wantDeletedGone(t, d, wrecked)
-	if sound < len(d.Live) && !got.report.Damage() { // a page that is free may be destroyed unnoticed
+	if sound < len(d.Live) && !got.report.Damage() { // the destruction of a free page may go unnoticed
 		t.Errorf("seed %d: the report finds no damage", seed)
 	}
 	if t.Failed() {
@@ -235,7 +239,7 @@ func wreckOnce(t *testing.T, seed uint64, share float64) (*salvagetest.Database,
 	return d, got
 }
 
-// wreckBeside destroys, by the seed, headers or all journals too.
+// corruptOtherFiles destroys the headers or all journals, depending on the seed.
 func wreckBeside(d *salvagetest.Database, seed uint64) {
 	for _, name := range d.Disk.Files() {
 		isHeader := strings.Contains(name, "/header.")

@@ -8,11 +8,13 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// backupProposals are apart from the other proposals, each of which would else come up in too few seeds.
+// backupProposals is separate from proposals. In a single list, each command would come up in too
+// few seeds.
 var backupProposals = []func(c *client, name string) state.Command{
 	scheduleBackup,
 	scheduleServerWideBackup,
-	func(c *client, _ string) state.Command { // no node works on it, as after a crash: so its node abandons it
+	// no node works on this restore, as after a crash, so its node abandons it
+	func(c *client, _ string) state.Command {
 		id := state.NewDatabaseID(c.rand)
 		return state.BeginRestore{Name: "restored", Tag: c.l.NodeTag(), DatabaseID: id, TopologyID: id, ClusterTransactionID: id}
 	},
@@ -23,17 +25,20 @@ var backupProposals = []func(c *client, name string) state.Command{
 	func(_ *client, name string) state.Command { return state.ResumeTasks{Name: name} },
 }
 
-// administerBackups asks for one of them twice: the second time undoes or repeats the first.
+// administerBackups proposes one of backupProposals twice. The second proposal undoes or repeats
+// the first.
 func administerBackups(c *client) {
 	proposal := backupProposals[c.rand.IntN(len(backupProposals))]
 	for range 2 {
 		if cmd := proposal(c, dbName); cmd != nil {
-			_, _ = c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd}) // the checks at the end see what has come of it
+			// the final checks verify the outcome
+			_, _ = c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
 		}
 	}
 }
 
-// yearly is never due in a run. So its task is claimed, moved and deleted, and writes no files.
+// yearlyBackup is never due during a run. Its task is claimed, moved and deleted, but writes no
+// files.
 var yearly = json.RawMessage(`{"FullBackupFrequency":"0 0 1 7 *","LocalSettings":{"FolderPath":"/backups"}}`)
 
 // scheduleBackup creates, renames, disables or deletes a backup task.

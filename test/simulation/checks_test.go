@@ -16,10 +16,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// agreeWithin is the time that nodes have to become equal once all faults are over.
+// convergeTimeout is the time that nodes have to converge once all faults have ended.
 const agreeWithin = 10 * time.Second
 
-// check says what is wrong with the cluster after all faults are over.
+// check verifies the cluster after all faults have ended.
 func (w *world) check(size int) {
 	w.checkTasks(size)
 	l := w.checkData(size)
@@ -33,7 +33,7 @@ func (w *world) check(size int) {
 }
 
 // checkData waits until all replicas are equal, and compares one of them with the model. It returns
-// the server of that replica.
+// the process of that replica.
 func (w *world) checkData(size int) *life {
 	w.until("all members have the same", agreeWithin, func() string {
 		if why := w.difference(size); why != "" {
@@ -72,7 +72,7 @@ func (w *world) checkData(size int) *life {
 
 func kindName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
 
-// difference says how nodes differ, or nothing.
+// divergence describes how the nodes differ, or returns "" if they have converged.
 func (w *world) difference(size int) string {
 	var first, state string
 	holders := w.holders(size)
@@ -103,7 +103,8 @@ func (w *world) difference(size int) string {
 	return ""
 }
 
-// knownTo tells what a replica has, and what it knows of the others.
+// describeKnowledge formats a replica's known and settled change vectors: which writes it has, and
+// what it knows about the other replicas.
 func knownTo(l *life) (text string) {
 	db := l.db(context.Background())
 	err := db.View(func(tx *storage.ReadTx) error {
@@ -121,7 +122,7 @@ func knownTo(l *life) (text string) {
 	return text
 }
 
-// holdsDatabase tells whether the cluster has given a node a replica of the database.
+// holdsDatabase reports whether the cluster has assigned a replica of the database to n.
 func (w *world) holdsDatabase(n *node) bool {
 	l := w.nodes[0].now()
 	if l == nil || l.Server == nil {
@@ -146,7 +147,8 @@ func stateOf(l *life) string {
 	return fmt.Sprintf("%d %x", s.Index, sha256.Sum256(state.AppendState(nil, s)))
 }
 
-// contents is all that l has in the database, as text.
+// contents returns everything in l's replica of the database, as text that is comparable between
+// nodes.
 func (w *world) contents(l *life) string {
 	var b strings.Builder
 	db := l.db(w.t.Context())
@@ -157,7 +159,7 @@ func (w *world) contents(l *life) string {
 				return err
 			}
 			if d.Flags&docstore.FromIndex != 0 {
-				continue // each replica writes its own; see wrongTotals
+				continue // each replica writes its own output documents; see wrongTotals
 			}
 			current := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
 			series := string(d.Extensions.TimeSeries)
@@ -165,7 +167,8 @@ func (w *world) contents(l *life) string {
 				series = "" // a series that retention empties is removed only on the node that runs the job
 			}
 			fmt.Fprintln(&b, d.ID, string(d.Extensions.Attachments), string(d.Extensions.Counters), series)
-			var versions []string // and revisions: each node has them in the order in which they came
+			// also holds revisions; sorted below, because each node keeps them in arrival order
+			var versions []string
 			for r, err := range store.Revisions(tx, d.ID) {
 				if err != nil {
 					return err
@@ -214,7 +217,7 @@ func writeSeries(to io.Writer, r reader, id string) error {
 	return nil
 }
 
-// checkFacts compares what clients know with what a node has.
+// checkModel compares the model with the contents of one replica.
 func (w *world) checkFacts(r reader) {
 	for _, key := range w.model.order {
 		f := w.model.facts[key]
@@ -247,7 +250,7 @@ func sortedKeys[V any](m map[string]V) (list []string) {
 	return list
 }
 
-// reader looks for facts in one snapshot.
+// snapshotReader looks up the model's items in one snapshot.
 type reader struct {
 	store *bundle.Store
 	tx    *storage.ReadTx
@@ -288,7 +291,7 @@ func (r reader) find(key string) (value string, ok bool, err error) {
 	}
 }
 
-// checkDecisions looks at what the cluster has told clients.
+// checkIdentities checks that the cluster has not issued any identity value twice.
 func (w *world) checkDecisions() {
 	for _, name := range sortedKeys(w.model.given) {
 		for number, times := range w.model.given[name] {

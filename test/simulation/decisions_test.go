@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// decisionActs are what clients ask of the cluster.
+// clusterActions lists the client actions that go through the Raft log.
 var decisionActs = []act{
 	{"read values", 8, readValues},
 	{"read registers", 4, readRegisters},
@@ -40,7 +40,7 @@ func takeNumber(c *client) error {
 	return nil
 }
 
-// transact writes a document by a cluster-wide transaction.
+// transact writes a document with a cluster-wide transaction.
 func transact(c *client) error {
 	id := fmt.Sprint("decided/", c.number)
 	f := c.w.model.begin("document "+id, fmt.Sprint(c.number))
@@ -52,7 +52,8 @@ func transact(c *client) error {
 	return err
 }
 
-// proposals make a command of each type that an operator asks for, about a database that is there for that only.
+// proposals builds one command of each type that an operator can issue. Most of them target a side
+// database that exists only for this purpose.
 var proposals = []func(c *client, name string) state.Command{
 	func(c *client, name string) state.Command { return c.w.newDatabase(name, 2) },
 	func(c *client, name string) state.Command {
@@ -87,7 +88,7 @@ var proposals = []func(c *client, name string) state.Command{
 	},
 	func(c *client, name string) state.Command {
 		if c.w.seed%2 == 0 {
-			name = dbName // in these runs the spare node stays
+			name = dbName // in these seeds the spare node is never removed
 		}
 		d, ok := c.l.Cluster().State().Database(name)
 		for _, n := range c.l.Cluster().State().Nodes {
@@ -133,7 +134,8 @@ func administer(c *client) error {
 	return c.live(err)
 }
 
-// newDatabase leaves conflicts without a script unresolved in every fourth seed, so that replicas must agree on their versions, too.
+// newDatabase returns the command that creates a database. In every fourth seed, conflicts without
+// a script stay unresolved, so that the replicas must also agree on conflicting versions.
 func (w *world) newDatabase(name string, replicas int) state.CreateDatabase {
 	record := `{"DatabaseName":%q,"Topology":{"DynamicNodesDistribution":%t},"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot","Owned"]},` +
 		`"Expiration":{"DeleteFrequencyInSec":1},` +
@@ -142,7 +144,7 @@ func (w *world) newDatabase(name string, replicas int) state.CreateDatabase {
 	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name, w.mayMove(name), w.seed%4 != 0))}
 }
 
-// changeMembers lets the spare node join, vote, watch or go.
+// changeMembers adds the spare node, switches it between voter and watcher, or removes it.
 func changeMembers(f *client) error {
 	change := cluster.MemberChange{}
 	tags := tagsOf(f.l)
@@ -150,7 +152,7 @@ func changeMembers(f *client) error {
 	tag, isMember := tags[spare.address]
 	switch {
 	case isMember && f.w.seed%2 == 0:
-		return errSkipped // it may have a replica: what was written there alone would go with it
+		return errSkipped // it may have a replica, whose unreplicated writes would be lost with it
 	case !isMember:
 		change.Add = &cluster.NewNode{Address: spare.address}
 	case f.rand.IntN(2) == 0:
@@ -168,14 +170,14 @@ func changeMembers(f *client) error {
 		return err
 	}
 	if tagsOf(f.l)[f.w.nodes[0].address] == "" {
-		return errSkipped // it asks the spare node, which is alone
+		return errSkipped // the client is on the spare node, which is not in the cluster
 	}
 	f.about = " " + string(text)
 	_, err = f.l.Membership().ChangeMembers(f.ctx, change)
 	return f.live(err)
 }
 
-// tagsOf returns the tag of each member by its address, as l knows it.
+// tagsOf returns the tag of each cluster member by address, according to l.
 func tagsOf(l *life) map[string]string {
 	tags := map[string]string{}
 	for _, n := range l.Cluster().State().Nodes {

@@ -13,7 +13,7 @@ import (
 // Random faults rarely separate two replicas at the moment at which both work on the same
 // document. Every seed therefore has a few short partitions that are timed to do so.
 
-// divergenceActs are mixed into every plan at a fixed rate.
+// divergenceActions are mixed into every plan at a fixed rate.
 var divergenceActs = []act{
 	{name: "race a job", run: raceJob},
 	{name: "extend owned", run: extendOwned},
@@ -22,10 +22,10 @@ var divergenceActs = []act{
 
 var divergenceFault = fault{"replicas diverge", diverge}
 
-// replicationTime is enough for a write to reach the other replicas over working links.
+// replicationTime is long enough for a write to reach the other replicas over working links.
 const replicationTime = 150 * time.Millisecond
 
-// reconnectTime is enough for replication to resume after a link has healed.
+// reconnectTime is long enough for replication to resume after a link has healed.
 const reconnectTime = 7 * time.Second
 
 // divergenceEvents returns the events that every plan has. They are numbered from first.
@@ -46,11 +46,12 @@ func divergenceEvents(seed uint64, p plan, first int) (events []event) {
 	return events
 }
 
-// diverge gives all jobs work on the documents that a node owns, and then blocks what the node
-// sends. The node updates the documents while the jobs on other nodes see the old versions.
-// Meanwhile, it and another node hand out the same HiLo range, which is returned afterwards.
+// diverge gives every background job work on the documents that a node owns, and then blocks the
+// node's outgoing traffic. The node updates the documents while the jobs on other nodes still see
+// the old versions. Meanwhile, it and another node hand out the same HiLo range, which is returned
+// afterwards.
 //
-// The trace has the errors of the steps. Other faults may make any of them fail.
+// Other faults may make any of these steps fail, so their errors only go to the trace.
 func diverge(f *trouble) {
 	prefix := fmt.Sprint("items", f.number)
 	founders := f.w.nodes[:len(f.w.nodes)-1]
@@ -88,9 +89,10 @@ func awaitReplicas(c *client) {
 	ctx, cancel := context.WithTimeout(c.ctx, reconnectTime)
 	defer cancel()
 	if others, err := c.l.Membership().OtherMembers(ctx, dbName); err == nil {
-		_, _ = c.l.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, others) // other faults may prevent it
+		// other faults may prevent it
+		_, _ = c.l.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, others)
 	}
 }
 
-// as runs a client on a node, unless the node is down.
+// runClient runs a client on a node, unless the node is down.
 func (f *trouble) as(n *node, run func(*client)) { f.w.withClient(n, f.number, f.rand, run) }

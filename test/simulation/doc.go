@@ -1,29 +1,48 @@
-// Package simulation runs whole nodes in one process: Raft, server, replication and storage as they are, on disks in memory and links between them, in the virtual time of testing/synctest.
+// Package simulation is a deterministic simulation of a cluster. It runs complete nodes in one
+// process, with the production code for Raft, server, replication and storage, on in-memory disks
+// and links, in the virtual time of testing/synctest.
 //
-// A seed decides everything. From it comes a plan (plan_test.go): how many nodes, what clients do and when, and which faults befall whom. There are power cuts, also in the middle of an operation
-// of the disk, and restarts; nodes and directions of links that are cut; messages that are late, lost, doubled or overtaken; full and failing disks; clocks that jump; leaders that hand over; a node
-// that joins, watches and is removed. Clients (documents_test.go, decisions_test.go) remember what was confirmed (model_test.go). When all faults are over the cluster has 10 seconds to agree.
-// Then checks_test.go looks whether anything that was confirmed is lost, or deleted and back, and registers_test.go whether compare-exchange values and cluster-wide transactions were linearizable.
+// A seed determines everything. It yields a plan (plan_test.go): the number of nodes, what clients
+// do and when, and which faults hit which node. The faults are:
 //
-// Every seed also has skewed clocks, and background jobs on nodes other than the preferred one. A
-// document that only one node's clients write must never lose an update to them (owned_test.go), and
-// HiLo must never repeat an ID, although clients return their ranges (hilo_test.go). Short partitions
-// are timed to provoke both (divergence_test.go).
+//   - power cuts, also in the middle of a disk operation, and restarts;
+//   - isolated nodes, and links that are cut in one direction;
+//   - messages that are delayed, lost, duplicated or reordered;
+//   - full and failing disks;
+//   - clock jumps;
+//   - leadership transfers;
+//   - a node that joins, becomes a watcher, and is removed.
+//
+// Clients (documents_test.go, decisions_test.go) record which writes were acknowledged
+// (model_test.go). Once all faults have ended, the cluster has 10 seconds to converge. Then
+// checks_test.go verifies that no acknowledged write is lost and no deleted item has reappeared,
+// and registers_test.go that compare-exchange values and cluster-wide transactions were
+// linearizable.
+//
+// Every seed also has skewed clocks, and runs background jobs on nodes other than the preferred
+// one. A document that only one node's clients write must never lose an update to those jobs
+// (owned_test.go), and HiLo must never repeat an ID, although clients return their ranges
+// (hilo_test.go). Short partitions are timed to provoke both failures (divergence_test.go).
 //
 // Three stages follow the random faults. The flag -skip-stages omits them.
 //
-//   - restore (ledger_test.go): the database is restored to a time between cluster-wide transactions.
-//     Each transaction must be whole or absent, and atomic guards must hold.
+//   - restore (ledger_test.go): the database is restored to a time between cluster-wide
+//     transactions. Each transaction must be complete or absent, and atomic guards must hold.
 //   - rollback (rollback_test.go): a node gets an old snapshot of its disk, an old copy of its
-//     folder Databases, or no such folder, and takes writes before it reaches a peer. Only writes
-//     that never left the rolled-back part of the disk may be lost. It needs two replicas.
-//   - recovery (ledger_test.go): all nodes but one are destroyed, and the cluster is recovered from it.
-//     Guards must hold, and each acknowledged save must be applied. It needs two nodes.
+//     folder Databases, or no such folder, and accepts writes before it reaches a peer. Only writes
+//     that never left the rolled-back part of the disk may be lost. This stage needs two replicas.
+//   - recovery (ledger_test.go): all nodes but one are destroyed, and the cluster is recovered from
+//     the survivor. Guards must hold, and each acknowledged save must be applied. This stage needs
+//     two nodes.
 //
-// Workers of a subscription follow its owner meanwhile (workers_test.go), and must miss nothing. failovers_test.go has a story of its own, in which the owner is lost again and again, and etl_test.go one for the owner of an ETL task.
+// Throughout, the workers of a subscription follow its owner (workers_test.go), and must miss
+// nothing. failovers_test.go has a separate scenario in which the subscription's owner is lost
+// repeatedly, and etl_test.go has one for the owner of an ETL task.
 //
-// Virtual time stands still while a goroutine waits for a mutex. So a lock that is held while its holder waits for a timer or another node must be a channel.
+// Virtual time does not advance while a goroutine waits for a mutex. A lock that is held while
+// waiting for a timer or for another node must therefore be a channel.
 //
-// Each seed runs in a process of its own, on one processor. The same seed does the same each time, if the Go runtime leaves nothing to chance: "make simulation" builds the tests with the overlay of
-// the command repeatable. Without it a seed is only a beginning.
+// Each seed runs in its own process, on one CPU. A seed is repeatable only if the Go runtime is
+// deterministic too, so "make simulation" builds the tests with the overlay that the command
+// repeatable writes. Without the overlay, a seed fixes the plan but not the execution.
 package simulation

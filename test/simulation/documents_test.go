@@ -15,13 +15,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// few is how many documents there are of those that clients share.
+// sharedCount is the number of documents of each kind that clients share.
 const few = 3
 
-// Documents that exist from the beginning, and get what a document can have.
+// sharedPrefixes lists the ID prefixes of the documents that exist from the start, and that receive
+// extensions and conflicts.
 var shared = []string{"counts/", "series/", "files/", "torn/"}
 
-// documentActs are what clients do with documents. Each kind that replicas send each other is written by one of them.
+// documentActions lists the client actions on documents. Together they produce every kind of item
+// that replicas send each other.
 var documentActs = []act{
 	{"put", 30, putOnce},
 	{"overwrite", 15, overwrite},
@@ -54,7 +56,7 @@ func (c *client) do(cmd database.Command) error {
 	return c.live(c.db.Do(c.ctx, cmd))
 }
 
-// has tells whether the client's node has a document.
+// has reports whether the client's node has a document.
 func (c *client) has(id string) (ok bool) {
 	if c.db == nil {
 		return false
@@ -66,7 +68,7 @@ func (c *client) has(id string) (ok bool) {
 	return ok && err == nil
 }
 
-// putOnce writes a document that nobody writes again.
+// putOnce writes a document that is never written again.
 func putOnce(c *client) error {
 	id := fmt.Sprint("once/", c.number)
 	value := fmt.Sprint(c.number, strings.Repeat(".", c.rand.IntN(3)*c.rand.IntN(3000)))
@@ -76,7 +78,7 @@ func putOnce(c *client) error {
 	return err
 }
 
-// deleteOnce deletes such a document where it is known.
+// deleteOnce deletes a document that putOnce wrote, if the client's node has it.
 func deleteOnce(c *client) error {
 	key, f := c.w.model.doom(c.rand, "document once/")
 	id := strings.TrimPrefix(key, "document ")
@@ -86,14 +88,14 @@ func deleteOnce(c *client) error {
 	return c.w.model.delete(f, func() error { return c.do(&database.Delete{ID: id}) })
 }
 
-// overwrite writes a document that others write at the same time.
+// overwrite writes a document that other clients write concurrently.
 func overwrite(c *client) error {
 	return c.do(&database.Put{In: docstore.Put{
 		ID: fmt.Sprint("hot/", c.rand.IntN(few)), Data: c.text(`{"v":%d,"@metadata":{"@collection":"Hot"}}`, c.number),
 	}})
 }
 
-// overwriteMerged does the same in a collection whose conflicts a script resolves.
+// overwriteMerged is like overwrite, in a collection whose conflicts are resolved by a script.
 func overwriteMerged(c *client) error {
 	return c.do(&database.Put{In: docstore.Put{ID: "merged/1", Data: c.text(`{"v":%d,"@metadata":{"@collection":"Merged"}}`, c.number)}})
 }
@@ -108,7 +110,8 @@ func increment(c *client) error {
 	})
 }
 
-// instant is the time of the entry that an act has written.
+// entryTime returns the timestamp of the time series entry that the action with the given number
+// writes.
 func instant(number int) timeseries.Instant {
 	return timeseries.InstantOf(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)) + timeseries.Instant(number)*1000
 }
@@ -125,7 +128,7 @@ func appendEntry(c *client) error {
 	return err
 }
 
-// deleteEntry deletes the time of an entry where the entry is known.
+// deleteEntry deletes a time series entry, if the client's node has it.
 func deleteEntry(c *client) error {
 	key, f := c.w.model.doom(c.rand, "entry ")
 	var id string
@@ -198,7 +201,8 @@ func detach(c *client) error {
 	return c.w.model.delete(f, func() error { return c.do(&database.DeleteAttachment{DocumentID: id, Name: name}) })
 }
 
-// cleanTombstones forgets deletions that all replicas know, as each node does every few minutes.
+// cleanTombstones purges the tombstones that all replicas have seen, as each node does every few
+// minutes.
 func cleanTombstones(c *client) error {
 	if c.db == nil {
 		return errSkipped
@@ -207,13 +211,13 @@ func cleanTombstones(c *client) error {
 	return err
 }
 
-// removeRevisions removes states of a shared document, whichever the client's node has.
+// removeRevisions removes some of the revisions that the client's node has of a shared document.
 func removeRevisions(c *client) error {
 	id := fmt.Sprint(shared[c.rand.IntN(len(shared))], c.rand.IntN(few))
 	return c.do(&database.RemoveRevisions{IDs: []string{id}, States: docstore.States{To: time.Now()}, Most: 1 + c.rand.IntN(2)})
 }
 
-// addVersion brings a document into conflict, as an import from another database does.
+// addConflict adds a conflicting version to a document, as an import from another database does.
 func addVersion(c *client) error {
 	id := fmt.Sprint("torn/", c.rand.IntN(few))
 	return c.do(&database.AddConflict{In: docstore.Version{Document: docstore.Document{
@@ -222,7 +226,7 @@ func addVersion(c *client) error {
 	}}})
 }
 
-// prepare writes the shared documents.
+// createSharedDocuments writes the documents that clients share.
 func (w *world) prepare() {
 	c := &client{w: w, l: w.nodes[0].now(), ctx: w.t.Context()}
 	c.db = c.l.db(c.ctx)

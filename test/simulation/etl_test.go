@@ -25,8 +25,9 @@ var etlSeedsFlag = flag.Int("etl-seeds", 0, "how many seeds TestETLFailovers run
 
 const etlTask = "export"
 
-// The owner of an ETL task is lost again and again under load, while its fenced destination fails, is late and loses commits. That ends with the last state of each document, and
-// gets no version twice.
+// The owner of an ETL task is lost repeatedly under load, while the task's fenced destination
+// fails, responds late and loses commits. The destination must end up with the final state of each
+// document, and must receive no version twice.
 func TestETLFailovers(t *testing.T) {
 	if *etlSeedsFlag == 0 {
 		t.Skip("no -etl-seeds: see make etl-failovers")
@@ -41,7 +42,9 @@ func TestETLFailovers(t *testing.T) {
 	}
 }
 
-// TestETLFailoverSeed runs one seed of TestETLFailovers in this process: go test ./test/simulation -run TestETLFailoverSeed -v -args -seed 7 -tell
+// TestETLFailoverSeed runs one seed of TestETLFailovers in this process:
+//
+//	go test ./test/simulation -run TestETLFailoverSeed -v -args -seed 7 -tell
 func TestETLFailoverSeed(t *testing.T) {
 	if *seedFlag == 0 {
 		t.Skip("no -seed")
@@ -68,7 +71,8 @@ func TestETLFailoverSeed(t *testing.T) {
 	})
 }
 
-// export creates an ETL task for the orders. Its destination keeps positions, and one call in twenty fails.
+// createETLTask creates an ETL task for the orders. Its destination stores positions, and fails one
+// call in twenty.
 func (w *world) export() {
 	faults := rand.New(rand.NewPCG(w.seed, 9))
 	w.exported.Behave(func(b *loadtest.Behavior) {
@@ -93,7 +97,8 @@ func (w *world) export() {
 	}
 }
 
-// loseExporter cuts the power or the network of the owner at any moment, until another node has loaded a batch.
+// failETLOwner cuts the power or the network of the task's owner at a random time. It restores the
+// node once another node has loaded a batch.
 func (w *world) loseExporter() {
 	writing, stop := context.WithCancel(w.t.Context())
 	defer w.clients.Wait()
@@ -133,10 +138,11 @@ func (w *world) loseExporter() {
 	w.until("the node is back", regroupWithin, w.notWhole)
 }
 
-// checkExport ends the faults of the destination. Then that gets the last state of each order, and keeps none that is gone.
+// checkExport ends the destination's faults. It then checks that the destination gets the final
+// state of each order, and keeps no deleted order.
 func (w *world) checkExport(l *life) {
 	w.exported.Behave(func(b *loadtest.Behavior) { b.Fault = nil })
-	for _, paused := range []bool{true, false} { // ends its backoff
+	for _, paused := range []bool{true, false} { // pausing and resuming ends the task's backoff
 		w.until("the task is switched", agreeWithin, func() string {
 			if _, err := l.ChangeTask(w.t.Context(), "", dbName, etlTask, server.TaskChange{Paused: &paused}); err != nil {
 				return err.Error()
@@ -146,7 +152,7 @@ func (w *world) checkExport(l *life) {
 		pause(100 * time.Millisecond)
 	}
 	w.until("the destination has all", agreeWithin, func() string { return w.notExported(l) })
-	pause(loadtest.LateBy) // what is late must change nothing
+	pause(loadtest.LateBy) // late commits must change nothing
 	if why, complaints := w.notExported(l), w.exported.Record().Complaints; why != "" || len(complaints) > 0 {
 		w.t.Errorf("in the end: %s %q", why, complaints)
 	}
@@ -170,7 +176,7 @@ func (w *world) notExported(l *life) string {
 		}
 		maps.DeleteFunc(latest, func(id string, _ loadtest.Delivery) bool {
 			_, _, err := db.Store().Get(tx, id)
-			return kind.Of(err) == kind.Conflict // it is sent once that is resolved
+			return kind.Of(err) == kind.Conflict // it is sent once its conflict is resolved
 		})
 		return nil
 	}); err != nil {

@@ -26,15 +26,18 @@ var failoversFlag = flag.Int("failovers", 0, "how often TestFailovers loses the 
 
 const (
 	failoversPerSeed = 20
-	// gapMax is the time from the loss of the owner to the next batch.
+	// gapMax is the longest allowed time from the loss of the owner to the next batch.
 	gapMax = time.Second
-	// splitVoteMax is what each election adds that has no winner, if the owner was the leader: two election timeouts.
+	// splitVoteMax is the time that each election without a winner may add, if the owner was the
+	// leader: two election timeouts.
 	splitVoteMax = 600 * time.Millisecond
-	// joinedAfter is when the observer stops excusing the silence of a new node.
+	// joinGracePeriod is how long the observer tolerates an unresponsive new node.
 	joinedAfter = 6 * time.Second
 )
 
-// TestFailoverSeed runs one seed of TestFailovers in this process: go test ./test/simulation -run TestFailoverSeed -v -args -seed 7 -tell
+// TestFailoverSeed runs one seed of TestFailovers in this process:
+//
+//	go test ./test/simulation -run TestFailoverSeed -v -args -seed 7 -tell
 func TestFailoverSeed(t *testing.T) {
 	if *seedFlag == 0 {
 		t.Skip("no -seed")
@@ -71,11 +74,11 @@ func (w *world) writeOrders(ctx context.Context) {
 		if r.IntN(10) == 0 {
 			cmd = &database.Delete{ID: id}
 		}
-		_ = c.do(cmd) // what has been written is compared in the end
+		_ = c.do(cmd) // the final checks compare whatever was written
 	}
 }
 
-// next waits for a batch, and returns who has sent it.
+// awaitBatch waits for a batch, and returns the process that sent it.
 func (c *consumer) next() *life {
 	c.mu.Lock()
 	arrived := c.arrived
@@ -90,7 +93,8 @@ func (c *consumer) next() *life {
 	return c.lastFrom
 }
 
-// failOver cuts the power or the network of the owner at any moment, and returns the time until another node has sent a batch. Then the node comes back.
+// failOver cuts the power or the network of the owner at a random time, and returns the time until
+// another node has sent a batch. It then restores the node.
 func (w *world) failOver(c *consumer) time.Duration {
 	writing, stop := context.WithCancel(w.t.Context())
 	defer w.clients.Wait()
@@ -119,13 +123,14 @@ func (w *world) failOver(c *consumer) time.Duration {
 	} else {
 		n.start()
 	}
-	pause(time.Duration(w.rand.IntN(2)*w.rand.IntN(800)) * time.Millisecond) // the subscription may move back meanwhile
+	// the subscription may move back meanwhile
+	pause(time.Duration(w.rand.IntN(2)*w.rand.IntN(800)) * time.Millisecond)
 	stop()
 	w.until("the node is back", regroupWithin, w.notWhole)
 	return gap
 }
 
-// notWhole says why another node must not fail yet, or nothing.
+// notHealthy describes why it is not yet safe to fail another node, or returns "".
 func (w *world) notWhole() string {
 	for _, n := range w.nodes {
 		l := n.now()
@@ -155,8 +160,9 @@ var (
 	printedDelivered = regexp.MustCompile(`delivered: (\d+) (\d+)`)
 )
 
-// The owner of a subscription is lost again and again under load. One worker or three miss nothing, get nothing again that was confirmed, get the versions of each document in order, and
-// have the next batch within gapMax, unless an election has to be repeated.
+// The owner of a subscription is lost repeatedly under load. Its one or three workers must miss
+// nothing, receive nothing again that was confirmed, and receive the versions of each document in
+// order. The next batch must arrive within gapMax, unless an election has to be repeated.
 func TestFailovers(t *testing.T) {
 	if *failoversFlag == 0 {
 		t.Skip("no -failovers: see make subscription-failovers")
@@ -199,7 +205,7 @@ func TestFailovers(t *testing.T) {
 	}
 }
 
-// complaints returns what a seed has printed before its trace.
+// errorsOf returns what a seed printed before its trace.
 func complaints(text string) string {
 	text = regexp.MustCompile(`(?m)^.*gap: .*\n`).ReplaceAllString(text, "")
 	text, _, _ = strings.Cut(text, " a starts\n")

@@ -64,8 +64,8 @@ func (m *model) useID(id string) bool {
 	return isNew
 }
 
-// useHiLo is an application that takes a range, runs for a while, and returns the rest when it
-// shuts down. By then it may have failed over to another node.
+// useHiLo simulates an application that takes a range, runs for a while, and returns the rest when
+// it shuts down. By then it may have failed over to another node.
 func useHiLo(c *client) error {
 	r, err := c.takeRange(sharedPrefix, 1+c.rand.Int64N(rangeSize))
 	if err != nil || c.rand.IntN(4) == 0 {

@@ -35,7 +35,8 @@ type session struct {
 	database string
 }
 
-// load returns the field v of a document and its change vector. Both are zero if it is missing.
+// load returns the field v of a document, and its change vector. Both are zero if the document is
+// missing.
 func (s session) load(id string) (version int, vector string) {
 	read := func(view clustertx.Snapshot) error {
 		doc, ok, err := view.DB.Store().Get(view.Tx, id)
@@ -51,7 +52,8 @@ func (s session) load(id string) (version int, vector string) {
 	return version, vector
 }
 
-// commit reports whether a transaction was acknowledged. It is false for a concurrency conflict.
+// commit runs a transaction, and reports whether it was acknowledged. It returns false for a
+// concurrency conflict.
 func (s session) commit(cmd values.Transaction, seen ...string) bool {
 	cmd.Name = s.database
 	_, _, err := s.l.ClusterTx().Transact(s.w.t.Context(), "", cmd, seen)
@@ -93,7 +95,7 @@ func (s session) appendToLedger() {
 	s.w.model.ledgerLength = n
 }
 
-// hasEntry reports which parts of a transaction of the ledger the database has.
+// hasEntry reports which parts of the ledger's transaction n the database has.
 func (s session) hasEntry(n int) (document, value bool) {
 	version, _ := s.load(ledgerEntry(n))
 	err := s.l.ClusterTx().ReadValues(s.w.t.Context(), s.database, func(v *values.View) (err error) {
@@ -104,8 +106,8 @@ func (s session) hasEntry(n int) (document, value bool) {
 	return version == n, value
 }
 
-// checkWhole checks that the database has all parts of the first n transactions of the ledger and
-// nothing of the others, for some n that is not below least.
+// checkAtomic checks that the database has all parts of the first n transactions of the ledger and
+// nothing of the others, for some n of at least minLength.
 func (s session) checkWhole(least int) {
 	head, _ := s.load(ledgerHead)
 	if head < least {
@@ -155,7 +157,7 @@ const continuousBackup = `{
 }`
 
 // restoreLedger appends to the ledger under a continuous backup, and restores the database to a
-// random time in between. The copy must have whole transactions and working guards.
+// random time in between. The copy must have only complete transactions, and working atomic guards.
 func (w *world) restoreLedger(size int) {
 	ctx, holders := w.t.Context(), w.holders(size)
 	anywhere := func() session { return session{w, holders[w.rand.IntN(len(holders))].now(), dbName} }
@@ -222,9 +224,9 @@ func (w *world) awaitBackup(l *life, ref taskconfig.Ref, point time.Time) {
 	})
 }
 
-// chooseSurvivor returns the node from which the cluster is recovered, and the number of
-// transactions of the ledger that its log has for certain. If there are three replicas, the log
-// lacks the last transactions, although their documents may reach the node by replication.
+// chooseSurvivor returns the node from which the cluster is recovered, and the number of ledger
+// transactions that its Raft log is certain to have. If there are three replicas, that log lacks
+// the last transactions, although their documents may reach the node by replication.
 func (w *world) chooseSurvivor(holders []*node) (survivor *node, logged int) {
 	survivor = w.failedLog
 	if survivor == nil {

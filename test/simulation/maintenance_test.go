@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// maintain drains or resumes a node, or keeps the place of the spare one for when it is removed and joins again. Replicas move only where that node stays.
+// maintain drains or resumes a node, or reserves the spare node's tag for when it is removed and
+// rejoins. A drain moves replicas only in seeds in which the spare node is never removed.
 func maintain(c *client) (err error) {
 	nodes, spareStays := c.l.Cluster().State().Nodes, c.w.seed%2 == 0
 	tag, spare := nodes[c.rand.IntN(len(nodes))].Tag, tagsOf(c.l)[c.w.nodes[len(c.w.nodes)-1].address]

@@ -8,35 +8,36 @@ import (
 	"github.com/rookerydb/rookery/test/histories"
 )
 
-// model is what clients know for sure.
+// model records what clients know for certain. The final checks compare the cluster with it.
 type model struct {
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	facts  map[string]*fact
-	order  []string // keys of facts, in the order in which they began
+	order  []string // keys of items, in the order in which their writes began
 	sums   map[string]*sum
-	given  map[string]map[int64]int // how often each number of an identity was given
-	failed map[*node]bool           // nodes whose disk had errors
+	given  map[string]map[int64]int // how often each value was issued, by identity
+	failed map[*node]bool           // nodes whose disk has had errors
 
 	owned        map[string]*ownedDocument // by ID
-	hiLoIDs      map[string]bool           // the IDs that clients have made from HiLo ranges
+	hiLoIDs      map[string]bool           // the IDs that clients have generated from HiLo ranges
 	ledgerLength int                       // the number of acknowledged transactions in the ledger
 
-	history []histories.Op // of registers
-	stamped time.Duration  // the last time in it
+	history []histories.Op // operations on registers
+	stamped time.Duration  // the latest timestamp in history
 }
 
-// fact is one thing that a client wrote, such as a document that is written once, an attachment, or an entry of a time series.
+// trackedItem is one item that a client wrote: a write-once document, an attachment, or a time
+// series entry.
 type fact struct {
 	value  string
-	known  bool // its write was confirmed
-	doomed bool // somebody has begun to delete it
-	gone   bool // its deletion was confirmed
+	known  bool // the write was acknowledged
+	doomed bool // a client has started to delete it
+	gone   bool // the deletion was acknowledged
 }
 
-// sum is a counter.
+// counterBounds holds the range of valid values of a counter.
 type sum struct {
-	sure     int64 // of confirmed increments
-	low, top int64 // of those whose outcome is open
+	sure     int64 // sum of the acknowledged changes
+	low, top int64 // sums of the negative and of the positive changes whose outcome is unknown
 }
 
 func (m *model) init() {
@@ -53,14 +54,15 @@ func (m *model) begin(key, value string) *fact {
 	return f
 }
 
-// settle notes how a write of f ended.
+// finishWrite records the outcome of the write of f.
 func (m *model) settle(f *fact, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	f.known = f.known || err == nil
 }
 
-// doom picks a confirmed fact of a kind for deletion; nil when there is none.
+// pickForDeletion picks a random acknowledged item whose key starts with prefix, and which no
+// client is deleting. It returns nil if there is none.
 func (m *model) doom(r *rand.Rand, prefix string) (string, *fact) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -77,7 +79,7 @@ func (m *model) doom(r *rand.Rand, prefix string) (string, *fact) {
 	return key, m.facts[key]
 }
 
-// delete runs the deletion of f, if nobody else does so.
+// delete calls run to delete f, unless another client is already deleting it.
 func (m *model) delete(f *fact, run func() error) error {
 	m.mu.Lock()
 	if f.doomed {

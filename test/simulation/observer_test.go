@@ -10,10 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// regroupWithin is the time that groups have to become whole once all faults are over: links are tried again after up to 5 s, and a replica may be filled, then deleted.
+// regroupTimeout is the time that database groups have to become complete once all faults have
+// ended. Links are retried after up to 5 s, and a replica may be filled and then deleted.
 const regroupWithin = 30 * time.Second
 
-// observerTimes are so short that most faults outlast them.
+// observerSettings returns observer timeouts that are shorter than most faults, unless the world
+// has defaultObserver set.
 func (w *world) observerTimes() []string {
 	if w.isPatient {
 		return []string{"--Cluster.StatsStabilizationTimeInSec=0"}
@@ -26,10 +28,11 @@ func (w *world) observerTimes() []string {
 	}
 }
 
-// mayMove tells whether a database may get a replica on the spare node. The one that is checked may where that node is never removed.
+// mayMove reports whether a database may get a replica on the spare node. The checked database may
+// only in seeds in which that node is never removed.
 func (w *world) mayMove(name string) bool { return name != dbName || w.seed%2 == 0 }
 
-// directObserver does what an operator does to the observer.
+// directObserver issues one of the commands with which an operator controls the observer.
 func directObserver(c *client) error {
 	name := fmt.Sprint("side", c.rand.IntN(2))
 	if c.w.mayMove(dbName) && c.rand.IntN(2) == 0 {
@@ -41,7 +44,8 @@ func directObserver(c *client) error {
 	} else if ok {
 		choices = append(choices, state.SetDynamicDistribution{Name: name, Enabled: c.rand.IntN(4) > 0},
 			state.AddReplica{Name: name}, state.AddMentoredReplica{Name: name, Mentor: d.Topology.Members[0]})
-		if nodes := d.Topology.Nodes(); name != dbName { // a replica that is promoted too early may answer wrongly
+		// a replica that is promoted too early may give wrong responses
+		if nodes := d.Topology.Nodes(); name != dbName {
 			choices = append(choices, state.PromoteReplica{Name: name, Tag: nodes[len(nodes)-1]})
 		}
 	}
@@ -51,7 +55,8 @@ func directObserver(c *client) error {
 	return c.live(err)
 }
 
-// holders returns the nodes that have the database. Where it may not move, those are the ones that it began on.
+// replicaNodes returns the nodes that have the checked database. If it may not move, these include
+// the nodes that it was created on.
 func (w *world) holders(size int) (list []*node) {
 	for i, n := range w.nodes {
 		if w.holdsDatabase(n) || i < size && !w.mayMove(dbName) {
@@ -61,7 +66,8 @@ func (w *world) holders(size int) (list []*node) {
 	return list
 }
 
-// checkGroups waits until no node is away, and each group has its replication factor in members, and nothing else.
+// checkGroups waits until no node is away, and every group has exactly as many members as its
+// replication factor, and no other replicas.
 func (w *world) checkGroups() {
 	l := w.nodes[0].now()
 	w.until("the observer has made all groups whole", regroupWithin, func() string {
@@ -95,7 +101,7 @@ func (w *world) checkGroups() {
 
 func decisionName(a state.Action) string { return "the decision " + string(a) }
 
-// wantedDecisions are all that the observer can do to a group.
+// wantedDecisions returns the names of all actions that the observer can take on a group.
 func wantedDecisions() (list []string) {
 	for _, a := range []state.Action{state.ActionRotate, state.ActionRehab, state.ActionReplace, state.ActionPromote, state.ActionRemove} {
 		list = append(list, decisionName(a))

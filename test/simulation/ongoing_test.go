@@ -8,13 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// nowhere needs a driver that no simulated node has. So its task is claimed, fails, moves and is deleted, and sends nothing.
+// unusableConnection needs a driver that no simulated node has. Its task is claimed, fails, moves
+// and is deleted, but sends nothing.
 var nowhere = state.ConnectionString{
 	ConnectionName: state.ConnectionName{Type: "Sql", Name: "nowhere"},
 	Definition:     json.RawMessage(`{"Name":"nowhere","Type":"Sql","FactoryName":"None","ConnectionString":"Host=nowhere"}`),
 }
 
-// administerOngoing takes a few steps in the life of an ongoing task, or of a server-wide replication. Other clients take the same steps meanwhile.
+// administerOngoing advances the life cycle of an ongoing task, or of a server-wide replication, by
+// a few steps. Other clients take the same steps concurrently.
 func administerOngoing(c *client) {
 	step := nextOfOngoing
 	if c.rand.IntN(3) == 0 {
@@ -22,7 +24,8 @@ func administerOngoing(c *client) {
 	}
 	for range 2 + c.rand.IntN(3) {
 		if cmd := step(c); cmd != nil {
-			_, _ = c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd}) // the checks at the end see what has come of it
+			// the final checks verify the outcome
+			_, _ = c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
 		}
 	}
 }
@@ -49,7 +52,8 @@ func nextOfOngoing(c *client) state.Command {
 	return state.PutOngoingTask{Name: d.Name, DatabaseID: d.ID, Task: t, Paused: new(c.rand.IntN(4) == 0)}
 }
 
-// nextOfServerWide keeps it paused, so that no node connects, and away from the database whose tombstones the checks count.
+// nextServerWideCommand creates or deletes a server-wide replication. It is paused, so that no node
+// connects, and it excludes the database whose tombstones the checks count.
 func nextOfServerWide(c *client) state.Command {
 	if all := c.l.Cluster().State().ServerWideReplications; len(all) > 0 {
 		return state.DeleteServerWideReplication{Key: all[0].Task.Key}

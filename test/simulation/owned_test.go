@@ -25,7 +25,7 @@ import (
 // ownedDocument is the model of an owned document. Only the client that has set busy uses it.
 type ownedDocument struct {
 	busy         bool
-	replica      string // identifies the files that took the last update
+	replica      string // identifies the copy of the replica's files that received the last update
 	attempted    int    // the last version that a client sent
 	acknowledged int    // the last version that the node acknowledged
 	mayExpire    bool   // the acknowledged version or a later one has expired
@@ -49,7 +49,8 @@ const (
 	retentionTrigger  = "retention"
 )
 
-// The clock of a bubble starts on 1 January 2000. These times are due whatever the skew of a node.
+// The clock of a synctest bubble starts on 1 January 2000, so these times are in the past for any
+// clock skew.
 var triggers = []trigger{
 	{name: rollupTrigger, collection: "Owned", command: newSeries(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC))},
 	{name: retentionTrigger, collection: "Owned", command: newSeries(time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC))},
@@ -81,7 +82,7 @@ func importConflict(c *client, id string, version int) database.Command {
 
 func ownedID(n *node, triggerName string) string { return "owned/" + n.address + "/" + triggerName }
 
-// acquireOwned returns the model of a document, or nil while another client updates it.
+// acquireOwned returns the model of a document, or nil while another client is updating it.
 func (m *model) acquireOwned(id string) *ownedDocument {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -161,7 +162,7 @@ func (c *client) updateOwned(t trigger, armed bool) error {
 	_, replicaID := c.db.Store().Owner()
 	replica := fmt.Sprint(replicaID, " ", c.l.node.rollbacks)
 	if replica != d.replica && version != d.attempted {
-		return errSkipped // a new or rolled-back replica has yet to get the updates of its predecessor
+		return errSkipped // a new or rolled-back replica has not yet received the updates of its predecessor
 	}
 	if why := d.violation(version); why != "" {
 		c.w.violate(lostUpdate, "%s on its own node: %s", id, why)
@@ -180,7 +181,8 @@ func (c *client) updateOwned(t trigger, armed bool) error {
 	return err
 }
 
-// ownedUpdate returns the batch that updateOwned commits. The padding is there to be compressed.
+// ownedUpdate returns the batch that updateOwned commits. The padding gives document compression
+// something to compress.
 func (c *client) ownedUpdate(t trigger, version int, armed bool) *database.Batch {
 	id, metadata := ownedID(c.l.node, t.name), ""
 	if armed {
@@ -206,7 +208,8 @@ func raceJob(c *client) error {
 	return c.updateOwned(t, false)
 }
 
-// extendOwned adds a counter, a time series or an attachment to a document that any node owns.
+// extendOwned adds a counter, a time series or an attachment to the owned document of a random
+// node.
 func extendOwned(c *client) error {
 	id, name := ownedID(c.w.nodes[c.rand.IntN(len(c.w.nodes))], rollupTrigger), fmt.Sprint("x", c.number)
 	if !c.has(id) {

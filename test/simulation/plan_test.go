@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// event is something that begins at a moment. What it is, and what it draws, is known before the run begins: leaving one out changes no other.
+// event is an action or a fault that starts at a given time. Its kind and its random source are
+// fixed before the run begins, so removing one event changes no other.
 type event struct {
 	at     time.Duration
 	number int
@@ -23,31 +24,32 @@ type event struct {
 	fault  *fault
 }
 
-// act is what a client does.
+// action is an operation that a client performs.
 type act struct {
 	name   string
 	weight int
 	run    func(c *client) error
 }
 
-// fault is what befalls a node. It returns when that is over.
+// fault is a failure that hits a node. run returns when the fault has ended.
 type fault struct {
 	name string
 	run  func(f *trouble)
 }
 
-// plan says what a seed lets happen.
+// plan is the schedule of events that a seed produces.
 type plan struct {
 	size    int
 	length  time.Duration
 	weather clustertest.Weather
-	skews   []time.Duration // of each node's clock, including the spare node
+	skews   []time.Duration // clock skew of each node, including the spare node
 	events  []event
 }
 
 var acts = slices.Concat(documentActs, taskActs, subscriptionActs, decisionActs)
 
-// draw makes the plan of a seed. Each kind of fault is on or off, and frequent or rare: runs in which everything happens at once find less.
+// newPlan generates the plan of a seed. Each kind of fault is randomly enabled or disabled, and
+// frequent or rare, because runs in which everything happens at once find fewer bugs.
 func draw(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 2))
 	p := plan{size: []int{3, 3, 3, 2, 1}[r.IntN(5)], length: time.Duration(15+r.IntN(25)) * time.Second}
@@ -97,7 +99,7 @@ func draw(seed uint64) plan {
 	return p
 }
 
-// client is somebody who does one thing at one node.
+// client performs one action on one node.
 type client struct {
 	w      *world
 	l      *life
@@ -105,13 +107,14 @@ type client struct {
 	ctx    context.Context //nolint:containedctx // of the one thing that it does
 	rand   *rand.Rand
 	number int
-	about  string // for the trace
-	final  bool   // it reads after all others have ended
+	about  string // appended to the action's line in the trace
+	final  bool   // this client reads after all others have finished
 }
 
 var errPowerless = errors.New("the node has lost its power meanwhile")
 
-// live returns err, or that nobody can know it: what a node says after its death was never heard.
+// outcome returns err, or errNodeDied if the process has died meanwhile. A real client would never
+// have received a response that a node produces after its death.
 func (l *life) live(err error) error {
 	if l.over.Load() {
 		return errPowerless
@@ -121,7 +124,7 @@ func (l *life) live(err error) error {
 
 func (c *client) live(err error) error { return c.l.live(err) }
 
-// work runs an act of a client.
+// runAction runs the client action of an event.
 func (w *world) work(e event) {
 	n := w.nodes[e.node]
 	w.withClient(n, e.number, rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|3)), func(c *client) {
@@ -130,7 +133,7 @@ func (w *world) work(e event) {
 	})
 }
 
-// perform runs an act that is not in the plan, and waits for it.
+// perform runs an action that is not in the plan, and waits for it.
 func (w *world) perform(n *node, a *act) {
 	const first = 10_000 // above the number of any planned event
 	w.performed++
@@ -150,15 +153,15 @@ func (w *world) withClient(n *node, number int, r *rand.Rand, run func(*client))
 	run(c)
 }
 
-// trouble is a fault that befalls a node.
+// faultRun is one occurrence of a fault on a node.
 type trouble struct {
 	w      *world
 	n      *node
 	rand   *rand.Rand
-	number int // of its event
+	number int // number of the fault's event
 }
 
-// soon draws a time up to most.
+// randomDuration returns a random duration below limit.
 func (f *trouble) soon(most time.Duration) time.Duration {
 	return time.Duration(f.rand.Int64N(int64(most)))
 }
@@ -219,8 +222,8 @@ var faults = []fault{
 	}},
 }
 
-// restart ends a process, by a power cut or in order, and starts the next one after a while. Half of the new ones die in the middle of an operation of
-// the disk.
+// restart ends a node's process, by a power cut or cleanly, and starts a new one after a delay.
+// After half of the power cuts, the new process is set to die in the middle of a disk operation.
 func (f *trouble) restart(n *node, powerCut bool) {
 	n.turn <- struct{}{}
 	defer func() { <-n.turn }()
@@ -240,12 +243,13 @@ func (f *trouble) restart(n *node, powerCut bool) {
 	n.start()
 }
 
-// expire is called at the operation of the disk at which a life ends.
+// onPowerCut is called during the disk operation at which the scheduled crash d happens. It kills
+// the process, and restarts the node later.
 func (n *node) expire(d *doom) {
 	d.struck.Store(true)
 	l := n.now()
 	if l == nil || n.doom != d {
-		return // the process ends, or has ended
+		return // the process is exiting, or has exited
 	}
 	l.die()
 	n.w.clients.Go(func() {
@@ -259,7 +263,7 @@ func (n *node) expire(d *doom) {
 	})
 }
 
-// run lets everything happen that p has.
+// run executes all events of p, and waits for them.
 func (w *world) run(p plan) {
 	w.network.SetWeather(p.weather, rand.New(rand.NewPCG(w.seed, 4)))
 	begun := time.Now()
@@ -278,7 +282,8 @@ func (w *world) run(p plan) {
 	w.clients.Wait()
 }
 
-// heal ends all faults. Nodes that are down, or have a disk that failed or will fail, start anew.
+// heal ends all faults. It restarts the nodes that are down or dead, or that have a crash
+// scheduled.
 func (w *world) heal() {
 	w.network.HealAll()
 	w.network.SetWeather(clustertest.Weather{}, nil)

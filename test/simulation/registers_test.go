@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/test/histories"
 )
 
-// Registers are compare-exchange values, and documents that only cluster-wide transactions write. Their history must be linearizable.
+// Registers are compare-exchange values, and documents that only cluster-wide transactions write.
+// Their history must be linearizable.
 const (
 	valueRegisters    = "compare-exchange values"
 	documentRegisters = "documents of cluster-wide transactions"
@@ -21,7 +22,8 @@ const (
 
 var registerKeys = []string{"register/0", "register/1", "register/2"}
 
-// stamp returns a time after all that it has returned before. Virtual time stands still while nodes compute, and would make operations look concurrent.
+// stamp returns a strictly increasing timestamp. Virtual time does not advance while nodes compute,
+// so it would make sequential operations look concurrent.
 func (w *world) stamp() time.Duration {
 	w.model.mu.Lock()
 	defer w.model.mu.Unlock()
@@ -40,14 +42,16 @@ func (c *client) record(op histories.Op, outcome histories.Outcome) {
 	c.w.model.history = append(c.w.model.history, op)
 }
 
-// moveOn takes the client to a random node, if that runs.
+// switchNode moves the client to a random node, if that node is running.
 func (c *client) moveOn() {
 	if l := c.w.nodes[c.rand.IntN(len(c.w.nodes))].now(); l != nil && l.Server != nil && !l.over.Load() {
 		c.l, c.db = l, nil
 	}
 }
 
-// decide sends a write, records it, and reads on another node. Most writes have a request ID, and go to a second node if they fail or their response is lost.
+// writeAndRecord sends a write and records it. If the write succeeds, it then reads on another
+// node. Most writes have a request ID, and are retried on a second node if they fail or their
+// response is lost.
 func (c *client) decide(op histories.Op, send func(ctx context.Context, requestID string) (written bool, err error), read func(*client) error) error {
 	requestID := ""
 	if c.rand.IntN(4) > 0 {
@@ -69,14 +73,14 @@ func (c *client) decide(op histories.Op, send func(ctx context.Context, requestI
 	default:
 		c.record(op, histories.OK)
 		c.moveOn()
-		_ = read(c) // the write went well
+		_ = read(c) // the write has succeeded, whatever the read returns
 	}
 	return err
 }
 
 func numberIn(value []byte) int {
 	var v struct{ Object int }
-	_ = json.Unmarshal(value, &v) // 0 is nobody's number
+	_ = json.Unmarshal(value, &v) // leaves 0, which no client writes
 	return v.Object
 }
 
@@ -98,7 +102,8 @@ func readValues(c *client) error {
 	return err
 }
 
-// writeValue replaces the value that the client's node knows, unless somebody else was first.
+// writeValue replaces the compare-exchange value that the client's node has, unless another client
+// changes it first.
 func writeValue(c *client) error {
 	op, key := c.beginOp(valueRegisters), registerKeys[c.rand.IntN(len(registerKeys))]
 	var index uint64
@@ -152,7 +157,8 @@ func swapRegisters(c *client) error {
 	if err != nil {
 		return err
 	}
-	pause(time.Duration(c.rand.IntN(2)*c.rand.IntN(3000)) * time.Millisecond) // lets others get in between
+	// gives other clients time to interfere
+	pause(time.Duration(c.rand.IntN(2)*c.rand.IntN(3000)) * time.Millisecond)
 	c.moveOn()
 	op := c.beginOp(documentRegisters)
 	for _, i := range c.rand.Perm(len(registerKeys))[:1+c.rand.IntN(2)] {
@@ -180,7 +186,7 @@ func swapRegisters(c *client) error {
 	}, readRegisters)
 }
 
-// checkRegisters reads all registers a last time, and checks their history.
+// checkRegisters reads all registers one last time, and checks their history.
 func (w *world) checkRegisters(ctx context.Context, l *life) {
 	last := &client{w: w, l: l, ctx: ctx, number: -1, final: true}
 	if err := errors.Join(readValues(last), readRegisters(last)); err != nil {
@@ -188,6 +194,6 @@ func (w *world) checkRegisters(ctx context.Context, l *life) {
 	}
 	for _, a := range histories.CheckRegisters(w.model.history) {
 		w.t.Error(a)
-		w.note("%v", a) // only the end of the trace is shown
+		w.note("%v", a) // also in the trace, because only its end is shown
 	}
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/receipt"
 )
 
-// retryIncrement sends one increment to its node, and again to any node, as if the response were lost. It must count once.
+// retryIncrement sends an increment to the client's node, and then again to a random node, as if
+// the response had been lost. It must be counted once.
 func retryIncrement(c *client) error {
 	id, n := fmt.Sprint("counts/", c.rand.IntN(few)), int64(1+c.rand.IntN(1000))
 	if !c.has(id) {

@@ -22,7 +22,8 @@ import (
 // rolled back. They may be lost, but the replicas must agree on that.
 const unreplicatedPrefix = "unreplicated/"
 
-// rollbackActs are the writes around a rollback. Each of them is recorded in the model.
+// rollbackActions lists the writes before and after a rollback. Each of them is recorded in the
+// model.
 var rollbackActs = []act{
 	{name: "put", run: putOnce},
 	{name: "delete", run: deleteOnce},
@@ -38,7 +39,7 @@ var rollbackActs = []act{
 	}},
 }
 
-// oldState is a way in which a node comes back with older files.
+// rollbackKind is a way in which a node comes back with older files.
 type oldState string
 
 const (
@@ -47,12 +48,12 @@ const (
 	missingDatabases oldState = "no folder Databases"
 )
 
-// rollBack puts old state under one node of a healthy cluster. The node then takes writes before it
-// reaches a peer. Every write that had reached a peer, and every write after the rollback, must end
-// up on all replicas.
+// rollBack rolls back the files of one node in a healthy cluster. The node then accepts writes
+// before it reaches a peer. Every write that had reached a peer, and every write after the
+// rollback, must end up on all replicas.
 //
-// This is a stage of its own, not one of the random faults. A node that forgets its Raft log uses up
-// the cluster's tolerance, so a second fault at the same time may lose committed entries.
+// This is a separate stage, not one of the random faults. A node that loses its Raft log uses up
+// the cluster's fault tolerance, so a second fault at the same time may lose committed entries.
 func (w *world) rollBack(size int, workers *consumer) {
 	holders := w.holders(size)
 	if len(holders) < 2 {
@@ -61,7 +62,7 @@ func (w *world) rollBack(size int, workers *consumer) {
 	i := w.rand.IntN(len(holders))
 	n, peer := holders[i], holders[(i+1)%len(holders)]
 	old := []oldState{oldDisk, oldDisk, oldDatabases, missingDatabases}[w.rand.IntN(4)]
-	if old == oldDisk { // the observer's times are so short that it would replace the replica at once
+	if old == oldDisk { // the observer's timeouts are so short that it would replace the replica at once
 		_, err := n.now().Propose(w.t.Context(), "", state.SuspendObserver{Suspended: true})
 		w.must("suspend the observer", err)
 	}
@@ -111,12 +112,12 @@ func (w *world) rollBack(size int, workers *consumer) {
 	}
 }
 
-// putBack replaces the files of a node that is down.
+// restoreOldFiles replaces the files of a stopped node.
 func (n *node) putBack(old oldState, snapshot *memfs.FS) {
 	w, folder := n.w, path.Join(dataDir, "Databases")
 	w.note("%s comes back with %s", n.address, old)
 	n.rollbacks++
-	n.skew = n.skewMax // the manual demands a clock that is later than the lost writes
+	n.skew = n.skewMax // the manual requires a clock that is later than the lost writes
 	if old == oldDisk {
 		n.disk = snapshot
 		return
@@ -136,8 +137,8 @@ func (n *node) putBack(old oldState, snapshot *memfs.FS) {
 	}
 }
 
-// hasLogFailed waits until a node follows the cluster's log again, or reports that it cannot because
-// it has lost entries that it had acknowledged. Its databases must replicate in both cases.
+// hasLogFailed waits until a node follows the cluster's log again, or reports that it cannot
+// because it has lost entries that it had acknowledged. Its databases must replicate in both cases.
 func (w *world) hasLogFailed(n *node) (failed bool) {
 	w.until("the node follows the log, or reports that it cannot", regroupWithin, func() string {
 		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
@@ -151,7 +152,7 @@ func (w *world) hasLogFailed(n *node) (failed bool) {
 	return failed
 }
 
-// writeAround runs a put and about half of the other rollbackActs on a node.
+// writeRandomItems runs a put and about half of the other rollbackActions on a node.
 func (w *world) writeAround(n *node) {
 	for i := range rollbackActs {
 		if i == 0 || w.rand.IntN(2) == 0 {

@@ -29,7 +29,9 @@ var (
 	skipFlag  = flag.String("skip-stages", "", "the stages to leave out, of restore, rollback and recovery, with commas")
 )
 
-// TestSeed runs one seed in this process: go test ./test/simulation -run TestSeed -v -args -seed 7 -tell
+// TestSeed runs one seed in this process:
+//
+//	go test ./test/simulation -run TestSeed -v -args -seed 7 -tell
 func TestSeed(t *testing.T) {
 	if *seedFlag == 0 {
 		t.Skip("no -seed")
@@ -39,7 +41,7 @@ func TestSeed(t *testing.T) {
 		w.note("%v", p)
 		w.skews = p.skews
 		w.form(p.size)
-		w.addNode().start() // somebody who may join
+		w.addNode().start() // the spare node, which may join later
 		w.prepare()
 		w.startJobs(p.size)
 		c := w.subscribe()
@@ -74,7 +76,8 @@ func (w *world) runStage(name string, run func()) {
 	run()
 }
 
-// simulate runs a story in a world of the seed, and prints what runSeed reads.
+// simulate runs a scenario in a new world for the seed, and prints the result lines that runSeed
+// parses.
 func simulate(t *testing.T, story func(*world)) {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, *seedFlag)
@@ -94,18 +97,19 @@ func simulate(t *testing.T, story func(*world)) {
 	})
 }
 
-// outcome is what a process has printed.
+// seedResult is the parsed output of the process that ran a seed.
 type outcome struct {
 	virtual, real time.Duration
 	trace         string
-	parts         map[string]bool // commands that were decided, and kinds of changes that were replicated
+	parts         map[string]bool // committed command types, replicated item kinds, observer decisions and stages
 	failed        bool
 	text          string
 }
 
 var printed = regexp.MustCompile(`result: virtual=(\S+) trace=(\S+)`)
 
-// runSeed runs a seed in a process of its own: what the last one has left in memory would change the next one.
+// runSeed runs a seed in a new process, because whatever an earlier seed left in memory would
+// change its execution.
 func runSeed(t *testing.T, test string, seed uint64) (o outcome) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=1m", "-seed="+strconv.FormatUint(seed, 10))
@@ -133,7 +137,7 @@ func runSeed(t *testing.T, test string, seed uint64) (o outcome) {
 	return o
 }
 
-// Whole nodes, with all that can happen to them: see the package.
+// TestSimulation runs many seeds. See the package comment.
 func TestSimulation(t *testing.T) {
 	seeds := *seedsFlag
 	if seeds == 0 {
@@ -173,7 +177,7 @@ func TestSimulation(t *testing.T) {
 	t.Logf("%d seeds, %v of virtual time, %.0f times as fast as the real one on one processor", seeds, virtual, virtual.Seconds()/real.Seconds())
 }
 
-// A seed does the same each time.
+// Running a seed twice produces the same trace.
 func TestRepeats(t *testing.T) {
 	for i := range uint64(*seedsFlag) {
 		if seed := *firstFlag + i; seed%40 == 0 {
@@ -184,10 +188,11 @@ func TestRepeats(t *testing.T) {
 	}
 }
 
-// enoughSeeds bring everything about that can happen.
+// coverageSeedsMin is the number of seeds that must suffice to cover everything in wantedCoverage.
 const enoughSeeds = 40
 
-// wantedParts are all commands of the cluster's log, and all kinds of changes that replicas send each other.
+// wantedCoverage lists what the seeds must exercise together: every Raft command, every observer
+// decision, every stage, and every kind of item that replicas send each other.
 func wantedParts() []string {
 	list := append(cluster.CommandTypes(), wantedDecisions()...)
 	list = append(list, restorePart, rollbackPart, recoveryPart)
@@ -199,7 +204,7 @@ func wantedParts() []string {
 	return list
 }
 
-// summary returns the errors of a seed that failed, and the end of its output.
+// summary returns the errors of a failed seed, and the end of its output.
 func summary(text string) string {
 	errs, trace, ok := strings.Cut(text, " a starts\n")
 	if !ok {
@@ -208,7 +213,8 @@ func summary(text string) string {
 	return errs[:min(len(errs), 4000)] + "\n...\n" + tail(trace)
 }
 
-// tail returns the end of a long text. Of a seed that hangs it returns the goroutines that keep virtual time from passing.
+// tail returns the end of a long text. For a seed that hangs, it returns the goroutines that keep
+// virtual time from advancing.
 func tail(text string) string {
 	if found := undurable.FindAllString(text, -1); found != nil {
 		text = strings.Join(found, "\n") + "\nVirtual time stands still while these run, or wait for a mutex whose holder waits for time to pass."

@@ -12,10 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
 
-// checked is the subscription whose workers are checked.
+// checkedSubscription is the name of the subscription whose workers are checked.
 const checked = "all"
 
-// subscriptionActs make, change and delete subscriptions, and disturb the one that is checked.
+// subscriptionActions create, change and delete subscriptions, and disturb the checked one.
 var subscriptionActs = []act{{"subscription", 8, changeSubscription}}
 
 func defined(query string, deletes bool) func(state.Subscription) (state.Subscription, error) {
@@ -51,7 +51,7 @@ func changeSubscription(c *client) (err error) {
 	return c.live(err)
 }
 
-// define creates the subscription that is checked, and waits until all nodes know it.
+// createSubscription creates the checked subscription, and gives all nodes time to learn of it.
 func (w *world) define(query string) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 	defer cancel()
@@ -62,13 +62,15 @@ func (w *world) define(query string) {
 	pause(100 * time.Millisecond)
 }
 
-// subscribe has one worker, or three, follow all documents.
+// subscribe starts one or three workers that consume all documents.
 func (w *world) subscribe() *consumer {
 	w.define("from @all_docs")
 	return w.consume(checked, 1+2*w.rand.IntN(2), 300*time.Millisecond, false)
 }
 
-// checkSubscription enables it. Then its workers get the last state of each document, and no replica holds tombstones for a subscription that does not want them.
+// checkSubscription enables the checked subscription. It then checks that the workers get the final
+// state of each document, and that replicas hold tombstones only for subscriptions that deliver
+// deletes.
 func (w *world) checkSubscription(c *consumer, size int) {
 	l := w.holders(size)[0].now()
 	w.until("the workers have all", agreeWithin, func() string {

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// taskActs give tasks work, and move them about.
+// taskActions give the tasks work, and move them between nodes.
 var taskActs = []act{
 	{"put expiring", 5, putExpiring},
 	{"change task", 4, changeTask},
@@ -40,7 +40,8 @@ func changeTask(c *client) error {
 	return c.live(err)
 }
 
-// checkTasks resumes all tasks. Then each runs on exactly one node, all nodes name that one, and nothing is left to expire.
+// checkTasks resumes all tasks. It then checks that each one runs on exactly one node, that all
+// nodes report that node as its owner, and that no expired document remains.
 func (w *world) checkTasks(size int) {
 	w.until("each task has one owner", 2*agreeWithin, func() string {
 		for _, name := range taskNames {

@@ -16,31 +16,33 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// consumer is the workers of one subscription, with what they were given.
+// consumer runs the workers of one subscription, and records what they receive.
 type consumer struct {
 	w       *world
 	name    string
 	options subscription.WorkerOptions
-	retry   time.Duration // between two tries to connect
-	trusts  bool          // one node fails at a time, so whatever is confirmed stays so. Else only what all replicas had then
-	stop    func()
+	retry   time.Duration // between two connection attempts
+	// only one node fails at a time, so every confirmation is durable; otherwise only those of
+	// versions that all replicas had
+	trusts bool
+	stop   func()
 
-	mu        sync.Mutex            // guards what follows
+	mu        sync.Mutex            // guards the fields below
 	documents map[string]*delivered // by ID
-	lastFrom  *life                 // that sent the last batch
-	arrived   chan struct{}         // closed at the next batch
+	lastFrom  *life                 // the process that sent the last batch
+	arrived   chan struct{}         // closed when the next batch arrives
 	items     int
-	repeats   int  // of what was not confirmed
+	repeats   int  // redeliveries of unconfirmed versions
 	mayRepeat bool // a node was rolled back, so confirmed versions may be delivered again
 }
 
-// delivered is what a consumer knows of a document.
+// deliveryState records what a consumer has received of one document.
 type delivered struct {
-	given     map[string]bool     // by vector
-	confirmed map[string]bool     // by item: a replica may write a version again with other flags
-	newest    changevector.Vector // of these
-	last      changevector.Vector // that was given
-	isGone    bool                // a delete was given
+	given     map[string]bool     // by change vector
+	confirmed map[string]bool     // by item JSON, because a replica may rewrite a version with other flags
+	newest    changevector.Vector // change vector of the newest confirmed version
+	last      changevector.Vector // change vector of the last version received
+	isGone    bool                // a delete was received
 }
 
 type version struct {
@@ -66,14 +68,14 @@ func (w *world) consume(name string, workers int, retry time.Duration, trusts bo
 	return c
 }
 
-// follow asks one node after the other, and goes where it is sent.
+// follow tries the nodes in turn, and follows redirects to the owner.
 func (c *consumer) follow(ctx context.Context, r *rand.Rand) {
 	for i := 0; ctx.Err() == nil; i++ {
 		l := c.w.nodes[i%len(c.w.nodes)].now()
 		if elsewhere, ok := errors.AsType[*subscription.ElsewhereError](c.work(ctx, l, r)); ok && elsewhere.Tag != "" {
 			for _, n := range c.w.nodes {
 				if tagsOf(l)[n.address] == elsewhere.Tag {
-					_ = c.work(ctx, n.now(), r) // it is in the trace
+					_ = c.work(ctx, n.now(), r) // the error is in the trace
 				}
 			}
 		}
@@ -81,7 +83,7 @@ func (c *consumer) follow(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// work takes batches from a node for as long as that goes.
+// consumeFrom receives and acknowledges batches from a node until an error occurs.
 func (c *consumer) work(ctx context.Context, l *life, r *rand.Rand) error {
 	if l == nil || l.Server == nil || l.over.Load() {
 		return errSkipped
@@ -112,14 +114,14 @@ func (c *consumer) work(ctx context.Context, l *life, r *rand.Rand) error {
 	return l.live(err)
 }
 
-// receive checks a batch against what was confirmed before it came.
+// receive checks a batch against the versions that were confirmed before it arrived.
 func (c *consumer) receive(l *life, batch *subscription.Batch) (versions []version) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var told []string
 	for _, item := range batch.Items {
 		if strings.HasPrefix(item.ID, "Totals/") {
-			continue // each replica writes its own, so a new owner delivers them again
+			continue // each replica writes its own output documents, so a new owner delivers them again
 		}
 		vector, err := changevector.Parse(item.ChangeVector)
 		if err != nil {
@@ -150,7 +152,7 @@ func (c *consumer) receive(l *life, batch *subscription.Batch) (versions []versi
 	return versions
 }
 
-// allowRepeats ends the checks against repeated deliveries. The workers must still miss nothing.
+// allowRepeats disables the checks for repeated deliveries. The workers must still miss nothing.
 func (c *consumer) allowRepeats() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -172,7 +174,8 @@ func (c *consumer) confirm(versions []version) {
 	}
 }
 
-// knownEverywhere returns the writes that all replicas have; nothing while one is down.
+// knownEverywhere returns the change vector of the writes that all replicas have, or nil while a
+// node is down.
 func (w *world) knownEverywhere() (all changevector.Vector) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Millisecond)
 	defer cancel()
@@ -203,7 +206,8 @@ func (w *world) knownEverywhere() (all changevector.Vector) {
 	return all
 }
 
-// missed names a document of a replica whose last state the consumer lacks, or nothing. collection is empty for all.
+// missed describes a document of l's replica whose final state the consumer has not received, or
+// returns "". An empty collection means all collections.
 func (c *consumer) missed(l *life, collection string) (why string) {
 	db := l.db(c.w.t.Context())
 	if db == nil {
@@ -220,7 +224,7 @@ func (c *consumer) missed(l *life, collection string) (why string) {
 				continue
 			}
 			if doc.Collection == docstore.HiLoCollection || doc.Flags&docstore.FromIndex != 0 {
-				continue // the first are not delivered, and the second differ between replicas
+				continue // HiLo documents are not delivered, and index outputs differ between replicas
 			}
 			vector, err := changevector.Parse(doc.ChangeVector)
 			if d := c.documents[doc.ID]; err != nil || d == nil || !d.given[doc.ChangeVector] {

@@ -35,28 +35,29 @@ const dbName = "db"
 // dataDir is the data directory on the disk of each node.
 const dataDir = "data"
 
-// world is a cluster with all that can happen to it. Its goroutines run in one bubble, on one processor.
+// world is the simulated environment: a cluster with its network, its clients and the model. Its
+// goroutines run in one synctest bubble, on one CPU.
 type world struct {
 	t       *testing.T
 	seed    uint64
-	rand    *rand.Rand // of the world itself; what clients and faults draw is in the plan
+	rand    *rand.Rand // for the world's own choices; clients and faults get their random sources from the plan
 	began   time.Time
 	network clustertest.Network
 	nodes   []*node
 	clients sync.WaitGroup
-	dead    sync.WaitGroup // lives that are over, and still wind down
+	dead    sync.WaitGroup // dead processes whose goroutines are still shutting down
 	trace   trace
 	model   model
 	log     log
 
 	exported loadtest.Store // the destination of ETL tasks
 
-	isPatient bool // the observer demotes and replaces nothing
-	orders    int  // how many writeOrders has written
+	isPatient bool // keep the observer's default timeouts, so that it demotes and replaces nothing
+	orders    int  // the number of writes that writeOrders has made
 
 	skews     []time.Duration // the initial clock skew of each node; nil means none
 	stage     string          // the running stage; empty during the random faults
-	performed int             // the number of acts that perform has run
+	performed int             // the number of actions that perform has run
 	failedLog *node           // the node whose Raft log has failed after a rollback, or nil
 }
 
@@ -79,7 +80,7 @@ func (w *world) violate(i invariant, format string, args ...any) {
 	w.note("%s", text)
 }
 
-// must ends the seed if a step fails that no fault can disturb.
+// must fails the seed immediately if err is not nil. It is for steps that no fault can disturb.
 func (w *world) must(step string, err error) {
 	w.t.Helper()
 	if err != nil {
@@ -94,11 +95,11 @@ func (w *world) stagePrefix() string {
 	return w.stage + ": "
 }
 
-// trace has what happened, in its order: two runs of one seed have the same.
+// trace records everything that happens, in order. Two runs of the same seed have the same trace.
 type trace struct {
 	mu    sync.Mutex
 	hash  hash.Hash
-	lines []string // the last ones
+	lines []string // printed if the seed fails, or with -tell
 }
 
 func (w *world) note(format string, args ...any) {
@@ -109,30 +110,30 @@ func (w *world) note(format string, args ...any) {
 	w.trace.lines = append(w.trace.lines, line)
 }
 
-// node is a machine. Its disk outlives the processes on it.
+// node is a simulated machine. Its disk outlives the processes that run on it.
 type node struct {
 	w       *world
 	address string
 	disk    *memfs.FS
-	skew    time.Duration // of its clock
+	skew    time.Duration // offset of its clock
 	starts  int
-	turn    chan struct{} // holds an element while somebody starts or ends a process here; guards what is above
-	doom    *doom         // nil, or how the disk ends the life that is on it
+	turn    chan struct{} // holds an element while a process is being started or stopped; guards the fields above
+	doom    *doom         // the power cut that is scheduled for the current process, or nil
 
-	rollbacks int           // how often old state was put on its disk
+	rollbacks int           // how often its files were rolled back
 	skewMax   time.Duration // the highest skew with which it has started
 
-	mu   sync.Mutex // guards what follows
-	life *life      // nil while it is down
+	mu   sync.Mutex // guards the fields below
+	life *life      // nil while the node is down
 }
 
-// doom is a power cut in the middle of an operation of a disk.
+// scheduledCrash is a power cut that happens in the middle of a future disk operation.
 type doom struct {
 	seed   uint64
 	struck atomic.Bool
 }
 
-// life is one process, from its start to its end.
+// process is one run of the server on a node, from its start to its end.
 type life struct {
 	*server.Server
 	node  *node
@@ -150,7 +151,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 	return w
 }
 
-// addNode adds a machine that is down.
+// addNode adds a node that is not started yet.
 func (w *world) addNode() *node {
 	n := &node{w: w, address: string(rune('a' + len(w.nodes))), disk: memfs.New(), turn: make(chan struct{}, 1)}
 	if len(w.nodes) < len(w.skews) {
@@ -160,21 +161,21 @@ func (w *world) addNode() *node {
 	return n
 }
 
-// now returns the life of n, or nil.
+// current returns the process that runs on n, or nil.
 func (n *node) now() *life {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.life
 }
 
-// start starts a process on n's disk. It may die at once.
+// start starts a process on n's disk. The process may die immediately.
 func (n *node) start() {
 	w := n.w
 	cfg, _, err := config.Parse(append(w.observerTimes(), "--DataDir="+dataDir, "--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300", "--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"), nil, nil)
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	if n.doom != nil && n.doom.struck.Load() { // while the process before this one ended
+	if n.doom != nil && n.doom.struck.Load() { // the power was cut while the previous process was exiting
 		n.disk, n.doom = n.disk.AfterCrash(memfs.SyncedOnly, n.doom.seed), nil
 	}
 	n.starts++
@@ -183,7 +184,7 @@ func (n *node) start() {
 	}
 	l := &life{node: n, port: w.network.Join(n.address), disk: errorfs.New(n.disk), ended: make(chan struct{})}
 	w.note("%s starts", n.address)
-	skew := n.skew // one life measures time as it passes: jumps do not touch the monotonic clock
+	skew := n.skew // fixed for each process, because clock jumps do not affect the monotonic clock
 	n.mu.Lock()
 	n.life = l
 	n.mu.Unlock()
@@ -209,10 +210,11 @@ func (n *node) start() {
 	}
 	l.Server = s
 	s.Membership().PublishAddress("http://"+n.address, n.address)
-	go func() { _ = s.Cluster().Serve(l.port) }() // ends with the port
+	go func() { _ = s.Cluster().Serve(l.port) }() // returns when the port is closed
 }
 
-// kill ends the process of n as a power cut does, and leaves on the disk what such a cut leaves.
+// kill simulates a power cut. It ends n's process, and leaves the disk in a state that such a cut
+// could produce.
 func (n *node) kill(mode memfs.CrashMode, seed uint64, opts ...memfs.Option) {
 	l := n.now()
 	if l == nil {
@@ -228,13 +230,13 @@ func (n *node) kill(mode memfs.CrashMode, seed uint64, opts ...memfs.Option) {
 	n.w.dead.Go(l.close)
 }
 
-// die is the moment of death: nothing that l says from now on counts.
+// die marks the process as dead. Nothing that it does from now on counts.
 func (l *life) die() {
 	l.over.Store(true)
 	l.port.Die()
 }
 
-// close ends the goroutines of l.
+// close stops the goroutines of l.
 func (l *life) close() {
 	if l.Server == nil {
 		return
@@ -247,7 +249,7 @@ func (l *life) close() {
 	close(l.ended)
 }
 
-// stop ends the process of n as an operator does.
+// stop shuts n's process down gracefully.
 func (n *node) stop() {
 	l := n.now()
 	if l == nil || l.Server == nil {
@@ -263,7 +265,7 @@ func (n *node) stop() {
 	n.w.note("%s has stopped", n.address)
 }
 
-// db returns the database as l has it open, or nil.
+// db returns l's open replica of the checked database, or nil.
 func (l *life) db(ctx context.Context) *database.DB {
 	if l == nil || l.Server == nil {
 		return nil
@@ -275,7 +277,8 @@ func (l *life) db(ctx context.Context) *database.DB {
 	return db
 }
 
-// form makes one cluster of the nodes, with the database on all of them.
+// formCluster starts size nodes, joins them into a cluster, and creates the database on all of
+// them.
 func (w *world) form(size int) {
 	for range size {
 		w.addNode().start()
@@ -301,7 +304,8 @@ func (w *world) form(size int) {
 	})
 }
 
-// until waits for ready to find nothing missing.
+// waitUntil polls missing until it returns "". If that takes longer than limit, it fails the seed
+// with the last result.
 func (w *world) until(what string, limit time.Duration, missing func() string) {
 	w.t.Helper()
 	for end := time.Now().Add(limit); ; {
@@ -316,10 +320,10 @@ func (w *world) until(what string, limit time.Duration, missing func() string) {
 	}
 }
 
-// pause lets virtual time pass.
+// pause advances virtual time by d.
 func pause(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // of the bubble
 
-// end closes everything.
+// close stops all nodes, and waits for their goroutines.
 func (w *world) end() {
 	for _, n := range w.nodes {
 		if l := n.now(); l != nil {
@@ -330,7 +334,7 @@ func (w *world) end() {
 	w.dead.Wait()
 }
 
-// logger returns the logger of a node, which is silent without -tell.
+// logger returns the logger for a node. It discards everything unless the flag -tell is set.
 func (w *world) logger(n *node) *slog.Logger {
 	if !*tellFlag {
 		return slog.New(slog.DiscardHandler)
@@ -338,7 +342,7 @@ func (w *world) logger(n *node) *slog.Logger {
 	return slog.New(logger{w: w, node: n.address, min: slog.LevelDebug})
 }
 
-// logger puts what a node logs into the trace.
+// traceHandler is a slog.Handler that writes a node's log to the trace.
 type logger struct {
 	w    *world
 	node string
@@ -365,16 +369,17 @@ func (h logger) WithAttrs(list []slog.Attr) slog.Handler {
 
 func (h logger) WithGroup(string) slog.Handler { return h }
 
-// log is what all nodes must agree on: the decisions of the cluster.
+// logChecker verifies that all nodes apply the same Raft log, and that no proposal is applied
+// twice.
 type log struct {
 	mu      sync.Mutex
-	at      map[uint64]string // what each index holds
-	tickets map[uint64]uint64 // the index at which a proposal has acted
-	seen    map[string]int    // commands by their type
+	at      map[uint64]string // the entry at each index
+	tickets map[uint64]uint64 // the index at which each proposal was applied
+	seen    map[string]int    // coverage counts, such as commands by type
 	cluster string
 }
 
-// note compares a decision with what other nodes have at its index.
+// record compares an applied entry with what other nodes applied at the same index.
 func (g *log) note(w *world, l *life, d cluster.Decision) {
 	if l.over.Load() {
 		return
@@ -385,14 +390,16 @@ func (g *log) note(w *world, l *life, d cluster.Decision) {
 		g.at, g.tickets, g.seen, g.cluster = map[uint64]string{}, map[uint64]uint64{}, map[string]int{}, d.ClusterID
 	}
 	if d.ClusterID != g.cluster {
-		return // of a node that has not joined yet
+		return // from a node that has not joined yet
 	}
 	command, err := json.Marshal(d.Command)
 	if err != nil {
 		w.t.Error(err)
 	}
 	if errors.As(d.Err, new(*values.TransactionConflictError)) {
-		d.Err = nil // a node that replays its log after a restart does not work this out again; the history of registers checks it
+		// a node that replays its log after a restart does not recompute this error; the register
+		// history checks it
+		d.Err = nil
 	}
 	text := fmt.Sprintf("%d %s %s %v", d.Term, d.Command.Type(), command, d.Err)
 	if before, ok := g.at[d.Index]; ok && before != text {
@@ -408,7 +415,7 @@ func (g *log) note(w *world, l *life, d cluster.Decision) {
 	}
 }
 
-// forget drops the recorded entries, because a recovered cluster may use their indexes again.
+// reset drops the recorded entries, because a recovered cluster may reuse their indexes.
 func (g *log) forget() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

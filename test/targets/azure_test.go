@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 )
 
-// withToken returns d with a SAS token in the place of the account's key.
+// withToken returns a copy of d that uses a SAS token instead of the account key.
 func withToken(t *testing.T, d target.Destination, permissions string, lasts time.Duration) target.Destination {
 	t.Helper()
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)

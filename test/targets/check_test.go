@@ -22,7 +22,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// await looks again and again until something is true.
+// await polls cond until it returns true. It fails the test on a timeout.
 func await(t *testing.T, what string, isTrue func() bool) {
 	t.Helper()
 	for limit := time.After(outside.Patience); !isTrue(); {
@@ -57,7 +57,7 @@ func list(t *testing.T, to target.Target) (names []string, err error) {
 	return names, nil
 }
 
-// wantError expects an error of a type, with all parts in it and no secret.
+// wantError checks that err has type E, contains all parts, and contains no secret.
 func wantError[E error](t *testing.T, err error, parts ...string) {
 	t.Helper()
 	if _, ok := errors.AsType[E](err); !ok {

@@ -24,7 +24,7 @@ import (
 
 type object = map[string]any
 
-// node is the real binary.
+// node is a running process of the real binary.
 type node struct {
 	t        *testing.T
 	url, dir string
@@ -47,7 +47,8 @@ func startNode(t *testing.T, settings ...string) *node {
 	return n
 }
 
-// ok sends a request such as "GET /databases" that must succeed. body is bytes, or has a JSON form.
+// ok sends a request such as "GET /databases" that must succeed, and returns the response body.
+// body is either bytes, or a value to encode as JSON.
 func (n *node) ok(request string, body any) []byte {
 	n.t.Helper()
 	sent, raw := body.([]byte)
@@ -73,7 +74,8 @@ func decode[T any](t *testing.T, text []byte) (v T) {
 	return v
 }
 
-// complete waits for the operation that an answer has begun. scope is the path of its database, or empty.
+// awaitOperation waits for the operation whose ID is in response, and requires it to succeed. scope
+// is the path of its database, or empty.
 func (n *node) complete(scope string, answer []byte) {
 	n.t.Helper()
 	id := decode[struct{ OperationID int64 }](n.t, answer).OperationID
@@ -131,7 +133,8 @@ func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
 	}
 }
 
-// backUp fills the database Shop in steps: before a full backup, before an incremental one, and for a continuous task after both.
+// backUp creates the database Shop and a backup task. It writes before a full backup, before an
+// incremental one, and, for a continuous task, after both.
 func (n *node) backUp(definition object, attachment []byte) {
 	n.t.Helper()
 	const shop = "/databases/Shop"
@@ -152,7 +155,8 @@ func (n *node) backUp(definition object, attachment []byte) {
 	if definition["Continuous"] == true {
 		write(25, "third")
 		written := time.Now()
-		n.ok("PUT "+shop+"/docs?id=users/44", object{"Name": "third", "@metadata": object{"@collection": "Users"}}) // changes nothing, but is a later commit
+		// changes nothing, but is a later commit
+		n.ok("PUT "+shop+"/docs?id=users/44", object{"Name": "third", "@metadata": object{"@collection": "Users"}})
 		await(n.t, "the log has reached all targets", func() bool {
 			type reach struct{ RestorableUntil time.Time }
 			targets := decode[struct{ Tasks []struct{ Targets []reach } }](n.t, n.ok("GET "+shop+"/admin/backups", nil)).Tasks[0].Targets

@@ -15,7 +15,7 @@ func newProxy(t *testing.T, s *server) proxy {
 	return proxy{outside.NewProxy(t, s.Address(t))}
 }
 
-// before returns d as it is reached through the proxy.
+// route returns a copy of d that connects through the proxy.
 func (p proxy) before(d target.Destination) target.Destination {
 	switch {
 	case d.S3 != nil:

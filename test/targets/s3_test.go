@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// assumeRole returns d with temporary credentials that allow only the given actions.
+// assumeRole returns a copy of d with temporary credentials that allow only the given actions.
 func assumeRole(t *testing.T, d target.Destination, actions ...string) target.Destination {
 	t.Helper()
 	allowed, err := json.Marshal(actions)
@@ -39,7 +39,7 @@ func TestS3_LockedFilesStay(t *testing.T) {
 	o.PartBytes = s3Server.partBytes
 	d, until := newBucketWith(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), time.Now().Add(time.Hour)
 	to, client := open(t, o, d), s3Client(t, s3Server.Address(t))
-	// These cannot see the lock, so it is the server that refuses.
+	// These credentials cannot read the lock, so the refusal has to come from the server.
 	blind := open(t, o, assumeRole(t, d, "s3:GetObject", "s3:ListBucket", "s3:DeleteObject", "s3:DeleteObjectVersion"))
 	for name, b := range map[string][]byte{"small": []byte("x"), "large": targettest.Random(1, 6<<20)} {
 		must(t, to.Put(t.Context(), name, target.Bytes(b), until))
@@ -53,7 +53,7 @@ func TestS3_LockedFilesStay(t *testing.T) {
 		wantError[*target.RefusedError](t, open(t, o, plain).Put(t.Context(), name, target.Bytes(b), until), "Enable Object Lock")
 	}
 
-	// What is not locked goes without leaving a version or a marker.
+	// Removing an unlocked file leaves neither a version nor a delete marker.
 	must(t, put(t, to, "free", []byte("x")))
 	must(t, to.Remove(t.Context(), "free"))
 	for v := range client.ListObjectsIter(t.Context(), d.S3.BucketName, minio.ListObjectsOptions{WithVersions: true, Recursive: true}) {
@@ -72,7 +72,7 @@ func TestS3_WorksWithCredentialsThatCannotDelete(t *testing.T) {
 	wantError[*target.RefusedError](t, to.Remove(t.Context(), "large"), "s3:DeleteObject", "lifecycle rule")
 	wantFile(t, to, "large", large)
 
-	// Without the permission to read, nothing can be verified, but nothing is overwritten either.
+	// Without read permission, nothing can be verified, but nothing is overwritten either.
 	to = open(t, o, assumeRole(t, d, "s3:PutObject"))
 	must(t, put(t, to, "small", []byte("first")))
 	wantError[*target.RefusedError](t, put(t, to, "small", []byte("other")), "s3:GetObject")

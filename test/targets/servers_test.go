@@ -47,8 +47,8 @@ func open(t *testing.T, o target.Options, d target.Destination) target.Target {
 // server is one of the real servers.
 type server struct {
 	*outside.Server
-	partBytes int64                                                 // the smallest that it takes
-	empty     func(t *testing.T, address string) target.Destination // makes a new place in it
+	partBytes int64                                                 // smallest part size that the server accepts
+	empty     func(t *testing.T, address string) target.Destination // creates an empty bucket, container or folder
 }
 
 var (
@@ -63,7 +63,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// eachServer runs a test for all three at once.
+// eachServer runs a test against all three servers in parallel.
 func eachServer(t *testing.T, test func(t *testing.T, s *server)) {
 	t.Helper()
 	for _, s := range servers {
@@ -74,7 +74,8 @@ func eachServer(t *testing.T, test func(t *testing.T, s *server)) {
 	}
 }
 
-// place returns an empty destination.
+// newDestination returns an empty destination on the server. It skips the test if the servers are
+// not installed.
 func (s *server) place(t *testing.T) target.Destination {
 	t.Helper()
 	if os.Getenv("ROOKERY_TARGETS") == "" || testing.Short() {
@@ -111,7 +112,8 @@ func newBucket(t *testing.T, address string) target.Destination {
 func newBucketWith(t *testing.T, address string, o minio.MakeBucketOptions) target.Destination {
 	t.Helper()
 	name, client := newName(), s3Client(t, address)
-	await(t, "MinIO makes a bucket", func() bool { return client.MakeBucket(t.Context(), name, o) == nil }) // it listens before it is ready
+	// MinIO listens before it is ready
+	await(t, "MinIO makes a bucket", func() bool { return client.MakeBucket(t.Context(), name, o) == nil })
 	return target.Destination{S3: &target.S3Settings{
 		CustomServerURL: "http://" + address, BucketName: name, RemoteFolderName: "my backups/é", AwsAccessKey: s3User, AwsSecretKey: s3Secret,
 	}}
@@ -140,7 +142,7 @@ func newContainer(t *testing.T, address string) target.Destination {
 	return target.Destination{Azure: s}
 }
 
-// sshKey is a key of a host or a user.
+// sshKey is a host key or a user key.
 type sshKey struct {
 	ssh.Signer
 	private any
@@ -178,7 +180,7 @@ func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {
 		args = append(args, "-o", option)
 	}
 	if lenient := []string{"-o", "PerSourcePenalties=no"}; program("sshd", nil, append(append(lenient, "-t"), args...)...).Run() == nil {
-		args = append(args, lenient...) // since 9.8 it turns an address away whose connections break
+		args = append(args, lenient...) // since version 9.8, sshd blocks an address whose connections keep breaking
 	}
 	return program("sshd", nil, args...)
 }

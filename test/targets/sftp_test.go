@@ -24,7 +24,7 @@ func TestSFTP_SignsInWithKeys(t *testing.T) {
 	}
 	other := newEd25519Key()
 
-	// Any of the host's keys may be the pinned one, and one of several pinned ones is enough.
+	// Any of the host's keys may be pinned, and one match among several pinned keys is enough.
 	must(t, try(func(s *target.SFTPSettings) {
 		s.HostKeyFingerprint = other.fingerprint() + ", " + secondHostKey.fingerprint()
 	}))
@@ -41,7 +41,8 @@ func TestSFTP_SignsInWithKeys(t *testing.T) {
 	wantError[*target.InvalidError](t, try(func(*target.SFTPSettings) {}), "PrivateKeyPassphrase")
 }
 
-// passwordServer is an SFTP server in this process, since OpenSSH only takes the passwords of real accounts. It has no fsync, and its rename replaces.
+// passwordServer starts an in-process SFTP server, because OpenSSH accepts only the passwords of
+// real accounts. This server has no fsync, and its rename overwrites existing files.
 func passwordServer(t *testing.T, passwords *atomic.Int32) target.Destination {
 	t.Helper()
 	config := &ssh.ServerConfig{PasswordCallback: func(_ ssh.ConnMetadata, password []byte) (*ssh.Permissions, error) {
@@ -75,7 +76,7 @@ func serveSFTP(conn net.Conn, config *ssh.ServerConfig, home string) {
 			return
 		}
 		if server, err := sftp.NewServer(channel, sftp.WithServerWorkingDirectory(home)); err == nil {
-			_ = server.Serve() // until the client leaves
+			_ = server.Serve() // returns when the client disconnects
 		}
 	}
 }
@@ -92,7 +93,7 @@ func TestSFTP_SendsItsPasswordOnlyToThePinnedHost(t *testing.T) {
 	d.SFTP.HostKeyFingerprint = secondHostKey.fingerprint()
 	must(t, put(t, open(t, options(), d), "file", nil))
 
-	// A wrong one is tried once: servers lock out those who insist.
+	// A wrong password is tried only once, because servers lock out clients that retry.
 	d.SFTP.Password = "hunter2!"
 	wantError[*target.RefusedError](t, put(t, open(t, options(), d), "file", nil), "sftp://ada@127.0.0.1:", "/~/backups", "Password")
 	if passwords.Load() != 2 {

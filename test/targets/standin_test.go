@@ -17,7 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// These tests need what the real servers do not do.
+// newFakeServer starts an HTTP server with handler, and returns S3 and Azure destinations for it.
+// The tests in this file need behavior that the real servers do not have.
 
 func standIn(t *testing.T, handler http.HandlerFunc) (bucket, container target.Destination) {
 	t.Helper()
@@ -138,7 +139,7 @@ func TestS3_PutsWhereConditionsAreNotImplemented(t *testing.T) {
 	}
 }
 
-// MinIO lists no uploads by prefix, and expires them itself.
+// This needs a fake, because MinIO does not list uploads by prefix, and expires them itself.
 func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
 	aborted := make(chan string, 10)
 	bucket, _ := standIn(t, func(w http.ResponseWriter, r *http.Request) {
@@ -159,7 +160,8 @@ func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
 	}
 }
 
-// Azurite has no immutability policies, and its pages are long.
+// This needs a fake, because Azurite has no immutability policies, and its listings have large
+// pages.
 func TestAzure_LocksAndPages(t *testing.T) {
 	var locks atomic.Int32
 	const until = "Thu, 01 Jan 2099 00:00:00 GMT"

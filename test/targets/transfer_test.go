@@ -33,7 +33,7 @@ func TestTargets_Conform(t *testing.T) {
 	})
 }
 
-// story uses each verb once, with a file of three parts and a small one.
+// runAllOperations puts, gets, lists and removes files, using a small one and one of three parts.
 func story(t *testing.T, s *server, o target.Options, d target.Destination, large []byte) {
 	t.Helper()
 	o.PartBytes = s.partBytes
@@ -53,11 +53,13 @@ func story(t *testing.T, s *server, o target.Options, d target.Destination, larg
 	wantNoLeftovers(t, d, "chain/large")
 }
 
-// wantNoLeftovers looks behind the back of the target. An S3 upload whose ID never arrived is empty, and left to Sweep.
+// wantNoLeftovers inspects the server directly for temporary files and unfinished uploads. An S3
+// upload whose ID never reached the client is empty, and is left for Sweep.
 func wantNoLeftovers(t *testing.T, d target.Destination, name string) {
 	t.Helper()
 	if d.SFTP != nil {
-		_ = filepath.WalkDir(d.SFTP.RemoteFolderName, func(path string, _ fs.DirEntry, _ error) error { // there may be no folder
+		// the folder may not exist
+		_ = filepath.WalkDir(d.SFTP.RemoteFolderName, func(path string, _ fs.DirEntry, _ error) error {
 			if target.IsTemporary(path) {
 				t.Errorf("%s is left", path)
 			}
@@ -119,9 +121,10 @@ func TestTargets_GiveUpAConnectionThatStalls(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
 		d, o := s.place(t), options()
-		o.Stall, o.Backoff.Attempts = time.Second, 50 // a busy machine stalls too
+		o.Stall, o.Backoff.Attempts = time.Second, 50 // many attempts, because a busy machine causes stalls too
 		p, large := newProxy(t, s), targettest.Random(3, int(2*s.partBytes+2000))
-		for i, c := range []outside.Cut{{Turn: 2}, {Bytes: len(large) / 2}, {Bytes: len(large) * 3 / 2}} { // the first answer, the upload, the download
+		// in the first response, the upload and the download
+		for i, c := range []outside.Cut{{Turn: 2}, {Bytes: len(large) / 2}, {Bytes: len(large) * 3 / 2}} {
 			c.Silently = true
 			p.Next(c)
 			story(t, s, o, p.before(d).Sub(fmt.Sprint(i)), large)
@@ -129,7 +132,7 @@ func TestTargets_GiveUpAConnectionThatStalls(t *testing.T) {
 	})
 }
 
-// canceling ends a context when its last byte is asked for.
+// cancelingReader cancels a context when its last byte is read.
 type canceling struct {
 	target.Content
 	cancel func()

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// addReplica creates a database on one node and has it fill a replica on another one. The function that it returns waits until that is a member, and all nodes
-// agree on the group: each build has applied the same commands to the same effect.
+// addReplica creates a database on the node from, and adds a replica on the node to. The returned
+// function waits until that replica is a member and all nodes agree on the group, which shows that
+// each build applied the same commands with the same result.
 func (u *upgrade) addReplica(from, to int) (await func()) {
 	u.t.Helper()
 	name := nodes.Tag(from) + "-to-" + nodes.Tag(to)
@@ -49,12 +50,14 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 	}
 }
 
-// changeGroups adds replicas in both directions between A, which runs this build, and the older nodes. The function that it returns is for when all are upgraded.
+// changeGroups adds replicas in both directions between A, which runs this build, and the older
+// nodes. Call the returned function once all nodes are upgraded.
 func (u *upgrade) changeGroups() (await func()) {
 	u.t.Helper()
 	toOlder, toCurrent := u.addReplica(a, c), u.addReplica(b, a)
 	toOlder()
-	// The first builds never say that a replica is complete. They are known by lacking this route.
+	// The earliest builds never report a replica as complete. They are recognized by lacking this
+	// route.
 	if u.Do(u.t.Context(), b, "GET /admin/cluster/status", nil, nil) == nil {
 		toCurrent()
 	}

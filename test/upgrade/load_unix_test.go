@@ -17,16 +17,16 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// writeEvery is the pause of a writer between two writes.
+// writeInterval is the pause between two writes of a writer.
 const writeEvery = 5 * time.Millisecond
 
-// load is clients that write all the time, and what they were told is stored.
+// load is a set of clients that write continuously, with the writes that were acknowledged.
 type load struct {
 	store   *client.Store
 	stop    func()
 	writers []*writer
 
-	mu        sync.Mutex     // guards what follows, and the figures of the writers
+	mu        sync.Mutex     // guards the fields below, and the statistics of the writers
 	documents map[string]int // by ID
 	values    map[string]int // compare-exchange values, by key
 }
@@ -34,10 +34,10 @@ type load struct {
 type writer struct {
 	name         string
 	write        func(ctx context.Context, n int) error
-	last         time.Time // of the last acknowledgment
+	last         time.Time // time of the last acknowledgment
 	acknowledged int
-	gap          time.Duration // the longest between two of them in this step
-	failed       []error       // in this step
+	gap          time.Duration // longest time between two acknowledgments in this step
+	failed       []error       // errors in this step
 }
 
 type entry struct{ Value int }
@@ -50,7 +50,7 @@ func startLoad(t *testing.T, c *nodes.Cluster) *load {
 	}
 	l := &load{store: store, documents: map[string]int{}, values: map[string]int{}}
 	l.writers = []*writer{{name: "compare-exchange", write: l.putValue}, l.saver("cluster-wide", client.SessionOptions{ClusterWide: true})}
-	for i := range 4 { // their keys spread them over the nodes
+	for i := range 4 { // their routing keys spread them over the nodes
 		name := fmt.Sprint("documents-", i)
 		l.writers = append(l.writers, l.saver(name, client.SessionOptions{RoutingKey: name, LastWriteWins: true}))
 	}
@@ -84,7 +84,8 @@ func (l *load) run(ctx context.Context, w *writer, done <-chan struct{}) {
 	}
 }
 
-// saver stores a new document with each write. Unless it is cluster-wide it also overwrites one, so that a failover causes conflicts.
+// saver returns a writer that stores a new document with each write. Unless its session is
+// cluster-wide, it also overwrites one document, so that a failover causes conflicts.
 func (l *load) saver(name string, o client.SessionOptions) *writer {
 	return &writer{name: name, write: func(ctx context.Context, n int) error {
 		s, id := l.store.SessionWith(o), fmt.Sprintf("load/%s/%d", name, n)
@@ -119,7 +120,7 @@ func (l *load) putValue(ctx context.Context, n int) error {
 	return nil
 }
 
-// await returns when each writer has had some more writes acknowledged.
+// awaitProgress waits until each writer has had some more writes acknowledged.
 func (l *load) await(c *nodes.Cluster) {
 	const more = 40
 	before := map[*writer]int{}
@@ -139,7 +140,7 @@ func (l *load) await(c *nodes.Cluster) {
 	})
 }
 
-// figures says what the writers have suffered since the last call.
+// takeStats describes the longest gap and the failed writes since the last call, and resets both.
 func (l *load) figures() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -149,13 +150,16 @@ func (l *load) figures() string {
 	for _, w := range l.writers {
 		failed, w.gap, w.failed = append(failed, w.failed...), 0, nil
 	}
-	if len(failed) > 0 { // the client retries no write to a cluster that it met with one of the first builds
+	// the client does not retry writes if the cluster ran one of the earliest builds when it
+	// connected
+	if len(failed) > 0 {
 		text += fmt.Sprintf("; %d writes failed, such as: %.70v", len(failed), failed[0])
 	}
 	return text
 }
 
-// check waits until each node has all that was acknowledged, and all have the same. The writers have stopped.
+// check waits until every node has all acknowledged writes, and all nodes are equal. The writers
+// must have been stopped.
 func (l *load) check(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	digests := map[string]bool{}
@@ -176,7 +180,8 @@ func (l *load) check(t *testing.T, c *nodes.Cluster) {
 	t.Logf("all nodes have the %d documents and %d values that were acknowledged, and the digest %s", len(l.documents), len(l.values), slices.Collect(maps.Keys(digests))[0])
 }
 
-// digest sums up what a node has. The error names a write that it lacks.
+// digest returns a hash of a node's data. It returns an error if the node lacks an acknowledged
+// write.
 func (l *load) digest(ctx context.Context, c *nodes.Cluster, node int) (string, error) {
 	var documents struct {
 		Results []struct {

@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// buildOld returns the binary of a commit, which is built once. The test is skipped without the history.
+// buildOld returns the binary of a commit, and builds it unless it exists already. It skips the
+// test if the git history is not available.
 func buildOld(t *testing.T, commit string) string {
 	t.Helper()
 	run := func(dir string, command ...string) (string, error) {
@@ -50,7 +51,8 @@ func buildOld(t *testing.T, commit string) string {
 	return binary
 }
 
-// serveUntil runs a server until a line of its output matches, and returns the groups of the match. stop ends the server.
+// serveUntil runs a server until a line of its output matches pattern, and returns the submatches.
+// stop kills the server.
 func serveUntil(t *testing.T, binary, pattern string, settings ...string) (match []string, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -64,7 +66,7 @@ func serveUntil(t *testing.T, binary, pattern string, settings ...string) (match
 	}
 	stop = func() {
 		cancel()
-		_ = cmd.Wait() // it was killed, or has refused to start
+		_ = cmd.Wait() // it was killed, or refused to start
 	}
 	var all []string
 	for lines, wanted := bufio.NewScanner(out), regexp.MustCompile(pattern); lines.Scan(); {

@@ -40,7 +40,8 @@ func TestUpgrade(t *testing.T) {
 			awaitGroups()
 			u.roll("roll back", old, c, b, a)
 
-			// One operator upgrades A, B, C while another one downgrades C, B, A. Twice, two nodes are down at once.
+			// One operator upgrades A, B and C, while another downgrades C, B and A. Twice, two
+			// nodes are down at once.
 			u.roll("upgrade", current, c)
 			u.step("opposing: A up, C down", map[int]string{a: current, c: old})
 			u.roll("opposing: up", current, b)
@@ -56,7 +57,7 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-// upgrade is a cluster under load whose nodes change their builds.
+// upgrade is a cluster under load whose nodes switch between builds.
 type upgrade struct {
 	*nodes.Cluster
 	t      *testing.T
@@ -88,7 +89,8 @@ func (u *upgrade) roll(what, binary string, order ...int) {
 	}
 }
 
-// step restarts nodes at the same time, each with its binary. As long as one has the older build, nothing may be switched on.
+// step restarts nodes at the same time, each with its own binary. It checks that the cluster
+// version cannot be raised while a node runs the older build.
 func (u *upgrade) step(name string, binaries map[int]string) {
 	u.t.Helper()
 	var changed []int
@@ -106,7 +108,8 @@ func (u *upgrade) step(name string, binaries map[int]string) {
 	}
 }
 
-// settle waits until what each node writes reaches all others and all clients write, and prints what they have suffered.
+// settle waits until the writes of each node reach all others, and all clients make progress. It
+// then logs the clients' longest gap and failures.
 func (u *upgrade) settle(name string) {
 	u.t.Helper()
 	u.steps++
@@ -131,7 +134,9 @@ func (u *upgrade) settle(name string) {
 	u.t.Logf("%-28s %s", name, u.load.figures())
 }
 
-// saveAsNewClient stores a document with a client that has just met a node. It uses what that node's build offers, such as retryable writes, which older clients of the cluster don't.
+// saveAsNewClient stores a document with a client that has just connected to one node. Unlike the
+// long-running clients, it uses the features that this node's build offers, such as retryable
+// writes.
 func (u *upgrade) saveAsNewClient(node int, id string) error {
 	ctx := u.t.Context()
 	store, err := client.Open(ctx, client.Config{URLs: u.PublicURLs()[node : node+1], Database: nodes.Database})
@@ -142,7 +147,8 @@ func (u *upgrade) saveAsNewClient(node int, id string) error {
 	return errors.Join(s.Store(ctx, &entry{1}, id), s.SaveChanges(ctx), store.Close(ctx))
 }
 
-// wantRefused waits until a request gets a conflict with a text. It must never succeed.
+// wantRefused waits until a request fails with a conflict that contains text. The request must
+// never succeed.
 func (u *upgrade) wantRefused(node int, request, text string) {
 	u.t.Helper()
 	u.Until(request+" is refused", func() error {
@@ -157,7 +163,7 @@ func (u *upgrade) wantRefused(node int, request, text string) {
 	})
 }
 
-// switchOn finishes the upgrade as an operator does.
+// raiseClusterVersion finishes the upgrade as an operator would.
 func (u *upgrade) switchOn() {
 	u.t.Helper()
 	command := func(want string, args ...string) {
@@ -177,7 +183,8 @@ func (u *upgrade) switchOn() {
 	u.settle("switch on")
 }
 
-// refuse shows that the older build can neither join nor start now, and harms nobody by trying.
+// wantOldBuildRefused checks that the older build can now neither join nor start, and that its
+// attempts do no harm.
 func (u *upgrade) refuse(old string) {
 	u.t.Helper()
 	match, stop := serveUntil(u.t, old, `Server available on: (\S+)`, "--DataDir="+u.t.TempDir())

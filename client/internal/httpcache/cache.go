@@ -5,27 +5,27 @@ import (
 	"sync"
 )
 
-// entryOverheadBytes is what an entry costs beside its texts: the list element, the map slot and the headers of the texts,
-// about that much on 64-bit machines.
+// entryOverheadBytes approximates the memory that an entry uses on a 64-bit machine in addition to
+// its data: the list element, the map slot, and the string and slice headers.
 const entryOverheadBytes = 256
 
-// shareMax is the part of the cache that one entry may take: a larger one would push out too many others.
+// An entry may use at most 1/entryFraction of the cache. A larger one would evict too many others.
 const shareMax = 8
 
-// Entry is an answer that was kept. Nobody may change Body.
+// An Entry is a cached response. Body must not be modified.
 type Entry struct {
-	ETag string // as it was sent, quotes included
+	ETag string // as sent by the server, including the quotes
 	Body []byte
 }
 
-// Cache keeps entries by key. It is safe for concurrent use. The zero value keeps nothing.
+// A Cache stores entries by key. It is safe for concurrent use. The zero value caches nothing.
 type Cache struct {
 	bytesMax int64
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	bytes int64
 	byKey map[string]*list.Element
-	used  *list.List // of *kept; the last used in front
+	used  *list.List // of *item, most recently used first
 }
 
 type kept struct {
@@ -37,12 +37,13 @@ func (k *kept) size() int64 {
 	return int64(len(k.key)+len(k.entry.ETag)+len(k.entry.Body)) + entryOverheadBytes
 }
 
-// New returns a cache of at most bytesMax bytes; 0 or less for one that keeps nothing.
+// New returns a cache that holds at most bytesMax bytes. If bytesMax is not positive, it caches
+// nothing.
 func New(bytesMax int64) *Cache {
 	return &Cache{bytesMax: bytesMax, byKey: map[string]*list.Element{}, used: list.New()}
 }
 
-// Get finds what was put under key.
+// Get returns the entry for key, and marks it as recently used.
 func (c *Cache) Get(key string) (Entry, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -54,8 +55,9 @@ func (c *Cache) Get(key string) (Entry, bool) {
 	return e.Value.(*kept).entry, true
 }
 
-// Put keeps entry under key in place of what was there. An entry that would take more than an eighth of the cache is not
-// kept; what was there before goes all the same. Body must not be changed afterwards.
+// Put stores entry under key, replacing any previous entry. An entry larger than an eighth of the
+// cache is not stored, but the previous entry is still removed. The caller must not modify Body
+// afterwards.
 func (c *Cache) Put(key string, entry Entry) {
 	if c.bytesMax <= 0 {
 		return
@@ -76,13 +78,13 @@ func (c *Cache) Put(key string, entry Entry) {
 	}
 }
 
-// Stats is how full the cache is.
+// Stats describes the contents of a cache.
 type Stats struct {
 	Entries int
-	Bytes   int64 // at most what New was given
+	Bytes   int64 // never more than the limit passed to New
 }
 
-// Stats counts what is kept now.
+// Stats returns the current number and total size of the entries.
 func (c *Cache) Stats() Stats {
 	c.mu.Lock()
 	defer c.mu.Unlock()

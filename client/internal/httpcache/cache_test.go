@@ -10,13 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
-// The cache keeps its bound, never gives what was not put last, and forgets the least used first.
+// The cache respects its size limit, returns only the latest entry for a key, and evicts the least
+// recently used entry first.
 func TestCache_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const bytesMax, overhead = 8 << 10, 256
 	rapid.Check(t, func(t *rapid.T) {
 		cache := httpcache.New(bytesMax)
-		var used []string // the last used at the end
+		var used []string // most recently used last
 		model := map[string]httpcache.Entry{}
 		drop := func(key string) {
 			delete(model, key)

@@ -1,5 +1,6 @@
-// Package httpcache keeps the bodies of answers together with their ETags, up to a number of bytes.
+// Package httpcache is a size-limited LRU cache of response bodies and their ETags.
 //
-// Start at Cache. It decides only what to forget: the entry that was not used for the longest time. Whether an entry still
-// holds is for the server to say, which is asked each time with If-None-Match. It knows nothing of requests.
+// Start at [Cache]. The package only handles storage and eviction, and knows nothing about
+// requests. The caller revalidates an entry with the server, using If-None-Match, each time it uses
+// it.
 package httpcache

@@ -6,14 +6,15 @@ import (
 	"strconv"
 )
 
-// Difference is one place where two JSON texts differ.
+// A Difference is one place where two JSON texts differ.
 type Difference struct {
-	Path     string          // such as Address.City or Lines[2].Product; empty for the whole
-	Old, New json.RawMessage // nil where there is none
+	Path     string          // such as Address.City or Lines[2].Product; empty for the root
+	Old, New json.RawMessage // Old is nil for an added value, New for a removed one
 }
 
-// Differences lists where before and after differ, in the order of before, then what is new. Objects are compared member
-// by member and arrays item by item; the order of members does not matter. Numbers differ when their texts do.
+// Differences returns the differences between before and after. Changed and removed values are
+// listed in the order of before, followed by added values. Objects are compared member by member,
+// regardless of order, and arrays element by element. Numbers are compared by their text.
 func Differences(before, after []byte) ([]Difference, error) {
 	return appendDifferences(nil, "", before, after)
 }
@@ -82,7 +83,7 @@ func appendItems(found []Difference, path string, before, after json.RawMessage)
 	return found, nil
 }
 
-// below is the path of a member.
+// joinPath returns the path of the member name in the object at path.
 func below(path, name string) string {
 	if path == "" {
 		return name

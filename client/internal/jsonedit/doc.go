@@ -1,9 +1,10 @@
-// Package jsonedit compares JSON texts and carries the changes between two of them over to a third.
+// Package jsonedit compares JSON texts, and applies the changes between two of them to a third.
 //
-// Start at Overlay (overlay.go): it is what lets a session save a document of which the program's type knows only some
-// members, without losing the others. Differences (difference.go) tells the same changes to people. Scanner (scanner.go)
-// finds members without decoding, for the workers of subscriptions.
+// Start at [Overlay], a three-way merge. It lets a session save a document without losing the
+// properties that the program's Go type has no fields for. [Differences] lists the changes between
+// two texts for display. [Scanner] locates the members of an object without decoding them, for
+// subscription workers.
 //
-// It knows nothing of documents, sessions or Go types: texts go in, texts come out. All texts must be valid JSON, as
-// encoding/json writes or has accepted it.
+// The package works only on JSON text, and knows nothing about documents, sessions or Go types.
+// Inputs must be valid JSON, as written or accepted by encoding/json.
 package jsonedit

@@ -19,24 +19,24 @@ func TestOverlay(t *testing.T) {
 			t.Errorf("Overlay(%s, %s, %s) = %s, %v, want %s", original, before, after, got, err, want)
 		}
 	}
-	// what the type does not know stays, and so do numbers as they were written
+	// Unknown members and the formatting of numbers are preserved.
 	f(`{"a":1.0,"x":[1, 2],"b":1e2}`, `{"a":1,"b":100}`, `{"a":1,"b":7}`, `{"a":1.0,"x":[1, 2],"b":7}`)
-	// inside objects too; arrays are replaced
+	// Nested objects are merged, but arrays are replaced.
 	f(`{"o":{"a":1,"x":2}}`, `{"o":{"a":1}}`, `{"o":{"a":3}}`, `{"o":{"a":3,"x":2}}`)
 	f(`{"l":[{"a":1,"x":2}]}`, `{"l":[{"a":1}]}`, `{"l":[{"a":1},{"a":2}]}`, `{"l":[{"a":1},{"a":2}]}`)
-	// members that went, came, or changed their kind
+	// Members are removed, are added, or change their type.
 	f(`{"a":1,"b":2}`, `{"a":1,"b":2}`, `{"b":2}`, `{"b":2}`)
 	f(`{"b":2}`, `{"b":2}`, `{"a":1,"b":2}`, `{"b":2,"a":1}`)
 	f(`{"a":{"x":1}}`, `{"a":{}}`, `{"a":null}`, `{"a":null}`)
 	f(`{"a":null}`, `{"a":null}`, `{"a":{"b":1}}`, `{"a":{"b":1}}`)
-	// a zero that the type leaves out is there all the same
+	// The original may have a zero value that the Go type omits.
 	f(`{"a":0,"b":1}`, `{"b":1}`, `{"a":5,"b":1}`, `{"a":5,"b":1}`)
-	// another spelling stays, unless both are meant
+	// The original's spelling is kept, unless both spellings are separate members.
 	f(`{"name":"Ada"}`, `{"Name":"Ada"}`, `{"Name":"Grace"}`, `{"name":"Grace"}`)
 	f(`{"name":1,"Name":2}`, `{"Name":2}`, `{"Name":3}`, `{"name":1,"Name":3}`)
 	f(`{"name":1}`, `{"name":1}`, `{"name":1,"Name":2}`, `{"name":1,"Name":2}`)
 	f(`{}`, `{}`, `{"name":1,"Name":2}`, `{"name":1,"Name":2}`)
-	// no HTML in documents
+	// HTML characters are not escaped.
 	f(`{"<":1}`, `{}`, `{"a":"x"}`, `{"<":1,"a":"x"}`)
 }
 
@@ -67,7 +67,7 @@ func TestErrors_OfTextsThatAreNoObjects(t *testing.T) {
 	}
 }
 
-// object draws a JSON object with few names, so that two of them have some in common.
+// object draws a JSON object from a small set of names, so that two objects often share members.
 func object(t *rapid.T, depth int, label string) map[string]any {
 	o := map[string]any{}
 	for _, name := range rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"a", "b", "c", "d"}), 0, 4, rapid.ID[string]).Draw(t, label) {
@@ -91,8 +91,8 @@ func text(t *rapid.T, v any) []byte {
 	return b
 }
 
-// Without members that the type does not know, the result is what the type says; without changes, the original. Differences are
-// found exactly when two values differ.
+// If the original has no unknown members, the result equals after. If nothing changed, the
+// original's values are kept. Differences finds something exactly when the two values differ.
 func TestOverlay_Laws(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		before, after := text(t, object(t, 2, "before")), text(t, object(t, 2, "after"))
@@ -115,7 +115,8 @@ func TestOverlay_Laws(t *testing.T) {
 	})
 }
 
-// merged is original with the members of same that it lacks: what an unchanged value says is there.
+// merged returns original plus the members of same that original lacks. That is the expected result
+// of Overlay when before and after both equal same.
 func merged(t *rapid.T, original, same []byte) map[string]json.RawMessage {
 	var o, s map[string]json.RawMessage
 	if json.Unmarshal(original, &o) != nil || json.Unmarshal(same, &s) != nil {
@@ -129,7 +130,8 @@ func merged(t *rapid.T, original, same []byte) map[string]json.RawMessage {
 	return o
 }
 
-// What is an object to encoding/json is one here, and Overlay of it with itself changes nothing.
+// ParseObject accepts every object that encoding/json accepts and round-trips it, and overlaying an
+// object on itself gives valid JSON.
 func FuzzParseObject(f *testing.F) {
 	f.Add([]byte(`{"a":1,"b":{"c":[null,"x"]}}`))
 	f.Add([]byte(`{"a":1,"a":2}`))

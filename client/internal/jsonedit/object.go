@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// Member is a name and its value in an object. Value is a copy.
+// A Member is a name and value pair of a JSON object. Value does not alias the parsed text.
 type Member struct {
 	Name  string
 	Value json.RawMessage
 }
 
-// Object is the members of a JSON object, in the order of the text. A name that comes twice stays twice.
+// An Object lists the members of a JSON object in their original order, including duplicates.
 type Object []Member
 
-// ParseObject reads text, which must be one JSON object.
+// ParseObject parses text, which must be one JSON object.
 func ParseObject(text []byte) (Object, error) {
 	dec := json.NewDecoder(bytes.NewReader(text))
 	begin, err := dec.Token()
@@ -37,14 +37,14 @@ func ParseObject(text []byte) (Object, error) {
 		if err := dec.Decode(&value); err != nil {
 			return nil, err
 		}
-		o = append(o, Member{Name: name.(string), Value: value}) // the grammar has nothing but strings here
+		o = append(o, Member{Name: name.(string), Value: value}) // JSON object keys are always strings
 	}
 	_, err = dec.Token()
 	return o, err
 }
 
-// Find is the position of the member called name; -1 when there is none. Of two the last counts, as it does when the text
-// is decoded.
+// Find returns the index of the member with the given name, or -1 if there is none. If the name is
+// duplicated, the last member wins, as in encoding/json.
 func (o Object) Find(name string) int {
 	for i, m := range slices.Backward(o) {
 		if m.Name == name {
@@ -54,7 +54,8 @@ func (o Object) Find(name string) int {
 	return -1
 }
 
-// findFold is Find that also takes a name in another case: encoding/json fills a field Name from a member "name" too.
+// findFold is like Find but falls back to a case-insensitive match, because encoding/json also
+// fills a field Name from a member "name".
 func (o Object) findFold(name string) int {
 	if i := o.Find(name); i >= 0 {
 		return i
@@ -67,8 +68,8 @@ func (o Object) findFold(name string) int {
 	return -1
 }
 
-// Without returns o without the members called name, and the value of the last of them; nil when there is none. o stays as
-// it is.
+// Without returns a copy of o without the members that have the given name. It also returns the
+// value of the last such member, or nil if there is none.
 func (o Object) Without(name string) (rest Object, value json.RawMessage) {
 	rest = make(Object, 0, len(o))
 	for _, m := range o {
@@ -104,7 +105,8 @@ func AppendString(dst []byte, s string) []byte {
 	return append(dst, text...)
 }
 
-// Marshal is json.Marshal that leaves <, > and & as they are: documents are no web pages.
+// Marshal is like json.Marshal but does not escape <, > and &, because documents are not embedded
+// in HTML.
 func Marshal(v any) ([]byte, error) {
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)
@@ -115,10 +117,10 @@ func Marshal(v any) ([]byte, error) {
 	return bytes.TrimSuffix(out.Bytes(), []byte{'\n'}), nil
 }
 
-// isObject tells whether text begins as an object does.
+// isObject reports whether text starts like a JSON object.
 func isObject(text []byte) bool { return startsWith(text, '{') }
 
-// isArray tells whether text begins as an array does.
+// isArray reports whether text starts like a JSON array.
 func isArray(text []byte) bool { return startsWith(text, '[') }
 
 func startsWith(text []byte, c byte) bool {

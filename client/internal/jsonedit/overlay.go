@@ -6,11 +6,13 @@ import (
 	"slices"
 )
 
-// Overlay carries the changes from before to after over to original, three JSON objects, and returns the result.
+// Overlay applies the changes between before and after to original, and returns the result. All
+// three must be JSON objects.
 //
-// Members of original that neither before nor after has stay; so does the text of members that did not change, with its
-// numbers as they were written. Objects are gone through member by member; anything else that changed, an array too, is
-// replaced as a whole. A member that original spells in another case keeps that spelling. New members come last.
+// Members of original that appear in neither before nor after are preserved. Unchanged members keep
+// their original text, including the formatting of numbers. Nested objects are merged recursively;
+// any other changed value, including an array, is replaced as a whole. A member whose name differs
+// in case in original keeps that spelling. New members are appended.
 func Overlay(original, before, after []byte) ([]byte, error) {
 	texts := [3][]byte{original, before, after}
 	var objects [3]Object
@@ -52,7 +54,8 @@ func overlay(original, before, after Object) (Object, error) {
 	return result, nil
 }
 
-// overlayValue is the new value of a member that original has. before is nil when it was not there.
+// overlayValue returns the new value of a member that exists in original. before is nil if the
+// member was absent from the old object.
 func overlayValue(original, before, after json.RawMessage) (json.RawMessage, error) {
 	switch {
 	case before != nil && bytes.Equal(before, after):
@@ -63,7 +66,8 @@ func overlayValue(original, before, after json.RawMessage) (json.RawMessage, err
 	return after, nil
 }
 
-// place finds the member of original that name means, whatever its case, unless before or after means another one by that
+// findMatch returns the index of the member of original that corresponds to name, or -1. It accepts
+// a match that differs in case, unless before or after has a separate member with that exact
 // spelling.
 func place(original, before, after Object, name string) int {
 	i := original.findFold(name)
@@ -76,7 +80,7 @@ func place(original, before, after Object, name string) int {
 	return i
 }
 
-// valueOf is the value of the member called name; nil when there is none.
+// valueOf returns the value of the named member, or nil if there is none.
 func valueOf(o Object, name string) json.RawMessage {
 	if i := o.Find(name); i >= 0 {
 		return o[i].Value

@@ -8,28 +8,30 @@ import (
 
 var errMalformed = errors.New("malformed JSON")
 
-// Scanner finds the members of objects without decoding or copying them, many times faster than encoding/json. It follows strings and brackets only,
-// so it accepts some texts that are not JSON. Its first error sticks.
+// A Scanner iterates over the members of JSON objects without decoding or copying them, which is
+// many times faster than encoding/json. It tracks only strings and brackets, so it accepts some
+// invalid JSON. Errors are sticky.
 type Scanner struct {
 	text []byte
 	off  int
 	err  error
 }
 
-// Scan starts at the beginning of text.
+// Scan returns a Scanner positioned at the start of text.
 func Scan(text []byte) Scanner { return Scanner{text: text} }
 
-// Err is the first error.
+// Err returns the first error that the scanner encountered.
 func (s *Scanner) Err() error { return s.err }
 
-// Off is how many bytes have been read.
+// Off returns the number of bytes consumed.
 func (s *Scanner) Off() int { return s.off }
 
-// Enter steps into the object that comes next.
+// Enter consumes the opening brace of the next object.
 func (s *Scanner) Enter() { s.expect('{') }
 
-// Next reads the name of the next member, as it is written between its quotes. The caller then reads the value, with Value, Text or Enter.
-// At the end of the object, and after an error, ok is false.
+// Next returns the name of the next member, without its quotes and with escapes left as they are.
+// The caller must then consume the value with Value, Text or Enter. At the end of the object, and
+// after an error, ok is false.
 func (s *Scanner) Next() (name []byte, ok bool) {
 	switch s.peek() {
 	case '}':
@@ -48,7 +50,7 @@ func (s *Scanner) Next() (name []byte, ok bool) {
 	return s.text[begin:end], true
 }
 
-// Value returns the text of the value that comes next; nil after an error.
+// Value consumes the next value and returns its raw text, or nil after an error.
 func (s *Scanner) Value() []byte {
 	first := s.peek()
 	begin := s.off
@@ -70,7 +72,8 @@ func (s *Scanner) Value() []byte {
 	return s.text[begin:s.off:s.off]
 }
 
-// Text decodes the value that comes next; it is empty if that is no string.
+// Text consumes the next value and decodes it as a string. It returns "" if the value is not a
+// string.
 func (s *Scanner) Text() string {
 	value := s.Value()
 	if len(value) == 0 || value[0] != '"' {
@@ -86,7 +89,8 @@ func (s *Scanner) Text() string {
 	return text
 }
 
-// peek skips white space and returns the next byte; 0 at the end, and after an error.
+// peek skips white space and returns the next byte. It returns 0 at the end of the text and after
+// an error.
 func (s *Scanner) peek() byte {
 	for ; s.err == nil && s.off < len(s.text); s.off++ {
 		if c := s.text[s.off]; c > ' ' {
@@ -104,7 +108,7 @@ func (s *Scanner) expect(c byte) {
 	s.off++
 }
 
-// skipString goes from behind an opening quote to behind the closing one.
+// skipString advances from just after an opening quote to just after the closing quote.
 func (s *Scanner) skipString() {
 	for s.err == nil {
 		i := bytes.IndexByte(s.text[s.off:], '"')
@@ -114,7 +118,7 @@ func (s *Scanner) skipString() {
 		}
 		s.off += i + 1
 		backslashes := 0
-		for s.text[s.off-2-backslashes] == '\\' { // the opening quote ends this at the latest
+		for s.text[s.off-2-backslashes] == '\\' { // stops at the opening quote at the latest
 			backslashes++
 		}
 		if backslashes%2 == 0 {
@@ -123,7 +127,7 @@ func (s *Scanner) skipString() {
 	}
 }
 
-// skipNested goes from an opening bracket to behind the one that closes it.
+// skipNested advances from an opening bracket to just after the matching closing bracket.
 func (s *Scanner) skipNested() {
 	for depth := 0; s.err == nil && s.off < len(s.text); {
 		c := s.text[s.off]

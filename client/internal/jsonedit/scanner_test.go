@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-// Whatever encoding/json takes for an object, the scanner finds the same values in it. It survives everything else.
+// For every valid JSON object, the scanner finds the same values as encoding/json. It does not
+// panic on other input.
 func FuzzScanner(f *testing.F) {
 	for _, seed := range []string{
 		`{}`, `{"a":1,"b":"x","c":null}`, ` { "a" : [1, {"b":"]}"}] , "c" : {"d":[]} } `, `{"a\"":"\\","b":"\\\"","c":"\u00e4\n"}`, `{"":""}`,
@@ -33,7 +34,7 @@ func FuzzScanner(f *testing.F) {
 		}
 		for i, m := range want {
 			var wantText string
-			_ = json.Unmarshal(m.Value, &wantText) // what is no string has none
+			_ = json.Unmarshal(m.Value, &wantText) // stays empty if the value is not a string
 			if values[i] != string(m.Value) || texts[i] != wantText {
 				t.Errorf("member %d: got %s and %q, want %s", i, values[i], texts[i], m.Value)
 			}

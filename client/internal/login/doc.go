@@ -1,4 +1,6 @@
-// Package login is the client's side of the protocol that turns an API key into a token. See ADR 0068.
+// Package login implements the client side of the protocol that exchanges an API key for a token.
+// See ADR 0068.
 //
-// It makes and reads the two messages, and knows nothing of HTTP. It shares test vectors with the server, and no code.
+// [Key.Begin] builds the request and [Attempt.Finish] verifies the response; the caller does the
+// HTTP. The package shares test vectors with the server, but no code.
 package login

@@ -20,23 +20,26 @@ const (
 	responseLabel = "rookery login 1 response"
 
 	tokenBytes = 72
-	// grantBytes is what the server's proof covers of a response: the token, and its lifetime in seconds.
+	// grantBytes is the length of the part of a response that the server's MAC covers: the token,
+	// and its lifetime in seconds.
 	grantBytes = tokenBytes + 8
-	// lifetimeMax keeps the arithmetic with a lifetime from overflowing.
+	// lifetimeMax caps the lifetime of a token, so that calculations with it cannot overflow.
 	lifetimeMax = 24 * time.Hour
 )
 
-// ErrImpostor reports a response that no server of the key's cluster has made for this request.
+// ErrImpostor reports a response that was not produced for this request by a server of the key's
+// cluster.
 var ErrImpostor = errors.New("the server has not proved that it knows the API key: check the URL")
 
-// Key is an API key, ready for use.
+// A Key is a parsed API key.
 type Key struct {
 	id     []byte
 	signer ed25519.PrivateKey
 	proof  []byte
 }
 
-// ParseKey reads a key. ok is false for anything else, such as a key with a typo.
+// ParseKey parses an API key. ok is false if text is malformed or fails its checksum, for example
+// because of a typo.
 func ParseKey(text string) (k *Key, ok bool) {
 	parts := strings.SplitN(text, "-", 4)
 	if len(parts) != 4 || parts[0] != "rk1" {
@@ -51,15 +54,16 @@ func ParseKey(text string) (k *Key, ok bool) {
 	return &Key{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof"))}, true
 }
 
-// Attempt is one login.
+// An Attempt holds the state of one login.
 type Attempt struct {
-	Request []byte // for POST /login
+	Request []byte // body of POST /login
 
 	key *Key
-	own hpke.PrivateKey // used for nothing else
+	own hpke.PrivateKey // used for this attempt only
 }
 
-// Begin makes a request for the server that has shown this public key at origin, which is its scheme, host and port.
+// Begin starts a login to the server at origin (its scheme, host and port). server is the public
+// key that this server has presented.
 func (k *Key) Begin(server []byte, origin string) (*Attempt, error) {
 	kem := hpke.DHKEM(ecdh.X25519())
 	to, err := kem.NewPublicKey(server)
@@ -83,7 +87,8 @@ func (k *Key) content(own hpke.PrivateKey, server []byte, origin string) []byte 
 	return append(fields, ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), server, fields, []byte(origin)))...)
 }
 
-// Finish returns the token in the server's response. The error is ErrImpostor.
+// Finish verifies the server's response, and returns the token and its lifetime. The only possible
+// error is ErrImpostor.
 func (a *Attempt) Finish(response []byte) (token string, lifetime time.Duration, err error) {
 	plain, err := hpke.Open(a.own, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response)
 	if err != nil || len(plain) < grantBytes || !hmac.Equal(plain[grantBytes:], mac(a.key.proof, a.Request, plain[:grantBytes])) {

@@ -25,7 +25,8 @@ func must[T any](value T, err error) T {
 
 func private(raw []byte) hpke.PrivateKey { return must(hpke.DHKEM(ecdh.X25519()).NewPrivateKey(raw)) }
 
-// known returns the login in the server's test vectors, at the point where its request has been sent.
+// loadVectors returns the server's test vectors, and the corresponding Attempt at the point where
+// its request has been sent.
 func known() (v vectors, a *Attempt) {
 	err := json.Unmarshal(must(os.ReadFile("../../../internal/server/login/testdata/vectors.json")), &v)
 	key, _ := ParseKey(v.Key)
@@ -51,7 +52,8 @@ func TestLogin_MatchesKnownAnswers(t *testing.T) {
 	}
 }
 
-// A false server learns the client's one-time key from the request, so it can encrypt whatever it likes to it.
+// An impostor can learn the client's ephemeral public key from the request, so it can encrypt
+// arbitrary content to that key.
 func TestFinish_RefusesImpostors(t *testing.T) {
 	v, a := known()
 	for i := range v.ResponseContent {

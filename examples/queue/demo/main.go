@@ -1,4 +1,6 @@
-// Command demo runs the queue of docs/guides/queues.md on an embedded server: go run ./examples/queue/demo
+// Command demo runs the queue from docs/guides/queues.md on an embedded server:
+//
+//	go run ./examples/queue/demo
 package main
 
 import (
@@ -117,7 +119,7 @@ func awaitBalance(ctx context.Context, q queue.Queue, id string, want int) error
 	})
 }
 
-// await polls until done is true or fails.
+// await polls done until it returns true or an error.
 func await(ctx context.Context, done func() (bool, error)) error {
 	for {
 		ok, err := done()

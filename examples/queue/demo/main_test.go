@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// The guide shows the sample's code, and what the demo prints.
+// The code and the output shown in the guide match queue.go and the demo.
 func TestGuide_ShowsTheSample(t *testing.T) {
 	read := func(name string) string {
 		t.Helper()

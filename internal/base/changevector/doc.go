@@ -1,10 +1,14 @@
-// Package changevector tells which of two versions of a document came after the other, or that neither did.
+// Package changevector implements change vectors, which determine whether one version of a document
+// descends from another or the two are concurrent.
 //
-// Start at Vector (vector.go); the text form is in parse.go. A vector has, for each database that wrote, the highest etag
-// that is part of the version. One version is after another if it has all of the other's writes and more; if each has some
-// that the other lacks, they conflict (D. S. Parker et al., "Detection of Mutual Inconsistency in Distributed
-// Systems", 1983: version vectors).
+// A change vector is a version vector (D. S. Parker et al., "Detection of Mutual Inconsistency in
+// Distributed Systems", 1983). For each replica that has written, it holds the highest etag that
+// the version includes. A version is after another if it includes all of the other's writes and
+// more. If each includes writes that the other lacks, they conflict.
 //
-// Vectors are values: every function returns a new one and leaves its arguments alone. It is pure, and knows nothing of
-// documents or nodes.
+// Start at [Vector] and [Compare] in vector.go. parse.go has the text form, epoch.go handles
+// replicas that may have lost writes, and foreign.go handles replication between database groups.
+//
+// Vectors are immutable values: no function modifies its arguments. The package has no state or
+// goroutines, and knows nothing about documents or nodes.
 package changevector

@@ -96,7 +96,8 @@ func (v Vector) Lower(limit Entry) Vector {
 	if !v.Includes(next) {
 		return v
 	}
-	if v.Etag(limit.Tag, limit.DatabaseID) == 0 { // The epoch takes the place of the newest one.
+	// v only implies this epoch, so list it in place of the newest one.
+	if v.Etag(limit.Tag, limit.DatabaseID) == 0 {
 		newest := v.only(func(e Entry) bool { return sameEpochs(e, limit) })
 		dropped := slices.MaxFunc(newest, compareAges)
 		v = v.only(func(e Entry) bool { return e != dropped })
@@ -112,8 +113,8 @@ func (v Vector) Compact() Vector {
 	return v.only(func(e Entry) bool { return !v.implies(e) })
 }
 
-// epochsOfOneReplica returns the highest number of epochs that v has of any replica. It may return
-// 0 if that number is below EpochsMax.
+// maxEpochsPerReplica returns the highest number of epochs that v has for any one replica. It may
+// return 0 if that number is below EpochsMax.
 func (v Vector) epochsOfOneReplica() (most int) {
 	if len(v) < EpochsMax {
 		return 0

@@ -6,17 +6,18 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// SyntaxError says where and why a text is not a change vector. Its kind is Invalid, or TooLarge beyond EntriesMax.
+// A SyntaxError reports where and why a string is not a valid change vector. Its kind is
+// fault.Invalid, or fault.TooLarge if there are more than EntriesMax entries.
 type SyntaxError struct {
 	Text string
-	Off  int // position in Text in bytes, from 0
+	Off  int // byte offset in Text
 	Msg  string
 
 	kind fault.Kind
 }
 
 func (e *SyntaxError) Error() string {
-	const shown = 128 // the text may be anything a client sent
+	const shown = 128 // the text is untrusted and may be huge
 	text := e.Text
 	if len(text) > shown {
 		return fmt.Sprintf("change vector %q..., byte %d: %s", text[:shown], e.Off, e.Msg)
@@ -24,5 +25,4 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("change vector %q, byte %d: %s", text, e.Off, e.Msg)
 }
 
-// Kind is Invalid or TooLarge.
 func (e *SyntaxError) Kind() fault.Kind { return e.kind }

@@ -8,51 +8,63 @@ import (
 	"slices"
 )
 
-// What has come from a database outside the group has entries that are no node's; docs/adr/0101 says why. Its version says which writes it contains, wherever they were made. Its
-// local part says where it stands among the changes of this group. Of a vector without such entries, both say the same.
+// This file supports replication between database groups (docs/adr/0101). The vector of an item
+// that came from another group has entries whose tags belong to no node, and it has two parts:
+//   - The version lists the writes that the item includes, wherever they were made. It decides
+//     between competing versions in every group.
+//   - The local part gives the item's position among the changes of this group. Only this part
+//     counts for replication progress and feed positions, so nothing that another group claims can
+//     affect them.
+//
+// For a vector without such entries, the two parts are equivalent.
 
-// Tags that no node has.
+// Reserved tags, which no node has.
 const (
-	// DecisionTag and OrderTag are those of cluster-wide transactions.
+	// RaftTag and TransactionTag mark the entries of cluster-wide transactions.
 	DecisionTag = "RAFT"
 	OrderTag    = "TRXN"
 
-	// ForeignTag is that of a write as other groups see it, whatever the tag of its node. The next two stand for DecisionTag and OrderTag in the same way.
+	// ForeignTag replaces the node's tag on a write when it is seen by other groups. ForeignRaftTag
+	// and ForeignTransactionTag replace RaftTag and TransactionTag in the same way.
 	ForeignTag         = "FRGN"
 	ForeignDecisionTag = "FRFT"
 	ForeignOrderTag    = "FTRX"
-	// ReceivedTag is that of a replica that has received something from outside, with its etag then. It is local, and no write.
+	// ReceivedTag marks the replica that received an item from another group, with that replica's
+	// etag at the time. The entry belongs to the local part, and does not count as a write.
 	ReceivedTag = "RCVD"
-	// HolderTag names a group that has a version. In place of an etag it has a fingerprint of that version.
+	// HolderTag marks a group that is known to hold this version. Instead of an etag, the entry has
+	// the version's Fingerprint.
 	HolderTag = "HLDR"
 )
 
 var crossedTags = [...]string{ForeignTag, ForeignDecisionTag, ForeignOrderTag, ReceivedTag, HolderTag}
 
-// IsCrossedTag tells whether a tag is one of those that only replication between groups gives.
+// IsExternalTag reports whether tag is used only by replication between groups.
 func IsCrossedTag(tag string) bool {
 	return len(tag) == TagBytesMax && slices.Contains(crossedTags[:], tag)
 }
 
-// HasCrossed tells whether v has such a tag.
+// HasExternalTag reports whether any entry of v has a tag for which IsExternalTag is true.
 func (v Vector) HasCrossed() bool {
 	return slices.ContainsFunc(v, func(e Entry) bool { return IsCrossedTag(e.Tag) })
 }
 
-// IsReceived tells whether the text of a vector has an entry with ReceivedTag.
+// IsReceived reports whether the text form of a vector has an entry with ReceivedTag.
 func IsReceived(text []byte) bool { return bytes.Contains(text, []byte(ReceivedTag+":")) }
 
-// IsLocal tells whether an entry counts changes of this group.
+// IsLocal reports whether e counts changes of this group.
 func (e Entry) IsLocal() bool { return !IsCrossedTag(e.Tag) || e.Tag == ReceivedTag }
 
-// Local returns the local part, which may be v itself.
+// Local returns the local part of v. The result may be v itself.
 func (v Vector) Local() Vector { return v.only(Entry.IsLocal) }
 
-// WithoutHolders returns v without the entries that have HolderTag. It may be v itself.
+// WithoutHolders returns v without its HolderTag entries. The result may be v itself.
 func (v Vector) WithoutHolders() Vector {
 	return v.only(func(e Entry) bool { return e.Tag != HolderTag })
 }
 
+// filter returns the entries of v for which keep returns true. It returns v itself if that is all
+// of them.
 func (v Vector) only(stays func(Entry) bool) Vector {
 	goes := func(e Entry) bool { return !stays(e) }
 	if !slices.ContainsFunc(v, goes) {
@@ -61,7 +73,8 @@ func (v Vector) only(stays func(Entry) bool) Vector {
 	return slices.DeleteFunc(slices.Clone(v), goes)
 }
 
-// Version returns the writes in v, all with foreign tags: it is the same in every group.
+// Version returns the writes that v includes, with all tags converted to foreign tags, so that the
+// result is the same in every group.
 func (v Vector) Version() Vector {
 	version := make(Vector, 0, len(v))
 	for _, e := range v {
@@ -81,7 +94,8 @@ func (v Vector) Version() Vector {
 	return slices.CompactFunc(version, func(a, b Entry) bool { return compareOwners(a, b) == 0 }).Compact()
 }
 
-// CompareVersions says how the writes in a stand to those in b.
+// CompareVersions returns the order of the writes in a relative to the writes in b, ignoring how
+// they reached this group.
 func CompareVersions(a, b Vector) Order {
 	if a.HasCrossed() || b.HasCrossed() {
 		a, b = a.Version(), b.Version()
@@ -89,8 +103,13 @@ func CompareVersions(a, b Vector) Order {
 	return Compare(a, b)
 }
 
-// CompareStates says how two states of one document stand to each other within a group. Two replicas may have received versions from outside without knowing of each other, which is
-// no conflict: then the versions decide, or for equal ones any rule that all follow. isApart says so; the state that stays needs the merge of both vectors.
+// CompareStates returns the order of two states of one document within a group.
+//
+// Two replicas can each receive a version from another group without knowing of the other. Their
+// vectors are then concurrent, but that is not a real conflict, so CompareStates orders the states
+// by their versions. If the versions are equal, it breaks the tie with a rule that is the same on
+// all replicas. receivedSeparately reports that the order was determined in this way; the winning
+// state must then get the merge of both vectors.
 func CompareStates(a, b Vector) (order Order, isApart bool) {
 	if !a.HasCrossed() && !b.HasCrossed() {
 		return Compare(a, b), false
@@ -107,7 +126,7 @@ func CompareStates(a, b Vector) (order Order, isApart bool) {
 	return order, order != Conflict
 }
 
-// Sum adds up the etags. It grows with each write, and wraps around beyond 64 bits.
+// Sum returns the sum of the etags. It increases with each write, and wraps around on overflow.
 func (v Vector) Sum() (sum int64) {
 	for _, e := range v {
 		sum += e.Etag
@@ -115,8 +134,12 @@ func (v Vector) Sum() (sum int64) {
 	return sum
 }
 
-// Fingerprint returns what an entry with HolderTag has for a version. A row that is merged from parts needs its content in it as well: the version alone does not tell
-// that. Later versions have greater fingerprints, so Merge keeps those. A wrong "no" costs a repeat.
+// Fingerprint returns the value that a HolderTag entry has for a version. For a row that is merged
+// from parts, the version alone does not determine the content, so the caller must pass the content
+// too.
+//
+// Later versions have greater fingerprints, so Merge keeps the latest. A false mismatch only causes
+// the item to be sent again.
 func Fingerprint(version Vector, content ...[]byte) int64 {
 	if len(content) == 0 {
 		return version.Sum() & math.MaxInt64

@@ -4,7 +4,7 @@ const (
 	// TagBytesMax is the length of the longest tag.
 	TagBytesMax = 4
 
-	// DatabaseIDBytes is the length of a database id: 16 bytes in base64 of the standard alphabet, without padding.
+	// DatabaseIDBytes is the length of a database ID: 16 bytes in standard base64, without padding.
 	DatabaseIDBytes = 22
 
 	// EpochsMax is how many epochs of one replica a vector lists. A replica gets its lost writes
@@ -12,7 +12,8 @@ const (
 	// agree on the value, so it never changes.
 	EpochsMax = 4
 
-	// EntriesMax is how many entries a text may have. A real one has about as many as the cluster has had databases; above
-	// it merging, which is linear, would be felt in every write.
+	// EntriesMax limits the number of entries that Parse accepts. A real vector has about as many
+	// entries as the cluster has had databases. Merging is linear, and would slow down every write
+	// for larger vectors.
 	EntriesMax = 4096
 )

@@ -2,9 +2,12 @@ package changevector
 
 import "bytes"
 
-// AppendMerged appends the text of what Merge makes of two vectors in their text forms; an empty one has nothing. They must not lie in what dst may overwrite. Errors are those of Parse.
+// AppendMerged merges two vectors in text form, and appends the text of the result to dst. An empty
+// text is the empty vector. Neither a nor b may overlap the spare capacity of dst. Errors are as
+// for Parse.
 //
-// Nearly always both have the same one entry, or one of them is empty. Then nothing is parsed.
+// Nearly always, one vector is empty or both have a single entry for the same replica. Those cases
+// need no parsing.
 func AppendMerged(dst, a, b []byte) ([]byte, error) {
 	switch {
 	case len(a) == 0 || bytes.Equal(a, b):
@@ -29,7 +32,8 @@ func AppendMerged(dst, a, b []byte) ([]byte, error) {
 	return Merge(x, y).AppendText(dst), nil
 }
 
-// compareSingle compares the etags of two texts that have one entry each, of the same owner; false for others.
+// compareSingle compares the etags of two texts that each have a single entry with the same tag and
+// database ID. For any other texts, ok is false.
 func compareSingle(a, b []byte) (order int, ok bool) {
 	tagA, restA, okA := bytes.Cut(a, []byte{':'})
 	tagB, restB, okB := bytes.Cut(b, []byte{':'})

@@ -10,9 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Parse reads the text form: "A:7-<database id>", entries joined by commas, with or without spaces around them, in any
-// order. The empty text is the vector of nothing. The same tag and database id twice are refused. Errors are
-// *SyntaxError. The entries share memory with text.
+// Parse parses the text form of a vector: entries such as "A:7-<database ID>", in any order,
+// separated by commas with optional spaces. An empty string is the empty vector. Two entries with
+// the same tag and database ID are an error. Any error is a *SyntaxError. The entries share memory
+// with text.
 func Parse(text string) (Vector, error) {
 	p := parser{text: text}
 	p.skipSpaces()
@@ -44,7 +45,7 @@ func Parse(text string) (Vector, error) {
 	}
 }
 
-// String returns the text form: entries in order, joined by ", ".
+// String returns the text form of v: its entries in order, separated by ", ".
 func (v Vector) String() string { return string(v.AppendText(nil)) }
 
 // AppendText appends the text form to dst.
@@ -62,7 +63,7 @@ func (v Vector) AppendText(dst []byte) []byte {
 	return dst
 }
 
-// parser is a position in the text.
+// parser holds the text being parsed and the current offset.
 type parser struct {
 	text string
 	off  int
@@ -129,7 +130,8 @@ func (p *parser) databaseID() (string, error) {
 	return p.text[start:p.off], nil
 }
 
-// insert puts e, which was read at off, at its place in v. Texts that we wrote are sorted, so that is the end.
+// insert inserts e, which was read at offset off, into the sorted vector v. Texts written by this
+// package are sorted, so e normally goes at the end.
 func (p *parser) insert(v Vector, e Entry, off int) (Vector, error) {
 	if len(v) == 0 || compareOwners(v[len(v)-1], e) < 0 {
 		return append(v, e), nil

@@ -36,7 +36,7 @@ func TestParse(t *testing.T) {
 	f("A:9223372036854775807-"+idA, "A:9223372036854775807-"+idA)
 	f("A:007-"+idA, "A:7-"+idA)
 	f("RAFT:5-"+idA+", TRXN:6-"+idB, "RAFT:5-"+idA+", TRXN:6-"+idB)
-	// entries in any order and spacing come out sorted by tag, then database
+	// Entries in any order and with any spacing are sorted by tag, then by database ID.
 	f("B:1-"+idA+",A:2-"+idA, "A:2-"+idA+", B:1-"+idA)
 	f(" A:1-"+idB+"  ,  A:2-"+idA+" ", "A:2-"+idA+", A:1-"+idB)
 	f("C:3-"+idA+", A:1-"+idA+", B:2-"+idA, "A:1-"+idA+", B:2-"+idA+", C:3-"+idA)

@@ -5,22 +5,24 @@ import (
 	"strings"
 )
 
-// Entry is the part of one database in a vector: everything up to Etag that was written there.
+// An Entry records that a version includes all writes of one replica up to Etag.
 type Entry struct {
-	Tag        string // the node's tag, for people: 1 to TagBytesMax capital letters
-	Etag       int64  // 0 or more
-	DatabaseID string // DatabaseIDBytes long; says, with Tag, whose etag it is
+	Tag        string // the node's human-readable tag: 1 to TagBytesMax capital letters
+	Etag       int64  // not negative
+	DatabaseID string // DatabaseIDBytes long; together with Tag, identifies the writer
 }
 
-// Vector is a list of entries, sorted by tag, then database id, each pair once. nil is the vector of nothing written.
+// A Vector is a list of entries, sorted by tag and then by database ID, with at most one entry for
+// each such pair. The nil Vector includes no writes.
 //
-// Parse, With and Merge return vectors that are so; Compare and Merge rely on it.
+// Parse, With and Merge maintain this invariant, and Compare and Merge rely on it.
 type Vector []Entry
 
-// Order is how one version stands to another.
+// An Order describes how one version relates to another.
 type Order uint8
 
-// The orders. a is Before b if b has all of a's writes and more. Conflict: each has writes that the other lacks.
+// The results of Compare(a, b). The order is Before if b includes all writes of a and more, and
+// Conflict if each includes writes that the other lacks.
 const (
 	Equal Order = iota
 	Before
@@ -79,10 +81,11 @@ func orderOf(less, more bool) Order {
 	return Equal
 }
 
-// Merge returns the least vector that is neither before a nor before b: the greater etag of each entry.
+// Merge returns the smallest vector that includes both a and b. It has the greater etag for each
+// entry.
 func Merge(a, b Vector) Vector { return Union(a, b).Compact() }
 
-// Union is Merge for a caller that needs every entry, even those of epochs that newer ones imply.
+// Union is like Merge but keeps every entry, including the epochs that newer ones imply.
 func Union(a, b Vector) Vector {
 	merged := make(Vector, 0, max(len(a), len(b)))
 	for len(a) > 0 && len(b) > 0 {
@@ -100,7 +103,8 @@ func Union(a, b Vector) Vector {
 	return append(append(merged, a...), b...)
 }
 
-// Least returns the greatest vector of which all is in a and in b: the lesser etag of each entry.
+// Intersect returns the greatest vector that both a and b include. It has the lesser etag for each
+// entry that they share.
 func Least(a, b Vector) Vector {
 	var least Vector
 	for len(a) > 0 && len(b) > 0 {
@@ -118,8 +122,9 @@ func Least(a, b Vector) Vector {
 	return least
 }
 
-// With returns v in which the entry of tag and databaseID has etag, whether it was higher or lower before or missing. The
-// arguments must be as Entry says.
+// With returns a copy of v in which the entry for tag and databaseID has the given etag. The entry
+// is added if it is missing, and its etag may be lowered. The arguments must satisfy the
+// constraints of Entry.
 func (v Vector) With(tag string, etag int64, databaseID string) Vector {
 	e := Entry{Tag: tag, Etag: etag, DatabaseID: databaseID}
 	i, found := slices.BinarySearchFunc(v, e, compareOwners)
@@ -131,7 +136,7 @@ func (v Vector) With(tag string, etag int64, databaseID string) Vector {
 	return append(with, v[i:]...)
 }
 
-// Etag returns the etag of tag and databaseID in v; 0 if v has no such entry.
+// Etag returns the etag of the entry for tag and databaseID, or 0 if v has no such entry.
 func (v Vector) Etag(tag, databaseID string) int64 {
 	i, found := slices.BinarySearchFunc(v, Entry{Tag: tag, DatabaseID: databaseID}, compareOwners)
 	if !found {
@@ -140,7 +145,7 @@ func (v Vector) Etag(tag, databaseID string) int64 {
 	return v[i].Etag
 }
 
-// compareOwners orders entries by whose etag they hold.
+// compareKeys orders entries by tag and then by database ID, ignoring their etags.
 func compareOwners(a, b Entry) int {
 	if c := strings.Compare(a.Tag, b.Tag); c != 0 {
 		return c

@@ -12,12 +12,13 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
-// id returns a database id for tests: one for each name.
+// id returns a valid database ID that is derived from name.
 func id(name string) string {
 	return (name + strings.Repeat("x", cv.DatabaseIDBytes))[:cv.DatabaseIDBytes]
 }
 
-// short makes a vector of "A:8 B:10", where each tag has one database.
+// parseShort parses a vector in a short form such as "A:8 B:10", deriving each database ID from its
+// tag.
 func short(t testing.TB, text string) cv.Vector {
 	t.Helper()
 	var long []string
@@ -56,7 +57,7 @@ func TestCompare(t *testing.T) {
 	f("A:3 B:3 C:5", "A:3 B:1", cv.After)
 	f("A:3 B:3 C:5", "B:2", cv.After)
 	f("A:8 B:5", "A:7 B:6", cv.Conflict)
-	// a missing entry is etag 0
+	// A missing entry counts as etag 0.
 	f("A:1 B:0", "A:1", cv.Equal)
 	f("A:1", "A:1 B:0", cv.Equal)
 }
@@ -105,7 +106,8 @@ func TestOrder_PrintsItself(t *testing.T) {
 	}
 }
 
-// model is a vector in the obvious form: etag by owner, without zeros.
+// model is a simple representation of a vector: a map from tag and database ID to etag, without
+// zeros.
 type model map[string]int64
 
 func modelOf(v cv.Vector) model {
@@ -118,7 +120,7 @@ func modelOf(v cv.Vector) model {
 	return m
 }
 
-// within reports whether all of m is part of other.
+// within reports whether other includes all writes of m.
 func (m model) within(other model) bool {
 	for owner, etag := range m {
 		if etag > other[owner] {

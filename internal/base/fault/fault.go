@@ -1,7 +1,7 @@
 // Package fault says what kind of failure an error is, from a small closed set.
 //
-// An error gets its kind from Errorf, or from a method Kind() fault.Kind; Of finds it through any wrapping.
-// The table from kinds to HTTP statuses stands in package api, nowhere else.
+// An error gets its kind from Errorf, or from a method Kind() fault.Kind; Of finds it through any
+// wrapping. The table from kinds to HTTP statuses stands in package api, nowhere else.
 package fault
 
 import (
@@ -9,21 +9,21 @@ import (
 	"errors"
 )
 
-// Kind is the class of a failure: what the one who gets it may do about it.
+// A Kind is a class of errors. It indicates what the caller can do about the error.
 type Kind uint8
 
-// The kinds. Internal is the zero value: an error that says nothing of itself is our own fault.
+// The kinds of errors. Internal is the zero value, so an unclassified error counts as a server bug.
 const (
-	Internal        Kind = iota // a defect of ours
-	Invalid                     // the request is malformed; sending it again cannot help
-	Unauthenticated             // who asks is unknown
-	Forbidden                   // who asks is known and may not
-	NotFound                    // the thing asked for does not exist
-	Conflict                    // the thing changed since the caller saw it
-	TooLarge                    // a stated bound was passed
-	Timeout                     // the time allowed ran out; the outcome may be unknown
-	Unavailable                 // cannot be done now, may be later: closed, full, loading
-	Corrupt                     // stored bytes are not what was written
+	Internal        Kind = iota // a bug in Rookery
+	Invalid                     // the request is malformed; retrying cannot help
+	Unauthenticated             // the caller's identity is unknown
+	Forbidden                   // the caller is known but lacks permission
+	NotFound                    // the requested item does not exist
+	Conflict                    // the item has changed since the caller read it
+	TooLarge                    // a documented limit was exceeded
+	Timeout                     // the time limit expired; the outcome may be unknown
+	Unavailable                 // may succeed later; for example closed, full or loading
+	Corrupt                     // stored data differs from what was written
 )
 
 var names = [...]string{
@@ -39,7 +39,8 @@ func (k Kind) String() string {
 	return "unknown"
 }
 
-// Of returns the kind of the outermost error in err's chain that knows its kind; context errors are Timeout; else Internal.
+// Of returns the kind of the outermost error in err's chain that has a Kind method. If there is
+// none, it returns Timeout for context errors and Internal for all others.
 func Of(err error) Kind {
 	var known interface{ Kind() Kind }
 	if errors.As(err, &known) {

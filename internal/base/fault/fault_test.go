@@ -22,10 +22,10 @@ func TestOf(t *testing.T) {
 		}
 	}
 	f(conflictError{}, fault.Conflict)
-	// the kind is found through any wrapping
+	// The kind is found through any wrapping.
 	f(fmt.Errorf("put: %w", fmt.Errorf("row: %w", conflictError{})), fault.Conflict)
 	f(fmt.Errorf("wait: %w", context.DeadlineExceeded), fault.Timeout)
-	// an error that says nothing of itself is our own fault
+	// An unclassified error is internal.
 	f(errors.New("boom"), fault.Internal)
 }
 

@@ -1,6 +1,9 @@
-// Package hidden carries secrets, such as passwords and connection strings, so that they are not printed by accident.
+// Package redact wraps secrets, such as passwords and connection strings, so that they are not
+// printed by accident.
 //
-// Start at Value. Code that needs a secret keeps its name, asks a Source when it connects, and calls Value.Reveal as late as it can.
+// Start at [Value]. Code that needs a secret should store only its name, get the secret from a
+// [Source] when it connects, and call [Value.Reveal] as late as possible.
 //
-// It does not protect memory: storage/secret does that for encryption keys.
+// The package does not protect secrets in memory. Package storage/secret does that for encryption
+// keys.
 package hidden

@@ -7,25 +7,28 @@ import (
 	"log/slog"
 )
 
-// Mask is what stands for a secret.
+// Mask is the placeholder that is printed instead of a secret.
 const Mask = "***"
 
-// Source has secrets by name. The server's secret store is one.
+// A Source looks up secrets by name. The server's secret store is a Source.
 type Source interface {
-	// Secret returns the current value. A name that has none gives an error of the kind fault.NotFound.
+	// Secret returns the current value of the named secret. If there is none, the error has the
+	// kind fault.NotFound.
 	Secret(name string) (Value, error)
 }
 
 // Value is a secret that prints as Mask in fmt, slog and JSON. The zero value is the empty secret.
 type Value struct {
-	// A function, because fmt calls no methods of a Value in an unexported field, and prints what it finds there.
+	// reveal is a function rather than a string, because fmt does not call the methods of a Value
+	// in an unexported field, and would print the string by reflection.
 	reveal func() string
 }
 
-// New hides a secret.
+// New returns a Value that holds secret.
 func New(secret string) Value { return Value{func() string { return secret }} }
 
-// Reveal returns the secret. Errors of libraries that get it may quote it: do not pass those on unchecked.
+// Reveal returns the secret. A library that receives the secret may quote it in its errors, so do
+// not pass those errors on unchecked.
 func (v Value) Reveal() string {
 	if v.reveal == nil {
 		return ""
@@ -35,16 +38,17 @@ func (v Value) Reveal() string {
 
 func (Value) String() string { return Mask }
 
-// Format implements fmt.Formatter, for all verbs.
+// Format prints Mask for every verb.
 func (Value) Format(to fmt.State, _ rune) { _, _ = io.WriteString(to, Mask) }
 
-// LogValue implements slog.LogValuer.
+// LogValue returns Mask, so that slog does not log the secret.
 func (Value) LogValue() slog.Value { return slog.StringValue(Mask) }
 
-// MarshalText implements encoding.TextMarshaler, which JSON uses too.
+// MarshalText returns Mask. Package encoding/json uses this method too.
 func (Value) MarshalText() ([]byte, error) { return []byte(Mask), nil }
 
-// UnmarshalText implements encoding.TextUnmarshaler. It refuses Mask, so that a record which was read and sent back does not lose its secret.
+// UnmarshalText sets the secret to text. It rejects Mask, so that a record that is read and then
+// written back cannot overwrite its secret with the placeholder.
 func (v *Value) UnmarshalText(text []byte) error {
 	if string(text) == Mask {
 		return errors.New("the value " + Mask + " only stands for a secret: send the secret itself")

@@ -3,15 +3,19 @@ package instant
 import "time"
 
 const (
-	// TextBytes is how long a text is that Append or AppendCanonical appends.
+	// TextBytes is the length of the text that Append and AppendCanonical append.
 	TextBytes = len("2006-01-02T15:04:05.0000000Z")
 
 	secondsBytes   = len("2006-01-02T15:04:05") // without fraction and zone
 	fractionDigits = 7
 )
 
-// AppendCanonical appends the one text that stands for the instant which text names, as Append writes it: so texts are compared that name the same instant in
-// other ways. Text is a date and a time, with or without a fraction, of which seven digits count, and a zone. Ok is false for any other: it appends nothing.
+// AppendCanonical appends the canonical form of the timestamp in text, which is the form that
+// Append writes. Different spellings of the same instant can then be compared as bytes.
+//
+// The text must be a date and a time, with an optional fraction and an optional zone. Only the
+// first seven digits of the fraction are kept. For any other text, AppendCanonical appends nothing
+// and returns false.
 func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
 	if len(text) < secondsBytes || text[4] != '-' || !isInstant(text) {
 		return dst, false
@@ -39,7 +43,7 @@ func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
 	return append(dst, 'Z'), true
 }
 
-// isInstant says whether text begins with a date of the calendar and a time of the day.
+// startsWithDateTime reports whether text starts with a valid calendar date and time of day.
 func isInstant(text []byte) bool {
 	for i, c := range "0000-00-00T00:00:00" {
 		switch {
@@ -75,7 +79,8 @@ func daysIn(year, month int) int {
 	return 31
 }
 
-// cutFraction splits what follows the seconds. The zone is empty, one letter, or like +02:00.
+// cutFraction splits the text after the seconds into the digits of the fraction and the zone. The
+// zone is empty, "Z" in either case, or an offset such as "+02:00".
 func cutFraction(text []byte) (fraction, zone []byte, ok bool) {
 	if len(text) > 0 && text[0] == '.' {
 		end := 1
@@ -107,7 +112,7 @@ func isOffset(text []byte) bool {
 	return (text[0] == '+' || text[0] == '-') && text[3] == ':' && twoDigits(text, 1) < 24 && twoDigits(text, 4) < 60
 }
 
-// toUTC changes the time at dst[start:], which has the zone.
+// toUTC converts the date and time at dst[start:] from the given zone to UTC.
 func toUTC(dst []byte, start int, zone []byte) (_ []byte, ok bool) {
 	at, err := time.Parse(time.RFC3339, string(dst[start:])+string(zone))
 	if err != nil {

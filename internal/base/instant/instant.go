@@ -1,7 +1,10 @@
-// Package instant reads and writes instants as clients and documents have them.
+// Package timestamp parses and formats timestamps as they appear in documents and in the client
+// protocol.
 //
-// They are written in one way (Append) and read in several (Parse, ParseDate): with any fraction of a second or none, and with Z, an offset, or neither, which is UTC.
-// Dates in definitions of indexes in C# follow other rules: those of .NET, in package linq.
+// [Append] writes the one canonical form. [Parse] and [ParseDate] accept several: the fraction of a
+// second is optional, and the zone may be Z, an offset, or absent, which means UTC.
+//
+// Dates in C# index definitions follow the rules of .NET instead; see package linq.
 package instant
 
 import (
@@ -10,11 +13,12 @@ import (
 )
 
 const (
-	tick     = 100 * time.Nanosecond // what the last of seven digits counts
-	zoneless = "2006-01-02T15:04:05" // a fraction is read all the same
+	tick     = 100 * time.Nanosecond // unit of the seventh fractional digit
+	zoneless = "2006-01-02T15:04:05" // time.Parse accepts a fraction with this layout too
 )
 
-// Append appends t as clients read it: UTC, 7 digits of a second, Z. It allocates nothing.
+// Append appends t in the form that clients expect: in UTC, with seven fractional digits and the
+// suffix Z. It does not allocate, other than to grow dst.
 func Append(dst []byte, t time.Time) []byte {
 	t = t.UTC()
 	year, month, day := t.Date()
@@ -36,16 +40,16 @@ func Append(dst []byte, t time.Time) []byte {
 	return dst
 }
 
-// putPair writes the last two digits of n, which is not negative.
+// putPair writes the last two digits of n, which must not be negative, at text[at].
 func putPair(text *[28]byte, at, n int) {
 	pair := uint32(n) % 100
 	text[at], text[at+1] = '0'+byte(pair/10), '0'+byte(pair%10)
 }
 
-// Parse reads a date with a time of day.
+// Parse parses a date with a time of day.
 func Parse(text string) (time.Time, error) { return parse(text, time.RFC3339, zoneless) }
 
-// ParseDate reads what Parse reads, and a date alone, which is its midnight.
+// ParseDate is like Parse but also accepts a date alone, which means midnight.
 func ParseDate(text string) (time.Time, error) {
 	return parse(text, time.RFC3339, zoneless, time.DateOnly)
 }

@@ -81,10 +81,11 @@ func TestAppendCanonical_AgreesWithTheSlowWay(t *testing.T) {
 	})
 }
 
-// instants are the texts that are a date and a time. The groups are date, time, fraction and offset.
+// timestampPattern matches a date and a time. Its groups are the date, the time, the fraction and
+// the offset.
 var instants = regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d+))?([Zz]|[+-](?:[01]\d|2[0-3]):[0-5]\d)?$`)
 
-// canonical is what AppendCanonical does, written plainly.
+// canonical is a simple reference implementation of AppendCanonical.
 func canonical(text string) (string, bool) {
 	parts := instants.FindStringSubmatch(text)
 	if parts == nil {
@@ -95,7 +96,7 @@ func canonical(text string) (string, bool) {
 		offset = "Z"
 	}
 	at, err := time.Parse(time.RFC3339, date+"T"+clock+offset)
-	if err != nil || at.UTC().Year() < 0 || at.UTC().Year() > 9999 { // such as the 30th of February
+	if err != nil || at.UTC().Year() < 0 || at.UTC().Year() > 9999 { // for example, February 30
 		return "", false
 	}
 	return at.UTC().Format("2006-01-02T15:04:05.") + (fraction + "0000000")[:7] + "Z", true

@@ -6,8 +6,13 @@ import (
 	"time"
 )
 
-// AppendPart appends, as JSON, a part of the date that text has, as .NET calls it, in any case: Year, Month, Day, Hour, Minute, Second, Millisecond, DayOfYear
-// and Ticks are numbers, DayOfWeek is an English name, Date is the date at midnight. Dates are in UTC. Ok is false for any other text and name.
+// AppendPart appends one component of the date in text to dst, as JSON. The components have their
+// .NET names, matched case-insensitively, and are computed in UTC:
+//   - Year, Month, Day, Hour, Minute, Second, Millisecond, DayOfYear and Ticks are numbers.
+//   - DayOfWeek is the English name of the day.
+//   - Date is the date at midnight.
+//
+// ok is false if text is not a date or name is not a component.
 func AppendPart(dst, text []byte, name string) (_ []byte, ok bool) {
 	if !isPart(name) || len(text) < len(time.DateOnly) || text[4] != '-' {
 		return dst, false
@@ -35,7 +40,7 @@ func isPart(name string) bool {
 	return false
 }
 
-// numberOf returns a part by its name in lower case.
+// numericPart returns the numeric component with the given lower-case name.
 func numberOf(at time.Time, part string) int64 {
 	switch part {
 	case "year":
@@ -55,7 +60,7 @@ func numberOf(at time.Time, part string) int64 {
 	case "dayofyear":
 		return int64(at.YearDay())
 	default:
-		const secondsToUnix = 62_135_596_800 // from the first day of the year 1, where ticks begin
+		const secondsToUnix = 62_135_596_800 // from January 1 of year 1, the origin of ticks, to 1970
 		return (at.Unix()+secondsToUnix)*int64(time.Second/tick) + int64(at.Nanosecond())/int64(tick)
 	}
 }

@@ -1,7 +1,9 @@
-// Package invariant states truths that hold unless we made a mistake.
+// Package invariant checks conditions that can be false only if the program has a bug.
 //
-// Assert is for cheap truths and is always on. Dear ones stand in `if invariant.Enabled { … }`, which the build tag
-// "invariants" compiles in; every test target sets it. A failed assertion panics: the process must not go on to write.
+// [Assert] is for cheap checks, and is always on. Expensive checks go inside "if invariant.Enabled
+// { … }", and are compiled in only with the build tag "invariants", which every test target sets.
+//
+// A failed assertion panics, because a process in an inconsistent state must not continue to write.
 package invariant
 
 import "fmt"

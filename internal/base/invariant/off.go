@@ -2,5 +2,6 @@
 
 package invariant
 
-// Enabled is true in builds with the tag "invariants": dear checks run.
+// Enabled reports whether expensive checks should run. It is true in builds with the tag
+// "invariants".
 const Enabled = false

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// orders returns n documents like those of a shop, about 1 KB each, minified. Not all the same: a branch predictor that
-// learns one document by heart makes every parser look good.
+// orders returns n minified order documents of about 1 KB each. They vary, because a branch
+// predictor that learns a single document makes any parser look fast.
 func orders(n int) [][]byte {
 	rng := rand.New(rand.NewPCG(1, 2))
 	products := []string{"Queso Cabrales", "Singaporean Hokkien Fried Mee", "Mozzarella di Giovanni", "Tofu", "Chai"}

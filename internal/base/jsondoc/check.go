@@ -2,17 +2,19 @@ package jsondoc
 
 import "bytes"
 
-// Check returns b as a Doc if it is, byte for byte, what Parse makes of the text inside; else a *CorruptError. It never
-// panics on any bytes, and allocates in proportion to len(b) at most. The Doc is b itself, not a copy.
+// Check validates b and returns it as a Doc, without copying. It returns a *CorruptError unless b
+// is exactly the encoding that Parse produces for the text inside b. Check never panics, and its
+// allocations are at most proportional to len(b).
 //
-// The encoding of a text is the only one, so encoding it again and comparing is the whole of the check.
+// Each text has exactly one encoding, so encoding the text again and comparing the bytes is a
+// complete check.
 func Check(b []byte) (Doc, error) {
 	p := parsers.Get().(*Parser)
 	defer parsers.Put(p)
 	return p.Check(b)
 }
 
-// Check is the function Check with p's memory.
+// Check is like the function Check but uses the scratch memory of p.
 func (p *Parser) Check(b []byte) (Doc, error) {
 	text, err := textOf(b)
 	if err != nil {
@@ -31,7 +33,7 @@ func (p *Parser) Check(b []byte) (Doc, error) {
 	return Doc(b), nil
 }
 
-// textOf returns the text inside b, if b has a header that fits it.
+// textOf validates the header of b and returns the JSON text inside b.
 func textOf(b []byte) ([]byte, error) {
 	if len(b) < headerFixedBytes+widthMin {
 		return nil, &CorruptError{Off: len(b), Msg: "the bytes end in the header"}

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// TestCheck_FindsEveryChangedBit changes each bit of a document. Some changes make another sound document (another
-// digit, another letter); those must be the encoding of their text. All others must be found.
+// TestCheck_DetectsBitFlips flips each bit of a document. Some flips only change a digit or a
+// letter, and the result must then be the valid encoding of its new text. All other flips must be
+// detected.
 func TestCheck_FindsEveryChangedBit(t *testing.T) {
 	doc := mustParse(t, `{"name":"Ada","tags":["a",[1,2.5,{}],true,null],"x":{"y":{"z":"\n"}}}`)
 	found := 0

@@ -5,9 +5,10 @@ import (
 	"unicode/utf8"
 )
 
-// What is wrong with a text is said here; hints on how to mend it are in hint.go. Nothing of this runs for good texts.
+// This file builds the messages of syntax errors, and hint.go adds suggestions for fixing them.
+// None of this code runs for valid input.
 
-// expectation is what could have stood where something else was found.
+// An expectation is the kind of token that the parser expected when it found something else.
 type expectation uint8
 
 const (
@@ -32,7 +33,7 @@ func (p *Parser) complain(off int, msg, hint string) error {
 	return newSyntaxError(p.text, off, msg, hint)
 }
 
-// unexpected explains why what stands at i is not what was expected there.
+// unexpected returns the error for an unexpected token at offset i.
 func (p *Parser) unexpected(i int, want expectation) error {
 	if want == aValue && i == p.n && p.depth == 0 {
 		return p.complain(i, "the text is empty", "")
@@ -44,7 +45,8 @@ func (p *Parser) unexpected(i int, want expectation) error {
 	return p.complain(i, msg, p.hint(i, want))
 }
 
-// found names what stands at i: a word, a character, a byte, or the end.
+// describeToken describes the input at offset i: a word, a character, an invalid byte, or the end
+// of the text.
 func (p *Parser) found(i int) string {
 	if i >= p.n {
 		return "the end of the text"
@@ -59,7 +61,7 @@ func (p *Parser) found(i int) string {
 	return fmt.Sprintf("%q", string(r))
 }
 
-// word returns the letters of ASCII that stand at i, at most textBytesShown.
+// word returns the run of ASCII letters at offset i, truncated to excerptBytesMax.
 func (p *Parser) word(i int) string {
 	k := i
 	for k < p.n && k < i+textBytesShown && isLetter(p.text[k]) {
@@ -79,7 +81,8 @@ func (p *Parser) badUTF8(i int) error {
 	return p.complain(i, msg, "send the text in UTF-8")
 }
 
-// controlInString is about the byte below 0x20 at i in the string at start: a control character, or the end of the text.
+// controlInString returns the error for the byte below 0x20 at offset i, in the string that begins
+// at start. The byte is either a control character or the padding after the end of the text.
 func (p *Parser) controlInString(i, start int) error {
 	if i >= p.n {
 		return p.unclosed(start)
@@ -99,7 +102,8 @@ func (p *Parser) unclosed(start int) error {
 	return p.complain(start, "the string that begins here is not closed", "close it with a double quote")
 }
 
-// badEscape is about the backslash at i in the string at start.
+// badEscape returns the error for the invalid escape at offset i, in the string that begins at
+// start.
 func (p *Parser) badEscape(i, start int) error {
 	if i+1 >= p.n {
 		return p.unclosed(start)
@@ -116,7 +120,7 @@ func (p *Parser) badEscape(i, start int) error {
 	return p.complain(i, fmt.Sprintf(`there is no escape \%c`, r), `a backslash itself is written \\`)
 }
 
-// badNumber is about the number at start, which is good until i.
+// badNumber returns the error for the number at start, whose scan failed at offset i.
 func (p *Parser) badNumber(start, i int) error {
 	number := p.shorten(p.text[start:i])
 	first := start
@@ -132,25 +136,28 @@ func (p *Parser) badNumber(start, i int) error {
 	return p.complain(start, "number "+number+" ends without digits", "")
 }
 
-// numberOutOfRange is about the number from start to end.
+// numberOutOfRange returns the error for the number from start to end, which overflows a float64.
 func (p *Parser) numberOutOfRange(start, end int) error {
 	number := p.shorten(p.text[start:end])
 	return p.complain(start, "number "+number+" is too large for a float64", "make it a string")
 }
 
-// duplicate is about the name at i in the text, n bytes from start on in the canonical text.
+// duplicate returns the error for a duplicate name at offset i of the input. In the canonical text,
+// the name begins at start and has n bytes between its quotes.
 func (p *Parser) duplicate(i, start, n int) error {
 	return p.complain(i, fmt.Sprintf(`property "%s" appears twice in one object`, p.shorten(p.buf[start+1:start+1+n])), "")
 }
 
-// duplicateLate is about the name of an entry of the innermost object, found when that object was closed.
+// duplicateAtClose returns the error for a duplicate name that was detected when the innermost
+// object was closed. slot is the index of its entry in p.slots.
 func (p *Parser) duplicateLate(slot int) error {
 	start := p.entryStart(p.slots[slot])
 	n := stringEnd(p.buf, start) - start - 2
 	return p.duplicate(originalOff(p.text, start), start, n)
 }
 
-// originalOff returns the position in text of what is at off in its canonical form. text is good at least so far.
+// originalOff converts an offset in the canonical form of text to an offset in text. The text must
+// be valid up to that point.
 func originalOff(text []byte, off int) int {
 	inString := false
 	for i := 0; ; {
@@ -173,7 +180,8 @@ func originalOff(text []byte, off int) int {
 	}
 }
 
-// escapeBytes returns how long the escape at the front of text is, as given and in canonical form.
+// escapeBytes returns the length of the escape at the start of text, and the length of its
+// canonical form.
 func escapeBytes(text []byte) (size, canonical int) {
 	switch text[1] {
 	case '/':
@@ -192,7 +200,8 @@ func escapeBytes(text []byte) (size, canonical int) {
 	return size, len(appendRune(nil, r))
 }
 
-// shorten returns text, or its beginning with dots behind, never half a character.
+// shorten returns text for use in a message. Long text is truncated at a character boundary, and
+// "..." is appended.
 func (p *Parser) shorten(text []byte) string {
 	if len(text) <= textBytesShown {
 		return string(text)

@@ -1,20 +1,28 @@
-// Package jsondoc keeps a JSON document as its minified text and an index into it, so that printing is a copy and
-// looking up a field parses nothing.
+// Package jsondoc stores a JSON document as its minified text followed by an index into that text.
+// Printing a document is a copy, and looking up a field needs no parsing.
 //
-// Start at Parser.Append (parse.go) for text to document, and at Value.Field (field.go) for reading. The bytes are
-// described in format.go and in docs/format/jsondoc.md; why they are so, in docs/adr/0003-jsondoc.md.
+// Start at [Parser.Append] (parse.go), which encodes JSON text, and at [Value.Field] (field.go),
+// which reads it. The encoding is described in format.go and docs/format/jsondoc.md, and its
+// rationale in docs/adr/0003-jsondoc.md.
 //
-// The text is canonical: properties in the order given, numbers as written, no white space, each string in its one
-// shortest spelling. So two equal strings have equal bytes, and names are found by comparing bytes. The encoding of a
-// text is the only one: Check makes it again and compares.
+// # Canonical text
 //
-// A half of a surrogate pair that stands alone has no UTF-8 form. In the text it stays an escape (\ud800); where content
-// is decoded (Value.Bytes, names) it becomes the three bytes that UTF-8 would use for it (WTF-8,
-// https://simonsapin.github.io/wtf-8/), which AppendString turns back into the escape. Nothing is lost on the way.
+// The stored text is canonical. Properties keep their order and numbers keep their spelling, white
+// space is removed, and each string has its single shortest spelling. Equal strings therefore have
+// equal bytes, and names can be compared as bytes. Each text has exactly one encoding, so [Check]
+// can validate a document by encoding its text again and comparing.
 //
-// A Doc made by Parse, or that has passed Check, never makes an accessor panic. Bytes from elsewhere (disk, network)
-// must go through Check first; on bytes that would fail it, accessors may panic or answer nonsense, no worse.
+// An unpaired surrogate has no UTF-8 form, so it stays an escape such as \ud800 in the text. When a
+// string or a name is decoded, as by [Value.Bytes], the surrogate becomes the three bytes that
+// UTF-8 would use for it (WTF-8, https://simonsapin.github.io/wtf-8/). [AppendString] converts
+// those bytes back to the escape, so the round trip is lossless.
 //
-// Everything here is pure: no locks, no goroutines. A Doc is never changed, so any number of goroutines may read it. A
-// Parser serves one goroutine at a time.
+// # Safety
+//
+// Accessors never panic on a [Doc] that was produced by [Parse] or has passed Check. Bytes from the
+// disk or the network must go through Check first. On invalid bytes, accessors may panic or return
+// wrong results, but do nothing worse.
+//
+// The package has no locks or goroutines. A Doc is immutable, so any number of goroutines may read
+// it. A [Parser] must be used by one goroutine at a time.
 package jsondoc

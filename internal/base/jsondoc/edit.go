@@ -5,14 +5,18 @@ import (
 	"strconv"
 )
 
-// Set returns d with value, a JSON text, at path; d stays as it is.
+// Set returns a copy of d in which the value at path is value, which is JSON text. It does not
+// modify d.
 //
-// A part of path is the name of a field, or in an array the number of an element in decimal; the number of elements
-// itself appends one. A field that is missing is added behind the others, and objects on the way to it are made. The empty
-// path replaces the root. Errors: *SyntaxError for value, or when the whole would be too deep or too large; *PathError if
-// the path leads through a scalar or beyond the end of an array, or if a new name is not UTF-8.
+// Each element of path is a field name or, in an array, a decimal index. An index equal to the
+// length of the array appends an element. A missing field is added after the existing fields, and
+// missing intermediate objects are created. An empty path replaces the root.
+//
+// Set returns a *SyntaxError if value is invalid or the result would be too deep or too large. It
+// returns a *PathError if the path goes through a scalar or past the end of an array, or if a new
+// name is not valid UTF-8.
 func Set(d Doc, path []string, value []byte) (Doc, error) {
-	canonical, err := Parse(value) // so that an error has its position in value
+	canonical, err := Parse(value) // parse it separately, so that error positions refer to value
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +41,7 @@ func Set(d Doc, path []string, value []byte) (Doc, error) {
 	}
 	objects := p.left
 	if p.parent.Kind() == Array {
-		objects-- // this part of the path is the element's number
+		objects-- // the first missing path element is an array index
 	}
 	if p.parent.Len() > 0 {
 		s.text = append(s.text, ',')
@@ -46,8 +50,9 @@ func Set(d Doc, path []string, value []byte) (Doc, error) {
 	return s.apply(d)
 }
 
-// Remove returns d without the value at path, and its name if it is a field; d stays as it is. Parts of path are as for
-// Set. If there is no such value, d itself is returned. Errors: *PathError if path is empty.
+// Remove returns a copy of d without the field or element at path, which is interpreted as in Set.
+// It does not modify d. If there is no such value, Remove returns d itself. It returns a *PathError
+// if path is empty.
 func Remove(d Doc, path []string) (Doc, error) {
 	if len(path) == 0 {
 		return nil, &PathError{Path: path, Msg: "the root cannot be removed"}
@@ -67,13 +72,13 @@ func Remove(d Doc, path []string) (Doc, error) {
 	return s.apply(d)
 }
 
-// place is where a path leads in a document's text.
+// A location describes where a path leads in the text of a document.
 type place struct {
-	parent     Value // the array or object that has the value, or is to have it
-	entry      int   // where the entry starts: at the name, or the value
-	start, end int   // the value; if it is missing, both are where parent's closing bracket stands
-	left       int   // how many parts of the path are missing, the value's own included
-	hasTable   bool  // the value has one
+	parent     Value // the array or object that contains the value, or will contain it
+	entry      int   // offset of the entry: of its name in an object, else of its value
+	start, end int   // range of the value; if it is missing, both are at parent's closing bracket
+	left       int   // number of path elements that do not exist, including the last
+	hasTable   bool  // the value has a table
 }
 
 // locate follows path from d's root.
@@ -105,7 +110,8 @@ func locate(d Doc, path []string) (place, error) {
 	return p, nil
 }
 
-// entryNumber returns which entry of v the i-th part of path names; v.Len() if it is yet to be added.
+// entryIndex returns the index of the entry of v that path[i] names, or v.Len() if the entry would
+// have to be added.
 func entryNumber(v Value, path []string, i int) (int, error) {
 	switch v.Kind() {
 	case Object:
@@ -122,7 +128,7 @@ func entryNumber(v Value, path []string, i int) (int, error) {
 	}
 }
 
-// fieldNumber returns which field is called name, or Len.
+// fieldIndex returns the index of the named field, or v.Len() if there is none.
 func (v Value) fieldNumber(name string) int {
 	if v.table == 0 {
 		return 0
@@ -134,8 +140,8 @@ func (v Value) fieldNumber(name string) int {
 	return t.n
 }
 
-// appendNested appends value as the innermost of objects that have one field each, called as names say. Bare is whether
-// the first field stands in an object that is there already.
+// appendNested appends value, nested in one single-field object for each of names. If bare is true,
+// the outermost braces are omitted, because the first field is being added to an existing object.
 func appendNested(dst []byte, names []string, value []byte, bare bool) []byte {
 	for i, name := range names {
 		if i > 0 || !bare {
@@ -154,20 +160,21 @@ func appendNested(dst []byte, names []string, value []byte, bare bool) []byte {
 	return dst
 }
 
-// splice puts text in place of a document's text from start to end.
+// A splice replaces the range from start to end of a document's text with text.
 type splice struct {
 	start, end int
 	text       []byte
 }
 
-// apply returns the document made of the new text.
+// apply applies the splice to d and parses the resulting text.
 func (s splice) apply(d Doc) (Doc, error) {
 	old := d.Text()
 	return Parse(slices.Concat(old[:s.start], s.text, old[s.end:]))
 }
 
-// exchange is apply where neither the value that goes nor the one that comes has a table: the index stays, but for the offsets behind them. It is false where the
-// index needs another width.
+// applyWithoutParsing is a fast path for apply. It requires that neither the old nor the new value
+// has a table, so that the index keeps its structure and only the offsets after the value shift. It
+// returns false if the new text needs a different offset width or is too large.
 func (s splice) exchange(d Doc) (Doc, bool) {
 	if len(d) == 0 {
 		return nil, false
@@ -186,7 +193,9 @@ func (s splice) exchange(d Doc) (Doc, bool) {
 	return out, true
 }
 
-// move adds by to the offsets of what stands behind from in v, of the document that d was made of by taking so many bytes more in there.
+// shiftOffsets adds delta to the offsets, in the index of d, of all entries within v that start
+// after from. v is a value of the original document, from which d was made by inserting delta bytes
+// of text at from.
 func (d Doc) move(v Value, from, by int) {
 	if v.table == 0 || int(v.end) <= from {
 		return
@@ -200,7 +209,7 @@ func (d Doc) move(v Value, from, by int) {
 			_, child := v.Entry(i)
 			d.move(child, from, by)
 			_, at = v.doc.tableCount(table)
-			at -= width // where the table says that the entry starts
+			at -= width // the start field of the child's table
 		}
 		if start > from {
 			putUint(d[at+by:], uint32(start-base+by), width)

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// parts cuts "a.b" into the path of an edit; "" is the empty path.
+// splitPath splits a path such as "a.b" at its dots. "" is the empty path.
 func parts(path string) []string {
 	if path == "" {
 		return nil
@@ -38,21 +38,21 @@ func TestSet(t *testing.T) {
 		}
 		wantDocument(t, got, got.Text())
 	}
-	// the value in place of another
+	// Replace an existing value.
 	f(`{"a":1,"b":2,"c":3}`, "a", `[ 1 ]`, `{"a":[1],"b":2,"c":3}`)
 	f(`{"a":1,"b":[{}],"c":3}`, "b", `"\/"`, `{"a":1,"b":"/","c":3}`)
 	f(`{"a":1,"b":{"x":{"y":0}}}`, "b.x.y", `null`, `{"a":1,"b":{"x":{"y":null}}}`)
 	f(`[1,[2,3],4]`, "1.1", `5`, `[1,[2,5],4]`)
 	f(`[1,[2,3],4]`, "2", `{}`, `[1,[2,3],{}]`)
 	f(`{"a":1}`, "", `7`, `7`)
-	// a field that is missing, and the objects on the way
+	// Add a missing field, and the intermediate objects.
 	f(`{}`, "a", `1`, `{"a":1}`)
 	f(`{"a":1}`, "b", `2`, `{"a":1,"b":2}`)
 	f(`{"a":{}}`, "a.b.c", `2`, `{"a":{"b":{"c":2}}}`)
 	f(`{"a":{"x":0},"z":1}`, "a.b.c.d", `2`, `{"a":{"x":0,"b":{"c":{"d":2}}},"z":1}`)
 	f(`{"a":1}`, "\"\n/", `2`, `{"a":1,"\"\n/":2}`)
 	f(`{"a":1}`, "\xED\xA0\x80", `2`, `{"a":1,"\ud800":2}`)
-	// elements behind the last
+	// Append elements.
 	f(`[]`, "0", `1`, `[1]`)
 	f(`[1]`, "1", `2`, `[1,2]`)
 	f(`{"a":[1]}`, "a.1.x.y", `2`, `{"a":[1,{"x":{"y":2}}]}`)
@@ -104,7 +104,7 @@ func TestRemove(t *testing.T) {
 	f(`[1,2,[3]]`, "0", `[2,[3]]`)
 	f(`[1,2,[3]]`, "2.0", `[1,2,[]]`)
 	f(`[1,2,[3]]`, "2", `[1,2]`)
-	// what is not there
+	// Removing a missing value changes nothing.
 	f(`{"a":1}`, "b", `{"a":1}`)
 	f(`{"a":1}`, "a.b.c", `{"a":1}`)
 	f(`[1]`, "1", `[1]`)
@@ -140,7 +140,8 @@ func TestSet_MatchesTree(t *testing.T) {
 	})
 }
 
-// TestSet_IsAsIfParsed puts scalars in place of any value of any document, so that what stands behind moves, or needs other widths.
+// TestSet_MatchesParse replaces a random value of a random document with a small value, so that
+// later offsets shift or need a different width.
 func TestSet_IsAsIfParsed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := drawText(t)
@@ -172,7 +173,7 @@ func TestSet_IsAsIfParsed(t *testing.T) {
 	})
 }
 
-// at returns the value that path leads to.
+// valueAt returns the value at path.
 func at(v jsondoc.Value, path []string) jsondoc.Value {
 	for _, name := range path {
 		if v.Kind() == jsondoc.Object {
@@ -185,7 +186,8 @@ func at(v jsondoc.Value, path []string) jsondoc.Value {
 	return v
 }
 
-// set is Set on the obvious form, of objects and numbers only; false if the path leads through a number.
+// set is the model's version of Set, for objects and numbers only. It returns false if the path
+// goes through a number.
 func (n *node) set(path []string, number string) bool {
 	if len(path) == 0 {
 		*n = node{kind: jsondoc.Number, scalar: number}

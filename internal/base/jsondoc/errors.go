@@ -7,19 +7,20 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// SyntaxError says where and why a text is not a document we take. Its kind is Invalid, or TooLarge where a bound on
-// bytes was passed.
+// A SyntaxError reports where and why a text was rejected as a document. Its kind is fault.Invalid,
+// or fault.TooLarge if a size limit was exceeded.
 type SyntaxError struct {
-	Off  int    // position in the text in bytes, from 0
-	Line int    // from 1; lines end with \n
-	Col  int    // position in the line in characters, from 1
+	Off  int    // byte offset in the text
+	Line int    // starts at 1; lines end with \n
+	Col  int    // position in the line, in characters, starting at 1
 	Msg  string // what is wrong
-	Hint string // what to do about it; may be empty
+	Hint string // how to fix it; may be empty
 
 	tooLarge bool
 }
 
-// Error returns `line 3, column 14: property "name" appears twice in one object`, and the hint behind it.
+// Error returns a message such as `line 3, column 14: property "name" appears twice in one object`,
+// followed by the hint.
 func (e *SyntaxError) Error() string {
 	s := fmt.Sprintf("line %d, column %d: %s", e.Line, e.Col, e.Msg)
 	if e.Hint != "" {
@@ -28,7 +29,6 @@ func (e *SyntaxError) Error() string {
 	return s
 }
 
-// Kind is Invalid or TooLarge.
 func (e *SyntaxError) Kind() fault.Kind {
 	if e.tooLarge {
 		return fault.TooLarge
@@ -48,9 +48,9 @@ func newSyntaxError(text []byte, off int, msg, hint string) *SyntaxError {
 	return &SyntaxError{Off: off, Line: line, Col: col, Msg: msg, Hint: hint}
 }
 
-// CorruptError says that stored bytes are not a document that we wrote.
+// A CorruptError reports that stored bytes are not a valid encoded document.
 type CorruptError struct {
-	Off int // position in the stored bytes, where the first fault was seen
+	Off int // offset in the stored bytes at which the first error was detected
 	Msg string
 }
 
@@ -58,13 +58,12 @@ func (e *CorruptError) Error() string {
 	return fmt.Sprintf("stored document, byte %d: %s", e.Off, e.Msg)
 }
 
-// Kind is Corrupt.
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
-// PathError says that an edit's path leads through a value that has no such part.
+// A PathError reports that the path of an edit cannot be followed.
 type PathError struct {
 	Path []string
-	At   int // which part of Path could not be followed
+	At   int // index of the element of Path that could not be followed
 	Msg  string
 }
 
@@ -72,5 +71,4 @@ func (e *PathError) Error() string {
 	return fmt.Sprintf("path %q, part %d: %s", e.Path, e.At+1, e.Msg)
 }
 
-// Kind is Invalid.
 func (e *PathError) Kind() fault.Kind { return fault.Invalid }

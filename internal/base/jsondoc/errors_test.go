@@ -31,7 +31,7 @@ func TestParse_SaysWhatIsWrongAndWhere(t *testing.T) {
 		}
 	}
 
-	// nothing, and what surrounds a document
+	// empty input, and text before or after the document
 	f(``, `line 1, column 1: the text is empty`)
 	f(" \n ", `line 2, column 2: the text is empty`)
 	f("\uFEFF{}", `line 1, column 1: the text begins with a byte order mark (save it as UTF-8 without one)`)
@@ -82,7 +82,7 @@ func TestParse_SaysWhatIsWrongAndWhere(t *testing.T) {
 	f(`{ "\/":1, "b":{"\/":0}, "/":2}`, `line 1, column 25: property "/" appears twice in one object`)
 	long := strings.Repeat("ä", 40)
 	f(`{"`+long+`":1,"`+long+`":2}`, `line 1, column 47: property "`+strings.Repeat("ä", 32)+`..." appears twice in one object`)
-	// behind values
+	// after values
 	f(`[1 2]`, `line 1, column 4: expected "," or "]" after the element, found "2" (a comma is missing before it)`)
 	f(`{"a":1 "b":2}`, `line 1, column 8: expected "," or "}" after the property, found "\"" (a comma is missing before it)`)
 	f(`{"a":1]`, `line 1, column 7: expected "," or "}" after the property, found "]" (the innermost bracket that is open is {)`)

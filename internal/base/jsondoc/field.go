@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-// table is where the parts of a table lie in the document; see format.go.
+// tableLayout gives the offsets of the parts of a table in a document; see format.go.
 type table struct {
-	n     int // how many entries
-	names int // where fingerprints, or field numbers in the order of names, begin; the end of slots in an array
-	slots int // where slots begin
+	n     int // number of entries
+	names int // offset of the fingerprints or the sorted field numbers; for an array, end of the slots
+	slots int // offset of the slots
 }
 
-// layout returns where the parts of v's table lie; v must have one.
+// layout returns the layout of v's table. v must have a table.
 func (v Value) layout() (t table) {
 	width := v.doc.width()
 	t.n, t.names = v.doc.tableCount(int(v.table))
-	t.names -= width // the start
+	t.names -= width // skip the start field
 	if v.doc[v.start] == '{' {
 		if t.n <= linearFieldsMax {
 			t.names -= t.n
@@ -28,7 +28,8 @@ func (v Value) layout() (t table) {
 	return t
 }
 
-// tableCount returns how many entries the table that ends at end has, and where its count begins.
+// tableCount returns the number of entries in the table that ends at end, and the offset of its
+// count field.
 func (d Doc) tableCount(end int) (n, off int) {
 	n = int(d[end-1])
 	if n == countLong {
@@ -37,13 +38,15 @@ func (d Doc) tableCount(end int) (n, off int) {
 	return n, end - 1
 }
 
-// offset reads the width bytes at off. The four bytes that end with them are always there, for the text or other offsets
-// stand before; so these are loaded, and what is wanted is at the top.
+// offset reads an integer of width bytes at off. It loads the four bytes that end where the integer
+// ends, and shifts out the extra ones. Those always exist, because the text or other offsets
+// precede the integer.
 func (d Doc) offset(off, width int) uint32 {
 	return le32(d[off+width-4:]) >> ((32 - 8*width) & 31)
 }
 
-// entry returns where the entry starts whose slot is s in the table that ends at end; and where its own table ends, or 0.
+// entry decodes s, a slot of the table that ends at end. It returns the offset at which the entry
+// starts, and the end of the entry's own table, or 0 if it has none.
 func (d Doc) entry(s uint32, end, width int) (start, table int) {
 	flag := slotFlag(width)
 	if s&flag == 0 {
@@ -54,23 +57,23 @@ func (d Doc) entry(s uint32, end, width int) (start, table int) {
 	return int(d.offset(off-width, width)) + headerFixedBytes + width, table
 }
 
-// slot returns start and table of entry i of v, whose slots begin at slots.
+// slot is like Doc.entry for entry i of v, whose slots begin at the offset slots.
 func (v Value) slot(slots, i int) (start, table int) {
 	width := v.doc.width()
 	return v.doc.entry(v.doc.offset(slots+i*width, width), int(v.table), width)
 }
 
-// entryEnd returns where entry i of v ends.
+// entryEnd returns the offset just past entry i of v.
 func (v Value) entryEnd(t table, i int) uint32 {
 	if i+1 == t.n {
-		return v.end - 1 // the closing bracket
+		return v.end - 1 // exclude the closing bracket
 	}
 	next, _ := v.slot(t.slots, i+1)
-	return uint32(next) - 1 // the comma
+	return uint32(next) - 1 // exclude the comma
 }
 
-// Entry returns name and value of the i-th entry of an array or object, from 0. The name is a String; null in an array.
-// It panics if i is out of range.
+// Entry returns the name and the value of the entry with index i in an array or object. The name is
+// a String for an object, and null for an array. Entry panics if i is out of range.
 func (v Value) Entry(i int) (name, value Value) {
 	if uint(i) >= uint(v.Len()) {
 		panic("BUG: jsondoc: entry out of range")
@@ -80,13 +83,13 @@ func (v Value) Entry(i int) (name, value Value) {
 	value = Value{doc: v.doc, start: uint32(start), end: v.entryEnd(t, i), table: uint32(own)}
 	if v.doc[v.start] == '{' {
 		name = Value{doc: v.doc, start: uint32(start), end: uint32(stringEnd(v.doc, start))}
-		value.start = name.end + 1 // the colon
+		value.start = name.end + 1 // skip the colon
 	}
 	return name, value
 }
 
-// Field returns the value of the field called name; ok is false if there is none, or if v is not an object. It does not
-// allocate, unless the name is one that needs escapes.
+// Field returns the value of the named field. ok is false if there is no such field or v is not an
+// object. Field does not allocate unless name needs escaping.
 func (v Value) Field(name string) (value Value, ok bool) {
 	if v.table == 0 || v.doc[v.start] != '{' {
 		return Value{}, false
@@ -99,10 +102,11 @@ func (v Value) Field(name string) (value Value, ok bool) {
 	return Value{doc: v.doc, start: uint32(f.value), end: v.entryEnd(t, f.i), table: uint32(f.table)}, true
 }
 
-// found is a field that was looked for: which it is, where its value starts, and the end of its table, or 0.
+// fieldMatch is the result of a field lookup: the index of the field, the offset of its value, and
+// the end of the value's table, or 0 if it has none.
 type found struct{ i, value, table int }
 
-// find finds the field called name in v, an object with the table t.
+// find looks up the named field in v, which must be an object whose table has the layout t.
 func (v Value) find(t table, name string) (found, bool) {
 	if needsEscape(name) {
 		var buf [128]byte
@@ -117,31 +121,33 @@ func (v Value) find(t table, name string) (found, bool) {
 			i := k + bits.TrailingZeros64(m)/8
 			start, own := v.slot(t.slots, i)
 			if v.doc.hasName(start, name) {
-				return found{i, start + len(name) + 3, own}, true // behind two quotes and the colon
+				return found{i, start + len(name) + 3, own}, true // skip two quotes and the colon
 			}
 		}
 	}
 	return found{}, false
 }
 
-// prints marks those of the eight entries from k on whose fingerprint is fp.
+// matchFingerprints compares fp with the fingerprints of up to eight entries, starting at index k.
+// It returns a mask as matchBytes does.
 func (d Doc) prints(t table, k int, fp byte) uint64 {
 	left := t.n - k
 	if left >= 8 {
 		return matches(le64(d[t.names+k:]), fp)
 	}
-	// Eight bytes from k on may reach over the end of the document: load those that end with the last print.
+	// Loading eight bytes at k could run past the end of the document, so load the eight bytes that
+	// end with the last fingerprint.
 	x := le64(d[t.names+t.n-8:]) >> (8 * (8 - left) & 63)
 	return matches(x, fp) & (1<<(8*left&63) - 1)
 }
 
-// hasName reports whether the entry at start is called name, which is in canonical form.
+// hasName reports whether the entry at start has the given name, which must be in canonical form.
 func (d Doc) hasName(start int, name string) bool {
 	end := start + 1 + len(name)
 	return end < len(d) && d[end] == '"' && string(d[start+1:end]) == name
 }
 
-// search finds the field called name, in canonical form, in a large object.
+// search looks up name, which must be in canonical form, by binary search in a large object.
 func (v Value) search(t table, name string) (found, bool) {
 	width := v.doc.width()
 	low, high := 0, t.n
@@ -161,13 +167,15 @@ func (v Value) search(t table, name string) (found, bool) {
 	return found{}, false
 }
 
-// compareName orders the name of the entry at start and name, both with their closing quotes.
+// compareName compares the name of the entry at start with name, as if both included their closing
+// quotes.
 func (d Doc) compareName(start int, name string) int {
 	have := d[start+1:]
 	if len(have) > len(name) {
 		have = have[:len(name)]
 	}
-	// If have is the shorter one, its closing quote decides: name has none that is not escaped.
+	// If the entry's name is shorter, its closing quote decides the comparison, because name
+	// contains no unescaped quote.
 	if c := strings.Compare(borrowString(have), name); c != 0 {
 		return c
 	}

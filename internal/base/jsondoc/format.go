@@ -2,29 +2,34 @@ package jsondoc
 
 import "encoding/binary"
 
-// A document is a header, the text, and an index of tables. All numbers are little-endian.
+// A document consists of a header, the JSON text, and an index made of tables. All integers are
+// little-endian.
 //
-//	offset      bytes  what
-//	0           1      formatMagic: kind of bytes and version
+//	offset      bytes  content
+//	0           1      formatMagic: format identifier and version
 //	1           1      width code c (0, 1, 2); offsets take w = c+2 bytes; the other bits are zero
 //	2           w      text length T in bytes
-//	2+w         T      the text, canonical JSON
-//	2+w+T       rest   tables, one for each array and object that is not empty, children before parents;
-//	                   the root's table is the last and ends with the document. A scalar root has none.
+//	2+w         T      canonical JSON text
+//	2+w+T       rest   one table for each non-empty array and object, children before parents;
+//	                   the root's table is last and ends the document. A scalar root has none.
 //
-// A table is read from its end, so that the root's is found without a pointer:
+// A table is read backward from its end, so the root's table is found without a pointer. A table
+// with n entries has these parts:
 //
-//	slots       n*w    one for each element or field, in the order of the text (see below)
-//	prints      n      objects of at most linearFieldsMax fields: a fingerprint of each name (see fingerprint)
-//	order       n*w    larger objects: the field numbers sorted by name, compared as bytes, closing quote included
-//	start       w      offset in the text where the entry of this array or object starts
+//	slots       n*w    one for each element or field, in text order (see below)
+//	prints      n      objects with at most linearFieldsMax fields: the fingerprint of each name
+//	order       n*w    larger objects: field numbers sorted bytewise by name, closing quote included
+//	start       w      text offset of the entry that holds this array or object
 //	count       1      n, if n < countLong
-//	            5      else n in four bytes, then countLong
+//	            5      otherwise n in four bytes, then countLong
 //
-// An entry starts at the opening quote of the name in an object, else at the value. A slot is the start of its entry; or,
-// when the entry is an array or object with a table, the distance back from the end of this table to the end of
-// that table, with the highest bit set. Entries end where the next one starts, less the comma, or where the parent
-// ends, less its bracket. Kinds are told by the first byte of the value.
+// An entry of an object starts at the opening quote of its name, and an entry of an array starts at
+// its value. A slot normally holds the start of its entry. If the entry's value has a table of its
+// own, the slot instead has its highest bit set, and holds the distance from the end of this table
+// back to the end of that one.
+//
+// An entry ends at the comma before the next entry, or at the closing bracket of its parent. The
+// kind of a value is determined by its first byte.
 const (
 	formatMagic = 0xD1 // document, version 1
 
@@ -37,10 +42,10 @@ const (
 	countLongBytes = 5
 )
 
-// slotFlag is the bit that says a slot leads to a table.
+// slotFlag returns the bit that marks a slot as referring to a table.
 func slotFlag(width int) uint32 { return 1 << (8*width - 1) }
 
-// widthFor returns the least width whose slots can hold every offset in a text of n bytes.
+// widthFor returns the smallest width whose slots can hold every offset in a text of n bytes.
 func widthFor(n int) int {
 	switch {
 	case n < 1<<15:
@@ -51,7 +56,7 @@ func widthFor(n int) int {
 	return 4
 }
 
-// getUint reads width bytes at d[off:].
+// getUint reads an integer of width bytes at d[off:].
 func getUint(d []byte, off, width int) int {
 	n := int(d[off]) | int(d[off+1])<<8
 	if width > 2 {
@@ -63,7 +68,7 @@ func getUint(d []byte, off, width int) int {
 	return n
 }
 
-// appendUint appends n in width bytes.
+// appendUint appends n as an integer of width bytes.
 func appendUint(dst []byte, n uint32, width int) []byte {
 	dst = append(dst, byte(n), byte(n>>8))
 	for k := 2; k < width; k++ {
@@ -72,7 +77,7 @@ func appendUint(dst []byte, n uint32, width int) []byte {
 	return dst
 }
 
-// putUint writes n in the first width bytes of d.
+// putUint writes n to the first width bytes of d.
 func putUint(d []byte, n uint32, width int) { appendUint(d[:0], n, width) }
 
 func le64(b []byte) uint64 { return binary.LittleEndian.Uint64(b) }

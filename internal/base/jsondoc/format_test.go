@@ -13,11 +13,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// formatPage is the description of the bytes for people.
+// formatPage is the page that documents the format.
 const formatPage = "../../../docs/format/jsondoc.md"
 
-// TestFormat_PageShowsTheBytes holds the page to the code: each example is a line with a text in backquotes, then a block
-// of bytes in hexadecimal digits, in which everything behind "|" is comment.
+// TestFormat_MatchesDocumentation checks the examples in formatPage against the code. Each example
+// is a line with JSON in backquotes, followed by a block of hexadecimal bytes in which "|" starts a
+// comment.
 func TestFormat_PageShowsTheBytes(t *testing.T) {
 	page, err := os.ReadFile(formatPage)
 	if err != nil {
@@ -49,9 +50,9 @@ func TestFormat_PageShowsTheBytes(t *testing.T) {
 	}
 }
 
-// Fingerprints are a part of the format: they are in what is stored.
+// Fingerprints are stored on disk, so they are part of the format.
 func TestFormat_FingerprintsNeverChange(t *testing.T) {
-	// computed from the definition, not by this program
+	// The expected values were computed from the definition, independently of this package.
 	f := func(name string, want byte) {
 		t.Helper()
 		doc := mustParse(t, fmt.Sprintf(`{%q:0}`, name))
@@ -82,10 +83,11 @@ func TestFormat_WidthIsTheLeast(t *testing.T) {
 	f(quoted(1<<15), 1)
 	f(quoted(1<<23-1), 1)
 	f(quoted(1<<23), 2)
-	// the index decides: 3+2n+5+2 bytes of it for n elements, the last an array of one
+	// The size of the index can force a larger width. It has 3+2n+5+2 bytes for n elements, of
+	// which the last is an array with one element.
 	f("["+strings.Repeat("1,", 16374)+"[2]]", 0)
 	f("["+strings.Repeat("1,", 16379)+"[2]]", 1)
-	// white space does not
+	// White space does not affect the width.
 	f(strings.Repeat(" ", 1<<15)+"[1]", 0)
 }
 

@@ -24,8 +24,8 @@ func seeds() []string {
 	}
 }
 
-// FuzzParse: what we take, encoding/json takes and reads alike; what we refuse, it refuses too, but for what our
-// messages name.
+// FuzzParse checks that encoding/json accepts every text that Parse accepts, with the same result.
+// It must also reject every text that Parse rejects, except where Parse is deliberately stricter.
 func FuzzParse(f *testing.F) {
 	for _, seed := range seeds() {
 		f.Add([]byte(seed))
@@ -53,7 +53,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// ourReason reports whether msg is a reason to refuse text that encoding/json does not have, and is true.
+// isStricterRule reports whether msg names a rule that Parse enforces and encoding/json does not,
+// and text really breaks that rule.
 func ourReason(text []byte, msg string) bool {
 	switch {
 	case strings.Contains(msg, "UTF-8"):
@@ -70,7 +71,8 @@ func ourReason(text []byte, msg string) bool {
 	return false
 }
 
-// FuzzCheck: Check never panics, and what passes can be read to the last value.
+// FuzzCheck checks that Check never panics, and that every value of an accepted document can be
+// read.
 func FuzzCheck(f *testing.F) {
 	for _, seed := range seeds() {
 		if doc, err := jsondoc.Parse([]byte(seed)); err == nil {
@@ -90,7 +92,8 @@ func FuzzCheck(f *testing.F) {
 	})
 }
 
-// FuzzSet: an edit is the same as the edit of the tree.
+// FuzzSet checks that Set and Remove produce valid documents, and that Remove removes the value
+// that Set has added.
 func FuzzSet(f *testing.F) {
 	f.Add([]byte(`{"a":[1,{"b":2}],"c":{}}`), "a\x001\x00b", []byte(`"new"`))
 	f.Add([]byte(`{"a":1}`), "x\x00y\x00z", []byte(`[]`))

@@ -12,7 +12,8 @@ const (
 	hintCutOff   = "is the text cut off?"
 )
 
-// hint says how to mend the usual mistake that shows as the unexpected thing at i; "" if it is none of those.
+// hint suggests a fix if the unexpected token at offset i looks like a common mistake. Otherwise it
+// returns "".
 func (p *Parser) hint(i int, want expectation) string {
 	if i >= p.n {
 		return hintCutOff
@@ -38,7 +39,7 @@ func (p *Parser) hint(i int, want expectation) string {
 	return ""
 }
 
-// valueHint is for what stands in place of a value.
+// valueHint returns the hint for a token where a value was expected.
 func (p *Parser) valueHint(i int) string {
 	switch c := p.text[i]; c {
 	case '\'', '`':
@@ -68,7 +69,7 @@ func (p *Parser) valueHint(i int) string {
 	return hintQuotes
 }
 
-// nameHint is for what stands in place of a property's name.
+// nameHint returns the hint for a token where a property name was expected.
 func (p *Parser) nameHint(i int) string {
 	switch c := p.text[i]; {
 	case c == '\'' || c == '`' || c == '_' || c == '$' || c == '-' || isDigit(c) || isLetter(c) || c >= 0x80:
@@ -81,7 +82,7 @@ func (p *Parser) nameHint(i int) string {
 	return ""
 }
 
-// colonHint is for what stands in place of the colon.
+// colonHint returns the hint for a token where a colon was expected.
 func (p *Parser) colonHint(i int) string {
 	switch p.text[i] {
 	case '=':
@@ -92,7 +93,7 @@ func (p *Parser) colonHint(i int) string {
 	return ""
 }
 
-// commaHint is for what stands behind a value in an array or object.
+// commaHint returns the hint for an unexpected token after a value in an array or object.
 func (p *Parser) commaHint(i int, want expectation) string {
 	c := p.text[i]
 	if i > 0 && isDigit(p.text[i-1]) && (c == 'x' || c == 'X' || c == '_') {
@@ -115,7 +116,7 @@ func (p *Parser) commaHint(i int, want expectation) string {
 	return ""
 }
 
-// endHint is for what stands behind the document.
+// endHint returns the hint for a token after the end of the document.
 func (p *Parser) endHint(i int) string {
 	switch p.text[i] {
 	case ']', '}':
@@ -126,7 +127,7 @@ func (p *Parser) endHint(i int) string {
 	return ""
 }
 
-// numberHint is for what stands at i, behind a minus sign.
+// numberHint returns the hint for the token at offset i, which follows a minus sign.
 func (p *Parser) numberHint(i int) string {
 	switch strings.ToLower(p.word(i)) {
 	case "infinity", "inf", "nan":
@@ -135,7 +136,8 @@ func (p *Parser) numberHint(i int) string {
 	return ""
 }
 
-// before returns the last byte before i that is no white space; 0 if there is none.
+// previousNonSpace returns the last byte before offset i that is not white space, or 0 if there is
+// none.
 func (p *Parser) before(i int) byte {
 	for i--; i >= 0; i-- {
 		if !isSpace(p.text[i]) {

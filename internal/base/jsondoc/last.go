@@ -1,7 +1,11 @@
 package jsondoc
 
-// ExchangeLast returns d, in memory of its own, with another value for its last field, and does not read the rest of d again. It is false unless both values are objects that are not
-// empty, the new one has no array or object with something in it, and the texts are short: then there is Set.
+// ReplaceLast returns a copy of d in which the last field has the given value. It is a fast path
+// that does not parse the rest of d again.
+//
+// It applies only if the old and the new value are both non-empty objects, the new value contains
+// no non-empty array or object, and the texts are short enough for the smallest offset width.
+// Otherwise it returns false, and the caller should use Set.
 func ExchangeLast(d, value Doc) (Doc, bool) {
 	const w = widthMin
 	root, fresh := d.Root(), value.Root()
@@ -15,7 +19,8 @@ func ExchangeLast(d, value Doc) (Doc, bool) {
 	if old.Kind() != Object || old.table == 0 || widthFor(textBytes) != w || count > linearFieldsMax || len(table) != count*(w+1)+w+1 {
 		return nil, false
 	}
-	// The tables of the old value lie between those of the fields before it and that of the root.
+	// The tables of the old value come after the tables of the earlier fields, and before the
+	// root's table.
 	flag, slots, others := int(slotFlag(w)), int(old.table), int(root.end)
 	for i := range n - 1 {
 		if slot := getUint(d, slots+i*w, w); slot&flag != 0 {
@@ -23,7 +28,7 @@ func ExchangeLast(d, value Doc) (Doc, bool) {
 		}
 	}
 	grown := len(table) - (slots - others)
-	if len(d)-int(root.end)+grown >= flag { // a distance might not fit
+	if len(d)-int(root.end)+grown >= flag { // a table distance might not fit in a slot
 		return nil, false
 	}
 	out := make([]byte, 0, textAt+textBytes+len(d)-int(root.end)+grown)
@@ -45,7 +50,8 @@ func ExchangeLast(d, value Doc) (Doc, bool) {
 	return append(out, d[slots+(n-1)*w:]...), true
 }
 
-// entryStartOf returns where the entry of a value with a table starts in the text of a document of the least width.
+// entryStartOf returns the text offset of the entry that holds v. v must have a table, and d must
+// use the smallest offset width.
 func (d Doc) entryStartOf(v Value) int {
 	return getUint(d, int(v.table)-countBytes(v.Len())-widthMin, widthMin)
 }

@@ -32,7 +32,7 @@ func TestExchangeLast_IsAsIfParsed(t *testing.T) {
 		want, err2 := jsondoc.Parse([]byte(before + `"last":` + fresh + "}"))
 		small, err3 := jsondoc.Parse([]byte(fresh))
 		if err != nil || err2 != nil || err3 != nil {
-			return // a name came twice
+			return // duplicate name
 		}
 		if got, ok := jsondoc.ExchangeLast(d, small); ok {
 			if exchanged++; !bytes.Equal(got, want) {

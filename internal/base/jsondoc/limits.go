@@ -1,26 +1,28 @@
 package jsondoc
 
 const (
-	// DepthMax is how many arrays and objects may lie inside each other. Above it, code that walks a document by
-	// recursion (scripts, encoders in clients) runs into limits of its own.
+	// DepthMax is the maximum nesting depth of arrays and objects. Deeper documents would exceed
+	// the limits of code that walks them recursively, such as scripts and the encoders of clients.
 	DepthMax = 128
 
-	// TextBytesMax bounds the text given to Parse and the text kept: 256 MiB.
+	// TextBytesMax limits both the input of Parse and the stored text to 256 MiB.
 	TextBytesMax = 256 << 20
 
-	// IndexBytesMax bounds the index: 192 MiB. Text and index together must stay below 508 MiB, the longest value that
-	// storage takes. Only texts of almost nothing but brackets come near.
+	// IndexBytesMax limits the index to 192 MiB. Together, the text and the index must stay below
+	// 508 MiB, the largest value that storage accepts. Only texts that consist almost entirely of
+	// brackets come close to this limit.
 	IndexBytesMax = 192 << 20
 
-	// linearFieldsMax is up to how many fields an object has fingerprints, searched from first to last; larger ones have
-	// their names sorted. Up to it the search is the faster one and building needs no sorting (BenchmarkField_Large); above
-	// it an attacker's names, all with one fingerprint, would cost too many comparisons.
+	// linearFieldsMax is the largest number of fields for which an object uses fingerprints and a
+	// linear search. Larger objects use sorted names and a binary search. Up to this size, the
+	// linear search is faster and encoding needs no sort (BenchmarkField_Large). Above it, an
+	// attacker could force too many comparisons with names that all have the same fingerprint.
 	linearFieldsMax = 128
 
-	// textBytesShown is how much of a name an error message repeats.
+	// excerptBytesMax limits how much of a name or number an error message quotes.
 	textBytesShown = 64
 
-	// scratchBytesMax is how much memory a Parser keeps from one document to the next: 1 MiB. A huge document must not
-	// pin its scratch memory for ever.
+	// scratchBytesMax limits each scratch buffer that a Parser retains between documents to 1 MiB,
+	// so that one huge document does not pin its memory forever.
 	scratchBytesMax = 1 << 20
 )

@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/instant"
 )
 
-// Member returns what is called name in v: a field; or, where v is a string with a date, a part of that date (see instant.AppendPart).
+// Member returns the named field of v. If v is a string that holds a date, it returns the named
+// component of that date instead (see instant.AppendPart).
 func (v Value) Member(name string) (value Value, ok bool) {
 	if v.Kind() == String {
 		return v.datePart(name)
@@ -14,7 +15,8 @@ func (v Value) Member(name string) (value Value, ok bool) {
 	return v.Field(name)
 }
 
-// datePart allocates, as the part stands nowhere.
+// datePart returns a component of the date in v. It allocates, because the component is not part of
+// the document's text.
 func (v Value) datePart(name string) (Value, bool) {
 	var buf, part [64]byte
 	text, ok := instant.AppendPart(part[:0], v.Bytes(buf[:0]), name)
@@ -28,13 +30,14 @@ func (v Value) datePart(name string) (Value, bool) {
 	return doc.Root(), true
 }
 
-// Names in paths for what objects have beside their fields, when they serve as dictionaries.
+// Special path elements that treat an object as a dictionary.
 const (
 	allNames  = "$Keys"
 	allValues = "$Values"
 )
 
-// Entries yields what "$Keys" or "$Values" stands for in a path: all names of an object, or all its values. For other names and kinds there is nothing.
+// Entries yields all field names of an object if name is "$Keys", and all its values if name is
+// "$Values". It yields nothing for any other name, or if v is not an object.
 func (v Value) Entries(name string) iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		if v.Kind() != Object || name != allNames && name != allValues {

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
-// node is the obvious form of a JSON value, to compare documents with.
+// node is a simple tree model of a JSON value, against which documents are compared.
 type node struct {
 	kind     jsondoc.Kind
 	scalar   string // true, false, a number as written, or the content of a string
@@ -22,7 +22,7 @@ type node struct {
 	children []node
 }
 
-// decode reads a text with encoding/json, which makes U+FFFD of lone surrogates.
+// decode parses text with encoding/json, which converts unpaired surrogates to U+FFFD.
 func decode(text []byte) (node, error) {
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.UseNumber()
@@ -66,7 +66,8 @@ func decodeValue(dec *json.Decoder) (node, error) {
 	return n, err
 }
 
-// namesTwice reports whether an object in n has a name twice, for encoding/json.
+// hasDuplicateName reports whether any object in n has a duplicate name, as decoded by
+// encoding/json.
 func (n node) namesTwice() bool {
 	seen := map[string]bool{}
 	for _, name := range n.names {
@@ -83,7 +84,7 @@ func (n node) namesTwice() bool {
 	return false
 }
 
-// asEncodingJSON returns s with U+FFFD for each surrogate.
+// asEncodingJSON returns s with each surrogate replaced by U+FFFD.
 func asEncodingJSON(s string) string {
 	if utf8.ValidString(s) {
 		return s
@@ -100,7 +101,7 @@ func asEncodingJSON(s string) string {
 	return b.String()
 }
 
-// wantNode fails unless v, read through every accessor, is what want says.
+// wantNode fails the test unless v matches want through every accessor.
 func wantNode(t rapid.TB, v jsondoc.Value, want node) {
 	t.Helper()
 	if v.Kind() != want.kind || v.Len() != len(want.children) {
@@ -183,7 +184,7 @@ func contains(v jsondoc.Value, want string) bool {
 	return false
 }
 
-// wantDocument fails unless doc is a sound encoding of text.
+// wantDocument fails the test unless doc is a valid encoding of text.
 func wantDocument(t rapid.TB, doc jsondoc.Doc, text []byte) {
 	t.Helper()
 	want, err := decode(text)
@@ -205,7 +206,7 @@ func wantDocument(t rapid.TB, doc jsondoc.Doc, text []byte) {
 	}
 }
 
-// drawText draws a JSON text: any tree, any spelling.
+// drawText draws a JSON text with a random structure and random spelling.
 func drawText(t *rapid.T) []byte {
 	return appendDrawn(t, nil, rapid.IntRange(0, 4).Draw(t, "depth"))
 }
@@ -265,7 +266,8 @@ func appendSpace(t *rapid.T, dst []byte) []byte {
 	return append(dst, rapid.SampledFrom([]string{"", "", "", "", " ", "\n\t ", "\r\n"}).Draw(t, "space")...)
 }
 
-// drawString draws a string without surrogates, of plain letters or of what is awkward.
+// drawString draws a string without surrogates, made of plain letters or of characters that are
+// hard to handle.
 func drawString(t *rapid.T) string {
 	return rapid.OneOf(
 		rapid.StringMatching(`[a-zA-Z@_-]{0,20}`),
@@ -274,7 +276,7 @@ func drawString(t *rapid.T) string {
 	).Draw(t, "string")
 }
 
-// appendSpelled appends s as a JSON string; each character is escaped or not, as drawn.
+// appendSpelled appends s as a JSON string, randomly choosing which characters to escape.
 func appendSpelled(t *rapid.T, dst []byte, s string) []byte {
 	if rapid.IntRange(0, 2).Draw(t, "spelling") > 0 {
 		return jsondoc.AppendString(dst, s)

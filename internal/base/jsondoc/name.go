@@ -6,18 +6,22 @@ import (
 	"slices"
 )
 
-// A fingerprint is one byte made from a name. Eight of them are compared with one word, so a name is found, or known to
-// be new, without looking at the other names (the idea of Swiss tables' control bytes: abseil.io/about/design/swisstables).
+// A fingerprint is a one-byte hash of a name. Eight fingerprints can be compared in one word
+// operation, so a name can be found, or shown to be new, without reading the other names. Swiss
+// tables use their control bytes in the same way (abseil.io/about/design/swisstables).
 //
-// It is a part of the format. With a and b the first and last eight bytes of the name as little-endian numbers (shorter
-// names: all of it, padded with zeros, as both), it is the top byte of (a + b*printMul + n) * printMul, modulo 1<<64.
-const printMul = 0x9E3779B97F4A7C15 // 1<<64 divided by the golden ratio, odd
+// The hash function is part of the stored format. Let n be the length of the name, and a and b its
+// first and last eight bytes as little-endian integers. For a shorter name, both are the whole name
+// padded with zeros. The fingerprint is the top byte of (a + b*fingerprintMul + n) *
+// fingerprintMul, modulo 1<<64.
+const printMul = 0x9E3779B97F4A7C15 // 1<<64 divided by the golden ratio; odd
 
 func mixPrint(a, b uint64, n int) byte {
 	return byte((a + b*printMul + uint64(n)) * printMul >> 56)
 }
 
-// fingerprint returns the print of the n bytes at b; eight bytes can be loaded there.
+// fingerprint returns the fingerprint of b[:n]. b must have at least eight bytes, even if n is
+// smaller.
 func fingerprint(b []byte, n int) byte {
 	a := le64(b)
 	if n >= 8 {
@@ -27,7 +31,7 @@ func fingerprint(b []byte, n int) byte {
 	return mixPrint(a, a, n)
 }
 
-// fingerprintString is fingerprint for a name that has nothing behind it.
+// fingerprintString is like fingerprint but does not read past the end of the name.
 func fingerprintString(s string) byte {
 	n := len(s)
 	if n >= 8 {
@@ -44,8 +48,8 @@ func string32(s string) uint32 {
 	return uint32(s[0]) | uint32(s[1])<<8 | uint32(s[2])<<16 | uint32(s[3])<<24
 }
 
-// shortString64 loads a string of less than eight bytes, padded with zeros. Its halves overlap: bytes in the middle are
-// loaded twice, to the same place.
+// shortString64 loads a string of fewer than eight bytes, padded with zeros. It uses overlapping
+// loads, so the middle bytes may be loaded twice into the same position.
 func shortString64(s string) uint64 {
 	n := len(s)
 	if n >= 4 {
@@ -57,8 +61,9 @@ func shortString64(s string) uint64 {
 	return uint64(s[0]) | uint64(s[n/2])<<(8*(n/2)) | uint64(s[n-1])<<(8*(n-1))
 }
 
-// needsEscape reports whether s may have other bytes in canonical text: control characters, quotes, backslashes, or 0xED,
-// with which surrogates begin (and some Hangul, which stays as it is).
+// needsEscape reports whether the canonical form of s may differ from s. That is the case if s
+// contains a control character, a quote, a backslash, or the byte 0xED, which starts a surrogate.
+// 0xED also starts some Hangul characters, which need no escape.
 func needsEscape(s string) bool {
 	n := len(s)
 	var m uint64
@@ -73,7 +78,7 @@ func needsEscape(s string) bool {
 	return m != 0 && hasEscape(s)
 }
 
-// hasEscape is needsEscape byte by byte, for names beyond plain ASCII.
+// hasEscape is the bytewise slow path of needsEscape, for names that are not plain ASCII.
 func hasEscape(s string) bool {
 	for i := 0; i < len(s); i++ {
 		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c == 0xED {
@@ -83,15 +88,15 @@ func hasEscape(s string) bool {
 	return false
 }
 
-// matches marks, with the high bit of its byte, each byte of x that equals fp. Bytes above a true mark may be marked
-// wrongly.
+// matchBytes returns a mask that has the high bit set in each byte where x equals fp. Bytes above a
+// true match may be false positives.
 func matches(x uint64, fp byte) uint64 {
 	x ^= uint64(fp) * ones
 	return (x - ones) &^ x & highs
 }
 
-// scanName reads the name whose opening quote stands at i, notes it as an entry, and returns the position behind its
-// closing quote. A name that the object has already is refused.
+// scanName scans the name whose opening quote is at offset i, and records it as an entry. It
+// returns the offset after the closing quote, or an error if the object already has that name.
 func (p *Parser) scanName(i int) (int, error) {
 	done := p.done
 	start := i - p.gap
@@ -100,7 +105,7 @@ func (p *Parser) scanName(i int) (int, error) {
 		return 0, err
 	}
 	raw := p.buf[i+1:]
-	if p.done != done { // an escape was replaced: finish moving the name, and look at it there
+	if p.done != done { // an escape was rewritten, so finish moving the name and read it there
 		p.settle(end)
 		raw = p.buf[start+1:]
 	}
@@ -115,12 +120,13 @@ func (p *Parser) scanName(i int) (int, error) {
 		p.prints[p.top-1] = fp
 		return end, nil
 	}
-	p.push(uint32(start)) // a large object: duplicates are found when its names are sorted
+	p.push(uint32(start)) // in a large object, duplicates are found when the names are sorted
 	return end, nil
 }
 
-// isTaken reports whether the object whose first slot is base has a field of the name that starts at start in the
-// canonical text, n bytes between the quotes. The text is read up to i.
+// isDuplicate reports whether the object whose first slot is base already has a field with the
+// given name. The name begins at start in the canonical text, has n bytes between its quotes, and
+// has the fingerprint fp. The input has been scanned up to offset i.
 func (p *Parser) isTaken(base, start, n int, fp byte, i int) bool {
 	for k := base; k < p.top; k += 8 {
 		for m := matches(le64(p.prints[k:]), fp); m != 0; m &= m - 1 {
@@ -137,19 +143,19 @@ func (p *Parser) isTaken(base, start, n int, fp byte, i int) bool {
 }
 
 func (p *Parser) sameName(slot, start, n, i int) bool {
-	p.settle(i) // both names must be at their places
+	p.settle(i) // both names must be at their canonical offsets
 	other := p.entryStart(p.slots[slot])
-	return bytes.Equal(p.buf[other+1:other+2+n], p.buf[start+1:start+2+n]) // with the closing quote
+	return bytes.Equal(p.buf[other+1:other+2+n], p.buf[start+1:start+2+n]) // includes the closing quote
 }
 
-// name is a field of a large object, while its names are sorted.
+// A nameRef refers to the name of a field of a large object, for sorting.
 type name struct {
-	start, n int32 // from the opening quote, to and with the closing one
+	start, n int32 // range in the canonical text, including both quotes
 	field    int32
 }
 
-// sortNames sorts the fields from slot base to the top by name into p.names. It returns the field whose name an earlier
-// one has too, or -1; the first such field in the text if there are several.
+// sortNames sorts the fields in the slots from base to the top by name, into p.names. It returns
+// the index of the first field that repeats an earlier name, or -1 if there is none.
 func (p *Parser) sortNames(base int) (twice int) {
 	p.names = p.names[:0]
 	for k := base; k < p.top; k++ {
@@ -175,7 +181,8 @@ func (p *Parser) sortNames(base int) (twice int) {
 
 func (p *Parser) bytesOf(n name) []byte { return p.buf[n.start+1 : n.start+n.n] }
 
-// stringEnd returns the position behind the closing quote of the canonical string at start.
+// stringEnd returns the offset after the closing quote of the canonical string that begins at
+// start.
 func stringEnd(text []byte, start int) int {
 	for i := start + 1; ; i++ {
 		i += bytes.IndexByte(text[i:], '"')

@@ -5,12 +5,12 @@ import (
 	"strconv"
 )
 
-// digitsSafe is how many digits before the point, exponent included, can never be out of the range of a float64: the
-// greatest is 1.8e308.
+// digitsSafe is a number of integer digits that cannot overflow a float64, whose maximum is about
+// 1.8e308.
 const digitsSafe = 300
 
-// scanNumber reads the number at i (RFC 8259, section 6) and returns the position behind it. The text stays as written;
-// only a number whose float64 value would be infinite is refused.
+// scanNumber scans the number at offset i (RFC 8259, section 6), and returns the offset after it.
+// The number keeps its spelling. A well-formed number is rejected only if it overflows a float64.
 func (p *Parser) scanNumber(i int) (int, error) {
 	buf := p.buf
 	start := i
@@ -44,7 +44,7 @@ func (p *Parser) scanNumber(i int) (int, error) {
 	return i, nil
 }
 
-// scanExponent reads what follows the e of the number at start.
+// scanExponent scans the exponent of the number at start. i is the offset after the "e".
 func (p *Parser) scanExponent(start, i int) (int, error) {
 	if c := p.buf[i]; c == '+' || c == '-' {
 		i++
@@ -59,7 +59,8 @@ func (p *Parser) scanExponent(start, i int) (int, error) {
 	return p.inRange(start, i)
 }
 
-// inRange returns end when the number from start to end has a finite float64 value.
+// checkRange returns end if the number from start to end is a finite float64, and an error
+// otherwise.
 func (p *Parser) inRange(start, end int) (int, error) {
 	f, _ := strconv.ParseFloat(string(p.buf[start:end]), 64)
 	if math.IsInf(f, 0) {

@@ -5,26 +5,31 @@ import (
 	"sync"
 )
 
-// padBytes of zeros stand behind the text while it is scanned: eight bytes can be loaded at any position of it, and the
-// first zero ends every loop.
+// padBytes is the number of zero bytes that follow the text while it is scanned. The padding allows
+// eight bytes to be loaded at any offset, and its first zero terminates every scanning loop.
 const padBytes = 8
 
-// Parser turns texts into documents. The zero value is ready. It keeps its scratch memory, so that once warm a document
-// costs no allocation; it must not be used by two goroutines at once.
+// A Parser encodes JSON texts as documents. The zero value is ready to use. It reuses its scratch
+// memory, so after warming up it does not allocate. A Parser must not be used by more than one
+// goroutine at a time.
 type Parser struct {
-	text []byte // as given
-	buf  []byte // a copy, made canonical in place, with padBytes behind
+	text []byte // the input
+	buf  []byte // copy of text, followed by padBytes; made canonical in place
 	n    int    // len(text)
 
-	// Bytes left out so far are buf[done-gap:done]: what was at position i in the text goes to i-gap.
+	// buf is compacted lazily. buf[:done-gap] is finished canonical text, and gap is the number of
+	// bytes removed so far. The input from offset done on has not been moved yet; its byte at
+	// offset i belongs at i-gap.
 	gap  int
 	done int
 
-	width  int
-	index  []byte
-	slots  []uint32 // entries of all open arrays and objects, outermost first; starts, or tableMark and end of table
-	prints []byte   // fingerprints, beside slots; only those of objects mean anything
-	top    int      // how many slots are in use
+	width int
+	index []byte
+	// slots is a stack of the entries of all open arrays and objects, outermost first. Each is
+	// either the start of the entry, or tableMark plus the end of the entry's table.
+	slots  []uint32
+	prints []byte // parallel to slots; meaningful only for the entries of objects
+	top    int    // number of slots in use
 	frames [DepthMax + 1]frame
 	depth  int
 
@@ -32,19 +37,20 @@ type Parser struct {
 	out   []byte // scratch for Parse
 }
 
-// frame is an open array or object.
+// A frame is an array or object that is still open.
 type frame struct {
-	base   int32 // its first slot
+	base   int32 // index of its first slot
 	object bool
 }
 
-// tableMark marks those of Parser.slots that hold the end of a table in Parser.index. Ends and starts are below 1<<31.
+// tableMark flags an element of Parser.slots that holds the end of a table in Parser.index. All
+// offsets are below 1<<31.
 const tableMark = 1 << 31
 
-// parsers saves callers who parse now and then from keeping a Parser.
+// parsers is a pool for callers that parse too rarely to keep their own Parser.
 var parsers = sync.Pool{New: func() any { return new(Parser) }}
 
-// Parse returns text as a document; any JSON value may be the root. The Doc has memory of its own. The error is a
+// Parse encodes text as a newly allocated document. Any JSON value may be the root. Any error is a
 // *SyntaxError.
 func Parse(text []byte) (Doc, error) {
 	p := parsers.Get().(*Parser)
@@ -60,8 +66,8 @@ func Parse(text []byte) (Doc, error) {
 	return doc, nil
 }
 
-// Append appends text as a document to dst; any JSON value may be the root. On an error, a *SyntaxError, it returns dst
-// as it was given. text and dst must not overlap.
+// Append encodes text as a document and appends it to dst. Any JSON value may be the root. On
+// failure, it returns dst unchanged and a *SyntaxError. text and dst must not overlap.
 func (p *Parser) Append(dst, text []byte) ([]byte, error) {
 	if len(text) > TextBytesMax {
 		err := newSyntaxError(text, TextBytesMax, "document is larger than 256 MiB", "")
@@ -73,8 +79,9 @@ func (p *Parser) Append(dst, text []byte) ([]byte, error) {
 	return out, err
 }
 
-// appendAtWidth appends the document with the least width that holds it; width is a guess, nearly always right at once. It
-// is too small when the index has outgrown the text, and too large when white space took the text over a border.
+// appendAtWidth appends the document with the smallest offset width that fits, starting from the
+// guess width, which is nearly always right. The guess is too small if the index is larger than the
+// text's width allows, and too large if only white space pushed the text over a width boundary.
 func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 	out, ok, err := p.tryWidth(dst, text, width)
 	for err == nil && !ok {
@@ -92,7 +99,8 @@ func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 	return out, nil
 }
 
-// tryWidth appends the document, or reports !ok when the index has outgrown width.
+// tryWidth appends the document with the given offset width. ok is false if the index is too large
+// for that width.
 func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err error) {
 	header := len(dst)
 	start := header + headerFixedBytes + width
@@ -126,7 +134,8 @@ func (p *Parser) begin(text, buf []byte, width int) {
 	}
 }
 
-// growSlots makes room for more entries. prints stays eight bytes longer than slots, for loads of eight at any of them.
+// growSlots enlarges the slot stack. fingerprints is eight bytes longer than slots, so that eight
+// bytes can be loaded at any index.
 func (p *Parser) growSlots() {
 	n := max(64, 2*len(p.slots))
 	slots := make([]uint32, n)
@@ -136,7 +145,8 @@ func (p *Parser) growSlots() {
 	p.slots, p.prints = slots, prints
 }
 
-// release forgets what belongs to the caller, and scratch memory beyond its bound.
+// release drops the references to the caller's memory, and any scratch buffers larger than
+// scratchBytesMax.
 func (p *Parser) release() {
 	p.text, p.buf = nil, nil
 	if cap(p.index) > scratchBytesMax {
@@ -156,14 +166,14 @@ func (p *Parser) indexTooLarge() error {
 	return err
 }
 
-// drop leaves the bytes of the text from i to k out of the canonical text.
+// drop removes the input bytes from offset i to k from the canonical text.
 func (p *Parser) drop(i, k int) {
 	p.settle(i)
 	p.gap += k - i
 	p.done = k
 }
 
-// settle moves the text before i to its place in the canonical text.
+// compactTo moves the input before offset i to its final position in the canonical text.
 func (p *Parser) settle(i int) {
 	if p.gap > 0 {
 		copy(p.buf[p.done-p.gap:], p.buf[p.done:i])

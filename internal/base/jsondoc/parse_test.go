@@ -38,31 +38,31 @@ func TestParse_KeepsCanonicalText(t *testing.T) {
 	same(`""`)
 	same(`[]`)
 	same(`{}`)
-	// properties stay in their order
+	// properties keep their order
 	same(`{"z":1,"a":2,"m":{"y":[],"b":{}},"":0}`)
-	// numbers stay as written
+	// numbers keep their spelling
 	same(`[0,-0,0.0,-0.0,1.0,1.10,1e1,1E1,1e+1,1E-1,1e-999,12345678901234567890,0.1000000000000000055511151231257827]`)
 	same(`[1.7976931348623157e308,-1.7976931348623157E+308]`)
 	same("[" + strings.Repeat("9", 308) + "]")
-	// white space goes, but not in strings
+	// white space is removed, except in strings
 	f(" \t\r\n[ 1 , 2\n]\r", `[1,2]`)
 	f("\n{ \"a b\" :\t\" c  d \" , \"e\" : [ ] , \"f\" : { } }\n", `{"a b":" c  d ","e":[],"f":{}}`)
 	f(`[ { "a" : [ [ ] , [ 1 ] ] } ]`, `[{"a":[[],[1]]}]`)
-	// escapes that are not needed are decoded
+	// unnecessary escapes are decoded
 	f(`"\u0041\u00e4\u20AC\/"`, `"Aä€/"`)
 	f(`"\ud83d\uDE00"`, `"😀"`)
 	f(`"\u007f\u2028\u2029"`, "\"\u007f\u2028\u2029\"")
-	// those that are needed are kept in their shortest form
+	// necessary escapes are kept in their shortest form
 	same(`"\"\\\b\f\n\r\t"`)
 	f(`"\u0022\u005C\u0008\u000c\u000A\u000d\u0009"`, `"\"\\\b\f\n\r\t"`)
 	f(`"\u0000\u001F\u000b"`, `"\u0000\u001f\u000b"`)
-	// halves of surrogate pairs that stand alone are kept
+	// unpaired surrogates are kept
 	f(`"\uD800 \uDFFF \uDC00\uD800 \uD800\u0041 \uD800\n \uD800x"`, `"\ud800 \udfff \udc00\ud800 \ud800A \ud800\n \ud800x"`)
 	f(`"\ud800\ud83d\ude00"`, `"\ud800😀"`)
 	same(`"\udc01\udc02 \ud801\ud802"`)
-	// names are strings as well
+	// names are canonicalized like other strings
 	f(`{"\u0061\/":1, "\ud800":2, "\ud801":3, "\u0000":4}`, `{"a/":1,"\ud800":2,"\ud801":3,"\u0000":4}`)
-	// what is copied around escapes and white space arrives unharmed
+	// text that is moved because of escapes and white space stays intact
 	f(`{ "aaaaaaaaaaaaaaaaaaaa\/bbbbbbbbbbbbbbbbbbb" : "cccccccccccc\u001Fdddddddddddd" , "e":"f" }`,
 		`{"aaaaaaaaaaaaaaaaaaaa/bbbbbbbbbbbbbbbbbbb":"cccccccccccc\u001fdddddddddddd","e":"f"}`)
 }
@@ -119,7 +119,7 @@ func TestParse_TakesDepth128(t *testing.T) {
 		if _, err := jsondoc.Parse([]byte(deeper)); err == nil {
 			t.Errorf("%s: depth %d was taken", pair, jsondoc.DepthMax+1)
 		}
-		// an empty one inside counts like any other
+		// An empty array or object counts toward the depth too.
 		empty := strings.Repeat(open, jsondoc.DepthMax) + pair + strings.Repeat(end, jsondoc.DepthMax)
 		if _, err := jsondoc.Parse([]byte(empty)); err == nil {
 			t.Errorf("%s: depth %d with an empty one innermost was taken", pair, jsondoc.DepthMax+1)
@@ -183,7 +183,7 @@ func TestAppend_DoesNotAllocateOnceWarm(t *testing.T) {
 	}
 }
 
-// widthTexts returns texts around the borders at which offsets take more bytes.
+// widthTexts returns texts with sizes around the boundaries at which the offset width grows.
 func widthTexts() []string {
 	var texts []string
 	for _, border := range []int{1 << 15, 1 << 23} {
@@ -192,9 +192,9 @@ func widthTexts() []string {
 			texts = append(texts, `{"a":"`+filler+`","b":[7]}`)
 		}
 	}
-	// an index longer than its text needs
+	// indexes that need a larger width than their text
 	texts = append(texts, "["+strings.Repeat("[1],", 8000)+"0]", "["+strings.Repeat("1,", 16380)+"[2]]")
-	// counts that take one byte, and five
+	// counts that take one byte or five
 	for _, n := range []int{253, 254, 255, 256} {
 		texts = append(texts, "["+strings.Repeat(`[1,{"a":2}],`, n-1)+"[2]]")
 	}

@@ -2,16 +2,19 @@ package jsondoc
 
 import "slices"
 
-// A value inside a document becomes a document of its own without being parsed again: its text is canonical, and its tables need but other offsets.
+// This file extracts a value from a document as a document of its own, without parsing it again.
+// The value's text is already canonical, and its tables only need their offsets adjusted.
 
-// Doc returns v as a document that has memory of its own: what Parse makes of v.Raw(). For a zero Value it is nil.
+// Doc returns v as a newly allocated document, identical to the result of Parse(v.Raw()). It
+// returns nil for the zero Value.
 func (v Value) Doc() Doc {
 	p := parsers.Get().(*Parser)
 	defer parsers.Put(p)
 	return p.AppendValue(nil, v)
 }
 
-// AppendValue appends v to dst as a document: the bytes that Append makes of v.Raw(). A zero Value has none. dst must not overlap v's document.
+// AppendValue appends v to dst as a document, producing the same bytes as Append(dst, v.Raw()). It
+// appends nothing for the zero Value. dst must not overlap v's document.
 func (p *Parser) AppendValue(dst []byte, v Value) []byte {
 	if v.end == 0 {
 		return dst
@@ -28,7 +31,8 @@ func (p *Parser) AppendValue(dst []byte, v Value) []byte {
 	return dst
 }
 
-// indexValue makes the index of a document that is v, or reports false when the index has outgrown width.
+// indexValue builds the index of a document whose root is v. It returns false if the index is too
+// large for width.
 func (p *Parser) indexValue(v Value, width int) bool {
 	p.begin(nil, nil, width)
 	if v.table != 0 {
@@ -37,8 +41,9 @@ func (p *Parser) indexValue(v Value, width int) bool {
 	return len(p.index) < int(slotFlag(width)) || width == widthMax
 }
 
-// copyTable appends the table of v to the index, behind those inside it. The new text begins at origin of the text of v's document; in it the entry
-// that v is starts at start.
+// copyTable appends the tables of v's descendants and then v's own table to the index. origin is
+// the offset in the old text at which the new text begins. start is the offset of v's entry in the
+// new text.
 func (p *Parser) copyTable(v Value, origin, start uint32) {
 	t, d, w := v.layout(), v.doc, v.doc.width()
 	base := p.top

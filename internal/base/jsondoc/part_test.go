@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// wantParts fails unless v, and each value in it, makes the document that its text is parsed to.
+// wantParts fails the test unless extracting v, and each value inside it, gives the same document
+// as parsing its text.
 func wantParts(t rapid.TB, p *jsondoc.Parser, v jsondoc.Value) {
 	t.Helper()
 	want, err := jsondoc.Parse(v.Raw())
@@ -30,13 +31,14 @@ func wantParts(t rapid.TB, p *jsondoc.Parser, v jsondoc.Value) {
 func TestAppendValue_MakesWhatParseMakes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		doc, err := jsondoc.Parse(drawText(t))
-		if err == nil { // a name may come twice
+		if err == nil { // the text may have a duplicate name
 			wantParts(t, new(jsondoc.Parser), doc.Root())
 		}
 	})
 }
 
-// Parts take narrower offsets than the document that they come from, and large objects have their names sorted.
+// An extracted value may need narrower offsets than its source document, and large objects keep
+// their sorted names.
 func TestAppendValue_AnyWidth(t *testing.T) {
 	var p jsondoc.Parser
 	for _, text := range append(widthTexts(), seeds()[len(seeds())-3]) {

@@ -4,7 +4,8 @@ import "unicode/utf8"
 
 const hexDigits = "0123456789abcdef"
 
-// appendRune appends r, a code point or a lone surrogate, as it stands between the quotes of canonical text.
+// appendRune appends r, which is a code point or an unpaired surrogate, as it appears inside a
+// canonical string.
 func appendRune(dst []byte, r rune) []byte {
 	switch {
 	case r == '"' || r == '\\':
@@ -33,17 +34,18 @@ func appendControl(dst []byte, c byte) []byte {
 	return append(dst, '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&15])
 }
 
-// AppendString appends s to dst as a JSON string in canonical form, quotes included. Surrogates in s (WTF-8, see the
-// package's story) become what they were in the text; other bytes that are not UTF-8 become U+FFFD.
+// AppendString appends s to dst as a canonical JSON string, including the quotes. Surrogates
+// encoded in WTF-8 (see the package documentation) become escapes again. Any other invalid UTF-8
+// becomes U+FFFD.
 func AppendString(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	dst = appendQuoted(dst, s)
 	return append(dst, '"')
 }
 
-// appendQuoted appends s without quotes around it.
+// appendQuoted is like AppendString but omits the surrounding quotes.
 func appendQuoted(dst []byte, s string) []byte {
-	plain := 0 // s[plain:i] is still to be copied as it is
+	plain := 0 // s[plain:i] needs no escaping and has not been copied yet
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c >= ' ' && c != '"' && c != '\\' && c < utf8.RuneSelf {
@@ -68,7 +70,8 @@ func appendQuoted(dst []byte, s string) []byte {
 	return append(dst, s[plain:]...)
 }
 
-// decodeRune is utf8.DecodeRuneInString that also takes the three bytes of a surrogate.
+// decodeRune is like utf8.DecodeRuneInString but also accepts the three-byte encoding of a
+// surrogate.
 func decodeRune(s string) (rune, int) {
 	r, size := utf8.DecodeRuneInString(s)
 	if size == 1 && len(s) >= 3 && s[0] == 0xED && 0xA0 <= s[1] && s[1] <= 0xBF && 0x80 <= s[2] && s[2] <= 0xBF {
@@ -77,7 +80,8 @@ func decodeRune(s string) (rune, int) {
 	return r, size
 }
 
-// isText reports whether s can be the content of a string: UTF-8, or surrogates.
+// isValidWTF8 reports whether s consists only of valid UTF-8 and encoded surrogates, so that it can
+// be the content of a string.
 func isText(s string) bool {
 	if utf8.ValidString(s) {
 		return true
@@ -92,7 +96,8 @@ func isText(s string) bool {
 	return true
 }
 
-// appendUnquoted appends the content of raw, what stands between the quotes of a canonical string.
+// appendUnquoted appends the unescaped form of raw, which is the text between the quotes of a
+// canonical string.
 func appendUnquoted(dst, raw []byte) []byte {
 	for i := 0; i < len(raw); {
 		if raw[i] != '\\' {
@@ -123,7 +128,7 @@ func appendUnquoted(dst, raw []byte) []byte {
 	return dst
 }
 
-// appendWTF8 appends r like utf8.AppendRune, surrogates included.
+// appendWTF8 is like utf8.AppendRune but also encodes surrogates.
 func appendWTF8(dst []byte, r rune) []byte {
 	if isSurrogate(r) {
 		return append(dst, 0xE0|byte(r>>12), 0x80|byte(r>>6)&0x3F, 0x80|byte(r)&0x3F)

@@ -18,12 +18,12 @@ func TestAppendString(t *testing.T) {
 	f("", `""`)
 	f("plain/ä€😀", `"plain/ä€😀"`)
 	f("\"\\\b\f\n\r\t\x00\x1f\x7f", `"\"\\\b\f\n\r\t\u0000\u001f`+"\x7f\"")
-	// surrogates: alone, in the wrong order, and as a pair, which is one character
+	// surrogates: unpaired, in the wrong order, and as a pair that forms one character
 	f("\xED\xA0\x80", `"\ud800"`)
 	f("\xED\xBF\xBFx\xED\xA0\xBD", `"\udfffx\ud83d"`)
 	f("\xED\xB8\x80\xED\xA0\xBD", `"\ude00\ud83d"`)
 	f("\xED\xA0\xBD\xED\xB8\x80", `"😀"`)
-	// what is not UTF-8
+	// invalid UTF-8
 	f("a\xFFb\xC3", "\"a\uFFFDb\uFFFD\"")
 	f("\xED\xA0", "\"\uFFFD\uFFFD\"")
 	f("\uFFFD", "\"\uFFFD\"")

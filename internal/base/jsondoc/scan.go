@@ -1,9 +1,9 @@
 package jsondoc
 
-// scan reads the whole text once: it makes p.buf canonical and builds p.index.
+// scan makes one pass over the text, canonicalizing p.buf and building p.index.
 //
-// i is the position of the next byte in the text as given. Where things happen is told by the label: before a value,
-// before a field's name, behind a value.
+// It is a state machine with one label for each state: before a value, after a value, before an
+// array element, and before a field name. i is the offset of the next byte in the input.
 func (p *Parser) scan() error {
 	buf := p.buf
 	i := 0
@@ -25,7 +25,7 @@ value:
 		if buf[k] <= ' ' {
 			k = p.skipSpace(k)
 		}
-		if buf[k] == c+2 { // ']' is '['+2, '}' is '{'+2: nothing inside, so it has no table
+		if buf[k] == c+2 { // empty, so it has no table (']' is '['+2, and '}' is '{'+2)
 			i = k + 1
 			break
 		}
@@ -58,7 +58,7 @@ value:
 		}
 		i += 4
 	case ' ', '\t', '\n', '\r':
-		// Only the root gets here: elsewhere white space was skipped before the entry was noted.
+		// Only the root gets here. Elsewhere, white space is skipped before the entry is recorded.
 		i = p.skipSpace(i)
 		goto value
 	default:
@@ -135,20 +135,20 @@ field:
 	goto value
 }
 
-// The literals, as they are loaded from the text. alse is false without its first letter.
+// The JSON literals as little-endian words. litAlse is "false" without its first letter.
 const (
 	litTrue = 't' | 'r'<<8 | 'u'<<16 | 'e'<<24
 	litAlse = 'a' | 'l'<<8 | 's'<<16 | 'e'<<24
 	litNull = 'n' | 'u'<<8 | 'l'<<16 | 'l'<<24
 )
 
-// open begins an array or object that is not empty.
+// open pushes a frame for a non-empty array or object.
 func (p *Parser) open(object bool) {
 	p.depth++
 	p.frames[p.depth] = frame{base: int32(p.top), object: object}
 }
 
-// push notes an entry of the innermost frame, which starts at start in the canonical text.
+// push records an entry of the innermost frame. start is its offset in the canonical text.
 func (p *Parser) push(start uint32) {
 	if p.top == len(p.slots) {
 		p.growSlots()
@@ -157,7 +157,8 @@ func (p *Parser) push(start uint32) {
 	p.top++
 }
 
-// skipSpace leaves out the white space from i on and returns the position behind it.
+// skipSpace drops the white space at offset i from the canonical text, and returns the offset after
+// it.
 func (p *Parser) skipSpace(i int) int {
 	k := i
 	for isSpace(p.buf[k]) {

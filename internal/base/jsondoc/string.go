@@ -10,9 +10,10 @@ const (
 	highs = 0x8080808080808080
 )
 
-// special marks, with the high bit of its byte, the first byte of x that a scan through a string must look at: a quote, a
-// backslash, a control character, or one beyond ASCII. Bytes above the first mark may be marked wrongly, for a
-// subtraction borrows from its neighbour. ("Bit Twiddling Hacks", S. E. Anderson: determine if a word has a zero byte.)
+// specialBytes returns a mask whose lowest set bit is the high bit of the first byte of x that a
+// string scan must examine: a quote, a backslash, a control character, or a non-ASCII byte. Higher
+// bytes may be false positives, because a subtraction borrows from the next byte. See S. E.
+// Anderson, "Bit Twiddling Hacks": determine if a word has a zero byte.
 func special(x uint64) uint64 {
 	quote := (x ^ '"'*ones) - ones
 	slash := (x ^ '\\'*ones) - ones
@@ -20,7 +21,8 @@ func special(x uint64) uint64 {
 	return (quote | slash | control | x) & highs
 }
 
-// scanString reads the string whose opening quote stands at i, and returns the position behind its closing quote.
+// scanString scans the string whose opening quote is at offset i, and returns the offset after its
+// closing quote.
 func (p *Parser) scanString(i int) (int, error) {
 	start := i
 	i++
@@ -52,14 +54,14 @@ func (p *Parser) scanString(i int) (int, error) {
 	}
 }
 
-// scanEscape reads the escape at i, puts its canonical form in its place, and returns the position behind it. start is
-// where the string begins.
+// scanEscape scans the escape at offset i, replaces it with its canonical form, and returns the
+// offset after it. start is the offset of the string.
 func (p *Parser) scanEscape(i, start int) (int, error) {
 	var r rune
 	end := i + 2
 	switch c := p.buf[i+1]; c {
 	case '"', '\\', 'b', 'f', 'n', 'r', 't':
-		return end, nil // stays as it is
+		return end, nil // already canonical
 	case '/':
 		r = '/'
 	case 'u':
@@ -80,7 +82,8 @@ func (p *Parser) scanEscape(i, start int) (int, error) {
 	return end, nil
 }
 
-// replace puts the canonical form of r in place of the bytes from i to end, which is never longer.
+// replace replaces the input bytes from offset i to end with the canonical form of r, which is
+// never longer.
 func (p *Parser) replace(i, end int, r rune) {
 	var form [8]byte
 	short := appendRune(form[:0], r)
@@ -90,7 +93,8 @@ func (p *Parser) replace(i, end int, r rune) {
 	copy(p.buf[end-p.gap-len(short):], short)
 }
 
-// hex4 reads the four hexadecimal digits at the front of b. b has four bytes or more, or ends with a zero.
+// hex4 parses the four hexadecimal digits at the start of b. b must have at least four bytes or end
+// with a zero byte.
 func hex4(b []byte) (rune, bool) {
 	var r rune
 	for k := range 4 {

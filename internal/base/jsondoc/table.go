@@ -1,14 +1,14 @@
 package jsondoc
 
-// close ends the innermost array or object, whose closing bracket stands at i: its table is appended to the index, and
-// the entry that it is leads there.
+// close finishes the innermost array or object, whose closing bracket is at offset i. It appends
+// the table to the index, and points the slot in the parent at that table.
 func (p *Parser) close(i int) error {
 	f := p.frames[p.depth]
 	base := int(f.base)
 	n := p.top - base
 	wide := f.object && n > linearFieldsMax
 	if wide {
-		p.settle(i) // names are compared where they belong
+		p.settle(i) // the names must be at their canonical offsets
 		if twice := p.sortNames(base); twice >= 0 {
 			return p.duplicateLate(base + twice)
 		}
@@ -29,7 +29,8 @@ func (p *Parser) close(i int) error {
 	return nil
 }
 
-// appendTable appends the table of the n entries from slot base on; start is where their parent starts.
+// appendTable appends the table for the n entries that begin at slot base. start is the offset of
+// the entry that holds their array or object.
 func (p *Parser) appendTable(base, n int, object, wide bool, start uint32) {
 	w := p.width
 	end := len(p.index) + n*w + w + countBytes(n)
@@ -73,7 +74,7 @@ func appendCount(dst []byte, n int) []byte {
 	return append(appendUint(dst, uint32(n), 4), countLong)
 }
 
-// entryStart returns where the entry of a slot starts in the canonical text.
+// entryStart returns the offset in the canonical text of the entry that slot describes.
 func (p *Parser) entryStart(slot uint32) int {
 	if slot&tableMark == 0 {
 		return int(slot)

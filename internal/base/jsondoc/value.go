@@ -7,14 +7,15 @@ import (
 	"unsafe"
 )
 
-// Doc is one encoded document. It is never changed, and may lie in a page: whoever hands it out says until when it is
-// valid. Values taken from it, and the bytes that they return, are valid as long. nil reads as null, with no text.
+// A Doc is an encoded document. It is immutable. It may point into a storage page, so the function
+// that returns a Doc must document how long it is valid. Values taken from a Doc, and the bytes
+// that they return, are valid for the same time. A nil Doc has a null root and no text.
 type Doc []byte
 
-// Kind is what a value is.
+// A Kind is the JSON type of a value.
 type Kind uint8
 
-// The kinds. A zero Value is null.
+// The kinds of values. The zero Value is Null.
 const (
 	Null Kind = iota
 	Bool
@@ -42,7 +43,7 @@ func (d Doc) Root() Value {
 	return v
 }
 
-// Text returns the canonical JSON text, in place.
+// Text returns the canonical JSON text. The result aliases d.
 func (d Doc) Text() []byte {
 	if len(d) == 0 {
 		return nil
@@ -59,20 +60,21 @@ func (d Doc) width() int     { return int(d[1]&3) + widthMin }
 func (d Doc) textOff() int   { return headerFixedBytes + d.width() }
 func (d Doc) textBytes() int { return getUint(d, headerFixedBytes, d.width()) }
 
-// Value is a value in a Doc: a small handle to be passed by value. The zero Value is null.
+// A Value is a small handle to a value in a Doc, meant to be passed by value. The zero Value is
+// null.
 type Value struct {
 	doc        Doc
-	start, end uint32 // in doc
-	table      uint32 // end of its table in doc; 0 = none: a scalar, [] or {}
+	start, end uint32 // offsets in doc
+	table      uint32 // offset of the end of its table in doc; 0 for a scalar, [] or {}
 }
 
-// kinds tells a value's kind by its first byte; every byte that is not listed begins a number.
+// kinds maps the first byte of a value to its kind.
 var kinds = [256]Kind{
 	'{': Object, '[': Array, '"': String, 't': Bool, 'f': Bool, 'n': Null, '-': Number,
 	'0': Number, '1': Number, '2': Number, '3': Number, '4': Number, '5': Number, '6': Number, '7': Number, '8': Number, '9': Number,
 }
 
-// Kind returns what v is.
+// Kind returns the JSON type of v.
 func (v Value) Kind() Kind {
 	if v.end == 0 {
 		return Null
@@ -83,13 +85,13 @@ func (v Value) Kind() Kind {
 // IsNull reports whether v is null.
 func (v Value) IsNull() bool { return v.Kind() == Null }
 
-// Whole returns the document of which v is the root; ok is false if v is a part of one.
+// Whole returns the document that contains v, and reports whether v is its root.
 func (v Value) Whole() (d Doc, ok bool) {
 	root := v.doc.Root()
 	return v.doc, v.start == root.start && v.end == root.end
 }
 
-// Len returns how many elements or fields v has: 0 for scalars.
+// Len returns the number of elements or fields of v, or 0 for a scalar.
 func (v Value) Len() int {
 	if v.table == 0 {
 		return 0
@@ -98,13 +100,13 @@ func (v Value) Len() int {
 	return n
 }
 
-// Raw returns v's canonical JSON text, in place.
+// Raw returns the canonical JSON text of v. The result aliases the document.
 func (v Value) Raw() []byte { return v.doc[v.start:v.end:v.end] }
 
 // AppendJSON appends v's canonical JSON text to dst.
 func (v Value) AppendJSON(dst []byte) []byte { return append(dst, v.Raw()...) }
 
-// Span returns where v lies in the Text of its document: Text()[start:end] is Raw().
+// Span returns the range of v in the text of its document, so that Text()[start:end] equals Raw().
 func (v Value) Span() (start, end int) {
 	if v.end == 0 {
 		return 0, 0
@@ -113,8 +115,9 @@ func (v Value) Span() (start, end int) {
 	return int(v.start) - base, int(v.end) - base
 }
 
-// Bytes returns the content of a string: in place when it has no escapes, else appended to buf[:0]. For other kinds it
-// returns nil. The bytes are UTF-8, but for lone surrogates (see the package's story).
+// Bytes returns the content of a string, or nil if v is not a string. If the string has no escapes,
+// the result aliases the document. Otherwise it is decoded into buf[:0]. The result is UTF-8,
+// except for unpaired surrogates (see the package documentation).
 func (v Value) Bytes(buf []byte) []byte {
 	if v.Kind() != String {
 		return nil
@@ -126,10 +129,10 @@ func (v Value) Bytes(buf []byte) []byte {
 	return appendUnquoted(buf[:0], raw)
 }
 
-// Str returns the content of a string as memory of its own, and "" for other kinds.
+// Str returns a copy of the content of a string, or "" if v is not a string.
 func (v Value) Str() string { return string(v.Bytes(nil)) }
 
-// Bool returns whether v is true; ok is false if v is not a Bool.
+// Bool returns the value of a boolean. ok is false if v is not a boolean.
 func (v Value) Bool() (value, ok bool) {
 	if v.Kind() != Bool {
 		return false, false
@@ -137,14 +140,14 @@ func (v Value) Bool() (value, ok bool) {
 	return v.doc[v.start] == 't', true
 }
 
-// Int64 returns the value of a number written without point and exponent; ok is false for others, other kinds, and
-// beyond the range.
+// Int64 returns the value of a number that is written without a decimal point or an exponent. ok is
+// false for any other value, and if the number overflows an int64.
 func (v Value) Int64() (n int64, ok bool) {
 	if v.Kind() != Number {
 		return 0, false
 	}
 	raw := v.Raw()
-	for _, c := range raw { // an error of strconv takes longer than the whole of the number
+	for _, c := range raw { // checking first is faster than letting strconv build an error
 		if c == '.' || c|0x20 == 'e' {
 			return 0, false
 		}
@@ -153,7 +156,8 @@ func (v Value) Int64() (n int64, ok bool) {
 	return n, err == nil
 }
 
-// Float64 returns the value of a number, rounded to the nearest float64; ok is false for other kinds.
+// Float64 returns the value of a number, rounded to the nearest float64. ok is false if v is not a
+// number.
 func (v Value) Float64() (f float64, ok bool) {
 	if v.Kind() != Number {
 		return 0, false
@@ -162,18 +166,19 @@ func (v Value) Float64() (f float64, ok bool) {
 	return f, err == nil
 }
 
-// borrowString is string(b) without the copy, for callees that keep nothing of it. strconv keeps its argument in the
-// errors that it returns; both callers drop those.
+// borrowString converts b to a string without copying. The callee must not retain the string.
+// Package strconv retains its argument in the errors that it returns, so callers discard those
+// errors.
 func borrowString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
-// At returns the i-th element of an array, or the i-th field's value of an object, from 0. It panics if i is out of
-// range.
+// At returns the array element or field value with index i. It panics if i is out of range.
 func (v Value) At(i int) Value {
 	_, value := v.Entry(i)
 	return value
 }
 
-// Items yields the elements of an array, or the values of an object's fields, in their order; nothing for scalars.
+// Items yields the elements of an array or the field values of an object, in order. It yields
+// nothing for a scalar.
 func (v Value) Items() iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		for i := range v.Len() {
@@ -184,8 +189,8 @@ func (v Value) Items() iter.Seq[Value] {
 	}
 }
 
-// Fields yields name and value of an object's fields, in their order; nothing for other kinds. Each name is memory of its
-// own; Entry gives them without allocation.
+// Fields yields the names and values of an object's fields, in order. It yields nothing if v is not
+// an object. Each name is allocated; use Entry to avoid that.
 func (v Value) Fields() iter.Seq2[string, Value] {
 	return func(yield func(string, Value) bool) {
 		if v.Kind() != Object {

@@ -30,14 +30,14 @@ func TestField(t *testing.T) {
 	f("한", "6")
 	f("", "7")
 	f("nine bytes and more", "8")
-	// names that only look alike in the text
+	// names that match only the raw, escaped text
 	f(`a\"b`, "")
 	f(`\\`, "")
 	f(`\ud800`, "")
 	f(`a":1,"b`, "")
 	f("A", "")
 	f("\xFF", "")
-	// fields of fields are not fields
+	// nested fields are not found
 	f("c", "")
 	// other kinds have no fields
 	for _, text := range []string{`null`, `"a"`, `["a"]`, `[]`, `{}`, `1`} {

@@ -2,8 +2,9 @@ package jsondoc
 
 import "strings"
 
-// Path returns the value at path, names of fields joined by dots: "@metadata.@collection". ok is false if a field is
-// missing or something on the way is not an object. Names with dots are quoted, as in Walk.
+// Path returns the value at path, which consists of field names separated by dots, such as
+// "@metadata.@collection". ok is false if a field is missing or an intermediate value is not an
+// object. Names that contain dots must be quoted, as for Walk.
 func (v Value) Path(path string) (value Value, ok bool) {
 	for path != "" {
 		var name string
@@ -15,24 +16,27 @@ func (v Value) Path(path string) (value Value, ok bool) {
 	return v, true
 }
 
-// Walk calls fn with each value at path, in the order of the text, until fn returns false.
+// Walk calls fn for each value at path, in document order, until fn returns false.
 //
-// A path is names of fields joined by dots: "a.b". A name in single quotes may hold anything, a quote inside written
-// twice: "'first.name'.x". Arrays on the way and at the end are always gone through, so fn never gets an array; "[]"
-// behind a name ("lines[].product") says so, and changes nothing. The empty path is v itself. Where a field is missing
-// or a value is a scalar too early, there is nothing to call fn with. There are no wrong paths: what cannot be read as
-// above is taken as a name as it stands.
+// A path consists of field names separated by dots, such as "a.b". A name in single quotes may
+// contain any character, with a quote written twice: "'first.name'.x". The empty path selects v
+// itself. No path is invalid: anything that does not follow this syntax is used literally as a
+// name.
 //
-// Strings with dates have the members that Member tells. Objects that have no such field have "$Keys", each of their
-// names, and "$Values", each of their values.
+// Arrays along the path and at its end are always flattened, so fn never receives an array. The
+// suffix "[]" on a name, as in "lines[].product", is allowed but has no effect. A missing field, or
+// a scalar before the end of the path, produces no value.
+//
+// A string that holds a date has the components described at Member. "$Keys" and "$Values" select
+// all names and all values of an object, unless it has a field with that name.
 func (v Value) Walk(path string, fn func(Value) bool) {
-	if rest, ok := cutBrackets(path); ok { // of v itself
+	if rest, ok := cutBrackets(path); ok { // leading brackets refer to v itself
 		path = strings.TrimPrefix(rest, ".")
 	}
 	v.walk(path, fn)
 }
 
-// walk reports whether to go on.
+// walk implements Walk. It returns false if fn has stopped the walk.
 func (v Value) walk(path string, fn func(Value) bool) bool {
 	if v.Kind() == Array {
 		for item := range v.Items() {
@@ -57,7 +61,8 @@ func (v Value) walk(path string, fn func(Value) bool) bool {
 	return true
 }
 
-// Has reports whether there is anything at path, as Walk has it, or an array that is empty.
+// Has reports whether there is a value at path, which is interpreted as in Walk. An empty array
+// counts as a value.
 func (v Value) Has(path string) bool {
 	if rest, ok := cutBrackets(path); ok {
 		path = strings.TrimPrefix(rest, ".")
@@ -85,13 +90,14 @@ func (v Value) Has(path string) bool {
 	return false
 }
 
-// CutPath takes the first name off a path that Walk takes: Field finds the name, and Walk what follows, from there.
+// CutPath splits a path for Walk into its first name and the rest. Looking up name with Field and
+// then walking rest continues along the same path.
 func CutPath(path string) (name, rest string) {
 	path, _ = cutBrackets(path)
 	return cutSegment(strings.TrimPrefix(path, "."))
 }
 
-// cutSegment takes the first name off path, with the brackets and the dot behind it.
+// cutSegment removes the first name from path, along with any brackets and the dot after it.
 func cutSegment(path string) (name, rest string) {
 	if name, rest, ok := cutQuoted(path); ok {
 		return name, rest
@@ -103,8 +109,8 @@ func cutSegment(path string) (name, rest string) {
 	return name, rest
 }
 
-// cutQuoted takes a name in single quotes off path; ok is false if path does not begin with one that ends where a name
-// may end.
+// cutQuoted removes a single-quoted name from the start of path. ok is false unless path starts
+// with a quoted name that is followed, after any brackets, by a dot or the end of the path.
 func cutQuoted(path string) (name, rest string, ok bool) {
 	if path == "" || path[0] != '\'' {
 		return "", path, false
@@ -127,7 +133,7 @@ func cutQuoted(path string) (name, rest string, ok bool) {
 	return "", path, false
 }
 
-// cutBrackets takes all "[]" off the front of path.
+// cutBrackets removes all leading "[]" from path, and reports whether there were any.
 func cutBrackets(path string) (rest string, ok bool) {
 	for strings.HasPrefix(path, "[]") {
 		path, ok = path[2:], true

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Apply returns d after the operation; d stays as it is. Errors are *Error, and jsondoc's where the outcome would be too large or too deep.
+// Apply returns the result of applying the operation to d, without modifying d. Any error is an
+// *Error, or an error from package jsondoc if the result would be too large or too deep.
 func (o *Operation) Apply(d jsondoc.Doc) (jsondoc.Doc, error) {
 	switch o.op {
 	case "add":
@@ -62,7 +63,7 @@ func (o *Operation) remove(d jsondoc.Doc, path []string) (jsondoc.Doc, error) {
 	return jsondoc.Remove(d, path)
 }
 
-// add puts value at the path; in an array before the element that is there.
+// add sets the value at o.path. In an array, it inserts the value before the existing element.
 func (o *Operation) add(d jsondoc.Doc, value []byte) (jsondoc.Doc, error) {
 	if len(o.path) == 0 {
 		return jsondoc.Parse(value)
@@ -94,7 +95,7 @@ func (o *Operation) add(d jsondoc.Doc, value []byte) (jsondoc.Doc, error) {
 	return jsondoc.Set(d, above, slices.Concat(raw[:at-start], value, []byte{','}, raw[at-start:]))
 }
 
-// find returns the value at path, which must be there.
+// find returns the value at path, or an error if there is none.
 func (o *Operation) find(d jsondoc.Doc, path []string) (jsondoc.Value, error) {
 	v := d.Root()
 	for i, part := range path {
@@ -115,7 +116,8 @@ func (o *Operation) find(d jsondoc.Doc, path []string) (jsondoc.Value, error) {
 	return v, nil
 }
 
-// index reads the number of an element; -1 for anything else. RFC 6901 has no leading zeros.
+// parseIndex parses an array index, and returns -1 if text is not one. RFC 6901 does not allow
+// leading zeros.
 func index(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 0 || strconv.Itoa(n) != text {
@@ -124,7 +126,8 @@ func index(text string) int {
 	return n
 }
 
-// equal compares as RFC 6902, section 4.6 wants it: the order of fields does not matter, nor how a number is written.
+// equal reports whether a and b are equal as defined by RFC 6902, section 4.6. The order of fields
+// and the spelling of numbers do not matter.
 func equal(a, b jsondoc.Value) bool {
 	if a.Kind() != b.Kind() || a.Len() != b.Len() {
 		return false

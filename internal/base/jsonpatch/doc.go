@@ -1,5 +1,8 @@
-// Package jsonpatch changes documents by the operations of RFC 6902.
+// Package jsonpatch applies JSON Patch operations (RFC 6902) to documents.
 //
-// Start at Parse, then Operation.Apply (apply.go). Paths are JSON pointers (RFC 6901). It works on jsondoc's text, so that numbers keep their digits and
-// properties their order, which no library that goes through Go values does. Everything is pure.
+// Start at [Parse], and then [Operation.Apply]. Paths are JSON Pointers (RFC 6901).
+//
+// The package edits the text of a jsondoc.Doc directly, so numbers keep their digits and properties
+// keep their order. Libraries that decode into Go values preserve neither. It has no state or
+// goroutines.
 package jsonpatch

@@ -28,7 +28,8 @@ func apply(t *testing.T, doc, patch string) (string, error) {
 	return string(d.Text()), err
 }
 
-// The examples of RFC 6902, appendix A, and what is ours: digits and order stay.
+// TestApply runs the examples of RFC 6902, appendix A, and checks that digits and property order
+// are preserved.
 func TestApply(t *testing.T) {
 	f := func(doc, patch, want string) {
 		t.Helper()
@@ -37,20 +38,32 @@ func TestApply(t *testing.T) {
 			t.Errorf("%s\non %s: %v\n got %s\nwant %s", patch, doc, err, got, want)
 		}
 	}
-	f(`{"foo":"bar"}`, `[{"op":"add","path":"/baz","value":"qux"}]`, `{"foo":"bar","baz":"qux"}`)                                // A.1
-	f(`{"foo":["bar","baz"]}`, `[{"op":"add","path":"/foo/1","value":"qux"}]`, `{"foo":["bar","qux","baz"]}`)                    // A.2
-	f(`{"baz":"qux","foo":"bar"}`, `[{"op":"remove","path":"/baz"}]`, `{"foo":"bar"}`)                                           // A.3
-	f(`{"foo":["bar","qux","baz"]}`, `[{"op":"remove","path":"/foo/1"}]`, `{"foo":["bar","baz"]}`)                               // A.4
-	f(`{"baz":"qux","foo":"bar"}`, `[{"op":"replace","path":"/baz","value":"boo"}]`, `{"baz":"boo","foo":"bar"}`)                // A.5
-	f(`{"foo":{"bar":"baz","waldo":"fred"},"qux":{"corge":"grault"}}`, `[{"op":"move","from":"/foo/waldo","path":"/qux/thud"}]`, // A.6
+	// A.1
+	f(`{"foo":"bar"}`, `[{"op":"add","path":"/baz","value":"qux"}]`, `{"foo":"bar","baz":"qux"}`)
+	// A.2
+	f(`{"foo":["bar","baz"]}`, `[{"op":"add","path":"/foo/1","value":"qux"}]`, `{"foo":["bar","qux","baz"]}`)
+	// A.3
+	f(`{"baz":"qux","foo":"bar"}`, `[{"op":"remove","path":"/baz"}]`, `{"foo":"bar"}`)
+	// A.4
+	f(`{"foo":["bar","qux","baz"]}`, `[{"op":"remove","path":"/foo/1"}]`, `{"foo":["bar","baz"]}`)
+	// A.5
+	f(`{"baz":"qux","foo":"bar"}`, `[{"op":"replace","path":"/baz","value":"boo"}]`, `{"baz":"boo","foo":"bar"}`)
+	// A.6
+	f(`{"foo":{"bar":"baz","waldo":"fred"},"qux":{"corge":"grault"}}`, `[{"op":"move","from":"/foo/waldo","path":"/qux/thud"}]`,
 		`{"foo":{"bar":"baz"},"qux":{"corge":"grault","thud":"fred"}}`)
-	f(`{"foo":["all","grass","cows","eat"]}`, `[{"op":"move","from":"/foo/1","path":"/foo/3"}]`, `{"foo":["all","cows","eat","grass"]}`) // A.7
-	f(`{"baz":"qux","foo":["a",2,"c"]}`, `[{"op":"test","path":"/baz","value":"qux"},{"op":"test","path":"/foo/1","value":2.0}]`,        // A.8
+	// A.7
+	f(`{"foo":["all","grass","cows","eat"]}`, `[{"op":"move","from":"/foo/1","path":"/foo/3"}]`, `{"foo":["all","cows","eat","grass"]}`)
+	// A.8
+	f(`{"baz":"qux","foo":["a",2,"c"]}`, `[{"op":"test","path":"/baz","value":"qux"},{"op":"test","path":"/foo/1","value":2.0}]`,
 		`{"baz":"qux","foo":["a",2,"c"]}`)
-	f(`{"foo":"bar"}`, `[{"op":"add","path":"/child","value":{"grandchild":{}}}]`, `{"foo":"bar","child":{"grandchild":{}}}`) // A.10
-	f(`{"foo":"bar"}`, `[{"op":"add","path":"/baz","value":"qux","xyz":123}]`, `{"foo":"bar","baz":"qux"}`)                   // A.11
-	f(`{"/":9,"~1":10}`, `[{"op":"test","path":"/~01","value":10},{"op":"remove","path":"/~1"}]`, `{"~1":10}`)                // A.14
-	f(`{"foo":["bar"]}`, `[{"op":"add","path":"/foo/-","value":["abc","def"]}]`, `{"foo":["bar",["abc","def"]]}`)             // A.16
+	// A.10
+	f(`{"foo":"bar"}`, `[{"op":"add","path":"/child","value":{"grandchild":{}}}]`, `{"foo":"bar","child":{"grandchild":{}}}`)
+	// A.11
+	f(`{"foo":"bar"}`, `[{"op":"add","path":"/baz","value":"qux","xyz":123}]`, `{"foo":"bar","baz":"qux"}`)
+	// A.14
+	f(`{"/":9,"~1":10}`, `[{"op":"test","path":"/~01","value":10},{"op":"remove","path":"/~1"}]`, `{"~1":10}`)
+	// A.16
+	f(`{"foo":["bar"]}`, `[{"op":"add","path":"/foo/-","value":["abc","def"]}]`, `{"foo":["bar",["abc","def"]]}`)
 
 	f(`{"b":9007199254740993,"a":1.50}`, `[{"op":"copy","from":"/b","path":"/a"},{"op":"add","path":"/c","value":2.50}]`, `{"b":9007199254740993,"a":9007199254740993,"c":2.50}`)
 	f(`{"a":{"x":1,"y":[{}]}}`, `[{"op":"test","path":"/a","value":{"y":[{}],"x":1e0}},{"op":"test","path":"","value":{"a":{"x":1,"y":[{}]}}}]`, `{"a":{"x":1,"y":[{}]}}`)

@@ -8,26 +8,26 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// OperationsMax bounds a patch: each operation writes the document's text anew.
+// OperationsMax limits the length of a patch, because each operation rewrites the document's text.
 const OperationsMax = 1000
 
 // Operation is one step of a patch.
 type Operation struct {
-	number     int // in its patch, from 0
+	number     int // position in the patch
 	op         string
 	path, from []string
 	value      jsondoc.Value
 }
 
-// Error reports a patch that cannot be read, or not be applied to its document.
+// An Error reports a patch that cannot be parsed, or cannot be applied to a document.
 type Error struct {
-	Operation int    // which, from 0
-	Op, Path  string // as they were given; may be empty
+	Operation int    // index of the operation in the patch
+	Op, Path  string // as given in the patch; may be empty
 	Why       string
-	Failed    bool // a test found something else in the document
+	Failed    bool // a "test" operation found a different value
 }
 
-// Kind is Conflict for a test that failed, else Invalid.
+// Kind returns fault.Conflict for a failed test, and fault.Invalid otherwise.
 func (e *Error) Kind() fault.Kind {
 	if e.Failed {
 		return fault.Conflict
@@ -39,7 +39,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("JSON patch, operation %d (%s %q): %s", e.Operation, e.Op, e.Path, e.Why)
 }
 
-// Parse reads an array of operations, which refer to the document that list lies in.
+// Parse parses an array of operations. The operations alias the document that contains list.
 func Parse(list jsondoc.Value) ([]Operation, error) {
 	if list.Kind() != jsondoc.Array || list.Len() > OperationsMax {
 		return nil, &Error{Why: fmt.Sprintf("a patch is an array of at most %d operations", OperationsMax)}
@@ -79,7 +79,8 @@ func (o *Operation) read(v jsondoc.Value) (err error) {
 	return err
 }
 
-// pointer reads a JSON pointer. The empty one, of the whole document, has no parts.
+// pointer parses the JSON Pointer in the named field of v. The empty pointer, which refers to the
+// whole document, has no elements.
 func (o *Operation) pointer(v jsondoc.Value, name string) ([]string, error) {
 	f, _ := v.Field(name)
 	if f.Kind() != jsondoc.String {

@@ -7,10 +7,12 @@ import (
 	"strings"
 )
 
-// AddressSpace is how much of the addresses that a process can have is taken. Both are 0 when that is not known.
+// AddressSpace describes how much of the process's virtual address space is in use. Both fields are
+// 0 if that is unknown.
 type AddressSpace struct{ UsedBytes, LimitBytes int64 }
 
-// ReadAddressSpace reads what this process takes. root is the root of the file system.
+// ReadAddressSpace returns the address space usage of this process. root is the root of the file
+// system.
 func ReadAddressSpace(root fs.FS) AddressSpace {
 	fields := strings.Fields(readFile(root, "proc/self/statm"))
 	if len(fields) == 0 {
@@ -23,8 +25,9 @@ func ReadAddressSpace(root fs.FS) AddressSpace {
 	return AddressSpace{UsedBytes: pages * int64(os.Getpagesize()), LimitBytes: addressLimit(root, strconv.IntSize)}
 }
 
-// addressLimit returns what the system gives a process: 3 GiB to one with 32 bits (some kernels a little more, none less), 128 TiB to
-// one with 64; or what an operator allows (ulimit -v).
+// addressLimit returns the size of the address space: 3 GiB for a 32-bit process (some kernels
+// allow slightly more, none less), and 128 TiB for a 64-bit process. A lower limit set with ulimit
+// -v takes precedence.
 func addressLimit(root fs.FS, wordBits int) int64 {
 	limit := int64(128 << 40)
 	if wordBits == 32 {
@@ -44,15 +47,15 @@ func addressLimit(root fs.FS, wordBits int) int64 {
 	return limit
 }
 
-// AddressWatch decides when to warn that the address space is nearly used up: a mapping or a thread that does not fit ends the
-// process. It is a step function.
+// An AddressMonitor decides when to warn that the address space is nearly exhausted, because the
+// process dies when a mapping or a thread no longer fits. It is a step function.
 type AddressWatch struct{ warned bool }
 
-// Warned reports whether the last reading was in a warning.
+// Warned reports whether the warning was active after the last reading.
 func (w *AddressWatch) Warned() bool { return w.warned }
 
-// Step takes a reading, and reports whether a warning begins with it: at three quarters, and not again before it was below
-// 65 percent.
+// Step processes a reading, and reports whether it starts a new warning. A warning starts at 75%
+// usage, and stays active until usage falls below 65%.
 func (w *AddressWatch) Step(a AddressSpace) bool {
 	if a.LimitBytes <= 0 {
 		return false

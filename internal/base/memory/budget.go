@@ -2,19 +2,22 @@ package memory
 
 import "sync/atomic"
 
-// Budget is memory that the batches of many tasks share. Nobody waits for it, as a batch may be with somebody who never answers: batches get smaller as it runs out.
+// A Budget is an amount of memory that the batches of many tasks share. Callers never wait for it,
+// because a batch may be held by a consumer that never responds. Instead, batches get smaller as
+// the budget runs out.
 type Budget struct {
 	limit int64
 	used  atomic.Int64
 }
 
-// NewBudget returns a budget of so many bytes.
+// NewBudget returns a budget of the given size in bytes.
 func NewBudget(bytes int64) *Budget { return &Budget{limit: bytes} }
 
-// UsedBytes tells how much is taken right now.
+// UsedBytes returns the number of bytes currently reserved.
 func (b *Budget) UsedBytes() int64 { return b.used.Load() }
 
-// Grant takes the bytes for one batch, between two bounds. It leaves most of what is free to others.
+// Grant reserves memory for one batch, and returns its size. It takes a quarter of the free budget,
+// to leave most of it for others, but at least minBytes and at most maxBytes.
 func (b *Budget) Grant(least, most int) int {
 	for {
 		used := b.used.Load()
@@ -25,5 +28,5 @@ func (b *Budget) Grant(least, most int) int {
 	}
 }
 
-// Add corrects what is taken, by a negative number for what is given back.
+// Add adjusts the number of reserved bytes. A negative value releases memory.
 func (b *Budget) Add(bytes int) { b.used.Add(int64(bytes)) }

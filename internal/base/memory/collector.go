@@ -5,8 +5,9 @@ import (
 	"runtime/debug"
 )
 
-// LimitCollector tells the garbage collector to stay within 85 % of the limit, so that it works harder before the kernel ends
-// the process. It returns the bytes; 0 when the limit is not known, or somebody has set another (GOMEMLIMIT).
+// SetGCLimit sets the Go runtime's soft memory limit to 85% of l, so that the garbage collector
+// works harder before the kernel kills the process. It returns the limit that it set. It does
+// nothing and returns 0 if l is unknown or a limit is already set, for example by GOMEMLIMIT.
 func LimitCollector(l Limit) int64 {
 	if l.Bytes == 0 || debug.SetMemoryLimit(-1) != math.MaxInt64 {
 		return 0

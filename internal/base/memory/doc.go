@@ -1,8 +1,13 @@
-// Package memory knows how much memory this process may use, how it is used, and when it is short.
+// Package memory determines how much memory the process may use, reports how it is used, and
+// detects memory pressure.
 //
-// Start at Look and Machine.Limit (machine.go): what cgroups and the machine allow. ProfileOf (profile.go) turns that into the
-// sizes of caches and bounds. Watch (watch.go) and GiveBack (give_back.go) are step functions: readings and instants go in,
-// states come out, and whoever calls them acts. ReportNow (report.go) tells where the memory is.
+// Start at [Detect] and [Machine.Limit] (machine.go), which find the limits set by cgroups and by
+// the machine. [ProfileOf] derives the sizes of caches and buffers from the limit. [ReportNow]
+// breaks down the memory in use.
 //
-// Nothing here calls upward: a Board (watch.go) holds the state that others read. The package starts no goroutine.
+// [PressureMonitor] and [Scavenger] are step functions. The caller passes in readings and the
+// current time, and acts on the result.
+//
+// The package starts no goroutines and makes no calls to higher layers. Other packages read the
+// current state from a [StatusHolder].
 package memory

@@ -2,13 +2,13 @@ package memory
 
 import "io/fs"
 
-// ProfileFor is ProfileOf for a program with words of so many bits.
+// ProfileFor is like ProfileOf for a program with the given word size.
 func ProfileFor(bytes int64, wordBits int) Profile { return profileOf(bytes, wordBits) }
 
-// AddressLimit is the limit that ReadAddressSpace reports for words of so many bits.
+// AddressLimit returns the limit that ReadAddressSpace would report for the given word size.
 func AddressLimit(root fs.FS, wordBits int) int64 { return addressLimit(root, wordBits) }
 
-// ReportOf adds up the mappings that a text of smaps lists.
+// ReportOf returns the report for the mappings in the given smaps text.
 func ReportOf(smaps, dataDir string) Report {
 	var r Report
 	r.readMappings(smaps, dataDir+"/")

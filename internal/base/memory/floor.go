@@ -7,17 +7,20 @@ import (
 	"runtime/metrics"
 )
 
-// A server that only reads keeps a few megabytes alive, so Go would collect after each few megabytes of requests, hundreds of times a second, and each time look at the
-// stacks of all connections. A floor under the heap lets it collect less often for as long as the heap is small, and changes nothing once it is large.
+// A server that only serves reads has a live heap of a few megabytes. By default, Go would then
+// collect after every few megabytes of allocation, hundreds of times per second, and scan the
+// stacks of all connections each time. A minimum heap size, or floor, makes collections rarer while
+// the heap is small, and has no effect once it is large.
 
 const (
-	floorShare    = 64 // of the limit: 8 MiB on a board with 512 MB
+	floorShare    = 64 // the floor is 1/64 of the limit: 8 MiB on a machine with 512 MB
 	floorBytesMax = 32 << 20
-	// goFloorBytes is the least heap at which Go collects, at 100 percent. It grows with the percentage.
+	// goFloorBytes is Go's own minimum heap size for a collection at GOGC=100. It scales with GOGC.
 	goFloorBytes = 4 << 20
 )
 
-// RaiseFloor keeps the collector from running before the heap has reached a share of the limit, for the life of the process. An operator's own GOGC is left alone.
+// SetHeapFloor delays garbage collection until the heap has reached a small fraction of l. The
+// effect lasts for the life of the process. It does nothing if the environment sets GOGC.
 func RaiseFloor(l Limit) {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -34,7 +37,8 @@ type floor struct {
 	percent int
 }
 
-// adjust sets the percentage for what is alive now, and has itself called after the next collection.
+// adjust sets the GC percentage for the current live heap, and arranges to be called again after
+// the next collection.
 func (f *floor) adjust() {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(sample)
@@ -45,7 +49,9 @@ func (f *floor) adjust() {
 	runtime.AddCleanup(new(*floor), (*floor).adjust, f)
 }
 
-// percentFor returns the GOGC with which a heap of live bytes is collected at about floor, in steps of 100: setting it stops the world.
+// percentFor returns the GOGC value at which a heap with live bytes of live data is collected at
+// about floor bytes. The result is a multiple of 100, so that it rarely changes, because setting it
+// stops the world.
 func percentFor(floor, live uint64) int {
 	return 100 * int(max(1, min(floor/goFloorBytes, floor/max(live, 1)-min(1, floor/max(live, 1)))))
 }

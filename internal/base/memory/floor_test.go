@@ -10,10 +10,10 @@ func TestPercentFor_CollectsAtTheFloorOrAsUsual(t *testing.T) {
 			t.Errorf("floor %d, %d alive: got %d, want %d", floor, live, got, want)
 		}
 	}
-	f(32*mib, 0, 800) // Go's own floor grows to ours
+	f(32*mib, 0, 800) // scales Go's minimum heap size up to the floor
 	f(32*mib, 8*mib, 300)
 	f(32*mib, 16*mib, 100)
 	f(32*mib, 500*mib, 100)
 	f(8*mib, mib, 200)
-	f(2*mib, mib, 100) // never more often than Go would
+	f(2*mib, mib, 100) // never collects more often than the default
 }

@@ -5,23 +5,26 @@ import (
 	"time"
 )
 
-// GiveBack decides when memory goes back to the system after a peak: once, when the process has been idle for a while. It is a
-// step function: it reads no clock and does not collect.
+// A Scavenger decides when to return memory to the operating system after a peak: once, after the
+// process has been idle for some time. It is a step function, so it neither reads the clock nor
+// runs the garbage collector.
 //
-// The collector gives memory back by itself, but keeps what it expects to need again, and garbage that is too little to
-// start a collection stays for minutes. An idle process needs neither.
+// The Go runtime releases memory on its own, but it retains what it expects to need again, and an
+// amount of garbage that is too small to trigger a collection can stay for minutes. An idle process
+// needs neither.
 type GiveBack struct {
 	idleFor   time.Duration
-	busyAt    time.Time // when more was last allocated than an idle process does
+	busyAt    time.Time // when the allocation rate last exceeded the idle rate
 	lastAt    time.Time
-	last      uint64 // bytes allocated until the last step
-	sinceBack uint64 // bytes allocated since memory was given back
+	last      uint64 // total bytes allocated as of the last step
+	sinceBack uint64 // bytes allocated since memory was last released
 }
 
-// NewGiveBack returns a GiveBack for processes that count as idle after idleFor without load.
+// NewScavenger returns a Scavenger that considers the process idle after idleFor without load.
 func NewGiveBack(idleFor time.Duration) *GiveBack { return &GiveBack{idleFor: idleFor} }
 
-// Step takes how many bytes the process has allocated since its start, and reports whether memory should be given back now.
+// Step takes the total number of bytes that the process has allocated, and reports whether memory
+// should be released now.
 func (g *GiveBack) Step(allocated uint64, now time.Time) bool {
 	if g.lastAt.IsZero() {
 		g.busyAt, g.lastAt = now, now
@@ -39,10 +42,11 @@ func (g *GiveBack) Step(allocated uint64, now time.Time) bool {
 	return true
 }
 
-// Ahead tells that memory is given back for another reason.
+// MarkReleased records that the caller has released memory for another reason.
 func (g *GiveBack) Ahead() { g.sinceBack = 0 }
 
-// AllocatedBytes returns how many bytes the process has allocated on the heap since its start.
+// AllocatedBytes returns the total number of bytes that the process has allocated on the heap since
+// it started.
 func AllocatedBytes() uint64 {
 	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 	metrics.Read(sample)

@@ -1,29 +1,34 @@
 package memory
 
 const (
-	// goShare is how much of the limit the garbage collector is told to stay within, in percent. The rest is for what it does
-	// not count: mapped files, the binary, and the kernel's buffers for us.
+	// gcLimitPercent is the garbage collector's limit, as a percentage of the memory limit. The
+	// rest is for memory that the runtime does not count: mapped files, the binary, and the
+	// kernel's buffers for the process.
 	goShare = 85
 
-	// lowBytesMax bounds the memory below which the machine is short, whatever it has: 2 GiB.
+	// lowBytesMax caps the low-memory threshold at 2 GiB, however large the machine is.
 	lowBytesMax = 2 << 30
-	// calmReadings is how many readings in a row must be well above the bound before low memory is over.
+	// recoveryReadings is the number of consecutive readings well above the threshold that end a
+	// low-memory state.
 	calmReadings = 3
-	// changesMax is how many changes of state are remembered.
+	// changesMax is the number of severity changes that a Status retains.
 	changesMax = 32
 
-	// quietBytesPerSecond is how much a process may allocate and still count as idle: what looking at it takes.
+	// idleBytesPerSecond is the highest allocation rate at which a process counts as idle. It
+	// allows for the cost of monitoring.
 	quietBytesPerSecond = 4 << 20
-	// worthBytes is how much must have been allocated since memory was last given back for it to be worth a collection.
+	// scavengeBytesMin is how much must have been allocated since the last release for another
+	// collection to be worthwhile.
 	worthBytes = 8 << 20
 
-	// addressWarnShare and addressCalmShare are how much of the address space is in use, in percent, when a warning begins and
-	// when it is over.
+	// addressWarnPercent and addressClearPercent are the levels of address space usage at which a
+	// warning starts and ends.
 	addressWarnShare = 75
 	addressCalmShare = 65
 
-	// fileBytesMax bounds a file of the kernel that is read whole; smaps of a process with a thousand mappings has 800 KiB.
+	// fileBytesMax limits how much of a kernel file is read. For a process with a thousand
+	// mappings, smaps has 800 KiB.
 	fileBytesMax = 16 << 20
-	// filesMax is how many mapped files a report names.
+	// filesMax limits the number of mapped files that a Report lists.
 	filesMax = 256
 )

@@ -9,47 +9,48 @@ import (
 	"strings"
 )
 
-// Source says what sets a limit.
+// A Source identifies where a memory limit comes from.
 type Source uint8
 
-// The sources.
+// The sources of a limit.
 const (
 	Unknown  Source = iota // nothing could be read; the limit is 0
-	Physical               // what the machine has
+	Physical               // the machine's physical memory
 	CgroupV1
 	CgroupV2
-	Setting // an operator's word
+	Setting // a setting of the server
 )
 
-// String returns the source in words.
+// String returns a human-readable name for the source.
 func (s Source) String() string {
 	return [...]string{"unknown", "machine", "cgroup v1", "cgroup v2", "setting"}[s]
 }
 
-// Limit is how much memory the process may use. Bytes is 0 when that is not known.
+// A Limit is the amount of memory that the process may use. Bytes is 0 if that is unknown.
 type Limit struct {
 	Bytes  int64
 	Source Source
 }
 
-// Machine is where the limits of this process stand. It is a plain value and never changes.
+// A Machine describes the memory limits that apply to this process. It is an immutable value.
 type Machine struct {
 	root   fs.FS
-	groups []group // with a limit of their own, from the process's upwards
+	groups []group // cgroups that set a limit, from the process's own up to the root
 	limit  Limit
 
 	installedBytes int64
 }
 
-// group is one memory cgroup.
+// cgroup is one memory control group.
 type group struct {
 	dir        string
 	limitBytes int64
 	v2         bool
 }
 
-// Look finds the limits of this process. root is the root of the file system: os.DirFS("/"), or a tree in a test. What cannot be
-// read counts as no limit: a wrong guess must not keep a server from starting.
+// Detect finds the memory limits of this process. root is the root of the file system:
+// os.DirFS("/"), or a fake in tests. Anything that cannot be read counts as no limit, because a
+// wrong guess must not keep the server from starting.
 func Look(root fs.FS) Machine {
 	m := Machine{root: root, installedBytes: machineBytes(root)}
 	m.limit = Limit{Bytes: m.installedBytes, Source: Physical}
@@ -68,7 +69,8 @@ func Look(root fs.FS) Machine {
 	return m
 }
 
-// Within returns a machine with an operator's limit, if that is above 0 and less than the one found.
+// WithLimit returns a copy of m with a configured limit of bytes. The limit is ignored unless it is
+// positive and lower than the detected one.
 func (m Machine) Within(bytes int64) Machine {
 	if bytes > 0 && (m.limit.Bytes == 0 || bytes < m.limit.Bytes) {
 		m.limit = Limit{Bytes: bytes, Source: Setting}
@@ -76,14 +78,15 @@ func (m Machine) Within(bytes int64) Machine {
 	return m
 }
 
-// Limit returns the least of what cgroups, the machine and an operator allow.
+// Limit returns the lowest of the limits set by cgroups, by the machine and by WithLimit.
 func (m Machine) Limit() Limit { return m.limit }
 
-// InstalledBytes returns the memory of the whole machine; 0 when that is not known.
+// InstalledBytes returns the physical memory of the machine, or 0 if that is unknown.
 func (m Machine) InstalledBytes() int64 { return m.installedBytes }
 
-// AvailableBytes returns how much more memory the process can get now without anything being swapped or killed: the least of what
-// the machine and each cgroup has left, where cached file pages count as free. False when nothing could be read.
+// AvailableBytes returns how much more memory the process can use now without causing swapping or
+// an out-of-memory kill. That is the minimum of what the machine and each cgroup have left,
+// counting cached file pages as free. ok is false if nothing could be read.
 func (m Machine) AvailableBytes() (available int64, ok bool) {
 	available = math.MaxInt64
 	if m.root == nil {
@@ -103,7 +106,7 @@ func (m Machine) AvailableBytes() (available int64, ok bool) {
 	return available, true
 }
 
-// machineBytes returns the memory of the machine; 0 when that is not known.
+// machineBytes returns the physical memory of the machine, or 0 if that is unknown.
 func machineBytes(root fs.FS) int64 {
 	if kib, ok := keyed(readFile(root, "proc/meminfo"), "MemTotal:"); ok {
 		return kib << 10
@@ -111,7 +114,8 @@ func machineBytes(root fs.FS) int64 {
 	return systemMemoryBytes()
 }
 
-// usedBytes returns what the group uses, without pages of files that the kernel would give up first.
+// usedBytes returns the cgroup's memory usage, excluding inactive file pages, which the kernel
+// reclaims first.
 func (g group) usedBytes(root fs.FS) (int64, bool) {
 	usage, inactive := "memory.usage_in_bytes", "total_inactive_file"
 	if g.v2 {
@@ -125,7 +129,7 @@ func (g group) usedBytes(root fs.FS) (int64, bool) {
 	return used - cached, true
 }
 
-// readGroups returns the groups that limit this process, its own first.
+// readCgroups returns the cgroups that limit this process, innermost first.
 func readGroups(root fs.FS) []group {
 	var groups []group
 	for line := range strings.Lines(readFile(root, "proc/self/cgroup")) {
@@ -150,23 +154,26 @@ func readGroups(root fs.FS) []group {
 	return groups
 }
 
-// unlimitedBytes is what version 1 says when there is no limit: the largest number of whole pages, near 2^63.
+// unlimitedBytes is the threshold from which a limit counts as no limit. Cgroup v1 reports no limit
+// as the largest whole number of pages below 2^63.
 const unlimitedBytes = math.MaxInt64 - 1<<20
 
 func readLimit(root fs.FS, dir string, v2 bool) (int64, bool) {
 	name := "memory.limit_in_bytes"
 	if v2 {
-		name = "memory.max" // the word max when there is no limit
+		name = "memory.max" // contains "max" if there is no limit
 	}
 	bytes, ok := readNumber(root, path.Join(dir, name))
 	return bytes, ok && bytes > 0 && bytes < unlimitedBytes
 }
 
-// mount is where a hierarchy of cgroups is seen: its part from top on stands at point.
+// A mount describes a mounted cgroup hierarchy: its subtree at root is visible at the directory
+// point.
 type mount struct{ top, point string }
 
-// findMount finds the mount of version 2, or of the memory controller of version 1, in mountinfo (proc(5)): id, parent, device,
-// root, mount point, options, fields up to a dash, type, source, options of the file system.
+// findMount finds the mount of cgroup v2, or of the v1 memory controller, in mountinfo. The fields
+// of a line (see proc(5)) are: ID, parent, device, root, mount point, options, optional fields up
+// to a dash, type, source, and file system options.
 func findMount(root fs.FS, v2 bool) (mount, bool) {
 	for line := range strings.Lines(readFile(root, "proc/self/mountinfo")) {
 		before, after, _ := strings.Cut(strings.TrimSpace(line), " - ")
@@ -181,8 +188,8 @@ func findMount(root fs.FS, v2 bool) (mount, bool) {
 	return mount{}, false
 }
 
-// dirs returns the directories of a group and of those above it, as far as they are seen. In a container the path may be one
-// of the machine outside: then the mount itself is the group.
+// dirs returns the directories of a cgroup and of its visible ancestors. In a container, groupPath
+// may be a path on the host; the mount point itself is then the cgroup.
 func (m mount) dirs(groupPath string) []string {
 	within, below := strings.CutPrefix(path.Clean(groupPath), strings.TrimSuffix(m.top, "/"))
 	if !below || within != "" && within[0] != '/' {
@@ -198,7 +205,7 @@ func (m mount) dirs(groupPath string) []string {
 	return dirs
 }
 
-// hasWord reports whether a list with commas has a word.
+// hasWord reports whether a comma-separated list contains word.
 func hasWord(list, word string) bool {
 	for w := range strings.SplitSeq(list, ",") {
 		if w == word {
@@ -208,7 +215,7 @@ func hasWord(list, word string) bool {
 	return false
 }
 
-// keyed returns the number behind a key at the start of a line.
+// lookupNumber returns the number that follows key at the start of a line of text.
 func keyed(text, key string) (int64, bool) {
 	for line := range strings.Lines(text) {
 		fields := strings.Fields(line)
@@ -226,13 +233,13 @@ func readNumber(root fs.FS, name string) (int64, bool) {
 	return n, err == nil
 }
 
-// readFile returns the text of a file of the kernel; empty when it cannot be read.
+// readFile returns the contents of a kernel file, or "" if it cannot be read.
 func readFile(root fs.FS, name string) string {
 	file, err := root.Open(name)
 	if err != nil {
 		return ""
 	}
-	defer func() { _ = file.Close() }() // only read
+	defer func() { _ = file.Close() }() // read-only, so the error does not matter
 	text, err := io.ReadAll(io.LimitReader(file, fileBytesMax))
 	if err != nil {
 		return ""

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
-// tree makes a file system of names and texts.
+// tree returns a file system with the given file names and contents.
 func tree(files map[string]string) fstest.MapFS {
 	root := fstest.MapFS{}
 	for name, text := range files {
@@ -84,7 +84,8 @@ func TestLook_FindsTheLeastLimit(t *testing.T) {
 	}, systemBytes(), sourceWithoutFiles())
 }
 
-// systemBytes is what a machine without files says: on darwin it is asked otherwise.
+// systemBytes returns the limit that is detected without any files. It is not 0 on darwin, which
+// uses sysctl.
 func systemBytes() int64 { return memory.Look(tree(nil)).Limit().Bytes }
 
 func sourceWithoutFiles() memory.Source {
@@ -174,7 +175,7 @@ func TestProfileOf_GrowsWithTheMachine(t *testing.T) {
 	f(8*gib, 64, memory.Profile{128 * mib, gib, 64 * mib, 256 * mib, 64 * mib, 16 * mib, 512 * mib, 8 * gib / 10})
 	large := memory.Profile{256 * mib, gib, 64 * mib, 256 * mib, 128 * mib, 16 * mib, gib, 2 * gib}
 	f(32*gib, 64, large)
-	f(0, 64, large) // nothing is known: no reason to be small
+	f(0, 64, large) // an unknown limit counts as a large machine
 	large.PulseBytes = 256 * mib
 	f(512*gib, 64, large)
 	f(32*gib, 32, memory.Profile{(gib - 1) / 32, (gib - 1) / 8, (gib - 1) / 64, (gib - 1) / 16, 16 * mib, (gib - 1) / 64, (gib - 1) / 16, 2 * gib})

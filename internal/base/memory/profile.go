@@ -2,20 +2,24 @@ package memory
 
 import "strconv"
 
-// Profile is what caches and bounds get on a machine of some size, in bytes. Those of storage are for each database.
+// A Profile holds the sizes of caches and the limits, in bytes, that suit a given amount of memory.
+// The storage sizes apply to each database separately.
 type Profile struct {
-	FlushAboveBytes   int64 // changed pages kept before they are written to the data file
-	MaxUnflushedBytes int64 // bound of all page versions in memory
-	PoolBytesMax      int64 // released page buffers kept for the next transactions
-	TxPageBytesMax    int64 // pages that a transaction holds where files are not mapped
-	PulseBytes        int64 // read by a long read before it goes on in a new snapshot
+	FlushAboveBytes   int64 // dirty pages that accumulate before a flush to the data file
+	MaxUnflushedBytes int64 // limit for all page versions in memory
+	PoolBytesMax      int64 // free page buffers retained for later transactions
+	TxPageBytesMax    int64 // pages that a transaction may hold if files are not mapped
+	PulseBytes        int64 // data that a long read consumes before it moves to a new snapshot
 	BatchBytesMax     int64 // documents in one merged transaction
-	DeliveryBytes     int64 // batches that are with the workers of subscriptions, of all databases together; ETL tasks have as much again
-	LowBytes          int64 // available memory below which memory is low
+	// DeliveryBytes limits the batches held by subscription workers, across all databases. ETL
+	// tasks have a separate budget of the same size.
+	DeliveryBytes int64
+	LowBytes      int64 // memory is low if less than this is available
 }
 
-// ProfileOf returns the sizes for a limit in bytes; 0 stands for a machine with enough of everything. 32-bit programs get those of a
-// machine with less than 1 GiB at most, as their address space is the narrower bound.
+// ProfileOf returns the profile for a memory limit in bytes. A limit of 0 selects the profile of a
+// large machine. A 32-bit program gets at most the sizes for just under 1 GiB, because its address
+// space is the tighter constraint.
 func ProfileOf(bytes int64) Profile { return profileOf(bytes, strconv.IntSize) }
 
 func profileOf(bytes int64, wordBits int) Profile {
@@ -38,13 +42,14 @@ func profileOf(bytes int64, wordBits int) Profile {
 	}
 }
 
-// flushAboveBytes is 1/32 of the memory up to 2 GiB, then 1/64 from 4 GiB on, up to 256 MiB: the more changes are gathered, the
-// fewer times a page that is changed all the time is written back. Four databases may be under load at once.
+// flushAboveBytes returns 1/32 of the memory for machines with up to 2 GiB, and 1/64 from 4 GiB on,
+// up to 256 MiB. The more changes accumulate, the less often a hot page is written. The sizes allow
+// for four databases under load at the same time.
 func flushAboveBytes(bytes int64) int64 {
 	return max(within(bytes/32, 4<<20, 64<<20), within(bytes/64, 0, 256<<20))
 }
 
-// pulseBytes grows in steps: below 1 GiB, up to 4, 16 and 64 GiB, above.
+// pulseBytes doubles at each of the thresholds 1, 4, 16 and 64 GiB.
 func pulseBytes(bytes int64) int64 {
 	switch {
 	case bytes < 1<<30:
@@ -59,5 +64,5 @@ func pulseBytes(bytes int64) int64 {
 	return 256 << 20
 }
 
-// within returns n, but not less than low nor more than high.
+// clamp returns n limited to the range from low to high.
 func within(n, low, high int64) int64 { return min(max(n, low), high) }

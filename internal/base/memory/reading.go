@@ -11,16 +11,17 @@ import (
 	"time"
 )
 
-// Reading is how this process stands at one moment: as much as can be had in some microseconds.
+// A Reading is a sample of the process's memory statistics, limited to those that take only
+// microseconds to collect.
 type Reading struct {
-	ResidentBytes int64 // 0 where the system does not tell
-	HeapBytes     int64 // objects, dead ones not yet found included
+	ResidentBytes int64 // 0 if the operating system does not report it
+	HeapBytes     int64 // heap objects, including garbage that has not been collected
 	Goroutines    int
-	Collections   int64         // of garbage, since the start
-	Paused        time.Duration // the program stood still for them, since the start
+	Collections   int64         // garbage collections since the process started
+	Paused        time.Duration // total time for which those collections paused the program
 }
 
-// ReadNow reads it. root is the root of the file system.
+// ReadNow takes a reading. root is the root of the file system.
 func ReadNow(root fs.FS) Reading {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(heap)
@@ -32,7 +33,7 @@ func ReadNow(root fs.FS) Reading {
 	}
 }
 
-// residentBytes reads the second figure of statm (proc(5)).
+// residentBytes returns the resident set size, which is the second field of statm (see proc(5)).
 func residentBytes(root fs.FS) int64 {
 	fields := strings.Fields(readFile(root, "proc/self/statm"))
 	if len(fields) < 2 {

@@ -8,28 +8,30 @@ import (
 	"strings"
 )
 
-// Report tells where the memory of this process is, in bytes. What is not known is 0.
+// A Report breaks down the memory of this process, in bytes. Unknown values are 0.
 type Report struct {
-	// Of the Go runtime, which counts what it has mapped, touched or not.
+	// From the Go runtime, which counts the memory that it has mapped, whether or not it has been
+	// touched.
 
-	HeapInUseBytes    int64 // spans that hold objects, dead ones not yet found included
-	HeapIdleBytes     int64 // free spans that are kept
-	HeapReturnedBytes int64 // free spans whose memory went back to the system; not resident
-	StackBytes        int64 // of goroutines and threads
-	CollectorBytes    int64 // the runtime's own: marks, spans, caches, profiles
+	HeapInUseBytes    int64 // spans that hold objects, including uncollected garbage
+	HeapIdleBytes     int64 // free spans that the runtime retains
+	HeapReturnedBytes int64 // free spans returned to the operating system; not resident
+	StackBytes        int64 // stacks of goroutines and threads
+	CollectorBytes    int64 // runtime metadata: mark bits, spans, caches and profiles
 
-	OffHeapBytes int64 // beside the heap, as the caller of ReportNow says
+	OffHeapBytes int64 // memory outside the Go heap, as passed to ReportNow
 
-	// UntouchedBytes is how much of the parts above is not resident: the runtime counts what it has mapped or taken back into
-	// use, the system what was touched since. 0 where the system does not say what is resident.
+	// UntouchedBytes is how much of the memory above is not resident. The runtime counts memory
+	// that it has mapped or reused, whereas the operating system counts only memory that has been
+	// touched since. It is 0 if the operating system does not report resident memory.
 	UntouchedBytes int64
 
-	// Of the system: only on Linux.
+	// From the operating system, on Linux only.
 
-	ResidentBytes       int64 // of the whole process
-	AnonymousBytes      int64 // resident, without a file behind: the heap, stacks, memory beside the heap
+	ResidentBytes       int64 // resident set size of the whole process
+	AnonymousBytes      int64 // resident and not backed by a file: heap, stacks, off-heap memory
 	DataResidentBytes   int64 // resident pages of data files
-	DataMappedBytes     int64 // addresses that data files take
+	DataMappedBytes     int64 // address space that data files occupy
 	BinaryResidentBytes int64 // resident pages of the program and its libraries
 	OtherResidentBytes  int64 // resident pages of other files
 	Files               []File
@@ -37,24 +39,24 @@ type Report struct {
 	AddressSpace AddressSpace
 }
 
-// File is a mapped data file.
+// File describes a mapped data file.
 type File struct {
 	Path                       string
 	MappedBytes, ResidentBytes int64
 }
 
-// ExplainedBytes is the sum of all parts that are resident: about ResidentBytes. What is missing was taken beside the heap by
-// somebody who did not say so.
+// ExplainedBytes returns the sum of all known resident parts, which should be close to
+// ResidentBytes. Any shortfall is off-heap memory that was not reported to ReportNow.
 func (r Report) ExplainedBytes() int64 {
 	return r.knownAnonymous() - r.UntouchedBytes + r.DataResidentBytes + r.BinaryResidentBytes + r.OtherResidentBytes
 }
 
-// knownAnonymous is the sum of the parts that have no file behind them.
+// knownAnonymous returns the sum of the parts that are not backed by a file.
 func (r Report) knownAnonymous() int64 {
 	return r.HeapInUseBytes + r.HeapIdleBytes + r.StackBytes + r.CollectorBytes + r.OffHeapBytes
 }
 
-// runtimeParts are the parts of a report by the names of the runtime.
+// runtimeParts maps runtime metrics to the fields of a Report.
 var runtimeParts = []struct {
 	name string
 	part func(r *Report) *int64
@@ -74,8 +76,9 @@ var runtimeParts = []struct {
 	{"/memory/classes/profiling/buckets:bytes", func(r *Report) *int64 { return &r.CollectorBytes }},
 }
 
-// ReportNow reads where the memory is. root is the root of the file system; files below dataDir (absolute) are data files; offHeap is
-// what the caller knows to be beside the heap. It reads the list of mappings: some milliseconds.
+// ReportNow returns a breakdown of the process's memory. root is the root of the file system. Files
+// under dataDir, an absolute path, count as data files. offHeap is the off-heap memory that the
+// caller knows of. ReportNow reads the list of mappings, which takes a few milliseconds.
 func ReportNow(root fs.FS, dataDir string, offHeap int64) Report {
 	r := Report{OffHeapBytes: offHeap, AddressSpace: ReadAddressSpace(root)}
 	samples := make([]metrics.Sample, len(runtimeParts))
@@ -95,16 +98,16 @@ func ReportNow(root fs.FS, dataDir string, offHeap int64) Report {
 	return r
 }
 
-// mapping is one entry of smaps (proc(5)).
+// mapping is one entry of smaps (see proc(5)).
 type mapping struct {
-	path                       string // empty or in brackets when there is no file
+	path                       string // empty or in brackets if not backed by a file
 	size, resident, privateAny int64
 	executable                 bool
 }
 
-// readMappings adds up the mappings.
+// readMappings adds the mappings in the smaps text to r.
 func (r *Report) readMappings(text, dataDir string) {
-	programs := map[string]bool{} // files of which some part is executed
+	programs := map[string]bool{} // files with at least one executable mapping
 	var files []mapping
 	for m := range mappings(text) {
 		r.ResidentBytes += m.resident
@@ -112,7 +115,7 @@ func (r *Report) readMappings(text, dataDir string) {
 		if m.path == "" || m.path[0] != '/' {
 			continue
 		}
-		m.resident -= min(m.resident, m.privateAny) // pages of it that were written for this process alone
+		m.resident -= min(m.resident, m.privateAny) // private copy-on-write pages count as anonymous
 		programs[m.path] = programs[m.path] || m.executable
 		files = append(files, m)
 	}
@@ -143,7 +146,8 @@ func (r *Report) addFile(m mapping) {
 	r.Files[i].ResidentBytes += m.resident
 }
 
-// mappings yields the entries of smaps: a line with addresses, rights and path, then lines of "Name: number kB".
+// mappings yields the entries of smaps. Each is a line with the address range, permissions and
+// path, followed by lines of the form "Name: number kB".
 func mappings(text string) func(yield func(mapping) bool) {
 	return func(yield func(mapping) bool) {
 		var m mapping
@@ -172,7 +176,8 @@ func mappings(text string) func(yield func(mapping) bool) {
 	}
 }
 
-// parseMapping reads what follows the addresses: rights, offset, device, inode, and a path that may have blanks.
+// parseMapping parses the fields after the address range: permissions, offset, device, inode, and a
+// path that may contain spaces.
 func parseMapping(rest string) mapping {
 	rights, rest, _ := strings.Cut(rest, " ")
 	m := mapping{executable: strings.Contains(rights, "x")}
@@ -183,7 +188,7 @@ func parseMapping(rest string) mapping {
 	return m
 }
 
-// kibibytes reads a number of kB and returns bytes; 0 when it is none.
+// parseKiB parses a size such as "12 kB" and returns it in bytes, or 0 if it is malformed.
 func kibibytes(text string) int64 {
 	n, err := strconv.ParseInt(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(text), "kB")), 10, 64)
 	if err != nil {

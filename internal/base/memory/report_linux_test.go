@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The parts explain what the system counts within a tenth: with a heap peak, with a mapped file that was read, and after
-// memory was given back.
+// The parts of the report add up to the resident set size within 10%, with a large heap and a
+// partly read mapped file, and after a collection. Releasing the memory shows in the report.
 func TestReport_ExplainsWhatIsResident(t *testing.T) {
 	root, dir := os.DirFS("/"), t.TempDir()
 	if memory.ReportNow(root, dir, 0).ResidentBytes == 0 {
@@ -44,7 +44,7 @@ func TestReport_ExplainsWhatIsResident(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = unix.Munmap(mapped) }()
-	for i := 0; i < fileBytes/2; i += 4096 { // half of it is read
+	for i := 0; i < fileBytes/2; i += 4096 { // touch half of the file
 		sink = append(sink[:0], mapped[i])
 	}
 	keep := make([][]byte, heapBytes>>16)

@@ -2,7 +2,8 @@ package memory
 
 import "golang.org/x/sys/unix"
 
-// systemMemoryBytes asks a system without /proc.
+// systemMemoryBytes returns the physical memory of the machine without using /proc, or 0 if that is
+// unknown.
 func systemMemoryBytes() int64 {
 	bytes, err := unix.SysctlUint64("hw.memsize")
 	if err != nil {

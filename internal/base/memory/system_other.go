@@ -2,5 +2,6 @@
 
 package memory
 
-// systemMemoryBytes asks a system without /proc; 0 where there is no way that we know.
+// systemMemoryBytes returns 0, because this platform has no supported way to find the physical
+// memory without /proc.
 func systemMemoryBytes() int64 { return 0 }

@@ -6,40 +6,40 @@ import (
 	"time"
 )
 
-// Severity says how short memory is. The numbers are those that monitoring shows.
+// Severity is the level of memory pressure. Monitoring exposes the numeric values.
 type Severity uint8
 
-// The severities.
+// The levels of memory pressure.
 const (
 	Normal       Severity = iota
-	Low                   // less is available than the bound
-	ExtremelyLow          // less than a quarter of the bound
+	Low                   // available memory is below the threshold
+	ExtremelyLow          // available memory is below a quarter of the threshold
 )
 
-// String returns the severity in words.
+// String returns a human-readable name for the severity.
 func (s Severity) String() string { return [...]string{"normal", "low", "extremely low"}[s] }
 
-// Change is one change of severity.
+// A Change records one change of severity.
 type Change struct {
 	At             time.Time
-	Severity       Severity // from then on
-	AvailableBytes int64    // then
+	Severity       Severity // the new severity
+	AvailableBytes int64    // at the time of the change
 }
 
-// Status is what is known of memory at one moment. It is never changed: a new one takes its place.
+// Status is an immutable snapshot of the memory state.
 type Status struct {
 	Severity       Severity
 	AvailableBytes int64    // at the last reading
-	LowBytes       int64    // the bound
-	Changes        []Change // the newest 32, oldest first
-	GivenBack      uint64   // times that memory was given back after a peak
-	AddressWarning bool     // the address space is nearly used up
+	LowBytes       int64    // the low-memory threshold
+	Changes        []Change // the last 32 changes, oldest first
+	GivenBack      uint64   // number of times that memory was released after a peak
+	AddressWarning bool     // the address space is nearly exhausted
 }
 
-// Board holds the newest Status for whoever wants to read it. The zero Board says Normal.
+// A StatusHolder publishes the latest Status to concurrent readers. The zero value reports Normal.
 type Board struct{ status atomic.Pointer[Status] }
 
-// Status returns the newest status. It is shared: read only.
+// Status returns the latest status. Its Changes slice is shared, and must not be modified.
 func (b *Board) Status() Status {
 	if s := b.status.Load(); s != nil {
 		return *s
@@ -50,22 +50,25 @@ func (b *Board) Status() Status {
 // Publish replaces the status.
 func (b *Board) Publish(s Status) { b.status.Store(&s) }
 
-// Watch decides from readings whether memory is low. It is a step function: it reads no clock and no file.
+// A PressureMonitor decides from readings of the available memory whether memory is low. It is a
+// step function, so it reads neither the clock nor any file.
 //
-// Low memory begins with the first reading below the bound, and ends after three readings in a row that are half as much
-// again as the bound, so that a machine at the edge does not change all the time.
+// The severity rises with the first reading below a threshold. It falls only after three
+// consecutive readings of at least 1.5 times that threshold. This hysteresis keeps a machine near
+// the threshold from flapping.
 type Watch struct {
 	status Status
-	calm   int // readings in a row that would end what is
+	calm   int // consecutive readings that would allow a lower severity
 }
 
-// NewWatch returns a watch for a bound in bytes.
+// NewPressureMonitor returns a monitor with the given low-memory threshold in bytes.
 func NewWatch(lowBytes int64) *Watch { return &Watch{status: Status{LowBytes: lowBytes}} }
 
 // Status returns the state after the last step.
 func (w *Watch) Status() Status { return w.status }
 
-// Step takes a reading of the available bytes at an instant, and reports whether the severity changed.
+// Step processes a reading of the available bytes taken at now, and reports whether the severity
+// changed.
 func (w *Watch) Step(available int64, now time.Time) (changed bool) {
 	w.status.AvailableBytes = available
 	worse, better := w.severity(available), w.severity(available*2/3)
@@ -84,7 +87,7 @@ func (w *Watch) Step(available int64, now time.Time) (changed bool) {
 	return true
 }
 
-// severity returns what a reading means by itself.
+// severity returns the severity of a single reading, without hysteresis.
 func (w *Watch) severity(available int64) Severity {
 	switch {
 	case available < w.status.LowBytes/4:

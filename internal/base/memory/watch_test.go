@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// second is the instant of a step.
+// second returns the time of step i.
 func second(i int) time.Time { return time.Unix(1_700_000_000+int64(i), 0).UTC() }
 
 func TestWatch_EntersAtOnceAndLeavesSlowly(t *testing.T) {
@@ -43,7 +43,7 @@ func TestWatch_EntersAtOnceAndLeavesSlowly(t *testing.T) {
 
 func TestWatch_TellsWhatChanged(t *testing.T) {
 	w := memory.NewWatch(400)
-	for i := range 400 { // low and normal in turn
+	for i := range 400 { // alternate between low and normal
 		available := int64(1000)
 		if i%5 == 0 {
 			available = 100
@@ -115,15 +115,15 @@ func TestGiveBack_OnceAfterEachPeak(t *testing.T) {
 	}
 	run(3, 0)
 	run(4, 50*mib)
-	run(10, mib/100) // idle but for the one who looks
+	run(10, mib/100) // idle, except for monitoring
 	run(10, 0)
-	run(1, 5*mib) // too little to be worth it
+	run(1, 5*mib) // too little to be worth a release
 	run(10, 0)
-	run(1, 5*mib) // now it is, with what was before
+	run(1, 5*mib) // enough, together with the previous allocation
 	run(8, 0)
 	run(20, 5*mib) // never idle
 	run(4, 0)
-	g.Ahead() // somebody else gave it back
+	g.Ahead() // memory was released for another reason
 	run(8, 0)
 	want := "... .... ....!..... .......... . .......... . ....!... .................... .... ........ "
 	if got.String() != want {

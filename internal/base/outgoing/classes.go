@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// class is a kind of address, as messages name it.
+// A class is a category of IP addresses. Its value is the description used in error messages.
 type class string
 
 const (
@@ -17,14 +17,16 @@ const (
 )
 
 var (
-	// metadataServices are those outside the link-local ranges: of AWS, Google, Alibaba, Azure and Oracle.
+	// metadataServices lists the cloud metadata endpoints that are outside the link-local ranges,
+	// for AWS, Google, Alibaba, Azure and Oracle.
 	metadataServices = []netip.Addr{
 		netip.MustParseAddr("fd00:ec2::254"), netip.MustParseAddr("fd00:ec2::23"), netip.MustParseAddr("fd20:ce::254"),
 		netip.MustParseAddr("100.100.100.200"), netip.MustParseAddr("168.63.129.16"), netip.MustParseAddr("192.0.0.192"),
 	}
-	thisNetwork = netip.MustParsePrefix("0.0.0.0/8") // Linux connects 0.0.0.0 to the machine itself
+	thisNetwork = netip.MustParsePrefix("0.0.0.0/8") // Linux routes 0.0.0.0 to the local machine
 
-	// carriers are the IPv6 ranges that lead to an IPv4 address, with the offset of its four bytes.
+	// ipv4Embeddings lists the IPv6 ranges that embed an IPv4 address, with the offset of its four
+	// bytes.
 	carriers = []struct {
 		network netip.Prefix
 		offset  int
@@ -37,7 +39,7 @@ var (
 	}
 )
 
-// classify takes an address that is not mapped and has no zone.
+// classify returns the class of addr, which must not be IPv4-mapped or have a zone.
 func classify(addr netip.Addr) class {
 	switch {
 	case addr.IsLoopback():
@@ -46,7 +48,7 @@ func classify(addr netip.Addr) class {
 		return linkLocal
 	case slices.Contains(metadataServices, addr):
 		return metadata
-	case !addr.IsGlobalUnicast(), thisNetwork.Contains(addr): // private addresses count as global there
+	case !addr.IsGlobalUnicast(), thisNetwork.Contains(addr): // IsGlobalUnicast is true for private addresses too
 		return noHost
 	}
 	for _, c := range carriers {

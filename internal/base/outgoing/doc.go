@@ -1,5 +1,9 @@
-// Package outgoing decides which addresses the server may connect to on behalf of others: for backups, ETL, webhooks and certificate authorities. Start at Policy.Dial.
+// Package egress restricts the addresses that the server connects to on behalf of users: for
+// backups, ETL, webhooks and certificate authorities. Start at [Policy.Dial].
 //
-// Without it, whoever can configure a destination could have the server fetch the credentials of its cloud machine, or call its own unsecured port.
-// Connections between nodes do not come by here.
+// It protects against server-side request forgery. Without it, a user who can configure a
+// destination could make the server fetch the credentials of its cloud instance, or call its own
+// unsecured port.
+//
+// Connections between nodes do not go through this package.
 package outgoing

@@ -17,27 +17,32 @@ import (
 )
 
 const (
-	// connectTimeout is the time for one address, after which the next is tried.
+	// connectTimeout limits the attempt to connect to one address, after which the next is tried.
 	connectTimeout = 10 * time.Second
-	// attemptsMax bounds the addresses of one name that are tried.
+	// attemptsMax limits how many addresses of one host name are tried.
 	attemptsMax = 8
 	idleTimeout = 90 * time.Second
 )
 
-// Policy says where connections may go. The zero value allows public and private networks.
+// A Policy specifies which destinations may be dialed. The zero value allows public and private
+// networks.
 type Policy struct {
 	AllowLoopback bool
-	Allowed       []Rule // if there are any, one has to match; none allows what is refused otherwise
-	// Nodes are loopback addresses that need no AllowLoopback.
+	// Allowed, if not empty, restricts destinations to those that match one of its rules. A rule
+	// never allows an address that is otherwise refused.
+	Allowed []Rule
+	// Nodes lists loopback addresses that are allowed even without AllowLoopback.
 	Nodes []netip.AddrPort
 
-	// Resolve and Connect are those of the operating system if they are nil. Connect only gets IP addresses.
+	// Resolve and Connect replace the system's resolver and dialer if they are not nil. Connect is
+	// called only with IP addresses.
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
 	Connect func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Dial connects to "host:port". It checks every address of the host, and connects to a checked one, so that the name cannot change its meaning in between.
-// A refusal is a *RefusedError.
+// Dial connects to address, which has the form "host:port". It checks every IP address of the host
+// and then dials a checked address directly, so DNS rebinding cannot bypass the check. If the
+// policy forbids the destination, the error is a *RefusedError.
 func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -64,12 +69,13 @@ func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, er
 	return nil, first
 }
 
-// Transport returns an HTTP transport that connects by Dial, also after a redirect. It uses no proxy, which would hide the destination. settings may be nil.
+// Transport returns an HTTP transport that makes all connections with Dial, including those for
+// redirects. It does not use a proxy, which would hide the destination. settings may be nil.
 func (p Policy) Transport(settings *tls.Config) *http.Transport {
 	return &http.Transport{DialContext: p.Dial, TLSClientConfig: settings, TLSHandshakeTimeout: connectTimeout, IdleConnTimeout: idleTimeout}
 }
 
-// check returns the addresses of host, if all of them are allowed.
+// check resolves host and returns its addresses, or an error unless all of them are allowed.
 func (p Policy) check(ctx context.Context, host, port string) ([]netip.Addr, error) {
 	addrs, err := p.resolve(ctx, host)
 	if err != nil {
@@ -77,11 +83,12 @@ func (p Policy) check(ctx context.Context, host, port string) ([]netip.Addr, err
 	}
 	for _, node := range p.Nodes {
 		if !p.AllowLoopback && strconv.Itoa(int(node.Port())) == port && slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == node.Addr() }) {
-			addrs, p.AllowLoopback = []netip.Addr{node.Addr()}, true // at the name's other addresses, another program may have the port
+			// another program may own the port on the host's other addresses
+			addrs, p.AllowLoopback = []netip.Addr{node.Addr()}, true
 		}
 	}
 	for _, addr := range addrs {
-		plain := addr.WithZone("").Unmap() // a prefix contains no address with a zone
+		plain := addr.WithZone("").Unmap() // Prefix.Contains is false for an address with a zone
 		why := ""
 		switch class := classify(plain); {
 		case class == loopback && !p.AllowLoopback:
@@ -116,13 +123,14 @@ func (p Policy) resolve(ctx context.Context, host string) (addrs []netip.Addr, e
 	return addrs, err
 }
 
-// Rule allows a host name, all names below a domain, or a network.
+// A Rule matches one host name, all subdomains of a domain, or an IP network.
 type Rule struct {
-	name    string // in lower case; with a dot in front for the names below it
+	name    string // lower case; a leading dot matches subdomains
 	network netip.Prefix
 }
 
-// ParseRule reads "backup.example.com", "*.example.com", "10.1.2.3" or "10.0.0.0/8".
+// ParseRule parses a rule such as "backup.example.com", "*.example.com", "10.1.2.3" or
+// "10.0.0.0/8".
 func ParseRule(text string) (r Rule, ok bool) {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		addr = addr.Unmap()
@@ -157,7 +165,6 @@ type RefusedError struct {
 	Why  string
 }
 
-// Kind implements the fault package's contract.
 func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RefusedError) Error() string {

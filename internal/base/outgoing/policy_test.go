@@ -14,9 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/outgoing"
 )
 
-// network is a resolver and a dialer that never touch a socket.
+// fakeNetwork is a resolver and a dialer that use no sockets.
 type network struct {
-	answers []string // for one lookup each: addresses, separated by spaces
+	answers []string // one for each lookup: addresses separated by spaces
 	dialed  []string
 }
 
@@ -37,7 +37,8 @@ func (n *network) attach(p outgoing.Policy) outgoing.Policy {
 	return p
 }
 
-// wantDial checks that host with these addresses is dialed if refusal is empty, and else refused with that text.
+// wantDial dials host, which resolves to addrs. If refusal is empty, a connection must be
+// attempted. Otherwise the dial must be refused with an error that contains refusal.
 func wantDial(t *testing.T, p outgoing.Policy, host, addrs, refusal string) {
 	t.Helper()
 	n := &network{answers: []string{addrs}}

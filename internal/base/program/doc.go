@@ -1,4 +1,6 @@
-// Package program runs the programs that settings name: those that keep a master key, a certificate or a password, and DNS hooks. Start at Program.Run.
+// Package subprocess runs the external programs that settings refer to: providers of a master key,
+// a certificate or a password, and DNS hooks. Start at [Program.Run].
 //
-// Secrets travel on standard input and output, never in arguments. No shell is involved. Time and output are limited.
+// Secrets are passed on standard input and output, never as arguments. No shell is involved. The
+// running time and the size of the output are limited.
 package program

@@ -4,5 +4,6 @@ package program
 
 import "os/exec"
 
-// killWithChildren does nothing: the process is stopped, its children see their pipes closed.
+// killWithChildren does nothing on this platform. Only the process itself is killed; its children
+// see their pipes close.
 func killWithChildren(*exec.Cmd) {}

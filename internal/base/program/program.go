@@ -14,26 +14,28 @@ import (
 )
 
 const (
-	// stderrBytesMax is how much is kept of what a program says on standard error: the end.
+	// stderrBytesMax is how much of the end of a program's standard error is retained.
 	stderrBytesMax = 1024
-	// pipeWait is how long the children of a program that has ended may keep its output open.
+	// pipeWait is how long the children of a program may keep its output pipes open after it has
+	// exited.
 	pipeWait = time.Second
 )
 
-// Program is an executable with its arguments.
+// A Program is an executable with its arguments.
 type Program struct {
-	Path      string        // empty: there is none
-	Arguments string        // spaces separate them; quotes keep spaces
-	Timeout   time.Duration // above 0; it includes the program's children
+	Path      string        // empty if no program is configured
+	Arguments string        // separated by spaces; use quotes to include spaces
+	Timeout   time.Duration // must be positive; also applies to the program's children
 }
 
-// Request says what is wanted of a program, so that one program can serve several purposes.
+// A Request specifies the operation that a program should perform, so that one program can serve
+// several purposes.
 type Request struct {
 	Operation   string
 	Name, Value string `json:",omitempty"`
 }
 
-// Ask is Run with a request, as one line of JSON.
+// Call is like Run, with r encoded as one line of JSON as the input.
 func (p Program) Ask(ctx context.Context, r Request, outputBytesMax int) ([]byte, error) {
 	line, err := json.Marshal(struct {
 		Version int
@@ -45,7 +47,9 @@ func (p Program) Ask(ctx context.Context, r Request, outputBytesMax int) ([]byte
 	return p.Run(ctx, append(line, '\n'), outputBytesMax)
 }
 
-// Run gives the program input, and returns its output, which the caller may clear. With a limit of 0, the output is discarded. Errors are *Error.
+// Run runs the program with input on its standard input, and returns its standard output. The
+// caller owns the result, and may clear it to erase a secret. If outputBytesMax is 0, the output is
+// discarded. Any error is an *Error.
 func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
@@ -75,10 +79,10 @@ func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]b
 	return nil, why
 }
 
-// Reason says how a program went wrong.
+// A Reason describes how a program failed.
 type Reason string
 
-// The reasons.
+// The reasons for a failure.
 const (
 	CannotStart Reason = "cannot be started"
 	TimedOut    Reason = "timed out"
@@ -86,12 +90,13 @@ const (
 	Failed      Reason = "failed"
 )
 
-// Error reports a run without a result. It has neither the arguments nor the output, which may be secret.
+// An Error reports a failed run. It contains neither the arguments nor the standard output, which
+// may be secret.
 type Error struct {
 	Path   string
 	Reason Reason
 	Said   string // the end of standard error, as one line
-	Err    error  // of the operating system; may be nil
+	Err    error  // error from the operating system; may be nil
 }
 
 func (e *Error) Unwrap() error { return e.Err }
@@ -107,7 +112,8 @@ func (e *Error) Error() string {
 	return text
 }
 
-// head keeps what fits its capacity, and refuses more. Its bytes never move, so that clearing them clears all.
+// A fixedBuffer accepts writes up to its capacity, and fails on more. It never reallocates, so
+// clearing bytes erases the only copy.
 type head struct {
 	bytes []byte
 	full  bool
@@ -122,7 +128,7 @@ func (h *head) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// tail keeps the end of what is written to it.
+// A tailBuffer retains the last stderrBytesMax bytes written to it.
 type tail struct{ bytes []byte }
 
 func (t *tail) Write(p []byte) (int, error) {
@@ -131,7 +137,7 @@ func (t *tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// text is what was kept, as one line that may stand in a message.
+// text returns the retained bytes as one printable line, for use in an error message.
 func (t *tail) text() string {
 	b := bytes.ToValidUTF8(t.bytes, []byte("?"))
 	for len(b) > 0 && !utf8.RuneStart(b[0]) {
@@ -140,8 +146,8 @@ func (t *tail) text() string {
 	return strings.Join(strings.FieldsFunc(string(b), func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) }), " ")
 }
 
-// splitArguments cuts text at blanks. Quotes, double or single, keep blanks; there are no escapes, so a backslash stands for
-// itself and Windows paths need no care.
+// splitArguments splits text at white space. Single or double quotes preserve white space. There
+// are no escapes, so backslashes in Windows paths need no special treatment.
 func splitArguments(text string) []string {
 	var list []string
 	var word strings.Builder

@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// How programs fail is tested with their first user, in package keyring.
+// The failure modes of Run are tested in package keyring, which uses it.
 
 func TestSplitArguments(t *testing.T) {
 	f := func(text string, want ...string) {

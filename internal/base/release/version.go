@@ -13,25 +13,29 @@ import (
 
 const module = "github.com/rookerydb/rookery"
 
-// Unknown is the version of sources that have neither a repository, nor a module version, nor the stamp of an archive.
+// Unknown is the version of a build that has no repository, no module version and no archive stamp.
 const Unknown = "dev"
 
-// stamped is set by the Makefile, which turns Go's own stamp off. It has the form of archived, and ",dirty" may follow.
+// stamped is set by the Makefile, which disables Go's own VCS stamp. It has the same format as
+// archived, optionally followed by ",dirty".
 var stamped string
 
-// archived is "commit time,hash,output of git describe" in a source archive, and a placeholder in a checkout.
+// archived is "commit time,hash,output of git describe" in a source archive, and a placeholder in a
+// checkout.
 //
 //go:embed archive.txt
 var archived string
 
-// Version returns the version of Rookery in this program, which may be one that embeds it.
+// Version returns the version of Rookery in this program, which may be a program that embeds
+// Rookery.
 func Version() string {
 	info, _ := debug.ReadBuildInfo()
-	// An archive comes before Go's stamp, which is that of whatever repository the archive was unpacked in.
+	// The archive stamp takes precedence over Go's stamp, which describes whatever repository the
+	// archive was unpacked in.
 	return cmp.Or(ofCommit(stamped), ofCommit(archived), ofBuild(info), Unknown)
 }
 
-// ofBuild returns the version that the go command has recorded, or "". info may be nil.
+// fromBuildInfo returns the version that the go command recorded, or "". info may be nil.
 func ofBuild(info *debug.BuildInfo) string {
 	if info == nil {
 		return ""
@@ -49,17 +53,19 @@ func ofBuild(info *debug.BuildInfo) string {
 
 var (
 	commitForm = regexp.MustCompile(`^(\d+),([0-9a-f]{12})[0-9a-f]*,(.*?)(,dirty)?$`)
-	// describedForm has the groups: major and minor, patch, pre-release, commits since the tag.
+	// describePattern matches the output of git describe. Its groups are the major and minor
+	// version, the patch version, the pre-release, and the commits since the tag.
 	describedForm = regexp.MustCompile(`^(v\d+\.\d+\.)(\d+)(-[0-9A-Za-z.-]+?)??(-\d+-g[0-9a-f]+)?$`)
 )
 
-// ofCommit returns the version of a stamp, or "" if it is none. The rules are those of https://go.dev/ref/mod#pseudo-versions.
+// fromStamp returns the version for a stamp, or "" if the stamp is malformed. It follows
+// https://go.dev/ref/mod#pseudo-versions.
 func ofCommit(stamp string) string {
 	commit := commitForm.FindStringSubmatch(strings.TrimSpace(stamp))
 	if commit == nil {
 		return ""
 	}
-	seconds, _ := strconv.ParseInt(commit[1], 10, 64) // only digits
+	seconds, _ := strconv.ParseInt(commit[1], 10, 64) // the pattern matches only digits
 	place := time.Unix(seconds, 0).UTC().Format("20060102150405") + "-" + commit[2]
 	dirty := strings.Replace(commit[4], ",", "+", 1)
 	switch tag := describedForm.FindStringSubmatch(commit[3]); {

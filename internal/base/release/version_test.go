@@ -8,15 +8,16 @@ import (
 func TestOfCommit_WritesVersionsAsGoDoes(t *testing.T) {
 	const commit, place = "1769860800,83ada59b1c2d00112233445566778899aabbccdd,", "20260131120000-83ada59b1c2d"
 	for stamp, want := range map[string]string{
-		commit + "\n":                         "v0.0.0-" + place,
-		commit + ",dirty":                     "v0.0.0-" + place + "+dirty",
-		commit + "v1.2.3":                     "v1.2.3",
-		commit + "v1.2.3,dirty":               "v1.2.3+dirty",
-		commit + "v1.2.9-14-g83ada59":         "v1.2.10-0." + place,
-		commit + "v1.2.3-rc.1":                "v1.2.3-rc.1",
-		commit + "v1.2.3-rc.1-2-g83ada59":     "v1.2.3-rc.1.0." + place,
-		commit + "v7":                         "v0.0.0-" + place,
-		commit + "%(describe)":                "v0.0.0-" + place, // a git that lacks the placeholder
+		commit + "\n":                     "v0.0.0-" + place,
+		commit + ",dirty":                 "v0.0.0-" + place + "+dirty",
+		commit + "v1.2.3":                 "v1.2.3",
+		commit + "v1.2.3,dirty":           "v1.2.3+dirty",
+		commit + "v1.2.9-14-g83ada59":     "v1.2.10-0." + place,
+		commit + "v1.2.3-rc.1":            "v1.2.3-rc.1",
+		commit + "v1.2.3-rc.1-2-g83ada59": "v1.2.3-rc.1.0." + place,
+		commit + "v7":                     "v0.0.0-" + place,
+		// a version of git that does not expand the placeholder
+		commit + "%(describe)":                "v0.0.0-" + place,
 		commit + "%(describe:tags,match=v*)":  "v0.0.0-" + place,
 		"$Format:%ct,%H,%(describe:tags=1)$ ": "",
 		"":                                    "",

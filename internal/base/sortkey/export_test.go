@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 )
 
-// DecodeBool reads what AppendBool wrote at the front of src. The error is a *CorruptError.
+// DecodeBool decodes the output of AppendBool at the start of src. Any error is a *CorruptError.
 func DecodeBool(src []byte) (b bool, rest []byte, err error) {
 	k, rest, err := DecodeKind(src)
 	if err != nil {
@@ -16,7 +16,7 @@ func DecodeBool(src []byte) (b bool, rest []byte, err error) {
 	return k == True, rest, nil
 }
 
-// DecodeNull reads what AppendNull wrote at the front of src. The error is a *CorruptError.
+// DecodeNull decodes the output of AppendNull at the start of src. Any error is a *CorruptError.
 func DecodeNull(src []byte) (rest []byte, err error) {
 	k, rest, err := DecodeKind(src)
 	if err != nil {
@@ -31,7 +31,8 @@ func DecodeNull(src []byte) (rest []byte, err error) {
 // AppendUint64 appends x in eight bytes.
 func AppendUint64(dst []byte, x uint64) []byte { return binary.BigEndian.AppendUint64(dst, x) }
 
-// DecodeUint64 reads what AppendUint64 wrote at the front of src. The error is a *CorruptError.
+// DecodeUint64 decodes the output of AppendUint64 at the start of src. Any error is a
+// *CorruptError.
 func DecodeUint64(src []byte) (x uint64, rest []byte, err error) { return decode64("uint64", src) }
 
 // AppendInt64 appends x in eight bytes.
@@ -39,7 +40,7 @@ func AppendInt64(dst []byte, x int64) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(x)^signBit)
 }
 
-// DecodeInt64 reads what AppendInt64 wrote at the front of src. The error is a *CorruptError.
+// DecodeInt64 decodes the output of AppendInt64 at the start of src. Any error is a *CorruptError.
 func DecodeInt64(src []byte) (x int64, rest []byte, err error) {
 	u, rest, err := decode64("int64", src)
 	if err != nil {

@@ -1,9 +1,11 @@
 package sortkey
 
-// Kind is the marker in front of a part whose kind varies. Their numbers are the order of the kinds; the gaps leave room.
+// A Kind is a marker that precedes a key part whose type varies. The numeric values determine the
+// sort order, and have gaps for future kinds.
 type Kind byte
 
-// The kinds. Null, False and True are all there is of their parts; behind the others the value follows.
+// The markers. Null, False and True are complete parts. Number and String are followed by the
+// encoded value.
 const (
 	Null   Kind = 0x10
 	False  Kind = 0x20
@@ -15,7 +17,7 @@ const (
 // AppendKind appends the marker k.
 func AppendKind(dst []byte, k Kind) []byte { return append(dst, byte(k)) }
 
-// DecodeKind reads a marker at the front of src. The error is a *CorruptError.
+// DecodeKind decodes the marker at the start of src. Any error is a *CorruptError.
 func DecodeKind(src []byte) (k Kind, rest []byte, err error) {
 	if len(src) == 0 {
 		return 0, src, tooShort("kind")
@@ -27,10 +29,11 @@ func DecodeKind(src []byte) (k Kind, rest []byte, err error) {
 	return 0, src, &CorruptError{What: "kind", Msg: "no such marker"}
 }
 
-// AppendNull appends the marker of null, which sorts before every other marker.
+// AppendNull appends the marker for null, which sorts before every other marker.
 func AppendNull(dst []byte) []byte { return AppendKind(dst, Null) }
 
-// AppendBool appends b in one byte, false before true. It is at the same time a marker and the value.
+// AppendBool appends b as one byte, which is both the marker and the value. False sorts before
+// true.
 func AppendBool(dst []byte, b bool) []byte {
 	if b {
 		return AppendKind(dst, True)

@@ -5,25 +5,27 @@ import (
 	"math"
 )
 
-// signBit is the highest bit of 64. With it turned over, negative numbers sort before the others as unsigned ones.
+// signBit is the highest bit of a uint64. Flipping it makes negative numbers sort first when they
+// are compared as unsigned.
 const signBit = 1 << 63
 
-// AppendFloat64 appends x in eight bytes. The order is total: -Inf, negative numbers, -0, +0, positive numbers, +Inf, and
-// NaN last. Every NaN is written as the same one.
+// AppendFloat64 appends x in eight bytes. The order is total: -Inf, negative numbers, -0, +0,
+// positive numbers, +Inf, and NaN last. All NaNs have the same encoding.
 func AppendFloat64(dst []byte, x float64) []byte {
 	if math.IsNaN(x) {
-		x = math.NaN() // one of its forms, with the sign bit clear: it sorts behind +Inf
+		x = math.NaN() // this NaN has its sign bit clear, so it sorts after +Inf
 	}
 	u := math.Float64bits(x)
 	if u&signBit != 0 {
-		u = ^u // a greater magnitude below zero is a lesser number
+		u = ^u // for negative numbers, a greater magnitude sorts first
 	} else {
 		u |= signBit
 	}
 	return binary.BigEndian.AppendUint64(dst, u)
 }
 
-// DecodeFloat64 reads what AppendFloat64 wrote at the front of src. The error is a *CorruptError.
+// DecodeFloat64 decodes the output of AppendFloat64 at the start of src. Any error is a
+// *CorruptError.
 func DecodeFloat64(src []byte) (x float64, rest []byte, err error) {
 	u, rest, err := decode64("float64", src)
 	if err != nil {

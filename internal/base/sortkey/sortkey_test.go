@@ -47,7 +47,7 @@ func TestAppendInt64_OrdersAroundZero(t *testing.T) {
 	}
 }
 
-// The bytes are a format: what is on disk is compared with what is made today.
+// The encodings are an on-disk format: stored keys are compared with newly encoded ones.
 func TestAppend_BytesNeverChange(t *testing.T) {
 	f := func(what string, got []byte, want string) {
 		t.Helper()
@@ -67,7 +67,7 @@ func TestAppend_BytesNeverChange(t *testing.T) {
 	f("string", sortkey.AppendKind(nil, sortkey.String), "\x40")
 }
 
-// key is a joined key of parts in a fixed order of kinds.
+// key is a composite key whose parts have fixed types.
 type key struct {
 	s    string
 	i    int64
@@ -111,7 +111,7 @@ func (k key) compare(other key) int {
 	)
 }
 
-// compareFloats is the order that AppendFloat64 promises.
+// compareFloats implements the order that AppendFloat64 documents.
 func compareFloats(a, b float64) int {
 	switch {
 	case math.IsNaN(a) || math.IsNaN(b):
@@ -224,7 +224,8 @@ func TestDecode_Refuses(t *testing.T) {
 	f(err, "sort key, kind: the bytes end too early")
 }
 
-// FuzzDecode: a decoder never panics, and what it takes is what the encoder writes for the value.
+// FuzzDecode checks that the decoders never panic, and accept only the exact output of the
+// encoders.
 func FuzzDecode(f *testing.F) {
 	f.Add(key{s: "a\x00b", i: -1, data: []byte("c"), f: -2.5, u: 3, b: true}.appendTo(nil))
 	f.Add([]byte("a\x00\xFF\x00\x01rest"))

@@ -2,16 +2,17 @@ package sortkey
 
 import "bytes"
 
-// A string is its bytes, in which zero becomes escape (0x00 0xFF), and then an end (0x00 0x01). The end sorts before
-// every byte that a longer string could have there. (The scheme of FoundationDB's tuple layer and of CockroachDB.)
+// A string is encoded as its bytes, with each zero byte escaped as 0x00 0xFF, followed by the
+// terminator 0x00 0x01. The terminator sorts before anything that a longer string could have in its
+// place. FoundationDB's tuple layer and CockroachDB use the same scheme.
 const (
 	zero    = 0x00
 	escaped = 0xFF
 	ended   = 0x01
 )
 
-// AppendString appends s so that it sorts like bytes.Compare of the strings, whatever follows. It takes len(s)+2 bytes, and
-// one more for each zero byte in s.
+// AppendString appends s so that encoded strings sort in the order of bytes.Compare, regardless of
+// what follows them. The encoding takes len(s)+2 bytes, plus one for each zero byte in s.
 func AppendString[S ~string | ~[]byte](dst []byte, s S) []byte {
 	for i := 0; i < len(s); i++ {
 		dst = append(dst, s[i])
@@ -22,8 +23,8 @@ func AppendString[S ~string | ~[]byte](dst []byte, s S) []byte {
 	return append(dst, zero, ended)
 }
 
-// DecodeString reads what AppendString wrote at the front of src, and appends the string to dst. The error is a
-// *CorruptError; then dst is returned as it was given.
+// DecodeString decodes the output of AppendString at the start of src, and appends the string to
+// dst. On failure, it returns dst unchanged and a *CorruptError.
 func DecodeString(dst, src []byte) (s, rest []byte, err error) {
 	s, rest = dst, src
 	for {

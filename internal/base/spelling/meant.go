@@ -2,12 +2,14 @@ package spelling
 
 import "strings"
 
-// meantBytesMax bounds the names whose distance is computed, which takes time by the square of their length.
+// suggestBytesMax limits the length of the names whose edit distance is computed, because that
+// takes quadratic time.
 const meantBytesMax = 128
 
 var separators = strings.NewReplacer("_", "", "-", "", " ", "", "/", "")
 
-// Meant returns the name of a user's own that word most likely stands for; "" when none is near enough. Of equally likely ones, the first.
+// Suggest returns the user-defined name among candidates that word was most likely meant to be, or
+// "" if none is similar enough. Ties go to the earlier candidate.
 func Meant(word string, candidates ...string) string {
 	plain := func(s string) string { return separators.Replace(strings.ToLower(s)) }
 	meant, best, w := "", unlike, plain(word)
@@ -23,12 +25,12 @@ func Meant(word string, candidates ...string) string {
 	return meant
 }
 
-// How two names differ, the likeliest mistake first.
+// Ranks for the ways in which two names can differ, from the most likely mistake to the least.
 const (
 	otherCase       = iota
 	otherSeparators // first_name, FirstName
 	otherNumber     // Category, Categories
-	oneEdit         // and two more ranks, for the edits that longer words may have
+	oneEdit         // followed by ranks for two and three edits, which longer words may have
 	_
 	_
 	part          // Price, PricePerUnit
@@ -36,7 +38,8 @@ const (
 	unlike
 )
 
-// likeness ranks two names that are in lower case and have no separators.
+// rankMatch returns the rank of the candidate c for the word w. Both must be in lower case and
+// without separators.
 func likeness(w, c string) int {
 	editsMax := min(len(w)/3, 2+len(w)/12, 3)
 	switch {
@@ -60,7 +63,7 @@ func likeness(w, c string) int {
 	return unlike
 }
 
-// isPlural reports whether many is the English plural of one. Both are in lower case.
+// isPlural reports whether plural is the English plural of singular. Both must be in lower case.
 func isPlural(many, one string) bool {
 	for _, end := range [...][2]string{{"s", ""}, {"es", ""}, {"ies", "y"}, {"people", "person"}, {"children", "child"}} {
 		a, isMany := strings.CutSuffix(many, end[0])

@@ -21,7 +21,7 @@ func TestMeant(t *testing.T) {
 	f("Szie", "Size", "Side Size")
 	f("Prise", "PricePerUnit", "Name PricePerUnit")
 	f("Price", "UnitPrice", "PrizeMoney UnitPrice")
-	f("X", "", "Y") // short names have nothing in common
+	f("X", "", "Y") // no edits are allowed in very short names
 	f("Weight", "", "Width Name")
 	f("Name", "", "Name")
 }

@@ -1,18 +1,20 @@
-// Package spelling finds the name that somebody meant: a setting, a function or a keyword that they wrote nearly right.
+// Package spelling finds the likely intended name for a misspelled one, such as a setting, a
+// function or a keyword. It provides the "did you mean" hints in error messages.
 //
-// It is for hints in errors. How alike the words of documents are, which queries ask, package text tells: there each character counts, not each byte, and
-// two that changed places are two edits.
+// Fuzzy search in queries uses package text instead, which measures the distance in characters
+// rather than bytes, and counts a transposition as two edits.
 package spelling
 
 import "strings"
 
-// Nearest returns the candidate that is the fewest edits away from word, editsMax at the most; "" when there is none. Of equally near ones, the first.
+// Nearest returns the candidate with the smallest edit distance from word, or "" if none is within
+// editsMax edits. Ties go to the earlier candidate.
 func Nearest(word string, editsMax int, candidates ...string) string {
-	word = strings.ToLower(word) // its length may change
+	word = strings.ToLower(word) // lowering the case can change the length
 	nearest, best := editsMax+1, ""
 	for _, c := range candidates {
 		if d := len(word) - len(c); d >= nearest || -d >= nearest {
-			continue // as many edits at least
+			continue // the difference in length is a lower bound on the distance
 		}
 		if d := Distance(word, c); d < nearest {
 			nearest, best = d, c
@@ -21,8 +23,9 @@ func Nearest(word string, editsMax int, candidates ...string) string {
 	return best
 }
 
-// Distance returns how many bytes must be inserted, deleted, replaced or swapped with their neighbour to turn a into b, in whatever case they are written
-// (optimal string alignment; Damerau 1964, as in Boytsov 2011, section 2.2).
+// Distance returns the case-insensitive edit distance between a and b: the number of insertions,
+// deletions, substitutions and transpositions of adjacent bytes that turn a into b. This is the
+// optimal string alignment distance (Damerau 1964, as in Boytsov 2011, section 2.2).
 func Distance(a, b string) int {
 	a, b = strings.ToLower(a), strings.ToLower(b)
 	before, prev, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)

@@ -19,9 +19,9 @@ func TestDistance(t *testing.T) {
 	f("wher", "where", 1)
 	f("whxre", "where", 1)
 	f("fro", "form", 2)
-	f("form", "from", 1) // neighbours that changed places
+	f("form", "from", 1) // a transposition is one edit
 	f("kitten", "sitting", 3)
-	f("ca", "abc", 3) // 2 if a byte could be inserted between two that are swapped
+	f("ca", "abc", 3) // would be 2 if a byte could be inserted between two transposed bytes
 }
 
 func TestNearest(t *testing.T) {

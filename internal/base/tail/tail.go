@@ -1,23 +1,25 @@
-// Package tail keeps the newest of what happens, for those who watch it.
+// Package ringbuffer retains the most recent events for readers that poll them.
 //
-// Who makes things happen calls Add, which never waits for anybody. Who watches asks Since from time to time, beginning where it has read to, and is told how much it
-// was too late for. So there are no queues for each watcher, and a slow one holds up nobody.
+// A producer calls [Log.Add], which never waits for readers. Each reader calls [Log.Since] with the
+// sequence number that it has read up to, and learns how many events it has missed. There are no
+// queues for individual readers, so a slow reader delays no one else.
 package tail
 
 import "sync"
 
-// Log has the newest elements, each with a sequence number from 1 on. Its methods may be called by any number of goroutines.
+// A Log holds the most recently added elements, which have consecutive sequence numbers starting at 1.
+// It is safe for concurrent use.
 type Log[T any] struct {
-	mu   sync.Mutex // guards what follows
-	ring []T        // grows up to most
+	mu   sync.Mutex // guards the fields below
+	ring []T        // grows up to capacity
 	most int
-	last uint64 // sequence of the newest
+	last uint64 // sequence number of the newest element
 }
 
-// New returns a log that keeps at most so many elements, 1 or more.
+// New returns a log that holds at most capacity elements. The capacity must be at least 1.
 func New[T any](most int) *Log[T] { return &Log[T]{most: most} }
 
-// Add puts in an element; the oldest one goes when there is no room.
+// Add appends v, evicting the oldest element if the log is full.
 func (l *Log[T]) Add(v T) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -29,14 +31,15 @@ func (l *Log[T]) Add(v T) {
 	l.last++
 }
 
-// Last is the sequence of the newest element; 0 when there was none.
+// Last returns the sequence number of the newest element, or 0 if none has been added.
 func (l *Log[T]) Last() uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.last
 }
 
-// Since appends to dst the elements after a sequence, oldest first, at most limit of them. lost is how many before them are not there any more.
+// Since appends to dst up to limit elements whose sequence numbers are greater than sequence,
+// oldest first. lost is the number of such elements that have already been evicted.
 func (l *Log[T]) Since(sequence uint64, limit int, dst []T) (list []T, lost uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tail"
 )
 
-// A watcher that reads now and then gets every element once and in order, or learns how many it has missed.
+// A polling reader gets every element exactly once and in order, or learns how many it has missed.
 func TestLog_TellsEachElementOnceOrCountsIt(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		most := rapid.IntRange(1, 5).Draw(t, "most")

@@ -16,8 +16,8 @@ const (
 	day  = 24 * time.Hour
 	tick = 100 * time.Nanosecond
 
-	// Max is the longest duration that this package returns, about a hundred years. It is well below
-	// the limit of time.Duration, so that callers can add two such durations or double one.
+	// Max is the longest duration that this package returns, about a hundred years. It is well
+	// below the limit of time.Duration, so that callers can add two such durations or double one.
 	Max = 36_500 * day
 )
 

@@ -6,8 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// AlignedBytes returns n zero bytes whose first byte lies at a multiple of AlignBytes, as writes to WriteThrough files
-// need. The bytes are ordinary collected memory, which Go does not move.
+// AlignedBytes returns n zero bytes that start at an address that is a multiple of AlignBytes, as
+// writes to WriteThrough files require. The bytes are ordinary garbage-collected memory, which Go
+// does not move.
 func AlignedBytes(n int) []byte {
 	raw := make([]byte, n+AlignBytes-1)
 	skip := 0
@@ -17,8 +18,9 @@ func AlignedBytes(n int) []byte {
 	return raw[skip : skip+n : skip+n]
 }
 
-// AssertAligned panics when p at off is not what a WriteThrough file can take. Every implementation calls it, so that a
-// slip is found on memfs and not first on a disk.
+// AssertAligned panics unless the address of p, its length and off are aligned as a WriteThrough
+// file requires. Every implementation calls it, so that a mistake is caught on memfs rather than on
+// a real disk.
 func AssertAligned(p []byte, off int64) {
 	if off%AlignBytes == 0 && len(p)%AlignBytes == 0 && addressOver(p) == 0 {
 		return
@@ -27,7 +29,7 @@ func AssertAligned(p []byte, off int64) {
 		len(p), off, addressOver(p), AlignBytes)
 }
 
-// addressOver is how far p's memory begins beyond a multiple of AlignBytes.
+// misalignment returns the address of p modulo AlignBytes.
 func addressOver(p []byte) int {
 	return int(uintptr(unsafe.Pointer(unsafe.SliceData(p))) % AlignBytes)
 }

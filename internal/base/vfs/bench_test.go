@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// BenchmarkWriteThrough is the commit of a small transaction: one block, durable, into blocks written before.
+// BenchmarkWriteThrough models the commit of a small transaction: a durable write of one block over
+// previously written blocks.
 func BenchmarkWriteThrough(b *testing.B) {
 	f, err := vfs.OS().Open(b.TempDir()+"/journal", vfs.Write|vfs.Create|vfs.WriteThrough)
 	if err != nil {
@@ -27,7 +28,7 @@ func BenchmarkWriteThrough(b *testing.B) {
 	}
 }
 
-// BenchmarkWriteAndSync is the same without WriteThrough.
+// BenchmarkWriteAndSync is like BenchmarkWriteThrough but uses a buffered write followed by Sync.
 func BenchmarkWriteAndSync(b *testing.B) {
 	f, err := vfs.OS().Open(b.TempDir()+"/journal", vfs.Write|vfs.Create)
 	if err != nil {

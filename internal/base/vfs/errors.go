@@ -7,37 +7,41 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// ErrNoSpace is found by errors.Is in every error that says the disk, or the quota of its user, is full. Nothing else of
-// the operation is promised: a write may have been done in part. Its kind is Unavailable: space may come back.
+// ErrNoSpace matches, with errors.Is, every error that is caused by a full disk or an exceeded
+// quota. A write that fails with it may have been partly done. Its kind is fault.Unavailable,
+// because space may be freed.
 var ErrNoSpace = fault.Errorf(fault.Unavailable, "no space left")
 
-// ErrExhausted is found by errors.Is in every error that says that the system lacks something it will have again: files that may
-// be open, memory. The operation did nothing, or may at least be repeated. Sync never says so: see File.
+// ErrExhausted matches, with errors.Is, every error that is caused by a temporary shortage of
+// system resources, such as file descriptors or memory. The operation had no effect, or is at least
+// safe to retry. File.Sync never returns it, because a failed sync must not be retried.
 var ErrExhausted = fault.Errorf(fault.Unavailable, "the system is short of resources")
 
-// Passes says whether err is of a kind that goes away by itself, so that whatever can be repeated is worth it.
+// IsTransient reports whether the cause of err may go away on its own, so that a repeatable
+// operation is worth retrying.
 func Passes(err error) bool { return errors.Is(err, ErrNoSpace) || errors.Is(err, ErrExhausted) }
 
-// LockedError reports that somebody else, in this process or another, holds the lock file.
+// A LockedError reports that a lock file is already held, by this process or another.
 type LockedError struct {
-	Name string // the lock file as it was given to Lock
+	Name string // as passed to Lock
 }
 
-// Kind is Unavailable: the holder may end.
+// Kind returns fault.Unavailable, because the holder may release the lock.
 func (*LockedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *LockedError) Error() string {
 	return fmt.Sprintf("lock file %q is held by another process or environment", e.Name)
 }
 
-// MapRangeError reports a Map beyond the end of a file, or longer than this machine can address. Reading such a mapping
-// would kill the process, so it is refused. On an honest engine it means that the file was cut behind its back.
+// A MapRangeError reports an attempt to map beyond the end of a file, or more than the machine can
+// address. Reading such a mapping would crash the process. Unless the storage engine has a bug, it
+// means that the file was truncated externally.
 type MapRangeError struct {
 	Name                   string
-	LengthBytes, SizeBytes int64 // asked for; what the file has
+	LengthBytes, SizeBytes int64 // requested length; actual size of the file
 }
 
-// Kind is Corrupt: the file is shorter than what was recorded of it.
+// Kind returns fault.Corrupt, because the file is shorter than its recorded size.
 func (*MapRangeError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *MapRangeError) Error() string {

@@ -7,7 +7,7 @@ import (
 	"path"
 )
 
-// ReadFile returns all bytes of the file called name. The caller owns them.
+// ReadFile returns the contents of the named file. The caller owns the result.
 func ReadFile(fsys FS, name string) ([]byte, error) {
 	f, err := fsys.Open(name, 0)
 	if err != nil {
@@ -24,15 +24,16 @@ func readAll(f File) ([]byte, error) {
 	}
 	data := make([]byte, size)
 	n, err := f.ReadAt(data, 0)
-	if errors.Is(err, io.EOF) { // cut since Size, or ended exactly there: what was read is the file
+	if errors.Is(err, io.EOF) { // the file shrank after Size, or the read ended exactly at its end
 		err = nil
 	}
 	return data[:n], err
 }
 
-// WriteFileDurable replaces the file called name by data. When it returns nil, a power cut leaves the new bytes; when it
-// fails, or power is cut on the way, name holds the old bytes or the new ones, never a mixture. A file called name+".new"
-// is in its way and is overwritten.
+// WriteFileDurable atomically replaces the contents of the named file with data. If it returns nil,
+// the new contents survive a power cut. If it fails or is interrupted by a power cut, the file has
+// either the old or the new contents, never a mixture. It uses name+".new" as a temporary file,
+// overwriting any file of that name.
 func WriteFileDurable(fsys FS, name string, data []byte) error {
 	temp := name + ".new"
 	if err := writeSynced(fsys, temp, data); err != nil {
@@ -65,7 +66,7 @@ func fill(f File, data []byte) error {
 	return f.Sync()
 }
 
-// removeIfThere clears away what a failed write left; that nothing was left is no error.
+// removeIfExists removes the temporary file of a failed write, if there is one.
 func removeIfThere(fsys FS, name string) error {
 	if _, err := fsys.Stat(name); err != nil {
 		return nil

@@ -45,8 +45,8 @@ func TestWriteThrough_PanicsWhenNotAligned(t *testing.T) {
 	panics(aligned[8:8+vfs.AlignBytes], 0)
 }
 
-// Whatever step of WriteFileDurable fails, the error comes back, the old bytes are there or the new ones, and once the
-// disk works again so does WriteFileDurable.
+// Whichever step of WriteFileDurable fails, it returns the error and the file has either the old or
+// the new contents. Once the disk works again, WriteFileDurable succeeds.
 func TestWriteFileDurable_AnyStepMayFail(t *testing.T) {
 	for n := 0; ; n++ {
 		disk := errorfs.New(memfs.New())
@@ -56,7 +56,7 @@ func TestWriteFileDurable_AnyStepMayFail(t *testing.T) {
 		steps := disk.OpCount()
 		disk.Fail(errorfs.Nth(n, syscall.EIO))
 		err := vfs.WriteFileDurable(disk, "f", []byte("new"))
-		if disk.OpCount()-steps <= n { // the whole of it was done before the n-th operation
+		if disk.OpCount()-steps <= n { // the call finished before the nth operation
 			if err != nil {
 				t.Fatal(err)
 			}

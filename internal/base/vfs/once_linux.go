@@ -7,13 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// stopReadAhead is advice: a system that does not take it reads as usual.
+// stopReadAhead advises the kernel not to read ahead in f. Errors are ignored, because reads work
+// either way.
 func stopReadAhead(f *os.File) {
 	_ = control(f, func(fd uintptr) error { return unix.Fadvise(int(fd), 0, 0, unix.FADV_RANDOM) })
 }
 
-// readOnce reads, and then drops from the page cache what was not in it before. Dropping all of the range would take from other
-// readers what they use most.
+// readOnce reads from f, and then evicts the pages that were not in the page cache before. Evicting
+// the whole range would take hot pages away from other readers.
 func readOnce(f *os.File, p []byte, off int64) (n int, err error) {
 	pageBytes := int64(os.Getpagesize())
 	from := off &^ (pageBytes - 1)
@@ -28,7 +29,7 @@ func readOnce(f *os.File, p []byte, off int64) (n int, err error) {
 			i++
 		}
 		if i > first {
-			_ = control(f, func(fd uintptr) error { // advice again
+			_ = control(f, func(fd uintptr) error { // only advice, so errors are ignored
 				return unix.Fadvise(int(fd), from+int64(first)*pageBytes, int64(i-first)*pageBytes, unix.FADV_DONTNEED)
 			})
 		}
@@ -36,7 +37,8 @@ func readOnce(f *os.File, p []byte, off int64) (n int, err error) {
 	return n, err
 }
 
-// lookAtCache is mincore(2) for a range of a file: the lowest bit of each byte of cached says whether that page is in memory.
+// mincore calls mincore(2) for a range of a file. The lowest bit of each byte of cached is set if
+// the corresponding page is in the page cache.
 func lookAtCache(fd int, from int64, pageBytes int, cached []byte) error {
 	region, err := unix.Mmap(fd, from, len(cached)*pageBytes, unix.PROT_READ, unix.MAP_SHARED)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 func TestReadOnce_LeavesThePageCacheAsItWas(t *testing.T) {
-	const half = 4 << 20 // a multiple of the largest unit that the cache has
+	const half = 4 << 20 // a multiple of the page cache's largest unit
 	name, want := filepath.Join(t.TempDir(), "file"), bytes.Repeat([]byte("12345678"), 2*half/8)
 	check := func(err error) {
 		t.Helper()
@@ -36,7 +36,8 @@ func TestReadOnce_LeavesThePageCacheAsItWas(t *testing.T) {
 	got := make([]byte, len(want))
 	_, err = f.ReadAt(got, 0)
 	check(errors.Join(err, f.Close()))
-	if !bytes.Equal(got, want) || cachedPages(half) > 0 { // what was cached is not asserted: the system may drop it at any time
+	// the kernel may evict the cached half at any time, so that is not checked
+	if !bytes.Equal(got, want) || cachedPages(half) > 0 {
 		t.Errorf("equal: %t; %d pages stay in the cache", bytes.Equal(got, want), cachedPages(half))
 	}
 	t.Logf("%d pages that were cached are still", cachedPages(0))

@@ -8,7 +8,8 @@ import (
 	"path/filepath"
 )
 
-// OS returns the file system of this machine. Names are its paths, absolute or relative to the working directory.
+// OS returns the operating system's file system. Names are absolute paths, or paths relative to the
+// working directory.
 func OS() FS { return osFS{} }
 
 type osFS struct{}
@@ -21,7 +22,7 @@ func (osFS) Open(name string, mode Mode) (File, error) {
 	return f, nil
 }
 
-// MkdirAll syncs the parent of each directory that it makes, outermost first.
+// MkdirAll syncs the parent of each directory that it creates, outermost first.
 func (s osFS) MkdirAll(dir string) error {
 	dir = filepath.FromSlash(dir)
 	info, err := os.Stat(dir)
@@ -95,11 +96,11 @@ func (osFS) Lock(name string) (io.Closer, error) {
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	return f, nil // closing the file gives the lock back
+	return f, nil // closing the file releases the lock
 }
 
-// osError wraps err so that a full disk is ErrNoSpace, and a system short of resources ErrExhausted, on every platform; other
-// errors and nil pass.
+// osError wraps err so that, on every platform, a full disk matches ErrNoSpace and a shortage of
+// resources matches ErrExhausted. Other errors and nil are returned unchanged.
 func osError(err error) error {
 	switch {
 	case err == nil || Passes(err):
@@ -112,7 +113,8 @@ func osError(err error) error {
 	return err
 }
 
-// syncError is osError for what must not be repeated: the system tells of data that it lost once, whatever the reason was.
+// syncError is like osError for operations that must not be retried, so it never adds ErrExhausted.
+// The kernel reports lost data only once, whatever the cause.
 func syncError(err error) error {
 	if err == nil || !isNoSpace(err) {
 		return err
@@ -127,7 +129,7 @@ func control(f *os.File, fn func(fd uintptr) error) error {
 		return err
 	}
 	var inner error
-	if raw.Control(func(fd uintptr) { inner = fn(fd) }) != nil { // only ever says that the file is closed
+	if raw.Control(func(fd uintptr) { inner = fn(fd) }) != nil { // Control fails only if the file is closed
 		return &os.PathError{Op: "use", Path: f.Name(), Err: os.ErrClosed}
 	}
 	return inner

@@ -6,14 +6,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncFile is F_FULLFSYNC, which os.File.Sync uses here: plain fsync leaves data in the drive's cache.
+// syncFile uses F_FULLFSYNC, as os.File.Sync does on this platform. A plain fsync would leave data
+// in the drive's cache.
 func syncFile(f *os.File) error { return f.Sync() }
 
-// writeBack does nothing: there is no way to write without waiting for the drive's cache.
+// writeBack does nothing, because this platform cannot write back data without also waiting for the
+// drive's cache.
 func writeBack(*os.File) error { return nil }
 
-// reserve asks for blocks at the end of the file. F_PREALLOCATE does not change the length, so the answer is always
-// false: the caller extends. File systems without it refuse, which is no error either.
+// reserve preallocates blocks at the end of the file. F_PREALLOCATE does not change the file's
+// length, so if the file must grow, reserve returns false and the caller extends it. It is not an
+// error if the file system does not support preallocation.
 func reserve(f *os.File, off, length int64) (bool, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -33,10 +36,11 @@ func reserve(f *os.File, off, length int64) (bool, error) {
 	return false, nil
 }
 
-// discard does nothing: the system takes whole blocks of its own size only.
+// discard does nothing, because this platform can deallocate only whole blocks of its own size.
 func discard(*os.File, int64, int64) error { return nil }
 
-// writeThrough writes and then flushes the drive's cache: there is no flag for both at once.
+// writeThrough follows each write with a flush of the drive's cache, because no open flag does
+// both.
 type writeThrough struct {
 	file *os.File
 }

@@ -8,14 +8,14 @@ import (
 	"sync/atomic"
 )
 
-// osFile is an open file of the operating system.
+// osFile is a file that was opened through the operating system.
 //
-// A WriteThrough file is opened twice: reads, mapping, length and Sync go through an ordinary descriptor, as a direct one
-// would ask for alignment there too.
+// A WriteThrough file is opened twice. Reads, mappings, size changes and Sync use an ordinary
+// descriptor, because a descriptor for direct I/O would require alignment for reads too.
 type osFile struct {
 	file    *os.File
 	through *writeThrough // nil unless opened with WriteThrough
-	cached  atomic.Int64  // bytes written since drain last did something
+	cached  atomic.Int64  // bytes written since limitDirty last wrote back
 	once    bool          // opened with ReadOnce
 }
 
@@ -53,7 +53,8 @@ func openFlags(mode Mode) int {
 	return flags
 }
 
-// refuseDirectory makes reading one an error at Open on every platform, as writing one is already.
+// refuseDirectory returns an error if f is a directory. Opening a directory for reading then fails
+// on every platform, as opening one for writing already does.
 func (f *osFile) refuseDirectory() error {
 	info, err := f.file.Stat()
 	if err == nil && info.IsDir() {
@@ -66,7 +67,7 @@ func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
 	if f.once {
 		return readOnce(f.file, p, off)
 	}
-	return f.file.ReadAt(p, off) // loops until p is full, the file ends, or an error
+	return f.file.ReadAt(p, off) // loops until p is full, the file ends, or an error occurs
 }
 
 func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
@@ -77,18 +78,21 @@ func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
 		n, err = f.through.writeAt(p, off)
 		return n, syncError(err)
 	}
-	if n, err = f.file.WriteAt(p, off); err != nil { // loops over short writes and interruptions
+	if n, err = f.file.WriteAt(p, off); err != nil { // retries after short writes and interruptions
 		return n, osError(err)
 	}
-	return n, f.drain(n) // its error may be of earlier writes, which nobody will repeat: it never passes
+	return n, f.drain(n) // an error here may concern earlier writes, so it is never marked transient
 }
 
-// cachedBytesMax bounds what waits in the page cache to be written to the disk.
+// dirtyBytesMax limits the data of one file that waits in the page cache to be written to the disk.
 const cachedBytesMax = 1 << 20
 
-// drain is told of n written bytes. It has the system write what is in its cache, and waits, whenever there is much. Else all of it would go out at
-// the next Sync, and whatever else is synced meanwhile, such as a journal, would wait behind it: with 256 MiB on a virtual disk a whole second, and
-// with this a few milliseconds. It makes nothing durable.
+// limitDirty records that n bytes were written. Each time dirtyBytesMax have accumulated, it writes
+// back the file's dirty pages and waits for them. It does not make anything durable.
+//
+// Without it, all the data would be written by the next Sync, and concurrent syncs of other files,
+// such as a journal, would queue behind it. With 256 MiB on a virtual disk, that delay is a whole
+// second; with limitDirty, it is a few milliseconds.
 func (f *osFile) drain(n int) error {
 	if f.cached.Add(int64(n)) < cachedBytesMax {
 		return nil
@@ -121,7 +125,7 @@ func (f *osFile) Discard(off, length int64) error {
 	return osError(discard(f.file, off, length))
 }
 
-// extend makes the file at least size bytes long, for file systems that reserve nothing.
+// extend grows the file to at least size bytes, for file systems that cannot preallocate.
 func (f *osFile) extend(size int64) error {
 	now, err := f.Size()
 	if err != nil || now >= size {
@@ -143,7 +147,7 @@ func (f *osFile) Map(length int64) (Mapping, error) {
 		return nil, &MapRangeError{Name: f.file.Name(), LengthBytes: length, SizeBytes: size}
 	}
 	if length == 0 {
-		return emptyMapping{}, nil // no platform maps nothing
+		return emptyMapping{}, nil // no platform supports an empty mapping
 	}
 	m, err := mapFile(f.file, int(length))
 	if err != nil {

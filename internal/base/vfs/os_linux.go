@@ -7,26 +7,29 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncFile is fdatasync(2): data, and the length when it changed, which is all that reading back needs.
+// syncFile calls fdatasync(2), which syncs the data and any change of length. That is all that is
+// needed to read the data back.
 func syncFile(f *os.File) error {
 	return control(f, func(fd uintptr) error {
 		return retryInterrupted(func() error { return unix.Fdatasync(int(fd)) })
 	})
 }
 
-// writeBack is sync_file_range(2) of the whole file. An error that it meets is told once, by the system as well: the next sync would not know of it.
+// writeBack calls sync_file_range(2) for the whole file. The kernel reports a write error only
+// once, so the next sync will not see an error that writeBack has returned.
 func writeBack(f *os.File) error {
 	const all = unix.SYNC_FILE_RANGE_WAIT_BEFORE | unix.SYNC_FILE_RANGE_WRITE | unix.SYNC_FILE_RANGE_WAIT_AFTER
 	err := control(f, func(fd uintptr) error {
 		return retryInterrupted(func() error { return unix.SyncFileRange(int(fd), 0, 0, all) })
 	})
-	if errors.Is(err, unix.ESPIPE) || errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EINVAL) { // it is no file on a disk, or the system has no such thing
+	// not a regular file, or the call is not supported
+	if errors.Is(err, unix.ESPIPE) || errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EINVAL) {
 		return nil
 	}
 	return err
 }
 
-// reserve is fallocate(2). It says false where the file system has no such thing.
+// reserve calls fallocate(2). It returns false if the file system does not support that.
 func reserve(f *os.File, off, length int64) (bool, error) {
 	err := control(f, func(fd uintptr) error {
 		return retryInterrupted(func() error { return unix.Fallocate(int(fd), 0, off, length) })
@@ -37,7 +40,8 @@ func reserve(f *os.File, off, length int64) (bool, error) {
 	return err == nil, err
 }
 
-// discard is fallocate(2) with FALLOC_FL_PUNCH_HOLE. It does nothing where the file system has no such thing.
+// discard punches a hole with fallocate(2). It does nothing if the file system does not support
+// that.
 func discard(f *os.File, off, length int64) error {
 	err := control(f, func(fd uintptr) error {
 		return retryInterrupted(func() error {
@@ -50,15 +54,17 @@ func discard(f *os.File, off, length int64) error {
 	return err
 }
 
-// writeThrough writes past the page cache: one request to the disk a write, and no second one to flush.
+// writeThrough makes durable writes that bypass the page cache. Each write is one request to the
+// disk, with no separate flush.
 type writeThrough struct {
 	file      *os.File
-	direct    bool // opened with O_DIRECT; see writeIndirect
-	syncAfter bool // O_DSYNC was refused: each write is followed by fdatasync
+	direct    bool // opened with O_DIRECT; see writeBuffered
+	syncAfter bool // O_DSYNC is not supported, so each write is followed by fdatasync
 }
 
-// openWriteThrough tries the best way first. File systems say EINVAL to what they do not have (tmpfs to O_DIRECT, until
-// Linux 6.6), some of them only at the first write.
+// openWriteThrough opens name with the most efficient flags that the file system supports. File
+// systems reject unsupported flags with EINVAL, as tmpfs did for O_DIRECT before Linux 6.6. Some do
+// so only at the first write.
 func openWriteThrough(name string) (*writeThrough, error) {
 	ways := []struct {
 		flags             int
@@ -93,7 +99,7 @@ func (w *writeThrough) writeAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// writeIndirect clears O_DIRECT and writes what is left of p after n bytes. O_DSYNC stays set, so that the promise stands.
+// writeBuffered clears O_DIRECT and writes p[n:]. O_DSYNC stays set, so writes are still durable.
 func (w *writeThrough) writeIndirect(p []byte, off int64, n int) (int, error) {
 	err := control(w.file, func(fd uintptr) error {
 		flags, err := unix.FcntlInt(fd, unix.F_GETFL, 0)

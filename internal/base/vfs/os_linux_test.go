@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/vfstest"
 )
 
-// sharedMemory is where Linux mounts a tmpfs for everybody: a file system that knows less than a disk's.
+// sharedMemory is the tmpfs that Linux mounts for all users. It supports fewer features than a disk
+// file system.
 const sharedMemory = "/dev/shm"
 
 func TestOS_ConformsOnTmpfs(t *testing.T) {
@@ -33,7 +34,7 @@ func tmpfs(t testing.TB) string {
 	return dir
 }
 
-// A full disk is the same error whoever says so, with the one of the system in it.
+// A full disk is reported as ErrNoSpace, which also wraps the system's error.
 func TestOS_FullDiskIsErrNoSpace(t *testing.T) {
 	f, err := vfs.OS().Open("/dev/full", vfs.Write)
 	if err != nil {
@@ -46,7 +47,8 @@ func TestOS_FullDiskIsErrNoSpace(t *testing.T) {
 	}
 }
 
-// Too many open files is a state that passes, whoever says so; a sync that fails for any such reason is not to be repeated.
+// Running out of file descriptors is reported as a transient error by every operation that opens a
+// file.
 func TestOS_ShortageIsErrExhausted(t *testing.T) {
 	dir := t.TempDir()
 	var before unix.Rlimit
@@ -54,7 +56,7 @@ func TestOS_ShortageIsErrExhausted(t *testing.T) {
 		t.Fatal(err)
 	}
 	few := before
-	few.Cur = 3 // those that every process begins with
+	few.Cur = 3 // only stdin, stdout and stderr
 	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &few); err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +71,8 @@ func TestOS_ShortageIsErrExhausted(t *testing.T) {
 	}
 }
 
-// What a file has in the page cache is written to the disk while more comes: so no sync has to wait for all of it.
+// Dirty pages are written back during a long sequence of writes, so no sync has to wait for all of
+// them.
 func TestOS_LittleWaitsForSync(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "file")
 	f, err := vfs.OS().Open(name, vfs.Write|vfs.Create)
@@ -97,7 +100,7 @@ func TestOS_LittleWaitsForSync(t *testing.T) {
 	}
 }
 
-// The lock of another process is respected, and ends with it.
+// A lock held by another process blocks Lock until that process exits.
 func TestOS_LockOfAnotherProcess(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "lock")
 	flock, err := exec.LookPath("flock")
@@ -116,7 +119,7 @@ func TestOS_LockOfAnotherProcess(t *testing.T) {
 	if err := other.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := out.Read(make([]byte, 5)); err != nil { // it holds the lock now
+	if _, err := out.Read(make([]byte, 5)); err != nil { // the process holds the lock now
 		t.Fatal(err)
 	}
 	var locked *vfs.LockedError
@@ -126,7 +129,7 @@ func TestOS_LockOfAnotherProcess(t *testing.T) {
 	if err := in.Close(); err != nil {
 		t.Fatal(err)
 	}
-	_ = other.Wait() // its read ends with an error, as we closed the pipe
+	_ = other.Wait() // its read fails because the pipe was closed
 	held, err := vfs.OS().Lock(name)
 	if err != nil {
 		t.Fatal(err)

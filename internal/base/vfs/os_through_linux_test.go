@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A file system may accept O_DIRECT at open and refuse the first write. Memory that is not aligned is refused in the same way,
-// with EINVAL: the write must be done all the same, once and for good.
+// A file system may accept O_DIRECT at open and then reject the first write with EINVAL. Unaligned
+// memory provokes the same error. The write must still succeed, and so must later ones.
 func TestWriteThrough_RefusedDirectWriteGoesThroughTheCache(t *testing.T) {
 	name := t.TempDir() + "/file"
 	if err := os.WriteFile(name, nil, 0o600); err != nil {
@@ -33,7 +33,7 @@ func TestWriteThrough_RefusedDirectWriteGoesThroughTheCache(t *testing.T) {
 	}
 }
 
-// Where nothing writes through, each write is followed by a sync.
+// Without O_DSYNC, each write is followed by a sync.
 func TestWriteThrough_SyncsAfterEachWriteWhereItMust(t *testing.T) {
 	file, err := os.Create(t.TempDir() + "/file")
 	if err != nil {
@@ -51,7 +51,7 @@ func TestWriteThrough_SyncsAfterEachWriteWhereItMust(t *testing.T) {
 	}
 }
 
-// Where nothing reserves, Allocate extends: what is there stays, and a file is never cut.
+// Without preallocation, Allocate extends the file. It never shrinks it.
 func TestOSFile_ExtendOnlyGrows(t *testing.T) {
 	f, err := openOSFile(t.TempDir()+"/file", Write|Create)
 	if err != nil {

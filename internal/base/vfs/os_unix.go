@@ -14,12 +14,12 @@ func openShared(name string, flags, extra int) (*os.File, error) {
 	return os.OpenFile(name, flags|extra, 0o600)
 }
 
-// isShared says whether mode gives group or others anything.
+// isShared reports whether mode grants any permission to the group or to others.
 func isShared(mode os.FileMode) bool { return mode.Perm()&0o077 != 0 }
 
 func rename(oldName, newName string) error { return os.Rename(oldName, newName) }
 
-// syncDir syncs the directory itself: the only way POSIX knows to make its names durable.
+// syncDir syncs the directory itself, which is the only way in POSIX to make its entries durable.
 func syncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -28,7 +28,8 @@ func syncDir(dir string) error {
 	return errors.Join(syncError(d.Sync()), d.Close())
 }
 
-// lockFile tries to take flock(2), which belongs to the open file: a second Lock of one process is refused as well.
+// lockFile tries to lock f with flock(2). The lock belongs to the open file, so a second Lock in
+// the same process fails too.
 func lockFile(f *os.File) (held bool, err error) {
 	err = control(f, func(fd uintptr) error {
 		return retryInterrupted(func() error { return unix.Flock(int(fd), unix.LOCK_EX|unix.LOCK_NB) })
@@ -52,7 +53,8 @@ func isExhausted(err error) bool {
 	return false
 }
 
-// retryInterrupted repeats call while a signal interrupts it: Go's own signals do so on some file systems.
+// retryInterrupted repeats call for as long as it fails with EINTR. The Go runtime's own signals
+// cause that on some file systems.
 func retryInterrupted(call func() error) error {
 	for {
 		if err := call(); !errors.Is(err, unix.EINTR) {
@@ -61,7 +63,7 @@ func retryInterrupted(call func() error) error {
 	}
 }
 
-// unixMapping is memory from mmap(2).
+// unixMapping is a mapping created by mmap(2).
 type unixMapping struct {
 	bytes []byte
 	once  sync.Once

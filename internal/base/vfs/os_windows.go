@@ -9,7 +9,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// openShared lets others read, write, rename and remove the file while it is open, as the other platforms do.
+// openShared opens a file so that others can read, write, rename and remove it while it is open, as
+// on the other platforms.
 func openShared(name string, flags int, attributes uint32) (*os.File, error) {
 	path, err := windows.UTF16PtrFromString(name)
 	if err != nil {
@@ -38,7 +39,7 @@ func disposition(flags int) uint32 {
 	return windows.OPEN_EXISTING
 }
 
-// rename is durable when it returns, as there is no syncing of directories here.
+// rename is durable when it returns, because directories cannot be synced on Windows.
 func rename(oldName, newName string) error {
 	from, err := windows.UTF16PtrFromString(oldName)
 	if err != nil {
@@ -55,7 +56,8 @@ func rename(oldName, newName string) error {
 	return nil
 }
 
-// syncDir only looks whether dir is there: NTFS logs its names itself, in order, and rename writes through.
+// syncDir only checks that dir exists. NTFS journals directory changes in order, and rename writes
+// through.
 func syncDir(dir string) error {
 	info, err := os.Stat(dir)
 	if err == nil && !info.IsDir() {
@@ -66,10 +68,10 @@ func syncDir(dir string) error {
 
 func syncFile(f *os.File) error { return f.Sync() }
 
-// writeBack does nothing: the system has no call for it.
+// writeBack does nothing, because Windows has no equivalent call.
 func writeBack(*os.File) error { return nil }
 
-// reserve says false: setting the length reserves the clusters on NTFS.
+// reserve returns false, so that the caller sets the length, which allocates the clusters on NTFS.
 func reserve(*os.File, int64, int64) (bool, error) { return false, nil }
 
 func lockFile(f *os.File) (held bool, err error) {
@@ -88,7 +90,8 @@ func isNoSpace(err error) bool {
 		errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED)
 }
 
-// isExhausted also takes a file that a scanner or a backup program holds for a moment.
+// isExhausted also accepts sharing and lock violations, which occur when a virus scanner or a
+// backup program briefly holds a file.
 func isExhausted(err error) bool {
 	for _, passing := range [...]error{
 		windows.ERROR_TOO_MANY_OPEN_FILES, windows.ERROR_NOT_ENOUGH_MEMORY, windows.ERROR_OUTOFMEMORY, windows.ERROR_NO_SYSTEM_RESOURCES,
@@ -101,10 +104,11 @@ func isExhausted(err error) bool {
 	return false
 }
 
-// discard does nothing: files would have to be made sparse for it.
+// discard does nothing, because it would require sparse files.
 func discard(*os.File, int64, int64) error { return nil }
 
-// writeThrough has FILE_FLAG_WRITE_THROUGH: NTFS hands each write to the disk with "force unit access".
+// writeThrough uses FILE_FLAG_WRITE_THROUGH, with which NTFS sends each write to the disk with
+// "force unit access".
 type writeThrough struct {
 	file *os.File
 }
@@ -149,7 +153,8 @@ func mapFile(f *os.File, length int) (Mapping, error) {
 	return m, nil
 }
 
-// viewBytes makes a slice of a view's address. The address is no Go memory, so the usual rule for uintptr does not bite.
+// viewBytes returns a slice for the view at address. The memory is not managed by Go, so it is safe
+// to convert the uintptr to a pointer.
 func viewBytes(address uintptr, length int) []byte {
 	return unsafe.Slice(*(**byte)(unsafe.Pointer(&address)), length)
 }
@@ -161,5 +166,6 @@ func (m *windowsMapping) Close() error {
 	return m.err
 }
 
-// isShared cannot be told from a mode here: rights are in access lists.
+// isShared returns false, because Windows stores permissions in access control lists, not in the
+// file mode.
 func isShared(os.FileMode) bool { return false }

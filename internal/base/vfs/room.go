@@ -1,6 +1,7 @@
 package vfs
 
-// FreeBytes is how much can still be written to the disk that has dir; false where the file system does not tell.
+// FreeBytes returns the free space on the disk that holds dir. It returns false if the file system
+// does not report that.
 func FreeBytes(fsys FS, dir string) (int64, bool) {
 	if disk, ok := fsys.(interface{ FreeBytes(string) (int64, bool) }); ok {
 		return disk.FreeBytes(dir)

@@ -4,10 +4,11 @@ package vfs
 
 import "golang.org/x/sys/unix"
 
-// FreeBytes is what FreeBytes of the package asks.
+// FreeBytes provides the result of the function FreeBytes, using statfs(2).
 func (osFS) FreeBytes(dir string) (int64, bool) {
 	var stat unix.Statfs_t
-	if err := unix.Statfs(dir, &stat); err != nil || stat.Blocks == 0 { // some file systems of networks tell nothing
+	// some network file systems report no blocks
+	if err := unix.Statfs(dir, &stat); err != nil || stat.Blocks == 0 {
 		return 0, false
 	}
 	return int64(stat.Bavail * uint64(stat.Bsize)), true

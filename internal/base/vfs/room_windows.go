@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// FreeBytes is what FreeBytes of the package asks.
+// FreeBytes provides the result of the function FreeBytes, using GetDiskFreeSpaceEx.
 func (osFS) FreeBytes(dir string) (int64, bool) {
 	name, err := windows.UTF16PtrFromString(filepath.FromSlash(dir))
 	var free uint64

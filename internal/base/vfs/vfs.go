@@ -1,62 +1,71 @@
-// Package vfs is the file system as an interface, and the real one.
+// Package vfs defines a file system interface, and implements it for the operating system.
 //
-// Start at FS, and at OS (os.go) for the real one. Everything that storage keeps goes through it, so that a test can pull
-// the plug (vfs/memfs) or let any single operation fail (vfs/errorfs). It knows nothing of pages or journals.
+// Start at [FS], and at [OS] for the real implementation. All of storage's file access goes through
+// this interface, so that tests can simulate power cuts (vfs/memfs) or make any single operation
+// fail (vfs/errorfs). The package knows nothing about pages or journals.
 //
-// Names are paths with "/" between parts. All methods may be called by several goroutines at once; writes to one File
-// that overlap are the caller's mistake.
+// Names are slash-separated paths. All methods are safe for concurrent use, but the caller must not
+// make concurrent writes to overlapping ranges of a file.
 package vfs
 
 import "io"
 
-// AlignBytes is the alignment that WriteThrough files ask of offset, length and memory: one block of the usual disk.
+// AlignBytes is the alignment that WriteThrough files require for the offset, the length and the
+// memory address of a write. It is the block size of a typical disk.
 const AlignBytes = 4096
 
-// FS is a tree of files.
+// An FS is a hierarchical file system.
 //
-// Errors wrap fs.ErrNotExist and fs.ErrExist where they apply, ErrNoSpace when the disk is full, and ErrExhausted when the
-// system is short of something else; see Passes.
+// Where applicable, errors wrap fs.ErrNotExist or fs.ErrExist, ErrNoSpace if the disk is full, or
+// ErrExhausted if the system is short of another resource. See also IsTransient.
 type FS interface {
-	// Open opens the file called name. See Mode.
+	// Open opens the named file with the given mode.
 	Open(name string, mode Mode) (File, error)
-	// MkdirAll creates dir and its missing parents, durably once it returns.
+	// MkdirAll creates dir and any missing parents. They are durable when it returns.
 	MkdirAll(dir string) error
 	// Remove removes a file or an empty directory.
 	Remove(name string) error
-	// RemoveAll removes name and all below it; a missing name is no error.
+	// RemoveAll removes name and everything below it. It returns nil if name does not exist.
 	RemoveAll(name string) error
-	// Rename moves a file, replacing what stood at newName. Durable only after SyncDir of the directories.
+	// Rename moves a file, replacing any file at newName. The change is durable only after SyncDir
+	// of the affected directories.
 	Rename(oldName, newName string) error
-	// List returns the names in dir (without dir itself), sorted.
+	// List returns the sorted names of the entries of dir, without the directory prefix.
 	List(dir string) ([]string, error)
-	// Stat returns what is known of name without opening it.
+	// Stat returns information about name without opening it.
 	Stat(name string) (Info, error)
-	// SyncDir makes creations, removals and renames in dir durable. After ErrExhausted nothing was tried; after any other error
-	// never retry.
+	// SyncDir makes creations, removals and renames in dir durable. If it fails with ErrExhausted,
+	// the sync was not attempted. After any other error, it must not be retried.
 	SyncDir(dir string) error
-	// Lock takes the file called name as an exclusive lock, created when missing, until the Closer is closed or the
-	// process ends. *LockedError when somebody else holds it.
+	// Lock acquires an exclusive lock on the named file, creating the file if necessary. The lock
+	// is held until the returned Closer is closed or the process exits. If the lock is already
+	// held, the error is a *LockedError.
 	Lock(name string) (io.Closer, error)
 }
 
-// Mode says how a file is opened.
+// Mode is a set of flags for opening a file.
 type Mode uint8
 
-// Bits of Mode. Read is always possible.
+// The flags of a Mode. Reading is always allowed.
 const (
-	Write        Mode = 1 << iota // allow writing
-	Create                        // create when missing (with Write)
-	Exclusive                     // with Create: fail when it exists
-	WriteThrough                  // allow writing; a WriteAt is durable when it returns, and panics unless aligned to AlignBytes
-	ReadOnce                      // what is read will not be read again: no read-ahead, and the page cache stays as it was (Linux only)
+	Write     Mode = 1 << iota // allow writing
+	Create                     // with Write: create the file if it does not exist
+	Exclusive                  // with Create: fail if the file exists
+	// WriteThrough allows writing, and makes each WriteAt durable when it returns. WriteAt panics
+	// unless it is aligned to AlignBytes.
+	WriteThrough
+	// ReadOnce indicates that the data will not be read again. On Linux, it disables read-ahead and
+	// leaves the page cache unchanged.
+	ReadOnce
 )
 
-// Info is what Stat knows of a file.
+// Info is the result of Stat.
 type Info struct {
 	SizeBytes int64
 	IsDir     bool
-	// Shared says that others than its owner may read or write the file, as its mode has it. Always false on Windows, where
-	// modes say nothing, and in memory. Files that an FS creates are not shared.
+	// Shared reports whether the file's mode grants access to users other than its owner. It is
+	// always false on Windows, where modes do not reflect permissions, and in memory. Files that an
+	// FS creates are not shared.
 	Shared bool
 }
 
@@ -67,25 +76,31 @@ type File interface {
 	io.Closer
 	// Size returns the length in bytes.
 	Size() (int64, error)
-	// Truncate sets the length; new bytes read as zero.
+	// Truncate sets the length of the file. Added bytes read as zero.
 	Truncate(size int64) error
-	// Allocate makes the file at least off+length long and reserves disk blocks there, so that later writes in the
-	// range do not fail with ErrNoSpace. File systems without reservation only extend.
+	// Allocate extends the file to at least off+length bytes and reserves disk blocks for that
+	// range, so that later writes to it do not fail with ErrNoSpace. On file systems that cannot
+	// reserve blocks, it only extends the file.
 	Allocate(off, length int64) error
-	// Discard gives the disk blocks of a range back, whose bytes nobody wants: they may read as zero then. The length stays, and
-	// later writes there may fail with ErrNoSpace. Where the file system has no such thing it does nothing.
+	// Discard frees the disk blocks of a range whose contents are no longer needed. The range may
+	// then read as zeros, and later writes to it may fail with ErrNoSpace. The length of the file
+	// is unchanged. Discard does nothing if the file system does not support it.
 	Discard(off, length int64) error
-	// Sync makes data and length durable. After a failed Sync the state of unsynced data is unknown; never retry.
+	// Sync makes the file's data and length durable. After a failed Sync, the state of the unsynced
+	// data is unknown, and Sync must not be retried.
 	Sync() error
-	// Map maps the first length bytes read-only. The mapping shows later writes below length and stays valid when the
-	// File is closed, until the mapping itself is closed. A file that grew must be mapped anew: whether an older mapping
-	// shows what is written after that differs. *MapRangeError when the file is shorter than length.
+	// Map maps the first length bytes of the file read-only. The mapping reflects later writes
+	// within that range, and stays valid until it is closed, even if the File is closed first.
+	//
+	// After the file has grown, it must be mapped again, because it depends on the implementation
+	// whether an older mapping still reflects writes. If the file is shorter than length, the error
+	// is a *MapRangeError.
 	Map(length int64) (Mapping, error)
 }
 
 // Mapping is a read-only view of a file's bytes.
 type Mapping interface {
-	// Bytes are the mapped bytes; writing to them faults. Valid until Close.
+	// Bytes returns the mapped bytes, which are valid until Close. Writing to them causes a fault.
 	Bytes() []byte
 	io.Closer
 }

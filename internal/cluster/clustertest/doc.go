@@ -1,4 +1,6 @@
-// Package clustertest makes clusters of several nodes in one process.
+// Package clustertest runs multi-node clusters in one process.
 //
-// Found writes what each node begins with, and a Network connects them. In a bubble of testing/synctest their time is that of the bubble.
+// Bootstrap writes the initial log of each node, and a Network connects the nodes in memory and
+// injects faults. Inside a testing/synctest bubble, the network uses the bubble's virtual time. It
+// starts no goroutines other than timers, and is safe for concurrent use.
 package clustertest

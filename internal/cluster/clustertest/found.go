@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Found makes dir the directory of a node's log in a new cluster. The node is the one called tag; all of them vote, and are given in the order of
-// their tags.
+// Bootstrap writes the initial log of a new cluster to dir, for the node with the given tag. All
+// nodes are voters, and must be sorted by tag.
 func Found(t testing.TB, fs vfs.FS, dir, tag string, nodes ...state.Node) {
 	t.Helper()
 	text, err := json.Marshal(map[string]any{"Version": 1, "Index": 1, "ClusterID": "11111111-2222-4333-8444-555555555555", "TopologyEtag": 1, "Nodes": nodes})

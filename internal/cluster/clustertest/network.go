@@ -10,43 +10,47 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// Network connects nodes in memory. Its zero value is one without nodes, whose links are perfect.
+// Network connects nodes in memory. The zero value is a network without nodes or faults.
 type Network struct {
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	ports   map[string]*port
-	cuts    map[[2]string]bool // directions, from one address to another; "" is any
+	cuts    map[[2]string]bool // by direction {from, to}; "" matches any address
 	dials   map[string]int
 	rates   map[[2]string]int // bytes per second, by direction
 	weather Weather
 	rand    *rand.Rand
 }
 
-// Dials returns how often somebody has tried to connect to an address.
+// Dials returns the number of attempts to connect to address.
 func (n *Network) Dials(address string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.dials[address]
 }
 
-// Weather is what links do to all that is sent. The zero value delivers at once.
+// Faults describes the faults that the network injects into all traffic. With the zero value,
+// everything is delivered at once.
 type Weather struct {
-	DelayMin, DelayMax time.Duration // what is sent first still arrives first, as with TCP
-	// Breaks, of a million writes, end their connection instead of arriving.
+	DelayMin, DelayMax time.Duration // delays preserve the order of writes, as in TCP
+	// ResetsPerMillion is how many of a million writes reset their connection instead of arriving.
 	Breaks int
-	// Lost, Doubled and Swapped, of a thousand messages that were posted, arrive not at all, twice, or after the next one. Nobody relies on
-	// their order; the messages of a service always come as TCP would bring them.
+	// Dropped, Duplicated and Reordered are how many of a thousand posted messages are lost, arrive
+	// twice, or arrive after the next one. Posted messages have no ordering guarantee. Messages of
+	// a service always arrive as they would over TCP.
 	Lost, Doubled, Swapped int
 }
 
-// Port is the way of a node into the network: Dial leads to others, and Accept lets them in.
+// Port is a node's attachment to the network. Dial connects to other nodes, and Accept receives
+// their connections.
 type Port interface {
 	transport.Network
 	net.Listener
-	// Die ends the node as a power cut does: nothing that it sends from now on arrives, and nobody is told.
+	// Crash simulates a power cut: nothing that the node sends from now on arrives, and its peers
+	// are not notified.
 	Die()
 }
 
-// Join returns the port of the node at an address. A node that starts again joins again.
+// Join returns a new port for the node at address. A node that restarts calls Join again.
 func (n *Network) Join(address string) Port {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -58,7 +62,8 @@ func (n *Network) Join(address string) Port {
 	return p
 }
 
-// SetWeather changes what happens to all that is sent from now on. Its chances are drawn from r.
+// SetFaults sets the faults for all traffic from now on. r is their source of randomness; if it is
+// nil, no faults are injected.
 func (n *Network) SetWeather(w Weather, r *rand.Rand) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -76,20 +81,22 @@ func (n *Network) LimitLink(from, to string, bytesPerSecond int) {
 	n.rates[[2]string{from, to}] = bytesPerSecond
 }
 
-// Cut cuts the node at an address off: nothing reaches it, nothing of it reaches others, and nobody is told.
+// Cut partitions the node at address from all others. Traffic in both directions is dropped
+// silently.
 func (n *Network) Cut(address string) {
 	n.CutLink(address, "")
 	n.CutLink("", address)
 }
 
-// CutLink loses all that one node sends to another one; the way back stays. An empty address means all.
+// CutLink drops all traffic from one node to another. The opposite direction keeps working. An
+// empty address matches any node.
 func (n *Network) CutLink(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.cuts[[2]string{from, to}] = true
 }
 
-// Heal ends what was cut at an address. Connections that lost something meanwhile are broken.
+// Heal removes the cuts that name address. Connections that lost data in the meantime are reset.
 func (n *Network) Heal(address string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -100,29 +107,28 @@ func (n *Network) Heal(address string) {
 	}
 }
 
-// HealAll ends all cuts.
+// HealAll removes all cuts.
 func (n *Network) HealAll() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	clear(n.cuts)
 }
 
-// isCut tells whether something from one node does not reach another one. mu is held.
+// isCut reports whether traffic from one node to another is dropped. n.mu must be held.
 func (n *Network) isCut(from, to string) bool {
 	return n.cuts[[2]string{from, to}] || n.cuts[[2]string{from, ""}] || n.cuts[[2]string{"", to}]
 }
 
-// port is where a node meets the network.
+// port implements Port.
 type port struct {
 	network *Network
 	address string
 	conns   chan net.Conn
 	once    sync.Once
 	closed  chan struct{}
-	dead    bool // guarded by the network
+	dead    bool // guarded by network.mu
 }
 
-// Die implements Port.
 func (p *port) Die() {
 	p.network.mu.Lock()
 	p.dead = true
@@ -130,7 +136,8 @@ func (p *port) Die() {
 	_ = p.Close()
 }
 
-// Dial implements transport.Network.
+// Dial connects to the port at address. Across a cut, or to a crashed node, it blocks until ctx
+// ends.
 func (p *port) Dial(ctx context.Context, address string) (net.Conn, error) {
 	n := p.network
 	refused := &net.OpError{Op: "dial", Net: "memory", Addr: place(address), Err: net.ErrClosed}
@@ -157,14 +164,13 @@ func (p *port) Dial(ctx context.Context, address string) (net.Conn, error) {
 	}
 }
 
-// link makes a connection.
+// link creates a connection between a and b, and returns its two ends.
 func (n *Network) link(a, b *port) (atA, atB *wire) {
 	there, back := newStream(), newStream()
 	fate := &fate{}
 	return &wire{network: n, own: a, other: b, in: back, out: there, fate: fate}, &wire{network: n, own: b, other: a, in: there, out: back, fate: fate}
 }
 
-// Accept implements net.Listener.
 func (p *port) Accept() (net.Conn, error) {
 	select {
 	case c := <-p.conns:
@@ -174,13 +180,11 @@ func (p *port) Accept() (net.Conn, error) {
 	}
 }
 
-// Close implements net.Listener.
 func (p *port) Close() error {
 	p.once.Do(func() { close(p.closed) })
 	return nil
 }
 
-// Addr implements net.Listener.
 func (p *port) Addr() net.Addr { return place(p.address) }
 
 type place string

@@ -11,32 +11,33 @@ import (
 	"time"
 )
 
-// fate is what the two ends of a connection share, guarded by the network.
+// connState is shared by the two ends of a connection. Network.mu guards it.
 type fate struct {
-	greeted bool // the service is known
-	posts   bool // it carries messages that were posted
-	lost    bool // something of it
+	greeted bool // the first write, which names the service, has been seen
+	posts   bool // the connection carries posted Raft messages
+	lost    bool // a write was dropped
 }
 
-// wire is one end of a connection.
+// memConn is one end of a connection.
 type wire struct {
 	network    *Network
 	own, other *port
 	in, out    *stream
 	fate       *fate
-	swapped    []byte // comes after what is written next; guarded by the network
+	swapped    []byte // delivered after the next write; guarded by network.mu
 	written    time.Time
 }
 
 var errReset = &net.OpError{Op: "write", Net: "memory", Err: syscall.ECONNRESET}
 
-// verdict is what the weather does to one write.
+// writeOutcome describes what the network does to one write.
 type verdict struct {
 	lost, reset bool
 	packets     []packet
 }
 
-// Write implements net.Conn. What is written while its way is cut is lost; the first write after that breaks the connection.
+// Write silently drops b while the link is cut. The first write after the cut has healed resets the
+// connection.
 func (w *wire) Write(b []byte) (int, error) {
 	v := w.judge(b)
 	if v.reset {
@@ -55,7 +56,7 @@ func (w *wire) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// judge draws what becomes of b.
+// planWrite decides at random whether and when b arrives.
 func (w *wire) judge(b []byte) (v verdict) {
 	n := w.network
 	n.mu.Lock()
@@ -94,7 +95,8 @@ func (w *wire) judge(b []byte) (v verdict) {
 	return verdict{packets: w.shuffle(whole)}
 }
 
-// shuffle does to posted messages what the weather wants. Each write has whole messages.
+// applyMessageFaults drops, duplicates or reorders a packet of posted messages. Each write contains
+// only whole messages.
 func (w *wire) shuffle(p packet) (list []packet) {
 	chance, weather := w.network.rand.IntN(1000), w.network.weather
 	switch {
@@ -113,53 +115,47 @@ func (w *wire) shuffle(p packet) (list []packet) {
 	return list
 }
 
-// Read implements net.Conn.
 func (w *wire) Read(b []byte) (int, error) { return w.in.read(b) }
 
-// Close implements net.Conn.
 func (w *wire) Close() error {
 	w.in.end(net.ErrClosed)
-	if v := w.judge(nil); !v.lost { // the end of a connection travels like everything else
+	if v := w.judge(nil); !v.lost { // a close can be lost like any other write
 		w.out.end(io.EOF)
 	}
 	return nil
 }
 
-// LocalAddr implements net.Conn.
 func (w *wire) LocalAddr() net.Addr { return place(w.own.address) }
 
-// RemoteAddr implements net.Conn.
 func (w *wire) RemoteAddr() net.Addr { return place(w.other.address) }
 
-// SetDeadline implements net.Conn.
 func (w *wire) SetDeadline(t time.Time) error {
 	return errors.Join(w.SetReadDeadline(t), w.SetWriteDeadline(t))
 }
 
-// SetReadDeadline implements net.Conn.
 func (w *wire) SetReadDeadline(t time.Time) error { return w.in.setDeadline(true, t) }
 
-// SetWriteDeadline implements net.Conn.
 func (w *wire) SetWriteDeadline(t time.Time) error { return w.out.setDeadline(false, t) }
 
-// packet is what one write has sent.
+// packet is the data of one write.
 type packet struct {
 	at    time.Time // when it arrives
 	bytes []byte
 }
 
-// streamBytesMax is what may be on its way: who writes more waits until it is read.
+// streamBytesMax limits the bytes in flight. Beyond it, a writer blocks until the reader catches
+// up.
 const streamBytesMax = 1 << 20
 
 // stream is one direction of a connection.
 type stream struct {
-	mu        sync.Mutex // guards what follows
+	mu        sync.Mutex // guards the fields below
 	changed   *sync.Cond
 	packets   []packet
 	bytes     int
-	ended     error // what a reader gets after the packets
+	ended     error // the error that readers get; see end
 	deadlines [2]time.Time
-	alarms    [2]*time.Timer // wake who waits: for a packet, or for a deadline
+	alarms    [2]*time.Timer // wake the reader (0) or the writer (1) for a packet or a deadline
 }
 
 func newStream() *stream {
@@ -175,7 +171,8 @@ func index(reads bool) int {
 	return 1
 }
 
-// wait waits for a change, until at most. mu is held.
+// wait blocks until the stream changes, or until the time until if that is not zero. s.mu must be
+// held.
 func (s *stream) wait(reads bool, until time.Time) {
 	if i := index(reads); !until.IsZero() {
 		left := time.Until(until)
@@ -249,7 +246,8 @@ func (s *stream) read(b []byte) (int, error) {
 	}
 }
 
-// end gives readers err once they have what came before, if it is io.EOF; else at once.
+// end makes reads fail with err. Readers get io.EOF after the packets in flight, and any other
+// error at once.
 func (s *stream) end(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Decide returns the next step for each database group that needs one, state.ChangesMax at most. The steps after it follow from the State that it leads to.
+// Decide returns the next change for each database group that needs one, up to state.ChangesMax
+// changes. Further changes follow from later calls with the resulting State.
 func Decide(v View, o Options) (changes []state.Change) {
 	if v.State.ObserverSuspended() {
 		return nil
@@ -23,7 +24,7 @@ func Decide(v View, o Options) (changes []state.Change) {
 	}
 	for d := range v.State.Databases() {
 		if d.Disabled {
-			continue // its replicas are closed, and nothing can be told of them
+			continue // its replicas are closed, so their health is unknown
 		}
 		g := group{View: v, o: o, d: d, t: &d.Topology, load: load}
 		if c := g.decide(); c != nil {
@@ -36,16 +37,17 @@ func Decide(v View, o Options) (changes []state.Change) {
 	return changes
 }
 
-// group is one database as the leader sees it.
+// group is the leader's view of one database group.
 type group struct {
 	View
 	o    Options
 	d    *state.Database
 	t    *state.Topology
-	load map[string]int // replicas on each node, with those that were just decided
+	load map[string]int // replicas per node, including the ones that this call of Decide has added
 }
 
-// decide is the whole table of rules: the first that applies counts. A new leader at first acts only on what nodes have reported to be well.
+// decide tries the rules in order, and returns the change of the first one that applies. Until a
+// new leader has stabilized, it applies only the rules that rely on reports of healthy nodes.
 func (g *group) decide() *state.Change {
 	rules := []func() *state.Change{g.endRace, g.promote}
 	if g.Led >= g.o.Stabilization {
@@ -59,7 +61,8 @@ func (g *group) decide() *state.Change {
 	return nil
 }
 
-// endRace removes a replica whose rival is a member. If an operator has promoted both, the older one stays.
+// finishReplacement removes a replica once its counterpart in a replacement is a healthy member. If
+// an operator has promoted both, the older replica stays.
 func (g *group) endRace() *state.Change {
 	for _, tag := range g.t.Members {
 		rival := g.t.Rival(tag)
@@ -75,7 +78,8 @@ func (g *group) endRace() *state.Change {
 	return nil
 }
 
-// promote makes a member of a replica whose data and indexes are current. Rehabs come first: they win a tie with their replacements.
+// promote promotes a replica whose data and indexes are up to date. Rehabs come first, so they win
+// a tie with their replacements.
 func (g *group) promote() *state.Change {
 	for _, tag := range slices.Concat(g.t.Rehabs, g.t.Promotables) {
 		report := g.Nodes[tag].Report
@@ -89,7 +93,8 @@ func (g *group) promote() *state.Change {
 	return nil
 }
 
-// rescue makes a rehab a member when all members have failed: old data serves clients better than none. The last one to be demoted lacks least.
+// rescue promotes a rehab when all members have failed, because stale data serves clients better
+// than none. It prefers the most recently demoted rehab, which is missing the least.
 func (g *group) rescue() *state.Change {
 	for _, tag := range g.t.Members {
 		if _, ok := g.failure(tag, g.o.RotateAfter); !ok {
@@ -104,7 +109,8 @@ func (g *group) rescue() *state.Change {
 	return nil
 }
 
-// demote moves a member to rehab that has failed or lags, if another one is well. Of two that lag behind each other, the preferred one stays.
+// demote moves a member that has failed or lags to rehab, provided that another member is healthy.
+// If two members lag behind each other, the preferred one stays.
 func (g *group) demote() *state.Change {
 	for _, tag := range slices.Backward(g.t.Members) {
 		if !slices.ContainsFunc(g.t.Members, func(other string) bool { return other != tag && g.isWell(other) }) {
@@ -121,7 +127,8 @@ func (g *group) demote() *state.Change {
 	return nil
 }
 
-// rotate spares clients the attempt at a preferred member that has failed.
+// rotate moves a failed preferred member to the end of the list, so that clients do not try it
+// first.
 func (g *group) rotate() *state.Change {
 	if len(g.t.Order) > 0 || !slices.ContainsFunc(g.t.Members, g.isWell) {
 		return nil
@@ -132,7 +139,8 @@ func (g *group) rotate() *state.Change {
 	return nil
 }
 
-// replace gives another node a replica for one that is lost. A replacement that is lost itself is removed, to make way for the next.
+// replace adds a replica on another node in place of a lost one. If a replacement is lost too, it
+// is removed to make way for the next one.
 func (g *group) replace() *state.Change {
 	if !g.t.Dynamic || !slices.ContainsFunc(g.t.Members, g.isWell) {
 		return nil
@@ -155,7 +163,8 @@ func (g *group) replace() *state.Change {
 	return nil
 }
 
-// spare returns the node with the fewest replicas among those that can take one of the database; empty when none can.
+// spareNode returns the node with the fewest replicas among the nodes that can take a replica of
+// the database, or "" if there is none.
 func (g *group) spare() (tag string) {
 	for _, n := range g.State.Nodes {
 		_, leaves := g.t.Leaves(n.Tag)
@@ -170,15 +179,17 @@ func (g *group) spare() (tag string) {
 	return tag
 }
 
-// isWell tells whether nothing is known against the replica on a node.
+// isHealthy reports whether no problem is known with the replica on a node.
 func (g *group) isWell(tag string) bool {
 	sample, known := g.Nodes[tag]
 	_, failed := sample.failedSince(g.d.Name)
 	return known && sample.AwaySince.IsZero() && !sample.Silent && !failed
 }
 
-// failure says what is wrong with a replica, as a predicate, if that is so now and has been for some time. A node that is away and responds is on its way back, and gets
-// the benefit of the doubt; if it flaps, its next silence counts from when it went away.
+// failure describes the failure of a replica, if it is failing now and has been for atLeast. The
+// reason is a verb phrase, such as "has not responded for 5s". A node that is marked away but
+// responds is recovering, and gets the benefit of the doubt. If it flaps, its next silence counts
+// from the time when it was marked away.
 func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok bool) {
 	sample := g.Nodes[tag]
 	if took := g.Now.Sub(sample.AwaySince); !sample.AwaySince.IsZero() && sample.Silent && took >= atLeast {
@@ -192,8 +203,10 @@ func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok
 	return state.Demotion{Status: state.StatusFaulted, Reason: fmt.Sprintf("has accepted no writes for %v (%s)", spoken(g.Now.Sub(since)), strings.TrimSuffix(problem, "."))}, true
 }
 
-// lag returns how many changes of another member a member lacks, if that is too many for too long; else 0. A link that is down counts only if all links to the member are,
-// as changes also go by way of the others. Reports from before the last change of the group do not count.
+// lag returns a member that the member tag lags behind, and the number of missing changes, if there
+// have been too many for too long. Otherwise it returns 0. A link that is down counts only if all
+// links to the member are down, because changes also travel through the other members. Reports from
+// before the last change of the group do not count.
 func (g *group) lag(tag string) (from string, lacks int64) {
 	if !g.isWell(tag) || g.Now.Sub(g.Changed[g.d.ID]) < max(g.o.Stabilization, g.o.ReportAgeMax()) {
 		return "", 0
@@ -231,13 +244,13 @@ func (g *group) link(from, to string) (l peers.Link, ok bool) {
 	return replica.Links[i], true
 }
 
-// isBehind reports whether a link lacks too many changes for too long.
+// isBehind reports whether a link has had too large a backlog for too long.
 func (g *group) isBehind(l peers.Link) bool {
 	return l.Items > g.o.DistanceMax && l.Lag >= max(g.o.Stabilization, reportAgeMin)
 }
 
-// hasDetour reports whether the changes of one member reach another one in time through a third.
-// The backlog of a slow link between the two then says nothing about what the receiver lacks.
+// hasRelay reports whether the changes of one member reach another one in time through a third. The
+// backlog of a slow link between the two then says nothing about what the receiver lacks.
 func (g *group) hasDetour(from, to string) bool {
 	return slices.ContainsFunc(g.t.Members, func(via string) bool {
 		first, ok := g.link(from, via)
@@ -249,5 +262,5 @@ func (g *group) hasDetour(from, to string) bool {
 	})
 }
 
-// spoken rounds a time as people would.
+// roundToSeconds rounds d to whole seconds for display. The result is at least one second.
 func spoken(d time.Duration) time.Duration { return max(d.Round(time.Second), time.Second) }

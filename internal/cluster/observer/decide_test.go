@@ -22,7 +22,8 @@ var defaults = observer.Options{
 
 const id = "kR0AAAAAAAAAAAAAAAAAAA"
 
-// world is a cluster with one database and a leader that is none of its nodes. Time passes in steps.
+// testCluster simulates a cluster with one database. The leader is not one of its nodes. Time
+// advances in steps.
 type world struct {
 	t     *testing.T
 	o     observer.Options
@@ -33,11 +34,11 @@ type world struct {
 	heard map[uint64]time.Time
 }
 
-// node says how a node behaves.
+// node describes the behavior of a simulated node.
 type node struct {
 	down, failed  bool
-	slow, hangs   bool // its disk
-	data, indexes bool // its replica is current, if it is not a member
+	slow, hangs   bool // state of its disk
+	data, indexes bool // whether its data and indexes are up to date, if it is not a member
 	links         []peers.Link
 }
 
@@ -76,7 +77,8 @@ func (w *world) group() *state.Topology {
 	return &d.Topology
 }
 
-// pass lets time pass. The leader looks at the nodes in each step, and at the group in the last one and every few seconds.
+// advance lets d pass. The leader checks the nodes in each step. It evaluates the group every few
+// seconds, and in each of the last steps.
 func (w *world) pass(d time.Duration) {
 	w.t.Helper()
 	const step = 250 * time.Millisecond
@@ -121,7 +123,7 @@ func (w *world) judge() {
 	}
 }
 
-// text shows the members, then + promotables, ~ rehabs and - leaving replicas.
+// text formats the group: the members, then +promotables, ~rehabs and -leaving replicas.
 func (w *world) text() string {
 	g := w.group()
 	text := strings.Join(g.Members, "")
@@ -137,7 +139,8 @@ func (w *world) text() string {
 	return text
 }
 
-// play runs a script. A step is a duration with the group that is wanted after it, or a verb with a tag.
+// play runs a script. Each step is either a duration followed by the expected group, or a verb
+// followed by a tag.
 func (w *world) play(script string) {
 	w.t.Helper()
 	for step := range strings.SplitSeq(script, "; ") {
@@ -159,7 +162,7 @@ func (w *world) play(script string) {
 			n.data = true
 		case "current":
 			n.data, n.indexes = true, true
-		case "lags", "cut", "reaches": // "lags AB": B lacks much of A
+		case "lags", "cut", "reaches": // "lags AB": B is missing many of A's changes
 			l := peers.Link{To: arg[1:], IsDown: verb == "cut"}
 			if verb != "reaches" {
 				l.Items, l.Lag = 10_001, 5*time.Second
@@ -226,7 +229,8 @@ func TestDecide(t *testing.T) {
 	f("disabled", "ABC", "BC", "disable; stop B; 2m BC")
 }
 
-// Whatever happens, the group stays sound, and once all is well it has its replication factor in members.
+// Under random failures the group stays consistent. Once all nodes are healthy, it has as many
+// members as its replication factor.
 func TestDecide_Heals(t *testing.T) {
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -272,7 +276,7 @@ func TestDecide_Heals(t *testing.T) {
 	}
 }
 
-// A decision does nothing once its premises are gone.
+// A change has no effect once the conditions that it was based on no longer hold.
 func TestRegroup_RefusesWhatIsStale(t *testing.T) {
 	f := func(term uint64, node string, meanwhile state.Command, want bool) {
 		t.Helper()
@@ -304,12 +308,12 @@ func TestWatch_Silence(t *testing.T) {
 			t.Errorf("away are %q, want %q", got, want)
 		}
 	}
-	// A leader that has stood still blames nobody for it.
+	// A leader that was paused does not count the pause as silence of other nodes.
 	f(time.Minute, "")
 	f(300*time.Millisecond, "")
 	f(299*time.Millisecond, "")
 	f(time.Millisecond, "ABC")
-	// A new leader knows the silence of the one before.
+	// A new leader already knows that the previous leader was silent.
 	w.watch = observer.NewWatch(defaults, w.now, "B")
 	f(0, "")
 	f(150*time.Millisecond, "B")

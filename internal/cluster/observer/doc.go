@@ -1,10 +1,15 @@
-// Package observer decides what the leader does about nodes that fail and come back: which are away, and which replicas are members of their database groups.
+// Package observer decides how the leader reacts when nodes fail and return: which nodes are away,
+// and which replicas are members of their database groups.
 //
-// Start at Decide (decide.go), a pure function from the cluster's state and a sample of each node to the next step for each group. Watch (watch.go) makes the samples: it
-// remembers, for one term of one leader, since when things are as they are, and says which nodes are away or back.
+// Start at Decide (decide.go), a pure function that computes the next change for each database
+// group from the cluster state and a sample of each node. FailureDetector (failure_detector.go)
+// produces the samples. During one term of one leader, it tracks how long each condition has
+// lasted, and reports the nodes that have gone away or come back.
 //
-// Nothing here does I/O, reads a clock or starts a goroutine. The server looks several times in each election timeout, and proposes what comes out. A step names the
-// topology and the term that it was decided in, and package state refuses it in any other: so a decision on old knowledge does nothing.
+// The package does no I/O, reads no clock and starts no goroutines. The server calls it several
+// times per election timeout, and proposes the resulting changes. A change names the topology and
+// the term that it is based on. Package state ignores it if either has changed, so a decision based
+// on stale information has no effect.
 //
-// docs/observer.md has the rules as a table, docs/adr/0072 says why they are so.
+// docs/observer.md has a table of the rules, and docs/adr/0072 gives the reasons for them.
 package observer

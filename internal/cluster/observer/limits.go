@@ -3,8 +3,11 @@ package observer
 import "time"
 
 const (
-	// awayElections is after how many election timeouts of silence a node is away. It stops its own tasks after one.
+	// awayElectionTimeouts is the number of election timeouts of silence after which a node is
+	// marked away. The node stops its own tasks after one.
 	awayElections = 2
-	// reportAgeMin is how old the report of a healthy node can be: it is made each second, sent each second, and passed on. No setting makes the observer expect a newer one.
+	// reportAgeMin is how old the report of a healthy node can be, given that it is created once
+	// per second, sent once per second, and relayed. No setting makes the observer expect a more
+	// recent report.
 	reportAgeMin = 3 * time.Second
 )

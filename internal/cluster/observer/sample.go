@@ -8,40 +8,44 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Options are the times and limits of the observer. Zero means at once, or no tolerance; only ElectionTimeout must be more.
+// Options holds the timeouts and limits of the observer. A zero value means immediately, or no
+// tolerance. Only ElectionTimeout must be positive.
 type Options struct {
 	ElectionTimeout time.Duration
-	SuspectAfter    time.Duration // a report that is older says nothing
-	// Stabilization is how long a node must respond until it is back, a new leader waits before it demotes, and a member may lag.
+	SuspectAfter    time.Duration // older reports are ignored
+	// Stabilization is how long a node must respond before it counts as back, how long a new leader
+	// waits before it demotes, and how long a member may lag.
 	Stabilization time.Duration
-	// RotateAfter, RehabAfter and ReplaceAfter all count from when a replica failed.
+	// RotateAfter, RehabAfter and ReplaceAfter are all measured from the time when a replica
+	// failed.
 	RotateAfter, RehabAfter, ReplaceAfter time.Duration
 
-	DistanceMax int64 // changes that a member may lack
+	DistanceMax int64 // number of changes that a member may lag behind
 	HardDelete  bool  // erase the files of replaced replicas
 }
 
-// ReportAgeMax returns how long the report of a node counts.
+// ReportAgeMax returns how long a node's report stays valid.
 func (o Options) ReportAgeMax() time.Duration { return max(o.SuspectAfter, reportAgeMin) }
 
-// Sample is what the leader knows of a node.
+// Sample holds the leader's knowledge of one node.
 type Sample struct {
-	Silent    bool                 // it has not been heard for as long as makes a node away
-	AwaySince time.Time            // zero while it is not away
-	Report    *peers.Record        // nil when there is no recent one
-	Failed    map[string]time.Time // since when each database takes no writes there, by name; the empty name stands for all
+	Silent    bool                 // it has been silent long enough to be marked away
+	AwaySince time.Time            // zero unless it is marked away
+	Report    *peers.Record        // nil if there is no recent report
+	Failed    map[string]time.Time // since when each database has rejected writes, by name; "" means all
 }
 
-// View is what the leader knows at one moment.
+// View holds the leader's knowledge of the cluster at one point in time.
 type View struct {
 	State   *state.State
 	Now     time.Time
-	Led     time.Duration        // for how long it has led
+	Led     time.Duration        // how long this node has been the leader
 	Nodes   map[string]Sample    // by tag
-	Changed map[string]time.Time // when each group changed last, by the id of its database; missing: long ago
+	Changed map[string]time.Time // time of each group's last change, by database ID; missing means long ago
 }
 
-// StatusOf says how the replica of d is on a node with a recent report, and what is wrong with it if it has failed.
+// StatusOf returns the status of d's replica on a node, given a recent report of that node. If the
+// replica has failed, it also returns the problem.
 func StatusOf(d *state.Database, tag string, report *peers.Record) (status state.ReplicaStatus, problem string) {
 	if i := slices.IndexFunc(report.Problems, func(p peers.Problem) bool { return (p.Database == d.Name || p.Database == "") && stopsWrites(p) }); i >= 0 {
 		return state.StatusFaulted, report.Problems[i].Text
@@ -65,7 +69,8 @@ func stopsWrites(p peers.Problem) bool {
 	return p.Kind == peers.DatabaseFailed || p.Kind == peers.DiskFull || p.Hangs
 }
 
-// failedSince returns since when a database takes no writes on the node; failed is false when it does.
+// failedSince returns since when the named database has rejected writes on the node. failed is
+// false if it accepts writes.
 func (s Sample) failedSince(name string) (since time.Time, failed bool) {
 	if since, failed = s.Failed[name]; !failed {
 		since, failed = s.Failed[""]
@@ -73,7 +78,8 @@ func (s Sample) failedSince(name string) (since time.Time, failed bool) {
 	return since, failed
 }
 
-// replica returns what the node says of its replica of a database; ok is false when it says nothing.
+// replica returns the node's report on its replica of the named database. ok is false if there is
+// none.
 func (s Sample) replica(name string) (d peers.Database, ok bool) {
 	if s.Report == nil {
 		return d, false

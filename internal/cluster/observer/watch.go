@@ -7,20 +7,21 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Watch is what a leader remembers from one look to the next, for one term. Its methods must not be called at the same time.
+// FailureDetector holds the history that a leader keeps between checks, for one term. It is not
+// safe for concurrent use.
 type Watch struct {
 	o      Options
 	former string
 	began  time.Time
 	looked time.Time
-	nodes  map[uint64]*watched // by Raft id
-	groups map[string]stamped  // by the id of the database
+	nodes  map[uint64]*watched // by Raft ID
+	groups map[string]stamped  // by database ID
 }
 
 type watched struct {
-	excused time.Time // silence before it does not count
-	steady  time.Time // since when it is heard without a gap; zero: it is not
-	away    time.Time // since when it is away
+	excused time.Time // silence before this time does not count
+	steady  time.Time // since when the node has responded without a gap; zero if it is silent
+	away    time.Time // when it was marked away
 	silent  bool
 	failed  map[string]time.Time
 }
@@ -30,16 +31,18 @@ type stamped struct {
 	at    time.Time
 }
 
-// NewWatch begins a term. former is the tag of the leader before, if there was one.
+// NewFailureDetector returns a detector for a term that starts now. formerLeader is the tag of the
+// previous leader, or "" if there was none.
 func NewWatch(o Options, now time.Time, former string) *Watch {
 	return &Watch{o: o, former: former, began: now, looked: now}
 }
 
-// Look returns the nodes that have gone away or come back. heard says when the node with a Raft id was last heard; the leader hears itself all the time. Call it
-// several times in each election timeout.
+// Check returns a command for each node that has gone away or come back. lastContact returns the
+// time of the last message from the node with a Raft ID; for the leader itself it must return the
+// current time. Call Check several times per election timeout.
 func (w *Watch) Look(s *state.State, now time.Time, heard func(id uint64) time.Time) (list []state.SetAway) {
 	awayAfter := awayElections * w.o.ElectionTimeout
-	stalled := now.Sub(w.looked) > w.o.ElectionTimeout // the leader itself has stood still, and has asked nobody
+	stalled := now.Sub(w.looked) > w.o.ElectionTimeout // the leader itself was paused, and has sent no heartbeats
 	nodes := make(map[uint64]*watched, len(s.Nodes))
 	for _, node := range s.Nodes {
 		n := w.nodes[node.ID()]
@@ -71,18 +74,22 @@ func (w *Watch) Look(s *state.State, now time.Time, heard func(id uint64) time.T
 	return list
 }
 
-// grace returns how much later than now the silence of a node begins to count that is looked at for the first time.
+// grace returns how long after now the silence of a node starts to count, for a node that Check
+// sees for the first time. The result may be negative.
 func (w *Watch) grace(tag string) time.Duration {
 	switch {
-	case w.nodes != nil: // it joins, and has to be connected first
+	case w.nodes != nil: // the node is joining, and has to connect first
 		return w.o.ReportAgeMax()
-	case tag == w.former: // followers hear their leader, so its silence is known: it only gets the time to answer a heartbeat
+	case tag == w.former:
+		// followers track their leader, so its silence is known: it only gets time to answer one
+		// heartbeat
 		return w.o.ElectionTimeout/2 - awayElections*w.o.ElectionTimeout
 	}
 	return 0
 }
 
-// View returns what is known as of the last Look. reports are the recent ones, by tag.
+// View returns the leader's knowledge as of the last Check. reports holds the recent reports, by
+// tag.
 func (w *Watch) View(s *state.State, reports map[string]*peers.Record) View {
 	now := w.looked
 	v := View{State: s, Now: now, Led: now.Sub(w.began), Nodes: map[string]Sample{}, Changed: map[string]time.Time{}}
@@ -96,7 +103,7 @@ func (w *Watch) View(s *state.State, reports map[string]*peers.Record) View {
 		}
 		if n.away.IsZero() {
 			n.away = node.AwaySince
-			if n.away.After(now) { // by the clock of an earlier leader
+			if n.away.After(now) { // it was set by an earlier leader's clock
 				n.away = now
 			}
 		}
@@ -105,7 +112,7 @@ func (w *Watch) View(s *state.State, reports map[string]*peers.Record) View {
 	groups := make(map[string]stamped, len(w.groups))
 	for d := range s.Databases() {
 		g := w.groups[d.ID]
-		if g.index != d.Topology.Stamp.Index { // the stamp has the time of another node's clock
+		if g.index != d.Topology.Stamp.Index { // use the local clock, because the stamp's time is from another node
 			g = stamped{index: d.Topology.Stamp.Index, at: now}
 		}
 		groups[d.ID], v.Changed[d.ID] = g, g.at
@@ -114,7 +121,8 @@ func (w *Watch) View(s *state.State, reports map[string]*peers.Record) View {
 	return v
 }
 
-// failedSince returns since when the databases that have failed by a report are known to have.
+// failedSince returns, for each database that rejects writes according to report, when that was
+// first seen. before is the result of the previous call.
 func failedSince(report *peers.Record, before map[string]time.Time, now time.Time) map[string]time.Time {
 	failed := map[string]time.Time{}
 	for _, p := range report.Problems {

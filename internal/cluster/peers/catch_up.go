@@ -1,17 +1,19 @@
 package peers
 
-// CatchUp says how far a promotable or a rehab on the node is.
+// CatchUp reports the progress of a promotable or rehab replica on the node.
 type CatchUp struct {
-	ID      string // of the database
-	Stamp   uint64 // index of the topology in which the node has looked
-	Data    bool   `json:",omitempty"` // it has what its mentor had a moment ago
-	Indexes bool   `json:",omitempty"` // and its indexes have taken that in
+	ID      string // database ID
+	Stamp   uint64 // index of the topology that the report is based on
+	Data    bool   `json:",omitempty"` // it has all the data that its mentor had a moment ago
+	Indexes bool   `json:",omitempty"` // its indexes have processed that data too
 }
 
-// catchUpsMax bounds the first entries of Record.CatchingUp, which are told: 4 KB. The others follow when these are members.
+// catchUpsMax limits how many entries of Record.CatchingUp are sent, to about 4 KB. The others
+// follow once the first ones are members.
 const catchUpsMax = 50
 
-// Ask returns a message that begins an exchange with one node outside a round; nil when there is no room for it.
+// DigestMessage returns a message that starts an exchange with one node outside a round. It returns
+// nil if the round's budget is used up.
 func (t *Table) Ask() []byte {
 	return t.within((&message{whole: true, versions: t.digest()}).encode())
 }

@@ -1,19 +1,25 @@
-// Package peers spreads what each node says of itself to all nodes, without a leader: how it does, and how far its replicas are.
+// Package peers gossips the status of each node to all other nodes, without a leader. A status
+// describes the health of the node and the progress of its replicas.
 //
-// Start at Table (table.go): what one node knows of all. Each round a node makes a new version of its own text and sends a digest, the
-// versions that it has, to a few random others. They answer with what is newer there, and say what they lack. This is anti-entropy with
-// flow control as in "Efficient Reconciliation and Flow Control for Anti-Entropy Protocols" (van Renesse, Dumitriu, Gough, Thomas, 2008):
-// when there is no room for everything, those come first that the other side is most behind with. Record (record.go) is what the text says.
+// Start at Table (table.go), which holds one node's copy of all statuses. In each round, a node
+// creates a new version of its own status and sends a digest of the versions that it has to a few
+// random peers. Each peer responds with the statuses that are newer on its side, and requests the
+// ones that it lacks. This is anti-entropy with flow control, as in "Efficient Reconciliation and
+// Flow Control for Anti-Entropy Protocols" (van Renesse, Dumitriu, Gough, Thomas, 2008): if not
+// everything fits in a message, the statuses on which the receiver is furthest behind go first. A
+// Table treats a status as an opaque payload; Record (record.go) defines its contents.
 //
-// A Table does no I/O, reads no clock and starts no goroutine: the cluster posts what it returns, on a connection of its own, and the
-// tests drive a hundred of them through losses, crashes and partitions in virtual time.
+// A Table does no I/O, reads no clock and starts no goroutines. Package cluster posts the messages
+// that it returns, on a separate connection. The tests drive a hundred tables through message loss,
+// crashes and partitions in virtual time.
 //
-// Members are those of the cluster's log. Nothing here decides who belongs to the cluster, or who leads: a lost or late message makes a
-// figure old, and its age is shown.
+// The list of members comes from the Raft log. Gossip decides neither membership nor leadership: a
+// lost or late message only makes a status stale, and its age is reported.
 //
 // # Why not a library
 //
-// hashicorp/memberlist, the usual one, opens UDP and TCP listeners of its own, finds members by itself, and probes them from goroutines
-// on the real clock. We have one place that opens and accepts connections (package transport), members that are decided, and tests that
-// need a step function. What remains is the exchange of versions, which is this package.
+// hashicorp/memberlist, the usual choice, opens its own UDP and TCP listeners, discovers members by
+// itself, and probes them from goroutines on the real clock. Rookery opens and accepts all
+// connections in one place (package transport), gets its members from Raft, and needs a step
+// function for its tests. That leaves only the exchange of versions, which this package implements.
 package peers

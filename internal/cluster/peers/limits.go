@@ -1,12 +1,16 @@
 package peers
 
 const (
-	// fanout is how many others a node asks each round. With two a change reaches 100 nodes in about 7 rounds; more costs traffic, and saves little.
+	// fanout is how many peers a node contacts in each round. With two, a change reaches 100 nodes
+	// in about 7 rounds. A higher value costs traffic and saves little time.
 	fanout = 2
-	// TextBytesMax bounds what a node says of itself. Some hundred databases with three replicas fit in.
+	// PayloadBytesMax limits the size of a node's status. It is enough for a few hundred databases
+	// with three replicas each.
 	TextBytesMax = 32 << 10
-	// messageBytesMax bounds the texts in one message; at least two fit in.
+	// messageBytesMax limits the total size of the payloads in one message. At least two payloads
+	// fit.
 	messageBytesMax = 64 << 10
-	// RoundBytesMax bounds what a node sends from one round to the next, answers among it: less than what one heartbeat a millisecond takes.
+	// RoundBytesMax limits the bytes that a node sends per round, including responses. That is less
+	// than one heartbeat per millisecond would take.
 	RoundBytesMax = 256 << 10
 )

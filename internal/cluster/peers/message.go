@@ -6,50 +6,51 @@ import (
 	"time"
 )
 
-// A message is what one node posts to another. docs/format/cluster-connections.md says the same. Numbers without a size are uvarints.
+// messageVersion is the version of the gossip message format, which
+// docs/format/cluster-connections.md also describes. Numbers without a size are uvarints.
 //
-//	1 byte   version of this format, 1
-//	1 byte   1: the versions are all that the sender has; 0: they are what it lacks
-//	n        how many versions follow, each: Raft id (8 bytes, big endian), life, count
-//	m        how many texts follow, each: the same, its age in milliseconds, length, text
+//	1 byte   format version, 1
+//	1 byte   1: the versions are the sender's full digest; 0: the sender requests these statuses
+//	n        number of versions, each: Raft ID (8 bytes, big endian), generation, counter
+//	m        number of updates, each: the same, then age in milliseconds, length, payload
 const messageVersion = 1
 
-// versionBytesMin and versionBytesMax are what a version takes.
+// versionBytesMin and versionBytesMax bound the encoded size of a digestEntry.
 const (
 	versionBytesMin = 8 + 1 + 1
 	versionBytesMax = 8 + 2*binary.MaxVarintLen64
 )
 
-// version tells older from newer texts of one node.
+// version orders the statuses of one node.
 type version struct {
-	life  uint64 // grows with each start of the node
-	count uint64 // grows with each text in that life
+	life  uint64 // increases with each start of the node
+	count uint64 // increases with each status within a generation
 }
 
 func (v version) isNewerThan(w version) bool {
 	return v.life > w.life || v.life == w.life && v.count > w.count
 }
 
-// held says that somebody has a version of what a node says.
+// digestEntry names the version that the sender has of one node's status.
 type held struct {
 	id uint64
 	version
 }
 
-// told is what a node says of itself.
+// update carries one version of a node's status.
 type told struct {
 	held
-	age  time.Duration // since the node said so, as far as the sender knows
+	age  time.Duration // time since the node published it, as far as the sender knows
 	text []byte
 }
 
 type message struct {
-	whole    bool // versions has all that the sender has
+	whole    bool // versions lists every status that the sender has
 	versions []held
 	texts    []told
 }
 
-// MessageError reports a message that another node has not built as this one understands it.
+// MessageError reports a malformed gossip message, or one in an unknown format.
 type MessageError struct{ Why string }
 
 func (e *MessageError) Error() string { return "message about peers: " + e.Why }
@@ -84,7 +85,8 @@ func (h held) append(b []byte) []byte {
 	return binary.AppendUvarint(b, h.count)
 }
 
-// decodeMessage reads a message. Its texts lie in b. The error is a *MessageError.
+// decodeMessage decodes a message. The payloads of the result point into b. The error is a
+// *MessageError.
 func decodeMessage(b []byte) (m message, err error) {
 	if len(b) < 2 || b[0] != messageVersion || b[1] > 1 {
 		return m, &MessageError{Why: fmt.Sprintf("it begins with % x", b[:min(2, len(b))])}
@@ -107,10 +109,10 @@ func decodeMessage(b []byte) (m message, err error) {
 	return m, nil
 }
 
-// ageMax bounds ages, which are milliseconds: ten years.
+// ageMillisMax limits the age of an update to ten years.
 const ageMax = 10 * 365 * 24 * 3600 * 1000
 
-// reader reads what is left of a message; short says that something was missing.
+// reader consumes the bytes of a message. short is set once a read runs past the end.
 type reader struct {
 	b     []byte
 	short bool
@@ -126,7 +128,8 @@ func (r *reader) uvarint() uint64 {
 	return v
 }
 
-// length reads a number of elements that take at least so many bytes each: more than there is room for is none.
+// length reads a count of elements that take at least each bytes apiece. If that many cannot fit in
+// the remaining bytes, it sets short and returns 0.
 func (r *reader) length(each int) int {
 	n := r.uvarint()
 	if n > uint64(len(r.b)/each) {

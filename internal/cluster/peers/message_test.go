@@ -33,7 +33,8 @@ func TestDecodeMessage_Damaged(t *testing.T) {
 	}
 }
 
-// Whatever arrives is an error, or means the same when it is written again; and a table lives through it.
+// Any input either fails to decode or survives a round trip, and a table handles it without a
+// panic.
 func FuzzDecodeMessage(f *testing.F) {
 	f.Add(sample())
 	f.Add([]byte{1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f, 0})

@@ -2,7 +2,9 @@ package peers
 
 import "bytes"
 
-// DecodeTrouble returns only Problems and Unreached of a record; nothing if it cannot be read. Most records have neither, which shows without decoding all their databases.
+// DecodeProblems decodes only the Problems and Unreached fields of a record. It returns a zero
+// Record if payload is invalid. Most records have neither field set, which it detects without
+// decoding their databases.
 func DecodeTrouble(text []byte) Record {
 	if bytes.Contains(text, []byte(`"Problems":null`)) && !bytes.Contains(text, []byte(`"Unreached":`)) {
 		return Record{}

@@ -10,28 +10,31 @@ import (
 	"unicode/utf8"
 )
 
-// Record is what a node says of itself. Members may be added: older nodes pass them on, and do not read them.
+// Record is the status that a node publishes about itself. Fields may be added: older nodes relay
+// them without reading them.
 type Record struct {
-	Format     int // recordFormat
+	Format     int // set to recordFormat by Encode
 	Started    time.Time
-	Version    string // of the product
+	Version    string // product version
 	Problems   []Problem
-	Unreached  []string `json:",omitempty"` // tags of the nodes that are up, and that it cannot connect to
+	Unreached  []string `json:",omitempty"` // tags of the nodes that are up but that this node cannot connect to
 	Load       Load
 	Databases  []Database
 	CatchingUp []CatchUp `json:",omitempty"`
-	Omitted    int       `json:",omitempty"` // databases that had no room here; those with problems go first into it
+	// number of databases that did not fit; those with problems are kept first
+	Omitted int `json:",omitempty"`
 }
 
-// Problem is something that an operator should look into.
+// Problem describes a condition that needs an operator's attention.
 type Problem struct {
 	Kind     ProblemKind
-	Database string `json:",omitempty"` // empty: the whole node
+	Database string `json:",omitempty"` // empty if the problem affects the whole node
 	Text     string
-	Hangs    bool `json:",omitempty"` // of a slow disk: so slow that the node is as good as down for writes
+	// for SlowDisk: the disk is so slow that the node effectively accepts no writes
+	Hangs bool `json:",omitempty"`
 }
 
-// ProblemKind says what a problem is about.
+// ProblemKind classifies a Problem.
 type ProblemKind string
 
 // The kinds of problems.
@@ -39,62 +42,67 @@ const (
 	DiskFull       ProblemKind = "DiskFull"
 	SlowDisk       ProblemKind = "SlowDisk"
 	LowMemory      ProblemKind = "LowMemory"
-	SettingDiffers ProblemKind = "SettingDiffers" // from that of most other nodes; the node works
-	LogFailed      ProblemKind = "LogFailed"      // the node takes no part in decisions any more
+	SettingDiffers ProblemKind = "SettingDiffers" // a setting differs from most other nodes; the node still works
+	LogFailed      ProblemKind = "LogFailed"      // the node's Raft loop has failed
 	Excluded       ProblemKind = "Excluded"       // the cluster refuses the node, which accepts no writes
-	DatabaseFailed ProblemKind = "DatabaseFailed" // it could not be opened, or takes no writes any more
+	DatabaseFailed ProblemKind = "DatabaseFailed" // the database failed to open, or no longer accepts writes
 )
 
-// OfBackups is how the kinds of all problems of backup tasks begin.
+// BackupKindPrefix is the prefix of the kinds of all problems of backup tasks.
 const OfBackups ProblemKind = "Backup"
 
-// IsOfBackups tells whether p is a problem of a backup task, which keeps no database from working.
+// IsBackupProblem reports whether p is a problem of a backup task. Such a problem does not keep a
+// database from working.
 func (p Problem) IsOfBackups() bool { return strings.HasPrefix(string(p.Kind), string(OfBackups)) }
 
-// Load is how busy a node is. Shares are of all cores, 0 to 1; nil where the system does not tell.
+// Load describes how busy a node is. CPU usage is a fraction of all cores, from 0 to 1, or nil if
+// the system does not report it.
 type Load struct {
-	CPU               *float64 `json:",omitempty"` // of this process
+	CPU               *float64 `json:",omitempty"` // usage of this process
 	MachineCPU        *float64 `json:",omitempty"`
 	MemoryBytes       int64
-	AvailableBytes    int64 // of memory, on the machine
+	AvailableBytes    int64 // available memory on the machine
 	RequestsPerSecond float64
 	PendingWrites     int
 }
 
-// Database is a replica on the node.
+// Database describes a replica on the node.
 type Database struct {
 	Name      string
-	Etag      int64 // the newest
+	Etag      int64 // the latest etag
 	Documents int64
 	Links     []Link `json:",omitempty"`
 }
 
-// Link is the replication from this replica to another one.
+// Link describes the replication from this replica to another one.
 type Link struct {
-	To     string        // tag of the node
+	To     string        // tag of the destination node
 	IsDown bool          `json:",omitempty"`
-	Items  int64         `json:",omitempty"` // that the other one lacks
-	Bytes  int64         `json:",omitempty"` // their size, about
-	Lag    time.Duration `json:",omitempty"` // how long it has lacked the oldest of them
-	Error  string        `json:",omitempty"` // why it does not go on
-	Relays bool          `json:",omitempty"` // it also passes on the changes of other replicas in time
+	Items  int64         `json:",omitempty"` // items that the destination lacks
+	Bytes  int64         `json:",omitempty"` // approximate size of those items
+	Lag    time.Duration `json:",omitempty"` // how long the destination has lacked the oldest of them
+	Error  string        `json:",omitempty"` // why replication makes no progress
+	Relays bool          `json:",omitempty"` // the link also relays the changes of other replicas in time
 }
 
-// recordFormat is raised when older nodes would misunderstand a record, not when it only says more.
+// recordFormat is raised when older nodes would misinterpret a record, but not when fields are
+// added.
 const recordFormat = 1
 
-// Bounds of what a record tells of one thing. All problems fit into a text, even if JSON takes six bytes for each of theirs.
+// Limits on the number of problems and on the length of each string in a record. With them, the
+// problems always fit in a payload, even if JSON escaping takes six bytes for each byte.
 const (
 	problemsMax   = 10
 	errorBytesMax = 200
 )
 
-// RecordError reports a record that this node cannot read.
+// RecordError reports a record that this node cannot decode.
 type RecordError struct{ Why string }
 
 func (e *RecordError) Error() string { return "what a node says of itself: " + e.Why }
 
-// Encode returns the record as a text for Table.Round. What has no room is left out, and counted.
+// Encode returns the record as a payload for Table.Round. Databases that do not fit are dropped,
+// and counted in Omitted.
 func (r Record) Encode() ([]byte, error) {
 	r.Format = recordFormat
 	r.Problems = worstOf(r.Problems)
@@ -119,7 +127,7 @@ func (r Record) Encode() ([]byte, error) {
 	slices.SortStableFunc(r.Databases, func(a, b Database) int { return cmp.Compare(b.worry(), a.worry()) })
 	all := r.Databases
 	for len(text) > TextBytesMax && len(r.Databases) > 0 {
-		r.Databases = all[:len(r.Databases)*9/10] // some tries cost less than counting the bytes of each
+		r.Databases = all[:len(r.Databases)*9/10] // a few attempts are cheaper than measuring each database
 		r.Omitted = len(all) - len(r.Databases)
 		if text, err = json.Marshal(r); err != nil {
 			return nil, err
@@ -128,7 +136,8 @@ func (r Record) Encode() ([]byte, error) {
 	return text, nil
 }
 
-// worstOf returns a copy of the problems that have room. Those of backups come last: there may be some for each database, and the observer acts on others.
+// selectProblems returns a copy of up to problemsMax problems. Backup problems come last, because
+// there may be some for each database and the observer acts on the other kinds.
 func worstOf(all []Problem) []Problem {
 	var worst []Problem
 	for _, ofBackups := range [...]bool{false, true} {
@@ -141,7 +150,8 @@ func worstOf(all []Problem) []Problem {
 	return worst
 }
 
-// worry says how much an operator wants to know of the database.
+// priority returns how important the database is to an operator: its replication backlog plus the
+// number of links that are down.
 func (d *Database) worry() (items int64) {
 	for _, l := range d.Links {
 		if l.IsDown {
@@ -152,7 +162,7 @@ func (d *Database) worry() (items int64) {
 	return items
 }
 
-// clip shortens a text at the border of a character.
+// truncate shortens text to errorBytesMax at a rune boundary, and appends an ellipsis.
 func clip(text string) string {
 	if len(text) <= errorBytesMax {
 		return text
@@ -164,7 +174,8 @@ func clip(text string) string {
 	return text[:end] + "…"
 }
 
-// DecodeRecord reads what Encode has written, here or on a newer node. The error is a *RecordError.
+// DecodeRecord decodes the output of Encode, from this build or a newer one. The error is a
+// *RecordError.
 func DecodeRecord(text []byte) (r Record, err error) {
 	if err := json.Unmarshal(text, &r); err != nil {
 		return Record{}, &RecordError{Why: err.Error()}

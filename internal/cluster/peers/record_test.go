@@ -43,7 +43,7 @@ func TestRecord(t *testing.T) {
 	}
 }
 
-// What has no room is counted, and what somebody should look at stays.
+// Databases that do not fit are counted, and the ones that need attention are kept.
 func TestRecord_Large(t *testing.T) {
 	r := recordWith(2000)
 	r.Databases[1998].Links[0] = peers.Link{To: "B", Items: 500, Error: strings.Repeat("ü", 1000)}
@@ -63,7 +63,7 @@ func TestRecord_Large(t *testing.T) {
 	}
 }
 
-// Whatever another node says is an error, or can be passed on as it was understood.
+// Any payload either fails to decode, or can be encoded and decoded again.
 func FuzzDecodeRecord(f *testing.F) {
 	text, _ := recordWith(2).Encode()
 	f.Add(text)
@@ -82,7 +82,8 @@ func FuzzDecodeRecord(f *testing.F) {
 	})
 }
 
-// One target that is down gives each database a problem. The observer must still hear of a disk that hangs.
+// One unreachable backup target causes a problem for every database. The observer must still learn
+// of a stalled disk.
 func TestRecord_ProblemsOfBackupsGiveWay(t *testing.T) {
 	hangs := peers.Problem{Kind: peers.SlowDisk, Hangs: true}
 	r := peers.Record{Problems: append(slices.Repeat([]peers.Problem{{Kind: peers.OfBackups + "Failed", Database: "shop"}}, 100), hangs)}

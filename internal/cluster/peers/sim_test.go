@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 )
 
-// sim is a cluster in virtual time. Everything that happens follows from its seed.
+// sim simulates a cluster in virtual time. Its seed determines everything that happens.
 type sim struct {
 	t        *testing.T
 	rand     *rand.Rand
@@ -22,23 +22,23 @@ type sim struct {
 	nodes    []*node
 	loss     float64
 	delayMax time.Duration
-	sentMost int // bytes of one node from one round to the next
+	sentMost int // the most bytes that any node has sent in one round
 }
 
-// node is one of them. Its text is its word, and something to fill it up.
+// node is a simulated node. Its payload consists of its status, padding and a sequence number.
 type node struct {
 	id      uint64
 	table   *peers.Table // nil while it is down
 	clock   time.Duration
 	word    string
 	fill    int
-	side    int       // nodes on different sides do not reach each other
-	members []uint64  // as this node knows them
-	spoke   time.Time // when it last began a round
+	side    int       // nodes in different partitions cannot reach each other
+	members []uint64  // the members as this node knows them
+	spoke   time.Time // when it last started a round
 	sent    int
 	lives   int
-	said    uint64            // texts
-	heard   map[uint64]uint64 // the newest text of each node that it knew; nil for most
+	said    uint64            // number of payloads published
+	heard   map[uint64]uint64 // highest sequence number seen from each node; nil on most nodes
 }
 
 type event struct {
@@ -83,7 +83,7 @@ func (s *sim) after(d time.Duration, do func()) {
 	heap.Push(&s.events, event{s.now.Add(d), s.number, do})
 }
 
-// start starts a node, which begins a round each second from then on.
+// start starts a node, which then runs one round per second.
 func (s *sim) start(n *node) {
 	n.lives++
 	n.table = peers.New(n.id, s.now.Add(n.clock), rand.New(rand.NewPCG(s.rand.Uint64(), 0)))
@@ -126,7 +126,7 @@ func (s *sim) post(from *node, to uint64, data []byte) {
 	}
 }
 
-// checkOrder fails when an older text has taken the place of a newer one.
+// checkOrder fails the test if an older payload has replaced a newer one.
 func (n *node) checkOrder(t *testing.T) {
 	t.Helper()
 	if n.heard == nil {
@@ -141,7 +141,7 @@ func (n *node) checkOrder(t *testing.T) {
 	}
 }
 
-// run lets time pass.
+// run advances virtual time by d.
 func (s *sim) run(d time.Duration) {
 	for end := s.now.Add(d); ; {
 		if len(s.events) == 0 || s.events[0].at.After(end) {
@@ -154,7 +154,8 @@ func (s *sim) run(d time.Duration) {
 	}
 }
 
-// rounds returns how many rounds it takes until all is well, at most so many.
+// roundsUntil runs rounds until problem returns "", and returns how many it took. It fails the test
+// after limit rounds.
 func (s *sim) rounds(most int, problem func() string) int {
 	s.t.Helper()
 	for i := range most {
@@ -169,7 +170,8 @@ func (s *sim) rounds(most int, problem func() string) int {
 	return most
 }
 
-// differs says who that is up does not know the newest word of whom, and who knows of somebody who is no member. Sides are judged apart.
+// divergence describes a running node that lacks the latest status of a node in its partition, or
+// that still has the status of a removed node. It returns "" if there is none.
 func (s *sim) differs() string {
 	for _, n := range s.nodes {
 		if n.table == nil {
@@ -193,7 +195,8 @@ func (s *sim) differs() string {
 	return ""
 }
 
-// remove removes a node; the others learn it by their log, one after the other.
+// remove removes a node. The other nodes learn of the removal at different times, as they would
+// from the log.
 func (s *sim) remove(i int) {
 	gone := s.nodes[i]
 	gone.table = nil
@@ -204,7 +207,7 @@ func (s *sim) remove(i int) {
 	}
 	for _, n := range s.nodes {
 		s.after(time.Duration(s.rand.Int64N(int64(5*round))), func() {
-			if len(members) < len(n.members) { // what was decided later may be known already
+			if len(members) < len(n.members) { // a later removal may have been applied already
 				n.members = members
 			}
 		})
@@ -222,7 +225,8 @@ func forSeeds(t *testing.T, scenario func(t *testing.T, seed uint64)) {
 	}
 }
 
-// What a node says reaches 100 nodes within 12 rounds although each tenth message is lost; crashes, restarts and partitions delay it only while they last.
+// A status reaches 100 nodes within 12 rounds, although every tenth message is lost. Crashes,
+// restarts and partitions delay it only while they last.
 func TestTable_HundredNodes(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -236,7 +240,8 @@ func TestTable_HundredNodes(t *testing.T) {
 		s.nodes[7].word = "changed"
 		t.Log("a change has reached all after", s.rounds(within, s.differs), "rounds")
 
-		// Some crash. One comes back with a clock that is an hour late, and is heard all the same.
+		// Some nodes crash. One restarts with its clock set back by an hour, and its status still
+		// spreads.
 		for _, n := range s.nodes[10:20] {
 			n.table = nil
 		}
@@ -248,7 +253,7 @@ func TestTable_HundredNodes(t *testing.T) {
 		s.rounds(within, s.differs)
 		s.checkAges()
 
-		// Halves that are cut off from each other go on, and are equal soon after.
+		// The two halves of a partition keep gossiping, and converge soon after it heals.
 		for i, n := range s.nodes {
 			n.side = i % 2
 			n.word = fmt.Sprint("side ", n.side)
@@ -263,7 +268,7 @@ func TestTable_HundredNodes(t *testing.T) {
 		t.Log("healed after", s.rounds(within, s.differs), "rounds")
 
 		s.remove(30)
-		s.remove(12) // one that is down
+		s.remove(12) // a node that is down
 		s.run(within * round)
 		s.rounds(1, s.differs)
 		t.Log("at most", s.sentMost, "bytes sent in a round")
@@ -273,7 +278,7 @@ func TestTable_HundredNodes(t *testing.T) {
 	})
 }
 
-// checkAges compares how long nodes seem to be silent with how long they are.
+// checkAges compares the reported age of each status with its true age.
 func (s *sim) checkAges() {
 	s.t.Helper()
 	for _, n := range s.nodes {
@@ -293,7 +298,7 @@ func (s *sim) checkAges() {
 	}
 }
 
-// Where there is more to say than there is room for, everybody is heard all the same, only later.
+// If the statuses do not fit in the budget, all of them still spread, only more slowly.
 func TestTable_LargeTexts(t *testing.T) {
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {

@@ -12,48 +12,50 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Table is what one node knows of all. Its methods must not be called at the same time.
+// Table holds one node's copy of the statuses of all nodes. It is not safe for concurrent use.
 type Table struct {
 	self    uint64
 	rand    *rand.Rand
 	members []uint64
 	known   map[uint64]*entry
-	room    int // bytes that may go out until the next round
+	room    int // bytes that may still be sent before the next round
 }
 
-// entry is the newest that is known of a node.
+// entry is the latest known status of a node.
 type entry struct {
 	version
-	at   time.Time // when the node said so, by the clock here
+	at   time.Time // when the node published it, by the local clock
 	text []byte
 }
 
-// Message is one to post.
+// Message is a message for the caller to post.
 type Message struct {
-	To   uint64 // Raft id
-	Data []byte // must not be changed
+	To   uint64 // Raft ID
+	Data []byte // must not be modified
 }
 
-// Told is what a node has said of itself.
+// NodeStatus is the latest status that a node has published.
 type Told struct {
 	ID   uint64
-	Life uint64    // another one after each start
-	At   time.Time // by the clock here, but for the time on the way
-	Text []byte    // must not be changed
+	Life uint64    // changes with each start of the node
+	At   time.Time // when it was published, by the local clock and ignoring network delay
+	Text []byte    // must not be modified
 }
 
-// New returns the table of a node that has started at a time, by its Raft id. The table owns r.
+// New returns the table for the node with the Raft ID self. The node's start time becomes its
+// generation. The table owns r.
 func New(self uint64, started time.Time, r *rand.Rand) *Table {
 	t := &Table{self: self, rand: r, known: map[uint64]*entry{}}
 	t.known[self] = &entry{version: version{life: uint64(max(0, started.UnixMilli()))}}
 	return t
 }
 
-// Self returns the Raft id of the node that the table belongs to.
+// Self returns the Raft ID of the node that owns the table.
 func (t *Table) Self() uint64 { return t.self }
 
-// Round begins a round: text is what this node says of itself now, members are the Raft ids of all nodes of the cluster. Who is none any
-// more is forgotten. It returns what to post. text must not be changed afterwards; it has at most TextBytesMax bytes.
+// Round starts a round of gossip, and returns the messages to post. payload is this node's current
+// status; it has at most PayloadBytesMax bytes, and must not be modified afterwards. members lists
+// the Raft IDs of all nodes of the cluster. The statuses of other nodes are dropped.
 func (t *Table) Round(now time.Time, text []byte, members []uint64) []Message {
 	invariant.Assert(len(text) <= TextBytesMax, "a text of %d bytes", len(text))
 	t.members = slices.Clone(members)
@@ -68,7 +70,7 @@ func (t *Table) Round(now time.Time, text []byte, members []uint64) []Message {
 	t.room = RoundBytesMax
 	others := slices.DeleteFunc(slices.Clone(members), func(id uint64) bool { return id == t.self })
 	if len(others) == len(members) {
-		return nil // not a member yet, or not any more
+		return nil // this node is not a member yet, or was removed
 	}
 	digest := (&message{whole: true, versions: t.digest()}).encode()
 	var list []Message
@@ -82,7 +84,8 @@ func (t *Table) Round(now time.Time, text []byte, members []uint64) []Message {
 	return list
 }
 
-// digest returns the versions of all that is known, in the order of their ids: what happens depends on nothing but what is drawn.
+// digest returns the versions of all known statuses. It sorts them by ID, so that the table's
+// behavior depends only on its random source and not on map order.
 func (t *Table) digest() []held {
 	list := make([]held, 0, len(t.known))
 	for id, e := range t.known {
@@ -92,7 +95,7 @@ func (t *Table) digest() []held {
 	return list
 }
 
-// within returns data if there is room for it in this round, or nil.
+// spend charges data to the round's budget and returns it. It returns nil if data does not fit.
 func (t *Table) within(data []byte) []byte {
 	if len(data) > t.room {
 		return nil
@@ -101,7 +104,8 @@ func (t *Table) within(data []byte) []byte {
 	return data
 }
 
-// Receive takes in a message of another node, and returns what to post to it; nil: nothing. The error is a *MessageError.
+// Receive processes a message from another node, and returns the response to post to that node, or
+// nil if there is none. The error is a *MessageError.
 func (t *Table) Receive(now time.Time, data []byte) (answer []byte, err error) {
 	m, err := decodeMessage(data)
 	if err != nil {
@@ -139,7 +143,7 @@ func (t *Table) Receive(now time.Time, data []byte) (answer []byte, err error) {
 	return t.within(reply.encode()), nil
 }
 
-// take keeps what is newer than what is known.
+// merge stores u if it is newer than the known status of its node.
 func (t *Table) take(now time.Time, text told) {
 	if text.id == t.self {
 		t.outlive(text.version)
@@ -147,7 +151,7 @@ func (t *Table) take(now time.Time, text told) {
 	}
 	e := t.known[text.id]
 	switch {
-	case !slices.Contains(t.members, text.id): // it was removed, or this node will hear of it by the log
+	case !slices.Contains(t.members, text.id): // it was removed, or this node has not applied its addition yet
 		return
 	case e != nil && !text.isNewerThan(e.version) && !planted.Is(planted.TakeOlder):
 		return
@@ -159,14 +163,15 @@ func (t *Table) take(now time.Time, text told) {
 	t.known[text.id] = &entry{version: text.version, at: now.Add(-age), text: bytes.Clone(text.text)}
 }
 
-// outlive begins a new life when others know this node in a later one: its clock was set back between two starts.
+// advanceGeneration moves this node to a generation after v, if peers have seen a newer version
+// than its own. That happens when its clock was set back between two starts.
 func (t *Table) outlive(v version) {
 	if own := t.known[t.self]; v.isNewerThan(own.version) && !planted.Is(planted.KeepLife) {
 		own.version = version{life: v.life + 1}
 	}
 }
 
-// behind is what another node lacks, and by how many versions.
+// delta is a status that a peer lacks, with the number of versions that the peer is behind.
 type behind struct {
 	id uint64
 	*entry
@@ -180,7 +185,8 @@ func gap(ours, theirs version) uint64 {
 	return ours.count - theirs.count
 }
 
-// missingIn returns what is known here and not there. versions are sorted by their ids; those that are not only cost some bytes.
+// missingIn returns the known statuses that are absent from a peer's digest. versions should be
+// sorted by ID; if it is not, the only cost is that some statuses are sent needlessly.
 func (t *Table) missingIn(versions []held) (list []behind) {
 	for _, ours := range t.digest() {
 		if _, ok := slices.BinarySearchFunc(versions, ours.id, func(h held, id uint64) int { return cmp.Compare(h.id, id) }); !ok {
@@ -190,12 +196,13 @@ func (t *Table) missingIn(versions []held) (list []behind) {
 	return list
 }
 
-// pick returns as many texts as there is room for, those first that the other side is most behind with.
+// pick returns as many updates as fit in a message, starting with the ones on which the peer is
+// furthest behind.
 func (t *Table) pick(now time.Time, newer []behind) (list []told) {
 	if !planted.Is(planted.SendInOrder) {
 		slices.SortStableFunc(newer, func(a, b behind) int { return cmp.Compare(b.gap, a.gap) })
 	}
-	room := min(messageBytesMax, t.room/2) // the rest is for versions, and for others
+	room := min(messageBytesMax, t.room/2) // leave half of the budget for digests and for other peers
 	for _, b := range newer {
 		if room -= len(b.text); room < 0 {
 			break
@@ -205,7 +212,8 @@ func (t *Table) pick(now time.Time, newer []behind) (list []told) {
 	return list
 }
 
-// Known returns the newest that each node has said, in the order of their ids. A node that has said nothing yet is missing.
+// Statuses returns the latest status of each node, sorted by ID. Nodes that have published none yet
+// are omitted.
 func (t *Table) Known() []Told {
 	list := make([]Told, 0, len(t.known))
 	for _, h := range t.digest() {

@@ -6,8 +6,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// coalesce joins each append to the one before it for the same follower, where it continues that one. The library makes a message of each proposal, and
-// every message would cost a response and may cost the follower a durable write. messages stay as they are.
+// coalesce merges each MsgApp into the previous one for the same follower, if its entries directly
+// follow that one's. The library creates one message per proposal, and each message costs a
+// response and may cost the follower a durable write. coalesce does not modify messages.
 func coalesce(messages []*raftpb.Message) []*raftpb.Message {
 	if len(messages) < 2 {
 		return messages
@@ -17,7 +18,7 @@ func coalesce(messages []*raftpb.Message) []*raftpb.Message {
 	for _, m := range messages {
 		switch to := m.GetTo(); {
 		case m.GetType() != raftpb.MsgApp:
-			delete(open, to) // nothing overtakes it
+			delete(open, to) // later appends must not overtake this message
 		case open[to].extend(m):
 			continue
 		default:
@@ -29,7 +30,7 @@ func coalesce(messages []*raftpb.Message) []*raftpb.Message {
 	return out
 }
 
-// openAppend is a copy of an append, which may grow.
+// openAppend is a copy of a MsgApp to which more entries may be added.
 type openAppend struct {
 	m     *raftpb.Message
 	bytes int

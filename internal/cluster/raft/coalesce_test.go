@@ -22,7 +22,7 @@ func TestCoalesce_JoinsOnlyWhatContinues(t *testing.T) {
 		}
 	}
 	f("[2:5+2@6 3:5+2@6]", one(2, 1, 5, 1), one(3, 1, 5, 1), one(2, 1, 6, 1), one(3, 1, 6, 1))
-	f("[2:5+1@5 2:3+1@3]", one(2, 1, 5, 1), one(2, 1, 3, 1))               // the follower has rejected one
+	f("[2:5+1@5 2:3+1@3]", one(2, 1, 5, 1), one(2, 1, 3, 1))               // the follower has rejected an append
 	f("[2:5+1@5 2:6+1@6]", one(2, 1, 5, 1), one(2, 2, 6, 1))               // another term
 	f("[2:5+1@5 2:6+1@6]", one(2, 1, 5, 1), one(2, 1, 6, messageBytesMax)) // too large
 }

@@ -1,10 +1,14 @@
-// Package raft keeps a log that a majority of nodes agrees on, and hands what is decided to a Machine.
+// Package raft replicates a log among the nodes of a cluster, and passes the committed entries to a
+// StateMachine. It drives a RawNode of the etcd Raft library, with package raftstore as its storage
+// and a Transport (transport.go) as its network.
 //
-// Start at Log (log.go): Tick, Receive and Propose are what happens to it, Settle does what follows, and Run is the loop
-// around them. ready.go has the order in which one step is saved, sent and applied; all depends on it.
+// Start at Log (log.go). Tick, Receive and Propose are its inputs, ProcessReady does the work that
+// results from them, and Run is the loop around these four. ready.go defines the order in which a
+// Ready is saved, sent and applied; all safety guarantees depend on that order.
 //
-// The Raft library decides, package raftstore keeps, a Transport carries (transport.go). The package knows no command, and
-// reads neither clock nor chance: time is the number of ticks. (The library draws election times from crypto/rand.)
+// The package does not interpret commands, and uses neither the clock nor randomness: it measures
+// time in ticks. (The library draws election timeouts from crypto/rand.)
 //
-// A Log belongs to one goroutine. DESIGN.md of package cluster has the crash points.
+// A Log is owned by one goroutine. The package starts no goroutines and has no locks. The crash
+// points are listed in DESIGN.md of package cluster.
 package raft

@@ -6,12 +6,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// NoLeaderError reports a proposal of which nothing was done and never will be: it can be proposed again.
+// NoLeaderError reports a proposal that had no effect and never will, so it can be retried.
 type NoLeaderError struct {
-	Overtaken bool // the log had taken it, and another leader has decided something else in its place
+	Overtaken bool // the log had accepted it, but a later leader committed other entries in its place
 }
 
-// Kind implements the fault package's contract.
 func (e *NoLeaderError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NoLeaderError) Error() string {
@@ -21,20 +20,20 @@ func (e *NoLeaderError) Error() string {
 	return "this node finds no leader of the cluster, which needs a majority of the nodes: nothing was changed; try again, or ask another node"
 }
 
-// ChangeWaitsError reports a change of members that was not taken, as members change one after the other.
+// ConfChangePendingError reports a configuration change that was not accepted, because only one can
+// be in progress at a time.
 type ChangeWaitsError struct{}
 
-// Kind implements the fault package's contract.
 func (e *ChangeWaitsError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ChangeWaitsError) Error() string {
 	return "the members of the cluster are changing: nothing was changed; try again"
 }
 
-// LibraryError reports that the Raft library cannot go on with this log: it is not what other members know, or what it was.
+// LibraryError reports that the Raft library cannot continue with this log, because the log
+// contradicts its own earlier contents or what other members know of it.
 type LibraryError struct{ Text string }
 
-// Kind implements the fault package's contract.
 func (e *LibraryError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *LibraryError) Error() string {

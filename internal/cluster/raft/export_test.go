@@ -5,12 +5,13 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Passed returns the message of a member that passes on its first proposal in a term. start tells its starts apart.
+// Forwarded returns the message with which a member forwards its first proposal of a session and
+// term.
 func Passed(from, start, term uint64, data string) []byte {
 	return appendPassed(nil, passed{kind: proposalPassed, from: from, start: start, term: term, data: []byte(data)})
 }
 
-// Heartbeat returns that of a leader.
+// Heartbeat returns a leader's heartbeat message.
 func Heartbeat(from, to, term uint64) []byte {
 	b, err := proto.MarshalOptions{}.MarshalAppend([]byte{raftMessage}, &raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), From: &from, To: &to, Term: &term})
 	if err != nil {
@@ -19,10 +20,10 @@ func Heartbeat(from, to, term uint64) []byte {
 	return b
 }
 
-// ProposeAsIs puts a change of members into the log as the library takes it.
+// ProposeRaw proposes a configuration change directly to the library.
 func (l *Log) ProposeAsIs(c raftpb.ConfChangeI) error { return l.node.ProposeConfChange(c) }
 
-// ConfState returns the members as of the last applied entry.
+// ConfState returns the configuration as of the last applied entry.
 func (l *Log) ConfState() *raftpb.ConfState { return l.members }
 
 // Term returns the current term.

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// openAlone opens the log of a member that decides alone, and lets tune change it.
+// openAlone opens the log of a single-node cluster. tune, if not nil, adjusts the options.
 func openAlone(t *testing.T, machine raft.Machine, tune func(*raft.Options)) *raft.Log {
 	t.Helper()
 	store, _ := openStore(t, memfs.New())
@@ -35,7 +35,7 @@ func settle(t *testing.T, log *raft.Log) {
 	}
 }
 
-// change adds a member, as the next entry.
+// changeConf proposes a configuration change and processes it.
 func change(t *testing.T, log *raft.Log, kind raft.Change, id uint64) {
 	t.Helper()
 	log.ProposeChange(&raft.Proposal{Data: []byte("change"), Taken: func(_ uint64, err error) {
@@ -46,9 +46,10 @@ func change(t *testing.T, log *raft.Log, kind raft.Change, id uint64) {
 	settle(t, log)
 }
 
-// Whoever ends the log has replaced its store, perhaps: nothing more may be written there.
+// The function that cancels Run may have replaced the store's contents, so Run must not write after
+// it.
 func TestRun_DoesNothingAfterItsEnd(t *testing.T) {
-	for range 40 { // the order in which Run looks at what there is, is drawn
+	for range 40 { // select picks among the ready channels at random
 		log := openAlone(t, &list{}, nil)
 		ctx, end := context.WithCancel(t.Context())
 		proposals, calls := make(chan *raft.Proposal, 1), make(chan func(), 1)
@@ -65,10 +66,10 @@ func TestRun_DoesNothingAfterItsEnd(t *testing.T) {
 	}
 }
 
-// A proposal that waits for room is answered when the log ends.
+// A proposal that is held back fails when Run returns.
 func TestRun_AnswersWhoWaitsForRoom(t *testing.T) {
 	log := openAlone(t, &list{}, func(o *raft.Options) { o.UncommittedBytesMax = 100 })
-	change(t, log, raft.AddVoter, 2) // who never answers
+	change(t, log, raft.AddVoter, 2) // a voter that never responds
 	var answer error
 	for range 2 {
 		log.Propose(&raft.Proposal{Data: make([]byte, 99), Taken: func(_ uint64, err error) { answer = err }})
@@ -86,7 +87,8 @@ func TestRun_AnswersWhoWaitsForRoom(t *testing.T) {
 	}
 }
 
-// A message may be repeated, and arrive after the next start of its sender has sent others. It acts once.
+// A forwarded proposal may be duplicated, and may arrive after messages from its sender's next
+// session. It is appended once.
 func TestReceive_TakesAProposalOnceWhenItsSenderRestarts(t *testing.T) {
 	machine := &list{}
 	log := openAlone(t, machine, func(o *raft.Options) { o.Changed = func(raft.Status) {} })
@@ -101,7 +103,7 @@ func TestReceive_TakesAProposalOnceWhenItsSenderRestarts(t *testing.T) {
 	}
 }
 
-// What is still under way to the node that this one was in another cluster is not for it.
+// A message that is still in flight to this node's Raft ID in a previous cluster is dropped.
 func TestReceive_DropsMessagesForAnotherLife(t *testing.T) {
 	log := openAlone(t, &list{}, nil)
 	before := log.Term()
@@ -112,7 +114,8 @@ func TestReceive_DropsMessagesForAnotherLife(t *testing.T) {
 	}
 }
 
-// While the disk is full, a snapshot would be installed later, when its rows may have gone.
+// On a full disk, a snapshot would be installed only later, when its staged values may have been
+// dropped.
 func TestInstall_RefusesWhileTheDiskIsFull(t *testing.T) {
 	log := openAlone(t, &fullList{fullFor: 100}, nil)
 	change(t, log, raft.AddLearner, 2)
@@ -121,7 +124,8 @@ func TestInstall_RefusesWhileTheDiskIsFull(t *testing.T) {
 	}
 }
 
-// A member that loses sight of its leader for a while, and finds it again in the same term, still gets its proposals decided.
+// A follower that loses contact with its leader, and regains it in the same term, still gets its
+// proposals committed.
 func TestLog_PassesOnAfterAGap(t *testing.T) {
 	s := newSim(t, 1, 3, 0, nil)
 	s.calm(60)

@@ -1,30 +1,39 @@
 package raft
 
 const (
-	// ProposalsWaiting is how many proposals share one durable write at most. It is a good capacity for the queue to Run, too.
+	// ProposalBatchMax limits how many proposals share one durable write. It is also a good
+	// capacity for the channel that is passed to Run.
 	ProposalsWaiting = 256
-	// electionTicks is the silence, in ticks, after which a follower starts an election; the leader sends heartbeats
-	// three times as often.
+	// electionTicks is the election timeout in ticks. The leader sends three heartbeats in that
+	// time.
 	electionTicks = 10
-	// sickTicks is how long a node whose disk hangs leaves an election to the others, and how long it leads on after nobody has taken over.
+	// diskStallTicks is how long a node with a stalled disk leaves an election to the other nodes.
+	// It is also how long such a node keeps leading after no other node has taken over.
 	sickTicks = 10 * electionTicks
-	// causeTicks is how long a reason waits for the change of the leader that it explains: an election that begins as late as can be, and one more.
+	// reasonTicks is how long an expected reason for a leader change stays valid. It covers an
+	// election that starts as late as possible, and one more election.
 	causeTicks = 4 * electionTicks
-	// roomTicks is how long a step waits for room on the disk before it is tried again.
+	// diskFullRetryTicks is the pause before a Ready that failed on a full disk is retried.
 	roomTicks = electionTicks
-	// messageBytesMax bounds the entries in one message, and in one step that comes from the log.
+	// messageBytesMax limits the size of the entries in one message, and in one batch that is read
+	// from the log.
 	messageBytesMax = 4 << 20
-	// inflightBytesDefault bounds what is under way to one member that has not answered: it is in memory, for each of them.
+	// inflightBytesDefault limits the unacknowledged entries in flight to one follower. They are
+	// held in memory for each follower.
 	inflightBytesDefault = 64 << 20
-	// uncommittedBytesDefault bounds the entries that a leader without a majority collects. Proposals wait then.
+	// uncommittedBytesDefault limits the uncommitted entries that a leader accumulates while it has
+	// no majority. Further proposals wait.
 	uncommittedBytesDefault = 256 << 20
-	// checkpointEveryDefault is how many entries are applied between snapshots: few enough to replay in milliseconds.
+	// checkpointEveryDefault is the number of entries applied between snapshots. That many are
+	// replayed in milliseconds.
 	checkpointEveryDefault = 1024
-	// tailEntriesMax and tailBytesMax bound what stays of the log behind a snapshot: a member that lacks more needs the snapshot.
+	// tailEntriesMax and tailBytesMax limit the entries that are kept in the log after compaction.
+	// A follower that is further behind needs a snapshot.
 	tailEntriesMax = 8192
 	tailBytesMax   = 64 << 20
-	// passedBytesMax bounds the proposals that were passed on to a leader who has not confirmed them.
+	// forwardedBytesMax limits the forwarded proposals that the leader has not acknowledged.
 	passedBytesMax = 64 << 20
-	// repeatTicks is the time, in ticks, after which they are sent again.
+	// resendTicks is the number of ticks after which unacknowledged forwarded proposals are sent
+	// again.
 	repeatTicks = 3
 )

@@ -16,33 +16,41 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Options says what to start. Store, Machine and Logger are required.
+// Options configures Open. Store, Machine and Logger are required.
 type Options struct {
-	Store   *raftstore.Store // has an identity and a snapshot
-	Machine Machine          // is as the newest snapshot in Store left it
+	Store   *raftstore.Store // must contain an identity and a snapshot
+	Machine Machine          // must be in the state of the latest snapshot in Store
 	Logger  *slog.Logger
-	// Transport leads to the other members, and Courier brings them snapshots; nil where there are none.
+	// Transport carries messages to the other members, and SnapshotSender sends them snapshots.
+	// Both are nil for a node that never has peers.
 	Transport Transport
 	Courier   Courier
-	// Start is a random number, another one each time that this log is opened.
+	// SessionID is a random number that must differ each time the log is opened.
 	Start uint64
-	// Changed hears, if it is not nil, of each new Status. The goroutine that the Log belongs to calls it.
+	// OnStatusChange, if not nil, is called with each new Status, on the goroutine that owns the
+	// Log.
 	Changed func(Status)
-	// Sick, if it is not nil, is asked at each tick whether the disk of this node hangs, and must not wait. Such a node avoids leading (sick.go).
+	// DiskStalled, if not nil, is called on each tick and reports whether this node's disk is
+	// stalled. It must not block. A node with a stalled disk avoids being the leader
+	// (disk_stall.go).
 	Sick func() bool
-	// Ticks are the clock of Run: electionTicks of them without a word from the leader start an election. A channel that never
-	// ticks is fine for a cluster of one.
+	// Ticks drives the logical clock in Run. A follower starts an election after electionTicks
+	// ticks without a message from the leader. A single-node cluster may use a channel that never
+	// ticks.
 	Ticks <-chan time.Time
-	// Decided is the last entry whose effect the Machine has kept outside its snapshots; 0 when there is none.
+	// DurableIndex is the last entry whose effect the state machine has stored outside its
+	// snapshots, or 0 if there is none. The entries up to it are known to be committed.
 	Decided uint64
 
-	CheckpointEvery     int    // entries applied between snapshots; 0 means 1,024
-	InflightBytesMax    uint64 // entries under way to one member that has not answered; 0 means 64 MiB, less than 4 MiB is not possible
-	UncommittedBytesMax uint64 // entries that a leader collects without a majority; proposals wait then. 0 means 256 MiB
+	CheckpointEvery  int    // entries applied between snapshots; 0 means 1,024
+	InflightBytesMax uint64 // limit of the unacknowledged entries per follower; 0 means 64 MiB; at least 4 MiB
+	// limit of a leader's uncommitted entries, beyond which proposals wait; 0 means 256 MiB
+	UncommittedBytesMax uint64
 }
 
-// Log is this node's part in the log of the cluster: it saves what must be durable, sends and takes messages, and hands over
-// what was decided. For one goroutine.
+// Log is this node's replica of the Raft log. It persists entries and the hard state, sends and
+// receives messages, and passes committed entries to the state machine. It is not safe for
+// concurrent use.
 type Log struct {
 	node      *raft.RawNode
 	id        uint64
@@ -55,37 +63,38 @@ type Log struct {
 	ticks     <-chan time.Time
 	log       *slog.Logger
 
-	members     *raftpb.ConfState // as of the last applied entry
+	members     *raftpb.ConfState // configuration as of the last applied entry
 	applied     uint64
-	appliedTerm uint64            // of that entry
-	checkpoint  uint64            // index of the newest snapshot
+	appliedTerm uint64            // term of the last applied entry
+	checkpoint  uint64            // index of the latest snapshot
 	every       uint64            // entries between snapshots
-	held        *Proposal         // waits for room among the entries that no majority has confirmed
-	unsaved     []proposed        // that the library has taken, and the store has not
-	changing    uint64            // term of a change of members that was proposed here and is not applied yet
-	sending     map[uint64]uint64 // snapshots under way: the Raft id of who gets it, and its index
+	held        *Proposal         // waits because the leader has too many uncommitted entries
+	unsaved     []proposed        // accepted by the library, but not yet in the store
+	changing    uint64            // term of an unapplied configuration change that was proposed here, or 0
+	sending     map[uint64]uint64 // snapshot index, by Raft ID of the receiver
 	passing     passing
 	taking      taking
 	reading     reading
 	told        Status
-	formerTerm  uint64 // of told.Former
+	formerTerm  uint64 // term in which reported.Former was the leader
 	cause       cause
 	sickness    sickness
-	room        room  // on the disk
-	broken      error // what the library could not return; the next Settle does
+	room        room
+	broken      error // a fatal error that could not be returned; the next ProcessReady returns it
 
 	inflightBytesMax    uint64
 	uncommittedBytesMax uint64
 }
 
-// proposed is a proposal that the library took in a term.
+// unsavedProposal is a proposal with the term in which the library accepted it.
 type proposed struct {
 	*Proposal
 	term uint64
 }
 
-// Open starts the log in o.Store. It returns when all that is known to be decided is applied and, in a cluster of one, this node
-// leads it, unless the disk is full. Errors: *LibraryError, the store's and the Machine's.
+// Open starts the log in o.Store. It returns once all entries that are known to be committed are
+// applied and, in a single-node cluster, this node is the leader. On a full disk it may return
+// earlier. Errors: *LibraryError, and the errors of the store and the state machine.
 func Open(o Options) (l *Log, err error) {
 	defer recoverLibrary(&err)
 	if err := o.Store.RaiseCommit(o.Decided); err != nil && !storage.IsDiskFull(err) {
@@ -120,7 +129,7 @@ func Open(o Options) (l *Log, err error) {
 	if err := l.replay(); err != nil {
 		return nil, err
 	}
-	if l.room.pause > 0 { // there is no room to apply all that was decided
+	if l.room.pause > 0 { // the disk is too full to apply all committed entries
 		if err := l.applyWhatFits(o.Decided); err != nil {
 			return nil, err
 		}
@@ -141,7 +150,8 @@ func (l *Log) replay() error {
 	return l.Settle()
 }
 
-// start gives the library the log as it is in the store, of which all up to committed is known to be decided.
+// startNode creates the RawNode from the contents of the store. The entries up to committed are
+// known to be committed.
 func (l *Log) start(committed uint64) (err error) {
 	l.node, err = raft.NewRawNode(&raft.Config{
 		ID: l.id, ElectionTick: electionTicks, HeartbeatTick: electionTicks / 3, Storage: stored{l.store, l.members, committed}, Applied: l.applied,
@@ -154,13 +164,13 @@ func (l *Log) start(committed uint64) (err error) {
 	return nil
 }
 
-// isAlone reports whether this node decides by itself.
+// isAlone reports whether this node is the only voter.
 func (l *Log) isAlone() bool {
 	voters := l.members.GetVoters()
 	return len(voters) == 1 && voters[0] == l.id && len(l.members.GetVotersOutgoing()) == 0
 }
 
-// Tick moves the clock on by one tick.
+// Tick advances the logical clock by one tick.
 func (l *Log) Tick() {
 	defer recoverLibrary(&l.broken)
 	l.room.pause = max(0, l.room.pause-1)
@@ -171,7 +181,7 @@ func (l *Log) Tick() {
 	l.ageRead()
 }
 
-// Receive takes a message of another member. One that makes no sense is dropped.
+// Receive processes a message from another member. It drops invalid messages.
 func (l *Log) Receive(message []byte) {
 	defer recoverLibrary(&l.broken)
 	if err := l.receive(message); err != nil {
@@ -181,7 +191,7 @@ func (l *Log) Receive(message []byte) {
 
 func (l *Log) receive(message []byte) error {
 	if len(message) == 0 {
-		return nil // a sign of life
+		return nil // a keepalive
 	}
 	if message[0] == leaderLeaves {
 		return l.receiveAnnouncement(message)
@@ -209,8 +219,9 @@ func (l *Log) receive(message []byte) error {
 	return l.node.Step(m)
 }
 
-// Propose puts p into the log, or passes it on to the leader. While there is too much that no majority has confirmed, p waits, and
-// IsFull is true. While the disk is full, a node alone refuses p.
+// Propose appends p to the log, or forwards it to the leader. If the leader has too many
+// uncommitted entries, p is held back and IsFull reports true. The only voter of a cluster rejects
+// p while its disk is full.
 func (l *Log) Propose(p *Proposal) {
 	defer recoverLibrary(&l.broken)
 	if p.Wanted == nil || p.Wanted() {
@@ -234,14 +245,16 @@ func (l *Log) propose(p *Proposal) {
 	}
 }
 
-// Fail ends Run with why: this node must not take part any more.
+// Fail makes Run return err. It is for a node that must no longer take part in the cluster.
 func (l *Log) Fail(why error) { l.broken = why }
 
-// IsFull reports whether Propose must not be called: the last proposal waits, until Settle has made room.
+// IsFull reports whether a proposal is held back. If so, Propose must not be called until
+// ProcessReady has been able to append that proposal.
 func (l *Log) IsFull() bool { return l.held != nil }
 
-// Settle does all that follows from what has happened. What the disk has no room for is put off (room.go). Errors: *LibraryError, and other
-// ones of the store and the Machine.
+// ProcessReady does all the work that results from earlier calls: it saves, sends and applies until
+// the library has nothing more to do. Work that fails on a full disk is postponed (disk_full.go).
+// Errors: *LibraryError, and other errors of the store and the state machine.
 func (l *Log) Settle() (err error) {
 	defer recoverLibrary(&err)
 	for {
@@ -249,7 +262,7 @@ func (l *Log) Settle() (err error) {
 			return l.broken
 		}
 		if l.told.Role == Leader && !l.Leads() {
-			l.tell() // before the new term is saved: the disk may hang
+			l.tell() // report before saving the new term, because the disk may stall
 		}
 		if err := l.handleAll(); err != nil {
 			return err
@@ -266,7 +279,7 @@ func (l *Log) Settle() (err error) {
 	}
 }
 
-// handleAll does what the library asks for until it asks for nothing, or the disk has no room for it.
+// handleAllReady handles each Ready until the library has no more, or the disk is full.
 func (l *Log) handleAll() error {
 	l.startRead()
 	for l.room.pause == 0 && l.node.HasReady() {
@@ -283,8 +296,11 @@ func (l *Log) handleAll() error {
 	return nil
 }
 
-// Run does all of that as ticks, messages and proposals come, and calls each function of calls, which may use the Log. It ends with ctx (nil), or when the log
-// cannot go on. A function that ends ctx may have replaced the store: nothing is done after it.
+// Run drives the log with ticks, messages and proposals. It also runs each function from calls,
+// which may use the Log. It returns nil when ctx ends, and an error if the log cannot continue.
+//
+// A function from calls that cancels ctx may have replaced the contents of the store, so Run does
+// no more work after it.
 func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan func()) error {
 	defer l.refuseHeld()
 	for ctx.Err() == nil {
@@ -318,7 +334,7 @@ func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan 
 	return nil
 }
 
-// refuseHeld answers who waits for room when nobody makes any.
+// failBlocked fails the proposal that is held back, if any, when Run returns.
 func (l *Log) refuseHeld() {
 	if p := l.held; p != nil {
 		l.held = nil
@@ -326,7 +342,8 @@ func (l *Log) refuseHeld() {
 	}
 }
 
-// receiveQueued takes a message and those behind it, so that they share one durable write.
+// receiveQueued processes a message and the ones queued after it, so that they share one durable
+// write.
 func (l *Log) receiveQueued(first []byte) {
 	l.Receive(first)
 	for n, bytes := 1, len(first); n < ProposalsWaiting && bytes < messageBytesMax && l.broken == nil; n++ {
@@ -340,7 +357,7 @@ func (l *Log) receiveQueued(first []byte) {
 	}
 }
 
-// proposeQueued takes what else is there, so that all of it shares one durable write.
+// proposeQueued processes the queued proposals, so that they share one durable write.
 func (l *Log) proposeQueued(proposals <-chan *Proposal) {
 	for range ProposalsWaiting {
 		if l.IsFull() {
@@ -355,8 +372,9 @@ func (l *Log) proposeQueued(proposals <-chan *Proposal) {
 	}
 }
 
-// tidy lets the Machine tidy up. The channel it returns is closed while there is more to do, so that the loop comes back as
-// soon as nobody waits; a full disk puts it off until something else has happened.
+// cleanup runs one step of the state machine's background work. If work remains, it returns a
+// closed channel, so that Run continues without blocking. Otherwise it returns nil. A full disk
+// postpones the work until the next event.
 func (l *Log) tidy() (<-chan struct{}, error) {
 	more, err := l.machine.Tidy()
 	if _, full := errors.AsType[*storage.DiskFullError](err); full || err == nil && !more {
@@ -367,8 +385,9 @@ func (l *Log) tidy() (<-chan struct{}, error) {
 	return again, err
 }
 
-// recoverLibrary makes an error of what the library panics with: what it says through its logger, and errors of the store, which
-// it cannot return. Both mean that this log is not what it was. Any other panic goes on.
+// recoverLibrary converts the library's panics into errors. The library panics through its logger,
+// and with errors from the store, which it cannot return. Both mean that this log is no longer
+// consistent. Any other panic is raised again.
 func recoverLibrary(err *error) {
 	switch reason := recover().(type) {
 	case nil:

@@ -16,11 +16,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// fullList is a list whose disk has no room for a while.
+// diskFullMachine is a listMachine that fails a number of times on a full disk when it applies a
+// configuration change.
 type fullList struct {
 	list
 	fullFor int
-	members chan struct{} // closed when a change of members is published
+	members chan struct{} // closed when a configuration change has been applied
 }
 
 func (m *fullList) Apply(entries []raft.Entry) (bool, error) {
@@ -35,8 +36,8 @@ func (m *fullList) Apply(entries []raft.Entry) (bool, error) {
 	return m.list.Apply(entries)
 }
 
-// A full disk repeats the step that applies entries. The library must hear of a change of members once: it ends the process when a
-// joint change begins twice.
+// On a full disk, the same entries are applied repeatedly. The library must see a configuration
+// change only once, because it panics if a joint configuration is entered twice.
 func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	store, _ := openStore(t, memfs.New())
 	found(t, store, 1, 1)
@@ -58,7 +59,7 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	go func() { ended <- log.Run(ctx, nil, nil) }()
 	for waiting := true; waiting; {
 		select {
-		case ticks <- time.Time{}: // there may be room now
+		case ticks <- time.Time{}: // triggers a retry
 		case <-published:
 			waiting = false
 		case err := <-ended:
@@ -74,7 +75,7 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	}
 }
 
-// What a member has not confirmed is in memory: it is bounded.
+// Entries that a follower has not acknowledged are held in memory, so their size is limited.
 func TestLog_BoundsWhatIsUnderWay(t *testing.T) {
 	const bound, entry = 4 << 20, 1 << 20
 	s := newSim(t, 1, 3, 0, func(o *raft.Options) { o.InflightBytesMax, o.CheckpointEvery = bound, 1000 })
@@ -101,7 +102,8 @@ func TestLog_BoundsWhatIsUnderWay(t *testing.T) {
 	}
 }
 
-// A leader without a majority does not collect entries for ever. What it cannot take waits, and is decided later.
+// A leader without a majority does not accumulate entries without limit. A proposal beyond the
+// limit waits, and is committed later.
 func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 	s := newSim(t, 1, 3, 0, func(o *raft.Options) { o.UncommittedBytesMax = 1000 })
 	s.calm(60)
@@ -133,7 +135,8 @@ func TestLog_HoldsProposalsWithoutAMajority(t *testing.T) {
 	}
 }
 
-// A member whose log lacks what it had confirmed must not go on, and must not take the process along.
+// A member whose log lacks entries that it had acknowledged must stop, but must not crash the
+// process.
 func TestLog_EndsWhenItsLogWasLost(t *testing.T) {
 	s := newSim(t, 1, 3, 0, nil)
 	s.calm(60)
@@ -161,7 +164,7 @@ func TestLog_EndsWhenItsLogWasLost(t *testing.T) {
 	}
 }
 
-// shortList is a list whose disk has no room for the entry "large".
+// lowSpaceMachine is a listMachine whose disk has no space for the entry "large".
 type shortList struct {
 	list
 	full    bool
@@ -178,7 +181,8 @@ func (m *shortList) Apply(entries []raft.Entry) (bool, error) {
 	return m.list.Apply(entries)
 }
 
-// A node starts although a decided entry finds no room: with all before that entry, and with the rest once there is room.
+// A node starts even if a committed entry does not fit on the disk. It applies the entries before
+// that one, and the rest once there is space.
 func TestOpen_AppliesWhatFitsOnAFullDisk(t *testing.T) {
 	store, _ := openStore(t, memfs.New())
 	found(t, store, 1, 1)

@@ -8,8 +8,8 @@ import (
 	"go.etcd.io/raft/v3"
 )
 
-// libraryLogger passes what the Raft library says on to the log of the node. Its routine remarks are of interest to those
-// who look for a fault only.
+// libraryLogger adapts the Raft library's logging to the node's logger. The library's routine
+// messages are useful only for debugging, so Info is logged at debug level.
 type libraryLogger struct{ log *slog.Logger }
 
 var _ raft.Logger = libraryLogger{}
@@ -35,7 +35,8 @@ func (l libraryLogger) Errorf(format string, v ...any) {
 	l.write(slog.LevelError, fmt.Sprintf(format, v...))
 }
 
-// Fatal and Panic are broken promises of the log: going on would spread them. recoverLibrary makes errors of them.
+// Fatal and Panic report a violated invariant of the log, which would spread if the node continued.
+// They panic, and recoverLibrary converts that into an error.
 func (l libraryLogger) Fatal(v ...any) { panic(&LibraryError{Text: fmt.Sprint(v...)}) }
 
 func (l libraryLogger) Fatalf(format string, v ...any) {

@@ -2,43 +2,51 @@ package raft
 
 import "github.com/rookerydb/rookery/internal/storage"
 
-// Machine does what the log says. The goroutine that the Log belongs to calls it.
+// StateMachine applies committed entries. Its methods are called on the goroutine that owns the
+// Log.
 type Machine interface {
-	// Apply does what entries say, in their order, all or nothing: after an error nothing has changed, and after a
-	// *storage.DiskFullError the same entries come again. Nobody may see it before Publish. inLog says that some of it is durable
-	// in the log only.
+	// Apply applies entries in order, atomically. After an error nothing has changed, and after a
+	// *storage.DiskFullError the same entries are passed again. The effects must not be visible
+	// before Publish. logOnly reports whether some of the effects are durable only in the log.
 	Apply(entries []Entry) (inLog bool, err error)
-	// Install replaces everything by a snapshot of another member, in the transaction that makes it durable. After an error nothing has changed, and the same
-	// snapshot may come again. Nobody may see it before Publish.
+	// Install replaces the whole state with another member's snapshot, within the transaction that
+	// makes the snapshot durable. After an error nothing has changed, and the same snapshot may be
+	// passed again. The new state must not be visible before Publish.
 	Install(tx *storage.WriteTx, snapshot []byte, index, term uint64) error
-	// Publish shows what the last Apply or Install has done, and answers who waits for it.
+	// Publish makes the effects of the last Apply or Install visible, and delivers the results to
+	// waiting proposers.
 	Publish()
-	// Stall answers who waits for an entry that was taken: it may still be decided, or is, and why says what it waits for.
+	// FailPending releases the proposers that wait for accepted entries. Those entries may be
+	// committed already or later; cause says why they cannot be applied now.
 	Stall(why error)
-	// Snapshot returns what all entries so far have led to. It may leave out what is durable elsewhere.
+	// Snapshot encodes the state after all applied entries. It may omit state that is durable
+	// elsewhere.
 	Snapshot() []byte
-	// Tidy does a little of the work that nobody waits for. It reports whether there is more.
+	// Cleanup does a small amount of background work, and reports whether more remains.
 	Tidy() (more bool, err error)
 }
 
-// Entry is a decided entry of the log.
+// Entry is a committed log entry.
 type Entry struct {
 	Index, Term uint64
-	Data        []byte // as it was proposed; empty in a leader's first entry
-	Members     bool   // it changes the members of the cluster
-	// Refused is set by Apply: the members stay as they are.
+	Data        []byte // as proposed; empty in a leader's first entry
+	Members     bool   // the entry changes the cluster's configuration
+	// Rejected is set by Apply to cancel the configuration change.
 	Refused bool
 }
 
-// Proposal is an entry that somebody wants in the log.
+// Proposal is a request to append an entry to the log.
 type Proposal struct {
 	Data []byte
-	// MakesRoom says that the entry leads to free space on the disk: it is taken for longer than others when that is full.
+	// FreesSpace reports that the entry leads to free disk space. It may then use the space that is
+	// reserved for a full disk.
 	MakesRoom bool
-	// Wanted is called before the log takes the entry, by the goroutine that the Log belongs to. If it is false, that never happens, and Taken is not
-	// called. Nil: always wanted.
+	// Claim, if not nil, is called on the goroutine that owns the Log, before the log accepts the
+	// entry. If it returns false, the proposal is dropped and OnAccepted is not called.
 	Wanted func() bool
-	// Taken is called once, by the same goroutine: in which term the log has taken the entry, which is durable then or on its way to others, or why it
-	// never will be decided. An entry that was taken is lost when one of a later term is decided before it.
+	// OnAccepted is called once, on the same goroutine. If err is nil, the entry was accepted in
+	// term, and is durable here or on its way to other nodes. Otherwise err says why the entry will
+	// never be committed. An accepted entry is lost if an entry of a later term is committed before
+	// it.
 	Taken func(term uint64, err error)
 }

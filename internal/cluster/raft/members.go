@@ -9,18 +9,20 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// Change says what an entry does to the members, for the Raft library. What it means to everybody else is in the entry's data.
+// ChangeType is the type of a configuration change, as the Raft library sees it. The entry's data
+// describes the change for the state machine.
 type Change uint8
 
-// The changes.
+// The types of configuration changes.
 const (
-	AddLearner Change = iota + 1 // a member that gets the log, and does not vote
-	AddVoter                     // a new member that votes, or a learner from now on
+	AddLearner Change = iota + 1 // add a member that receives the log but does not vote
+	AddVoter                     // add a voter, or promote a learner
 	Remove
 )
 
-// ProposeChange puts p into the log, as an entry that changes the part of the member with that Raft id. It answers p with *NoLeaderError where this node does
-// not lead, and with *ChangeWaitsError while another change is under way.
+// ProposeConfChange appends p to the log as a configuration change for the member with the given
+// Raft ID. It fails p with a *NoLeaderError if this node is not the leader, and with a
+// *ConfChangePendingError while another change is in progress.
 func (l *Log) ProposeChange(p *Proposal, change Change, id uint64) {
 	defer recoverLibrary(&l.broken)
 	if p.Wanted != nil && !p.Wanted() {
@@ -34,7 +36,7 @@ func (l *Log) ProposeChange(p *Proposal, change Change, id uint64) {
 	case status.RaftState != raft.StateLeader:
 		p.Taken(0, &NoLeaderError{})
 	case l.changing == status.GetTerm() || l.appliedTerm != status.GetTerm():
-		p.Taken(0, &ChangeWaitsError{}) // the library would make it an entry that does nothing
+		p.Taken(0, &ChangeWaitsError{}) // the library would turn it into an empty entry
 	default:
 		kind := map[Change]raftpb.ConfChangeType{AddLearner: raftpb.ConfChangeAddLearnerNode, AddVoter: raftpb.ConfChangeAddNode, Remove: raftpb.ConfChangeRemoveNode}[change]
 		err := l.node.ProposeConfChange(&raftpb.ConfChangeV2{
@@ -49,31 +51,33 @@ func (l *Log) ProposeChange(p *Proposal, change Change, id uint64) {
 	}
 }
 
-// TransferLeadership asks the member with that Raft id to take over. It may fail without a word.
+// TransferLeadership asks the member with the given Raft ID to take over as the leader. The
+// transfer may fail silently.
 func (l *Log) TransferLeadership(to uint64) {
 	defer recoverLibrary(&l.broken)
 	l.announce(HandOver)
 	l.node.TransferLeader(to)
 }
 
-// Campaign starts an election, unless this node leads or does not vote.
+// Campaign starts an election, unless this node is the leader or not a voter.
 func (l *Log) Campaign() {
 	defer recoverLibrary(&l.broken)
 	if !l.Leads() {
 		l.expect(Requested)
 	}
-	_ = l.node.Campaign() // whoever cannot be elected stays what it is
+	_ = l.node.Campaign() // a node that cannot be elected keeps its role
 }
 
-// Member says how far another member is, as its leader knows.
+// Progress describes a follower as the leader sees it.
 type Member struct {
 	RaftID  uint64
 	Votes   bool
-	Active  bool   // heard of within an election timeout
-	Matches uint64 // up to this index it has the log
+	Active  bool   // it has responded within the election timeout
+	Matches uint64 // the highest index that is known to be in its log
 }
 
-// Members returns the others. Only a leader knows them; elsewhere there are none.
+// Followers returns the progress of all other members, sorted by Raft ID. It returns nil unless
+// this node is the leader.
 func (l *Log) Members() (list []Member) {
 	l.node.WithProgress(func(id uint64, kind raft.ProgressType, p tracker.Progress) {
 		if id != l.id && l.Leads() {
@@ -84,16 +88,16 @@ func (l *Log) Members() (list []Member) {
 	return list
 }
 
-// Leads reports whether this node leads.
+// IsLeader reports whether this node is the leader.
 func (l *Log) Leads() bool { return l.node.BasicStatus().RaftState == raft.StateLeader }
 
-// LastIndex returns the last entry of the log, decided or not.
+// LastIndex returns the index of the last entry in the log, whether or not it is committed.
 func (l *Log) LastIndex() uint64 {
 	last, _ := l.store.LastIndex() // never fails
 	return last
 }
 
-// Role is what a member does in an election.
+// Role is a node's Raft role.
 type Role string
 
 // The roles.
@@ -103,16 +107,16 @@ const (
 	Leader    Role = "Leader"
 )
 
-// Status says who leads.
+// Status describes the leadership, as this node sees it.
 type Status struct {
-	Leader uint64 // Raft id; 0: nobody, as far as this node knows
+	Leader uint64 // Raft ID of the leader; 0 if this node knows of none
 	Term   uint64
-	Role   Role   // of this node
-	Former uint64 // the leader before, which may be the same; 0: this node has known none
-	Reason Reason // why that one has stopped leading
+	Role   Role   // this node's role
+	Former uint64 // the previous leader, which may equal Leader; 0 if there was none
+	Reason Reason // why the previous leader lost leadership
 }
 
-// status returns the Status of now.
+// status returns the current Status, without Former and Reason.
 func (l *Log) status() Status {
 	now := l.node.BasicStatus()
 	s := Status{Leader: now.Lead, Term: now.GetTerm(), Role: Follower}
@@ -126,7 +130,7 @@ func (l *Log) status() Status {
 	return s
 }
 
-// tell reports a Status that is new.
+// reportStatus calls Options.OnStatusChange if the Status has changed.
 func (l *Log) tell() {
 	now := l.status()
 	if l.explain(&now); now != l.told {

@@ -7,30 +7,36 @@ import (
 	"go.etcd.io/raft/v3"
 )
 
-// passing is what a member remembers of proposals that it has passed on to the leader.
+// proposalForwarder tracks the proposals that a follower has forwarded to the leader. It replaces
+// the library's forwarding, which loses proposals silently and would append a resent one twice.
 //
-// A proposal acts once at most: the leader takes it in the term that it names, and in the order of the numbers. So an entry is either of that term,
-// or never comes; and who repeats a message because it may be lost does no harm.
+// A forwarded proposal is appended at most once. Each one carries a term and a sequence number, and
+// the leader accepts it only in that term and only if it has the next number. The entry is
+// therefore appended in that term or never, and it is safe to resend a message that may have been
+// lost.
 type passing struct {
-	start uint64 // drawn when the log was opened: numbers of an earlier life mean something else
-	to    uint64 // the leader in
+	start uint64 // Options.SessionID; sequence numbers of different sessions are unrelated
+	to    uint64 // the leader in term
 	term  uint64
-	first uint64   // number of the first in sent
-	sent  [][]byte // whole messages that the leader has not confirmed
+	first uint64   // sequence number of unacked[0]
+	sent  [][]byte // encoded messages that the leader has not acknowledged
 	bytes int
-	idle  int // ticks since something was sent or confirmed
+	idle  int // ticks since the last send or acknowledgment
 }
 
-// taking is what a leader remembers of proposals of others.
+// forwardedProposals is the leader's record of the proposals that followers have forwarded in one
+// term.
 type taking struct {
 	term uint64
-	next map[proposer]uint64 // number of the next proposal
+	next map[proposer]uint64 // the next expected sequence number
 }
 
-// proposer is one start of a member. What an earlier one has sent may arrive after the next one's.
+// proposer identifies one session of a member. Messages of an earlier session may arrive after
+// messages of a later one.
 type proposer struct{ from, start uint64 }
 
-// pass passes p on to the leader. It is false when there is none, or when too much waits already.
+// forward sends p to the leader. It reports false if there is no leader, or if too many proposals
+// are unacknowledged.
 func (l *Log) pass(p *Proposal, status raft.BasicStatus) bool {
 	leader, w := status.Lead, &l.passing
 	if leader == raft.None || leader == l.id {
@@ -42,13 +48,14 @@ func (l *Log) pass(p *Proposal, status raft.BasicStatus) bool {
 	}
 	m := appendPassed(nil, passed{kind: proposalPassed, from: l.id, start: w.start, term: w.term, number: w.first + uint64(len(w.sent)), data: p.Data})
 	w.sent, w.bytes, w.idle = append(w.sent, m), w.bytes+len(m), 0
-	l.transport.Send(w.to, m, false) // repeated until it is confirmed
+	l.transport.Send(w.to, m, false) // resent until it is acknowledged
 	p.Taken(w.term, nil)
 	return true
 }
 
-// followLeader forgets what was passed on in another term: whoever waits learns from the log what became of it. A term has one leader, who goes on with the numbers when this
-// member has lost sight of it for a while.
+// trackLeader updates the forwarder's term and leader. In a new term it drops the unacknowledged
+// proposals; their proposers learn the outcome from the log. A term has only one leader, so the
+// sequence numbers continue if this member loses contact with it for a while.
 func (l *Log) followLeader(status raft.BasicStatus) {
 	w := &l.passing
 	if w.term != status.GetTerm() {
@@ -59,7 +66,7 @@ func (l *Log) followLeader(status raft.BasicStatus) {
 	}
 }
 
-// repeatPassed sends again what may have been lost.
+// resendForwarded resends the unacknowledged proposals every resendTicks.
 func (l *Log) repeatPassed() {
 	w := &l.passing
 	if len(w.sent) == 0 {
@@ -77,7 +84,8 @@ func (l *Log) repeatPassed() {
 	}
 }
 
-// receivePassed takes a proposal of another member, or the leader's word that it has taken some.
+// receiveForwarded processes a forwarded proposal, or the leader's acknowledgment of forwarded
+// proposals.
 func (l *Log) receivePassed(message []byte) error {
 	p, err := decodePassed(message)
 	if err != nil {
@@ -85,7 +93,7 @@ func (l *Log) receivePassed(message []byte) error {
 	}
 	status := l.node.BasicStatus()
 	if status.GetTerm() != p.term {
-		return nil // the sender gets to know of the newer term, or this one will
+		return nil // the node with the older term will learn of the newer one
 	}
 	if p.kind == proposalsTaken {
 		w := &l.passing
@@ -110,7 +118,8 @@ func (l *Log) receivePassed(message []byte) error {
 	return nil
 }
 
-// takePassed puts a proposal of another member into the log, if it is the next one, and returns the number of the next.
+// acceptForwarded appends a forwarded proposal if it has the next expected sequence number. It
+// returns the number that is expected now.
 func (l *Log) takePassed(p passed) uint64 {
 	t := &l.taking
 	if t.term != p.term {

@@ -7,20 +7,24 @@ import (
 	"go.etcd.io/raft/v3"
 )
 
-// reading finds out how far the log was decided at some moment, by asking the leader, who asks a majority.
+// readIndexTracker tracks ReadIndex requests (Raft thesis, section 6.4): the leader confirms its
+// leadership with a quorum, and returns its commit index. Only one request is in flight at a time,
+// and it serves all reads that were queued before it was sent.
 type reading struct {
-	waiting []func(index uint64) // since the try in flight began
-	asked   []func(index uint64) // that the try answers
-	context [16]byte             // of the try: start, and number
+	waiting []func(index uint64) // reads that arrived after the current request was sent
+	asked   []func(index uint64) // reads that the current request serves
+	context [16]byte             // identifies the current request: session ID and attempt number
 	tries   uint64
-	age     int // of the try, in ticks
+	age     int // ticks since the current request was sent
 }
 
-// Read calls done with an index of the log: whoever has applied the log up to it knows all that was decided before Read was called. It is called by the
-// goroutine that the Log belongs to, when a majority has answered; never, if none does.
+// ReadIndex calls done with an index for a linearizable read: the log up to that index contains
+// every entry that was committed before the call. done runs on the goroutine that owns the Log,
+// once a majority has responded. It is never called if no majority responds.
 func (l *Log) Read(done func(index uint64)) { l.reading.waiting = append(l.reading.waiting, done) }
 
-// startRead begins a try for all who wait, unless one is under way.
+// startRead sends a request for all queued reads, unless one is in flight. The only voter of a
+// cluster completes them at once.
 func (l *Log) startRead() {
 	r := &l.reading
 	if len(r.asked) > 0 || len(r.waiting) == 0 {
@@ -37,7 +41,8 @@ func (l *Log) startRead() {
 	l.tryRead()
 }
 
-// tryRead asks with a context that was never used before: an answer to an earlier try may be older than who waits now.
+// sendReadIndex sends a request with a context that was never used before, because the response to
+// an earlier request may predate the reads that are waiting now.
 func (l *Log) tryRead() {
 	r := &l.reading
 	if !planted.Is(planted.ReuseContext) {
@@ -49,7 +54,8 @@ func (l *Log) tryRead() {
 	l.node.ReadIndex(append([]byte(nil), r.context[:]...))
 }
 
-// ageRead tries again when an answer is overdue: questions and answers can be lost.
+// retryRead sends a new request if the response is overdue, since requests and responses can be
+// lost.
 func (l *Log) ageRead() {
 	if r := &l.reading; len(r.asked) > 0 {
 		if r.age++; r.age >= electionTicks {
@@ -58,7 +64,8 @@ func (l *Log) ageRead() {
 	}
 }
 
-// answerReads tells those who wait for the try in flight.
+// completeReads completes the reads in flight, if states contains the response to the current
+// request.
 func (l *Log) answerReads(states []raft.ReadState) {
 	r := &l.reading
 	for _, s := range states {

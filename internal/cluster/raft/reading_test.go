@@ -7,14 +7,15 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 )
 
-// A leader that has been replaced, and does not know it, answers no read by what members have confirmed before. Version 3.6 of the library did: a repeated question made old answers to it count again, also
-// for the questions of others that had come meanwhile (etcd issue 20418).
+// A leader that has been replaced without knowing it must not complete a read based on earlier
+// acknowledgments. Version 3.6 of the library did: a duplicated request made old acknowledgments
+// count again, even for other requests that had arrived in the meantime (etcd issue 20418).
 func TestRead_LateAnswersConfirmNothingNew(t *testing.T) {
 	s := newSim(t, 1, 3, 0, nil)
 	s.calm(60)
 	old, others := s.leader()
 	asker, other := others[0], others[1]
-	// take returns what one member has sent to another one, which does not get it.
+	// intercept removes and returns the messages in flight from one member to another.
 	take := func(from, to *member) (list []letter) {
 		s.letters = slices.DeleteFunc(s.letters, func(l letter) bool {
 			if l.from == from.id && l.to == to.id {
@@ -38,7 +39,7 @@ func TestRead_LateAnswersConfirmNothingNew(t *testing.T) {
 	give(take(old, other))
 	give(take(old, asker))
 	late := take(asker, old)
-	give(take(other, old)) // a majority
+	give(take(other, old)) // completes the majority
 	if len(question) == 0 || len(late) == 0 {
 		t.Fatal("nothing was asked, or not confirmed: the run shows nothing")
 	}
@@ -61,7 +62,7 @@ func TestRead_LateAnswersConfirmNothingNew(t *testing.T) {
 	before := s.reads
 	s.read(old)
 	s.settle(old)
-	give(question) // comes once more
+	give(question) // a duplicate of the request
 	give(late)
 	s.calm(60)
 	if s.reads != before+1 {

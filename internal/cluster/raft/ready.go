@@ -13,15 +13,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// handle does what one Ready of the library asks, in the one order that keeps all promises:
+// handleReady processes one Ready. The order of the steps is essential:
 //
-//  1. a leader's entries and heartbeats go out, so that followers write while this node does (Ongaro, Consensus: Bridging
-//     Theory and Practice, 10.2.1);
-//  2. entries, term and vote become durable;
-//  3. all other messages go out: they promise what is durable now;
-//  4. what is decided is applied, and only then shown.
+//  1. A leader sends its entries and heartbeats, so that followers write in parallel with it
+//     (Ongaro, Consensus: Bridging Theory and Practice, section 10.2.1).
+//  2. The entries, term and vote are made durable.
+//  3. All other messages are sent. They vouch for state that is now durable.
+//  4. Committed entries are applied, and only then published.
 //
-// After an error the library is ahead of the store, and must be started anew.
+// After an error, the library is ahead of the store and must be restarted.
 func (l *Log) handle(ready *raft.Ready) error {
 	l.send(coalesce(ready.Messages), true)
 	if planted.Is(planted.PromiseEarly) {
@@ -40,7 +40,8 @@ func (l *Log) handle(ready *raft.Ready) error {
 	return l.takeCheckpoint()
 }
 
-// send sends those messages that may go out before this node has saved its part, or the others.
+// send sends a subset of messages. If early is true, it sends the ones that may go out before this
+// node has saved the Ready; otherwise it sends the rest.
 func (l *Log) send(messages []*raftpb.Message, early bool) {
 	for _, m := range messages {
 		kind := m.GetType()
@@ -61,7 +62,8 @@ func (l *Log) send(messages []*raftpb.Message, early bool) {
 	}
 }
 
-// save makes durable what has to be. A hard state that only moved the commit index is left for apply, and for the next save.
+// save makes the snapshot, entries and hard state of ready durable. If only the commit index has
+// changed, that is left to apply or to the next save.
 func (l *Log) save(ready *raft.Ready) error {
 	if !raft.IsEmptySnap(ready.Snapshot) {
 		return l.install(ready)
@@ -75,7 +77,7 @@ func (l *Log) save(ready *raft.Ready) error {
 	}
 	err := l.store.Save(b)
 	if storage.IsDiskFull(err) && b.Also != nil {
-		err = l.store.Save(b) // the storage has tidied up since, and may use a journal again
+		err = l.store.Save(b) // the failed attempt made storage clean up, so it may be able to reuse a journal
 	}
 	if err != nil {
 		return err
@@ -87,7 +89,8 @@ func (l *Log) save(ready *raft.Ready) error {
 	return nil
 }
 
-// apply hands decided entries to the Machine. The library hears of a change of members when nothing can fail any more.
+// apply passes committed entries to the state machine. It applies configuration changes to the
+// library last, when nothing can fail any more.
 func (l *Log) apply(decided []*raftpb.Entry) error {
 	if len(decided) == 0 {
 		return nil
@@ -101,7 +104,9 @@ func (l *Log) apply(decided []*raftpb.Entry) error {
 		return err
 	}
 	last := entries[len(entries)-1].Index
-	// Who acts on a decision must know of it after a restart. A node alone finds it out anew before anybody can ask.
+	// A node that acts on a committed entry must still know it as committed after a restart. The
+	// only voter of a cluster needs no write for that, because it commits its log again before Open
+	// returns.
 	if inLog && !l.isAlone() && !planted.Is(planted.ForgetCommit) {
 		if err := l.store.RaiseCommit(last); err != nil {
 			return err
@@ -118,13 +123,14 @@ func (l *Log) apply(decided []*raftpb.Entry) error {
 	return nil
 }
 
-// memberChange is a change of members with its position among the entries.
+// confChangeEntry is a configuration change with its position in a batch of entries.
 type memberChange struct {
 	raftpb.ConfChangeI
 	at int
 }
 
-// readEntries returns decided entries as the Machine gets them, and the changes of members among them.
+// convertEntries converts the library's entries into the form that the state machine takes, and
+// also returns the configuration changes among them.
 func readEntries(decided []*raftpb.Entry) ([]Entry, []memberChange, error) {
 	entries := make([]Entry, len(decided))
 	var changes []memberChange
@@ -152,7 +158,8 @@ func readEntries(decided []*raftpb.Entry) ([]Entry, []memberChange, error) {
 	return entries, changes, nil
 }
 
-// takeCheckpoint replaces the beginning of the log by a snapshot when enough of it was applied. A full disk only puts it off.
+// takeCheckpoint saves a snapshot and compacts the log, once enough entries have been applied since
+// the last snapshot. A full disk only postpones it.
 func (l *Log) takeCheckpoint() error {
 	if l.applied < l.checkpoint+l.every {
 		return nil

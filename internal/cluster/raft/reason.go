@@ -8,43 +8,47 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Reason says why the last leader has stopped leading, as far as this node knows.
+// Reason says why the previous leader lost leadership, as far as this node knows.
 type Reason string
 
 // The reasons.
 const (
 	FirstContact Reason = "FirstContact" // this node has known no leader since it started
-	Reconnected  Reason = "Reconnected"  // it has not: this node was out of contact, and there was no election
-	LeaderSilent Reason = "LeaderSilent" // it was not heard for an election timeout
-	HandOver     Reason = "HandOver"     // it asked another node to take over, as before it stops
+	Reconnected  Reason = "Reconnected"  // it did not: this node was out of contact, and there was no election
+	LeaderSilent Reason = "LeaderSilent" // it was silent for an election timeout
+	HandOver     Reason = "HandOver"     // it transferred leadership, for example before a shutdown
 	Requested    Reason = "Requested"    // an operator started an election on this node
-	DiskHangs    Reason = "DiskHangs"    // it handed over because its disk does not respond
-	DiskFull     Reason = "DiskFull"     // it had no room for its log
-	Stalled      Reason = "Stalled"      // it is this node, whose loop has stood still for longer than the others wait
-	NoMajority   Reason = "NoMajority"   // it is this node, which has not heard of a majority
-	NewerTerm    Reason = "NewerTerm"    // it is this node, and the others have gone on without it
+	DiskHangs    Reason = "DiskHangs"    // it transferred leadership because its disk is stalled
+	DiskFull     Reason = "DiskFull"     // it had no disk space for its log
+	// it is this node, whose Raft loop was blocked for longer than the others wait
+	Stalled    Reason = "Stalled"
+	NoMajority Reason = "NoMajority" // it is this node, which lost contact with the majority
+	NewerTerm  Reason = "NewerTerm"  // it is this node, and the others have moved to a newer term
 )
 
-// announced are the reasons that a leader tells the others, by their number in a message.
+// announcedReasons lists the reasons that a leader announces to its followers. A message contains
+// an index into this list.
 var announced = [...]Reason{HandOver, DiskHangs, DiskFull}
 
-// cause is what this node has seen lately that explains the next change of the leader. It is for people: nothing is decided by it.
+// expectedReason is a recent event that would explain the next leader change. It is only for
+// diagnostics, and does not affect the protocol.
 type cause struct {
 	reason Reason
-	ticks  int // for which it still counts while the leader stays
+	ticks  int // ticks until it expires, unless the leader changes first
 }
 
-// expect notes why the leader is about to change.
+// expect records why the leader is about to change.
 func (l *Log) expect(reason Reason) { l.cause = cause{reason, causeTicks} }
 
-// ageCause forgets a reason that has led to nothing.
+// expireReason drops the expected reason if no leader change has followed it in time.
 func (l *Log) ageCause() {
 	if l.cause.ticks = max(0, l.cause.ticks-1); l.cause.ticks == 0 {
 		l.cause.reason = ""
 	}
 }
 
-// announce tells the other members why this node is about to stop leading. Nodes of older builds drop the message.
+// announce notifies the followers why this node is about to give up leadership. Older builds drop
+// the message.
 func (l *Log) announce(reason Reason) {
 	l.expect(reason)
 	for code, r := range announced {
@@ -53,7 +57,7 @@ func (l *Log) announce(reason Reason) {
 		}
 		message := append(binary.BigEndian.AppendUint64([]byte{leaderLeaves}, l.told.Term), byte(code))
 		for _, m := range l.Members() {
-			l.transport.Send(m.RaftID, message, true) // without it they report a silent leader
+			l.transport.Send(m.RaftID, message, true) // if it is lost, they report LeaderSilent
 		}
 	}
 }
@@ -68,15 +72,17 @@ func (l *Log) receiveAnnouncement(message []byte) error {
 	return nil
 }
 
-// noteTransfer recognizes a handover that was not announced.
+// noteTransfer detects a leadership transfer that was not announced.
 func (l *Log) noteTransfer(m *raftpb.Message) {
-	forced := m.GetType() == raftpb.MsgVote && len(m.GetContext()) > 0 // only the vote of a handover has a context
+	// only the vote request of a transfer has a context
+	forced := m.GetType() == raftpb.MsgVote && len(m.GetContext()) > 0
 	if l.cause.reason == "" && (forced || m.GetType() == raftpb.MsgTimeoutNow) {
 		l.expect(HandOver)
 	}
 }
 
-// explain fills in why now differs from what was told last.
+// fillReason sets current.Former and current.Reason, by comparing current with the last reported
+// Status.
 func (l *Log) explain(now *Status) {
 	before := l.told
 	now.Former, now.Reason = before.Former, before.Reason
@@ -86,7 +92,7 @@ func (l *Log) explain(now *Status) {
 		} else if before.Leader == raft.None && now.Leader != raft.None && now.Term == l.formerTerm {
 			now.Reason = Reconnected
 		}
-		return // the same election goes on, or none
+		return // the same election is still in progress, or there is none
 	}
 	now.Former, l.formerTerm = before.Leader, before.Term
 	switch {

@@ -9,17 +9,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// room is what is known of the disk.
+// diskFullState tracks a full disk.
 type room struct {
-	full  error // why the last step was put off; nil when all was done
-	pause int   // ticks until the next try
+	full  error // why the last Ready failed; nil once a save has succeeded
+	pause int   // ticks until the next attempt
 }
 
-// fallBack goes back to the log as the disk has it, after a step for which there was no room. That is what a crash would leave, which Raft allows at
-// any time: what a node has not saved it has promised to nobody.
+// restartFromDisk restarts the library from the stored log, after a Ready has failed on a full
+// disk. The result is the same as after a crash, which Raft tolerates at any time, because a node
+// acknowledges nothing that it has not saved.
 //
-// So a node alone forgets entries that it could not save, and refuses their proposals: they will not come back when there is room. What it has saved is
-// decided, and is applied at once. Among several nodes, others may have the entries already.
+// The only voter of a cluster thus drops the entries that it could not save, and rejects their
+// proposals: they will not reappear when there is space. The entries that it has saved are
+// committed, and are applied at once. With several voters, other nodes may already have the dropped
+// entries, so their outcome is uncertain.
 func (l *Log) fallBack(full *storage.DiskFullError) error {
 	if l.room.full == nil {
 		l.log.Warn("the cluster log waits for free space on the disk", "err", full)
@@ -54,8 +57,9 @@ func (l *Log) fallBack(full *storage.DiskFullError) error {
 	return l.start(committed)
 }
 
-// applyWhatFits applies decided entries one by one, up to the first for which the disk has no room. Entries that were applied before the restart need none,
-// so the node never shows an older state than it did then. decided is Options.Decided.
+// applyWhatFits applies committed entries one at a time, and stops at the first one that fails on
+// the full disk. Entries that were applied before the restart need no space, so the node never
+// publishes an older state than it did then. durableIndex is Options.DurableIndex.
 func (l *Log) applyWhatFits(decided uint64) error {
 	committed := max(decided, l.node.BasicStatus().GetCommit())
 	for l.applied < committed {
@@ -64,7 +68,7 @@ func (l *Log) applyWhatFits(decided uint64) error {
 			err = l.apply(entries)
 		}
 		if err == nil && l.applied == committed && l.isAlone() {
-			committed, err = l.decidedAlone() // it stops at each change of members
+			committed, err = l.decidedAlone() // committedAlone stops at each configuration change
 		}
 		if storage.IsDiskFull(err) {
 			break
@@ -76,7 +80,8 @@ func (l *Log) applyWhatFits(decided uint64) error {
 	return l.start(committed)
 }
 
-// decidedAlone returns up to where the stored log is decided by this node alone: all of it, unless other members come in.
+// committedAlone returns the index up to which the stored log is committed if this node is the only
+// voter. That is the whole log, or the first unapplied configuration change, which may add voters.
 func (l *Log) decidedAlone() (uint64, error) {
 	last, _ := l.store.LastIndex() // never fails
 	for next := l.applied + 1; next <= last; {
@@ -94,13 +99,14 @@ func (l *Log) decidedAlone() (uint64, error) {
 	return last, nil
 }
 
-// refusal says why a node alone takes no proposal: the disk was full, and still is.
+// checkDiskFull returns an error if this node is the only voter, and its disk was full and still
+// is. The caller then rejects its proposal.
 func (l *Log) refusal() error {
 	if l.room.full == nil || !l.isAlone() {
 		return nil
 	}
 	l.room.pause = 0
-	err := l.node.Campaign() // the first thing that has to be saved
+	err := l.node.Campaign() // the election is the first thing that has to be saved
 	if err == nil {
 		err = l.handleAll()
 	}
@@ -111,20 +117,22 @@ func (l *Log) refusal() error {
 	return l.room.full
 }
 
-// savesRoom tells whether what is to be saved may use the room that is kept on a full disk: commands that give some back, and the few bytes of an election
-// that a node alone wins before it takes them.
+// mayUseReserve reports whether the next save may use the space that is reserved for a full disk.
+// The only voter of a cluster may use it for commands that free space, and for the few bytes of the
+// election that it must win before it can accept them.
 func (l *Log) savesRoom() bool {
 	return l.isAlone() && !slices.ContainsFunc(l.unsaved, func(p proposed) bool { return !p.MakesRoom })
 }
 
-// stored is the log in a store, with what a node knows besides.
+// storageOverlay is the store as the library sees it, with a configuration and a commit index that
+// may be newer than the stored ones.
 type stored struct {
 	*raftstore.Store
 	members   *raftpb.ConfState
 	committed uint64
 }
 
-// InitialState implements raft.Storage.
+// InitialState returns the stored hard state with the overlay's commit index and configuration.
 func (s stored) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
 	hard, _, err := s.Store.InitialState()
 	if err == nil && hard.GetCommit() < s.committed {

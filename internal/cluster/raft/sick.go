@@ -7,20 +7,23 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// sickness is what a member remembers while its disk hangs. Heartbeats need no disk, so the library would let it lead forever (docs/adr/0075).
+// diskStallState tracks a stalled disk. Heartbeats do not touch the disk, so the library would let
+// a node with a stalled disk lead forever (docs/adr/0075).
 //
-// A sick leader hands over, and a sick follower neither takes over nor starts an election. It still votes, and if nobody else gets elected it runs after all:
-// it may have the longest log, or all disks may be slow.
+// A leader with a stalled disk transfers leadership. A follower with a stalled disk neither accepts
+// a transfer nor starts an election. It still votes, and it does campaign in the end if no other
+// node is elected, because it may have the longest log, or all disks may be slow.
 type sickness struct {
 	now        bool
 	leaderless int // ticks without a leader
-	pause      int // ticks until the next attempt to hand over
+	pause      int // ticks until the next transfer attempt
 	attempts   int
-	heard      uint64 // the member that has answered a heartbeat last
-	first      int    // the place of the member that the first attempt was for
+	heard      uint64 // the member that last responded to a heartbeat
+	first      int    // position among the other voters of the first attempt's target
 }
 
-// tickSickness hands over while this node is sick and leads.
+// tickDiskStall samples the state of the disk, and tries to transfer leadership while this node is
+// the leader and its disk is stalled.
 func (l *Log) tickSickness() {
 	s := &l.sickness
 	s.now = l.sick != nil && l.sick()
@@ -38,16 +41,18 @@ func (l *Log) tickSickness() {
 	if len(others) == 0 {
 		return
 	}
-	// Who is chosen may be down or sick, too, so each gets its turn. The first is the one that was heard last.
+	// The target may be down or stalled too, so the attempts go round all voters. They start with
+	// the voter that responded last.
 	if s.attempts == 0 {
 		s.first = max(0, slices.IndexFunc(others, func(m Member) bool { return m.RaftID == s.heard }))
 	}
 	if s.pause == 0 {
-		l.announce(DiskHangs) // a tick ahead, or the request for votes overtakes it
+		l.announce(DiskHangs) // one tick early, or the vote request would overtake the announcement
 		return
 	}
 	l.node.TransferLeader(others[(s.first+s.attempts)%len(others)].RaftID)
-	// The library takes no proposals during an attempt, so those that nobody accepts must leave time for work.
+	// The library accepts no proposals during a transfer. After a round of failed attempts, pause
+	// to leave time for work.
 	if s.attempts++; s.attempts%len(others) == 0 {
 		s.pause = sickTicks
 	} else {
@@ -55,7 +60,8 @@ func (l *Log) tickSickness() {
 	}
 }
 
-// declines tells whether m would make this node the leader, and must be dropped.
+// declinesLeadership reports whether m must be dropped, because it could make this node the leader
+// while its disk is stalled.
 func (l *Log) declines(m *raftpb.Message) bool {
 	s := &l.sickness
 	return s.now && (m.GetType() == raftpb.MsgTimeoutNow || m.GetType() == raftpb.MsgPreVote && m.GetFrom() == l.id && s.leaderless < sickTicks)

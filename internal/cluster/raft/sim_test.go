@@ -24,12 +24,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// list is a Machine whose State is the beginnings of all that was proposed, in the order of the log.
+// listMachine is a StateMachine whose state is a list of the first bytes of each proposal, in log
+// order.
 type list struct {
 	Values  []string
 	next    []string
-	seen    int    // how many values were published
-	applied uint64 // index of the last entry
+	seen    int    // number of published values
+	applied uint64 // index of the last applied entry
 }
 
 func (m *list) Apply(entries []raft.Entry) (inLog bool, err error) {
@@ -68,42 +69,42 @@ type member struct {
 	log    *raft.Log
 	list   *list
 	cutOff bool
-	sent   int      // bytes of messages to it
-	acked  []string // values that were proposed here and shown here
-	joined bool     // it was a member from the beginning, or was made one
-	gone   bool     // it was removed
-	asked  []string // that the log has taken, and that are not shown yet
+	sent   int      // bytes of messages sent to it
+	acked  []string // values that were proposed and published on this member
+	joined bool     // it was an initial member, or was added
+	gone   bool
+	asked  []string // values that the log has accepted but that are not published yet
 }
 
-// letter is a message on its way.
+// simMessage is a message in flight.
 type letter struct {
 	from, to uint64
 	bytes    []byte
 	snapshot bool
 }
 
-// sim is a cluster without goroutines: what happens next is drawn from a seed.
+// sim simulates a cluster without goroutines. Its seed determines each next event.
 type sim struct {
 	t        *testing.T
 	rand     *rand.Rand
 	members  []*member
 	letters  []letter
-	late     []letter           // that arrive much later, some of them for the second time
-	cuts     map[[2]uint64]bool // from one member to another
+	late     []letter           // messages that arrive much later, some of them as duplicates
+	cuts     map[[2]uint64]bool // by direction {from, to}
 	proposed int
 	crashes  int
-	refused  map[string]bool // values that were refused: nobody may ever see them
-	fills    int             // how many of them by a full disk
-	known    uint64          // index of the last entry that some node has shown
+	refused  map[string]bool // values that were rejected, and must never be applied
+	fills    int             // how many of them were rejected on a full disk
+	known    uint64          // the highest index that any node has published
 	reads    int
 	installs int
 	calmed   bool
-	tune     func(*raft.Options) // nil, or what is special about this cluster
-	habits   []int               // how often each of events happens
-	trace    hash.Hash           // of all that has happened
+	tune     func(*raft.Options) // adjusts each member's options; may be nil
+	habits   []int               // relative frequency of each element of events
+	trace    hash.Hash           // hash of everything that has happened
 }
 
-// port is the way out of one member.
+// simTransport is one member's Transport and SnapshotSender.
 type port struct {
 	sim  *sim
 	from uint64
@@ -138,7 +139,7 @@ func openStore(t testing.TB, disk *memfs.FS) (*raftstore.Store, *storage.Env) {
 	return store, env
 }
 
-// found writes the first snapshot of a cluster, for the member called id.
+// bootstrap writes the initial snapshot of a cluster, for the member with the given ID.
 func found(t testing.TB, store *raftstore.Store, id uint64, members ...uint64) {
 	t.Helper()
 	err := store.Save(raftstore.Batch{
@@ -153,7 +154,7 @@ func found(t testing.TB, store *raftstore.Store, id uint64, members ...uint64) {
 	}
 }
 
-// join writes the beginning of a node that waits for a cluster to take it in.
+// join writes the initial state of a node that waits to be added to a cluster.
 func join(t testing.TB, store *raftstore.Store, id uint64) {
 	t.Helper()
 	if err := store.Save(raftstore.Batch{Identity: &raftstore.Identity{Tag: fmt.Sprint("N", id), RaftID: id}}); err != nil {
@@ -161,10 +162,10 @@ func join(t testing.TB, store *raftstore.Store, id uint64) {
 	}
 }
 
-// newSim starts size members, and spares that may join later.
+// newSim starts a cluster of size members, and spares more nodes that may join later.
 func newSim(t *testing.T, seed uint64, size, spares int, tune func(*raft.Options)) *sim {
 	t.Helper()
-	cryptotest.SetGlobalRandom(t, seed) // the library draws election times from it
+	cryptotest.SetGlobalRandom(t, seed) // the library draws election timeouts from it
 	s := &sim{refused: map[string]bool{}, cuts: map[[2]uint64]bool{}, t: t, rand: rand.New(rand.NewPCG(seed, 1)), trace: sha256.New(), tune: tune}
 	var ids []uint64
 	for i := range size {
@@ -187,7 +188,8 @@ func newSim(t *testing.T, seed uint64, size, spares int, tune func(*raft.Options
 	return s
 }
 
-// start opens m from its disk. What it has shown before it must know again at once.
+// start opens m from its disk, and checks that it immediately has everything that it had published
+// before.
 func (s *sim) start(m *member) {
 	s.t.Helper()
 	store, _ := openStore(s.t, m.disk)
@@ -222,10 +224,11 @@ func (s *sim) start(m *member) {
 	}
 }
 
-// events are what may happen to a member, with how often it does. They return the member that has something to settle.
+// events lists what can happen to a member, with the relative frequency. Each function returns the
+// member that has work to process, or nil.
 var events = []struct {
 	often  int
-	steady bool // it is as frequent in all runs
+	steady bool // the weight is the same in all runs
 	do     func(s *sim, m *member) *member
 }{
 	{250, true, func(_ *sim, m *member) *member { m.log.Tick(); return m }},
@@ -245,7 +248,9 @@ var events = []struct {
 	{20, false, func(s *sim, _ *member) *member { return s.deliverLate() }},
 }
 
-// drawHabits settles how often each event happens in this run: what only a few of them lead to together shows when there is much of these, and nothing of others.
+// drawWeights chooses the frequency of each event for this run (swarm testing). A bug that needs a
+// combination of a few events is more likely to show when those events are frequent and the others
+// are absent.
 func (s *sim) drawHabits() {
 	s.habits = make([]int, len(events))
 	for i, e := range events {
@@ -255,7 +260,7 @@ func (s *sim) drawHabits() {
 	}
 }
 
-// step lets one thing happen.
+// step runs one random event.
 func (s *sim) step() {
 	m := s.members[s.rand.IntN(len(s.members))]
 	sum := 0
@@ -272,7 +277,8 @@ func (s *sim) step() {
 	}
 }
 
-// deliver hands over one message, in any order; some are lost, and some come twice.
+// deliver delivers one message, not always in order. Some messages are lost, and some are
+// duplicated.
 func (s *sim) deliver() *member {
 	if len(s.letters) == 0 {
 		return nil
@@ -298,7 +304,8 @@ func (s *sim) deliver() *member {
 	return s.bring(l)
 }
 
-// deliverLate hands over a message that has waited for long, or comes for the second time. It may have left before its members were cut off.
+// deliverDelayed delivers a delayed or duplicated message. It ignores partitions, since the message
+// may have been sent before them.
 func (s *sim) deliverLate() *member {
 	if len(s.late) == 0 {
 		return nil
@@ -315,12 +322,12 @@ func (s *sim) bring(l letter) *member {
 	return s.members[l.to-1]
 }
 
-// isCut tells whether l does not arrive.
+// isCut reports whether a partition drops l.
 func (s *sim) isCut(l letter) bool {
 	return s.members[l.to-1].cutOff || s.members[l.from-1].cutOff || s.cuts[[2]uint64{l.from, l.to}]
 }
 
-// hand gives l to whom it is for.
+// receive passes l to its recipient.
 func (s *sim) hand(l letter) {
 	s.t.Helper()
 	to := s.members[l.to-1]
@@ -338,7 +345,8 @@ func (s *sim) hand(l letter) {
 	s.settle(s.members[l.from-1])
 }
 
-// changeMembers lets somebody join, vote or go. Three of those that voted in the beginning stay, so that there is a majority.
+// changeMembers adds, promotes or removes a random node. The first three voters always stay, so
+// that a majority remains.
 func (s *sim) changeMembers() {
 	m := s.members[s.rand.IntN(len(s.members))]
 	change := []raft.Change{raft.AddLearner, raft.AddVoter, raft.Remove}[s.rand.IntN(3)]
@@ -358,7 +366,8 @@ func (s *sim) changeMembers() {
 	}
 }
 
-// read asks m how far the log is. The answer must not be older than what anybody had shown before.
+// read starts a ReadIndex request on m. The result must not be lower than any index that was
+// published before the request.
 func (s *sim) read(m *member) {
 	known := s.known
 	m.log.Read(func(index uint64) {
@@ -369,7 +378,8 @@ func (s *sim) read(m *member) {
 	})
 }
 
-// crash cuts the power of m, and starts it on what its disk has left. The new disk dies by itself, in the middle of a step.
+// crash cuts m's power, and restarts it from what its disk has retained. The new disk loses power
+// by itself later, in the middle of a step.
 func (s *sim) crash(m *member) {
 	s.t.Helper()
 	s.crashes++
@@ -399,7 +409,8 @@ func (s *sim) propose(m *member) {
 	}})
 }
 
-// settle does what follows, and notes which proposals of m are answered now.
+// processReady lets m process its pending work, records which of its proposals are now
+// acknowledged, and checks that its values are a prefix of the longest list.
 func (s *sim) settle(m *member) {
 	s.t.Helper()
 	before := len(m.list.Values)
@@ -429,7 +440,8 @@ func (s *sim) settle(m *member) {
 	}
 }
 
-// calm ends all faults, and lets time pass: enough for all to have the same.
+// runWithoutFaults ends all faults and runs the given number of ticks, so that the members can
+// converge.
 func (s *sim) calm(ticks int) {
 	s.t.Helper()
 	s.calmed = true
@@ -447,7 +459,7 @@ func (s *sim) calm(ticks int) {
 	}
 }
 
-// deliverAll delivers messages in their order until there are none. Those of members that are cut off are lost.
+// deliverAll delivers messages in order until none are left. Messages across a partition are lost.
 func (s *sim) deliverAll() {
 	s.t.Helper()
 	for len(s.letters) > 0 {
@@ -462,7 +474,7 @@ func (s *sim) deliverAll() {
 	}
 }
 
-// leader returns who leads, and the others.
+// leader returns the leader and the other members.
 func (s *sim) leader() (*member, []*member) {
 	s.t.Helper()
 	i := slices.IndexFunc(s.members, func(m *member) bool { return m.log.Leads() })
@@ -472,10 +484,10 @@ func (s *sim) leader() (*member, []*member) {
 	return s.members[i], slices.Delete(slices.Clone(s.members), i, i+1)
 }
 
-// rare counts what must have happened in some run.
+// coverage counts the events that must have happened in at least one run.
 type rare struct{ acked, snapshots, reads, voters, removed, fills int }
 
-// run returns the hash of everything that happened.
+// run runs one simulation, and returns the hash of its trace.
 func run(t *testing.T, seed uint64, steps int, seen *rare) string {
 	t.Helper()
 	size, spares := 3, 2
@@ -527,8 +539,9 @@ func run(t *testing.T, seed uint64, steps int, seen *rare) string {
 	return fmt.Sprintf("%x", s.trace.Sum(nil))
 }
 
-// Whatever happens to messages, nodes and disks: what was acknowledged is on all nodes in the same order, once, and no node forgets what it
-// has shown. What was refused is nowhere. The same seed gives the same run.
+// Under any faults of messages, nodes and disks, every acknowledged value is on all nodes exactly
+// once and in the same order, no node loses what it has published, and no rejected value is
+// applied. The same seed produces the same run.
 func TestLog_KeepsItsPromises(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)

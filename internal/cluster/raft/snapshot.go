@@ -12,14 +12,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Courier sends snapshots: what a member gets that lacks more than is left of the log. They have rows, and are too large for a message.
+// SnapshotSender sends snapshots to followers that need entries which have been compacted. A
+// snapshot includes the value store, and is too large for a message.
 type Courier interface {
-	// SendSnapshot begins to send all that the Machine has now, and returns at once. The other side ends by giving message to Log.Install. Whoever sent calls
-	// SnapshotSent when it is over.
+	// SendSnapshot starts to send the state machine's current state, and returns at once. The
+	// receiver finishes by passing message to Log.InstallSnapshot. The sender calls
+	// Log.ReportSnapshot when the transfer has ended.
 	SendSnapshot(to uint64, message []byte)
 }
 
-// sendSnapshot answers the library's wish to send the newest snapshot of the store by sending what there is now.
+// sendSnapshot handles a MsgSnap from the library. It sends the state machine's current state in
+// place of the store's latest snapshot, which the library asked for.
 func (l *Log) sendSnapshot(m *raftpb.Message) {
 	to := m.GetTo()
 	if _, ok := l.sending[to]; ok || l.courier == nil {
@@ -45,7 +48,8 @@ func (l *Log) sendSnapshot(m *raftpb.Message) {
 	l.courier.SendSnapshot(to, b)
 }
 
-// SnapshotSent says that the member with that Raft id has a snapshot, or that it did not get it.
+// ReportSnapshot reports whether the transfer of a snapshot to the member with the given Raft ID
+// has succeeded.
 func (l *Log) SnapshotSent(to uint64, ok bool) {
 	defer recoverLibrary(&l.broken)
 	delete(l.sending, to)
@@ -56,12 +60,13 @@ func (l *Log) SnapshotSent(to uint64, ok bool) {
 	l.node.ReportSnapshot(to, status)
 }
 
-// Install takes a snapshot whose rows have all arrived. It may be too old by now: then nothing changes, and Machine.Install is not called.
+// InstallSnapshot processes the message of a snapshot whose values have all arrived. If the
+// snapshot is out of date by now, nothing changes and StateMachine.Install is not called.
 func (l *Log) Install(message []byte) (err error) {
 	defer func() { err = cmp.Or(err, l.broken) }()
 	defer recoverLibrary(&l.broken)
 	if l.room.pause > 0 {
-		return l.room.full // it would be installed later, when its rows may be gone again
+		return l.room.full // it would be installed later, when its staged values may have been dropped
 	}
 	m := &raftpb.Message{}
 	if err := proto.Unmarshal(message, m); err != nil {
@@ -73,7 +78,8 @@ func (l *Log) Install(message []byte) (err error) {
 	return l.node.Step(m)
 }
 
-// install makes a snapshot durable, together with what the Machine does with its rows and what else is in the same step.
+// saveSnapshot makes the snapshot of ready durable, in one transaction with the state machine's
+// changes and the rest of ready.
 func (l *Log) install(ready *raft.Ready) error {
 	snap := ready.Snapshot
 	index, term := snap.GetMetadata().GetIndex(), snap.GetMetadata().GetTerm()
@@ -89,7 +95,8 @@ func (l *Log) install(ready *raft.Ready) error {
 	return nil
 }
 
-// keptFrom returns the last index that may go from the log, at most upto: members to whom a snapshot is being sent need what comes after it.
+// limitCompaction returns the last index that may be compacted, which is at most compactTo. A
+// follower that is receiving a snapshot needs the entries after that snapshot.
 func (l *Log) keptFrom(upto uint64) uint64 {
 	for _, index := range l.sending {
 		upto = min(upto, index)

@@ -1,16 +1,17 @@
 package raft
 
-// Transport carries messages between the members of a cluster. It may lose, delay, repeat and reorder them: the library
-// sends again what matters.
+// Transport carries messages between the members of a cluster. It may lose, delay, duplicate and
+// reorder them; the library resends the ones that matter.
 type Transport interface {
-	// Send passes a message on to the member with that Raft id. It never waits; false means that the message was dropped. An urgent one is small, and
-	// keeps or makes a leader: it should not wait behind others.
+	// Send queues a message for the member with the given Raft ID. It never blocks, and reports
+	// false if it dropped the message. An urgent message is small and maintains or elects a leader,
+	// so it should not wait behind other messages.
 	Send(to uint64, message []byte, urgent bool) bool
-	// Received has the messages for this node.
+	// Received returns the channel of incoming messages.
 	Received() <-chan []byte
 }
 
-// nowhere is the transport of a node that is alone.
+// noopTransport is the transport of a node without peers.
 type nowhere struct{}
 
 func (nowhere) Send(uint64, []byte, bool) bool { return false }

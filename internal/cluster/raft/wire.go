@@ -5,18 +5,19 @@ import (
 	"fmt"
 )
 
-// What members send to each other is a message of the Raft library, or one of ours about a proposal that was passed on. Numbers are big endian:
+// A message between members is a message of the Raft library, a notice that the leader steps down,
+// a forwarded proposal or its acknowledgment. Numbers are big endian:
 //
 //	off  bytes  what
 //	  0      1  kind
 //	           kind raftMessage: the rest is a raftpb.Message
-//	           kind leaderLeaves: 8 bytes, the term that ends, and 1 byte, why (announced, reason.go)
-//	           others:
-//	  1      8  Raft id of the sender
-//	  9      8  number of the proposer's start
+//	           kind stepDownNotice: the term that ends (8 bytes), and an index into announcedReasons (1 byte)
+//	           other kinds:
+//	  1      8  Raft ID of the sender
+//	  9      8  session ID of the proposer
 //	 17      8  term in which the proposer knows the leader
-//	 25      8  number of the proposal, from 0 on in each start and term; of a taken, the first one that is not taken
-//	 33      …  of a proposal, its data
+//	 25      8  sequence number, from 0 in each session and term; in a forwardAck, the next one expected
+//	 33      …  in a forwardedProposal, the entry's data
 const (
 	raftMessage    = 0
 	proposalPassed = 1
@@ -27,7 +28,7 @@ const (
 	passedDataOff     = 33
 )
 
-// passed is a message about proposals that were passed on to the leader.
+// forwardMessage is a forwarded proposal, or the leader's acknowledgment.
 type passed struct {
 	kind                      byte
 	from, start, term, number uint64
@@ -42,7 +43,7 @@ func appendPassed(dst []byte, p passed) []byte {
 	return append(dst, p.data...)
 }
 
-// decodePassed reads a message of ours. Its data lies in b.
+// decodeForwardMessage decodes a forwardMessage. Its data points into b.
 func decodePassed(b []byte) (p passed, err error) {
 	if len(b) < passedDataOff || b[0] != proposalPassed && (b[0] != proposalsTaken || len(b) > passedDataOff) {
 		return p, fmt.Errorf("a message of %d bytes is none", len(b))

@@ -1,11 +1,13 @@
-// Package raftstore keeps a Raft log, its hard state and its newest snapshot in a storage.Env.
+// Package raftstore stores a Raft log, its hard state and its latest snapshot in a storage.Env.
 //
-// Start at Store (store.go), which is a raft.Storage: what the Raft library reads. Save (save.go) is the one write: it
-// makes all of a Ready durable in one transaction. Snapshot and Compact (snapshot.go) replace the beginning of the log by
-// a snapshot of what it did.
+// Start at Store (store.go), which implements raft.Storage, the interface through which the Raft
+// library reads. Store.Save (save.go) is the main write: it makes a whole Ready durable in one
+// transaction. Store.Checkpoint (snapshot.go) saves a snapshot and compacts the log.
 //
-// The log is a tree from index to entry, without gaps: it starts after the compaction point and ends at the last index,
-// both of which Store also keeps in memory. format.go has the bytes; docs/format/raft.md says the same.
+// The log is a tree that maps indexes to entries, without gaps. It starts after the compaction
+// point and ends at the last index; Store also keeps both in memory. format.go defines the stored
+// format, which docs/format/raft.md also describes.
 //
-// The methods are for one goroutine, the raft loop. The package starts none, and it does not interpret entries.
+// A Store is used by one goroutine, the Raft loop. The package starts no goroutines, has no locks,
+// and does not interpret entries.
 package raftstore

@@ -12,7 +12,6 @@ type CorruptError struct {
 	Why  string
 }
 
-// Kind implements the fault package's contract.
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string { return fmt.Sprintf("raft log: %s %s", e.What, e.Why) }

@@ -18,19 +18,19 @@ const (
 // Keys of stateTree.
 const (
 	hardStateKey = "hard-state" // term, vote, commit
-	compactedKey = "compacted"  // index, term of the last entry that is gone
+	compactedKey = "compacted"  // index and term of the last compacted entry
 	metadataKey  = "snapshot-metadata"
 	dataKey      = "snapshot-data"
 	identityKey  = "identity" // an Identity, as JSON
 	refusalsKey  = "refusals" // Refusals, as JSON
-	runsKey      = "runs"     // of other nodes: an object from Raft ids to Runs
+	runsKey      = "runs"     // the last Incarnation of each peer, as a JSON object by Raft ID
 )
 
 // Layout of an entry, big endian:
 //
 //	offset  bytes  what
 //	0       8      term
-//	8       1      type: 0 normal, 1 change of members, 2 change of members by joint consensus
+//	8       1      type: 0 normal, 1 ConfChange, 2 ConfChangeV2 (joint consensus)
 //	9       …      data
 const (
 	entryTypeOff = 8
@@ -52,7 +52,8 @@ func appendEntry(dst []byte, e *raftpb.Entry) []byte {
 	return append(dst, e.GetData()...)
 }
 
-// decodeEntry copies what it keeps of b. An entry without data has nil data.
+// decodeEntry decodes an entry. The result does not point into b. An entry without data has nil
+// Data.
 func decodeEntry(index uint64, b []byte) (*raftpb.Entry, error) {
 	if len(b) < entryDataOff {
 		return nil, &CorruptError{What: "entry", Why: "is shorter than its header"}
@@ -68,7 +69,7 @@ func decodeEntry(index uint64, b []byte) (*raftpb.Entry, error) {
 	return e, nil
 }
 
-// entryTerm reads the term alone.
+// entryTerm decodes only the term of an entry.
 func entryTerm(b []byte) (uint64, error) {
 	if len(b) < entryDataOff {
 		return 0, &CorruptError{What: "entry", Why: "is shorter than its header"}
@@ -96,7 +97,8 @@ func decodeHardState(b []byte) (*raftpb.HardState, error) {
 	}, nil
 }
 
-// place is an index in the log and the term of the entry there. Layout, big endian: index 8 bytes, term 8 bytes.
+// entryID identifies a log entry by its index and term. Layout, big endian: index 8 bytes, term 8
+// bytes.
 type place struct{ index, term uint64 }
 
 const placeBytes = 16
@@ -113,7 +115,8 @@ func decodePlace(b []byte) (place, error) {
 	return place{index: binary.BigEndian.Uint64(b), term: binary.BigEndian.Uint64(b[8:])}, nil
 }
 
-// The metadata of a snapshot (index, term, members) is a protobuf message of the Raft library: raftpb.SnapshotMetadata.
+// appendMetadata appends the metadata of a snapshot (index, term and configuration) as the Raft
+// library's protobuf message, raftpb.SnapshotMetadata.
 func appendMetadata(dst []byte, m *raftpb.SnapshotMetadata) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.MarshalAppend(dst, m)
 }
@@ -126,7 +129,8 @@ func decodeMetadata(b []byte) (*raftpb.SnapshotMetadata, error) {
 	return raftpb.EnsureSnapshotMetadata(&m), nil
 }
 
-// stateValue returns the bytes stored under key of stateTree, in place; ok is false when there are none.
+// stateValue returns the value of key in stateTree, without copying it. ok is false if the key does
+// not exist.
 func stateValue(tx storage.Tx, key string) (value []byte, ok bool, err error) {
 	tree, ok := tx.Tree(stateTree)
 	if !ok {

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// The bytes on disk are a format: this is how they look.
+// These encodings are a stored format, and must not change.
 func TestFormat_Bytes(t *testing.T) {
 	f := func(what string, got []byte, want string) {
 		t.Helper()

@@ -7,24 +7,30 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Identity is who this node is in the cluster. It lies beside the log, since a vote belongs to who gave it.
+// Identity identifies this node in its cluster. It is stored with the log, because a vote is bound
+// to the node that cast it.
 type Identity struct {
-	Tag    string // as change vectors and topologies name it
-	RaftID uint64 // as the Raft library does; never 0
-	// Instance is a GUID of this log: it stays when the node joins another cluster. Empty in data that was written before nodes had one.
+	Tag    string // the node's name in change vectors and topologies
+	RaftID uint64 // the node's ID in the Raft library; never 0
+	// Instance is a GUID of this log. It stays the same when the node joins another cluster. It is
+	// empty in data of older versions.
 	Instance string `json:",omitempty"`
-	// ClusterID is the cluster that has taken the node in, of which it knows nothing else before it gets a snapshot. Empty for a node that began alone.
+	// ClusterID is the cluster that the node has joined. The node knows nothing else about that
+	// cluster until it receives a snapshot. It is empty for a node that bootstrapped its own
+	// cluster.
 	ClusterID string `json:",omitempty"`
-	// Recoveries are those of that cluster, for the same time.
+	// Recoveries lists the recoveries of that cluster, also for use until the first snapshot.
 	Recoveries []string `json:",omitempty"`
-	// Starts is how often the node has started while it had others, and Runs a random number for each of the last starts, the newest one last.
+	// Starts counts the node's incarnations, which are its starts with a network. Runs has a random
+	// number for each of the latest incarnations, oldest first.
 	Starts uint64   `json:",omitempty"`
 	Runs   []uint32 `json:",omitempty"`
-	// Former says that what lies beside the log of databases is from before the node joined. Whoever opens databases puts it aside first.
+	// Former reports that the databases in the data directory date from before the node joined.
+	// They must be moved aside before any database is opened.
 	Former bool `json:",omitempty"`
 }
 
-// Identity returns who this node is; ok is false where nothing says so.
+// Identity returns this node's identity. ok is false if none is stored.
 func (s *Store) Identity() (id Identity, ok bool) { return s.identity, s.identity.RaftID != 0 }
 
 func (s *Store) putIdentity(tx *storage.WriteTx, id Identity) error {

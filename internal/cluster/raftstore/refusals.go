@@ -10,7 +10,7 @@ import (
 // Refusals lists the members that refuse this node's connections. The list applies to one
 // membership: it is void once the node has another Raft ID or its cluster was recovered.
 type Refusals struct {
-	RaftID     uint64 // of this node
+	RaftID     uint64 // this node's Raft ID
 	Recoveries int    // how many recoveries the cluster had gone through
 	// NewestVersion is the highest cluster version that this node's build knew.
 	NewestVersion int
@@ -19,7 +19,7 @@ type Refusals struct {
 
 // Refusal is one member's reason to refuse this node.
 type Refusal struct {
-	RaftID uint64 // of the member
+	RaftID uint64 // the refusing member's Raft ID
 	Cause  RefusalCause
 	Reason string
 	Remedy string `json:",omitempty"`

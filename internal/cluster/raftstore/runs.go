@@ -7,13 +7,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Run is one start of a node.
+// Incarnation identifies one start of a node.
 type Run struct {
-	Starts uint64 // how many there were, with this one
+	Starts uint64 // number of starts, including this one
 	Number uint32 // random
 }
 
-// Runs returns the last start of each other node that this one has met, by its Raft id.
+// Incarnations returns the last incarnation that this node has seen of each peer, by Raft ID.
 func (s *Store) Runs() (runs map[uint64]Run, err error) {
 	runs = map[uint64]Run{}
 	err = s.env.View(func(tx *storage.ReadTx) error {
@@ -29,7 +29,7 @@ func (s *Store) Runs() (runs map[uint64]Run, err error) {
 	return runs, err
 }
 
-// SaveRuns replaces what Runs returns.
+// SaveIncarnations durably replaces the map that Incarnations returns.
 func (s *Store) SaveRuns(runs map[uint64]Run) error {
 	text, err := json.Marshal(runs)
 	if err != nil {

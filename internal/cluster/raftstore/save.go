@@ -11,21 +11,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Batch is what one Ready of the Raft library asks to be made durable. Each part may be missing.
+// Batch holds the parts of a Ready that must be made durable. Each part is optional.
 type Batch struct {
 	HardState *raftpb.HardState
-	Entries   []*raftpb.Entry  // follow on what is stored, or overwrite its end
+	Entries   []*raftpb.Entry  // follow the stored entries, or overwrite their tail
 	Snapshot  *raftpb.Snapshot // replaces the whole log
-	Identity  *Identity        // of this node, from now on
-	// Also is done in the same transaction, after the rest.
+	Identity  *Identity        // this node's new identity
+	// InTx runs in the same transaction, after the other parts are written.
 	Also func(tx *storage.WriteTx) error
 }
 
-// Save makes b durable in one transaction: snapshot first, then entries, then hard state. Entries overwrite what is
-// stored from their first index on; those that a snapshot has replaced already are left out.
+// Save makes b durable in one transaction: first the snapshot, then the entries, then the hard
+// state. The entries replace the stored log from their first index on. Entries that are already
+// compacted are skipped.
 //
-// On an error nothing has changed. raft.ErrSnapOutOfDate: the snapshot is older than the one here. Others are storage's;
-// after a *storage.DiskFullError the same batch may be saved again.
+// After an error, nothing has changed. Save returns raft.ErrSnapOutOfDate if the snapshot is not
+// newer than the stored one. Other errors come from storage; after a *storage.DiskFullError, the
+// same batch may be saved again.
 func (s *Store) Save(b Batch) error {
 	next := *s
 	err := s.env.Update(func(tx *storage.WriteTx) error { return next.save(tx, b) })
@@ -36,7 +38,7 @@ func (s *Store) Save(b Batch) error {
 	return nil
 }
 
-// Replace forgets the log with everything that belongs to it, and saves b in its place, in one transaction.
+// Replace deletes the log and all of its metadata, and saves b in its place, in one transaction.
 func (s *Store) Replace(b Batch) error {
 	next := Store{env: s.env, metadata: raftpb.EnsureSnapshotMetadata(nil)}
 	err := s.env.Update(func(tx *storage.WriteTx) error {
@@ -52,13 +54,14 @@ func (s *Store) Replace(b Batch) error {
 	return nil
 }
 
-// SaveIn is Save as part of a transaction of the caller, after which the log is opened anew: this Store knows nothing of b.
+// SaveIn is like Save, but writes in the caller's transaction and does not update s. The caller
+// must reopen the store afterwards.
 func (s *Store) SaveIn(tx *storage.WriteTx, b Batch) error {
 	next := *s
 	return next.save(tx, b)
 }
 
-// save writes b and moves the copy that it is called on.
+// save writes b and updates s. Callers call it on a copy, which they adopt after the commit.
 func (s *Store) save(tx *storage.WriteTx, b Batch) error {
 	if !raft.IsEmptySnap(b.Snapshot) {
 		if err := s.install(tx, b.Snapshot); err != nil {
@@ -85,7 +88,7 @@ func (s *Store) save(tx *storage.WriteTx, b Batch) error {
 	return b.Also(tx)
 }
 
-// append writes entries and removes what stood behind the last of them.
+// append writes entries, and deletes the stored entries that follow the last of them.
 func (s *Store) append(tx *storage.WriteTx, entries []*raftpb.Entry) error {
 	for len(entries) > 0 && entries[0].GetIndex() <= s.compacted.index {
 		entries = entries[1:]
@@ -116,7 +119,7 @@ func (s *Store) append(tx *storage.WriteTx, entries []*raftpb.Entry) error {
 	return nil
 }
 
-// deleteEntries removes the entries from first to last, both included; all of them are there.
+// deleteEntries deletes the entries from first to last, inclusive. All of them must exist.
 func deleteEntries(tx *storage.WriteTx, first, last uint64) error {
 	if first > last {
 		return nil

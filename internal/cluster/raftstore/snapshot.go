@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Snapshot implements raft.Storage. Its data is a copy.
+// Snapshot returns the latest snapshot. Its data is a copy.
 func (s *Store) Snapshot() (*raftpb.Snapshot, error) {
 	snap := &raftpb.Snapshot{Metadata: proto.CloneOf(s.metadata)}
 	err := s.env.View(func(tx *storage.ReadTx) error {
@@ -26,11 +26,13 @@ func (s *Store) Snapshot() (*raftpb.Snapshot, error) {
 	return snap, nil
 }
 
-// Checkpoint makes data the newest snapshot: what the log up to index has led to, with members as the members at that
-// time. In the same transaction it removes the log up to compactTo, which is index or less; 0 removes nothing. The stored
-// commit index is raised to index: the Raft library refuses to start from a snapshot that is not committed.
+// Checkpoint saves data as the snapshot of the log up to index, with confState as the configuration
+// at that index. In the same transaction, it compacts the log up to compactTo, which is at most
+// index; 0 compacts nothing. It also raises the stored commit index to index, because the Raft
+// library refuses to start from an uncommitted snapshot.
 //
-// index must be in the log and applied. raft.ErrSnapOutOfDate: there is a snapshot of that index or a later one.
+// index must be in the log and applied. Checkpoint returns raft.ErrSnapOutOfDate if there is
+// already a snapshot at that index or a later one.
 func (s *Store) Checkpoint(index uint64, members *raftpb.ConfState, data []byte, compactTo uint64) error {
 	if index <= s.metadata.GetIndex() {
 		return raft.ErrSnapOutOfDate
@@ -60,7 +62,8 @@ func (s *Store) Checkpoint(index uint64, members *raftpb.ConfState, data []byte,
 	return nil
 }
 
-// install replaces everything by snap, which came from another node, or is what a new node begins with.
+// install replaces the log and the snapshot with snap, which is from another node or is the initial
+// snapshot of a new node.
 func (s *Store) install(tx *storage.WriteTx, snap *raftpb.Snapshot) error {
 	at := place{index: snap.GetMetadata().GetIndex(), term: snap.GetMetadata().GetTerm()}
 	if have := s.metadata.GetIndex(); have != 0 && have >= at.index {
@@ -98,7 +101,8 @@ func (s *Store) raiseCommit(tx *storage.WriteTx, index uint64) error {
 	return putState(tx, hardStateKey, appendHardState(nil, s.hard))
 }
 
-// RaiseCommit makes durable that the entries up to index are decided. Where the store knows that already it writes nothing.
+// RaiseCommit durably raises the commit index to index. It writes nothing if the stored commit
+// index is already that high.
 func (s *Store) RaiseCommit(index uint64) error {
 	if s.hard.GetCommit() >= index {
 		return nil
@@ -114,7 +118,8 @@ func (s *Store) RaiseCommit(index uint64) error {
 	return nil
 }
 
-// BeforeTail returns the index before the newest entries: as many as entriesMax, of at most bytesMax together.
+// IndexBeforeTail returns the index just before the tail of the log. The tail is the latest
+// entries, up to entriesMax entries and bytesMax bytes in total.
 func (s *Store) BeforeTail(entriesMax int, bytesMax uint64) (before uint64, err error) {
 	before = s.last
 	err = s.env.View(func(tx *storage.ReadTx) error {
@@ -135,7 +140,7 @@ func (s *Store) BeforeTail(entriesMax int, bytesMax uint64) (before uint64, err 
 	return before, err
 }
 
-// compact removes the log up to index.
+// compact deletes the entries up to and including index.
 func (s *Store) compact(tx *storage.WriteTx, index uint64) error {
 	if index <= s.compacted.index {
 		return nil

@@ -10,20 +10,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Store is a Raft log in an environment. It implements raft.Storage. For one goroutine.
+// Store is a Raft log in a storage environment. It implements raft.Storage. It is not safe for
+// concurrent use.
 type Store struct {
 	env *storage.Env
 
 	hard      *raftpb.HardState        // as stored; nil before the first Save
-	metadata  *raftpb.SnapshotMetadata // of the newest snapshot; never nil
-	compacted place                    // the last entry that is gone; the log starts after it
-	identity  Identity                 // of this node; zero when none is stored
+	metadata  *raftpb.SnapshotMetadata // metadata of the latest snapshot; never nil
+	compacted place                    // the last compacted entry; the log starts after it
+	identity  Identity                 // this node's identity; zero if none is stored
 	last      uint64                   // index of the last entry; compacted.index when the log is empty
 }
 
 var _ raft.Storage = (*Store)(nil)
 
-// Open reads where the log in env begins and ends. env stays the caller's. Errors: *CorruptError, and storage's.
+// Open loads the bounds and the metadata of the log in env. The caller keeps ownership of env.
+// Errors: *CorruptError, and storage errors.
 func Open(env *storage.Env) (*Store, error) {
 	s := &Store{env: env, metadata: raftpb.EnsureSnapshotMetadata(nil)}
 	if err := env.View(func(tx *storage.ReadTx) error { return s.load(tx) }); err != nil {
@@ -40,7 +42,8 @@ func (s *Store) load(tx storage.Tx) error {
 	return s.loadBounds(tx)
 }
 
-// loadBounds finds the last entry and makes sure that the log begins where it should.
+// loadBounds finds the last entry, and checks that the log starts right after the compaction point
+// and has no gaps.
 func (s *Store) loadBounds(tx storage.Tx) error {
 	log, ok := tx.Tree(logTree)
 	if !ok {
@@ -98,27 +101,28 @@ func (s *Store) loadState(tx storage.Tx) error {
 	return err
 }
 
-// IsEmpty reports whether nothing was ever saved here: the log of a new node.
+// IsEmpty reports whether the store has no hard state, entries or snapshot, as on a new node.
 func (s *Store) IsEmpty() bool {
 	return s.hard == nil && s.last == 0 && s.metadata.GetIndex() == 0 && len(s.metadata.GetConfState().GetVoters()) == 0
 }
 
-// HasLog reports whether there is a log, or the snapshot that it begins with. A node that has joined a cluster votes, and remembers that, before it gets either.
+// HasLog reports whether the store has any entries or a snapshot. A node that has joined a cluster
+// can vote, and store its vote, before it has received either.
 func (s *Store) HasLog() bool { return s.last > 0 || s.metadata.GetIndex() > 0 }
 
-// InitialState implements raft.Storage. The members are those of the newest snapshot: changes of members after it are
-// applied again by whoever applies the log.
+// InitialState returns the hard state, and the configuration of the latest snapshot. Later
+// configuration changes are applied again when the log is replayed.
 func (s *Store) InitialState() (*raftpb.HardState, *raftpb.ConfState, error) {
 	return s.hard, s.metadata.GetConfState(), nil
 }
 
-// FirstIndex implements raft.Storage.
+// FirstIndex returns the index of the first entry that is not compacted. It never fails.
 func (s *Store) FirstIndex() (uint64, error) { return s.compacted.index + 1, nil }
 
-// LastIndex implements raft.Storage.
+// LastIndex returns the index of the last entry. It never fails.
 func (s *Store) LastIndex() (uint64, error) { return s.last, nil }
 
-// Term implements raft.Storage.
+// Term returns the term of entry i, which may be the last compacted entry.
 func (s *Store) Term(i uint64) (term uint64, err error) {
 	switch {
 	case i < s.compacted.index:
@@ -155,7 +159,7 @@ func missing(i uint64) error {
 	return &CorruptError{What: fmt.Sprintf("entry %d", i), Why: "is missing"}
 }
 
-// Entries implements raft.Storage: entries lo to hi-1, as many as fit into maxBytes, at least one.
+// Entries returns as many of the entries from lo to hi-1 as fit in maxBytes, but at least one.
 func (s *Store) Entries(lo, hi, maxBytes uint64) (list []*raftpb.Entry, err error) {
 	switch {
 	case lo <= s.compacted.index:

@@ -90,7 +90,7 @@ func TestStore_NewIsEmpty(t *testing.T) {
 	}
 }
 
-// machine holds a Store and the library's own storage in memory, which is the model.
+// machine compares a Store with its model, the library's MemoryStorage.
 type machine struct {
 	fs    *memfs.FS
 	env   *storage.Env
@@ -135,12 +135,12 @@ func (m *machine) reopen(t *rapid.T) {
 	}
 }
 
-// save appends entries, perhaps over some that are there, perhaps with a hard state.
+// save appends entries. It may overwrite existing ones, and may save a hard state.
 func (m *machine) save(t *rapid.T) {
 	first, last := m.bounds()
 	from := rapid.Uint64Range(max(first-1, 1), last+1).Draw(t, "from")
 	if from <= last {
-		m.term++ // only another leader overwrites
+		m.term++ // only a new leader overwrites entries
 	}
 	var b raftstore.Batch
 	for i := range rapid.Uint64Range(0, 5).Draw(t, "count") {
@@ -159,7 +159,7 @@ func (m *machine) save(t *rapid.T) {
 	}
 }
 
-// install takes over a snapshot of another node, sometimes an old one.
+// install installs a snapshot from another node, which may be out of date.
 func (m *machine) install(t *rapid.T) {
 	_, last := m.bounds()
 	snap := snapshot(rapid.Uint64Range(1, last+10).Draw(t, "index"), m.term, "state", 1, 2)
@@ -240,8 +240,8 @@ func (m *machine) wantEntries(t *rapid.T, lo, hi uint64) {
 	}
 }
 
-// A Ready is one transaction: after a power cut at any operation, all of a confirmed batch is there, and of the one that
-// was under way all or nothing.
+// A Ready is saved in one transaction. After a power cut at any operation, every confirmed batch is
+// complete, and the batch in progress is either complete or absent.
 func TestStore_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	batch := func(i uint64) raftstore.Batch {
@@ -253,7 +253,8 @@ func TestStore_SurvivesPowerCuts(t *testing.T) {
 		return b
 	}
 	const batches = 6
-	// work saves batches until the disk dies, with a checkpoint in the middle, and returns how many were confirmed.
+	// work saves batches until the disk dies, with a checkpoint in the middle, and returns how many
+	// were confirmed.
 	work := func(fs vfs.FS) (confirmed uint64) {
 		env, err := openEnv(fs)
 		if err != nil {
@@ -300,7 +301,7 @@ func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) r
 		t.Fatalf("%s: %v", where, err)
 	}
 	hard, _, _ := s.InitialState()
-	have := hard.GetTerm() // of batch i it is i+1; the first snapshot has 1 as well
+	have := hard.GetTerm() // batch i has term i+1; the initial snapshot also has term 1
 	if have < confirmed {
 		t.Fatalf("%s: %d batches, %d were confirmed", where, have, confirmed)
 	}
@@ -390,7 +391,7 @@ func TestStore_RaisesTheCommitIndex(t *testing.T) {
 	if err := s.Save(raftstore.Batch{HardState: hardState(2, 3, 1), Entries: []*raftpb.Entry{entry(1, 2, "a"), entry(2, 2, "b")}}); err != nil {
 		t.Fatal(err)
 	}
-	for _, index := range []uint64{2, 1} { // never down
+	for _, index := range []uint64{2, 1} { // the commit index never decreases
 		if err := s.RaiseCommit(index); err != nil {
 			t.Fatal(err)
 		}
@@ -418,7 +419,7 @@ func TestStore_FindsItsTail(t *testing.T) {
 	f(5, 100, 0)
 	var entries []*raftpb.Entry
 	for i := range uint64(10) {
-		entries = append(entries, entry(i+1, 1, "0")) // 10 bytes with its head
+		entries = append(entries, entry(i+1, 1, "0")) // 10 bytes including the header
 	}
 	if err := s.Save(raftstore.Batch{HardState: hardState(1, 1, 10), Entries: entries}); err != nil {
 		t.Fatal(err)

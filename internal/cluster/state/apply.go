@@ -7,38 +7,43 @@ import (
 	"time"
 )
 
-// Entry is a command with its place in the log, and what was put there with it.
+// Entry is a command with its position in the log and the metadata of its proposal.
 type Entry struct {
 	Index, Term uint64
 	Command     Command // nil in a new leader's first entry
-	// RequestID marks one logical request of a client: a second command with the same id delivers the first one's
-	// result and does nothing. Empty means that nobody will repeat it.
+	// RequestID identifies one logical request of a client. A second command with the same ID has
+	// no effect, and returns the result of the first. It is empty if the request will not be
+	// retried.
 	RequestID string
 	At        time.Time // when it was proposed, by the proposer's clock
-	// SealedFor is the id of the encrypted database that the command is about, for which its names and values are sealed.
+	// SealedFor is the ID of the encrypted database for which the command's names and values are
+	// sealed.
 	SealedFor string
 }
 
-// Result is what became of a command.
+// Result is the result of applying a command.
 type Result struct {
-	// Index is the log entry that did it: the first one's, when the request was repeated.
+	// Index is the index of the command's log entry. For a retried request, it is the index of the
+	// first attempt.
 	Index uint64
-	// Outcomes has one element for each database that the command named, in its order.
+	// Outcomes has one element for each database that the command named, in the same order.
 	Outcomes []Outcome `json:",omitempty"`
-	// Err is why nothing was done; nil when it was.
+	// Err is the reason why the command was rejected, or nil if it took effect.
 	Err error `json:"-"`
 }
 
-// Outcome is what became of one database that a command named.
+// Outcome is the result of a command for one of the databases, or other items, that it named.
 type Outcome struct {
 	Name   string
 	Done   bool
-	Reason string `json:",omitempty"` // why not
+	Reason string `json:",omitempty"` // why Done is false
 }
 
-// Apply returns the State after e, and what became of e's command. It is pure: equal arguments give equal outcomes, on
-// every node and at every replay. s stays as it was. An entry without a command (a new leader's first one) only moves
-// the index. A command that is refused changes nothing but the index. For one that is not of this package there is At.
+// Apply returns the State after e, and the result of e's command. It is pure: equal arguments give
+// equal results, on every node and in every replay. It does not modify s.
+//
+// An entry without a command, such as a new leader's first entry, only advances the index. So does
+// a rejected command. For a command of another package, call State.WithIndex instead.
 func Apply(s *State, e Entry) (*State, Result) {
 	if before, ok := s.findRequest(e.RequestID); ok {
 		return s.At(e.Index), before
@@ -67,25 +72,28 @@ func Apply(s *State, e Entry) (*State, Result) {
 	return next, result
 }
 
-// At returns a copy of s that says it has applied the log up to index.
+// WithIndex returns a copy of s whose applied index is index.
 func (s *State) At(index uint64) *State {
 	next := *s
 	next.Index, next.saves = index, 0
 	return &next
 }
 
-// OnlyProgressSince tells whether the entries after index did nothing but save the progress of tasks. Those may come hundreds of times a second, and concern few.
-// It may say no where it does not know.
+// OnlyProgressSince reports whether the entries after index only saved the progress of tasks. Such
+// entries can arrive hundreds of times per second, and most callers can ignore them. It may report
+// false when it does not know.
 func (s *State) OnlyProgressSince(index uint64) bool {
 	return index <= s.Index && s.Index-index <= s.saves
 }
 
-// SameOwnersAs tells whether nothing was decided since an earlier State that could move a task whose own row has not changed. It may say no where it does not know.
+// SameOwnersAs reports whether every task that is itself unchanged since the State earlier still
+// has the same owner. It may report false when it does not know.
 func (s *State) SameOwnersAs(earlier *State) bool {
 	return s.owners == earlier.owners && s.ClusterID == earlier.ClusterID && s.TopologyEtag == earlier.TopologyEtag
 }
 
-// applyCommand returns a State that may be s itself; its index is not yet that of e.
+// applyCommand applies the command of e. The result may be s itself, and its index is not updated
+// yet.
 func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 	switch cmd := e.Command.(type) {
 	case nil:
@@ -243,8 +251,9 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 	return s.with(d), done(d.Name), nil
 }
 
-// chooseMembers returns the nodes that hold a new database: those that were named, else the one that is preferred, and those with the fewest databases.
-// Nodes that are away or draining come last.
+// chooseMembers returns the nodes for a new database. If named is not empty, those are the nodes.
+// Otherwise it picks the preferred node, and then the nodes with the fewest databases. Nodes that
+// are away or draining come last.
 func (s *State) chooseMembers(named []string, factor int, prefer string) ([]string, error) {
 	for i, tag := range named {
 		if _, ok := s.findNode(tag); !ok {
@@ -316,7 +325,7 @@ func (s *State) updateDatabase(e Entry, cmd UpdateDatabase) (*State, []Outcome, 
 	return s.with(d), done(d.Name), nil
 }
 
-// withRecord returns a copy of d with what a client may decide taken from r.
+// withRecord returns a copy of d in which the properties that a client may set are taken from r.
 func (d *Database) withRecord(e Entry, r record) (*Database, error) {
 	client, err := updatedClient(d.Client, r.client, e.Index)
 	if err != nil {
@@ -354,14 +363,16 @@ func (s *State) deleteDatabases(e Entry, cmd DeleteDatabases) (*State, []Outcome
 	return next, outcomes, nil
 }
 
-// deleted returns d as it is while its nodes delete it, or some of them their copies.
+// withDeletion returns a copy of d that is marked for deletion. If cmd names only some of its
+// nodes, only their replicas are marked.
 func (d *Database) deleted(e Entry, cmd DeleteDatabases) *Database {
 	if len(cmd.FromNodes) > 0 && slices.ContainsFunc(d.Topology.Nodes(), func(tag string) bool { return !slices.Contains(cmd.FromNodes, tag) }) {
 		return d.dropReplicas(e, cmd.FromNodes, cmd.HardDelete)
 	}
 	gone := d.changed(e)
 	gone.Deletion = SoftDelete
-	if cmd.HardDelete || d.IsRestoring() { // a later database of that name would take half a restore for its data
+	// a later database with this name would take the partial restore for its own data
+	if cmd.HardDelete || d.IsRestoring() {
 		gone.Deletion = HardDelete
 	}
 	return gone
@@ -485,7 +496,7 @@ func (s *State) putRecordFields(e Entry, cmd PutRecordFields) (*State, []Outcome
 	return s.with(next), done(d.Name), nil
 }
 
-// Find returns the database called name, or a *DatabaseMissingError.
+// Find returns the named database, or a *DatabaseMissingError.
 func (s *State) Find(name string) (*Database, error) {
 	d, ok := s.Database(name)
 	if !ok {
@@ -494,7 +505,7 @@ func (s *State) Find(name string) (*Database, error) {
 	return d, nil
 }
 
-// findAll returns the databases called names, each once.
+// findAll returns the named databases, without duplicates.
 func (s *State) findAll(names []string) ([]*Database, error) {
 	if err := checkNames(names); err != nil {
 		return nil, err

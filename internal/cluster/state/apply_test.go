@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Ids of the tests' databases: 16 bytes in base64.
+// Database IDs for tests: 16 bytes in base64.
 const (
 	id1 = "AAAAAAAAAAAAAAAAAAAAAQ"
 	id2 = "AAAAAAAAAAAAAAAAAAAAAg"
@@ -24,7 +24,7 @@ const (
 
 var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
-// begin is the State of a new cluster of one.
+// singleNodeState returns the State of a new single-node cluster.
 func begin(t testing.TB) *state.State {
 	t.Helper()
 	s, err := state.DecodeState([]byte(`{"Version":1,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A","URL":"http://a"}],"TopologyEtag":1}`))
@@ -34,7 +34,7 @@ func begin(t testing.TB) *state.State {
 	return s
 }
 
-// story applies commands one after another.
+// fixture applies commands in sequence, and checks that none modifies the previous State.
 type story struct {
 	t     testing.TB
 	state *state.State
@@ -81,7 +81,7 @@ func (s *story) database(name string) *state.Database {
 	return d
 }
 
-// names lists the databases, with * behind those being deleted.
+// names lists the databases, with * after the ones that are being deleted.
 func (s *story) names() string {
 	var list []string
 	for d := range s.state.AllDatabases() {
@@ -107,7 +107,7 @@ func TestApply_CreateDatabase(t *testing.T) {
 	if want := (state.Result{Index: 2, Outcomes: []state.Outcome{{Name: "Shop", Done: true}}}); !cmp.Equal(r, want) {
 		t.Errorf("result = %+v, want %+v", r, want)
 	}
-	d := s.database("sHOP") // names do not differ in case
+	d := s.database("sHOP") // names are case-insensitive
 	if d.Name != "Shop" || d.ID != id1 || d.Etag != 2 || d.Disabled || d.LockMode != state.Unlock {
 		t.Errorf("database = %+v", d)
 	}
@@ -166,7 +166,7 @@ func TestApply_EncryptionIsDecidedOnce(t *testing.T) {
 			t.Fatal(r.Err)
 		}
 	}
-	// a record that asks for it where nobody has seen to it, and the reverse
+	// The record and the command disagree about encryption.
 	wantRefused[*state.InvalidCommandError](t, create("b", `{"Encrypted":true}`, false), fault.Invalid)
 	wantRefused[*state.InvalidCommandError](t, create("b", `{"Encrypted":false}`, true), fault.Invalid)
 	wantRefused[*state.InvalidCommandError](t, create("b", `{"Encrypted":1}`, false), fault.Invalid)
@@ -215,7 +215,8 @@ func TestApply_UpdateDatabase(t *testing.T) {
 	wantRefused[*state.InvalidCommandError](t, update(`{"Disabled":"x"}`, 0), fault.Invalid)
 	wantRefused[*state.DatabaseMissingError](t, s.apply(state.UpdateDatabase{Name: "none"}), fault.NotFound)
 
-	// The client configuration is what it was, though its etag was sent along: it keeps its etag.
+	// The client configuration is unchanged, although the client sent an etag with it, so it keeps
+	// its etag.
 	r := update(`{"DatabaseName":"Other","Disabled":true,"Client":{"Etag":2,"MaxNumberOfRequestsPerSession":30},"Topology":{"Members":["Z"]}}`, before.Etag)
 	if r.Err != nil {
 		t.Fatal(r.Err)
@@ -230,7 +231,7 @@ func TestApply_UpdateDatabase(t *testing.T) {
 	if strings.Contains(string(d.AppendRecord(nil, nil)), `"Revisions":{}`) {
 		t.Error("a member that the new record lacks is still there")
 	}
-	// Now it is another one.
+	// A changed client configuration gets a new etag.
 	if r = update(`{"Client":{"MaxNumberOfRequestsPerSession":31}}`, 0); s.database("Shop").Client.Etag != r.Index {
 		t.Errorf("client etag = %d, want %d", s.database("Shop").Client.Etag, r.Index)
 	}
@@ -259,7 +260,7 @@ func TestApply_DeleteDatabases(t *testing.T) {
 		t.Fatalf("refused deletions left %q", got)
 	}
 
-	r = del("A", "a", "c") // a twice is once
+	r = del("A", "a", "c") // the duplicate name counts once
 	if want := []string{"a true", "c false"}; r.Err != nil || !cmp.Equal(outcomes(r), want) {
 		t.Errorf("outcomes = %v, %v, want %v", outcomes(r), r.Err, want)
 	}
@@ -282,7 +283,7 @@ func TestApply_DeleteDatabases(t *testing.T) {
 		t.Errorf("databases = %q after confirmations that are not meant", got)
 	}
 	confirm(id1, "A")
-	confirm(id1, "A") // twice does no harm
+	confirm(id1, "A") // a second confirmation is harmless
 	if got := s.names(); got != "b c" {
 		t.Errorf("databases = %q, want b c", got)
 	}
@@ -377,7 +378,7 @@ func TestApply_PutClientConfiguration(t *testing.T) {
 	f("a", "none")
 	put("", ` { "Disabled" : false , "Etag" : 77 } `)
 	f("", `{"Etag":3,"Disabled":false}`)
-	f("a", `{"Etag":3,"Disabled":false}`) // that of the server, while it has none of its own
+	f("a", `{"Etag":3,"Disabled":false}`) // the server-wide configuration applies while it has none of its own
 	put("A", `{"IdentityPartsSeparator":"<"}`)
 	f("a", `{"Etag":4,"IdentityPartsSeparator":"<"}`)
 	f("", `{"Etag":3,"Disabled":false}`)
@@ -441,7 +442,8 @@ func TestApply_PutCode(t *testing.T) {
 	s.mustApply(state.PutCode{Kind: state.Analyzers, Put: json.RawMessage(`{"N":{"v":1},"M":{}}`)})
 	s.mustApply(state.PutCode{Kind: state.Sorters, Put: json.RawMessage(`{"S":{}}`)})
 	r := s.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Put: json.RawMessage(`{"n":{"v":2}}`)})
-	want(state.Analyzers, `{"n":{"v":2},"M":{}}`, `{"N":{"v":1},"M":{}}`) // its own first
+	// the database's own code takes precedence
+	want(state.Analyzers, `{"n":{"v":2},"M":{}}`, `{"N":{"v":1},"M":{}}`)
 	want(state.Sorters, `{"S":{}}`, `{"S":{}}`)
 	before := s.state.CodeEtag
 	s.mustApply(state.PutCode{Name: "a", Kind: state.Analyzers, Remove: []string{"none"}})
@@ -508,7 +510,7 @@ func TestApply_RepeatedRequestIsOneRequest(t *testing.T) {
 	if s.state.Index != 3 {
 		t.Errorf("index = %d, want 3", s.state.Index)
 	}
-	// A refused request is not remembered: it did nothing, and may be welcome later.
+	// A rejected request is not remembered: it had no effect, and may succeed later.
 	missing := state.SetLockMode{Names: []string{"b"}, Mode: state.Unlock}
 	if r := s.applyAs("r2", missing); r.Err == nil {
 		t.Fatal("want an error")
@@ -517,7 +519,7 @@ func TestApply_RepeatedRequestIsOneRequest(t *testing.T) {
 	if r := s.applyAs("r2", missing); r.Err != nil {
 		t.Errorf("repeated after the obstacle has gone: %v", r.Err)
 	}
-	// An empty id is none.
+	// An empty request ID is never deduplicated.
 	if r := s.applyAs("", create); r.Err == nil {
 		t.Error("a command without an id was taken for a repeated one")
 	}
@@ -535,10 +537,10 @@ func TestApply_ForgetsOldRequests(t *testing.T) {
 	for i := range n {
 		apply(i)
 	}
-	if r := apply(0); r.Index != 2 { // still known
+	if r := apply(0); r.Index != 2 { // still remembered
 		t.Errorf("index of the oldest request = %d, want 2", r.Index)
 	}
-	apply(n) // one more, which the oldest makes room for
+	apply(n) // evicts the oldest request
 	if r := apply(0); r.Index == 2 {
 		t.Error("a request beyond the bound is still known")
 	}

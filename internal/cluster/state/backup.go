@@ -13,49 +13,53 @@ import (
 )
 
 const (
-	// BackupKind is the kind of the tasks that make backups.
+	// BackupKind is the kind of backup tasks.
 	BackupKind = "Backup"
-	// ServerWidePrefix stands before the name of a server-wide backup in each database that it reaches. Clients know it.
+	// ServerWidePrefix is prepended to the name of a server-wide backup in each database that it
+	// applies to. Clients depend on it.
 	ServerWidePrefix = "Server Wide Backup, "
-	// RecordBackups is the member of a record in which clients read backup schedules. What is put there is only kept, and never runs.
+	// RecordBackups is the record property from which clients read backup schedules. Schedules that
+	// a client puts there are only stored, and never run.
 	RecordBackups = "PeriodicBackups"
 )
 
-// Backup is a backup schedule. Its task says whether it is disabled, and where it runs.
+// Backup is a backup schedule. Its Task holds whether it is disabled, and where it runs.
 type Backup struct {
 	ID         uint64 // the log index of its creation
-	Etag       uint64 // and of its last change
+	Etag       uint64 // the log index of its last change
 	Name       string
 	CreatedAt  time.Time
 	ServerWide bool `json:",omitempty"`
-	// ByOperator says that an operator has approved what it asks of the node that runs it: any folder, a program, a secret of the server.
+	// ByOperator reports that an operator has approved the privileges that it needs on the node
+	// that runs it: access to any folder, running a program, or using a secret of the server.
 	ByOperator bool            `json:",omitempty"`
-	Definition json.RawMessage // an object, without secrets; the cluster only keeps it
-	Secrets    []byte          `json:",omitempty"` // as the server has sealed them
+	Definition json.RawMessage // an opaque JSON object, without secrets
+	Secrets    []byte          `json:",omitempty"` // sealed by the server
 }
 
-// ServerWideBackup is a schedule that each database gets a copy of, also one that is created later.
+// ServerWideBackup is a schedule that is copied to every database, including databases that are
+// created later.
 type ServerWideBackup struct {
 	Backup
 	Paused   bool       `json:",omitempty"`
 	Assign   Assignment `json:",omitzero"`
-	Excluded []string   `json:",omitempty"` // names of databases, in any case
+	Excluded []string   `json:",omitempty"` // database names, case-insensitive
 }
 
 // Task returns the name of the task that runs b.
 func (b Backup) Task() TaskName { return TaskName{Kind: BackupKind, Name: b.Name} }
 
-// Backup returns the schedule with a name, in any case.
+// Backup returns the schedule with the given name, ignoring case.
 func (d *Database) Backup(name string) (Backup, bool) {
 	return findIn(d.Backups, func(b Backup) bool { return strings.EqualFold(b.Name, name) })
 }
 
-// BackupByID returns the schedule with an ID.
+// BackupByID returns the schedule with the given ID.
 func (d *Database) BackupByID(id uint64) (Backup, bool) {
 	return findIn(d.Backups, func(b Backup) bool { return b.ID == id })
 }
 
-// WithField returns a copy of d in which a member of the record that the cluster only keeps has another value.
+// WithField returns a copy of d in which the named opaque property of the record is set to value.
 func (d *Database) WithField(name string, value json.RawMessage) *Database {
 	next := *d
 	next.rest = append(slices.DeleteFunc(slices.Clone(d.rest), func(f field) bool { return f.name == name }), field{name, value})
@@ -75,9 +79,12 @@ func (stored *storedState) checkBackups() error {
 	return nil
 }
 
-// settleBackups gives a home to each backup task whose home is not available, in a State that nobody else has yet: its preferred node, else the member with the fewest.
+// assignBackupHomes assigns a home node to each backup task that lacks a valid one. The home is the
+// task's preferred node if that is available, or else the member with the fewest backup tasks. It
+// modifies s, which must not be shared yet.
 //
-// Other tasks go by a hash, and return to a node that comes back. A backup task does not, because each move costs a full backup.
+// Other tasks are assigned by hash, and move back when a node returns. A backup task does not,
+// because each move costs a full backup.
 func (s *State) settleBackups() {
 	if s.version < BackupsVersion {
 		return
@@ -121,7 +128,7 @@ func (s *State) isSettled(d *Database, t Task) bool {
 	return s.unavailable(d, t.Home) == ""
 }
 
-// bestHome is empty when no member is available.
+// bestHome returns the best home node for t, or "" if no member is available.
 func (s *State) bestHome(d *Database, t Task, load map[string]int) (best string) {
 	for _, tag := range d.Topology.Members {
 		switch {
@@ -138,10 +145,9 @@ func (s *State) bestHome(d *Database, t Task, load map[string]int) (best string)
 // BackupMissingError reports a backup schedule that does not exist.
 type BackupMissingError struct {
 	Name string
-	ID   uint64 // 0: it was asked for by its name
+	ID   uint64 // 0 if it was looked up by name
 }
 
-// Kind implements the fault package's contract.
 func (e *BackupMissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *BackupMissingError) Error() string {
@@ -151,10 +157,9 @@ func (e *BackupMissingError) Error() string {
 	return fmt.Sprintf("backup task %q does not exist", e.Name)
 }
 
-// BackupConflictError reports what cannot be done to a backup schedule as it stands.
+// BackupConflictError reports a change that conflicts with the current state of a backup schedule.
 type BackupConflictError struct{ Name, Why string }
 
-// Kind implements the fault package's contract.
 func (e *BackupConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *BackupConflictError) Error() string { return fmt.Sprintf("backup task %q %s", e.Name, e.Why) }

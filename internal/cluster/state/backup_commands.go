@@ -10,50 +10,55 @@ import (
 	"strings"
 )
 
-// PutBackup creates a backup schedule of a database, or replaces one. What is nil stays. The outcome has its name.
-// Errors: *DatabaseMissingError, *BackupMissingError, *BackupConflictError, *NodeMissingError, *InvalidCommandError.
+// PutBackup creates or replaces a backup schedule of a database. Nil fields keep their current
+// value. The outcome has the schedule's name. Errors: *DatabaseMissingError, *BackupMissingError,
+// *BackupConflictError, *NodeMissingError, *InvalidCommandError.
 type PutBackup struct {
 	Name, DatabaseID string
-	// Backup has the ID and the Etag of the one that it replaces. Without an ID it is new, and gets the index of the entry.
+	// Backup has the ID and the Etag of the schedule that it replaces. If the ID is 0, the schedule
+	// is new, and the entry's index becomes its ID.
 	Backup Backup
 	Paused *bool       `json:",omitempty"`
 	Assign *Assignment `json:",omitempty"`
 }
 
-// DeleteBackup removes a backup schedule and its task. Errors: *DatabaseMissingError, *BackupMissingError, *BackupConflictError.
+// DeleteBackup removes a backup schedule and its task. Errors: *DatabaseMissingError,
+// *BackupMissingError, *BackupConflictError.
 type DeleteBackup struct {
 	Name, DatabaseID string
 	ID               uint64
 }
 
-// PutServerWideBackup is PutBackup for all databases. Errors: *BackupMissingError, *BackupConflictError, *NodeMissingError, *InvalidCommandError.
+// PutServerWideBackup is PutBackup for all databases. Errors: *BackupMissingError,
+// *BackupConflictError, *NodeMissingError, *InvalidCommandError.
 type PutServerWideBackup struct{ Backup ServerWideBackup }
 
-// DeleteServerWideBackup removes a server-wide schedule from all databases. The error is a *BackupMissingError.
+// DeleteServerWideBackup removes a server-wide schedule from all databases. The error is a
+// *BackupMissingError.
 type DeleteServerWideBackup struct{ ID uint64 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (PutBackup) Type() string { return "PutBackup" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (DeleteBackup) Type() string { return "DeleteBackup" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (PutServerWideBackup) Type() string { return "PutServerWideBackup" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (DeleteServerWideBackup) Type() string { return "DeleteServerWideBackup" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (PutBackup) ClusterVersion() int { return BackupsVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteBackup) ClusterVersion() int { return BackupsVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (PutServerWideBackup) ClusterVersion() int { return BackupsVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteServerWideBackup) ClusterVersion() int { return BackupsVersion }
 
 func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
@@ -78,7 +83,9 @@ func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
 	return s.with(d), done(b.Name), nil
 }
 
-// placed returns b as it is stored among others, one of which it may replace. Its Etag stays where nothing changes, so that a running backup goes on.
+// prepareBackup validates b against the existing schedules in others, one of which it may replace,
+// and returns it in the form to store. The Etag stays the same if nothing changes, so that a
+// running backup continues.
 func placed(e Entry, b Backup, others []Backup) (Backup, error) {
 	if err := b.check(); err != nil {
 		return b, err
@@ -108,7 +115,8 @@ func placed(e Entry, b Backup, others []Backup) (Backup, error) {
 	return b, nil
 }
 
-// setBackup stores b in a Database that has its own tasks, and returns its task, which the caller stores. With a new name that begins a term, and keeps its progress.
+// setBackup stores b in d, which must be a copy from withClonedTasks. It returns b's task, which
+// the caller must store. A renamed task starts a new term and keeps its progress.
 func (d *Database) setBackup(e Entry, b Backup) Task {
 	var t Task
 	if old, ok := d.BackupByID(b.ID); ok {
@@ -123,7 +131,7 @@ func (d *Database) setBackup(e Entry, b Backup) Task {
 	return t
 }
 
-// removeBackup takes a schedule and its task out of a Database that has its own tasks.
+// removeBackup removes a schedule and its task from d, which must be a copy from withClonedTasks.
 func (d *Database) removeBackup(b Backup) {
 	d.Backups = slices.DeleteFunc(slices.Clone(d.Backups), func(o Backup) bool { return o.ID == b.ID })
 	if i, ok := d.findTask(b.Task()); ok {
@@ -131,7 +139,8 @@ func (d *Database) removeBackup(b Backup) {
 	}
 }
 
-// withoutKept drops what a list of the record only keeps under a name: a task that runs takes its place.
+// withoutOpaqueTask returns d without the named element in an opaque list of its record. Callers
+// use it when a task that really runs takes that name.
 func (d *Database) withoutKept(member, name string) *Database {
 	var kept []json.RawMessage
 	if json.Unmarshal(d.Field(member), &kept) != nil {
@@ -147,7 +156,8 @@ func (d *Database) withoutKept(member, name string) *Database {
 	return d.WithField(member, MustMarshal(left))
 }
 
-// checkOwnBackup refuses a task that is none of the database's own schedules.
+// checkOwnBackup returns an error unless name is the task of one of the database's own schedules,
+// as opposed to a server-wide one.
 func (d *Database) checkOwnBackup(name TaskName) error {
 	switch b, _ := d.Backup(name.Name); {
 	case d.isGone(name):
@@ -208,7 +218,8 @@ func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, [
 	return next, done(b.Name), nil
 }
 
-// checkServerWide checks where a task for all databases is to run. Its preferred node may have left since that was chosen.
+// checkServerWide validates the assignment and the exclusions of a server-wide task. An unchanged
+// preferred node is accepted even if it has left the cluster.
 func (s *State) checkServerWide(to, was Assignment, excluded []string) error {
 	switch _, isNode := s.Node(to.Mentor); {
 	case to.Mentor != "" && !isNode && was.Mentor != to.Mentor:
@@ -253,7 +264,8 @@ func keysOf(databases []string) map[string]bool {
 	return keys
 }
 
-// followingServerWide returns a new database with a server-wide schedule, unless that excludes it.
+// withServerWideUnlessExcluded adds a server-wide schedule to a newly created database, unless the
+// schedule excludes it.
 func (d *Database) followingServerWide(e Entry, b ServerWideBackup) *Database {
 	if keysOf(b.Excluded)[Key(d.Name)] {
 		return d
@@ -263,7 +275,8 @@ func (d *Database) followingServerWide(e Entry, b ServerWideBackup) *Database {
 
 func (d *Database) withServerWide(e Entry, wide ServerWideBackup) *Database {
 	b := wide.Backup
-	b.Name, b.CreatedAt = ServerWidePrefix+b.Name, e.At // times that were due before it reached the database were not missed
+	// runs that were due before the database got the schedule do not count as missed
+	b.Name, b.CreatedAt = ServerWidePrefix+b.Name, e.At
 	if old, ok := d.BackupByID(b.ID); ok {
 		b.CreatedAt = old.CreatedAt
 	}
@@ -273,7 +286,8 @@ func (d *Database) withServerWide(e Entry, wide ServerWideBackup) *Database {
 	return next
 }
 
-// addServerWideTask does not go by putTask: no limit of one database may stop a task for all.
+// addServerWideTask stores t without the checks of putTask, because the limits of one database must
+// not block a server-wide task.
 func (d *Database) addServerWideTask(t Task, paused bool, to Assignment) {
 	t.Paused, t.Mentor, t.Pinned = paused, to.Mentor, to.Pinned
 	i, _ := d.findTask(t.TaskName)

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// BenchmarkApply shows what a decision costs in a State of many databases: the map is copied.
+// BenchmarkApply measures the cost of a command in a State with many databases, whose map is
+// copied.
 func BenchmarkApply(b *testing.B) {
 	for _, databases := range []int{1, 1000} {
 		b.Run(fmt.Sprint("databases=", databases), func(b *testing.B) {

@@ -6,18 +6,19 @@ import (
 	"strconv"
 )
 
-// separatorDefault stands between the parts of an id.
+// separatorDefault separates the parts of a document ID.
 const separatorDefault = '/'
 
-// ClientConfiguration is what the server tells clients to do.
+// ClientConfiguration holds the settings that the server sends to clients.
 type ClientConfiguration struct {
 	Etag uint64 // the log index of its last change
-	// JSON is the configuration as an object without blanks; its first member is Etag, as clients need it.
+	// JSON is the configuration as a compact JSON object. Its first property is Etag, as clients
+	// require.
 	JSON json.RawMessage
 }
 
-// newClientConfiguration returns the configuration in text with its etag in front, or nil when text is empty or null.
-// An etag in text is ignored.
+// newClientConfiguration returns the configuration in text with etag as its first property, or nil
+// if text is empty or null. It ignores an Etag in text.
 func newClientConfiguration(text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
 	if len(text) == 0 || string(text) == "null" {
 		return nil, nil
@@ -35,8 +36,9 @@ func newClientConfiguration(text json.RawMessage, etag uint64) (*ClientConfigura
 	return &ClientConfiguration{Etag: etag, JSON: append(out, '}')}, nil
 }
 
-// Separator returns what stands between the parts of ids that the server completes: IdentityPartsSeparator, unless the configuration is missing,
-// disabled, or says nothing of it; then it is "/". Only ASCII can separate.
+// Separator returns the separator for the parts of document IDs that the server generates. That is
+// IdentityPartsSeparator, or "/" if the configuration is missing, is disabled or does not set it.
+// Only an ASCII character can be a separator.
 func (c *ClientConfiguration) Separator() byte {
 	if c == nil {
 		return separatorDefault
@@ -52,7 +54,8 @@ func (c *ClientConfiguration) Separator() byte {
 	return separatorDefault
 }
 
-// updatedClient returns the configuration in text; when it is what was there before, the one from before with its etag.
+// updatedClient returns the configuration in text. If that equals previous, it keeps the etag of
+// previous.
 func updatedClient(before *ClientConfiguration, text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
 	if before == nil {
 		return newClientConfiguration(text, etag)

@@ -6,31 +6,33 @@ import (
 	"slices"
 )
 
-// CodeKind is a kind of code that databases are given by name. It is the member of a record that has it.
+// CodeKind is a kind of named, user-defined code. Its value is the name of the record property that
+// holds such code.
 type CodeKind string
 
-// The kinds.
+// The kinds of code.
 const (
-	Analyzers CodeKind = "Analyzers" // cut texts into terms
-	Sorters   CodeKind = "Sorters"   // put rows in order
+	Analyzers CodeKind = "Analyzers" // split strings into terms
+	Sorters   CodeKind = "Sorters"   // order query results
 )
 
-// Code is an analyzer or a sorter, as records have it under its name.
+// Code is an analyzer or a sorter, as a record stores it under its name.
 type Code struct {
 	Name string
 	Code string
 }
 
-// PutCode puts and removes analyzers or sorters by their names, for one database, or for all that have none of that name. Where nothing changes, not even the record's etag
-// does. Errors: *DatabaseMissingError, *InvalidCommandError.
+// PutCode puts and removes analyzers or sorters by name, either for one database or server-wide.
+// Server-wide code applies to every database that has none with the same name. If nothing changes,
+// the record's etag stays the same. Errors: *DatabaseMissingError, *InvalidCommandError.
 type PutCode struct {
-	Name   string `json:",omitempty"` // of the database; empty: for all
+	Name   string `json:",omitempty"` // database name; empty means server-wide
 	Kind   CodeKind
-	Put    json.RawMessage `json:",omitempty"` // an object from names to objects, which are only kept
-	Remove []string        `json:",omitempty"` // names in any case; missing ones are no error
+	Put    json.RawMessage `json:",omitempty"` // a JSON object that maps names to opaque objects
+	Remove []string        `json:",omitempty"` // case-insensitive names; unknown ones are ignored
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (PutCode) Type() string { return "PutCode" }
 
 func (s *State) putCode(e Entry, cmd PutCode) (*State, []Outcome, error) {
@@ -70,21 +72,26 @@ func (s *State) putCode(e Entry, cmd PutCode) (*State, []Outcome, error) {
 	return s.with(next), done(d.Name), nil
 }
 
-// Code returns what a database has of a kind, as a JSON object from names to what was put: its own, and what all have. Without a database, only the latter.
+// Code returns the code of a kind that applies to d, as a JSON object that maps names to
+// definitions. It merges d's own code over the server-wide code. If d is nil, it returns only the
+// server-wide code.
 func (s *State) Code(d *Database, kind CodeKind) json.RawMessage {
 	all := s.code[kind]
 	if d != nil {
-		if own, err := parseMembers(d.Field(string(kind))); err == nil { // else it was put with the record, and is no object
+		// a client may have put a record in which it is not an object
+		if own, err := parseMembers(d.Field(string(kind))); err == nil {
 			all, _ = merge(all, own, nil)
 		}
 	}
 	return objectOf(all)
 }
 
-// OwnCode returns the Key of each analyzer or sorter that the database has itself, and not from the server.
+// OwnCode returns the Key of each analyzer or sorter that the database itself defines, excluding
+// server-wide ones.
 func (d *Database) OwnCode(kind CodeKind) map[string]bool {
 	var members map[string]json.RawMessage
-	_ = json.Unmarshal(d.Field(string(kind)), &members) // as for Code, what is no object has none
+	// as in State.Code, a value that is not an object counts as empty
+	_ = json.Unmarshal(d.Field(string(kind)), &members)
 	keys := make(map[string]bool, len(members))
 	for name := range members {
 		keys[Key(name)] = true

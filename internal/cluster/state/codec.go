@@ -8,19 +8,20 @@ import (
 	"slices"
 )
 
-// Versions of the form below. A reader refuses higher ones. The first is written as long as nothing is in a State that older readers would lose.
+// Format versions of storedState. A reader rejects a version above newestFormat. AppendState writes
+// the lowest version from which older readers lose nothing.
 const (
-	aloneVersion      = 1 // one node, which never had others
+	aloneVersion      = 1 // one node, which never had peers
 	severalVersion    = 2
-	recoveredVersion  = 3 // from the loss of a majority
+	recoveredVersion  = 3 // recovered from the loss of a majority
 	securedVersion    = 4
-	raisedVersion     = 5 // with a cluster version
+	raisedVersion     = 5 // with a raised cluster version
 	subscribedVersion = 6 // with cluster version 3
 	backedUpVersion   = 7 // with cluster version 4
 	stateVersion      = 8 // with cluster version 5 or later
 )
 
-// storedState is a State as snapshots hold it; docs/format/raft.md says the same.
+// storedState is the form of a State in snapshots. It is documented in docs/format/raft.md.
 type storedState struct {
 	Version        int
 	ClusterVersion int `json:",omitempty"`
@@ -28,23 +29,24 @@ type storedState struct {
 	ClusterID      string
 	Nodes          []Node
 	TopologyEtag   uint64
-	LastTag        string                    `json:",omitempty"`
-	Removed        []Node                    `json:",omitempty"`
-	Reserved       []Reservation             `json:",omitempty"`
-	Recoveries     []string                  `json:",omitempty"`
-	Client         *ClientConfiguration      `json:",omitempty"`
-	CodeEtag       uint64                    `json:",omitempty"`
-	Analyzers      json.RawMessage           `json:",omitempty"` // an object; missing when there never were any
-	Sorters        json.RawMessage           `json:",omitempty"`
-	Security       map[string]*SecurityTable `json:",omitempty"`
-	Observer       observerState             `json:",omitzero"`
-	Backups        []ServerWideBackup        `json:",omitempty"`
-	Replications   []ServerWideReplication   `json:",omitempty"`
-	Databases      []storedDatabase
-	Requests       []request
+	LastTag        string               `json:",omitempty"`
+	Removed        []Node               `json:",omitempty"`
+	Reserved       []Reservation        `json:",omitempty"`
+	Recoveries     []string             `json:",omitempty"`
+	Client         *ClientConfiguration `json:",omitempty"`
+	CodeEtag       uint64               `json:",omitempty"`
+	// a JSON object; omitted if there never was any server-wide code
+	Analyzers    json.RawMessage           `json:",omitempty"`
+	Sorters      json.RawMessage           `json:",omitempty"`
+	Security     map[string]*SecurityTable `json:",omitempty"`
+	Observer     observerState             `json:",omitzero"`
+	Backups      []ServerWideBackup        `json:",omitempty"`
+	Replications []ServerWideReplication   `json:",omitempty"`
+	Databases    []storedDatabase
+	Requests     []request
 }
 
-// storedDatabase is a Database as snapshots hold it.
+// storedDatabase is the form of a Database in snapshots.
 type storedDatabase struct {
 	Name      string
 	ID        string
@@ -57,7 +59,7 @@ type storedDatabase struct {
 	Settings  map[string]string
 	Client    *ClientConfiguration `json:",omitempty"`
 	Tasks     []*Task              `json:",omitempty"`
-	Rest      json.RawMessage      // an object
+	Rest      json.RawMessage      // the opaque properties, as a JSON object
 
 	Subscriptions     []Subscription `json:",omitempty"`
 	SubscriptionsEtag uint64         `json:",omitempty"`
@@ -69,7 +71,7 @@ type storedDatabase struct {
 	ConnectionStrings []ConnectionString `json:",omitempty"`
 }
 
-// AppendState appends s as snapshots hold it. Equal States give equal bytes.
+// AppendState appends the snapshot encoding of s to dst. Equal States have equal encodings.
 func AppendState(dst []byte, s *State) []byte {
 	stored := storedState{
 		Version: aloneVersion, Index: s.Index, ClusterID: s.ClusterID, Nodes: s.Nodes, TopologyEtag: s.TopologyEtag, LastTag: s.LastTag, Removed: s.Removed,
@@ -111,11 +113,11 @@ func AppendState(dst []byte, s *State) []byte {
 	return append(dst, MustMarshal(stored)...)
 }
 
-// DecodeState reads what AppendState wrote. Errors: *DecodeError, *NewerVersionError.
+// DecodeState decodes the output of AppendState. Errors: *DecodeError, *NewerVersionError.
 func DecodeState(data []byte) (*State, error) {
 	var stored storedState
 	err := json.Unmarshal(data, &stored)
-	if err != nil { // members of a later version may have other types: the version alone is read then
+	if err != nil { // a later format may use other types for its fields, so decode only the version
 		stored.Version = versionOf(data)
 	}
 	if stored.Version > stateVersion {
@@ -131,7 +133,7 @@ func DecodeState(data []byte) (*State, error) {
 	return s, nil
 }
 
-// versionOf returns the version that stored bytes name; 0 when they name none.
+// versionOf returns the format version in data, or 0 if there is none.
 func versionOf(data []byte) int {
 	var head struct{ Version int }
 	if json.Unmarshal(data, &head) != nil {
@@ -222,7 +224,8 @@ func (stored *storedDatabase) database() (*Database, error) {
 	}, nil
 }
 
-// checkTasks sees to the order that searches rely on. Older builds kept tasks in the order of their first decisions.
+// checkTasks establishes the order of tasks, and checks the order of subscriptions, which binary
+// searches rely on. Older builds stored tasks in the order in which they were created.
 func (stored *storedDatabase) checkTasks() error {
 	if slices.Contains(stored.Tasks, nil) {
 		return errors.New("a task is null")

@@ -23,7 +23,8 @@ func TestDecodeState_Refuses(t *testing.T) {
 	}
 	f(``, fault.Corrupt)
 	f(`{"Version":9}`, fault.Unavailable)
-	f(`{"Version":9,"Index":"1-7","Nodes":{}}`, fault.Unavailable) // members may have other types then
+	// a later format may use other types for its fields
+	f(`{"Version":9,"Index":"1-7","Nodes":{}}`, fault.Unavailable)
 	f(`{"Version":1}`, fault.Corrupt)
 	f(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"a"}]}`, fault.Corrupt)
 	f(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"B"},{"Tag":"A"}]}`, fault.Corrupt)

@@ -12,37 +12,42 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// ConnectionTypes are the types of connection strings.
+// ConnectionTypes lists the types of connection strings.
 var ConnectionTypes = []string{"Raven", "Sql", "Olap", "ElasticSearch", "Queue"}
 
-// RecordConnections returns the member of a record in which clients read the connection strings of a type.
+// RecordConnections returns the name of the record property from which clients read the connection
+// strings of a type.
 func RecordConnections(connectionType string) string { return connectionType + "ConnectionStrings" }
 
-// ConnectionName tells a connection string from the others of its database. The case of the name does not count.
+// ConnectionName identifies a connection string within its database. The name is case-insensitive.
 type ConnectionName struct{ Type, Name string }
 
-// Is tells whether both name the same.
+// Is reports whether n and other identify the same connection string.
 func (n ConnectionName) Is(other ConnectionName) bool {
 	return n.Type == other.Type && strings.EqualFold(n.Name, other.Name)
 }
 
-// ConnectionString says how another system is reached. Tasks only name it, so that their definitions can move between environments.
+// ConnectionString describes how to connect to another system. Tasks refer to it only by name, so
+// that their definitions can move between environments.
 type ConnectionString struct {
 	ConnectionName
 	Etag uint64 // the log index of its last change
-	// ByOperator says that an operator has approved what it asks of the node that uses it: a folder, a program, a secret or the certificate of the server.
-	ByOperator bool            `json:",omitempty"`
-	ServerWide bool            `json:",omitempty"` // it belongs to a ServerWideReplication, and leads to the database with the name of its own
-	Definition json.RawMessage // an object, with masks in the place of secrets; the cluster only keeps it
-	Secrets    []byte          `json:",omitempty"` // as the server has sealed them
+	// ByOperator reports that an operator has approved the privileges that it needs on the node
+	// that uses it: access to a folder, running a program, or using a secret or the certificate of
+	// the server.
+	ByOperator bool `json:",omitempty"`
+	// it belongs to a ServerWideReplication, and targets the database of the same name
+	ServerWide bool            `json:",omitempty"`
+	Definition json.RawMessage // an opaque JSON object, with its secrets masked
+	Secrets    []byte          `json:",omitempty"` // sealed by the server
 }
 
-// ConnectionString returns the one with a name.
+// ConnectionString returns the connection string with the given type and name.
 func (d *Database) ConnectionString(name ConnectionName) (ConnectionString, bool) {
 	return findIn(d.ConnectionStrings, func(c ConnectionString) bool { return c.Is(name) })
 }
 
-// UsersOf returns the names of the ongoing tasks that name a connection string.
+// UsersOf returns the names of the ongoing tasks that use a connection string.
 func (d *Database) UsersOf(name ConnectionName) (tasks []string) {
 	for _, t := range d.Ongoing {
 		if t.ConnectionString.Is(name) {
@@ -52,33 +57,37 @@ func (d *Database) UsersOf(name ConnectionName) (tasks []string) {
 	return tasks
 }
 
-// PutConnectionString creates a connection string of a database, or replaces the one with its type and name. The outcome has the name.
-// Errors: *DatabaseMissingError, *ConnectionConflictError, *InvalidCommandError.
+// PutConnectionString creates a connection string of a database, or replaces the one with the same
+// type and name. The outcome has the name. Errors: *DatabaseMissingError, *ConnectionConflictError,
+// *InvalidCommandError.
 type PutConnectionString struct {
 	Name, DatabaseID string
-	// String has the Etag of the one that it replaces, if it takes secrets or an approval from that; else 0.
+	// String has the Etag of the connection string that it replaces, if it inherits secrets or an
+	// approval from that one. Otherwise its Etag is 0.
 	String ConnectionString
 }
 
-// DeleteConnectionString removes one that no task names, or what the record only keeps under its name. Errors: *DatabaseMissingError, *ConnectionMissingError, *ConnectionConflictError.
+// DeleteConnectionString removes a connection string that no task uses, or an opaque one that the
+// record stores under that name. Errors: *DatabaseMissingError, *ConnectionMissingError,
+// *ConnectionConflictError.
 type DeleteConnectionString struct {
 	Name, DatabaseID string
 	String           ConnectionName
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (PutConnectionString) Type() string { return "PutConnectionString" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (DeleteConnectionString) Type() string { return "DeleteConnectionString" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (PutConnectionString) ClusterVersion() int { return OngoingVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteConnectionString) ClusterVersion() int { return OngoingVersion }
 
-// Check refuses what no cluster keeps. The error is an *InvalidCommandError.
+// Check returns an *InvalidCommandError if c is invalid in every State.
 func (c *ConnectionString) Check() error {
 	if !slices.Contains(ConnectionTypes, c.Type) {
 		return &InvalidCommandError{Field: "Type", Why: "must be one of " + strings.Join(ConnectionTypes, ", ")}
@@ -113,7 +122,8 @@ func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, [
 	return s.with(d), done(c.Name), nil
 }
 
-// after returns c in the place of old. Its Etag stays where nothing changes, so that its tasks go on.
+// replacing returns c with the Etag that it gets when it replaces old. The Etag stays the same if
+// nothing changes, so that the tasks that use it keep running.
 func (c ConnectionString) after(e Entry, old ConnectionString) ConnectionString {
 	if c.Etag = old.Etag; c.ByOperator != old.ByOperator || !bytes.Equal(c.Definition, old.Definition) || !bytes.Equal(c.Secrets, old.Secrets) {
 		c.Etag = e.Index
@@ -121,7 +131,7 @@ func (c ConnectionString) after(e Entry, old ConnectionString) ConnectionString 
 	return c
 }
 
-// setConnection stores c in a Database that nobody else has yet.
+// setConnection stores c in d, which must not be shared yet.
 func (d *Database) setConnection(c ConnectionString) {
 	d.removeConnection(c.ConnectionName)
 	d.ConnectionStrings = append(d.ConnectionStrings, c)
@@ -134,10 +144,11 @@ func (d *Database) removeConnection(name ConnectionName) {
 	d.ConnectionStrings = slices.DeleteFunc(slices.Clone(d.ConnectionStrings), func(c ConnectionString) bool { return c.Is(name) })
 }
 
-// withoutKeptConnection drops what the record only keeps under a name.
+// withoutOpaqueConnection returns d without the named connection string in the opaque part of its
+// record.
 func (d *Database) withoutKeptConnection(name ConnectionName) (_ *Database, dropped bool) {
 	member := RecordConnections(name.Type)
-	kept, _ := parseObject(d.Field(member)) // what is no object has none
+	kept, _ := parseObject(d.Field(member)) // a value that is not an object counts as empty
 	left := slices.DeleteFunc(kept, func(f field) bool { return strings.EqualFold(f.name, name.Name) })
 	if len(left) == len(kept) {
 		return d, false
@@ -164,7 +175,7 @@ func (s *State) deleteConnectionString(e Entry, cmd DeleteConnectionString) (*St
 	return s.with(d), done(cmd.String.Name), nil
 }
 
-// someOf lists the first few names.
+// quoteFirstFew formats the first few names as a list, and counts the rest.
 func someOf(names []string) string {
 	const shownMax = 10
 	var list []string
@@ -177,7 +188,8 @@ func someOf(names []string) string {
 	return strings.Join(list, ", ")
 }
 
-// MissingConnection returns the error for a name that d does not have.
+// MissingConnection returns the error for a connection string that d does not have, with hints at
+// similar ones.
 func (d *Database) MissingConnection(name ConnectionName) *ConnectionMissingError {
 	missing := &ConnectionMissingError{ConnectionName: name}
 	_, missing.IsKept = d.withoutKeptConnection(name)
@@ -195,12 +207,13 @@ func (d *Database) MissingConnection(name ConnectionName) *ConnectionMissingErro
 // ConnectionMissingError reports a connection string that a database does not have.
 type ConnectionMissingError struct {
 	ConnectionName          // the type may be empty
-	Others         []string // of that type
-	OtherType      string   // of one with that name
-	IsKept         bool     // the record only keeps one with that name
+	Others         []string // names of the connection strings of that type
+	OtherType      string   // type of another connection string with that name
+	IsKept         bool     // the record has an opaque connection string with that name
 }
 
-// Kind is not NotFound, which official clients take for an empty result: a task that names no string would seem to be stored.
+// Kind is not NotFound, because official clients treat that as an empty result: a task with an
+// unknown connection string would appear to have been stored.
 func (e *ConnectionMissingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ConnectionMissingError) Error() string {
@@ -221,10 +234,10 @@ func (e *ConnectionMissingError) Error() string {
 	return text + "; create it with 'rookery connection-string put'"
 }
 
-// ConnectionConflictError reports what cannot be done to a connection string as it stands.
+// ConnectionConflictError reports a change that conflicts with the current state of a connection
+// string.
 type ConnectionConflictError struct{ Name, Why string }
 
-// Kind implements the fault package's contract.
 func (e *ConnectionConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *ConnectionConflictError) Error() string {

@@ -2,93 +2,103 @@ package state
 
 import "time"
 
-// Database is what the cluster has decided about one database: its record. It is immutable.
+// Database is the replicated state of one database, including its record. It is immutable.
 type Database struct {
 	Name     string
-	ID       string // 22 characters of base64, in change vectors
-	Etag     uint64 // of the record: the log index of its last change
+	ID       string // 22 characters of base64; appears in change vectors
+	Etag     uint64 // the log index of the record's last change
 	Disabled bool
 	LockMode LockMode
 	Deletion Deletion
-	// Encrypted says that each copy is encrypted, all of them with one key. It is decided when the database is made.
+	// Encrypted reports that all replicas are encrypted, with the same key. It is fixed when the
+	// database is created.
 	Encrypted bool
 	Topology  Topology
-	Settings  map[string]string    // keys as they were given, known or not
-	Client    *ClientConfiguration // nil when it has none of its own
-	// Tasks are those that something was decided about, sorted by kind and name; see Task. One that has not changed keeps its pointer.
+	Settings  map[string]string    // keys as they were given, including unknown ones
+	Client    *ClientConfiguration // nil if the database has no configuration of its own
+	// Tasks holds the tasks that have any stored state, sorted by kind and name; see Database.Task.
+	// A task that has not changed keeps its pointer from one State to the next.
 	Tasks []*Task
 
-	Subscriptions     []Subscription // sorted by the keys of their names
-	SubscriptionsEtag uint64         // the log index of the last change of that list
+	Subscriptions     []Subscription // sorted by Key(Name)
+	SubscriptionsEtag uint64         // the log index of the last change to Subscriptions
 
-	Backups []Backup // its own schedules and the server-wide ones that reach it, sorted by ID
-	Restore *Restore // nil unless it comes from a backup
+	Backups []Backup // its own schedules and the server-wide ones that apply to it, sorted by ID
+	Restore *Restore // nil unless the database was restored from a backup
 
-	Ongoing           []OngoingTask      // its own and the server-wide ones that reach it, sorted by Key
-	ConnectionStrings []ConnectionString // likewise, sorted by type and name
+	Ongoing           []OngoingTask      // its own tasks and the server-wide ones that apply to it, sorted by Key
+	ConnectionStrings []ConnectionString // including server-wide ones; sorted by type and name
 
-	rest []field // other members of the record as they were put, in their order
+	rest []field // the uninterpreted properties of the record, in their original order
 }
 
-// LockMode says what an attempt to delete a database does.
+// LockMode determines what an attempt to delete a database does.
 type LockMode string
 
 // The lock modes.
 const (
 	Unlock               LockMode = "Unlock"
-	PreventDeletesIgnore LockMode = "PreventDeletesIgnore" // nothing is deleted, no error
-	PreventDeletesError  LockMode = "PreventDeletesError"  // *LockModeError
+	PreventDeletesIgnore LockMode = "PreventDeletesIgnore" // nothing is deleted, and there is no error
+	PreventDeletesError  LockMode = "PreventDeletesError"  // the deletion fails with a *LockModeError
 )
 
 func (m LockMode) valid() bool {
 	return m == Unlock || m == PreventDeletesIgnore || m == PreventDeletesError
 }
 
-// Deletion says whether a database is on its way out.
+// Deletion says whether, and how, a database is being deleted.
 type Deletion string
 
-// The stages.
+// The deletion states.
 const (
 	NotDeleting Deletion = "No"
-	SoftDelete  Deletion = "SoftDelete" // files stay
-	HardDelete  Deletion = "HardDelete" // files are erased
+	SoftDelete  Deletion = "SoftDelete" // the files are kept
+	HardDelete  Deletion = "HardDelete" // the files are erased
 )
 
-// Topology says which nodes hold a database.
+// Topology lists the nodes that have a replica of a database. These nodes are its database group.
 type Topology struct {
-	Members              []string          // node tags in the order of preference
-	Promotables          []string          `json:",omitempty"` // nodes whose copies are being filled
-	Rehabs               []string          `json:",omitempty"` // former members that were away or fell behind, until they are up to date again
-	Mentors              map[string]string `json:",omitempty"` // for a promotable, the member that was assigned to feed it
-	Leaving              []Leaving         `json:",omitempty"` // copies that are being deleted, while the database stays
-	Order                []string          `json:",omitempty"` // of the members, if it is fixed
+	Members     []string // node tags in the order of preference
+	Promotables []string `json:",omitempty"` // nodes with new replicas that are still catching up
+	// former members that were away or fell behind, until they catch up
+	Rehabs []string `json:",omitempty"`
+	// maps a promotable to the member that was assigned to feed it
+	Mentors map[string]string `json:",omitempty"`
+	// replicas that are being deleted while the database remains
+	Leaving              []Leaving `json:",omitempty"`
+	Order                []string  `json:",omitempty"` // the fixed order of the members, if there is one
 	ReplicationFactor    int
 	TopologyID           string // 22 characters of base64
 	ClusterTransactionID string // 22 characters of base64
 	Stamp                Stamp
-	Moves                map[string]string `json:",omitempty"` // for a node whose replicas move, the one that takes its place
-	NodesModifiedAt      time.Time
+	// maps a draining node to the node that takes over its replica
+	Moves           map[string]string `json:",omitempty"`
+	NodesModifiedAt time.Time
 
-	Dynamic      bool                `json:",omitempty"` // the observer replaces replicas that are lost
-	Demotions    map[string]Demotion `json:",omitempty"` // why each rehab is one
-	Replacements map[string]string   `json:",omitempty"` // for a node that the observer has added, the one that it replaces, until one of the two is removed
-	Added        map[string]uint64   `json:",omitempty"` // the log index at which a node got its replica, if that was after the database was created
+	Dynamic   bool                `json:",omitempty"` // whether the observer replaces lost replicas
+	Demotions map[string]Demotion `json:",omitempty"` // why each rehab was demoted
+	// maps a node that the observer added to the node that it replaces, until one of the two is
+	// removed
+	Replacements map[string]string `json:",omitempty"`
+	// log index at which a node got its replica, if after the database's creation
+	Added map[string]uint64 `json:",omitempty"`
 }
 
-// Stamp says when a topology was decided.
+// Stamp identifies the log entry that last changed a topology.
 type Stamp struct {
 	Index, Term uint64
 	At          time.Time
 }
 
-// changed returns a copy of d that says it was changed by entry e.
+// modifiedBy returns a shallow copy of d whose Etag is the index of e.
 func (d *Database) changed(e Entry) *Database {
 	next := *d
 	next.Etag = e.Index
 	return &next
 }
 
-// Field returns a member of the record that the cluster only keeps, as it was put; nil when there is none.
+// Field returns the value of an opaque property of the record as it was put, or nil if there is
+// none.
 func (d *Database) Field(name string) []byte {
 	for _, f := range d.rest {
 		if f.name == name {

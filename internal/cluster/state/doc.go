@@ -1,8 +1,16 @@
-// Package state says what the cluster has decided: which nodes there are, which databases, and what their records say.
+// Package state defines the replicated state of the cluster: its nodes, its databases and their
+// records.
 //
-// Start at Apply (apply.go), which says what a decision does: a pure function from one State to the next. A decision is a
-// Command (command.go). A State is immutable (state.go); codec.go has its form in snapshots, docs/format/raft.md the bytes.
+// Start at Apply (apply.go), a pure function that computes the next State from the current one and
+// a Command (command.go). A State is immutable (state.go): each command copies the parts that it
+// changes, and shares the rest. codec.go encodes a State for snapshots, in the format that
+// docs/format/raft.md describes.
 //
-// The package does no I/O, and knows nothing of logs, nodes or keys. What belongs to single databases and may be much is not
-// in the State: package values has it.
+// A database record is the JSON object that clients read and write. This package interprets a few
+// of its properties, such as Disabled and Topology. All others are opaque: it stores them, and
+// returns them as they were put.
+//
+// The package does no I/O, starts no goroutines and has no locks. It knows nothing about the Raft
+// log, connections or encryption keys. Per-database data that can grow large is not in the State;
+// package values stores it.
 package state

@@ -5,17 +5,20 @@ import (
 	"slices"
 )
 
-// MoveReplica adds a copy on To that takes the place of the one on From, a node whose replicas are moving. That one stays until it is deleted as any other. It does nothing
-// while the copy is on its way to some node. Errors: those of AddReplica, and *InvalidCommandError.
+// MoveReplica adds a replica on To that takes over from the replica on From, which must be a
+// draining node that moves its replicas. The old replica stays until it is deleted in the usual
+// way. The command has no effect if the replica is already moving to some node. Errors: the errors
+// of AddReplica, and *InvalidCommandError.
 type MoveReplica struct{ Name, From, To string }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (MoveReplica) Type() string { return "MoveReplica" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (MoveReplica) ClusterVersion() int { return ObserverVersion }
 
-// MovesTo returns the node that takes the place of the one called tag; ok is false when there is none, or not any more.
+// MovesTo returns the node that takes over the replica of the node with the given tag. ok is false
+// if there is none, or if that node has left the group.
 func (t *Topology) MovesTo(tag string) (to string, ok bool) {
 	to = t.Moves[tag]
 	return to, t.Has(to)
@@ -53,7 +56,7 @@ func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error)
 	for d := range s.Databases() {
 		members := next.drainingLast(d.Topology.ordered(slices.Clone(d.Topology.Members)))
 		_, hasMoved := d.Topology.Moves[cmd.Tag]
-		forgets := hasMoved && !(moves && before.MovesReplicas) // a later drain begins anew
+		forgets := hasMoved && !(moves && before.MovesReplicas) // a later drain starts from scratch
 		if slices.Equal(members, d.Topology.Members) && !forgets {
 			continue
 		}
@@ -61,7 +64,7 @@ func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error)
 		if d.Topology.Members = members; forgets {
 			d.Topology.Moves = maps.Clone(d.Topology.Moves)
 			if delete(d.Topology.Moves, cmd.Tag); len(d.Topology.Moves) == 0 {
-				d.Topology.Moves = nil // as after a snapshot
+				d.Topology.Moves = nil // as after decoding a snapshot
 			}
 		}
 		next = next.with(d)
@@ -69,7 +72,7 @@ func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error)
 	return next, outcomes, nil
 }
 
-// drainingLast returns tags with those of draining nodes at the end, so that clients prefer the others.
+// drainingLast returns tags with the draining nodes at the end, so that clients prefer the others.
 func (s *State) drainingLast(tags []string) []string {
 	var serving, draining []string
 	for _, tag := range tags {
@@ -85,7 +88,8 @@ func (s *State) drainingLast(tags []string) []string {
 	return append(serving, draining...)
 }
 
-// withNewMembersFirst returns d in which members that it has gained stand before draining ones. Other changes of the order are left alone: a member that fails goes behind them.
+// withNewMembersFirst moves draining members to the end if d has gained a member. It leaves other
+// changes of the order alone, so a member that fails is still placed after the draining ones.
 func (s *State) withNewMembersFirst(d *Database) *Database {
 	if before := s.databases[Key(d.Name)]; before != nil && len(d.Topology.Members) <= len(before.Topology.Members) {
 		return d

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Why a definition cannot be changed, after its name.
+// Reasons why a definition cannot be changed. In an error message, they follow the definition's
+// name.
 const (
 	IsServerWide     = "is server-wide: change it for all databases, or exclude this one there"
 	changedMeanwhile = "was changed by another request at the same time: try again"
@@ -16,20 +17,18 @@ const (
 // DatabaseMissingError reports a database that the cluster does not have, or that is being deleted.
 type DatabaseMissingError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *DatabaseMissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *DatabaseMissingError) Error() string {
 	return fmt.Sprintf("database %q does not exist", e.Name)
 }
 
-// DatabaseExistsError reports a name that is taken, perhaps in another case.
+// DatabaseExistsError reports a database name that is taken, possibly in a different case.
 type DatabaseExistsError struct {
-	Name     string   // of the existing database
-	Deleting []string // nodes that have yet to delete it: then the name is free
+	Name     string   // name of the existing database
+	Deleting []string // nodes that must still delete it before the name is free
 }
 
-// Kind implements the fault package's contract.
 func (e *DatabaseExistsError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *DatabaseExistsError) Error() string {
@@ -40,23 +39,21 @@ func (e *DatabaseExistsError) Error() string {
 	return fmt.Sprintf("database %q already exists", e.Name)
 }
 
-// RecordConflictError reports a record that moved on since the caller read it.
+// RecordConflictError reports a record that has changed since the caller read it.
 type RecordConflictError struct {
 	Name             string
-	Expected, Actual uint64 // etags: what the caller last saw; what is stored now
+	Expected, Actual uint64 // the etag that the caller last saw, and the current one
 }
 
-// Kind implements the fault package's contract.
 func (e *RecordConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *RecordConflictError) Error() string {
 	return fmt.Sprintf("record of database %q: expected etag %d, found %d", e.Name, e.Expected, e.Actual)
 }
 
-// InvalidNameError reports a name that no database can have.
+// InvalidNameError reports an invalid database name.
 type InvalidNameError struct{ Name, Why string }
 
-// Kind implements the fault package's contract.
 func (e *InvalidNameError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidNameError) Error() string { return fmt.Sprintf("database name %q %s", e.Name, e.Why) }
@@ -64,31 +61,28 @@ func (e *InvalidNameError) Error() string { return fmt.Sprintf("database name %q
 // LockModeError reports a database that is protected from deletion.
 type LockModeError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *LockModeError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *LockModeError) Error() string {
 	return fmt.Sprintf("database %q cannot be deleted because of the set lock mode (PreventDeletesError)", e.Name)
 }
 
-// InvalidCommandError reports a command with a part that makes no sense. Nothing was changed.
+// InvalidCommandError reports a command with an invalid field. Nothing was changed.
 type InvalidCommandError struct {
-	Field string // which part: "Record", "Settings", …
+	Field string // the invalid field, such as "Record" or "Settings"
 	Why   string
 }
 
-// Kind implements the fault package's contract.
 func (e *InvalidCommandError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidCommandError) Error() string { return e.Field + ": " + e.Why }
 
-// NodeMissingError reports a node tag that is not in the cluster, or does not hold the database.
+// NodeMissingError reports a node that is not in the cluster, or has no replica of the database.
 type NodeMissingError struct {
 	Tag      string
-	Database string // empty: the node is not in the cluster
+	Database string // empty if the node is not in the cluster
 }
 
-// Kind implements the fault package's contract.
 func (e *NodeMissingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NodeMissingError) Error() string {
@@ -98,13 +92,13 @@ func (e *NodeMissingError) Error() string {
 	return fmt.Sprintf("the cluster has no node %q", e.Tag)
 }
 
-// NodeExistsError reports a node that cannot join because there is one already.
+// NodeExistsError reports a node that cannot be added, because it or its tag is already in the
+// cluster.
 type NodeExistsError struct {
 	Tag  string
-	Same bool // it is the very one that wants to join
+	Same bool // the existing node is the one that is being added
 }
 
-// Kind implements the fault package's contract.
 func (e *NodeExistsError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *NodeExistsError) Error() string {
@@ -114,14 +108,14 @@ func (e *NodeExistsError) Error() string {
 	return fmt.Sprintf("another node is called %s: choose another tag, or none", e.Tag)
 }
 
-// ReplicaExistsError reports a node that cannot get a copy of a database.
+// ReplicaExistsError reports a node that cannot get a replica of a database, because it already has
+// one.
 type ReplicaExistsError struct {
-	Name   string // of the database
-	Tag    string // empty: no node can
-	Leaves bool   // it is deleting the copy that it had
+	Name   string // database name
+	Tag    string // empty if no node can get one
+	Leaves bool   // the node is still deleting its previous replica
 }
 
-// Kind implements the fault package's contract.
 func (e *ReplicaExistsError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *ReplicaExistsError) Error() string {
@@ -134,27 +128,25 @@ func (e *ReplicaExistsError) Error() string {
 	return fmt.Sprintf("database %q already exists on node %s", e.Name, e.Tag)
 }
 
-// DecodeError reports stored bytes of this package that cannot be read: a log entry or a snapshot.
+// DecodeError reports a log entry or a snapshot that cannot be decoded.
 type DecodeError struct {
 	What  string
 	Cause error
 }
 
-// Kind implements the fault package's contract.
 func (e *DecodeError) Kind() fault.Kind { return fault.Corrupt }
 
-// Unwrap returns what was wrong with the bytes.
 func (e *DecodeError) Unwrap() error { return e.Cause }
 
 func (e *DecodeError) Error() string { return fmt.Sprintf("decode %s: %v", e.What, e.Cause) }
 
-// NewerVersionError reports a log entry or a snapshot that a newer server wrote. Going on would mean to guess.
+// NewerVersionError reports a log entry or a snapshot that a newer server wrote. This server must
+// stop, since it could only guess at the meaning.
 type NewerVersionError struct {
 	What           string
-	Version, Known int // 0: What as such is unknown here
+	Version, Known int // both 0 if What itself is unknown to this build
 }
 
-// Kind implements the fault package's contract.
 func (e *NewerVersionError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NewerVersionError) Error() string {

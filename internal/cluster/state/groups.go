@@ -6,46 +6,52 @@ import (
 	"slices"
 )
 
-// AddReplica puts a copy of a database on another node, or on any that has none when Tag is empty. The copy takes part when PromoteReplica says so.
-// Errors: *DatabaseMissingError, *NodeMissingError, *ReplicaExistsError, *InvalidCommandError.
+// AddReplica adds a replica of a database on the node Tag, or on any node without one if Tag is
+// empty. The replica is a promotable until it is promoted to member. Errors: *DatabaseMissingError,
+// *NodeMissingError, *ReplicaExistsError, *InvalidCommandError.
 type AddReplica struct{ Name, Tag string }
 
-// PromoteReplica makes a promotable or a rehab a member of its group. It does nothing when it is one. Errors: *DatabaseMissingError, *NodeMissingError.
+// PromoteReplica makes a promotable or a rehab a member of its group. It has no effect on a member.
+// Errors: *DatabaseMissingError, *NodeMissingError.
 type PromoteReplica struct{ Name, Tag string }
 
-// ReorderMembers sets the order in which clients prefer the members of a group. Errors: *DatabaseMissingError, *InvalidCommandError when Order is not what the members are.
+// ReorderMembers sets the order in which clients prefer the members of a group. Errors:
+// *DatabaseMissingError, and *InvalidCommandError if Order is not a permutation of the members.
 type ReorderMembers struct {
 	Name  string
 	Order []string
-	Fixed bool `json:",omitempty"` // keep the order also when a member is back after a failure
+	Fixed bool `json:",omitempty"` // restore this order when a member returns after a failure
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (AddReplica) Type() string { return "AddReplica" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (PromoteReplica) Type() string { return "PromoteReplica" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (ReorderMembers) Type() string { return "ReorderMembers" }
 
-// Leaving is a copy that its node deletes.
+// Leaving is a replica that its node is deleting.
 type Leaving struct {
 	Tag  string
-	Hard bool // with its files
-	// Replaced says that the observer has decided it, and no person: files that cannot be read for the handover are kept.
+	Hard bool // erase its files
+	// Replaced reports that the observer, and not an operator, removed the replica. Its files are
+	// then kept if they cannot be read for the handover.
 	Replaced bool `json:",omitempty"`
 }
 
-// Nodes returns the tags of all nodes that hold the database: members, then those that are being filled, then rehabs.
+// Nodes returns a new slice with the tags of all nodes that have a replica: first the members, then
+// the promotables, then the rehabs.
 func (t *Topology) Nodes() []string { return slices.Concat(t.Members, t.Promotables, t.Rehabs) }
 
-// Has reports whether the node called tag holds the database.
+// Has reports whether the node with the given tag has a replica.
 func (t *Topology) Has(tag string) bool {
 	return slices.Contains(t.Members, tag) || slices.Contains(t.Promotables, tag) || slices.Contains(t.Rehabs, tag)
 }
 
-// Leaves returns how the node called tag deletes its copy; ok is false when it does not.
+// LeavingReplica returns the replica that the node with the given tag is deleting. ok is false if
+// there is none.
 func (t *Topology) Leaves(tag string) (l Leaving, ok bool) {
 	i := slices.IndexFunc(t.Leaving, func(l Leaving) bool { return l.Tag == tag })
 	if i < 0 {
@@ -54,7 +60,8 @@ func (t *Topology) Leaves(tag string) (l Leaving, ok bool) {
 	return t.Leaving[i], true
 }
 
-// Deleting returns the tags of the nodes that have yet to delete their copies of the database called name.
+// DeletingNodes returns the tags of the nodes that have yet to delete their replicas of the named
+// database.
 func (s *State) Deleting(name string) (tags []string) {
 	d := s.databases[Key(name)]
 	if d == nil {
@@ -69,7 +76,9 @@ func (s *State) Deleting(name string) (tags []string) {
 	return tags
 }
 
-// On returns d as the node called tag has to follow it: one that deletes its copy alone takes it for a database that is deleted. ok is false when it has nothing of it.
+// ForNode returns d as the node with the given tag must see it. If only that node's replica is
+// being deleted, the result is marked as a deleted database. ok is false if the node has no
+// replica.
 func (d *Database) On(tag string) (mine *Database, ok bool) {
 	leaving, leaves := d.Topology.Leaves(tag)
 	if !leaves {
@@ -85,7 +94,7 @@ func (d *Database) On(tag string) (mine *Database, ok bool) {
 
 func (t *Topology) isEmpty() bool { return len(t.Nodes())+len(t.Leaving) == 0 }
 
-// withoutNode returns a copy of d that knows nothing of the node called tag.
+// withoutNode returns a copy of d with all references to the node with the given tag removed.
 func (d *Database) withoutNode(e Entry, tag string) *Database {
 	next := d.regrouped(e)
 	t := &next.Topology
@@ -96,7 +105,8 @@ func (d *Database) withoutNode(e Entry, tag string) *Database {
 	return next
 }
 
-// without takes nodes out of the group. Like all that changes a Topology, it replaces lists and maps, which older States share.
+// removeNodes removes the matching nodes from the group. Like every method that changes a Topology,
+// it replaces slices and maps instead of modifying them, because older States share them.
 func (t *Topology) without(is func(tag string) bool) {
 	for _, list := range []*[]string{&t.Members, &t.Promotables, &t.Rehabs, &t.Order} {
 		*list = slices.DeleteFunc(slices.Clone(*list), is)
@@ -106,13 +116,14 @@ func (t *Topology) without(is func(tag string) bool) {
 	t.Demotions = mapWithout(t.Demotions, func(tag string, _ Demotion) bool { return is(tag) })
 }
 
-// forget drops what was kept of a replica until its node had deleted it.
+// finishLeaving drops the data that was kept about a replica until its node had deleted it.
 func (t *Topology) forget(tag string) {
 	t.Leaving = slices.DeleteFunc(slices.Clone(t.Leaving), func(l Leaving) bool { return l.Tag == tag })
 	t.Added = mapWithout(t.Added, func(other string, _ uint64) bool { return other == tag })
 }
 
-// recount makes the replication factor what the group has. A replica and its replacement count as one.
+// updateReplicationFactor sets the replication factor to the size of the group. A replica and its
+// replacement count as one.
 func (t *Topology) recount() { t.ReplicationFactor = max(1, len(t.Nodes())-len(t.Replacements)) }
 
 // promote makes a promotable or a rehab a member.
@@ -123,7 +134,8 @@ func (t *Topology) promote(tag string) {
 	t.Demotions = mapWithout(t.Demotions, func(other string, _ Demotion) bool { return other == tag })
 }
 
-// promoteLast makes another replica a member when there is none: it has what is left. The rehab that was a member last has most.
+// ensureMember promotes another replica if the group has no member, because that replica has
+// whatever data is left. It prefers the most recently demoted rehab, which has the most.
 func (t *Topology) promoteLast() {
 	switch {
 	case len(t.Members) > 0:
@@ -138,7 +150,7 @@ func listWithout(tags []string, tag string) []string {
 	return slices.DeleteFunc(slices.Clone(tags), func(other string) bool { return other == tag })
 }
 
-// mapWith returns a copy of m with one more entry.
+// mapWith returns a copy of m in which tag is set to v.
 func mapWith[V any](m map[string]V, tag string, v V) map[string]V {
 	next := map[string]V{}
 	maps.Copy(next, m)
@@ -146,7 +158,8 @@ func mapWith[V any](m map[string]V, tag string, v V) map[string]V {
 	return next
 }
 
-// mapWithout returns a copy of m without some entries; nil when none is left, as after a snapshot.
+// mapWithout returns a copy of m without the entries that drop matches. It returns nil instead of
+// an empty map, as decoding a snapshot would.
 func mapWithout[V any](m map[string]V, goes func(string, V) bool) map[string]V {
 	next := maps.Clone(m)
 	if maps.DeleteFunc(next, goes); len(next) == 0 {
@@ -155,7 +168,7 @@ func mapWithout[V any](m map[string]V, goes func(string, V) bool) map[string]V {
 	return next
 }
 
-// regrouped returns a copy of d whose group was changed by e.
+// withNewStamp returns a copy of d whose record and topology are marked as changed by e.
 func (d *Database) regrouped(e Entry) *Database {
 	next := d.changed(e)
 	next.Topology.Stamp = Stamp{Index: e.Index, Term: e.Term, At: e.At}
@@ -214,7 +227,8 @@ func (s *State) promoteReplica(e Entry, cmd PromoteReplica) (*State, []Outcome, 
 	return s.with(next), done(d.Name), nil
 }
 
-// ordered returns members as a fixed order wants them; those that are not in it stay behind.
+// inFixedOrder sorts members in place by the fixed order, if there is one, and returns them.
+// Members that the order does not list come last.
 func (t *Topology) ordered(members []string) []string {
 	if len(t.Order) == 0 {
 		return members
@@ -245,7 +259,8 @@ func (s *State) reorderMembers(e Entry, cmd ReorderMembers) (*State, []Outcome, 
 	return s.with(next), done(d.Name), nil
 }
 
-// dropReplicas returns d without the copies on nodes, which they delete. d itself goes when none is left.
+// dropReplicas returns a copy of d in which the replicas on nodes are leaving the group. The
+// database is removed once no replica is left.
 func (d *Database) dropReplicas(e Entry, nodes []string, hard bool) *Database {
 	next := d.regrouped(e)
 	t := &next.Topology

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// A name is taken as long as a node has yet to delete its copy, and the refusal says which one.
+// A name stays taken while any node has yet to delete its replica, and the error names that node.
 func TestDeleting_NamesTheNodesThatAreLate(t *testing.T) {
 	s := beginWith(t, 3)
 	s.create("Shop", `{"Topology":{"Members":["A","B","C"]}}`)
@@ -34,7 +34,7 @@ func TestDeleting_NamesTheNodesThatAreLate(t *testing.T) {
 	}
 }
 
-// Callers change the list that they get.
+// Callers may modify the slice that Nodes returns.
 func TestNodes_IsACopy(t *testing.T) {
 	s := beginWith(t, 2)
 	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)

@@ -8,31 +8,36 @@ import (
 	"math/rand/v2"
 )
 
-// idBytes is the length of a database id before it is written as text: 128 random bits never repeat.
+// idBytes is the size of a database ID before it is encoded. 128 random bits do not collide in
+// practice.
 const idBytes = 16
 
-// NewDatabaseID returns 128 random bits as 22 characters of base64, the form that change vectors hold.
+// NewDatabaseID returns 128 random bits as 22 characters of base64, the form that change vectors
+// use.
 func NewDatabaseID(r *rand.Rand) string {
 	b := randomBits(r)
 	return base64.RawStdEncoding.EncodeToString(b[:])
 }
 
-// ReplicaID returns the id of the copy of d on a node, as it stands in change vectors. Each copy counts its writes by itself, so each has its own. The copy on the first
-// node of a cluster has the id of the database.
+// ReplicaID returns the ID that d's replica on node n uses in change vectors. Each replica numbers
+// its writes independently, so each has its own ID. The original replica on the first node of a
+// cluster uses the database ID.
 func (d *Database) ReplicaID(n Node) string {
 	added := d.Topology.Added[n.Tag]
 	if n.RaftID == 0 && added == 0 {
 		return d.ID
 	}
 	seed := binary.BigEndian.AppendUint64([]byte(d.ID), n.RaftID)
-	if added > 0 { // the node may have had a replica before, whose etags the others remember: they would skip the writes of the new one
+	// the node may have had an earlier replica, whose etags the others remember; they would skip
+	// the new replica's writes
+	if added > 0 {
 		seed = binary.BigEndian.AppendUint64(seed, added)
 	}
 	sum := sha256.Sum256(seed)
 	return base64.RawStdEncoding.EncodeToString(sum[:idBytes])
 }
 
-// validDatabaseID reports whether id has that form.
+// validDatabaseID reports whether id has the form that NewDatabaseID returns.
 func validDatabaseID(id string) bool {
 	b, err := base64.RawStdEncoding.Strict().DecodeString(id)
 	return err == nil && len(b) == idBytes

@@ -7,19 +7,20 @@ import (
 	"time"
 )
 
-// PutIndexes puts and removes single indexes in a database's record. What it says of other indexes than those that it names stays, so two nodes can add theirs at the same
-// time. Where nothing changes, not even the record's etag does. Errors: *DatabaseMissingError, *InvalidCommandError.
+// PutIndexes puts and removes individual indexes in a database's record. It leaves the other
+// indexes alone, so two nodes can add indexes concurrently. If nothing changes, the record's etag
+// stays the same. Errors: *DatabaseMissingError, *InvalidCommandError.
 type PutIndexes struct {
-	Name      string          // of the database
-	Static    json.RawMessage `json:",omitempty"` // an object from names to definitions, which are only kept
-	Automatic json.RawMessage `json:",omitempty"` // the same for those that the server makes
-	Remove    []string        `json:",omitempty"` // names in any case, of either kind; missing ones are no error
+	Name      string          // database name
+	Static    json.RawMessage `json:",omitempty"` // a JSON object that maps names to opaque index definitions
+	Automatic json.RawMessage `json:",omitempty"` // the same for auto-indexes
+	Remove    []string        `json:",omitempty"` // case-insensitive names of either kind; unknown ones are ignored
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (PutIndexes) Type() string { return "PutIndexes" }
 
-// The members of a record with indexes.
+// The record properties that hold indexes.
 const (
 	staticIndexes    = "Indexes"
 	automaticIndexes = "AutoIndexes"
@@ -64,7 +65,7 @@ func (s *State) putIndexes(e Entry, cmd PutIndexes) (*State, []Outcome, error) {
 	return s.with(next), done(d.Name), nil
 }
 
-// parseMembers is parseObject where nothing and null are an empty object.
+// parseOptionalObject is like parseObject, but treats empty input and null as an empty object.
 func parseMembers(text json.RawMessage) ([]field, error) {
 	if len(text) == 0 || string(text) == "null" {
 		return nil, nil
@@ -72,7 +73,8 @@ func parseMembers(text json.RawMessage) ([]field, error) {
 	return parseObject(text)
 }
 
-// merge returns have with what is put, and without what is removed. Names that differ in case are the same.
+// mergeProperties returns a copy of existing without the names in remove and with the properties in
+// put. Names are case-insensitive.
 func merge(have, put []field, remove []string) (fresh []field, changed bool) {
 	named := func(name string) func(field) bool { return func(f field) bool { return Key(f.name) == Key(name) } }
 	fresh = slices.Clone(have)
@@ -92,13 +94,15 @@ func merge(have, put []field, remove []string) (fresh []field, changed bool) {
 	return fresh, changed
 }
 
-// setMembers makes an object of fields the member called name.
+// setObjectProperty sets the named opaque property to an object with the given properties. d.opaque
+// must not be shared.
 func (d *Database) setMembers(name string, fields []field) {
 	d.rest = slices.DeleteFunc(d.rest, func(f field) bool { return f.name == name })
 	d.rest = append(d.rest, field{name: name, value: objectOf(fields)})
 }
 
-// keepHistory keeps the last definitions of each index that was put, the newest first, and forgets those of removed ones.
+// updateIndexHistory adds each definition in put to the history of its index, newest first, and
+// drops the history of removed indexes.
 func (d *Database) keepHistory(at time.Time, put []field, remove []string) error {
 	history, err := parseMembers(d.Field(indexHistory))
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// Marshal is json.Marshal without its escapes for HTML: what clients put must come back as they wrote it.
+// Marshal is json.Marshal without HTML escaping, so that clients get back exactly what they put.
 func Marshal(v any) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -18,7 +18,7 @@ func Marshal(v any) ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte{'\n'}), nil
 }
 
-// MustMarshal is Marshal for values of this package, all of which have a JSON form.
+// MustMarshal is Marshal for values that can always be encoded, such as the types of this package.
 func MustMarshal(v any) []byte {
 	text, err := Marshal(v)
 	if err != nil {
@@ -27,17 +27,17 @@ func MustMarshal(v any) []byte {
 	return text
 }
 
-// quoted returns s as a JSON text.
+// quoted returns s as a JSON string.
 func quoted(s string) []byte { return MustMarshal(s) }
 
-// field is one member of a JSON object: its name, and its value as compact JSON.
+// property is one property of a JSON object, with its value as compact JSON.
 type field struct {
 	name  string
 	value json.RawMessage
 }
 
-// parseObject returns the members of a JSON object in their order, values without blanks. A member that stands there
-// twice is an error.
+// parseObject returns the properties of a JSON object in their original order, with compacted
+// values. A duplicate name is an error.
 func parseObject(text json.RawMessage) ([]field, error) {
 	dec := json.NewDecoder(bytes.NewReader(text))
 	if token, err := dec.Token(); err != nil || token != json.Delim('{') {
@@ -77,7 +77,7 @@ func parseObject(text json.RawMessage) ([]field, error) {
 	return fields, nil
 }
 
-// objectOf returns the object that has these members.
+// objectOf returns the JSON object that has the given properties.
 func objectOf(fields []field) json.RawMessage {
 	text := []byte{'{'}
 	for i, f := range fields {

@@ -3,34 +3,42 @@ package state
 import "time"
 
 const (
-	// nameRunesMax bounds a database name. Clients and other tools know this bound.
+	// nameRunesMax limits the length of a database name. Clients and other tools depend on this
+	// limit.
 	nameRunesMax = 128
-	// requestsMax is how many request ids are remembered. A client repeats a request within seconds; more would only
-	// make snapshots larger (about 100 bytes each).
+	// requestsMax is how many request IDs are remembered. A client retries within seconds, so more
+	// would only make snapshots larger, by about 100 bytes each.
 	requestsMax = 1024
-	// namesMax bounds the databases that one command may name.
+	// namesMax limits the databases that one command may name.
 	namesMax = 10_000
-	// tagBytesMax bounds a node tag: change vectors of official clients hold at most four letters.
+	// tagBytesMax limits the length of a node tag. The change vectors of official clients hold at
+	// most four letters.
 	tagBytesMax = 4
-	// urlBytesMax bounds a node's URL.
+	// urlBytesMax limits the length of a node's URL.
 	urlBytesMax = 2048
-	// indexHistoryMax is how many definitions of an index are kept in its database's record. Clients know this bound.
+	// indexHistoryMax is how many definitions of an index are kept in its database's record.
+	// Clients depend on this limit.
 	indexHistoryMax = 10
-	// decisionsMax is how many decisions of the observer are kept: about 50 KB in each snapshot.
+	// decisionsMax is how many decisions of the observer are kept. They take about 50 KB in each
+	// snapshot.
 	decisionsMax = 256
-	// ChangesMax bounds the changes of one Regroup, so that one entry does not push all earlier decisions out.
+	// ChangesMax limits the changes in one Regroup, so that one entry cannot push all earlier
+	// decisions out of the history.
 	ChangesMax = 64
-	// removedMax is how many removed nodes are remembered, to tell them that they were.
+	// removedMax is how many removed nodes are remembered, so that they can be notified of their
+	// removal.
 	removedMax = 64
 )
 
-// The limits of subscriptions. All nodes must refuse the same, so a change needs a cluster version.
+// The limits of subscriptions. All nodes must reject the same commands, so changing a limit needs a
+// new cluster version.
 const (
-	// SubscriptionsMax bounds the subscriptions of a database: each save copies a pointer for each.
+	// SubscriptionsMax limits the subscriptions of a database, because each save of progress copies
+	// one pointer per subscription.
 	SubscriptionsMax = 4096
 	// subscriptionNameBytesMax leaves room for the kind in taskNameBytesMax.
 	subscriptionNameBytesMax = 256
-	// Queries are in the memory of each node, and in each snapshot.
+	// Queries are limited because they are in every node's memory and in every snapshot.
 	subscriptionQueryBytesMax = 64 << 10
 	allQueriesBytesMax        = 16 << 20
 	orderByBytesMax           = 512
@@ -45,29 +53,37 @@ const (
 	webhookTimeoutMax    = 10 * time.Minute
 )
 
-// The limits of backup schedules. All nodes must refuse the same, so a change needs a cluster version.
+// The limits of backup schedules. All nodes must reject the same commands, so changing a limit
+// needs a new cluster version.
 const (
-	// BackupsMax bounds the schedules of a database, and apart from those the server-wide ones.
+	// BackupsMax limits the schedules of a database and, separately, the server-wide schedules.
 	BackupsMax = 32
-	// definedNameBytesMax is also for ongoing tasks and connection strings.
+	// definedNameBytesMax limits the name of a backup schedule, an ongoing task or a connection
+	// string.
 	definedNameBytesMax = 256
-	// backupBytesMax bounds a definition with its secrets: room for a private key. A snapshot has a server-wide one once for each database.
+	// backupBytesMax limits a definition together with its secrets, and leaves room for a private
+	// key. A snapshot contains a server-wide definition once per database.
 	backupBytesMax = 64 << 10
 )
 
-// The limits of ongoing tasks and connection strings. All nodes must refuse the same, so a change needs a cluster version.
+// The limits of ongoing tasks and connection strings. All nodes must reject the same commands, so
+// changing a limit needs a new cluster version.
 const (
-	// OngoingMax bounds the ongoing tasks of a database, and ConnectionStringsMax its connection strings. Server-wide ones do not count.
+	// OngoingMax limits the ongoing tasks of a database, and ConnectionStringsMax its connection
+	// strings. Server-wide ones do not count.
 	OngoingMax           = 256
 	ConnectionStringsMax = 256
-	// ServerWideReplicationsMax is low, because a snapshot has each once for each database.
+	// ServerWideReplicationsMax is low because a snapshot contains each one once per database.
 	ServerWideReplicationsMax = 32
-	// ongoingBytesMax bounds a definition with its secrets: room for scripts, and for the certificates of a hub's sinks.
+	// ongoingBytesMax limits a definition together with its secrets. It leaves room for scripts,
+	// and for the certificates of a hub's sinks.
 	ongoingBytesMax = 1 << 20
-	// allOngoingBytesMax bounds those of a database together: they are in the memory of each node, and in each snapshot.
+	// allOngoingBytesMax limits the total size of a database's definitions, which are in every
+	// node's memory and in every snapshot.
 	allOngoingBytesMax = 16 << 20
 	connectionBytesMax = 64 << 10
-	// OngoingHistoryMax bounds the definitions that are kept of a task, and historyBytesMax the earlier ones of them together.
+	// OngoingHistoryMax limits how many definitions of a task are kept, and historyBytesMax the
+	// total size of the earlier ones.
 	OngoingHistoryMax = 5
 	historyBytesMax   = 128 << 10
 )

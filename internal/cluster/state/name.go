@@ -7,9 +7,10 @@ import (
 	"unicode/utf8"
 )
 
-// ValidateName reports whether name can be a database's: 1 to 128 characters, none of \ / : * ? " < > | and nothing
-// unprintable, no blank at either end, no dot at the end, and no name that Windows keeps for devices (with or without
-// an extension), since a database's name is also that of a directory. The error is an *InvalidNameError.
+// ValidateName returns an *InvalidNameError unless name is a valid database name. Because the name
+// is also used for a directory, it must have 1 to 128 printable characters, none of them \ / : * ?
+// " < > |. It must not start or end with a space, end with a dot, or be a reserved device name on
+// Windows, with or without an extension.
 func ValidateName(name string) error {
 	refuse := func(why string) error { return &InvalidNameError{Name: name, Why: why} }
 	switch {
@@ -37,8 +38,8 @@ func ValidateName(name string) error {
 	return nil
 }
 
-// isDevice reports whether the part of name before its first dot is kept for a device: CON, PRN, AUX, NUL, COM0 to COM9
-// and LPT0 to LPT9.
+// isDevice reports whether the part of name before its first dot is a reserved device name: CON,
+// PRN, AUX, NUL, COM0 to COM9, or LPT0 to LPT9.
 func isDevice(name string) bool {
 	base, _, _ := strings.Cut(strings.ToUpper(name), ".")
 	base = strings.TrimRight(base, " ")
@@ -49,11 +50,11 @@ func isDevice(name string) bool {
 	return len(base) == 4 && (base[:3] == "COM" || base[:3] == "LPT") && base[3] >= '0' && base[3] <= '9'
 }
 
-// Key returns the identity of a database name: names that differ only in case are the same database. It allocates
-// nothing when name is in lower case already.
+// Key returns the lookup key of a database name. Names that differ only in case have the same key.
+// It does not allocate if name is already in lower case.
 func Key(name string) string { return strings.ToLower(name) }
 
-// validTag reports whether tag can be a node's: 1 to 4 upper-case letters.
+// validTag reports whether tag is a valid node tag: 1 to 4 upper-case letters.
 func validTag(tag string) bool {
 	for i := range len(tag) {
 		if tag[i] < 'A' || tag[i] > 'Z' {
@@ -63,7 +64,8 @@ func validTag(tag string) bool {
 	return len(tag) > 0 && len(tag) <= tagBytesMax
 }
 
-// RaftID returns the number by which the Raft library knows a node: its tag as a number to the base 26, from A = 1 on.
+// RaftID returns the default Raft ID for a tag: the tag read as a number in bijective base 26, with
+// A = 1.
 func RaftID(tag string) uint64 {
 	id := uint64(0)
 	for i := range len(tag) {

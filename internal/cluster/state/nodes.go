@@ -6,16 +6,18 @@ import (
 	"slices"
 )
 
-// SetNodeURL says where a node is reached. Errors: *NodeMissingError, *InvalidCommandError.
+// SetNodeURL sets the URL and the address of a node. Errors: *NodeMissingError,
+// *InvalidCommandError.
 type SetNodeURL struct {
 	Tag, URL string
-	Address  string `json:",omitempty"` // empty: as before
+	Address  string `json:",omitempty"` // if empty, the address stays the same
 }
 
-// AddNode takes a node into the cluster. It gets the log, and votes when it has caught up, unless it is a watcher. A node with that Instance that is there
-// already stays as it is. Errors: *NodeExistsError, *InvalidCommandError.
+// AddNode adds a node to the cluster. The node receives the log, and becomes a voter once it has
+// caught up, unless it is a watcher. If a node with the same Instance exists, that node is not
+// changed. Errors: *NodeExistsError, *InvalidCommandError.
 type AddNode struct {
-	Tag      string // empty: one that is reserved for URL, else the next one that was never given
+	Tag      string // if empty, the tag that is reserved for URL, or else the next tag that was never used
 	URL      string
 	Address  string
 	Instance string
@@ -23,26 +25,28 @@ type AddNode struct {
 	Watcher  bool `json:",omitempty"`
 }
 
-// ChangeRole lets a node vote, or not any more. Errors: *NodeMissingError, *InvalidCommandError for the last one that votes.
+// ChangeRole promotes a node to voter, or demotes it. Errors: *NodeMissingError, and
+// *InvalidCommandError for the last voter.
 type ChangeRole struct {
 	Tag  string
 	Role Role
 }
 
-// RemoveNode removes a node from the cluster, and from all databases. A database that was only there leaves the cluster: an outcome names it. Errors:
-// *NodeMissingError, *InvalidCommandError for the last one that votes.
+// RemoveNode removes a node from the cluster and from all database groups. A database whose only
+// replica was on that node is removed too, and gets an outcome. Errors: *NodeMissingError, and
+// *InvalidCommandError for the last voter.
 type RemoveNode struct{ Tag string }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (SetNodeURL) Type() string { return "SetNodeURL" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (AddNode) Type() string { return "AddNode" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (ChangeRole) Type() string { return "ChangeRole" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (RemoveNode) Type() string { return "RemoveNode" }
 
 func (s *State) setNodeURL(e Entry, cmd SetNodeURL) (*State, []Outcome, error) {
@@ -68,7 +72,7 @@ func checkAddresses(url, address string) error {
 	return nil
 }
 
-// withNode returns a copy of s with node in the place of the one with its tag, or as a new one.
+// withNode returns a copy of s in which node replaces the node with the same tag, or is added.
 func (s *State) withNode(e Entry, node Node) *State {
 	next := *s
 	next.Nodes = slices.Clone(s.Nodes)
@@ -112,7 +116,7 @@ func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 	return next.withReserved(e, tag), []Outcome{{Name: tag, Done: true}}, nil
 }
 
-// lastTag returns the highest tag that was ever given.
+// lastTag returns the highest tag that was ever assigned.
 func (s *State) lastTag() string {
 	last := s.LastTag
 	for _, n := range s.Nodes {
@@ -123,7 +127,7 @@ func (s *State) lastTag() string {
 	return last
 }
 
-// nextTag returns the tag after the highest one: after Z comes AA.
+// nextTag returns the tag that follows the highest one. AA follows Z.
 func (s *State) nextTag() string {
 	var tag []byte
 	for n := RaftID(s.lastTag()) + 1; n > 0; n = (n - 1) / 26 {
@@ -133,7 +137,7 @@ func (s *State) nextTag() string {
 	return string(tag)
 }
 
-// voters returns how many nodes vote besides the one called tag.
+// votersExcept returns the number of voters other than the node with the given tag.
 func (s *State) voters(tag string) (n int) {
 	for i := range s.Nodes {
 		if s.Nodes[i].Role == Member && s.Nodes[i].Tag != tag {
@@ -143,7 +147,7 @@ func (s *State) voters(tag string) (n int) {
 	return n
 }
 
-// Voters returns how many nodes vote.
+// Voters returns the number of voters.
 func (s *State) Voters() int { return s.voters("") }
 
 func (s *State) changeRole(e Entry, cmd ChangeRole) (*State, []Outcome, error) {

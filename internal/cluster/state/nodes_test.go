@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// beginWith is a cluster of nodes A, B, …: n of them, which all vote.
+// newFixtureWithVoters returns a cluster of n voters, named A, B and so on.
 func beginWith(t *testing.T, n int) story {
 	t.Helper()
 	s := story{t: t, state: begin(t)}
@@ -21,7 +21,8 @@ func beginWith(t *testing.T, n int) story {
 	return s
 }
 
-// A node that is removed while it deletes a replica never confirms that. The name is free all the same once the others have deleted theirs.
+// A node that is removed while it is deleting a replica never confirms the deletion. The name still
+// becomes free once the other nodes have deleted their replicas.
 func TestRemoveNode_EndsItsDeletions(t *testing.T) {
 	s := beginWith(t, 2)
 	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)

@@ -6,25 +6,26 @@ import (
 	"time"
 )
 
-// Action is what a decision does.
+// Action is the kind of an observer decision.
 type Action string
 
 // The actions. A Change has one of the first five.
 const (
-	ActionRotate  Action = "Rotate"  // the preferred member goes to the end of the list
+	ActionRotate  Action = "Rotate"  // the preferred member moves to the end of the list
 	ActionRehab   Action = "Rehab"   // a member becomes a rehab
-	ActionReplace Action = "Replace" // a node gets a replica that is to take the place of another one
+	ActionReplace Action = "Replace" // a node gets a replica that is to replace another one
 	ActionPromote Action = "Promote" // a promotable or a rehab becomes a member
-	ActionRemove  Action = "Remove"  // a replica and its replacement are one too many: this one is deleted
+	ActionRemove  Action = "Remove"  // of a replica and its replacement, this one is deleted
 	ActionAway    Action = "Away"
 	ActionBack    Action = "Back"
 	ActionSuspend Action = "Suspend"
 	ActionResume  Action = "Resume"
 )
 
-// Decision is something that the observer has done, or that was done to it.
+// Decision is an entry in the observer's history: an action of the observer, or its suspension or
+// resumption.
 type Decision struct {
-	Index, Term uint64 // of its log entry, which may have several
+	Index, Term uint64 // identify the log entry, which may contain several decisions
 	At          time.Time
 	Action      Action
 	Database    string `json:",omitempty"`
@@ -33,7 +34,7 @@ type Decision struct {
 	Reason      string `json:",omitempty"` // a clause, such as "it has not responded for 1m0s"
 }
 
-// Text returns the decision as people read it.
+// Text returns the decision as a sentence for operators.
 func (d Decision) Text() string {
 	var text string
 	switch d.Action {
@@ -61,19 +62,21 @@ func (d Decision) Text() string {
 	return fmt.Sprintf(text, d.Database, d.Node) + ": " + d.Reason
 }
 
-// observerState is what the cluster keeps for its observer.
+// observerState is the replicated state of the observer.
 type observerState struct {
 	Suspended bool       `json:",omitempty"`
 	Decisions []Decision `json:",omitempty"`
 }
 
-// Decisions returns the last decisions of the observer, oldest first. The caller must not change them.
+// Decisions returns the latest decisions of the observer, oldest first. The caller must not modify
+// them.
 func (s *State) Decisions() []Decision { return s.observer.Decisions }
 
-// ObserverSuspended reports whether an operator has told the observer to leave database groups as they are.
+// ObserverSuspended reports whether an operator has suspended the observer's changes to database
+// groups.
 func (s *State) ObserverSuspended() bool { return s.observer.Suspended }
 
-// withDecision returns a copy of s that remembers d as made by e.
+// withDecision returns a copy of s with d added to the history, as a decision made by e.
 func (s *State) withDecision(e Entry, d Decision) *State {
 	d.Index, d.Term, d.At = e.Index, e.Term, e.At
 	next, before := *s, s.observer.Decisions
@@ -81,13 +84,14 @@ func (s *State) withDecision(e Entry, d Decision) *State {
 	return &next
 }
 
-// SuspendObserver stops the observer from changing database groups, or lets it go on. It still decides which nodes are away.
+// SuspendObserver suspends or resumes the observer's changes to database groups. A suspended
+// observer still marks nodes as away.
 type SuspendObserver struct{ Suspended bool }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (SuspendObserver) Type() string { return "SuspendObserver" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (SuspendObserver) ClusterVersion() int { return ObserverVersion }
 
 func (s *State) suspendObserver(e Entry, cmd SuspendObserver) (*State, []Outcome, error) {
@@ -103,7 +107,8 @@ func (s *State) suspendObserver(e Entry, cmd SuspendObserver) (*State, []Outcome
 	return next, nil, nil
 }
 
-// withPresence returns next, in which the node called tag may have gone away or come back since s, with a decision that says so.
+// withPresenceDecision returns next. If the node with the given tag has gone away or come back
+// between s and next, it adds a decision that records this.
 func (s *State) withPresence(e Entry, next *State, tag string) *State {
 	before, _ := s.Node(tag)
 	switch now, _ := next.Node(tag); {
@@ -115,16 +120,17 @@ func (s *State) withPresence(e Entry, next *State, tag string) *State {
 	return next.withDecision(e, Decision{Action: ActionBack, Node: tag, Reason: "it responds without gaps again"})
 }
 
-// SetDynamicDistribution says whether the observer replaces lost replicas of a database. Errors: *DatabaseMissingError, *InvalidCommandError for an encrypted one.
+// SetDynamicDistribution sets whether the observer replaces lost replicas of a database. Errors:
+// *DatabaseMissingError, and *InvalidCommandError for an encrypted database.
 type SetDynamicDistribution struct {
 	Name    string
 	Enabled bool
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (SetDynamicDistribution) Type() string { return "SetDynamicDistribution" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (SetDynamicDistribution) ClusterVersion() int { return ObserverVersion }
 
 var errDynamicEncrypted = &InvalidCommandError{
@@ -144,7 +150,9 @@ func (s *State) setDynamicDistribution(e Entry, cmd SetDynamicDistribution) (*St
 	return s.with(next), done(d.Name), nil
 }
 
-// distributes tells whether a new database has dynamic distribution: as its record says, else if it has several replicas and the cluster has chosen their nodes.
+// useDynamicDistribution reports whether a new database has dynamic distribution. The record
+// decides if it sets the property. Otherwise it is on for an unencrypted database with several
+// replicas whose nodes the cluster has chosen.
 func (s *State) distributes(r record, encrypted bool, replicas int) (bool, error) {
 	switch said := string(r.dynamic); {
 	case s.ClusterVersion() < ObserverVersion:

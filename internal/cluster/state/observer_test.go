@@ -62,7 +62,8 @@ func TestAddMentoredReplica(t *testing.T) {
 	}
 }
 
-// When the last member leaves the cluster, a rehab has more than a promotable. A rehab also has to confirm the deletion of its database.
+// When the last member leaves the cluster, a rehab is promoted before a promotable, because it has
+// more data. A rehab must also confirm the deletion of its database.
 func TestRehab_IsPartOfItsGroup(t *testing.T) {
 	s := beginWith(t, 3)
 	s.mustApply(state.RaiseVersion{To: state.ObserverVersion})

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// The kinds of ongoing tasks, under the names that clients use for their types.
+// The kinds of ongoing tasks. The values are the task type names that clients use.
 const (
 	RavenEtlKind         = "RavenEtl"
 	SQLEtlKind           = "SqlEtl"
@@ -26,15 +26,15 @@ const (
 	SinkKind             = "PullReplicationAsSink"
 )
 
-// OngoingKind is what the cluster knows of a kind of ongoing task.
+// OngoingKind describes a kind of ongoing task.
 type OngoingKind struct {
 	Name       string
-	Member     string // the list of a record in which clients read such tasks
-	Connection string // the type of their connection strings; empty: they have none
+	Member     string // the record property from which clients read such tasks
+	Connection string // the type of their connection strings; empty if they have none
 	IsEtl      bool
 }
 
-// OngoingKinds are all of them.
+// OngoingKinds lists all kinds of ongoing tasks.
 var OngoingKinds = []OngoingKind{
 	{RavenEtlKind, "RavenEtls", "Raven", true},
 	{SQLEtlKind, "SqlEtls", "Sql", true},
@@ -47,34 +47,38 @@ var OngoingKinds = []OngoingKind{
 	{SinkKind, "SinkPullReplications", "Raven", false},
 }
 
-// FindOngoingKind returns the kind with a name, in any case.
+// FindOngoingKind returns the kind with the given name, ignoring case.
 func FindOngoingKind(name string) (OngoingKind, bool) {
 	return findIn(OngoingKinds, func(k OngoingKind) bool { return strings.EqualFold(k.Name, name) })
 }
 
-// IsOngoing tells whether n is the task of an OngoingTask.
+// IsOngoing reports whether n names the task of an OngoingTask.
 func (n TaskName) IsOngoing() bool {
 	return slices.ContainsFunc(OngoingKinds, func(k OngoingKind) bool { return k.Name == n.Kind })
 }
 
-// OngoingTask defines work that moves data between a database and another system. Its task says whether it is disabled, and where it runs.
+// OngoingTask defines work that moves data between a database and another system. Its Task holds
+// whether it is disabled, and where it runs.
 type OngoingTask struct {
-	Key  uint64 // the log index of its creation. Positions, fences and dead letters go by it
-	ID   uint64 // what clients call TaskId: Key, but an ETL task gets a new one with each change
+	Key  uint64 // the log index of its creation; identifies it in positions, fences and dead letters
+	ID   uint64 // the TaskId of clients; equals Key, except that an ETL task gets a new ID with each change
 	Etag uint64 // the log index of its last change
 
 	Kind, Name       string
 	CreatedAt        time.Time
-	ConnectionString ConnectionName  `json:",omitzero"` // a hub has none
-	ServerWide       bool            `json:",omitempty"`
-	Definition       json.RawMessage // an object as it was put, without secrets and without what the fields here and its Task say; the cluster only keeps it
-	Secrets          []byte          `json:",omitempty"` // as the server has sealed them
+	ConnectionString ConnectionName `json:",omitzero"` // zero for a hub
+	ServerWide       bool           `json:",omitempty"`
+	// Definition is the opaque JSON object that was put, without secrets and without the properties
+	// that the other fields and the Task hold.
+	Definition json.RawMessage
+	Secrets    []byte `json:",omitempty"` // sealed by the server
 
-	// History has the last few definitions, newest first. The first is Definition itself, and has no text.
+	// History has the last few definitions, newest first. The first element describes the current
+	// definition, and its own Definition field is empty.
 	History []PastDefinition `json:",omitempty"`
 }
 
-// PastDefinition is what an ongoing task was from a decision on.
+// PastDefinition is one version of an ongoing task's definition.
 type PastDefinition struct {
 	Etag             uint64
 	At               time.Time
@@ -86,12 +90,12 @@ type PastDefinition struct {
 // Task returns the name of the task that runs t.
 func (t OngoingTask) Task() TaskName { return TaskName{Kind: t.Kind, Name: t.Name} }
 
-// OngoingByName returns the ongoing task with a name, in any case.
+// OngoingByName returns the ongoing task with the given name, ignoring case.
 func (d *Database) OngoingByName(name string) (OngoingTask, bool) {
 	return findIn(d.Ongoing, func(t OngoingTask) bool { return strings.EqualFold(t.Name, name) })
 }
 
-// OngoingByKey returns the ongoing task with a Key.
+// OngoingByKey returns the ongoing task with the given Key.
 func (d *Database) OngoingByKey(key uint64) (OngoingTask, bool) {
 	return findIn(d.Ongoing, func(t OngoingTask) bool { return t.Key == key })
 }
@@ -109,7 +113,7 @@ func findIn[T any](list []T, is func(T) bool) (found T, ok bool) {
 	return found, false
 }
 
-// Check refuses what no cluster keeps. The error is an *InvalidCommandError.
+// Check returns an *InvalidCommandError if t is invalid in every State.
 func (t *OngoingTask) Check() error {
 	switch kind, ok := FindOngoingKind(t.Kind); {
 	case !ok || kind.Name != t.Kind:
@@ -151,10 +155,9 @@ func (stored *storedState) checkOngoing() error {
 // OngoingMissingError reports an ongoing task that does not exist.
 type OngoingMissingError struct {
 	TaskName        // the kind may be empty
-	ID       uint64 // 0: it was asked for by its name
+	ID       uint64 // 0 if it was looked up by name
 }
 
-// Kind implements the fault package's contract.
 func (e *OngoingMissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *OngoingMissingError) Error() string {
@@ -165,10 +168,9 @@ func (e *OngoingMissingError) Error() string {
 	return fmt.Sprintf("%s %q does not exist", what, e.Name)
 }
 
-// OngoingConflictError reports what cannot be done to an ongoing task as it stands.
+// OngoingConflictError reports a change that conflicts with the current state of an ongoing task.
 type OngoingConflictError struct{ Name, Why string }
 
-// Kind implements the fault package's contract.
 func (e *OngoingConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *OngoingConflictError) Error() string { return fmt.Sprintf("task %q %s", e.Name, e.Why) }

@@ -8,36 +8,41 @@ import (
 	"strings"
 )
 
-// PutOngoingTask creates an ongoing task of a database, or replaces one. What is nil stays. The outcome has its name.
-// Errors: *DatabaseMissingError, *OngoingMissingError, *OngoingConflictError, *ConnectionMissingError, *ConnectionConflictError, *NodeMissingError, *InvalidCommandError.
+// PutOngoingTask creates or replaces an ongoing task of a database. Nil fields keep their current
+// value. The outcome has the task's name. Errors: *DatabaseMissingError, *OngoingMissingError,
+// *OngoingConflictError, *ConnectionMissingError, *ConnectionConflictError, *NodeMissingError,
+// *InvalidCommandError.
 type PutOngoingTask struct {
 	Name, DatabaseID string
-	// Task has the Key and the Etag of the one that it replaces. Without a Key it is new, and gets the index of the entry.
+	// Task has the Key and the Etag of the task that it replaces. If the Key is 0, the task is new,
+	// and the entry's index becomes its Key.
 	Task   OngoingTask
 	Paused *bool       `json:",omitempty"`
 	Assign *Assignment `json:",omitempty"`
-	// Copied says that it comes from a backup or an export. Its connection string may be missing then.
+	// Copied reports that the task comes from a backup or an export. Its connection string may then
+	// be missing.
 	Copied bool `json:",omitempty"`
-	// Progress is as ChangeTask.Restart.
+	// Progress has the same effect as ChangeTask.Restart.
 	Progress []byte `json:",omitempty"`
 }
 
-// DeleteOngoingTask removes an ongoing task with its progress. Errors: *DatabaseMissingError, *OngoingMissingError, *OngoingConflictError.
+// DeleteOngoingTask removes an ongoing task and its progress. Errors: *DatabaseMissingError,
+// *OngoingMissingError, *OngoingConflictError.
 type DeleteOngoingTask struct {
 	Name, DatabaseID string
 	Key              uint64
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (PutOngoingTask) Type() string { return "PutOngoingTask" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (DeleteOngoingTask) Type() string { return "DeleteOngoingTask" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (PutOngoingTask) ClusterVersion() int { return OngoingVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteOngoingTask) ClusterVersion() int { return OngoingVersion }
 
 // StartsReplication reports whether cmd sets up replication with another cluster. That works at
@@ -81,7 +86,8 @@ func checkNoPrefix(name, prefix string) error {
 	return nil
 }
 
-// checkConnectionOf keeps the tasks of a database from the credentials of a server-wide one.
+// checkConnectionOf checks that t's connection string exists, unless mayBeMissing is set. It also
+// prevents a database's own tasks from using the credentials of a server-wide task.
 func (d *Database) checkConnectionOf(t OngoingTask, mayMiss bool) error {
 	switch _, ok := d.ConnectionString(t.ConnectionString); {
 	case checkNoPrefix(t.ConnectionString.Name, ServerWideConnectionPrefix) != nil:
@@ -92,7 +98,9 @@ func (d *Database) checkConnectionOf(t OngoingTask, mayMiss bool) error {
 	return nil
 }
 
-// placedOngoing returns t as it is stored among others, one of which it may replace. Its Etag stays where nothing changes, so that its pass goes on.
+// prepareOngoing validates t against the existing tasks in others, one of which it may replace, and
+// returns it in the form to store. Except for an ETL task, the Etag stays the same if nothing
+// changes, so that the task keeps running.
 func placedOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) (OngoingTask, error) {
 	if err := t.Check(); err != nil {
 		return t, err
@@ -132,7 +140,8 @@ func placedOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) (
 	return t, nil
 }
 
-// asHistory returns what is kept of t when another definition follows.
+// asHistory returns the definitions of t that are kept when a new definition replaces the current
+// one.
 func (t *OngoingTask) asHistory() []PastDefinition {
 	past, size := t.Definitions(), 0
 	for i, p := range past {
@@ -143,7 +152,7 @@ func (t *OngoingTask) asHistory() []PastDefinition {
 	return past
 }
 
-// Definitions returns History with the text of its first.
+// Definitions returns a copy of History in which the first element has the current Definition.
 func (t *OngoingTask) Definitions() []PastDefinition {
 	past := slices.Clone(t.History)
 	if len(past) > 0 {
@@ -152,7 +161,8 @@ func (t *OngoingTask) Definitions() []PastDefinition {
 	return past
 }
 
-// setOngoing stores t in a Database that has its own tasks, and returns its task, which the caller stores. With a new name that begins a term, and keeps its progress.
+// setOngoing stores t in d, which must be a copy from withClonedTasks. It returns t's task, which
+// the caller must store. A renamed task starts a new term and keeps its progress.
 func (d *Database) setOngoing(e Entry, t OngoingTask) Task {
 	var task Task
 	if old, ok := d.OngoingByKey(t.Key); ok {
@@ -167,7 +177,7 @@ func (d *Database) setOngoing(e Entry, t OngoingTask) Task {
 	return task
 }
 
-// removeOngoing takes t and its task out of a Database that has its own tasks.
+// removeOngoing removes t and its task from d, which must be a copy from withClonedTasks.
 func (d *Database) removeOngoing(t OngoingTask) {
 	d.Ongoing = slices.DeleteFunc(slices.Clone(d.Ongoing), func(o OngoingTask) bool { return o.Key == t.Key })
 	if i, ok := d.findTask(t.Task()); ok {
@@ -191,7 +201,9 @@ func (s *State) deleteOngoingTask(e Entry, cmd DeleteOngoingTask) (*State, []Out
 	return s.with(d.changed(e)), done(t.Name), nil
 }
 
-// beforeChangeOf returns d for a ChangeTask about an ongoing task. Clients read in the record whether and where that runs, so its etag grows.
+// prepareOngoingChange validates a ChangeTask for an ongoing task, and returns the Database to
+// apply it to. Clients read from the record whether and where the task runs, so a change of either
+// raises the record's etag.
 func (d *Database) beforeChangeOf(e Entry, cmd ChangeTask) (*Database, error) {
 	switch t, _ := d.OngoingByName(cmd.Task.Name); {
 	case d.isGone(cmd.Task):

@@ -5,37 +5,41 @@ import (
 	"slices"
 )
 
-// These stand before the name of a server-wide replication in each database that it reaches: in that of its task, and of its connection string.
+// These prefixes are prepended to the name of a server-wide replication in each database that it
+// applies to, to form the names of its task and of its connection string.
 const (
 	ServerWideReplicationPrefix = "Server Wide External Replication, "
 	ServerWideConnectionPrefix  = "Server Wide Raven Connection String, "
 )
 
-// ServerWideReplication is an external replication that each database gets a copy of, also one that is created later.
+// ServerWideReplication is an external replication that is copied to every database, including
+// databases that are created later.
 type ServerWideReplication struct {
 	Task     OngoingTask
-	To       ConnectionString // named as Task
+	To       ConnectionString // has the same name as Task
 	Paused   bool             `json:",omitempty"`
 	Assign   Assignment       `json:",omitzero"`
-	Excluded []string         `json:",omitempty"` // names of databases, in any case
+	Excluded []string         `json:",omitempty"` // database names, case-insensitive
 }
 
-// PutServerWideReplication is PutOngoingTask for all databases. Errors: *OngoingMissingError, *OngoingConflictError, *NodeMissingError, *InvalidCommandError.
+// PutServerWideReplication is PutOngoingTask for all databases. Errors: *OngoingMissingError,
+// *OngoingConflictError, *NodeMissingError, *InvalidCommandError.
 type PutServerWideReplication struct{ Replication ServerWideReplication }
 
-// DeleteServerWideReplication removes one from all databases. The error is an *OngoingMissingError.
+// DeleteServerWideReplication removes a server-wide replication from all databases. The error is an
+// *OngoingMissingError.
 type DeleteServerWideReplication struct{ Key uint64 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (PutServerWideReplication) Type() string { return "PutServerWideReplication" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (DeleteServerWideReplication) Type() string { return "DeleteServerWideReplication" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (PutServerWideReplication) ClusterVersion() int { return OngoingVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteServerWideReplication) ClusterVersion() int { return OngoingVersion }
 
 func (s *State) putServerWideReplication(e Entry, cmd PutServerWideReplication) (*State, []Outcome, error) {
@@ -54,7 +58,8 @@ func (s *State) putServerWideReplication(e Entry, cmd PutServerWideReplication) 
 	if err = cmp.Or(err, r.To.Check(), s.checkServerWide(r.Assign, old.Assign, r.Excluded)); err != nil {
 		return nil, nil, err
 	}
-	r.To, r.Task.History = r.To.after(e, old.To), nil // a snapshot would have the history once for each database
+	// no history, because a snapshot would contain it once per database
+	r.To, r.Task.History = r.To.after(e, old.To), nil
 	r.Task.Etag = max(r.Task.Etag, r.To.Etag)
 	r.Task.ServerWide, r.To.ServerWide = true, true
 	excluded := keysOf(r.Excluded)

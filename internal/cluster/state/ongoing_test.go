@@ -33,7 +33,8 @@ func beginOngoing(t *testing.T, record string) *story {
 	return s
 }
 
-// wantOngoing compares the tasks and connection strings of a database, as a snapshot has them.
+// wantOngoing checks the ongoing tasks and connection strings of a database, after a round trip
+// through a snapshot.
 func (s *story) wantOngoing(database, want string) {
 	s.t.Helper()
 	again, err := state.DecodeState(state.AppendState(nil, s.state))
@@ -110,7 +111,8 @@ func TestOngoing_StartsAgainOnlyAfterAChange(t *testing.T) {
 	stale := putString(to, `{"x":2}`)
 	stale.String.Etag = s.database("a").ConnectionStrings[0].Etag
 	want(s.mustApply(putString(to, `{"x":1}`)).Index)
-	wantRefused[*state.ConnectionConflictError](t, s.apply(stale), fault.Conflict) // its secrets were those for another host
+	// the secrets that it inherits were for another host
+	wantRefused[*state.ConnectionConflictError](t, s.apply(stale), fault.Conflict)
 }
 
 func TestOngoing_KeepsAShortHistory(t *testing.T) {

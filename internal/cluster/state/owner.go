@@ -8,27 +8,33 @@ import (
 	"strings"
 )
 
-// Work is something that one member of a database group does for all: a task, or feeding a new replica.
+// Work is something that one member of a database group does on behalf of the group: running a
+// task, or feeding a new replica.
 type Work struct {
-	Key    uint64 // tells it from other work on the database, and never changes
+	Key    uint64 // distinguishes it from other work on the database; never changes
 	Mentor string // tag of the node that is preferred for it; may be empty
-	Pinned bool   // no other node than Mentor does it, as long as that has a replica
+	Pinned bool   // only Mentor may do it, as long as Mentor has a replica
 }
 
-// Ownership says who does some work.
+// Ownership names the node that is responsible for some work.
 type Ownership struct {
-	Tag string // empty: nobody can
-	Why string // for people, such as "by hash" or "B is away"
+	Tag string // empty if no node can do it
+	Why string // an explanation for operators, such as "by hash" or "B is away"
 }
 
-// Owner returns the member of d that does w. It is a pure function of the State, so all nodes agree without being told, and work moves only when its owner goes or comes back.
+// Owner returns the member of d that is responsible for w. It is a pure function of the State, so
+// all nodes agree without coordination, and work moves only when its owner goes away or comes back.
 //
-// A member that is unavailable is taken out and the key is hashed again: so its work spreads over all others, and does not fall on its neighbor.
+// The preferred node owns the work if it is available. Otherwise the key is hashed onto the sorted
+// members and rehabs. If the chosen node is unavailable, it is removed from the candidates and the
+// key is hashed again, so that its work spreads over all other members instead of falling on its
+// neighbor. A draining node is used only if no other member is available.
 func (s *State) Owner(d *Database, w Work) Ownership {
-	var passed []string // why others are not it
+	var passed []string // why other nodes were skipped
 	if w.Mentor != "" {
 		why := s.unavailable(d, w.Mentor)
-		pinned := w.Pinned && d.Topology.Has(w.Mentor) // a node that has lost its replica does not come back for the work
+		// a node that has lost its replica will not come back for the work
+		pinned := w.Pinned && d.Topology.Has(w.Mentor)
 		switch {
 		case pinned && (why == "" || why == isDraining):
 			return Ownership{Tag: w.Mentor, Why: "pinned"}
@@ -39,7 +45,8 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 		}
 		passed = append(passed, w.Mentor+" "+why)
 	}
-	// Rehabs keep their places: else the work of all members would move once more when an absent one is demoted.
+	// Rehabs stay among the candidates. Otherwise the work of all members would move again when an
+	// absent member is demoted.
 	candidates := slices.Concat(d.Topology.Members, d.Topology.Rehabs)
 	slices.Sort(candidates)
 	var draining string
@@ -67,15 +74,16 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 	return Ownership{Why: strings.Join(passed, ", ")}
 }
 
-// Mentor returns the member that feeds the replica on the node called tag while that is a promotable or a rehab; empty when no member can.
+// Mentor returns the member that feeds the promotable or rehab replica on the node with the given
+// tag, or "" if no member can.
 func (s *State) Mentor(d *Database, tag string) string {
-	const feeding = 1 << 63 // apart from the keys of tasks
+	const feeding = 1 << 63 // keeps these keys distinct from the keys of tasks
 	return s.Owner(d, Work{Key: feeding | RaftID(tag), Mentor: d.Topology.Mentors[tag]}).Tag
 }
 
 const isDraining = "is draining"
 
-// unavailable says why the node called tag takes no work on d; empty when it does.
+// unavailableReason returns why the node with the given tag cannot take work on d, or "" if it can.
 func (s *State) unavailable(d *Database, tag string) string {
 	switch n, ok := s.Node(tag); {
 	case ok && n.IsAway():
@@ -95,7 +103,8 @@ func workHash(databaseID string, key uint64) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// jumpHash is from "A Fast, Minimal Memory, Consistent Hash Algorithm" (Lamping, Veach, 2014): when n grows by one, a key stays or goes to the new bucket.
+// jumpHash is the algorithm from "A Fast, Minimal Memory, Consistent Hash Algorithm" (Lamping,
+// Veach, 2014). When n grows by one, a key either stays in its bucket or moves to the new one.
 func jumpHash(key uint64, n int) int {
 	var bucket, next int64
 	for next < int64(n) {

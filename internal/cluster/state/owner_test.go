@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// group returns a cluster of the members, of which some are away and some drain, and a database on all of them.
+// group returns a cluster of the given members, some of them away or draining, and a database with
+// a replica on each.
 func group(members, away, draining string) (*State, *Database) {
 	s, d := &State{}, &Database{ID: "kR0AAAAAAAAAAAAAAAAAAA"}
 	for tag := range strings.SplitSeq(members, "") {
@@ -15,12 +16,13 @@ func group(members, away, draining string) (*State, *Database) {
 			n.AwaySince = time.Unix(1, 0)
 		}
 		s.Nodes = append(s.Nodes, n)
-		d.Topology.Members = append([]string{tag}, d.Topology.Members...) // their order must not count
+		// reversed, because their order must not matter
+		d.Topology.Members = append([]string{tag}, d.Topology.Members...)
 	}
 	return s, d
 }
 
-// Nodes of different builds must agree, so these owners never change.
+// Nodes with different builds must agree, so these owners must never change.
 func TestOwner_IsTheSameForEver(t *testing.T) {
 	if got := jumpHash(256, 1024); got != 520 {
 		t.Errorf("jumpHash(256, 1024) = %d, want 520", got)

@@ -2,33 +2,35 @@ package state
 
 import "time"
 
-// SetAway says that a node does not respond, or does again. Work that has one owner goes to the others meanwhile. Errors: *NodeMissingError.
+// SetAway marks a node as not responding, or as responding again. While it is away, its work moves
+// to other nodes. Errors: *NodeMissingError.
 type SetAway struct {
 	Tag  string
 	Away bool
 }
 
-// SetDraining takes a node out of service for maintenance, or puts it back. It goes to the end of the order of each group. Errors: *NodeMissingError.
+// SetDraining takes a node out of service for maintenance, or returns it to service. A draining
+// node moves to the end of the member order in each group. Errors: *NodeMissingError.
 type SetDraining struct {
 	Tag      string
 	Draining bool
-	// MoveReplicas also moves its replicas to other nodes, from now until it is put back.
+	// MoveReplicas also moves the node's replicas to other nodes, until it returns to service.
 	MoveReplicas bool `json:",omitempty"`
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (SetAway) Type() string { return "SetAway" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (SetDraining) Type() string { return "SetDraining" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (SetAway) ClusterVersion() int { return ObserverVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (SetDraining) ClusterVersion() int { return ObserverVersion }
 
-// IsAway reports whether the leader has decided that the node does not respond.
+// IsAway reports whether the leader has marked the node as not responding.
 func (n *Node) IsAway() bool { return !n.AwaySince.IsZero() }
 
 func (s *State) setAway(e Entry, cmd SetAway) (*State, []Outcome, error) {
@@ -46,7 +48,8 @@ func (s *State) setAway(e Entry, cmd SetAway) (*State, []Outcome, error) {
 	return s.withPresence(e, next, cmd.Tag), outcomes, nil
 }
 
-// markNode changes what clients need not know of a node, and so leaves the etag by which they fetch topologies.
+// updateNodeStatus changes fields of a node that clients do not need to know. It therefore keeps
+// TopologyEtag, which would make clients fetch the topology again.
 func (s *State) markNode(e Entry, tag string, change func(*Node)) (*State, []Outcome, error) {
 	node, ok := s.Node(tag)
 	if !ok {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// recordFields are the members of a record that are kept as they were put, with what stands there when nothing was:
-// clients read the maps and lists without looking whether they are there.
+// opaqueDefaults lists the known opaque properties of a record, with the value to return if none
+// was put. Clients read the maps and lists without checking that they exist.
 var recordFields = []field{
 	{"EtagForBackup", json.RawMessage(`0`)},
 	{"DatabaseState", json.RawMessage(`"Normal"`)},
@@ -54,7 +54,8 @@ var (
 	emptyArray  = json.RawMessage(`[]`)
 )
 
-// isOwned reports whether a member of a record is decided here: it is typed, or what a client puts there is ignored.
+// isInterpreted reports whether this package manages the named property of a record. Either it is
+// parsed into a typed field, or the value that a client puts is ignored.
 func isOwned(name string) bool {
 	switch name {
 	case "DatabaseName", "Etag", "Disabled", "LockMode", "DeletionInProgress", "Topology", "Settings", "Client", "Encrypted":
@@ -63,20 +64,20 @@ func isOwned(name string) bool {
 	return false
 }
 
-// record is a record as a client puts it, taken apart.
+// record is a parsed database record from a client.
 type record struct {
 	disabled  bool
-	encrypted *bool // nil when nothing is said of it
+	encrypted *bool // nil if the record does not set it
 	lockMode  LockMode
 	settings  map[string]string
-	client    json.RawMessage // nil or an object
-	members   []string        // of the topology; nil when none are named
+	client    json.RawMessage // nil or a JSON object
+	members   []string        // members of the topology; nil if none are named
 	dynamic   json.RawMessage // DynamicNodesDistribution of the topology, as it was put
 	rest      []field
 }
 
-// parseRecord takes a record apart. text is empty or a JSON object; null members are as good as missing ones.
-// The error is an *InvalidCommandError.
+// parseRecord parses a record. text must be empty or a JSON object. A null property counts as
+// missing. The error is an *InvalidCommandError.
 func parseRecord(text json.RawMessage) (record, error) {
 	r := record{lockMode: Unlock}
 	if len(text) == 0 || string(text) == "null" {
@@ -97,7 +98,7 @@ func parseRecord(text json.RawMessage) (record, error) {
 	return r, nil
 }
 
-// take puts one member, not null, where it belongs.
+// setProperty stores a non-null property in the matching field of r.
 func (r *record) take(f field) error {
 	switch f.name {
 	case "Disabled":
@@ -136,14 +137,15 @@ func (r *record) takeTopology(text json.RawMessage) error {
 	return nil
 }
 
-// WantsEncryption says whether a record, as a client puts it, asks for an encrypted database. The error is an
-// *InvalidCommandError.
+// WantsEncryption reports whether a record from a client asks for an encrypted database. The error
+// is an *InvalidCommandError.
 func WantsEncryption(text json.RawMessage) (bool, error) {
 	r, err := parseRecord(text)
 	return r.encrypted != nil && *r.encrypted, err
 }
 
-// ParseSettings reads a map of texts; null values are left out. Numbers and truth values are taken as they are written.
+// ParseSettings parses a JSON object of settings into strings. Null values are dropped. Numbers and
+// booleans are kept as they are written.
 func ParseSettings(text json.RawMessage) (map[string]string, error) {
 	fields, err := parseObject(text)
 	if err != nil {
@@ -168,8 +170,9 @@ func ParseSettings(text json.RawMessage) (map[string]string, error) {
 	return settings, nil
 }
 
-// AppendRecord appends d's record as clients read it: one JSON object with every member that they expect, then those
-// that were put and that nobody here knows. indexes is what to show as the member Indexes; nil: what was put.
+// AppendRecord appends d's record in the form that clients read: one JSON object with every
+// property that they expect, followed by the unknown properties that were put. If indexes is not
+// nil, it replaces the value of the property Indexes.
 func (d *Database) AppendRecord(dst, indexes []byte) []byte {
 	dst = appendMember(append(dst, '{'), field{"DatabaseName", quoted(d.Name)})
 	dst = append(append(dst, `,"Etag":`...), strconv.FormatUint(d.Etag, 10)...)
@@ -189,7 +192,8 @@ func (d *Database) AppendRecord(dst, indexes []byte) []byte {
 }
 
 func (d *Database) appendRest(dst, indexes []byte) []byte {
-	put, rest := make(map[string]json.RawMessage, len(d.rest)), slices.Concat(d.rest, d.restoreFields()) // the later one counts
+	// for duplicate names, the later one wins
+	put, rest := make(map[string]json.RawMessage, len(d.rest)), slices.Concat(d.rest, d.restoreFields())
 	for _, f := range rest {
 		put[f.name] = f.value
 	}
@@ -233,7 +237,8 @@ func (d *Database) deletionJSON() []byte {
 	return append(out, '}')
 }
 
-// AppendJSON appends t as clients read it, in records and in the answers to changes of a database.
+// AppendJSON appends t in the form that clients read, in records and in the responses to database
+// changes.
 func (t *Topology) AppendJSON(dst []byte) []byte {
 	status := map[string]string{}
 	for _, tag := range t.Promotables {
@@ -244,7 +249,7 @@ func (t *Topology) AppendJSON(dst []byte) []byte {
 	for tag, d := range t.Demotions {
 		status[tag], reasons[tag] = string(d.Status), d.Reason
 		if d.Status == StatusFaulted {
-			status[tag] = string(StatusNotResponding) // the nearest that clients know
+			status[tag] = string(StatusNotResponding) // the closest status that clients know
 		}
 	}
 	return append(dst, MustMarshal(map[string]any{
@@ -257,10 +262,10 @@ func (t *Topology) AppendJSON(dst []byte) []byte {
 	})...)
 }
 
-// listOf returns tags as clients can read them: never null.
+// listOf returns a non-nil copy of tags, because clients cannot read a null list.
 func listOf(tags []string) []string { return append([]string{}, tags...) }
 
-// dotNetTicks counts the 100 ns steps since the beginning of the year 1, as clients count time.
+// dotNetTicks returns t as .NET ticks: the number of 100 ns intervals since the start of year 1.
 func dotNetTicks(t time.Time) int64 {
 	const secondsToUnix = 62_135_596_800
 	return (t.Unix()+secondsToUnix)*1e7 + int64(t.Nanosecond())/100

@@ -19,10 +19,12 @@ func IndexAfterRecovery(last uint64) uint64 {
 // been lost in a recovery.
 func EpochStart(index uint64) uint64 { return index - index%epochEntries }
 
-// Recover returns the State with which the node called tag goes on alone, after the cluster has lost its majority. recovery is a new GUID: those who do not know it
-// stayed behind, and are refused until they join again. An outcome names each database that was on the lost nodes only. The error is a *NodeMissingError.
+// Recover returns the State in which the node with the given tag is the only node, after the
+// cluster has lost its majority. recoveryID is a new GUID. Nodes that do not know it were left out,
+// and are refused until they rejoin. Each database that was only on the lost nodes gets an outcome.
+// The error is a *NodeMissingError.
 //
-// It is no command: nobody is there to agree.
+// Recover is not a Command, because there is no majority to commit it.
 func (s *State) Recover(e Entry, tag, recovery string) (*State, []Outcome, error) {
 	i, ok := s.findNode(tag)
 	if !ok {
@@ -45,18 +47,18 @@ func (s *State) Recover(e Entry, tag, recovery string) (*State, []Outcome, error
 	return result.At(e.Index), outcomes, nil
 }
 
-// Kinship says how the recoveries of two nodes of one cluster compare.
+// RecoveryOrder is the result of comparing the recovery histories of two nodes of one cluster.
 type Kinship uint8
 
-// The kinships.
+// The results of CompareRecoveries.
 const (
-	Same   Kinship = iota // they are members of the same cluster
-	Behind                // the first one was left behind by a recovery that the second one took part in
-	Ahead                 // the other way round
+	Same   Kinship = iota // they have the same history, and are members of the same cluster
+	Behind                // the first node was left out of a recovery that the second took part in
+	Ahead                 // the second node was left out of a recovery that the first took part in
 	Apart                 // each was recovered without the other
 )
 
-// Compare returns how a node with the recoveries a is to one with b.
+// CompareRecoveries compares a node with the recoveries a to a node with the recoveries b.
 func Compare(a, b []string) Kinship {
 	n := min(len(a), len(b))
 	switch {
@@ -70,7 +72,8 @@ func Compare(a, b []string) Kinship {
 	return Same
 }
 
-// withoutReplicas returns s without what the node called tag had of databases. An outcome names each database that is gone by it.
+// withoutReplicas returns s without the replicas on the node with the given tag. Each database that
+// is removed as a result gets an outcome.
 func (s *State) withoutReplicas(e Entry, tag string) (*State, []Outcome) {
 	result, outcomes := s, []Outcome(nil)
 	for d := range s.AllDatabases() {

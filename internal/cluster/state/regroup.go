@@ -5,48 +5,50 @@ import (
 	"slices"
 )
 
-// Regroup makes the observer's changes to database groups. One that was decided on a topology that has changed since, or by a leader that is none any more, does nothing:
-// its outcome says why. Errors: *InvalidCommandError for more than ChangesMax.
+// Regroup applies the observer's changes to database groups. A change has no effect if the topology
+// has changed since it was decided, or if the leader that decided it has been replaced; its outcome
+// then gives the reason. Errors: *InvalidCommandError for more than ChangesMax changes.
 type Regroup struct {
-	Term    uint64 // of the leader that has decided
+	Term    uint64 // term of the leader that decided the changes
 	Changes []Change
 }
 
 // Change is one step for one database group.
 type Change struct {
 	Database string
-	Stamp    uint64 // index of the topology that it was decided on
+	Stamp    uint64 // Stamp.Index of the topology that it is based on
 	Action   Action
 	Node     string
-	Other    string        `json:",omitempty"` // ActionReplace: the node that Node replaces
-	Status   ReplicaStatus `json:",omitempty"` // ActionRehab: what is wrong
-	Hard     bool          `json:",omitempty"` // ActionRemove: erase the files
+	Other    string        `json:",omitempty"` // for ActionReplace, the node that Node replaces
+	Status   ReplicaStatus `json:",omitempty"` // for ActionRehab, what is wrong with the replica
+	Hard     bool          `json:",omitempty"` // for ActionRemove, whether to erase the files
 	Reason   string
 }
 
-// ReplicaStatus says in one word how a replica is. Official clients know all but Faulted.
+// ReplicaStatus summarizes the health of a replica. Official clients know all values except
+// Faulted.
 type ReplicaStatus string
 
 // The statuses.
 const (
 	StatusOK            ReplicaStatus = "Ok"
 	StatusNotResponding ReplicaStatus = "NotResponding"
-	StatusFaulted       ReplicaStatus = "Faulted" // it cannot be opened, or takes no writes
+	StatusFaulted       ReplicaStatus = "Faulted" // it cannot be opened, or accepts no writes
 	StatusUnknown       ReplicaStatus = "WaitingForResponse"
 	StatusDataBehind    ReplicaStatus = "ChangeVectorNotMerged"
 	StatusIndexesBehind ReplicaStatus = "IndexNotUpToDate"
 )
 
-// Demotion says why a member became a rehab.
+// Demotion records why a member became a rehab.
 type Demotion struct {
 	Status ReplicaStatus
 	Reason string
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (Regroup) Type() string { return "Regroup" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (Regroup) ClusterVersion() int { return ObserverVersion }
 
 func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
@@ -73,7 +75,8 @@ func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 	return next, outcomes, nil
 }
 
-// allows tells whether c leaves d a sound group. It also looks at what changes without a new stamp: the nodes, and whether d is disabled.
+// allowsChange reports whether d is still a valid group after c. It also checks the conditions that
+// can change without a new stamp: the state of the nodes, and whether d is disabled.
 func (s *State) allows(d *Database, c Change) bool {
 	t := &d.Topology
 	isMember := slices.Contains(t.Members, c.Node)
@@ -99,7 +102,7 @@ func (s *State) allows(d *Database, c Change) bool {
 	}
 }
 
-// after returns d with a change that is allowed.
+// withChange returns a copy of d with c applied. allowsChange must have accepted c.
 func (d *Database) after(e Entry, c Change) *Database {
 	if c.Action == ActionRemove {
 		next := d.dropReplicas(e, []string{c.Node}, c.Hard && d.LockMode == Unlock)
@@ -123,7 +126,8 @@ func (d *Database) after(e Entry, c Change) *Database {
 	return next
 }
 
-// Rival returns the node whose replica replaces that of the node called tag, or is replaced by it; empty when there is none. Only one of the two stays.
+// Counterpart returns the node whose replica replaces, or is replaced by, the replica on the node
+// with the given tag. It returns "" if there is none. Only one of the two replicas will remain.
 func (t *Topology) Rival(tag string) string {
 	for replacement, old := range t.Replacements {
 		switch tag {
@@ -136,13 +140,14 @@ func (t *Topology) Rival(tag string) string {
 	return ""
 }
 
-// AddMentoredReplica is AddReplica with the member that is to feed the new replica. Errors: those of AddReplica.
+// AddMentoredReplica is like AddReplica, but also names the member that feeds the new replica. It
+// has the same errors.
 type AddMentoredReplica struct{ Name, Tag, Mentor string }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (AddMentoredReplica) Type() string { return "AddMentoredReplica" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (AddMentoredReplica) ClusterVersion() int { return ObserverVersion }
 
 func (s *State) addMentoredReplica(e Entry, cmd AddMentoredReplica) (*State, []Outcome, error) {

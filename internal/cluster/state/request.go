@@ -2,18 +2,18 @@ package state
 
 import "slices"
 
-// request is an applied request id with what was answered.
+// request is the ID and the result of an applied request.
 type request struct {
 	ID     string
 	Result Result
 }
 
-// findRequest returns the result of the request called id, if it is among those that are remembered.
+// findRequest returns the result of the request with the given ID, if it is still remembered.
 func (s *State) findRequest(id string) (Result, bool) {
 	if id == "" {
 		return Result{}, false
 	}
-	for _, r := range slices.Backward(s.requests) { // a repeated request is a recent one
+	for _, r := range slices.Backward(s.requests) { // a retried request is usually recent
 		if r.ID == id {
 			return r.Result, true
 		}
@@ -21,12 +21,14 @@ func (s *State) findRequest(id string) (Result, bool) {
 	return Result{}, false
 }
 
-// remember adds r to a State that nobody has seen yet, and forgets the oldest beyond requestsMax. Refused commands are
-// not remembered: they did nothing, and may be welcome later.
+// recordRequest adds r to s, which must not be shared yet, and drops the oldest requests beyond
+// requestsMax. Rejected commands are not recorded: they had no effect, and may succeed later.
 func (s *State) remember(r request) {
 	keep := s.requests[max(0, len(s.requests)+1-requestsMax):]
 	s.requests = append(slices.Clone(keep), r)
 }
 
-// Repeats returns the result of an earlier request with an id. A request that has replaced what it names cannot be checked a second time.
+// RequestResult returns the result of an earlier request with the given ID. Callers use it to
+// recognize a retry, which they cannot validate again if the first attempt has replaced the object
+// that it names.
 func (s *State) Repeats(requestID string) (Result, bool) { return s.findRequest(requestID) }

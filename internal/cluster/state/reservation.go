@@ -6,37 +6,39 @@ import (
 	"slices"
 )
 
-// ReserveTag keeps the place of a node for the one that will replace it: once this node is removed, the next that joins from URL, or under Tag, gets its tag, its role and
-// new replicas of its databases. For a tag that is reserved and has no node, it changes the URL. Errors: *NodeMissingError, *InvalidCommandError.
+// ReserveTag reserves a node's place for the node that will replace it. Once the old node is
+// removed, the next node that joins from URL, or under Tag, gets its tag, its role and new replicas
+// of its databases. For a reserved tag that has no node, the command changes the URL. Errors:
+// *NodeMissingError, *InvalidCommandError.
 type ReserveTag struct {
 	Tag    string
-	URL    string `json:",omitempty"` // empty: that of the node
-	Cancel bool   `json:",omitempty"` // end the reservation, if there is one
+	URL    string `json:",omitempty"` // if empty, the node's current URL
+	Cancel bool   `json:",omitempty"` // cancel the reservation, if there is one
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (ReserveTag) Type() string { return "ReserveTag" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (ReserveTag) ClusterVersion() int { return ObserverVersion }
 
-// Reservation is the place of a node that is being rebuilt.
+// Reservation holds the place of a node that is being rebuilt.
 type Reservation struct {
 	Tag, URL string
 	Watcher  bool              `json:",omitempty"`
 	Replicas []ReservedReplica `json:",omitempty"`
 }
 
-// ReservedReplica is a copy that a node had.
+// ReservedReplica is a replica that the old node had.
 type ReservedReplica struct {
-	Name, ID string // of the database
-	Factor   int    // its replication factor with that copy
+	Name, ID string // name and ID of the database
+	Factor   int    // the database's replication factor, including that replica
 }
 
-// reservationsMax bounds the tags that are reserved at a time.
+// reservationsMax limits the number of reserved tags.
 const reservationsMax = 64
 
-// Reservation returns the place that is kept under a tag.
+// Reservation returns the reservation for a tag.
 func (s *State) Reservation(tag string) (Reservation, bool) {
 	i := slices.IndexFunc(s.reserved, func(r Reservation) bool { return r.Tag == tag })
 	if i < 0 {
@@ -45,7 +47,7 @@ func (s *State) Reservation(tag string) (Reservation, bool) {
 	return s.reserved[i], true
 }
 
-// ReservedFor returns the tag that is kept for a node at a URL; empty when there is none.
+// ReservedFor returns the free tag that is reserved for a node at url, or "" if there is none.
 func (s *State) ReservedFor(url string) string {
 	for _, r := range s.reserved {
 		if _, taken := s.findNode(r.Tag); r.URL == url && url != "" && !taken {
@@ -94,7 +96,8 @@ func (s *State) withoutReservation(tag string) *State {
 	return &next
 }
 
-// withReserved gives a node that has just joined what was kept under its tag. A database that has got another replica in its place meanwhile stays as it is.
+// withReservationApplied gives a node that has just joined the role and the replicas that were
+// reserved under its tag. It skips a database that has received another replica in the meantime.
 func (s *State) withReserved(e Entry, tag string) *State {
 	r, ok := s.Reservation(tag)
 	if !ok {

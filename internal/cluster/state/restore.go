@@ -8,37 +8,43 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Restore says that a database is restored from a backup, or was. Clients cannot put it with a record, so none can make half a database look whole.
+// Restore records that a database is being restored from a backup, or was restored from one.
+// Clients cannot set it through the record, so they cannot make a partially restored database look
+// complete.
 type Restore struct {
-	InProgress bool      `json:",omitempty"`
-	Backup     string    `json:",omitempty"` // the ID of the one that is read, while in progress. Retention leaves it alone
-	From       Origin    `json:",omitzero"`  // zero while in progress
-	At         time.Time // when it began; when it ended, once it has
-	// TasksOff lasts from the end of the restore until ResumeTasks. Meanwhile nothing is removed for its age.
+	InProgress bool `json:",omitempty"`
+	// ID of the backup being read, while in progress; retention does not delete it
+	Backup string    `json:",omitempty"`
+	From   Origin    `json:",omitzero"` // zero while in progress
+	At     time.Time // the start time while in progress, and then the end time
+	// TasksOff is true from the end of the restore until ResumeTasks. During that time, no data is
+	// removed because of its age.
 	TasksOff bool       `json:",omitempty"`
-	Paused   []TaskName `json:",omitempty"` // the tasks that were on in the backup
+	Paused   []TaskName `json:",omitempty"` // the tasks that were enabled in the backup
 }
 
-// Origin is the point of another database's history at which a restored one begins.
+// Origin is the point in another database's history at which a restored database starts.
 type Origin struct {
 	Database    string
 	DatabaseID  string    `json:",omitempty"`
-	Timeline    string    `json:",omitempty"` // empty for a logical backup, like Transaction and Hash
+	Timeline    string    `json:",omitempty"` // empty for a logical backup, as are Transaction and Hash
 	Transaction uint64    `json:",omitempty"`
-	Hash        uint64    `json:",omitempty"` // of that transaction's journal record
+	Hash        uint64    `json:",omitempty"` // hash of that transaction's journal record
 	Time        time.Time `json:",omitzero"`
 }
 
-// BeginRestore makes a database on one node that nobody can use until FinishRestore. Errors: those of CreateDatabase.
+// BeginRestore creates a database on one node. The database cannot be used until FinishRestore. It
+// has the same errors as CreateDatabase.
 type BeginRestore struct {
 	Name, Tag                                    string
 	Encrypted                                    bool `json:",omitempty"`
 	DatabaseID, TopologyID, ClusterTransactionID string
-	Backup                                       string `json:",omitempty"` // see Restore
+	Backup                                       string `json:",omitempty"` // see Restore.Backup
 }
 
-// FinishRestore opens a restored database for use, pauses its tasks, and adds replicas, all at once. It does nothing the second time.
-// Errors: *DatabaseMissingError, *InvalidCommandError, *ReplicaExistsError when there are too few nodes.
+// FinishRestore atomically makes a restored database available, pauses its tasks, and adds
+// replicas. A second FinishRestore has no effect. Errors: *DatabaseMissingError,
+// *InvalidCommandError, and *ReplicaExistsError if there are too few nodes.
 type FinishRestore struct {
 	Name, DatabaseID  string
 	From              Origin
@@ -46,40 +52,43 @@ type FinishRestore struct {
 	ReplicationFactor int        `json:",omitempty"` // 0 means 1
 }
 
-// AbandonRestore begins to delete a database whose restore will not finish, whatever its lock mode. It has no outcome when the restore has finished, or the database is gone.
+// AbandonRestore starts to delete a database whose restore will not finish, regardless of its lock
+// mode. If the restore has finished or the database is gone, it has no effect and no outcome.
 type AbandonRestore struct{ Name, DatabaseID string }
 
-// ResumeTasks switches on what FinishRestore has switched off. The result has an outcome for each task that it resumes. Errors: *DatabaseMissingError, *RestoringError.
+// ResumeTasks resumes the tasks that FinishRestore has paused. The result has an outcome for each
+// resumed task. Errors: *DatabaseMissingError, *RestoringError.
 type ResumeTasks struct{ Name string }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (BeginRestore) Type() string { return "BeginRestore" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (FinishRestore) Type() string { return "FinishRestore" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (AbandonRestore) Type() string { return "AbandonRestore" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (ResumeTasks) Type() string { return "ResumeTasks" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (BeginRestore) ClusterVersion() int { return BackupsVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (FinishRestore) ClusterVersion() int { return BackupsVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (AbandonRestore) ClusterVersion() int { return BackupsVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (ResumeTasks) ClusterVersion() int { return BackupsVersion }
 
-// IsRestoring tells whether a restore is still filling d.
+// IsRestoring reports whether a restore of d is in progress.
 func (d *Database) IsRestoring() bool { return d.Restore != nil && d.Restore.InProgress }
 
-// KeepsExpired tells whether nothing of d may be removed for its age: that may be what somebody has restored it for.
+// KeepsExpired reports whether d's data must not be removed because of its age. Expired data may be
+// the reason why the database was restored.
 func (d *Database) KeepsExpired() bool {
 	return d.Restore != nil && (d.Restore.InProgress || d.Restore.TasksOff)
 }
@@ -162,7 +171,7 @@ func (s *State) resumeTasks(e Entry, cmd ResumeTasks) (*State, []Outcome, error)
 	return s.with(d), outcomes, nil
 }
 
-// check refuses what could not be written again.
+// check rejects a Restore that could not be encoded again.
 func (r *Restore) check() error {
 	if r != nil && slices.ContainsFunc([]time.Time{r.At, r.From.Time}, func(t time.Time) bool { return !Writable(t) }) {
 		return &InvalidCommandError{Field: "Restore", Why: "has a time out of range"}
@@ -170,7 +179,8 @@ func (r *Restore) check() error {
 	return nil
 }
 
-// restoreFields returns the members that tell clients of a restore; none for other databases.
+// restoreFields returns the record properties that describe a restore to clients, or nil if d was
+// not restored.
 func (d *Database) restoreFields() []field {
 	switch {
 	case d.Restore == nil:
@@ -185,7 +195,7 @@ func (d *Database) restoreFields() []field {
 	})}}
 }
 
-// AppendRestore appends the members of the record that tell of a restore, each after a comma.
+// AppendRestore appends the record properties that describe a restore, each preceded by a comma.
 func (d *Database) AppendRestore(dst []byte) []byte {
 	for _, f := range d.restoreFields() {
 		dst = appendMember(append(dst, ','), f)
@@ -196,7 +206,6 @@ func (d *Database) AppendRestore(dst []byte) []byte {
 // RestoringError reports a database that cannot be used yet, because it is being restored.
 type RestoringError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *RestoringError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *RestoringError) Error() string {

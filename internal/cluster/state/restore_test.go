@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// restoring is a cluster of three in which node B restores the database "db".
+// newRestoreFixture returns a three-node cluster in which node B is restoring the database "db".
 func restoring(t *testing.T) story {
 	t.Helper()
 	s := beginWith(t, 3)
@@ -34,7 +34,7 @@ func TestRestore_NothingButItsEndMakesItWhole(t *testing.T) {
 	if record := string(s.database("db").AppendRecord(nil, nil)); strings.Count(record, "DatabaseState") != 1 || !strings.Contains(record, `"RestoreInProgress"`) {
 		t.Errorf("the record is %s", record)
 	}
-	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id2}) // of an earlier database with that name
+	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id2}) // for an earlier database with that name
 	if got := s.names(); got != "db" {
 		t.Fatalf("databases are %q", got)
 	}
@@ -65,7 +65,7 @@ func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
 	}
 	s.mustApply(finish)
 	s.mustApply(finish)
-	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1}) // too late
+	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1}) // too late to have an effect
 	d := s.database("db")
 	if got := d.Topology.Nodes(); !cmp.Equal(got, []string{"B", "A", "C"}) || len(d.Topology.Members) != 1 || d.IsRestoring() || !d.KeepsExpired() {
 		t.Errorf("topology %+v, restore %+v", d.Topology, d.Restore)

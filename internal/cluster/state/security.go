@@ -9,13 +9,16 @@ import (
 )
 
 const (
-	// SecurityRecordsMax bounds the records of one kind, such as certificates. Each change copies their map, and each snapshot has them all.
+	// SecurityRecordsMax limits the records of one kind, such as certificates. Each change copies
+	// their map, and each snapshot contains all of them.
 	SecurityRecordsMax = 10_000
-	// SecurityRecordBytesMax bounds a record with its name: room for a certificate with permissions for thousands of databases.
+	// SecurityRecordBytesMax limits the size of a record including its name. It leaves room for a
+	// certificate with permissions for thousands of databases.
 	SecurityRecordBytesMax = 256 << 10
 )
 
-// SecurityTable is the records of one kind. The cluster keeps them; what they mean is the server's business. It is immutable.
+// SecurityTable holds the security records of one kind. The cluster stores them, and the server
+// interprets them. It is immutable.
 type SecurityTable struct {
 	Records map[string]SecurityRecord // by name
 }
@@ -26,29 +29,33 @@ type SecurityRecord struct {
 	Value json.RawMessage
 }
 
-// ChangeSecurity makes all of its changes, or none. Errors: *SecurityConflictError, *InvalidCommandError.
+// ChangeSecurity applies its changes atomically. Errors: *SecurityConflictError,
+// *InvalidCommandError.
 type ChangeSecurity struct{ Changes []SecurityChange }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (ChangeSecurity) Type() string { return "ChangeSecurity" }
 
 // SecurityChange puts or deletes one record.
 type SecurityChange struct {
 	Kind, Name string
-	Value      json.RawMessage `json:",omitempty"` // empty: delete it
-	Expected   *uint64         `json:",omitempty"` // its etag, or 0 if it must not exist; nil: whatever it is
+	Value      json.RawMessage `json:",omitempty"` // if empty, the record is deleted
+	// the required etag, or 0 if the record must not exist; nil means any
+	Expected *uint64 `json:",omitempty"`
 }
 
-// If returns c on the condition that the record has this etag; 0 means that it does not exist.
+// If returns c with the precondition that the record has the given etag. 0 means that it must not
+// exist.
 func (c SecurityChange) If(etag uint64) SecurityChange {
 	c.Expected = &etag
 	return c
 }
 
-// Secured tells whether the cluster has ever been secured.
+// Secured reports whether the cluster has ever been secured.
 func (s *State) Secured() bool { return len(s.security) > 0 }
 
-// Security returns the records of a kind; nil if there never were any. The pointer changes whenever they do.
+// Security returns the records of a kind, or nil if there never were any. The pointer changes
+// whenever the records do.
 func (s *State) Security(kind string) *SecurityTable { return s.security[kind] }
 
 func (s *State) changeSecurity(e Entry, cmd ChangeSecurity) (*State, []Outcome, error) {
@@ -73,7 +80,7 @@ func (t *SecurityTable) clone() *SecurityTable {
 	return &SecurityTable{Records: maps.Clone(t.Records)}
 }
 
-// change changes a table that nobody else has yet.
+// apply applies c to t, which must not be shared yet.
 func (t *SecurityTable) change(index uint64, c SecurityChange) error {
 	old, exists := t.Records[c.Name]
 	switch {
@@ -93,10 +100,9 @@ func (t *SecurityTable) change(index uint64, c SecurityChange) error {
 	return nil
 }
 
-// SecurityConflictError reports a record that was not as expected.
+// SecurityConflictError reports a record that did not have the expected etag.
 type SecurityConflictError struct{ Of, Name string }
 
-// Kind implements the fault package's contract.
 func (e *SecurityConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *SecurityConflictError) Error() string {

@@ -9,22 +9,23 @@ import (
 	"time"
 )
 
-// State is what the cluster has decided, up to one entry of the log. It is immutable: Apply makes a new one. What it
-// refers to is shared with other States and must not be changed.
+// State is the replicated state of the cluster as of one log entry. It is immutable: Apply returns
+// a new one. Its slices, maps and pointers are shared with other States, and must not be modified.
 type State struct {
-	Index     uint64 // of the last log entry in it; 1 in a new cluster
-	ClusterID string // a GUID, the same for ever
+	Index     uint64 // index of the last applied entry; 1 in a new cluster
+	ClusterID string // a GUID that never changes
 	Nodes     []Node // sorted by tag; at least one
 
-	// TopologyEtag grows with each change of Nodes.
+	// TopologyEtag increases with each change of Nodes that concerns clients.
 	TopologyEtag uint64
-	// LastTag is the tag that was given last to a node that had none. Tags are not given again by themselves.
+	// LastTag is the highest tag that has been assigned. Tags are not reused automatically.
 	LastTag string
-	// Removed are the nodes that were removed last, oldest first, so that they can be told.
+	// Removed lists the most recently removed nodes, oldest first, so that they can be notified.
 	Removed []Node
-	// Recoveries has a GUID for each time that the cluster went on without a majority of its nodes, oldest first. Nodes with others do not belong to it any more.
+	// Recoveries has a GUID for each time that the cluster was recovered after losing its majority,
+	// oldest first. A node with a different list no longer belongs to the cluster.
 	Recoveries []string
-	// Client is the client configuration for databases that have none of their own; nil when there is none.
+	// Client is the client configuration for databases that have none of their own, or nil.
 	Client *ClientConfiguration
 
 	// ServerWideBackups are the backup schedules for all databases, oldest first.
@@ -32,48 +33,51 @@ type State struct {
 	// ServerWideReplications are the external replications for all databases, oldest first.
 	ServerWideReplications []ServerWideReplication
 
-	// CodeEtag grows with each change of what Code returns for all databases.
+	// CodeEtag increases with each change of the server-wide analyzers and sorters.
 	CodeEtag uint64
 
-	version   int    // of the cluster; 0 while it is the first
-	saves     uint64 // how many of the last entries only saved progress; not stored
-	owners    uint64 // the last entry with a command of this package that was not about single tasks, or a later one; not stored
+	version int    // the cluster version; 0 until it is first raised
+	saves   uint64 // how many of the latest entries only saved task progress; not stored
+	// at least the index of the last command of this package that was not about individual tasks;
+	// not stored
+	owners    uint64
 	observer  observerState
-	reserved  []Reservation             // places of nodes that are being rebuilt
-	code      map[CodeKind][]field      // for all databases
-	databases map[string]*Database      // by Key(Name); also those being deleted
+	reserved  []Reservation             // for nodes that are being rebuilt
+	code      map[CodeKind][]field      // server-wide analyzers and sorters
+	databases map[string]*Database      // by Key(Name); includes databases that are being deleted
 	security  map[string]*SecurityTable // by kind
-	requests  []request                 // the newest requestsMax applied ones with an id, oldest first
+	requests  []request                 // the last requestsMax applied requests that had an ID, oldest first
 }
 
 // Node is one server of the cluster.
 type Node struct {
 	Tag string // 1 to 4 upper-case letters
-	URL string // by which clients and nodes reach it; empty until it is known
+	URL string // URL at which clients and nodes reach it; empty until it is known
 
-	// What follows is missing where a cluster never had several nodes.
+	// The following fields are zero in a cluster that never had several nodes.
 
-	RaftID   uint64 `json:",omitempty"` // of its membership; 0: RaftID(Tag)
+	RaftID   uint64 `json:",omitempty"` // Raft ID of this membership; 0 means RaftID(Tag)
 	Role     Role   `json:",omitempty"`
-	Address  string `json:",omitempty"` // where other nodes connect to it, as host and port
-	Instance string `json:",omitempty"` // a GUID of its data
+	Address  string `json:",omitempty"` // host and port at which other nodes connect to it
+	Instance string `json:",omitempty"` // a GUID that identifies its data directory
 
-	AwaySince     time.Time `json:",omitzero"`  // when the leader decided that it does not respond; zero while it does
+	// when the leader marked it as not responding; zero while it responds
+	AwaySince     time.Time `json:",omitzero"`
 	Draining      bool      `json:",omitempty"` // an operator has taken it out of service
-	MovesReplicas bool      `json:",omitempty"` // and its replicas go to other nodes
+	MovesReplicas bool      `json:",omitempty"` // it is draining, and its replicas move to other nodes
 }
 
-// Role says what part a node has in decisions.
+// Role is a node's role in the Raft configuration.
 type Role string
 
 // The roles.
 const (
-	Member     Role = ""           // it votes
-	Promotable Role = "Promotable" // it catches up, and will vote then
-	Watcher    Role = "Watcher"    // it follows, and does not vote
+	Member     Role = ""           // a voter
+	Promotable Role = "Promotable" // a learner that becomes a voter once it has caught up
+	Watcher    Role = "Watcher"    // a permanent learner
 )
 
-// ID returns the number by which the Raft library knows the node.
+// ID returns the node's Raft ID.
 func (n *Node) ID() uint64 {
 	if n.RaftID != 0 {
 		return n.RaftID
@@ -81,7 +85,8 @@ func (n *Node) ID() uint64 {
 	return RaftID(n.Tag)
 }
 
-// New returns the State that a cluster of one begins with. The error is an *InvalidCommandError for a bad tag.
+// New returns the initial State of a single-node cluster. It returns an *InvalidCommandError for an
+// invalid tag.
 func New(clusterID string, node Node) (*State, error) {
 	if !validTag(node.Tag) {
 		return nil, &InvalidCommandError{Field: "NodeTag", Why: fmt.Sprintf("%q is not 1 to %d upper-case letters", node.Tag, tagBytesMax)}
@@ -91,7 +96,8 @@ func New(clusterID string, node Node) (*State, error) {
 	}, nil
 }
 
-// Database returns the database called name, in any case. One that is being deleted is not there any more.
+// Database returns the named database, ignoring case. It does not find a database that is being
+// deleted.
 func (s *State) Database(name string) (*Database, bool) {
 	d, ok := s.databases[Key(name)]
 	if !ok || d.Deletion != NotDeleting {
@@ -100,7 +106,8 @@ func (s *State) Database(name string) (*Database, bool) {
 	return d, true
 }
 
-// DatabaseID returns the id of the database called name, in any case, even if it is being deleted.
+// DatabaseID returns the ID of the named database, ignoring case, even if the database is being
+// deleted.
 func (s *State) DatabaseID(name string) (string, bool) {
 	d, ok := s.databases[Key(name)]
 	if !ok {
@@ -109,10 +116,10 @@ func (s *State) DatabaseID(name string) (string, bool) {
 	return d.ID, true
 }
 
-// DatabaseCount returns the number of databases, also of those being deleted.
+// DatabaseCount returns the number of databases, including the ones that are being deleted.
 func (s *State) DatabaseCount() int { return len(s.databases) }
 
-// Databases yields the databases sorted by name, without those that are being deleted.
+// Databases yields the databases sorted by name, except for the ones that are being deleted.
 func (s *State) Databases() iter.Seq[*Database] {
 	return func(yield func(*Database) bool) {
 		for d := range s.AllDatabases() {
@@ -123,19 +130,21 @@ func (s *State) Databases() iter.Seq[*Database] {
 	}
 }
 
-// AllDatabases yields the databases sorted by name, also those that are being deleted.
+// AllDatabases yields the databases sorted by name, including the ones that are being deleted.
 func (s *State) AllDatabases() iter.Seq[*Database] {
 	return slices.Values(slices.SortedFunc(maps.Values(s.databases), func(a, b *Database) int {
 		return cmp.Or(cmp.Compare(Key(a.Name), Key(b.Name)), cmp.Compare(a.Name, b.Name))
 	}))
 }
 
-// DatabaseTopologyEtag returns the etag of d's topology: it grows when the nodes of d change, or any node's URL.
+// DatabaseTopologyEtag returns the etag of d's topology. It increases when d's nodes change, or
+// when the URL of any node changes.
 func (s *State) DatabaseTopologyEtag(d *Database) uint64 {
 	return max(d.Topology.Stamp.Index, s.TopologyEtag)
 }
 
-// ClientConfiguration returns the configuration that clients of d follow: its own, else that of the cluster, else nil.
+// ClientConfiguration returns the configuration for clients of d: its own if it has one, or else
+// the server-wide one, which may be nil.
 func (s *State) ClientConfiguration(d *Database) *ClientConfiguration {
 	if d != nil && d.Client != nil {
 		return d.Client
@@ -143,7 +152,7 @@ func (s *State) ClientConfiguration(d *Database) *ClientConfiguration {
 	return s.Client
 }
 
-// Node returns the node called tag.
+// Node returns the node with the given tag.
 func (s *State) Node(tag string) (Node, bool) {
 	i, ok := s.findNode(tag)
 	if !ok {
@@ -152,7 +161,7 @@ func (s *State) Node(tag string) (Node, bool) {
 	return s.Nodes[i], true
 }
 
-// NodeByID returns the node with that Raft id.
+// NodeByID returns the node with the given Raft ID.
 func (s *State) NodeByID(id uint64) (Node, bool) {
 	for i := range s.Nodes {
 		if s.Nodes[i].ID() == id {
@@ -166,7 +175,7 @@ func (s *State) findNode(tag string) (int, bool) {
 	return slices.BinarySearchFunc(s.Nodes, tag, func(n Node, tag string) int { return cmp.Compare(n.Tag, tag) })
 }
 
-// with returns a copy of s in which d stands under its name. s keeps what it had.
+// withDatabase returns a copy of s in which d is stored under its name. It does not modify s.
 func (s *State) with(d *Database) *State {
 	d = s.withNewMembersFirst(d)
 	next := *s
@@ -175,7 +184,7 @@ func (s *State) with(d *Database) *State {
 	return &next
 }
 
-// without returns a copy of s that lacks the database called name.
+// withoutDatabase returns a copy of s without the named database.
 func (s *State) without(name string) *State {
 	next := *s
 	next.databases = maps.Clone(s.databases)

@@ -13,41 +13,43 @@ import (
 // SubscriptionKind is the Kind of the task that serves a subscription.
 const SubscriptionKind = "Subscription"
 
-// Subscription defines a feed of documents. It is no part of the record that clients put. Its Task says whether it is disabled, which node is preferred, and where it stands.
+// Subscription defines a feed of documents. It is not part of the record that clients put. Its Task
+// holds whether it is disabled, its preferred node, and its position.
 type Subscription struct {
-	ID    uint64 // the log index of its creation; it stays over updates
+	ID    uint64 // the log index of its creation; unchanged by updates
 	Etag  uint64 // the log index of the last change of the definition
 	Name  string
 	Query string // as it was given
 	SubscriptionOptions
 }
 
-// SubscriptionOptions make a queue of a subscription. Each is off when it is zero.
+// SubscriptionOptions holds the options that make a subscription work like a queue. The zero value
+// of each turns it off.
 type SubscriptionOptions struct {
 	Deletes           bool          `json:",omitempty"`
 	OrderBy           string        `json:",omitempty"` // path of the ordering key
 	VisibilityTimeout time.Duration `json:",omitempty"`
-	// Retries is the number of failed deliveries after which a document is a dead letter.
+	// Retries is the number of failed deliveries after which a document becomes a dead letter.
 	Retries       int           `json:",omitempty"`
-	RetryAfter    time.Duration `json:",omitempty"` // the first pause; see Backoff
+	RetryAfter    time.Duration `json:",omitempty"` // the delay before the first retry; see Backoff
 	RetryAfterMax time.Duration `json:",omitempty"`
-	Delayed       bool          `json:",omitempty"` // documents whose @refresh lies ahead wait until then
+	Delayed       bool          `json:",omitempty"` // a document whose @refresh is in the future waits until then
 	Webhook       *Webhook      `json:",omitempty"`
 }
 
-// Webhook is a web address to which the owner of a subscription posts its batches.
+// Webhook is a URL to which the owner of a subscription posts its batches.
 type Webhook struct {
 	URL                string
 	SecretName         string        `json:",omitempty"`
 	PreviousSecretName string        `json:",omitempty"`
-	MaxDocs            int           `json:",omitempty"` // 0: the default
-	Timeout            time.Duration `json:",omitempty"` // likewise
+	MaxDocs            int           `json:",omitempty"` // 0 means the default
+	Timeout            time.Duration `json:",omitempty"` // 0 means the default
 }
 
 // Task returns the name of the subscription's task.
 func (s Subscription) Task() TaskName { return TaskName{Kind: SubscriptionKind, Name: s.Name} }
 
-// SameDefinition tells whether two subscriptions differ in no more than their ID and Etag.
+// SameDefinition reports whether two subscriptions are equal, apart from their ID and Etag.
 func (s Subscription) SameDefinition(other Subscription) bool {
 	if s.Webhook != nil && other.Webhook != nil && *s.Webhook == *other.Webhook {
 		other.Webhook = s.Webhook
@@ -56,7 +58,8 @@ func (s Subscription) SameDefinition(other Subscription) bool {
 	return s == other
 }
 
-// Backoff returns the first and the longest pause before a retry, with the defaults for what is not set.
+// Backoff returns the first and the longest delay before a retry, with defaults for the options
+// that are not set.
 func (o SubscriptionOptions) Backoff() (first, longest time.Duration) {
 	first, longest = cmp.Or(o.RetryAfter, retryAfterDefault), cmp.Or(o.RetryAfterMax, retryAfterMaxDefault)
 	if o.RetryAfterMax == 0 {
@@ -65,7 +68,7 @@ func (o SubscriptionOptions) Backoff() (first, longest time.Duration) {
 	return min(first, longest), longest
 }
 
-// Subscription returns the subscription called name, in any case.
+// Subscription returns the subscription with the given name, ignoring case.
 func (d *Database) Subscription(name string) (Subscription, bool) {
 	if i, ok := d.findSubscription(name); ok {
 		return d.Subscriptions[i], true
@@ -73,7 +76,7 @@ func (d *Database) Subscription(name string) (Subscription, bool) {
 	return Subscription{}, false
 }
 
-// SubscriptionByID returns the subscription with an ID. It looks at each.
+// SubscriptionByID returns the subscription with the given ID. It does a linear search.
 func (d *Database) SubscriptionByID(id uint64) (Subscription, bool) {
 	for i := range d.Subscriptions {
 		if d.Subscriptions[i].ID == id {
@@ -87,7 +90,7 @@ func (d *Database) findSubscription(name string) (int, bool) {
 	return slices.BinarySearchFunc(d.Subscriptions, name, func(s Subscription, name string) int { return compareKeys(s.Name, name) })
 }
 
-// compareKeys compares Key(a) with Key(b), and allocates nothing.
+// compareKeys compares Key(a) with Key(b) without allocating.
 func compareKeys(a, b string) int {
 	for a != "" && b != "" {
 		x, n := utf8.DecodeRuneInString(a)
@@ -100,7 +103,8 @@ func compareKeys(a, b string) int {
 	return cmp.Compare(len(a), len(b))
 }
 
-// Check refuses a definition that is beyond the limits. It does not read the query, and lets an empty name pass. The error is an *InvalidCommandError.
+// Check returns an *InvalidCommandError if the definition exceeds a limit. It does not parse the
+// query, and it accepts an empty name.
 func (s Subscription) Check() error {
 	err := cmp.Or(
 		checkText("Name", s.Name, subscriptionNameBytesMax),

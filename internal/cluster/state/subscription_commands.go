@@ -8,48 +8,54 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CreateSubscription defines a subscription, whose ID is the index of the entry. Its task begins a term, so that nothing of an earlier one with the same name reaches it.
-// The outcome has its name. Errors: *DatabaseMissingError, *SubscriptionExistsError, *NodeMissingError, *InvalidCommandError.
+// CreateSubscription creates a subscription, whose ID is the entry's index. Its task starts a new
+// term, which fences the holder of any earlier subscription with the same name. The outcome has the
+// subscription's name. Errors: *DatabaseMissingError, *SubscriptionExistsError, *NodeMissingError,
+// *InvalidCommandError.
 type CreateSubscription struct {
 	Name, DatabaseID string
-	Subscription     Subscription // without ID and Etag; an empty name is made of the ID
+	Subscription     Subscription // without ID and Etag; an empty name is derived from the ID
 	Paused           bool         `json:",omitempty"`
 	Assign           Assignment   `json:",omitzero"`
-	Progress         []byte       `json:",omitempty"` // where it starts; empty: at the beginning
+	Progress         []byte       `json:",omitempty"` // the start position; empty means the beginning
 }
 
-// UpdateSubscription changes a subscription and its task. What is nil stays. Errors: those of CreateSubscription, *SubscriptionMissingError, *SubscriptionConflictError.
+// UpdateSubscription changes a subscription and its task. Nil fields keep their current value.
+// Errors: the errors of CreateSubscription, *SubscriptionMissingError, *SubscriptionConflictError.
 type UpdateSubscription struct {
 	Name, DatabaseID string
-	// Subscription is the whole new definition, with the ID that selects the old one and the Etag that this must have. With another name, the task keeps its progress and begins a term.
+	// Subscription is the complete new definition. Its ID selects the subscription to update, and
+	// its Etag must match the current one. If the name changes, the task starts a new term and
+	// keeps its progress.
 	Subscription Subscription
 	Paused       *bool       `json:",omitempty"`
 	Assign       *Assignment `json:",omitempty"`
 	Restart      []byte      `json:",omitempty"` // as in ChangeTask
 }
 
-// DeleteSubscription removes a subscription and its task. Errors: *DatabaseMissingError, *SubscriptionMissingError.
+// DeleteSubscription removes a subscription and its task. Errors: *DatabaseMissingError,
+// *SubscriptionMissingError.
 type DeleteSubscription struct {
 	Name, DatabaseID string
 	ID               uint64
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (CreateSubscription) Type() string { return "CreateSubscription" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (UpdateSubscription) Type() string { return "UpdateSubscription" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (DeleteSubscription) Type() string { return "DeleteSubscription" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (CreateSubscription) ClusterVersion() int { return SubscriptionsVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (UpdateSubscription) ClusterVersion() int { return SubscriptionsVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (DeleteSubscription) ClusterVersion() int { return SubscriptionsVersion }
 
 func (s *State) createSubscription(e Entry, cmd CreateSubscription) (*State, []Outcome, error) {
@@ -72,7 +78,7 @@ func (s *State) createSubscription(e Entry, cmd CreateSubscription) (*State, []O
 	return s.with(d), done(def.Name), nil
 }
 
-// freeSubscriptionName returns the ID as a name, unless somebody has chosen that.
+// freeSubscriptionName returns id as a name. If that name is taken, it appends a number.
 func (d *Database) freeSubscriptionName(id uint64) string {
 	name := strconv.FormatUint(id, 10)
 	for n := 2; ; n++ {
@@ -126,7 +132,7 @@ func (s *State) deleteSubscription(e Entry, cmd DeleteSubscription) (*State, []O
 	return s.with(d), done(old.Name), nil
 }
 
-// addSubscription stores a definition, without its task, in a Database that nobody else has yet.
+// addSubscription stores a definition, but not its task, in d, which must not be shared yet.
 func (d *Database) addSubscription(e Entry, def Subscription) error {
 	if err := def.Check(); err != nil {
 		return err
@@ -148,7 +154,8 @@ func (d *Database) addSubscription(e Entry, def Subscription) error {
 	return nil
 }
 
-// removeSubscription takes a definition and its task out of a Database that has its own tasks.
+// removeSubscription removes a definition and its task from d, which must be a copy from
+// withClonedTasks.
 func (d *Database) removeSubscription(e Entry, def Subscription) {
 	i, _ := d.findSubscription(def.Name)
 	d.Subscriptions, d.SubscriptionsEtag = slices.Concat(d.Subscriptions[:i], d.Subscriptions[i+1:]), e.Index
@@ -157,7 +164,8 @@ func (d *Database) removeSubscription(e Entry, def Subscription) {
 	}
 }
 
-// isGone tells whether a task is that of a subscription or backup which the database does not have. A late command must not bring its row back.
+// isOrphanTask reports whether name is the task of a subscription, backup or ongoing task that the
+// database does not have. A late command must not recreate such a task.
 func (d *Database) isGone(name TaskName) bool {
 	if name.Kind == BackupKind {
 		b, ok := d.Backup(name.Name)
@@ -177,10 +185,9 @@ func (d *Database) isGone(name TaskName) bool {
 // SubscriptionMissingError reports a subscription that a database does not have.
 type SubscriptionMissingError struct {
 	Name string
-	ID   uint64 // 0: it was asked for by its name
+	ID   uint64 // 0 if it was looked up by name
 }
 
-// Kind implements the fault package's contract.
 func (e *SubscriptionMissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *SubscriptionMissingError) Error() string {
@@ -190,10 +197,9 @@ func (e *SubscriptionMissingError) Error() string {
 	return fmt.Sprintf("subscription %q does not exist", e.Name)
 }
 
-// SubscriptionExistsError reports a name that is taken, perhaps in another case.
+// SubscriptionExistsError reports a subscription name that is taken, possibly in a different case.
 type SubscriptionExistsError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *SubscriptionExistsError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *SubscriptionExistsError) Error() string {
@@ -203,7 +209,6 @@ func (e *SubscriptionExistsError) Error() string {
 // SubscriptionConflictError reports a definition that has changed since the caller read it.
 type SubscriptionConflictError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *SubscriptionConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *SubscriptionConflictError) Error() string {

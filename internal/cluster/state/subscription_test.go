@@ -33,7 +33,7 @@ func (s *story) subscription(name string) (state.Subscription, state.Task) {
 	return def, s.database("db").Task(def.Task())
 }
 
-// claims and saves tell whether node A gets through.
+// tryClaim and trySave report whether node A's claim or save is accepted.
 func (s *story) claims(t state.Task) bool {
 	return s.mustApply(state.ClaimTasks{Name: "db", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: t.TaskName, After: t.Term}}}).Outcomes[0].Done
 }

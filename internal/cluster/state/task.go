@@ -8,36 +8,47 @@ import (
 	"slices"
 )
 
-// TaskName tells a task from the others of its database.
+// TaskName identifies a task within its database.
 type TaskName struct{ Kind, Name string }
 
-// Task is what the cluster has decided about work that one member of a database group does for all. What the work is, the record says.
+// Task is the replicated state of a job that one member of a database group runs on behalf of the
+// group. The job itself is defined in the database's record.
+//
+// The owner of a task is the node that should run it, which State.TaskOwner computes. The owner
+// becomes the holder by claiming the task, which starts a new term. The term is a fencing token,
+// unrelated to Raft terms: only the holder of the current term can save progress.
 type Task struct {
 	TaskName
 
 	Mentor string `json:",omitempty"` // tag of the preferred node
-	Pinned bool   `json:",omitempty"` // no other node runs it
+	Pinned bool   `json:",omitempty"` // only the preferred node may run it
 	Paused bool   `json:",omitempty"`
-	// Home is the node that a backup task stays on while that is available; see settleBackups.
+	// Home is the node on which a backup task stays while that node is available; see
+	// assignBackupHomes.
 	Home string `json:",omitempty"`
 
-	// Term is the index of the entry that claimed or restarted it last; 0 when none has.
+	// Term is the index of the entry that last claimed or restarted the task, or 0 if none has.
 	Term uint64 `json:",omitempty"`
-	// Holder is the node that has claimed it in that term; empty when that has released it, and after a restart.
+	// Holder is the node that claimed the task in Term. It is empty after that node has released
+	// the task, and after ChangeTask.Restart.
 	Holder string `json:",omitempty"`
-	// Progress is where the next holder goes on. Only the nodes of the database read it: that of an encrypted one is sealed.
+	// Progress is the position at which the next holder resumes. Only the nodes of the database
+	// group interpret it. For an encrypted database it is sealed.
 	Progress []byte `json:",omitempty"`
-	// Sequence is that of the last save in this term.
+	// Sequence is the sequence number of the last save in this term.
 	Sequence uint64 `json:",omitempty"`
 }
 
-// Key returns the number from which the owner is computed. JavaScript reads it without loss.
+// Key returns the number from which the owner is computed. It has 53 bits, so that JavaScript reads
+// it without loss.
 func (n TaskName) Key() uint64 {
 	sum := sha256.Sum256([]byte(n.Kind + "/" + n.Name))
 	return binary.BigEndian.Uint64(sum[:]) >> 11
 }
 
-// SealedFor keeps the sealed progress of one task from being opened as that of another. A subscription, backup task or ongoing task takes its progress along when it is renamed, so only its kind counts.
+// SealedFor returns the associated data for sealing the task's progress, so that it cannot be
+// opened as the progress of another task. A subscription, backup task or ongoing task keeps its
+// progress when it is renamed, so for these only the kind is included.
 func (n TaskName) SealedFor() []byte {
 	if n.Kind == SubscriptionKind || n.Kind == BackupKind || n.IsOngoing() {
 		n.Name = ""
@@ -45,7 +56,8 @@ func (n TaskName) SealedFor() []byte {
 	return []byte("task " + n.Kind + "/" + n.Name)
 }
 
-// Task returns the task with a name. One that nothing was decided about has its defaults, so a configuration alone makes a task.
+// Task returns the task with the given name. A task without stored state has default values, so a
+// configuration in the record is enough to define a task.
 func (d *Database) Task(name TaskName) Task {
 	if i, ok := d.findTask(name); ok {
 		return *d.Tasks[i]
@@ -57,14 +69,14 @@ func (d *Database) findTask(name TaskName) (int, bool) {
 	return slices.BinarySearchFunc(d.Tasks, name, func(t *Task, name TaskName) int { return t.Compare(name) })
 }
 
-// Compare gives the order of Database.Tasks.
+// Compare defines the order of Database.Tasks.
 func (n TaskName) Compare(other TaskName) int {
 	return cmp.Or(cmp.Compare(n.Kind, other.Kind), cmp.Compare(n.Name, other.Name))
 }
 
-// TaskOwner returns the node that is to run t, unless it is paused.
+// TaskOwner returns the node that should run t. It ignores whether t is paused.
 func (s *State) TaskOwner(d *Database, t Task) Ownership {
-	if len(s.Nodes) == 1 { // whatever was wished for nodes that have left
+	if len(s.Nodes) == 1 { // ignore preferences for nodes that have left
 		return Ownership{Tag: s.Nodes[0].Tag, Why: "only node"}
 	}
 	if t.Home != "" && t.Home != t.Mentor && !(t.Pinned && d.Topology.Has(t.Mentor)) && s.unavailable(d, t.Home) == "" {
@@ -73,14 +85,15 @@ func (s *State) TaskOwner(d *Database, t Task) Ownership {
 	return s.Owner(d, Work{Key: t.Key(), Mentor: t.Mentor, Pinned: t.Pinned})
 }
 
-// withOwnTasks returns a copy of d whose tasks may be changed. The etag stays: tasks are no part of what clients read and put as the record.
+// withClonedTasks returns a copy of d whose Tasks slice may be modified. The etag stays the same,
+// because tasks are not part of the record that clients read and put.
 func (d *Database) withOwnTasks() *Database {
 	next := *d
 	next.Tasks = slices.Clone(d.Tasks)
 	return &next
 }
 
-// putTask stores t in a Database that nobody else has yet.
+// putTask stores t in d, which must be a copy from withClonedTasks.
 func (d *Database) putTask(t Task) error {
 	if err := t.check(); err != nil {
 		return err
@@ -109,10 +122,12 @@ func (t *Task) check() error {
 }
 
 const (
-	// tasksMax bounds the tasks of a database beside its subscriptions: each save copies their list.
+	// tasksMax limits the tasks of a database, not counting its subscriptions, backups and ongoing
+	// tasks. Each save copies the list of tasks.
 	tasksMax = 1024
-	// taskNameBytesMax bounds the kind and the name of a task together.
+	// taskNameBytesMax limits the combined length of a task's kind and name.
 	taskNameBytesMax = 512
-	// TaskProgressBytesMax bounds what a task saves: every node keeps it in memory, and in each snapshot.
+	// TaskProgressBytesMax limits the progress that a task saves. Every node keeps it in memory and
+	// in each snapshot.
 	TaskProgressBytesMax = 64 << 10
 )

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// ClaimTasks makes the node called Tag the holder of tasks that it owns. The index of the entry is their new term, which fences whoever held them before. The result has an
-// outcome for each claim, in their order. Errors: *DatabaseMissingError, *InvalidCommandError.
+// ClaimTasks makes the node with the given Tag the holder of tasks that it owns. The entry's index
+// becomes their new term, which fences the previous holders. The result has an outcome for each
+// claim, in the same order. Errors: *DatabaseMissingError, *InvalidCommandError.
 type ClaimTasks struct {
 	Name, DatabaseID, Tag string
 	Claims                []TaskClaim
@@ -15,12 +16,14 @@ type ClaimTasks struct {
 // TaskClaim claims one task.
 type TaskClaim struct {
 	Task TaskName
-	// After is the term that the node knows. It is refused in another one, so a claim that arrives late or twice fences nobody.
+	// After is the task's term as the node knows it. The claim is rejected in any other term, so a
+	// late or duplicated claim cannot fence the current holder.
 	After uint64
 }
 
-// SaveTasks stores the progress of tasks that the node called Tag holds. The result has an outcome for each save, in their order; one that is not done means that the
-// node is fenced. Errors: *DatabaseMissingError, *InvalidCommandError.
+// SaveTasks stores the progress of tasks that the node with the given Tag holds. The result has an
+// outcome for each save, in the same order. An outcome that is not Done means that the node has
+// been fenced. Errors: *DatabaseMissingError, *InvalidCommandError.
 type SaveTasks struct {
 	Name, DatabaseID, Tag string
 	Saves                 []TaskSave
@@ -30,51 +33,55 @@ type SaveTasks struct {
 type TaskSave struct {
 	Task TaskName
 	Term uint64
-	// Sequence grows with the progress, so that a save that was overtaken does not take it back.
+	// Sequence increases with the progress, so that a save that arrives out of order cannot move
+	// the progress back.
 	Sequence uint64 `json:",omitempty"`
-	Progress []byte `json:",omitempty"` // empty: it stays
-	Release  bool   `json:",omitempty"` // the node has stopped: the next owner need not wait
+	Progress []byte `json:",omitempty"` // if empty, the progress stays the same
+	Release  bool   `json:",omitempty"` // the node has stopped the task, so the next owner need not wait
 }
 
-// ChangeTask is what an operator decides about a task. What is nil stays. Errors: *DatabaseMissingError, *SubscriptionMissingError, *NodeMissingError, *InvalidCommandError.
+// ChangeTask is an operator's change to a task. Nil fields keep their current value. Errors:
+// *DatabaseMissingError, *SubscriptionMissingError, *NodeMissingError, *InvalidCommandError.
 type ChangeTask struct {
 	Name, DatabaseID string
 	Task             TaskName
 	Paused           *bool       `json:",omitempty"`
 	Assign           *Assignment `json:",omitempty"`
-	// Restart replaces the progress and begins a term without a holder, so that no save from before undoes it.
+	// Restart replaces the progress and starts a new term without a holder, so that no earlier save
+	// can undo it.
 	Restart []byte `json:",omitempty"`
 }
 
-// Assignment says where a task is to run.
+// Assignment says where a task should run.
 type Assignment struct {
-	Mentor string // empty: on any member
+	Mentor string // the preferred node; empty means any member
 	Pinned bool
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (ClaimTasks) Type() string { return "ClaimTasks" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (SaveTasks) Type() string { return "SaveTasks" }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (ChangeTask) Type() string { return "ChangeTask" }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (ClaimTasks) ClusterVersion() int { return ObserverVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (SaveTasks) ClusterVersion() int { return ObserverVersion }
 
-// ClusterVersion is what VersionFor asks.
+// ClusterVersion returns the lowest cluster version that supports the command.
 func (ChangeTask) ClusterVersion() int { return ObserverVersion }
 
 func (cmd SaveTasks) releases() bool {
 	return slices.ContainsFunc(cmd.Saves, func(save TaskSave) bool { return save.Release })
 }
 
-// tasksOf returns a copy of a database whose tasks may be changed. One that was made anew under the same name is another one.
+// cloneForTaskChange returns a copy of a database whose tasks may be modified. A database that was
+// recreated under the same name has another ID, and does not match.
 func (s *State) tasksOf(name, id string) (*Database, error) {
 	d, ok := s.Database(name)
 	if !ok || d.ID != id {
@@ -161,7 +168,8 @@ func (s *State) changeTask(e Entry, cmd ChangeTask) (*State, []Outcome, error) {
 	return s.with(d), done(d.Name), nil
 }
 
-// changeTask stores t, changed as cmd says, in a Database that has its own tasks.
+// changeTask applies cmd to t and stores the result in d, which must be a copy from
+// withClonedTasks.
 func (d *Database) changeTask(e Entry, t Task, cmd ChangeTask) error {
 	if cmd.Paused != nil {
 		t.Paused = *cmd.Paused

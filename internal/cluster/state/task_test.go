@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Only the owner claims, only the holder saves, and progress goes back only by a restart.
+// Only the owner can claim a task, only the holder can save, and only a restart moves the progress
+// back.
 func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 	const id = "kR0AAAAAAAAAAAAAAAAAAA"
 	name := state.TaskName{Kind: "Expiration", Name: "Expiration"}
@@ -51,7 +52,7 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 	first := do(true, claim("A", 0))
 	do(false, claim("A", 0)) // the same claim again
 	do(true, save("A", first, 2, "two"))
-	do(true, save("A", first, 1, "one")) // overtaken
+	do(true, save("A", first, 1, "one")) // arrives out of order
 	do(false, save("B", first, 3, "three"))
 	earlier := s
 
@@ -65,7 +66,7 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 	do(false, claim("B", third))
 	do(true, change(state.ChangeTask{Paused: new(false)}))
 	fourth := do(true, claim("B", third))
-	do(false, save("B", second, 2, "five")) // the same node, in its term of before
+	do(false, save("B", second, 2, "five")) // the same node, but in its previous term
 	do(false, save("B", fourth, 1, string(make([]byte, state.TaskProgressBytesMax+1))))
 	do(false, state.ChangeTask{Name: "db", DatabaseID: "another", Task: name})
 	wantProgress(s, "again")
@@ -86,7 +87,7 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 	}
 }
 
-// The key decides the owner on nodes of all builds, so it never changes.
+// Nodes of all builds compute the owner from the key, so it must never change.
 func TestTaskName_KeepsItsKey(t *testing.T) {
 	if got := (state.TaskName{Kind: "Expiration", Name: "Expiration"}).Key(); got != 5573482350376303 {
 		t.Errorf("got %d", got)

@@ -7,11 +7,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// The versions of a cluster. A version says which commands may stand in the log: a node stops at one that it does not know, so a new command waits until every node
-// runs a build that does.
+// The cluster versions. A version determines which commands may appear in the log. A node stops at
+// a command that it does not know, so a new command may be used only once every node runs a build
+// that knows it.
 const (
 	FirstVersion         = 1
-	ObserverVersion      = 2 // the observer, drained nodes, and owners of tasks
+	ObserverVersion      = 2 // the observer, draining nodes, and task ownership
 	SubscriptionsVersion = 3
 	BackupsVersion       = 4 // backup schedules and restores
 	OngoingVersion       = 5 // ongoing tasks and connection strings
@@ -19,10 +20,11 @@ const (
 	NewestVersion        = DurabilityVersion
 )
 
-// ClusterVersion returns the version that the cluster has switched to.
+// ClusterVersion returns the current cluster version.
 func (s *State) ClusterVersion() int { return max(FirstVersion, s.version) }
 
-// VersionFor returns the cluster version that cmd needs. Commands that came after the first say so by a method.
+// VersionFor returns the cluster version that cmd needs. Commands that were added after
+// FirstVersion declare it with a ClusterVersion method.
 func VersionFor(cmd Command) int {
 	if later, ok := cmd.(interface{ ClusterVersion() int }); ok {
 		return later.ClusterVersion()
@@ -30,15 +32,17 @@ func VersionFor(cmd Command) int {
 	return FirstVersion
 }
 
-// RaiseVersion switches the cluster to a later version, for good. It does nothing when the cluster is there already. Whoever proposes it has seen to it that all nodes know
-// that version. Errors: *InvalidCommandError, *UpgradeError.
+// RaiseVersion permanently raises the cluster version. It has no effect if the cluster is already
+// at that version or a later one. The proposer must have checked that all nodes support the
+// version. Errors: *InvalidCommandError, *UpgradeError.
 type RaiseVersion struct {
 	To int
-	// Asked are the Raft ids of the nodes that were found able. If there are any, the command is refused when another node has joined since.
+	// Asked lists the Raft IDs of the nodes that were checked. If it is not empty, the command is
+	// rejected if another node has joined since.
 	Asked []uint64 `json:",omitempty"`
 }
 
-// Type implements Command.
+// Type returns the command's name in the log.
 func (RaiseVersion) Type() string { return "RaiseVersion" }
 
 func (s *State) raiseVersion(cmd RaiseVersion) (*State, []Outcome, error) {
@@ -59,9 +63,8 @@ func (s *State) raiseVersion(cmd RaiseVersion) (*State, []Outcome, error) {
 }
 
 // UpgradeError reports that the cluster version was not raised.
-type UpgradeError struct{ Why string } // in sentences
+type UpgradeError struct{ Why string } // one or more complete sentences
 
-// Kind implements the fault package's contract.
 func (e *UpgradeError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *UpgradeError) Error() string { return "the cluster version was not raised. " + e.Why }
@@ -72,7 +75,6 @@ type VersionError struct {
 	Needs, Found int
 }
 
-// Kind implements the fault package's contract.
 func (e *VersionError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *VersionError) Error() string {

@@ -7,28 +7,29 @@ import (
 	"time"
 )
 
-// Conn is a connection to another node after its greeting. One goroutine may send while another one receives.
+// Conn is a connection to another node that has completed its handshake. One goroutine may send
+// while another one receives.
 type Conn struct {
-	Peer    Identity // as it has greeted
-	Service string   // what the connection is for
-	Version int      // of the protocol, that both speak
+	Peer    Identity // as presented in the handshake
+	Service string   // the service that the connection is for
+	Version int      // the negotiated protocol version
 
-	postsAs uint64 // the Raft id under which this node has opened it for a lane; 0 for other connections
+	postsAs uint64 // this node's Raft ID when it opened the connection for a lane; 0 for other connections
 
 	conn *lively
 	r    *bufio.Reader
-	buf  []byte // of the last message
+	buf  []byte // holds the last received message
 
-	writeMu sync.Mutex // guards what follows
+	writeMu sync.Mutex // guards the fields below
 	w       *bufio.Writer
-	wrote   bool // since the last look of keepAlive
+	wrote   bool // something was written since the last keepalive check
 
-	probe  chan struct{} // capacity 1: show a sign of life at once
+	probe  chan struct{} // capacity 1; requests an immediate keepalive
 	closed chan struct{}
-	close  func() error // once
+	close  func() error // runs once
 }
 
-// lively ends a connection on which nothing moves.
+// idleTimeoutConn fails a read or write that does not complete within timeout.
 type lively struct {
 	net.Conn
 	silence time.Duration
@@ -50,7 +51,7 @@ func (l *lively) Write(b []byte) (int, error) {
 
 func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, silence time.Duration) *Conn {
 	c := &Conn{conn: &lively{Conn: conn, silence: silence}, probe: make(chan struct{}, 1), closed: make(chan struct{})}
-	r.Reset(c.conn) // the greeting was read to its end: nobody sends more before it is answered
+	r.Reset(c.conn) // nothing is buffered: a peer sends no more until its handshake is answered
 	c.r, c.w = r, bufio.NewWriterSize(c.conn, bufferBytes)
 	c.close = sync.OnceValue(func() error {
 		close(c.closed)
@@ -60,7 +61,7 @@ func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, silence time.Duration
 	return c
 }
 
-// Send sends a message. kind is the caller's, above 0.
+// Send sends a message. The caller defines the meaning of kind, which must be greater than 0.
 func (c *Conn) Send(kind byte, body []byte) error {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
@@ -70,20 +71,22 @@ func (c *Conn) Send(kind byte, body []byte) error {
 	return c.w.Flush()
 }
 
-// put is Send that leaves the end of the message in the buffer. writeMu is held.
+// writeLocked is like Send, but does not flush. writeMu must be held.
 func (c *Conn) put(kind byte, body []byte) error {
 	c.wrote = true
 	return writeMessage(c.w, kind, body)
 }
 
-// Receive waits for the next message. Its bytes are valid until the next call. After an error the connection is of no use.
+// Receive waits for the next message. body is valid until the next call. After an error, the
+// connection is unusable.
 func (c *Conn) Receive() (kind byte, body []byte, err error) { return c.ReceiveUpto(MessageBytesMax) }
 
-// ReceiveUpto is Receive for a message of at most so many bytes. A longer one is not read: *MessageTooLargeError.
+// ReceiveLimited is like Receive, but returns a *MessageTooLargeError instead of reading a message
+// of more than bytesMax bytes.
 func (c *Conn) ReceiveUpto(bytesMax int) (kind byte, body []byte, err error) {
 	for {
 		if cap(c.buf) > bufferBytes {
-			c.buf = nil // one large message does not keep its memory
+			c.buf = nil // do not retain the memory of one large message
 		}
 		kind, c.buf, err = readMessage(c.r, c.buf[:0], bytesMax)
 		if err != nil || kind != kindPing {
@@ -95,10 +98,10 @@ func (c *Conn) ReceiveUpto(bytesMax int) (kind byte, body []byte, err error) {
 // LocalAddr returns this node's end of the connection.
 func (c *Conn) LocalAddr() net.Addr { return c.conn.LocalAddr() }
 
-// Close ends the connection; who waits on it gets an error. Idempotent.
+// Close closes the connection, and makes blocked calls return an error. It is idempotent.
 func (c *Conn) Close() error { return c.close() }
 
-// keepAlive shows the other side that this one is there, until Close.
+// keepAlive sends keepalives while the connection is idle, until it is closed.
 func (c *Conn) keepAlive() {
 	clock := time.NewTicker(c.conn.silence / pingsPerSilence)
 	defer clock.Stop()
@@ -108,26 +111,26 @@ func (c *Conn) keepAlive() {
 			return
 		case <-clock.C:
 		case <-c.probe:
-			if c.writeMu.TryLock() { // else somebody is writing, and will see
-				c.wrote = false // what was written may have gone nowhere
+			if c.writeMu.TryLock() { // otherwise a write is in progress, and will detect a failure
+				c.wrote = false // earlier writes may have been lost
 				c.writeMu.Unlock()
 			}
 		}
 		if err := c.ping(); err != nil {
-			_ = c.Close() // whoever uses it gets to know
+			_ = c.Close() // the connection's user gets the error
 			return
 		}
 	}
 }
 
-// isOf tells whether the other side is that start of its node.
+// isFromIncarnation reports whether the peer is the given incarnation of its node.
 func (c *Conn) isOf(run uint32) bool {
 	return len(c.Peer.Runs) > 0 && c.Peer.Runs[len(c.Peer.Runs)-1] == run
 }
 
 func (c *Conn) ping() error {
 	if !c.writeMu.TryLock() {
-		return nil // somebody is writing
+		return nil // a write is in progress
 	}
 	defer c.writeMu.Unlock()
 	if c.wrote {

@@ -1,15 +1,23 @@
-// Package transport connects the nodes of a cluster. It is the one place that opens and accepts connections between them.
+// Package transport connects the nodes of a cluster. It is the only place that opens and accepts
+// connections between them.
 //
-// Start at Endpoint (endpoint.go). Post sends a message that may be lost, and never waits; Dial opens a connection for a long
-// exchange, such as a snapshot or the replication of a database.
+// Start at Endpoint (endpoint.go). Endpoint.Post sends a message that may be lost, and never
+// blocks. Endpoint.Dial opens a connection for a long exchange, such as a snapshot or the
+// replication of a database.
 //
-// A connection begins with a greeting (greeting.go): both sides say who they are, for what the connection is, and which versions
-// they speak. Whoever does not fit is refused once, with the reason and the remedy, which both nodes log. After that a connection
-// carries messages in frames with checksums (frame.go).
+// A connection starts with a handshake (handshake.go), in which the two sides exchange their
+// identities, the requested service and the protocol versions that they support. An incompatible
+// node is refused with a reason and a remedy, which both nodes log. After the handshake, a
+// connection carries messages in checksummed frames (frame.go).
 //
-// Each kind of traffic has a connection of its own, so that a heartbeat never waits behind a large content. Only the side that
-// has something to say opens one.
+// Each kind of traffic has its own connection, so that a heartbeat never waits behind a large
+// message. Only the side that has something to send opens a connection.
 //
-// Goroutines: for each lane to another node one that sends (lane.go), for each connection one that keeps it alive, for each
-// accepted one its service. Endpoint.Close waits for all.
+// # Concurrency
+//
+// Each lane to a peer has a goroutine that sends (lane.go) and, while it is connected, one that
+// reads keepalives. Each connection has a goroutine that sends keepalives, and each accepted
+// connection has one that runs its service. Endpoint.Close waits for all of them.
+//
+// Endpoint.mu is acquired before peer.mu. No other locks are nested.
 package transport

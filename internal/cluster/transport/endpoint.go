@@ -16,75 +16,84 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tail"
 )
 
-// Options says who a node is and what it does for others. All but Guard, Settings, EqualAtJoin, Admit, Answered, Hear, Services and Silence are required.
+// Options configures an Endpoint. Network, Logger, Now, Rand, Self, Addresses and Receive are
+// required.
 type Options struct {
 	Network Network
-	Guard   Guard // nil: nodes are who they say
+	Guard   Guard // if nil, the identities that nodes present are trusted
 	Logger  *slog.Logger
 	Now     func() time.Time
-	Rand    *rand.Rand // owned by the endpoint from here on
-	// Self is who the node is now. Joining a cluster changes it.
+	Rand    *rand.Rand // owned by the Endpoint after New
+	// Self returns this node's current identity, which changes when the node joins a cluster.
 	Self func() Identity
-	// Settings are those that a cluster works badly with when they differ. Each greeting tells them, so none may be a secret.
+	// Settings holds the settings that should be equal on all nodes for the cluster to work well.
+	// Each handshake includes them, so none may be a secret.
 	Settings map[string]string
-	// EqualAtJoin names those of them that a node of another cluster must share. Members may differ: else no rolling restart could change one.
+	// EqualAtJoin names the settings that a node from another cluster must share to connect.
+	// Members may differ in them, or a rolling restart could never change one.
 	EqualAtJoin []string
-	// Addresses returns where a member of the cluster was last known to be, the best one first.
+	// Addresses returns the last known addresses of a member of the cluster, best first.
 	Addresses func(raftID uint64) []string
-	// Admit refuses nodes of this cluster that do not belong to it any more, with a *RefusedError. It is asked about whoever connects, and about whoever this node connects to.
+	// Admit returns a *RefusedError for a node of this cluster that no longer belongs to it. It is
+	// called for both incoming and outgoing connections.
 	Admit func(from Identity) error
-	// Answered reports how the member peer has answered a greeting that this node sent under the Raft
-	// ID self. A nil refusal means that the peer admitted it. It is called by many goroutines, and
-	// must not block.
+	// OnHandshakeResponse is called with the response of the member peer to a handshake that this
+	// node sent under the Raft ID self. A nil refusal means that the peer admitted it. It is called
+	// concurrently, and must not block.
 	Answered func(self, peer uint64, refusal *RefusedError)
-	// Receive takes a message that another node has posted, and owns its bytes. It is called by many goroutines.
+	// Receive is called with each message that another node has posted, and takes ownership of its
+	// bytes. It is called concurrently.
 	Receive func(from uint64, message []byte)
-	// Hear does the same for the Gossip lane. Nil refuses it.
+	// ReceiveGossip is like Receive, for the Gossip lane. If it is nil, gossip connections are
+	// refused.
 	Hear func(from uint64, message []byte)
-	// Services are what nodes can open a connection for with Dial, by name.
+	// Services lists the services that other nodes can Dial, by name.
 	Services map[string]Service
-	// Silence is the time without a sign of life after which a connection ends; 0 means 15 s. PulseSilence is that of the Pulse lane,
-	// where a few heartbeats late are an election; 0 means Silence.
+	// IdleTimeout is how long a connection may be silent before it is closed; 0 means 15 s.
+	// HeartbeatIdleTimeout replaces it on the Heartbeat lane, where a few late heartbeats cause an
+	// election; 0 means IdleTimeout.
 	Silence, PulseSilence time.Duration
 }
 
-// Service is one side of a long exchange.
+// Service is the server side of a long exchange.
 type Service struct {
-	// Open lets nodes of other clusters use it.
+	// Open allows nodes of other clusters to use the service.
 	Open bool
-	// FromCopies lets a node use it that Admit refuses with RefusedError.MayHandOver. ToCopies
-	// lets this node use it on such a node.
+	// FromCopies accepts connections from a node that Admit refuses with RefusedError.MayHandOver.
+	// ToCopies allows this node to dial the service on such a node.
 	FromCopies, ToCopies bool
-	// Run has the connection until it returns. ctx ends with the endpoint.
+	// Run serves one connection, which is closed when Run returns. ctx is canceled when the
+	// endpoint closes.
 	Run func(ctx context.Context, c *Conn)
 }
 
 // Services that every endpoint has.
 const (
-	messages = "messages" // takes what was posted
-	gossip   = "gossip"   // the same, of the Gossip lane
-	greet    = "greet"    // ends at once: the greeting was all
+	messages = "messages" // receives posted messages
+	gossip   = "gossip"   // receives the posted messages of the Gossip lane
+	greet    = "greet"    // closes right after the handshake
 )
 
-// Endpoint is this node's side of all connections to others. Its methods may be called by any number of goroutines.
+// Endpoint is this node's side of all connections to other nodes. Its methods are safe for
+// concurrent use.
 type Endpoint struct {
 	o         Options
 	ctx       context.Context //nolint:containedctx // the life of all goroutines, which Close ends
 	stop      context.CancelFunc
 	work      sync.WaitGroup
-	greetings chan struct{} // holds an element for each connection that greets
+	greetings chan struct{} // semaphore with one element for each incoming handshake in progress
 	refusals  *tail.Log[Refusal]
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	rand     *rand.Rand
 	peers    map[uint64]*peer
-	book     Book                     // what greetings have told
-	met      map[uint64]Met           // likewise
-	conns    []*Conn                  // in the order in which they began
-	arrivals map[uint64]chan struct{} // that Arrival has returned
+	book     Book                     // learned from handshakes
+	met      map[uint64]Met           // the last handshake of each member
+	conns    []*Conn                  // oldest first
+	arrivals map[uint64]chan struct{} // the channels that NextHandshake has returned
 }
 
-// New returns an endpoint that can post and dial. Serve lets others in.
+// New returns an endpoint that can post and dial. Call Serve to accept connections too.
 func New(o Options) *Endpoint {
 	if o.Silence == 0 {
 		o.Silence = silenceDefault
@@ -100,19 +109,21 @@ func New(o Options) *Endpoint {
 	return e
 }
 
-// Close ends all connections, and waits for their services. Listeners given to Serve are the caller's to close.
+// Close closes all connections, and waits for their services to return. The caller must close the
+// listeners that it passed to Serve.
 func (e *Endpoint) Close() {
 	e.stop()
 	e.mu.Lock()
 	conns := slices.Clone(e.conns)
 	e.mu.Unlock()
 	for _, c := range conns {
-		_ = c.Close() // its service ends by it
+		_ = c.Close() // makes its service return
 	}
 	e.work.Wait()
 }
 
-// start runs f in a goroutine that Close waits for, unless it was called.
+// start runs f in a goroutine that Close waits for. It reports false, and does not run f, if Close
+// has been called.
 func (e *Endpoint) start(f func()) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -123,7 +134,7 @@ func (e *Endpoint) start(f func()) bool {
 	return true
 }
 
-// Serve accepts connections until l is closed, and returns why it ended.
+// Serve accepts connections until l is closed, and returns the error that ended it.
 func (e *Endpoint) Serve(l net.Listener) error {
 	for {
 		select {
@@ -137,31 +148,33 @@ func (e *Endpoint) Serve(l net.Listener) error {
 			return err
 		}
 		if !e.start(func() { e.serve(conn) }) {
-			_ = conn.Close() // nobody has heard of it
+			_ = conn.Close() // not tracked yet, so Close would miss it
 			return &ClosedError{}
 		}
 	}
 }
 
-// serve greets a node that has connected, and runs the service that it asks for.
+// serve performs the handshake on an accepted connection, and runs the requested service.
 func (e *Endpoint) serve(conn net.Conn) {
 	c, err := e.answer(conn)
 	<-e.greetings
 	if err != nil {
 		level := slog.LevelWarn
 		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.foreign {
-			level = slog.LevelInfo // members look for a node that joins a moment before it knows them; if it is a mistake, the other side warns
+			// members dial a joining node just before it knows them; if it is a real mistake, the
+			// other side logs a warning
+			level = slog.LevelInfo
 		}
 		from := conn.RemoteAddr().String()
 		if host, _, err := net.SplitHostPort(from); err == nil {
-			from = host // so that the log can count repeats
+			from = host // without the port, so that the log can count repeats
 		}
 		e.noteRefusal(from, err)
 		e.o.Logger.Log(e.ctx, level, "refused a connection of another node", "from", from, "err", err)
-		_ = conn.Close() // it has nothing more to say
+		_ = conn.Close() // the connection is refused anyway
 		return
 	}
-	defer func() { _ = c.Close() }() // what was to be said is said
+	defer func() { _ = c.Close() }() // the service has finished
 	if !e.remember(c) {
 		return
 	}
@@ -176,7 +189,7 @@ func (e *Endpoint) serve(conn net.Conn) {
 	}
 }
 
-// answer reads the greeting of conn, and welcomes or refuses it.
+// acceptHandshake reads the handshake request from conn, and admits or refuses it.
 func (e *Endpoint) answer(conn net.Conn) (*Conn, error) {
 	if err := conn.SetDeadline(time.Now().Add(greetingTimeout)); err != nil {
 		return nil, err
@@ -193,9 +206,9 @@ func (e *Endpoint) answer(conn net.Conn) (*Conn, error) {
 	w := welcome{Version: min(versionMax, g.VersionMax), From: self, Now: e.o.Now()}
 	refused := e.identify(conn, g.From)
 	if refused != nil {
-		w.From = Identity{} // nothing for strangers
+		w.From = Identity{} // reveal nothing to unauthenticated peers
 	} else if refused = e.judge(&g, self); refused == nil {
-		refused = e.checkRevoked(conn) // last: a node that was removed has to hear just that
+		refused = e.checkRevoked(conn) // checked last, so that a removed node is refused for its removal
 	}
 	if refused != nil {
 		w.Refused = &refusal{
@@ -218,7 +231,7 @@ func (e *Endpoint) answer(conn net.Conn) (*Conn, error) {
 	return c, conn.SetDeadline(time.Time{})
 }
 
-// judge says why the node that greets is refused, or nil.
+// checkRequest returns the reason to refuse a handshake request, or nil.
 func (e *Endpoint) judge(g *greeting, self Identity) *RefusedError {
 	service, ok := e.o.Services[g.Service]
 	if !ok && g.Service != messages && g.Service != greet && (g.Service != gossip || e.o.Hear == nil) {
@@ -230,7 +243,7 @@ func (e *Endpoint) judge(g *greeting, self Identity) *RefusedError {
 	return e.admit(g.From, g.Service, service.FromCopies)
 }
 
-// admit says why a node of this cluster takes no part in a service, or nil.
+// admit returns the reason why a node of this cluster may not use a service, or nil.
 func (e *Endpoint) admit(from Identity, service string, admitsCopies bool) *RefusedError {
 	if e.o.Services[service].Open || e.o.Admit == nil {
 		return nil
@@ -252,7 +265,8 @@ func refusalOf(err error) *RefusedError {
 	return &RefusedError{Reason: err.Error()}
 }
 
-// remember notes c for Close. It is false when that was called.
+// trackConn registers c for Close, and starts its keepalives. It reports false if Close has been
+// called.
 func (e *Endpoint) remember(c *Conn) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -270,13 +284,15 @@ func (e *Endpoint) forget(c *Conn) {
 	e.conns = slices.DeleteFunc(e.conns, func(other *Conn) bool { return other == c })
 }
 
-// Dial connects to a member of the cluster for one of its services. The caller closes the connection. Errors: *UnknownNodeError,
-// *RefusedError, *ClosedError, and those of the network.
+// Dial connects to a service of a member of the cluster. The caller must close the connection.
+// Errors: *UnknownNodeError, *RefusedError, *ClosedError, and network errors.
 func (e *Endpoint) Dial(ctx context.Context, to uint64, service string) (*Conn, error) {
 	return e.dialMember(ctx, to, service, e.o.Silence)
 }
 
-// dialMember begins anew when a node shows itself that was away: the network may go on waiting for an answer to what it lost.
+// dialMember connects to a member. It restarts an attempt that hangs if a handshake with that node
+// succeeds in the meantime, because the attempt may be waiting for a response to packets that were
+// lost while the node was away.
 func (e *Endpoint) dialMember(ctx context.Context, to uint64, service string, silence time.Duration) (*Conn, error) {
 	for {
 		attempt, cancel := context.WithCancel(ctx)
@@ -297,7 +313,8 @@ func (e *Endpoint) dialMember(ctx context.Context, to uint64, service string, si
 	}
 }
 
-// Arrival returns a channel that is closed when a node greets this one, or answers its greeting.
+// NextHandshake returns a channel that is closed at the next successful handshake, in either
+// direction, with the node that has the given Raft ID. LearnAddress closes it too.
 func (e *Endpoint) Arrival(id uint64) <-chan struct{} {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -334,21 +351,22 @@ func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, sil
 	return nil, errs
 }
 
-// reportAnswer calls Options.Answered for the services that every build has and only members may
-// use. An answer for any other service says nothing about this node's membership.
+// reportResponse calls Options.OnHandshakeResponse for the services that every build has and only
+// members may use. A response for any other service says nothing about this node's membership.
 func (e *Endpoint) reportAnswer(self, peer uint64, service string, refusal *RefusedError) {
 	if e.o.Answered != nil && (service == messages || service == greet) {
 		e.o.Answered(self, peer, refusal)
 	}
 }
 
-// Greet exchanges addresses with a member of the cluster. A *RefusedError says why it does not want to know this node.
+// Handshake connects to a member of the cluster only to exchange addresses. A *RefusedError says
+// why the member refuses this node.
 func (e *Endpoint) Greet(ctx context.Context, to uint64) error {
 	_, err := e.Identify(ctx, to)
 	return err
 }
 
-// Identify is Greet that returns what the member says of itself.
+// Identify is like Handshake, and returns the identity that the member presents.
 func (e *Endpoint) Identify(ctx context.Context, to uint64) (Identity, error) {
 	c, err := e.Dial(ctx, to, greet)
 	if err != nil {
@@ -357,7 +375,7 @@ func (e *Endpoint) Identify(ctx context.Context, to uint64) (Identity, error) {
 	return c.Peer, c.Close()
 }
 
-// GreetAddress is Greet for whoever is at an address.
+// HandshakeAddress is like Identify, for the node at an address.
 func (e *Endpoint) GreetAddress(ctx context.Context, address string) (Identity, error) {
 	c, err := e.DialAddress(ctx, address, greet)
 	if err != nil {
@@ -366,8 +384,10 @@ func (e *Endpoint) GreetAddress(ctx context.Context, address string) (Identity, 
 	return c.Peer, c.Close()
 }
 
-// IsConnected reports whether a start of a node is connected, as far as that shows quickly: by the Pulse lane. It asks for a sign of life over all connections with the node, so that those
-// end that a process has left that is gone.
+// IsConnected reports whether the given incarnation of a node is connected. It considers only
+// connections with the short idle timeout of the Heartbeat lane, which detect a failure quickly. It
+// also triggers a keepalive on every connection with the node, so that the connections of a dead
+// process are closed.
 func (e *Endpoint) IsConnected(id uint64, run uint32) (connected bool) {
 	for _, c := range e.connsOf(id) {
 		if c.isOf(run) && c.conn.silence <= e.o.PulseSilence {
@@ -381,11 +401,12 @@ func (e *Endpoint) IsConnected(id uint64, run uint32) (connected bool) {
 	return connected
 }
 
-// EndEarlier ends the connections with earlier starts of a node than run.
+// CloseOlderIncarnations closes the connections with all incarnations of a node other than the
+// given one.
 func (e *Endpoint) EndEarlier(id uint64, run uint32) {
 	for _, c := range e.connsOf(id) {
 		if len(c.Peer.Runs) > 0 && !c.isOf(run) {
-			_ = c.Close() // who uses it gets to know
+			_ = c.Close() // the connection's user gets the error
 		}
 	}
 }
@@ -401,7 +422,8 @@ func (e *Endpoint) connsOf(id uint64) (list []*Conn) {
 	return list
 }
 
-// DialAddress connects to whoever is at an address, also to a node of another cluster, if its service is open.
+// DialAddress connects to a service of the node at an address. If the service is open, that node
+// may belong to another cluster.
 func (e *Endpoint) DialAddress(ctx context.Context, address, service string) (*Conn, error) {
 	return e.dial(ctx, 0, address, service, e.o.Silence)
 }
@@ -428,13 +450,13 @@ func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string,
 		}
 		err = &ClosedError{}
 	}
-	_ = conn.Close() // the reason is in err
+	_ = conn.Close() // err has the reason
 	return nil, err
 }
 
-// greet sends g, completed, and reads the answer.
+// sendHandshake completes and sends req, and reads and checks the response.
 func (e *Endpoint) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, g greeting, address string) (w welcome, err error) {
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // ends what waits
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // interrupts blocked I/O
 	if refused := e.verify(conn); refused != nil {
 		stop()
 		return w, refused
@@ -456,7 +478,8 @@ func (e *Endpoint) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, g 
 	if refused := cmp.Or(e.identify(conn, w.From), e.admit(w.From, g.Service, e.o.Services[g.Service].ToCopies)); refused != nil {
 		return w, refused
 	}
-	if refused := e.checkRevoked(conn); refused != nil && !e.o.Services[g.Service].Open { // a removed node may be told that it is
+	// a removed node may still be notified of its removal
+	if refused := e.checkRevoked(conn); refused != nil && !e.o.Services[g.Service].Open {
 		return w, refused
 	}
 	if w.From.ClusterID == self.ClusterID {
@@ -466,7 +489,8 @@ func (e *Endpoint) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, g 
 	return w, nil
 }
 
-// compareClocks warns when expirations and "the latest version wins" would surprise people.
+// compareClocks logs a warning if the peer's clock differs enough to make expiration and
+// last-write-wins conflict resolution behave unexpectedly.
 func (e *Endpoint) compareClocks(w welcome, sent time.Time) {
 	back := e.o.Now()
 	if ahead := w.Now.Sub(sent.Add(back.Sub(sent) / 2)); ahead.Abs() > clockDifferenceMax+back.Sub(sent) {
@@ -474,7 +498,8 @@ func (e *Endpoint) compareClocks(w welcome, sent time.Time) {
 	}
 }
 
-// learn takes over addresses from a greeting: that of the node itself, and those that it knows of others.
+// mergeAddresses records the addresses from a handshake: the peer's own, and the ones that it knows
+// for other nodes.
 func (e *Endpoint) learn(from Identity, book Book) {
 	self := e.o.Self().RaftID
 	e.mu.Lock()
@@ -489,7 +514,7 @@ func (e *Endpoint) learn(from Identity, book Book) {
 	}
 }
 
-// Learn says that a node is at an address. That is where it is looked for first, from now on.
+// LearnAddress records an address of a node, which is tried first from now on.
 func (e *Endpoint) Learn(id uint64, address string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -512,7 +537,7 @@ func (e *Endpoint) learnLocked(id uint64, address string) {
 
 func bounded(list []string) []string { return list[:min(len(list), addressesMax)] }
 
-// knownAddresses returns a copy of the book for a greeting.
+// knownAddresses returns a copy of the address book, for a handshake.
 func (e *Endpoint) knownAddresses() Book {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -523,7 +548,8 @@ func (e *Endpoint) knownAddresses() Book {
 	return book
 }
 
-// addressesOf returns where a node may be: what it has said itself, then what the cluster knows.
+// addressesOf returns the addresses to try for a node: first the ones from the address book, then
+// the ones from Options.Addresses.
 func (e *Endpoint) addressesOf(to uint64) []string {
 	known := e.o.Addresses(to)
 	e.mu.Lock()

@@ -7,14 +7,15 @@ import (
 	"io"
 )
 
-// A message is one frame or several. docs/format/cluster-connections.md says the same. Numbers are big endian.
+// A message consists of one or more frames, as docs/format/cluster-connections.md also describes.
+// Numbers are big endian.
 //
 //	off  bytes  what
 //	  0      4  length of the body, at most 1 MiB
-//	  4      1  kind of the message; 0 is a sign of life, without a body
-//	  5      1  flags; 1: the message goes on in the next frame
+//	  4      1  kind of the message; 0 is a keepalive, which has no body
+//	  5      1  flags; 1: the message continues in the next frame
 //	  6      2  0
-//	  8      4  CRC-32C of the eight bytes before and the body
+//	  8      4  CRC-32C of the preceding eight bytes and the body
 //	 12         body
 const (
 	frameKindOff  = 4
@@ -58,8 +59,9 @@ func writeMessage(w io.Writer, kind byte, body []byte) error {
 	}
 }
 
-// readMessage appends the next message to dst, which grows as the bytes arrive, whatever a frame announces. The error is io.EOF
-// where the sender has ended between two messages, else a *FrameError or that of r.
+// readMessage appends the next message to dst. dst grows one frame at a time, so a peer cannot
+// cause a large allocation by announcing a large message. The error is io.EOF if the sender closed
+// between two messages. Otherwise it is a *FrameError, a *MessageTooLargeError or the error of r.
 func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte, err error) {
 	for first := true; ; first = false {
 		var head [frameHeadSize]byte

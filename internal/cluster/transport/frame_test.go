@@ -33,7 +33,8 @@ func TestReadMessage_Damaged(t *testing.T) {
 	}
 }
 
-// Whatever arrives is a message that was written so, or an error; and nobody gets memory by announcing much.
+// Any input either fails to decode or survives a round trip, and announcing a large size does not
+// cause a large allocation.
 func FuzzReadMessage(f *testing.F) {
 	var b bytes.Buffer
 	_ = writeMessage(&b, 1, []byte("hello"))

@@ -7,57 +7,63 @@ import (
 	"time"
 )
 
-// preamble opens each direction of a connection, so that both sides notice at once when they speak with a program of another kind.
+// preamble starts each direction of a connection, so that both sides notice at once if the peer
+// speaks another protocol.
 const preamble = "ROOKERY\n"
 
-// Versions of the protocol that this node speaks.
+// The range of protocol versions that this node supports.
 const (
 	versionMin = 1
-	versionMax = 2 // the greeting tells the build
+	versionMax = 2 // adds the build to the handshake
 )
 
-// kindGreeting is the kind of both messages of a greeting.
+// kindHello is the message kind of both the handshake request and its response.
 const kindGreeting = 1
 
-// Identity says who a node is.
+// Identity is how a node identifies itself in a handshake.
 type Identity struct {
 	ClusterID string // a GUID
 	RaftID    uint64
 	Tag       string // such as A
-	Instance  string // a GUID of the node's data: whoever has another one is somebody else, whatever its name
-	Address   string `json:",omitempty"` // where other nodes connect to it, as host and port; empty: nowhere
-	URL       string `json:",omitempty"` // of its HTTP API
-	// Recoveries name how often the cluster went on without its majority, as the node knows.
+	// a GUID of the node's data; nodes with different ones are different nodes, whatever their tags
+	Instance string
+	Address  string `json:",omitempty"` // host and port at which other nodes connect to it; empty if there is none
+	URL      string `json:",omitempty"` // URL of its HTTP API
+	// Recoveries lists the cluster's recoveries from the loss of its majority, as far as the node
+	// knows them.
 	Recoveries []string `json:",omitempty"`
-	// Starts is how often the node has started, and Runs a random number for each of the last starts, the newest one last. Empty: it does not count them.
+	// Starts counts the node's incarnations. Runs has a random number for each of the latest ones,
+	// oldest first. Both are empty if the node does not track incarnations.
 	Starts uint64   `json:",omitempty"`
 	Runs   []uint32 `json:",omitempty"`
-	// Build is the version of the product. NewestVersion is the highest cluster version that the build knows, and AllowedVersion the highest that its settings
-	// agree to. Older builds tell none of them.
+	// Build is the product version. NewestVersion is the highest cluster version that the build
+	// knows, and AllowedVersion the highest that the node's settings allow. Older builds send none
+	// of them.
 	Build          string `json:",omitempty"`
 	NewestVersion  int    `json:",omitempty"`
-	AllowedVersion int    `json:",omitempty"` // 0: any
+	AllowedVersion int    `json:",omitempty"` // 0 means no limit
 }
 
-// Book has the addresses of nodes by their Raft ids, the best ones first.
+// AddressBook maps the Raft IDs of nodes to their addresses, best first.
 type Book map[uint64][]string
 
-// greeting is what the side says that opens a connection, as JSON.
+// helloRequest is the JSON message with which the dialing side starts a handshake.
 type greeting struct {
 	VersionMin, VersionMax int
 	Service                string
 	From                   Identity
-	To                     uint64        `json:",omitempty"` // Raft id of the node that is wanted; 0: whoever is there
-	Silence                time.Duration // after which both sides give the connection up
+	To                     uint64        `json:",omitempty"` // Raft ID of the intended node; 0 means any node
+	Silence                time.Duration // idle timeout for both sides of the connection
 	Now                    time.Time
-	Settings               map[string]string // that should be equal on all nodes
+	Settings               map[string]string // the settings that should be equal on all nodes
 	Book                   Book              `json:",omitempty"`
-	Refused                string            `json:",omitempty"` // instead of all else: why the credentials of the other side are not accepted
+	// sent instead of all other fields: why the other side's credentials are not accepted
+	Refused string `json:",omitempty"`
 }
 
-// welcome is the answer to a greeting, as JSON.
+// helloResponse is the JSON response to a helloRequest.
 type welcome struct {
-	Version int // that both speak
+	Version int // the negotiated protocol version
 	From    Identity
 	Now     time.Time
 	Book    Book     `json:",omitempty"`
@@ -73,7 +79,7 @@ type refusal struct {
 	Outdated bool   `json:",omitempty"`
 }
 
-// writeHello writes the preamble and a greeting or welcome.
+// writeHello writes the preamble, followed by a helloRequest or a helloResponse.
 func writeHello(w io.Writer, v any) error {
 	text, err := json.Marshal(v)
 	if err != nil {
@@ -110,7 +116,8 @@ func readHello(r io.Reader, v any) error {
 	return nil
 }
 
-// judge says why a greeting is refused, or nil. open says that nodes of other clusters may use its service.
+// check returns the reason to refuse the request, or nil. open reports whether nodes of other
+// clusters may use the requested service.
 func (g *greeting) judge(self Identity, open bool) *RefusedError {
 	switch {
 	case g.From.Instance == self.Instance:
@@ -137,12 +144,13 @@ func (g *greeting) judge(self Identity, open bool) *RefusedError {
 	return nil
 }
 
-// judge says why a welcome is not what was hoped for, or nil.
+// check returns an error if the response is a refusal, or is not from the expected node in a
+// supported version. Otherwise it returns nil.
 func (w *welcome) judge(self Identity, to uint64, address string) *RefusedError {
 	switch {
 	case w.Refused != nil:
-		// A node that refuses credentials does not say who it is. Its own credentials were verified
-		// before the greeting, so it belongs to this cluster.
+		// A node that refuses credentials does not identify itself. Its own credentials were
+		// verified before the handshake, so it belongs to this cluster.
 		anonymous := w.From.Instance == ""
 		r := w.Refused
 		return &RefusedError{

@@ -5,24 +5,29 @@ import (
 	"slices"
 )
 
-// Guard checks the credentials that came with a connection, such as a TLS certificate. Its errors are told to the other side.
+// Authenticator checks the credentials of a connection, such as a TLS certificate. Its errors are
+// sent to the other side.
 type Guard interface {
-	// Verify refuses a connection whose credentials are not those of any node of the cluster. Nothing is sent on a connection before it has passed.
+	// Verify returns an error unless the credentials belong to some node of the cluster. Nothing
+	// but that error is sent on a connection before it has passed this check.
 	Verify(conn net.Conn) error
-	// Identify refuses a connection whose credentials are not those of the node that has greeted.
+	// Identify returns an error unless the credentials belong to the node that has presented the
+	// identity peer.
 	Identify(conn net.Conn, who Identity) error
-	// CheckRevoked refuses a connection whose credentials are those of a node that was removed.
+	// CheckRevoked returns an error if the credentials belong to a node that was removed.
 	CheckRevoked(conn net.Conn) error
 }
 
-// verify tells a node that was dialed why it gets no greeting, so that both logs have the reason.
+// verify checks the credentials of a node that this one has dialed. On failure, it sends the reason
+// in place of the handshake request, so that both nodes log it.
 func (e *Endpoint) verify(conn net.Conn) *RefusedError {
 	if e.o.Guard == nil {
 		return nil
 	}
 	refused := refusalOf(e.o.Guard.Verify(conn))
 	if refused != nil {
-		_ = writeHello(conn, greeting{Refused: refused.Reason}) // the reason counts more than that it was not told
+		// best effort: the refusal matters more than a failure to send it
+		_ = writeHello(conn, greeting{Refused: refused.Reason})
 	}
 	return refused
 }
@@ -41,8 +46,9 @@ func (e *Endpoint) checkRevoked(conn net.Conn) *RefusedError {
 	return refusalOf(e.o.Guard.CheckRevoked(conn))
 }
 
-// Recheck ends the connections whose credentials are no longer accepted, and the lanes that this node has opened before it left its cluster and joined again: the other
-// side would count what comes over them for the node that it was.
+// CloseStaleConns closes the connections whose credentials are no longer accepted. It also closes
+// the lanes that this node opened under a previous Raft ID, before it left its cluster and
+// rejoined, because the peer would attribute their messages to the old ID.
 func (e *Endpoint) Recheck() {
 	self := e.o.Self().RaftID
 	e.mu.Lock()
@@ -50,7 +56,7 @@ func (e *Endpoint) Recheck() {
 	e.mu.Unlock()
 	for _, c := range conns {
 		if c.postsAs != 0 && c.postsAs != self || e.o.Guard != nil && (e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
-			_ = c.Close() // the next greeting tells why
+			_ = c.Close() // the next handshake reports the reason
 		}
 	}
 }

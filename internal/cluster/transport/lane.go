@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// Lane is a queue of messages to another node, with a connection of its own.
+// Lane identifies a queue of messages to another node. Each lane has its own connection.
 type Lane uint8
 
 // The lanes.
 const (
-	Pulse  Lane = iota // small and urgent: heartbeats, votes. When the queue is full, the oldest goes.
-	Log                // the rest of the cluster's log. When the queue is full, nothing more is taken.
-	Gossip             // what nodes say of themselves. When the queue is full, the oldest goes.
+	Pulse  Lane = iota // small, urgent Raft messages, such as heartbeats and votes; a full queue drops the oldest
+	Log                // all other Raft messages; a full queue rejects new ones
+	Gossip             // status gossip; a full queue drops the oldest
 
 	laneCount = iota
 )
 
-// service is what a lane connects to.
+// service returns the name of the service that the lane connects to.
 func (l Lane) service() string {
 	if l == Gossip {
 		return gossip
@@ -26,33 +26,34 @@ func (l Lane) service() string {
 	return messages
 }
 
-// peer is another node to which something was posted.
+// peer is another node to which messages have been posted.
 type peer struct {
 	lanes [laneCount]*lane
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	state PeerState
-	tried time.Time // when a lane last connected, or failed to
-	// pulseUp is true while the Pulse lane is connected.
+	tried time.Time // when a lane last connected or failed to connect
+	// heartbeatUp is true while the Heartbeat lane is connected.
 	pulseUp bool
 }
 
-// PeerState says how the connections to another node are.
+// PeerState describes the connections to another node.
 type PeerState struct {
 	RaftID    uint64
-	Connected bool      // the Pulse lane is connected, or the Log lane has connected since that failed
-	LastSent  time.Time // zero: never
-	LastReply time.Time // any sign of life
+	Connected bool      // the Heartbeat lane is connected, or the Log lane has connected since that lane failed
+	LastSent  time.Time // zero if nothing was ever sent
+	LastReply time.Time // the last successful handshake or keepalive
 	Err       error     // why it is not connected
-	Unreached error     // the same of all lanes, gossip too: followers have no other connection with each other
+	Unreached error     // like Err, but includes the Gossip lane, which may be the only traffic between followers
 }
 
 // IsDown reports whether the node is known to be unreachable. It is false before the first attempt
 // to connect has ended.
 func (s PeerState) IsDown() bool { return !s.Connected && s.Err != nil }
 
-// Post sends a message to another node, and never waits. It is false when the message is not taken: the node cannot be reached, or does
-// not keep up. One that is taken may still be lost. message must not be changed afterwards.
+// Post queues a message for another node, and never blocks. It reports false if it dropped the
+// message, because the node is unreachable or does not keep up. A queued message may still be lost.
+// message must not be modified afterwards.
 func (e *Endpoint) Post(to uint64, l Lane, message []byte) bool {
 	e.mu.Lock()
 	p := e.peers[to]
@@ -68,7 +69,8 @@ func (e *Endpoint) Post(to uint64, l Lane, message []byte) bool {
 	return p != nil && p.lanes[l].post(message)
 }
 
-// Peers returns how the connections to all nodes are to which something was posted, in no order.
+// Peers returns the connection state of every node to which a message was posted, in no particular
+// order.
 func (e *Endpoint) Peers() []PeerState {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -81,7 +83,7 @@ func (e *Endpoint) Peers() []PeerState {
 	return list
 }
 
-// wake ends the pause before the next attempt: the node is there.
+// wake ends the back-off of all lanes, because the node is known to be up.
 func (p *peer) wake() {
 	for _, l := range p.lanes {
 		select {
@@ -91,7 +93,8 @@ func (p *peer) wake() {
 	}
 }
 
-// note changes what is known of the other node. That is about the cluster's log: gossip says nothing of it.
+// updateState applies change to the peer's state. That state describes Raft traffic, so the Gossip
+// lane does not update it.
 func (l *lane) note(change func(*PeerState)) {
 	if l.kind == Gossip {
 		return
@@ -101,11 +104,11 @@ func (l *lane) note(change func(*PeerState)) {
 	change(&l.peer.state)
 }
 
-// noteConnection records that the lane has connected (err is nil) or has failed.
+// recordConnection records that the lane has connected (err is nil) or has failed.
 //
 // A lane only reconnects when it has something to send, and followers send each other nothing on
 // the Log lane. A failure of that lane would therefore never be corrected, so it does not count
-// while the Pulse lane, which every node keeps busy, is connected.
+// while the Heartbeat lane, which every node keeps busy, is connected.
 func (l *lane) noteConnection(now time.Time, err error) {
 	p := l.peer
 	p.reached(now, err)
@@ -123,18 +126,18 @@ func (l *lane) noteConnection(now time.Time, err error) {
 	}
 }
 
-// lane is one queue.
+// lane is the queue of one Lane to one peer.
 type lane struct {
 	peer  *peer
 	to    uint64
 	kind  Lane
-	ready chan struct{} // capacity 1: there is something in the queue
-	retry chan struct{} // capacity 1: try to connect now
+	ready chan struct{} // capacity 1; signals that the queue is not empty
+	retry chan struct{} // capacity 1; signals to reconnect now
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	queue [][]byte
 	bytes int
-	down  bool // the node cannot be reached for now
+	down  bool // the lane is backing off, and drops all messages
 }
 
 func (l *lane) post(message []byte) bool {
@@ -162,7 +165,7 @@ func (l *lane) signalReady() {
 	}
 }
 
-// take empties the queue.
+// drain empties the queue and returns its messages.
 func (l *lane) take() [][]byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -179,11 +182,13 @@ func (l *lane) setDown(down bool) {
 	}
 }
 
-// runLane sends what is posted until the endpoint closes.
+// runLane sends the messages that are posted to l, and reconnects with back-off, until the endpoint
+// closes.
 func (e *Endpoint) runLane(l *lane) {
 	pause, said, failures := redialFirst, "", 0
-	// After a failure, the Pulse lane reconnects as soon as the node greets this one, even with
-	// nothing to send. Otherwise the node would count as down until the next message.
+	// After a failure, the Heartbeat lane reconnects as soon as the peer completes a handshake with
+	// this node, even with nothing to send. Otherwise the peer would count as down until the next
+	// message.
 	var arrived <-chan struct{}
 	for {
 		select {
@@ -201,7 +206,8 @@ func (e *Endpoint) runLane(l *lane) {
 			pause, said, failures = redialFirst, "", 0
 			err = e.send(l, c)
 			began = e.o.Now()
-		} else if failures++; failures > 1 && err.Error() != said && e.ctx.Err() == nil && l.kind == Pulse { // a node that joins refuses the first try
+		} else if failures++; failures > 1 && err.Error() != said && e.ctx.Err() == nil && l.kind == Pulse {
+			// a joining node refuses the first attempt
 			said = err.Error()
 			e.o.Logger.Warn("cannot connect to a node", "raft_id", l.to, "err", err)
 		}
@@ -216,7 +222,9 @@ func (e *Endpoint) runLane(l *lane) {
 	}
 }
 
-// reach connects to the node that l is for. Heartbeats do not wait long for an answer that may be lost: when a cut is over, they are what shows it to everybody else.
+// dialLane connects to the lane's peer. The Heartbeat lane does not wait long for a response that
+// may be lost, because after a partition heals, its handshake is the signal for the other
+// connections to retry.
 func (e *Endpoint) reach(l *lane) (*Conn, error) {
 	limit := greetingTimeout
 	if l.kind == Pulse {
@@ -234,12 +242,13 @@ func (e *Endpoint) silenceOf(l Lane) time.Duration {
 	return e.o.Silence
 }
 
-// rest lets nothing be posted for a while, unless the node shows itself. It is false when the endpoint closes.
+// backOff rejects posts for a while, or until the peer is known to be up. It reports false if the
+// endpoint is closing.
 func (e *Endpoint) rest(l *lane, pause time.Duration) bool {
 	l.setDown(true)
 	defer l.setDown(false)
 	e.mu.Lock()
-	pause += time.Duration(e.rand.Int64N(int64(pause))) // nodes that lost each other do not meet again by the clock
+	pause += time.Duration(e.rand.Int64N(int64(pause))) // jitter, so that two nodes do not retry in lockstep
 	e.mu.Unlock()
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
@@ -255,13 +264,13 @@ func (e *Endpoint) rest(l *lane, pause time.Duration) bool {
 	return true
 }
 
-// send writes what is in the queue, and what comes, until the connection ends.
+// send writes the queued messages, and the ones that are posted later, until the connection fails.
 func (e *Endpoint) send(l *lane, c *Conn) error {
-	defer func() { _ = c.Close() }() // why is in the error
+	defer func() { _ = c.Close() }() // the returned error has the reason
 	l.noteConnection(e.o.Now(), nil)
 	ctx, gone := context.WithCancelCause(e.ctx)
 	defer gone(nil)
-	e.work.Go(func() { gone(e.listen(l, c)) }) // e.ctx has not ended, or its connection is closed already
+	e.work.Go(func() { gone(e.listen(l, c)) }) // either e.ctx is still active, or the connection is already closed
 	for {
 		if err := c.sendAll(l.take()); err != nil {
 			return err
@@ -275,7 +284,8 @@ func (e *Endpoint) send(l *lane, c *Conn) error {
 	}
 }
 
-// listen waits for signs of life, as nothing else comes back; the error is why there are none any more.
+// readKeepalives reads the peer's keepalives, which are the only messages that it sends on a lane.
+// It returns the error that ended them.
 func (e *Endpoint) listen(l *lane, c *Conn) error {
 	for {
 		kind, _, err := readMessage(c.r, nil, 0)
@@ -290,7 +300,7 @@ func (e *Endpoint) listen(l *lane, c *Conn) error {
 	}
 }
 
-// sendAll sends messages together.
+// sendAll sends several messages with one flush.
 func (c *Conn) sendAll(list [][]byte) error {
 	c.writeMu.Lock()
 	defer c.writeMu.Unlock()
@@ -302,10 +312,10 @@ func (c *Conn) sendAll(list [][]byte) error {
 	return c.w.Flush()
 }
 
-// kindPosted is the kind of what was posted.
+// kindPosted is the message kind of posted messages.
 const kindPosted = 1
 
-// receive hands over what another node has posted.
+// receive passes the messages that another node posts on c to handle, until the connection ends.
 func (e *Endpoint) receive(c *Conn, take func(from uint64, message []byte)) {
 	for {
 		kind, body, err := c.Receive()

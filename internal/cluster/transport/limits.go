@@ -3,42 +3,48 @@ package transport
 import "time"
 
 const (
-	// frameBodyMax is the longest body of a frame. Longer messages go on in the next one: so a sign of life is never far behind.
+	// frameBodyMax limits the body of a frame. A longer message continues in the next frame, so
+	// that the peer never waits long for a sign of progress.
 	frameBodyMax = 1 << 20
-	// MessageBytesMax is the longest message: the largest command that the settings allow, with room for what goes around it.
+	// MessageBytesMax limits the size of a message. It fits the largest command that the settings
+	// allow, with its envelope.
 	MessageBytesMax = 257 << 20
-	// greetingBytesMax bounds what a stranger may send.
+	// helloBytesMax limits what an unauthenticated peer may send.
 	greetingBytesMax = 64 << 10
-	// reasonRunesMax bounds what a stranger gets into the log.
+	// reasonRunesMax limits the text that an unauthenticated peer can put into the log.
 	reasonRunesMax = 500
-	// greetingTimeout is how long the other side may take to greet.
+	// handshakeTimeout is how long the peer may take to complete a handshake.
 	greetingTimeout = 5 * time.Second
-	// pulseGreetingTimeout is the same for heartbeats: who takes longer than that takes no part in elections.
+	// heartbeatHandshakeTimeout is the handshake timeout on the Heartbeat lane. A slower node
+	// cannot take part in elections anyway.
 	pulseGreetingTimeout = 2 * time.Second
-	// dialPatience is how long an attempt to connect is left alone when the node shows itself meanwhile.
+	// dialRestartDelay is how long an attempt to connect runs before another handshake with the
+	// same node restarts it.
 	dialPatience = time.Second
-	// greetingsMax is how many connections may greet at a time. More wait in the queue of the system.
+	// handshakesMax limits the concurrent incoming handshakes. Further connections wait in the
+	// listen backlog.
 	greetingsMax = 64
-	// silenceDefault is the default of Options.Silence.
+	// idleTimeoutDefault is the default of Options.IdleTimeout.
 	silenceDefault = 15 * time.Second
-	// shortestSilence and longestSilence bound what another node may ask for.
+	// idleTimeoutMin and idleTimeoutMax bound the idle timeout that a peer may request.
 	shortestSilence = 50 * time.Millisecond
 	longestSilence  = time.Hour
-	// pingsPerSilence is how many signs of life there are in the time after which a silent connection ends.
+	// pingsPerIdleTimeout is the number of keepalives per idle timeout.
 	pingsPerSilence = 3
-	// redialFirst and redialLast bound the pause before a node is tried again; it doubles in between.
+	// redialBackoffMin and redialBackoffMax bound the pause before a lane reconnects. The pause
+	// doubles after each failure.
 	redialFirst = 50 * time.Millisecond
 	redialLast  = time.Second
 	// clockDifferenceMax is how far the clocks of two nodes may differ without a warning.
 	clockDifferenceMax = time.Second
-	// bufferBytes is the buffer of each direction of a connection.
+	// bufferBytes is the buffer size for each direction of a connection.
 	bufferBytes = 32 << 10
-	// addressesMax is how many addresses are remembered of a node.
+	// addressesMax is how many addresses are remembered per node.
 	addressesMax = 8
-	// pulseMessagesMax and logBytesMax bound what waits for another node.
+	// heartbeatMessagesMax, logBytesMax and logMessagesMax limit the queues to one peer.
 	pulseMessagesMax = 256
 	logBytesMax      = 64 << 20
 	logMessagesMax   = 4096
-	// gossipMessagesMax is small: the next round brings newer ones.
+	// gossipMessagesMax is small, because the next round brings newer messages.
 	gossipMessagesMax = 8
 )

@@ -5,15 +5,15 @@ import (
 	"net"
 )
 
-// Network makes connections. TCP is the real one; tests have one in memory.
+// Network opens connections. TCP is the real implementation; tests use an in-memory one.
 type Network interface {
 	Dial(ctx context.Context, address string) (net.Conn, error)
 }
 
-// TCP connects by TCP. The zero value is ready.
+// TCP is a Network that uses TCP. The zero value is ready to use.
 type TCP struct{ dialer net.Dialer }
 
-// Dial implements Network.
+// Dial opens a TCP connection to address.
 func (t *TCP) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return t.dialer.DialContext(ctx, "tcp", address)
 }

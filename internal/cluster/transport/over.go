@@ -7,7 +7,9 @@ import (
 	"time"
 )
 
-// Over has the messages and signs of life of a Conn on a connection that somebody else has made, to no node of this cluster. It ends when nothing moves for the time of silence.
+// Wrap adds the framing and keepalives of a Conn to a connection that the caller has established
+// with a peer outside this cluster. There is no handshake. The connection fails if it is silent for
+// idleTimeout.
 func Over(conn net.Conn, silence time.Duration) *Conn {
 	c := &Conn{conn: &lively{Conn: conn, silence: silence}, closed: make(chan struct{})}
 	c.r, c.w = bufio.NewReaderSize(c.conn, bufferBytes), bufio.NewWriterSize(c.conn, bufferBytes)

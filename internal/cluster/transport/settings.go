@@ -2,13 +2,15 @@ package transport
 
 import "fmt"
 
-// Met is what a member has said in its last greeting. Builds and settings change only with a start, after which a node greets anew.
+// PeerInfo is what a member reported in its last handshake. Its build and settings change only with
+// a restart, after which it performs a new handshake.
 type Met struct {
 	Identity
-	Settings map[string]string // must not be changed
+	Settings map[string]string // must not be modified
 }
 
-// Met returns the last greeting of a member. It is false if that has not connected to this node yet.
+// PeerInfo returns what a member reported in its last handshake. It reports false if that member
+// has not connected to this node yet.
 func (e *Endpoint) Met(id uint64) (Met, bool) {
 	cluster := e.o.Self().ClusterID
 	e.mu.Lock()
@@ -17,9 +19,9 @@ func (e *Endpoint) Met(id uint64) (Met, bool) {
 	return m, ok && m.ClusterID == cluster // a node keeps its endpoint when it joins another cluster
 }
 
-// meet remembers the greeting of a member that was admitted.
+// recordPeerInfo records the handshake of an admitted member.
 func (e *Endpoint) meet(g *greeting) {
-	if e.o.Services[g.Service].Open { // Admit was not asked
+	if e.o.Services[g.Service].Open { // Options.Admit was not called
 		return
 	}
 	e.mu.Lock()
@@ -27,7 +29,8 @@ func (e *Endpoint) meet(g *greeting) {
 	e.met[g.From.RaftID] = Met{Identity: g.From, Settings: g.Settings}
 }
 
-// compareSettings says why this node does not join the cluster of the node that greets, or nil.
+// compareSettings returns the reason why this node's settings prevent it from joining the cluster
+// of the requesting node, or nil.
 func (e *Endpoint) compareSettings(g *greeting, self Identity) *RefusedError {
 	if g.From.ClusterID == self.ClusterID {
 		return nil
@@ -49,5 +52,6 @@ func (e *Endpoint) compareSettings(g *greeting, self Identity) *RefusedError {
 	return nil
 }
 
-// IsEarlyBuild reports whether the other node runs one of the first builds that had clusters. They tell no version, and are known by not counting their starts.
+// IsEarlyBuild reports whether the peer runs one of the first builds that supported clusters. They
+// report no version, and are recognized by not counting their starts.
 func (c *Conn) IsEarlyBuild() bool { return c.Version == 1 && c.Peer.Starts == 0 }

@@ -8,18 +8,19 @@ import (
 	"sync/atomic"
 )
 
-// Switch connects nodes of one process by TCP, and can cut their links: for demonstrations of what happens then. Its zero value has no cuts.
+// Switch connects the nodes of one process over TCP, and can cut the links between them to
+// demonstrate partitions. The zero value has no cuts.
 type Switch struct {
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	names  map[string]string
-	cuts   map[[2]string]bool // from, to
+	cuts   map[[2]string]bool // by direction {from, to}
 	atHeal []func()
 }
 
-// From returns the network of the node called name.
+// From returns the Network for the named node.
 func (s *Switch) From(name string) Network { return &switched{s: s, name: name} }
 
-// Name says which node listens at an address.
+// Name registers the name of the node that listens at address.
 func (s *Switch) Name(address, name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -29,13 +30,14 @@ func (s *Switch) Name(address, name string) {
 	s.names[address] = name
 }
 
-// Cut cuts the link between two nodes, in both directions. What is sent is lost, and nobody is told.
+// Cut cuts the link between two nodes in both directions. Their traffic is dropped silently.
 func (s *Switch) Cut(a, b string) {
 	s.CutOneWay(a, b)
 	s.CutOneWay(b, a)
 }
 
-// CutOneWay loses what one node sends to another. The way back works on connections that are open; new ones need both directions.
+// CutOneWay drops the traffic from one node to another. The opposite direction keeps working on
+// open connections, but new connections need both directions.
 func (s *Switch) CutOneWay(from, to string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -45,7 +47,7 @@ func (s *Switch) CutOneWay(from, to string) {
 	s.cuts[[2]string{from, to}] = true
 }
 
-// Heal ends all cuts. Connections that lost something meanwhile break.
+// Heal removes all cuts. Connections that lost data in the meantime are closed.
 func (s *Switch) Heal() {
 	s.mu.Lock()
 	waiting := s.atHeal
@@ -56,7 +58,7 @@ func (s *Switch) Heal() {
 	}
 }
 
-// whenHealed calls f when there are no cuts, which may be now.
+// whenHealed calls f once there are no cuts, which may be immediately.
 func (s *Switch) whenHealed(f func()) {
 	s.mu.Lock()
 	cut := s.cuts != nil
@@ -69,7 +71,7 @@ func (s *Switch) whenHealed(f func()) {
 	}
 }
 
-// cutsOf tells which directions between two nodes are cut.
+// cutsOf reports which directions between two nodes are cut.
 func (s *Switch) cutsOf(from, to string) (there, back bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -82,7 +84,7 @@ type switched struct {
 	name string
 }
 
-// Dial implements Network.
+// Dial connects to address. Across a cut, it blocks until ctx ends.
 func (n *switched) Dial(ctx context.Context, address string) (net.Conn, error) {
 	n.s.mu.Lock()
 	to := n.s.names[address]
@@ -98,7 +100,7 @@ func (n *switched) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return &cuttable{Conn: conn, of: n.s, from: n.name, to: to}, nil
 }
 
-// cuttable is a connection over a link that may be cut.
+// switchConn is a connection over a link that may be cut.
 type cuttable struct {
 	net.Conn
 	of       *Switch
@@ -108,14 +110,16 @@ type cuttable struct {
 
 var errLost = errors.New("the connection has lost something while its link was cut")
 
-// lose notes that data was dropped. Nothing retransmits it, so a sender that waits for its answer would only go on after a timeout.
+// markLost records that data was dropped, and closes the connection when the link heals. Nothing
+// retransmits the data, so a sender that waits for a response would otherwise block until a
+// timeout.
 func (c *cuttable) lose() {
 	if !c.lost.Swap(true) {
 		c.of.whenHealed(func() { _ = c.Close() })
 	}
 }
 
-// Write implements net.Conn.
+// Write drops b while the outgoing direction is cut.
 func (c *cuttable) Write(b []byte) (int, error) {
 	there, back := c.of.cutsOf(c.from, c.to)
 	if there {
@@ -128,7 +132,7 @@ func (c *cuttable) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// Read implements net.Conn.
+// Read drops incoming data while the incoming direction is cut.
 func (c *cuttable) Read(b []byte) (int, error) {
 	for {
 		n, err := c.Conn.Read(b)

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// node is an endpoint behind a socket of this machine.
+// node is an endpoint that listens on a loopback socket.
 type node struct {
 	*transport.Endpoint
 	address  string
@@ -25,7 +25,7 @@ type node struct {
 	stop     func()
 }
 
-// logText is what a node has logged. Who waits for a line reads on until it comes.
+// logRecorder collects a node's log. waitFor reads lines until the expected text appears.
 type logText struct {
 	lines chan string
 	seen  strings.Builder
@@ -49,7 +49,8 @@ func (l *logText) wants(t *testing.T, want string) {
 	}
 }
 
-// start starts the node with the Raft id id of the cluster "one"; tune may change what it is.
+// start starts a node of the cluster "one" with the given Raft ID. tune, if not nil, adjusts its
+// options and identity.
 func start(t *testing.T, id uint64, addresses map[uint64]string, tune func(*transport.Options, *transport.Identity)) *node {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -80,10 +81,10 @@ func start(t *testing.T, id uint64, addresses map[uint64]string, tune func(*tran
 	served := make(chan struct{})
 	go func() {
 		defer close(served)
-		_ = n.Serve(l) // it ends with l
+		_ = n.Serve(l) // returns when l is closed
 	}()
 	n.stop = sync.OnceFunc(func() {
-		_ = l.Close() // once
+		_ = l.Close() // called only once
 		n.Close()
 		<-served
 	})
@@ -91,7 +92,7 @@ func start(t *testing.T, id uint64, addresses map[uint64]string, tune func(*tran
 	return n
 }
 
-// echo sends back what comes.
+// echo sends back each message that it receives.
 func echo(_ context.Context, c *transport.Conn) {
 	for {
 		kind, body, err := c.Receive()
@@ -108,7 +109,7 @@ func (n *node) wants(t *testing.T, want string) {
 	}
 }
 
-// postUntilTaken posts as the cluster's log does: again, while nobody takes it.
+// postUntilQueued retries Post until the message is queued, as Raft does.
 func (n *node) postUntilTaken(t *testing.T, to uint64, l transport.Lane, message string) {
 	t.Helper()
 	for !n.Post(to, l, []byte(message)) {
@@ -130,10 +131,10 @@ func TestPost_ArrivesInOrder(t *testing.T) {
 	for i := range 1000 {
 		a.wants(t, fmt.Sprint("2: ", i))
 	}
-	// a knows from the greeting where b is
+	// a has learned b's address from the handshake.
 	a.postUntilTaken(t, 2, transport.Pulse, "hello")
 	b.wants(t, "1: hello")
-	for a.Peers()[0].LastSent.IsZero() { // it is noted after the message has left, which b may have by then
+	for a.Peers()[0].LastSent.IsZero() { // LastSent is set after the write, so b may have the message first
 		if t.Context().Err() != nil {
 			t.Fatal("a does not know that it has sent something")
 		}
@@ -145,7 +146,7 @@ func TestPost_ArrivesInOrder(t *testing.T) {
 	}
 }
 
-// A third node is found by what the second one has told the first.
+// A node learns a third node's address from its handshake with a second node.
 func TestGreeting_SpreadsAddresses(t *testing.T) {
 	a := start(t, 1, nil, nil)
 	c := start(t, 3, map[uint64]string{1: a.address}, nil)
@@ -185,7 +186,7 @@ func TestDial_Service(t *testing.T) {
 	}
 }
 
-// Who is refused learns why, and so does the log of who refuses.
+// Both the refused node and the log of the refusing node get the reason.
 func TestDial_IsRefused(t *testing.T) {
 	a := start(t, 1, nil, func(o *transport.Options, _ *transport.Identity) {
 		o.Settings, o.EqualAtJoin = map[string]string{"Cluster.ElectionTimeoutInMs": "300"}, []string{"Cluster.ElectionTimeoutInMs"}
@@ -235,7 +236,8 @@ func TestDialAddress_StrangersMayUseOpenServices(t *testing.T) {
 	}
 }
 
-// A program of another kind gets a reason instead of a hang, and so does whoever gives the address of one.
+// A peer that speaks another protocol is refused with a reason instead of hanging. The same applies
+// when a node dials such a peer.
 func TestGreeting_OtherProtocols(t *testing.T) {
 	a := start(t, 1, nil, nil)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", a.address)
@@ -251,7 +253,7 @@ func TestGreeting_OtherProtocols(t *testing.T) {
 	a.log.wants(t, `it began with \"GET / HT\"`)
 }
 
-// A connection over which nothing comes any more ends by itself.
+// A connection that receives nothing times out.
 func TestDial_SilenceEndsConnections(t *testing.T) {
 	silent := make(chan struct{})
 	a := start(t, 1, nil, func(o *transport.Options, _ *transport.Identity) {
@@ -265,13 +267,13 @@ func TestDial_SilenceEndsConnections(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	close(silent) // from here on nothing arrives, and nobody says so
+	close(silent) // from here on, incoming data is dropped silently
 	if _, _, err := c.Receive(); !errors.Is(err, context.DeadlineExceeded) && !strings.Contains(fmt.Sprint(err), "timeout") {
 		t.Errorf("error %v, want a timeout", err)
 	}
 }
 
-// deafNetwork hears nothing any more once the channel is closed.
+// blackholeNetwork drops all incoming data once the channel is closed.
 type deafNetwork struct{ silent chan struct{} }
 
 func (n deafNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
@@ -322,7 +324,8 @@ func TestClose_EndsEverything(t *testing.T) {
 	}
 }
 
-// What nodes say of themselves has a connection of its own, and whether it arrives says nothing about that of the log.
+// Gossip has its own connection, and its delivery does not affect the state of the Raft
+// connections.
 func TestPost_Gossip(t *testing.T) {
 	addresses := map[uint64]string{}
 	heard := make(chan string, 10)

@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// refusalsMax is how many refusals are kept for who looks once a second.
+// refusalsMax is how many refusals are kept. It is enough for a caller that polls once per second.
 const refusalsMax = 64
 
-// Refusal is a connection that this node has turned down.
+// Refusal describes a connection that this node has refused.
 type Refusal struct {
-	Number uint64 // from 1 on
-	From   string // the host
+	Number uint64 // sequence number, starting at 1
+	From   string // the remote host
 	Reason string
 }
 
-// Refusals returns the newest refusals with a number above after, oldest first.
+// Refusals returns the recent refusals whose Number is greater than after, oldest first.
 func (e *Endpoint) Refusals(after uint64) []Refusal {
 	list, lost := e.refusals.Since(after, refusalsMax, nil)
 	for i := range list {
@@ -24,21 +24,24 @@ func (e *Endpoint) Refusals(after uint64) []Refusal {
 	return list
 }
 
-// noteRefusal leaves out who merely hung up, and nodes of other clusters: members greet a node that joins a moment before it knows them.
+// recordRefusal records a refusal by this node. It ignores peers that merely hung up, and nodes of
+// other clusters, because members dial a joining node just before it knows them.
 func (e *Endpoint) noteRefusal(from string, err error) {
 	if refused, ok := errors.AsType[*RefusedError](err); ok && !refused.foreign && refused.By == "" {
 		e.refusals.Add(Refusal{From: from, Reason: refused.Reason})
 	}
 }
 
-// reached notes how the last attempt on any lane went.
+// recordAttempt records the result of the latest attempt to connect on any lane.
 func (p *peer) reached(now time.Time, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.state.Unreached, p.tried = err, now
 }
 
-// heard notes a sign of life. That ends a failure only if no lane tries any more: behind a one-way cut, old connections still bring signs while new ones fail.
+// recordKeepalive records a keepalive from the peer. It clears the last failure only if no lane is
+// still retrying: behind a one-way cut, old connections still deliver keepalives while new ones
+// fail.
 func (p *peer) heard(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

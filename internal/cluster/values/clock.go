@@ -2,17 +2,21 @@ package values
 
 import "sync"
 
-// clock knows when the compare-exchange values of each database were last changed, so that who follows some of them need not look when nothing was.
+// changeTracker tracks when the compare-exchange values of each database last changed, so that a
+// caller that watches some of them can skip reading when nothing has changed. It also passes
+// changes to the Recorders.
 type clock struct {
-	mu     sync.Mutex        // guards what follows
-	opened uint64            // last entry that was applied before: which databases it was about is not known any more
-	last   map[string]uint64 // entries, by ids of databases; those that are gone stay: there are few
+	mu     sync.Mutex // guards the fields below
+	opened uint64     // the entries up to this index may have changed any database
+	// index of the last change, by database ID; deleted databases stay, since there are few
+	last map[string]uint64
 
 	recorded  uint64      // the last entry that was passed to record
 	recorders []*Recorder // replaced, never modified
 }
 
-// reopen notes that nobody knows which databases the entries up to index were about.
+// reset records that the entries up to index may have changed any database, as after installing a
+// snapshot.
 func (c *clock) reopen(index uint64) {
 	c.mu.Lock()
 	c.opened = max(c.opened, index)
@@ -36,7 +40,7 @@ func (c *clock) record(id string, change Change) {
 	}
 }
 
-// note tells of a change before others can see it.
+// markChanged records a change of a database. It is called before the change becomes visible.
 func (c *clock) note(id string, index uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -52,5 +56,6 @@ func (c *clock) of(id string) uint64 {
 	return max(c.opened, c.last[id])
 }
 
-// Changed returns the entry that last changed a compare-exchange value of the database with that id, or a later one. Snapshots that are opened now may not have it yet.
+// Changed returns the index of the entry that last changed a compare-exchange value of the database
+// with the given ID, or a later index. A view that is opened now may not include that entry yet.
 func (r *Reader) Changed(id string) uint64 { return r.clock.of(id) }

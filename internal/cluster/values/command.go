@@ -12,83 +12,92 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Command is a command about rows of one database: compare-exchange values and identities. They lie in the environment
-// of the log, not in the State, so that a million of them need no memory. What such a command does depends on the rows, the
-// database that has its name in the State, and the command; on nothing else.
+// Command is a command that changes the values of one database, such as its compare-exchange values
+// and identities. The values are stored in the environment of the Raft log and not in the State, so
+// that millions of them need no memory. The result of a Command depends only on the command, the
+// stored values, and the database that has its name in the State.
 type Command interface {
 	state.Command
 	database() string
-	// check refuses what can be done in no State.
+	// check rejects a command that is invalid in every State.
 	check() error
-	// apply changes rows. refused says why nothing was done and is the outcome; err is the disk's.
+	// apply changes the store. rejected is the reason why the command had no effect, and becomes
+	// its result. err is a storage error.
 	apply(w *Writer, e state.Entry) (out Outcome, refused, err error)
 }
 
-// DatabaseOf returns the name of the database that cmd is about.
+// DatabaseOf returns the name of the database that cmd changes.
 func DatabaseOf(cmd Command) string { return cmd.database() }
 
-// Check refuses what can be done in no State.
+// Check rejects a command that is invalid in every State.
 func Check(cmd Command) error { return cmd.check() }
 
-// PutCompareExchange stores a value under a key. Index 0 asks that there be none, any other that the value be of that index;
-// where that does not hold the outcome says so and nothing is changed. Errors: *DatabaseMissingError, *InvalidCommandError,
+// PutCompareExchange stores a value under a key. If Index is 0, the key must not exist; otherwise
+// the current value must have that index. If this condition does not hold, nothing changes, and the
+// outcome says so. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
 // *CompareExchangeKeyTooLongError, *CompareExchangeTooLargeError.
 type PutCompareExchange struct {
-	Name  string // of the database
+	Name  string // database name
 	Key   string
 	Index uint64
-	Value json.RawMessage // an object: "Object", any JSON, and "@metadata", an object or missing
-	// Expires is when the value goes; zero means never. NewPutCompareExchange reads it in the metadata.
+	Value json.RawMessage // a JSON object with "Object" (any JSON) and optionally "@metadata" (an object)
+	// Expires is when the value expires; zero means never. NewPutCompareExchange takes it from the
+	// metadata.
 	Expires time.Time `json:",omitzero"`
 }
 
-// DeleteCompareExchange removes the value of Key if it is of Index; the outcome says whether it was. Errors:
-// *DatabaseMissingError, *InvalidCommandError, *CompareExchangeKeyTooLongError.
+// DeleteCompareExchange deletes the value of Key if it has the given Index. The outcome says
+// whether it did. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
+// *CompareExchangeKeyTooLongError.
 type DeleteCompareExchange struct {
-	Name  string // of the database
+	Name  string // database name
 	Key   string
 	Index uint64
 }
 
-// ExpireCompareExchange removes values of a database whose time has come by when the command was proposed, the oldest first, at most
-// expireMax of them. Its result has their number. Errors: *DatabaseMissingError.
+// ExpireCompareExchange deletes up to expireMax values of a database that had expired when the
+// command was proposed, oldest first. Its result has the number of deleted values. Errors:
+// *state.DatabaseMissingError.
 type ExpireCompareExchange struct{ Name string }
 
-// NextIdentities takes numbers from identities, which begin at 1. Its result has the last number taken of each, in
-// their order. Errors: *DatabaseMissingError, *InvalidCommandError.
+// NextIdentities allocates numbers from identities, which start at 1. Its result has the last
+// allocated number for each request, in the same order. Errors: *state.DatabaseMissingError,
+// *state.InvalidCommandError.
 type NextIdentities struct {
-	Name  string // of the database
+	Name  string // database name
 	Takes []IdentityTake
 }
 
-// IdentityTake asks for Count numbers, 1 or more. Names are the same when they differ in case only, and end with "|".
+// IdentityRequest requests Count numbers, at least 1, from an identity. Identity names are
+// case-insensitive, and end with "|".
 type IdentityTake struct {
 	Identity string
 	Count    int64
 }
 
-// SeedIdentity sets the number that was given last; without Force only upwards. Its result has what it is now. Errors:
-// *DatabaseMissingError, *InvalidCommandError.
+// SeedIdentity sets the latest value of an identity. Unless Force is set, it only raises the value.
+// Its result has the resulting value. Errors: *state.DatabaseMissingError,
+// *state.InvalidCommandError.
 type SeedIdentity struct {
-	Name     string // of the database
+	Name     string // database name
 	Identity string
 	Value    int64
 	Force    bool
 }
 
-// Type implements state.Command.
+// Type returns the command's name in the log.
 func (PutCompareExchange) Type() string { return "PutCompareExchange" }
 
-// Type implements state.Command.
+// Type returns the command's name in the log.
 func (DeleteCompareExchange) Type() string { return "DeleteCompareExchange" }
 
-// Type implements state.Command.
+// Type returns the command's name in the log.
 func (ExpireCompareExchange) Type() string { return "ExpireCompareExchange" }
 
-// Type implements state.Command.
+// Type returns the command's name in the log.
 func (NextIdentities) Type() string { return "NextIdentities" }
 
-// Type implements state.Command.
+// Type returns the command's name in the log.
 func (SeedIdentity) Type() string { return "SeedIdentity" }
 
 func (c PutCompareExchange) database() string    { return c.Name }
@@ -97,8 +106,9 @@ func (c ExpireCompareExchange) database() string { return c.Name }
 func (c NextIdentities) database() string        { return c.Name }
 func (c SeedIdentity) database() string          { return c.Name }
 
-// NewPutCompareExchange returns the command that stores object, and metadata unless it is empty, with the time in the metadata's
-// @expires. The error is an *InvalidCommandError.
+// NewPutCompareExchange returns a command that stores object, and metadata unless that is empty.
+// The expiration time comes from the metadata's @expires. The error is a
+// *state.InvalidCommandError.
 func NewPutCompareExchange(name, key string, index uint64, object, metadata json.RawMessage) (PutCompareExchange, error) {
 	cmd := PutCompareExchange{Name: name, Key: key, Index: index}
 	value := append([]byte(`{"Object":`), object...)
@@ -121,14 +131,14 @@ func NewPutCompareExchange(name, key string, index uint64, object, metadata json
 	return cmd, nil
 }
 
-// parseExpires reads the time of @expires: RFC 3339, or the same without a zone, which means UTC. One that is long past
-// becomes one in 1970.
+// parseExpires parses the value of @expires, which is RFC 3339 with an optional zone that defaults
+// to UTC. An earlier time than 1970 is raised to the start of 1970.
 func parseExpires(text string) (time.Time, error) {
 	t, err := instant.Parse(text)
 	if err != nil || !state.Writable(t) {
 		return time.Time{}, &state.InvalidCommandError{Field: "@expires", Why: fmt.Sprintf("%q is no time such as 2030-01-02T12:00:00.0000000Z", text)}
 	}
-	if t.Unix() < 1 { // the first moment of all would say "never"
+	if t.Unix() < 1 { // the zero time would mean "never"
 		t = time.Unix(1, 0)
 	}
 	return t.UTC(), nil

@@ -1,14 +1,20 @@
-// Package values keeps what databases have in the cluster: compare-exchange values, identities, and cluster-wide transactions.
+// Package values stores the cluster-wide data of databases: compare-exchange values, identities and
+// cluster-wide transactions.
 //
-// Start at Command (command.go) and at Writer.Run (writer.go), which applies one to rows, once for each log entry. Reader (view.go)
-// reads them beside it.
+// Start at Command (command.go) and at Writer.Apply (writer.go), which applies a command to the
+// Store, once per log entry. A Reader (view.go) reads the store concurrently.
 //
-// They may be many, so they are rows in the environment of the log and no part of the State. A cluster-wide transaction
-// (transaction.go) is such a command: its documents wait in rows for the databases to take them.
+// There can be many values, so they are stored in the storage environment of the Raft log, and are
+// not part of the State. A cluster-wide transaction (transaction.go) is one of the commands. Its
+// documents stay in the store until every replica of the database has applied them.
 //
-// RestoreGuards (guard.go) writes the atomic guards of documents that come from elsewhere. A Recorder
-// (recorder.go) keeps recent changes in memory for a continuous backup.
+// RestoreGuards (guard.go) writes the atomic guards of documents that come from elsewhere. A
+// Recorder (recorder.go) keeps recent changes in memory for a continuous backup.
 //
-// What belongs to an encrypted database is sealed before it enters the log (sealing.go), and opened by who reads it; Run needs
-// no key. docs/format/cluster-values.md has the bytes.
+// The data of an encrypted database is sealed before it enters the log (sealing.go), and opened by
+// its reader, so Writer.Apply needs no key. docs/format/cluster-values.md describes the stored
+// format.
+//
+// Only the Raft loop uses the Store and its Writers. The mutexes of changeTracker and Recorder are
+// never held together.
 package values

@@ -6,37 +6,38 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CompareExchangeKeyTooLongError reports a key past CompareExchangeKeyBytesMax. Nothing was changed.
+// CompareExchangeKeyTooLongError reports a key that is longer than CompareExchangeKeyBytesMax.
+// Nothing was changed.
 type CompareExchangeKeyTooLongError struct{ Key string }
 
-// Kind implements the fault package's contract.
 func (e *CompareExchangeKeyTooLongError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *CompareExchangeKeyTooLongError) Error() string {
 	return fmt.Sprintf("the compare-exchange key %q… has %d bytes, the limit is %d", e.Key[:64], len(e.Key), CompareExchangeKeyBytesMax)
 }
 
-// CompareExchangeTooLargeError reports a value past CompareExchangeBytesMax. Nothing was changed.
+// CompareExchangeTooLargeError reports a value that is larger than CompareExchangeBytesMax. Nothing
+// was changed.
 type CompareExchangeTooLargeError struct {
 	Key   string
 	Bytes int
 }
 
-// Kind implements the fault package's contract.
 func (e *CompareExchangeTooLargeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *CompareExchangeTooLargeError) Error() string {
 	return fmt.Sprintf("the compare-exchange value of %q has %d bytes, the limit is %d", e.Key, e.Bytes, CompareExchangeBytesMax)
 }
 
-// TransactionConflictError reports a cluster-wide transaction of which nothing was done, because something has moved on since its caller read it.
+// TransactionConflictError reports a cluster-wide transaction that had no effect, because a value
+// or document has changed since the caller read it.
 type TransactionConflictError struct {
-	ID               string `json:",omitempty"` // of the document whose guard it is; else Key says which value
+	// the document whose guard conflicts; if empty, Key names the conflicting value
+	ID               string `json:",omitempty"`
 	Key              string `json:",omitempty"`
-	Expected, Actual uint64 // indexes: as the caller has seen it, and as it is; 0: there is none
+	Expected, Actual uint64 // the index that the caller saw, and the current one; 0 means that it does not exist
 }
 
-// Kind implements the fault package's contract.
 func (e *TransactionConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *TransactionConflictError) Error() string {
@@ -48,10 +49,10 @@ func (e *TransactionConflictError) Error() string {
 		e.ID, GuardKey(e.ID), e.Actual, e.Expected, end)
 }
 
-// GuardWriteError reports a transaction that wants to write a guard itself. Clients know its text.
+// GuardWriteError reports a transaction that tries to write an atomic guard directly. Clients
+// depend on its message.
 type GuardWriteError struct{ Key string }
 
-// Kind implements the fault package's contract.
 func (e *GuardWriteError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *GuardWriteError) Error() string {

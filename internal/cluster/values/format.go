@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// The rows of databases in the environment of the log; docs/format/cluster-values.md says the same. All numbers are big
-// endian. Every key begins with the id of a database, 22 characters: a database that is made anew under an old name has
-// another id, and so nothing of the old one.
+// The format of the value store, which docs/format/cluster-values.md also describes. All numbers
+// are big endian. The keys of a database's data start with its ID, which has 22 characters. A
+// database that is recreated under an old name has a new ID, and so sees none of the old data.
 //
 // The table of compare-exchange values:
 //
@@ -26,7 +26,7 @@ import (
 //	4      …      the value, JSON: {"Object":…,"@metadata":{…}}
 const (
 	exchangeTable  = "compare-exchange"
-	exchangeKind   = 32 // rows of documents have 1 and 2
+	exchangeKind   = 32 // document rows use the kinds 1 and 2
 	exchangeFields = 5
 
 	exchangeKeyField     = 0
@@ -36,7 +36,7 @@ const (
 	exchangeValueField   = 4
 )
 
-// The table of cluster-wide transactions whose documents are not in all databases yet:
+// The table of cluster-wide transactions whose documents have not reached all replicas yet:
 //
 //	field  bytes  what
 //	0      30     database id, log index
@@ -80,7 +80,8 @@ const (
 	stepsPerSecond = 10_000_000
 )
 
-// newExchangeTable returns the table with scratch memory of its own: one for each goroutine that writes.
+// newExchangeTable returns the table of compare-exchange values. Each result has its own scratch
+// memory, so each writing goroutine needs its own.
 func newExchangeTable() *table.Table { return exchangeTableNamed(exchangeTable) }
 
 func exchangeTableNamed(name string) *table.Table {
@@ -103,14 +104,14 @@ func transactionKey(databaseID string, index uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte(databaseID), index)
 }
 
-// valueKey is the key of a row: the database, then what is compared of the name.
+// valueKey returns the storage key for a name: the database ID, followed by the name in lower case.
 func valueKey(databaseID, name string) []byte {
 	return append([]byte(databaseID), strings.ToLower(name)...)
 }
 
 func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-// decodeNumber reads a number that stands at the beginning of b.
+// decodeNumber decodes the number at the start of b. what names the data in an error.
 func decodeNumber(what string, b []byte) (n uint64, rest []byte, err error) {
 	if len(b) < numberBytes {
 		return 0, nil, &state.DecodeError{What: what, Cause: fmt.Errorf("%d bytes, want %d or more", len(b), numberBytes)}
@@ -118,7 +119,8 @@ func decodeNumber(what string, b []byte) (n uint64, rest []byte, err error) {
 	return binary.BigEndian.Uint64(b), b[numberBytes:], nil
 }
 
-// expirySteps is t as rows hold it. A time before 1970, which parseExpires never gives, is as good as the first moment after it.
+// expiryTicks returns t in its stored form: 100 ns ticks since 1970, or 0 for the zero time. A time
+// before 1970, which parseExpires never returns, becomes the first tick.
 func expirySteps(t time.Time) uint64 {
 	if t.IsZero() {
 		return 0
@@ -132,7 +134,7 @@ func expirySteps(t time.Time) uint64 {
 	return max(uint64(t.Unix())*stepsPerSecond+uint64(t.Nanosecond())/100, 1)
 }
 
-// expiryTime is the time that expirySteps wrote.
+// expiryTime is the inverse of expiryTicks.
 func expiryTime(steps uint64) time.Time {
 	if steps == 0 {
 		return time.Time{}
@@ -140,7 +142,7 @@ func expiryTime(steps uint64) time.Time {
 	return time.Unix(int64(steps/stepsPerSecond), int64(steps%stepsPerSecond)*100).UTC()
 }
 
-// expiryKey leads from the time at which a value expires to its row.
+// expiryKey returns the key in expiryTree for the row with rowKey, which expires at ticks.
 func expiryKey(rowKey []byte, steps uint64) []byte {
 	key := append([]byte(nil), rowKey[:databaseIDBytes]...)
 	return append(binary.BigEndian.AppendUint64(key, steps), rowKey[databaseIDBytes:]...)
@@ -148,13 +150,13 @@ func expiryKey(rowKey []byte, steps uint64) []byte {
 
 // CompareExchange is one compare-exchange value.
 type CompareExchange struct {
-	Key     string // as it was first given
+	Key     string // in the case in which it was first given
 	Index   uint64 // log index of the last change
 	Expires time.Time
-	Value   []byte // JSON: {"Object":…}, with "@metadata" when it has any; a copy
+	Value   []byte // a copy of the JSON: {"Object":…}, with "@metadata" if there is any
 }
 
-// decodeExchange copies a row.
+// decodeExchange decodes a row. The result does not point into the row.
 func decodeExchange(r *table.Row) (CompareExchange, error) {
 	index, rest1, err1 := decodeNumber("compare-exchange value", r.Field(exchangeIndexField))
 	steps, rest2, err2 := decodeNumber("compare-exchange value", r.Field(exchangeExpiresField))
@@ -167,10 +169,10 @@ func decodeExchange(r *table.Row) (CompareExchange, error) {
 	}, nil
 }
 
-// Identity is a counter that ids are made with.
+// Identity is a cluster-wide counter for generating document IDs.
 type Identity struct {
-	Name string // as it was first given, with "|" at the end
-	Last int64  // number given last; 0 when none was
+	Name string // in the case in which it was first given, including the final "|"
+	Last int64  // the latest value; 0 if no number was allocated
 }
 
 func decodeIdentity(value []byte) (Identity, error) {
@@ -181,7 +183,7 @@ func decodeIdentity(value []byte) (Identity, error) {
 	return Identity{Name: string(name), Last: int64(n)}, err
 }
 
-// treeValue returns what stands under key, in place.
+// treeValue returns the value of key in the named tree, without copying it.
 func treeValue(tx storage.Tx, tree string, key []byte) ([]byte, bool, error) {
 	view, ok := tx.Tree(tree)
 	if !ok {
@@ -190,7 +192,7 @@ func treeValue(tx storage.Tx, tree string, key []byte) ([]byte, bool, error) {
 	return view.Get(key)
 }
 
-// valueCounts are how many rows a database has.
+// valueCounts holds the number of compare-exchange values and identities of a database.
 type valueCounts struct{ exchange, identities uint64 }
 
 func readCounts(tx storage.Tx, databaseID string) (c valueCounts, err error) {

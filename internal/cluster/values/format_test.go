@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// docs/format/cluster-values.md has the rows of the tables in format.go, word for word.
+// The tables in docs/format/cluster-values.md must match the ones in format.go word for word.
 func TestValuesFormat_AgreesWithTheDocument(t *testing.T) {
 	text := func(path string) string {
 		b, err := os.ReadFile(path)

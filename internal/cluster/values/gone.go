@@ -9,10 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Rows of a database that is gone cannot be found any more, as nobody knows its id. They are removed in steps, each its own
-// transaction, while the loop has nothing else to do: removing a million in one would hold up every other decision.
+// The values of a deleted database are unreachable, because no database has its ID any more. They
+// are purged in steps, each in its own transaction, while the Raft loop is idle. Purging a million
+// values in one transaction would delay every other command.
 
-// MarkGone notes that the database with the id is gone, when it has rows. The log entry at index says so.
+// MarkDropped schedules the values of the database with the given ID for purging, if it has any.
+// index is the log entry that removed the database.
 func (w *Writer) MarkGone(index uint64, id string) error {
 	w.applied = index
 	c, err := readCounts(w.tx, id)
@@ -29,7 +31,8 @@ func (w *Writer) MarkGone(index uint64, id string) error {
 	return w.put(goneTree, []byte(id), nil)
 }
 
-// hasTransactions reports whether there are rows about cluster-wide transactions of the database.
+// hasTransactions reports whether the database has stored transactions, or records of their
+// confirmation.
 func (w *Writer) hasTransactions(id string) (bool, error) {
 	for _, err := range w.transactions.AscendPrefix(w.tx, "", []byte(id)) {
 		return err == nil, err
@@ -42,10 +45,11 @@ func (w *Writer) hasTransactions(id string) (bool, error) {
 	return c.Seek([]byte(id)) && bytes.HasPrefix(c.Key(), []byte(id)), c.Err()
 }
 
-// Gone reports whether there may be rows of databases that are gone.
+// HasDropped reports whether values of deleted databases may remain.
 func (v *Rows) Gone() bool { return v.gone }
 
-// ClearStep removes some rows of a database that is gone. Gone is false when there is nothing left.
+// PurgeStep purges some values of a deleted database. HasDropped reports false once nothing is
+// left.
 func (v *Rows) ClearStep() error {
 	w, err := v.Begin()
 	if err != nil {
@@ -63,7 +67,7 @@ func (v *Rows) ClearStep() error {
 	return nil
 }
 
-// clearSome removes up to n rows of the first database that is gone. It reports whether there may be more.
+// purgeSome deletes up to n rows of the first deleted database. It reports whether more may remain.
 func (w *Writer) clearSome(n int) (more bool, err error) {
 	view, ok := w.tx.Tree(goneTree)
 	if !ok {
@@ -92,10 +96,11 @@ func (w *Writer) clearSome(n int) (more bool, err error) {
 	if err := w.delete(countsTree, []byte(w.id)); err != nil {
 		return false, err
 	}
-	return true, w.delete(goneTree, []byte(w.id)) // the next step looks for another
+	return true, w.delete(goneTree, []byte(w.id)) // the next step looks for another database
 }
 
-// clearTree removes up to n of the database's keys, and returns how many of n are left to do.
+// purgeTree deletes up to n of the database's keys from the named tree, and returns how much of the
+// budget n is left.
 func (w *Writer) clearTree(name string, n int) (int, error) {
 	view, ok := w.tx.Tree(name)
 	if !ok {
@@ -117,7 +122,7 @@ func (w *Writer) clearTree(name string, n int) (int, error) {
 	return n - len(keys), nil
 }
 
-// clearExchange is clearTree for the compare-exchange values.
+// purgeExchange is like purgeTree, for the table of compare-exchange values.
 func (w *Writer) clearExchange(n int) (int, error) {
 	var keys [][]byte
 	if n == 0 {
@@ -140,7 +145,8 @@ func (w *Writer) clearExchange(n int) (int, error) {
 	return n - len(keys), nil
 }
 
-// firstExpiry returns the entry of the value of a database that expires first, as a copy, and when; nil when none does.
+// firstExpiry returns a copy of the expiryTree key of the database's value that expires first, and
+// its expiration time. The key is nil if no value expires.
 func firstExpiry(tx storage.Tx, databaseID string) (key []byte, due time.Time, err error) {
 	view, ok := tx.Tree(expiryTree)
 	if !ok {

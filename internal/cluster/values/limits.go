@@ -1,31 +1,41 @@
 package values
 
 const (
-	// CompareExchangeKeyBytesMax bounds the key of a compare-exchange value. Clients know this bound.
+	// CompareExchangeKeyBytesMax limits the key of a compare-exchange value. Clients depend on this
+	// limit.
 	CompareExchangeKeyBytesMax = 512
-	// CompareExchangeBytesMax bounds a compare-exchange value: each travels through the log, and holds up what comes after it.
+	// CompareExchangeBytesMax limits the size of a compare-exchange value. Each value goes through
+	// the log, and delays the entries after it.
 	CompareExchangeBytesMax = 16 << 20
-	// takesMax bounds the identities that one command may take numbers from.
+	// identityRequestsMax limits the identities from which one command may allocate numbers.
 	takesMax = 10_000
-	// identityBytesMax bounds the name of an identity, as it bounds the ids made with it.
+	// identityBytesMax limits the name of an identity. It equals the limit of the document IDs that
+	// are generated from it.
 	identityBytesMax = 512
-	// valueRequestsMax is how many requests about values are remembered, on disk at some 200 bytes each. There are more of them
-	// than decisions about databases: a busy lock may take hundreds in the seconds in which a client repeats a request.
+	// valueRequestsMax is how many results of requests are remembered. Each takes about 200 bytes
+	// on disk. The limit is higher than for other commands, because a contended lock can cause
+	// hundreds of requests in the seconds before a client retries.
 	valueRequestsMax = 16_384
-	// SealedNamesMax bounds the names of an encrypted database that are in memory to be put in order, twice.
+	// SealedNamesMax is how many names of an encrypted database one sorting pass returns. A pass
+	// holds up to twice that many in memory.
 	SealedNamesMax = 16_384
-	// expireMax bounds what one ExpireCompareExchange removes, and so how long other decisions wait for it.
+	// expireMax limits the values that one ExpireCompareExchange deletes, and so how long it delays
+	// other commands.
 	expireMax = 1024
-	// TransactionWritesMax bounds the documents and values of one cluster-wide transaction; docstore counts documents of one up to it.
+	// TransactionWritesMax limits the documents and values of one cluster-wide transaction. Package
+	// docstore numbers the documents of a transaction up to this limit.
 	TransactionWritesMax = 1 << 16
-	// transactionsClearMax bounds the rows that one ConfirmTransactions removes.
+	// transactionsPurgeMax limits the stored transactions that one ConfirmTransactions deletes.
 	transactionsClearMax = 4096
-	// guardProposalsMax bounds the concurrent proposals of RestoreGuards, which other commands queue behind.
+	// guardProposalsMax bounds the concurrent proposals of RestoreGuards, which other commands
+	// queue behind.
 	guardProposalsMax = 128
 	// recordedBytesMax bounds the memory of a Recorder while its backup target is unreachable.
 	recordedBytesMax = 64 << 20
-	// clearMax bounds likewise what is removed at once of a database that is gone.
+	// purgeMax limits the rows of a deleted database that one PurgeStep deletes, and so how long it
+	// delays other commands.
 	clearMax = 1024
-	// pieceBytes is about how much of the rows goes to another node at once: each piece is a transaction there.
+	// chunkBytes is the approximate size of a snapshot chunk. The receiver writes each chunk in one
+	// transaction.
 	pieceBytes = 1 << 20
 )

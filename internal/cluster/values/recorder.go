@@ -8,16 +8,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Change is the effect of one log entry on the rows of a database.
+// Change is the effect of one log entry on the values of a database.
 type Change struct {
 	Index       uint64
 	Applied     Moment
-	Values      []CompareExchange   `json:",omitempty"` // guards too; a deleted one has no Value
+	Values      []CompareExchange   `json:",omitempty"` // includes guards; a deleted value has a nil Value
 	Identities  []Identity          `json:",omitempty"`
 	Transaction *PendingTransaction `json:",omitempty"`
 }
 
-// Moment places a Change among the commits of this node's replica.
+// CommitPoint places a Change among the commits of this node's replica.
 type Moment struct {
 	Time time.Time
 	Tx   storage.TxID // the replica's last commit

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// getSealed is Get in an encrypted database.
+// getSealed implements Get for an encrypted database.
 func (v *View) getSealed(key string) (CompareExchange, bool, error) {
 	s, err := v.sealed()
 	if err != nil {
@@ -23,7 +23,8 @@ func (v *View) getSealed(key string) (CompareExchange, bool, error) {
 	return value, true, err
 }
 
-// listSealed is List in an encrypted database, whose rows are in no order that means anything.
+// listSealed implements List for an encrypted database. Its rows are ordered by their sealed keys,
+// so it has to sort the plaintext keys itself.
 func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
 	rows := func(yield func(string, error) bool) {
 		for value, err := range v.list("") {
@@ -45,7 +46,7 @@ func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
 	}
 }
 
-// sealedIdentities is Identities in an encrypted database.
+// sealedIdentities implements Identities for an encrypted database.
 func (v *View) sealedIdentities() iter.Seq2[Identity, error] {
 	entries := func(yield func(string, error) bool) {
 		for now, err := range v.identities() {
@@ -81,8 +82,9 @@ func (v *View) sealedIdentity(name string) (Identity, error) {
 	return now, err
 }
 
-// inOrder yields the names that are behind sealed ones and begin with prefix, which is in lower case, in their order. Memory is bounded:
-// each run over all of them finds the next SealedNamesMax. It ends at its first error.
+// sortedNames opens the sealed names, and yields the ones that start with prefix in sorted order.
+// prefix must be in lower case. To bound memory, it makes repeated passes over all names, each of
+// which finds the next SealedNamesMax. The sequence stops at the first error.
 func (v *View) inOrder(sealed iter.Seq2[string, error], prefix string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		for last := ""; ; {
@@ -104,7 +106,8 @@ func (v *View) inOrder(sealed iter.Seq2[string, error], prefix string) iter.Seq2
 	}
 }
 
-// nextNames returns the first names after last, SealedNamesMax at most.
+// nextNames makes one pass, and returns the first SealedNamesMax matching names that sort after
+// last.
 func (v *View) nextNames(sealed iter.Seq2[string, error], prefix, last string) ([]string, error) {
 	s, err := v.sealed()
 	if err != nil {
@@ -134,7 +137,7 @@ func (v *View) nextNames(sealed iter.Seq2[string, error], prefix, last string) (
 	return names, nil
 }
 
-// openDocuments makes of the documents of a transaction what they were.
+// openDocuments decrypts the documents of a transaction in place, if the database is encrypted.
 func (v *View) openDocuments(documents []DocumentWrite) error {
 	if v.sealed == nil {
 		return nil

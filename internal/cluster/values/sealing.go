@@ -15,29 +15,35 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// What the log and the rows hold of an encrypted database is sealed with keys derived from the database's own. Propose seals before a command
-// enters the log, and opens what comes back; the views open what they read. Between the two nobody knows more than texts: Apply needs no key.
+// In the log and in the value store, the data of an encrypted database is sealed with keys that are
+// derived from the database's key. Cluster.Propose seals a command before it enters the log and
+// opens its result, and views open what they read. Everything in between sees only opaque strings,
+// so Writer.Apply needs no key.
 //
-// A sealed name is a text of digits and small letters, the same for each spelling of the name, so that conditions find it. A guard keeps its
-// prefix in clear. A sealed value is a JSON string.
+// A sealed name is a string of digits and lower-case letters. It is deterministic and independent
+// of the name's case, so that conditions on a key still match. The prefix of a guard stays in
+// plaintext. A sealed value is a JSON string.
 
-// Encryption says with what encrypted databases are sealed. It may be zero where there are none.
+// Encryption provides the keys and randomness for sealing. It may be zero if there are no encrypted
+// databases.
 type Encryption struct {
-	// Key returns the key that all copies of d have. Its errors come back from Propose and from views.
+	// Key returns the key that all replicas of d share. Cluster.Propose and views return its
+	// errors.
 	Key    func(d *state.Database) (*secret.Sealed, error)
-	Random io.Reader // fit for keys
+	Random io.Reader // must be cryptographically secure
 }
 
-// nameText writes sealed names: none of it changes in lower case.
+// nameEncoding encodes sealed names. Its output does not change when it is converted to lower case.
 var nameText = base32.NewEncoding("0123456789abcdefghijklmnopqrstuv").WithPadding(base32.NoPadding)
 
-// Sealer seals and opens names and values of one encrypted database. For one goroutine; end with Close.
+// Sealer seals and opens the names and values of one encrypted database. It is not safe for
+// concurrent use, and must be closed.
 type Sealer struct {
 	keys   *crypt.Outside
 	random io.Reader
 }
 
-// sealerOf returns the Sealer of d, which must be encrypted.
+// sealerOf returns a Sealer for d, which must be encrypted.
 func (e *Encryption) sealerOf(d *state.Database) (*Sealer, error) {
 	if e.Key == nil {
 		return nil, fmt.Errorf("database %q is encrypted, and nobody here has its key", d.Name)
@@ -50,14 +56,14 @@ func (e *Encryption) sealerOf(d *state.Database) (*Sealer, error) {
 	return &Sealer{keys: crypt.NewOutside(key.Open(), d.ID), random: e.Random}, nil
 }
 
-// Close wipes the keys. A nil Sealer has none.
+// Close wipes the keys. It does nothing on a nil Sealer.
 func (s *Sealer) Close() {
 	if s != nil {
 		s.keys.Wipe()
 	}
 }
 
-// name seals a name, in any case.
+// sealName seals a name. The result does not depend on the name's case.
 func (s *Sealer) name(name string) string {
 	prefix := ""
 	if IsGuardKey(name) {
@@ -66,7 +72,7 @@ func (s *Sealer) name(name string) string {
 	return prefix + nameText.EncodeToString(s.keys.AppendName(nil, []byte(strings.ToLower(name))))
 }
 
-// openName returns the name that name has sealed, in lower case.
+// openName reverses sealName. It returns the name in lower case.
 func (s *Sealer) openName(sealed string) (string, error) {
 	prefix := ""
 	if IsGuardKey(sealed) {
@@ -87,7 +93,8 @@ func (s *Sealer) openName(sealed string) (string, error) {
 
 var errWrongKey = errors.New("it was sealed with another key, or changed since")
 
-// role is what a sealed value is: it opens as nothing else.
+// valueRole is the purpose of a sealed value. It is part of the associated data, so the value
+// cannot be opened for another purpose.
 type role string
 
 const (
@@ -95,7 +102,8 @@ const (
 	asDocument role = "document "
 )
 
-// value seals a value under its name, as it is spelled. sealed is that name, sealed: the value opens under no other.
+// sealValue seals a value together with its name in the original case. sealed is the sealed form of
+// that name, and the value cannot be opened under any other.
 func (s *Sealer) value(as role, sealed, name string, value []byte) (json.RawMessage, error) {
 	var nonce [crypt.OutsideNonceBytes]byte
 	if _, err := io.ReadFull(s.random, nonce[:]); err != nil {
@@ -107,7 +115,7 @@ func (s *Sealer) value(as role, sealed, name string, value []byte) (json.RawMess
 	return append(base64.StdEncoding.AppendEncode(append(text, '"'), b), '"'), nil
 }
 
-// openValue returns what value has sealed.
+// openValue reverses sealValue.
 func (s *Sealer) openValue(as role, sealed string, text json.RawMessage) (name string, value json.RawMessage, err error) {
 	b, err := base64.StdEncoding.DecodeString(strings.Trim(string(text), `"`))
 	if err == nil {
@@ -127,13 +135,15 @@ func (s *Sealer) openValue(as role, sealed string, text json.RawMessage) (name s
 	return "", nil, &state.DecodeError{What: "value of an encrypted database", Cause: err}
 }
 
-// secretCommand is a Command that says something which only the database itself may know.
+// sealableCommand is a Command that contains data of the database, which must be sealed if the
+// database is encrypted.
 type secretCommand interface {
 	Command
 	seal(s *Sealer) (Command, error)
 }
 
-// Seal returns cmd with what it says of d sealed; d must be encrypted. The Sealer, which opens the outcome, is nil where there was nothing to seal.
+// Seal returns cmd with its names and values sealed for d, which must be encrypted. The Sealer is
+// for opening the result, and is nil if there was nothing to seal.
 func (e *Encryption) Seal(d *state.Database, cmd Command) (Command, *Sealer, error) {
 	secret, ok := cmd.(secretCommand)
 	if !ok {
@@ -211,7 +221,7 @@ func (d DocumentWrite) seal(s *Sealer) (_ DocumentWrite, err error) {
 	return d, err
 }
 
-// open makes of a sealed document write what it was. The id of a deletion is in lower case.
+// open decrypts d in place. The ID of a deletion comes back in lower case.
 func (d *DocumentWrite) open(s *Sealer) (err error) {
 	if d.Document != nil {
 		d.ID, d.Document, err = s.openValue(asDocument, d.ID, d.Document)
@@ -221,7 +231,8 @@ func (d *DocumentWrite) open(s *Sealer) (err error) {
 	return err
 }
 
-// open makes of a stored value what it was. Guards, which transactions write, have no secret but their name.
+// open decrypts x in place. For a guard that a transaction wrote, only the name is sealed, and the
+// value is rebuilt from it.
 func (x *CompareExchange) open(s *Sealer) (err error) {
 	if IsGuardKey(x.Key) && !strings.HasPrefix(string(x.Value), `"`) {
 		if x.Key, err = s.openName(x.Key); err == nil {
@@ -233,7 +244,8 @@ func (x *CompareExchange) open(s *Sealer) (err error) {
 	return err
 }
 
-// OpenResult makes of what a sealed command has led to what its proposer understands. cmd is the command as it was before.
+// OpenResult decrypts the result of a sealed command for its proposer. cmd is the command before it
+// was sealed.
 func (s *Sealer) OpenResult(r *Result, cmd state.Command) (err error) {
 	if r.Exchange != nil && r.Exchange.Value != nil {
 		was := CompareExchange{Key: s.name(exchangeKeyOf(cmd)), Value: r.Exchange.Value}

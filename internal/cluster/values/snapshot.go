@@ -11,33 +11,37 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// A node that lacks more than is left of the log gets all rows, in pieces. They gather beside its own under names of their own, and take their place in the
-// transaction that installs the snapshot of the log (Install): nobody ever sees half of them.
+// A node that needs compacted log entries receives the whole value store in chunks. The chunks are
+// staged next to its own data, in structures whose names have a prefix. The transaction that
+// installs the Raft snapshot swaps them in (Store.Install), so no reader ever sees a partial
+// snapshot.
 //
-// A piece is a run of records: the number of the structure (1 byte), then its fields, each with its length as a uvarint before it. Trees have two fields, key and
-// value; tables have those of their rows.
+// A chunk is a sequence of records. A record is the number of its structure (1 byte), followed by
+// its fields, each preceded by its length as a uvarint. A record of a tree has two fields, the key
+// and the value. A record of a table has the fields of a row.
 
-// incoming is what the names of rows begin with that are not in use yet.
+// stagingPrefix is the name prefix of the structures that hold a snapshot until it is installed.
 const incoming = "incoming/"
 
-// snapshotTrees are the trees of a snapshot. Their order is part of the format between nodes; new ones go to the end.
+// snapshotTrees lists the trees of a snapshot. Their order is part of the wire format, so new trees
+// go at the end.
 var snapshotTrees = [...]string{
 	expiryTree, identitiesTree, countsTree, requestsTree, requestOrderTree, goneTree, transactionProgressTree, valuesTree,
 }
 
-// Numbers of structures in pieces. Trees have their place in snapshotTrees.
+// The structure numbers of the tables. The number of a tree is its index in snapshotTrees.
 const (
 	exchangeRecord    = 64
 	transactionRecord = 65
 )
 
-// Snapshot is what the rows are at one moment.
+// Snapshot is a consistent view of the whole store.
 type Snapshot struct {
 	tx   *storage.ReadTx
 	rows *Rows
 }
 
-// Snapshot returns the rows as they are now. The caller closes it.
+// Snapshot returns a snapshot of the store's current contents. The caller must close it.
 func (v *Rows) Snapshot() (*Snapshot, error) {
 	tx, err := v.env.Read()
 	if err != nil {
@@ -46,10 +50,11 @@ func (v *Rows) Snapshot() (*Snapshot, error) {
 	return &Snapshot{tx: tx, rows: v}, nil
 }
 
-// Close ends the snapshot.
+// Close releases the snapshot.
 func (s *Snapshot) Close() { s.tx.Close() }
 
-// Pieces yields all rows in pieces of about pieceBytes, each valid until the next. The sequence ends at its first error.
+// Chunks yields the contents of the snapshot in chunks of about chunkBytes. Each chunk is valid
+// until the next one. The sequence stops at the first error.
 func (s *Snapshot) Pieces() iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		var piece []byte
@@ -115,7 +120,7 @@ func appendField(dst, field []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(field))), field...)
 }
 
-// DropIncoming forgets the pieces that have come so far.
+// DropStaged discards the chunks that have been staged so far.
 func (v *Rows) DropIncoming() error {
 	return v.env.Update(func(tx *storage.WriteTx) error {
 		for _, name := range structures() {
@@ -127,7 +132,8 @@ func (v *Rows) DropIncoming() error {
 	})
 }
 
-// TakeIncoming keeps a piece of another node's rows. The error is a *state.DecodeError for one that is damaged, else storage's.
+// StageChunk stages a chunk of another node's snapshot. It returns a *state.DecodeError for a
+// corrupt chunk, or a storage error.
 func (v *Rows) TakeIncoming(piece []byte) error {
 	return v.env.Update(func(tx *storage.WriteTx) error {
 		tables := map[byte]*table.Table{exchangeRecord: exchangeTableNamed(incoming + exchangeTable), transactionRecord: transactionTableNamed(incoming + transactionTable)}
@@ -178,7 +184,7 @@ func takeFields(b []byte, n int) (fields [][]byte, rest []byte, err error) {
 	return fields, b, nil
 }
 
-// Clear removes all rows, as part of a transaction that also removes the log.
+// Clear deletes all values, including staged ones. tx is the transaction that also deletes the log.
 func (v *Rows) Clear(tx *storage.WriteTx) error {
 	for _, name := range structures() {
 		if err := errors.Join(tx.Drop(name), tx.Drop(incoming+name)); err != nil {
@@ -188,8 +194,8 @@ func (v *Rows) Clear(tx *storage.WriteTx) error {
 	return nil
 }
 
-// Install puts the rows that have come in the place of this node's. It is part of the transaction that installs a snapshot of the log at index. Installed says that it
-// was committed.
+// Install replaces the store's contents with the staged ones. tx is the transaction that installs
+// the Raft snapshot. Call Reload after it has committed.
 func (v *Rows) Install(tx *storage.WriteTx) error {
 	for _, name := range structures() {
 		if err := errors.Join(tx.Drop(name), tx.Rename(incoming+name, name)); err != nil {
@@ -199,7 +205,8 @@ func (v *Rows) Install(tx *storage.WriteTx) error {
 	return nil
 }
 
-// Installed reads again what is known of the rows, after Install at index.
+// Reload reloads the store's cached state, after Install or Clear has been committed. index is the
+// index of the new Raft snapshot.
 func (v *Rows) Installed(index uint64) error {
 	return v.env.View(func(tx *storage.ReadTx) (err error) {
 		view, ok := tx.Tree(goneTree)
@@ -210,7 +217,7 @@ func (v *Rows) Installed(index uint64) error {
 	})
 }
 
-// structures returns the names of all that the rows consist of.
+// structures returns the names of all storage structures that make up the store.
 func structures() []string {
 	names := append([]string(nil), snapshotTrees[:]...)
 	names = append(names, newExchangeTable().Structures()...)

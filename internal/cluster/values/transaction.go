@@ -9,31 +9,35 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// GuardPrefix begins the keys of atomic guards: compare-exchange values, one for each document that a cluster-wide transaction has written,
-// whose index is that of the last one that did.
+// GuardPrefix starts the keys of atomic guards. An atomic guard is a compare-exchange value that
+// exists for each document that a cluster-wide transaction has written. Its index is the index of
+// the last such transaction.
 const GuardPrefix = "rvn-atomic/"
 
 // GuardKey returns the key of a document's guard.
 func GuardKey(id string) string { return GuardPrefix + strings.ToLower(id) }
 
-// IsGuardKey reports whether a compare-exchange value of that key is a guard.
+// IsGuardKey reports whether key is the key of an atomic guard.
 func IsGuardKey(key string) bool {
 	return len(key) >= len(GuardPrefix) && strings.EqualFold(key[:len(GuardPrefix)], GuardPrefix)
 }
 
-// Transaction is a cluster-wide transaction: compare-exchange values and documents of one database, written together where all of them are as the
-// caller has seen them, or not at all. The documents become a row, from which each node's database takes them (PendingTransactions).
-// Errors: *DatabaseMissingError, *InvalidCommandError, *TransactionConflictError, *GuardWriteError, *CompareExchangeKeyTooLongError,
+// Transaction is a cluster-wide transaction. It atomically writes compare-exchange values and
+// documents of one database, provided that none of them has changed since the caller read it. The
+// documents are stored in a row, from which each replica applies them (see
+// Reader.PendingTransactions). Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
+// *TransactionConflictError, *GuardWriteError, *CompareExchangeKeyTooLongError,
 // *CompareExchangeTooLargeError.
 type Transaction struct {
-	Name      string // of the database
+	Name      string // database name
 	Exchanges []ExchangeWrite
 	Documents []DocumentWrite
-	// Unguarded leaves the documents' guards alone: they are not looked at, and not moved.
+	// Unguarded disables the atomic guards of the documents: they are neither checked nor updated.
 	Unguarded bool `json:",omitempty"`
 }
 
-// ExchangeWrite puts or deletes a compare-exchange value that is of Index; 0 means that there is none.
+// ExchangeWrite puts or deletes a compare-exchange value, which must have the given Index. An Index
+// of 0 means that the value must not exist.
 type ExchangeWrite struct {
 	Key     string
 	Index   uint64
@@ -41,29 +45,31 @@ type ExchangeWrite struct {
 	Expires time.Time       `json:",omitzero"`
 }
 
-// DocumentWrite puts or deletes a document whose guard is of index Guard; 0 means that there is none.
+// DocumentWrite puts or deletes a document, whose atomic guard must have the index Guard. A Guard
+// of 0 means that the guard must not exist.
 type DocumentWrite struct {
 	ID         string
-	Document   json.RawMessage `json:",omitempty"` // an object; nil deletes
+	Document   json.RawMessage `json:",omitempty"` // a JSON object; nil deletes
 	Guard      uint64          `json:",omitempty"`
-	AnyGuard   bool            `json:",omitempty"` // whatever its guard is
-	SaveBefore bool            `json:",omitempty"` // keep the document as it was as a revision
+	AnyGuard   bool            `json:",omitempty"` // do not check the guard
+	SaveBefore bool            `json:",omitempty"` // save the previous version as a revision
 	// Base is the change vector that the document had on the proposing node: see
 	// docstore.Decision.Base. It is nil below state.DurabilityVersion.
 	Base *string `json:",omitempty"`
 }
 
-// ConfirmTransactions says that the database of the node called Tag has all documents of transactions up to Index. Rows that all replicas have
-// confirmed are removed, transactionsClearMax at most.
+// ConfirmTransactions records that the replica on the node with the given Tag has applied all
+// transactions up to Index. It deletes up to transactionsPurgeMax stored transactions that all
+// replicas have confirmed.
 type ConfirmTransactions struct {
 	Name, DatabaseID, Tag string
 	Index                 uint64
 }
 
-// Type implements state.Command.
+// Type returns the command's name in the log.
 func (Transaction) Type() string { return "Transaction" }
 
-// Type implements state.Command.
+// Type returns the command's name in the log.
 func (ConfirmTransactions) Type() string { return "ConfirmTransactions" }
 
 func (c Transaction) database() string         { return c.Name }
@@ -113,7 +119,7 @@ func (x *ExchangeWrite) check() error {
 	return checkExchangeKey(x.Key)
 }
 
-// TransactionOutcome is what became of a Transaction, as it is kept for a repeated request.
+// TransactionOutcome is the outcome of a Transaction, in the form that is stored for retries.
 type TransactionOutcome struct {
-	Conflict *TransactionConflictError `json:",omitempty"` // why nothing was done; nil when it was
+	Conflict *TransactionConflictError `json:",omitempty"` // why the transaction had no effect; nil if it succeeded
 }

@@ -9,14 +9,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// transactionRow is what a row says of a transaction: JSON.
+// transactionRow is the JSON form of a stored transaction.
 type transactionRow struct {
 	At        time.Time
 	Documents []DocumentWrite
 }
 
-// apply changes values and guards, and keeps the documents for the databases. A conflict is an outcome, not a refusal: a second delivery of a
-// transaction that lost must not win later.
+// apply writes the values and guards, and stores the documents for the replicas. A conflict is an
+// outcome and not a rejection, so that it is remembered: a retry of a transaction that conflicted
+// must not succeed later.
 func (c Transaction) apply(w *Writer, e state.Entry) (Outcome, error, error) {
 	conflict, err := c.conflict(w)
 	if conflict != nil || err != nil {
@@ -40,7 +41,7 @@ func (c Transaction) apply(w *Writer, e state.Entry) (Outcome, error, error) {
 	return Outcome{Transaction: &TransactionOutcome{}}, nil, err
 }
 
-// conflict returns the first value or guard that is not as the caller has seen it.
+// conflict returns the first value or guard that has changed since the caller read it, or nil.
 func (c Transaction) conflict(w *Writer) (*TransactionConflictError, error) {
 	for _, x := range c.Exchanges {
 		now, _, err := w.exchange(x.Key)
@@ -60,7 +61,7 @@ func (c Transaction) conflict(w *Writer) (*TransactionConflictError, error) {
 	return nil, nil
 }
 
-// guard returns what a write of a document does to its guard.
+// guard returns the write to the document's atomic guard that goes with d.
 func (d *DocumentWrite) guard() ExchangeWrite {
 	x := ExchangeWrite{Key: GuardKey(d.ID)}
 	if d.Document != nil {
@@ -73,7 +74,7 @@ func guardValue(id string) []byte {
 	return append(append([]byte(`{"Object":{"Id":`), state.MustMarshal(id)...), "}}"...)
 }
 
-// write does x, whose condition holds.
+// write applies x, whose condition the caller has checked.
 func (w *Writer) write(x ExchangeWrite, index uint64) error {
 	now, exists, err := w.exchange(x.Key)
 	switch {
@@ -96,16 +97,17 @@ func (w *Writer) keepTransaction(index uint64, row transactionRow) error {
 	return w.transactions.Put(w.tx, [][]byte{transactionKeyField: transactionKey(w.id, index), transactionTextField: state.MustMarshal(row)})
 }
 
-// apply notes how far the node is, and removes the rows that nobody needs any more.
+// apply records the node's progress, and deletes the transactions that all replicas have confirmed.
 func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
 	if c.DatabaseID != w.id {
-		return Outcome{}, nil, nil // a database made anew under the name
+		return Outcome{}, nil, nil // the database was recreated under the same name
 	}
 	if err := w.put(transactionProgressTree, append([]byte(w.id), c.Tag...), number(c.Index)); err != nil {
 		return Outcome{}, nil, err
 	}
 	everywhere := uint64(math.MaxUint64)
-	for _, tag := range w.topology.Nodes() { // a replica that is being filled becomes a member without the newest documents
+	// includes promotables, which can become members without having the latest documents
+	for _, tag := range w.topology.Nodes() {
 		b, ok, err := treeValue(w.tx, transactionProgressTree, append([]byte(w.id), tag...))
 		var index uint64
 		if err == nil && ok {
@@ -120,7 +122,8 @@ func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, er
 	return Outcome{}, nil, err
 }
 
-// clearTransactions removes up to n rows of the database at hand, up to an index, and returns how many of n are left to do.
+// purgeTransactions deletes up to n of the current database's transactions whose index is at most
+// last. It returns how much of the budget n is left.
 func (w *Writer) clearTransactions(n int, last uint64) (int, error) {
 	var keys [][]byte
 	if n == 0 {

@@ -10,20 +10,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// PendingTransaction has the documents of a transaction that was decided. Until all nodes have confirmed them, they are in its row.
+// PendingTransaction holds the documents of a committed transaction. They stay in the store until
+// all replicas have confirmed them.
 type PendingTransaction struct {
 	Index     uint64
 	At        time.Time // when it was proposed
 	Documents []DocumentWrite
 }
 
-// PendingTransactions calls read with the documents that were decided for d after an index, in the order of their indexes.
-// It sees what this node has applied. The sequence ends at its first error.
+// PendingTransactions calls read with the transactions of d whose index is greater than after, in
+// index order. It sees the entries that this node has applied. The sequence stops at the first
+// error.
 func (r *Reader) PendingTransactions(d *state.Database, after uint64, read func(iter.Seq2[PendingTransaction, error]) error) error {
 	return r.View(d, func(v *View) error { return read(v.Pending(after)) })
 }
 
-// Pending is PendingTransactions in the snapshot of the view.
+// Pending is like Reader.PendingTransactions, within the view's snapshot.
 func (v *View) Pending(after uint64) iter.Seq2[PendingTransaction, error] {
 	return func(yield func(PendingTransaction, error) bool) {
 		for row, err := range v.transactions.Ascend(v.tx, "", transactionKey(v.id, after+1)) {
@@ -43,7 +45,8 @@ func (v *View) Pending(after uint64) iter.Seq2[PendingTransaction, error] {
 	}
 }
 
-// KnowsRequest reports whether a command about values with that request id has an outcome: it would be given again.
+// HasRequestResult reports whether a result is stored for the Command with the given request ID. A
+// retry would return that result.
 func (r *Reader) KnowsRequest(id string) (known bool) {
 	err := r.env.View(func(tx *storage.ReadTx) (err error) {
 		_, known, err = findRequest(tx, id)
@@ -61,7 +64,8 @@ func pendingOf(row *table.Row) (PendingTransaction, error) {
 	return PendingTransaction{Index: index, At: t.At, Documents: t.Documents}, err
 }
 
-// DatabasesWithTransactions returns the ids of the databases for which there are rows of transactions, and the index of each one's first.
+// DatabasesWithTransactions returns the index of the oldest stored transaction for each database
+// that has any, by database ID.
 func (r *Reader) DatabasesWithTransactions() (first map[string]uint64, err error) {
 	first = map[string]uint64{}
 	err = r.env.View(func(tx *storage.ReadTx) error {
@@ -81,7 +85,8 @@ func (r *Reader) DatabasesWithTransactions() (first map[string]uint64, err error
 			if id == "" {
 				return nil
 			}
-			from = append([]byte(id), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff) // behind all indexes
+			// sorts after all indexes of this database
+			from = append([]byte(id), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
 		}
 	})
 	return first, err

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// View reads the compare-exchange values and identities of one database in one snapshot. What it returns are copies.
+// View reads the compare-exchange values and identities of one database from one snapshot. Its
+// methods return copies.
 type View struct {
 	tx    *storage.ReadTx
 	table *table.Table
@@ -20,10 +21,10 @@ type View struct {
 
 	transactions *table.Table
 
-	sealed func() (*Sealer, error) // of the database; nil unless it is encrypted
+	sealed func() (*Sealer, error) // returns the database's Sealer; nil unless the database is encrypted
 }
 
-// Reader reads the rows. Its methods may be called by any number of goroutines, beside the one that changes them.
+// Reader reads the store. Its methods are safe for concurrent use, also while the Raft loop writes.
 type Reader struct {
 	env          *storage.Env
 	exchange     *table.Table
@@ -32,17 +33,18 @@ type Reader struct {
 	encryption   Encryption
 }
 
-// Reader returns a reader of the rows, which opens what is sealed with e.
+// Reader returns a reader for the store, which uses e to open sealed data.
 func (v *Rows) Reader(e Encryption) *Reader {
 	return &Reader{env: v.env, exchange: newExchangeTable(), transactions: newTransactionTable(), clock: v.clock, encryption: e}
 }
 
-// View calls read with the values of d, as this node has applied them. Errors: storage's, and what read returns.
+// View calls read with the values of d, as this node has applied them. Errors: storage errors, and
+// the error of read.
 func (r *Reader) View(d *state.Database, read func(*View) error) error {
 	return r.env.View(func(tx *storage.ReadTx) error {
 		v := &View{tx: tx, table: r.exchange, id: d.ID, transactions: r.transactions}
 		if d.Encrypted {
-			var s *Sealer // for who needs it: counts and times are no secret
+			var s *Sealer // created on first use, because counts and times need no key
 			defer func() { s.Close() }()
 			v.sealed = func() (_ *Sealer, err error) {
 				if s == nil {
@@ -55,7 +57,7 @@ func (r *Reader) View(d *state.Database, read func(*View) error) error {
 	})
 }
 
-// Index returns the last entry of the log whose effect the snapshot has.
+// Index returns the index of the last log entry that was applied to the view's snapshot.
 func (v *View) Index() (uint64, error) { return readApplied(v.tx) }
 
 // Get returns the compare-exchange value of key.
@@ -71,8 +73,8 @@ func (v *View) Get(key string) (CompareExchange, bool, error) {
 	return value, true, err
 }
 
-// List yields the compare-exchange values whose keys begin with prefix, in any case, in the order of their lower-case keys. It
-// ends at its first error.
+// List yields the compare-exchange values whose keys start with prefix, ignoring case, sorted by
+// their lower-case keys. The sequence stops at the first error.
 func (v *View) List(prefix string) iter.Seq2[CompareExchange, error] {
 	if v.sealed != nil {
 		return v.listSealed(prefix)
@@ -80,7 +82,8 @@ func (v *View) List(prefix string) iter.Seq2[CompareExchange, error] {
 	return v.list(prefix)
 }
 
-// All yields all compare-exchange values in no order, which in an encrypted database costs less than List. It ends at its first error.
+// All yields all compare-exchange values in no particular order. In an encrypted database, that is
+// cheaper than List. The sequence stops at the first error.
 func (v *View) All() iter.Seq2[CompareExchange, error] {
 	return func(yield func(CompareExchange, error) bool) {
 		for value, err := range v.list("") {
@@ -97,7 +100,7 @@ func (v *View) All() iter.Seq2[CompareExchange, error] {
 	}
 }
 
-// list is List of the rows as they are.
+// list is like List, but yields the rows as they are stored, without opening them.
 func (v *View) list(prefix string) iter.Seq2[CompareExchange, error] {
 	return func(yield func(CompareExchange, error) bool) {
 		for row, err := range v.table.AscendPrefix(v.tx, "", valueKey(v.id, prefix)) {
@@ -112,7 +115,8 @@ func (v *View) list(prefix string) iter.Seq2[CompareExchange, error] {
 	}
 }
 
-// Identities yields the identities in the order of their lower-case names. It ends at its first error.
+// Identities yields the identities, sorted by their lower-case names. The sequence stops at the
+// first error.
 func (v *View) Identities() iter.Seq2[Identity, error] {
 	if v.sealed != nil {
 		return v.sealedIdentities()
@@ -120,7 +124,7 @@ func (v *View) Identities() iter.Seq2[Identity, error] {
 	return v.identities()
 }
 
-// identities is Identities of the entries as they are.
+// identities is like Identities, but yields the entries as they are stored, without opening them.
 func (v *View) identities() iter.Seq2[Identity, error] {
 	return func(yield func(Identity, error) bool) {
 		view, ok := v.tx.Tree(identitiesTree)
@@ -140,22 +144,23 @@ func (v *View) identities() iter.Seq2[Identity, error] {
 	}
 }
 
-// Counts are how many values a database has.
+// Counts holds the number of compare-exchange values and identities of a database.
 type Counts struct{ CompareExchange, Identities int64 }
 
-// Counts returns how many there are, at no cost.
+// Counts returns the counts of the database. They are stored, so it does not scan.
 func (v *View) Counts() (Counts, error) {
 	c, err := readCounts(v.tx, v.id)
 	return Counts{CompareExchange: int64(c.exchange), Identities: int64(c.identities)}, err
 }
 
-// FirstExpiry returns when the next compare-exchange value expires, which may be past; ok is false when none does.
+// FirstExpiry returns the earliest expiration time of a compare-exchange value, which may be in the
+// past. ok is false if no value expires.
 func (v *View) FirstExpiry() (due time.Time, ok bool, err error) {
 	key, due, err := firstExpiry(v.tx, v.id)
 	return due, key != nil, err
 }
 
-// Check walks over the rows of all databases and yields all that is not as the commands leave it.
+// Check verifies the values of all databases, and yields each inconsistency.
 func (r *Reader) Check() iter.Seq[error] {
 	return func(yield func(error) bool) {
 		err := r.env.View(func(tx *storage.ReadTx) error {
@@ -187,7 +192,8 @@ func (r *Reader) Check() iter.Seq[error] {
 	}
 }
 
-// checkValues compares the trees with the table: counts, expiries, requests.
+// checkValues checks the counts and the expiration entries against the table, and the two request
+// trees against each other.
 func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 	counts, expiries := map[string]valueCounts{}, uint64(0)
 	report := func(format string, args ...any) {

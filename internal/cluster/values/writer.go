@@ -10,20 +10,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Rows are the rows of all databases, for the one goroutine that changes them.
+// Store holds the values of all databases. It is for the one goroutine that changes them; other
+// goroutines use a Reader.
 //
-// Entries are applied to the rows once: a transaction that changes rows also moves applied, so that a log that is read again after a restart
-// leaves alone what is there already.
+// Each log entry is applied to the store exactly once. Every transaction also stores the index of
+// its last entry, so that a replay of the log after a restart skips the entries that are already
+// applied.
 type Rows struct {
 	env          *storage.Env
-	table        *table.Table // of compare-exchange values
+	table        *table.Table // compare-exchange values
 	transactions *table.Table
-	applied      uint64 // last entry whose effect is in the rows
-	gone         bool   // there may be rows of databases that are gone
+	applied      uint64 // index of the last entry that was applied to the store
+	gone         bool   // values of deleted databases may remain
 	clock        *clock
 }
 
-// Open finds out how far the rows in env are. env stays the caller's.
+// Open opens the store in env, and loads its applied index. The caller keeps ownership of env.
 func Open(env *storage.Env) (*Rows, error) {
 	v := &Rows{env: env, table: newExchangeTable(), transactions: newTransactionTable()}
 	err := env.View(func(tx *storage.ReadTx) (err error) {
@@ -39,7 +41,7 @@ func Open(env *storage.Env) (*Rows, error) {
 	return v, nil
 }
 
-// readApplied returns the last entry whose effect is in the rows.
+// readApplied returns the index of the last entry that was applied to the store.
 func readApplied(tx storage.Tx) (index uint64, err error) {
 	b, ok, err := treeValue(tx, valuesTree, []byte(appliedKey))
 	if err == nil && ok {
@@ -48,24 +50,24 @@ func readApplied(tx storage.Tx) (index uint64, err error) {
 	return index, err
 }
 
-// Applied returns the last entry of the log whose effect is in the rows.
+// Applied returns the index of the last log entry that was applied to the store.
 func (v *Rows) Applied() uint64 { return v.applied }
 
-// Result is what became of a Command.
+// Result is the result of applying a Command.
 type Result struct {
-	Index uint64 // of the log entry that did it: the first one's, when the request was repeated
+	Index uint64 // index of the command's log entry; for a retried request, of the first attempt
 	Outcome
-	Err error // why nothing was done; nil when it was
+	Err error // why the command had no effect; nil if it succeeded
 }
 
-// Outcome is what a Command has led to, as it is kept for a repeated request.
+// Outcome is the outcome of a Command, in the form that is stored for retries.
 type Outcome struct {
-	Exchange    *ExchangeOutcome    `json:",omitempty"` // of a PutCompareExchange or DeleteCompareExchange
-	Numbers     []int64             `json:",omitempty"` // what commands about identities, and ExpireCompareExchange, say
-	Transaction *TransactionOutcome `json:",omitempty"` // of a Transaction, whose conflict is also the result's Err
+	Exchange    *ExchangeOutcome    `json:",omitempty"` // for PutCompareExchange and DeleteCompareExchange
+	Numbers     []int64             `json:",omitempty"` // for the identity commands and ExpireCompareExchange
+	Transaction *TransactionOutcome `json:",omitempty"` // for a Transaction, whose conflict is also Result.Err
 }
 
-// result returns the outcome as a proposer gets it.
+// result returns the outcome in the form that the proposer receives.
 func (o Outcome) result(index uint64) Result {
 	r := Result{Index: index, Outcome: o}
 	if o.Transaction != nil && o.Transaction.Conflict != nil {
@@ -74,30 +76,31 @@ func (o Outcome) result(index uint64) Result {
 	return r
 }
 
-// ExchangeOutcome is what became of a put or delete of a compare-exchange value.
+// ExchangeOutcome is the outcome of putting or deleting a compare-exchange value.
 type ExchangeOutcome struct {
 	Successful bool
-	// Index is the value's: the new one, or the one that was in the way. Where there is none it is that of the command.
+	// Index is the index of the new value or, on failure, of the conflicting one. If there is no
+	// such value, it is the index of the command.
 	Index uint64
-	// Value is the JSON that was put or deleted, or was in the way; nil where there is none. A delete that is repeated
-	// under its request id does not have it any more.
+	// Value is the JSON that was put or deleted or, on failure, the conflicting value. It is nil if
+	// there is none, and for a retried delete, because the deleted value is not stored.
 	Value json.RawMessage `json:"-"`
 }
 
-// Writer changes rows in one transaction, for a run of log entries.
+// Writer applies a batch of log entries to the store in one transaction.
 type Writer struct {
 	tx           *storage.WriteTx
 	table        *table.Table
 	transactions *table.Table
 	applied      uint64
-	id           string          // of the database of the entry at hand
-	topology     *state.Topology // of the nodes that hold it
-	gone         bool            // some database went
+	id           string          // ID of the current entry's database
+	topology     *state.Topology // topology of that database
+	gone         bool            // a database was marked as dropped
 	clock        *clock
 	change       Change // what the current entry has done so far
 }
 
-// Begin starts a transaction. End it with Commit or Rollback.
+// Begin starts a transaction. End it with Store.Commit or Writer.Rollback.
 func (v *Rows) Begin() (*Writer, error) {
 	tx, err := v.env.Write()
 	if err != nil {
@@ -106,7 +109,7 @@ func (v *Rows) Begin() (*Writer, error) {
 	return &Writer{tx: tx, table: v.table, transactions: v.transactions, applied: v.applied, clock: v.clock}, nil
 }
 
-// Commit makes what w did durable.
+// Commit makes w's changes durable, together with its applied index.
 func (v *Rows) Commit(w *Writer) error {
 	if err := w.put(valuesTree, []byte(appliedKey), number(w.applied)); err != nil {
 		w.tx.Rollback()
@@ -119,13 +122,14 @@ func (v *Rows) Commit(w *Writer) error {
 	return nil
 }
 
-// Also does something else in the same transaction.
+// WithTx calls do with w's transaction, so that other changes commit atomically with it.
 func (w *Writer) Also(do func(tx *storage.WriteTx) error) error { return do(w.tx) }
 
-// Rollback drops what w did.
+// Rollback discards w's changes.
 func (w *Writer) Rollback() { w.tx.Rollback() }
 
-// Run applies e's command, once. err is the disk's; the transaction must be dropped then.
+// Apply applies the command of e, unless its request ID has been seen before. A rejection is
+// returned in Result.Err. The error is a storage error, after which the caller must roll back.
 func (w *Writer) Run(s *state.State, cmd Command, e state.Entry) (Result, error) {
 	w.applied = e.Index
 	before, ok, err := findRequest(w.tx, e.RequestID)
@@ -136,9 +140,10 @@ func (w *Writer) Run(s *state.State, cmd Command, e state.Entry) (Result, error)
 	switch {
 	case err != nil:
 	case e.SealedFor != "" && e.SealedFor != d.ID, e.SealedFor == "" && d.Encrypted:
-		err = &state.DatabaseMissingError{Name: cmd.database()} // it was another one when that was proposed
+		// the name belonged to another database when the command was proposed
+		err = &state.DatabaseMissingError{Name: cmd.database()}
 	case e.SealedFor == "":
-		err = cmd.check() // nobody can tell that of what is sealed
+		err = cmd.check() // a sealed command cannot be validated here
 	}
 	if err != nil {
 		return Result{Index: e.Index, Err: err}, nil
@@ -155,7 +160,8 @@ func (w *Writer) Run(s *state.State, cmd Command, e state.Entry) (Result, error)
 	return out.result(e.Index), w.remember(e.RequestID, e.Index, out)
 }
 
-// completeRepeated gives a repeated request the value that belongs to its outcome and is not kept with it.
+// completeRetry adds the compare-exchange value to the result of a retried request, because the
+// stored outcome omits it.
 func (w *Writer) completeRepeated(s *state.State, cmd Command, before *Result, err error) error {
 	put, isPut := cmd.(PutCompareExchange)
 	if err != nil || before.Exchange == nil {
@@ -183,7 +189,8 @@ func (w *Writer) completeRepeated(s *state.State, cmd Command, before *Result, e
 	return err
 }
 
-// exchangeKeyOf returns the key that a command about a single compare-exchange value names; empty for others.
+// exchangeKeyOf returns the key of a command for a single compare-exchange value, or "" for other
+// commands.
 func exchangeKeyOf(cmd state.Command) string {
 	switch c := cmd.(type) {
 	case PutCompareExchange:
@@ -195,7 +202,7 @@ func exchangeKeyOf(cmd state.Command) string {
 	}
 }
 
-// findRequest returns what became of a request, while that is remembered.
+// findRequest returns the result of the request with the given ID, if it is still remembered.
 func findRequest(tx storage.Tx, id string) (Result, bool, error) {
 	if id == "" {
 		return Result{}, false, nil
@@ -214,7 +221,7 @@ func findRequest(tx storage.Tx, id string) (Result, bool, error) {
 	return out.result(index), true, err
 }
 
-// remember keeps the outcome of a request, and forgets the oldest beyond valueRequestsMax.
+// recordRequest stores the outcome of a request, and drops the oldest one beyond valueRequestsMax.
 func (w *Writer) remember(id string, index uint64, out Outcome) error {
 	if id == "" {
 		return nil
@@ -243,7 +250,7 @@ func (w *Writer) remember(id string, index uint64, out Outcome) error {
 	return w.delete(requestsTree, oldID)
 }
 
-// exchange returns the value of key in the database at hand.
+// exchange returns the compare-exchange value of key in the current database.
 func (w *Writer) exchange(key string) (CompareExchange, bool, error) {
 	row, ok, err := w.table.Get(w.tx, valueKey(w.id, key))
 	if err != nil || !ok {
@@ -258,7 +265,7 @@ func (c PutCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, err
 	if err != nil {
 		return Outcome{}, nil, err
 	}
-	if c.Index != now.Index { // that of a missing one is 0
+	if c.Index != now.Index { // a missing value has index 0
 		return refusedExchange(now, exists, e), nil, nil
 	}
 	name := c.Key
@@ -271,7 +278,7 @@ func (c PutCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, err
 	return Outcome{Exchange: &ExchangeOutcome{Successful: true, Index: e.Index, Value: c.Value}}, nil, nil
 }
 
-// refusedExchange is the outcome of a command that took another value for granted than now.
+// failedExchange returns the outcome of a command whose expected index does not match current.
 func refusedExchange(now CompareExchange, exists bool, e state.Entry) Outcome {
 	out := &ExchangeOutcome{Index: e.Index}
 	if exists {
@@ -303,7 +310,8 @@ func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, ol
 	})
 }
 
-// dropExpiry is the beginning of each change of a compare-exchange value.
+// dropExpiry deletes the expiration entry of old, if it has one. Every change of a compare-exchange
+// value starts with this call, so it also records the change in the tracker.
 func (w *Writer) dropExpiry(key []byte, old CompareExchange) error {
 	w.clock.note(w.id, w.applied)
 	if old.Expires.IsZero() {
@@ -363,7 +371,7 @@ func (ExpireCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, er
 }
 
 func (c NextIdentities) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
-	for _, take := range c.Takes { // all or none
+	for _, take := range c.Takes { // check all identities first, so that the command is atomic
 		now, _, err := w.identity(take.Identity)
 		if err != nil {
 			return Outcome{}, nil, err
@@ -401,7 +409,7 @@ func (c SeedIdentity) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
 	return Outcome{Numbers: []int64{now.Last}}, nil, nil
 }
 
-// identity returns the counter called name; one that does not exist has given nothing.
+// identity returns the named identity. One that does not exist has a Last of 0.
 func (w *Writer) identity(name string) (Identity, bool, error) {
 	b, ok, err := treeValue(w.tx, identitiesTree, valueKey(w.id, name))
 	if err != nil || !ok {
@@ -421,7 +429,7 @@ func (w *Writer) putIdentity(now Identity, exists bool) error {
 	return w.put(identitiesTree, valueKey(w.id, now.Name), append(number(uint64(now.Last)), now.Name...))
 }
 
-// count moves the counts of the database at hand.
+// addCounts adds to the counts of the current database.
 func (w *Writer) count(exchange, identities int64) error {
 	c, err := readCounts(w.tx, w.id)
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package databasetest opens databases in memory with a clock that stands still until the test moves it.
+// Package databasetest opens in-memory databases with a clock that only the test advances.
 //
-// Start at Open. Only tests import the package: those of what works on an open database as time goes by.
+// Start at Open. The package is for tests of code that works on an open database over time.
 package databasetest
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// DB is an open database. What is named Must fails the test instead of returning an error.
+// DB is an open database. Its Must methods fail the test instead of returning an error.
 type DB struct {
 	*database.DB
 	now  atomic.Pointer[time.Time]
@@ -29,13 +29,13 @@ type DB struct {
 	scripts *script.Engine
 }
 
-// Open makes a database in which it is now.
+// Open creates a database whose clock is set to now.
 func Open(t rapid.TB, now time.Time) *DB {
 	t.Helper()
 	return OpenWith(t, now, nil)
 }
 
-// OpenWith is Open with what runs scripts.
+// OpenWith is like Open, with a script engine.
 func OpenWith(t rapid.TB, now time.Time, scripts *script.Engine) *DB {
 	t.Helper()
 	d := &DB{t: t, disk: memfs.New(), scripts: scripts}
@@ -44,10 +44,10 @@ func OpenWith(t rapid.TB, now time.Time, scripts *script.Engine) *DB {
 	return d
 }
 
-// Now is the time for the database.
+// Now returns the time on the database's clock.
 func (d *DB) Now() time.Time { return *d.now.Load() }
 
-// SetNow moves the clock.
+// SetNow sets the database's clock.
 func (d *DB) SetNow(now time.Time) { d.now.Store(&now) }
 
 func (d *DB) open() {
@@ -60,13 +60,13 @@ func (d *DB) open() {
 	d.must(err)
 }
 
-// MustClose closes it.
+// MustClose closes the database.
 func (d *DB) MustClose() {
 	d.t.Helper()
 	d.must(d.Close())
 }
 
-// MustReopen closes and opens it.
+// MustReopen closes the database and opens it again.
 func (d *DB) MustReopen() {
 	d.t.Helper()
 	d.MustClose()
@@ -79,7 +79,7 @@ func (d *DB) MustDo(cmd database.Command) {
 	d.must(d.Do(context.Background(), cmd))
 }
 
-// MustPut stores a document, whose text is JSON.
+// MustPut stores a document given as JSON text.
 func (d *DB) MustPut(id, text string) {
 	d.t.Helper()
 	data, err := jsondoc.Parse([]byte(text))
@@ -87,7 +87,8 @@ func (d *DB) MustPut(id, text string) {
 	d.MustDo(&database.Put{In: docstore.Put{ID: id, Data: data}})
 }
 
-// MustView runs fn on a snapshot, after a check of all documents and what belongs to them.
+// MustView checks the consistency of all documents and extensions, and then runs fn on the same
+// snapshot.
 func (d *DB) MustView(fn func(tx *storage.ReadTx) error) {
 	d.t.Helper()
 	d.must(d.View(func(tx *storage.ReadTx) error {

@@ -1,7 +1,9 @@
-// Package recording is the file in which a database's write commands are recorded, so that they can be run again elsewhere.
+// Package recording defines the file format in which a database's write commands are recorded, so
+// that they can be replayed elsewhere.
 //
-// Start at AppendEntry (entry.go) and Reader (reader.go); the bytes stand in format.go and docs/format/recording.md.
+// Start at AppendEntry (entry.go) and Reader (reader.go). The byte layout is in format.go and
+// docs/format/recording.md.
 //
-// It knows commands as a kind and a list of fields. What the fields of a kind mean, and what to do with them, is for package
-// database to say; it holds no file and no lock.
+// To this package, a command is a kind and a list of fields. Package database defines what the
+// fields mean and how to run them. This package opens no files and takes no locks.
 package recording

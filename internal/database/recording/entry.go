@@ -11,23 +11,23 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Header is what a file says of itself.
+// Header is the header of a recording file.
 type Header struct {
-	DatabaseID string // of DatabaseIDBytes
+	DatabaseID string // DatabaseIDBytes long
 	Started    time.Time
 }
 
-// Entry is one command as it was run, and how it ended.
+// Entry is one recorded command with its outcome.
 type Entry struct {
 	Kind      Kind
 	Committed bool
-	Fault     fault.Kind // of its error, when it was not committed
-	Tx        uint64     // the transaction that it ran in; 0 when there was none
-	At        time.Time  // when it was answered
+	Fault     fault.Kind // the kind of its error, if it was not committed
+	Tx        uint64     // the transaction that it ran in; 0 if there was none
+	At        time.Time  // when the command completed
 	Fields    [][]byte   // see Kind
 }
 
-// AppendHeader appends the first bytes of a file.
+// AppendHeader appends the file header.
 func AppendHeader(dst []byte, h Header) []byte {
 	invariant.Assert(len(h.DatabaseID) == DatabaseIDBytes, "database id of %d bytes", len(h.DatabaseID))
 	base := len(dst)
@@ -41,7 +41,8 @@ func AppendHeader(dst []byte, h Header) []byte {
 	return dst
 }
 
-// DecodeHeader takes the header that src begins with. *DecodeError, *NewerFormatError.
+// DecodeHeader decodes the header at the start of src. The error is a *DecodeError or a
+// *NewerFormatError.
 func DecodeHeader(src []byte) (h Header, rest []byte, err error) {
 	if len(src) < HeaderBytes || binary.LittleEndian.Uint64(src[magicOff:]) != magic {
 		return h, src, &DecodeError{Reason: "it does not begin as a recording does"}
@@ -58,7 +59,8 @@ func DecodeHeader(src []byte) (h Header, rest []byte, err error) {
 	return h, src[HeaderBytes:], nil
 }
 
-// AppendEntry appends an entry. One with more than BodyBytesMax loses its fields, and is Other.
+// AppendEntry appends an entry. If its body would exceed BodyBytesMax, it is recorded as Other,
+// without fields.
 func AppendEntry(dst []byte, e Entry) []byte {
 	base := len(dst)
 	dst = AppendFields(append(dst, make([]byte, entryHead)...), e.Fields)
@@ -81,8 +83,8 @@ func hashOf(entry []byte) uint64 {
 	return xxh3.HashSeed(entry[entryHead:], xxh3.Hash(entry[:hashOff]))
 }
 
-// DecodeEntry takes the entry that src begins with; its fields lie in src. *DecodeError, and *CutShortError when src ends
-// before the entry does.
+// DecodeEntry decodes the entry at the start of src. Its fields point into src. The error is a
+// *CutShortError if src ends before the entry does, and a *DecodeError otherwise.
 func DecodeEntry(src []byte) (e Entry, rest []byte, err error) {
 	size, err := entryBytes(src)
 	if err != nil {
@@ -109,7 +111,7 @@ func DecodeEntry(src []byte) (e Entry, rest []byte, err error) {
 	return e, rest, err
 }
 
-// entryBytes returns the length of the entry that src begins with, which may be longer than src.
+// entryBytes returns the length of the entry at the start of src, which may exceed len(src).
 func entryBytes(src []byte) (int, error) {
 	if len(src) < entryHead {
 		return 0, &CutShortError{Bytes: len(src)}
@@ -121,7 +123,7 @@ func entryBytes(src []byte) (int, error) {
 	return entryHead + int(body), nil
 }
 
-// AppendFields appends fields: each with its length, a varint, before it.
+// AppendFields appends fields, each prefixed with its length as a varint.
 func AppendFields(dst []byte, fields [][]byte) []byte {
 	for _, f := range fields {
 		dst = append(binary.AppendUvarint(dst, uint64(len(f))), f...)
@@ -129,7 +131,7 @@ func AppendFields(dst []byte, fields [][]byte) []byte {
 	return dst
 }
 
-// DecodeFields takes all of src apart; the fields lie in it. *DecodeError.
+// DecodeFields decodes all of src into fields that point into it. The error is a *DecodeError.
 func DecodeFields(src []byte) (fields [][]byte, err error) {
 	for len(src) > 0 {
 		length, n := binary.Uvarint(src)

@@ -6,29 +6,27 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// DecodeError reports bytes that are no recording, or not as they were written.
+// DecodeError reports data that is not a recording, or is corrupt.
 type DecodeError struct{ Reason string }
 
-// Kind is Invalid: who sends a recording may send anything.
+// Kind returns Invalid, because a recording is untrusted input.
 func (*DecodeError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *DecodeError) Error() string { return "recording: " + e.Reason }
 
-// NewerFormatError reports a recording of a later version.
+// NewerFormatError reports a recording in a newer format.
 type NewerFormatError struct{ Found, Readable uint16 }
 
-// Kind is Invalid.
 func (*NewerFormatError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NewerFormatError) Error() string {
 	return fmt.Sprintf("recording has format %d, this version reads up to %d", e.Found, e.Readable)
 }
 
-// CutShortError reports the end of a recording in the middle of an entry, as it is when the disk was full or the power was cut.
-// All entries before it are whole.
-type CutShortError struct{ Bytes int } // that were left
+// CutShortError reports a recording that ends in the middle of an entry, as it does after a full
+// disk or a power cut. All earlier entries are complete.
+type CutShortError struct{ Bytes int } // the length of the partial entry
 
-// Kind is Invalid.
 func (*CutShortError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *CutShortError) Error() string {

@@ -1,47 +1,49 @@
 package recording
 
-// Version is the format that this code writes, and the only one that it reads.
+// Version is the format version that this package writes, and the only one that it reads.
 const Version = 1
 
-// magic begins each file: "rookrecd", little-endian.
+// magic starts every file: "rookrecd", little-endian.
 const magic uint64 = 0x646365726b6f6f72
 
-// Offsets in the header of a file. All numbers are little-endian.
+// Offsets in the file header, followed by offsets in an entry. All numbers are little-endian.
 const (
 	magicOff     = 0  // u64
-	versionOff   = 8  // u16, then 6 bytes zero
+	versionOff   = 8  // u16, then 6 zero bytes
 	startedOff   = 16 // i64, nanoseconds since 1970
-	databaseOff  = 24 // DatabaseIDBytes of text, then 2 bytes zero
+	databaseOff  = 24 // DatabaseIDBytes of text, then 2 zero bytes
 	headHashOff  = 48 // u64, XXH3-64 of the bytes before it
 	HeaderBytes  = 56
 	databaseEnd  = databaseOff + DatabaseIDBytes
-	entrySizeOff = 0  // u32, bytes of the body
+	entrySizeOff = 0  // u32, length of the body
 	kindOff      = 4  // u8, see Kind
-	outcomeOff   = 5  // u8, 0: committed; else the fault.Kind of its error and one; then 2 bytes zero
+	outcomeOff   = 5  // u8, 0 if committed, else the fault.Kind of the error plus 1; then 2 zero bytes
 	txOff        = 8  // u64, the transaction
-	atOff        = 16 // i64, nanoseconds since 1970: when it was answered
+	atOff        = 16 // i64, completion time in nanoseconds since 1970
 	hashOff      = 24 // u64, XXH3-64 of the bytes before it and the body
 	entryHead    = 32
 )
 
-// DatabaseIDBytes is the length of a database's id.
+// DatabaseIDBytes is the length of a database ID.
 const DatabaseIDBytes = 22
 
-// Kind says which command an entry holds. The numbers are part of the format.
+// Kind identifies the command in an entry. Its values are part of the format.
 type Kind uint8
 
 // The kinds, with their fields. Numbers are 8 bytes, big-endian.
 const (
-	Other        Kind = 0  // cannot be run again; no fields
-	Put          Kind = 1  // id as asked, id as stored, expectation, separator, document as JSON text
-	Delete       Kind = 2  // id, expectation
-	DeletePrefix Kind = 3  // prefix
-	Batch        Kind = 4  // a command each: its kind in one byte, then its fields
-	NextHiLo     Kind = 5  // tag, last size, last range at (nanoseconds since 1970, or empty), last max
-	ReturnHiLo   Kind = 6  // tag, last, end
-	Counters     Kind = 7  // id of the document; then for each act its number (0 get, 1 increment, 2 put, 3 delete) in one byte, delta or value, name
-	ChangeSeries Kind = 10 // id, name, deleted ranges (first and last time), appended entries, increments
-	CopySeries   Kind = 11 // id, name, id and name of the target, first and last time
+	Other        Kind = 0 // cannot be replayed; no fields
+	Put          Kind = 1 // requested ID, stored ID, precondition, separator, document as JSON text
+	Delete       Kind = 2 // ID, precondition
+	DeletePrefix Kind = 3 // prefix
+	Batch        Kind = 4 // one field per command: its kind in one byte, then its fields
+	NextHiLo     Kind = 5 // tag, last size, last range at (nanoseconds since 1970, or empty), last max
+	ReturnHiLo   Kind = 6 // tag, last, end
+	// document ID; then for each operation its kind in one byte (0 get, 1 increment, 2 put, 3
+	// delete), delta or value, and name
+	Counters     Kind = 7
+	ChangeSeries Kind = 10 // ID, name, deleted ranges (first and last time), appended entries, increments
+	CopySeries   Kind = 11 // ID, name, ID and name of the target, first and last time
 
 	kindEnd Kind = 12
 )

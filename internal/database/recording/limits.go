@@ -1,7 +1,9 @@
 package recording
 
-// BodyBytesMax bounds the body of an entry: the largest request and more. A longer one is recorded as Other.
+// BodyBytesMax limits the body of an entry. It exceeds the largest request. A longer command is
+// recorded as Other.
 const BodyBytesMax = 1 << 29
 
-// readAheadBytes is how much memory is taken for a body before its first byte came: a length alone costs nothing.
+// readAheadBytes is the most memory that is allocated for a body before any of it has been read, so
+// that a forged length is cheap.
 const readAheadBytes = 64 << 10

@@ -5,14 +5,15 @@ import (
 	"io"
 )
 
-// Reader takes a recording apart, entry by entry.
+// Reader reads a recording one entry at a time.
 type Reader struct {
 	from   io.Reader
 	header Header
-	buf    []byte // the entry
+	buf    []byte // the current entry
 }
 
-// NewReader reads the header. *DecodeError, *NewerFormatError, and errors of from.
+// NewReader reads the header of a recording. It returns a *DecodeError, a *NewerFormatError, or an
+// error of from.
 func NewReader(from io.Reader) (*Reader, error) {
 	r := &Reader{from: from}
 	if err := r.fill(HeaderBytes); err != nil {
@@ -26,11 +27,12 @@ func NewReader(from io.Reader) (*Reader, error) {
 	return r, err
 }
 
-// Header is what the file says of itself.
+// Header returns the file header.
 func (r *Reader) Header() Header { return r.header }
 
-// Next returns the next entry, whose fields are valid until the next call. io.EOF at the end; *CutShortError when that is in the
-// middle of an entry, *DecodeError, and errors of the underlying reader.
+// Next returns the next entry, whose fields are valid until the next call. At the end of the
+// recording it returns io.EOF, or a *CutShortError if that is in the middle of an entry. It can
+// also return a *DecodeError or an error of the underlying reader.
 func (r *Reader) Next() (Entry, error) {
 	r.buf = r.buf[:0]
 	if err := r.fill(entryHead); err != nil {
@@ -47,7 +49,8 @@ func (r *Reader) Next() (Entry, error) {
 	return e, err
 }
 
-// fill makes buf size bytes long. It takes memory as the bytes come, so that a length that lies costs nothing.
+// fill reads until buf is size bytes long. It allocates as the data arrives, so that a forged
+// length cannot force a large allocation.
 func (r *Reader) fill(size int) error {
 	for len(r.buf) < size {
 		have := len(r.buf)

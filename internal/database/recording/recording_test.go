@@ -40,7 +40,8 @@ func drawEntry(t *rapid.T) recording.Entry {
 	return e
 }
 
-// TestReader_GivesWhatWasAppended, however the bytes come, and wherever they end.
+// The reader returns the appended entries, however the input is split into reads and wherever it is
+// truncated.
 func TestReader_GivesWhatWasAppended(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		file := recording.AppendHeader(nil, header())
@@ -79,7 +80,6 @@ func TestReader_GivesWhatWasAppended(t *testing.T) {
 	})
 }
 
-// TestReader_SeesEveryFlippedBit.
 func TestReader_SeesEveryFlippedBit(t *testing.T) {
 	file := recording.AppendEntry(recording.AppendHeader(nil, header()), recording.Entry{
 		Kind: recording.Put, Committed: true, Tx: 9, At: time.Unix(1, 2), Fields: [][]byte{[]byte("a"), nil, []byte("{}")},
@@ -106,7 +106,7 @@ func TestNewReader_RefusesALaterVersion(t *testing.T) {
 	}
 }
 
-// TestReader_TakesNoMemoryOnTheStrengthOfALength: an entry that announces half a gigabyte and has four bytes.
+// The entry claims to be half a gigabyte long, but has only four bytes.
 func TestReader_TakesNoMemoryOnTheStrengthOfALength(t *testing.T) {
 	file := append(recording.AppendHeader(nil, header()), 0, 0, 0, 0x20)
 	file = append(file, make([]byte, 32)...)
@@ -125,7 +125,7 @@ func TestReader_TakesNoMemoryOnTheStrengthOfALength(t *testing.T) {
 	}
 }
 
-// TestFormat_PageShowsTheBytes holds docs/format/recording.md to the code.
+// The example in docs/format/recording.md matches the encoder.
 func TestFormat_PageShowsTheBytes(t *testing.T) {
 	got := recording.AppendEntry(recording.AppendHeader(nil, header()), recording.Entry{
 		Kind: recording.Delete, Committed: true, Tx: 7, At: time.Unix(0, 2), Fields: [][]byte{[]byte("a"), []byte("any")},

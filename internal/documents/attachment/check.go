@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Check walks over all attachments and contents, and yields what is not as this package leaves it. revisions are the lists of all revisions, which hold
-// references too. That documents exist and have the lists that List makes is for their owner to compare.
+// Check verifies all attachments and contents, and yields an error for each inconsistency.
+// revisions yields the attachment lists of all revisions, which also hold references. The caller
+// must check that the documents exist and that their lists match the result of List.
 func (s *Store) Check(tx storage.Tx, revisions iter.Seq2[[]byte, error]) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{store: s, tx: tx, yield: yield, references: map[blob.Hash]int64{}}
@@ -28,13 +29,13 @@ func (s *Store) Check(tx storage.Tx, revisions iter.Seq2[[]byte, error]) iter.Se
 	}
 }
 
-// checker is one run of Check.
+// checker holds the state of one call of Check.
 type checker struct {
 	store      *Store
 	tx         storage.Tx
 	yield      func(error) bool
 	stopped    bool
-	references map[blob.Hash]int64 // that were found
+	references map[blob.Hash]int64 // references found so far, by content
 }
 
 func (c *checker) report(err error) {
@@ -46,7 +47,7 @@ func (c *checker) report(err error) {
 func (c *checker) attachments() {
 	for row, err := range c.store.rows.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
-			return // the table's own check has reported it
+			return // the table's Check has reported the error
 		}
 		a, err := decode(&row)
 		if err == nil {
@@ -89,11 +90,11 @@ func (c *checker) revisions(lists iter.Seq2[[]byte, error]) {
 	}
 }
 
-// blobs compares the references that were found with those that the contents count.
+// blobs compares the references that were found with the reference count of each blob.
 func (c *checker) blobs() {
 	for b, err := range c.store.blobs.All(c.tx) {
 		if err != nil {
-			return // reported before
+			return // the blob store's Check has reported the error
 		}
 		if found := c.references[b.Hash]; found != b.References {
 			c.report(&CorruptError{Where: "blobs", Key: b.Hash.String(), Why: fmt.Sprintf("it counts %d references, there are %d", b.References, found)})

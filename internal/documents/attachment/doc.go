@@ -1,10 +1,14 @@
-// Package attachment keeps which contents documents have under which names.
+// Package attachment stores the attachments of documents: a mapping from a document and a name to a
+// content.
 //
 // Start at Store.Put (write.go) and Store.Get (read.go).
 //
-// The contents themselves are blobs, each there once however many attachments there are of it. An attachment is a row that holds one reference to its
-// content. A revision holds references too, without rows: the list in its metadata says which (list.go), and never changes.
+// The contents are stored by package blob, once each, however many attachments share them. An
+// attachment is a row that holds one reference to its content. A revision holds references too, but
+// has no rows: the attachment list in its metadata (list.go) names the contents, and never changes.
 //
-// It knows documents by their lower-case id only, and whether there is one is its caller's to know. Every method works in the transaction that it is given;
-// reading ones may be called by any number of goroutines, writing ones by one at a time. On disk: docs/format/attachment.md.
+// The package identifies a document only by its lower-case ID; the caller must check that the
+// document exists. Every method runs in the transaction that it is given. Any number of goroutines
+// may read, but only one at a time may write. The on-disk format is described in
+// docs/format/attachment.md.
 package attachment

@@ -6,16 +6,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// NameError reports a name or content type that no attachment can have. Nothing was written.
+// NameError reports an invalid attachment name or content type. Nothing was written.
 type NameError struct {
 	What string // "name" or "content type"
-	Text string // as given, shortened when it is too long
+	Text string // the invalid value, truncated if it is too long
 	Why  string
-	// TooLong tells a bound from a bad text.
+	// TooLong is true if the value exceeds a length limit, and false if it is malformed.
 	TooLong bool
 }
 
-// Kind implements the fault package's contract.
 func (e *NameError) Kind() fault.Kind {
 	if e.TooLong {
 		return fault.TooLarge
@@ -27,14 +26,14 @@ func (e *NameError) Error() string {
 	return fmt.Sprintf("%s of an attachment %q: %s", e.What, e.Text, e.Why)
 }
 
-// ConflictError reports a write refused because the attachment is not what the caller expects. Nothing was written.
+// ConflictError reports a write that was refused because the attachment does not have the expected
+// change vector. Nothing was written.
 type ConflictError struct {
 	Document, Name string
-	Expected       string // the change vector the caller saw last; empty: that there was none
-	Actual         string // the stored one; empty: there is no such attachment
+	Expected       string // the change vector that the caller last saw; empty if it expected no attachment
+	Actual         string // the stored change vector; empty if the attachment does not exist
 }
 
-// Kind implements the fault package's contract.
 func (e *ConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *ConflictError) Error() string {
@@ -50,24 +49,22 @@ func (e *ConflictError) Error() string {
 		e.Name, e.Document, is, expected)
 }
 
-// MissingError reports that something was to be done with an attachment that is not there. Nothing was written.
+// MissingError reports an operation on an attachment that does not exist. Nothing was written.
 type MissingError struct{ Document, Name string }
 
-// Kind implements the fault package's contract.
 func (e *MissingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *MissingError) Error() string {
 	return fmt.Sprintf("Attachment %s of document %s does not exist", e.Name, e.Document)
 }
 
-// CorruptError reports something stored that this package cannot have written.
+// CorruptError reports stored data that this package cannot have written.
 type CorruptError struct {
-	Where string // a table or tree, or a list
-	Key   string // in it
+	Where string // the table, tree or attachment list
+	Key   string // the key of the damaged entry
 	Why   string
 }
 
-// Kind implements the fault package's contract.
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string { return fmt.Sprintf("%s, key %q: %s", e.Where, e.Key, e.Why) }

@@ -9,11 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// What attachments are on disk. The page docs/format/attachment.md says the same. Integers are big-endian.
+// The on-disk format of attachments, also described in docs/format/attachment.md. Integers are
+// big-endian.
 //
-//	field  bytes  what
-//	    0  2…769  id of the document in lower case, then a zero byte
-//	    1  1…768  name in lower case; with field 0 the primary key
+//	field  bytes  content
+//	    0  2…769  lower-case document ID, then a zero byte
+//	    1  1…768  lower-case name; fields 0 and 1 are the primary key
 //	    2  1…512  name as given
 //	    3      8  etag
 //	    4      …  change vector as text
@@ -21,7 +22,8 @@ import (
 //	    6     32  hash of the content
 //	    7      8  length of the content
 //
-// The tree of state has one key, "held", with the number (8 bytes) of references that revisions hold; 0 when it is missing.
+// The state tree has one key, "held". Its value (8 bytes) is the number of references that
+// revisions hold. A missing key means 0.
 const (
 	rowsTable = "attachments"
 	rowKind   = 6
@@ -50,17 +52,18 @@ func newRows() *table.Table {
 	})
 }
 
-// CopyParts says how all that a store keeps is copied into another environment, without the contents; see storage.Copy.
+// CopyParts returns the tables and trees that storage.Copy needs to copy the store into another
+// environment. It does not include the contents.
 func CopyParts() []storage.Part {
 	return []storage.Part{newRows().Part(), storage.TreePart(stateTree)}
 }
 
-// documentKey is the first field of the attachments of a document.
+// documentKey returns field 0 of a document's attachment rows.
 func documentKey(document []byte) []byte {
 	return append(append(make([]byte, 0, len(document)+1), document...), 0)
 }
 
-// fieldsOf returns a as a row.
+// encodeFields returns the row fields of a.
 func fieldsOf(a *Attachment, document []byte) [][]byte {
 	return [][]byte{
 		fieldDocument: documentKey(document), fieldNameKey: docrow.AppendFolded(nil, a.Name), fieldName: []byte(a.Name),
@@ -69,7 +72,7 @@ func fieldsOf(a *Attachment, document []byte) [][]byte {
 	}
 }
 
-// decode reads a row.
+// decode decodes an attachment row.
 func decode(row *table.Row) (Attachment, error) {
 	if len(row.Field(fieldEtag)) != 8 || len(row.Field(fieldLength)) != 8 || len(row.Field(fieldHash)) != len(blob.Hash{}) {
 		return Attachment{}, corruptRow(row, "a field has another length")

@@ -1,9 +1,10 @@
 package attachment
 
-// Bounds of what an attachment is called. Passing one is an error of kind TooLarge.
+// Limits on names and content types. Exceeding one is an error of kind TooLarge.
 const (
-	// NameBytesMax bounds a name. Its lower-case form can be half as long again, and must fit an index behind the longest id.
+	// NameBytesMax limits the length of a name. The lower-case form can be 50% longer, and must fit
+	// into an index key after the longest document ID.
 	NameBytesMax = 512
-	// ContentTypeBytesMax bounds a content type, which is sent back in a header.
+	// ContentTypeBytesMax limits the length of a content type, which is returned in an HTTP header.
 	ContentTypeBytesMax = 512
 )

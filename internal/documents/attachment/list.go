@@ -5,8 +5,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// List returns what the metadata of a document says of its attachments: a JSON array of Name, Hash, ContentType and Size, by lower-case
-// name. Without any it is nil.
+// List returns the attachment list for a document's metadata: a JSON array of objects with Name,
+// Hash, ContentType and Size, sorted by lower-case name. It returns nil if the document has no
+// attachments.
 func (s *Store) List(tx storage.Tx, document []byte) ([]byte, error) {
 	var list []byte
 	for a, err := range s.Of(tx, document) {
@@ -26,12 +27,14 @@ func (s *Store) List(tx storage.Tx, document []byte) ([]byte, error) {
 	return list, nil
 }
 
-// AppendList appends a list of these attachments, in their order; nothing for none.
+// AppendList appends the attachments as a JSON list, in the given order. It appends nothing if
+// there are none.
 func AppendList(dst []byte, attachments []Attachment) []byte {
 	return attachrow.AppendList(dst, attachments)
 }
 
-// ParseList reads a list; an empty one is of no attachments. *CorruptError.
+// ParseList parses an attachment list. Empty input means no attachments. Malformed input is a
+// *CorruptError.
 func ParseList(list []byte) ([]Attachment, error) {
 	const shown = 80
 	attachments, ok := attachrow.ParseList(list)

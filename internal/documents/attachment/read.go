@@ -11,19 +11,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Store is the attachments of one database. It holds no state: that is in the transaction that a method gets.
+// Store stores the attachments of one database. It is stateless: all data is in the transaction
+// that each method receives.
 type Store struct {
 	rows  *table.Table
 	blobs *blob.Store
 }
 
-// New returns a store whose contents are in blobs.
+// New returns a store that keeps attachment contents in blobs.
 func New(blobs *blob.Store) *Store { return &Store{rows: newRows(), blobs: blobs} }
 
-// Attachment is a content under its name.
+// Attachment is a named reference to a content.
 type Attachment = attachrow.Attachment
 
-// Get returns what a document, by its lower-case id, has under a name in any casing.
+// Get returns an attachment of the document with the given lower-case ID. The name is
+// case-insensitive.
 func (s *Store) Get(tx storage.Tx, document []byte, name string) (Attachment, bool, error) {
 	row, ok, err := s.rows.Get(tx, docrow.AppendFolded(documentKey(document), name))
 	if err != nil || !ok {
@@ -33,7 +35,8 @@ func (s *Store) Get(tx storage.Tx, document []byte, name string) (Attachment, bo
 	return a, err == nil, err
 }
 
-// Of yields what a document has, by lower-case name. The sequence ends at its first error.
+// All yields the attachments of a document, sorted by lower-case name. The sequence ends at the
+// first error.
 func (s *Store) Of(tx storage.Tx, document []byte) iter.Seq2[Attachment, error] {
 	return func(yield func(Attachment, error) bool) {
 		for row, err := range s.rows.AscendPrefix(tx, "", documentKey(document)) {
@@ -48,27 +51,27 @@ func (s *Store) Of(tx storage.Tx, document []byte) iter.Seq2[Attachment, error] 
 	}
 }
 
-// Rows returns the attachments that were written after an etag, in the order of etags and undecoded.
+// Rows returns the undecoded rows of the attachments written after the given etag, in etag order.
 func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.rows.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// Count returns how many attachments documents have. It reads one record.
+// Count returns the number of attachments of all documents, without revisions. It reads one record.
 func (s *Store) Count(tx storage.Tx) int64 { return int64(s.rows.Count(tx)) }
 
-// Stats are counts of a store.
+// Stats holds the counts of a store.
 type Stats struct {
-	Attachments int64 // of documents, and those that revisions hold
-	Unique      int64 // contents
+	Attachments int64 // attachments of documents and of revisions
+	Unique      int64 // distinct contents
 }
 
-// Stats returns the counts, which are kept, not computed.
+// Stats returns the counts. They are stored, so Stats does not scan.
 func (s *Store) Stats(tx storage.Tx) (Stats, error) {
 	held, err := heldByRevisions(tx)
 	return Stats{Attachments: s.Count(tx) + held, Unique: s.blobs.Stats(tx).Blobs}, err
 }
 
-// heldByRevisions reads how many references revisions hold.
+// heldByRevisions returns the number of content references that revisions hold.
 func heldByRevisions(tx storage.Tx) (int64, error) {
 	tree, ok := tx.Tree(stateTree)
 	if !ok {

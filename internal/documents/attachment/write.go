@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// CheckNames refuses names and content types that cannot be stored, or sent back in a header. *NameError.
+// CheckNames returns a *NameError if the name or the content type cannot be stored or returned in
+// an HTTP header.
 func CheckNames(name, contentType string) error {
 	if name == "" {
 		return &NameError{What: "name", Why: "it is empty"}
@@ -36,8 +37,9 @@ func checkText(what, text string, bytesMax int) error {
 	return nil
 }
 
-// Put stores a under its name, in place of what the document had there. The reference to its content, which the caller has taken, is
-// the row's from now on; that of the former content is given up.
+// Put stores a, replacing any attachment of the document with the same name. The caller must have
+// taken a reference to the content, which the row then owns. Put releases the reference of the
+// replaced attachment.
 func (s *Store) Put(tx *storage.WriteTx, document []byte, a Attachment) error {
 	if _, err := s.Delete(tx, document, a.Name); err != nil {
 		return err
@@ -45,7 +47,8 @@ func (s *Store) Put(tx *storage.WriteTx, document []byte, a Attachment) error {
 	return s.rows.Put(tx, fieldsOf(&a, document))
 }
 
-// Delete removes an attachment, with its reference to the content. It reports whether there was one.
+// Delete removes an attachment and releases its content reference. It reports whether the
+// attachment existed.
 func (s *Store) Delete(tx *storage.WriteTx, document []byte, name string) (bool, error) {
 	old, ok, err := s.Get(tx, document, name)
 	if err != nil || !ok {
@@ -57,7 +60,7 @@ func (s *Store) Delete(tx *storage.WriteTx, document []byte, name string) (bool,
 	return true, s.blobs.Release(tx, old.Hash)
 }
 
-// DeleteAll removes all that a document has.
+// DeleteAll removes all attachments of a document.
 func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte) error {
 	for {
 		name, err := s.first(tx, document)
@@ -70,7 +73,8 @@ func (s *Store) DeleteAll(tx *storage.WriteTx, document []byte) error {
 	}
 }
 
-// first returns the name of an attachment of the document; empty when there is none. Pages move with each delete, so that each begins anew.
+// firstName returns the name of the document's first attachment, or "" if it has none. A delete
+// invalidates cursors, so DeleteAll searches again after each one.
 func (s *Store) first(tx storage.Tx, document []byte) (string, error) {
 	for a, err := range s.Of(tx, document) {
 		return a.Name, err
@@ -78,7 +82,8 @@ func (s *Store) first(tx storage.Tx, document []byte) (string, error) {
 	return "", nil
 }
 
-// Hold takes references to the contents in a list for a revision, and returns how many.
+// RetainForRevision takes a reference to each content in a revision's attachment list, and returns
+// the number of references taken.
 func (s *Store) Hold(tx *storage.WriteTx, list []byte) (int64, error) {
 	held, err := ParseList(list)
 	if err != nil || len(held) == 0 {
@@ -92,7 +97,7 @@ func (s *Store) Hold(tx *storage.WriteTx, list []byte) (int64, error) {
 	return int64(len(held)), addHeld(tx, int64(len(held)))
 }
 
-// LetGo gives up what Hold took.
+// ReleaseForRevision releases the references that RetainForRevision took for list.
 func (s *Store) LetGo(tx *storage.WriteTx, list []byte) error {
 	held, err := ParseList(list)
 	if err != nil {
@@ -106,7 +111,7 @@ func (s *Store) LetGo(tx *storage.WriteTx, list []byte) error {
 	return addHeld(tx, -int64(len(held)))
 }
 
-// addHeld counts references of revisions.
+// addHeld adds n to the number of references that revisions hold.
 func addHeld(tx *storage.WriteTx, n int64) error {
 	held, err := heldByRevisions(tx)
 	if err != nil {

@@ -27,14 +27,14 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// content is length bytes that follow from seed.
+// content returns length pseudo-random bytes, determined by seed.
 func content(seed byte, length int) []byte {
 	b := make([]byte, length)
-	_, _ = rand.NewChaCha8([32]byte{seed}).Read(b) // it never fails
+	_, _ = rand.NewChaCha8([32]byte{seed}).Read(b) // never fails
 	return b
 }
 
-// machine is a store beside what it should hold.
+// machine pairs a store with a model of its expected contents.
 type machine struct {
 	env     *storagetest.Env
 	store   *blob.Store
@@ -53,7 +53,7 @@ func (m *machine) update(t *rapid.T, fn func(tx *storage.WriteTx)) {
 	must(t, m.env.Update(func(tx *storage.WriteTx) error { fn(tx); return nil }))
 }
 
-// upload writes a content in chunks, each in a transaction of its own, and leaves it unfinished.
+// upload writes a content with one transaction per chunk, and does not finish the upload.
 func (m *machine) upload(t *rapid.T) {
 	length := rapid.SampledFrom([]int{0, 5000, blob.ChunkBytes, 2*blob.ChunkBytes + 7}).Draw(t, "length")
 	c := content(rapid.ByteRange(0, 1).Draw(t, "seed"), length)
@@ -166,7 +166,7 @@ func (m *machine) release(t *rapid.T) {
 	m.garbage[have.number] = true
 }
 
-// clean removes a little, or all; forgotten uploads go too.
+// clean removes some or all garbage. Sometimes it also drops the unfinished uploads.
 func (m *machine) clean(t *rapid.T) {
 	most := rapid.SampledFrom([]int{0, 1, 2, 1000}).Draw(t, "chunks")
 	forget := rapid.Bool().Draw(t, "forget")
@@ -178,7 +178,7 @@ func (m *machine) clean(t *rapid.T) {
 			t.Fatalf("%d chunks were removed, more: %v, want %d at most", removed, more, most)
 		}
 	})
-	if forget { // which of them went is seen by what is left
+	if forget { // some uploads may have been partly removed, so remove them all
 		for n := range m.uploads {
 			delete(m.uploads, n)
 			m.garbage[n] = true
@@ -191,7 +191,8 @@ func (m *machine) clean(t *rapid.T) {
 	}
 }
 
-// clean removes at most so many chunks of garbage, and of uploads that are not alive. It returns whether there is more.
+// clean removes up to limit chunks of garbage and of uploads for which alive returns false. It
+// reports whether more remain.
 func clean(tx *storage.WriteTx, s *blob.Store, most int, alive func(blob.Number) bool) (more bool, err error) {
 	var list []blob.Loose
 	for l, err := range s.Loose(tx) {
@@ -213,7 +214,7 @@ func clean(tx *storage.WriteTx, s *blob.Store, most int, alive func(blob.Number)
 	return false, nil
 }
 
-// chunks counts the rows.
+// countChunks returns the number of chunk rows.
 func chunks(tx storage.Tx) int {
 	rows, _ := tx.Sections("blob-chunks")
 	return int(rows.State().Rows)
@@ -250,7 +251,7 @@ func TestStore_MatchesModel(t *testing.T) {
 			"release": m.release, "clean": m.clean,
 			"": m.wantSame,
 		})
-		// Nothing is left when all is given back.
+		// Releasing every reference must leave the store empty.
 		for h, have := range m.blobs {
 			for range have.references {
 				m.update(t, func(tx *storage.WriteTx) { must(t, m.store.Release(tx, h)) })
@@ -270,7 +271,7 @@ func TestStore_MatchesModel(t *testing.T) {
 	})
 }
 
-// A reader can begin anywhere, and is one as package io wants it.
+// A reader can seek to any offset, and satisfies the contracts of package io.
 func TestReader_ReadsRanges(t *testing.T) {
 	env := storagetest.NewEnv(t)
 	defer env.MustClose(t)
@@ -314,7 +315,7 @@ func TestReader_ReadsRanges(t *testing.T) {
 func TestHash_IsBase64OfFortyFourCharacters(t *testing.T) {
 	h := blob.Hash(sha256.Sum256(nil))
 	text := h.String()
-	if text != "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=" { // as any other tool has it
+	if text != "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=" { // the well-known SHA-256 of empty input
 		t.Errorf("got %s", text)
 	}
 	if back, ok := blob.ParseHash(text); !ok || back != h {

@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Check reads every content and yields what is not as this package leaves it: contents whose hash is another one, chunks that belong to
-// nothing, numbers that are two things at once. How many references a blob has is for its owners to compare.
+// Check reads every blob and yields an error for each inconsistency: a content that does not match
+// its hash, an orphaned chunk, or a stream that is both a blob and loose. The owners of the
+// references must check the reference counts.
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		for _, t := range [...]*table.Table{s.blobs, s.chunks} {
@@ -30,12 +31,13 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// checkBlobs returns the numbers of blobs.
+// checkBlobs verifies every blob and returns their stream numbers. ok is false if yield has stopped
+// the iteration.
 func (s *Store) checkBlobs(tx storage.Tx, yield func(error) bool) (known map[Number]bool, ok bool) {
 	known = map[Number]bool{}
 	for row, err := range s.blobs.Ascend(tx, "", nil) {
 		if err != nil {
-			return known, true // the table's own check has reported it
+			return known, true // the table's Check has reported the error
 		}
 		b, err := decode(&row)
 		if err == nil {
@@ -49,7 +51,7 @@ func (s *Store) checkBlobs(tx storage.Tx, yield func(error) bool) (known map[Num
 	return known, true
 }
 
-// checkContent reads one content.
+// checkContent verifies the hash and the length of one blob.
 func (s *Store) checkContent(tx storage.Tx, b Blob) error {
 	h := sha256.New()
 	r := Reader{store: s, tx: tx, blob: b}
@@ -68,7 +70,7 @@ func (s *Store) checkContent(tx storage.Tx, b Blob) error {
 	return nil
 }
 
-// checkLoose adds the numbers that are no blobs to known.
+// checkLoose verifies the loose streams and adds their numbers to known.
 func (s *Store) checkLoose(tx storage.Tx, known map[Number]bool, yield func(error) bool) bool {
 	tree, ok := tx.Tree(looseTree)
 	if !ok {
@@ -94,7 +96,7 @@ func (s *Store) checkLoose(tx storage.Tx, known map[Number]bool, yield func(erro
 	return true
 }
 
-// checkChunks finds chunks of numbers that are nothing.
+// checkChunks reports chunks whose stream number is not in known.
 func (s *Store) checkChunks(tx storage.Tx, known map[Number]bool, yield func(error) bool) {
 	for row, err := range s.chunks.Ascend(tx, "", nil) {
 		if err != nil {

@@ -9,14 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Loose is a number that is no blob's.
+// LooseStream is a stream that is not a blob: an upload or garbage.
 type Loose struct {
 	Number Number
-	// Upload says that the number is one that Begin gave, and neither Finish nor Abandon ended. Else it is garbage.
+	// Upload is true if Begin has started the stream and neither Finish nor Abandon has ended it.
+	// Otherwise the stream is garbage.
 	Upload bool
 }
 
-// Loose yields the numbers that are no blob's, lowest first. The sequence ends at its first error.
+// LooseStreams yields the streams that are not blobs, in ascending order of their numbers. The
+// sequence ends at the first error.
 func (s *Store) Loose(tx storage.Tx) iter.Seq2[Loose, error] {
 	return func(yield func(Loose, error) bool) {
 		tree, ok := tx.Tree(looseTree)
@@ -39,8 +41,10 @@ func (s *Store) Loose(tx storage.Tx) iter.Seq2[Loose, error] {
 	}
 }
 
-// Clean removes the chunks of a loose number and then the number: at most chunksMax chunks, so that the transaction stays small. It returns
-// how many it removed, and whether all of it is gone. A number that is not loose is gone already.
+// Clean removes the chunks of a loose stream, and then the stream itself. It removes at most
+// chunksMax chunks, to keep the transaction small. It returns the number of chunks removed and
+// whether the stream is completely removed. For a stream that is not loose, Clean does nothing and
+// reports done.
 func (s *Store) Clean(tx *storage.WriteTx, n Number, chunksMax int) (removed int, gone bool, err error) {
 	if tree, ok := tx.Tree(looseTree); !ok {
 		return 0, true, nil
@@ -64,7 +68,7 @@ func (s *Store) Clean(tx *storage.WriteTx, n Number, chunksMax int) (removed int
 	}
 }
 
-// firstChunk returns the key of the first chunk of a number.
+// firstChunk returns the key of the first stored chunk of stream n.
 func (s *Store) firstChunk(tx storage.Tx, n Number) (key []byte, found bool, err error) {
 	for row, err := range s.chunks.AscendPrefix(tx, "", n.key()) {
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// chunkTable and blobTable are as docs/format/blob.md describes them.
+// chunkTable and blobTable define the tables as docs/format/blob.md describes them.
 func chunkTable() *table.Table {
 	return table.New(table.Schema{Name: "blob-chunks", Kind: 4, Fields: 2, Primary: table.Index{Name: "place", Fields: []int{0}}})
 }
@@ -29,7 +29,8 @@ func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 func place(n uint64, at uint32) []byte { return binary.BigEndian.AppendUint32(number(n), at) }
 
-// What another program of the same tables planted is found, and what can be read is read or an error, never something else.
+// Check detects corruption written directly to the tables. Reading a damaged blob either succeeds
+// or returns an error.
 func TestCheck_FindsPlantedDamage(t *testing.T) {
 	c := content(1, blob.ChunkBytes+10)
 	h := blob.Hash(sha256.Sum256(c))

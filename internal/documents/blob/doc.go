@@ -1,16 +1,23 @@
-// Package blob keeps byte streams of any length in an environment, once for each content.
+// Package blob is a content-addressed, reference-counted store for byte streams of any length.
 //
 // Start at Store.Finish (write.go) and Store.Open (read.go).
 //
-// A stream is written in chunks, in as many transactions as its writer likes: Begin gives it a number, WriteChunk stores a chunk under it, and
-// Finish makes it a blob, found by the hash of its content. When that content is there already the new chunks go and the old
-// blob has one reference more; so an equal stream costs room only while it is being written. Whoever no longer needs a
-// blob releases it; without references it is gone for all who look, and its chunks are garbage, which Clean removes a few at a
-// time: a transaction must not become larger because a stream was long.
+// A stream is written in chunks, in any number of transactions. Begin assigns it a stream number,
+// WriteChunk stores one chunk under that number, and Finish turns the stream into a blob that is
+// looked up by the hash of its content. If the content is already stored, Finish discards the new
+// chunks and adds a reference to the existing blob, so a duplicate takes space only while it is
+// being written.
 //
-// A number that is neither a blob's nor garbage is an upload. Uploads that nobody works on any more, as after a crash, are garbage too. Loose lists
-// both; who works on what, and who still reads what has no references any more, is the owner's to know.
+// Release drops a reference. A blob without references can no longer be looked up, and its chunks
+// are garbage. Clean removes garbage a few chunks at a time, so that a long stream does not cause a
+// large transaction.
 //
-// It knows nothing of documents, names or content types. Every method works in the transaction it is given; readers may be any
-// number, writers one at a time. On disk (docs/format/blob.md): two tables and two small trees.
+// A stream that is not a blob is called loose: it is either an upload in progress or garbage. An
+// upload that has lost its writer, for example in a crash, is garbage too. LooseStreams lists both
+// kinds. The owner of the store must track which uploads are still active and which unreferenced
+// contents still have readers.
+//
+// The package knows nothing about documents, names or content types. Every method runs in the
+// transaction that it is given. Any number of goroutines may read, but only one at a time may
+// write. On disk there are two tables and two small trees; see docs/format/blob.md.
 package blob

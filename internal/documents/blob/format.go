@@ -6,20 +6,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// What blobs are on disk. The page docs/format/blob.md says the same. Integers are big-endian.
+// The on-disk format of blobs, also described in docs/format/blob.md. Integers are big-endian.
 //
-// The table of blobs:
+// The blobs table:
 //
-//	field  bytes  what
-//	    0     32  SHA-256 of the content: the primary key
-//	    1      8  number
+//	field  bytes  content
+//	    0     32  SHA-256 of the content (primary key)
+//	    1      8  stream number
 //	    2      8  length of the content
-//	    3      8  references, 1 or more
+//	    3      8  reference count, at least 1
 //
-// The table of chunks has rows of package blobrow; their field 0 is the primary key.
+// The rows of the chunks table are defined in package blobrow. Field 0 is their primary key.
 //
-// The tree of numbers that are no blobs has the number (8 bytes) as key, and one byte as value: 0 for an upload, 1 for garbage.
-// The tree of the store's state has one key, "next", with the number (8 bytes) that is given out next; 1 when it is missing.
+// The tree of loose streams maps a stream number (8 bytes) to one byte: 0 for an upload, 1 for
+// garbage. The state tree has one key, "next", whose value (8 bytes) is the next stream number to
+// assign. A missing key means 1.
 const (
 	blobsTable  = "blobs"
 	chunksTable = "blob-chunks"
@@ -36,19 +37,19 @@ const (
 	blobFields      = 4
 )
 
-// The states of numbers that are no blobs.
+// The states of a loose stream.
 const (
 	upload  = 0
 	garbage = 1
 )
 
-// ChunkBytes is how much of a stream one row holds.
+// ChunkBytes is the number of content bytes in one chunk row.
 const ChunkBytes = blobrow.ChunkBytes
 
-// Hash is the SHA-256 of a content.
+// Hash is the SHA-256 hash of a content.
 type Hash = blobrow.Hash
 
-// ParseHash reads what Hash.String wrote; false when text is anything else.
+// ParseHash parses the output of Hash.String, and reports whether text is valid.
 func ParseHash(text string) (Hash, bool) { return blobrow.ParseHash(text) }
 
 func newBlobs() *table.Table {
@@ -68,7 +69,8 @@ func newChunks() *table.Table {
 	})
 }
 
-// CopyParts says how all that a store keeps is copied into another environment; see storage.Copy.
+// CopyParts returns the tables and trees that storage.Copy needs to copy the store into another
+// environment.
 func CopyParts() []storage.Part {
 	return []storage.Part{newBlobs().Part(), newChunks().Part(), storage.TreePart(looseTree), storage.TreePart(stateTree)}
 }

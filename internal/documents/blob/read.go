@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Get returns what is known of a content; false when it is not there.
+// Get returns the blob with the given hash, and reports whether it exists.
 func (s *Store) Get(tx storage.Tx, h Hash) (Blob, bool, error) {
 	row, ok, err := s.blobs.Get(tx, h[:])
 	if err != nil || !ok {
@@ -20,7 +20,7 @@ func (s *Store) Get(tx storage.Tx, h Hash) (Blob, bool, error) {
 	return b, err == nil, err
 }
 
-// All yields what is known of each content, by hash. The sequence ends at its first error.
+// All yields every blob, in hash order. The sequence ends at the first error.
 func (s *Store) All(tx storage.Tx) iter.Seq2[Blob, error] {
 	return func(yield func(Blob, error) bool) {
 		for row, err := range s.blobs.Ascend(tx, "", nil) {
@@ -35,7 +35,8 @@ func (s *Store) All(tx storage.Tx) iter.Seq2[Blob, error] {
 	}
 }
 
-// Open returns a reader of a content, from its beginning. It reads in tx, and ends with it. *MissingError.
+// Open returns a reader positioned at the start of a blob. The reader is valid until tx ends. Open
+// returns a *MissingError if the blob does not exist.
 func (s *Store) Open(tx storage.Tx, h Hash) (*Reader, error) {
 	b, ok, err := s.Get(tx, h)
 	if err != nil {
@@ -47,13 +48,16 @@ func (s *Store) Open(tx storage.Tx, h Hash) (*Reader, error) {
 	return &Reader{store: s, tx: tx, blob: b}, nil
 }
 
-// Chunk returns the chunk of a content at a place, from 0 up, as it lies in its page. So a content that is known to stay can be read over many transactions.
+// Chunk returns the chunk of b with the given zero-based index. The result points into a page of
+// tx. A caller that keeps the chunks from being cleaned can use Chunk to read a blob across many
+// transactions.
 func (s *Store) Chunk(tx storage.Tx, b Blob, place int64) ([]byte, error) {
 	r := Reader{store: s, tx: tx, blob: b, off: place * ChunkBytes}
 	return r.chunk()
 }
 
-// Reader reads one content. It holds nothing but its place: what it reads lies in pages. One goroutine at a time.
+// Reader reads one blob directly from the pages of a transaction, without a buffer. It is not safe
+// for concurrent use.
 type Reader struct {
 	store *Store
 	tx    storage.Tx
@@ -61,10 +65,11 @@ type Reader struct {
 	off   int64
 }
 
-// Blob returns what is read.
+// Blob returns the blob that r reads.
 func (r *Reader) Blob() Blob { return r.blob }
 
-// Read implements io.Reader. A chunk that is missing or too short is a *CorruptError.
+// Read reads from the current chunk. It returns a *CorruptError if that chunk is missing or has the
+// wrong length.
 func (r *Reader) Read(p []byte) (int, error) {
 	if r.off >= r.blob.Length {
 		return 0, io.EOF
@@ -81,7 +86,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// WriteTo implements io.WriterTo: chunks go to w as they lie in their pages.
+// WriteTo writes the remaining chunks to w directly from their pages, without copying them.
 func (r *Reader) WriteTo(w io.Writer) (written int64, err error) {
 	for r.off < r.blob.Length {
 		chunk, err := r.chunk()
@@ -98,7 +103,7 @@ func (r *Reader) WriteTo(w io.Writer) (written int64, err error) {
 	return written, nil
 }
 
-// chunk returns what there is from the reader's place to the end of its chunk.
+// chunk returns the bytes from the current offset to the end of its chunk.
 func (r *Reader) chunk() ([]byte, error) {
 	place, from := int(r.off/ChunkBytes), r.off%ChunkBytes
 	row, ok, err := r.store.chunks.Get(r.tx, r.blob.Number.chunkKey(place))
@@ -119,13 +124,14 @@ func (r *Reader) corrupt(why string) error {
 	return &CorruptError{Where: chunksTable, Hash: r.blob.Hash.String(), Why: why}
 }
 
-// Seek implements io.Seeker. A place behind the end is allowed, and reads as the end.
+// Seek sets the offset of the next read. Seeking past the end is allowed; Read then returns io.EOF.
 func (r *Reader) Seek(offset int64, whence int) (_ int64, err error) {
 	r.off, err = r.blob.SeekFrom(r.off, offset, whence)
 	return r.off, err
 }
 
-// SeekFrom returns where a reader that stands at from goes when io.Seeker is called with offset and whence. With an error it stays.
+// SeekFrom returns the new offset of a reader at offset from, following the rules of io.Seeker for
+// offset and whence. On error it returns from.
 func (b Blob) SeekFrom(from, offset int64, whence int) (int64, error) {
 	switch whence {
 	case io.SeekCurrent:

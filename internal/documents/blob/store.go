@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Store is the blobs of one environment. It holds no state: that is in the transaction that a method gets.
+// Store stores the blobs of one environment. It is stateless: all data is in the transaction that
+// each method receives.
 type Store struct {
 	blobs, chunks *table.Table
 }
@@ -16,7 +17,7 @@ type Store struct {
 // New returns a store.
 func New() *Store { return &Store{blobs: newBlobs(), chunks: newChunks()} }
 
-// Number names the chunks of one stream.
+// Number identifies a stream. The chunks of the stream are stored under it.
 type Number uint64
 
 func (n Number) key() []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
@@ -25,7 +26,7 @@ func (n Number) chunkKey(place int) []byte {
 	return blobrow.AppendChunkKey(nil, uint64(n), uint32(place))
 }
 
-// Blob is one stored content.
+// Blob describes one stored content.
 type Blob struct {
 	Hash       Hash
 	Length     int64
@@ -33,10 +34,10 @@ type Blob struct {
 	Number     Number
 }
 
-// Chunks is how many chunks it has.
+// Chunks returns the number of chunks in b.
 func (b *Blob) Chunks() int { return int((b.Length + ChunkBytes - 1) / ChunkBytes) }
 
-// fields returns b as a row.
+// fields returns the row fields of b.
 func (b *Blob) fields() [][]byte {
 	return [][]byte{
 		fieldHash: b.Hash[:], fieldNumber: b.Number.key(), fieldLength: binary.BigEndian.AppendUint64(nil, uint64(b.Length)),
@@ -44,7 +45,7 @@ func (b *Blob) fields() [][]byte {
 	}
 }
 
-// decode reads a row.
+// decode decodes and validates a row of the blobs table.
 func decode(row *table.Row) (Blob, error) {
 	for _, f := range [...]int{fieldNumber, fieldLength, fieldReferences} {
 		if len(row.Field(f)) != 8 {
@@ -64,13 +65,13 @@ func decode(row *table.Row) (Blob, error) {
 	return b, nil
 }
 
-// Stats are counts of a store.
+// Stats holds the counts of a store.
 type Stats struct {
-	Blobs int64 // contents
-	Loose int64 // uploads, and what is to be cleaned
+	Blobs int64 // distinct contents
+	Loose int64 // uploads and garbage streams
 }
 
-// Stats returns the counts, which are kept, not computed.
+// Stats returns the counts. They are stored, so Stats does not scan.
 func (s *Store) Stats(tx storage.Tx) Stats {
 	stats := Stats{Blobs: int64(s.blobs.Count(tx))}
 	if tree, ok := tx.Tree(looseTree); ok {

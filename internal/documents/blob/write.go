@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Begin begins an upload.
+// Begin starts an upload and returns its stream number.
 func (s *Store) Begin(tx *storage.WriteTx) (Number, error) {
 	tree, err := tx.WriteTree(stateTree)
 	if err != nil {
@@ -31,8 +31,9 @@ func (s *Store) Begin(tx *storage.WriteTx) (Number, error) {
 	return next, s.setLoose(tx, next, upload)
 }
 
-// WriteChunk stores the chunk of an upload at a place, from 0 up, in the place of one that was stored there before. All but the last one
-// must have ChunkBytes. *UploadError.
+// WriteChunk stores the chunk with the given zero-based index in upload n, replacing any chunk with
+// that index. Every chunk except the last must be ChunkBytes long. It returns an *UploadError if n
+// is not an active upload.
 func (s *Store) WriteChunk(tx *storage.WriteTx, n Number, place int, content []byte) error {
 	invariant.Assert(len(content) > 0 && len(content) <= ChunkBytes && place >= 0, "chunk %d of %d bytes", place, len(content))
 	if err := s.mustBeUpload(tx, n); err != nil {
@@ -41,10 +42,11 @@ func (s *Store) WriteChunk(tx *storage.WriteTx, n Number, place int, content []b
 	return s.chunks.Put(tx, [][]byte{blobrow.FieldChunkKey: n.chunkKey(place), blobrow.FieldChunkData: content})
 }
 
-// Finish makes an upload the content with this hash and length, with one reference, or adds a reference to the same content where that is
-// there already. The number is no upload after it. *UploadError.
+// Finish ends upload n and turns it into a blob with the given hash and length and one reference.
+// If that blob already exists, Finish adds a reference to it, and the upload becomes garbage. It
+// returns an *UploadError if n is not an active upload.
 //
-// That the hash and the length are those of the chunks is the caller's to know; Check would find it out.
+// Finish trusts that the hash and the length match the chunks. Check detects a mismatch.
 func (s *Store) Finish(tx *storage.WriteTx, n Number, h Hash, length int64) (Blob, error) {
 	if err := s.mustBeUpload(tx, n); err != nil {
 		return Blob{}, err
@@ -67,7 +69,7 @@ func (s *Store) Finish(tx *storage.WriteTx, n Number, h Hash, length int64) (Blo
 	return b, s.blobs.Put(tx, b.fields())
 }
 
-// Abandon gives up an upload. *UploadError.
+// Abandon marks upload n as garbage. It returns an *UploadError if n is not an active upload.
 func (s *Store) Abandon(tx *storage.WriteTx, n Number) error {
 	if err := s.mustBeUpload(tx, n); err != nil {
 		return err
@@ -75,7 +77,7 @@ func (s *Store) Abandon(tx *storage.WriteTx, n Number) error {
 	return s.setLoose(tx, n, garbage)
 }
 
-// Reference adds a reference to a content. *MissingError.
+// Retain adds a reference to a blob. It returns a *MissingError if the blob does not exist.
 func (s *Store) Reference(tx *storage.WriteTx, h Hash) (Blob, error) {
 	b, ok, err := s.Get(tx, h)
 	if err != nil {
@@ -88,7 +90,8 @@ func (s *Store) Reference(tx *storage.WriteTx, h Hash) (Blob, error) {
 	return b, s.blobs.Put(tx, b.fields())
 }
 
-// Release takes a reference away. The last one takes the content along: its chunks are garbage. *MissingError.
+// Release drops a reference to a blob. Dropping the last one deletes the blob and marks its chunks
+// as garbage. It returns a *MissingError if the blob does not exist.
 func (s *Store) Release(tx *storage.WriteTx, h Hash) error {
 	b, ok, err := s.Get(tx, h)
 	if err != nil {
@@ -106,7 +109,7 @@ func (s *Store) Release(tx *storage.WriteTx, h Hash) error {
 	return s.setLoose(tx, b.Number, garbage)
 }
 
-// setLoose notes what a number that is no blob is.
+// setLoose records stream n as loose, in the state upload or garbage.
 func (s *Store) setLoose(tx *storage.WriteTx, n Number, state byte) error {
 	tree, err := tx.WriteTree(looseTree)
 	if err != nil {

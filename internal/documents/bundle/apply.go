@@ -12,9 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// What another replica of the database has stored is merged: replicas that have got the same rows have the same, in whatever order they came, and however often. See apply_counters.go and apply_series.go.
+// Counters and time series from other replicas are merged. Replicas that have received the same
+// rows end up equal, regardless of the order and of repeats. See apply_counters.go and
+// apply_series.go.
 
-// openRow checks a row that comes from another replica.
+// decodeRemoteRow decodes a row from another replica and validates it with problem.
 func openRow(what string, data []byte, problem func(*row.Row) string) (row.Row, error) {
 	r, rest, err := row.Decode(data)
 	if err != nil {
@@ -29,7 +31,8 @@ func openRow(what string, data []byte, problem func(*row.Row) string) (row.Row, 
 	return r, nil
 }
 
-// documentThere is Get for what came from another replica: a document in conflict shows nothing.
+// getUnconflicted is like Get, but treats a document in conflict as missing. It is for applying
+// changes from other replicas.
 func (s *Store) documentThere(tx storage.Tx, id string) (docstore.Document, bool, error) {
 	doc, ok, err := s.Get(tx, id)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
@@ -38,8 +41,10 @@ func (s *Store) documentThere(tx storage.Tx, id string) (docstore.Document, bool
 	return doc, ok, err
 }
 
-// Relist brings what a document tells of its counters and time series up to what is stored: under a new etag, but with the same change vector and time, and without a revision. So all replicas make the same of the same, and
-// nothing has to be sent back. It does nothing where there is no document, or one in conflict, or where nothing changes.
+// SyncExtensionLists updates a document's lists of counters and time series to match the stored
+// rows. The document gets a new etag, but keeps its change vector and time, and gets no revision.
+// Every replica therefore derives the same result, and nothing has to be replicated back. It does
+// nothing if the document is missing or in conflict, or if the lists already match.
 func (s *Store) Relist(tx *storage.WriteTx, id string) error {
 	doc, ok, err := s.documentThere(tx, id)
 	if err != nil || !ok {
@@ -53,7 +58,8 @@ func (s *Store) Relist(tx *storage.WriteTx, id string) error {
 	return err
 }
 
-// expectSeries takes over how another replica writes the names of a document's time series, a JSON array, also of those that are still to come.
+// adoptSeriesNames adopts the casing that another replica uses for the names of a document's time
+// series, including series whose rows have not arrived yet. names is a JSON array.
 func (s *Store) expectSeries(tx *storage.WriteTx, id string, names []byte) error {
 	if len(names) == 0 {
 		return nil

@@ -7,8 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ApplyCounters merges a group of counters as another replica has stored it: data is a whole stored row, as the change feed has it. The document may be there or not, or in conflict; counters show as soon as
-// it is. It reports whether anything changed.
+// ApplyCounters merges a group of counters as another replica has stored it: data is a whole stored
+// row, as the change feed has it. The document may be there or not, or in conflict; counters show
+// as soon as it is. It reports whether anything changed.
 //
 // fault.Corrupt and *row.CorruptError for what is no such row. After any other error, drop tx.
 func (s *Store) ApplyCounters(tx *storage.WriteTx, data []byte) (changed bool, err error) {

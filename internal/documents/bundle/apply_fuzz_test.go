@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// wantRefusedOrSound applies a row that some peer has made up: it is refused for a reason, or leaves a store in which nothing is wrong. What it did is rolled back.
+// wantRejectedOrConsistent applies an arbitrary row from a peer. The row must either be rejected as
+// corrupt or leave the store consistent. The transaction is rolled back.
 func wantRefusedOrSound(t *testing.T, r *replica, apply func(tx *storage.WriteTx) (bool, error)) {
 	t.Helper()
 	over := errors.New("over")
@@ -34,7 +35,7 @@ func wantRefusedOrSound(t *testing.T, r *replica, apply func(tx *storage.WriteTx
 	}
 }
 
-// rows yields the rows of some kinds. They are valid until the next one.
+// rows yields the rows of the given kinds. Each row is valid until the next one is yielded.
 func (r *replica) rows(t testing.TB, kinds ...bundle.Kind) iter.Seq[row.Row] {
 	t.Helper()
 	return func(yield func(row.Row) bool) {

@@ -5,7 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// applyPart merges a row of counters or of a time series.
+// applyExtensionRow merges a counter group, a time series segment or a deleted range.
 func (s *Store) applyPart(tx *storage.WriteTx, item *Item) (err error) {
 	switch item.Kind {
 	case Counters:
@@ -21,7 +21,7 @@ func (s *Store) applyPart(tx *storage.WriteTx, item *Item) (err error) {
 	return err
 }
 
-// nameSeries takes over how another replica writes the name of a time series of a document.
+// adoptSeriesName adopts the casing that another replica uses for the name of one time series.
 func (s *Store) nameSeries(tx *storage.WriteTx, id, name string) error {
 	if err := timeseries.CheckWritable(name); err != nil {
 		return &ItemError{Why: "its time series: " + err.Error()}

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// ApplySegment merges a segment of a time series as another replica has stored it. All is as with ApplyCounters.
+// ApplySegment merges a time series segment from another replica. It otherwise behaves like
+// ApplyCounters.
 func (s *Store) ApplySegment(tx *storage.WriteTx, data []byte) (changed bool, err error) {
 	r, err := openRow("time series", data, seriesrow.SegmentProblem)
 	if err != nil {
@@ -23,7 +24,8 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, data []byte) (changed bool, er
 	return s.applySeries(tx, &r, s.series.Take, SeriesRange{From: segment.Start(), To: segment.End()}, changes.Put)
 }
 
-// ApplyDeletedRange deletes a range of a time series as another replica has deleted it: what was written there later stays. All is as with ApplyCounters.
+// ApplyDeletedRange applies a time series range that another replica has deleted. Entries written
+// to the range after that delete are kept. It otherwise behaves like ApplyCounters.
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, data []byte) (changed bool, err error) {
 	r, err := openRow("deleted ranges", data, seriesrow.DeletedProblem)
 	if err != nil {
@@ -44,7 +46,7 @@ func (s *Store) applySeries(
 	if err != nil {
 		return false, err
 	}
-	doc.Data = nil // pages move with the first change
+	doc.Data = nil // Data points into a page, which the first write invalidates
 	out, err := apply(tx, r, string(foldedID(doc.Collection)))
 	if err != nil || !out.Changed {
 		return false, err

@@ -14,21 +14,29 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Foreign is a batch from outside the group.
+// ExternalBatch is a batch of changes from a database outside the group.
 type Foreign struct {
 	Arrivals []Arrival
-	// Vouched are other replicas of this group. The batch may speak of no write of theirs, nor of the cluster's decisions, beyond what is known here. For this copy that always holds.
+	// Peers lists the IDs of other replicas in this group. The batch must not name a write by one
+	// of them, or a cluster-wide transaction, that this replica does not know. Writes by this
+	// replica are always checked in the same way.
 	Vouched []string
-	// Trims takes such writes out of change vectors, in place of an *AheadError.
+	// TrimUnknown removes such writes from the change vectors instead of failing with an
+	// *AheadError.
 	Trims bool
-	// Delivered is the etag up to which the sender has got the changes of this copy, if it gets any.
+	// DeliveredEtag is the etag up to which the sender has received this replica's changes, if it
+	// receives any.
 	Delivered int64
 }
 
-// Receive stores what has come from outside the group, as Apply does. Each row that it writes gets an entry of this copy (changevector.ReceivedTag), by which the group passes it on and
-// keeps track of it. Nothing that the other side says enters what this copy knows.
+// Receive is like Apply for a batch from outside the group. It adds an entry for this replica
+// (changevector.ReceivedTag) to the change vector of every row that it writes. The group uses that
+// entry to replicate and track the row. The sender's own entries never become part of this
+// replica's known vector.
 //
-// *AheadError; *VectorSizeError when a row would name too many replicas. After an error, drop tx.
+// It returns an *AheadError if the batch names an unknown write of this group, and a
+// *VectorSizeError if a row would name too many replicas. After an error, the caller must roll back
+// tx.
 func (s *Store) Receive(tx *storage.WriteTx, f *Foreign) error {
 	began, err := s.LastEtag(tx)
 	if err != nil {
@@ -38,7 +46,9 @@ func (s *Store) Receive(tx *storage.WriteTx, f *Foreign) error {
 	if err != nil {
 		return err
 	}
-	for _, ofPast := range [...]bool{false, true} { // documents first: the revision of a state takes over its change vector
+	// documents first, because a revision takes the change vector of the document version that it
+	// keeps
+	for _, ofPast := range [...]bool{false, true} {
 		for i := range list {
 			if a := &list[i]; ofPast == (a.Kind == Revisions || a.Kind == RemovedRevisions) {
 				a.sender.Has = f.Delivered
@@ -62,7 +72,7 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 	if docstore.IsHiLo(a.Owner) {
 		return s.RaiseHiLo(tx, a.ID, a.Data)
 	}
-	if a.isCleanup { // the sender's delete has lost here if the document exists
+	if a.isCleanup { // if the document exists here, the sender's delete has lost
 		if exists, err := s.Exists(tx, foldID(a.Owner)); err != nil || exists {
 			return err
 		}
@@ -90,7 +100,8 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 		isHolder := func(e changevector.Entry) bool {
 			return e.Tag == changevector.HolderTag && !slices.Contains(a.vector, e)
 		}
-		if vector.Etag(changevector.ReceivedTag, id) <= began || slices.ContainsFunc(vector, isHolder) { // others have all that the vector tells, and yet not this
+		// other replicas may know every write in the vector and still lack this revision
+		if vector.Etag(changevector.ReceivedTag, id) <= began || slices.ContainsFunc(vector, isHolder) {
 			_, lists, _ := docrow.DecodeFlags(item.Row)
 			item.Row = docrow.AppendFlags(nil, item.Flags|docrow.Late, lists)
 		}
@@ -109,7 +120,8 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 	return s.Apply(tx, &item, nil)
 }
 
-// checkSizes looks at the change vectors of what was written after an etag.
+// checkVectorSizes returns a *VectorSizeError if a row written after the given etag has an
+// oversized change vector.
 func (s *Store) checkSizes(tx storage.Tx, after int64) error {
 	for c, err := range s.Feed(tx, after, KindsOf(Documents, Tombstones, Conflicts, Counters, TimeSeries, DeletedRanges)) {
 		if err != nil {
@@ -122,10 +134,9 @@ func (s *Store) checkSizes(tx storage.Tx, after int64) error {
 	return nil
 }
 
-// VectorSizeError reports a document that too many replicas have written.
+// VectorSizeError reports a document that has been written by too many replicas.
 type VectorSizeError struct{ ID string }
 
-// Kind implements the fault package's contract.
 func (e *VectorSizeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *VectorSizeError) Error() string {

@@ -10,24 +10,26 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// A change from outside may name writes of this group that are not here: they are on their way from another replica, or were lost with it, or are made up. Stored as it is, a made-up one
-// would have the real writes count as old.
+// A change from outside the group may name writes of this group that this replica does not have.
+// They may be in transit from another replica, lost with that replica, or forged. Storing a forged
+// entry would make the real writes with those etags look outdated.
 
-// bounds are the writes of this group that a change may name.
+// writeBounds describes the writes of this group that an external change may name.
 type bounds struct {
-	has     changevector.Vector // a version
+	has     changevector.Vector // the writes that this replica has, as returned by changevector.Vector.Version
 	own     string
-	ownLast int64 // no write of this replica has a higher etag, not even a lost one
+	ownLast int64 // no write of this replica, not even a lost one, has a higher etag
 	vouched []string
 }
 
+// isAhead reports whether e names a write beyond the bounds.
 func (b *bounds) isAhead(e changevector.Entry) bool {
 	limit := b.has.Etag(e.Tag, e.DatabaseID)
 	switch e.Tag {
 	case changevector.HolderTag:
 		return false
 	case changevector.ForeignTag:
-		// A write of an epoch that has ended may have been lost here, and cannot hide a later one.
+		// A write from an earlier epoch may have been lost here, and it cannot hide a later write.
 		if changevector.SameReplica(e.DatabaseID, b.own) {
 			return e.Etag > b.ownLast || e.DatabaseID == b.own && e.Etag > limit
 		}
@@ -38,7 +40,7 @@ func (b *bounds) isAhead(e changevector.Entry) bool {
 	}
 }
 
-// trim returns v as far as it is within the bounds.
+// trim returns v with each entry lowered to the bounds.
 func (b *bounds) trim(v changevector.Vector) (trimmed changevector.Vector) {
 	for _, e := range v {
 		if b.isAhead(e) {
@@ -51,7 +53,9 @@ func (b *bounds) trim(v changevector.Vector) (trimmed changevector.Vector) {
 	return trimmed
 }
 
-// credible returns the arrivals as they may be stored. Should a write that was trimmed come after all, it meets its successor as a conflict, and loses by its time.
+// boundItems returns the items of batch that may be stored, with their change vectors trimmed if
+// the batch allows it. If a trimmed write arrives later after all, it conflicts with its successor
+// and loses because it is older.
 func (s *Store) credible(tx storage.Tx, f *Foreign) ([]Arrival, error) {
 	known, err := s.Known(tx)
 	if err != nil || planted.Is(planted.TrustForeign) {
@@ -74,32 +78,34 @@ func (s *Store) credible(tx storage.Tx, f *Foreign) ([]Arrival, error) {
 			list = append(list, a)
 		case f.Trims && a.Kind != Counters:
 			a.vector, a.Attachments = b.trim(a.vector), slices.Clone(a.Attachments)
-			origin, _ := changevector.Parse(a.Origin.Vector) // Inspect has parsed it
+			origin, _ := changevector.Parse(a.Origin.Vector) // Validate has parsed it
 			if origin = b.trim(origin); len(origin) == 0 {
 				a.DropOrigin()
 			}
 			a.Origin.Vector = origin.String()
 			for j := range a.Attachments {
-				v, _ := changevector.Parse(a.Attachments[j].ChangeVector) // Inspect has read it
+				v, _ := changevector.Parse(a.Attachments[j].ChangeVector) // Validate has parsed it
 				a.Attachments[j].ChangeVector = b.trim(v).String()
 			}
 			if len(a.vector.Version()) > 0 {
 				list = append(list, a)
 			}
-		case !f.Trims || !changevector.SameReplica(a.writes[i].DatabaseID, b.own): // counters have sums up to those writes. Of this copy they are surely made up, and left out
+		case !f.Trims || !changevector.SameReplica(a.writes[i].DatabaseID, b.own):
+			// Counters cannot be trimmed, because their sums include those writes. A group that
+			// names an unknown write of this replica is certainly forged, and is skipped.
 			return nil, &AheadError{ID: a.Owner, Entry: a.writes[i]}
 		}
 	}
 	return list, nil
 }
 
-// AheadError reports a change from outside that claims to contain a write of this group which is not here.
+// AheadError reports an external change that claims to contain a write of this group that this
+// replica does not have.
 type AheadError struct {
 	ID    string
 	Entry changevector.Entry
 }
 
-// Kind implements the fault package's contract.
 func (e *AheadError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *AheadError) Error() string {

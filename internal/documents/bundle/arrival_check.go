@@ -19,26 +19,27 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Arrival is an item from outside the group that has passed Inspect.
+// ValidatedItem is an item from outside the group that has passed Validate.
 type Arrival struct {
 	Item
-	Owner string // the id of its document, in any case
+	Owner string // the ID of the item's document, in any casing
 
-	vector changevector.Vector // the version, and its holders
-	writes changevector.Vector // all that it speaks of, anywhere
+	vector changevector.Vector // the item's version and the groups that hold it
+	writes changevector.Vector // every write that any change vector in the item names
 
-	isCleanup bool // it completes a tentative delete in the sender's group
+	isCleanup bool // the item completes a tentative delete in the sender's group
 }
 
-// foreignFlags are those that another group may set.
+// externalFlags are the flags that another group may set.
 const foreignFlags = docrow.HasRevisions | docrow.Revision | docrow.DeleteRevision | docrow.HasExtensions | docrow.Conflicted | docrow.Resolved | docrow.FromClusterTransaction |
 	docrow.Reverted | docrow.First | docrow.Forced
 
-// ticksMax leaves room for the times of later writes.
+// ticksMax is the latest time that an item may have. It leaves room for the times of later writes.
 var ticksMax = docrow.TicksOf(time.Date(9000, time.January, 1, 0, 0, 0, 0, time.UTC))
 
-// Inspect checks an item from outside the group, as far as that needs no database. Nothing in it is taken on trust. With keepsDeleted, what would delete is left out. It is false when
-// nothing is to be stored.
+// Validate checks an untrusted item from outside the group, as far as that is possible without the
+// database. If ignoreDeletes is true, it strips everything that would delete data. ok is false if
+// nothing should be stored.
 func Inspect(item Item, keepsDeleted bool) (a Arrival, ok bool, err error) {
 	a = Arrival{Item: item, Owner: item.ID}
 	a.isCleanup = item.Flags&docrow.Cleanup != 0
@@ -59,7 +60,7 @@ func Inspect(item Item, keepsDeleted bool) (a Arrival, ok bool, err error) {
 	return a, ok && err == nil && (a.Kind == Documents || !docstore.IsHiLo(a.Owner)), err
 }
 
-// parse reads a vector of the item, and notes its writes.
+// parseVector parses one of the item's change vectors and adds its writes to a.writes.
 func (a *Arrival) parse(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
 	if err != nil || len(v) > ForeignEntriesMax || slices.ContainsFunc(v, changevector.Entry.IsLocal) {
@@ -73,7 +74,8 @@ func (a *Arrival) parse(text string) (changevector.Vector, error) {
 	return v, nil
 }
 
-// settleVector keeps of the holders those that have this very state.
+// normalizeVector reduces a.vector to its version and the holders whose fingerprint matches this
+// exact state.
 func (a *Arrival) settleVector(r *row.Row) error {
 	version := a.vector.Version()
 	if len(version) == 0 {
@@ -83,13 +85,14 @@ func (a *Arrival) settleVector(r *row.Row) error {
 	return nil
 }
 
-// HeldOnlyBy drops what the sender says of other holders: with that it could keep a change from them.
+// DropOtherHolders removes all holder entries except the sender's. A sender could otherwise keep a
+// change from reaching other groups by naming them as holders.
 func (a *Arrival) HeldOnlyBy(sender string) {
 	a.vector = slices.DeleteFunc(a.vector, func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && e.DatabaseID != sender })
 }
 
 func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
-	if a.Kind == Conflicts { // whether it is one here is for this database to say
+	if a.Kind == Conflicts { // this database decides for itself whether the version conflicts
 		a.sender.InConflict = true
 		if a.Kind, a.Flags = Documents, a.Flags&^docrow.Conflicted; a.Data == nil {
 			a.Kind = Tombstones
@@ -127,7 +130,7 @@ func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
 	return !keepsDeleted || a.Kind != Revisions || a.Flags&docrow.DeleteRevision == 0, err
 }
 
-// inspectOrigin checks that the origin is an earlier write of the same document.
+// validateOrigin checks that the origin is an earlier write of the same document.
 func (a *Arrival) inspectOrigin() error {
 	if a.Origin.IsZero() {
 		return nil
@@ -167,7 +170,7 @@ func (a *Arrival) inspectAttachments() error {
 	return nil
 }
 
-// inspectRow checks what the kind has in Row.
+// validateRow checks Item.Row, whose content depends on the kind.
 func (a *Arrival) inspectRow() (err error) {
 	switch a.Kind {
 	case Documents:
@@ -195,7 +198,8 @@ func isJSON(text []byte) bool {
 	return len(text) == 0 || err == nil
 }
 
-// isList tells whether a text is empty, or JSON of a kind. An array must have only items of another.
+// isList reports whether text is empty or JSON of the given kind. All elements of an array must be
+// of the kind items.
 func isList(text []byte, kind, items jsondoc.Kind) bool {
 	list, err := jsondoc.Parse(text)
 	if err != nil || list.Root().Kind() != kind {
@@ -230,17 +234,19 @@ func (a *Arrival) inspectPart(keepsDeleted bool) (ok bool, err error) {
 	return a.inspectCounters(&r, keepsDeleted)
 }
 
-// inspectCounters notes the writes in a group of counters. With keepsDeleted it leaves out those that were deleted.
+// validateCounters adds the writes in a counter group to a.writes. If ignoreDeletes is true, it
+// removes the deleted counters from the group.
 func (a *Arrival) inspectCounters(r *row.Row, keepsDeleted bool) (ok bool, err error) {
 	var group, living countrow.Group
-	group.Decode(r.Field(countrow.FieldCounters), "") // countrow.Problem has read it all
+	group.Decode(r.Field(countrow.FieldCounters), "") // countrow.Problem has validated the group
 	for rest := group.Entries; len(rest) > 0; {
 		var e countrow.Entry
 		e, rest, _ = countrow.NextEntry(rest)
 		parts, _ := group.DecodeParts(e.Parts)
 		for _, p := range parts {
 			tag, id, _ := strings.Cut(p.Copy, "-")
-			if v, err := changevector.Parse(fmt.Sprintf("%s:%d-%s", tag, p.Last, id)); err == nil { // else it is no replica's, as after an import
+			// otherwise the part belongs to no replica, for example after an import
+			if v, err := changevector.Parse(fmt.Sprintf("%s:%d-%s", tag, p.Last, id)); err == nil {
 				a.writes = changevector.Merge(a.writes, v.Version())
 			}
 		}

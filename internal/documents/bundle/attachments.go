@@ -7,29 +7,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Attachment is a content under its name.
+// Attachment is a named reference to a content.
 type Attachment = attachment.Attachment
 
-// PutAttachment is a content to be attached to a document.
+// PutAttachment describes a content to attach to a document.
 type PutAttachment struct {
 	DocumentID  string
 	Name        string
 	ContentType string
-	Expected    docstore.Expected // of the attachment
+	Expected    docstore.Expected // applies to the attachment, not the document
 	Content     Content
 }
 
-// Attached is the outcome of a write that attached something.
+// AttachResult is the result of a write that stored an attachment.
 type Attached struct {
-	DocumentID string // as stored
+	DocumentID string // in its stored casing
 	Attachment
-	DocumentVector string // of the document, which has changed too
+	DocumentVector string // the new change vector of the document
 }
 
-// PutAttachment attaches a content to a document, in place of what it had under that name. The attachment gets the next etag, the document the one behind it.
+// PutAttachment attaches a content to a document, replacing any attachment with the same name. The
+// attachment gets the next etag, and the document gets the one after it.
 //
-// Errors that refuse it come before anything is written: *attachment.NameError, *docstore.MissingDocumentError, *attachment.ConflictError, *blob.UploadError. After any
-// other, drop tx.
+// These errors are returned before anything is written: *attachment.NameError,
+// *docstore.MissingDocumentError, *attachment.ConflictError and *blob.UploadError. After any other
+// error, the caller must roll back tx.
 func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (Attached, error) {
 	if err := attachment.CheckNames(in.Name, in.ContentType); err != nil {
 		return Attached{}, err
@@ -47,8 +49,9 @@ func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (Attached, 
 	return s.attach(tx, id, Attachment{Name: in.Name, ContentType: in.ContentType, Hash: in.Content.Hash, Length: in.Content.Length})
 }
 
-// DeleteAttachment removes an attachment. That there is none, or no document, is no error unless e says so: then nothing changes, and the change vector of the document that is
-// returned is empty. *attachment.ConflictError; then nothing was written.
+// DeleteAttachment removes an attachment and returns the document's new change vector. If the
+// attachment or the document does not exist, it changes nothing and returns an empty vector. If the
+// attachment does not match e, it returns an *attachment.ConflictError and writes nothing.
 func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, e docstore.Expected) (documentVector string, err error) {
 	if _, there, err := s.expect(tx, documentID, name, e); err != nil || !there {
 		return "", err
@@ -63,15 +66,18 @@ func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, e
 	return s.listAttachments(tx, documentID)
 }
 
-// TakeAttachment says what is copied or moved, and where to.
+// AttachmentTransfer describes the source and the destination of a copy or move.
 type TakeAttachment struct {
 	DocumentID, Name string
-	Expected         docstore.Expected // of the attachment
-	ToID, ToName     string            // where there must be none of that name
+	Expected         docstore.Expected // applies to the source attachment
+	ToID, ToName     string            // the destination, which must not have an attachment of that name
 }
 
-// CopyAttachment attaches what a document has to another, or to the same under another name. Errors that refuse it come before anything is written:
-// *attachment.NameError, *docstore.MissingDocumentError, *attachment.MissingError, *attachment.ConflictError. After any other, drop tx.
+// CopyAttachment copies an attachment to another document, or to another name in the same document.
+//
+// These errors are returned before anything is written: *attachment.NameError,
+// *docstore.MissingDocumentError, *attachment.MissingError and *attachment.ConflictError. After any
+// other error, the caller must roll back tx.
 func (s *Store) CopyAttachment(tx *storage.WriteTx, in TakeAttachment) (Attached, error) {
 	a, toID, err := s.lookToTake(tx, in)
 	if err == nil {
@@ -86,8 +92,9 @@ func (s *Store) CopyAttachment(tx *storage.WriteTx, in TakeAttachment) (Attached
 	return s.attach(tx, toID, a)
 }
 
-// MoveAttachment is CopyAttachment that leaves nothing behind. Within one document it changes the name, also to one that differs only in casing. The document that it leaves is written
-// first.
+// MoveAttachment is like CopyAttachment, but removes the source attachment. Within one document it
+// renames the attachment, even if the new name differs only in casing. The source document is
+// written first.
 func (s *Store) MoveAttachment(tx *storage.WriteTx, in TakeAttachment) (Attached, error) {
 	a, toID, err := s.lookToTake(tx, in)
 	if err != nil {
@@ -116,7 +123,8 @@ func (s *Store) MoveAttachment(tx *storage.WriteTx, in TakeAttachment) (Attached
 	return s.attach(tx, toID, a)
 }
 
-// lookToTake finds what is to be copied or moved, with its name to be, and the id of the document that gets it.
+// prepareTransfer validates a copy or move. It returns the source attachment under its new name,
+// and the stored ID of the destination document.
 func (s *Store) lookToTake(tx *storage.WriteTx, in TakeAttachment) (a Attachment, toID string, err error) {
 	if err := attachment.CheckNames(in.ToName, ""); err != nil {
 		return a, "", err
@@ -135,8 +143,9 @@ func (s *Store) lookToTake(tx *storage.WriteTx, in TakeAttachment) (a Attachment
 	return a, toID, err
 }
 
-// attach stores a, for whose content a reference was taken, and tells the document. This is the order in which etags are given: the attachment, its
-// document, the revision of the document, what that holds.
+// attach stores a and updates the document's attachment list. The caller must have taken a
+// reference to the content. Etags are assigned in this order: the attachment, its document, the
+// document's revision, and the attachments of that revision.
 func (s *Store) attach(tx *storage.WriteTx, documentID string, a Attachment) (Attached, error) {
 	if err := s.SaveState(tx, documentID, false); err != nil {
 		return Attached{}, err
@@ -154,7 +163,8 @@ func (s *Store) attach(tx *storage.WriteTx, documentID string, a Attachment) (At
 	return Attached{DocumentID: documentID, Attachment: a, DocumentVector: documentVector}, err
 }
 
-// listAttachments writes the document with the list of what it has now, and returns its change vector.
+// updateAttachmentList writes the document with its current attachment list, and returns its new
+// change vector.
 func (s *Store) listAttachments(tx *storage.WriteTx, documentID string) (string, error) {
 	list, err := s.attachments.List(tx, foldID(documentID))
 	if err != nil {
@@ -164,7 +174,8 @@ func (s *Store) listAttachments(tx *storage.WriteTx, documentID string) (string,
 	return doc.ChangeVector, err
 }
 
-// needDocument returns the id of a document as it is stored. *docstore.MissingDocumentError.
+// requireDocument returns the ID of a document in its stored casing, or a
+// *docstore.MissingDocumentError.
 func (s *Store) needDocument(tx storage.Tx, id string) (string, error) {
 	doc, ok, err := s.Get(tx, id)
 	if err == nil && !ok {
@@ -173,7 +184,8 @@ func (s *Store) needDocument(tx storage.Tx, id string) (string, error) {
 	return doc.ID, err
 }
 
-// expect returns what a document has under a name, unless e says that it must be another. *attachment.ConflictError.
+// getExpected returns the named attachment of a document, or an *attachment.ConflictError if it
+// does not match e.
 func (s *Store) expect(tx storage.Tx, documentID, name string, e docstore.Expected) (a Attachment, there bool, err error) {
 	a, there, err = s.attachments.Get(tx, foldID(documentID), name)
 	if err == nil && !e.Holds(a.ChangeVector) {
@@ -187,7 +199,8 @@ func (s *Store) expectNone(tx storage.Tx, documentID, name string) error {
 	return err
 }
 
-// Attachment returns what a document has under a name, both in any casing. One whose document is not there is hidden.
+// Attachment returns the named attachment of a document. The ID and the name are case-insensitive.
+// The attachments of a missing document are hidden.
 func (s *Store) Attachment(tx storage.Tx, documentID, name string) (Attachment, bool, error) {
 	key := foldID(documentID)
 	a, ok, err := s.attachments.Get(tx, key, name)
@@ -197,8 +210,9 @@ func (s *Store) Attachment(tx storage.Tx, documentID, name string) (Attachment, 
 	return a, ok, err
 }
 
-// AttachmentOfRevision returns what a document had under a name, in any casing, when it had a change vector of which there is a revision. The change vector that
-// is returned is that one: what a revision holds has none of its own.
+// AttachmentOfRevision returns the named attachment of the document's revision with the given
+// change vector. The name is case-insensitive. The attachments of a revision have no change vectors
+// of their own, so the result has the revision's.
 func (s *Store) AttachmentOfRevision(tx storage.Tx, documentID, name, changeVector string) (Attachment, bool, error) {
 	revision, ok, err := s.RevisionAt(tx, changeVector)
 	if err != nil || !ok || !sameFolded(revision.ID, documentID) {
@@ -217,15 +231,15 @@ func (s *Store) AttachmentOfRevision(tx storage.Tx, documentID, name, changeVect
 	return Attachment{}, false, nil
 }
 
-// AttachmentStats returns how many attachments and contents there are.
+// AttachmentStats returns the number of attachments and of distinct contents.
 func (s *Store) AttachmentStats(tx storage.Tx) (attachment.Stats, error) {
 	return s.attachments.Stats(tx)
 }
 
-// foldID is an id as extensions know documents.
+// foldID returns the lower-case ID by which the extension stores identify a document.
 func foldID(id string) []byte { return docrow.AppendFolded(nil, id) }
 
-// SameID tells whether two ids mean the same document.
+// SameID reports whether two IDs identify the same document.
 func (s *Store) SameID(a, b string) bool { return sameFolded(a, b) }
 
 func sameFolded(a, b string) bool { return string(foldID(a)) == string(foldID(b)) }

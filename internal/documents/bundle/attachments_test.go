@@ -19,7 +19,7 @@ import (
 
 const databaseID = "2ZYfAzcv8Ee+U/12oFmTJQ"
 
-// fixture is a store with revisions in an environment in memory.
+// fixture is an in-memory store with revisions enabled.
 type fixture struct {
 	t     *testing.T
 	env   *storage.Env
@@ -78,7 +78,8 @@ func content(text string) bundle.Content {
 	return bundle.Content{Rest: []byte(text), Hash: sha256.Sum256([]byte(text)), Length: int64(len(text))}
 }
 
-// The order in which etags are given can be seen from outside: the attachment, its document, the revision, what that holds.
+// Clients can observe the order of etags: the attachment, its document, the revision, and the
+// revision's attachments.
 func TestPutAttachment_TakesEtagsInOrder(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1")
@@ -93,7 +94,7 @@ func TestPutAttachment_TakesEtagsInOrder(t *testing.T) {
 	}
 }
 
-// What is refused was refused before anything was written: others may share the transaction.
+// A refused operation must write nothing, because other commands may share the transaction.
 func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1")
@@ -143,7 +144,8 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 	})
 }
 
-// A document that is found in any casing has attachments that are too, and revisions show what it had.
+// IDs and attachment names are case-insensitive, and a revision keeps its attachments after the
+// document is deleted.
 func TestAttachmentOfRevision(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1")

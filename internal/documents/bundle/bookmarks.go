@@ -8,14 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// bookmarksTree has, by a key of 16 bytes, the etag (8 bytes) at which a task that moves to this copy may begin to read. Unlike a consumer, a bookmark holds nothing back, and
-// losing it costs only time.
+// bookmarksTree maps a 16-byte key to the etag (8 bytes) at which a task that moves to this replica
+// may start reading. Unlike a consumer, a bookmark does not keep tombstones from being purged, and
+// losing it only costs time.
 const bookmarksTree = "bookmarks"
 
-// BookmarkKey says whose bookmark it is.
+// BookmarkKey identifies the owner of a bookmark.
 type BookmarkKey [16]byte
 
-// Bookmark returns the etag of a bookmark; 0 if there is none.
+// Bookmark returns the etag of a bookmark, or 0 if there is none.
 func (s *Store) Bookmark(tx storage.Tx, key BookmarkKey) (int64, error) {
 	tree, ok := tx.Tree(bookmarksTree)
 	if !ok {
@@ -47,7 +48,7 @@ func (s *Store) Bookmarks(tx storage.Tx) (keys []BookmarkKey, err error) {
 	return keys, c.Err()
 }
 
-// SetBookmark moves a bookmark. The etag 0 removes it.
+// SetBookmark sets a bookmark to etag. An etag of 0 removes the bookmark.
 func (s *Store) SetBookmark(tx *storage.WriteTx, key BookmarkKey, etag int64) error {
 	tree, err := tx.WriteTree(bookmarksTree)
 	if err != nil {

@@ -8,14 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Census is a part of the documents that another copy of the database has: all with ids behind After, up to Upto.
+// Census is one part of the list of documents that another replica has. It covers the IDs after
+// After, up to and including Upto. Replicas exchange it as JSON.
 type Census struct {
-	After, Upto string   // lower-case ids; an empty Upto is the end
+	After, Upto string   // lower-case IDs; an empty Upto means no upper bound
 	IDs         []string // sorted
-	Vectors     []string `json:",omitempty"` // change vectors in the order of IDs; earlier builds send none
+	Vectors     []string `json:",omitempty"` // change vectors in the order of IDs; older builds send none
 }
 
-// TakeCensus deletes the documents that were deleted while this copy was away, and returns how many. Of them all is settled, and the other copy does not have them.
+// ApplyCensus deletes the documents that were deleted elsewhere while this replica was
+// disconnected, and returns their number. These are the documents whose writes are all settled, but
+// which the other replica does not have.
 func (s *Store) TakeCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
 	outdated, err := s.Outdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
 	if err != nil || planted.Is(planted.ReturnDeleted) {
@@ -36,7 +39,8 @@ func (s *Store) TakeCensus(tx *storage.WriteTx, c *Census, settled changevector.
 	return len(outdated), nil
 }
 
-// dropSettledCounters forgets the counters of a deleted document, unless this copy has changed them since.
+// dropSettledCounters removes the counters of a deleted document, unless this replica has changes
+// to them that are not settled.
 func (s *Store) dropSettledCounters(tx *storage.WriteTx, key []byte, settled changevector.Vector) error {
 	for c, err := range s.counters.Known(tx, key) {
 		if err != nil {

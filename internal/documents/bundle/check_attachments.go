@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// revisionLists yields what each revision says of its attachments.
+// revisionLists yields the attachment list of every revision.
 func (s *Store) revisionLists(tx storage.Tx) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		for d, err := range s.RevisionsSince(tx, 0) {
@@ -21,13 +21,13 @@ func (s *Store) revisionLists(tx storage.Tx) iter.Seq2[[]byte, error] {
 	}
 }
 
-// checkLists compares what documents say of their attachments with what there is.
+// checkAttachmentLists compares the attachment lists of documents with the stored attachments.
 func (s *Store) checkLists(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		var listed int64
 		for d, err := range s.Since(tx, 0, 0) {
 			if err != nil {
-				return // the check of documents has reported it
+				return // the check of the documents has reported the error
 			}
 			if d.Extensions.Attachments == nil {
 				continue
@@ -42,14 +42,15 @@ func (s *Store) checkLists(tx storage.Tx) iter.Seq[error] {
 			entries, _ := attachment.ParseList(list)
 			listed += int64(len(entries))
 		}
-		for v, err := range s.VersionsSince(tx, 0) { // what belongs to documents in conflict stays
+		for v, err := range s.VersionsSince(tx, 0) { // documents in conflict keep their attachments
 			if err != nil {
 				return
 			}
 			entries, _ := attachment.ParseList(v.Extensions.Attachments)
 			listed += int64(len(entries))
 		}
-		for t, err := range s.Tombstones(tx, 0) { // what other replicas have attached is hidden
+		// deleted documents can have hidden attachments from other replicas
+		for t, err := range s.Tombstones(tx, 0) {
 			if err != nil {
 				return
 			}

@@ -8,13 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// checkCounters compares the counters with the documents that tell of them. Those of documents that are not there are hidden, and may be there all the same: another replica has sent them ahead, or they
-// tell of a delete.
+// checkCounters verifies the counters and compares them with the counter lists of their documents.
+// Counters without a document are valid, although hidden: they may have arrived from another
+// replica before the document, or they may record a delete.
 func (s *Store) checkCounters(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		stats, err := s.Stats(tx)
 		if err != nil {
-			return // the store's own check has reported it
+			return // the check of the documents has reported the error
 		}
 		for err := range s.counters.Check(tx, stats.LastEtag) {
 			if !yield(err) {

@@ -28,7 +28,8 @@ func vectorOf(t rapid.TB, text string) changevector.Vector {
 	return v
 }
 
-// TestAddConflict_MatchesModel that knows the change vectors of all states of a document: one where somebody has decided, several in a conflict.
+// The model tracks the change vectors of each document: one normally, and several during a
+// conflict.
 func TestAddConflict_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -39,8 +40,8 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		states := map[string][]string{} // by id: vectors
-		deleted := map[string]bool{}    // there is a tombstone
+		states := map[string][]string{} // change vectors, by ID
+		deleted := map[string]bool{}    // the ID has a tombstone
 		written := int64(0)
 		t.Repeat(map[string]func(*rapid.T){
 			"put": func(t *rapid.T) {
@@ -153,7 +154,8 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 	})
 }
 
-// wantMoved wants whoever has read that there is no such document to learn that this is not so.
+// wantConflictSeenAsChange checks that a reader that saw no document detects the conflict as a
+// change.
 func wantMoved(t rapid.TB, store *bundle.Store, tx *storage.ReadTx, id string, versions []string) {
 	t.Helper()
 	var all changevector.Vector
@@ -168,7 +170,8 @@ func wantMoved(t rapid.TB, store *bundle.Store, tx *storage.ReadTx, id string, v
 	}
 }
 
-// TestPut_KeepsVersionsOfConflicts as revisions, unless that is switched off.
+// A put that resolves a conflict keeps the versions as revisions, unless the conflict policy is
+// disabled.
 func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	for _, disabled := range []bool{false, true} {
 		h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
@@ -215,7 +218,7 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	}
 }
 
-// TestAddConflict_HandsOnWhatBelongsToTheDocument when the version that told of it gives way to a newer one.
+// The extension lists survive when the version that carried them is replaced by a newer one.
 func TestAddConflict_HandsOnWhatBelongsToTheDocument(t *testing.T) {
 	h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), keeps: true}
 	h.open(t)
@@ -253,7 +256,8 @@ func TestAddConflict_HandsOnWhatBelongsToTheDocument(t *testing.T) {
 	}
 }
 
-// TestRestoreVersion_PutsDocumentsIntoConflict again and again, in a store that knows how it was decided, without change vectors that grow each time.
+// Repeated imports put a document into conflict again after each resolution, and its change vector
+// does not grow each time.
 func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 	h.open(t)
@@ -303,7 +307,7 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	}
 }
 
-// TestByID_HasDocumentsInConflict at their places, each with the version that tells of what belongs to it.
+// Documents in conflict appear in ID order, each as the version that carries its extension lists.
 func TestByID_HasDocumentsInConflict(t *testing.T) {
 	h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 	h.open(t)

@@ -8,24 +8,26 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Who follows the change feed is registered in a tree, from a name to a record. The page docs/format/document.md says the same.
+// Consumers of the change feed are registered in a tree that maps a name to this record, also
+// described in docs/format/document.md:
 //
-//	off  bytes  what
+//	off  bytes  content
 //	  0      1  version, 1
-//	  1      8  etag up to which the consumer has taken in everything
+//	  1      8  etag up to which the consumer has processed all changes
 const (
 	consumersTree   = "consumers"
 	consumerVersion = 1
 	consumerBytes   = 9
 )
 
-// Consumer is somebody who follows the change feed, and needs what tells of deletes until it has read that far.
+// Consumer is a registered reader of the change feed. Tombstones and other deletion markers are
+// kept until it has read past them.
 type Consumer struct {
 	Name     string
-	Position int64 // etag up to which it has taken in everything
+	Position int64 // the etag up to which it has processed all changes
 }
 
-// Consumers yields the registered consumers by name. The sequence ends at its first error.
+// Consumers yields the registered consumers, sorted by name. The sequence ends at the first error.
 func (s *Store) Consumers(tx storage.Tx) iter.Seq2[Consumer, error] {
 	return func(yield func(Consumer, error) bool) {
 		tree, ok := tx.Tree(consumersTree)
@@ -45,7 +47,8 @@ func (s *Store) Consumers(tx storage.Tx) iter.Seq2[Consumer, error] {
 	}
 }
 
-// Follow registers a consumer, unless it is, and returns its position: 0 for a new one, which has to read all there is. fault.Invalid.
+// Follow registers a consumer, unless it is, and returns its position: 0 for a new one, which has
+// to read all there is. fault.Invalid.
 func (s *Store) Follow(tx *storage.WriteTx, name string) (position int64, err error) {
 	if name == "" || len(name) > ConsumerNameBytesMax {
 		return 0, fault.Errorf(fault.Invalid,
@@ -59,7 +62,9 @@ func (s *Store) Follow(tx *storage.WriteTx, name string) (position int64, err er
 	return 0, putConsumer(tx, name, 0)
 }
 
-// TakeIn notes that a consumer has taken in everything up to an etag, or up to the last one that was given, and returns its position, which never goes back. *MissingConsumerError.
+// AdvanceConsumer records that a consumer has processed all changes up to the given etag, capped at
+// the store's last etag. It returns the consumer's position, which never decreases. An unregistered
+// name is a *MissingConsumerError.
 func (s *Store) TakeIn(tx *storage.WriteTx, name string, upto int64) (position int64, err error) {
 	position, known, err := consumer(tx, name)
 	if err != nil {
@@ -75,7 +80,8 @@ func (s *Store) TakeIn(tx *storage.WriteTx, name string, upto int64) (position i
 	return upto, putConsumer(tx, name, upto)
 }
 
-// Unfollow removes a consumer, for which nothing is kept from then on. That there is none is no error.
+// UnregisterConsumer removes a consumer, so that deletion markers are no longer kept for it. It
+// succeeds even if the consumer does not exist.
 func (s *Store) Unfollow(tx *storage.WriteTx, name string) error {
 	if _, known, err := consumer(tx, name); !known {
 		return err
@@ -116,12 +122,12 @@ func decodeConsumer(key, value []byte) (Consumer, error) {
 	return Consumer{Name: string(key), Position: int64(binary.BigEndian.Uint64(value[1:]))}, nil
 }
 
-// checkConsumers wants no consumer to have taken in what was never written.
+// checkConsumers reports consumers whose position is negative or beyond the last etag.
 func (s *Store) checkConsumers(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		last, err := s.LastEtag(tx)
 		if err != nil {
-			return // the check of the documents has reported it
+			return // the check of the documents has reported the error
 		}
 		for c, err := range s.Consumers(tx) {
 			if err == nil && (c.Position < 0 || c.Position > last) {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// TestConsumers_DamageIsFound by whoever reads them, and by Check, which also knows how far anybody can be.
+// Reading detects malformed consumer records. Check also detects impossible positions.
 func TestConsumers_DamageIsFound(t *testing.T) {
 	position := func(n uint64) []byte { return binary.BigEndian.AppendUint64([]byte{1}, n) }
 	for name, c := range map[string]struct {

@@ -5,19 +5,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ChunkBytes is the size of the pieces in which contents are stored. Parts of an upload that are written ahead are whole pieces.
+// ChunkBytes is the size of the chunks in which contents are stored. The parts of an upload that
+// are written in advance must be whole chunks.
 const ChunkBytes = blob.ChunkBytes
 
-// Content is a stream that was read to its end and is to be attached. All but its rest may have been written ahead, by transactions of their own.
+// Content is a fully read stream that is ready to be attached. All of it except Rest may have been
+// written in advance, in earlier transactions.
 type Content struct {
-	Number blob.Number // of the upload with the chunks written ahead; 0: there are none
-	Chunks int         // written ahead
-	Rest   []byte      // still to be written
+	Number blob.Number // the upload with the chunks written in advance; 0 if there are none
+	Chunks int         // the number of chunks written in advance
+	Rest   []byte      // the bytes that are still to be written
 	Hash   blob.Hash
 	Length int64
 }
 
-// WriteAhead writes the next piece of an upload. All but the last one must be whole chunks. It returns c with what has changed; to run it again, begin with the same c.
+// WriteChunks writes the next part of an upload and returns the updated c. Every part except the
+// last must consist of whole chunks. To retry a call, pass the same c again.
 func (s *Store) WriteAhead(tx *storage.WriteTx, c Content, piece []byte) (_ Content, err error) {
 	if c.Number == 0 {
 		if c.Number, err = s.blobs.Begin(tx); err != nil {
@@ -35,7 +38,8 @@ func (s *Store) WriteAhead(tx *storage.WriteTx, c Content, piece []byte) (_ Cont
 	return c, nil
 }
 
-// keepContent makes c a stored content with a reference for the caller. What is there already is not written again.
+// storeContent stores c as a blob and takes a reference for the caller. If nothing was written in
+// advance and the blob already exists, it writes no chunks.
 func (s *Store) keepContent(tx *storage.WriteTx, c Content) error {
 	if c.Number == 0 {
 		_, known, err := s.blobs.Get(tx, c.Hash)
@@ -51,16 +55,16 @@ func (s *Store) keepContent(tx *storage.WriteTx, c Content) error {
 	if err != nil {
 		return err
 	}
-	s.released = true // in case that the same content was there
+	s.released = true // the upload becomes garbage if the blob already exists
 	_, err = s.blobs.Finish(tx, c.Number, c.Hash, c.Length)
 	return err
 }
 
-// Blobs returns the contents, to be read and cleaned.
+// Blobs returns the blob store, for reading contents and cleaning up garbage.
 func (s *Store) Blobs() *blob.Store { return s.blobs }
 
-// TakeReleased says whether something written since the last call may have left contents that nobody needs any more, and that blob.Store.Clean removes. Like a write
-// it is for the one writer.
+// TakeReleased reports whether a write since the last call may have left garbage for
+// blob.Store.Clean. Only the writer may call it.
 func (s *Store) TakeReleased() bool {
 	released := s.released
 	s.released = false

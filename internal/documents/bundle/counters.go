@@ -13,19 +13,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// CountersChanged is what ChangeCounters did.
+// CountersResult is the result of ChangeCounters.
 type CountersChanged struct {
-	ID           string            // of the document, as stored
-	ChangeVector string            // of the document, which changes with the names of its counters only
-	Previous     string            // what that was before this change; empty when it did not change
-	Outcomes     []counter.Outcome // one for each op
+	ID           string            // the document ID in its stored casing
+	ChangeVector string            // the document's change vector, which changes only if the counter names change
+	Previous     string            // the document's previous change vector; empty if it did not change
+	Outcomes     []counter.Outcome // one for each operation
 }
 
-// ChangeCounters runs ops, in their order, on the counters of one document. The document itself is written when there are other names
-// than before: once, after them.
+// ChangeCounters applies ops, in order, to the counters of one document. If the set of counter
+// names changes, it then writes the document once.
 //
-// *docstore.MissingDocumentError when there is no such document, and those of counter.Store.Do. Where ops before the refused one have
-// written, drop tx.
+// It returns a *docstore.MissingDocumentError if the document does not exist, and the errors of
+// counter.Store.Do. If an earlier operation has written before one is refused, the caller must roll
+// back tx.
 func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op) (CountersChanged, error) {
 	doc, ok, err := s.Get(tx, id)
 	if err != nil {
@@ -61,7 +62,8 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 	return done, nil
 }
 
-// listCounters has the document tell the names of its counters, if it does not yet. was is as for ExtendFrom.
+// updateCounterList writes the document with its current counter names, unless its list already
+// matches. before is passed to UpdateExtensionsFrom.
 func (s *Store) listCounters(tx *storage.WriteTx, id string, key []byte, was *docstore.Extensions) (docstore.Document, error) {
 	names, err := s.counterNames(tx, key)
 	if err != nil {
@@ -74,7 +76,8 @@ func (s *Store) listCounters(tx *storage.WriteTx, id string, key []byte, was *do
 	return s.ExtendFrom(tx, id, was, func(e *docstore.Extensions) { e.Counters = names })
 }
 
-// noteCounters tells of each counter once, however often it was changed: what it was before them all, and what it is now.
+// recordCounterChanges records one change event for each changed counter, however many operations
+// touched it. The event type depends on the state before the first operation and after the last.
 func (s *Store) noteCounters(doc *docstore.Document, outcomes []counter.Outcome) {
 	notes := make([]changes.Counter, 0, len(outcomes))
 	existed := make([]bool, 0, len(outcomes))
@@ -103,13 +106,15 @@ func (s *Store) noteCounters(doc *docstore.Document, outcomes []counter.Outcome)
 		}
 	}
 	for i, note := range notes {
-		if existed[i] || note.Act != changes.Delete { // else it came and went, and nobody saw it
+		// a counter that was created and deleted again was never visible
+		if existed[i] || note.Act != changes.Delete {
 			s.Note(note)
 		}
 	}
 }
 
-// Counter returns a counter of a document, both by names in any casing. One whose document is not there is hidden.
+// Counter returns a counter of a document. The ID and the name are case-insensitive. The counters
+// of a missing document are hidden.
 func (s *Store) Counter(tx storage.Tx, id, name string) (counter.Counter, bool, error) {
 	key := appendKey(nil, id)
 	c, ok, err := s.counters.Get(tx, key, name)
@@ -119,21 +124,23 @@ func (s *Store) Counter(tx storage.Tx, id, name string) (counter.Counter, bool, 
 	return c, ok, err
 }
 
-// Counters yields the counters of a document by name, without regard to case; none if it is not there. The sequence ends at its first error.
+// Counters yields the counters of a document, sorted by lower-case name. It yields nothing if the
+// document does not exist. The sequence ends at the first error.
 func (s *Store) Counters(tx storage.Tx, id string) iter.Seq2[counter.Counter, error] {
 	key := appendKey(nil, id)
 	return whileThere(s, tx, key, s.counters.All(tx, key))
 }
 
-// CountersSince yields the documents whose counters were changed after an etag; see counter.Store.Since.
+// CountersSince yields the documents whose counters changed after the given etag; see
+// counter.Store.Since.
 func (s *Store) CountersSince(tx storage.Tx, after int64) iter.Seq2[counter.Changed, error] {
 	return s.counters.Since(tx, after)
 }
 
-// CounterGroups returns the number of rows that counters take: one for a document with few of them.
+// CounterGroups returns the number of counter rows. A document with few counters needs one row.
 func (s *Store) CounterGroups(tx storage.Tx) int64 { return s.counters.Groups(tx) }
 
-// counterNames returns the names of a document's counters as a JSON array; nil for none.
+// counterNames returns the names of a document's counters as a JSON array, or nil if it has none.
 func (s *Store) counterNames(tx storage.Tx, key []byte) (list []byte, err error) {
 	for c, err := range s.counters.All(tx, key) {
 		if err != nil {
@@ -148,7 +155,8 @@ func (s *Store) counterNames(tx storage.Tx, key []byte) (list []byte, err error)
 	return list, nil
 }
 
-// counterValues returns the counters of a document as a JSON object; nil for none.
+// counterValues returns a document's counters as a JSON object of names and totals, or nil if it
+// has none.
 func (s *Store) counterValues(tx storage.Tx, key []byte) (object []byte, err error) {
 	for c, err := range s.counters.All(tx, key) {
 		if err != nil {
@@ -164,5 +172,5 @@ func (s *Store) counterValues(tx storage.Tx, key []byte) (object []byte, err err
 	return object, nil
 }
 
-// appendKey appends the form in which ids, and names of what belongs to documents, are compared.
+// appendKey appends the lower-case form in which document IDs and extension names are compared.
 func appendKey(dst []byte, name string) []byte { return docrow.AppendFolded(dst, name) }

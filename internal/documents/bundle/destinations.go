@@ -6,10 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// destinationsTree has a record for each database outside the group that gets changes; docs/format/external-replication.md has its form.
+// destinationsTree has one record for each database outside the group that receives changes. The
+// format is described in docs/format/external-replication.md.
 const destinationsTree = "destinations"
 
-// Destinations yields the records, which lie in pages. The sequence ends at its first error.
+// Destinations yields the destination records, which point into pages of tx. The sequence ends at
+// the first error.
 func (s *Store) Destinations(tx storage.Tx) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		tree, ok := tx.Tree(destinationsTree)
@@ -28,7 +30,7 @@ func (s *Store) Destinations(tx storage.Tx) iter.Seq2[[]byte, error] {
 	}
 }
 
-// SetDestination stores a record. Nil removes it.
+// SetDestination stores a destination record. A nil record removes it.
 func (s *Store) SetDestination(tx *storage.WriteTx, key string, record []byte) error {
 	tree, err := tx.WriteTree(destinationsTree)
 	if err != nil {

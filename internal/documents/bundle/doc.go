@@ -1,10 +1,20 @@
-// Package bundle keeps documents together with all that belongs to them.
+// Package bundle stores documents together with their extensions: attachments, counters and time
+// series.
 //
-// Start at Store (store.go). It is the store of documents, with what extensions keep in tables of their own beside it; each extension has a
-// file here with what is done to it: change its rows, and tell the document, whose metadata lists what it has.
+// Start at Store (store.go), which embeds the document store and adds the stores of the extensions.
+// Each extension has a file here with its operations. An operation changes the rows of the
+// extension, and then updates the extension list in the document's metadata. An extension whose
+// document does not exist is hidden: it is stored, but reads do not return it.
 //
-// Extensions do not know each other, nor documents. This package is where they meet, and where the order of things is to be read: what a deleted
-// document takes along, and what a revision holds (parts.go). It is also where all changes come in one order, whatever they are about (feed.go).
+// The extension packages know neither each other nor documents. This package connects them and
+// defines the order of their operations, such as what a delete removes along with the document and
+// what a revision retains (hooks.go). It also merges all tables into one change feed in etag order
+// (feed.go).
 //
-// Every method works in the transaction that it is given; reading ones may be called by any number of goroutines, writing ones by one at a time.
+// Replication within a database group is in replicate.go. Replication with other groups is in
+// external_send.go and external_receive.go. Package docstore defines the terms "known" and
+// "settled".
+//
+// Every method runs in the transaction that it is given. Any number of goroutines may read, but
+// only one at a time may write.
 package bundle

@@ -9,7 +9,6 @@ import (
 // MissingConsumerError reports a consumer of the change feed that is not registered.
 type MissingConsumerError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *MissingConsumerError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *MissingConsumerError) Error() string {

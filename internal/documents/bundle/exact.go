@@ -13,12 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// What logical backups need of a store.
+// This file has the operations that logical backups and their restores need.
 
-// PutExactly stores a document as a backup has it; see docstore.Store.PutExactly. Afterwards it has the attachments of its list, and no counter or time series that its lists lack.
-// isNew says that nothing is there under its ID. *blob.MissingError for a content that is nowhere.
+// PutVerbatim stores a document exactly as a backup has it; see docstore.Store.PutExactly.
+// Afterwards the document has the attachments in its list, and no counters or time series that are
+// missing from its lists. isNew promises that nothing is stored under the ID. If the content of an
+// attachment is unavailable, PutVerbatim returns a *blob.MissingError.
 func (s *Store) PutExactly(tx *storage.WriteTx, d docstore.Document, contents Contents, isNew bool) error {
-	if isNew && d.Extensions.Attachments == nil { // mostly
+	if isNew && d.Extensions.Attachments == nil { // the common case
 		return s.Store.PutExactly(tx, &d)
 	}
 	list, err := attachment.ParseList(d.Extensions.Attachments)
@@ -44,7 +46,8 @@ func (s *Store) PutExactly(tx *storage.WriteTx, d docstore.Document, contents Co
 	return s.Relist(tx, d.ID)
 }
 
-// BuryExactly stores a tombstone as a backup has it, and removes all that the document had but its revisions.
+// PutTombstoneVerbatim stores a tombstone exactly as a backup has it. It removes the document's
+// extensions, but not its revisions.
 func (s *Store) BuryExactly(tx *storage.WriteTx, t *docstore.Tombstone) error {
 	if err := s.Revived(tx, foldID(t.ID)); err != nil {
 		return err
@@ -55,7 +58,8 @@ func (s *Store) BuryExactly(tx *storage.WriteTx, t *docstore.Tombstone) error {
 	return s.Store.BuryExactly(tx, t)
 }
 
-// prune deletes the counters and time series of a document that lists do not name, in this very casing.
+// pruneExtensions deletes the counters and time series of a document that are not in lists. Names
+// are compared case-sensitively.
 func (s *Store) prune(tx *storage.WriteTx, id string, lists docstore.Extensions) error {
 	key := foldID(id)
 	found, err := s.Found(tx, key)
@@ -75,7 +79,7 @@ func (s *Store) prune(tx *storage.WriteTx, id string, lists docstore.Extensions)
 	return nil
 }
 
-// namesNotIn returns the strings of a JSON array that another one lacks.
+// namesNotIn returns the strings in the JSON array list that are not in the JSON array other.
 func namesNotIn(list, other []byte) (names []string) {
 	all, err := jsondoc.Parse(list)
 	if err != nil { // there is no list
@@ -95,19 +99,23 @@ func namesNotIn(list, other []byte) (names []string) {
 	return names
 }
 
-// BackupConsumers begins the names of the consumers that stand for logical backups.
+// BackupConsumerPrefix is the name prefix of the consumers that represent logical backups.
 const BackupConsumers = "backups/"
 
-// DeleteRevisions is that of docstore.Store, and leaves a trace for the next logical backup.
+// DeleteRevisions wraps docstore.Store.DeleteRevisions, and records the removals for the next
+// logical backup.
 func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, states docstore.States, most int) (int, error) {
 	return s.traced(tx, func() (int, error) { return s.Store.DeleteRevisions(tx, id, states, most) })
 }
 
-// EnforcePolicy is that of docstore.Store, and leaves a trace for the next logical backup.
+// EnforcePolicy wraps docstore.Store.EnforcePolicy, and records the removals for the next logical
+// backup.
 func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e docstore.Enforce) (int, error) {
 	return s.traced(tx, func() (int, error) { return s.Store.EnforcePolicy(tx, id, e) })
 }
 
+// removeForBackups calls remove. If a logical backup is registered as a consumer, each removed
+// revision leaves a removal record.
 func (s *Store) traced(tx *storage.WriteTx, remove func() (int, error)) (n int, err error) {
 	tree, ok := tx.Tree(consumersTree)
 	if !ok {

@@ -9,10 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Kind says what a change in the feed is about.
+// Kind identifies the table that a change in the feed comes from.
 type Kind uint8
 
-// The kinds. They are numbers of one process, not on disk.
+// The kinds of changes. Their values are not stored on disk, but AppendItem sends them to other
+// replicas.
 const (
 	Documents Kind = iota
 	Tombstones
@@ -21,20 +22,20 @@ const (
 	Attachments
 	Counters // groups of a document's counters
 	TimeSeries
-	DeletedRanges    // of time series
-	RemovedRevisions // by somebody, not by a policy
-	Receipts         // of retryable writes
+	DeletedRanges    // deleted ranges of time series
+	RemovedRevisions // revisions removed on request, not by a retention policy
+	Receipts         // receipts of retryable writes
 
 	kindCount = iota
 )
 
-// Kinds is a set of them.
+// Kinds is a set of Kind values.
 type Kinds uint16
 
-// AllKinds has every kind.
+// AllKinds is the set of all kinds.
 const AllKinds Kinds = 1<<kindCount - 1
 
-// KindsOf returns the set of those in list.
+// KindsOf returns the set of the given kinds.
 func KindsOf(list ...Kind) (set Kinds) {
 	for _, k := range list {
 		set |= 1 << k
@@ -42,7 +43,7 @@ func KindsOf(list ...Kind) (set Kinds) {
 	return set
 }
 
-// feeds has the rows of each kind in the order of etags.
+// rowsByKind has, for each kind, a function that returns its rows in etag order.
 var feeds = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Sequence, error){
 	Documents:  (*Store).DocumentRows,
 	Tombstones: (*Store).TombstoneRows,
@@ -62,19 +63,21 @@ var feeds = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Sequenc
 	Receipts:         func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) { return s.receipts.Rows(tx, after) },
 }
 
-// Change is a row as its last write left it.
+// Change is the current state of a row in the change feed.
 type Change struct {
 	Kind Kind
 	Etag int64
-	Row  table.Row // lies in a page of the transaction
+	Row  table.Row // points into a page of the transaction
 }
 
-// Feed yields what was written after an etag and is still there, of some kinds, in the order of etags. Each write has an etag of its own, whatever it wrote.
+// Feed yields the rows of the given kinds that were written after an etag and still exist, in etag
+// order. Every write has its own etag, whatever its kind. The sequence ends at the first error.
 //
-// Whoever reads on from the last etag of a batch, on a newer snapshot, misses nothing: a row that changes has a new etag, and one that is deleted leaves a tombstone, a deleted range, or a change of its
-// document. The sequence ends at its first error.
+// A reader that resumes on a newer snapshot from the last etag that it saw misses nothing: a
+// changed row has a new etag, and a deleted row leaves a tombstone, a deleted range or a change of
+// its document.
 //
-// Kinds of which nothing comes cost one search each, however many rows they have.
+// A kind without new rows costs one search, regardless of the size of its table.
 func (s *Store) Feed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		if after == math.MaxInt64 {
@@ -95,7 +98,7 @@ func (s *Store) Feed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, 
 	}
 }
 
-// merge reads several tables side by side.
+// feedMerger merges the rows of several tables by etag.
 type merge struct {
 	all   [kindCount]source
 	count int
@@ -106,7 +109,7 @@ type source struct {
 	rows table.Sequence
 }
 
-// open finds where each table begins. Those that have nothing are left out.
+// open positions a source at the first new row of each table. It omits tables without new rows.
 func (m *merge) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (err error) {
 	for kind, rowsOf := range feeds {
 		if kinds&(1<<kind) == 0 || planted.Is(planted.SkipTable) && Kind(kind) == Counters {
@@ -124,7 +127,8 @@ func (m *merge) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (err err
 	return nil
 }
 
-// next returns the source with the lowest etag, and the etag up to which it stays that; nil when nothing is left.
+// next returns the source with the lowest etag, and the etag up to which that source remains the
+// lowest. It returns nil when all sources are exhausted.
 func (m *merge) next() (leader *source, last uint64) {
 	first := uint64(math.MaxUint64)
 	last = first

@@ -12,13 +12,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// BenchmarkFeed reads 4,096 changes of documents. What it costs must not depend on how many rows other tables have: neither where they stand before those of documents, nor where the two alternate
-// and only one is wanted. "mixed" is the price of changes of two tables that take turns, of which there are twice as many.
+// BenchmarkFeed reads 4,096 document changes. The cost must not depend on the size of other tables,
+// whether their rows precede the documents or are interleaved with them and not requested.
+// "kinds=all/others=mixed" measures reading two interleaved tables, which yields twice as many
+// changes.
 func BenchmarkFeed(b *testing.B) {
 	const documents = 4096
 	for _, c := range []struct {
 		name   string
-		before int // documents with counters that were changed before
+		before int // the number of documents with counters that are written first
 		turns  bool
 		kinds  bundle.Kinds
 	}{

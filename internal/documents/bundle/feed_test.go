@@ -21,14 +21,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// follower reads the change feed of a store in batches while all kinds of things are written, and keeps what it has learned.
+// feedReader reads the change feed in batches while writes of all kinds go to the store, and tracks
+// what it has read.
 type follower struct {
 	env       *storage.Env
 	store     *bundle.Store
-	incoming  int                   // versions that came from another copy
-	position  int64                 // of the last change that was read
-	read      map[int64]bundle.Kind // all changes, by etag
-	documents map[string]bool       // by lower-case ID: those that are there, as far as the feed tells
+	incoming  int                   // the number of versions received from another replica
+	position  int64                 // the etag of the last change read
+	read      map[int64]bundle.Kind // all changes read, by etag
+	documents map[string]bool       // the documents that exist according to the feed, by lower-case ID
 }
 
 var feedIDs = rapid.SampledFrom([]string{"a", "ab", "B"})
@@ -38,7 +39,7 @@ func (f *follower) update(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	must(t, f.env.Update(fn))
 }
 
-// change runs fn on a document, unless that is missing or in conflict.
+// change runs fn on a random document, unless it is missing or in conflict.
 func (f *follower) change(t *rapid.T, fn func(tx *storage.WriteTx, id string) error) {
 	id := feedIDs.Draw(t, "id")
 	f.update(t, func(tx *storage.WriteTx) error {
@@ -54,7 +55,8 @@ func (f *follower) put(t *rapid.T) {
 	must(t, err)
 	f.update(t, func(tx *storage.WriteTx) error {
 		id := feedIDs.Draw(t, "id")
-		if _, _, err := f.store.Delete(tx, id, docstore.Any()); err != nil { // a document cannot change its collection
+		// a document cannot change its collection
+		if _, _, err := f.store.Delete(tx, id, docstore.Any()); err != nil {
 			return err
 		}
 		_, err := f.store.Put(tx, docstore.Put{ID: id, Data: data})
@@ -84,7 +86,8 @@ func (f *follower) disagree(t *rapid.T) {
 func (f *follower) count(t *rapid.T) {
 	f.change(t, func(tx *storage.WriteTx, id string) error {
 		op := drawOp(t)
-		op.Name = rapid.SampledFrom([]string{"a", "b", "c", "d", "e", "f", "g"}).Draw(t, "letter") + strings.Repeat("x", 500) // so that groups are split
+		// long names force groups to split
+		op.Name = rapid.SampledFrom([]string{"a", "b", "c", "d", "e", "f", "g"}).Draw(t, "letter") + strings.Repeat("x", 500)
 		_, err := f.store.ChangeCounters(tx, id, []counter.Op{op})
 		return err
 	})
@@ -106,7 +109,8 @@ func (f *follower) measure(t *rapid.T) {
 	f.change(t, func(tx *storage.WriteTx, id string) error {
 		in := bundle.SeriesChange{ID: id, Name: "HR", Appends: []timeseries.Entry{{At: minutes.Draw(t, "at"), Values: []float64{1}}}}
 		if rapid.Bool().Draw(t, "deletes") {
-			from := rapid.OneOf(rapid.Just(timeseries.InstantMin), minutes).Draw(t, "from") // the first has all there is
+			// InstantMin deletes the whole series
+			from := rapid.OneOf(rapid.Just(timeseries.InstantMin), minutes).Draw(t, "from")
 			in.Deletes = []bundle.SeriesRange{{From: from, To: timeseries.InstantMax}}
 		}
 		_, err := f.store.ChangeSeries(tx, in)
@@ -114,7 +118,7 @@ func (f *follower) measure(t *rapid.T) {
 	})
 }
 
-// forget removes what tells of deletes, as far as the follower has come.
+// purge removes the deletion markers up to the reader's position.
 func (f *follower) forget(t *rapid.T) {
 	f.update(t, func(tx *storage.WriteTx) error {
 		_, err := f.store.Forget(tx, bundle.UptoEtag(f.position), rapid.IntRange(1, 5).Draw(t, "most"))
@@ -122,7 +126,7 @@ func (f *follower) forget(t *rapid.T) {
 	})
 }
 
-// follow reads a batch, and compares it with what the tables have there.
+// readSome reads a batch of random size, and compares it with the tables.
 func (f *follower) follow(t *rapid.T) {
 	f.batch(t, rapid.IntRange(1, 20).Draw(t, "batch"))
 }
@@ -153,7 +157,8 @@ func (f *follower) batch(t *rapid.T, most int) {
 	}))
 }
 
-// learn keeps which documents there are. Their rows begin with the lower-case ID; those of conflicts have a zero byte behind.
+// track updates the set of existing documents. Field 0 of a row is the lower-case ID, followed by a
+// zero byte for conflicts.
 func (f *follower) learn(c *bundle.Change) {
 	id := strings.TrimSuffix(string(c.Row.Field(0)), "\x00")
 	switch c.Kind {
@@ -164,7 +169,8 @@ func (f *follower) learn(c *bundle.Change) {
 	}
 }
 
-// live returns what the tables have, by etag, as the methods tell that read one of them.
+// liveRows returns the kind of every stored row by etag, using the read methods of the individual
+// tables.
 func live(t *rapid.T, store *bundle.Store, tx *storage.ReadTx) map[int64]bundle.Kind {
 	all := map[int64]bundle.Kind{}
 	add := func(kind bundle.Kind, etag int64, err error) {
@@ -201,7 +207,8 @@ func eachEtag[T any](add func(bundle.Kind, int64, error), kind bundle.Kind, rows
 	}
 }
 
-// TestFeed_TellsOfEachChangeOnce whatever is written between two batches, and though tombstones go that were read.
+// The feed yields each change once, whatever is written between batches, and even if tombstones are
+// purged after they were read.
 func TestFeed_TellsOfEachChangeOnce(t *testing.T) {
 	met := map[bundle.Kind]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -231,18 +238,19 @@ func TestFeed_TellsOfEachChangeOnce(t *testing.T) {
 			met[kind]++
 		}
 	})
-	if kinds := slices.Sorted(maps.Keys(met)); len(kinds) != 8 && !testing.Short() { // 20 histories may miss one
+	// the 20 histories of a short run may miss a kind
+	if kinds := slices.Sorted(maps.Keys(met)); len(kinds) != 8 && !testing.Short() {
 		t.Errorf("only changes of kinds %v were read", kinds)
 	}
 }
 
-// TestFeed_OfSomeKinds leaves out the others, and begins where it is told to.
+// The feed omits other kinds, and starts after the given etag.
 func TestFeed_OfSomeKinds(t *testing.T) {
 	f := newFixture(t)
-	f.putDocument("users/1") // 1, and a revision
-	f.putDocument("users/2") // 3, and a revision
+	f.putDocument("users/1") // etag 1, and a revision
+	f.putDocument("users/2") // etag 3, and a revision
 	f.update(func(tx *storage.WriteTx) error {
-		_, _, err := f.store.Delete(tx, "users/1", docstore.Any()) // 5, and a revision
+		_, _, err := f.store.Delete(tx, "users/1", docstore.Any()) // etag 5, and a revision
 		return err
 	})
 	f.view(func(tx *storage.ReadTx) {

@@ -16,12 +16,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Between groups a change travels under its version, with the groups that are known to hold it (changevector.HolderTag). This file has the way out; arrival.go the way in.
+// A change travels between database groups with its version and the groups that are known to hold
+// it (changevector.HolderTag). This file prepares outgoing changes; external_receive.go stores
+// incoming ones.
 
-// External are the kinds that leave a group.
+// External is the set of kinds that are replicated to other groups.
 const External = Replicated &^ (1 << Receipts)
 
-// ownerOf returns the id of the document that a row belongs to, in any case.
+// documentIDOf returns the ID of the document that a row belongs to. The casing depends on the
+// kind.
 func ownerOf(kind Kind, r *row.Row) string {
 	switch kind {
 	case Counters:
@@ -34,7 +37,8 @@ func ownerOf(kind Kind, r *row.Row) string {
 	}
 }
 
-// Ticks returns when a change was made. Rows of counters and time series do not tell.
+// Ticks returns the time of the change. ok is false for counters and time series, whose rows store
+// no time.
 func (c *Change) Ticks() (ticks int64, ok bool) {
 	if c.Kind.isPart() {
 		return 0, false
@@ -42,7 +46,7 @@ func (c *Change) Ticks() (ticks int64, ok bool) {
 	return int64(binary.BigEndian.Uint64(c.Row.Field(docrow.FieldTime))), true
 }
 
-// Deletes tells whether a change takes a document away, or some of its past.
+// Deletes reports whether the change deletes a document or part of its history.
 func (c *Change) Deletes() bool {
 	switch c.Kind {
 	case Revisions:
@@ -54,7 +58,7 @@ func (c *Change) Deletes() bool {
 	}
 }
 
-// StaysInCluster tells whether a change is of something that tasks or indexes of this cluster have made.
+// StaysInCluster reports whether the change was produced by a task or an index of this cluster.
 func (c *Change) StaysInCluster() bool {
 	if c.Kind.isPart() {
 		return false
@@ -62,7 +66,7 @@ func (c *Change) StaysInCluster() bool {
 	return docstore.IsBookkeeping(string(c.Row.Field(docrow.FieldCollection))) || docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.FromIndex)
 }
 
-// ContentsOf returns the contents that are attached to a document.
+// ContentsOf returns the hashes of the contents attached to a document.
 func (s *Store) ContentsOf(tx storage.Tx, id string) (map[blob.Hash]bool, error) {
 	hashes := map[blob.Hash]bool{}
 	for a, err := range s.attachments.Of(tx, foldID(id)) {
@@ -74,10 +78,12 @@ func (s *Store) ContentsOf(tx storage.Tx, id string) (map[blob.Hash]bool, error)
 	return hashes, nil
 }
 
-// isPart tells whether rows of a kind travel as they are stored, and are merged.
+// isExtensionRow reports whether k is a kind of counter or time series row. Such rows are
+// replicated in their stored form and merged on arrival.
 func (k Kind) isPart() bool { return k == Counters || k == TimeSeries || k == DeletedRanges }
 
-// fingerprintOf returns that of a version. r counts only for parts.
+// fingerprintOf returns the fingerprint of a version. r is used only for counter and time series
+// rows.
 func fingerprintOf(version changevector.Vector, kind Kind, r *row.Row) int64 {
 	switch kind {
 	case Counters:
@@ -91,13 +97,13 @@ func fingerprintOf(version changevector.Vector, kind Kind, r *row.Row) int64 {
 	}
 }
 
-// holdersIn returns the entries of v that name holders of what has a fingerprint.
+// holdersIn returns up to holdersMax holder entries of v that have the given fingerprint.
 func holdersIn(v changevector.Vector, fingerprint int64) changevector.Vector {
 	holders := slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return e.Tag != changevector.HolderTag || e.Etag != fingerprint })
 	return holders[:min(len(holders), holdersMax)]
 }
 
-// withVector returns a row of a part with another change vector.
+// withVector returns a copy of a counter or time series row with its change vector replaced.
 func withVector(kind Kind, r *row.Row, vector string) []byte {
 	fields := make([][]byte, r.Fields())
 	for i := range fields {
@@ -114,7 +120,9 @@ func withVector(kind Kind, r *row.Row, vector string) []byte {
 	return row.Append(nil, r.Kind(), fields...)
 }
 
-// Outgoing is ItemOf for a database outside the group. from and to name the two groups as holders. It is false for what stays in the cluster, and for what the other group has.
+// ExternalItemOf is like ItemOf for a database outside the group. from and to are the holder IDs of
+// the sending and the receiving group. ok is false if the change must stay in this cluster, or if
+// the other group already has it.
 func (s *Store) Outgoing(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
 	stored, err := changevector.Parse(string(c.VectorText()))
 	if err != nil {
@@ -124,7 +132,7 @@ func (s *Store) Outgoing(tx storage.Tx, c Change, from, to string) (item Item, o
 	fingerprint := fingerprintOf(version, c.Kind, &c.Row)
 	holders := holdersIn(stored, fingerprint)
 	if c.Kind == Revisions && c.IsLate() || planted.Is(planted.Echo) {
-		holders = nil // who has a state need not have kept it
+		holders = nil // a group that holds a version may not have kept a revision of it
 	}
 	isHeld := slices.ContainsFunc(holders, func(e changevector.Entry) bool { return e.DatabaseID == to })
 	if isHeld || len(version) == 0 || docstore.IsHiLo(c.DocumentID()) && c.Kind != Documents {
@@ -149,7 +157,8 @@ func (s *Store) Outgoing(tx storage.Tx, c Change, from, to string) (item Item, o
 	return item, err == nil, err
 }
 
-// versionOf returns the version of a change vector, as text. What is no vector has none.
+// versionOf returns the version part of a change vector, as text. It returns "" for an invalid
+// vector.
 func versionOf(text string) string {
 	v, _ := changevector.Parse(text)
 	return v.Version().String()

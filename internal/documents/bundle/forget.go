@@ -7,23 +7,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Traces are how much was removed of what tells of deletes.
+// PurgeCounts holds the number of deletion markers of each kind that PurgeTombstones removed.
 type Traces struct {
 	docstore.Traces
-	DeletedRanges    int // of time series
+	DeletedRanges    int // deleted ranges of time series
 	RemovedRevisions int
 }
 
-// Upto are the etags up to which what tells of deletes may go.
+// PurgeLimits holds the etags up to which deletion markers may be purged.
 type Upto struct {
-	Tombstones int64 // of documents
-	Ranges     int64 // deleted from time series, and revisions that were removed
+	Tombstones int64 // for tombstones of documents
+	Ranges     int64 // for deleted ranges of time series and records of removed revisions
 }
 
-// UptoEtag is one etag for both.
+// PurgeLimitsAt returns limits that use one etag for all kinds of markers.
 func UptoEtag(etag int64) Upto { return Upto{etag, etag} }
 
-// HasTraces says whether there is anything that Forget would remove.
+// HasPurgeable reports whether PurgeTombstones would remove anything.
 func (s *Store) HasTraces(tx storage.Tx, upto Upto) (bool, error) {
 	may, err := s.Forgettable(tx)
 	if err != nil {
@@ -38,7 +38,8 @@ func (s *Store) HasTraces(tx storage.Tx, upto Upto) (bool, error) {
 	return s.Store.HasTraces(tx, upto.Tombstones)
 }
 
-// CountTraces counts the tombstones, the removed revisions and the deleted ranges of time series that were written after an etag.
+// CountDeletionMarkers counts the tombstones, records of removed revisions and deleted time series
+// ranges that were written after the given etag.
 func (s *Store) CountTraces(tx storage.Tx, after int64) (int64, error) {
 	tombstones, err := s.CountTombstones(tx, after)
 	if err != nil {
@@ -52,7 +53,8 @@ func (s *Store) CountTraces(tx storage.Tx, after int64) (int64, error) {
 	return tombstones + revisions + ranges, err
 }
 
-// Forget removes what tells of deletes up to an etag, at most so many of each kind. See docstore.Store.Forget.
+// PurgeTombstones removes the deletion markers within limits, at most batchMax of each kind. See
+// docstore.Store.Forget.
 func (s *Store) Forget(tx *storage.WriteTx, upto Upto, most int) (done Traces, err error) {
 	may, err := s.Forgettable(tx)
 	if err != nil {
@@ -67,7 +69,8 @@ func (s *Store) Forget(tx *storage.WriteTx, upto Upto, most int) (done Traces, e
 	return done, err
 }
 
-// Vanished implements docstore.Parts.
+// OnTombstonePurged removes the hidden attachments of a deleted document, and the records of its
+// deleted counters and time series.
 func (s *Store) Vanished(tx *storage.WriteTx, key []byte) error {
 	if err := errors.Join(s.Revived(tx, key), s.counters.Forget(tx, key)); err != nil {
 		return err

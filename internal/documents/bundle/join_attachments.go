@@ -12,14 +12,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// attachedTo is what one version of a document has, and what its change vector says that it knows.
+// attachmentSet holds the attachments of one version of a document, and the writes that the version
+// has seen.
 type attachedTo struct {
 	list  []Attachment
 	knows changevector.Vector
 }
 
-// joinAttachments returns what a document has after two versions of it met that do not know of each other. An attachment stays unless the other version knows it and does not have it: then it was
-// deleted there. So nothing is lost that somebody attached while somebody else wrote the document, and all copies come to the same in whatever order versions meet.
+// mergeAttachments returns the attachments of a document after two concurrent versions are merged.
+//
+// Attachments form an observed-remove set (docs/adr/0053). An attachment survives unless the other
+// version has seen its write and does not have it, which means that it was deleted there. An
+// attachment added concurrently with a write of the document is therefore never lost, and all
+// replicas reach the same result in whatever order they merge versions.
 func joinAttachments(a, b attachedTo) []Attachment {
 	if a.knows.HasCrossed() || b.knows.HasCrossed() {
 		a, b = a.asVersions(), b.asVersions()
@@ -33,7 +38,8 @@ func joinAttachments(a, b attachedTo) []Attachment {
 	return nameJoined(joined)
 }
 
-// asVersions returns a with change vectors that are the same in all groups.
+// asVersions returns a with its change vectors converted to versions, which are the same in all
+// groups.
 func (a attachedTo) asVersions() attachedTo {
 	a.list, a.knows = slices.Clone(a.list), a.knows.Version()
 	for i := range a.list {
@@ -42,8 +48,10 @@ func (a attachedTo) asVersions() attachedTo {
 	return a
 }
 
-// knownToLiving merges the change vectors of a document, or of its versions that are no deletions. A deletion in conflict takes no attachments away: it may still be overruled.
-// A tentative delete counts as a living version, because it still has all its attachments.
+// liveVersionsVector returns the change vector of a document, or the merged vectors of its
+// conflicting versions that are not deletes. A conflicting delete removes no attachments, because
+// it may still lose. A tentative delete counts as a live version, because it still has all its
+// attachments.
 func (s *Store) knownToLiving(tx storage.Tx, id string) (changevector.Vector, error) {
 	doc, _, err := s.documentThere(tx, id)
 	if err != nil {
@@ -70,7 +78,7 @@ func (s *Store) knownToLiving(tx storage.Tx, id string) (changevector.Vector, er
 	return changevector.Parse(known)
 }
 
-// without returns the attachments that the other version has not deleted.
+// survivors returns the attachments of a that the other version has not deleted.
 func (a attachedTo) without(other attachedTo) (left []Attachment) {
 	for _, mine := range a.list {
 		vector, err := changevector.Parse(mine.ChangeVector)
@@ -83,7 +91,9 @@ func (a attachedTo) without(other attachedTo) (left []Attachment) {
 	return left
 }
 
-// nameJoined gives attachments that have one name names of their own: the first keeps it. What each is called depends only on which there are, not on the order in which they came together.
+// resolveNames makes the names in list unique. Of several attachments with one name, the one whose
+// hash sorts highest keeps it. The resulting names depend only on the set of attachments, not on
+// the order in which they were merged.
 func nameJoined(list []Attachment) (named []Attachment) {
 	for i := range list {
 		list[i].Name = nameBefore(&list[i])
@@ -95,12 +105,12 @@ func nameJoined(list []Attachment) (named []Attachment) {
 	for i, a := range list {
 		if i > 0 && sameFolded(a.Name, list[i-1].Name) {
 			last := &named[len(named)-1]
-			if a.Hash == list[i-1].Hash { // one content, attached twice
+			if a.Hash == list[i-1].Hash { // the same content was attached twice
 				last.ChangeVector = mergeTexts(last.ChangeVector, a.ChangeVector)
 				continue
 			}
 			if a.Name = nameInConflict(&a); len(a.Name) > attachment.NameBytesMax {
-				continue // the version that had it is a revision
+				continue // the version that had this attachment is kept as a revision
 			}
 		}
 		named = append(named, a)
@@ -109,13 +119,14 @@ func nameJoined(list []Attachment) (named []Attachment) {
 	return named
 }
 
-// nameInConflict returns how an attachment is called beside another one of its name: "photo (conflict 1a2b3c4d).png".
+// conflictName returns the name of an attachment that lost its name to another one, such as "photo
+// (conflict 1a2b3c4d).png".
 func nameInConflict(a *Attachment) string {
 	extension := path.Ext(a.Name)
 	return strings.TrimSuffix(a.Name, extension) + conflictMark(a) + extension
 }
 
-// nameBefore takes back what nameInConflict did.
+// originalName reverses conflictName.
 func nameBefore(a *Attachment) string {
 	extension := path.Ext(a.Name)
 	if name, ok := strings.CutSuffix(strings.TrimSuffix(a.Name, extension), conflictMark(a)); ok {

@@ -11,8 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// AppendCounters appends counters of a document as clients read them, with commas between: those with these names, each once and called as it is here, null for a
-// missing one; without names all there are. Clients look for the names they asked for.
+// AppendCounters appends counters of a document in the client JSON format, separated by commas. If
+// names is empty, it appends all counters. Otherwise it appends each named counter once, or null if
+// it does not exist. The output uses the casing in names, because clients look up the names that
+// they requested.
 func (s *Store) AppendCounters(dst []byte, tx storage.Tx, id string, names []string, full bool) ([]byte, error) {
 	start := len(dst)
 	comma := func() []byte {
@@ -51,7 +53,8 @@ func (s *Store) AppendCounters(dst []byte, tx storage.Tx, id string, names []str
 	return dst, nil
 }
 
-// AppendCounter appends a counter of the document id as clients read it; with full, with the value of each copy of the database.
+// AppendCounter appends a counter of the given document in the client JSON format. If full is true,
+// it includes the value of each replica.
 func AppendCounter(dst []byte, id string, c *counter.Counter, full bool) []byte {
 	dst = jsondoc.AppendString(append(dst, `{"DocumentId":`...), id)
 	dst = jsondoc.AppendString(append(dst, `,"CounterName":`...), c.Name)
@@ -59,7 +62,8 @@ func AppendCounter(dst []byte, id string, c *counter.Counter, full bool) []byte 
 	dst = strconv.AppendInt(append(dst, `,"Etag":`...), c.Etag, 10)
 	dst = jsondoc.AppendString(append(dst, `,"ChangeVector":`...), c.ChangeVector)
 	if !full {
-		return append(dst, `,"CounterValues":null}`...) // clients read it without looking whether it is there
+		// clients read this property without checking that it exists
+		return append(dst, `,"CounterValues":null}`...)
 	}
 	dst = append(dst, `,"CounterValues":{`...)
 	start := len(dst)
@@ -72,7 +76,8 @@ func AppendCounter(dst []byte, id string, c *counter.Counter, full bool) []byte 
 	return append(dst, "}}"...)
 }
 
-// AppendSeriesEntry appends the members of an entry of a time series as clients read them, without braces around.
+// AppendSeriesEntry appends the properties of a time series entry in the client JSON format,
+// without the enclosing braces.
 func AppendSeriesEntry(dst []byte, e timeseries.Entry, isRollup bool) []byte {
 	dst = jsondoc.AppendString(append(dst, `"Timestamp":`...), e.At.String())
 	if dst = append(dst, `,"Tag":`...); e.Tag == "" {
@@ -84,7 +89,8 @@ func AppendSeriesEntry(dst []byte, e timeseries.Entry, isRollup bool) []byte {
 	return strconv.AppendBool(append(dst, `,"IsRollup":`...), isRollup)
 }
 
-// AppendSeriesValues appends a list of values. JSON has no number for some: those are strings that arithmetic of clients reads as what they are.
+// AppendSeriesValues appends values as a JSON array. NaN and infinities are not JSON numbers, so
+// they become strings that clients convert back to numbers.
 func AppendSeriesValues(dst []byte, values []float64) []byte {
 	dst = append(dst, '[')
 	for i, v := range values {
@@ -100,7 +106,7 @@ func AppendSeriesValues(dst []byte, values []float64) []byte {
 	return append(dst, ']')
 }
 
-// NonFinite returns the string that stands for a value that JSON has no number for.
+// NonFinite returns the string that represents NaN or an infinity in JSON.
 func NonFinite(v float64) string {
 	switch {
 	case math.IsInf(v, 1):
@@ -111,7 +117,8 @@ func NonFinite(v float64) string {
 	return "NaN"
 }
 
-// AppendSeriesRange appends what follows the entries of a range, as members with a comma in front: its ends, null where it is open, and how many entries it has.
+// AppendSeriesRange appends the properties that follow the entries of a range, each preceded by a
+// comma: the two bounds (null for an open end) and the number of entries.
 func AppendSeriesRange(dst []byte, from, to timeseries.Instant, total int) []byte {
 	dst = appendRangeEnd(append(dst, `,"From":`...), from, timeseries.InstantMin)
 	dst = appendRangeEnd(append(dst, `,"To":`...), to, timeseries.InstantMax)

@@ -1,21 +1,28 @@
 package bundle
 
 const (
-	// ConsumerNameBytesMax bounds the name of a consumer of the change feed, which is a key of a tree.
+	// ConsumerNameBytesMax limits the name of a change feed consumer, which is used as a tree key.
 	ConsumerNameBytesMax = 1024
 
-	// copyEntriesMax is how many entries of a time series are held in memory while it is copied: some megabytes.
+	// copyEntriesMax limits the time series entries held in memory during a copy to a few
+	// megabytes.
 	copyEntriesMax = 1 << 16
 )
 
-// Of what comes from outside the group.
+// Limits on changes from outside the group.
 const (
-	// ForeignVectorBytesMax bounds the change vector of a document: some 40 replicas that have written it. Revisions are found by it, and a key of an index must have room for this group's entries, too.
+	// ExternalVectorBytesMax limits the change vector of a document to about 40 writing replicas.
+	// Revisions are indexed by their change vector, and the index key must also have space for this
+	// group's entries.
 	ForeignVectorBytesMax = 1536
-	// ForeignEntriesMax bounds that of counters and time series, in which each database that writes takes two entries. Merges within the group stay far below changevector.EntriesMax.
+	// ExternalEntriesMax limits the entries in the change vector of a counter or time series row,
+	// in which each writing database takes two entries. Merges within the group stay far below
+	// changevector.EntriesMax.
 	ForeignEntriesMax = 1000
-	// foreignEtagMax is more than any replica counts, and so many of them can be added up.
+	// externalEtagMax is higher than any real etag, yet low enough that the etags of a vector can
+	// be summed without overflow.
 	foreignEtagMax = 1 << 52
-	// holdersMax is how many groups a vector names as holders. In a longer ring a change may come back once.
+	// holdersMax limits the groups that a vector names as holders. In a longer replication ring, a
+	// change may come back once.
 	holdersMax = 8
 )

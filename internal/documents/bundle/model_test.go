@@ -23,13 +23,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// household is a store, and what should be in it: for each document its counters, and those of each of its revisions, oldest first.
+// counterModel pairs a store with its expected contents: the counters of each document, and of each
+// of its revisions, oldest first.
 type household struct {
 	disk      *memfs.FS
 	env       *storage.Env
 	store     *bundle.Store
 	now       time.Time
-	keeps     bool // revisions
+	keeps     bool // revisions are enabled
 	documents map[string]map[string]int64
 	revisions map[string][]map[string]int64
 }
@@ -66,7 +67,7 @@ func (h *household) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
 	}
 }
 
-// kept notes the revision that a write of the document makes.
+// addRevision adds the revision that a write of the document creates to the model.
 func (h *household) kept(id string) {
 	if h.keeps {
 		h.revisions[id] = append(h.revisions[id], maps.Clone(h.documents[id]))
@@ -100,7 +101,8 @@ func (h *household) delete(t *rapid.T) {
 	}
 }
 
-// change runs some ops on a document, and compares what they answer, what is told of them, and whether the document changed.
+// change applies random operations to a document. It checks their outcomes, their change events,
+// and whether the document changed.
 func (h *household) change(t *rapid.T) {
 	id := drawID(t)
 	ops := rapid.SliceOfN(rapid.Custom(drawOp), 1, 6).Draw(t, "ops")
@@ -155,7 +157,8 @@ func apply(have map[string]int64, op counter.Op) {
 	}
 }
 
-// wantTold wants one change for each counter that was changed, unless it came and went.
+// wantEvents expects one event for each changed counter, unless the counter was created and deleted
+// again.
 func wantTold(t *rapid.T, told []changes.Change, old, now map[string]int64, ops []counter.Op) {
 	t.Helper()
 	got, want := map[string]changes.Act{}, map[string]changes.Act{}
@@ -195,7 +198,7 @@ func drawOp(t *rapid.T) counter.Op {
 	}
 }
 
-// wantSame compares all documents and revisions with the model.
+// check compares all documents and revisions with the model.
 func (h *household) wantSame(t *rapid.T) {
 	h.view(t, func(tx *storage.ReadTx) {
 		for err := range h.store.Check(tx) {
@@ -256,7 +259,8 @@ func parse(t *rapid.T, text []byte, to any) {
 	}
 }
 
-// TestCounters_MatchModel compares documents, their counters, and revisions of both with maps, over deletes and restarts.
+// TestCounters_MatchModel compares documents, counters and revisions with a model, across deletes
+// and restarts.
 func TestCounters_MatchModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {

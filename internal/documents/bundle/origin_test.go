@@ -31,7 +31,7 @@ type userWrite struct {
 	ancestor map[int]bool // the user writes that its replica had seen
 }
 
-// knowledge is what a replica has seen, or what a message carries.
+// history is the set of writes that a replica has seen, or that a message carries.
 type knowledge struct {
 	writes  map[int]bool
 	expired map[int]bool
@@ -50,13 +50,13 @@ type modelMessage struct {
 	knowledge
 }
 
-// originModel predicts a document from the users' puts and deletes alone. No other write may have
-// an effect on the body, except that an expiration deletes the very version that it saw.
+// originModel predicts a document from the users' puts and deletes alone. No other write may affect
+// the body, except that an expiration deletes the exact version that it saw.
 type originModel struct {
 	t             *testing.T
 	rng           *rand.Rand
 	keepConflicts bool
-	userDeletes   bool // users delete the document and create it again; else no extension may be lost
+	userDeletes   bool // users delete and recreate the document; otherwise no extension may be lost
 	replicas      []*modelReplica
 	writes        []userWrite
 	messages      []modelMessage
@@ -103,7 +103,7 @@ func attachContent(tx *storage.WriteTx, store *bundle.Store, id, name string) er
 	return err
 }
 
-// bodies returns the user write of each version of the document, sorted; -1 stands for a delete.
+// bodies returns the user write of each version of the document, sorted. A delete is -1.
 func (m *originModel) bodies(r *modelReplica) (bodies []int) {
 	r.view(m.t, func(tx *storage.ReadTx) {
 		add := func(data jsondoc.Doc) {
@@ -137,7 +137,7 @@ func (m *originModel) must(err error) {
 
 func (m *originModel) step() {
 	r := m.replicas[m.rng.IntN(len(m.replicas))]
-	r.now = r.now.Add(time.Duration(m.rng.IntN(30_000)-5_000) * time.Millisecond) // it may go back
+	r.now = r.now.Add(time.Duration(m.rng.IntN(30_000)-5_000) * time.Millisecond) // the clock may go back
 	bodies := m.bodies(r)
 	inConflict := len(bodies) > 1
 	exists := !inConflict && bodies[0] >= 0
@@ -247,7 +247,7 @@ func dedupeDeletes(sorted []int) []int {
 	return sorted
 }
 
-// converge delivers everything, and wants all replicas equal, with all extensions.
+// converge delivers all messages, and checks that the replicas are equal and have all extensions.
 func (m *originModel) converge() {
 	m.exchange()
 	if first := m.replicas[0]; len(m.bodies(first)) > 1 {

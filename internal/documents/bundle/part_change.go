@@ -11,9 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// These read changes of the kinds Counters, TimeSeries and DeletedRanges.
+// The methods in this file read changes of the kinds Counters, TimeSeries and DeletedRanges.
 
-// Owner returns the id of the document, and the name of the time series, both in lower case.
+// Owner returns the document ID and the name of the time series, both in lower case. series is
+// empty for counters.
 func (c *Change) Owner() (id, series string) {
 	if c.Kind == Counters {
 		return string(bytes.TrimSuffix(c.Row.Field(countrow.FieldDocument), []byte{0})), ""
@@ -22,7 +23,7 @@ func (c *Change) Owner() (id, series string) {
 	return id, series
 }
 
-// Span returns the first and the last time of a segment, or of a deleted range.
+// Span returns the first and the last timestamp of a segment or a deleted range.
 func (c *Change) Span() (from, to timeseries.Instant, err error) {
 	if c.Kind == DeletedRanges {
 		return seriesrow.DecodeRange(c.Row.Field(seriesrow.FieldFrom), c.Row.Field(seriesrow.FieldTo))
@@ -34,19 +35,22 @@ func (c *Change) Span() (from, to timeseries.Instant, err error) {
 	return segment.Start(), segment.End(), nil
 }
 
-// CountersOfChange yields the counters of a group, also those that were deleted. The sequence ends at its first error.
+// CountersOfChange yields the counters in a changed group, including deleted ones. The sequence
+// ends at the first error.
 func (s *Store) CountersOfChange(c *Change) iter.Seq2[counter.Counter, error] {
 	return s.counters.OfRow(&c.Row)
 }
 
-// StoredSeries is Series, also for a document that is not there: one in conflict keeps its series.
+// StoredSeries is like Series, but does not require the document to exist. A document in conflict
+// keeps its time series.
 func (s *Store) StoredSeries(tx storage.Tx, id, name string) (view timeseries.View, spelled string, ok bool, err error) {
 	key := foldedID(id)
 	r, ok, err := s.series.Record(tx, key, name)
 	return s.series.View(tx, key, name), r.Name, ok, err
 }
 
-// SeriesWrittenBefore tells whether a series has a segment that was last written before an etag.
+// SeriesWrittenBefore reports whether a time series has a segment that was last written before the
+// given etag.
 func (s *Store) SeriesWrittenBefore(tx storage.Tx, id, name string, etag int64) (bool, error) {
 	return s.series.WrittenBefore(tx, foldedID(id), name, etag)
 }

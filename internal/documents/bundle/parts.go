@@ -6,10 +6,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// The store of documents calls these in the middle of its writes; see docstore.Parts.
+// The document store calls these hooks in the middle of its writes; see docstore.Parts.
 
-// Dropped implements docstore.Parts: what a document has goes with it. Counters and time series are deleted as such: what the delete had not seen stays, hidden, and counts if the document is made
-// anew.
+// OnDocumentDeleted deletes the extensions of a deleted document. Counters and time series get
+// replicated deletes of their own. Concurrent changes that the delete has not seen remain stored
+// but hidden, and reappear if the document is created again.
 func (s *Store) Dropped(tx *storage.WriteTx, key []byte, e docstore.Extensions, stamps docstore.Stamps) error {
 	if e.Attachments != nil {
 		s.released = true
@@ -31,10 +32,11 @@ func (s *Store) Dropped(tx *storage.WriteTx, key []byte, e docstore.Extensions, 
 	if has, err := s.counters.Has(tx, key); err != nil || !has {
 		return err
 	}
-	return s.counters.Remove(tx, key, stamps.StampPart) // also where the document lists none: it may be in conflict
+	// even if the document lists none, because it may be in conflict
+	return s.counters.Remove(tx, key, stamps.StampPart)
 }
 
-// Revived implements docstore.Parts.
+// OnDocumentRecreated deletes the hidden attachments of a deleted document.
 func (s *Store) Revived(tx *storage.WriteTx, key []byte) error {
 	if s.attachments.Count(tx) == 0 {
 		return nil
@@ -49,7 +51,8 @@ func (s *Store) Revived(tx *storage.WriteTx, key []byte) error {
 	return nil
 }
 
-// Found implements docstore.Parts.
+// ExistingExtensions returns the lists of the counters and time series stored under a lower-case
+// ID.
 func (s *Store) Found(tx storage.Tx, key []byte) (e docstore.Extensions, err error) {
 	has, err := s.counters.Has(tx, key)
 	if has {
@@ -61,7 +64,8 @@ func (s *Store) Found(tx storage.Tx, key []byte) (e docstore.Extensions, err err
 	return e, err
 }
 
-// Kept implements docstore.Parts: a revision holds the contents of the attachments that its list names, and the values of counters.
+// OnRevisionAdded retains the contents in the attachment list for a new revision. It replaces the
+// other lists with snapshots of the counter values and the time series.
 func (s *Store) Kept(tx *storage.WriteTx, key []byte, e docstore.Extensions) (docstore.Extensions, int64, error) {
 	var etags int64
 	var err error
@@ -77,7 +81,7 @@ func (s *Store) Kept(tx *storage.WriteTx, key []byte, e docstore.Extensions) (do
 	return e, etags, err
 }
 
-// Forgotten implements docstore.Parts.
+// OnRevisionRemoved releases the attachment contents of a removed revision.
 func (s *Store) Forgotten(tx *storage.WriteTx, e docstore.Extensions) error {
 	if e.Attachments == nil || planted.Is(planted.ReleaseNothing) {
 		return nil
@@ -86,7 +90,8 @@ func (s *Store) Forgotten(tx *storage.WriteTx, e docstore.Extensions) error {
 	return s.attachments.LetGo(tx, e.Attachments)
 }
 
-// past returns what a revision says of the counters and time series that a document has, if the next write of it makes one of its state; else nil.
+// extensionSnapshot returns the current snapshots of a document's counters and time series, if its
+// next write must first save the current version as a revision. Otherwise it returns nil.
 func (s *Store) past(tx storage.Tx, d *docstore.Document) (*docstore.Extensions, error) {
 	unsaved, err := s.EndsUnsaved(tx, d)
 	if err != nil || !unsaved {

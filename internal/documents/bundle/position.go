@@ -7,16 +7,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// positionsTree has, by the ids of other copies, up to which of their etags this one has what they sent: first of their own writes, then of those that they pass on. 8 bytes each.
+// positionsTree maps the ID of each other replica to this replica's position in its change feed:
+// two etags of 8 bytes, Own and then Relayed.
 const positionsTree = "replication"
 
-// Position is how far one copy has come in the change feed of another.
+// Position is how far one replica has received the change feed of another. Both values are etags of
+// the sending replica.
 type Position struct {
-	Own     int64 // of what was written there
-	Relayed int64 // of what it has from others
+	Own     int64 // for the sender's own writes
+	Relayed int64 // for writes that the sender relays from other replicas
 }
 
-// PositionOf returns how far this copy has come in the feed of another one.
+// PositionOf returns this replica's position in the change feed of another replica.
 func (s *Store) PositionOf(tx storage.Tx, replica string) (p Position, err error) {
 	tree, ok := tx.Tree(positionsTree)
 	if !ok {
@@ -32,7 +34,7 @@ func (s *Store) PositionOf(tx storage.Tx, replica string) (p Position, err error
 	return Position{int64(binary.BigEndian.Uint64(value)), int64(binary.BigEndian.Uint64(value[8:]))}, nil
 }
 
-// SetPosition notes how far this copy has come.
+// SetPosition stores this replica's position in the change feed of another replica.
 func (s *Store) SetPosition(tx *storage.WriteTx, replica string, p Position) error {
 	tree, err := tx.WriteTree(positionsTree)
 	if err != nil {
@@ -41,7 +43,7 @@ func (s *Store) SetPosition(tx *storage.WriteTx, replica string, p Position) err
 	return tree.Put([]byte(replica), binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(p.Own)), uint64(p.Relayed)))
 }
 
-// HasReceived tells whether another copy has ever sent anything to this one.
+// HasReceived reports whether this replica has ever received anything from another one.
 func (s *Store) HasReceived(tx storage.Tx) bool {
 	_, ok := tx.Tree(positionsTree)
 	return ok

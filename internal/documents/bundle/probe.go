@@ -9,21 +9,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Probe asks another replica whether it still has some counters or time series entries.
+// Probe asks another replica whether it still has certain counter parts or time series entries.
 //
-// The deletion of a document's counters is forgotten with its tombstone, and a list of IDs does not
-// show a returning replica that the document was deleted and created again. A probe has only parts
-// that are settled, so the other replica has had them. A part that it lacks now was therefore deleted.
+// The record that a document's counters were deleted is purged with its tombstone, and a census
+// does not show a returning replica that the document was deleted and created again. A probe
+// contains only settled parts, which the other replica must have had. Any part that it lacks now
+// was therefore deleted.
 //
-// Deleted ranges of time series are kept for a replica however long it is away, but a replica that
-// returns with older files has lost ranges that it had already confirmed.
+// Deleted ranges of time series are kept for a replica however long it is disconnected, but a
+// replica that returns with older files has lost ranges that it had already acknowledged.
 type Probe struct {
 	Counters []counter.PartRef          `json:",omitempty"`
 	Segments []seriesstore.SegmentProbe `json:",omitempty"`
 }
 
-// NextCounterProbe returns the settled parts, which may be none, in up to groupsMax counter groups
-// from the key from on. It also returns the key to continue at, or nil at the end.
+// NextCounterProbe reads up to groupsMax counter groups, starting at the key from, and returns
+// their settled parts, which may be none. It also returns the key to continue at, or nil at the
+// end.
 func (s *Store) NextCounterProbe(
 	tx storage.Tx, from []byte, groupsMax int, settled changevector.Vector,
 ) (Probe, []byte, error) {
@@ -65,8 +67,9 @@ func (s *Store) AnswerProbe(tx storage.Tx, p Probe) (missing Probe, err error) {
 	return missing, nil
 }
 
-// RemoveMissing deletes the parts and entries that another replica's AnswerProbe has returned. Writes
-// that were made here since the probe was read stay. After an error, the caller must drop tx.
+// RemoveMissing deletes the parts and entries that another replica's AnswerProbe has returned. It
+// keeps the writes that were made here since the probe was read. After an error, the caller must
+// roll back tx.
 func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 	stamp := func() (int64, []byte, error) { return s.TakeEtag(tx) }
 	for _, ref := range missing.Counters {
@@ -121,7 +124,8 @@ func (s *Store) removeMissingEntries(tx *storage.WriteTx, probe seriesstore.Segm
 	return nil
 }
 
-// openProbed validates a segment that another replica has sent in a probe or in its answer.
+// openProbeSegment validates a segment that another replica has sent in a probe or in the response
+// to one.
 func openProbed(probe seriesstore.SegmentProbe) (timeseries.Segment, error) {
 	segment, err := timeseries.Open(probe.Segment)
 	if err == nil {

@@ -5,10 +5,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Receipts returns the receipts of retryable writes.
+// Receipts returns the store for the receipts of retryable writes.
 func (s *Store) Receipts() *receipt.Store { return s.receipts }
 
-// PutReceipt records a write that has just run in tx. Its position is behind all that the write has changed.
+// PutReceipt records the response to a write that has just run in tx. The receipt's position comes
+// after all changes of that write.
 func (s *Store) PutReceipt(tx *storage.WriteTx, id receipt.ID, response []byte) (receipt.Receipt, error) {
 	etag, vector, err := s.TakeEtag(tx)
 	if err != nil {
@@ -18,7 +19,8 @@ func (s *Store) PutReceipt(tx *storage.WriteTx, id receipt.ID, response []byte) 
 	return r, s.receipts.Put(tx, &r, etag, s.now())
 }
 
-// applyReceipt stores a receipt of another replica, unless this one has it or a later one.
+// applyReceipt stores a receipt from another replica, unless this replica already has it or a later
+// one from the same writer.
 func (s *Store) applyReceipt(tx *storage.WriteTx, item *Item) error {
 	r, ok := receipt.Decode(item.ID, item.ChangeVector, item.Row)
 	if !ok {

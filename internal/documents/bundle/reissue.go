@@ -7,12 +7,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// reissueRowsMax bounds the rows that Fork holds in memory at once.
+// reissueRowsMax limits the rows that Fork holds in memory at once.
 const reissueRowsMax = 1024
 
-// Fork repairs a replica that has used the etags after end a second time. It starts the epoch next,
-// and makes the documents, tombstones, counters and time series that it has written since end
-// writes of that epoch, so that other replicas take them as new. After an error, drop tx.
+// Fork repairs a replica that has reused the etags after end. It starts the epoch next, and
+// reissues the documents, tombstones, counters and time series written since end as writes of that
+// epoch, so that other replicas accept them as new. After an error, the caller must roll back tx.
 func (s *Store) Fork(tx *storage.WriteTx, end changevector.Entry, next docstore.Epoch) error {
 	last, err := s.LastEtag(tx)
 	if err != nil {
@@ -35,8 +35,9 @@ func (s *Store) Fork(tx *storage.WriteTx, end changevector.Entry, next docstore.
 	return nil
 }
 
-// writtenAfter returns the next rows between two etags that contain a write after end, and the
-// etag up to which it has read. Items of documents and tombstones have only their ID.
+// writtenAfter returns the next rows with etags in (after, last] whose change vectors contain a
+// write after end. It also returns the etag up to which it has read. The items for documents and
+// tombstones have only Kind and ID set.
 func (s *Store) writtenAfter(tx storage.Tx, end changevector.Entry, after, last int64) ([]Item, int64, error) {
 	var items []Item
 	for c, err := range s.Feed(tx, after, KindsOf(Documents, Tombstones, Counters, TimeSeries, DeletedRanges)) {

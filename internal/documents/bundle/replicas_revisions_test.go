@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// revisions are the change vectors and texts of what the replica keeps of a document, in no order of its own.
+// revisions returns the change vector, flags and body of each revision of a document, sorted as
+// strings.
 func (r *replica) revisions(t rapid.TB, id string) (list []string) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
@@ -40,7 +41,7 @@ func keepRevisions(replicas []*replica) {
 	}
 }
 
-// removeRevisions removes one revision of a document, or all.
+// removeRevisions removes up to limit revisions of a document.
 func (r *replica) removeRevisions(t rapid.TB, id string, most int) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
@@ -60,13 +61,14 @@ func (r *replica) putIn(t rapid.TB, id, collection string, n int) {
 	})
 }
 
-// TestReplicas_AgreeOnRevisions whatever was written, deleted and removed where, and in whatever order and how often that arrives.
+// Replicas end up with the same revisions, wherever they were written or removed, regardless of
+// reordering and repeats.
 func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	documents := map[string]string{"a": "Kept", "b": "Purged", "c": "Few"}
 	rapid.Check(t, func(rt *rapid.T) {
 		replicas := newReplicas(t)
 		keepRevisions(replicas)
-		var under []sent // way
+		var under []sent
 		removed := map[string]bool{}
 		n := 0
 		one := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
@@ -119,7 +121,8 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	})
 }
 
-// What somebody has removed is gone everywhere, stays so, and the trace of it goes when all replicas know.
+// A removed revision stays removed on every replica. Its removal record is purged once it is
+// settled.
 func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	replicas := newReplicas(t)
 	keepRevisions(replicas)

@@ -25,7 +25,7 @@ func (r *replica) write(t rapid.TB, change bundle.SeriesChange) {
 	})
 }
 
-// series returns what the replica shows of all series of a document.
+// series returns the visible entries of all time series of a document.
 func (r *replica) series(t rapid.TB, id string) map[string][]timeseries.Entry {
 	t.Helper()
 	all := map[string][]timeseries.Entry{}
@@ -80,7 +80,7 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 		for _, r := range replicas {
 			r.put(rt, documents[0])
 		}
-		var under []sent // way: rows that somebody has sent
+		var under []sent // rows that were sent
 		one := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
 		rt.Repeat(map[string]func(*rapid.T){
 			"put":    func(t *rapid.T) { one(t).put(t, rapid.SampledFrom(documents).Draw(t, "id")) },
@@ -92,7 +92,7 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 				}
 				change := drawSeriesChange(t, id)
 				r.write(t, change)
-				if n := len(change.Appends); n > 0 { // who writes reads what was written
+				if n := len(change.Appends); n > 0 { // a replica reads its own writes
 					last := change.Appends[n-1]
 					if !slices.ContainsFunc(lower(r.series(t, id))["heartrate"], last.Equal) {
 						t.Fatalf("%+v is not there after it was written", last)
@@ -106,7 +106,7 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 				}
 			},
 			"forget": func(t *rapid.T) {
-				settle(t, replicas) // everybody has seen what is forgotten, but not everybody forgets it at once
+				settle(t, replicas) // every replica has seen the deletes, but only one purges them now
 				one(t).forget(t)
 				under = nil
 			},
@@ -129,7 +129,7 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 	})
 }
 
-// forget removes what tells of deletes.
+// purge removes the deletion markers.
 func (r *replica) forget(t rapid.TB) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
@@ -141,7 +141,7 @@ func (r *replica) forget(t rapid.TB) {
 	})
 }
 
-// lower takes the casing from names: rows do not tell it.
+// foldNames converts the series names to lower case, because rows do not carry their casing.
 func lower(series map[string][]timeseries.Entry) map[string][]timeseries.Entry {
 	folded := map[string][]timeseries.Entry{}
 	for name, entries := range series {
@@ -150,7 +150,9 @@ func lower(series map[string][]timeseries.Entry) map[string][]timeseries.Entry {
 	return folded
 }
 
-// TestReplicas_TakeTurns has one replica at a time write, when it has heard of everything, and all of them add at once. Then there is no doubt what all have to show: what one map has.
+// TestReplicas_TakeTurns lets one fully synchronized replica write at a time, except for
+// increments, which all replicas make concurrently. The expected result is then unambiguous, and a
+// single map models it.
 func TestReplicas_TakeTurns(t *testing.T) {
 	tiertest.Medium(t)
 	const id = "users/1"
@@ -224,7 +226,8 @@ func TestReplicas_TakeTurns(t *testing.T) {
 	})
 }
 
-// Who has forgotten that a range was deleted may write in it again, also where it is still known.
+// A replica that has purged a deleted range can write into it again, even if other replicas still
+// have the range.
 func TestReplicas_ForgottenRangeIsOver(t *testing.T) {
 	const id = "users/1"
 	replicas := newReplicas(t)
@@ -247,7 +250,8 @@ func TestReplicas_ForgottenRangeIsOver(t *testing.T) {
 	}
 }
 
-// Earlier releases kept increments by the tag of the node alone. They go on to count, and are shown with the new ones.
+// Earlier releases stored increments by node tag alone. Those entries still count, and are summed
+// with new ones.
 func TestIncrement_AddsToThoseOfEarlierReleases(t *testing.T) {
 	const id = "users/1"
 	r := newReplica(t, "A", "0123456789012345678901")
@@ -269,7 +273,8 @@ func TestIncrement_AddsToThoseOfEarlierReleases(t *testing.T) {
 	})
 }
 
-// The rows of a series have its name in lower case only: its casing comes with the document, before them or after.
+// Time series rows store the name in lower case only. The casing arrives with the document, before
+// or after the rows.
 func TestApply_BringsTheNamesOfSeries(t *testing.T) {
 	const id = "users/1"
 	for _, backwards := range []bool{false, true} {
@@ -288,7 +293,8 @@ func TestApply_BringsTheNamesOfSeries(t *testing.T) {
 	}
 }
 
-// In a group, what tells of deletes stays until all replicas have it, also when this one needs it no more.
+// In a group, deletion markers are kept until every replica has them, even if this replica no
+// longer needs them.
 func TestForget_KeepsWhatIsNotSettled(t *testing.T) {
 	const id = "users/1"
 	r := newReplica(t, "A", "0123456789012345678901")
@@ -320,7 +326,8 @@ func (r *replica) setGrouped(grouped bool) {
 	r.store.SetGrouped(grouped)
 }
 
-// A document in conflict shows nothing. What arrives meanwhile counts once somebody has decided.
+// Extensions that arrive while a document is in conflict become visible once the conflict is
+// resolved.
 func TestApply_WhileTheDocumentIsInConflict(t *testing.T) {
 	const id = "users/1"
 	a, b := newReplica(t, "A", "0123456789012345678901"), newReplica(t, "B", "0123456789012345678901")

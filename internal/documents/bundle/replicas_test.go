@@ -16,14 +16,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// replica is one copy of a database whose counters and time series others get as rows of its feed.
+// replica is one replica of a database. Tests replicate its changes by passing the items of its
+// feed to other replicas.
 type replica struct {
 	env     *storage.Env
 	store   *bundle.Store
 	grouped bool
 }
 
-// newReplicas returns three replicas, of which two are on nodes with the same tag.
+// newReplicas returns three replicas, two of which have the same node tag.
 func newReplicas(t testing.TB) []*replica {
 	t.Helper()
 	now := time.Unix(1e9, 0)
@@ -101,7 +102,7 @@ func (r *replica) count(t rapid.TB, id string, op counter.Op) {
 	})
 }
 
-// counters are the values that the replica shows.
+// counters returns the visible counter values of a document.
 func (r *replica) counters(t rapid.TB, id string) map[string]int64 {
 	t.Helper()
 	values := map[string]int64{}
@@ -116,10 +117,10 @@ func (r *replica) counters(t rapid.TB, id string) map[string]int64 {
 	return values
 }
 
-// sent is an item on its way.
+// encodedItem is an item as it is sent between replicas.
 type sent []byte
 
-// feed returns what others get of all that the replica wrote after an etag.
+// feed returns the items for all changes after the given etag.
 func (r *replica) feed(t rapid.TB, after int64) (items []sent) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
@@ -139,7 +140,7 @@ func (r *replica) feed(t rapid.TB, after int64) (items []sent) {
 	return items
 }
 
-// apply stores items in one transaction, and tells whether one of them changed something.
+// apply stores items in one transaction, and reports whether they changed anything.
 func (r *replica) apply(t rapid.TB, items ...sent) (changed bool) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
@@ -172,7 +173,7 @@ func (r *replica) check(t rapid.TB) {
 	})
 }
 
-// settle lets all replicas tell each other everything until nobody learns anything.
+// converge exchanges all changes between the replicas until none of them changes.
 func settle(t rapid.TB, replicas []*replica) {
 	t.Helper()
 	for range 10 {
@@ -190,7 +191,7 @@ func settle(t rapid.TB, replicas []*replica) {
 	t.Fatal("the replicas go on sending each other rows")
 }
 
-// lists returns what the document tells of its counters and time series.
+// lists returns a document's lists of counters and time series.
 func (r *replica) lists(t rapid.TB, id string) (lists string) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
@@ -210,7 +211,7 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 		for _, r := range replicas {
 			r.put(rt, documents[0])
 		}
-		var under []sent // way: rows that somebody has sent
+		var under []sent // rows that were sent
 		one := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
 		rt.Repeat(map[string]func(*rapid.T){
 			"put":    func(t *rapid.T) { one(t).put(t, rapid.SampledFrom(documents).Draw(t, "id")) },
@@ -249,7 +250,8 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 	})
 }
 
-// What a delete of a document has seen is gone everywhere, also when the document is made anew; what it had not seen counts.
+// A delete removes the increments that it has seen on every replica, even if the document is
+// recreated. Concurrent increments survive.
 func TestReplicas_DeletedDocumentTakesItsCounters(t *testing.T) {
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[1]
@@ -265,7 +267,7 @@ func TestReplicas_DeletedDocumentTakesItsCounters(t *testing.T) {
 		t.Errorf("a document that is not there has %v", got)
 	}
 	for _, row := range old {
-		a.apply(t, row) // again
+		a.apply(t, row) // a repeated delivery
 	}
 	settle(t, replicas)
 	a.put(t, "users/1")
@@ -281,7 +283,8 @@ func TestReplicas_DeletedDocumentTakesItsCounters(t *testing.T) {
 	}
 }
 
-// A merge is no write of its own: the change vector is what both had, and the document has that of its last write.
+// A merge is not a write: the group's change vector is the merge of both vectors, and the document
+// keeps the vector of its last write.
 func TestApplyCounters_AddsNothingOfItsOwn(t *testing.T) {
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[2]

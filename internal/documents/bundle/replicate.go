@@ -17,23 +17,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Item is one row of the change feed on its way to another copy of the database.
+// Item is one row of the change feed in the form in which it is sent to another replica.
 //
-// As bytes it is its kind, then seven fields, each after its length as a uvarint; docs/format/cluster-connections.md says the same. Rows of counters and time series travel as they are
-// stored, in Row. Beside a segment, ID is its document, and Collection the name of its time series.
+// It is encoded as its kind, followed by seven fields that are each prefixed with their length as a
+// uvarint; see docs/format/cluster-connections.md. Counter and time series rows are sent in their
+// stored form, in Row. For a segment, ID is the document ID and Collection is the name of the time
+// series.
 type Item struct {
 	Kind         Kind
 	ID           string
 	ChangeVector string
-	Ticks        int64 // of the last change
+	Ticks        int64 // the time of the last change
 	Origin       docstore.Origin
 	Flags        docstore.Flags
 	Collection   string
-	Data         jsondoc.Doc // nil of a tombstone
+	Data         jsondoc.Doc // nil for a tombstone
 	Attachments  []Attachment
-	Row          []byte // of a document the names of its time series, as a JSON array: their rows tell them in lower case; of a revision that was removed what is gone
+	// Row holds data that depends on the kind. For a document it is the JSON array of its time
+	// series names, because their rows store the names only in lower case. For a removed revision
+	// it is the scope of the removal.
+	Row []byte
 
-	arrives bool // from outside the group; see Receive
+	arrives bool // the item comes from outside the group; see Receive
 	sender  docstore.Sender
 }
 
@@ -45,10 +50,12 @@ func (item *Item) DropOrigin() {
 	}
 }
 
-// Replicated are the kinds that copies send each other. Attachments travel with their documents.
+// Replicated is the set of kinds that replicas send to each other. Attachments are sent with their
+// documents.
 const Replicated = AllKinds &^ (1 << Attachments)
 
-// ItemOf returns a change as others get it; false for what each copy makes by itself. What it refers to lies in memory of its own.
+// ItemOf converts a change into the item that other replicas receive. ok is false for changes that
+// are not sent, because each replica produces them itself. The item does not point into pages.
 func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) {
 	item.Kind = c.Kind
 	switch c.Kind {
@@ -96,7 +103,8 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 	return item, true, nil
 }
 
-// seriesOfRow returns whose a segment is, and the name of its series: the row has that in lower case only.
+// seriesOfRow returns the document ID of a segment, and the name of its time series in the original
+// casing. The row stores that name only in lower case.
 func (s *Store) seriesOfRow(tx storage.Tx, c *Change) (id, name string, err error) {
 	id, name, _ = seriesrow.SplitPlace(c.Row.Field(seriesrow.FieldPlace))
 	r, ok, err := s.series.Record(tx, []byte(id), name)
@@ -106,14 +114,14 @@ func (s *Store) seriesOfRow(tx storage.Tx, c *Change) (id, name string, err erro
 	return id, name, err
 }
 
-// itemAttachment is an attachment as it travels.
+// itemAttachment is the JSON form of an attachment in an Item.
 type itemAttachment struct {
 	Name, ContentType, Hash string
 	Length                  int64
 	ChangeVector            string `json:",omitempty"`
 }
 
-// AppendItem appends an item as bytes.
+// AppendItem appends the encoding of item.
 func AppendItem(dst []byte, item *Item) []byte {
 	var attached []byte
 	if len(item.Attachments) > 0 {
@@ -121,7 +129,7 @@ func AppendItem(dst []byte, item *Item) []byte {
 		for i, a := range item.Attachments {
 			list[i] = itemAttachment{a.Name, a.ContentType, a.Hash.String(), a.Length, a.ChangeVector}
 		}
-		attached, _ = json.Marshal(list) // texts and numbers have a text
+		attached, _ = json.Marshal(list) // encoding strings and integers cannot fail
 	}
 	numbers := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(item.Ticks)), uint32(item.Flags))
 	numbers = docrow.AppendOrigin(numbers, item.Origin)
@@ -132,15 +140,14 @@ func AppendItem(dst []byte, item *Item) []byte {
 	return dst
 }
 
-// ItemError reports bytes that are no item.
+// ItemError reports an invalid item.
 type ItemError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (e *ItemError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ItemError) Error() string { return "received an invalid change of another replica: " + e.Why }
 
-// DecodeItem reads what AppendItem wrote. The item lies in src.
+// DecodeItem decodes an item written by AppendItem. The result points into src.
 func DecodeItem(src []byte) (item Item, rest []byte, err error) {
 	if len(src) == 0 {
 		return item, nil, &ItemError{Why: "it is empty"}
@@ -199,13 +206,15 @@ func decodeAttachments(text []byte) ([]Attachment, error) {
 	return out, nil
 }
 
-// HasContent tells whether a content is stored.
+// HasContent reports whether the content with the given hash is stored.
 func (s *Store) HasContent(tx storage.Tx, h blob.Hash) (bool, error) {
 	_, ok, err := s.blobs.Get(tx, h)
 	return ok, err
 }
 
-// HoldContents takes a reference to each content that items need, so that all stay until ReleaseContents: items of one batch may attach, delete and attach again. Those that are nowhere are missing.
+// RetainContents takes a reference to every content that the items need, so that all of them exist
+// until ReleaseContents. This is necessary because one batch may attach, delete and attach the same
+// content again. Attachments whose content is unavailable are returned in missing.
 func (s *Store) HoldContents(tx *storage.WriteTx, items []Item, contents Contents) (held, missing []Attachment, err error) {
 	seen := map[blob.Hash]bool{}
 	for i := range items {
@@ -226,12 +235,14 @@ func (s *Store) HoldContents(tx *storage.WriteTx, items []Item, contents Content
 	return held, missing, nil
 }
 
-// ReleaseContents ends HoldContents.
+// ReleaseContents releases the references that RetainContents took.
 func (s *Store) ReleaseContents(tx *storage.WriteTx, held []Attachment) error {
 	return s.unrefer(tx, held)
 }
 
-// Apply stores an item of another copy, unless this one has it. The contents of its attachments are stored (HoldContents); those that are nowhere are left out, as their document has changed since.
+// Apply stores an item from another replica, unless this replica already has it. The caller must
+// have stored the attachment contents with RetainContents. Attachments whose content is unavailable
+// are omitted, since that means that the document has changed again on the sender.
 func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	switch item.Kind {
 	case Documents, Tombstones, Conflicts:
@@ -241,7 +252,7 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 		if err := s.expectSeries(tx, item.ID, item.Row); err != nil {
 			return err
 		}
-		return s.Relist(tx, item.ID) // counters and time series may have come before
+		return s.Relist(tx, item.ID) // counters and time series may have arrived before the document
 	case Receipts:
 		return s.applyReceipt(tx, item)
 	case Revisions:
@@ -261,7 +272,9 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 		Origin: item.Origin,
 	}
 	if in.InConflict = item.Kind == Conflicts; in.InConflict {
-		in.Flags &^= docstore.Conflicted // if nothing concurrent is here, it is the document until the next version comes
+		// without a concurrent local version, it becomes the document until the next version
+		// arrives
+		in.Flags &^= docstore.Conflicted
 	}
 	here := attachedTo{}
 	for a, err := range s.attachments.Of(tx, foldID(item.ID)) {
@@ -286,7 +299,9 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 	return s.applyAttached(tx, item, in, settled, here, j)
 }
 
-// applyAttached applies a version of a document where it, or what is here, has attachments. Until that is done it holds the contents of both: the version that loses may be kept as a revision.
+// applyWithAttachments applies a version of a document when that version or the local one has
+// attachments. It retains the contents of both until it is done, because the losing version may be
+// kept as a revision.
 func (s *Store) applyAttached(tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, here attachedTo, j docstore.Judgment) (err error) {
 	var there attachedTo
 	if there.list, _, err = s.referAll(tx, item.Attachments, nil); err != nil {
@@ -302,14 +317,14 @@ func (s *Store) applyAttached(tx *storage.WriteTx, item *Item, in docstore.Incom
 			return err
 		}
 		if (j.Kept || j.Folded) && item.Data == nil && !item.Origin.Tentative {
-			there.knows = nil // see knownToLiving
+			there.knows = nil // see liveVersionsVector
 		}
 		joined = joinAttachments(here, there)
 	}
 	if err := s.referAgain(tx, joined); err != nil {
 		return err
 	}
-	if j.Kept { // a tombstone that becomes a version drops what is attached, so that is put afterwards
+	if j.Kept { // turning a tombstone into a conflicting version drops its attachments, so store them afterwards
 		in.Joined = attachment.AppendList(nil, joined)
 	} else if !j.Deleted {
 		if in.Joined, err = s.putAttachments(tx, foldID(item.ID), joined, true); err != nil {
@@ -319,7 +334,9 @@ func (s *Store) applyAttached(tx *storage.WriteTx, item *Item, in docstore.Incom
 	if _, err := s.Store.Apply(tx, in, settled); err != nil {
 		return err
 	}
-	if j.Deleted || j.Kept { // what the delete did not know is hidden: a version that did not know of the delete may still win, and has it
+	// Attachments that a delete has not seen are stored but hidden, because a concurrent version
+	// that has them may still win.
+	if j.Deleted || j.Kept {
 		if _, err := s.putAttachments(tx, foldID(item.ID), joined, true); err != nil {
 			return err
 		}
@@ -327,7 +344,7 @@ func (s *Store) applyAttached(tx *storage.WriteTx, item *Item, in docstore.Incom
 	return s.unrefer(tx, append(here.list, there.list...))
 }
 
-// referAgain takes one more reference to the content of each attachment.
+// retainEach takes one more reference to the content of each attachment.
 func (s *Store) referAgain(tx *storage.WriteTx, list []Attachment) error {
 	for _, a := range list {
 		if _, err := s.blobs.Reference(tx, a.Hash); err != nil {

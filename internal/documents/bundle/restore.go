@@ -10,21 +10,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Contents finds the content of an attachment that comes from elsewhere, which was written ahead; false when it did not come.
+// ContentLookup returns the upload that holds the content of an imported or replicated attachment.
+// It returns false if that content was not received.
 type Contents func(h blob.Hash) (Content, bool)
 
-// Restored is a document that comes from elsewhere, with all that is attached to it.
+// RestoredDocument is a document from another database or a dump, with its attachments.
 type Restored struct {
 	Put         docstore.Put
-	Attachments []Attachment // the document has these afterwards, and no others
-	SkipOthers  bool         // without attachments: those that are there stay
+	Attachments []Attachment // the complete set of attachments that the document has afterwards
+	SkipOthers  bool         // ignore Attachments, and keep the stored ones
 	Contents    Contents
 }
 
-// Restore stores a document as it was elsewhere, over one that is there. One that is there already as it comes is not written again. The attachments whose contents are nowhere
-// are left out, and returned.
+// Restore stores a document from another database or a dump, replacing any existing one. It writes
+// nothing if the stored document is already identical. Attachments whose content is unavailable are
+// omitted and returned in missing.
 //
-// Errors are those of docstore.Store.Put and *attachment.NameError. After any of them drop tx.
+// It returns the errors of docstore.Store.Put and *attachment.NameError. After any error, the
+// caller must roll back tx.
 func (s *Store) Restore(tx *storage.WriteTx, in Restored) (missing []Attachment, err error) {
 	if err := docstore.CheckPut(in.Put.ID, in.Put.Data); err != nil && in.Put.ID != "" {
 		return nil, err
@@ -59,10 +62,12 @@ func (s *Store) Restore(tx *storage.WriteTx, in Restored) (missing []Attachment,
 	return missing, err
 }
 
-// restoreMoved puts a document in the place of one of another collection, with which goes what belonged to it.
+// restoreMoved replaces a document that is in another collection. It deletes the old document with
+// its extensions first.
 func (s *Store) restoreMoved(tx *storage.WriteTx, in Restored) error {
 	for _, a := range in.Attachments {
-		if _, err := s.blobs.Reference(tx, a.Hash); err != nil { // the delete takes the first one along
+		// the delete below releases the reference taken earlier
+		if _, err := s.blobs.Reference(tx, a.Hash); err != nil {
 			return err
 		}
 	}
@@ -76,7 +81,8 @@ func (s *Store) restoreMoved(tx *storage.WriteTx, in Restored) error {
 	return err
 }
 
-// referAll takes a reference to the content of each attachment. Those whose contents are nowhere come back as missing.
+// retainAll takes a reference to the content of each attachment. Attachments whose content is
+// unavailable are returned in missing.
 func (s *Store) referAll(tx *storage.WriteTx, list []Attachment, contents Contents) (found, missing []Attachment, err error) {
 	for _, a := range list {
 		if err := attachment.CheckNames(a.Name, a.ContentType); err != nil {
@@ -96,7 +102,8 @@ func (s *Store) referAll(tx *storage.WriteTx, list []Attachment, contents Conten
 	return found, missing, nil
 }
 
-// refer takes a reference to a content that is stored, or was written ahead; false when it is neither.
+// retain takes a reference to a content that is either stored or uploaded. It returns false if the
+// content is neither.
 func (s *Store) refer(tx *storage.WriteTx, h blob.Hash, contents Contents) (blob.Blob, bool, error) {
 	if _, known, err := s.blobs.Get(tx, h); err != nil || known {
 		if err != nil {
@@ -113,13 +120,14 @@ func (s *Store) refer(tx *storage.WriteTx, h blob.Hash, contents Contents) (blob
 		return blob.Blob{}, false, nil
 	}
 	b, err := s.blobs.Finish(tx, c.Number, h, c.Length)
-	if _, spent := errors.AsType[*blob.UploadError](err); spent { // it was attached before, and has gone with the last that had it
+	// the upload was attached earlier, and its last reference has been released since
+	if _, spent := errors.AsType[*blob.UploadError](err); spent {
 		return blob.Blob{}, false, nil
 	}
 	return b, err == nil, err
 }
 
-// unrefer gives up what referAll took.
+// releaseAll releases the references that retainAll took.
 func (s *Store) unrefer(tx *storage.WriteTx, list []Attachment) error {
 	s.released = s.released || len(list) > 0
 	for _, a := range list {
@@ -130,7 +138,7 @@ func (s *Store) unrefer(tx *storage.WriteTx, list []Attachment) error {
 	return nil
 }
 
-// hasExactly reports whether a document has these attachments and no others.
+// hasSameAttachments reports whether a document has exactly the attachments in list.
 func (s *Store) hasExactly(tx storage.Tx, key []byte, list []Attachment) (bool, error) {
 	n := 0
 	for _, err := range s.attachments.Of(tx, key) {
@@ -150,12 +158,14 @@ func (s *Store) hasExactly(tx storage.Tx, key []byte, list []Attachment) (bool, 
 	return true, nil
 }
 
-// replaceAttachments gives a document these attachments, for whose contents references were taken, in place of all it had. It returns what the document is to say of them.
+// replaceAttachments replaces all attachments of a document with list, and returns the new
+// attachment list for its metadata. The caller must have taken a reference to each content.
 func (s *Store) replaceAttachments(tx *storage.WriteTx, key []byte, list []Attachment) ([]byte, error) {
 	return s.putAttachments(tx, key, list, false)
 }
 
-// putAttachments is replaceAttachments for attachments that keep the change vectors of another copy, if keeps says so.
+// putAttachments implements replaceAttachments. If keepVectors is true, the attachments keep the
+// change vectors that they have on another replica.
 func (s *Store) putAttachments(tx *storage.WriteTx, key []byte, list []Attachment, keeps bool) ([]byte, error) {
 	s.released = true
 	if err := s.attachments.DeleteAll(tx, key); err != nil {
@@ -176,7 +186,9 @@ func (s *Store) putAttachments(tx *storage.WriteTx, key []byte, list []Attachmen
 	return s.attachments.List(tx, key)
 }
 
-// RestoreRevision stores a revision that comes from elsewhere; see docstore.Store.RestoreRevision. Attachments whose contents are nowhere are left out of it, and returned.
+// RestoreRevision stores a revision from another database or a dump; see
+// docstore.Store.RestoreRevision. Attachments whose content is unavailable are omitted and returned
+// in missing.
 func (s *Store) RestoreRevision(tx *storage.WriteTx, in docstore.RestoredRevision, contents Contents) (stored bool, missing []Attachment, err error) {
 	list, err := attachment.ParseList(in.Extensions.Attachments)
 	if err != nil {
@@ -190,11 +202,12 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in docstore.RestoredRevisio
 	if err != nil {
 		return false, nil, err
 	}
-	return stored, missing, s.unrefer(tx, list) // the revision has taken its own
+	return stored, missing, s.unrefer(tx, list) // the revision has taken references of its own
 }
 
-// RestoreSeries writes entries as another copy of a series has them stored. What is there at the same
-// time gives way; in an incremental series, that of the same copy and an older state.
+// RestoreSeries writes entries in the form in which another database stores them. They replace
+// existing entries with the same timestamp. In an incremental series, they replace only older
+// entries from the same replica.
 func (s *Store) RestoreSeries(tx *storage.WriteTx, id, name string, entries []timeseries.Entry) error {
 	w, err := s.startSeries(tx, id, name)
 	if err != nil {
@@ -209,7 +222,8 @@ func (s *Store) RestoreSeries(tx *storage.WriteTx, id, name string, entries []ti
 	return err
 }
 
-// RestoreDeletedRange deletes the entries of a time series that were deleted elsewhere. Where there is no such document there is nothing to delete.
+// RestoreDeletedRange deletes a time series range that was deleted in another database. It does
+// nothing if the document does not exist.
 func (s *Store) RestoreDeletedRange(tx *storage.WriteTx, id, name string, r SeriesRange) error {
 	w, err := s.startSeries(tx, id, name)
 	if _, missing := errors.AsType[*docstore.MissingDocumentError](err); missing {

@@ -11,14 +11,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Revert brings a document to the state that a revision of it keeps: body, attachments and counters, in one write. Time series stay, as a revision only knows how many entries they
-// had. A revision of a delete deletes the document. What the document was until now has a revision then, also where revisions are off. False: the document is as it was then already,
-// and nothing was written.
+// Revert restores a document's body, attachments and counters from the revision to, in one write.
+// Time series are not reverted, because a revision stores only a summary of them. Reverting to a
+// delete revision deletes the document.
+//
+// The version that is replaced is saved as a revision, even if revisions are disabled. Revert
+// returns false and writes nothing if the document already matches the revision.
 func (s *Store) Revert(tx *storage.WriteTx, to docstore.Document) (bool, error) {
 	if to.Flags&docstore.DeleteRevision != 0 {
 		return s.deleteSaved(tx, to.ID)
 	}
-	to.Data = bytes.Clone(to.Data) // pages move with the first change
+	to.Data = bytes.Clone(to.Data) // Data points into a page, which the first write invalidates
 	to.Extensions = docstore.Extensions{Attachments: bytes.Clone(to.Extensions.Attachments), Counters: bytes.Clone(to.Extensions.Counters)}
 	doc, exists, err := s.Get(tx, to.ID)
 	if err != nil {
@@ -31,7 +34,7 @@ func (s *Store) Revert(tx *storage.WriteTx, to docstore.Document) (bool, error) 
 		if err := s.SaveState(tx, to.ID, true); err != nil {
 			return false, err
 		}
-		if !sameFolded(doc.Collection, to.Collection) { // a document never changes its collection
+		if !sameFolded(doc.Collection, to.Collection) { // a document cannot change its collection
 			if _, _, err := s.Delete(tx, to.ID, docstore.Any()); err != nil {
 				return false, err
 			}
@@ -40,7 +43,7 @@ func (s *Store) Revert(tx *storage.WriteTx, to docstore.Document) (bool, error) 
 	return true, s.restore(tx, &to)
 }
 
-// equals tells whether doc has all that the revision keeps.
+// matchesRevision reports whether doc has the same body, attachments and counters as the revision.
 func (s *Store) equals(tx storage.Tx, doc, revision *docstore.Document) (bool, error) {
 	if !bytes.Equal(doc.Data.Text(), revision.Data.Text()) || !bytes.Equal(doc.Extensions.Attachments, revision.Extensions.Attachments) {
 		return false, nil
@@ -49,7 +52,7 @@ func (s *Store) equals(tx storage.Tx, doc, revision *docstore.Document) (bool, e
 	return bytes.Equal(counters, revision.Extensions.Counters), err
 }
 
-// restore writes what belongs to the document, and then the document, which tells of it.
+// writeReverted writes the extensions of a revision, and then the document with the matching lists.
 func (s *Store) restore(tx *storage.WriteTx, to *docstore.Document) error {
 	key := foldID(to.ID)
 	if err := s.restoreAttachments(tx, key, to.Extensions.Attachments); err != nil {
@@ -77,7 +80,8 @@ func (s *Store) restore(tx *storage.WriteTx, to *docstore.Document) error {
 	return err
 }
 
-// restoreAttachments gives the document the attachments of a revision's list, whose contents are there because the revision holds them, and no others.
+// revertAttachments makes the document's attachments match a revision's list. The contents exist,
+// because the revision holds references to them.
 func (s *Store) restoreAttachments(tx *storage.WriteTx, key, list []byte) error {
 	want, err := attachment.ParseList(list)
 	if err != nil {
@@ -124,7 +128,7 @@ func (s *Store) restoreAttachments(tx *storage.WriteTx, key, list []byte) error 
 	return nil
 }
 
-// restoreCounters gives the document the counters of a revision's snapshot, and no others.
+// revertCounters makes the document's counters match a revision's snapshot.
 func (s *Store) restoreCounters(tx *storage.WriteTx, key, snapshot []byte) ([]counter.Outcome, error) {
 	want := map[string]bool{}
 	var ops []counter.Op
@@ -157,7 +161,9 @@ func (s *Store) restoreCounters(tx *storage.WriteTx, key, snapshot []byte) ([]co
 	return outcomes, nil
 }
 
-// RevertTo brings a document that has revisions to its state at a time; one that was created later is deleted. False: it has not changed since then, or nothing is known of it.
+// RevertTo reverts a document that has revisions to its state at the given time. It deletes a
+// document that was created later. It returns false if the document has not changed since then, or
+// if it has no revisions.
 func (s *Store) RevertTo(tx *storage.WriteTx, id string, at time.Time) (bool, error) {
 	doc, exists, err := s.Get(tx, id)
 	if err != nil || exists && !doc.LastModified.After(at) {
@@ -176,7 +182,8 @@ func (s *Store) RevertTo(tx *storage.WriteTx, id string, at time.Time) (bool, er
 	return s.deleteSaved(tx, id)
 }
 
-// deleteSaved deletes a document that can be had back.
+// deleteWithRevision saves a document as a revision, so that it can be restored, and then deletes
+// it.
 func (s *Store) deleteSaved(tx *storage.WriteTx, id string) (existed bool, err error) {
 	if err := s.SaveState(tx, id, true); err != nil {
 		return false, err

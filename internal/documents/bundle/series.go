@@ -9,29 +9,33 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// SeriesRange is the time from one entry to another, both included.
+// SeriesRange is a time range that includes both ends.
 type SeriesRange struct{ From, To timeseries.Instant }
 
-// SeriesChange is what is to be done with one time series of a document: first the deletes, then the appends or increments.
+// SeriesChange describes a change to one time series of a document. The deletes are applied first,
+// and then the appends or increments.
 type SeriesChange struct {
-	ID         string // of the document
+	ID         string // the document ID
 	Name       string
 	Deletes    []SeriesRange
 	Appends    []timeseries.Entry
-	Increments []timeseries.Entry // of an incremental series
+	Increments []timeseries.Entry // for an incremental series
 }
 
-// SeriesChanged is what became of it.
+// SeriesResult is the result of a change to a time series.
 type SeriesChanged struct {
-	ChangeVector         string // of the newest segment that was written; empty when nothing was
-	DocumentChangeVector string // the document changes when a series comes or goes; empty when it did not
-	Previous             string // what that was before this change; likewise
+	ChangeVector         string // the change vector of the last segment written; empty if nothing was written
+	DocumentChangeVector string // set only if the document changed, because a series was created or removed
+	Previous             string // the document's previous change vector; empty if it did not change
 }
 
-// ChangeSeries changes a time series. The document is written only when the series comes or goes.
+// ChangeSeries applies a change to a time series. It writes the document only if the series is
+// created or removed.
 //
-// Errors are *docstore.MissingDocumentError, and *timeseries.InvalidError and *timeseries.LimitError for a name or entry that cannot be stored.
-// After any of the last two, drop tx: deletes may have been done.
+// It returns a *docstore.MissingDocumentError if the document does not exist, and a
+// *timeseries.InvalidError or *timeseries.LimitError for a name or an entry that cannot be stored.
+// After one of the last two, the caller must roll back tx, because the deletes may have been
+// applied.
 func (s *Store) ChangeSeries(tx *storage.WriteTx, in SeriesChange) (SeriesChanged, error) {
 	w, err := s.startSeries(tx, in.ID, in.Name)
 	if err != nil {
@@ -45,15 +49,15 @@ func (s *Store) ChangeSeries(tx *storage.WriteTx, in SeriesChange) (SeriesChange
 	return w.done()
 }
 
-// SeriesCopy says which entries of a series are to be merged into another one.
+// SeriesCopy describes a range of one time series to copy into another.
 type SeriesCopy struct {
 	ID, Name             string
 	TargetID, TargetName string
 	Range                SeriesRange
 }
 
-// CopySeries writes the entries of one series into another of the same kind, over what is there. Errors are those of ChangeSeries; a missing
-// source has no entries.
+// CopySeries copies entries into another series of the same kind, overwriting existing ones. A
+// missing source series counts as empty. The errors are the same as for ChangeSeries.
 func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesChanged, error) {
 	if _, err := s.documentOfSeries(tx, in.ID); err != nil {
 		return SeriesChanged{}, err
@@ -81,7 +85,8 @@ func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesChanged, e
 	return w.done()
 }
 
-// copyPart returns the next entries to copy: a bounded number, but all of one time. It moves from behind them.
+// nextCopyBatch returns the next entries to copy, and advances *from past them. The batch size is
+// limited, but entries with the same timestamp are never split.
 func copyPart(source timeseries.View, from *timeseries.Instant, to timeseries.Instant) (part []timeseries.Entry, more bool, err error) {
 	for e, err := range source.Range(*from, to) {
 		if err != nil {
@@ -96,20 +101,21 @@ func copyPart(source timeseries.View, from *timeseries.Instant, to timeseries.In
 	return part, false, nil
 }
 
-// seriesWrite is a change of one series on its way. Steps do nothing after the first error.
+// seriesWrite holds the state of a change to one time series. After the first error, its methods do
+// nothing.
 type seriesWrite struct {
 	store    *Store
 	tx       *storage.WriteTx
 	document docstore.Document
-	past     *docstore.Extensions // see ExtendFrom
+	past     *docstore.Extensions // see UpdateExtensionsFrom
 	at       seriesstore.Place
-	was      bool // the series was there
+	was      bool // the series existed before the change
 	is       bool
 	vector   string
 	err      error
 }
 
-// startSeries looks for the document, and checks the name.
+// startSeries validates the name, loads the document, and starts a change to the series.
 func (s *Store) startSeries(tx *storage.WriteTx, id, name string) (*seriesWrite, error) {
 	if err := timeseries.CheckWritable(name); err != nil {
 		return nil, err
@@ -150,7 +156,8 @@ func (w *seriesWrite) delete(r SeriesRange) {
 	w.take(out, err, changes.Delete, r)
 }
 
-// appendGiven appends what comes from a client, which may be of another form than the series.
+// appendChecked appends entries from a client. For a rollup series it first checks that they have
+// the form of rollup entries.
 func (w *seriesWrite) appendGiven(entries []timeseries.Entry) {
 	if w.err == nil && timeseries.IsRollup(w.at.Name) {
 		w.err = timeseries.CheckRolledUp(entries)
@@ -179,7 +186,7 @@ func (w *seriesWrite) merge(entries []timeseries.Entry) {
 	}
 }
 
-// take notes what a step did.
+// record records the outcome of one step, and emits its change event.
 func (w *seriesWrite) take(out seriesstore.Outcome, err error, act changes.Act, r SeriesRange) {
 	if w.err = err; err != nil || !out.Changed {
 		return
@@ -202,7 +209,7 @@ func noteOfSeries(doc *docstore.Document, out seriesstore.Outcome, act changes.A
 	return change
 }
 
-// done tells the document, if its list of series has changed.
+// finish updates the document's list of time series if the series was created or removed.
 func (w *seriesWrite) done() (SeriesChanged, error) {
 	out := SeriesChanged{ChangeVector: w.vector}
 	if w.err != nil || w.was == w.is {
@@ -217,7 +224,7 @@ func (w *seriesWrite) done() (SeriesChanged, error) {
 	return out, err
 }
 
-// seriesNames returns the names of a document's series as a JSON array; nil for none.
+// seriesNames returns the names of a document's time series as a JSON array, or nil if it has none.
 func (s *Store) seriesNames(tx storage.Tx, document []byte) ([]byte, error) {
 	var list []byte
 	for r, err := range s.series.Records(tx, document) {
@@ -234,7 +241,7 @@ func (s *Store) seriesNames(tx storage.Tx, document []byte) ([]byte, error) {
 	return append(list, ']'), nil
 }
 
-// extent returns the time from the first to the last of entries, in any order.
+// extent returns the smallest range that covers entries, which need not be sorted.
 func extent(entries []timeseries.Entry) SeriesRange {
 	r := SeriesRange{From: entries[0].At, To: entries[0].At}
 	for _, e := range entries {

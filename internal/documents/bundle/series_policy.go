@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// DueSeries yields the series for which the policies of c have something to do at now, of all documents; with last, only those behind it. The
-// sequence ends at its first error.
+// DueSeries yields the time series, of all documents, for which the policies in c have work to do
+// at now. If last is not nil, it starts after that series. The sequence ends at the first error.
 func (s *Store) DueSeries(tx storage.Tx, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record) iter.Seq2[seriesstore.Record, error] {
 	return func(yield func(seriesstore.Record, error) bool) {
 		for r, err := range s.series.AllRecords(tx, last) {
@@ -25,8 +25,10 @@ func (s *Store) DueSeries(tx storage.Tx, c *timeseries.Configuration, now timese
 	}
 }
 
-// ApplySeriesPolicies rolls up a series, and that into which it is rolled up, and so on, and removes what is too old. It does as much as one
-// transaction should, and reports whether there is more. A series that is not there any more needs nothing; those of a document in conflict wait until somebody has decided.
+// ApplySeriesPolicies rolls up a time series, then its rollup series, and so on, and removes the
+// entries that are past their retention. It does at most one transaction's worth of work, and
+// reports whether more remains. A series that no longer exists needs no work. The series of a
+// document in conflict are skipped until the conflict is resolved.
 func (s *Store) ApplySeriesPolicies(
 	tx *storage.WriteTx, id, name string, c *timeseries.Configuration, now timeseries.Instant,
 ) (more bool, err error) {
@@ -37,7 +39,9 @@ func (s *Store) ApplySeriesPolicies(
 	if err != nil {
 		return false, err
 	}
-	if !ok { // it took its series along, but for records of such as had gone before; others are hidden
+	// The delete of the document removed its series, except for the records of series that had been
+	// deleted earlier. Any other series are hidden.
+	if !ok {
 		return false, s.series.DropGone(tx, foldedID(id))
 	}
 	was, err := s.past(tx, &doc)

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Series returns a time series of a document, raw or rolled up, and what is known of it; false when there is none, or no document.
+// Series returns a view of a raw or rollup time series, and its record. It returns false if the
+// series or the document does not exist.
 func (s *Store) Series(tx storage.Tx, id, name string) (timeseries.View, seriesstore.Record, bool, error) {
 	key := foldedID(id)
 	r, ok, err := s.series.Record(tx, key, name)
@@ -24,13 +25,15 @@ func (s *Store) Series(tx storage.Tx, id, name string) (timeseries.View, seriess
 	return s.series.View(tx, key, name), r, true, nil
 }
 
-// SeriesOf yields what is known of the time series of a document, by name; none if it is not there. The sequence ends at its first error.
+// SeriesOf yields the records of a document's time series, sorted by name. It yields nothing if the
+// document does not exist. The sequence ends at the first error.
 func (s *Store) SeriesOf(tx storage.Tx, id string) iter.Seq2[seriesstore.Record, error] {
 	key := foldedID(id)
 	return whileThere(s, tx, key, s.series.Records(tx, key))
 }
 
-// whileThere yields what belongs to a document, unless that is not there: then it is hidden.
+// ifDocumentExists yields the extensions in items if their document exists, and hides them
+// otherwise.
 func whileThere[T any](s *Store, tx storage.Tx, key []byte, parts iter.Seq2[T, error]) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		known := false
@@ -47,25 +50,29 @@ func whileThere[T any](s *Store, tx storage.Tx, key []byte, parts iter.Seq2[T, e
 	}
 }
 
-// SegmentsSince yields the segments of all series that were written after an etag; see seriesstore.Store.Since.
+// SegmentsSince yields the segments of all time series that were written after the given etag; see
+// seriesstore.Store.Since.
 func (s *Store) SegmentsSince(tx storage.Tx, after int64) iter.Seq2[seriesstore.Written, error] {
 	return s.series.Since(tx, after)
 }
 
-// SpansSince yields the times of series that may have changed after an etag; see seriesstore.Store.SpansSince.
+// SpansSince yields the time ranges that may have changed after the given etag; see
+// seriesstore.Store.SpansSince.
 func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[seriesstore.ChangedSpan, error] {
 	return s.series.SpansSince(tx, after)
 }
 
-// DeletedRanges yields the times of series that were deleted after etag, oldest first. The sequence ends at its first error.
+// DeletedRanges yields the time series ranges that were deleted after etag, oldest first. The
+// sequence ends at the first error.
 func (s *Store) DeletedRanges(tx storage.Tx, etag int64) iter.Seq2[seriesstore.DeletedRange, error] {
 	return s.series.DeletedRanges(tx, etag)
 }
 
-// SeriesStats counts what all time series take.
+// SeriesStats returns the totals of all time series.
 func (s *Store) SeriesStats(tx storage.Tx) seriesstore.Stats { return s.series.Stats(tx) }
 
-// seriesSnapshot returns what a revision says of the series of its document: how many entries there were, and from when to when.
+// seriesSnapshot returns the summary of a document's time series that a revision stores: the number
+// of entries and the first and last timestamp of each.
 func (s *Store) seriesSnapshot(tx storage.Tx, document []byte) ([]byte, error) {
 	list := []byte{}
 	for r, err := range s.series.Records(tx, document) {
@@ -86,5 +93,5 @@ func (s *Store) seriesSnapshot(tx storage.Tx, document []byte) ([]byte, error) {
 	return append(list, '}'), nil
 }
 
-// foldedID is the form of an id in which series know their document.
+// foldedID returns the lower-case ID by which the time series store identifies a document.
 func foldedID(id string) []byte { return docstore.Folded(id) }

@@ -48,12 +48,12 @@ func openEnv(t rapid.TB, disk *memfs.FS) *storage.Env {
 	return env
 }
 
-// machine is a store beside sorted maps that say what it should hold.
+// machine pairs a store with maps that model its expected contents.
 type machine struct {
 	disk      *memfs.FS
 	env       *storage.Env
 	store     *bundle.Store
-	documents map[string]map[string]map[timeseries.Instant]timeseries.Entry // by id, then series
+	documents map[string]map[string]map[timeseries.Instant]timeseries.Entry // by document ID, then by series name
 }
 
 func (m *machine) update(t *rapid.T, fn func(tx *storage.WriteTx) error) {
@@ -93,7 +93,8 @@ func (m *machine) restart(t *rapid.T) {
 	m.env, m.store = openEnv(t, m.disk), newStore(t)
 }
 
-// minutes are times that often meet, over more than one segment can span.
+// minutes generates timestamps that often collide, and that span more time than one segment can
+// hold.
 var minutes = rapid.Custom(func(t *rapid.T) timeseries.Instant {
 	month := rapid.IntRange(0, 3).Draw(t, "month")
 	return timeseries.Instant(month*30*24*60+rapid.IntRange(0, 40).Draw(t, "minute")) * 60_000
@@ -158,7 +159,8 @@ func (m *machine) change(t *rapid.T) {
 	}
 }
 
-// checkRevision: the newest revision of a document says what its series are now.
+// checkRevision checks that the revision with the given change vector summarizes the document's
+// current time series.
 func (m *machine) checkRevision(t *rapid.T, id, vector string) {
 	var want []string
 	for _, name := range sortedNames() {
@@ -186,7 +188,7 @@ func sortedNames() []string {
 	})
 }
 
-// trim deletes one end of a series, from or up to one of its entries.
+// trim deletes one end of a series, starting or ending at one of its entries.
 func (m *machine) trim(t *rapid.T) {
 	id, name := rapid.SampledFrom(documentIDs).Draw(t, "id"), rapid.SampledFrom(seriesNames).Draw(t, "name")
 	series := m.documents[id][name]
@@ -225,7 +227,7 @@ func (m *machine) copy(t *rapid.T) {
 	}
 }
 
-// check compares all there is, by every way to read it.
+// check compares the store with the model, using every way to read it.
 func (m *machine) check(t *rapid.T) {
 	must(t, m.env.View(func(tx *storage.ReadTx) error {
 		for _, id := range documentIDs {
@@ -280,7 +282,8 @@ func (m *machine) checkDocument(t *rapid.T, tx storage.Tx, id string) {
 	}
 }
 
-// TestSeries_MatchMaps runs documents and their series through everything that can happen to them.
+// TestSeries_MatchMaps applies random operations to documents and their time series, and compares
+// the result with a model.
 func TestSeries_MatchMaps(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &machine{disk: memfs.New(), store: newStore(t), documents: map[string]map[string]map[timeseries.Instant]timeseries.Entry{}}

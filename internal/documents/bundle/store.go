@@ -12,10 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
 )
 
-// Options says what a store has to know.
+// Options configures a Store.
 type Options = docstore.Options
 
-// Store is the documents of one database and what belongs to them. What it has from docstore are the documents alone.
+// Store stores the documents of one database and their extensions. The methods promoted from
+// docstore.Store operate on the documents.
 type Store struct {
 	*docstore.Store
 	replica     string // the last result of writerName
@@ -28,10 +29,10 @@ type Store struct {
 	now         func() time.Time
 }
 
-// Documents returns the documents alone.
+// Documents returns the underlying document store.
 func (s *Store) Documents() *docstore.Store { return s.Store }
 
-// New returns a store. o.Parts is its own to set.
+// New returns a store. It sets o.Extensions itself, so the caller must leave that field nil.
 func New(o Options) *Store {
 	blobs := blob.New()
 	replica := o.NodeTag + "-" + o.DatabaseID

@@ -11,7 +11,7 @@ func (s *Store) AttachmentList(tx storage.Tx, key []byte) ([]byte, error) {
 	return s.attachments.List(tx, key)
 }
 
-// Remains examines the counters and time series of a tentatively deleted document.
+// Remains reports the state of the counters and time series of a tentatively deleted document.
 func (s *Store) Remains(tx storage.Tx, key []byte, isSettled docstore.RowFilter) (r docstore.Remains, err error) {
 	for c, err := range s.counters.Known(tx, key) {
 		if err != nil {

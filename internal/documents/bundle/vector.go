@@ -7,12 +7,15 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 )
 
-// IsLate tells whether others may have all writes in the change vector of a change, and yet not this: it keeps an old state, or is what two versions became here. Any version in conflict may be that.
+// IsLate reports whether another replica may know every write in the change's vector and still lack
+// the change. That is the case for a revision saved after its version was replaced, and for the
+// result of merging two versions here. Any conflicting version may be such a result.
 func (c *Change) IsLate() bool {
 	return c.Kind == Conflicts || (c.Kind == Documents || c.Kind == Tombstones || c.Kind == Revisions) && docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.Late)
 }
 
-// BeginsCommand tells whether all that was written before a change belongs to other commands. It may be false for one of which that is true.
+// BeginsCommand reports whether everything written before the change belongs to other commands. It
+// may return false negatives.
 func (c *Change) BeginsCommand() bool {
 	switch c.Kind {
 	case Documents, Tombstones, Revisions, Conflicts, RemovedRevisions:
@@ -22,7 +25,7 @@ func (c *Change) BeginsCommand() bool {
 	}
 }
 
-// VectorText returns the change vector of a change as it is stored, in place.
+// VectorText returns the stored change vector of the change. The result points into the row.
 func (c *Change) VectorText() []byte {
 	switch c.Kind {
 	case Receipts:
@@ -38,5 +41,6 @@ func (c *Change) VectorText() []byte {
 	}
 }
 
-// DocumentID returns the id of the document that a change of one of the External kinds belongs to. Counters and time series have it in lower case.
+// DocumentID returns the ID of the document that the change belongs to. c must be of one of the
+// External kinds. For counters and time series, the ID is in lower case.
 func (c *Change) DocumentID() string { return ownerOf(c.Kind, &c.Row) }

@@ -13,9 +13,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// What is done to all that a database keeps: a new extension adds a line to each.
+// The functions in this file cover all data of a database. A new extension must be added to each of
+// them.
 
-// Check walks over everything and yields what is not as the methods of Store leave it. It goes on after each problem.
+// Check verifies all stored data and yields an error for each inconsistency. It continues after
+// each error.
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		for _, part := range []iter.Seq[error]{
@@ -36,7 +38,8 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// CopyParts says how all that a store keeps is copied into another environment; see storage.Copy. A copy refuses what it does not know.
+// CopyParts returns the tables and trees that storage.Copy needs to copy the store into another
+// environment. The copy fails if it finds data that is not listed.
 func CopyParts() []storage.Part {
 	return slices.Concat(
 		docstore.CopyParts(),

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// BenchmarkPublish is one change of a document for so many who watch another one.
+// BenchmarkPublish publishes one document change to subscriptions that each watch a different
+// document.
 func BenchmarkPublish(b *testing.B) {
 	for _, watchers := range []int{0, 1, 100} {
 		b.Run(fmt.Sprintf("watchers=%d", watchers), func(b *testing.B) {

@@ -6,30 +6,31 @@ import (
 	"time"
 )
 
-// Change is one thing that happened: a Document, Counter, TimeSeries, Index, Operation, Outdated answers, or the Confirmation of a command. A
-// change is not changed any more once it is published.
+// Change is one event: a Document, Counter, TimeSeries, Index, Operation, CacheInvalidation or
+// Confirmation. A change must not be modified after it is published.
 type Change interface {
 	subject() subject
-	sizeBytes() int // about, in a queue
+	sizeBytes() int // approximate memory use in a queue
 }
 
-// Act is what happened to a thing, by the name that clients know.
+// EventType describes what happened. Its values are the names that clients use.
 type Act string
 
-// The acts. Those of documents, counters and time series come first; the others are of indexes.
+// The event types. The first group is for documents, counters and time series, and the second is
+// for indexes.
 const (
 	Put       Act = "Put"
 	Delete    Act = "Delete"
-	Conflict  Act = "Conflict"  // a version of a document came that conflicts with others
-	Increment Act = "Increment" // of a counter that was there
-	Mixed     Act = "Mixed"     // values were appended to a time series, and others deleted
+	Conflict  Act = "Conflict"  // a conflicting version of a document arrived
+	Increment Act = "Increment" // an existing counter changed
+	Mixed     Act = "Mixed"     // a time series had both appends and deletes
 
 	BatchCompleted    Act = "BatchCompleted"
 	IndexAdded        Act = "IndexAdded"
 	IndexRemoved      Act = "IndexRemoved"
 	IndexErrored      Act = "IndexMarkedAsErrored"
 	IndexIdle         Act = "IndexDemotedToIdle"
-	IndexAwake        Act = "IndexPromotedFromIdle" // it works again: after idling, a pause, or being disabled
+	IndexAwake        Act = "IndexPromotedFromIdle" // the index runs again after being idle, paused or disabled
 	IndexDisabled     Act = "IndexDemotedToDisabled"
 	IndexPaused       Act = "IndexPaused"
 	IndexReplaced     Act = "SideBySideReplace"
@@ -39,59 +40,62 @@ const (
 	RollingIndexMoved Act = "RollingIndexChanged"
 )
 
-// Document tells of a document that was written or deleted.
+// Document reports that a document was written or deleted.
 type Document struct {
 	Act          Act
 	ID           string
 	Collection   string
-	ChangeVector string // of the document, or of what is left of it
+	ChangeVector string // the change vector of the document or its tombstone
 }
 
-// Counter tells of a counter of a document.
+// Counter reports a change of a counter.
 type Counter struct {
 	Act          Act
 	Name         string
-	Value        int64 // in total; 0 after a delete
+	Value        int64 // the new total; 0 after a delete
 	DocumentID   string
 	Collection   string
 	ChangeVector string
 }
 
-// TimeSeries tells of a time series of a document.
+// TimeSeries reports a change of a time series.
 type TimeSeries struct {
 	Act          Act
 	Name         string
-	From, To     time.Time // of what was appended or deleted; zero: without bound
+	From, To     time.Time // the range that was appended or deleted; a zero time means unbounded
 	DocumentID   string
 	Collection   string
 	ChangeVector string
 }
 
-// Index tells of an index.
+// Index reports a change of an index.
 type Index struct {
 	Act  Act
 	Name string
 }
 
-// Operation tells that an operation began or ended. How it stands is for the reader to look up when it says so to somebody: what
-// is reported often shall not be queued as often.
+// Operation reports that an operation started or ended. It carries no status: the subscriber looks
+// up the current one when it notifies its client, so that frequent progress updates do not fill the
+// queue.
 type Operation struct{ ID int64 }
 
-// Outdated tells that answers which a client has kept may not be true any more. One stands for all changes that are taken with it.
+// CacheInvalidation reports that responses cached by a client may be stale. One event covers all
+// changes that are returned by the same Take.
 type Outdated struct{}
 
-// Confirmation tells a client that its command was carried out: what was queued before it was matched without the command,
-// what comes after it with it.
+// Confirmation reports that a client's command has taken effect. Changes queued before it were
+// matched against the watches before the command, and later changes against the watches after it.
 type Confirmation struct{ CommandID int64 }
 
-// subject is what watches are compared with: which thing a change is about, without regard to case.
+// subject identifies what a change is about, for matching against watches. Its names are in lower
+// case.
 type subject struct {
 	family               family
 	document, collection string
 	name                 string
 }
 
-// family is a sort of things that have watches of their own.
+// family is a category of changes that has its own kinds of watches.
 type family uint8
 
 const (
@@ -103,7 +107,8 @@ const (
 	operations
 )
 
-// fold is the form in which names are compared: Unicode's simple lower case, as ids of documents are.
+// fold returns the form in which names are compared: Unicode simple lower case, as for document
+// IDs.
 func fold(s string) string { return strings.ToLower(s) }
 
 func (c Document) subject() subject {
@@ -128,12 +133,13 @@ func (Outdated) subject() subject { return subject{} }
 
 func (Confirmation) subject() subject { return subject{} }
 
-// outdates says whether answers may be different since: all that tell of documents, what belongs to them, or indexes.
+// invalidatesCache reports whether the change can make cached responses stale. All changes of
+// documents, extensions and indexes can.
 func (s *subject) outdates() bool { return s.family != nothing && s.family != operations }
 
 const (
-	slotBytes = 16 // of a queue
-	textBytes = 16 // of a string, beside its characters
+	slotBytes = 16 // one element of a queue
+	textBytes = 16 // a string, not counting its bytes
 )
 
 func (c Document) sizeBytes() int {

@@ -5,25 +5,26 @@ import (
 	"strings"
 )
 
-// Command begins or ends a watch.
+// Command starts or ends a watch.
 type Command struct {
-	ID    int64 // to be confirmed with
+	ID    int64 // returned in the Confirmation
 	End   bool
 	Watch Watch
 }
 
-// shape is which names a command of clients has to have.
+// paramShape describes the parameters that a client command requires.
 type shape uint8
 
 const (
 	bare     shape = iota // none; a client may send an empty one
 	named                 // Param is Watch.Name
-	ofOne                 // Param is Watch.Of
-	ofBoth                // Params are Watch.Of and Watch.Name
-	numbered              // Param is the number of an operation
+	ofOne                 // Param is Watch.DocumentID
+	ofBoth                // Params are Watch.DocumentID and Watch.Name
+	numbered              // Param is an operation ID
 )
 
-// words are the commands of clients, without the "un" of those that end a watch.
+// lookupCommand returns the watch kind and the parameter shape of a client command. The caller
+// strips the "un" prefix of commands that end a watch.
 func words(word string) (WatchKind, shape, bool) {
 	switch word {
 	case "watch-docs":
@@ -72,9 +73,10 @@ func wordsOfExtensions(word string) (WatchKind, shape, bool) {
 	return 0, 0, false
 }
 
-// ParseCommand reads a command of a client: its word, and what came as Param and Params. *CommandError.
+// ParseCommand parses a client command from its name and its Param and Params properties. An
+// invalid command is a *CommandError.
 //
-// An empty word ends the watch of the topology: that is how Node.js clients end it.
+// An empty command ends the topology watch, because that is how the Node.js client ends it.
 func ParseCommand(id int64, word, param string, params []string) (Command, error) {
 	c := Command{ID: id}
 	if word == "" {
@@ -97,7 +99,8 @@ func ParseCommand(id int64, word, param string, params []string) (Command, error
 	return c, nil
 }
 
-// setNames takes the names that a command of that shape has; why says what is wrong with them.
+// setNames sets the names of w from parameters of the given shape. It returns the reason if they
+// are invalid, and "" otherwise.
 func (w *Watch) setNames(s shape, param string, params []string) (why string) {
 	switch s {
 	case bare:

@@ -61,7 +61,7 @@ func TestParseCommand_SaysWhatIsWrong(t *testing.T) {
 	}
 }
 
-// TestSubscription_WatchesHaveABound: what is watched already takes no room, and what has ended gives it back.
+// A duplicate watch does not count toward the limit, and ending a watch frees its slot.
 func TestSubscription_WatchesHaveABound(t *testing.T) {
 	s := changes.NewSubscription()
 	watch := func(n int, end bool) error {

@@ -1,13 +1,18 @@
-// Package changes tells those who watch a database what has happened in it.
+// Package changes notifies clients of changes in a database. It implements the publish-subscribe
+// core of the Changes API.
 //
-// Start at Hub.Publish (hub.go), which is rung with what happened, and Subscription.Take (subscription.go), which hands it to one who
-// watches. What can happen is in change.go, what can be watched in watch.go, the words of clients for that in command.go.
+// Start at Hub.Publish (hub.go), which distributes changes, and Subscription.Take
+// (subscription.go), which returns them to one subscriber. The kinds of changes are in change.go,
+// the watches in watch.go, and the client commands that manage watches in command.go.
 //
-// A change reaches a subscription at most once, however many of its watches match, and in the order in which it was
-// published. A subscription that does not take what it is given is not waited for: past a bound it loses everything and is
-// told so (OverflowError), because somebody who knows that changes are missing reads again, and somebody who does not is wrong for ever.
+// A subscription receives each change at most once, however many of its watches match, and in the
+// order of publication. Publish never waits for a slow subscription. When its queue exceeds a
+// limit, the subscription drops all queued changes and fails with an OverflowError. A client that
+// knows that it has missed changes can reload its data, whereas a silent loss would leave it stale
+// forever.
 //
-// The package knows nothing of commits or connections, and is pure but for its locks. It starts no goroutine. Locks: Hub.mu is held
-// while the list of subscriptions is replaced, Subscription.mu while one is given something; nobody holds both, or calls out of the
-// package with one.
+// The package knows nothing about commits or connections, does no I/O, and starts no goroutines.
+// Hub.mu is held while the list of subscriptions is replaced, and Subscription.mu while a
+// subscription's queue or watches are accessed. The two are never held together, nor during calls
+// out of the package.
 package changes

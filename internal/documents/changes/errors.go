@@ -6,28 +6,26 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CommandError reports a command that makes no sense.
+// CommandError reports an invalid command.
 type CommandError struct{ Command, Why string }
 
-// Kind implements the fault package's contract.
 func (*CommandError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *CommandError) Error() string { return fmt.Sprintf("command %.40q: %s", e.Command, e.Why) }
 
-// WatchesError reports a watch past the bound of its subscription.
+// WatchesError reports that a subscription has reached its limit of watches.
 type WatchesError struct{ Max int }
 
-// Kind implements the fault package's contract.
 func (*WatchesError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *WatchesError) Error() string {
 	return fmt.Sprintf("one connection may have %d watches at most", e.Max)
 }
 
-// OverflowError reports a subscription that was not emptied fast enough. Whoever has it must read again what it watched.
+// OverflowError reports that a subscription lost changes because it was not drained fast enough.
+// The subscriber must reload the data that it watches.
 type OverflowError struct{ Bytes int }
 
-// Kind implements the fault package's contract.
 func (*OverflowError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *OverflowError) Error() string {

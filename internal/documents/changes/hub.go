@@ -6,17 +6,18 @@ import (
 	"sync/atomic"
 )
 
-// Hub passes what happens in one place on to all who have joined it. The zero value is ready. Its methods may be called by
-// any number of goroutines.
+// Hub distributes the changes of one source to all subscriptions that have joined it. The zero
+// value is ready to use. A Hub is safe for concurrent use.
 type Hub struct {
-	joined atomic.Pointer[[]*Subscription] // replaced whole; nil: nobody
-	mu     sync.Mutex                      // guards the replacing
+	joined atomic.Pointer[[]*Subscription] // copy-on-write; nil if there are none
+	mu     sync.Mutex                      // serializes updates of subscribers
 }
 
-// Watched says whether anybody has joined. It is one load, so that whoever has something to tell can ask first.
+// HasSubscribers reports whether any subscription has joined. It is a single atomic load, so
+// publishers can call it before they build changes.
 func (h *Hub) Watched() bool { return h.joined.Load() != nil }
 
-// Join lets s hear of what is published from now on.
+// Join makes s receive the changes that are published from now on.
 func (h *Hub) Join(s *Subscription) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -28,7 +29,7 @@ func (h *Hub) Join(s *Subscription) {
 	h.joined.Store(&list)
 }
 
-// Leave undoes Join. A Publish that goes on may still reach s.
+// Leave undoes Join. A Publish that is in progress may still deliver to s.
 func (h *Hub) Leave(s *Subscription) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -44,8 +45,8 @@ func (h *Hub) Leave(s *Subscription) {
 	h.joined.Store(&list)
 }
 
-// Publish queues each change with every subscription that has a watch for it, in the order of list. It waits for nobody. Whoever publishes
-// from several goroutines sees to the order among them.
+// Publish queues each change, in order, on every subscription with a matching watch. It never waits
+// for a subscriber. Callers that publish from several goroutines must order those calls themselves.
 func (h *Hub) Publish(list []Change) {
 	joined := h.joined.Load()
 	if joined == nil || len(list) == 0 {

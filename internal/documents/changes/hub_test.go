@@ -14,11 +14,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// naive is a subscription that keeps its watches in a list, compares each with each change, and never forgets what it was given.
+// naive models a subscription. It compares every change with every watch, and its queue has no
+// limit.
 type naive struct {
 	watches  []changes.Watch
 	told     []changes.Change
-	outdated bool // told since the last command, and not taken yet
+	outdated bool // an invalidation was queued since the last command, and not taken yet
 }
 
 func same(w, v changes.Watch) bool {
@@ -60,7 +61,7 @@ func (n *naive) publish(list []changes.Change) {
 	}
 }
 
-// wants says what each watch means, one by one.
+// matches reports whether w selects c, with one explicit rule for each kind of watch.
 func wants(w changes.Watch, c changes.Change) bool {
 	switch c := c.(type) {
 	case changes.Document:
@@ -88,7 +89,7 @@ func wants(w changes.Watch, c changes.Change) bool {
 
 var (
 	drawName = rapid.SampledFrom([]string{"a", "A", "ab", "aB", "abc", "b", "B/1", "b/", "Ä", "ä", "ää", "7", "8"})
-	// kinds are the watches of each family of changes.
+	// kinds lists the watch kinds of each family of changes.
 	kinds = [][]changes.WatchKind{
 		{changes.AllDocuments, changes.ADocument, changes.DocumentsWithPrefix, changes.DocumentsWithPrefix, changes.DocumentsInCollection, changes.CachedAnswers},
 		{changes.AllCounters, changes.ACounter, changes.CountersOfDocument, changes.CounterOfDocument},
@@ -118,7 +119,7 @@ func drawChange(t *rapid.T, family int) changes.Change {
 	return changes.Operation{ID: int64(rapid.IntRange(7, 8).Draw(t, "number"))}
 }
 
-// watchOf is w as a command can say it: without names that its kind does not have.
+// normalizeWatch clears the names that the kind of w does not use, as ParseCommand would.
 func watchOf(w changes.Watch) changes.Watch {
 	switch w.Kind {
 	case changes.CounterOfDocument, changes.ATimeSeriesOfDocument:
@@ -132,15 +133,17 @@ func watchOf(w changes.Watch) changes.Watch {
 	return w
 }
 
-// TestHub_MatchesNaive: three subscriptions watch, end watches, come and go; each is told what the naive one is, in its order.
+// Three subscriptions join, leave, and start and end watches. Each receives the same changes as the
+// model, in the same order.
 func TestHub_MatchesNaive(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var hub changes.Hub
 		var subscriptions [3]*changes.Subscription
-		var models [3]*naive // nil: has left
+		var models [3]*naive // nil after leaving
 		var last []changes.Change
 		commands := int64(0)
-		home := rapid.IntRange(0, len(kinds)-1).Draw(t, "family") // most watches and changes of a run are of one, so that they meet
+		// most watches and changes of a run share a family, so that they often match
+		home := rapid.IntRange(0, len(kinds)-1).Draw(t, "family")
 		family := func(t *rapid.T) int {
 			if rapid.IntRange(0, 9).Draw(t, "elsewhere") == 0 {
 				return rapid.IntRange(0, len(kinds)-1).Draw(t, "family")
@@ -223,7 +226,7 @@ func TestHub_MatchesNaive(t *testing.T) {
 	})
 }
 
-// TestSubscription_OverflowIsToldAndFinal: nothing is lost in silence, and nothing comes after a loss.
+// An overflow is always reported, and nothing is delivered after it.
 func TestSubscription_OverflowIsToldAndFinal(t *testing.T) {
 	var hub changes.Hub
 	s, other := changes.NewSubscription(), changes.NewSubscription()
@@ -232,7 +235,7 @@ func TestSubscription_OverflowIsToldAndFinal(t *testing.T) {
 	must(t, s.Do(changes.Command{ID: 1, Watch: changes.Watch{Kind: changes.AllDocuments}}))
 	must(t, other.Do(changes.Command{ID: 1, Watch: changes.Watch{Kind: changes.ADocument, Name: "last"}}))
 	list := []changes.Change{changes.Document{Act: changes.Put, ID: strings.Repeat("x", 1000)}}
-	for range 8 << 10 { // 8 MiB of ids, and what is around them
+	for range 8 << 10 { // 8 MiB of IDs, plus overhead
 		hub.Publish(list)
 	}
 	hub.Publish([]changes.Change{changes.Document{Act: changes.Put, ID: "last"}})
@@ -247,8 +250,7 @@ func TestSubscription_OverflowIsToldAndFinal(t *testing.T) {
 	}
 }
 
-// TestHub_IsSafeBesideItself: publishers, readers, those who come and go; run with the race detector. Each reader gets a gapless end of
-// what its publisher has sent, or is told of a loss.
+// Publishers run while subscriptions join, read and leave. Run this test with the race detector.
 func TestHub_IsSafeBesideItself(t *testing.T) {
 	var hub changes.Hub
 	const rounds = 300
@@ -290,7 +292,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// TestHub_CaseDoesNotMatter in any name, on either side.
+// Names are case-insensitive in both watches and changes.
 func TestHub_CaseDoesNotMatter(t *testing.T) {
 	f := func(w changes.Watch, c changes.Change) {
 		t.Helper()

@@ -1,13 +1,16 @@
 package changes
 
 const (
-	// queueBytesMax bounds what waits for one subscription, in bytes as Change.sizeBytes counts them: about 35,000 changes of
-	// documents, more than ordinary transactions make at once. What was taken last may be in memory besides.
+	// queueBytesMax limits the queue of one subscription, as measured by Change.sizeBytes. It
+	// allows about 35,000 document changes, more than an ordinary transaction makes. The batch
+	// returned by the last Take may be in memory as well.
 	queueBytesMax = 8 << 20
-	// watchesMax bounds the watches of one subscription (a count): 200 bytes each with an id of common length.
+	// watchesMax limits the number of watches of one subscription. Each takes about 200 bytes with
+	// a typical ID.
 	watchesMax = 4096
-	// NameBytesMax bounds each name in a watch, in bytes: ids and names of collections have 512 at most, others are shorter.
+	// NameBytesMax limits each name in a watch. IDs and collection names have at most 512 bytes,
+	// and other names are shorter.
 	NameBytesMax = 512
-	// keepCountMax bounds the list of changes that a subscription keeps to be used again (a count).
+	// reuseCapacityMax limits the capacity of a slice that a subscription reuses as its queue.
 	keepCountMax = 4096
 )

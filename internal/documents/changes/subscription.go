@@ -5,27 +5,31 @@ import (
 	"sync"
 )
 
-// Subscription is what one connection watches, and the changes that wait for it. Its methods may be called by any number of
-// goroutines; Take by one.
+// Subscription holds the watches of one connection and the changes queued for it. It is safe for
+// concurrent use, except that only one goroutine may call Take.
 type Subscription struct {
-	ready chan struct{} // capacity 1, as one ring is as good as many
+	ready chan struct{} // capacity 1, so that signals coalesce
 
-	mu       sync.Mutex // guards what follows; held for lookups and appends only
+	mu       sync.Mutex // guards the fields below; held only for lookups and appends
 	watches  watches
 	queue    []Change
-	bytes    int // of the queue
+	bytes    int // the size of queue
 	overflow bool
-	outdated bool // Outdated waits in the queue, behind the last confirmation
+	outdated bool // a CacheInvalidation is queued after the last Confirmation
 }
 
-// NewSubscription returns a subscription that watches nothing. It hears of what the hubs that it joins publish.
+// NewSubscription returns a subscription without watches. It receives changes from the hubs that it
+// joins.
 func NewSubscription() *Subscription {
 	return &Subscription{ready: make(chan struct{}, 1)}
 }
 
-// Do begins or ends a watch, and queues the confirmation: a change that is queued behind it was matched with the command done, one before it
-// without. To begin what is watched already, or to end what is not, changes nothing and is confirmed. Whoever begins to watch one operation
-// is told of it at once, as it may have ended before. *WatchesError.
+// Do starts or ends a watch, and queues a Confirmation. The command applies to the changes queued
+// after the Confirmation, and not to earlier ones. Starting an existing watch or ending a missing
+// one changes nothing, but is confirmed.
+//
+// Starting to watch a single operation immediately queues an event for it, because the operation
+// may already have ended. Do returns a *WatchesError if the subscription has too many watches.
 func (s *Subscription) Do(c Command) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -35,16 +39,17 @@ func (s *Subscription) Do(c Command) error {
 		return &WatchesError{Max: watchesMax}
 	}
 	s.pushLocked(Confirmation{CommandID: c.ID})
-	s.outdated = false // who hears of it from this command on has to be told again
+	s.outdated = false // a client that starts watching with this command needs a new invalidation
 	if c.Watch.Kind == AnOperation && !c.End {
-		if id, err := strconv.ParseInt(c.Watch.Name, 10, 64); err == nil { // else there is no such operation
+		if id, err := strconv.ParseInt(c.Watch.Name, 10, 64); err == nil { // otherwise there is no such operation
 			s.pushLocked(Operation{ID: id})
 		}
 	}
 	return nil
 }
 
-// deliver queues those of list that a watch matches, and Outdated once for those that concern it. subjects are theirs.
+// deliver queues the changes in list that match a watch. If the client caches responses, it also
+// queues one CacheInvalidation. subjects[i] is the subject of list[i].
 func (s *Subscription) deliver(list []Change, subjects []subject) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -82,11 +87,13 @@ func (s *Subscription) ring() {
 	}
 }
 
-// Ready is sent to when Take has something to give. It may be when there is nothing any more.
+// Ready returns a channel that receives a value when Take has something to return. Spurious signals
+// are possible.
 func (s *Subscription) Ready() <-chan struct{} { return s.ready }
 
-// Take returns what waits, oldest first, and keeps last, which an earlier Take has returned, for what comes. *OverflowError when
-// some was lost; then nothing comes any more.
+// Take returns the queued changes, oldest first. last is the result of an earlier Take, or nil; the
+// subscription reuses its memory. If changes were lost, Take returns an *OverflowError, and the
+// subscription delivers nothing more.
 func (s *Subscription) Take(last []Change) ([]Change, error) {
 	clear(last)
 	if cap(last) > keepCountMax {
@@ -102,14 +109,14 @@ func (s *Subscription) Take(last []Change) ([]Change, error) {
 	return list, nil
 }
 
-// WatchesOperations says whether any operation is watched.
+// WatchesOperations reports whether s watches any operation.
 func (s *Subscription) WatchesOperations() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.watches.counts[AllOperations]+s.watches.counts[AnOperation] > 0
 }
 
-// WatchesOperation says whether this one is.
+// WatchesOperation reports whether s watches the operation with the given ID.
 func (s *Subscription) WatchesOperation(id int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,14 +2,14 @@ package changes
 
 import "slices"
 
-// Watch says what somebody wants to hear of. Case does not matter in its names.
+// Watch selects the changes that a client wants to receive. Its names are case-insensitive.
 type Watch struct {
 	Kind WatchKind
-	Name string // of the thing: an id, a prefix, a collection, an index, an operation's number, a counter, a series; "" for all of a kind
-	Of   string // the document of a counter or series, where only that one's are watched
+	Name string // a document ID, ID prefix, collection, index, operation ID, counter or time series; "" for all
+	Of   string // restricts a counter or time series watch to one document
 }
 
-// WatchKind is a way to choose changes.
+// WatchKind determines which changes a watch selects.
 type WatchKind uint8
 
 // The kinds of watches.
@@ -23,30 +23,31 @@ const (
 	AllOperations
 	AnOperation
 	AllCounters
-	ACounter           // of that name, of any document
-	CountersOfDocument // Of, any name
-	CounterOfDocument  // Of and Name
+	ACounter           // the counter Name of any document
+	CountersOfDocument // any counter of DocumentID
+	CounterOfDocument  // the counter Name of DocumentID
 	AllTimeSeries
 	ATimeSeries
 	TimeSeriesOfDocument
 	ATimeSeriesOfDocument
-	Topology      // which node of several holds the database: told apart from changes
-	CachedAnswers // whatever may change an answer, told as Outdated
+	Topology      // the nodes that hold the database; reported separately from changes
+	CachedAnswers // anything that may change a response; reported as CacheInvalidation
 
 	watchKinds = int(CachedAnswers) + 1
 )
 
-// watches are those of one subscription, with their names folded.
+// watches is the set of watches of one subscription, with names in lower case.
 type watches struct {
 	set     map[Watch]struct{}
 	counts  [watchKinds]int
 	lengths []prefixLength // shortest first
 }
 
-// prefixLength is a length that prefixes have, so that an id is looked up once for each length, and not compared with each prefix.
+// prefixLength counts the watched prefixes of one length. Matching looks up an ID once for each
+// length, instead of comparing it with every prefix.
 type prefixLength struct{ bytes, count int }
 
-// add adds w, unless it is there. It is false when there is no room.
+// add adds w if it is not in the set. It returns false if the set is full.
 func (ws *watches) add(w Watch) bool {
 	w.Name, w.Of = fold(w.Name), fold(w.Of)
 	if _, ok := ws.set[w]; ok {
@@ -66,7 +67,7 @@ func (ws *watches) add(w Watch) bool {
 	return true
 }
 
-// remove removes w, if it is there.
+// remove removes w if it is in the set.
 func (ws *watches) remove(w Watch) {
 	w.Name, w.Of = fold(w.Name), fold(w.Of)
 	if _, ok := ws.set[w]; !ok {
@@ -90,7 +91,7 @@ func (ws *watches) countPrefix(bytes, by int) {
 	}
 }
 
-// match says whether any watch wants to hear of s.
+// match reports whether any watch selects s.
 func (ws *watches) match(s *subject) bool {
 	switch s.family {
 	case documents:
@@ -119,7 +120,7 @@ func (ws *watches) has(kind WatchKind, name, of string) bool {
 	return ok
 }
 
-// hasPrefixOf says whether a prefix of id is watched.
+// hasPrefixOf reports whether any prefix of id is watched.
 func (ws *watches) hasPrefixOf(id string) bool {
 	for _, l := range ws.lengths {
 		if l.bytes > len(id) {

@@ -11,17 +11,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// entry is a counter of a group, taken apart.
+// entry is a decoded counter of a group.
 type entry struct {
 	name  string
 	key   []byte // the name in lower case
 	parts Parts
 }
 
-// Apply merges a group as another replica has stored it; countrow.Problem found nothing in it. Groups may have other bounds here: the counters go where they belong. It returns what became of the counters that
-// changed, and whether anything was written.
+// Apply merges a group row from another replica, which must have passed countrow.Problem. The local
+// groups may be split at other names, so each counter is merged into the group that covers it.
+// Apply returns the outcomes of the counters that changed, and whether it wrote anything.
 //
-// Groups that it writes get new etags, and have the merge of both change vectors: no entry is added, so that all replicas come to the same. Of a stamp it uses the etag alone.
+// Each group that Apply writes gets a new etag and the merge of both change vectors. No entry is
+// added for this replica, so that all replicas converge. Apply uses only the etag from stamp.
 func (s *Store) Apply(tx *storage.WriteTx, r *table.Row, stamp Stamp) (outcomes []Outcome, written bool, err error) {
 	document, vector := bytes.Clone(r.Field(countrow.FieldDocument)), bytes.Clone(r.Field(countrow.FieldVector))
 	list, err := s.entriesOf(r)
@@ -48,7 +50,7 @@ func (s *Store) entriesOf(r *table.Row) (list []entry, err error) {
 	return list, nil
 }
 
-// merging is the change of one group that is there, or of the first one of a document.
+// groupMerge merges counters into one existing group, or into a document's first group.
 type merging struct {
 	store    *Store
 	tx       *storage.WriteTx
@@ -58,7 +60,8 @@ type merging struct {
 	outcomes []Outcome
 }
 
-// load finds the group in which the first counters of list belong, and returns how many do.
+// load loads the group that covers the first counter in list, and returns how many counters in list
+// it covers.
 func (m *merging) load(document []byte, list []entry) (int, error) {
 	w := &m.write
 	w.document = document
@@ -71,7 +74,7 @@ func (m *merging) load(document []byte, list []entry) (int, error) {
 	}
 	w.first = bytes.Clone(row.Field(countrow.FieldFirst))
 	w.old = version{etag: etagOf(&row), vector: bytes.Clone(row.Field(countrow.FieldVector))}
-	next := append(slices.Concat(document, w.first), 0) // no key lies between
+	next := append(slices.Concat(document, w.first), 0) // the smallest key after this group's
 	for row, err := range m.store.groups.Ascend(m.tx, "", next) {
 		if err != nil {
 			return 0, err
@@ -85,14 +88,16 @@ func (m *merging) load(document []byte, list []entry) (int, error) {
 	return len(list), nil
 }
 
-// merge brings counters into the group.
+// merge merges list into the group, and writes the group if it changed.
 func (m *merging) merge(list []entry, vector []byte) (written bool, err error) {
 	w := &m.write
 	if w.version.vector, err = changevector.AppendMerged(nil, w.old.vector, vector); err != nil {
 		return false, err
 	}
 	merged, changed := m.mergeEntries(list)
-	if !changed && (bytes.Equal(w.version.vector, w.old.vector) || changevector.IsReceived(vector)) { // each arrival has a new vector, and would go back and forth
+	// every external arrival has a new vector, so writing it would make the row bounce back and
+	// forth
+	if !changed && (bytes.Equal(w.version.vector, w.old.vector) || changevector.IsReceived(vector)) {
 		return false, nil
 	}
 	for _, e := range merged {
@@ -107,7 +112,8 @@ func (m *merging) merge(list []entry, vector []byte) (written bool, err error) {
 	return true, nil
 }
 
-// mergeEntries returns the counters of both lists in order, and whether there are others than before.
+// mergeEntries merges list with the counters of the group, in name order, and reports whether any
+// counter changed.
 func (m *merging) mergeEntries(list []entry) (merged []entry, changed bool) {
 	old := m.old
 	merged = make([]entry, 0, len(old)+len(list))
@@ -138,7 +144,7 @@ func (m *merging) note(before, now entry) {
 	}
 }
 
-// put stores counters as a group, or as several, when they are too long for one.
+// put stores entries as one group, or as several if they are too large for one.
 func (m *merging) put(first, entries []byte) error {
 	g := countrow.Group{Entries: entries}
 	if len(entries) > groupBytesMax {
@@ -164,7 +170,9 @@ func (m *merging) put(first, entries []byte) error {
 	return w.putGroup(m.store, m.tx, first, w.version, entries)
 }
 
-// mergeCounters merges two versions of a counter. The casing of the name is that of the one that knows all that the other one does, as it may have been made anew; else copies agree on the lesser one.
+// mergeCounters merges two versions of a counter. If one version includes the other, its casing of
+// the name wins, because the counter may have been recreated. Otherwise the name that sorts first
+// wins, so that all replicas agree.
 func mergeCounters(nameA string, a Parts, nameB string, b Parts) (string, Parts) {
 	merged := a.Merge(b)
 	hasB, hasA := slices.Equal(merged, a), slices.Equal(merged, b)
@@ -177,7 +185,8 @@ func mergeCounters(nameA string, a Parts, nameB string, b Parts) (string, Parts)
 	return min(nameA, nameB), merged
 }
 
-// Remove deletes all counters of the document with that lower-case id, as far as they are known here. What is left tells other replicas of it, until Forget.
+// DeleteAll deletes all locally known counters of the document with the given lower-case ID. The
+// deleted counters remain stored until PurgeDeleted, so that other replicas learn of the delete.
 func (s *Store) Remove(tx *storage.WriteTx, document []byte, stamp Stamp) error {
 	w := write{document: append(bytes.Clone(document), 0)}
 	for from := w.document; ; from = append(slices.Concat(w.document, w.first), 0) {
@@ -202,7 +211,8 @@ func (s *Store) Remove(tx *storage.WriteTx, document []byte, stamp Stamp) error 
 	}
 }
 
-// groupFrom reads the next group of the document from a key on; nil when there is none.
+// groupFrom reads the document's first group at or after the key from. It returns nil if there is
+// none.
 func (s *Store) groupFrom(tx storage.Tx, w *write, from []byte) ([]entry, error) {
 	for row, err := range s.groups.Ascend(tx, "", from) {
 		if err != nil || !bytes.Equal(row.Field(countrow.FieldDocument), w.document) {
@@ -215,23 +225,26 @@ func (s *Store) groupFrom(tx storage.Tx, w *write, from []byte) ([]entry, error)
 	return nil, nil
 }
 
-// Has says whether the document with that lower-case id has counters, or had some. It costs one search at most.
+// Has reports whether the document with the given lower-case ID has any counters, including deleted
+// ones. It costs at most one search.
 func (s *Store) Has(tx storage.Tx, document []byte) (bool, error) {
 	if s.groups.Count(tx) == 0 {
 		return false, nil
 	}
-	var key []byte // the first group begins with the empty name
+	var key []byte // the first group starts at the empty name
 	if _, writes := tx.(*storage.WriteTx); writes {
 		s.writing.document = append(append(s.writing.document[:0], document...), 0)
 		key = s.writing.document
-	} else { // readers run beside the writer, and must leave its buffer alone
+	} else { // readers run concurrently with the writer, and must not use its buffer
 		key = slices.Concat(document, []byte{0})
 	}
 	_, ok, err := s.groups.Get(tx, key)
 	return ok, err
 }
 
-// Forget forgets the counters of the document with that lower-case id, unless one of them is there, which can only be if the delete of the document had not seen it.
+// PurgeDeleted removes the deleted counters of the document with the given lower-case ID. It does
+// nothing if any counter is live, which happens only if the document's delete had not seen that
+// counter.
 func (s *Store) Forget(tx *storage.WriteTx, document []byte) error {
 	if has, err := s.Has(tx, document); err != nil || !has {
 		return err

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Check walks over all groups and yields everything that is not as Do leaves it. lastEtag is the last one that was given in the database.
-// Whether there are the documents is for the caller to know.
+// Check verifies all groups and yields an error for each inconsistency. lastEtag is the last etag
+// assigned in the database. The caller must check that the documents exist.
 func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		for err := range s.groups.Check(tx) {
@@ -19,10 +19,10 @@ func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 				return
 			}
 		}
-		var document, last []byte // of the counter before
+		var document, last []byte // the document and the name of the previous counter
 		for row, err := range s.groups.Ascend(tx, "", nil) {
 			if err != nil {
-				return // the table's own check has reported it
+				return // the table's Check has reported the error
 			}
 			if !bytes.Equal(document, row.Field(countrow.FieldDocument)) {
 				document, last = bytes.Clone(row.Field(countrow.FieldDocument)), nil
@@ -38,7 +38,8 @@ func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 	}
 }
 
-// checkGroup says what is wrong with a group, or "". last is the name before it, in lower case; it returns the last one in it.
+// checkGroup validates a group. last is the lower-case name of the counter before the group. It
+// returns the last name in the group, and a description of the problem or "".
 func (s *Store) checkGroup(row *table.Row, last []byte, lastEtag int64) ([]byte, string) {
 	if len(row.Field(countrow.FieldEtag)) != 8 {
 		return last, "a group without an etag"

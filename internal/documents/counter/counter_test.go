@@ -17,12 +17,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// TestStore_MatchesMap compares counters of some documents, enough of them to fill several groups, with a map.
+// TestStore_MatchesMap compares the counters of several documents with a map. It uses enough
+// counters to fill several groups.
 func TestStore_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newReplica(t, "A-x")
 		documents := []string{"users/1", "users/10", "users/1\x01"}
-		model := map[string]map[string]int64{} // document, then name in lower case
+		model := map[string]map[string]int64{} // by document, then by lower-case name
 		for _, d := range documents {
 			model[d] = map[string]int64{}
 		}
@@ -40,7 +41,8 @@ func TestStore_MatchesMap(t *testing.T) {
 				if out.Existed != existed || !out.Exists || out.Total != model[d][n] || out.Etag != r.etag {
 					t.Fatalf("%q %q: %+v", d, n, out)
 				}
-				r.MustView(t, func(tx storage.Tx) { // who looks for what is new finds it by the etag of its group
+				// readers of the change feed find the change by the etag of its group
+				r.MustView(t, func(tx storage.Tx) {
 					if c, _, err := r.store.Get(tx, []byte(d), n); err != nil || c.Etag != r.etag || c.ChangeVector != out.ChangeVector {
 						t.Fatalf("%q %q: %+v, %v after %+v", d, n, c, err, out)
 					}
@@ -102,7 +104,7 @@ func wantCounters(t *rapid.T, r *replica, model map[string]map[string]int64) {
 	})
 }
 
-// A counter never passes 64 bits, on either side, and a refused increment leaves nothing.
+// A counter cannot overflow in either direction, and a rejected increment has no effect.
 func TestIncrement_RefusesOverflow(t *testing.T) {
 	for _, bound := range []int64{math.MaxInt64, math.MinInt64} {
 		r := newReplica(t, "A-x")
@@ -122,7 +124,8 @@ func TestIncrement_RefusesOverflow(t *testing.T) {
 	}
 }
 
-// Two copies that each stay below the bound can pass it together: the value is the bound then, and comes back.
+// Two replicas that each stay in range can overflow together. The total then saturates, and is
+// exact again once it is back in range.
 func TestMerge_StopsAtTheBound(t *testing.T) {
 	a, b := newReplica(t, "A-x"), newReplica(t, "B-y")
 	a.must(t, "d", counter.Op{Act: counter.Increment, Name: "n", Value: math.MaxInt64})
@@ -142,7 +145,7 @@ func TestMerge_StopsAtTheBound(t *testing.T) {
 	b.close(t)
 }
 
-// What no counter can be called, and what no copy can have said, is refused before anything is written.
+// Invalid names and invalid parts are rejected before anything is written.
 func TestDo_RefusesWhatCannotBe(t *testing.T) {
 	r := newReplica(t, "A-x")
 	refused := func(op counter.Op) {
@@ -161,11 +164,12 @@ func TestDo_RefusesWhatCannotBe(t *testing.T) {
 	if out := r.must(t, "d", counter.Op{Act: counter.Delete, Name: strings.Repeat("x", 5000)}); out.Changed {
 		t.Error("a delete of what cannot be changed something")
 	}
-	r.must(t, "d", counter.Op{Act: counter.Increment, Name: strings.Repeat("Ⱥ", counter.NameBytesMax/2), Value: 1}) // 768 bytes in lower case
+	// 768 bytes in lower case
+	r.must(t, "d", counter.Op{Act: counter.Increment, Name: strings.Repeat("Ⱥ", counter.NameBytesMax/2), Value: 1})
 	r.close(t)
 }
 
-// Copies that made one counter in different casings agree on one.
+// Replicas that created the same counter in different casings agree on one of them.
 func TestMerge_AgreesOnTheName(t *testing.T) {
 	a, b := newReplica(t, "A-x"), newReplica(t, "B-y")
 	a.must(t, "d", counter.Op{Act: counter.Increment, Name: "likes"})

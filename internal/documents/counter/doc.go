@@ -1,10 +1,14 @@
-// Package counter keeps whole numbers that belong to documents, are changed on several copies of a database at once, and merge.
+// Package counter stores the counters of documents: integers that several replicas can change
+// concurrently, and that merge without conflicts.
 //
-// Start at Store.Do (store.go) for writes and Store.Get (read.go) for reads. What a counter is made of, and how two versions of one
-// merge, is in package countrow: pure, and the only place that knows. Why so: docs/adr/0022-counters.md.
+// Start at Store.Do (store.go) for writes and Store.Get (read.go) for reads. Package countrow alone
+// defines the representation of a counter and how two versions merge. The design is explained in
+// docs/adr/0022-counters.md.
 //
-// Counters lie in groups: rows that have the neighbours of one document's list of names (countrow/group.go, docs/format/counter.md).
+// Counters are stored in groups. A group is one row with a contiguous range of one document's
+// counter names (countrow/group.go, docs/format/counter.md).
 //
-// The package knows a document by its lower-case id, and not whether there is one; etags and change vectors come from the caller. Methods work
-// in the transaction that they are given. Reading ones may be called by any number of goroutines, writing ones by one at a time.
+// The package identifies a document only by its lower-case ID, and does not know whether it exists.
+// The caller supplies etags and change vectors. Every method runs in the transaction that it is
+// given. Any number of goroutines may read, but only one at a time may write.
 package counter

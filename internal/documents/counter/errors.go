@@ -6,27 +6,25 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// OverflowError reports an increment that would take a counter beyond 64 bits. Nothing was written.
+// OverflowError reports an increment that would overflow 64 bits. Nothing was written.
 type OverflowError struct {
 	Name         string
 	Value, Delta int64
 }
 
-// Kind implements the fault package's contract.
 func (e *OverflowError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *OverflowError) Error() string {
 	return fmt.Sprintf("counter %q has the value %d and cannot be changed by %d: it would pass the bounds of 64 bits", e.Name, e.Value, e.Delta)
 }
 
-// NameError reports a name that no counter can have. Nothing was written.
+// NameError reports an invalid counter name. Nothing was written.
 type NameError struct {
-	Name    string // shortened when it is too long
+	Name    string // truncated if it is too long
 	Why     string
-	TooLong bool // tells a bound from a bad name
+	TooLong bool // the name exceeds the length limit, as opposed to being malformed
 }
 
-// Kind implements the fault package's contract.
 func (e *NameError) Kind() fault.Kind {
 	if e.TooLong {
 		return fault.TooLarge

@@ -5,7 +5,7 @@ import "github.com/rookerydb/rookery/internal/documents/counter/countrow"
 // MergeParts merges two versions of a counter.
 func MergeParts(a, b Parts) Parts { return a.Merge(b) }
 
-// DecodeGroup reads a stored group, and writes it again from what it read.
+// DecodeGroup decodes a stored group and encodes it again.
 func DecodeGroup(field []byte) (again []byte, ok bool) {
 	var g countrow.Group
 	if !g.Decode(field, "") {

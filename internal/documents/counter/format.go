@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Part is what one copy of the database has added to a counter.
+// Part is one replica's contribution to a counter.
 type Part = countrow.Part
 
-// Parts are a counter: one part for each copy.
+// Parts is the state of a counter: one part for each replica.
 type Parts = countrow.Parts
 
 const (
@@ -26,8 +26,9 @@ func newGroups() *table.Table {
 	})
 }
 
-// CopyParts says how all that a store keeps is copied into another environment; see storage.Copy.
+// CopyParts returns the tables that storage.Copy needs to copy the store into another environment.
 func CopyParts() []storage.Part { return []storage.Part{newGroups().Part()} }
 
-// fold is the form in which names are compared and sorted, which is that of documents' ids.
+// fold appends the lower-case form in which names are compared and sorted. It is the same as for
+// document IDs.
 func fold[S string | []byte](dst []byte, name S) []byte { return docrow.AppendFolded(dst, name) }

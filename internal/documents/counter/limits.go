@@ -3,10 +3,11 @@ package counter
 import "github.com/rookerydb/rookery/internal/documents/counter/countrow"
 
 const (
-	// NameBytesMax bounds a name in bytes of UTF-8.
+	// NameBytesMax limits the length of a name in UTF-8.
 	NameBytesMax = countrow.NameBytesMax
-	// groupBytesMax is where a group is split: a write copies one, and a page holds three. Only a counter alone makes a larger one.
+	// groupBytesMax is the size at which a group is split. Each write copies a whole group, and a
+	// page holds three. Only a group with a single counter can be larger.
 	groupBytesMax = 2 << 10
-	// scratchBytesMax is how much memory a store keeps from one write to the next.
+	// scratchBytesMax limits the buffer memory that a store keeps between writes.
 	scratchBytesMax = 64 << 10
 )

@@ -12,9 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// told is what a copy knows of one counter, said in the plainest way: every addition there ever was, and whether a delete saw it.
+// modelCounter is a naive model of one replica's counter: every addition that the replica has seen,
+// and whether a delete has removed it.
 type told struct {
-	added   map[int]int64 // by the number of the addition
+	added   map[int]int64 // by the sequence number of the addition
 	removed map[int]bool
 }
 
@@ -29,8 +30,8 @@ func (k told) total() (sum int64) {
 	return sum
 }
 
-// TestMerge_LosesNothingAndDoublesNothing runs histories on three copies that tell each other what they know, in any order and as often as
-// they like, and compares them with copies that remember each addition.
+// Three replicas exchange their counters in any order and any number of times. They must match
+// models that remember every addition.
 func TestMerge_LosesNothingAndDoublesNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const document, name = "users/1", "likes"

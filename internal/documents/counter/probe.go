@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// PartRef identifies what one replica has added to a counter. Replicas exchange it as JSON.
+// PartRef identifies one replica's contribution to a counter. Replicas exchange it as JSON.
 type PartRef struct {
 	Document []byte // lower-case ID
 	Name     string
@@ -17,7 +17,8 @@ type PartRef struct {
 }
 
 // SettledParts returns the live parts whose additions are all included in settled. It reads up to
-// groupsMax groups, starting at the key from, and returns the key to continue at, or nil at the end.
+// groupsMax groups, starting at the key from, and returns the key to continue at, or nil at the
+// end.
 func (s *Store) SettledParts(
 	tx storage.Tx, from []byte, groupsMax int, settled changevector.Vector,
 ) (refs []PartRef, next []byte, err error) {
@@ -66,7 +67,7 @@ func (s *Store) HasPart(tx storage.Tx, ref PartRef) (bool, error) {
 }
 
 // RemovePart deletes the additions in ref, as if another replica had sent their deletion. Later
-// additions stay. The group gets a new etag from stamp, and keeps its change vector.
+// additions are kept. The group gets a new etag from stamp, and keeps its change vector.
 func (s *Store) RemovePart(tx *storage.WriteTx, ref PartRef, stamp Stamp) error {
 	if has, err := s.HasPart(tx, ref); err != nil || !has {
 		return err

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Get returns the counter with that name, in any casing, of the document with that lower-case id. It allocates all that it returns.
+// Get returns a counter of the document with the given lower-case ID. The name is case-insensitive.
+// The result does not point into pages.
 func (s *Store) Get(tx storage.Tx, document []byte, name string) (Counter, bool, error) {
 	var w write
 	if err := w.load(s, tx, document, name); err != nil || !w.parts.Live() {
@@ -19,8 +20,8 @@ func (s *Store) Get(tx storage.Tx, document []byte, name string) (Counter, bool,
 	return w.counter(), true, nil
 }
 
-// All yields the counters of the document with that lower-case id, in the order of their lower-case names. The sequence ends at its first
-// error.
+// All yields the live counters of the document with the given lower-case ID, sorted by lower-case
+// name. The sequence ends at the first error.
 func (s *Store) All(tx storage.Tx, document []byte) iter.Seq2[Counter, error] {
 	return func(yield func(Counter, error) bool) {
 		for c, err := range s.Known(tx, document) {
@@ -31,7 +32,7 @@ func (s *Store) All(tx storage.Tx, document []byte) iter.Seq2[Counter, error] {
 	}
 }
 
-// Known is All with the counters that were deleted: what another copy needs to merge.
+// AllWithDeleted is like All, but includes deleted counters, which other replicas need for merging.
 func (s *Store) Known(tx storage.Tx, document []byte) iter.Seq2[Counter, error] {
 	return func(yield func(Counter, error) bool) {
 		for row, err := range s.groups.AscendPrefix(tx, "", append(bytes.Clone(document), 0)) {
@@ -46,7 +47,7 @@ func (s *Store) Known(tx storage.Tx, document []byte) iter.Seq2[Counter, error] 
 	}
 }
 
-// countersOf yields the counters of one group. It is false when the walk is over.
+// countersOf yields the counters of one group. It returns false if the iteration must stop.
 func (s *Store) countersOf(row *table.Row, yield func(Counter, error) bool) bool {
 	var g countrow.Group
 	ok := g.Decode(row.Field(countrow.FieldCounters), s.copyID)
@@ -68,17 +69,19 @@ func (s *Store) countersOf(row *table.Row, yield func(Counter, error) bool) bool
 	return ok
 }
 
-// OfRow yields the counters of a group, also those that were deleted. The sequence ends at its first error.
+// CountersInRow yields the counters of a group, including deleted ones. The sequence ends at the
+// first error.
 func (s *Store) OfRow(row *table.Row) iter.Seq2[Counter, error] {
 	return func(yield func(Counter, error) bool) { s.countersOf(row, yield) }
 }
 
-// Rows returns the groups that were changed after an etag, in the order of etags and undecoded.
+// Rows returns the undecoded groups that changed after the given etag, in etag order.
 func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.groups.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// Documents yields the lower-case ids of the documents that have groups, in their order. The sequence ends at its first error.
+// Documents yields the lower-case IDs of the documents that have counter groups, in ascending
+// order. The sequence ends at the first error.
 func (s *Store) Documents(tx storage.Tx) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		var last []byte
@@ -97,12 +100,13 @@ func (s *Store) Documents(tx storage.Tx) iter.Seq2[string, error] {
 	}
 }
 
-// Groups returns the number of groups, at no cost: one for a document with few counters.
+// Groups returns the number of groups, without a scan. A document with few counters has one group.
 func (s *Store) Groups(tx storage.Tx) int64 { return int64(s.groups.Count(tx)) }
 
-// groupOf returns the group that the lower-case name belongs in: the last one that begins with it or below.
+// groupOf returns the group that covers a lower-case name: the document's last group whose first
+// name is not greater than it.
 func (s *Store) groupOf(tx storage.Tx, document, name []byte) (table.Row, bool, error) {
-	var buf [256]byte // longer keys take memory from the heap
+	var buf [256]byte // longer keys are allocated on the heap
 	for row, err := range s.groups.Descend(tx, "", append(append(buf[:0], document...), name...)) {
 		return row, err == nil && bytes.Equal(row.Field(countrow.FieldDocument), document), err
 	}
@@ -113,13 +117,14 @@ func etagOf(row *table.Row) int64 {
 	return int64(binary.BigEndian.Uint64(row.Field(countrow.FieldEtag)))
 }
 
-// Changed is a document whose counters were changed.
+// ChangedDocument identifies a document whose counters changed.
 type Changed struct {
-	Document string // lower-case id
-	Etag     int64  // of the newest change of one of its groups
+	Document string // the lower-case ID
+	Etag     int64  // the etag of the last change to one of its groups
 }
 
-// Since yields the documents whose counters were changed after an etag, oldest first; one with several groups may come several times. The sequence ends at its first error.
+// Since yields the documents whose counters changed after the given etag, oldest first. A document
+// with several groups may be yielded several times. The sequence ends at the first error.
 func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[Changed, error] {
 	return func(yield func(Changed, error) bool) {
 		for row, err := range s.groups.Ascend(tx, etagIndex, binary.BigEndian.AppendUint64(nil, uint64(after+1))) {

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// replica is one copy of a database.
+// replica is one replica of a database.
 type replica struct {
 	*storagetest.Env
 	id    string
@@ -30,7 +30,7 @@ func (r *replica) reopen(t rapid.TB) {
 	r.store = counter.New(r.id)
 }
 
-// close checks what is there and closes it.
+// close checks the store's consistency and closes the environment.
 func (r *replica) close(t rapid.TB) {
 	t.Helper()
 	r.check(t)
@@ -51,7 +51,7 @@ func (r *replica) stamp() (int64, []byte, error) {
 	return r.etag, fmt.Appendf(nil, "%s:%d", r.id, r.etag), nil
 }
 
-// do runs one op in a transaction of its own, which is dropped when the op is refused.
+// do runs op in its own transaction, which is rolled back if op is rejected.
 func (r *replica) do(t rapid.TB, document string, op counter.Op) (out counter.Outcome, err error) {
 	t.Helper()
 	refused := false
@@ -76,7 +76,7 @@ func (r *replica) must(t rapid.TB, document string, op counter.Op) counter.Outco
 	return out
 }
 
-// known returns all that the copy knows of a document's counters.
+// allWithDeleted returns the counters of a document, including deleted ones.
 func (r *replica) known(t rapid.TB, document string) (list []counter.Counter) {
 	t.Helper()
 	r.MustView(t, func(tx storage.Tx) {

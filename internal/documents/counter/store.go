@@ -15,15 +15,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Store is the counters of one database.
+// Store stores the counters of one database.
 type Store struct {
 	copyID   string
 	writerID func() string // see SetWriter
 	groups   *table.Table
-	writing  write // of the one writer
+	writing  write // reused by the single writer
 }
 
-// New returns the store of a copy of a database; see Part.Copy.
+// New returns the counter store of the replica with the given ID; see Part.Copy.
 func New(copyID string) *Store {
 	invariant.Assert(copyID != "", "counters need to know whose they are")
 	return &Store{copyID: copyID, writerID: func() string { return copyID }, groups: newGroups()}
@@ -33,51 +33,53 @@ func New(copyID string) *Store {
 // change. The caller sets it before the first write.
 func (s *Store) SetWriter(id func() string) { s.writerID = id }
 
-// Act is what is done to a counter.
+// OpKind is the kind of an operation on a counter.
 type Act uint8
 
-// The acts. Their numbers are part of recordings.
+// The kinds of operations. Their values are stored in recordings.
 const (
 	Get       Act = iota
-	Increment     // add Value; makes the counter when there is none
-	Put           // make the value Value, whatever it was
-	Delete        // a missing one is no error
-	Merge         // take in what Parts of another copy know
+	Increment     // add Value, creating the counter if necessary
+	Put           // set the total to Value
+	Delete        // succeeds even if the counter does not exist
+	Merge         // merge Parts from another replica
 )
 
-// Op is one act on one counter.
+// Op is one operation on one counter.
 type Op struct {
 	Act   Act
-	Name  string // in any casing; the first one is kept
+	Name  string // case-insensitive; a counter keeps the casing that it was created with
 	Value int64
 	Parts Parts
 }
 
-// Outcome says what an Op found and left.
+// Outcome is the result of an Op.
 type Outcome struct {
-	Counter      // as it is now
-	Existed bool // there was a counter before
-	Exists  bool // there is one now
-	Changed bool // something was written
-	Renamed bool // the name has another casing now, on which replicas have agreed
+	Counter      // the state after the operation
+	Existed bool // the counter existed before the operation
+	Exists  bool // the counter exists after the operation
+	Changed bool // the operation wrote something
+	Renamed bool // a merge changed the casing of the name to the one that replicas agree on
 }
 
-// Counter is a counter that is there.
+// Counter is a stored counter.
 type Counter struct {
-	Name         string // as first given
+	Name         string // in its original casing
 	Total        int64
-	Etag         int64  // of the newest change in its group
-	ChangeVector string // of that
+	Etag         int64  // the etag of the last change to its group
+	ChangeVector string // the change vector of its group
 	Parts        Parts
 }
 
-// Stamp gives the next etag, and the change vector of that write. The vector need not stay for longer than the next call.
+// Stamp allocates the next etag and returns it with the change vector of that write. The vector
+// need only be valid until the next call.
 type Stamp func() (etag int64, vector []byte, err error)
 
-// Do does op on a counter of the document with that lower-case id. It takes one stamp for a change, after all that could refuse it, none
-// when nothing changes.
+// Do applies op to a counter of the document with the given lower-case ID. If op changes the
+// counter, Do calls stamp once, after all checks have passed. Otherwise it does not call stamp.
 //
-// *NameError, *OverflowError: nothing was written. After other errors, drop tx.
+// After a *NameError or an *OverflowError, nothing was written. After any other error, the caller
+// must roll back tx.
 func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Outcome, error) {
 	if err := op.check(); err != nil {
 		return Outcome{}, err
@@ -104,10 +106,10 @@ func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Ou
 	return out, w.put(s, tx)
 }
 
-// check refuses what must not be written.
+// check validates the name and the parts of an operation that writes.
 func (op *Op) check() error {
 	switch {
-	case op.Act == Get || op.Act == Delete: // there is none by a bad name
+	case op.Act == Get || op.Act == Delete: // no counter has an invalid name, so these find nothing
 		return nil
 	case op.Name == "":
 		return &NameError{Why: "it is empty"}
@@ -127,16 +129,17 @@ func clip(name string) string {
 	return string(bytes.ToValidUTF8([]byte(name[:min(len(name), clipBytes)]), nil)) + "…"
 }
 
-// write is one change on its way. What it read from pages was copied: pages move with the first change.
+// write holds the state of one change. It copies everything that it reads from pages, because the
+// first write to the transaction invalidates them.
 type write struct {
-	document []byte  // lower-case id with the zero byte
-	key      []byte  // the name in lower case
-	first    []byte  // of the group
-	old      version // of the group; without etag when it is a new one
-	version  version // of the group now
+	document []byte  // the lower-case ID, followed by a zero byte
+	key      []byte  // the lower-case counter name
+	first    []byte  // the lowest name that the group covers
+	old      version // the group's version before the change; its etag is 0 for a new group
+	version  version // the group's current version
 	group    countrow.Group
 	at       countrow.Place
-	name     string // as stored, or as given
+	name     string // the stored name, or the given one for a new counter
 	parts    Parts
 	field    []byte
 }
@@ -156,11 +159,11 @@ func (w *write) reset() {
 	w.old, w.version, w.parts = version{vector: w.old.vector[:0]}, version{vector: w.version.vector[:0]}, nil
 }
 
-// load finds the counter, or the group that it belongs in.
+// load loads the group that covers name, and the counter if it is stored.
 func (w *write) load(s *Store, tx storage.Tx, document []byte, name string) error {
 	w.name = name
 	if len(name) > NameBytesMax {
-		return nil // there is none, and none is made
+		return nil // no such counter can exist or be created
 	}
 	w.document = append(append(w.document, document...), 0)
 	w.key = fold(w.key, name)
@@ -193,7 +196,7 @@ func (w *write) load(s *Store, tx storage.Tx, document []byte, name string) erro
 	return nil
 }
 
-// changes says whether op has anything to do.
+// isChangedBy reports whether op would change the loaded counter.
 func (w *write) changes(op Op) bool {
 	switch op.Act {
 	case Get:
@@ -220,7 +223,7 @@ func (w *write) stamp(stamp Stamp) error {
 
 func (w *write) apply(copyID string, op Op) {
 	if op.Act != Merge && !w.parts.Live() {
-		w.name = op.Name // a deleted counter does not say how the next one is written
+		w.name = op.Name // a recreated counter does not inherit the casing of the deleted one
 	}
 	switch op.Act {
 	case Increment:
@@ -236,13 +239,14 @@ func (w *write) apply(copyID string, op Op) {
 	}
 }
 
-// counter is the counter as it is now.
+// counter returns the current state of the counter.
 func (w *write) counter() Counter {
 	total, _ := w.parts.Total()
 	return Counter{Name: w.name, Total: total, Etag: w.version.etag, ChangeVector: string(w.version.vector), Parts: w.parts}
 }
 
-// put stores the group, as two when it has become too long. What did not change keeps its etag.
+// put stores the group, splitting it in two if it has become too large. The half without the
+// changed counter keeps the old etag.
 func (w *write) put(s *Store, tx *storage.WriteTx) error {
 	w.group.Put(w.at, w.name, w.parts)
 	middle := 0
@@ -259,7 +263,8 @@ func (w *write) put(s *Store, tx *storage.WriteTx) error {
 	if bytes.Compare(w.key, first) >= 0 {
 		ofLower, ofUpper = w.old, w.version
 	}
-	// The lower one takes the place of the row that is there, and so sets its etag free.
+	// Write the lower half first: it replaces the existing row, which frees that row's etag for the
+	// upper half.
 	if err := w.putGroup(s, tx, w.first, ofLower, lower); err != nil {
 		return err
 	}
@@ -275,7 +280,8 @@ func (w *write) putGroup(s *Store, tx *storage.WriteTx, first []byte, v version,
 	})
 }
 
-// Drop forgets all counters of the document with that lower-case id.
+// Drop removes all counter rows of the document with the given lower-case ID, without leaving a
+// record of the delete.
 func (s *Store) Drop(tx *storage.WriteTx, document []byte) error {
 	key := append(bytes.Clone(document), 0)
 	for {
@@ -285,7 +291,7 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte) error {
 				return err
 			}
 			found = append(bytes.Clone(key), row.Field(countrow.FieldFirst)...)
-			break // pages move with each change
+			break // each delete invalidates the cursor
 		}
 		if found == nil {
 			return nil

@@ -12,44 +12,56 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Copies of a database send each other what was written. Apply stores a document as another copy has it: under a new etag, which is a matter of this copy alone, and under
-// the change vector that it came with. Whatever the order in which versions arrive, however often and by whatever way, all copies end with the same: a newer version takes the place of an older one, and
-// of two that do not know of each other the same one wins everywhere, under the merged vector, without a new entry.
+// Replicas send each other their writes. Apply stores a version from another replica under a new,
+// local etag, but with the change vector that it came with.
+//
+// Invariant: all replicas converge, regardless of the order, the number of times and the route by
+// which versions arrive. A newer version replaces an older one. Of two concurrent versions, every
+// replica picks the same winner, and stores it under the merged change vector without adding an
+// entry of its own.
 
-// Incoming is a document, or the tombstone of one, as another copy of the database has it.
+// Incoming is a document or a tombstone from another replica.
 type Incoming struct {
 	ID           string
 	ChangeVector string
 	At           time.Time
 	Origin       Origin
 	Flags        Flags
-	Collection   string      // of a tombstone; a document says it itself
-	Data         jsondoc.Doc // nil: the document was deleted. It must not lie in a page of the transaction
-	Attachments  []byte      // the list of what is attached to this version; nil: nothing is
-	Joined       []byte      // the list of what was attached to the document just now, if one is there afterwards
-	InConflict   bool        // it is one of several versions there, so it is kept beside a concurrent one here
-	Arrives      bool        // it comes from outside the group, and its entry of this copy is new
-	Sender       Sender      // of what arrives
+	Collection   string      // for a tombstone; a document has it in its metadata
+	Data         jsondoc.Doc // nil for a tombstone; must not point into a page of the transaction
+	Attachments  []byte      // the attachment list of this version; nil if it has none
+	Joined       []byte      // the attachment list that the document has after the merge, if it exists then
+	// the version is in conflict on the sender, so a concurrent local version causes a conflict
+	// here too
+	InConflict bool
+	// the version comes from outside the group, and this replica's entry in its vector is new
+	Arrives bool
+	Sender  Sender // set if External is true
 }
 
-// Verdict says what became of an Incoming.
+// ApplyResult describes what Apply did with an incoming version.
 type Verdict uint8
 
-// The verdicts.
+// The results of Apply.
 const (
-	Passed Verdict = iota // this version, or a newer one, is here, or was and is deleted
-	Taken                 // it was stored as it came
-	Joined                // it was written without knowing of what is here: one of the two has won
+	Passed Verdict = iota // this version or a newer one is stored, or was stored and has been deleted
+	Taken                 // the version was stored as it came
+	// the version was concurrent with the local one, and the two were merged or kept as a conflict
+	Joined
 )
 
-// verbApply tells a write of Apply.
+// verbApply identifies a write by Apply.
 const verbApply = "Apply"
 
-// Apply stores in, unless this copy has it. settled is that of this copy, with what the sender has said of it.
+// Apply stores in, unless this replica already has it. settled is this replica's settled vector,
+// including what the sender has reported as settled.
 //
-// Copies send their rows in order, and no tombstone goes before it is settled. So where there is nothing, what comes is new, unless this copy knows it: then it was deleted, and the tombstone is forgotten.
+// Replicas send their rows in order, and no tombstone is purged before it is settled. So if nothing
+// is stored under the ID, the version is new, unless this replica already knows its writes. In that
+// case the document was deleted, and its tombstone has been purged.
 //
-// Errors as of Put; those that refuse the document come before anything is written.
+// The errors are the same as for Put. Errors that reject the document are returned before anything
+// is written.
 func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (Verdict, error) {
 	w, vector, folded := s.startApply(tx, &in)
 	p := w.judge(in, vector, settled)
@@ -59,7 +71,7 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 	case p.adds:
 		return w.addVersionOf(in)
 	case p.verdict == Taken:
-		if p.vector != nil { // of two that were received apart, others may have but one
+		if p.vector != nil { // other replicas may have only one of two versions that were received separately
 			vector, w.isJoined = p.vector, !in.Arrives
 		}
 		w.vector = vector.AppendText(w.vector[:0])
@@ -71,7 +83,7 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 		w.merge(in, &p)
 	}
 	if w.conflicted && !w.store.conflictPolicy.Load().Disabled {
-		w.restored.HasRevisions = true // its versions become revisions, of which there may be too many then
+		w.restored.HasRevisions = true // the conflicting versions become revisions, which may exceed the limit
 	}
 	if p.theirs {
 		w.replace(in)
@@ -82,16 +94,16 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 	return p.verdict, w.finish(p.deleted)
 }
 
-// Judgment is what Apply would do.
+// ApplyPlan describes what Apply would do.
 type Judgment struct {
 	Verdict Verdict
-	Deleted bool                // the document would be, afterwards
-	Here    changevector.Vector // of the document that is here, or its tombstone
-	Kept    bool                // it would become one of several versions
-	Folded  bool                // it would merge with some of the versions of a document in conflict
+	Deleted bool                // the document would be deleted afterwards
+	Here    changevector.Vector // the change vector of the local document or tombstone
+	Kept    bool                // the version would be added as a conflicting version
+	Folded  bool                // the version would be merged with some of the existing conflicting versions
 }
 
-// Judge tells what Apply would do. It writes nothing.
+// PlanApply returns what Apply would do, without writing anything.
 func (s *Store) Judge(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (Judgment, error) {
 	w, vector, folded := s.startApply(tx, &in)
 	p := w.judge(in, vector, settled)
@@ -132,21 +144,22 @@ func (s *Store) readIncoming(tx *storage.WriteTx, in *Incoming) (*write, changev
 	return w, vector
 }
 
-// plan is what is to become of an Incoming.
+// applyDecision holds the decision about an incoming version.
 type plan struct {
 	verdict Verdict
-	theirs  bool // it is stored; else what is here stays, if it is not passed over
-	adds    bool // it becomes one more version of a document in conflict
-	deleted bool // the document is, afterwards
+	theirs  bool // the incoming version is stored; otherwise the local one is kept
+	adds    bool // the incoming version is added as a conflicting version
+	deleted bool // the document is deleted afterwards
 
-	// Of two versions that do not know of each other:
+	// The following fields are for two concurrent versions.
 	same         bool
 	mine, others rank
 	previous     changevector.Vector
-	vector       changevector.Vector // merged
+	vector       changevector.Vector // the merged change vector
 }
 
-// judge decides, and writes nothing.
+// decide compares the incoming version with the local state and decides what to do. It writes
+// nothing.
 func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan) {
 	if w.err != nil {
 		return p
@@ -162,7 +175,7 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 	}
 	order, isApart := changevector.CompareStates(vector, p.previous)
 	if in.Arrives && changevector.CompareVersions(vector, p.previous) == changevector.Equal {
-		order = changevector.After // what the versions of a conflict became elsewhere
+		order = changevector.After // the result of merging the conflicting versions elsewhere
 	}
 	if order == changevector.After && (isApart || in.Arrives) {
 		taken.vector = mergeStates(vector, p.previous)
@@ -175,10 +188,11 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 		return plan{verdict: Joined, adds: true, previous: p.previous}
 	case w.conflicted, in.Arrives && order == changevector.Conflict && w.isMadeAnew(in.Sender, vector, p.previous):
 		return taken
-	case !w.exists && (!w.wasDeleted || !in.Arrives && Contains(settled, p.previous)): // others may have forgotten the tombstone
+	case !w.exists && (!w.wasDeleted || !in.Arrives && Contains(settled, p.previous)):
+		// other replicas may have purged the tombstone
 		if known, err := w.store.isKnown(w.tx, localOrigin(in.Origin, vector)); known && !in.Arrives || err != nil {
 			w.err = err
-			return plan{} // it was here, and was deleted
+			return plan{} // this replica had the document, and deleted it
 		}
 		return taken
 	case order == changevector.Equal || order == changevector.Before:
@@ -196,7 +210,7 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 	return p
 }
 
-// compare decides between in and what is here, which do not know of each other.
+// rankVersions picks the winner between in and the concurrent local version.
 func (w *write) compare(in Incoming, vector changevector.Vector, p plan) plan {
 	p.verdict, p.vector = Joined, mergeStates(vector, p.previous)
 	here := Incoming{
@@ -221,13 +235,13 @@ func (w *write) compare(in Incoming, vector changevector.Vector, p plan) plan {
 	return p
 }
 
-// Contains tells whether known has all changes of this group that are in v.
+// Contains reports whether known includes every change of this group that is in v.
 func Contains(known, v changevector.Vector) bool {
 	order := changevector.Compare(v.Local(), known)
 	return order == changevector.Before || order == changevector.Equal
 }
 
-// addVersionOf adds a version to a document whose conflict somebody has to decide.
+// applyAsConflict adds in as a conflicting version, to be resolved later.
 func (w *write) addVersionOf(in Incoming) (Verdict, error) {
 	s, tx := w.store, w.tx
 	if err := w.done(); err != nil {
@@ -242,7 +256,9 @@ func (w *write) addVersionOf(in Incoming) (Verdict, error) {
 	return Joined, s.listInConflict(tx, in.ID, in.Joined)
 }
 
-// listInConflict has a version tell what is attached to a document in conflict, now that the attachments of all versions have been joined: the one that tells what belongs to it, or else the first that is no deletion.
+// setConflictAttachments stores the merged attachment list of a document in conflict. The list goes
+// to the version that carries the extension lists, or else to the first version that is not a
+// delete.
 func (s *Store) listInConflict(tx *storage.WriteTx, id string, attachments []byte) error {
 	var main *table.Row
 	for row, err := range s.conflicts.AscendPrefix(tx, "", revisionKey(id)) {
@@ -274,7 +290,8 @@ func (s *Store) listInConflict(tx *storage.WriteTx, id string, attachments []byt
 	return s.conflicts.Put(tx, fields)
 }
 
-// merge settles vector and time of the winner, and keeps the other version as a revision. So it does with a version that has won against a deletion and lost attachments by it.
+// merge sets the change vector, time and origin of the winner, and saves the loser as a revision.
+// It also saves a winner that has beaten a delete but lost attachments to it.
 func (w *write) merge(in Incoming, p *plan) {
 	w.isJoined = true
 	w.vector = p.vector.AppendText(w.vector[:0])
@@ -311,7 +328,7 @@ func decisionIn(v changevector.Vector) (index int64) {
 	return index
 }
 
-// hiLoOf returns the highest number that a document about numbers has given out; 0 for others.
+// hiLoOf returns the highest number that a HiLo document has issued, or 0 for any other document.
 func hiLoOf(id string, body jsondoc.Doc) int64 {
 	if body == nil || !IsHiLo(id) {
 		return 0
@@ -321,7 +338,9 @@ func hiLoOf(id string, body jsondoc.Doc) int64 {
 	return n
 }
 
-// saveLoser keeps a version that has lost as a revision, unless it is one. Of what belongs to it only attachments are kept: copies have the same of these, while counters and time series merge and lose nothing.
+// saveLoser saves a losing version as a revision, unless that revision exists. Of the extensions,
+// the revision keeps only the attachments: they are the same on every replica, whereas counters and
+// time series merge without loss.
 func (w *write) saveLoser(vector string, ticks int64, flags Flags, extensions Extensions, body jsondoc.Doc, collectionKey, collection []byte) {
 	if w.err != nil {
 		return
@@ -340,7 +359,8 @@ func (w *write) saveLoser(vector string, ticks int64, flags Flags, extensions Ex
 	w.collectionKey, w.collection = w.collectionKey[:0], append(w.collection[:0], name...)
 }
 
-// sayHasRevisions has the document say whether it has revisions: those that have lost here, and those that have come before it.
+// updateHasRevisions sets the HasRevisions flag if the document has revisions: either losers saved
+// here, or revisions that arrived before the document.
 func (w *write) sayHasRevisions() {
 	if w.restored.HasRevisions {
 		w.newFlags |= HasRevisions
@@ -354,10 +374,10 @@ func (w *write) sayHasRevisions() {
 	}
 }
 
-// HasExtensions are the flags that lists go with.
+// HasExtensions is the mask of the flags that indicate extension lists.
 const HasExtensions = docrow.HasExtensions
 
-// replace puts in, whose vector and time are settled, in the place of what is here.
+// applyRemote replaces the local state with in. The write's change vector and time must be set.
 func (w *write) replace(in Incoming) {
 	if in.Data == nil {
 		w.bury(in.Collection)
@@ -384,7 +404,8 @@ func (w *write) replace(in Incoming) {
 	w.count()
 }
 
-// bury stores a tombstone in the place of what is here, also where there is nothing: an older version may come by another way.
+// applyTombstone replaces the local state with a tombstone. It stores one even if the document does
+// not exist, because an older version may still arrive by another route.
 func (w *write) bury(collection string) {
 	if w.err != nil {
 		return
@@ -408,7 +429,8 @@ func (w *write) bury(collection string) {
 	w.count()
 }
 
-// keepMine writes what is here once more, under the merged vector. same says that the other version is but for what belongs to it.
+// keepLocal rewrites the local version under the merged change vector. same reports whether the
+// other version is identical except for its extensions.
 func (w *write) keepMine(in Incoming, same bool) {
 	if w.wasDeleted {
 		w.bury(string(bytes.TrimSuffix(w.oldCollectionKey, []byte{0})))
@@ -428,7 +450,7 @@ func (w *write) keepMine(in Incoming, same bool) {
 	w.count()
 }
 
-// stampApplied gives the write its etag. Vector and time are there.
+// stampApplied assigns the write its etag. The change vector and the time must be set.
 func (w *write) stampApplied() {
 	if w.err != nil {
 		return
@@ -445,7 +467,7 @@ func (w *write) stampApplied() {
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }
 
-// finish ends the write, and tells who watches.
+// finishApply completes the write and records its change event.
 func (w *write) finish(deleted bool) error {
 	if w.restored.HasRevisions {
 		w.purgeJoined()

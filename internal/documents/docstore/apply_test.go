@@ -16,15 +16,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// replica is one copy of a database, with a clock of its own.
+// replica is one replica of a database, with its own clock.
 type replica struct {
 	*docstore.Store
 	env    *storage.Env
 	id     string
 	now    time.Time
-	from   []int64               // how far it has what each other one wrote, by its place
-	told   changevector.Vector   // what it knew when others heard of it last
-	claims []changevector.Vector // what each other one knew when it sent what came last, by its place
+	from   []int64               // the etag up to which it has each other replica's changes, by replica index
+	told   changevector.Vector   // its known vector as other replicas last saw it
+	claims []changevector.Vector // each other replica's known vector when it sent its last batch, by replica index
 }
 
 func newReplicas(t *testing.T, n int) []*replica {
@@ -41,15 +41,16 @@ func newReplicas(t *testing.T, n int) []*replica {
 	return list
 }
 
-// batch is what one copy sends to another.
+// batch is what one replica sends to another.
 type batch struct {
 	rows    []docstore.Incoming
-	upto    int64               // the sender's etag behind them
-	known   changevector.Vector // what the sender knows, if these are all rows there were
-	settled changevector.Vector // what the sender knows that all know
+	upto    int64               // the sender's etag after these rows
+	known   changevector.Vector // the sender's known vector, if the batch has all remaining rows
+	settled changevector.Vector // the sender's settled vector
 }
 
-// collect reads the next rows for a copy that has them up to an etag, at most so many, without those that it knows.
+// collect reads up to limit rows after the given etag for the replica to, omitting those it already
+// knows.
 func (r *replica) collect(t *testing.T, to *replica, after int64, most int) batch {
 	t.Helper()
 	b := batch{upto: after}
@@ -124,7 +125,8 @@ func (r *replica) apply(t *testing.T, place int, b batch) {
 	r.from[place] = b.upto
 }
 
-// link is the way from one copy to another. What is under way arrives in its order, some time, or is lost with all behind it.
+// link connects one replica to another. A batch in flight arrives eventually and in order, or is
+// lost together with all later ones.
 type link struct {
 	from, to int
 	underway []batch
@@ -159,7 +161,7 @@ func parseVector(t *testing.T, text string) changevector.Vector {
 	return v
 }
 
-// wantGone wants no document that somebody has deleted who had seen all that is in it.
+// wantStillDeleted fails if a document exists in a version that a delete had seen.
 func wantGone(t *testing.T, r *replica, deleted map[string][]changevector.Vector) {
 	t.Helper()
 	err := r.env.View(func(tx *storage.ReadTx) error {
@@ -180,8 +182,9 @@ func wantGone(t *testing.T, r *replica, deleted map[string][]changevector.Vector
 	}
 }
 
-// Copies that write on their own, and hear of each other late, in part, again and by detours, end with the same documents. A document that was deleted by somebody who had seen its
-// last version does not return, also when the tombstones are gone.
+// Replicas that write independently converge, even if changes arrive late, partially, repeatedly
+// and through other replicas. A document whose last version was deleted does not return, even after
+// the tombstones are purged.
 func TestApply_AllCopiesEndWithTheSame(t *testing.T) {
 	seeds := 60
 	if testing.Short() {
@@ -200,7 +203,7 @@ func TestApply_AllCopiesEndWithTheSame(t *testing.T) {
 					}
 				}
 			}
-			forget := func(r *replica) { // what all others have taken need not be remembered
+			forget := func(r *replica) { // purge the tombstones that all other replicas have received
 				place, upto := slices.Index(all, r), int64(1<<60)
 				for _, other := range all {
 					if other != r {
@@ -213,7 +216,8 @@ func TestApply_AllCopiesEndWithTheSame(t *testing.T) {
 			}
 			step := func() {
 				r := all[rnd.IntN(len(all))]
-				r.now = r.now.Add(time.Duration(rnd.IntN(100)-20) * time.Minute) // clocks are wrong, and go back
+				// clocks are skewed, and can go back
+				r.now = r.now.Add(time.Duration(rnd.IntN(100)-20) * time.Minute)
 				id := fmt.Sprint("docs/", rnd.IntN(3))
 				switch rnd.IntN(16) {
 				case 0, 1:
@@ -222,7 +226,7 @@ func TestApply_AllCopiesEndWithTheSame(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					_ = r.env.Update(func(tx *storage.WriteTx) error { // one of another collection is refused
+					_ = r.env.Update(func(tx *storage.WriteTx) error { // a put into another collection is rejected
 						_, err := r.Put(tx, docstore.Put{ID: id, Data: doc})
 						return err
 					})

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// document1KiB is a document of about 1 KiB; meta is put into its metadata.
+// document1KiB returns a document of about 1 KiB, with meta appended to its metadata.
 func document1KiB(b *testing.B, meta string) jsondoc.Doc {
 	b.Helper()
 	var text strings.Builder
@@ -22,7 +22,7 @@ func document1KiB(b *testing.B, meta string) jsondoc.Doc {
 	return mustParse(b, text.String())
 }
 
-// putMany stores n documents called users/<number>, 1,000 in a transaction.
+// putMany stores n documents with numbered IDs, 1,000 per transaction.
 func putMany(b *testing.B, f *fixture, data jsondoc.Doc, n int) {
 	b.Helper()
 	for i := 0; i < n; i += 1000 {
@@ -42,7 +42,8 @@ const (
 	benchBatch     = 64
 )
 
-// benchPut measures puts, 64 in a transaction. The commits are not in the time: they are storage's to measure.
+// benchPut measures puts, 64 per transaction. It excludes the commits, which the storage benchmarks
+// measure.
 func benchPut(b *testing.B, f *fixture, put func(i int) docstore.Put) {
 	b.Helper()
 	b.ReportAllocs()

@@ -2,18 +2,22 @@ package docstore
 
 import "strings"
 
-// The collections in which tasks keep their books. The default policy for revisions does not apply to them, and of two versions that do not know of each other the later one
-// wins, without a conflict and without a revision of the other.
+// The bookkeeping collections, in which tasks store their own state. The default revision policy
+// does not apply to them. Of two concurrent versions the later one wins, without a conflict and
+// without a revision of the loser.
 const (
-	// FailedDeliveriesCollection has the documents that tasks could not deliver, and the messages that they could not store.
+	// FailedDeliveriesCollection holds the documents that tasks could not deliver, and the messages
+	// that they could not store.
 	FailedDeliveriesCollection = "@failed-deliveries"
-	// QueueSinksCollection has the offsets of queue sinks, and the IDs of the messages that they have stored.
+	// QueueSinksCollection holds the offsets of queue sinks, and the IDs of the messages that they
+	// have stored.
 	QueueSinksCollection = "@queue-sinks"
-	// EtlCollection has the positions of ETL tasks that write to this database.
+	// EtlCollection holds the positions of ETL tasks that write to this database.
 	EtlCollection = "@etl"
 )
 
-// IsBookkeeping tells the collections above. Their documents name a task by an ID that is another task's in another cluster, so only backups take them elsewhere.
+// IsBookkeeping reports whether collection is a bookkeeping collection. Its documents refer to
+// tasks by IDs that mean other tasks in another cluster, so only backups copy them elsewhere.
 func IsBookkeeping(collection string) bool {
 	return strings.EqualFold(collection, FailedDeliveriesCollection) || strings.EqualFold(collection, QueueSinksCollection) || strings.EqualFold(collection, EtlCollection)
 }
@@ -22,7 +26,7 @@ func isBookkeeping(collectionKey []byte) bool {
 	return string(collectionKey) == FailedDeliveriesCollection+"\x00" || string(collectionKey) == QueueSinksCollection+"\x00" || string(collectionKey) == EtlCollection+"\x00"
 }
 
-// areBookkeeping tells whether both versions are in those collections.
+// areBookkeeping reports whether both versions are in bookkeeping collections.
 func (p *plan) areBookkeeping() bool {
 	return isBookkeeping(p.mine.collection) && isBookkeeping(p.others.collection)
 }

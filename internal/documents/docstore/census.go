@@ -11,9 +11,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A copy that was away for so long that others have forgotten tombstones compares its documents with those of another one: what all others know and that one does not have was deleted.
+// A replica that was disconnected for so long that the others have purged tombstones compares its
+// documents with another replica's. A document whose writes are all settled, but which the other
+// replica lacks, was deleted.
 
-// IDs returns the lower-case ids behind after of documents that are there, or in conflict: at most so many, and whether there are more.
+// IDs returns up to limit lower-case IDs that sort after the given one, including documents in
+// conflict. It also reports whether more remain.
 func (s *Store) IDs(tx storage.Tx, after string, most int) (ids []string, more bool, err error) {
 	from := append([]byte(after), 0)
 	for row, err := range s.documents.Ascend(tx, "", from) {
@@ -37,8 +40,8 @@ func (s *Store) IDs(tx storage.Tx, after string, most int) (ids []string, more b
 	return ids[:min(len(ids), most)], len(ids) > most, nil
 }
 
-// VectorsOf returns the change vectors of the documents with the given lower-case IDs. The vector of
-// a document that is missing or in conflict is empty.
+// VectorsOf returns the change vectors of the documents with the given lower-case IDs. The vector
+// of a document that is missing or in conflict is empty.
 func (s *Store) VectorsOf(tx storage.Tx, ids []string) ([]string, error) {
 	vectors := make([]string, len(ids))
 	for i, id := range ids {
@@ -53,15 +56,17 @@ func (s *Store) VectorsOf(tx storage.Tx, ids []string) ([]string, error) {
 	return vectors, nil
 }
 
-// Outdated is a document that was deleted elsewhere.
+// OutdatedDocument is a local document that was deleted on another replica.
 type Outdated struct {
 	ID, Collection string
-	LastModified   time.Time // of the body; a later rollup or refresh does not count
+	LastModified   time.Time // the time of the body; a later rollup or refresh does not count
 	Vector         changevector.Vector
 	Recreated      bool // the other replica has a new document with this ID
 }
 
-// Outdated returns the documents with ids behind after, up to upto (empty: the last one), of which all is settled and which are not among ids, the sorted ones that there are.
+// FindOutdated returns the documents whose writes are all settled and which are missing from ids,
+// the sorted IDs that another replica has. It examines the IDs after after, up to and including
+// upto. An empty upto means no upper bound.
 //
 // It also returns settled documents that the other replica has created again. vectors has that
 // replica's change vectors in the order of ids, and may be empty.
@@ -81,7 +86,7 @@ func (s *Store) Outdated(
 			break
 		}
 		if docrow.Is(row.Field(fieldFlags), FromIndex) {
-			continue // It is not replicated, and only this replica's index deletes it.
+			continue // Index output is not replicated, and only this replica's index deletes it.
 		}
 		i, there := slices.BinarySearch(ids, string(key))
 		if there && (i >= len(vectors) || vectors[i] == string(row.Field(fieldVector))) {
@@ -105,8 +110,9 @@ func (s *Store) Outdated(
 }
 
 // isRecreated reports whether theirs is the change vector of a new document, given that the other
-// replica has had the version mine. Every later version of the same document would descend from mine.
-// A version that this replica already knows does not count, because it would not be sent again.
+// replica has had the version ours. Every later version of the same document would descend from
+// ours. A version that this replica already knows does not count, because it would not be sent
+// again.
 func isRecreated(mine changevector.Vector, theirs string, known changevector.Vector) bool {
 	vector, err := changevector.Parse(theirs)
 	if err != nil || Contains(known, vector) {

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A replica deletes what is missing from these lists, so documents in conflict have to be there, whatever the size of a part.
+// A replica deletes the documents that are missing from these lists, so the lists must include
+// documents in conflict at every page size.
 func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()

@@ -9,9 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Is tells whether a document is what somebody expects, and its change vector if not; empty when there is no document. That of a document in conflict has all that its versions have.
+// Matches reports whether a document matches expected. If not, it also returns the actual change
+// vector, which is empty for a missing document. The change vector of a document in conflict is the
+// merge of all its versions.
 func (s *Store) Is(tx storage.Tx, id string, expected Expected) (ok bool, actual string, err error) {
-	var buf [128]byte // longer ids take memory from the heap
+	var buf [128]byte // longer IDs are allocated on the heap
 	row, found, err := s.documents.Get(tx, appendFolded(buf[:0], id))
 	switch {
 	case err != nil:
@@ -25,8 +27,9 @@ func (s *Store) Is(tx storage.Tx, id string, expected Expected) (ok bool, actual
 	return false, string(row.Field(fieldVector)), nil
 }
 
-// CollectionChanged tells whether a document of the collection, in any casing, was written or deleted after that etag, or has left it; it says yes where that is forgotten. It looks at one row
-// of each table.
+// CollectionChanged reports whether a document was written to the collection, deleted from it or
+// moved out of it after the given etag. The name is case-insensitive. If tombstones after that etag
+// may have been purged, it reports true. It reads at most one row of each table.
 func (s *Store) CollectionChanged(tx storage.Tx, collection string, after int64) (bool, error) {
 	forgotten, err := s.Forgotten(tx)
 	if err != nil || after < forgotten {
@@ -35,8 +38,9 @@ func (s *Store) CollectionChanged(tx storage.Tx, collection string, after int64)
 	return s.HasMore(tx, collection, after, after)
 }
 
-// HasMore tells whom follows a collection, or all documents when it is empty, whether there is anything left to follow: documents written after an etag,
-// or gone after another. It looks at one row of each table.
+// HasChangesSince reports whether a collection has documents written after one etag, or removed
+// after another. An empty collection name means all documents. It reads at most one row of each
+// table.
 func (s *Store) HasMore(tx storage.Tx, collection string, written, gone int64) (bool, error) {
 	for _, err := range s.rowsIn(tx, collection, written) {
 		return err == nil, err
@@ -47,7 +51,7 @@ func (s *Store) HasMore(tx storage.Tx, collection string, written, gone int64) (
 	return false, nil
 }
 
-// CountMore counts what HasMore tells of, up to most of each.
+// CountChangesSince counts the changes that HasChangesSince looks for, up to limit of each kind.
 func (s *Store) CountMore(tx storage.Tx, collection string, written, gone, most int64) (documents, departed int64, err error) {
 	for _, err := range s.rowsIn(tx, collection, written) {
 		if documents++; err != nil || documents == most {
@@ -65,7 +69,8 @@ func (s *Store) CountMore(tx storage.Tx, collection string, written, gone, most 
 	return documents, departed, nil
 }
 
-// rowsIn yields the rows of documents written after an etag, oldest first; without a collection those of all.
+// rowsIn yields the rows of a collection's documents that were written after the given etag, oldest
+// first. An empty collection name means all documents.
 func (s *Store) rowsIn(tx storage.Tx, collection string, after int64) iter.Seq2[table.Row, error] {
 	switch {
 	case collection != "":
@@ -76,8 +81,9 @@ func (s *Store) rowsIn(tx storage.Tx, collection string, after int64) iter.Seq2[
 	return s.documents.Ascend(tx, etagIndex, etagKey(nil, after+1))
 }
 
-// PrefixChanged tells whether a document whose id begins with prefix, in any casing, was written or deleted after that etag, or came into conflict. It looks
-// at all changes since then; when there are more than most, or some are forgotten, the answer is yes.
+// PrefixChanged reports whether a document with the given case-insensitive ID prefix was written,
+// deleted or put into conflict after the given etag. It scans all changes since that etag. It
+// reports true if there are more than limit of them, or if some may have been purged.
 func (s *Store) PrefixChanged(tx storage.Tx, prefix string, after int64, most int) (bool, error) {
 	forgotten, err := s.Forgotten(tx)
 	if err != nil || after < forgotten {

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// What is told to have changed since an etag is what a comparison of the states before and after finds, but for documents that went
-// and came back, which count as changed.
+// The changes reported since an etag match a comparison of the states before and after, except that
+// a document that was deleted and recreated counts as changed.
 func TestChanged_MatchesComparison(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)
@@ -88,7 +88,7 @@ func TestChanged_MatchesComparison(t *testing.T) {
 	})
 }
 
-// Past the bound of what is looked at, the answer is yes.
+// If there are more changes than the limit, PrefixChanged reports true.
 func TestPrefixChanged_Bound(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()

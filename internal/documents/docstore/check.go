@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Check walks over all documents and tombstones and yields everything that is not as Put and Delete leave it. It goes on
-// after each problem. Trees, sections and pages are storage's to check.
+// Check verifies all documents, tombstones, revisions and conflicts, and yields an error for each
+// inconsistency. It continues after each error. Package storage checks the underlying trees,
+// sections and pages.
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{store: s, tx: tx, yield: yield, counted: map[string]counts{}, needed: map[uint32]uint64{}}
@@ -30,16 +31,16 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// checker is one run of Check.
+// checker holds the state of one call of Check.
 type checker struct {
 	store   *Store
 	tx      storage.Tx
 	yield   func(error) bool
 	stopped bool
 	state   state
-	counted map[string]counts // by lower-case collection
-	needed  map[uint32]uint64 // bodies by dictionary
-	plain   []byte            // one body, decompressed
+	counted map[string]counts // by lower-case collection name
+	needed  map[uint32]uint64 // the number of bodies that use each compression dictionary
+	plain   []byte            // a buffer for one decompressed body
 }
 
 func (c *checker) report(err error) {
@@ -48,7 +49,7 @@ func (c *checker) report(err error) {
 	}
 }
 
-// tables lets the tables compare their rows and indexes.
+// tables checks that the rows and the indexes of each table agree.
 func (c *checker) tables() {
 	for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones, c.store.revisions, c.store.conflicts, c.store.removed} {
 		for err := range t.Check(c.tx) {
@@ -79,11 +80,12 @@ func (c *checker) tombstones() {
 	})
 }
 
-// rows checks what rows of both tables have in common and, by own, what they have not; own also says how they count.
+// rows checks the rows of the documents or the tombstones table. checkRow makes the checks that are
+// specific to the table, and sets n to the row's contribution to the collection counts.
 func (c *checker) rows(where string, t *table.Table, own func(row *table.Row, n *counts) error) {
 	for row, err := range t.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
-			return // the table's own check has reported it
+			return // the table's Check has reported the error
 		}
 		c.report(c.row(where, &row))
 		var n counts
@@ -104,7 +106,7 @@ func (c *checker) row(where string, row *table.Row) error {
 	return nil
 }
 
-// collections compares what was counted with the records.
+// collections compares the computed counts with the stored collection records.
 func (c *checker) collections() {
 	list, err := c.store.Collections(c.tx)
 	c.report(err)

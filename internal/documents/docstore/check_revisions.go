@@ -9,12 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// revisions checks the rows of revisions, and compares the three trees beside them with what the rows say.
+// revisions checks the revision rows, and compares them with the three auxiliary trees.
 func (c *checker) revisions() {
 	ofDocuments, ofCollections, deletes := map[string][]int64{}, map[string][]int64{}, map[string]string{}
 	for row, err := range c.store.revisions.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
-			return // the table's own check has reported it
+			return // the table's Check has reported the error
 		}
 		c.report(c.revision(&row))
 		key := string(bytes.TrimSuffix(row.Field(fieldKey), []byte{0}))
@@ -29,7 +29,7 @@ func (c *checker) revisions() {
 	c.values(deletedTree, deletes)
 }
 
-// revision checks one row.
+// revision checks one revision row.
 func (c *checker) revision(row *table.Row) error {
 	if why := docrow.LengthProblem(row); why != "" {
 		return corruptRow(revisionsTable, row, why)
@@ -58,7 +58,7 @@ func add(sums map[string][]int64, key string, numbers ...int64) {
 	}
 }
 
-// numbers compares the records of a tree with sums.
+// compareSums compares the records of a tree with the expected sums.
 func (c *checker) numbers(name string, sums map[string][]int64) {
 	want := make(map[string]string, len(sums))
 	for key, numbers := range sums {
@@ -71,7 +71,7 @@ func (c *checker) numbers(name string, sums map[string][]int64) {
 	c.values(name, want)
 }
 
-// values compares a tree with what it should hold.
+// compareTree compares a tree with its expected contents.
 func (c *checker) values(name string, want map[string]string) {
 	if tree, ok := c.tx.Tree(name); ok {
 		cur := tree.Cursor()
@@ -88,12 +88,13 @@ func (c *checker) values(name string, want map[string]string) {
 	}
 }
 
-// conflicts checks the versions of documents in conflict, and how many the tree beside them says that there are.
+// conflicts checks the conflicting versions, and compares their number with the tree of conflict
+// counts.
 func (c *checker) conflicts() {
 	counted := map[string][]int64{}
 	for row, err := range c.store.conflicts.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
-			return // the table's own check has reported it
+			return // the table's Check has reported the error
 		}
 		key := bytes.TrimSuffix(row.Field(fieldKey), []byte{0})
 		add(counted, string(key), 1)

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// documents and tombstones are the store's tables as docs/format/document.md describes them.
+// documents and tombstones define the store's tables as docs/format/document.md describes them.
 func documents() *table.Table  { return rowsOf("documents", 1, 9) }
 func tombstones() *table.Table { return rowsOf("tombstones", 2, 8) }
 
@@ -26,7 +26,8 @@ func rowsOf(name string, kind uint8, fields int) *table.Table {
 	})
 }
 
-// fieldsOf are the fields of users/1 as the store of a fixture writes it first, for damage to be done to.
+// fieldsOf returns the fields of users/1 as a fixture's first write stores them, so that tests can
+// corrupt them.
 func fieldsOf(t testing.TB, f *fixture) [][]byte {
 	t.Helper()
 	return [][]byte{
@@ -36,7 +37,8 @@ func fieldsOf(t testing.TB, f *fixture) [][]byte {
 	}
 }
 
-// What the page on the format says is what is written: a table made after it finds the row, field by field.
+// The stored rows match the format documentation: a table defined from it finds the expected value
+// in every field.
 func TestFormat_IsAsItsPageSays(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
@@ -103,7 +105,7 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 			}
 		})
 	}
-	// a field of users/1 becomes another
+	// field replaces one field of users/1.
 	field := func(i int, value []byte) func(tx *storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			fields := fieldsOf(t, f)
@@ -160,7 +162,7 @@ func treePut(name, key, value string) func(tx *storage.WriteTx) error {
 	}
 }
 
-// What is damaged is told of by an error that says so, whatever is asked for.
+// Every operation reports corrupt data with an error of kind Corrupt.
 func TestStore_ReportsDamage(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()

@@ -9,21 +9,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// CollectionStats are the counts of one collection.
+// CollectionStats holds the counts of one collection.
 type CollectionStats struct {
-	Name           string // as first written
+	Name           string // in the casing in which it was first written
 	Documents      int64
 	Tombstones     int64
-	SizeBytes      int64 // of the documents as stored: bodies, ids, change vectors and the rest
-	SavedBytes     int64 // that compression took off SizeBytes
+	SizeBytes      int64 // the stored size of the documents, including IDs, change vectors and other fields
+	SavedBytes     int64 // the bytes saved by compression, which are not part of SizeBytes
 	TombstoneBytes int64
 	RevisionBytes  int64
 }
 
-// counts are the figures of a collection, or a change of them.
+// counts holds the counts of a collection, or a change to them.
 type counts struct {
 	documents, tombstones, documentBytes, tombstoneBytes int64
-	savedBytes                                           int64 // by compression, of the documents
+	savedBytes                                           int64 // bytes saved by compressing the documents
 }
 
 func (c counts) plus(d counts) counts {
@@ -38,8 +38,8 @@ func (c counts) negative() bool {
 	return c.documents < 0 || c.tombstones < 0 || c.documentBytes < 0 || c.tombstoneBytes < 0 || c.savedBytes < 0
 }
 
-// Collections returns the counts of every collection that has documents or tombstones, by lower-case name. It reads two
-// records for each.
+// Collections returns the counts of every collection that has documents or tombstones, sorted by
+// lower-case name. It reads two records for each.
 func (s *Store) Collections(tx storage.Tx) ([]CollectionStats, error) {
 	tree, ok := tx.Tree(collectionsTree)
 	if !ok {
@@ -64,7 +64,9 @@ func (s *Store) Collections(tx storage.Tx) ([]CollectionStats, error) {
 	return list, c.Err()
 }
 
-// CollectionState returns how many documents a collection has, in any casing, and the etag of the one last written; 0 and 0 when it has none. It reads a record and a row.
+// CollectionState returns the number of documents in a collection and the etag of the last one
+// written. Both are 0 for an empty collection. The name is case-insensitive. It reads one record
+// and one row.
 func (s *Store) CollectionState(tx storage.Tx, collection string) (documents, lastEtag int64, err error) {
 	key := collectionKey(collection)
 	tree, ok := tx.Tree(collectionsTree)
@@ -92,8 +94,8 @@ func (s *Store) CollectionState(tx storage.Tx, collection string) (documents, la
 	return n.documents, 0, nil
 }
 
-// appendCollectionName appends the name of the collection to dst: as it was first written, or as given if this is
-// the first time. key has the zero byte behind.
+// appendCollectionName appends the stored name of a collection to dst, or given if the collection
+// is new. key includes the trailing zero byte.
 func appendCollectionName(dst []byte, tx storage.Tx, key, given []byte) ([]byte, error) {
 	if tree, ok := tx.Tree(collectionsTree); ok {
 		value, ok, err := tree.Get(key[:len(key)-1])
@@ -108,8 +110,8 @@ func appendCollectionName(dst []byte, tx storage.Tx, key, given []byte) ([]byte,
 	return append(dst, given...), nil
 }
 
-// changeCollection adds change to the counts of a collection. One that has nothing any more loses its record, and so its
-// casing. key has the zero byte behind.
+// changeCollection adds change to the counts of a collection. When a collection becomes empty, its
+// record is deleted, and with it the casing of its name. key includes the trailing zero byte.
 func (w *write) changeCollection(key []byte, change counts) error {
 	tree, err := w.tx.WriteTree(collectionsTree)
 	if err != nil {
@@ -140,7 +142,7 @@ func (w *write) changeCollection(key []byte, change counts) error {
 	return tree.Put(key, w.record)
 }
 
-// appendCollection appends a record of the tree of collections.
+// appendCollection appends the encoding of a collection record.
 func appendCollection(dst []byte, c counts, name []byte) []byte {
 	version := byte(collectionVersion)
 	if c.savedBytes != 0 {
@@ -156,7 +158,7 @@ func appendCollection(dst []byte, c counts, name []byte) []byte {
 	return append(dst, name...)
 }
 
-// decodeCollection reads a record of the tree of collections; name lies in value.
+// decodeCollection decodes a collection record. name points into value.
 func decodeCollection(key, value []byte) (c counts, name []byte, err error) {
 	nameOff := offName
 	if len(value) > 0 && value[0] == collectionPackedVersion {

@@ -8,12 +8,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// A body is stored as it is, or compressed: its first byte tells. Whoever reads gets it as it came.
+// A body is stored either plain or compressed; its first byte distinguishes the two. Readers always
+// get the plain body.
 //
-// What the policy names is compressed with dictionaries, which package compression trains and keeps. Long bodies of all others are compressed by a
-// quick way that needs none. Shorter ones are not touched.
+// Bodies that the policy selects are compressed with dictionaries, which package compression trains
+// and stores. Other bodies are compressed only if they are long, with a fast method that needs no
+// dictionary.
 
-// TakeSession returns what compressed documents in tx, which has ended, so that it can learn from them: the caller ends it. Nil when nothing did.
+// TakeSession returns the compression session that tx used, or nil if it used none. The caller
+// calls it after tx has ended, and must end the session, which lets dictionary training learn from
+// the documents.
 func (s *Store) TakeSession(tx *storage.WriteTx) *compression.Session {
 	if s.session == nil || s.sessionTx != tx {
 		return nil
@@ -23,27 +27,28 @@ func (s *Store) TakeSession(tx *storage.WriteTx) *compression.Session {
 	return session
 }
 
-// sessionOf returns what compresses in the write's transaction.
+// compressionSession returns the compression session of the write's transaction, starting one if
+// necessary.
 func (w *write) sessionOf() *compression.Session {
 	s := w.store
 	if s.session == nil || s.sessionTx != w.tx {
 		if s.session != nil {
-			s.session.Drop() // nobody has asked for it, so its transaction was dropped
+			s.session.Drop() // TakeSession was not called, so its transaction was rolled back
 		}
 		s.session, s.sessionTx = s.compression.Begin(w.tx), w.tx
 	}
 	return s.session
 }
 
-// packed is a body as it is stored.
+// storedBody is a body in its stored form.
 type packed struct {
-	bytes      []byte // the body itself, or in w.packed
-	trained    bool   // it was to be compressed with a dictionary
-	dictionary uint32 // 0 for none
+	bytes      []byte // the plain body, or the contents of w.compressed
+	trained    bool   // compression with a dictionary was requested
+	dictionary uint32 // the dictionary ID; 0 for none
 	savedBytes int64
 }
 
-// pack returns body as it is to be stored.
+// compress returns the stored form of body.
 func (w *write) pack(body []byte, trained bool) packed {
 	trained = trained && w.store.compression != nil
 	p := packed{bytes: body, trained: trained}
@@ -62,7 +67,8 @@ func (w *write) pack(body []byte, trained bool) packed {
 	return p
 }
 
-// packAgain returns a body as it is to be stored in a second row, for which p is used if that is the same.
+// compressAgain returns the stored form of body for a second row. It reuses p if p was made with
+// the same settings.
 func (w *write) packAgain(p packed, body []byte, trained bool) packed {
 	if w.err != nil || p.bytes == nil || p.trained != (trained && w.store.compression != nil) {
 		return w.pack(body, trained)
@@ -73,7 +79,7 @@ func (w *write) packAgain(p packed, body []byte, trained bool) packed {
 	return p
 }
 
-// release notes that a row is gone whose body needed a dictionary.
+// releaseDictionary records that a row whose body used the dictionary has been removed.
 func (w *write) release(dictionary uint32) {
 	switch {
 	case w.err != nil || dictionary == 0:
@@ -84,7 +90,8 @@ func (w *write) release(dictionary uint32) {
 	}
 }
 
-// lookAtBody says what a stored body needs, and how much shorter it is than what it stands for.
+// inspectBody returns the dictionary that a stored body needs, and the bytes that compression has
+// saved.
 func lookAtBody(field []byte) (dictionary uint32, savedBytes int64, err error) {
 	if !zdict.IsCompressed(field) {
 		return 0, 0, nil
@@ -93,7 +100,8 @@ func lookAtBody(field []byte) (dictionary uint32, savedBytes int64, err error) {
 	return h.Dictionary, int64(h.RawBytes - len(field)), err
 }
 
-// bodyOf returns the body that field stands for: field itself, or memory of its own when it is compressed.
+// bodyOf returns the plain body for a stored field: the field itself, or a newly allocated copy if
+// it is compressed.
 func (s *Store) bodyOf(tx storage.Tx, field []byte) ([]byte, error) {
 	if !zdict.IsCompressed(field) {
 		return field, nil
@@ -101,7 +109,7 @@ func (s *Store) bodyOf(tx storage.Tx, field []byte) ([]byte, error) {
 	return s.appendBody(nil, tx, field)
 }
 
-// appendBody appends the body that field stands for to dst.
+// appendBody appends the plain body for a stored field to dst.
 func (s *Store) appendBody(dst []byte, tx storage.Tx, field []byte) (_ []byte, err error) {
 	switch {
 	case !zdict.IsCompressed(field):

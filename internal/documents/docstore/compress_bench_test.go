@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// article is a document with a text of so many bytes, in words of which a few are common and most are rare, as in a language.
+// article returns a document with a text of textBytes. As in natural language, a few of its words
+// are common and most are rare.
 func article(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
 	b.Helper()
 	var text strings.Builder
@@ -26,8 +27,9 @@ func article(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
 	return mustParse(b, fmt.Sprintf(`{"Title":"Article","Author":"users/1-A","Text":%q,"@metadata":{"@collection":"Articles"}}`, text.String()))
 }
 
-// BenchmarkCompression measures puts and gets of the same documents with and without dictionaries, and of texts that are long enough to be compressed
-// unasked. row-B is what one takes in the table.
+// BenchmarkCompression measures puts and gets of the same documents with and without dictionaries,
+// and of texts that are long enough to be compressed automatically. The metric row-B is the size of
+// one row in the table.
 func BenchmarkCompression(b *testing.B) {
 	made := compressiontest.NewOrders(1)
 	random := rand.New(rand.NewPCG(1, 2))
@@ -64,7 +66,7 @@ func benchCompression(b *testing.B, packs bool, docs []jsondoc.Doc) {
 	f.packs = packs
 	f.newStore(1)
 	id := func(i int) string { return fmt.Sprintf("docs/%d", i%len(docs)) }
-	for round := range 2 { // the second is written with what the first one taught
+	for round := range 2 { // the second round uses the dictionary trained on the first
 		for i, d := range docs {
 			f.MustUpdate(b, func(tx *storage.WriteTx) error {
 				_, err := f.store.Put(tx, docstore.Put{ID: id(i), Data: d})

@@ -16,8 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// newPackedFixture opens an empty store that compresses all documents. For three collections dictionaries are trained and wait for the
-// first transaction that needs them.
+// newCompressedFixture opens an empty store that compresses all documents. Dictionaries for three
+// collections are already trained, and take effect in the first transaction that needs them.
 func newPackedFixture(t rapid.TB) *fixture {
 	t.Helper()
 	f := newFixture(t)
@@ -33,7 +33,7 @@ func newPackedFixture(t rapid.TB) *fixture {
 				return err
 			}
 		}
-		tree, err := tx.WriteTree("samples") // nothing is learned from a transaction that changes nothing
+		tree, err := tx.WriteTree("samples") // training ignores a transaction that changes nothing
 		if err != nil {
 			return err
 		}
@@ -46,7 +46,7 @@ func newPackedFixture(t rapid.TB) *fixture {
 	return f
 }
 
-// newPacker opens what compresses in the environment. It trains when it is told to.
+// newCompression opens the environment's compression service, with manual training.
 func (f *fixture) newPacker() *compression.Service {
 	f.t.Helper()
 	packer, err := compression.Open(compression.Options{
@@ -59,7 +59,8 @@ func (f *fixture) newPacker() *compression.Service {
 	return packer
 }
 
-// MustUpdate is that of the environment, from which the compression learns.
+// MustUpdate wraps Env.MustUpdate, and commits the compression session so that training sees the
+// documents.
 func (f *fixture) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	t.Helper()
 	var ended *storage.WriteTx
@@ -72,14 +73,15 @@ func (f *fixture) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	}
 }
 
-// forms runs a model test on stores with and without compression: nobody may see a difference.
+// runPlainAndCompressed runs a model test with and without compression. The behavior must be the
+// same.
 func forms(t *testing.T, check func(t *rapid.T, f *fixture)) {
 	t.Helper()
 	t.Run("plain", rapid.MakeCheck(func(t *rapid.T) { check(t, newFixture(t)) }))
 	t.Run("compressed", rapid.MakeCheck(func(t *rapid.T) { check(t, newPackedFixture(t)) }))
 }
 
-// sizes returns what the documents of a collection take, and what compression took off that.
+// sizes returns the stored size of a collection's documents, and the bytes saved by compression.
 func (f *fixture) sizes(collection string) (stored, saved int64) {
 	f.t.Helper()
 	f.MustView(f.t, func(tx storage.Tx) {
@@ -106,7 +108,7 @@ func (f *fixture) wantBody(id, text string) {
 	})
 }
 
-// Without any configuration long bodies are compressed, and shorter ones stay as they came.
+// Without any configuration, long bodies are compressed and shorter ones are stored unchanged.
 func TestPut_CompressesLongBodies(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
@@ -128,7 +130,7 @@ func TestPut_CompressesLongBodies(t *testing.T) {
 	}
 }
 
-// What is configured holds for writes from then on; what was stored before can be read whatever is configured.
+// A policy applies to later writes. Documents stored earlier remain readable under any policy.
 func TestSetCompressionPolicy_HoldsFromThenOn(t *testing.T) {
 	f := newPackedFixture(t)
 	defer f.end()
@@ -153,14 +155,14 @@ func TestSetCompressionPolicy_HoldsFromThenOn(t *testing.T) {
 	}
 }
 
-// orders is a store of compressed orders, which change their look.
+// orders is a store of compressed orders whose structure changes over time.
 type orders struct {
 	*fixture
 	*compressiontest.Orders
-	texts map[string]string // by id
+	texts map[string]string // by ID
 }
 
-// write puts n orders, 64 in a transaction.
+// write puts n orders, 64 per transaction.
 func (o *orders) write(n int) {
 	o.t.Helper()
 	for done := 0; done < n; {
@@ -178,7 +180,7 @@ func (o *orders) write(n int) {
 	}
 }
 
-// ratio is how many times smaller the next 200 orders become.
+// ratio returns the compression ratio of the next 200 orders.
 func (o *orders) ratio() float64 {
 	o.t.Helper()
 	storedBefore, savedBefore := o.sizes("Orders")
@@ -187,7 +189,7 @@ func (o *orders) ratio() float64 {
 	return 1 + float64(saved-savedBefore)/float64(stored-storedBefore)
 }
 
-// train writes orders until there is a new dictionary, and one more, which takes it into use.
+// train writes orders until a new dictionary is trained, and then one more to activate it.
 func (o *orders) train() {
 	o.t.Helper()
 	for range 60 {
@@ -204,7 +206,7 @@ func (o *orders) train() {
 	o.t.Fatal("no dictionary for data that none fits")
 }
 
-// dictionaries returns the ids of those that are kept.
+// dictionaries returns the IDs of the stored dictionaries.
 func (o *orders) dictionaries() (ids []uint64) {
 	o.MustView(o.t, func(tx storage.Tx) {
 		tree, _ := tx.FixedTree("compression.values")
@@ -216,8 +218,9 @@ func (o *orders) dictionaries() (ids []uint64) {
 	return ids
 }
 
-// Documents change. The ratio falls, a new dictionary brings it back, and all that was written before can be read. The old dictionary goes
-// when nothing needs it any more, and not before.
+// When the documents change, the ratio falls and a new dictionary restores it. All earlier
+// documents remain readable. The old dictionary is removed once no document needs it, and not
+// before.
 func TestCompression_FollowsDataThatDrifts(t *testing.T) {
 	o := &orders{fixture: newFixture(t), Orders: compressiontest.NewOrders(1), texts: map[string]string{}}
 	defer o.end()
@@ -247,7 +250,7 @@ func TestCompression_FollowsDataThatDrifts(t *testing.T) {
 	})
 	clear(o.texts)
 	o.Era = 2
-	o.train() // on orders for which the second one was still in use
+	o.train() // the training writes still use the second dictionary
 	if ids := o.dictionaries(); !slices.Equal(ids, []uint64{2, 3}) {
 		t.Errorf("dictionaries %d after all documents that needed the first one are gone", ids)
 	}

@@ -6,19 +6,21 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CompressionPolicy says whose bodies are compressed with dictionaries that are trained on them. All others are only compressed when they are
-// long. The zero policy compresses none.
+// CompressionPolicy selects the bodies that are compressed with trained dictionaries. Other bodies
+// are compressed only if they are long. The zero policy selects none.
 type CompressionPolicy struct {
-	All         bool            // documents of all collections
+	All         bool            // the documents of all collections
 	Collections map[string]bool // by lower-case name
-	Revisions   bool            // of all collections
+	Revisions   bool            // the revisions of all collections
 }
 
-// defaultCompression is in force where nothing was configured: revisions are many, alike, and seldom read.
+// defaultCompression applies if nothing is configured. Revisions are numerous, similar and rarely
+// read.
 var defaultCompression = CompressionPolicy{Revisions: true}
 
-// SetCompressionPolicy puts another policy into force, for all writes that begin after it; nil is the default. What is stored stays as it is, and
-// can be read, until it is written again. p must not be changed any more.
+// SetCompressionPolicy sets the policy for all writes that start afterwards. nil selects the
+// default. Stored bodies keep their form, and remain readable, until they are written again. The
+// caller must not modify p afterwards.
 func (s *Store) SetCompressionPolicy(p *CompressionPolicy) {
 	if p == nil {
 		p = &defaultCompression
@@ -26,12 +28,14 @@ func (s *Store) SetCompressionPolicy(p *CompressionPolicy) {
 	s.packing.Store(p)
 }
 
-// packs says whether documents of a collection are compressed with a dictionary. key has the zero byte behind.
+// compresses reports whether the documents of a collection are compressed with a dictionary. key
+// includes the trailing zero byte.
 func (p *CompressionPolicy) packs(key []byte) bool {
 	return p.All || len(p.Collections) > 0 && p.Collections[string(key[:len(key)-1])]
 }
 
-// ParseCompressionPolicy reads a configuration as clients put it. Empty and null are none: nil. fault.Invalid.
+// ParseCompressionPolicy reads a configuration as clients put it. Empty and null are none: nil.
+// fault.Invalid.
 func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 	var in *struct {
 		Collections                               []string

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Readers on their own snapshots see whole commits while the writer goes on. The race detector watches.
+// Readers see whole commits on their snapshots while the writer continues. Run this test with the
+// race detector.
 func TestStore_ReadsBesideTheWriter(t *testing.T) {
 	const commits, perCommit = 40, 5
 	f := newFixture(t)

@@ -14,20 +14,26 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// A document is in conflict when copies of the database have written it without knowing of each other, and nobody has decided yet. Then it is neither among the documents nor among
-// the tombstones: all of its versions are rows of a table of their own. What belongs to it stays where it is. Put and Delete decide: their change vector has those of all versions.
+// A document is in conflict when replicas have written it concurrently and the conflict has not
+// been resolved yet. It is then in neither the documents table nor the tombstones table: all its
+// versions are rows of the conflicts table. Its extensions stay in place. Put and Delete resolve
+// the conflict, because their change vector includes the vectors of all versions.
 
-// verbConflict tells a write of AddConflict.
+// verbConflict identifies a write by AddConflict.
 const verbConflict = "AddConflict"
 
-// Version is one of the states of a document in conflict. Its Etag is that of the moment at which it came to the others.
+// Version is one of the conflicting versions of a document. Its Etag is assigned when it is added
+// to the conflict.
 type Version = docrow.Version
 
-// AddConflict adds a version that another copy of the database has written. Data, which must not lie in a page, ChangeVector, LastModified and, of a deletion, Collection are its
-// own; what belongs to the document elsewhere comes by other ways. The first time, what is here becomes a version as well, with a new etag, so that those who follow the etags learn of it.
+// AddConflict adds a conflicting version from another replica. It uses the version's Data, which
+// must not point into a page, its ChangeVector and LastModified, and for a delete its Collection.
+// The extensions are replicated separately. When a conflict starts, the local document or tombstone
+// also becomes a version, with a new etag so that readers of the change feed notice.
 //
-// False: there is no conflict, because one of the vectors has all that is in the other, or because there is nothing here. Then nothing was written. It is the caller's to pass over an old version, or to put
-// a newer one.
+// AddConflict returns false and writes nothing if there is no conflict, because one change vector
+// includes the other or nothing is stored under the ID. The caller must then skip an older version
+// or store a newer one.
 func (s *Store) AddConflict(tx *storage.WriteTx, v Version) (bool, error) {
 	w := s.startVersion(tx, &v)
 	vector, err := changevector.Parse(v.ChangeVector)
@@ -37,7 +43,7 @@ func (s *Store) AddConflict(tx *storage.WriteTx, v Version) (bool, error) {
 	return w.join(v, w.compareVersions(vector))
 }
 
-// startVersion looks at a version, and at what is here.
+// startVersion starts a write that adds v. It validates v and loads the local state.
 func (s *Store) startVersion(tx *storage.WriteTx, v *Version) *write {
 	w := s.startWrite(tx, verbConflict, Any())
 	if w.err == nil {
@@ -60,7 +66,7 @@ func (s *Store) startVersion(tx *storage.WriteTx, v *Version) *write {
 	return w
 }
 
-// join ends the adding of a version, which has its place among those that are here.
+// addConflict completes the write that adds v. rel is the relation of v to the local versions.
 func (w *write) join(v Version, at standing) (bool, error) {
 	if w.err != nil || !at.conflicts {
 		return false, w.done()
@@ -85,15 +91,16 @@ func (w *write) join(v Version, at standing) (bool, error) {
 	return w.err == nil, w.done()
 }
 
-// standing is how a version stands to what is here.
+// versionRelation describes how a new version relates to the local ones.
 type standing struct {
 	conflicts bool
-	older     [][]byte // etags of versions whose place it takes
-	flags     Flags    // that it has from these
-	heir      bool     // one of them had the lists of what belongs to the document
+	older     [][]byte // the etags of the versions that it replaces
+	flags     Flags    // the flags that it inherits from the replaced versions
+	heir      bool     // a replaced version carried the document's extension lists
 }
 
-// compareVersions compares a vector with those of what is here.
+// compareVersions compares a change vector with the local document, tombstone or conflicting
+// versions.
 func (w *write) compareVersions(given changevector.Vector) (at standing) {
 	if w.err != nil {
 		return at
@@ -128,17 +135,17 @@ func (w *write) compareVersions(given changevector.Vector) (at standing) {
 	return at
 }
 
-// version is a row to be added.
+// versionRow holds the fields of a new row in the conflicts table.
 type version struct {
 	vector     []byte
 	ticks      int64
-	flags      []byte // the field
+	flags      []byte // the encoded flags field
 	collection []byte
-	body       []byte // none of a deletion
+	body       []byte // empty for a delete
 	origin     Origin
 }
 
-// moveHere makes a version of the document or tombstone that is there.
+// moveToConflicts turns the local document or tombstone into a conflicting version.
 func (w *write) moveHere() {
 	if w.err != nil || !w.exists && !w.wasDeleted {
 		return
@@ -196,7 +203,8 @@ func (w *write) versions() iter.Seq2[table.Row, error] {
 	return w.store.conflicts.AscendPrefix(w.tx, "", append(bytes.Clone(w.key), 0))
 }
 
-// loadConflict finds the versions among which the write decides, where there is neither a document nor a tombstone. Mostly no document is in conflict, and there is no tree to look into.
+// loadConflict loads the conflicting versions of an ID that has neither a document nor a tombstone.
+// Usually no document is in conflict, and the tree of conflict counts does not even exist.
 func (w *write) loadConflict() error {
 	n, err := countOf(w.tx, conflictCountsTree, w.key)
 	if err != nil || n == 0 {
@@ -205,7 +213,8 @@ func (w *write) loadConflict() error {
 	return w.loadVersions()
 }
 
-// loadVersions is a function of its own, as its variables would cost each put of a new document an allocation.
+// loadVersions is separate from loadConflict because its variables would otherwise cost every put
+// of a new document an allocation.
 func (w *write) loadVersions() error {
 	var merged changevector.Vector
 	for row, err := range w.versions() {
@@ -227,7 +236,7 @@ func (w *write) loadVersions() error {
 		w.oldCollectionKey = append(w.oldCollectionKey[:0], row.Field(fieldCollectionKey)...)
 		flags, extensions, _ := docrow.DecodeFlags(row.Field(fieldFlags))
 		w.newFlags |= flags & ofDocument
-		if extensions.Flags() != 0 { // of the version that was here
+		if extensions.Flags() != 0 { // this version was the local document
 			w.lists = append(w.lists[:0], row.Field(fieldFlags)...)
 			_, w.extensions, _ = docrow.DecodeFlags(w.lists)
 		}
@@ -236,7 +245,8 @@ func (w *write) loadVersions() error {
 	return nil
 }
 
-// settleConflict removes the versions, now that the write has decided. Each is kept as a revision, unless the policy for conflicts is disabled.
+// resolveConflict removes the conflicting versions that the write replaces. It saves each as a
+// revision, unless the conflict policy is disabled.
 func (w *write) settleConflict() {
 	if w.err != nil || !w.conflicted {
 		return
@@ -251,7 +261,7 @@ func (w *write) settleConflict() {
 			if w.err = err; err == nil {
 				var v Version
 				if v, w.err = w.store.decodeVersion(w.tx, &row); w.err == nil {
-					v.Data = bytes.Clone(v.Data) // pages move with the first change
+					v.Data = bytes.Clone(v.Data) // Data points into a page, which the first write invalidates
 					v.Extensions = w.extensionsOf(&v)
 					found = &v
 				}
@@ -266,7 +276,7 @@ func (w *write) settleConflict() {
 		}
 		w.dropVersion(etagKey(nil, found.Etag))
 		if was := collectionKey(found.Collection); !bytes.Equal(was, w.settledCollectionKey()) {
-			w.leave(was, w.stamped) // only now is it sure that it does not come back
+			w.leave(was, w.stamped) // only now is it certain that the document does not return to that collection
 		}
 	}
 	if w.policy == nil && !policy.Disabled && w.collectionPolicy() == nil {
@@ -274,7 +284,7 @@ func (w *write) settleConflict() {
 	}
 }
 
-// settledCollectionKey returns the collection of the document or tombstone that the write stores.
+// finalCollectionKey returns the collection key of the document or tombstone that the write stores.
 func (w *write) settledCollectionKey() []byte {
 	if len(w.collectionKey) == 0 {
 		return w.oldCollectionKey
@@ -282,7 +292,8 @@ func (w *write) settledCollectionKey() []byte {
 	return w.collectionKey
 }
 
-// extensionsOf returns the lists of a version, which only that one has that was here. They lie in memory of the write.
+// extensionsOf returns the extension lists of a version. Only the version that was the local
+// document has any. The result points into the write's buffers.
 func (w *write) extensionsOf(v *Version) Extensions {
 	if v.Extensions.Flags() == 0 {
 		return Extensions{}
@@ -290,7 +301,7 @@ func (w *write) extensionsOf(v *Version) Extensions {
 	return w.extensions
 }
 
-// keepVersion makes a revision of a version, unless it was one before the conflict.
+// saveVersion saves a version as a revision, unless it already was one before the conflict.
 func (w *write) keepVersion(v *Version) {
 	if w.isKept([]byte(v.ChangeVector), ticksOf(v.LastModified)) {
 		return
@@ -319,9 +330,10 @@ func (s *Store) decodeVersion(tx storage.Tx, row *table.Row) (Version, error) {
 	return Version{Document: d, Deleted: len(d.Data) == 0, Origin: docrow.OriginOf(row.Field(fieldFlags))}, err
 }
 
-// vectorInConflict returns the change vector over which a write would decide a conflict; empty when there is none.
+// conflictVector returns the merged change vector of a document's conflicting versions, which a
+// write that resolves the conflict replaces. It is empty if the document is not in conflict.
 func (s *Store) vectorInConflict(tx storage.Tx, id string) ([]byte, error) {
-	if _, ok := tx.Tree(conflictCountsTree); !ok || planted.Is(planted.MissConflict) { // mostly
+	if _, ok := tx.Tree(conflictCountsTree); !ok || planted.Is(planted.MissConflict) { // the common case
 		return nil, nil
 	}
 	var merged changevector.Vector
@@ -338,9 +350,9 @@ func (s *Store) vectorInConflict(tx storage.Tx, id string) ([]byte, error) {
 	return merged.AppendText(nil), nil
 }
 
-// checkConflict returns an *InConflictError when that is why there is no document.
+// checkConflict returns an *InConflictError if the document is in conflict.
 func (s *Store) checkConflict(tx storage.Tx, id string) error {
-	if _, ok := tx.Tree(conflictCountsTree); !ok { // mostly
+	if _, ok := tx.Tree(conflictCountsTree); !ok { // the common case
 		return nil
 	}
 	n, err := countOf(tx, conflictCountsTree, appendFolded(nil, id))

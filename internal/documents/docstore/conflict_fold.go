@@ -15,9 +15,9 @@ type candidate struct {
 
 func (c *candidate) rank() rank { return rankOf(&c.Incoming, collectionKey(c.Collection)) }
 
-// foldVersions merges in with each version of a document in conflict that it supersedes, or that
-// supersedes it, so that no script or person is offered an obsolete body. The result contains the
-// merged versions and therefore replaces them. It reports whether any version was merged.
+// foldVersions merges in with each conflicting version that it supersedes, or that supersedes it,
+// so that no script or user is offered an obsolete body. The result contains the merged versions
+// and therefore replaces them. It reports whether any version was merged.
 func (w *write) foldVersions(in Incoming, vector changevector.Vector) (Incoming, bool) {
 	if w.err != nil || !w.conflicted {
 		return in, false
@@ -40,7 +40,7 @@ func (w *write) foldVersions(in Incoming, vector changevector.Vector) (Incoming,
 	return result.Incoming, folded
 }
 
-// candidates returns the stored versions, in memory of their own.
+// candidates returns copies of the stored conflicting versions.
 func (w *write) candidates() (list []candidate) {
 	for v, err := range w.store.allVersions(w.tx, w.versions()) {
 		if w.err = err; err != nil {

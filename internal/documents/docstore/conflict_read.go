@@ -6,19 +6,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Versions yields the versions of a document in conflict, in the order in which they came; none when it is not. The sequence ends at its first error.
+// Versions yields the conflicting versions of a document in the order in which they were added. It
+// yields nothing if the document is not in conflict. The sequence ends at the first error.
 func (s *Store) Versions(tx storage.Tx, id string) iter.Seq2[Version, error] {
 	return s.allVersions(tx, s.conflicts.AscendPrefix(tx, "", revisionKey(id)))
 }
 
-// VersionsSince yields the versions of all documents in conflict with etags above etag, oldest first. The sequence ends at its first error.
+// VersionsSince yields all conflicting versions with etags above etag, oldest first. The sequence
+// ends at the first error.
 func (s *Store) VersionsSince(tx storage.Tx, etag int64) iter.Seq2[Version, error] {
 	return s.allVersions(tx, s.conflicts.Ascend(tx, etagIndex, etagKey(nil, etag+1)))
 }
 
-// InConflict yields the documents in conflict, each with all of its versions, in the order of their ids and from behind the id after on. What they hold lies in pages. The sequence ends at its first error.
+// InConflict yields the versions of each document in conflict, in ID order, starting after the
+// given ID. The versions point into pages of tx. The sequence ends at the first error.
 func (s *Store) InConflict(tx storage.Tx, after string) iter.Seq2[[]Version, error] {
-	from := append(revisionKey(after), 0xff) // behind all etags
+	from := append(revisionKey(after), 0xff) // sorts after all etags
 	if after == "" {
 		from = nil
 	}
@@ -43,8 +46,9 @@ func (s *Store) InConflict(tx storage.Tx, after string) iter.Seq2[[]Version, err
 	}
 }
 
-// MainVersion returns the place of the version that stands for a document in conflict where there is room for one: the one that tells of what belongs to the document, or else the first that is no deletion; -1
-// when all are deletions.
+// MainVersion returns the index of the version that represents a document in conflict where only
+// one can be shown. That is the version with the extension lists, or else the first one that is not
+// a delete. It returns -1 if all versions are deletes.
 func MainVersion(versions []Version) int {
 	found := -1
 	for i := range versions {
@@ -59,7 +63,8 @@ func MainVersion(versions []Version) int {
 	return found
 }
 
-// ByID yields all documents in the order of their ids, from behind the id after on, and of those in conflict the main version. The sequence ends at its first error.
+// ByID yields all documents in ID order, starting after the given ID. For a document in conflict it
+// yields the main version. The sequence ends at the first error.
 func (s *Store) ByID(tx storage.Tx, after string) iter.Seq2[Document, error] {
 	documents := s.ByPrefix(tx, PrefixQuery{StartAfter: after})
 	if s.conflicts.Count(tx) == 0 {

@@ -12,12 +12,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// RestoreVersion adds a version that a document had elsewhere, when it was in conflict there; see AddConflict for what v holds. Like all that comes from elsewhere it is written now, and
-// keeps its time: its change vector says that nobody else knows of it, whatever v.ChangeVector is. Where there is no document it becomes that.
+// RestoreVersion adds a conflicting version imported from another database; see AddConflict for the
+// fields of v that it uses. Like every import it is a new write that keeps its original time. It
+// ignores v.ChangeVector, and assigns a vector that is concurrent with all local versions. If the
+// document does not exist, the version becomes the document.
 //
-// False: this very version is here, or the document is deleted here as well as there. Then nothing was written.
+// It returns false and writes nothing if the same version is already stored, or if v is a delete
+// and the document does not exist.
 func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
-	v.Origin = Origin{} // it refers to change vectors of another database
+	v.Origin = Origin{} // the origin refers to change vectors of another database
 	in := Put{ID: v.ID, Data: v.Data, Separator: NoSeparator, Restored: Restored{At: v.LastModified}}
 	w := s.startVersion(tx, &v)
 	if w.err == nil && !w.exists && !w.conflicted && !v.Deleted {
@@ -38,14 +41,16 @@ func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
 	}
 }
 
-// furtherID returns a database id for versions of which this store does not know who wrote them. Each version of a document needs one of its own, as nobody may take one for a newer state of another. So there
-// are as many as a document has versions, the same for all documents: change vectors must not grow with each import.
+// syntheticID returns the nth database ID for versions whose writer is unknown. Each version of a
+// document needs its own ID, so that no version appears to descend from another. All documents
+// share the same sequence of IDs, so that change vectors do not grow with each import.
 func (s *Store) furtherID(n int) string {
 	sum := sha256.Sum256([]byte(s.databaseID + "/" + strconv.Itoa(n)))
 	return base64.RawStdEncoding.EncodeToString(sum[:16])
 }
 
-// isHere reports whether the document that is there, or one of its versions, has the time and the text of v.
+// hasVersion reports whether the stored document, or one of its conflicting versions, has the time
+// and the body of v.
 func (w *write) isHere(v *Version) bool {
 	if w.exists {
 		return w.err == nil && !v.Deleted && w.isOf(v.LastModified) && w.isUnchanged()
@@ -54,7 +59,8 @@ func (w *write) isHere(v *Version) bool {
 	return here
 }
 
-// versionOf returns the change vector of the version that was written at that time, with the text of the given document.
+// findVersion returns the change vector of the conflicting version that has the given time and the
+// body of the input document.
 func (w *write) versionOf(at time.Time) (vector []byte, ok bool) {
 	if w.err != nil || !w.conflicted {
 		return nil, false

@@ -5,7 +5,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ConflictRevisions counts the revisions that conflicts have left, and the bytes of their rows. It reads all revisions, and ends when stop returns an error.
+// ConflictRevisions returns the number and the total row size of the revisions that were saved from
+// conflicts. It scans all revisions, and aborts if stop returns an error.
 func (s *Store) ConflictRevisions(tx storage.Tx, stop func() error) (count, bytes int64, err error) {
 	for row, err := range s.revisions.Ascend(tx, etagIndex, etagKey(nil, 0)) {
 		if err == nil {

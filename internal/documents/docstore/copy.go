@@ -5,8 +5,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression"
 )
 
-// CopyParts says how all that a store keeps is copied into another environment; see storage.Copy. Ids, etags, change vectors,
-// times, tombstones and counts are the same in the copy, byte for byte.
+// CopyParts returns the tables and trees that storage.Copy needs to copy the store into another
+// environment. The copy has identical IDs, etags, change vectors, times, tombstones and counts.
 func CopyParts() []storage.Part {
 	return append(compression.CopyParts(), []storage.Part{
 		newDocuments().Part(), newTombstones().Part(),

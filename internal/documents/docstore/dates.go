@@ -14,28 +14,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Schedule is a key in the metadata of documents that names a time, and what is to happen then.
+// Schedule identifies a metadata property that holds a time, and the action that is due at that
+// time.
 type Schedule uint8
 
 // The schedules.
 const (
 	Expiration Schedule = iota // @expires: the document is deleted
-	Refresh                    // @refresh: the key is taken out, so that the document changes once
+	Refresh                    // @refresh: the property is removed, which changes the document once
 )
 
-// schedules are the key of each in the metadata, and the tree in which documents stand by their times.
+// schedules has the metadata property of each schedule, and the tree that indexes documents by that
+// time.
 var schedules = [...]struct{ key, tree string }{
 	Expiration: {"@expires", "expirations"},
 	Refresh:    {"@refresh", "refreshes"},
 }
 
-// dates are the times that a document names, by schedule: in ticks, with the sign turned so that they sort as bytes. 0 is none; no year that can be written is as
-// long ago.
+// dates holds a document's time for each schedule. A time is in ticks with the sign bit flipped, so
+// that the encoding sorts correctly. 0 means none; no valid date is that early.
 type dates [len(schedules)]uint64
 
 func dateOf(at time.Time) uint64 { return uint64(ticksOf(at)) ^ 1<<63 }
 
-// readDate takes the time that the metadata names under key, if that is the key of a schedule. Null is as good as absent.
+// readDate parses value into g.dates if key is the property of a schedule. It treats null as
+// absent.
 func (g *given) readDate(id string, key []byte, value jsondoc.Value) error {
 	for i := range schedules {
 		if string(key) != schedules[i].key || value.IsNull() {
@@ -52,7 +55,8 @@ func (g *given) readDate(id string, key []byte, value jsondoc.Value) error {
 	return nil
 }
 
-// datesOf returns the times that a stored document names. What is no time, as nobody looked at it once, is none.
+// datesOf returns the schedule times of a stored document. It ignores invalid dates, which older
+// releases stored without validation.
 func datesOf(body jsondoc.Doc) (d dates) {
 	meta, _ := body.Root().Field(metadataName)
 	for i := range schedules {
@@ -65,10 +69,10 @@ func datesOf(body jsondoc.Doc) (d dates) {
 	return d
 }
 
-// AwaitsRefresh tells whether the document with this body is to be touched at some time.
+// HasRefreshDate reports whether a document with the given body is scheduled for a refresh.
 func AwaitsRefresh(body jsondoc.Doc) bool { return datesOf(body)[Refresh] != 0 }
 
-// moveDates puts the document to its new times. Hardly any has one.
+// updateSchedules updates the document's entries in the schedule trees. Few documents have any.
 func (w *write) moveDates() {
 	if w.err == nil && w.dates != w.oldDates {
 		w.err = moveDates(w.tx, w.key, w.oldDates, w.dates)
@@ -94,12 +98,13 @@ func moveDates(tx *storage.WriteTx, key []byte, from, to dates) error {
 	return nil
 }
 
-// dateKey is a key in the tree of a schedule: the time, then the lower-case id.
+// dateKey returns a key in a schedule tree: the time, followed by the lower-case ID.
 func dateKey(date uint64, key []byte) []byte {
 	return append(binary.BigEndian.AppendUint64(make([]byte, 0, 8+len(key)), date), key...)
 }
 
-// Due yields the lower-case ids of the documents whose time on a schedule has come, the longest overdue first. The sequence ends at its first error.
+// Due yields the lower-case IDs of the documents that are due on a schedule at now, the longest
+// overdue first. The sequence ends at the first error.
 func (s *Store) Due(tx storage.Tx, on Schedule, now time.Time) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		tree, ok := tx.Tree(schedules[on].tree)
@@ -118,7 +123,7 @@ func (s *Store) Due(tx storage.Tx, on Schedule, now time.Time) iter.Seq2[string,
 	}
 }
 
-// CountDue counts what Due yields, up to most, and tells the time of the first.
+// CountDue counts the documents that Due yields, up to limit, and returns the time of the first.
 func (s *Store) CountDue(tx storage.Tx, on Schedule, now time.Time, most int64) (count int64, first time.Time, err error) {
 	tree, ok := tx.Tree(schedules[on].tree)
 	if !ok {
@@ -133,7 +138,9 @@ func (s *Store) CountDue(tx storage.Tx, on Schedule, now time.Time, most int64) 
 	return count, first, c.Err()
 }
 
-// Touch takes the key of a schedule out of the metadata of a document, which is a write of it, and returns the document as Put does. False: there is no such document, or no such key in it.
+// Touch removes the property of a schedule from a document's metadata. That is a write of the
+// document, and Touch returns it as Put does. It returns false if the document or the property does
+// not exist.
 func (s *Store) Touch(tx *storage.WriteTx, id string, on Schedule) (Document, bool, error) {
 	d, ok, err := s.Get(tx, id)
 	if err != nil || !ok {
@@ -147,7 +154,8 @@ func (s *Store) Touch(tx *storage.WriteTx, id string, on Schedule) (Document, bo
 	return d, err == nil, err
 }
 
-// trackedKey is there in the tree of the store when all documents stand by their times. Stores of old have documents that do not.
+// datesTrackedKey exists in the store tree if the schedule trees cover all documents. Stores
+// created by older releases lack it.
 var trackedKey = []byte("dates")
 
 func markTracked(tx *storage.WriteTx) error {
@@ -158,7 +166,8 @@ func markTracked(tx *storage.WriteTx) error {
 	return tree.Put(trackedKey, []byte{1})
 }
 
-// TracksAllDates tells whether Due knows all documents. Only a store that was begun before times were tracked does not; TrackDates mends that.
+// TracksAllDates reports whether Due covers all documents. It is false only for a store created
+// before schedule trees existed; TrackDates upgrades such a store.
 func (s *Store) TracksAllDates(tx storage.Tx) (bool, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {
@@ -168,8 +177,9 @@ func (s *Store) TracksAllDates(tx storage.Tx) (bool, error) {
 	return ok, err
 }
 
-// TrackDates looks at the documents after an etag, at most most of them, for times that are not known yet. It returns the etag of the last one that it looked at,
-// and done when there are no more. To the documents this is no write: nobody sees that they were looked at.
+// TrackDates adds up to limit documents after the given etag to the schedule trees, if they are
+// missing there. It returns the etag of the last document that it examined, and whether it has
+// reached the end. The documents keep their etags, so readers see no change.
 func (s *Store) TrackDates(tx *storage.WriteTx, after int64, most int) (last int64, done bool, err error) {
 	last, done = after, true
 	var found [][documentFields][]byte
@@ -196,7 +206,8 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, most int) (last int
 		if d := datesOf(jsondoc.Doc(body)); d != (dates{}) {
 			var fields [documentFields][]byte
 			for i := range fields {
-				fields[i] = bytes.Clone(row.Field(i)) // pages move with the first change
+				// the row points into a page, which the first write invalidates
+				fields[i] = bytes.Clone(row.Field(i))
 			}
 			found, named = append(found, fields), append(named, d)
 		}
@@ -216,7 +227,7 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, most int) (last int
 	return last, done, err
 }
 
-// dates compares the trees of the schedules with what the documents say.
+// dates compares the schedule trees with the metadata of the documents.
 func (c *checker) dates() {
 	var want [len(schedules)]map[string]string
 	for i := range want {
@@ -224,14 +235,14 @@ func (c *checker) dates() {
 	}
 	for row, err := range c.store.documents.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
-			return // the table's own check has reported it
+			return // the table's Check has reported the error
 		}
 		if !docrow.Is(row.Field(fieldFlags), docrow.Dated) {
 			continue
 		}
 		body, err := c.store.bodyOf(c.tx, row.Field(fieldData))
 		if err != nil {
-			continue // the check of bodies has reported it
+			continue // the check of the bodies has reported the error
 		}
 		for i, date := range datesOf(jsondoc.Doc(body)) {
 			if date != 0 {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// TestTrackDates_FindsDocumentsOfOld, in parts, and changes nothing that anybody sees.
+// TrackDates indexes the documents of an older store in batches, without any visible change to
+// them.
 func TestTrackDates_FindsDocumentsOfOld(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()

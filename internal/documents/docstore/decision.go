@@ -13,27 +13,33 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Decision is where a write was decided that every node of the cluster does by itself. The zero value is none. Such a write has no entry of the
-// node in its change vector, and the time of the decision: it is the same everywhere, and copies that meet do not conflict.
+// ClusterTx identifies the cluster-wide transaction that a write belongs to. The zero value means
+// an ordinary write.
+//
+// Every node applies such a write independently. The write adds no entry for the node to the change
+// vector, and has the time of the transaction. It is therefore identical on all replicas, and
+// causes no conflict when they replicate it.
 type Decision struct {
-	Index int64     // in the cluster's log
-	ID    string    // of the database's decisions in change vectors, 22 characters of base64
-	Nth   int       // among the documents of the decision, from 0, below DecidedWritesMax
-	At    time.Time // when it was proposed
+	Index int64     // the transaction's index in the Raft log
+	ID    string    // the database ID of cluster-wide transactions in change vectors: 22 characters of base64
+	Nth   int       // the document's zero-based position in the transaction, below ClusterTxWritesMax
+	At    time.Time // when the transaction was proposed
 
 	// Base is the change vector of the document, or of its tombstone, on the node that proposed the
 	// transaction. It is empty if that node had neither, and nil if it was not recorded.
 	Base *string
 }
 
-// The tags of a decision's entries in change vectors. DecisionTag goes with the index. OrderTag tells documents of one decision from each
-// other, as revisions are found by their change vector; it grows with the index too, and the first document does without.
+// The tags of a cluster-wide transaction's entries in change vectors. The etag of ClusterTxTag is
+// the log index. OrderTag distinguishes the documents of one transaction, because revisions are
+// looked up by change vector. Its etag also grows with the index, and the first document has no
+// such entry.
 const (
 	DecisionTag = changevector.DecisionTag
 	OrderTag    = changevector.OrderTag
 )
 
-// DecisionsUpTo returns the change vector that covers the cluster-wide transactions with the given
+// ClusterTxsUpTo returns the change vector that covers the cluster-wide transactions with the given
 // ID up to and including index.
 func DecisionsUpTo(id string, index int64) changevector.Vector {
 	return changevector.Vector{}.With(DecisionTag, index, id).With(OrderTag, lastOrder(index), id)
@@ -42,7 +48,8 @@ func DecisionsUpTo(id string, index int64) changevector.Vector {
 // lastOrder returns the highest etag that OrderTag can have in the transaction at index.
 func lastOrder(index int64) int64 { return (index+1)*DecidedWritesMax - 1 }
 
-// appendDecided appends the change vector of a decided write over previous (empty: none).
+// appendClusterTxVector appends the change vector of a write in transaction d that replaces
+// previous, which may be empty.
 func appendDecided(dst, previous []byte, d Decision) ([]byte, error) {
 	v, err := changevector.Parse(string(previous))
 	if err != nil {
@@ -55,7 +62,9 @@ func appendDecided(dst, previous []byte, d Decision) ([]byte, error) {
 	return append(dst, v.String()...), nil
 }
 
-// KnowsDecision tells whether what is here under an id has the effect of a decision already: another copy was quicker, and has sent it, maybe by way of another group.
+// HasClusterTx reports whether the stored document or tombstone already includes transaction d.
+// That happens when another replica applied it first and replicated the result, possibly through
+// another group.
 func (s *Store) KnowsDecision(tx *storage.WriteTx, id string, d Decision) (bool, error) {
 	w := s.startWrite(tx, "KnowsDecision", Any())
 	w.lookFor(id)
@@ -67,14 +76,14 @@ func (s *Store) KnowsDecision(tx *storage.WriteTx, id string, d Decision) (bool,
 	return err == nil && max(previous.Etag(DecisionTag, d.ID), previous.Etag(changevector.ForeignDecisionTag, d.ID)) >= d.Index, errors.Join(err, w.done())
 }
 
-// DeleteDecided is Delete for a decision: it expects nothing.
+// DeleteInClusterTx is like Delete for a cluster-wide transaction. It has no precondition.
 func (s *Store) DeleteDecided(tx *storage.WriteTx, id string, d Decision) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, Any())
 	w.decision = d
 	return w.delete()
 }
 
-// CurrentVector returns the change vector of a document or of its tombstone, for Decision.Base. It
+// CurrentVector returns the change vector of a document or of its tombstone, for ClusterTx.Base. It
 // returns nil if there is neither.
 func (s *Store) CurrentVector(tx storage.Tx, id string) (changevector.Vector, error) {
 	key := appendFolded(nil, id)
@@ -117,8 +126,9 @@ func (w *write) saveOverruled() {
 	}
 }
 
-// LastDecision returns the index of the last decision of that id whose documents are in the store; 0: there was none. A store whose files came
-// from elsewhere has decisions of another id, whose indexes say nothing here.
+// LastClusterTx returns the index of the last cluster-wide transaction with the given ID that the
+// store has applied, or 0 if there is none. A store whose files came from another database has
+// transactions with another ID, whose indexes are meaningless here.
 func (s *Store) LastDecision(tx storage.Tx, id string) (int64, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {
@@ -137,7 +147,7 @@ func (s *Store) LastDecision(tx storage.Tx, id string) (int64, error) {
 	return int64(binary.BigEndian.Uint64(value)), nil
 }
 
-// SetLastDecision notes that all documents of d are in the store.
+// SetLastClusterTx records that all writes of transaction d have been applied.
 func (s *Store) SetLastDecision(tx *storage.WriteTx, d Decision) error {
 	tree, err := tx.WriteTree(storeTree)
 	if err != nil {
@@ -148,8 +158,9 @@ func (s *Store) SetLastDecision(tx *storage.WriteTx, d Decision) error {
 
 func decisionKey() []byte { return []byte("decision") }
 
-// CheckPut returns why no store would take a document under an id that is complete, whatever it has; nil when it may. It is for who must
-// know that before the write. Errors: *InvalidIDError, *InvalidDocumentError.
+// CheckPut validates a document and its complete ID without consulting the store, for callers that
+// must know before the write. It returns an *InvalidIDError or an *InvalidDocumentError if every
+// store would reject the document.
 func CheckPut(id string, data jsondoc.Doc) error {
 	if err := checkID(id); err != nil {
 		return err
@@ -158,5 +169,5 @@ func CheckPut(id string, data jsondoc.Doc) error {
 	return err
 }
 
-// CheckID returns why no document can have the id; nil when one can. The error is an *InvalidIDError.
+// CheckID returns an *InvalidIDError if id is not a valid document ID.
 func CheckID(id string) error { return checkID(id) }

@@ -1,22 +1,27 @@
-// Package docstore keeps documents as rows, found by id, by etag, or by collection.
+// Package docstore stores documents as table rows, indexed by ID, etag and collection.
 //
 // Start at Store.Put (write.go) and Store.Get (read.go).
 //
-// It decides ids, expectations, etags, change vectors, collections and tombstones, and knows which metadata belongs to
-// the server: that is taken out when a document comes in (strip.go) and put in when one goes out (docrow/json.go). It knows
-// nothing of HTTP, indexes, scripts or other nodes.
+// The package generates IDs, checks optimistic concurrency, assigns etags and change vectors, and
+// maintains collections, tombstones, revisions and conflicts. It removes server-owned metadata when
+// a document is stored (strip.go), and docrow/json.go adds it back on output. The package knows
+// nothing about HTTP, indexes, scripts or connections to other nodes. Attachments, counters and
+// time series are stored elsewhere, behind ExtensionStore; a document row only carries their lists.
 //
-// On disk (docs/format/document.md) there are two tables, documents and tombstones, and two small trees: collections,
-// with the counts of each, and state, with the last etag and the database's change vector. Every write keeps all of them
-// together, so that counts and statistics are read, never computed.
+// On disk (docs/format/document.md), the core consists of two tables, documents and tombstones, and
+// two small trees: one with the counts of each collection, and one with the last etag and the
+// database's change vector. Every write updates them together, so counts and statistics never need
+// a scan. Bodies may be compressed (compress.go), which is invisible to callers.
 //
-// Store.Apply (apply.go) stores versions from other replicas. Concurrent versions are decided by
-// their rank (rank.go). A write that is not a user's change of the body ranks as the write that it
-// derives from (origin.go), and a delete by the server is tentative at first (tentative.go).
+// Store.Apply (apply.go) stores versions from other replicas. Of two concurrent versions, the one
+// with the higher rank wins (rank.go). A write that is not a user's change of the body ranks as the
+// write that it derives from (origin.go), and a delete by the server is tentative at first
+// (tentative.go). A write is known if this replica has received it, and settled if every replica
+// has (replica_vectors.go). In a group, a tombstone can be purged only once it is settled
+// (purge.go).
 //
-// Bodies of documents may be compressed (compress.go), which nobody above can see.
-//
-// Every method works in the transaction it is given; nothing here locks or starts a goroutine. Reading methods may be
-// called by any number of goroutines, each with its own transaction. Writing methods share scratch memory and the random
-// source in Options: one goroutine at a time, which the single writer of an environment is.
+// Every method runs in the transaction that it is given. The package takes no locks and starts no
+// goroutines. Any number of goroutines may read, each with its own transaction. Writing methods
+// share scratch buffers and Options.Rand, so only one goroutine at a time may call them: the
+// environment's single writer, which the comments call "the writer".
 package docstore

@@ -10,19 +10,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// What is stored, as package docrow describes it.
+// The stored types, which package docrow defines.
 type (
 	// Document is one stored document.
 	Document = docrow.Document
-	// Tombstone is what is left of a deleted document, so that others can learn of the delete.
+	// Tombstone records that a document was deleted, so that replicas and other readers learn of
+	// the delete.
 	Tombstone = docrow.Tombstone
-	// Flags say what a document has besides its body, and where it comes from.
+	// Flags describe which extensions a document has and where it came from.
 	Flags = docrow.Flags
-	// Extensions are the lists of what a document has besides its body.
+	// Extensions holds a document's lists of attachments, counters and time series.
 	Extensions = docrow.Extensions
 )
 
-// The flags. Their values are part of the format.
+// The flags. Their values are part of the on-disk format.
 const (
 	HasRevisions           = docrow.HasRevisions
 	Revision               = docrow.Revision
@@ -39,21 +40,22 @@ const (
 	FromIndex              = docrow.FromIndex
 )
 
-// ofDocument are the flags that say what a document has besides its body: a put of a new body leaves them.
+// inheritedFlags are the flags that a put of a new body preserves. They describe the document's
+// revisions and extensions.
 const ofDocument = HasRevisions | HasAttachments | HasCounters | HasTimeSeries
 
-// EmptyCollection is where documents are that name no collection.
+// EmptyCollection is the collection of documents that do not name one.
 const EmptyCollection = docrow.EmptyCollection
 
-// ParseFlags reads what @flags says; words that are no flags are passed over.
+// ParseFlags parses the value of @flags. It ignores unknown names.
 func ParseFlags(text string) Flags { return docrow.ParseFlags(text) }
 
-// ticksOf returns t as stored, timeOf what was stored as ticks.
+// ticksOf and timeOf convert between a time and its stored form.
 func ticksOf(t time.Time) int64    { return docrow.TicksOf(t) }
 func timeOf(ticks int64) time.Time { return docrow.TimeOf(ticks) }
 
-// decodeDocument reads row, of tx. known is an id that the caller has in memory already: when the row's is the same, that one is
-// used. A body that is compressed gets memory of its own, which no other document has.
+// decodeDocument decodes a row that was read in tx. If the row's ID equals knownID, it reuses that
+// string. A compressed body is decompressed into newly allocated memory.
 func (s *Store) decodeDocument(tx storage.Tx, row *table.Row, known string) (Document, error) {
 	if err := checkLengths(documentsTable, row); err != nil {
 		return Document{}, err
@@ -75,7 +77,7 @@ func (s *Store) decodeDocument(tx storage.Tx, row *table.Row, known string) (Doc
 	}, nil
 }
 
-// decodeTombstone reads row.
+// decodeTombstone decodes a tombstone row.
 func (s *Store) decodeTombstone(row *table.Row) (Tombstone, error) {
 	if err := checkLengths(tombstonesTable, row); err != nil {
 		return Tombstone{}, err
@@ -89,7 +91,7 @@ func (s *Store) decodeTombstone(row *table.Row) (Tombstone, error) {
 	}, nil
 }
 
-// checkLengths makes sure that the fields of fixed length can be read.
+// checkLengths verifies that the fixed-length fields of a row can be read.
 func checkLengths(where string, row *table.Row) error {
 	if why := docrow.LengthProblem(row); why != "" {
 		return corruptRow(where, row, why)
@@ -97,7 +99,7 @@ func checkLengths(where string, row *table.Row) error {
 	return nil
 }
 
-// sameOrCopy returns b as a string, which is known if that is the same.
+// sameOrCopy returns b as a string. If b equals knownID, it returns that string without allocating.
 func sameOrCopy(known string, b []byte) string {
 	if known == string(b) {
 		return known

@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// A database that got another id (restored beside the old one, say) goes on from the vectors it finds.
+// A database that has a new ID, for example after a restore next to the original, extends the
+// change vectors that it finds.
 func TestPut_GoesOnFromForeignVectors(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
@@ -30,7 +31,8 @@ func TestPut_GoesOnFromForeignVectors(t *testing.T) {
 	if got, want := f.mustPut("users/1", user).ChangeVector, vector("1")+", B:3-"+otherID; got != want {
 		t.Errorf("put: got %q, want %q", got, want)
 	}
-	if _, err := f.put("users/1", user, docstore.At("B:3-"+otherID+", "+vector("1"))); err != nil { // in another order
+	// the entries are in a different order
+	if _, err := f.put("users/1", user, docstore.At("B:3-"+otherID+", "+vector("1"))); err != nil {
 		t.Error(err)
 	}
 	if got, want := f.mustDelete("users/2").ChangeVector, vector("2")+", B:5-"+otherID; got != want {
@@ -70,7 +72,7 @@ func TestStore_ListsNothingAfterTheLastEtag(t *testing.T) {
 	})
 }
 
-// More collections than names are kept in memory.
+// There are more collections than the name cache holds.
 func TestCollections_Many(t *testing.T) {
 	const n = 1100
 	f := newFixture(t)
@@ -91,7 +93,7 @@ func TestCollections_Many(t *testing.T) {
 	}
 }
 
-// Large documents go through the same steps, whether keys have to be taken out of them or not.
+// Large documents are stored correctly, including when metadata must be stripped from them.
 func TestPut_LargeDocuments(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
@@ -104,7 +106,7 @@ func TestPut_LargeDocuments(t *testing.T) {
 	}
 }
 
-// Errors speak of what the caller did, and of what to do about it.
+// Error messages name the caller's input and the remedy.
 func TestErrors_Speak(t *testing.T) {
 	g := func(err interface {
 		error
@@ -129,13 +131,13 @@ func TestErrors_Speak(t *testing.T) {
 	g(&docstore.HiLoError{ID: "a", Why: "it is bad"}, fault.Invalid, "a", "it is bad")
 }
 
-// A disk that is full, or anything else that storage refuses, comes through with its type.
+// Errors from storage, such as a full disk, reach the caller with their type.
 func TestStore_PassesErrorsOn(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
 	f.mustPut("x", `{}`)
 	f.Drop(t, func(tx *storage.WriteTx) {
-		tree, err := tx.WriteFixedTree("documents.etag", 8) // an entry that the next etag needs
+		tree, err := tx.WriteFixedTree("documents.etag", 8) // occupy the index entry that the next etag needs
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -150,7 +152,8 @@ func TestStore_PassesErrorsOn(t *testing.T) {
 	})
 }
 
-// What a document has besides its body outlives a put; where it came from does not. Tombstones have no flags.
+// A put keeps a document's extension flags, but not the flags that describe its source. Tombstones
+// have no flags.
 func TestPut_KeepsFlagsOfTheDocument(t *testing.T) {
 	f := newFixture(t)
 	f.mustPut("Users/1", user)

@@ -40,7 +40,7 @@ func (e *epochs) forWrite() *Epoch {
 	return e.next.Load()
 }
 
-// publish makes the epoch of a write visible to Owner. It runs before the write commits.
+// publish makes the epoch of a write visible to LastWriter. It runs before the write commits.
 func (e *epochs) publish() {
 	if next := e.next.Load(); next != e.current.Load() {
 		e.current.Store(next)
@@ -73,8 +73,8 @@ func (s *Store) SetEpochPolicy(policy func() (Epoch, bool)) {
 	})
 }
 
-// Owner returns the tag and the ID under which this replica has last written. The ID changes when
-// an epoch begins, so a caller that combines it with an etag must read the etag first.
+// LastWriter returns the tag and the ID under which this replica has last written. The ID changes
+// when an epoch begins, so a caller that combines it with an etag must read the etag first.
 func (s *Store) Owner() (tag, id string) { return s.tag, s.epochs.current.Load().ID }
 
 // WriterID returns the ID that the next write has in change vectors. It is for callers that are
@@ -94,7 +94,7 @@ func (s *Store) stateForWrite(tx storage.Tx) (state, error) {
 	return st, err
 }
 
-// Written returns the last etag of each epoch of this replica in these files.
+// WrittenVector returns the last etag of each epoch of this replica in these files.
 func (s *Store) Written(tx storage.Tx) (changevector.Vector, error) {
 	st, err := readState(tx)
 	if err != nil || st.etag == 0 {
@@ -112,8 +112,9 @@ func (s *Store) Written(tx storage.Tx) (changevector.Vector, error) {
 	return changevector.Merge(written.OfReplica(s.tag, id), last), nil
 }
 
-// withoutOwnWrites returns what another replica knows without the entry of the current epoch. If
-// the entry shows that this replica has lost writes, and the epoch ends for that reason, it stays.
+// withoutOwnWrites returns another replica's known vector without the entry of this replica's
+// current epoch. It keeps the entry if it shows that this replica has lost writes, and the epoch is
+// ending for that reason.
 func (s *Store) withoutOwnWrites(tx storage.Tx, v changevector.Vector) (changevector.Vector, error) {
 	last, err := s.LastEtag(tx)
 	if err != nil {
@@ -147,7 +148,7 @@ func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch
 }
 
 // Reissue stores a document or its tombstone again as a write of the current epoch, without the
-// writes after end in its change vector. Its time and content stay.
+// writes after end in its change vector. Its time and content do not change.
 func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) error {
 	w := s.startWrite(tx, verbApply, Any())
 	w.lookFor(id)

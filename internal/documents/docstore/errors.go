@@ -6,18 +6,18 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// ConflictError reports a write refused because the document is not what the caller expects. Nothing was written.
+// ConflictError reports a write that was refused because the document does not have the expected
+// change vector. Nothing was written.
 type ConflictError struct {
 	ID       string
 	Verb     string // "Put" or "Delete"
-	Expected string // the change vector the caller saw last; empty: the document was to be missing
-	Actual   string // the stored one; empty: there is no such document
+	Expected string // the change vector that the caller last saw; empty if it expected no document
+	Actual   string // the stored change vector; empty if the document does not exist
 }
 
-// Kind implements the fault package's contract.
 func (e *ConflictError) Kind() fault.Kind { return fault.Conflict }
 
-// Error speaks as clients of this protocol know it.
+// Error uses the wording that RavenDB clients recognize.
 func (e *ConflictError) Error() string {
 	is := "has change vector " + e.Actual
 	if e.Actual == "" {
@@ -31,30 +31,29 @@ func (e *ConflictError) Error() string {
 		e.ID, is, e.Verb, with)
 }
 
-// InConflictError reports a document of which there are several versions, among which nobody has decided yet. Nothing was written.
+// InConflictError reports a document that has unresolved conflicting versions. Nothing was written.
 type InConflictError struct {
 	ID          string
-	LargestEtag int64 // of its versions
-	// ChangeVector has what is in those of all versions: a write that expects it decides among these and no others.
+	LargestEtag int64 // the highest etag of its versions
+	// ChangeVector is the merge of all versions' vectors. A write that expects it resolves exactly
+	// these versions.
 	ChangeVector string
 }
 
-// Kind implements the fault package's contract.
 func (e *InConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *InConflictError) Error() string {
 	return fmt.Sprintf("Conflict detected on '%s', conflict must be resolved before the document will be accessible", e.ID)
 }
 
-// InvalidIDError reports an id that no document can have. Nothing was written.
+// InvalidIDError reports an invalid document ID. Nothing was written.
 type InvalidIDError struct {
-	ID  string // shortened when it is too long
+	ID  string // truncated if it is too long
 	Why string
-	// TooLong tells a bound from a bad id.
+	// TooLong is true if the ID exceeds the length limit, and false if it is malformed.
 	TooLong bool
 }
 
-// Kind implements the fault package's contract.
 func (e *InvalidIDError) Kind() fault.Kind {
 	if e.TooLong {
 		return fault.TooLarge
@@ -64,25 +63,24 @@ func (e *InvalidIDError) Kind() fault.Kind {
 
 func (e *InvalidIDError) Error() string { return fmt.Sprintf("document ID %q: %s", e.ID, e.Why) }
 
-// IdentityIDError reports a put with an id that ends with "|": such ids are completed from a counter that the whole cluster
-// shares, before the write. Nothing was written.
+// IdentityIDError reports a put with an ID that ends with "|". The caller must complete such an ID
+// with a cluster-wide identity before the write. Nothing was written.
 type IdentityIDError struct{ ID string }
 
-// Kind implements the fault package's contract.
 func (e *IdentityIDError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *IdentityIDError) Error() string {
 	return fmt.Sprintf("document ID %q: an ID that ends with \"|\" requests the next identity value, which the cluster must assign before the write", e.ID)
 }
 
-// CollectionMismatchError reports a put that would move an existing document to another collection. Nothing was written.
-// Deleting the document first, in the same transaction if need be, makes it possible.
+// CollectionMismatchError reports a put that would move an existing document to another collection.
+// Nothing was written. To move a document, delete it first, which may be done in the same
+// transaction.
 type CollectionMismatchError struct {
 	ID              string
 	Existing, Given string
 }
 
-// Kind implements the fault package's contract.
 func (e *CollectionMismatchError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *CollectionMismatchError) Error() string {
@@ -90,15 +88,14 @@ func (e *CollectionMismatchError) Error() string {
 		e.ID, e.Existing, e.Given)
 }
 
-// InvalidDocumentError reports a document that cannot be stored although it is JSON. Nothing was written.
+// InvalidDocumentError reports valid JSON that cannot be stored as a document. Nothing was written.
 type InvalidDocumentError struct {
 	ID  string // as given
 	Why string
-	// TooLong tells a bound from a bad document.
+	// TooLong is true if the document exceeds a limit, and false if it is malformed.
 	TooLong bool
 }
 
-// Kind implements the fault package's contract.
 func (e *InvalidDocumentError) Kind() fault.Kind {
 	if e.TooLong {
 		return fault.TooLarge
@@ -108,13 +105,13 @@ func (e *InvalidDocumentError) Kind() fault.Kind {
 
 func (e *InvalidDocumentError) Error() string { return fmt.Sprintf("document %q: %s", e.ID, e.Why) }
 
-// MissingDocumentError reports a write of something that belongs to a document which is not there. Nothing was written.
+// MissingDocumentError reports a write to an extension of a document that does not exist. Nothing
+// was written.
 type MissingDocumentError struct {
 	ID  string
-	Why string // what cannot be done then
+	Why string // the operation that is not possible; may be empty
 }
 
-// Kind implements the fault package's contract.
 func (e *MissingDocumentError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *MissingDocumentError) Error() string {
@@ -124,36 +121,35 @@ func (e *MissingDocumentError) Error() string {
 	return fmt.Sprintf("Document %s does not exist: %s", e.ID, e.Why)
 }
 
-// UnsavedError reports a revision that is to be made of a document which is not there. Nothing was written.
+// UnsavedError reports a request to create a revision of a document that does not exist. Nothing
+// was written.
 type UnsavedError struct{ ID string }
 
-// Kind implements the fault package's contract.
 func (e *UnsavedError) Kind() fault.Kind { return fault.Invalid }
 
-// Error speaks as clients of this protocol know it.
+// Error uses the wording that RavenDB clients recognize.
 func (e *UnsavedError) Error() string {
 	return fmt.Sprintf("Can't force revision creation - the document was not saved on the server yet: %s", e.ID)
 }
 
-// HiLoError reports that no range of ids can be taken or given back because of what the HiLo document holds or would hold.
+// HiLoError reports that a HiLo range cannot be issued or returned, because the HiLo document is
+// invalid or has no numbers left.
 type HiLoError struct {
-	ID  string // of the HiLo document
+	ID  string // the ID of the HiLo document
 	Why string
 }
 
-// Kind implements the fault package's contract.
 func (e *HiLoError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *HiLoError) Error() string { return fmt.Sprintf("hilo document %s: %s", e.ID, e.Why) }
 
-// CorruptDocumentError reports a stored row or counter that this package cannot have written.
+// CorruptDocumentError reports a stored row or count that this package cannot have written.
 type CorruptDocumentError struct {
-	Where string // a table or tree
-	Key   string // in it
+	Where string // the table or tree
+	Key   string // the key of the damaged entry
 	Why   string
 }
 
-// Kind implements the fault package's contract.
 func (e *CorruptDocumentError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptDocumentError) Error() string {

@@ -10,15 +10,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// The restore of a logical backup fills a store that nobody else writes to. Unlike an import it keeps change vectors and flags, whatever is there, and no policy makes or removes
-// a revision. Only etags are new.
+// Restoring a logical backup fills a store that has no other writers. Unlike an import, it writes
+// verbatim: it keeps change vectors and flags regardless of what is stored, and no policy creates
+// or removes revisions. Only the etags are new.
 
-// verbExact tells such a write.
+// verbVerbatim identifies a verbatim write.
 const verbExact = "Restore"
 
-// PutExactly stores a document as a backup has it. A conflict ends without revisions. Of d.Extensions only the attachments count: the other lists are made of what is there.
+// PutVerbatim stores a document exactly as a backup has it. It ends a conflict without saving
+// revisions. Of d.Extensions it uses only the attachment list, and derives the other lists from the
+// stored extensions.
 //
-// *InvalidIDError, *InvalidDocumentError, *VectorError. After any error, drop tx.
+// It returns an *InvalidIDError, *InvalidDocumentError or *VectorError for invalid input. After any
+// error, the caller must roll back tx.
 func (s *Store) PutExactly(tx *storage.WriteTx, d *Document) error {
 	w := s.startExact(tx, d)
 	w.readGiven(Put{ID: d.ID, Data: d.Data})
@@ -41,7 +45,9 @@ func (s *Store) PutExactly(tx *storage.WriteTx, d *Document) error {
 	return err
 }
 
-// BuryExactly stores a tombstone as a backup has it, also where there is nothing. What belonged to the document is the caller's to remove. Errors are those of PutExactly.
+// PutTombstoneVerbatim stores a tombstone exactly as a backup has it, even if the document does not
+// exist. The caller must remove the document's extensions. The errors are the same as for
+// PutVerbatim.
 func (s *Store) BuryExactly(tx *storage.WriteTx, t *Tombstone) error {
 	w := s.startExact(tx, &Document{ID: t.ID, ChangeVector: t.ChangeVector, LastModified: t.DeletedAt})
 	if w.err == nil {
@@ -81,7 +87,8 @@ func (s *Store) startExact(tx *storage.WriteTx, d *Document) *write {
 	return w
 }
 
-// putRevisionExactly stores a revision as a backup has it, behind those that the document has.
+// putRevisionVerbatim stores a revision exactly as a backup has it, after the document's existing
+// revisions.
 func (s *Store) putRevisionExactly(tx *storage.WriteTx, in *RestoredRevision) error {
 	w := s.startWrite(tx, verbRestore, Any())
 	w.readGiven(Put{ID: in.ID, Data: in.Data})
@@ -99,21 +106,24 @@ func (s *Store) putRevisionExactly(tx *storage.WriteTx, in *RestoredRevision) er
 	return w.done()
 }
 
-// Exactly runs fn, in which a document keeps its change vector, time and flags when its lists change. Like a write it is for the one writer.
+// WithVerbatimWrites runs fn in a mode in which a document keeps its change vector, time and flags
+// when its extension lists change. Only the writer may call it.
 func (s *Store) Exactly(fn func() error) error {
 	s.exact = true
 	defer func() { s.exact = false }()
 	return fn()
 }
 
-// Tracing runs fn, in which revisions that somebody removes leave a row although there is no other copy of the database. Like a write it is for the one writer.
+// WithRemovalRecords runs fn in a mode in which explicitly removed revisions leave removal records,
+// even if the database has no other replicas. Only the writer may call it.
 func (s *Store) Tracing(fn func() error) error {
 	s.tracing = true
 	defer func() { s.tracing = false }()
 	return fn()
 }
 
-// RevisionVectors yields the change vectors of a document's revisions up to an etag, and reads no body. They lie in pages. The sequence ends at its first error.
+// RevisionVectors yields the change vectors of a document's revisions up to an etag, without
+// reading their bodies. The vectors point into pages of tx. The sequence ends at the first error.
 func (s *Store) RevisionVectors(tx storage.Tx, id string, upto int64) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {
@@ -131,7 +141,7 @@ func (s *Store) RevisionVectors(tx storage.Tx, id string, upto int64) iter.Seq2[
 	}
 }
 
-// KeepRevisions removes the revisions of a document whose change vectors keeps refuses.
+// KeepRevisions removes every revision of a document for whose change vector keep returns false.
 func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, keeps func(vector []byte) bool) error {
 	count, err := s.RevisionCount(tx, id)
 	if err == nil && count > 0 {
@@ -140,21 +150,25 @@ func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, keeps func(vector 
 	return err
 }
 
-// Stripper takes the server's keys out of the metadata of documents ahead of their write, which then need not do so while others wait. The zero value is ready; it is for one goroutine.
+// Stripper removes server-owned metadata from documents in advance, so that the writer need not do
+// it while other writes wait. The zero value is ready to use. A Stripper is not safe for concurrent
+// use.
 type Stripper struct {
 	parser    jsondoc.Parser
 	text, doc []byte
 }
 
-// Strip returns the document in memory of its own. One that the store would refuse comes back as it is.
+// Strip returns a newly allocated copy of doc without server-owned metadata. A document that the
+// store would reject, or that is very large, is copied unchanged.
 func (s *Stripper) Strip(doc jsondoc.Doc) jsondoc.Doc {
-	const keptBytesMax = 1 << 20 // one huge document must not hold memory for good
+	const keptBytesMax = 1 << 20 // one huge document must not pin large buffers
 	g, err := readGiven("", doc)
 	if err != nil || !g.strip || len(doc) > keptBytesMax {
 		return bytes.Clone(doc)
 	}
 	s.text = g.appendKept(s.text[:0], string(g.name()))
-	if start, end := g.meta.Span(); end == len(doc.Text())-1 && len(s.text) > start { // mostly the metadata stand last, and some of them stay
+	// the common case: the metadata comes last, and is not empty after stripping
+	if start, end := g.meta.Span(); end == len(doc.Text())-1 && len(s.text) > start {
 		if s.doc, err = s.parser.Append(s.doc[:0], s.text[start:len(s.text)-1]); err == nil {
 			if stripped, ok := jsondoc.ExchangeLast(doc, s.doc); ok {
 				return stripped

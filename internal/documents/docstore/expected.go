@@ -2,7 +2,8 @@ package docstore
 
 import "github.com/rookerydb/rookery/internal/base/changevector"
 
-// Expected is what a write takes for granted about the document. The zero value expects nothing.
+// Expected is the precondition of a write, for optimistic concurrency. The zero value matches
+// anything.
 type Expected struct {
 	kind   expectation
 	vector string
@@ -17,17 +18,18 @@ const (
 	expectVector
 )
 
-// Any expects nothing: the last write wins.
+// Any returns a precondition that always matches, so that the last write wins.
 func Any() Expected { return Expected{} }
 
-// Missing expects that there is no document of that id; a tombstone of it does not matter.
+// Missing requires that the document does not exist. A tombstone counts as missing.
 func Missing() Expected { return Expected{kind: expectMissing} }
 
-// Existing expects that there is a document of that id, whatever its change vector.
+// Existing requires that the document exists, with any change vector.
 func Existing() Expected { return Expected{kind: expectExisting, vector: "*"} }
 
-// At expects the document as it was when it had this change vector. Order of its entries does not matter. Any text may be
-// given; what is no change vector is what no document has. The empty text is Missing, as on the wire.
+// At requires that the document has the given change vector. The order of its entries does not
+// matter. An invalid vector matches no document. The empty string means Missing, as in the HTTP
+// API.
 func At(changeVector string) Expected {
 	if changeVector == "" {
 		return Missing()
@@ -35,7 +37,7 @@ func At(changeVector string) Expected {
 	return Expected{kind: expectVector, vector: changeVector}
 }
 
-// Vector returns the change vector that is expected: "*" for every one; empty when there is to be no document, or may be none.
+// Vector returns the expected change vector. It is "*" for Existing, and empty for Any and Missing.
 func (e Expected) Vector() string { return e.vector }
 
 // String returns the change vector, or "any", "missing" or "*".
@@ -50,8 +52,8 @@ func (e Expected) String() string {
 	return "any"
 }
 
-// Check returns a *ConflictError unless the document id is what e expects: changeVector is that of the stored one, empty when there is none.
-// verb is for the error.
+// Check returns a *ConflictError unless changeVector matches e. changeVector is the stored vector
+// of the document id, or empty if it does not exist. id and verb are used only in the error.
 func (e Expected) Check(verb, id, changeVector string) error {
 	var actual []byte
 	if changeVector != "" {
@@ -63,7 +65,8 @@ func (e Expected) Check(verb, id, changeVector string) error {
 	return &ConflictError{ID: id, Verb: verb, Expected: e.vector, Actual: changeVector}
 }
 
-// Holds says whether something that belongs to a document, with this change vector (empty: it is not there), is what e expects.
+// Matches reports whether a document extension with the given change vector matches e. An empty
+// vector means that it does not exist.
 func (e Expected) Holds(changeVector string) bool {
 	if changeVector == "" {
 		return e.holds(nil)
@@ -71,7 +74,8 @@ func (e Expected) Holds(changeVector string) bool {
 	return e.holds([]byte(changeVector))
 }
 
-// holds says whether a document with this change vector (nil: there is none) is what e expects.
+// matches reports whether a document with the given change vector matches e. nil means that it does
+// not exist.
 func (e Expected) holds(actual []byte) bool {
 	switch e.kind {
 	case expectMissing:
@@ -85,7 +89,7 @@ func (e Expected) holds(actual []byte) bool {
 	return true
 }
 
-// sameVector compares as vectors; texts that are none are not the same as anything.
+// sameVector reports whether a and b are equal change vectors. An invalid vector equals nothing.
 func sameVector(a, b string) bool {
 	va, err := changevector.Parse(a)
 	if err != nil {

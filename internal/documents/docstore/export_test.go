@@ -8,36 +8,38 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// What tests in package docstore_test look at from outside.
+// This file exports internals to the tests in package docstore_test.
 
-// Match says whether text, taken as PrefixQuery.Matches, matches s in lower case.
+// Match reports whether the pattern text, in the syntax of PrefixQuery.Matches, matches the
+// lower-case form of s.
 func Match(text, s string) bool { return parsePattern(text).matches(appendFolded(nil, s)) }
 
-// Fold returns s in the form in which ids are compared.
+// Fold returns s in the form in which IDs are compared.
 func Fold(s string) string { return string(appendFolded(nil, s)) }
 
-// NextHiLoSize is the size of the range for a request.
+// NextHiLoSize returns the size of the range for a request.
 var NextHiLoSize = nextHiLoSize
 
-// HiLoQuick and HiLoSlow bound the times in which a range keeps its size.
+// A range that lasts between HiLoQuick and HiLoSlow keeps its size.
 const (
 	HiLoQuick = hiLoQuick
 	HiLoSlow  = hiLoSlow
 )
 
-// AppendVector is what a write at etag makes of a change vector.
+// AppendVector returns the change vector of a write at etag that replaces previous.
 func (s *Store) AppendVector(previous string, etag int64) (string, error) {
 	b, err := s.appendVector(nil, []byte(previous), etag)
 	return string(b), err
 }
 
-// TicksRoundTrip returns what is left of a time when it is stored.
+// TicksOf and TimeOf convert between a time and its stored form.
 var (
 	TicksOf = ticksOf
 	TimeOf  = timeOf
 )
 
-// ForgetDates makes tx as a store was before it kept the times of documents.
+// UntrackDates removes the schedule index, which leaves the store as an older release would have
+// written it.
 func (s *Store) ForgetDates(tx *storage.WriteTx) error {
 	var dated [][][]byte
 	for row, err := range s.documents.Ascend(tx, "", nil) {

@@ -2,23 +2,27 @@ package docstore
 
 import "github.com/rookerydb/rookery/internal/storage"
 
-// verbExtend is by what Extend is known to its steps.
+// verbUpdateExtensions identifies a write by UpdateExtensions.
 const verbExtend = "Extend"
 
-// Extend changes the lists in the metadata of a document, which is how attachments, counters and time series tell of themselves.
-// It is a write of the document: it gets a new etag, change vector and time, and a revision where those are kept.
-// It is not a change of the body, and loses to a concurrent one (origin.go).
+// UpdateExtensions changes the lists of attachments, counters and time series in a document's
+// metadata. It is a write of the document, which gets a new etag, change vector and time, and a
+// revision if the policy keeps them. It does not change the body, and loses to a concurrent change
+// of the body (origin.go).
 //
-// change gets the lists as they are, and sets those that are to be others to JSON arrays of its own, or to nil for none. They must stay
-// as they are until Extend returns. What change got lies in memory that the next write uses again.
+// change receives the current lists. To change a list, it assigns a JSON array of its own, or nil
+// for none. The assigned arrays must not be modified until UpdateExtensions returns. The lists that
+// change receives point into buffers that the next write reuses.
 //
-// *MissingDocumentError when there is no such document; nothing was written then. After any other error, drop tx.
+// If the document does not exist, it returns a *MissingDocumentError and writes nothing. After any
+// other error, the caller must roll back tx.
 func (s *Store) Extend(tx *storage.WriteTx, id string, change func(*Extensions)) (Document, error) {
 	return s.ExtendFrom(tx, id, nil, change)
 }
 
-// ExtendFrom is Extend where counters or time series have changed already. was is what a revision says of these as they were, in case one is made of the document as it is now
-// (EndsUnsaved); nil: none is.
+// UpdateExtensionsFrom is like UpdateExtensions for a caller that has already changed counters or
+// time series. before holds their snapshots from before that change, for use if the current version
+// must be saved as a revision (see NeedsRevision). It is nil if no such revision is needed.
 func (s *Store) ExtendFrom(tx *storage.WriteTx, id string, was *Extensions, change func(*Extensions)) (Document, error) {
 	if s.exact {
 		return s.SetLists(tx, id, change)
@@ -40,8 +44,8 @@ func (s *Store) ExtendFrom(tx *storage.WriteTx, id string, was *Extensions, chan
 	return w.document()
 }
 
-// TakeEtag takes the next etag, for the row of something that belongs to a document, and returns the change vector of that write. It is
-// valid until the next write of the store.
+// AllocateEtag allocates the next etag for a row of an extension, and returns it with the change
+// vector of that write. The vector is valid until the store's next write.
 func (s *Store) TakeEtag(tx *storage.WriteTx) (etag int64, vector []byte, err error) {
 	w := s.startWrite(tx, "TakeEtag", Any())
 	w.stamp()
@@ -50,7 +54,7 @@ func (s *Store) TakeEtag(tx *storage.WriteTx) (etag int64, vector []byte, err er
 	return etag, vector, w.done()
 }
 
-// needDocument refuses to write what only an existing document can have.
+// requireDocument fails the write unless the document exists and is not in conflict.
 func (w *write) needDocument(why string) {
 	if w.err == nil && w.conflicted {
 		w.err = w.store.checkConflict(w.tx, w.id)
@@ -60,14 +64,14 @@ func (w *write) needDocument(why string) {
 	}
 }
 
-// needSaved refuses to make a revision of what is not there.
+// requireRevisionSource fails the write if there is no document to make a revision of.
 func (w *write) needSaved() {
 	if w.err == nil && !w.exists && !w.conflicted {
 		w.err = &UnsavedError{ID: w.id}
 	}
 }
 
-// changeLists changes the lists.
+// changeLists applies change to the extension lists, and updates the flags to match.
 func (w *write) changeLists(change func(*Extensions)) {
 	if w.err == nil {
 		change(&w.extensions)
@@ -75,7 +79,8 @@ func (w *write) changeLists(change func(*Extensions)) {
 	}
 }
 
-// extend changes the lists, and keeps the rest of the document as it is.
+// changeListsOnly changes the extension lists, and carries over the document's body, collection and
+// dates.
 func (w *write) extend(change func(*Extensions)) {
 	if w.changeLists(change); w.err != nil {
 		return

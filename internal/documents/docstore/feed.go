@@ -6,29 +6,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// The change feed of a database reads the tables of the store side by side, in the order of etags and undecoded; see package bundle.
+// These methods give the change feed the undecoded rows of each table in etag order. Package bundle
+// merges them.
 
-// DocumentRows returns the rows of documents that were written after an etag.
+// DocumentRows returns the rows of the documents written after the given etag.
 func (s *Store) DocumentRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.documents.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// TombstoneRows is DocumentRows of tombstones.
+// TombstoneRows is like DocumentRows for tombstones.
 func (s *Store) TombstoneRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.tombstones.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// RevisionRows is DocumentRows of revisions.
+// RevisionRows is like DocumentRows for revisions.
 func (s *Store) RevisionRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.revisions.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// ConflictRows is DocumentRows of versions of documents in conflict.
+// ConflictRows is like DocumentRows for conflicting versions.
 func (s *Store) ConflictRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.conflicts.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// DocumentOfRow reads a row of documents, tombstones, revisions or conflicts. Its body is that which was stored, decompressed; it may lie in a page.
+// DocumentOfRow decodes the row of a document, tombstone, revision or conflicting version. The body
+// is decompressed if necessary, and may otherwise point into a page.
 func (s *Store) DocumentOfRow(tx storage.Tx, row *table.Row) (Document, error) {
 	if row.Kind() == tombstoneKind {
 		t, err := s.decodeTombstone(row)

@@ -15,22 +15,26 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// What the store does for versions that come from databases outside its group (docs/adr/0101).
+// This file handles versions from databases outside the group (docs/adr/0101).
 
-// SetExternal says whether the database exchanges changes with others outside its group. Its writes then leave what those need, as they do for other copies.
+// SetExternal sets whether the database replicates with databases outside its group. Writes then
+// keep the records that those databases need, as they do for other replicas.
 func (s *Store) SetExternal(external bool) { s.external.Store(external) }
 
-// isShared tells whether others get what is written here, and take writes as well.
+// hasPeers reports whether other replicas or external databases receive this store's writes and
+// accept writes of their own.
 func (s *Store) isShared() bool { return s.grouped.Load() || s.external.Load() }
 
-// judgeArrival decides about a version from outside that is not new. It is false for one that is.
+// isOldExternal reports whether this replica already has, or once had, a version from outside the
+// group.
 //
-// The sender knows nothing of what is settled here, so a tombstone counts as long as it is there. After that, what this group has written itself is still recognized.
+// The sender does not know what is settled here, so a tombstone counts for as long as it is stored.
+// After it is purged, the writes of this group can still be recognized.
 func (w *write) judgeArrival(origin Origin, vector, previous changevector.Vector) (isOld bool) {
 	if !w.exists && !w.wasDeleted && !w.conflicted {
 		known, err := w.store.Known(w.tx)
 		w.err = err
-		if !origin.IsZero() { // a change of the lists does not bring back a body that was deleted here
+		if !origin.IsZero() { // a change of the extension lists must not bring back a body that was deleted here
 			vector, _ = changevector.Parse(origin.Vector)
 		}
 		return err != nil || hasWrites(known, vector) && !planted.Is(planted.ReviveOwn)
@@ -50,14 +54,17 @@ func (w *write) judgeArrival(origin Origin, vector, previous changevector.Vector
 	return false
 }
 
-// Sender is what is known of the group that a version comes from.
+// Sender describes the group that an external version comes from.
 type Sender struct {
-	Has        int64 // it has got the changes of this copy up to this etag
-	InConflict bool  // it has other versions beside this one
+	Has        int64 // the sender has received this replica's changes up to this etag
+	InConflict bool  // the sender has other versions that conflict with this one
 }
 
-// isMadeAnew tells whether a version from outside lacks the writes of the tombstone here although its group has had that. Then it was forgotten there before the document was written
-// again, and counts as forgotten here, too. A conflict would outlast it: the sender's next writes would all lack them. If the two are concurrent after all, their merge follows.
+// isRecreatedBySender reports whether an external version lacks the writes of the local tombstone,
+// although the sender's group has had that tombstone. The sender then purged the tombstone before
+// the document was created again, so it counts as purged here too. A conflict would not help,
+// because all later writes of the sender would also lack those writes. If the two are concurrent
+// after all, their merge arrives later.
 func (w *write) isMadeAnew(sender Sender, vector, previous changevector.Vector) bool {
 	if !w.wasDeleted || sender.InConflict {
 		return false
@@ -73,7 +80,7 @@ func (w *write) isMadeAnew(sender Sender, vector, previous changevector.Vector) 
 	if docrow.Etag(&row) > sender.Has && !slices.ContainsFunc(vector, hasHadBoth) {
 		return false
 	}
-	may, err := w.store.Forgettable(w.tx) // else other copies would see a conflict
+	may, err := w.store.Forgettable(w.tx) // unless the tombstone is settled, other replicas would see a conflict
 	if w.err = err; err != nil {
 		return false
 	}
@@ -82,13 +89,14 @@ func (w *write) isMadeAnew(sender Sender, vector, previous changevector.Vector) 
 	return isSettled
 }
 
-// hasWrites tells whether all writes in v are in known, wherever they were made.
+// hasWrites reports whether known includes all writes in v, whichever group made them.
 func hasWrites(known, v changevector.Vector) bool {
 	order := changevector.CompareVersions(v, known)
 	return order == changevector.Before || order == changevector.Equal
 }
 
-// mergeStates merges the vectors of two states of a document. Of holders only those stay whose fingerprint may be that of the result.
+// mergeStates merges the change vectors of two versions of a document. It keeps only the holder
+// entries whose fingerprint matches the result.
 func mergeStates(a, b changevector.Vector) changevector.Vector {
 	merged := changevector.Merge(a, b)
 	if !merged.HasCrossed() {
@@ -98,12 +106,13 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 	return slices.DeleteFunc(merged, func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && e.Etag != fingerprint })
 }
 
-// decisionsIn returns how far the decisions of clusters have come in two vectors. Indexes of different clusters cannot be compared, but their sum grows with each decision, and is the
-// same in all groups.
+// clusterTxRanks returns values that order two change vectors by their cluster-wide transactions.
+// The log indexes of different clusters cannot be compared, but their sum grows with each
+// transaction and is the same in all groups.
 //
 // A restored database also has indexes of two logs, and the original's may be the higher ones.
 // Builds before cluster version 6 compare only the highest, and all replicas must pick the same
-// winner, so the sum applies to them from that version on.
+// winner, so the sum applies to such a database only from that version on.
 func (s *Store) decisionsIn(a, b changevector.Vector) (inA, inB int64) {
 	if !s.StoresOrigins() && !a.HasCrossed() && !b.HasCrossed() || planted.Is(planted.RankOwnDecisions) {
 		return decisionIn(a), decisionIn(b)
@@ -112,7 +121,7 @@ func (s *Store) decisionsIn(a, b changevector.Vector) (inA, inB int64) {
 	return slices.DeleteFunc(a.Version(), isWrite).Sum(), slices.DeleteFunc(b.Version(), isWrite).Sum()
 }
 
-// isSameVersion tells whether two texts of change vectors have the same writes.
+// isSameVersion reports whether two change vectors, given as text, contain the same writes.
 func isSameVersion(a, b []byte) bool {
 	if bytes.Equal(a, b) {
 		return true
@@ -122,7 +131,9 @@ func isSameVersion(a, b []byte) bool {
 	return errA == nil && errB == nil && changevector.CompareVersions(x, y) == changevector.Equal
 }
 
-// savedVersion is savedAs for a revision that has the same writes under another text: it, or the one that is sought, has come from outside.
+// findRevisionByVersion is like findRevision, but matches a revision with the same writes under a
+// different change vector text. That happens when the stored or the requested revision came from
+// outside the group.
 func (s *Store) savedVersion(tx storage.Tx, id, text []byte) (found *table.Row, ok bool, err error) {
 	vector, err := changevector.Parse(string(text))
 	if err != nil {
@@ -139,7 +150,8 @@ func (s *Store) savedVersion(tx storage.Tx, id, text []byte) (found *table.Row, 
 	if len(version) == 0 {
 		return nil, false, nil
 	}
-	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, version.AppendText(nil)) { // without writes of this group, the version comes first in the text
+	// without writes of this group, the stored vector starts with the version
+	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, version.AppendText(nil)) {
 		if err != nil {
 			return nil, false, err
 		}
@@ -150,7 +162,8 @@ func (s *Store) savedVersion(tx storage.Tx, id, text []byte) (found *table.Row, 
 	return nil, false, nil
 }
 
-// recentVersion looks for a version among the revisions of a document, from the last one that was stored back to its predecessors.
+// findRecentRevision searches a document's revisions for a version, from the last one stored
+// backward. It gives up after olderRevisionsMax predecessors of that version.
 func (s *Store) recentVersion(tx storage.Tx, key []byte, version changevector.Vector) (found *table.Row, ok bool, err error) {
 	older := 0
 	for row, err := range s.revisions.Descend(tx, "", binary.BigEndian.AppendUint64(bytes.Clone(key), 1<<63)) {
@@ -169,7 +182,8 @@ func (s *Store) recentVersion(tx storage.Tx, key []byte, version changevector.Ve
 	return nil, false, nil
 }
 
-// VectorOfState returns the change vector of a document, or of its tombstone, if that has the same writes as version.
+// VectorForVersion returns the change vector of a document or its tombstone, if it contains the
+// same writes as version.
 func (s *Store) VectorOfState(tx storage.Tx, id string, version changevector.Vector) (v changevector.Vector, ok bool, err error) {
 	for _, t := range [...]*table.Table{s.documents, s.tombstones} {
 		row, there, err := t.Get(tx, appendFolded(nil, id))
@@ -183,7 +197,7 @@ func (s *Store) VectorOfState(tx storage.Tx, id string, version changevector.Vec
 	return nil, false, nil
 }
 
-// ForeignGone returns RemovedRevision.Gone as other groups get it.
+// ExternalRemovalScope converts RemovedRevision.Scope into the form that is sent to other groups.
 func ForeignGone(field []byte) ([]byte, error) {
 	g, err := decodeGone(field)
 	if err != nil {
@@ -194,25 +208,26 @@ func ForeignGone(field []byte) ([]byte, error) {
 	return g.append(nil), err
 }
 
-// IsHiLo tells whether an id is that of a document which says what numbers were given out.
+// IsHiLo reports whether id is the ID of a HiLo document.
 func IsHiLo(id string) bool {
 	return len(id) >= len(hiLoPrefix) && strings.EqualFold(id[:len(hiLoPrefix)], hiLoPrefix)
 }
 
-// RaiseHiLo takes over the highest number of such a document from outside, if it is higher than the one here. That is a write of this copy: every group writes these documents,
-// and their vectors would name them all.
+// RaiseHiLo adopts the maximum of an external HiLo document if it is higher than the local one. It
+// does so with an ordinary local write: every group writes these documents, so replicating them
+// would make their change vectors name all groups.
 func (s *Store) RaiseHiLo(tx *storage.WriteTx, id string, data jsondoc.Doc) error {
 	h, err := s.loadHiLo(tx, id[len(hiLoPrefix):])
 	if highest := hiLoOf(id, data); err == nil && highest > h.max {
 		return s.putHiLo(tx, h, highest)
 	}
 	if _, unfit := errors.AsType[*HiLoError](err); unfit {
-		return nil // it gives out no numbers until somebody repairs it
+		return nil // an invalid HiLo document issues no numbers until it is repaired
 	}
 	return err
 }
 
-// WithoutSchedules returns a document that neither expires nor is refreshed.
+// WithoutSchedules returns data without its @expires and @refresh metadata.
 func WithoutSchedules(data jsondoc.Doc) (_ jsondoc.Doc, err error) {
 	for _, name := range [...]string{"@expires", "@refresh"} {
 		for err == nil {

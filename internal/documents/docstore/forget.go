@@ -11,21 +11,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// forgottenKey is under which the tree of the store has the etag up to which tombstones and departures may be missing.
+// purgedKey is the key in the store tree for the etag up to which tombstones and departures may
+// have been purged.
 var forgottenKey = []byte("forgotten")
 
-// Traces are how many tombstones and departures were removed.
+// PurgeCounts holds the number of tombstones and departures that were purged.
 type Traces struct{ Tombstones, Departures int }
 
-// trace is what is left of a document that is gone.
+// deletionMarker is a tombstone or a departure that is about to be purged.
 type trace struct {
-	key, collectionKey []byte // key is the document's id in lower case
+	key, collectionKey []byte // key is the lower-case document ID
 	etag               int64
-	bytes              int64 // of a tombstone
-	undeleted          bool  // the tombstone stays, and its tentative delete is completed first
+	bytes              int64 // the row size of a tombstone
+	undeleted          bool  // the tombstone is kept for now, because its tentative delete must be completed first
 }
 
-// HasTraces says whether there is anything that Forget would remove.
+// HasPurgeable reports whether PurgeTombstones would remove anything.
 func (s *Store) HasTraces(tx storage.Tx, upto int64) (bool, error) {
 	graves, err := s.gravesUpto(tx, upto, 1)
 	if err != nil || len(graves) > 0 {
@@ -35,13 +36,18 @@ func (s *Store) HasTraces(tx storage.Tx, upto int64) (bool, error) {
 	return len(left) > 0, err
 }
 
-// CountTombstones counts the tombstones of deletes after an etag, without reading them.
+// CountTombstones counts the tombstones written after the given etag, without reading them.
 func (s *Store) CountTombstones(tx storage.Tx, after int64) (int64, error) {
 	return s.tombstones.CountFrom(tx, etagIndex, uint64(after)+1)
 }
 
-// Forget removes tombstones and departures of writes up to an etag, at most so many of each. Where there are other copies, tombstones stay until they are settled. To the documents this is no write. Whoever follows the store from an earlier etag
-// cannot learn any more of what was deleted, so all who do must have come that far; CollectionChanged and PrefixChanged say yes to them.
+// PurgeTombstones removes tombstones and departures with etags up to upto, at most limit of each.
+// If the database has other replicas, tombstones are kept until they are settled. Purging is not a
+// write of any document.
+//
+// A reader at an earlier etag can no longer learn of the purged deletes, so the caller must ensure
+// that all readers have passed upto. CollectionChanged and PrefixChanged report true for such an
+// etag.
 func (s *Store) Forget(tx *storage.WriteTx, upto int64, most int) (Traces, error) {
 	last, err := s.LastEtag(tx)
 	if err != nil {
@@ -97,8 +103,9 @@ func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []trace) ([]trac
 	return slices.DeleteFunc(tombstones, func(t trace) bool { return t.undeleted }), nil
 }
 
-// ForgottenIn is the etag of the newest trace that Gone does not yield any more for that collection; 0: none is known. Whoever has
-// not come so far can never learn of it.
+// PurgedEtagIn returns the etag of the newest purged tombstone or departure of a collection, or 0
+// if none is recorded. RemovedDocuments no longer yields it, so a reader at an earlier etag can
+// never learn of that removal.
 func (s *Store) ForgottenIn(tx storage.Tx, collection string) (int64, error) {
 	return countOf(tx, storeTree, forgottenInKey(collectionKey(collection)))
 }
@@ -107,7 +114,8 @@ func forgottenInKey(collectionKey []byte) []byte {
 	return slices.Concat(forgottenKey, []byte{0}, collectionKey)
 }
 
-// markForgottenIn notes the newest of the traces for each collection, and that of the tombstones for all documents.
+// markPurgedIn records the newest purged etag for each collection, and the newest purged tombstone
+// for all documents.
 func markForgottenIn(tx *storage.WriteTx, graves, left []trace) error {
 	newest := map[string]int64{}
 	for _, t := range slices.Concat(graves, left) {
@@ -124,10 +132,12 @@ func markForgottenIn(tx *storage.WriteTx, graves, left []trace) error {
 	return nil
 }
 
-// Forgotten is the etag up to which tombstones and departures may be missing; 0: all are there.
+// PurgedEtag returns the etag up to which tombstones and departures may have been purged, or 0 if
+// none were.
 func (s *Store) Forgotten(tx storage.Tx) (int64, error) { return countOf(tx, storeTree, forgottenKey) }
 
-// raise sets the etag under a key of the store, which never goes back: departures that are gone may be newer than upto.
+// raiseEtag sets the etag under a key of the store tree to upto, unless it is already higher. It
+// must never decrease, because departures that were purged earlier may be newer than upto.
 func raise(tx *storage.WriteTx, key []byte, upto int64) error {
 	before, err := countOf(tx, storeTree, key)
 	if err != nil || upto <= before {
@@ -140,7 +150,8 @@ func raise(tx *storage.WriteTx, key []byte, upto int64) error {
 	return tree.Put(key, etagKey(nil, upto))
 }
 
-// Forgettable returns what tells by its change vector whether a trace of a delete may go: where there are other copies, not before it is settled.
+// PurgeFilter returns a function that reports whether the deletion marker with a given change
+// vector may be purged. If the database has other replicas, the marker must be settled.
 func (s *Store) Forgettable(tx storage.Tx) (func(vector []byte) (bool, error), error) {
 	if !s.grouped.Load() {
 		return func([]byte) (bool, error) { return true, nil }, nil
@@ -152,7 +163,7 @@ func (s *Store) Forgettable(tx storage.Tx) (func(vector []byte) (bool, error), e
 	}, err
 }
 
-// gravesUpto returns the oldest tombstones.
+// purgeableTombstones returns up to limit of the oldest tombstones that may be purged.
 func (s *Store) gravesUpto(tx storage.Tx, upto int64, most int) (list []trace, err error) {
 	may, err := s.Forgettable(tx)
 	if err != nil {
@@ -196,7 +207,7 @@ func (s *Store) gravesUpto(tx storage.Tx, upto int64, most int) (list []trace, e
 	return list, nil
 }
 
-// departuresUpto returns departures, collection by collection.
+// purgeableDepartures returns up to limit departures with etags up to upto, ordered by collection.
 func departuresUpto(tx storage.Tx, upto int64, most int) (list []trace, err error) {
 	tree, ok := tx.Tree(departuresTree)
 	if !ok {
@@ -225,7 +236,8 @@ func forgetDeparture(tx *storage.WriteTx, d trace) error {
 	}
 	last, err := tx.WriteTree(lastDeparturesTree)
 	if err == nil {
-		_, err = last.Delete(append(bytes.Clone(d.collectionKey), d.key...)) // there is but one departure of a document from a collection
+		// a document has at most one departure per collection
+		_, err = last.Delete(append(bytes.Clone(d.collectionKey), d.key...))
 	}
 	return err
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Departures go collection by collection, and so newer ones may go before older ones. Whoever asks for changes after any that is gone is told that there are some.
+// Departures are purged collection by collection, so a newer one may be purged before an older one.
+// A reader at an etag before any purged departure must still see the collection as changed.
 func TestForget_NeverTellsLessThanBefore(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
@@ -18,7 +19,7 @@ func TestForget_NeverTellsLessThanBefore(t *testing.T) {
 			return err
 		})
 	}
-	for _, left := range []string{"Z", "A"} { // with etags 3 and 6
+	for _, left := range []string{"Z", "A"} { // the departures get the etags 3 and 6
 		put("in "+left, left)
 		f.MustUpdate(t, func(tx *storage.WriteTx) error {
 			_, _, err := f.store.Delete(tx, "in "+left, docstore.Any())

@@ -5,9 +5,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// What the documents of a database are on disk. The page docs/format/document.md says the same.
+// The on-disk format of documents, also described in docs/format/document.md.
 //
-// Two tables; the fields of their rows are described in package docrow.
+// Package docrow describes the fields of the rows in these tables.
 const (
 	documentsTable  = "documents"
 	tombstonesTable = "tombstones"
@@ -35,18 +35,18 @@ const (
 
 	etagIndex       = "etag"
 	collectionIndex = "collection"
-	vectorIndex     = "vector" // of revisions
+	vectorIndex     = "vector" // only in the revisions table
 )
 
-// The tree of collections, from lower-case name to a record:
+// The collections tree maps a lower-case collection name to this record:
 //
-//	off  bytes  what
-//	  0      1  version: 1, or 2 where bodies are compressed
+//	off  bytes  content
+//	  0      1  version: 1, or 2 if bodies are compressed
 //	  1      8  documents
 //	  9      8  tombstones
-//	 17      8  bytes of the documents' rows, without their headers
-//	 25      8  bytes of the tombstones' rows, without their headers
-//	 33      8  version 2 only: bytes that compression took off the bodies
+//	 17      8  bytes of the document rows, without their headers
+//	 25      8  bytes of the tombstone rows, without their headers
+//	 33      8  version 2 only: bytes saved by compressing the bodies
 //	  …      …  name as first written
 //
 // A collection with neither documents nor tombstones has no record.
@@ -64,12 +64,13 @@ const (
 	offPackedName     = 41
 )
 
-// The tree of what the store knows of itself has the index of the last decision of the cluster whose documents it has (8 bytes) and that
-// decision's id under the key "decision", the etag up to which tombstones may be missing (8 bytes) under "forgotten", and under "state":
+// The store tree holds the store's own state. The key "decision" has the index (8 bytes) and the ID
+// of the last applied cluster-wide transaction. The key "forgotten" has the etag (8 bytes) up to
+// which tombstones may have been purged. The key "state" has this record:
 //
-//	off  bytes  what
+//	off  bytes  content
 //	  0      1  version, 1
-//	  1      8  last etag given
+//	  1      8  last etag assigned
 //	  9      …  change vector of the database as text
 const (
 	storeTree    = "docstore"
@@ -80,27 +81,31 @@ const (
 	offVector   = 9
 )
 
-// stateKeyBytes is stateKey as trees want it.
+// stateKeyBytes is stateKey as bytes, for tree lookups.
 var stateKeyBytes = [...]byte{'s', 't', 'a', 't', 'e'}
 
-// Documents that name a time stand in a tree for each schedule; see dates.go.
+// Each schedule has a tree that indexes documents by their due time; see dates.go.
 
-// Beside the table of revisions there are three trees: how many revisions a document has (from its lower-case id), how many a collection
-// has with their bytes (from its lower-case name), as big-endian numbers of 8 bytes, and which of them are deletes (from the etag,
-// of 8 bytes, to the first field of the row).
+// The revisions table has three auxiliary trees. All numbers are big-endian and 8 bytes long.
+//   - revisionCountsTree maps a lower-case document ID to its number of revisions.
+//   - revisionCollectionsTree maps a lower-case collection name to the number and the total size of
+//     its revisions.
+//   - deletedTree maps the etag of each delete revision to the first field of its row.
 const (
 	revisionCountsTree      = "revision-counts"
 	revisionCollectionsTree = "revision-collections"
 	deletedTree             = "deleted-revisions"
 )
 
-// Which documents have left a collection without a tombstone, and when each of them last did; see gone.go.
+// These trees record the documents that left a collection without a tombstone, and when each last
+// did so; see departures.go.
 const (
 	departuresTree     = "departures"
 	lastDeparturesTree = "departures-by-id"
 )
 
-// Beside the table of versions in conflict there is a tree with how many a document has, as for revisions.
+// conflictCountsTree maps a lower-case document ID to its number of conflicting versions, in the
+// same format as revisionCountsTree.
 const conflictCountsTree = "conflict-counts"
 
 func newConflicts() *table.Table {

@@ -11,21 +11,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// Whoever follows a collection learns of deletes by tombstones. Some documents leave it without one: those that were deleted and then stored in another
-// collection, and those that came into conflict. The tree of departures says so, from the collection in lower case with a zero byte behind, and the etag of that
-// write, to the id in lower case. Documents in conflict leave a second departure under the zero byte alone: they are not among all documents either.
+// A reader of a collection learns of deletes from tombstones. But a document can leave a collection
+// without one: when it is deleted and then stored in another collection, or when it goes into
+// conflict. Such an event is recorded as a departure.
 //
-// Only the last departure of a document from a collection is kept, so that one that goes to and fro leaves no more than one that was deleted: whoever has not seen an earlier one
-// will see this.
+// The key in the departures tree is the lower-case collection name, a zero byte, and the etag of
+// the write. The value is the lower-case ID. A document in conflict gets a second departure under
+// the empty collection name, because it also leaves the set of all documents.
+//
+// Only a document's last departure from each collection is kept, so a document that moves back and
+// forth takes no more space than a deleted one. A reader that missed an earlier departure will see
+// the last one.
 
-// Gone is a document that is not in a collection any more.
+// RemovedDocument identifies a document that is no longer in a collection.
 type Gone struct {
-	ID   string // letters' case does not matter
-	Etag int64  // of the write that removed it, or that wrote it elsewhere
+	ID   string // in any casing
+	Etag int64  // the etag of the write that deleted or moved it
 }
 
-// Gone yields the documents that left a collection after afterEtag, in the order of etags; without a collection those that are not there at all. A document that has
-// come back since may be among them, under an etag before its own. The sequence ends at its first error.
+// RemovedDocuments yields the documents that left a collection after afterEtag, in etag order. An
+// empty collection name means the documents that no longer exist at all. A document that has
+// returned since may be included, with an etag below its current one. The sequence ends at the
+// first error.
 func (s *Store) Gone(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Gone, error] {
 	if afterEtag == math.MaxInt64 {
 		return func(func(Gone, error) bool) {}
@@ -45,7 +52,7 @@ func (s *Store) Gone(tx storage.Tx, collection string, afterEtag int64) iter.Seq
 	}
 }
 
-// tombstoneRows reads no more of tombstones than Gone needs.
+// tombstoneRows yields the tombstones for RemovedDocuments, decoding only their ID and etag.
 func (s *Store) tombstoneRows(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Gone, error] {
 	rows := s.tombstones.Ascend(tx, etagIndex, etagKey(nil, afterEtag+1))
 	if collection != "" {
@@ -67,14 +74,15 @@ func (s *Store) tombstoneRows(tx storage.Tx, collection string, afterEtag int64)
 	}
 }
 
-// departures are those of one collection that are left to be read.
+// departureCursor iterates over the departures of one collection.
 type departures struct {
 	cursor btree.Cursor
 	prefix []byte
 	more   bool
 }
 
-// departuresOf returns nil when there are none, as mostly.
+// departuresOf returns a cursor over a collection's departures after afterEtag, or nil if there are
+// none, which is the common case.
 func departuresOf(tx storage.Tx, collection string, afterEtag int64) *departures {
 	tree, ok := tx.Tree(departuresTree)
 	if !ok {
@@ -88,7 +96,8 @@ func departuresOf(tx storage.Tx, collection string, afterEtag int64) *departures
 	return d
 }
 
-// yieldBefore yields the departures below etag, all of them when that is negative. It is false when the sequence has ended.
+// yieldBefore yields the departures below etag, or all of them if etag is negative. It returns
+// false if the iteration must stop.
 func (d *departures) yieldBefore(etag int64, yield func(Gone, error) bool) bool {
 	for ; d.more; d.more = d.cursor.Next() {
 		k := d.cursor.Key()
@@ -111,7 +120,7 @@ func (d *departures) yieldBefore(etag int64, yield func(Gone, error) bool) bool 
 	return true
 }
 
-// leave notes that the write's document has left a collection without a tombstone.
+// recordDeparture records that the write's document has left a collection without a tombstone.
 func (w *write) leave(collectionKey []byte, etag int64) {
 	if w.err == nil {
 		w.err = putDeparture(w.tx, collectionKey, w.key, etag)

@@ -14,10 +14,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// follower knows a collection only by what InCollection and Gone tell it; "" is all documents.
+// follower tracks the documents of a collection using only InCollection and RemovedDocuments. The
+// collection "" means all documents.
 type follower struct {
 	collection       string
-	written, removed int64 // how far it has come
+	written, removed int64 // the etags up to which it has read
 	ids              map[string]bool
 }
 
@@ -42,7 +43,7 @@ func (f *follower) follow(t *rapid.T, store *docstore.Store, tx storage.Tx) {
 	}
 }
 
-// A document that goes to and fro leaves one departure in each collection, however often.
+// A document that moves back and forth leaves only one departure in each collection.
 func TestGone_KeepsLastDepartures(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
@@ -64,7 +65,8 @@ func TestGone_KeepsLastDepartures(t *testing.T) {
 	})
 }
 
-// Whoever looks now and then at what was written and what is gone knows what there is, whatever happened in between.
+// A reader that occasionally reads the written and the removed documents ends up with the correct
+// set, whatever happened in between.
 func TestGone_FollowersKnowWhatThereIs(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)

@@ -13,40 +13,44 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// HiLoCollection is where the documents are that say which numbers were given out.
+// HiLoCollection is the collection of the HiLo documents, which record the numbers issued for IDs.
 const HiLoCollection = "@hilo"
 
-// hiLoPrefix stands before the tag in the id of such a document.
+// hiLoPrefix precedes the tag in the ID of a HiLo document.
 const hiLoPrefix = "Raven/Hilo/"
 
-// hiLoMax is the one property that counts. Whatever else the document has is kept.
+// hiLoMax is the only property of a HiLo document that the store uses. Other properties are
+// preserved.
 const hiLoMax = "Max"
 
-// A range that lasted less than hiLoQuick was too small: asking so often costs more than unused numbers. One that lasted
-// more than hiLoSlow was larger than needed.
+// A range that a client used up in less than hiLoQuick was too small: such frequent requests cost
+// more than unused numbers. A range that lasted longer than hiLoSlow was larger than necessary.
 const (
 	hiLoQuick = 30 * time.Second
 	hiLoSlow  = 2 * time.Minute
 )
 
-// HiLoRequest asks for a range of numbers, from which a client makes ids without asking again.
+// HiLoRequest is a request for a range of numbers, from which a client generates IDs without
+// further requests.
 type HiLoRequest struct {
-	Tag         string    // what the ids begin with, such as "users"
-	LastSize    int64     // how large the client's last range was; 0: it had none
-	LastRangeAt time.Time // when it got that range; zero: never
-	LastMax     int64     // the highest number it has used or seen: none up to it is given again
+	Tag         string    // the ID prefix, such as "users"
+	LastSize    int64     // the size of the client's previous range; 0 if it had none
+	LastRangeAt time.Time // when the client got that range; zero if it had none
+	LastMax     int64     // the highest number that the client has used or seen; the new range starts above it
 }
 
-// HiLoRange is a range of numbers that no one else gets.
+// HiLoRange is a range of numbers reserved for one client.
 type HiLoRange struct {
-	Low, High int64 // both included
+	Low, High int64 // both inclusive
 	Size      int64 // the size of this range, to be sent back as LastSize
 	At        time.Time
 }
 
-// NextHiLo takes the next range for a tag. What was given out is kept in the document Raven/Hilo/<tag>.
+// NextHiLo issues the next range for a tag. The highest issued number is stored in the document
+// Raven/Hilo/<tag>.
 //
-// Errors: *InvalidIDError for an empty or unfit tag, *HiLoError, and those of Put.
+// It returns an *InvalidIDError for an empty or invalid tag, a *HiLoError, or one of the errors of
+// Put.
 func (s *Store) NextHiLo(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, error) {
 	h, err := s.loadHiLo(tx, r.Tag)
 	if err != nil {
@@ -116,8 +120,8 @@ func (s *Store) isReplicated(tx storage.Tx) (bool, error) {
 
 // issuedRange records the last range that this replica issued for a tag. It is not replicated.
 type issuedRange struct {
-	low, high int64 // both included
-	etag      int64 // of the write that stored high in the HiLo document
+	low, high int64 // both inclusive
+	etag      int64 // the etag of the write that stored high in the HiLo document
 }
 
 // issuedRangeBytes is the size of a stored issuedRange: its three fields, big-endian.
@@ -168,7 +172,8 @@ func (s *Store) putIssued(tx *storage.WriteTx, h hiLo, low, high int64) error {
 	return tree.Put(issuedKey(h.id), value)
 }
 
-// nextHiLoSize doubles the size for who comes back soon and halves it for who comes back late, within bounds.
+// nextHiLoSize returns the size of the next range. Within the limits, it doubles the size for a
+// client that used up its range quickly, and halves it for a slow one.
 func nextHiLoSize(r HiLoRequest, now time.Time) int64 {
 	size := min(max(r.LastSize, hiLoSizeMin), hiLoSizeMax)
 	if r.LastSize <= 0 {
@@ -183,16 +188,16 @@ func nextHiLoSize(r HiLoRequest, now time.Time) int64 {
 	return size
 }
 
-// hiLo is the document of one tag.
+// hiLo is the HiLo document of one tag.
 type hiLo struct {
 	id     string
 	exists bool
 	max    int64
 	etag   int64
-	data   jsondoc.Doc // in a page
+	data   jsondoc.Doc // points into a page
 }
 
-// loadHiLo reads the document of tag; when there is none its max is 0.
+// loadHiLo reads the HiLo document of tag. If the document does not exist, max is 0.
 func (s *Store) loadHiLo(tx storage.Tx, tag string) (hiLo, error) {
 	h := hiLo{id: hiLoPrefix + tag}
 	if tag == "" {
@@ -210,7 +215,7 @@ func (s *Store) loadHiLo(tx storage.Tx, tag string) (hiLo, error) {
 	return h, nil
 }
 
-// putHiLo stores that all numbers up to highest were given out.
+// putHiLo records that all numbers up to highest have been issued.
 func (s *Store) putHiLo(tx *storage.WriteTx, h hiLo, highest int64) error {
 	text := strconv.AppendInt(nil, highest, 10)
 	var data jsondoc.Doc

@@ -43,7 +43,7 @@ func TestNextHiLo_KeepsItsDocument(t *testing.T) {
 	if got := f.text("raven/hilo/USERS"); !strings.HasPrefix(got, `{"Max":32,"@metadata":{"@collection":"@hilo",`) {
 		t.Errorf("got %s", got)
 	}
-	// other content and metadata stay, and it still has no collection
+	// Other properties and metadata are preserved, and the document still has no collection.
 	f.mustPut("Raven/Hilo/orders", `{"note":"mine","Max":64,"@metadata":{"Raven-Node-Type":null,"k":1}}`)
 	f.wantRange(docstore.HiLoRequest{Tag: "orders"}, 65, 96)
 	if got := f.text("Raven/Hilo/orders"); !strings.HasPrefix(got, `{"note":"mine","Max":96,"@metadata":{"Raven-Node-Type":null,"k":1,"@change-vector":`) {
@@ -68,7 +68,7 @@ func TestNextHiLo_NeverGoesBack(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
-	f.mustPut("Raven/Hilo/users", `{"Max":10,"@metadata":{"@collection":"@hilo"}}`) // somebody edited it
+	f.mustPut("Raven/Hilo/users", `{"Max":10,"@metadata":{"@collection":"@hilo"}}`) // a user lowered Max
 	f.wantRange(docstore.HiLoRequest{Tag: "users", LastMax: 32}, 33, 64)
 	f.mustPut("Raven/Hilo/users", `{"Max":-5,"@metadata":{"@collection":"@hilo"}}`)
 	f.wantRange(docstore.HiLoRequest{Tag: "users", LastMax: -9}, 1, 32)
@@ -90,7 +90,7 @@ func TestNextHiLo_RefusesWhatCouldRepeatNumbers(t *testing.T) {
 	g(`{"Max":1.5}`)
 	g(`{"Max":9223372036854775807}`)
 	g(`{"Max":9223372036854775776}`)
-	f.mustPut("Raven/Hilo/users", `{"Max":9223372036854775775}`) // the last range there is
+	f.mustPut("Raven/Hilo/users", `{"Max":9223372036854775775}`) // the last possible range
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, math.MaxInt64-31, math.MaxInt64)
 	for _, tag := range []string{"", "a\\b", strings.Repeat("t", 600)} {
 		if _, err := f.nextHiLo(docstore.HiLoRequest{Tag: tag}); !errors.As(err, new(*docstore.InvalidIDError)) {
@@ -122,15 +122,15 @@ func TestReturnHiLo(t *testing.T) {
 			t.Errorf("return %d of %d: got %s, want Max %s", last, end, got, want)
 		}
 	}
-	g(34, 96, "64") // somebody has taken another range
+	g(34, 96, "64") // the range is not the last one issued
 	g(34, 32, "64")
 	g(20, 32, "64")
-	g(64, 64, "64") // nothing to give back
-	g(99, 64, "64") // nonsense
+	g(64, 64, "64") // no unused numbers
+	g(99, 64, "64") // last is outside the range
 	g(-1, 64, "64")
 	g(34, 64, "34")
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 35, 66)
-	f.returnHiLo("nobody", 1, 32) // has no document
+	f.returnHiLo("nobody", 1, 32) // a tag without a document
 	if got := f.text("Raven/Hilo/nobody"); got != "" {
 		t.Errorf("got %s, want no document", got)
 	}

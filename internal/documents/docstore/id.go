@@ -9,22 +9,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// separatorDefault stands between the parts of an id.
+// separatorDefault is the default separator between the parts of an ID.
 const separatorDefault = '/'
 
-// NoSeparator is the separator of a put whose id is complete: it stands at the end of none.
+// NoSeparator is the separator for a put whose ID is already complete. No valid ID ends with it.
 const NoSeparator = 1
 
-// idPlan is what a given id asks the server to do.
+// idPlan describes how the server completes a given ID.
 type idPlan uint8
 
 const (
 	idAsGiven  idPlan = iota
-	idFromEtag        // ends with the separator: number and node tag are appended
-	idRandom          // empty: a GUID
+	idFromEtag        // the ID ends with the separator: append the etag and the node tag
+	idRandom          // the ID is empty: generate a GUID
 )
 
-// planID checks an id given to Put and says what becomes of it. Errors are *InvalidIDError and *IdentityIDError.
+// planID validates an ID given to Put, and returns how to complete it. The error is an
+// *InvalidIDError or an *IdentityIDError.
 func planID(id string, separator byte) (idPlan, error) {
 	if id == "" {
 		return idRandom, nil
@@ -41,7 +42,7 @@ func planID(id string, separator byte) (idPlan, error) {
 	return idAsGiven, nil
 }
 
-// checkID refuses what no id may be.
+// checkID returns an *InvalidIDError if id is not a valid document ID.
 func checkID(id string) error {
 	if len(id) > IDBytesMax {
 		return &InvalidIDError{ID: strings.ToValidUTF8(id[:64], "") + "…", Why: "longer than 512 bytes", TooLong: true}
@@ -52,8 +53,8 @@ func checkID(id string) error {
 	return nil
 }
 
-// appendEtagID appends an id made by the server: prefix, the etag in 19 digits, so that ids sort as they were made, and
-// the node's tag, so that no other node makes the same.
+// appendEtagID appends a server-generated ID. It consists of prefix, the etag in 19 digits so that
+// IDs sort in creation order, and the node tag so that other nodes cannot generate the same ID.
 func appendEtagID(dst []byte, prefix string, etag int64, tag string) []byte {
 	dst = append(dst, prefix...)
 	var digits [19]byte
@@ -66,7 +67,8 @@ func appendEtagID(dst []byte, prefix string, etag int64, tag string) []byte {
 	return append(dst, tag...)
 }
 
-// FreeID completes prefix to an id as Put would if it came after skip other writes, and which no document has.
+// FreeID returns an unused ID with the given prefix, generated as Put would generate it after skip
+// other writes.
 func (s *Store) FreeID(tx storage.Tx, prefix string, skip int) (string, error) {
 	state, err := s.stateForWrite(tx)
 	if err != nil {
@@ -100,8 +102,9 @@ func appendGUID(dst []byte, r *rand.Rand) []byte {
 	return dst
 }
 
-// appendFolded appends s in the form in which ids and collections are compared.
+// appendFolded appends s in the lower-case form in which IDs and collection names are compared.
 func appendFolded[S string | []byte](dst []byte, s S) []byte { return docrow.AppendFolded(dst, s) }
 
-// Folded returns an id, or the name of a collection, in the lower case in which those are compared, and in which Parts knows documents.
+// Folded returns an ID or a collection name in the lower-case form in which they are compared.
+// ExtensionStore identifies documents by this form.
 func Folded(id string) []byte { return appendFolded(nil, id) }

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// server is what the fixture's store puts behind the client's metadata of the document that it writes first.
+// server is the metadata that the fixture's store appends after the client's for its first
+// document.
 const server = `"@change-vector":"A:1-` + databaseID + `","@id":"x","@last-modified":"2030-01-02T03:04:05.1234567Z"}`
 
 func TestAppendJSON_PutsMetadataIn(t *testing.T) {
@@ -34,19 +35,19 @@ func TestAppendJSON_PutsMetadataIn(t *testing.T) {
 	// empty metadata, at either end
 	g(`{"@metadata":{},"a":1}`, `{"@metadata":{`+server+`,"a":1}`)
 	g(`{"a":1,"@metadata":{}}`, `{"a":1,"@metadata":{`+server+`}`)
-	// the client's own keys stay, in their order, before the server's
+	// the client's properties keep their order, and precede the server's
 	g(`{"@metadata":{"@collection":"Users","@expires":"2040-01-01T00:00:00.0000000Z","Raven-Go-Type":null},"a":"\u0000"}`,
 		`{"@metadata":{"@collection":"Users","@expires":"2040-01-01T00:00:00.0000000Z","Raven-Go-Type":null,`+server+`,"a":"\u0000"}`)
 	g(`{"@metadata":{"@collection":"@empty"}}`, `{"@metadata":{`+server+`}`)
 	g(`{"@metadata":{"x":{"@id":"stays"}},"@id":"stays too"}`,
 		`{"@metadata":{"x":{"@id":"stays"},`+server+`,"@id":"stays too"}`)
-	// what the server owns is taken out, wherever it stands
+	// server-owned properties are removed, wherever they are in the metadata
 	g(`{"a":1,"@metadata":{"@id":"y","@collection":"Users","@change-vector":"B:1-x","@flags":"HasRevisions","k":[1,2],"@last-modified":5,`+
 		`"@attachments":[{"name":"n"}],"@counters":["c"],"@timeseries":["t"],"@index-score":1.5,"@spatial":{},"@projection":true,"@conflict":true,`+
 		`"@counters-snapshot":{},"@timeseries-snapshot":{}},"b":2}`,
 		`{"a":1,"@metadata":{"@collection":"Users","k":[1,2],`+server+`,"b":2}`)
 	g(`{"@metadata":{"\u0040id":"y"}}`, `{"@metadata":{`+server+`}`)
-	// null and the empty name are no collection
+	// null and the empty string mean no collection
 	g(`{"@metadata":{"@collection":null,"k":1}}`, `{"@metadata":{"k":1,`+server+`}`)
 	g(`{"@metadata":{"@collection":""}}`, `{"@metadata":{`+server+`}`)
 }
@@ -69,13 +70,14 @@ func TestAppendJSON_QuotesIDsAndFlags(t *testing.T) {
 	if got, want := string(d.AppendMetadataOnly(nil)), `{"@metadata":{`+server+`}}`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	// scripts and indexes compare collections, and have a name for none
+	// scripts and indexes compare collection names, so they see "@empty"
 	if got, want := string(d.AppendNamedMetadata(nil)), `{"@metadata":{`+server+`,"@collection":"@empty"}}`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }
 
-// Whatever stands in the metadata: what the client owns comes back in its order, and putting back what was read changes nothing.
+// Client-owned metadata comes back in its original order, and putting back a document that was read
+// changes nothing.
 func TestAppendJSON_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)

@@ -2,13 +2,15 @@ package docstore
 
 import "slices"
 
-// KeptConflicts says which documents stay in conflict when another copy has written a version without knowing of the one that is here. Otherwise the latest one wins. It must not be changed once a store has it.
+// KeptConflicts selects the documents that go into conflict when another replica sends a concurrent
+// version. For all other documents, the latest version wins. It must not be modified after it is
+// passed to a store.
 type KeptConflicts struct {
 	All         bool
-	Collections []string // in any casing
+	Collections []string // case-insensitive
 }
 
-// SetKeptConflicts replaces that; nil keeps none.
+// SetKeptConflicts sets which conflicts the store keeps. nil keeps none.
 func (s *Store) SetKeptConflicts(k *KeptConflicts) {
 	if k != nil {
 		folded := &KeptConflicts{All: k.All}
@@ -20,7 +22,8 @@ func (s *Store) SetKeptConflicts(k *KeptConflicts) {
 	s.kept.Store(k)
 }
 
-// keepsConflict tells whether two versions both stay. What the cluster has decided, and numbers that were given out, have an order of their own.
+// keepsConflict reports whether two concurrent versions are both kept as a conflict. Cluster-wide
+// transactions and HiLo documents have their own order, so they are always resolved automatically.
 func (w *write) keepsConflict(in Incoming, p *plan) bool {
 	k := w.store.kept.Load()
 	if k == nil || p.same || p.mine.deleted && p.others.deleted || p.mine.decision != p.others.decision || p.mine.hiLo+p.others.hiLo > 0 || p.areBookkeeping() {

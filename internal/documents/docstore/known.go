@@ -7,16 +7,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Keys under which the tree of the store has two vectors, as the text of a change vector.
+// The keys of two change vectors in the store tree. Both are stored as text.
 var (
-	knownKey   = []byte("known")   // what this copy has of what was written on others
-	settledKey = []byte("settled") // what all copies have: nobody sends anything older any more
+	knownKey   = []byte("known")   // the writes of other replicas that this replica has
+	settledKey = []byte("settled") // the writes that all replicas have; nothing older will be sent again
 )
 
-// Settled returns what every copy is known to have, and to have had when it sent what has come from it last. A tombstone of which all is in it is of no use any more: whatever else comes is newer.
+// SettledVector returns the writes that every replica is known to have, and already had when it
+// sent its last batch to this replica. A tombstone that the vector includes is no longer needed,
+// because any version that arrives later is newer.
 func (s *Store) Settled(tx storage.Tx) (changevector.Vector, error) { return vectorAt(tx, settledKey) }
 
-// Settle adds to that.
+// AdvanceSettled merges v into the settled vector.
 func (s *Store) Settle(tx *storage.WriteTx, v changevector.Vector) error {
 	settled, err := s.Settled(tx)
 	if err != nil {
@@ -25,7 +27,9 @@ func (s *Store) Settle(tx *storage.WriteTx, v changevector.Vector) error {
 	return addVector(tx, settledKey, settled, v)
 }
 
-// Known returns up to which etag this copy has what was written on each: every write up to it, or a later state of the same thing.
+// KnownVector returns, for each replica including this one, the etag up to which this replica has
+// its writes. For every write up to that etag, this replica has either the write or a later state
+// of the same item.
 func (s *Store) Known(tx storage.Tx) (changevector.Vector, error) {
 	known, err := vectorAt(tx, knownKey)
 	if err != nil {
@@ -54,13 +58,13 @@ func vectorAt(tx storage.Tx, key []byte) (changevector.Vector, error) {
 	return v, nil
 }
 
-// isKnown tells whether this copy has all writes in v, or had them.
+// isKnown reports whether this replica has, or once had, all writes in v.
 func (s *Store) isKnown(tx storage.Tx, v changevector.Vector) (bool, error) {
 	known, err := s.Known(tx)
 	return err == nil && Contains(known, v), err
 }
 
-// Learn notes that this copy has all that v says. It never forgets anything.
+// AdvanceKnown records that this replica has all writes in v. The known vector never decreases.
 func (s *Store) Learn(tx *storage.WriteTx, v changevector.Vector) error {
 	known, err := vectorAt(tx, knownKey)
 	if err != nil {

@@ -4,36 +4,46 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 )
 
-// Bounds. Passing one of the first two is an error of kind TooLarge.
+// Limits. Exceeding one of the first two is an error of kind TooLarge.
 const (
-	// IDBytesMax bounds an id as given, in bytes of UTF-8.
+	// IDBytesMax limits the length of an ID as given, in UTF-8.
 	IDBytesMax = docrow.IDBytesMax
-	// CollectionBytesMax bounds the name of a collection, which stands in the key of an index with the etag.
+	// CollectionBytesMax limits the length of a collection name, which must fit into an index key
+	// together with an etag.
 	CollectionBytesMax = 512
-	// DecidedWritesMax bounds the documents of one decision of the cluster. Change vectors count by it: it never changes.
+	// ClusterTxWritesMax limits the documents in one cluster-wide transaction. Stored change
+	// vectors depend on its value, so it must never change.
 	DecidedWritesMax = 1 << 16
-	// hiLoSizeMax bounds a range of ids given to one client: what a client that never comes back can waste at once.
+	// hiLoSizeMax limits the size of a HiLo range, and so the numbers that a client can waste at
+	// once by never returning.
 	hiLoSizeMax = 1 << 20
-	// hiLoSizeMin is the first range and the smallest: one request for 32 documents.
+	// hiLoSizeMin is the initial and minimum size of a HiLo range: one request for 32 documents.
 	hiLoSizeMin = 32
 
-	// longBytesMin is the shortest body that is compressed although nobody asked for it. Below it the gain is small, and most documents are.
+	// autoCompressBytesMin is the smallest body that is compressed without a policy. Most documents
+	// are smaller, and compressing them would gain little.
 	longBytesMin = 2 << 10
 
-	// conflictRevisionsKept is how many revisions a document keeps of its conflicts when nothing is configured. Age plays no part: a storm of conflicts would fill the disk within it.
+	// conflictRevisionsKept is the default number of conflict revisions that a document keeps.
+	// There is no minimum age, because a burst of conflicts could fill the disk within it.
 	conflictRevisionsKept = 1024
 
-	// olderRevisionsMax is how many predecessors of a revision are passed in search of it under another text. One that has overtaken more may be stored twice.
+	// olderRevisionsMax limits the predecessors that findRecentRevision skips. A revision that has
+	// overtaken more of them may be stored twice.
 	olderRevisionsMax = 32
 
-	// keptVectorBytesMax is the longest change vector that an index of revisions surely takes.
+	// revisionVectorBytesMax is the longest change vector that is certain to fit into the index of
+	// revisions.
 	keptVectorBytesMax = 2000
 
-	// namesMax bounds the names of collections kept in memory. Further ones are made anew for each document read.
+	// namesMax limits the cached collection names. Further names are allocated each time a document
+	// is read.
 	namesMax = 1024
-	// scratchBytesMax is how much memory a store keeps from one write to the next. What huge documents need is given back.
+	// scratchBytesMax limits the size of a buffer that a store keeps between writes. Larger
+	// buffers, needed for huge documents, are released.
 	scratchBytesMax = 1 << 20
 
-	// touchedMax is how many collections TakeTouched names; whoever writes more of them at once wakes all who follow any.
+	// touchedMax limits the collections that TakeTouched lists. Writing to more at once wakes the
+	// readers of all collections.
 	touchedMax = 32
 )

@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// LookupsMax is how many documents are looked up together at most.
+// LookupsMax is the maximum number of documents in one batched lookup.
 const LookupsMax = table.LookupsMax
 
-// Lookups are documents that are looked up together, which takes a fraction of the time that they take one by one.
+// Lookups looks up a batch of documents, in a fraction of the time that individual lookups take.
 type Lookups struct {
 	store *Store
 	tx    storage.Tx
@@ -21,14 +21,15 @@ type Lookups struct {
 
 var lookups = sync.Pool{New: func() any { return new(Lookups) }}
 
-// Lookups returns none yet, in a transaction that must not write while they are used. Release gives their memory to the next caller.
+// Lookups returns an empty batch from a pool. tx must not write while the batch is in use. Call
+// Release to return it to the pool.
 func (s *Store) Lookups(tx storage.Tx) *Lookups {
 	l := lookups.Get().(*Lookups)
 	l.store, l.tx = s, tx
 	return l
 }
 
-// Find looks up the documents called ids, LookupsMax at most, in place of those before. It keeps the slice.
+// Find looks up at most LookupsMax documents, replacing the previous results. It retains ids.
 func (l *Lookups) Find(ids []string) {
 	l.ids, l.keys = ids, l.keys[:0]
 	for i, id := range ids {
@@ -39,7 +40,7 @@ func (l *Lookups) Find(ids []string) {
 	l.store.documents.GetMany(l.tx, &l.rows, len(ids))
 }
 
-// Get is Store.Get of the id at place i. A body that is compressed takes its memory only now.
+// Get is like Store.Get for the ID at index i. A compressed body is decompressed only now.
 func (l *Lookups) Get(i int) (Document, bool, error) {
 	var row table.Row
 	if !l.store.documents.Found(&l.rows, i, &row) {
@@ -49,9 +50,9 @@ func (l *Lookups) Get(i int) (Document, bool, error) {
 	return d, err == nil, err
 }
 
-// Release ends the use of l.
+// Release returns l to the pool. The caller must not use it afterwards.
 func (l *Lookups) Release() {
-	clear(l.keys[:cap(l.keys)]) // ids may be secret
+	clear(l.keys[:cap(l.keys)]) // IDs may be confidential
 	l.store, l.tx, l.ids = nil, nil, nil
 	lookups.Put(l)
 }

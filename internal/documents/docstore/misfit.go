@@ -6,7 +6,8 @@ import (
 	"fmt"
 )
 
-// Misfit says why a configuration cannot be read, in the words of JSON and not of Go.
+// DescribeJSONError describes an error from decoding a configuration in terms of JSON types instead
+// of Go types.
 func Misfit(err error) string {
 	e, ok := errors.AsType[*json.UnmarshalTypeError](err)
 	if !ok {

@@ -20,12 +20,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// model is what a store should hold, in the simplest form.
+// model is the expected content of a store, kept in plain maps.
 type model struct {
 	etag       int64
-	documents  map[string]docstore.Document // by lower-case id
+	documents  map[string]docstore.Document // by lowercase ID
 	tombstones map[string]docstore.Tombstone
-	names      map[string]string // of collections, by lower case
+	names      map[string]string // collection names, by their lowercase form
 }
 
 func (m model) clone() model {
@@ -33,19 +33,20 @@ func (m model) clone() model {
 	return m
 }
 
-// machine is a store beside its model.
+// machine is the rapid state machine. It applies each operation to a store and to its model.
 type machine struct {
 	*fixture
 	model
 }
 
-// ids and collections are so few that casings meet.
+// There are only a few IDs and collections, so that names that differ only in case collide often.
 var (
 	drawID         = rapid.SampledFrom([]string{"users/1", "Users/1", "users/2", "USERS/3", "orders/1", "orders/É", "orders/é", "u"})
 	drawCollection = rapid.SampledFrom([]string{"Users", "users", "Orders", "", "@empty"})
 )
 
-// nextVector is what a write makes of nothing, or of a vector of this node alone.
+// nextVector returns the change vector of a write at the current etag. In the model, no other
+// replica writes.
 func (m *model) nextVector() string { return vector(strconv.FormatInt(m.etag, 10)) }
 
 func (s *machine) put(t *rapid.T, tx *storage.WriteTx) {
@@ -96,7 +97,7 @@ func (s *machine) put(t *rapid.T, tx *storage.WriteTx) {
 	s.forgetNames()
 }
 
-// extend sets one of the lists, or takes it away.
+// extend sets or removes one of a document's extension lists.
 func (s *machine) extend(t *rapid.T, tx *storage.WriteTx) {
 	id := drawID.Draw(t, "id")
 	list := rapid.SampledFrom([][]byte{nil, []byte(`[]`), []byte(`["a","b"]`)}).Draw(t, "list")
@@ -120,7 +121,7 @@ func (s *machine) extend(t *rapid.T, tx *storage.WriteTx) {
 	s.documents[strings.ToLower(id)] = want
 }
 
-// takeEtag takes one for a row of somebody else.
+// allocateEtag allocates an etag for a row that another store writes.
 func (s *machine) takeEtag(t *rapid.T, tx *storage.WriteTx) {
 	s.etag++
 	if etag, vector, err := s.store.TakeEtag(tx); etag != s.etag || string(vector) != s.nextVector() || err != nil {
@@ -128,7 +129,7 @@ func (s *machine) takeEtag(t *rapid.T, tx *storage.WriteTx) {
 	}
 }
 
-// nameOf returns the name under which a collection is kept.
+// storedCollectionName returns the spelling under which a collection is stored.
 func (m *model) nameOf(given string) string {
 	if given == "" {
 		given = docstore.EmptyCollection
@@ -136,7 +137,7 @@ func (m *model) nameOf(given string) string {
 	return cmp.Or(m.names[strings.ToLower(given)], given)
 }
 
-// forgetNames drops the collections that nothing is in any more.
+// dropUnusedCollections drops the collections that have neither documents nor tombstones.
 func (m *model) forgetNames() {
 	used := map[string]string{}
 	for _, d := range m.documents {
@@ -153,7 +154,7 @@ func (s *machine) drawExpected(t *rapid.T, old docstore.Document, exists bool) (
 	case "missing":
 		return docstore.Missing(), !exists
 	case "right":
-		return docstore.At(old.ChangeVector), true // "" is Missing, which is right
+		return docstore.At(old.ChangeVector), true // At("") equals Missing, which matches here
 	case "wrong":
 		return docstore.At(vector("0")), false
 	}
@@ -181,7 +182,7 @@ func (s *machine) delete(t *rapid.T, tx *storage.WriteTx) {
 	}
 }
 
-// bury deletes a document of the model.
+// deleteFromModel replaces a document of the model with a tombstone.
 func (s *machine) bury(key string) {
 	old := s.documents[key]
 	s.etag++
@@ -202,7 +203,7 @@ func (s *machine) deletePrefix(t *rapid.T, tx *storage.WriteTx) {
 	}
 }
 
-// sorted returns the model's documents that pass keep, ordered by less.
+// sorted returns the model's documents that pass keep, sorted by order.
 func (m *model) sorted(keep func(docstore.Document) bool, order func(a, b docstore.Document) int) []docstore.Document {
 	var list []docstore.Document
 	for _, d := range m.documents {
@@ -243,7 +244,7 @@ func wantSeq[T any](t *rapid.T, what string, seq iter.Seq2[T, error], want []T) 
 	}
 }
 
-// wantSame compares all that can be read.
+// checkAgainstModel compares the results of all read methods with the model.
 func (s *machine) wantSame(t *rapid.T, tx storage.Tx) {
 	after := rapid.Int64Range(-1, s.etag+1).Draw(t, "after")
 	since := func(d docstore.Document) bool { return d.Etag > after }
@@ -274,7 +275,8 @@ func (s *machine) wantSame(t *rapid.T, tx storage.Tx) {
 	}
 }
 
-// sortedTombstones returns the model's tombstones of a collection ("": of all) after an etag, oldest first.
+// sortedTombstones returns the model's tombstones after an etag, oldest first. An empty collection
+// name selects all collections.
 func (m *model) sortedTombstones(collection string, after int64) []docstore.Tombstone {
 	var list []docstore.Tombstone
 	for _, ts := range m.tombstones {

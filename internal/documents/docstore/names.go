@@ -2,13 +2,13 @@ package docstore
 
 import "sync/atomic"
 
-// names keeps the names of collections as strings, so that reading a document does not make one each time. Readers take
-// no lock: the map is replaced whole, never changed.
+// nameCache interns collection names, so that reading a document does not allocate one each time.
+// The map is copy-on-write, so readers need no lock.
 type names struct {
 	known atomic.Pointer[map[string]string]
 }
 
-// of returns b as a string.
+// intern returns b as a string, from the cache if possible.
 func (n *names) of(b []byte) string {
 	known := n.known.Load()
 	if known != nil {
@@ -21,7 +21,8 @@ func (n *names) of(b []byte) string {
 	return s
 }
 
-// add puts s beside what was known. When somebody else was quicker it is left out: the next reader tries again.
+// add publishes a copy of known with s added. If another goroutine has replaced the map meanwhile,
+// s is dropped, and the next reader tries again.
 func (n *names) add(known *map[string]string, s string) {
 	next := map[string]string{s: s}
 	if known != nil {

@@ -2,11 +2,13 @@ package docstore
 
 import "github.com/rookerydb/rookery/internal/documents/changes"
 
-// NoteChanges makes each Put and Delete append what it did to list, also those that another method of the store makes. nil ends
-// that. Like a write it is for the one writer; what a transaction that is dropped did stays in the list.
+// RecordChangesTo makes every Put and Delete append a change event to list, including the writes
+// that other methods of the store make. nil stops the recording. The events of a transaction that
+// is rolled back remain in the list. Only the writer may call it.
 func (s *Store) NoteChanges(list *[]changes.Change) { s.noted = list }
 
-// Note appends a change to the list of NoteChanges, if there is one: for those who write what belongs to documents.
+// RecordChange appends an event to the list set by RecordChangesTo, if there is one. It is for code
+// that writes extensions.
 func (s *Store) Note(c changes.Change) {
 	if s.noted != nil {
 		*s.noted = append(*s.noted, c)

@@ -26,9 +26,9 @@ import (
 // Origin identifies the user's write that a version derives from.
 type Origin = docrow.Origin
 
-// A write outranks the version before it by at least this many ticks. A change of the lists adds
-// none. A user's write leaves room for all that the server may derive from the previous version,
-// even if the writer's clock is behind.
+// A write outranks the version before it by at least this many ticks. A change of the extension
+// lists adds none. A user's write leaves a gap for every version that the server may derive from
+// the previous one, even if the writer's clock is behind.
 const (
 	automaticTicks  = 1
 	resolutionTicks = 3 // more than a refresh and an expiration of one of the conflicting versions
@@ -64,14 +64,14 @@ func IsObsolete(v, other *Version) bool {
 		!containsText(v.ChangeVector, originOfVersion(other).Vector)
 }
 
-// containsText reports whether all writes in the change vector part are in whole.
+// containsVectorText reports whether all writes in the change vector part are in whole.
 func containsText(whole, part string) bool {
 	a, errA := changevector.Parse(whole)
 	b, errB := changevector.Parse(part)
 	return errA == nil && errB == nil && hasWrites(a, b)
 }
 
-// mergeTexts merges two change vectors that have been parsed before.
+// mergeVectorTexts merges two change vectors that are known to be valid.
 func mergeTexts(a, b string) string {
 	x, _ := changevector.Parse(a)
 	y, _ := changevector.Parse(b)
@@ -89,8 +89,8 @@ func localOrigin(o Origin, vector changevector.Vector) changevector.Vector {
 	return origin
 }
 
-// loadRank notes the time and the origin of a row that the write replaces. Of conflicting
-// versions, the highest values count.
+// loadRank records the time and the origin of a row that the write replaces. For conflicting
+// versions, it keeps the highest times.
 func (w *write) loadRank(flags, timeField []byte) {
 	ticks := int64(binary.BigEndian.Uint64(timeField))
 	rankTicks := ticks
@@ -105,12 +105,12 @@ func (w *write) loadRank(flags, timeField []byte) {
 	w.oldRankTicks = rankTicks
 }
 
-// replacesShared reports whether the write replaces a version that other replicas may have.
+// replacesReplicated reports whether the write replaces a version that other replicas may have.
 func (w *write) replacesShared() bool {
 	return (w.exists || w.wasDeleted || w.conflicted) && w.store.isShared()
 }
 
-// rankTicksMin returns the lowest rank that a user's write may have if replacesShared is true.
+// rankTicksMin returns the lowest rank that a user's write may have if replacesReplicated is true.
 func (w *write) rankTicksMin() int64 {
 	if w.store.origins.Load() {
 		return w.oldRankTicks + userTicks
@@ -146,7 +146,7 @@ func (w *write) stampOrigin() {
 	w.origin.Tentative = w.automatic && w.verb == verbDelete && !w.origin.IsZero() && w.store.isShared()
 }
 
-// decisionOrigin returns the origin of a cluster-wide write. Each replica merges the change vector
+// clusterTxOrigin returns the origin of a cluster-wide write. Each replica merges the change vector
 // of its own previous version into the write, but only the transaction is the user's.
 func (w *write) decisionOrigin() Origin {
 	if len(ordinaryWrites(string(w.previous))) == 0 {

@@ -7,7 +7,7 @@ import (
 )
 
 // DeleteOutput deletes a document that an index has written, and reports whether it did. A document
-// that a user has written under the same ID stays, unless it is in collection, which the index
+// that a user has written under the same ID is kept, unless it is in collection, which the index
 // owns. The index of each replica deletes its own output, so that tombstone is not replicated.
 func (s *Store) DeleteOutput(tx *storage.WriteTx, id, collection string) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, Any())

@@ -2,57 +2,67 @@ package docstore
 
 import "github.com/rookerydb/rookery/internal/storage"
 
-// Parts keeps what documents have besides their bodies, in tables of its own. The store calls it in the middle of a write, so it must not
-// call methods of the store that write. What it gets lies in memory that is valid until it returns.
+// ExtensionStore stores the attachments, counters and time series of documents in its own tables.
+// The document store calls it in the middle of a write, so it must not call the store's writing
+// methods. Its arguments are valid only until it returns. key is always a lower-case document ID.
 type Parts interface {
-	// Dropped tells that the document with this lower-case id is deleted, and had e. It is called for every document: one without lists may
-	// have had something that is remembered. What other replicas have to learn of that is written with etags from stamps; nil says that the delete was
-	// made on another replica, which tells of it.
+	// OnDocumentDeleted is called when a document with the extension lists e is deleted. It is
+	// called for every document, because one without lists may still have records of earlier
+	// extensions. Deletes that must be replicated take their etags from stamps. stamps is nil if
+	// the document was deleted on another replica, which replicates those deletes itself.
 	Dropped(tx *storage.WriteTx, key []byte, e Extensions, stamps Stamps) error
-	// Found returns the lists of what is there before the document with this lower-case id, which is about to be made: other replicas have sent it ahead, or added it when they did
-	// not know yet that an earlier document was deleted. Attachments are not among it.
+	// ExistingExtensions returns the lists of the counters and time series that are already stored
+	// for a document that is about to be created. Other replicas may have sent them before the
+	// document, or added them concurrently with the delete of an earlier document. The result does
+	// not include attachments.
 	Found(tx storage.Tx, key []byte) (Extensions, error)
 	// AttachmentList returns the list of the attachments stored under this lower-case ID, or nil.
 	AttachmentList(tx storage.Tx, key []byte) ([]byte, error)
 	// Remains examines the counters and time series stored under this lower-case ID.
 	Remains(tx storage.Tx, key []byte, isSettled RowFilter) (Remains, error)
-	// Revived tells that there is a document again under this lower-case id, written here, which has no attachments. What other replicas had attached to the deleted one is of no use any more.
+	// OnDocumentRecreated is called when a local write recreates a deleted document without
+	// attachments. Attachments that other replicas had added to the deleted document are no longer
+	// needed.
 	Revived(tx *storage.WriteTx, key []byte) error
-	// Vanished tells that the tombstone of the document with this lower-case id is removed. What tells that parts of it were deleted goes with it.
+	// OnTombstonePurged is called when a document's tombstone is purged. The records of its deleted
+	// extensions can be removed with it.
 	Vanished(tx *storage.WriteTx, key []byte) error
-	// Kept tells that a revision is made of the document, which has e, and in it a list. It returns what the revision says of that in its metadata, and how many etags
-	// what it holds takes, behind that of the revision.
+	// OnRevisionAdded is called when a revision is made of a document that has at least one
+	// extension list in e. It returns the lists to store in the revision's metadata, and the number
+	// of etags after the revision's own that the retained extensions take.
 	Kept(tx *storage.WriteTx, key []byte, e Extensions) (kept Extensions, etags int64, err error)
-	// Forgotten tells that a revision is removed for which Kept returned e.
+	// OnRevisionRemoved is called when a revision is removed. e is the value that OnRevisionAdded
+	// returned for it.
 	Forgotten(tx *storage.WriteTx, e Extensions) error
 }
 
-// Stamps gives etags in the middle of a write.
+// Stamper allocates etags in the middle of a write.
 type Stamps interface {
-	// StampPart returns the next etag, and the change vector of a write with it.
+	// NextStamp returns the next etag, and the change vector of a write with that etag.
 	StampPart() (etag int64, vector []byte, err error)
 }
 
-// StampPart implements Stamps.
+// NextStamp allocates an etag for an extension row within the write.
 func (w *write) StampPart() (etag int64, vector []byte, err error) {
 	w.state.etag++
 	vector, err = w.store.appendVector(nil, nil, w.state.etag)
 	return w.state.etag, vector, err
 }
 
-// dropParts tells who keeps them that the document's extensions go with it.
+// deleteExtensions notifies the extension store that the document is deleted.
 func (w *write) dropParts() {
 	if w.err != nil || w.store.parts == nil {
 		return
 	}
 	var stamps Stamps = w
-	if w.verb == verbApply { // this replica may have more than the delete has seen
+	if w.verb == verbApply { // this replica may have changes that the remote delete has not seen
 		stamps = nil
 	}
 	w.err = w.store.parts.Dropped(w.tx, w.key, w.extensions, stamps)
 }
 
-// findParts has a document that is made tell of what was there before it.
+// loadExistingExtensions adds the counters and time series that are already stored to the lists of
+// a new document.
 func (w *write) findParts() {
 	if w.err != nil || w.exists || w.store.parts == nil {
 		return
@@ -64,7 +74,8 @@ func (w *write) findParts() {
 	}
 }
 
-// keepParts returns what a revision says of e.
+// retainExtensions retains the extensions in e for a revision, and returns the lists that the
+// revision stores.
 func (w *write) keepParts(e Extensions) Extensions {
 	if w.err != nil || w.store.parts == nil || e.Flags() == 0 {
 		return e
@@ -75,7 +86,7 @@ func (w *write) keepParts(e Extensions) Extensions {
 	return kept
 }
 
-// forgetParts lets go of what a revision held.
+// releaseExtensions releases the extensions that a revision retained.
 func (w *write) forgetParts(e Extensions) {
 	if w.err == nil && w.store.parts != nil && e.Flags() != 0 {
 		w.err = w.store.parts.Forgotten(w.tx, e)

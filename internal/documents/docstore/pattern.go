@@ -5,11 +5,12 @@ import (
 	"unicode/utf8"
 )
 
-// pattern is a list of alternatives with wildcards: "*" stands for any run of characters, "?" for exactly one. It
-// is in lower case, and so must be what it is compared with.
+// pattern is a list of alternatives with wildcards: "*" matches any sequence of characters, and "?"
+// matches exactly one. A pattern is in lower case, and its input must be too.
 type pattern []string
 
-// parsePattern splits text at "|" and folds it. Empty alternatives count for nothing, and no alternative at all is nil.
+// parsePattern splits text at "|" and converts it to lower case. It skips empty alternatives, and
+// returns nil if none remain.
 func parsePattern(text string) pattern {
 	var p pattern
 	for alternative := range strings.SplitSeq(text, "|") {
@@ -20,7 +21,7 @@ func parsePattern(text string) pattern {
 	return p
 }
 
-// matches says whether one of the alternatives is the whole of s.
+// matches reports whether any alternative matches all of s.
 func (p pattern) matches(s []byte) bool {
 	for _, alternative := range p {
 		if matchWildcards(alternative, s) {
@@ -30,12 +31,12 @@ func (p pattern) matches(s []byte) bool {
 	return false
 }
 
-// matchWildcards compares from left to right. When it fails it goes back to the last "*" only, and lets that one take a
-// character more: earlier ones need not be tried again, since the last can take whatever they could. So the time is
-// at most len(p)*len(s).
+// matchWildcards matches from left to right. On a mismatch it backtracks only to the last "*", and
+// lets it consume one more character. Earlier stars need no retry, because the last one can consume
+// anything that they could. The running time is therefore at most len(p)*len(s).
 func matchWildcards(p string, s []byte) bool {
 	i, j := 0, 0
-	star, taken := -1, 0 // after the last "*" in p; where what it took ends in s
+	star, taken := -1, 0 // the position after the last "*" in p, and the end of its match in s
 	for j < len(s) {
 		_, width := utf8.DecodeRune(s[j:])
 		switch {

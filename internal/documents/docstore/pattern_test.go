@@ -17,33 +17,33 @@ func TestPattern_Matches(t *testing.T) {
 			t.Errorf("%q on %q: got %v, want %v", text, s, got, want)
 		}
 	}
-	// "*" takes any run, the empty one too
+	// "*" matches any sequence of characters, including the empty one.
 	f("1*", "1", true)
 	f("1*", "123", true)
 	f("1*", "21", false)
 	f("*", "", true)
 	f("*a*b", "xaxaxb", true)
 	f("*a*b", "xaxaxbx", false)
-	// "?" takes one character, not one byte
+	// "?" matches one character, not one byte.
 	f("2?", "23", true)
 	f("2?", "2", false)
 	f("2?", "2é", true)
 	f("2??", "2é", false)
-	// alternatives, of which empty ones count for nothing
+	// "|" separates alternatives. Empty alternatives are ignored.
 	f("1*|2?", "29", true)
 	f("1*|2?", "299", false)
 	f("1||2", "", false)
 	f("|", "", false)
-	// casing does not matter
+	// Matching is case-insensitive.
 	f("ANN*", "annabel", true)
 	f("ann*", "ANNABEL", true)
 	f("É", "é", true)
-	// it is the whole rest that must match
+	// The pattern must match the whole string.
 	f("12", "123", false)
 	f("12", "12", true)
 }
 
-// A pattern says the same as a regular expression made of it.
+// A pattern matches the same strings as the equivalent regular expression.
 func TestPattern_AgreesWithRegexp(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		letters := []rune("ab*?|éA")

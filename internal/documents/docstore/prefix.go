@@ -7,18 +7,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// PrefixQuery asks for documents by the beginning of their ids. Casing matters nowhere in it.
+// PrefixQuery selects documents by ID prefix. All its strings are case-insensitive.
 type PrefixQuery struct {
-	Prefix string // empty: all documents
-	// Matches and Exclude are patterns over the rest of the id behind the prefix: "*" for any run of characters, "?" for
-	// one, alternatives with "|" between them. At least one of Matches must match, none of Exclude may. Empty: not given.
+	Prefix string // empty selects all documents
+	// Matches and Exclude are patterns for the part of the ID after the prefix. "*" matches any
+	// sequence of characters, "?" matches one, and "|" separates alternatives. An ID must match an
+	// alternative of Matches and none of Exclude. An empty pattern is ignored.
 	Matches, Exclude string
-	StartAfter       string // skip all ids up to and including this one; empty: not given
-	Start            int    // how many documents to skip of those that match
-	Limit            int    // how many to yield at most; 0: all
+	StartAfter       string // skip all IDs up to and including this one; ignored if empty
+	Start            int    // the number of matching documents to skip
+	Limit            int    // the maximum number of documents to yield; 0 means no limit
 }
 
-// ByPrefix yields the documents that q asks for, in the order of their lower-case ids. The sequence ends at its first error.
+// ByPrefix yields the documents that q selects, sorted by lower-case ID. The sequence ends at the
+// first error.
 func (s *Store) ByPrefix(tx storage.Tx, q PrefixQuery) iter.Seq2[Document, error] {
 	prefix := appendFolded(nil, q.Prefix)
 	matches, exclude := parsePattern(q.Matches), parsePattern(q.Exclude)
@@ -49,20 +51,20 @@ func (s *Store) ByPrefix(tx storage.Tx, q PrefixQuery) iter.Seq2[Document, error
 	}
 }
 
-// from returns the least lower-case id that can be in the answer.
+// from returns the smallest lower-case ID that can be in the result.
 func (q PrefixQuery) from(prefix []byte) []byte {
 	if q.StartAfter == "" {
 		return prefix
 	}
-	after := append(appendFolded(nil, q.StartAfter), 0) // no id lies between one and the same with a zero behind
+	after := append(appendFolded(nil, q.StartAfter), 0) // appending a zero byte gives the next possible key
 	if bytes.Compare(after, prefix) < 0 {
 		return prefix
 	}
 	return after
 }
 
-// DeletePrefix deletes every document whose id begins with prefix, in any casing, and returns how many there were. All of
-// them go in the one transaction. An empty prefix, which would be every document, is an *InvalidIDError.
+// DeletePrefix deletes every document with the given case-insensitive ID prefix, all in tx, and
+// returns their number. An empty prefix, which would match every document, is an *InvalidIDError.
 func (s *Store) DeletePrefix(tx *storage.WriteTx, prefix string) (n int, err error) {
 	if prefix == "" {
 		return 0, &InvalidIDError{Why: "the ID prefix to delete must not be empty"}
@@ -79,8 +81,8 @@ func (s *Store) DeletePrefix(tx *storage.WriteTx, prefix string) (n int, err err
 	}
 }
 
-// firstByPrefix returns the first id that begins with prefix. Deleting it makes every cursor stale, so the next one is
-// looked up anew.
+// firstByPrefix returns the first ID with the given prefix. A delete invalidates all cursors, so
+// DeletePrefix searches again after each one.
 func (s *Store) firstByPrefix(tx storage.Tx, prefix string) (id string, ok bool, err error) {
 	for d, err := range s.ByPrefix(tx, PrefixQuery{Prefix: prefix, Limit: 1}) {
 		return d.ID, err == nil, err

@@ -29,7 +29,7 @@ func TestByPrefix(t *testing.T) {
 	g(docstore.PrefixQuery{Prefix: "a"}, "aaa", "Abc", "Afa", "Ala")
 	g(docstore.PrefixQuery{Prefix: "zzz"})
 	g(docstore.PrefixQuery{Limit: 2}, "aaa", "Abc")
-	// patterns are over what follows the prefix
+	// Patterns apply to the part of the ID after the prefix.
 	g(docstore.PrefixQuery{Prefix: "users/", Matches: "1*|2?"}, "Users/1", "users/10")
 	g(docstore.PrefixQuery{Prefix: "users/", Matches: "?"}, "Users/1", "users/2", "users/3", "users/É")
 	g(docstore.PrefixQuery{Prefix: "users/", Exclude: "1*|é"}, "users/2", "users/3")

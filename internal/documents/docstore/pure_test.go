@@ -29,11 +29,11 @@ func TestFold(t *testing.T) {
 	}
 	f("", "")
 	f("Users/1-A", "users/1-a")
-	f("@[`{Z", "@[`{z") // the neighbours of the letters stay
+	f("@[`{Z", "@[`{z") // the ASCII neighbors of the letters are unchanged
 	f("ÉCOLE/Ω", "école/ω")
-	f("Straße", "straße") // simple mapping: one character stays one
-	f("İ", "i")           // without its dot, which only the full mapping keeps
-	f("ΟΔΟΣ", "οδοσ")     // no final sigma: that would need to know the word
+	f("Straße", "straße") // simple mapping: each character maps to one character
+	f("İ", "i")           // only the full mapping keeps the dot
+	f("ΟΔΟΣ", "οδοσ")     // no final sigma, which would depend on the context
 	f("Ⱥ", "ⱥ")           // grows from two bytes to three
 }
 
@@ -109,16 +109,16 @@ func TestHiLoSize(t *testing.T) {
 	const never = 50000 * time.Hour
 	f(0, never, 32) // the first range
 	f(0, 0, 32)
-	f(32, time.Second, 64) // used up at once
+	f(32, time.Second, 64) // the last range was used up quickly
 	f(64, docstore.HiLoQuick-1, 128)
 	f(64, docstore.HiLoQuick, 64) // neither quick nor slow
 	f(64, docstore.HiLoSlow, 64)
 	f(64, docstore.HiLoSlow+1, 32)
-	f(32, never, 32)       // never below the first
-	f(5, time.Second, 64)  // nor from below it
-	f(-7, time.Second, 32) // nonsense is as none
-	f(1<<20, 0, 1<<20)     // never above the bound
-	f(1<<62, 0, 1<<20)     // nor from above it
-	f(1<<62, never, 1<<19) // which comes first
-	f(64, -time.Hour, 128) // a clock that was set back
+	f(32, never, 32)       // never below the initial size
+	f(5, time.Second, 64)  // a smaller size is raised to the initial size first
+	f(-7, time.Second, 32) // a negative size counts as none
+	f(1<<20, 0, 1<<20)     // never above the maximum
+	f(1<<62, 0, 1<<20)     // a larger size is capped
+	f(1<<62, never, 1<<19) // the cap applies before the size is halved
+	f(64, -time.Hour, 128) // the clock was set back
 }

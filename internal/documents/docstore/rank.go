@@ -10,11 +10,11 @@ import (
 )
 
 // rank decides which of two concurrent versions wins. No write lowers the rank of a document, so
-// the winner is the greatest of all versions, in whatever order they meet.
+// the winner is the greatest of all versions, in whatever order they are compared.
 type rank struct {
 	output   bool  // an index wrote the version; it is never replicated, and loses to any other
 	decision int64 // index of the last cluster-wide transaction in the version
-	hiLo     int64 // the highest number that was given out: numbers must not be given twice
+	hiLo     int64 // the highest number that a HiLo document has issued; numbers must not be issued twice
 	origin   Origin
 	deleted  bool
 

@@ -11,12 +11,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Get returns the document called id, in any casing. Its Data lies in a page: valid until tx ends or writes.
+// Get returns the document with the given case-insensitive ID. Its Data points into a page, and is
+// valid until tx ends or writes.
 //
-// It allocates the change vector, and the id when its stored casing is another than that asked for. Errors are storage's,
-// those of package table, *CorruptDocumentError, and *InConflictError for a document of which nobody can say what it is.
+// Get allocates the change vector, and also the ID if its stored casing differs from id. It returns
+// an *InConflictError if the document is in conflict. Other errors are a *CorruptDocumentError or
+// come from the packages storage and table.
 func (s *Store) Get(tx storage.Tx, id string) (Document, bool, error) {
-	var buf [128]byte // longer ids take memory from the heap
+	var buf [128]byte // longer IDs are allocated on the heap
 	row, ok, err := s.documents.Get(tx, appendFolded(buf[:0], id))
 	if err == nil && !ok {
 		err = s.checkConflict(tx, id)
@@ -28,7 +30,8 @@ func (s *Store) Get(tx storage.Tx, id string) (Document, bool, error) {
 	return d, err == nil, err
 }
 
-// StoredID returns id in the casing that its document was created with, or as it is when there is no such document. It does not read the body.
+// StoredID returns id in the casing that its document was created with, or unchanged if the
+// document does not exist. It does not read the body.
 func (s *Store) StoredID(tx storage.Tx, id string) (string, error) {
 	row, ok, err := s.documents.Get(tx, appendFolded(nil, id))
 	if err != nil || !ok {
@@ -40,7 +43,7 @@ func (s *Store) StoredID(tx storage.Tx, id string) (string, error) {
 	return sameOrCopy(id, row.Field(fieldID)), nil
 }
 
-// Tombstone returns what is left of the deleted document called id, in any casing.
+// Tombstone returns the tombstone with the given case-insensitive ID.
 func (s *Store) Tombstone(tx storage.Tx, id string) (Tombstone, bool, error) {
 	row, ok, err := s.tombstones.Get(tx, appendFolded(nil, id))
 	if err != nil || !ok {
@@ -50,8 +53,8 @@ func (s *Store) Tombstone(tx storage.Tx, id string) (Tombstone, bool, error) {
 	return t, err == nil, err
 }
 
-// Since yields the documents written after etag, oldest first, at most limit of them (0: all). The sequence ends at its
-// first error.
+// Since yields the documents written after etag, oldest first. It yields at most limit documents; 0
+// means no limit. The sequence ends at the first error.
 func (s *Store) Since(tx storage.Tx, etag int64, limit int) iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
 		if etag == math.MaxInt64 {
@@ -67,11 +70,12 @@ func (s *Store) Since(tx storage.Tx, etag int64, limit int) iter.Seq2[Document, 
 	}
 }
 
-// Newest yields all documents, the last written first. The sequence ends at its first error.
+// Newest yields all documents, newest first. The sequence ends at the first error.
 func (s *Store) Newest(tx storage.Tx) iter.Seq2[Document, error] { return s.NewestPast(tx, "", 0) }
 
-// NewestPast yields the documents of a collection, in any casing, or all of them when it is empty, the last written first and without the first skip ones: passing
-// over a million takes some milliseconds. The sequence ends at its first error.
+// NewestSkipping yields the documents of a collection, newest first, after skipping the first skip
+// of them. The name is case-insensitive, and an empty name means all documents. Skipping a million
+// documents takes a few milliseconds. The sequence ends at the first error.
 func (s *Store) NewestPast(tx storage.Tx, collection string, skip int) iter.Seq2[Document, error] {
 	if collection == "" {
 		return s.all(tx, s.documents.DescendPast(tx, etagIndex, nil, skip))
@@ -81,13 +85,14 @@ func (s *Store) NewestPast(tx storage.Tx, collection string, skip int) iter.Seq2
 	return s.all(tx, whileCollection(s.documents.DescendPast(tx, collectionIndex, last, skip), key))
 }
 
-// InCollection yields the documents of a collection, in any casing, that were written after afterEtag, oldest first. The
-// sequence ends at its first error.
+// InCollection yields the documents of a collection that were written after afterEtag, oldest
+// first. The name is case-insensitive. The sequence ends at the first error.
 func (s *Store) InCollection(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Document, error] {
 	return s.all(tx, inCollection(s.documents, tx, collection, afterEtag))
 }
 
-// Tombstones yields the tombstones of deletes after afterEtag, oldest first. The sequence ends at its first error.
+// Tombstones yields the tombstones written after afterEtag, oldest first. The sequence ends at the
+// first error.
 func (s *Store) Tombstones(tx storage.Tx, afterEtag int64) iter.Seq2[Tombstone, error] {
 	if afterEtag == math.MaxInt64 {
 		return func(func(Tombstone, error) bool) {}
@@ -95,23 +100,23 @@ func (s *Store) Tombstones(tx storage.Tx, afterEtag int64) iter.Seq2[Tombstone, 
 	return s.allTombstones(s.tombstones.Ascend(tx, etagIndex, etagKey(nil, afterEtag+1)))
 }
 
-// TombstonesInCollection is Tombstones of one collection, in any casing.
+// TombstonesInCollection is like Tombstones for one collection. The name is case-insensitive.
 func (s *Store) TombstonesInCollection(tx storage.Tx, collection string, afterEtag int64) iter.Seq2[Tombstone, error] {
 	return s.allTombstones(inCollection(s.tombstones, tx, collection, afterEtag))
 }
 
-// Stats are counts of the whole store.
+// Stats holds the counts of the whole store.
 type Stats struct {
 	Documents, Tombstones int64
 	Revisions             int64
 	Conflicts             int64  // documents in conflict
-	Versions              int64  // of them
-	LastEtag              int64  // of any write, deletes included; 0: there was none
-	LastDocumentEtag      int64  // of the newest document that is there; 0: there is none
-	ChangeVector          string // of the database: what it has seen of all nodes
+	Versions              int64  // conflicting versions of those documents
+	LastEtag              int64  // the etag of the last write, including deletes; 0 if there was none
+	LastDocumentEtag      int64  // the etag of the newest existing document; 0 if there is none
+	ChangeVector          string // the change vector of the database: the writes that it has seen from all nodes
 }
 
-// Stats returns the counts, all of which are kept, none computed.
+// Stats returns the counts. They are stored, so Stats does not scan.
 func (s *Store) Stats(tx storage.Tx) (Stats, error) {
 	st, err := readState(tx)
 	if err != nil {
@@ -137,7 +142,7 @@ func (s *Store) Stats(tx storage.Tx) (Stats, error) {
 	return stats, nil
 }
 
-// all decodes rows of documents.
+// decodeDocuments decodes a sequence of document rows.
 func (s *Store) all(tx storage.Tx, rows iter.Seq2[table.Row, error]) iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
 		for row, err := range rows {
@@ -152,7 +157,7 @@ func (s *Store) all(tx storage.Tx, rows iter.Seq2[table.Row, error]) iter.Seq2[D
 	}
 }
 
-// allTombstones decodes rows of tombstones.
+// decodeTombstones decodes a sequence of tombstone rows.
 func (s *Store) allTombstones(rows iter.Seq2[table.Row, error]) iter.Seq2[Tombstone, error] {
 	return func(yield func(Tombstone, error) bool) {
 		for row, err := range rows {
@@ -167,7 +172,7 @@ func (s *Store) allTombstones(rows iter.Seq2[table.Row, error]) iter.Seq2[Tombst
 	}
 }
 
-// inCollection yields the rows of one collection after an etag, in the order of etags.
+// inCollection yields the rows of one collection after the given etag, in etag order.
 func inCollection(t *table.Table, tx storage.Tx, collection string, afterEtag int64) iter.Seq2[table.Row, error] {
 	if afterEtag == math.MaxInt64 {
 		return func(func(table.Row, error) bool) {}
@@ -176,7 +181,7 @@ func inCollection(t *table.Table, tx storage.Tx, collection string, afterEtag in
 	return whileCollection(t.Ascend(tx, collectionIndex, etagKey(bytes.Clone(key), afterEtag+1)), key)
 }
 
-// whileCollection yields rows up to the first that is not in the collection.
+// whileCollection yields rows until it reaches one that is not in the collection.
 func whileCollection(rows iter.Seq2[table.Row, error], key []byte) iter.Seq2[table.Row, error] {
 	return func(yield func(table.Row, error) bool) {
 		for row, err := range rows {
@@ -187,10 +192,10 @@ func whileCollection(rows iter.Seq2[table.Row, error], key []byte) iter.Seq2[tab
 	}
 }
 
-// collectionKey returns the name in lower case with the zero byte behind.
+// collectionKey returns the lower-case collection name, followed by a zero byte.
 func collectionKey(name string) []byte { return append(appendFolded(nil, name), 0) }
 
-// etagKey appends an etag as the indexes have it; below zero there is none.
+// etagKey appends an etag in the encoding that indexes use. It treats a negative etag as 0.
 func etagKey(dst []byte, etag int64) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(max(0, etag)))
 }

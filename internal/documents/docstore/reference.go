@@ -6,14 +6,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Reference makes ids of what stands at a path of a document.
+// Reference derives document IDs from the values at a path in a document.
 type Reference struct {
-	Path          string // as jsondoc.Value.Walk takes it
-	before, after string // what the values lack
+	Path          string // in the syntax of jsondoc.Value.Walk
+	before, after string // the prefix and the suffix that complete a value to an ID
 }
 
-// ParseReference reads a path as clients write what to include. Where fields have only a part of an id, the rest stands behind the path: "Supplier(suppliers/)"
-// has what comes before it, "Supplier[suppliers/{0}-A]" all of the id.
+// ParseReference parses an include path as clients write it. If the field holds only part of an ID,
+// the rest follows the path: "Supplier(suppliers/)" gives a prefix, and "Supplier[suppliers/{0}-A]"
+// gives a template for the whole ID.
 func ParseReference(text string) Reference {
 	const part = "{0}"
 	if path, before, ok := strings.Cut(text, "("); ok && strings.HasSuffix(before, ")") {
@@ -27,7 +28,8 @@ func ParseReference(text string) Reference {
 	return Reference{Path: text}
 }
 
-// ID returns the id that a value refers to; empty for none. Only parts of ids can be numbers.
+// ID returns the ID that a value refers to, or "" if there is none. A number is accepted only as
+// part of an ID.
 func (r *Reference) ID(v jsondoc.Value) string {
 	id := v.Str()
 	if v.Kind() == jsondoc.Number && r.before+r.after != "" {

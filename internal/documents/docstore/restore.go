@@ -13,21 +13,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// What comes from elsewhere, such as a file, is written like anything else: with an etag and a change vector of this store, so that nobody who follows it misses it. But
-// it keeps the time of its last change, and has a past of its own.
+// An imported document, for example from a dump, is written like any other. It gets an etag and a
+// change vector from this store, so that readers of the change feed see it. But it keeps its
+// last-modified time, and can bring its own revisions.
 
-// Restored says what a put keeps of a document that comes from elsewhere. The zero value is a document that is written now.
+// RestoreOptions describes what a put preserves of an imported document. The zero value means an
+// ordinary write.
 type Restored struct {
-	At time.Time // of the last change there; zero: now
-	// HasRevisions says that the revisions come as well (RestoreRevision): the document is said to have some, and none is made of this write.
+	At time.Time // the original last-modified time; zero means now
+	// HasRevisions indicates that the revisions are imported too (see RestoreRevision). The
+	// document gets the HasRevisions flag, and this write creates no revision.
 	HasRevisions bool
-	SkipRevision bool // none is made of this write, whatever the policy says
-	// Attachments is the list of what was attached to the document just now, if SetAttachments says so; nil for none.
+	SkipRevision bool // create no revision for this write, regardless of the policy
+	// Attachments replaces the document's attachment list if SetAttachments is true. nil means no
+	// attachments.
 	Attachments    []byte
 	SetAttachments bool
 }
 
-// takeRestored gives the write what it has from elsewhere.
+// applyRestoreOptions applies the options of an import to the write.
 func (w *write) takeRestored(r Restored) {
 	w.restored = r
 	if w.err == nil && r.SetAttachments {
@@ -36,15 +40,17 @@ func (w *write) takeRestored(r Restored) {
 	}
 }
 
-// Quietly runs fn, in which Extend keeps the time of a document and makes no revision of it: what is added to the document belonged to it before, elsewhere. Like a write it is
-// for the one writer.
+// WithRestoreMode runs fn in a mode in which UpdateExtensions keeps a document's time and creates
+// no revision. It is for importing extensions that the document already had in its original
+// database. Only the writer may call it.
 func (s *Store) Quietly(fn func() error) error {
 	s.quiet = true
 	defer func() { s.quiet = false }()
 	return fn()
 }
 
-// restoredAt is the time that a write keeps; false when it is written now.
+// restoredAt returns the original time that the write must keep. It returns false for a write that
+// gets the current time.
 func (w *write) restoredAt() (time.Time, bool) {
 	if w.store.quiet && w.exists && w.verb == verbExtend {
 		return timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:]))), true
@@ -52,12 +58,13 @@ func (w *write) restoredAt() (time.Time, bool) {
 	return w.restored.At, !w.restored.At.IsZero()
 }
 
-// IsStored reports whether to put in would change nothing: the document is there, was changed last at in.Restored.At, and is the same but for what belongs to it. Of a document in conflict it is enough that one
-// of its versions is so. With in.SkipUnchanged, the time of a document does not matter.
+// IsStored reports whether putting in would change nothing: the document exists, was last modified
+// at in.Restore.At, and is identical except for its extensions. For a document in conflict, one
+// matching version is enough. If in.SkipUnchanged is true, the time of a document is ignored.
 func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 	_, ok, err := s.documents.Get(tx, appendFolded(nil, in.ID))
 	if err != nil || !ok && s.conflicts.Count(tx) == 0 {
-		return false, err // mostly: no body has to be looked at
+		return false, err // the common case, which needs no body
 	}
 	if !ok {
 		v := Version{Document: Document{ID: in.ID, Data: in.Data}}
@@ -79,35 +86,37 @@ func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 	return same, w.done()
 }
 
-// isOf reports whether the document that is there was changed last at t.
+// wasModifiedAt reports whether the stored document was last modified at t.
 func (w *write) isOf(t time.Time) bool {
 	return int64(binary.BigEndian.Uint64(w.oldTicks[:])) == ticksOf(t)
 }
 
-// wouldMove reports whether the given document is in another collection than the one that is there.
+// wouldMove reports whether the input document is in a different collection than the stored one.
 func (w *write) wouldMove() bool {
 	return !bytes.Equal(append(appendFolded(nil, w.given.name()), 0), w.oldCollectionKey)
 }
 
-// RestoredRevision is a revision that comes from elsewhere.
+// RestoredRevision is a revision from a dump, a backup or another replica.
 type RestoredRevision struct {
 	ID           string
-	ChangeVector string // by which it is found; not empty
+	ChangeVector string // identifies the revision; must not be empty
 	At           time.Time
-	Flags        Flags       // DeleteRevision for a delete; those that speak of extensions are taken from these
-	Extensions   Extensions  // as revisions have them
-	Data         jsondoc.Doc // of a delete: the collection in the metadata
-	SameVector   bool        // it comes from another copy of the database: ChangeVector means here what it means there
-	Exact        bool        // it comes from a backup: it is stored as it is, and no other goes for it
+	Flags        Flags       // DeleteRevision for a delete; the extension flags are derived from Extensions
+	Extensions   Extensions  // in the form that revisions store
+	Data         jsondoc.Doc // for a delete, only the metadata with the collection
+	SameVector   bool        // the revision comes from another replica, so ChangeVector has the same meaning here
+	// the revision comes from a backup: it is stored unchanged, and no other revision is purged
+	Exact bool
 }
 
-// verbRestore tells a write of RestoreRevision.
+// verbRestore identifies a write by RestoreRevision.
 const verbRestore = "RestoreRevision"
 
-// RestoreRevision stores a revision behind those that the document has. One that is there already is not stored again. When it is the state that the document
-// has now, it is called by the document's change vector, as revisions are.
+// RestoreRevision stores a revision after the document's existing ones, unless it is already
+// stored. If the revision matches the document's current version, it gets the document's change
+// vector, like any revision of that version.
 //
-// *InvalidIDError, *InvalidDocumentError, *VectorError; then nothing was written.
+// After an *InvalidIDError, *InvalidDocumentError or *VectorError, nothing was written.
 func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (stored bool, err error) {
 	if in.Exact {
 		err := s.putRevisionExactly(tx, &in)
@@ -131,7 +140,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	if removed, err := s.isRemoved(tx, w.key, vector, ticksOf(in.At)); err != nil || removed && in.SameVector {
 		w.err = err
 		return false, w.done()
-	} else if removed { // others would not take it any more
+	} else if removed { // other replicas would reject a removed revision, so give it a new change vector
 		vector, w.err = s.appendVector(nil, vector, w.state.etag+1)
 	}
 	there, known, err := s.savedAs(tx, w.key, vector)
@@ -155,7 +164,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	return w.err == nil, w.done()
 }
 
-// addRestored stores the given document as a revision with that change vector.
+// addRestored stores the input document as a revision with the given change vector.
 func (w *write) addRestored(in *RestoredRevision, vector []byte) {
 	w.idBytes = append(w.idBytes[:0], w.id...)
 	r := revision{vector: vector, flags: in.Flags &^ docrow.HasExtensions, extensions: in.Extensions, body: w.given.data, asKept: true}
@@ -163,7 +172,9 @@ func (w *write) addRestored(in *RestoredRevision, vector []byte) {
 	w.addRevision(r)
 }
 
-// vectorHere returns by which change vector a revision is found that is the state which the document, or one of its versions, has now.
+// localRevisionVector returns the change vector for an imported revision. If the revision matches
+// the current document or one of its conflicting versions, that is the local vector of that
+// version. Otherwise it is vector.
 func (w *write) vectorHere(in RestoredRevision, vector []byte) []byte {
 	if planted.Is(planted.RestoreAnew) || in.Flags&DeleteRevision != 0 {
 		return vector
@@ -177,7 +188,7 @@ func (w *write) vectorHere(in RestoredRevision, vector []byte) []byte {
 	return vector
 }
 
-// checkRestored refuses what no revision can be called.
+// checkRestored validates the ID and the change vector of a revision.
 func (w *write) checkRestored(in RestoredRevision) {
 	if w.err == nil {
 		w.err = checkID(in.ID)
@@ -190,7 +201,8 @@ func (w *write) checkRestored(in RestoredRevision) {
 	}
 }
 
-// settleCollection finds the collection of a revision, which may be another than that of the document that is there.
+// resolveCollection sets the write's collection from the input document. Unlike checkCollection, it
+// allows a collection that differs from the stored document's.
 func (w *write) settleCollection() {
 	if w.err != nil {
 		return
@@ -205,10 +217,9 @@ func (w *write) settleCollection() {
 	}
 }
 
-// VectorError reports a revision from elsewhere without a change vector that it can be found by. Nothing was written.
+// VectorError reports an imported revision without a valid change vector. Nothing was written.
 type VectorError struct{ ID, ChangeVector string }
 
-// Kind implements the fault package's contract.
 func (e *VectorError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *VectorError) Error() string {

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// PutBack is Put of a document as it once was, with lists that change sets as Extend has it. The document gets the flag Reverted until it is put again.
+// PutReverted stores an earlier body of a document. change sets the extension lists, as in
+// UpdateExtensions. The document has the Reverted flag until the next put.
 func (s *Store) PutBack(tx *storage.WriteTx, id string, data jsondoc.Doc, change func(*Extensions)) (Document, error) {
 	w := s.startWrite(tx, "PutBack", Any())
 	w.readGiven(Put{ID: id, Data: data})
@@ -33,8 +34,9 @@ func (s *Store) PutBack(tx *storage.WriteTx, id string, data jsondoc.Doc, change
 	return w.document()
 }
 
-// StateAt returns the revision that keeps the document as it was at a time: the newest that is not from after it. Where older ones were removed it is the oldest that is
-// kept. False: the document has no revisions, or was created later.
+// StateAt returns the revision that shows a document as it was at the given time: the newest one
+// that is not later. If the older revisions were removed, it returns the oldest remaining one. It
+// returns false if the document has no revisions, or was created later.
 func (s *Store) StateAt(tx storage.Tx, id string, at time.Time) (Document, bool, error) {
 	d, ok, err := s.RevisionBefore(tx, id, at)
 	if err != nil || ok {
@@ -50,7 +52,7 @@ func (s *Store) StateAt(tx storage.Tx, id string, at time.Time) (Document, bool,
 	return Document{}, false, nil
 }
 
-// Trace is what a revision tells of the past without its body.
+// RevisionHeader describes a revision without its body.
 type Trace struct {
 	ID           string
 	Collection   string
@@ -58,7 +60,8 @@ type Trace struct {
 	LastModified time.Time
 }
 
-// Traces yields the traces of all revisions with etags up to etag, the newest first. The sequence ends at its first error.
+// RevisionHeaders yields the headers of all revisions with etags up to etag, newest first. The
+// sequence ends at the first error.
 func (s *Store) Traces(tx storage.Tx, etag int64) iter.Seq2[Trace, error] {
 	return func(yield func(Trace, error) bool) {
 		for row, err := range s.revisions.Descend(tx, etagIndex, etagKey(nil, etag)) {
@@ -80,7 +83,7 @@ func (s *Store) Traces(tx storage.Tx, etag int64) iter.Seq2[Trace, error] {
 	}
 }
 
-// IsNewest tells whether the document has no revision between that of t and etag.
+// IsNewestRevision reports whether t is the document's newest revision up to etag.
 func (s *Store) IsNewest(tx storage.Tx, t Trace, etag int64) (bool, error) {
 	key := revisionKey(t.ID)
 	for row, err := range s.revisions.Descend(tx, "", etagKey(bytes.Clone(key), etag)) {

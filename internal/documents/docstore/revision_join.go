@@ -8,10 +8,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Copies of a database may each have made a revision of the same state: one when it was written, another when it lost against a later one. Their bodies are the same, and
-// what they tell besides is joined, so that all copies end with one revision.
+// Replicas may each create a revision of the same version: one when the version is written, another
+// when it loses against a later one. The bodies are identical. The flags and extension lists are
+// merged, so that all replicas end up with the same single revision.
 
-// joinRevision adds to in what the revision tells that is there. When in has nothing new, same is true; else the revision, called by its key, is to be replaced.
+// mergeRevision merges the flags and lists of the stored revision into in. same is true if in adds
+// nothing. Otherwise the caller must replace the stored revision, whose key is returned in
+// replaced.
 func joinRevision(in *RestoredRevision, there *table.Row) (replaced []byte, same bool) {
 	field := there.Field(fieldFlags)
 	_, lists, _ := docrow.DecodeFlags(field)
@@ -28,11 +31,12 @@ func joinRevision(in *RestoredRevision, there *table.Row) (replaced []byte, same
 			*list.given = bytes.Clone(*list.there)
 		}
 	}
-	in.Flags = joined | docrow.Late // copies that have the writes in its change vector still lack this
+	// replicas that know the writes in its change vector still lack this merged revision
+	in.Flags = joined | docrow.Late
 	return append(bytes.Clone(there.Field(fieldKey)), there.Field(fieldEtag)...), same
 }
 
-// dropRevision removes a revision that another one has replaced, called by its key; nil: there was none.
+// dropRevision removes the replaced revision with the given key. It does nothing if the key is nil.
 func (w *write) dropRevision(replaced []byte) {
 	if w.err != nil || replaced == nil {
 		return
@@ -43,7 +47,8 @@ func (w *write) dropRevision(replaced []byte) {
 	}
 }
 
-// purgeJoined removes the revisions beyond what is kept of the document, now that one has come from another copy, or lost against one from there.
+// purgeAfterMerge enforces the retention policy after a revision has arrived from another replica,
+// or a version has lost against one from there.
 func (w *write) purgeJoined() {
 	policy := w.collectionPolicy()
 	if policy == nil {
@@ -52,7 +57,8 @@ func (w *write) purgeJoined() {
 	w.purge(policy)
 }
 
-// collectionPolicy returns the policy of the collection that the document is in, or was deleted from.
+// collectionPolicy returns the revision policy of the collection that the document is in, or was
+// deleted from.
 func (w *write) collectionPolicy() *RevisionPolicy {
 	if len(w.collectionKey) == 0 {
 		return w.store.revisionPolicy(w.oldCollectionKey)
@@ -60,7 +66,8 @@ func (w *write) collectionPolicy() *RevisionPolicy {
 	return w.store.revisionPolicy(w.collectionKey)
 }
 
-// SayHasRevisions has a document that is there say that it has revisions, after one has come from another copy. Like SetLists it is no write of its own.
+// MarkHasRevisions sets the HasRevisions flag of an existing document after a revision has arrived
+// from another replica. Like RewriteExtensions, it keeps the document's change vector.
 func (s *Store) SayHasRevisions(tx *storage.WriteTx, id string) error {
 	row, ok, err := s.documents.Get(tx, appendFolded(nil, id))
 	if err != nil || !ok || docrow.Is(row.Field(fieldFlags), HasRevisions) {

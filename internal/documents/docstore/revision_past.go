@@ -9,10 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// A write keeps the state that it ends. Mostly that was made a revision when it was written. Else, because revisions were off then, or somebody has deleted it since, it
-// becomes one now, with its own change vector and time.
+// A write preserves the version that it replaces. Usually that version became a revision when it
+// was written. If not, because revisions were disabled then or the revision has since been removed,
+// the write saves it now, with its original change vector and time.
 
-// saveBefore makes a revision of the document as it was, unless there is one. wanted says that somebody asks for it, whatever the policy says.
+// savePreviousRevision saves the stored document as a revision, unless that revision exists. If
+// force is true, it does so regardless of the policy.
 func (w *write) saveBefore(wanted bool) {
 	keeps := w.keepsPast && !docrow.Is(w.lists, Artificial)
 	if w.err != nil || !w.exists || !wanted && !keeps {
@@ -39,7 +41,7 @@ func (w *write) saveBefore(wanted bool) {
 	w.newFlags |= HasRevisions
 }
 
-// readOldBody reads the body of the document that is there, where load had no reason to.
+// readOldBody reads the body of the stored document if load has not.
 func (w *write) readOldBody() {
 	if len(w.oldBody) > 0 {
 		return
@@ -51,7 +53,9 @@ func (w *write) readOldBody() {
 	w.err = err
 }
 
-// isSaved says whether there is a revision of a document with this change vector. Mostly it was made by the same write, so that it has the next etag: usual is its key.
+// hasRevision reports whether a document has a revision with the given change vector. Such a
+// revision was usually created by the same write as the document and has the next etag, so
+// hasRevision tries likelyKey first.
 func (s *Store) isSaved(tx storage.Tx, usual, vector []byte) (bool, error) {
 	row, ok, err := s.revisions.Get(tx, usual)
 	if err != nil || ok && bytes.Equal(row.Field(fieldVector), vector) {
@@ -60,13 +64,14 @@ func (s *Store) isSaved(tx storage.Tx, usual, vector []byte) (bool, error) {
 	if _, ok, err = s.savedAs(tx, usual[:len(usual)-9], vector); ok || err != nil {
 		return ok, err
 	}
-	return s.isRemoved(tx, usual[:len(usual)-9], vector, present) // then it is not made again
+	return s.isRemoved(tx, usual[:len(usual)-9], vector, present) // a removed revision must not be created again
 }
 
-// isKept tells whether there is a revision of the document with a change vector, or somebody has removed it.
+// isSavedOrRemoved reports whether the document's revision with the given change vector exists or
+// was explicitly removed.
 func (w *write) isKept(vector []byte, ticks int64) (kept bool) {
 	if len(vector) > keptVectorBytesMax && changevector.IsReceived(vector) {
-		return true // it cannot be, and that must not stop replication
+		return true // the vector is too long to index, which must not stop replication
 	}
 	if _, kept, w.err = w.store.savedAs(w.tx, w.key, vector); !kept && w.err == nil {
 		kept, w.err = w.store.isRemoved(w.tx, w.key, vector, ticks)
@@ -74,7 +79,9 @@ func (w *write) isKept(vector []byte, ticks int64) (kept bool) {
 	return kept || w.err != nil
 }
 
-// savedAs finds the revision of a document, by its lower-case id, with this change vector. Documents that the cluster has written together share one.
+// findRevision returns the revision with the given change vector of the document with the given
+// lower-case ID. It must compare the ID, because documents written by one cluster-wide transaction
+// can share a vector.
 func (s *Store) savedAs(tx storage.Tx, id, vector []byte) (found *table.Row, ok bool, err error) {
 	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, vector) {
 		if err != nil {
@@ -90,7 +97,8 @@ func (s *Store) savedAs(tx storage.Tx, id, vector []byte) (found *table.Row, ok 
 	return nil, false, nil
 }
 
-// EndsUnsaved says whether the next write of d makes a revision of it as it is now, because there is none.
+// NeedsRevision reports whether the next write of d must first save its current version, because no
+// revision of it exists.
 func (s *Store) EndsUnsaved(tx storage.Tx, d *Document) (bool, error) {
 	if s.quiet || s.policies.Load() == nil || d.Flags&Artificial != 0 || !s.revisionPolicy(collectionKey(d.Collection)).keepsAny() {
 		return false, nil
@@ -99,10 +107,11 @@ func (s *Store) EndsUnsaved(tx storage.Tx, d *Document) (bool, error) {
 	return !saved, err
 }
 
-// SaveState does what the next write of the document would do to keep its state, or, if wanted, what a put with SaveBefore would. It is for those who change what belongs to a document,
-// and then, in any case, the document. Without a document it does nothing.
+// EnsureRevision saves the current version of a document as a revision if its next write would. If
+// force is true, it acts like a put with SaveBefore. It is for callers that change an extension and
+// then always write the document. It does nothing if the document does not exist.
 func (s *Store) SaveState(tx *storage.WriteTx, id string, wanted bool) error {
-	if !wanted && (s.quiet || s.policies.Load() == nil) { // mostly
+	if !wanted && (s.quiet || s.policies.Load() == nil) { // the common case
 		return nil
 	}
 	w := s.startWrite(tx, "SaveState", Any())

@@ -10,29 +10,35 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
-// RevisionPolicy says which revisions of a document are kept. The zero policy keeps all.
+// RevisionPolicy determines which revisions of a document are kept. The zero policy keeps all.
 type RevisionPolicy struct {
-	Disabled      bool // makes none, and leaves those that are there
-	PurgeOnDelete bool // a delete removes all revisions of the document, instead of being one
-	// Keep is how many of the newest are kept, and KeepAge how long each is kept. Where both are set, only what is beyond both goes. Nil and an
-	// age of zero set no bound.
+	Disabled      bool // create no revisions, and leave the existing ones
+	PurgeOnDelete bool // a delete removes all revisions of the document instead of adding one
+	// Keep is the number of newest revisions to keep, and KeepAge is how long each is kept. If both
+	// are set, a revision is removed only when it exceeds both. A nil Keep and a zero KeepAge set
+	// no limit.
 	Keep    *int64
 	KeepAge time.Duration
-	// DeletesMax bounds how many one write of the document removes. Zero sets no bound.
+	// DeletesMax limits the revisions that one write of the document removes. Zero means no limit.
 	DeletesMax int64
 }
 
-// RevisionPolicies are those of a database. Collections without one of their own have Default; nil keeps no revisions there. It never applies
-// to the documents of ranges of ids, which are written all the time and tell nothing of the past.
+// RevisionPolicies holds the revision policies of a database. Default applies to collections
+// without their own policy; if it is nil, they keep no revisions. Default never applies to
+// bookkeeping collections, or to HiLo documents, which change constantly and have no useful
+// history.
 type RevisionPolicies struct {
 	Default     *RevisionPolicy
 	Collections map[string]RevisionPolicy // by lower-case name
 }
 
-// SetRevisionPolicies puts other policies into force, for all writes that begin after it. Nil keeps no revisions. p must not be changed any more.
+// SetRevisionPolicies sets the policies for all writes that start afterwards. nil disables
+// revisions. The caller must not modify p afterwards.
 func (s *Store) SetRevisionPolicies(p *RevisionPolicies) { s.policies.Store(p) }
 
-// SetConflictPolicy says for which versions of documents that were in conflict there are revisions, from the next decision on. Nil: for all, up to 1024 of a document.
+// SetConflictPolicy sets the policy for the revisions that are saved from conflicts, starting with
+// the next resolution. nil selects the default, which saves all versions and keeps up to 1024 per
+// document.
 func (s *Store) SetConflictPolicy(p *RevisionPolicy) {
 	if p == nil {
 		keep := int64(conflictRevisionsKept)
@@ -41,13 +47,15 @@ func (s *Store) SetConflictPolicy(p *RevisionPolicy) {
 	s.conflictPolicy.Store(p)
 }
 
-// hiLoKey is the key of the collection that ranges of ids are in.
+// hiLoKey is the collection key of the HiLo documents.
 var hiLoKey = []byte("@hilo\x00")
 
-// revisionPolicy returns the policy of a collection in force; nil when it keeps none. key has the zero byte behind.
+// revisionPolicy returns the active policy of a collection, or nil if it keeps no revisions. key
+// includes the trailing zero byte.
 func (s *Store) revisionPolicy(key []byte) *RevisionPolicy { return s.configuredPolicy(key).inForce() }
 
-// configuredPolicy returns the policy of a collection, which may be disabled; nil when there is none. key has the zero byte behind.
+// configuredPolicy returns the policy of a collection even if it is disabled, or nil if there is
+// none. key includes the trailing zero byte.
 func (s *Store) configuredPolicy(key []byte) *RevisionPolicy {
 	p := s.policies.Load()
 	if p == nil {
@@ -62,7 +70,7 @@ func (s *Store) configuredPolicy(key []byte) *RevisionPolicy {
 	return p.Default
 }
 
-// keepsAny says whether a revision stays for longer than the write that makes it.
+// keepsAny reports whether any revision outlives the write that creates it.
 func (p *RevisionPolicy) keepsAny() bool {
 	return p != nil && (p.Keep == nil || *p.Keep > 0 || p.KeepAge > 0)
 }
@@ -74,13 +82,12 @@ func (p *RevisionPolicy) inForce() *RevisionPolicy {
 	return p
 }
 
-// PolicyError reports a configuration of revisions that cannot be followed.
+// PolicyError reports an invalid revisions configuration.
 type PolicyError struct {
-	Where string // "Default", a collection, or empty for all of it
+	Where string // "Default", a collection, or empty for the whole configuration
 	Why   string
 }
 
-// Kind implements the fault package's contract.
 func (e *PolicyError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *PolicyError) Error() string {
@@ -90,7 +97,7 @@ func (e *PolicyError) Error() string {
 	return fmt.Sprintf("configuration of revisions, %s: %s", e.Where, e.Why)
 }
 
-// policyJSON is a policy as clients put it.
+// policyJSON is a policy in the client JSON format.
 type policyJSON struct {
 	Disabled                                   bool
 	PurgeOnDelete                              bool
@@ -154,7 +161,9 @@ func parseRevisionPolicies(text []byte, parseSpan spanParser) (*RevisionPolicies
 	return out, nil
 }
 
-// ParseConflictPolicy reads the configuration of revisions for conflicts: an object as for one collection. Empty and null are none: nil. *PolicyError.
+// ParseConflictPolicy parses the configuration of conflict revisions, which has the same form as
+// the policy of one collection. It returns nil for empty text and for null. The error is a
+// *PolicyError.
 func ParseConflictPolicy(text []byte) (*RevisionPolicy, error) {
 	return parseConflictPolicy(text, timespan.ParseStored)
 }

@@ -10,10 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// A revision is read as a Document: Etag is the revision's own, ChangeVector and LastModified are those of the state that it keeps.
-// Its flags have Revision, and DeleteRevision where the document was deleted; such a one has no body but its collection.
+// A revision is read as a Document. Etag is the revision's own, while ChangeVector and LastModified
+// belong to the version that it preserves. Its flags include Revision, and DeleteRevision if it
+// records a delete. The body of a delete revision contains only the collection.
 
-// Revisions yields the revisions of a document, in any casing of its id, newest first. The sequence ends at its first error.
+// Revisions yields the revisions of a document, newest first. The ID is case-insensitive. The
+// sequence ends at the first error.
 func (s *Store) Revisions(tx storage.Tx, id string) iter.Seq2[Document, error] {
 	key := revisionKey(id)
 	last := append(bytes.Clone(key), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
@@ -26,12 +28,13 @@ func (s *Store) Revisions(tx storage.Tx, id string) iter.Seq2[Document, error] {
 	})
 }
 
-// RevisionCount returns how many revisions a document has. It reads one record.
+// RevisionCount returns the number of revisions of a document. It reads one record.
 func (s *Store) RevisionCount(tx storage.Tx, id string) (int64, error) {
 	return countOf(tx, revisionCountsTree, appendFolded(nil, id))
 }
 
-// RevisionStats returns how many revisions a collection has, and the bytes of their rows without headers.
+// RevisionStats returns the number of revisions in a collection, and the size of their rows without
+// headers.
 func (s *Store) RevisionStats(tx storage.Tx, collection string) (count, sizeBytes int64, err error) {
 	tree, ok := tx.Tree(revisionCollectionsTree)
 	if !ok {
@@ -47,7 +50,7 @@ func (s *Store) RevisionStats(tx storage.Tx, collection string) (count, sizeByte
 	return int64(binary.BigEndian.Uint64(value)), int64(binary.BigEndian.Uint64(value[8:])), nil
 }
 
-// RevisionAt returns the revision that keeps the state with this change vector.
+// RevisionAt returns the revision with the given change vector.
 func (s *Store) RevisionAt(tx storage.Tx, changeVector string) (Document, bool, error) {
 	vector := []byte(changeVector)
 	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, vector) {
@@ -62,7 +65,8 @@ func (s *Store) RevisionAt(tx storage.Tx, changeVector string) (Document, bool, 
 	return Document{}, false, nil
 }
 
-// RevisionBefore returns the newest revision that was not written after at. It looks at the revisions since then.
+// RevisionBefore returns the document's newest revision that was written at or before at. It scans
+// all later revisions.
 func (s *Store) RevisionBefore(tx storage.Tx, id string, at time.Time) (Document, bool, error) {
 	for d, err := range s.Revisions(tx, id) {
 		if err != nil || !d.LastModified.After(at) {
@@ -72,13 +76,14 @@ func (s *Store) RevisionBefore(tx storage.Tx, id string, at time.Time) (Document
 	return Document{}, false, nil
 }
 
-// RevisionsSince yields the revisions with etags above etag, of all documents, oldest first. The sequence ends at its first error.
+// RevisionsSince yields the revisions of all documents with etags above etag, oldest first. The
+// sequence ends at the first error.
 func (s *Store) RevisionsSince(tx storage.Tx, etag int64) iter.Seq2[Document, error] {
 	return s.all(tx, s.revisions.Ascend(tx, etagIndex, etagKey(nil, etag+1)))
 }
 
-// Deleted yields the delete revisions of documents that are not there, newest first, from those with etags up to etag on. One whose
-// document was put again is left out. The sequence ends at its first error.
+// DeletedDocuments yields the delete revisions with etags up to etag, newest first. It omits
+// documents that have been created again. The sequence ends at the first error.
 func (s *Store) Deleted(tx storage.Tx, etag int64) iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
 		tree, ok := tx.Tree(deletedTree)
@@ -99,7 +104,8 @@ func (s *Store) Deleted(tx storage.Tx, etag int64) iter.Seq2[Document, error] {
 	}
 }
 
-// deleted returns the delete revision called by its etag and key, if it is the last word on its document.
+// loadDeleteRevision returns the delete revision with the given etag and key, if the document does
+// not exist and has no newer revision.
 func (s *Store) deleted(tx storage.Tx, etag, key []byte) (Document, bool, error) {
 	_, again, err := s.documents.Get(tx, bytes.TrimSuffix(key, []byte{0}))
 	if err != nil || again {
@@ -119,10 +125,10 @@ func (s *Store) deleted(tx storage.Tx, etag, key []byte) (Document, bool, error)
 	return d, true, nil
 }
 
-// revisionKey is the first field of the revisions of a document.
+// revisionKey returns field 0 of a document's revision rows.
 func revisionKey(id string) []byte { return append(appendFolded(nil, id), 0) }
 
-// countOf returns the first number that key has in a tree; 0 when there is none.
+// countOf returns the first number stored under key in the named tree, or 0 if there is none.
 func countOf(tx storage.Tx, name string, key []byte) (int64, error) {
 	tree, ok := tx.Tree(name)
 	if !ok {

@@ -12,25 +12,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Removals of revisions that no write of their document asks for. A living document keeps the flag HasRevisions, as taking it away would be a write.
+// This file removes revisions on request, outside a write of their document. An existing document
+// keeps its HasRevisions flag, because clearing it would be a write.
 
-// Enforce says what EnforcePolicy removes.
+// EnforceOptions controls what EnforcePolicy removes.
 type Enforce struct {
-	Most   int  // revisions
-	Forced bool // also those that somebody asked for, where the collection has no policy
-	// Collections are those whose documents are meant, in any casing; nil: all.
+	Most   int  // the maximum number of revisions to remove
+	Forced bool // in a collection without a policy, also remove revisions that were created on request
+	// Collections restricts the removal to these collections, case-insensitively. nil means all.
 	Collections []string
 }
 
-// means says whether a collection is one of those that are meant. key is its name in lower case, with the zero byte.
+// includes reports whether e applies to a collection. key is its lower-case name with the trailing
+// zero byte.
 func (e *Enforce) means(key []byte) bool {
 	return e.Collections == nil || slices.ContainsFunc(e.Collections, func(name string) bool {
 		return bytes.Equal(appendFolded(nil, name), bytes.TrimSuffix(key, []byte{0}))
 	})
 }
 
-// EnforcePolicy removes the revisions of a document that its policy does not keep, at most e.Most of them, and returns how many it were. Without any policy for its collection all
-// go; one that is disabled still says what is kept.
+// EnforcePolicy removes up to e.Limit revisions of a document that its policy does not keep, and
+// returns their number. If the collection has no policy at all, it removes all revisions, subject
+// to e.IncludeForced. A disabled policy still determines what is kept.
 func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e Enforce) (int, error) {
 	var collection []byte
 	for row, err := range s.revisions.AscendPrefix(tx, "", revisionKey(id)) {
@@ -65,13 +68,14 @@ func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e Enforce) (int, e
 	return int(before - after), err
 }
 
-// States says which states of a document are meant.
+// RevisionFilter selects revisions of a document.
 type States struct {
-	From, To      time.Time // of their writes, both included
-	ChangeVectors []string  // if not nil, only those among them
+	From, To      time.Time // the range of last-modified times, both inclusive
+	ChangeVectors []string  // if not nil, only revisions with one of these change vectors
 }
 
-// DeleteRevisions removes the revisions of a document that keep these states, at most most of them, and returns how many it were.
+// DeleteRevisions removes up to limit revisions of a document that match filter, and returns their
+// number.
 func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, states States, most int) (int, error) {
 	return s.removeRevisions(tx, id, most, func(row *table.Row) bool {
 		at := timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
@@ -80,7 +84,7 @@ func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, states States, m
 	})
 }
 
-// removeRevisions removes the first most revisions that go.
+// removeRevisions removes the first limit revisions for which shouldRemove returns true.
 func (s *Store) removeRevisions(tx *storage.WriteTx, id string, most int, goes func(*table.Row) bool) (int, error) {
 	w := s.startWrite(tx, "DeleteRevisions", Any())
 	w.lookFor(id)
@@ -96,7 +100,8 @@ func (s *Store) removeRevisions(tx *storage.WriteTx, id string, most int, goes f
 			return 0, w.done()
 		}
 		if goes(&row) {
-			etags = append(etags, bytes.Clone(row.Field(fieldEtag))) // pages move with the first change
+			// the row points into a page, which the first write invalidates
+			etags = append(etags, bytes.Clone(row.Field(fieldEtag)))
 		}
 		if len(etags) == most {
 			break
@@ -115,7 +120,8 @@ func (s *Store) removeRevisions(tx *storage.WriteTx, id string, most int, goes f
 	return len(etags), w.done()
 }
 
-// Revised yields the lower-case ids of the documents that have revisions, those behind after. The sequence ends at its first error.
+// IDsWithRevisions yields the lower-case IDs of the documents that have revisions, starting after
+// the given ID. The sequence ends at the first error.
 func (s *Store) Revised(tx storage.Tx, after string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		tree, ok := tx.Tree(revisionCountsTree)

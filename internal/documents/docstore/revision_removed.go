@@ -14,22 +14,27 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Where there are other copies of the database, a revision that somebody has removed leaves a row in a table of its own. By that the others remove it as well, and none takes it from a copy that has not done so
-// yet. Revisions that go because a policy keeps no more leave nothing: each copy follows the same policy. But a copy that never had the removed one has kept an older one in its place. So the row also tells
-// before which time nothing was left of what its copy knew.
+// If the database has other replicas, an explicitly removed revision leaves a removal record in a
+// separate table (docs/adr/0058). The record makes the other replicas remove the revision too, and
+// keeps any replica from accepting it again from one that has not removed it yet.
+//
+// Revisions that a retention policy removes leave no record, because every replica applies the same
+// policy. However, a replica that never received the explicitly removed revision has kept an older
+// one in its place. The record therefore also holds the time before which its replica had no
+// revisions left, of all the versions that it knew.
 
-// RemovedRevision is what is left of a revision.
+// RemovedRevision is the record of an explicitly removed revision.
 type RemovedRevision struct {
 	ID, Collection string
-	ChangeVector   string // of the removal
+	ChangeVector   string // the change vector of the removal itself
 	At             time.Time
-	Gone           []byte // what is gone, as the row has it
+	Gone           []byte // the encoded removalScope, as the row stores it
 }
 
-// gone says which revisions of a document are not to come back.
+// removalScope describes the revisions of a document that must not come back.
 type gone struct {
-	revision []byte // change vector of the one that somebody has removed
-	before   int64  // older ones are gone, too, of all states in known
+	revision []byte // the change vector of the explicitly removed revision
+	before   int64  // revisions before these ticks are removed too, if known includes their version
 	known    changevector.Vector
 }
 
@@ -48,7 +53,7 @@ func decodeGone(field []byte) (g gone, err error) {
 	return g, err
 }
 
-// has tells whether a revision is one of those that are gone.
+// covers reports whether the revision with the given change vector and time is in the scope.
 func (g *gone) has(vector []byte, ticks int64) (bool, error) {
 	if isSameVersion(vector, g.revision) {
 		return true, nil
@@ -60,15 +65,16 @@ func (g *gone) has(vector []byte, ticks int64) (bool, error) {
 	return err == nil && hasWrites(g.known, v), err
 }
 
-// removedKey is where the removal of a revision stands.
+// removedKey returns the primary key of the removal record for a revision.
 func removedKey(id, vector []byte) []byte {
 	sum := sha256.Sum256(vector)
 	return append(append(bytes.Clone(id), 0), sum[:16]...)
 }
 
-// isRemoved tells whether a revision of a document, by its lower-case id, is gone because somebody has removed it, or a newer one.
+// isRemoved reports whether a removal record covers a revision of the document with the given
+// lower-case ID, because that revision or a newer one was explicitly removed.
 func (s *Store) isRemoved(tx storage.Tx, id, vector []byte, ticks int64) (bool, error) {
-	if s.removed.Count(tx) == 0 { // mostly
+	if s.removed.Count(tx) == 0 { // the common case
 		return false, nil
 	}
 	for row, err := range s.removed.AscendPrefix(tx, "", append(bytes.Clone(id), 0)) {
@@ -86,10 +92,10 @@ func (s *Store) isRemoved(tx storage.Tx, id, vector []byte, ticks int64) (bool, 
 	return false, nil
 }
 
-// present stands for the time of a state that a document has now.
+// currentTicks is the time used for a document's current version. It is later than any revision.
 const present = math.MaxInt64
 
-// noteRemoved leaves the row of a revision that is removed here.
+// recordRemoval writes the removal record for a revision that is removed locally, if one is needed.
 func (w *write) noteRemoved(revision *table.Row) {
 	if w.err != nil || !w.tellsRemoved || !w.store.isShared() && !w.store.tracing {
 		return
@@ -109,7 +115,8 @@ func (w *write) noteRemoved(revision *table.Row) {
 	}
 }
 
-// lookBack finds out how far back the revisions go, and which states this copy knows, before the first one is removed.
+// newRemovalScope returns a scope with the time of the oldest revision and all versions that this
+// replica has. It must run before the first revision is removed.
 func (w *write) lookBack() *gone {
 	g := &gone{before: present}
 	add := func(row *table.Row) {
@@ -149,7 +156,8 @@ func (w *write) putRemoved(r RemovedRevision, revision []byte) {
 	})
 }
 
-// ApplyRemoved removes what was removed on another copy, and remembers that. Doing so again changes nothing.
+// ApplyRemovedRevision applies a removal from another replica, and stores its record. It is
+// idempotent.
 func (s *Store) ApplyRemoved(tx *storage.WriteTx, r RemovedRevision) error {
 	w := s.startWrite(tx, "ApplyRemoved", Any())
 	if w.err == nil {
@@ -180,7 +188,7 @@ func (s *Store) ApplyRemoved(tx *storage.WriteTx, r RemovedRevision) error {
 	return w.done()
 }
 
-// revisionIn returns a revision of the document that is to go.
+// findRevisionInScope returns a revision of the document that g covers.
 func (w *write) revisionIn(g *gone) (found table.Row, ok bool, err error) {
 	for row, err := range w.store.revisions.AscendPrefix(w.tx, "", append(bytes.Clone(w.key), 0)) {
 		if err != nil {
@@ -193,7 +201,7 @@ func (w *write) revisionIn(g *gone) (found table.Row, ok bool, err error) {
 	return found, false, nil
 }
 
-// RemovedRevisionOfRow reads a row of RemovedRows.
+// RemovedRevisionOfRow decodes a row from RemovedRevisionRows.
 func RemovedRevisionOfRow(row *table.Row) (RemovedRevision, error) {
 	if why := docrow.LengthProblem(row); why != "" {
 		return RemovedRevision{}, corruptRow(removedTable, row, why)
@@ -204,23 +212,25 @@ func RemovedRevisionOfRow(row *table.Row) (RemovedRevision, error) {
 	}, nil
 }
 
-// RemovedRows is DocumentRows of revisions that were removed.
+// RemovedRevisionRows is like DocumentRows for removal records.
 func (s *Store) RemovedRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.removed.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// CountRemoved counts the revisions that were removed after an etag, without reading them.
+// CountRemovedRevisions counts the removal records written after the given etag, without reading
+// them.
 func (s *Store) CountRemoved(tx storage.Tx, after int64) (int64, error) {
 	return s.removed.CountFrom(tx, etagIndex, uint64(after)+1)
 }
 
-// HasForgettableRemoved says whether ForgetRemoved would do anything.
+// HasPurgeableRemovals reports whether PurgeRemovals would remove anything.
 func (s *Store) HasForgettableRemoved(tx storage.Tx, upto int64, may func(vector []byte) (bool, error)) (bool, error) {
 	keys, err := s.removedUpto(tx, upto, 1, may)
 	return len(keys) > 0, err
 }
 
-// ForgetRemoved forgets removals up to an etag, at most so many, that may tells to be of no use any more, and returns how many it were.
+// PurgeRemovals deletes up to limit removal records that have etags up to upto and that canPurge
+// accepts. It returns their number.
 func (s *Store) ForgetRemoved(tx *storage.WriteTx, upto int64, most int, may func(vector []byte) (bool, error)) (int, error) {
 	keys, err := s.removedUpto(tx, upto, most, may)
 	for _, key := range keys {
@@ -256,7 +266,9 @@ func (s *Store) removedUpto(tx storage.Tx, upto int64, most int, may func(vector
 	return keys, nil
 }
 
-// isPast tells whether a document has moved on from the state whose revision was removed. Until then its next write would make that revision again.
+// isVersionReplaced reports whether a document has moved past the version whose revision was
+// removed. Until then the record must be kept, or the document's next write would create that
+// revision again.
 func (s *Store) isPast(tx storage.Tx, removed *table.Row) (bool, error) {
 	id := appendFolded(nil, string(removed.Field(fieldID)))
 	versions, err := countOf(tx, conflictCountsTree, id)
@@ -271,11 +283,11 @@ func (s *Store) isPast(tx storage.Tx, removed *table.Row) (bool, error) {
 	return err == nil && (!ok || !isSameVersion(doc.Field(fieldVector), g.revision)), err
 }
 
-// removals checks the rows of removed revisions.
+// removals checks the removal records.
 func (c *checker) removals() {
 	for row, err := range c.store.removed.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
-			return // the table's own check has reported it
+			return // the table's Check has reported the error
 		}
 		r, err := RemovedRevisionOfRow(&row)
 		var g gone

@@ -15,22 +15,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// trail is a store beside all revisions that it should have.
+// revisionMachine is the rapid state machine for revisions. It holds a store, and the documents and
+// revisions that the store should have.
 type trail struct {
 	*fixture
 	etag      int64
-	documents map[string]kept // by id
+	documents map[string]kept // by ID
 	revisions []kept          // oldest first
 	policy    *docstore.RevisionPolicy
 }
 
-// kept is a document, or a revision of one.
+// modelVersion is the model of a document or of a revision.
 type kept struct {
 	id, vector, text string
 	etag             int64
 	at               time.Time
 	flags            docstore.Flags
-	list             string // of counters
+	list             string // the list of counters, as JSON
 }
 
 func (s *trail) of(id string) (list []kept) {
@@ -42,7 +43,7 @@ func (s *trail) of(id string) (list []kept) {
 	return list
 }
 
-// changed is the document after a write of it, and its revision where there is to be one.
+// recordWrite records a write of d in the model, and adds a revision if a policy is in force.
 func (s *trail) changed(d kept) {
 	s.etag++
 	d.etag, d.vector, d.at = s.etag, vector(strconv.FormatInt(s.etag, 10)), s.now.Truncate(100*time.Nanosecond)
@@ -63,7 +64,7 @@ func (s *trail) keep(d kept, flags docstore.Flags) {
 	s.revisions = append(s.revisions, d)
 }
 
-// end keeps the state that a write of the document ends, unless there is a revision of it.
+// savePrevious adds a revision for the version that a write replaces, unless that version has one.
 func (s *trail) end(d kept, wanted bool) {
 	if d.id != "" && (wanted || s.policy != nil) && !s.saved(d) {
 		s.keep(d, 0)
@@ -75,7 +76,8 @@ func (s *trail) saved(d kept) bool {
 	return len(list) > 0 && list[len(list)-1].vector == d.vector
 }
 
-// purge removes what the policy does not keep, in the plainest way.
+// purge removes the revisions that the policy does not keep. It is the naive reference
+// implementation.
 func (s *trail) purge(id string) {
 	p := s.policy
 	if p.Keep == nil && p.KeepAge == 0 {
@@ -210,7 +212,7 @@ func (s *trail) setPolicy(t *rapid.T) {
 	s.store.SetRevisionPolicies(policies)
 }
 
-// wantSame compares all that can be read of revisions.
+// checkAgainstModel compares the results of all methods that read revisions with the model.
 func (s *trail) wantSame(t *rapid.T, tx storage.Tx) {
 	for _, id := range []string{"users/1", "users/10", "users/2"} {
 		want := s.of(id)

@@ -10,9 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// The steps of a write that make revisions. They come after those that write the document: its revision has the next etag.
+// This file has the steps of a write that create revisions. They run after the steps that write the
+// document, so a document's revision has the next etag.
 
-// markMade gives the flags to a document that an index has made. It has no revisions: the next change of its sources would make it again as it is.
+// markIndexOutput flags a document that an index has written. Such a document gets no revisions,
+// because the index can produce it again from its sources.
 func (w *write) markMade(made bool) {
 	if made {
 		w.newFlags |= Artificial | FromIndex
@@ -20,7 +22,7 @@ func (w *write) markMade(made bool) {
 	}
 }
 
-// planRevision finds out whether the document as it will be is to have a revision.
+// planRevision decides whether the new version of the document gets a revision.
 func (w *write) planRevision() {
 	if w.conflicted {
 		w.newFlags |= Resolved
@@ -41,7 +43,9 @@ func (w *write) planRevision() {
 	}
 }
 
-// hasPast tells whether a document that is made anew has revisions of before. Only where there are other copies: there it would say so as soon as one of them came again.
+// hasEarlierRevisions reports whether a recreated document has revisions from before its delete. It
+// checks only if the store has peers, where the document would get the flag anyway as soon as one
+// of those revisions was replicated again.
 func (w *write) hasPast() bool {
 	if w.exists || w.err != nil || !w.store.isShared() {
 		return false
@@ -51,7 +55,8 @@ func (w *write) hasPast() bool {
 	return n > 0
 }
 
-// putRevision makes a revision of the document as it is now, where the policy wants one, and removes those that are beyond it.
+// putRevision saves the new version as a revision if the policy requires it, and then enforces the
+// policy's limits.
 func (w *write) putRevision() {
 	if w.err == nil && w.policy != nil {
 		flags := w.newFlags
@@ -66,7 +71,7 @@ func (w *write) putRevision() {
 	}
 }
 
-// planDeleteRevision finds out whether the delete is to be a revision.
+// planDeleteRevision decides whether the delete gets a revision.
 func (w *write) planDeleteRevision() {
 	if w.err == nil {
 		if !docrow.Is(w.lists, Artificial) {
@@ -77,7 +82,8 @@ func (w *write) planDeleteRevision() {
 	}
 }
 
-// putDeleteRevision makes the delete a revision, or removes them all.
+// putDeleteRevision saves a delete revision, or removes all revisions if the policy has
+// PurgeOnDelete.
 func (w *write) putDeleteRevision() {
 	switch {
 	case w.err != nil || w.policy == nil && !w.hadRevisions:
@@ -103,15 +109,15 @@ func (w *write) putDeleteRevision() {
 	}
 }
 
-// revision is a state of the document to be kept.
+// revision is a version of the document that is about to be saved as a revision.
 type revision struct {
 	vector     []byte
 	ticks      [8]byte
 	flags      Flags
 	extensions Extensions
 	body       jsondoc.Doc
-	stored     packed // the body as the document has it; zero when that is not known
-	asKept     bool   // extensions are as revisions have them, but for attachments, which are still to be held
+	stored     packed // the body as the document row stores it; zero if unknown
+	asKept     bool   // extensions already holds snapshots, but its attachments must still be retained
 }
 
 // addRevision stores r under the next etag.
@@ -134,7 +140,7 @@ func (w *write) addRevision(r revision) {
 	}
 	w.revisionFlags = docrow.AppendFlags(w.revisionFlags[:0], r.flags&^docrow.Begins|w.store.mark()|HasRevisions|Revision, kept)
 	collectionKey := w.collectionKey
-	if len(collectionKey) == 0 { // before a put has settled the new one, which is the same
+	if len(collectionKey) == 0 { // a put has not set the new key yet; it will equal the old one
 		collectionKey = w.oldCollectionKey
 	}
 	body := w.packAgain(r.stored, r.body, w.store.packing.Load().Revisions)
@@ -153,11 +159,11 @@ func (w *write) addRevision(r revision) {
 			return
 		}
 	}
-	w.store.touched.note(collectionKey) // one from another copy may come without its document
+	w.store.touched.note(collectionKey) // a revision from another replica may arrive without its document
 	w.countRevisions(collectionKey, 1, sumLengths(fields[:]))
 }
 
-// noteDelete lists a delete, or takes it from the list.
+// indexDeleteRevision adds a delete revision to deletedTree, or removes it from there.
 func (w *write) noteDelete(etag []byte, there bool) error {
 	tree, err := w.tx.WriteTree(deletedTree)
 	if err != nil {
@@ -170,7 +176,7 @@ func (w *write) noteDelete(etag []byte, there bool) error {
 	return err
 }
 
-// countRevisions adds to the counts of the document and of its collection.
+// countRevisions adds to the revision counts of the document and of its collection.
 func (w *write) countRevisions(collectionKey []byte, n, sizeBytes int64) {
 	if w.err == nil {
 		w.err = w.addNumbers(revisionCountsTree, w.key, n)
@@ -180,7 +186,8 @@ func (w *write) countRevisions(collectionKey []byte, n, sizeBytes int64) {
 	}
 }
 
-// addNumbers adds to the numbers that key has in a tree; when the first falls to zero the key goes.
+// addNumbers adds to the numbers stored under key in the named tree. It deletes the key when the
+// first number reaches zero.
 func (w *write) addNumbers(name string, key []byte, add ...int64) error {
 	tree, err := w.tx.WriteTree(name)
 	if err != nil {
@@ -210,7 +217,7 @@ func (w *write) addNumbers(name string, key []byte, add ...int64) error {
 	return tree.Put(key, w.record)
 }
 
-// purge removes the oldest revisions that p does not keep.
+// purgeRevisions removes the oldest revisions that p does not keep.
 func (w *write) purge(p *RevisionPolicy) {
 	if w.err != nil || p.Keep == nil && p.KeepAge <= 0 {
 		return
@@ -224,7 +231,7 @@ func (w *write) purge(p *RevisionPolicy) {
 	if p.Keep != nil {
 		beyond = max(0, count-*p.Keep)
 	} else {
-		beyond = count - 1 // the newest is never too old
+		beyond = count - 1 // the newest revision never expires
 	}
 	before := ticksOf(w.at.Add(-p.KeepAge))
 	w.removeRevisions(func(row *table.Row) bool {
@@ -239,7 +246,8 @@ func (w *write) purge(p *RevisionPolicy) {
 	})
 }
 
-// removeRevisions removes revisions of the document, oldest first, until goes says no.
+// removeRevisions removes revisions of the document, oldest first, until shouldRemove returns
+// false.
 func (w *write) removeRevisions(goes func(*table.Row) bool) {
 	for w.err == nil {
 		row, found, err := w.oldestRevision()
@@ -250,7 +258,9 @@ func (w *write) removeRevisions(goes func(*table.Row) bool) {
 	}
 }
 
-// oldestRevision returns the revision that goes first. Where there are other copies, revisions come in any order, and all copies must keep the same ones: then it is the one whose state is the oldest.
+// oldestRevision returns the revision to remove first. Without peers, that is the one stored first.
+// With peers, revisions arrive in any order and all replicas must keep the same ones, so it is the
+// one with the oldest time.
 func (w *write) oldestRevision() (oldest table.Row, found bool, err error) {
 	for row, err := range w.store.revisions.AscendPrefix(w.tx, "", append(w.revisionKey[:0], append(w.key, 0)...)) {
 		if err != nil {

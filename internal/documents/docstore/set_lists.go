@@ -7,15 +7,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// SetLists is Extend for what came from another replica: the document gets a new etag, so that those who follow the store see the new lists, but keeps its change vector and time, and no revision is
-// made. All replicas make the same of the same, and nothing has to be sent back.
+// RewriteExtensions is like UpdateExtensions for changes from another replica. The document gets a
+// new etag, so that readers of the change feed see the new lists. It keeps its change vector and
+// time, and gets no revision. Every replica therefore derives the same result, and nothing has to
+// be replicated back.
 //
-// Errors are those of Extend, and *InConflictError.
+// It returns the errors of UpdateExtensions, and *InConflictError.
 func (s *Store) SetLists(tx *storage.WriteTx, id string, change func(*Extensions)) (Document, error) {
 	return s.rewrite(tx, id, func(w *write) { w.changeLists(change) })
 }
 
-// rewrite stores a document as it is, but for what change does to it.
+// rewrite stores a document again under a new etag, modified only by change.
 func (s *Store) rewrite(tx *storage.WriteTx, id string, change func(*write)) (Document, error) {
 	w := s.startWrite(tx, "SetLists", Any())
 	w.lookFor(id)
@@ -24,9 +26,9 @@ func (s *Store) rewrite(tx *storage.WriteTx, id string, change func(*write)) (Do
 	w.needDocument("")
 	w.extend(func(*Extensions) {})
 	if w.err == nil {
-		w.isJoined = docrow.Is(w.lists, docrow.Late) // others may still lack what two versions became
+		w.isJoined = docrow.Is(w.lists, docrow.Late) // other replicas may still lack the merged version
 		flags, _, _ := docrow.DecodeFlags(w.lists)
-		w.newFlags |= flags &^ HasExtensions // a write would forget some of them
+		w.newFlags |= flags &^ HasExtensions // an ordinary write would clear some of these flags
 		change(w)
 	}
 	w.stampAgain()
@@ -36,7 +38,8 @@ func (s *Store) rewrite(tx *storage.WriteTx, id string, change func(*write)) (Do
 	return w.document()
 }
 
-// stampAgain gives the write an etag, and else what the document had.
+// stampRewrite assigns the write a new etag, and keeps the document's change vector, time and
+// origin.
 func (w *write) stampAgain() {
 	if w.err != nil {
 		return
@@ -51,7 +54,8 @@ func (w *write) stampAgain() {
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }
 
-// Exists says whether there is a document with this lower-case id, in conflict or not. It reads no body.
+// Exists reports whether a document with the given lower-case ID exists, in conflict or not. It
+// does not read the body.
 func (s *Store) Exists(tx storage.Tx, key []byte) (bool, error) {
 	_, ok, err := s.documents.Get(tx, key)
 	if err != nil || ok {

@@ -6,16 +6,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// state is what the store knows of itself.
+// state is the store's own persistent state.
 type state struct {
-	etag   int64  // the last one given
-	vector []byte // of the database, in a page
+	etag   int64  // the last etag assigned
+	vector []byte // the change vector of the database; points into a page
 }
 
 // isNew reports whether the store has never been written.
 func (st *state) isNew() bool { return len(st.vector) == 0 }
 
-// readState reads the state that tx sees; of a new store it is zero.
+// readState reads the state that tx sees. For a new store it returns the zero state.
 func readState(tx storage.Tx) (state, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {
@@ -31,8 +31,8 @@ func readState(tx storage.Tx) (state, error) {
 	return state{etag: int64(binary.BigEndian.Uint64(value[offLastEtag:])), vector: value[offVector:]}, nil
 }
 
-// writeState stores st with the change vector that the database has after the write of its etag. The record is built in
-// buf, which is returned for the next time.
+// writeState stores st, with the database's change vector advanced to st.etag. It builds the record
+// in buf, and returns buf for reuse.
 func (s *Store) writeState(tx *storage.WriteTx, buf []byte, st state) ([]byte, error) {
 	tree, err := tx.WriteTree(storeTree)
 	if err != nil {
@@ -47,7 +47,7 @@ func (s *Store) writeState(tx *storage.WriteTx, buf []byte, st state) ([]byte, e
 	return buf, tree.Put(stateKeyBytes[:], buf)
 }
 
-// LastEtag returns the etag of the last write, deletes included; 0 when there was none.
+// LastEtag returns the etag of the last write, including deletes, or 0 if there was none.
 func (s *Store) LastEtag(tx storage.Tx) (int64, error) {
 	st, err := readState(tx)
 	return st.etag, err

@@ -13,36 +13,40 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Whoever follows a collection sees one step for each document: the last thing that has happened to it there. Steps are not decoded, so passing over one costs little.
+// A reader that follows a collection sees one step for each document: the latest change to that
+// document in the collection. Steps are not decoded, so skipping one is cheap.
 
-// StepKind says what has happened.
+// StepKind describes what happened to the document.
 type StepKind uint8
 
-// The kinds.
+// The kinds of steps.
 const (
-	StepWritten    StepKind = iota // the row is the document, or a revision
-	StepDeleted                    // the row is its tombstone
-	StepLeft                       // it is in another collection now. The row is the document or tombstone there; one in conflict has none
-	StepInConflict                 // the row is one of its versions. Only ConflictStep returns it
+	StepWritten StepKind = iota // the row is the document, or a revision
+	StepDeleted                 // the row is its tombstone
+	// the document moved to another collection; the row is its document or tombstone there, or none
+	// if it is in conflict
+	StepLeft
+	// the row is one of its conflicting versions; only ConflictStep returns this kind
+	StepInConflict
 )
 
-// Step is the last change of a document in a collection. It lies in a page.
+// Step is the latest change to a document in a collection. It points into a page.
 type Step struct {
 	Kind StepKind
 	Etag int64
 
-	id     string // where there is no row
+	id     string // set if there is no row
 	row    table.Row
 	hasRow bool
 }
 
-// Vector returns the text of the change vector; nil if there is no row.
+// Vector returns the change vector as text, or nil if there is no row.
 func (s *Step) Vector() []byte { return s.field(fieldVector) }
 
-// Flags returns those of the row.
+// Flags returns the flags of the row.
 func (s *Step) Flags() Flags { return docrow.AllFlags(s.field(fieldFlags)) }
 
-// Time returns when the row was written; zero if there is none.
+// Time returns when the row was written, or the zero time if there is no row.
 func (s *Step) Time() time.Time {
 	if !s.hasRow {
 		return time.Time{}
@@ -50,19 +54,20 @@ func (s *Step) Time() time.Time {
 	return timeOf(int64(binary.BigEndian.Uint64(s.row.Field(fieldTime))))
 }
 
-// IsIn tells whether the row is in a collection, whose name is given in lower case.
+// IsIn reports whether the row is in the collection with the given lower-case name.
 func (s *Step) IsIn(folded string) bool {
 	key := s.field(fieldCollectionKey)
 	return len(key) == len(folded)+1 && string(key[:len(folded)]) == folded
 }
 
-// IsInSystem tells whether the row is in a collection of the server's own: one whose name begins with @, but for that of documents without a collection.
+// IsInSystem reports whether the row is in a system collection: one whose name starts with "@",
+// other than EmptyCollection.
 func (s *Step) IsInSystem() bool {
 	key := s.field(fieldCollectionKey)
 	return len(key) > 0 && key[0] == '@' && !s.IsIn(docrow.EmptyCollection)
 }
 
-// IsBookkeeping tells whether the row is in a collection in which tasks keep their books.
+// IsBookkeeping reports whether the row is in a bookkeeping collection.
 func (s *Step) IsBookkeeping() bool { return isBookkeeping(s.field(fieldCollectionKey)) }
 
 func (s *Step) field(i int) []byte {
@@ -72,7 +77,7 @@ func (s *Step) field(i int) []byte {
 	return s.row.Field(i)
 }
 
-// take makes it the step of a row.
+// setRow makes s the step for row. where names the row's table, for errors.
 func (s *Step) take(kind StepKind, where string, row *table.Row) error {
 	if err := checkLengths(where, row); err != nil {
 		return err
@@ -81,11 +86,12 @@ func (s *Step) take(kind StepKind, where string, row *table.Row) error {
 	return nil
 }
 
-// goneAtOnce is how many deletes Steps looks ahead.
+// removalReadAhead is the number of removed documents that Steps reads ahead.
 const goneAtOnce = 64
 
-// Steps yields the steps of a collection after an etag, in the order of etags; without a collection those of all. Deletes and departures come only withGone. The Step is used again for
-// the next one. The sequence ends at its first error.
+// Steps yields the steps of a collection after the given etag, in etag order. An empty collection
+// name means all documents. Deletes and departures are included only if withRemoved is true. The
+// yielded Step is reused for the next one. The sequence ends at the first error.
 func (s *Store) Steps(tx storage.Tx, collection string, withGone bool, after int64) iter.Seq2[*Step, error] {
 	return func(yield func(*Step, error) bool) {
 		gone := goneSteps{store: s, tx: tx, collection: collection, after: after, more: withGone}
@@ -106,17 +112,17 @@ func (s *Store) Steps(tx storage.Tx, collection string, withGone bool, after int
 	}
 }
 
-// goneSteps are the deletes and departures that Steps has not yielded yet.
+// removalSteps buffers the deletes and departures that Steps has not yielded yet.
 type goneSteps struct {
 	store      *Store
 	tx         storage.Tx
 	collection string
 	next       []Gone
-	after      int64 // etag of the last one of next
-	more       bool  // there may be some after that
+	after      int64 // the etag of the last element of next
+	more       bool  // more may follow after that etag
 }
 
-// yieldBefore yields those below an etag. It is false when the sequence has ended.
+// yieldBefore yields the removals below etag. It returns false if the iteration must stop.
 func (g *goneSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bool {
 	for {
 		if len(g.next) == 0 && g.more {
@@ -135,7 +141,8 @@ func (g *goneSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bool 
 			yield(nil, err)
 			return false
 		}
-		if ok && step.Kind != StepWritten && step.Etag == gone.Etag && !yield(&step, nil) { // else it has come back since
+		// otherwise the document has returned since
+		if ok && step.Kind != StepWritten && step.Etag == gone.Etag && !yield(&step, nil) {
 			return false
 		}
 	}
@@ -154,7 +161,8 @@ func (g *goneSteps) fill() error {
 	return nil
 }
 
-// StepOf returns the step of one document. There is none while all its versions in conflict are in the collection.
+// StepOf returns the step of one document in a collection. A document in conflict has no step as
+// long as all its versions are in that collection.
 func (s *Store) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
 	key, in := appendFolded(nil, id), collectionKey(collection)
 	kind, where := StepWritten, documentsTable
@@ -182,7 +190,8 @@ func (s *Store) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool
 	return step, ok, nil
 }
 
-// ConflictStep returns a step without a body for a document in conflict: that of its first version in a collection, or without one in any.
+// ConflictStep returns a step without a body for a document in conflict. It uses the document's
+// first version in the collection, or in any collection if the name is empty.
 func (s *Store) ConflictStep(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
 	for row, err := range s.conflicts.AscendPrefix(tx, "", append(appendFolded(nil, id), 0)) {
 		if err != nil {
@@ -196,7 +205,7 @@ func (s *Store) ConflictStep(tx storage.Tx, collection, id string) (step Step, o
 	return step, false, nil
 }
 
-// RevisionSteps is Steps of revisions: each is one.
+// RevisionSteps is like Steps for revisions. Every revision is a step.
 func (s *Store) RevisionSteps(tx storage.Tx, collection string, after int64) iter.Seq2[*Step, error] {
 	return func(yield func(*Step, error) bool) {
 		rows := s.revisions.Ascend(tx, etagIndex, etagKey(nil, after+1))
@@ -215,7 +224,8 @@ func (s *Store) RevisionSteps(tx storage.Tx, collection string, after int64) ite
 	}
 }
 
-// RevisionStep returns the step of the revision of a document that has an etag, or else a change vector.
+// RevisionStep returns the step of a document's revision. It finds the revision by etag if that is
+// positive, and by changeVector otherwise.
 func (s *Store) RevisionStep(tx storage.Tx, id string, etag int64, changeVector string) (step Step, ok bool, err error) {
 	row := new(table.Row)
 	if etag > 0 {
@@ -229,7 +239,7 @@ func (s *Store) RevisionStep(tx storage.Tx, id string, etag int64, changeVector 
 	return step, ok && err == nil, err
 }
 
-// DocumentOfStep decodes a step. Only what was written has a body, which may lie in a page.
+// DocumentOfStep decodes a step. Only a StepWritten has a body, which may point into a page.
 func (s *Store) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
 	switch {
 	case step.Kind == StepWritten:
@@ -243,10 +253,10 @@ func (s *Store) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
 	}, nil
 }
 
-// concurrentRevisionsMax is how many revisions PreviousRevision passes over that were written without knowing of the one in question.
+// concurrentRevisionsMax limits the concurrent revisions that PreviousRevision skips.
 const concurrentRevisionsMax = 64
 
-// PreviousRevision returns the last revision that was stored before r, of a state that r has replaced.
+// PreviousRevision returns the last revision stored before r whose version r descends from.
 func (s *Store) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, error) {
 	vector, err := changevector.Parse(r.ChangeVector)
 	if err != nil {
@@ -269,7 +279,9 @@ func (s *Store) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, er
 	return Document{}, false, nil
 }
 
-// CountSteps counts the documents after an etag, withGone the tombstones too, or else the revisions. It reads no row, and stops at about most.
+// CountSteps counts the documents after the given etag, and the tombstones too if withRemoved is
+// true. If revisions is true, it counts the revisions instead. It reads no rows, and may stop at
+// about limit.
 func (s *Store) CountSteps(tx storage.Tx, collection string, withGone, revisions bool, after, most int64) (total int64, err error) {
 	tables := []*table.Table{s.documents}
 	if revisions {
@@ -293,7 +305,8 @@ func (s *Store) CountSteps(tx storage.Tx, collection string, withGone, revisions
 	return total, nil
 }
 
-// Made returns a vector of all that was written in these files, also under an earlier ID, and of the decisions whose documents they have.
+// AuthoredVector returns a change vector of all writes made in these files, including those under
+// earlier IDs, and of the cluster-wide transactions applied to them.
 func (s *Store) Made(tx storage.Tx) (changevector.Vector, error) {
 	st, err := readState(tx)
 	if err != nil {

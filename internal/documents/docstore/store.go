@@ -13,19 +13,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Options says what a store has to know. All fields but Parts and Compression are required.
+// Options configures a Store. All fields except Extensions and Compression are required.
 type Options struct {
-	NodeTag    string           // the node's tag in change vectors and in ids made here: 1 to 4 capital letters
+	NodeTag    string           // the node's tag in change vectors and generated IDs: 1 to 4 capital letters
 	DatabaseID string           // 22 characters of base64
-	Now        func() time.Time // the time of a write
-	Rand       *rand.Rand       // for ids that are GUIDs; used by writes only, so not by two goroutines at once
-	Parts      Parts            // who keeps what belongs to documents; nil: nobody
-	// Compression is that of the environment. Without it no dictionary is used, and bodies that need one cannot be read.
+	Now        func() time.Time // returns the time of a write
+	Rand       *rand.Rand       // generates GUID IDs; used only by the writer, so never concurrently
+	Parts      Parts            // stores attachments, counters and time series; may be nil
+	// Compression is the environment's compression service. If it is nil, no dictionaries are used,
+	// and bodies that need one cannot be read.
 	Compression *compression.Service
 }
 
-// Store is the documents of one database. All it holds is what New was given, and memory to work in: what is stored is in
-// the environment of the transaction that a method gets.
+// Store stores the documents of one database. It holds only its configuration and scratch buffers.
+// The data is in the environment of the transaction that each method receives.
 type Store struct {
 	tag, databaseID string
 	epochs          epochs
@@ -35,29 +36,29 @@ type Store struct {
 	tombstones      *table.Table
 	revisions       *table.Table
 	conflicts       *table.Table
-	removed         *table.Table // revisions
+	removed         *table.Table // records of removed revisions
 	policies        atomic.Pointer[RevisionPolicies]
 	conflictPolicy  atomic.Pointer[RevisionPolicy]
-	kept            atomic.Pointer[KeptConflicts] // nil: none
+	kept            atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
 	names           names
-	writing         write             // of the one writer
-	noted           *[]changes.Change // where the one writer notes what it did; nil: nowhere
-	quiet           bool              // see Quietly
-	exact           bool              // see Exactly
-	tracing         bool              // see Tracing
+	writing         write             // reused by the writer
+	noted           *[]changes.Change // where the writer records change events; may be nil
+	quiet           bool              // see WithRestoreMode
+	exact           bool              // see WithVerbatimWrites
+	tracing         bool              // see WithRemovalRecords
 	parts           Parts
-	compression     *compression.Service // nil: no dictionaries
+	compression     *compression.Service // nil if no dictionaries are used
 	packing         atomic.Pointer[CompressionPolicy]
 	grouped         atomic.Bool // see SetGrouped
 	external        atomic.Bool // see SetExternal
 	origins         atomic.Bool // see SetOrigins
-	begins          bool        // see BeginCommand, of the one writer
+	begins          bool        // see BeginCommand; used only by the writer
 	touched         touched
-	session         *compression.Session // that compressed last, of the one writer; nil: none
-	sessionTx       *storage.WriteTx     // its transaction
+	session         *compression.Session // the writer's most recent compression session; may be nil
+	sessionTx       *storage.WriteTx     // the transaction of session
 }
 
-// New returns a store. It panics when something is missing in o.
+// New returns a store. It panics if a required option is missing.
 func New(o Options) *Store {
 	invariant.Assert(o.NodeTag != "" && o.DatabaseID != "", "a store needs a node tag and a database id")
 	invariant.Assert(o.Now != nil && o.Rand != nil, "a store needs a clock and a random source")
@@ -72,10 +73,12 @@ func New(o Options) *Store {
 	return s
 }
 
-// BeginCommand says that what is written from now on belongs together. Other copies see it at once (docrow.Begins).
+// BeginCommand marks the start of a group of writes that other replicas must apply atomically
+// (docrow.Begins).
 func (s *Store) BeginCommand() { s.begins = s.isShared() }
 
-// mark returns the flag of the first row that a command writes, and no flag for the others.
+// takeBeginsFlag returns docrow.Begins for the first row that a command writes, and 0 for later
+// rows.
 func (s *Store) mark() Flags {
 	if !s.begins {
 		return 0
@@ -84,5 +87,5 @@ func (s *Store) mark() Flags {
 	return docrow.Begins
 }
 
-// SetGrouped says whether other copies of the database take writes as well.
+// SetGrouped sets whether other replicas of the database also accept writes.
 func (s *Store) SetGrouped(grouped bool) { s.grouped.Store(grouped) }

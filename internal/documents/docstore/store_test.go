@@ -21,17 +21,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// fixture is a store in an environment, with a clock that the test moves.
+// fixture is a store in a test environment, with a clock that the test controls.
 type fixture struct {
 	*storagetest.Env
 	t      rapid.TB
 	store  *docstore.Store
 	now    time.Time
-	packs  bool                 // all documents are compressed
-	packer *compression.Service // nil unless packs
+	packs  bool                 // whether all documents are compressed
+	packer *compression.Service // nil unless compressed is set
 }
 
-// newFixture opens an empty store. The test calls end.
+// newFixture opens an empty store. The test must call checkAndClose.
 func newFixture(t rapid.TB) *fixture {
 	t.Helper()
 	f := &fixture{Env: storagetest.NewEnv(t), t: t, now: time.Date(2030, 1, 2, 3, 4, 5, 123456789, time.UTC)}
@@ -52,7 +52,7 @@ func (f *fixture) newStore(seed uint64) {
 	}
 }
 
-// end checks everything and closes.
+// checkAndClose runs the store's consistency check and closes the environment.
 func (f *fixture) end() {
 	f.t.Helper()
 	f.MustView(f.t, func(tx storage.Tx) { f.check(tx) })
@@ -75,7 +75,7 @@ func mustParse(t rapid.TB, text string) jsondoc.Doc {
 	return doc
 }
 
-// contents is all that the store holds as text, to see whether anything was written.
+// contents returns the store's content as text, so that a test can detect any write.
 func (f *fixture) contents(tx storage.Tx) string {
 	f.t.Helper()
 	var b strings.Builder
@@ -92,7 +92,8 @@ func (f *fixture) contents(tx storage.Tx) string {
 	return b.String()
 }
 
-// put stores text in a transaction of its own and returns the outcome; a refused put must have changed nothing.
+// put stores text in its own transaction and returns the result. It fails the test if a rejected
+// put has changed the store.
 func (f *fixture) put(id, text string, e docstore.Expected) (d docstore.Document, err error) {
 	f.t.Helper()
 	data := mustParse(f.t, text)
@@ -136,7 +137,7 @@ func (f *fixture) mustDelete(id string) docstore.Tombstone {
 	return ts
 }
 
-// text returns the document called id as clients read it, "" when there is none.
+// text returns a document as clients read it, or "" if it does not exist.
 func (f *fixture) text(id string) (text string) {
 	f.t.Helper()
 	f.MustView(f.t, func(tx storage.Tx) {
@@ -151,7 +152,7 @@ func (f *fixture) text(id string) (text string) {
 	return text
 }
 
-// ids returns the ids that a sequence yields.
+// ids returns the IDs of the documents that a sequence yields.
 func (f *fixture) ids(of func(tx storage.Tx) iter.Seq2[docstore.Document, error]) []string {
 	f.t.Helper()
 	list := []string{}
@@ -206,7 +207,7 @@ func TestPut_CompletesIDs(t *testing.T) {
 	g("Users/ann", "Users/ann")
 	g("/", "/0000000000000000004-A")
 	g("", "[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}")
-	g("users:", "users:") // another separator than the one in use
+	g("users:", "users:") // not the separator in use
 	g(strings.Repeat("i", docstore.IDBytesMax), "i+")
 
 	put := docstore.Put{ID: "users:", Separator: ':', Data: mustParse(t, user)}
@@ -230,7 +231,7 @@ func TestPut_RefusesIDs(t *testing.T) {
 		}
 	}
 	g(strings.Repeat("i", docstore.IDBytesMax+1), fault.TooLarge)
-	g(strings.Repeat("i", docstore.IDBytesMax-1)+"/", fault.TooLarge) // once completed
+	g(strings.Repeat("i", docstore.IDBytesMax-1)+"/", fault.TooLarge) // too long once it is completed
 	g(strings.Repeat("é", docstore.IDBytesMax), fault.TooLarge)
 	g("users\\1", fault.Invalid)
 	g("users/\x00", fault.Invalid)
@@ -245,7 +246,7 @@ func TestPut_RefusesIDs(t *testing.T) {
 	}
 }
 
-// A random source seeded as before must not make a new document take the place of an old one.
+// A random source with a repeated seed must not cause a new document to overwrite an old one.
 func TestPut_NeverRepeatsGUIDs(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
@@ -275,7 +276,8 @@ func TestGet_IgnoresCasing(t *testing.T) {
 	}
 }
 
-// A document keeps the casing it was created with; once deleted, the next one is another document.
+// A document keeps the casing that its ID was created with. After a delete, the next put sets a new
+// casing.
 func TestPut_KeepsTheFirstCasingOfAnID(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
@@ -313,7 +315,7 @@ func TestPut_StampsDocuments(t *testing.T) {
 	}
 }
 
-// With SkipUnchanged a put of what is there already leaves no trace; any other text is stored.
+// With SkipUnchanged, a put of the stored content writes nothing. Any other content is stored.
 func TestPut_SkipsWhatIsThereAlready(t *testing.T) {
 	f := newFixture(t)
 	defer f.end()
@@ -411,7 +413,7 @@ func TestPut_KeepsDocumentsInTheirCollection(t *testing.T) {
 			t.Errorf("%s: got error %v, want a *CollectionMismatchError", text, err)
 		}
 	}
-	// deleting it first, in the same transaction, makes it possible
+	// The collection can change if the document is deleted first, even in the same transaction.
 	f.MustUpdate(t, func(tx *storage.WriteTx) error {
 		if _, _, err := f.store.Delete(tx, "users/1", docstore.Any()); err != nil {
 			return err

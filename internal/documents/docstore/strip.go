@@ -13,7 +13,8 @@ const (
 	collectionName = docrow.CollectionName
 )
 
-// serverOwns says whether a key of the metadata is the server's to write: what clients send under it is old news.
+// serverOwns reports whether a metadata property is written by the server. Values that clients send
+// for it are discarded.
 func serverOwns(name string) bool {
 	switch name {
 	case "@id", "@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries",
@@ -23,19 +24,19 @@ func serverOwns(name string) bool {
 	return false
 }
 
-// given is a document as it came in.
+// inputDocument is a document as the caller passed it to the store.
 type given struct {
 	data       jsondoc.Doc
-	meta       jsondoc.Value // null when it has none
-	collection []byte        // in data; nil: it names none
-	strip      bool          // meta has keys that are not stored
-	dates      dates         // that meta names
+	meta       jsondoc.Value // null if the document has no metadata
+	collection []byte        // points into data; nil if the document names no collection
+	strip      bool          // meta has properties that are not stored
+	dates      dates         // the schedule times in meta
 }
 
-// emptyName is EmptyCollection as bytes, made once.
+// emptyName is EmptyCollection as bytes, allocated once.
 var emptyName = []byte(EmptyCollection)
 
-// name returns the collection that the document is to be in, as it was given.
+// name returns the document's collection, in the casing of the input.
 func (g *given) name() []byte {
 	if g.collection == nil {
 		return emptyName
@@ -43,7 +44,8 @@ func (g *given) name() []byte {
 	return g.collection
 }
 
-// readGiven looks at what the store has to know of a document. Errors are *InvalidDocumentError; id is for them.
+// parseInput validates a document and extracts the metadata that the store needs. The error is an
+// *InvalidDocumentError, for which id is used.
 func readGiven(id string, data jsondoc.Doc) (given, error) {
 	g := given{data: data}
 	root := data.Root()
@@ -61,7 +63,7 @@ func readGiven(id string, data jsondoc.Doc) (given, error) {
 	for i := range meta.Len() {
 		name, value := meta.Entry(i)
 		raw := name.Raw()
-		if raw[1] != '@' { // even of the empty name there is a closing quote
+		if raw[1] != '@' { // raw[1] always exists, because even an empty name has a closing quote
 			continue
 		}
 		switch key := raw[1 : len(raw)-1]; {
@@ -80,7 +82,8 @@ func readGiven(id string, data jsondoc.Doc) (given, error) {
 	return g, nil
 }
 
-// readCollection takes the collection from value. Null, the empty string and EmptyCollection name none, and are not stored: a document that was read and comes back is the same.
+// readCollection reads the collection from value. Null, the empty string and EmptyCollection all
+// mean no collection and are not stored, so a document that is read and put back stays the same.
 func (g *given) readCollection(id string, value jsondoc.Value) error {
 	if value.IsNull() {
 		g.strip = true
@@ -98,7 +101,8 @@ func (g *given) readCollection(id string, value jsondoc.Value) error {
 	return checkCollection(id, name)
 }
 
-// checkCollection refuses names that would not fit the index, or could end before their end in it.
+// checkCollection rejects names that are too long for an index key, or that contain bytes which
+// could terminate the name early in that key.
 func checkCollection(id string, name []byte) error {
 	if len(name) > CollectionBytesMax {
 		return &InvalidDocumentError{ID: id, Why: "the name in @collection is longer than 512 bytes", TooLong: true}
@@ -114,8 +118,9 @@ func checkCollection(id string, name []byte) error {
 	return nil
 }
 
-// appendKept appends the text of the document that is stored: without what the server owns, and in the collection called
-// name. Metadata that stand last, where the server puts its own, go when nothing is left in them.
+// appendStripped appends the JSON text to store: the document without server-owned metadata, and
+// with name as its collection. If the metadata is the last property, where the server adds its own,
+// and is empty after stripping, it is omitted.
 func (g *given) appendKept(dst []byte, name string) []byte {
 	text := g.data.Text()
 	start, end := g.meta.Span()

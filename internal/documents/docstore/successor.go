@@ -5,13 +5,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Ids that end with a slash are completed with etag and tag. A copy that begins empty under a tag that another one has had would make the same ids again, and overwrite
-// their documents. So its etags skip past all that it hears of from its predecessors.
+// IDs that end with a slash are completed with the etag and the node tag. A replica that starts
+// empty under a tag that an earlier replica has used would generate the same IDs again, and
+// overwrite those documents. It therefore advances its etags past every etag of its predecessors
+// that it sees.
 
-// formerEtagMax is more than any copy has counted: a higher etag was made up, and following it could use up all numbers.
+// predecessorEtagMax is higher than any real etag. A higher one is forged, and skipping to it could
+// exhaust the etags.
 const formerEtagMax = 1 << 53
 
-// formerEtag returns the highest etag in v of an earlier copy with the tag of this one.
+// predecessorEtag returns the highest etag in v of an earlier replica with this replica's tag.
 func (s *Store) formerEtag(v changevector.Vector) (etag int64) {
 	_, id := s.Owner()
 	for _, e := range v {
@@ -22,7 +25,8 @@ func (s *Store) formerEtag(v changevector.Vector) (etag int64) {
 	return etag
 }
 
-// succeed makes the next etag higher than those in v of earlier copies with this tag.
+// skipPredecessorEtags makes the next etag higher than any etag in v of an earlier replica with
+// this replica's tag.
 func (s *Store) succeed(tx *storage.WriteTx, v changevector.Vector) error {
 	former := s.formerEtag(v)
 	if former == 0 {

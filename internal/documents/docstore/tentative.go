@@ -6,11 +6,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Counters and time series replicate apart from their document, and a delete of them cannot be
+// Counters and time series replicate separately from their document, and deleting them cannot be
 // undone. When the server deletes a replicated document, a newer version may exist on another
 // replica and win. So the delete is tentative: it writes the tombstone, which hides the document's
 // extensions, and leaves them stored. It is completed when every replica has the tombstone
-// (Forget), or when the document is created again.
+// (PurgeTombstones), or when the document is created again.
 
 // DeleteAutomatically is Delete for a delete that the server decided on: an expiration, or the
 // resolution of a conflict. It loses to a user's concurrent change of the body.
@@ -30,7 +30,7 @@ func (s *Store) TentativeDelete(tx storage.Tx, id string) (etag int64, err error
 }
 
 // CompleteDelete deletes the counters, time series and revisions that a tentative delete has left.
-// It does nothing for any other document. Attachments stay as long as the tombstone does.
+// It does nothing for any other document. Attachments are kept as long as the tombstone is.
 func (s *Store) CompleteDelete(tx *storage.WriteTx, id string) error {
 	w := s.startWrite(tx, "CompleteDelete", Any())
 	w.lookFor(id)

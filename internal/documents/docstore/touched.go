@@ -1,12 +1,13 @@
 package docstore
 
-// touched are the collections of which something was written, in lower case. It is for the one writer.
+// touchedSet holds the lower-case names of the collections that were written to. Only the writer
+// uses it.
 type touched struct {
 	names []string
-	last  string // the first of those before: mostly it comes again, and needs no memory
+	last  string // the first name of the previous set; it usually recurs, and reusing it saves an allocation
 }
 
-// note takes in a collection. key has the zero byte behind.
+// add adds a collection to the set. key includes the trailing zero byte.
 func (t *touched) note(key []byte) {
 	name := key[:len(key)-1]
 	for _, known := range t.names {
@@ -24,14 +25,16 @@ func (t *touched) note(key []byte) {
 	}
 }
 
-// NoteTouched has TakeTouched name a collection, because something was written that belongs to a document of it. Like a write it is for the one writer.
+// MarkTouched makes TakeTouched report a collection, because an extension of one of its documents
+// was written. Only the writer may call it.
 func (s *Store) NoteTouched(collection string) {
-	var buf [128]byte // longer names take memory from the heap
+	var buf [128]byte // longer names are allocated on the heap
 	s.touched.note(append(appendFolded(buf[:0], collection), 0))
 }
 
-// TakeTouched appends to dst the collections, in lower case, in which something was written since the last call, also by transactions that were dropped. The
-// empty name stands for all, where there were many. Like a write it is for the one writer.
+// TakeTouched appends to dst the lower-case names of the collections written to since the last
+// call, including by transactions that were rolled back. If there were too many, it appends the
+// empty name, which means all collections. Only the writer may call it.
 func (s *Store) TakeTouched(dst []string) []string {
 	dst = append(dst, s.touched.names...)
 	if len(s.touched.names) > 0 {

@@ -8,10 +8,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-// appendVector appends the change vector of a write with etag: the previous one (empty: none) in which this node's entry
-// says etag. previous must not lie in what dst may overwrite.
+// appendVector appends the change vector of a write with the given etag: previous, which may be
+// empty, with this replica's entry set to etag. previous must not overlap the spare capacity of
+// dst.
 //
-// Nearly always a document was only ever written here. Such a vector is written without looking at entries.
+// Almost always a document has only been written on this replica. That case needs no parsing.
 func (s *Store) appendVector(dst, previous []byte, etag int64) ([]byte, error) {
 	id := s.WriterID()
 	if len(previous) == 0 || s.ownVector(previous, id) {
@@ -28,7 +29,7 @@ func (s *Store) appendVector(dst, previous []byte, etag int64) ([]byte, error) {
 	return v.With(s.tag, etag, id).Compact().AppendText(dst), nil
 }
 
-// ownVector says whether v is the one entry of this node: tag, colon, etag, dash, database id.
+// isOwnVector reports whether v consists of only this replica's entry, in the form "tag:etag-id".
 func (s *Store) ownVector(v []byte, id string) bool {
 	head, tail := len(s.tag)+1, len(id)+1
 	return len(v) > head+tail && string(v[:len(s.tag)]) == s.tag && v[head-1] == ':' &&

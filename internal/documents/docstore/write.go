@@ -5,36 +5,45 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Put is a document to be stored.
+// Put describes a document to store.
 type Put struct {
-	// ID is the id, or asks for one: empty for a GUID, ending with the separator for one made of the write's etag.
+	// ID is the document ID. If it is empty, the store generates a GUID. If it ends with the
+	// separator, the store completes it with the write's etag.
 	ID       string
 	Expected Expected
-	// Data is the document; its collection is read from @metadata.@collection. It must not lie in a page of the transaction.
+	// Data is the document. Its collection is read from @metadata.@collection. It must not point
+	// into a page of the transaction.
 	Data jsondoc.Doc
-	// SaveBefore makes a revision of the document as it is before the write, whatever the policy says. *UnsavedError when there is none, unless the cluster has decided.
+	// SaveBefore saves the existing document as a revision before the write, regardless of the
+	// policy. If the document does not exist, Put returns an *UnsavedError, except in a
+	// cluster-wide transaction.
 	SaveBefore bool
-	// SkipUnchanged makes the write do nothing when the document that is there has the same text: no etag, no change vector, no revision.
+	// SkipUnchanged makes the write a no-op if the stored document has the same body: it gets no
+	// new etag, change vector or revision.
 	SkipUnchanged bool
-	// Made says that an index has made the document. It gets flags that tell so, and no revision.
+	// IndexOutput indicates that an index produced the document. It is flagged accordingly, and
+	// gets no revision.
 	Made bool
-	// Automatic says that the server derived Data from the stored document, or from its conflicting
-	// versions. Such a write loses to a user's concurrent change of the body.
+	// Automatic indicates that the server derived Data from the stored document, or from its
+	// conflicting versions. Such a write loses to a user's concurrent change of the body.
 	Automatic bool
-	// Separator between the parts of ids, '/' when zero.
+	// Separator separates the parts of an ID. Zero means '/'.
 	Separator byte
-	// Decision says that the cluster has decided the write; zero for others.
+	// ClusterTx identifies the cluster-wide transaction that makes the write. It is zero for an
+	// ordinary write.
 	Decision Decision
 	Restored Restored
 }
 
-// Put stores in unless the document has moved on since in.Expected. This is the whole story of a write.
+// Put stores a document if the stored one matches in.Expected. Its body lists all steps of a write.
 //
-// A document keeps the casing of the id that it was created with. The document returned has what was stored; its Data is
-// in.Data, or, where keys had to be taken out, valid until the next write of the store.
+// A document keeps the casing of the ID that it was created with. The returned document is the
+// stored one. Its Data is in.Data or, if metadata had to be stripped, a buffer that is valid until
+// the store's next write.
 //
-// Errors that refuse the document come before anything is written: *InvalidIDError, *IdentityIDError,
-// *InvalidDocumentError, *ConflictError, *UnsavedError, *CollectionMismatchError, *table.TooLargeError. After any other, drop tx.
+// These errors reject the document before anything is written: *InvalidIDError, *IdentityIDError,
+// *InvalidDocumentError, *ConflictError, *UnsavedError, *CollectionMismatchError and
+// *table.TooLargeError. After any other error, the caller must roll back tx.
 func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	w := s.startWrite(tx, "Put", in.Expected)
 	w.decision, w.automatic = in.Decision, in.Automatic
@@ -69,8 +78,9 @@ func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	return w.document()
 }
 
-// Delete removes a document and leaves a tombstone. The bool tells whether there was a document: deleting a missing one
-// is no error, uses no etag, and changes nothing. *ConflictError when it is not what e expects; then nothing was written.
+// Delete replaces a document with a tombstone, and reports whether the document existed. Deleting a
+// missing document succeeds, uses no etag and changes nothing. If the document does not match e,
+// Delete returns a *ConflictError and writes nothing.
 func (s *Store) Delete(tx *storage.WriteTx, id string, e Expected) (Tombstone, bool, error) {
 	return s.startDelete(tx, id, e).delete()
 }
@@ -107,13 +117,15 @@ func (w *write) delete() (Tombstone, bool, error) {
 	return w.tombstone()
 }
 
-// verbSave tells a write of SaveRevision.
+// verbSave identifies a write by SaveRevision.
 const verbSave = "SaveRevision"
 
-// SaveRevision makes a revision of the document as it is now, whatever the policy says; saved is false when the newest revision is
-// that already. A document that had none gets the flag HasRevisions, and with it a new etag, change vector and time.
+// SaveRevision saves the current version of a document as a revision, regardless of the policy.
+// saved is false if that revision already exists. A document without revisions gets the
+// HasRevisions flag, and with it a new etag, change vector and time.
 //
-// *UnsavedError when there is no such document; nothing was written then. After any other error, drop tx.
+// If the document does not exist, it returns an *UnsavedError and writes nothing. After any other
+// error, the caller must roll back tx.
 func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved bool, err error) {
 	w := s.startWrite(tx, verbSave, Any())
 	w.lookFor(id)
@@ -140,7 +152,7 @@ func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved 
 	before := w.state.etag
 	w.saveBefore(true)
 	if saved = w.state.etag > before; saved {
-		if w.store.isShared() { // other copies purge when the revision reaches them
+		if w.store.isShared() { // other replicas enforce the limits when the revision reaches them
 			w.at = s.now()
 			w.purgeJoined()
 		}

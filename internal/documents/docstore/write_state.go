@@ -9,80 +9,83 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// write is a Put or Delete on its way. Its buffers are kept from one to the next, so that a write allocates little once
-// warm. What it read from pages was copied: pages move with the first change.
+// write holds the state of one write in progress, such as a Put or a Delete. Its buffers are
+// reused, so a warm store allocates little. It copies everything that it reads from pages, because
+// the first change to the transaction invalidates them.
 type write struct {
 	store    *Store
 	tx       *storage.WriteTx
 	verb     string
 	expected Expected
-	decision Decision // of the cluster; zero for a write of this node alone
-	restored Restored // what comes from elsewhere; zero for a document that is written now
-	err      error    // the first one; every step does nothing after it
+	decision Decision // zero for an ordinary write
+	restored Restored // zero unless the document is imported
+	err      error    // the first error; all later steps do nothing
 
-	id    string // as given, made, or stored before
+	id    string // as given, generated, or already stored
 	given given
-	state state // of the store; its etag is this write's once stamped
+	state state // the store's state; after stamp, its etag is this write's
 	at    time.Time
 
 	newFlags   Flags
-	extensions docrow.Extensions // of the document, in lists
+	extensions docrow.Extensions // the document's extension lists; may point into oldFlagsField
 
-	keepsBody  bool   // the body of the document that is there goes to oldBody
-	exists     bool   // there is a document, which is replaced or deleted
-	conflicted bool   // there are versions of the document, among which the write decides
-	isJoined   bool   // two versions became one that others may not make by themselves
-	wasDeleted bool   // there is a tombstone, which a put clears
-	removed    counts // what goes from oldCollectionKey with either
-	oldNeeds   uint32 // the dictionary of the document that is there; 0 for none
-	stored     packed // the new body
-	added      counts // what comes to collectionKey
+	keepsBody  bool   // load must read the stored body into oldBody
+	exists     bool   // a document is stored, and is replaced or deleted
+	conflicted bool   // conflicting versions are stored, and the write resolves them
+	isJoined   bool   // the write merges two versions in a way that other replicas may not reproduce
+	wasDeleted bool   // a tombstone is stored, which a put removes
+	removed    counts // the change to the counts of oldCollectionKey from removing that document or tombstone
+	oldNeeds   uint32 // the dictionary of the stored document; 0 for none
+	stored     packed // the new body in its stored form
+	added      counts // the change to the counts of collectionKey
 
-	policy       *RevisionPolicy // of the collection; nil: no revision is made
-	keepsPast    bool            // the state that is there must have a revision
-	was          *Extensions     // what a revision of that state says of counters and time series, where these have changed already
-	hadRevisions bool            // the document that is deleted
-	tellsRemoved bool            // revisions are removed for another reason than a policy that keeps no more
-	gone         *gone           // of the first one; nil before that
-	oldTicks     [8]byte         // of the document that is there
-	oldEtag      int64           // likewise
+	policy    *RevisionPolicy // the collection's revision policy; nil if the write creates no revision
+	keepsPast bool            // the stored version must have a revision
+	// the counter and time series snapshots for that revision, if those have already changed
+	was          *Extensions
+	hadRevisions bool    // the deleted document had revisions
+	tellsRemoved bool    // revisions are removed explicitly, not by a retention limit
+	gone         *gone   // computed when the first revision is removed; nil before that
+	oldTicks     [8]byte // the time of the stored document
+	oldEtag      int64   // the etag of the stored document
 
 	automatic    bool   // the server decided on the write
 	origin       Origin // of the write; zero if the write is its own origin
-	oldOrigin    Origin // as stored in the document or tombstone that is there
+	oldOrigin    Origin // the origin of the stored document or tombstone
 	oldRankTicks int64  // the time by which that row ranks; the highest of conflicting versions
 	wasOutput    bool   // an index wrote that row
 
-	dates, oldDates dates // of the document that is written, and of the one that is there
+	dates, oldDates dates // the schedule times of the new and of the stored document
 
 	etag, ticks [8]byte
-	stamped     int64 // the etag of the document; a revision takes the next one
+	stamped     int64 // the etag of the document; its revision takes the next one
 	fields      [documentFields][]byte
 
 	buffers
 }
 
-// buffers is the memory of a write that the next one uses again.
+// buffers holds the memory that one write passes on to the next.
 type buffers struct {
-	key              []byte // the id in lower case
-	idBytes          []byte // the id
-	collection       []byte // the name as first written
-	collectionKey    []byte // in lower case, with the zero byte behind
-	oldCollectionKey []byte // of the document or tombstone that is there
-	previous         []byte // its change vector
-	vector           []byte // of this write
-	record           []byte // a value for one of the small trees
-	lists            []byte // the field with the extensions of the document that is there
-	flags            []byte // the same field of this write
-	oldBody          []byte // of the document that is there
-	revisionKey      []byte // first field of its revisions
-	revisionFlags    []byte // field of the revision that is made
-	text, data       []byte // a document from which keys were stripped
-	packed           []byte // a body that was compressed
+	key              []byte // the lower-case ID
+	idBytes          []byte // the ID
+	collection       []byte // the collection name as first written
+	collectionKey    []byte // the lower-case collection name, followed by a zero byte
+	oldCollectionKey []byte // the collection key of the stored document or tombstone
+	previous         []byte // the change vector of the stored document or tombstone
+	vector           []byte // the change vector of this write
+	record           []byte // a value for one of the auxiliary trees
+	lists            []byte // the flags field of the stored document, which includes its extension lists
+	flags            []byte // the flags field of this write
+	oldBody          []byte // the body of the stored document
+	revisionKey      []byte // field 0 of the document's revisions
+	revisionFlags    []byte // the flags field of the new revision
+	text, data       []byte // the document after its metadata was stripped
+	packed           []byte // a compressed body
 	parser           jsondoc.Parser
 }
 
-// empty sets the buffers to no bytes, and lets go of those that a huge document needed.
+// truncate empties the buffers, and releases any that a huge document has grown beyond
+// scratchBytesMax.
 func (b *buffers) empty() {
 	for _, p := range [...]*[]byte{
 		&b.key, &b.idBytes, &b.collection, &b.collectionKey, &b.oldCollectionKey, &b.previous, &b.vector, &b.record,
@@ -94,7 +97,7 @@ func (b *buffers) empty() {
 	}
 }
 
-// startWrite makes the store's one write ready.
+// startWrite resets the store's reusable write and returns it.
 func (s *Store) startWrite(tx *storage.WriteTx, verb string, e Expected) *write {
 	w := &s.writing
 	w.reset()
@@ -103,7 +106,7 @@ func (s *Store) startWrite(tx *storage.WriteTx, verb string, e Expected) *write 
 	return w
 }
 
-// document ends a put: the stored document, or the first error.
+// document ends a put, and returns the stored document or the first error.
 func (w *write) document() (Document, error) {
 	if w.err != nil {
 		return Document{}, w.done()
@@ -112,13 +115,13 @@ func (w *write) document() (Document, error) {
 		ID: w.id, Etag: w.stamped, ChangeVector: string(w.vector), LastModified: timeOf(ticksOf(w.at)),
 		Flags: w.newFlags, Extensions: w.extensions, Collection: w.store.names.of(w.collection), Data: w.given.data,
 	}
-	if w.store.noted != nil { // else making the note would cost an allocation
+	if w.store.noted != nil { // checking here avoids allocating the event
 		w.store.Note(changes.Document{Act: changes.Put, ID: d.ID, Collection: d.Collection, ChangeVector: d.ChangeVector})
 	}
 	return d, w.done()
 }
 
-// asItIs ends a put that has nothing to write: the document as it is there.
+// unchangedDocument ends a put that has nothing to write, and returns the stored document.
 func (w *write) asItIs() (Document, error) {
 	s, tx, id := w.store, w.tx, w.id
 	if err := w.done(); err != nil {
@@ -128,7 +131,7 @@ func (w *write) asItIs() (Document, error) {
 	return d, err
 }
 
-// tombstone ends a delete that found its document.
+// tombstone ends a delete of an existing document, and returns the tombstone or the first error.
 func (w *write) tombstone() (Tombstone, bool, error) {
 	if w.err != nil {
 		return Tombstone{}, false, w.done()
@@ -141,7 +144,7 @@ func (w *write) tombstone() (Tombstone, bool, error) {
 	return t, true, w.done()
 }
 
-// done forgets what belongs to the caller, and returns the first error.
+// done drops the references to the caller's data, and returns the first error.
 func (w *write) done() error {
 	err := w.err
 	w.policy, w.was = nil, nil
@@ -149,7 +152,7 @@ func (w *write) done() error {
 	return err
 }
 
-// reset forgets the last write.
+// reset clears the state of the previous write.
 func (w *write) reset() {
 	w.empty()
 	w.tellsRemoved, w.gone = false, nil

@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// The steps of Put and Delete, in their order. First those that may refuse.
+// The steps of Put and Delete, in order. The steps that may reject the write come first.
 
-// readGiven looks at the document: it must be an object, and its collection a name.
+// parseInput validates the document: it must be an object, with a valid collection name.
 func (w *write) readGiven(in Put) {
 	if w.err == nil {
 		w.given, w.err = readGiven(in.ID, in.Data)
@@ -19,7 +19,7 @@ func (w *write) readGiven(in Put) {
 	}
 }
 
-// chooseID checks the id, or makes one where that was asked for.
+// chooseID validates the ID, or generates one if the put requests that.
 func (w *write) chooseID(in Put) {
 	if w.err != nil {
 		return
@@ -37,13 +37,13 @@ func (w *write) chooseID(in Put) {
 		w.lookFor(in.ID)
 	case idFromEtag:
 		w.lookFor(string(appendEtagID(nil, in.ID, w.state.etag+1, w.store.tag)))
-		w.err = checkID(w.id) // the part that was given may have been too long already
+		w.err = checkID(w.id) // the generated suffix may have made the ID too long
 	case idRandom:
 		w.lookFor(w.freeGUID())
 	}
 }
 
-// lookFor sets the id whose document the write is about.
+// setID sets the ID of the document to write.
 func (w *write) lookFor(id string) {
 	if w.err == nil {
 		w.id = id
@@ -51,8 +51,8 @@ func (w *write) lookFor(id string) {
 	}
 }
 
-// freeGUID returns a GUID that no document has. Only a random source that was seeded as before makes one twice; a document
-// must not be overwritten even then.
+// freeGUID returns a GUID that no document has. A GUID repeats only if the random source was seeded
+// as before, but even then no document may be overwritten.
 func (w *write) freeGUID() string {
 	for {
 		id := string(appendGUID(nil, w.store.rand))
@@ -64,7 +64,7 @@ func (w *write) freeGUID() string {
 	}
 }
 
-// load finds the document that is there now, or else its tombstone.
+// load loads the stored document, or else its tombstone or its conflicting versions.
 func (w *write) load() {
 	if w.err != nil {
 		return
@@ -89,7 +89,8 @@ func (w *write) loadDocument(row *table.Row) error {
 	w.exists = true
 	w.id = sameOrCopy(w.id, row.Field(fieldID))
 	w.collection = append(w.collection, row.Field(fieldCollection)...)
-	w.lists = append(w.lists, row.Field(fieldFlags)...) // pages move with the first change
+	// the row points into a page, which the first write invalidates
+	w.lists = append(w.lists, row.Field(fieldFlags)...)
 	flags, extensions, _ := docrow.DecodeFlags(w.lists)
 	w.newFlags, w.extensions = flags&ofDocument, extensions
 	w.oldEtag = docrow.Etag(row)
@@ -122,7 +123,7 @@ func (w *write) loadTombstone() error {
 	return nil
 }
 
-// loadOld takes what a write needs of the row that it takes the place of, whichever table it is in.
+// loadOld copies the fields that the write needs from the document or tombstone that it replaces.
 func (w *write) loadOld(row *table.Row) {
 	w.previous = append(w.previous, row.Field(fieldVector)...)
 	w.oldCollectionKey = append(w.oldCollectionKey, row.Field(fieldCollectionKey)...)
@@ -130,7 +131,7 @@ func (w *write) loadOld(row *table.Row) {
 	w.loadRank(row.Field(fieldFlags), row.Field(fieldTime))
 }
 
-// checkExpected refuses the write when the document is not what the caller takes for granted.
+// checkExpected rejects the write if the stored document does not match the caller's precondition.
 func (w *write) checkExpected() {
 	if w.err != nil {
 		return
@@ -144,8 +145,8 @@ func (w *write) checkExpected() {
 	}
 }
 
-// checkCollection refuses to move the document to another collection, and settles the name: a collection has the
-// casing in which it was written first.
+// checkCollection rejects a write that would move the document to another collection. It also sets
+// the collection name, which keeps the casing in which it was first written.
 func (w *write) checkCollection() {
 	if w.err != nil {
 		return
@@ -166,28 +167,29 @@ func (w *write) checkCollection() {
 	}
 }
 
-// stripGiven takes out of the document what is not stored. Mostly there is nothing, and it is stored as it came.
+// stripInput removes the metadata that is not stored. Usually there is none, and the document is
+// stored unchanged.
 func (w *write) stripGiven() {
 	if w.err == nil && (w.given.strip || !bytes.Equal(w.collection, w.given.name())) {
 		w.strip(string(w.collection))
 	}
 }
 
-// strip is stripGiven for a document that is of the collection.
+// strip does the work of stripInput for a document in the given collection.
 func (w *write) strip(collection string) {
 	w.text = w.given.appendKept(w.text[:0], collection)
 	w.data, w.err = w.parser.Append(w.data[:0], w.text)
 	w.given.data = w.data
 }
 
-// isUnchanged says whether the document is there already as it was given.
+// isUnchanged reports whether the stored body equals the input.
 func (w *write) isUnchanged() bool {
 	return w.err == nil && w.exists && bytes.Equal(w.oldBody, w.given.data)
 }
 
-// The steps that write.
+// The remaining steps modify the transaction.
 
-// stamp gives the write its etag, change vector and time.
+// stamp assigns the write its etag, change vector and time.
 func (w *write) stamp() {
 	if w.err != nil {
 		return
@@ -206,7 +208,8 @@ func (w *write) stamp() {
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }
 
-// stampVector gives the write its change vector and time: this node's, or those of the cluster's decision.
+// stampVector sets the change vector and the time, either for a local write or from the
+// cluster-wide transaction.
 func (w *write) stampVector() {
 	if w.decision.Index == 0 {
 		w.vector, w.err = w.store.appendVector(w.vector, w.previous, w.state.etag)
@@ -221,8 +224,9 @@ func (w *write) stampVector() {
 	w.newFlags |= FromClusterTransaction
 }
 
-// later returns the time of a write now. Where other copies write as well, it is after that of the version before, whatever the clock says: of versions that do not know of each other
-// the last one wins, and must win everywhere.
+// monotonicTime returns the time for a write at now. If other replicas also accept writes, the time
+// is later than the previous version's, whatever the clock shows. Of concurrent versions the latest
+// wins, and it must win on every replica.
 func (w *write) later(now time.Time) time.Time {
 	if !w.replacesShared() {
 		return now
@@ -249,7 +253,7 @@ func (w *write) putRow() {
 	w.release(w.oldNeeds)
 }
 
-// clearTombstone forgets that there once was a document of this id, now that there is one again.
+// clearTombstone removes the tombstone of a document that is created again.
 func (w *write) clearTombstone() {
 	if w.err == nil && w.wasDeleted {
 		_, w.err = w.store.tombstones.Delete(w.tx, w.key)
@@ -269,12 +273,13 @@ func (w *write) deleteRow() {
 	}
 }
 
-// putTombstone stores what others have to know of the delete.
+// putTombstone stores the tombstone.
 func (w *write) putTombstone() {
 	if w.err != nil {
 		return
 	}
-	w.newFlags, w.extensions = w.newFlags&(Artificial|FromIndex), docrow.Extensions{} // there is nothing left that has anything
+	// a tombstone has no extensions or revision flags
+	w.newFlags, w.extensions = w.newFlags&(Artificial|FromIndex), docrow.Extensions{}
 	w.collectionKey = append(w.collectionKey, w.oldCollectionKey...)
 	fields := w.row(w.collectionKey, nil)[:tombstoneFields]
 	w.added = counts{tombstones: 1, tombstoneBytes: sumLengths(fields)}
@@ -306,8 +311,8 @@ func sumLengths(fields [][]byte) (n int64) {
 	return n
 }
 
-// count brings the counts of the collections up to what was written. A tombstone may have been left by a document of
-// another collection.
+// updateCounts applies the write to the collection counts. A replaced tombstone may belong to a
+// different collection than the new document.
 func (w *write) count() {
 	if w.err != nil {
 		return
@@ -325,7 +330,7 @@ func (w *write) count() {
 	}
 }
 
-// putState keeps the last etag and the database's change vector.
+// putState stores the last etag and the database's change vector.
 func (w *write) putState() {
 	if w.err == nil {
 		w.record, w.err = w.store.writeState(w.tx, w.record[:0], w.state)

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// order is a document of about 1 KB.
+// order appends a document of about 1 KB.
 func order(dst []byte, i int) []byte {
 	dst = fmt.Appendf(dst, `{"Customer":"customers/%d-A","Freight":%d.25,"OrderedAt":"2031-0%d-1%dT00:00:00.0000000","Lines":[`, i%97, i%113, i%9+1, i%9)
 	for j := range 8 {
@@ -56,7 +56,7 @@ func readAll(b *testing.B, file []byte, opts dump.ReadOptions) int64 {
 	return r.Progress().TextBytes
 }
 
-// Bytes are those of the uncompressed text.
+// Throughput is measured in bytes of uncompressed text.
 func BenchmarkRead(b *testing.B) {
 	for _, c := range []dump.Compression{dump.Plain, dump.Gzip, dump.Zstd} {
 		var file bytes.Buffer
@@ -143,7 +143,8 @@ func BenchmarkCSV(b *testing.B) {
 	})
 }
 
-// A table as other programs write it: short cells, and types that have to be detected.
+// BenchmarkTable reads CSV as other programs write it, with short cells whose types must be
+// inferred.
 func BenchmarkTable(b *testing.B) {
 	file := []byte("id,Name,City,Zip,Price,Stock,Active,Ordered\n")
 	for i := range 10 * orders {

@@ -13,10 +13,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// blocks compresses pieces of a text side by side, as compressing takes three times as long as reading the database. For gzip the pieces make one deflate stream, since not all
-// importers read several members; for zstd each is a frame.
+// blockCompressor compresses blocks of text in parallel, because compression takes three times as
+// long as reading the database. For gzip, the blocks form a single deflate stream, since some
+// importers cannot read multi-member files. For zstd, each block is a frame.
 //
-// A goroutine compresses one block and ends, so nothing stays behind when a file is abandoned. Only the caller's goroutine writes to the file.
+// Each goroutine compresses one block and exits, so an abandoned file leaks nothing. Only the
+// caller's goroutine writes to the file.
 type blocks struct {
 	to      io.Writer
 	gzip    bool
@@ -25,10 +27,10 @@ type blocks struct {
 	running []*block // oldest first
 	spare   []*block
 	sum     uint32 // CRC-32 of the text
-	length  uint32 // of the text, modulo 2^32
+	length  uint32 // length of the text, modulo 2^32
 }
 
-// block is a piece of text with what compresses it.
+// block is a piece of text together with its compressor and output buffer.
 type block struct {
 	text   []byte
 	packed bytes.Buffer
@@ -52,7 +54,7 @@ func (b *blocks) Write(p []byte) (n int, err error) {
 	return n, err
 }
 
-// Flush implements compressor.
+// Flush compresses the partial block, and writes all pending blocks.
 func (b *blocks) Flush() error {
 	if b.filling != nil {
 		b.start(false)
@@ -80,9 +82,12 @@ func (b *blocks) current() *block {
 	return b.filling
 }
 
-// gzipHead says deflate, no time, fastest, unknown system: RFC 1952 section 2.3.
+// gzipHeader specifies deflate, no modification time, the fastest level and an unknown operating
+// system (RFC 1952, section 2.3).
 var gzipHead = []byte{0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 4, 0xFF}
 
+// start begins compressing the current block in a new goroutine. last marks the final block of the
+// stream.
 func (b *blocks) start(last bool) {
 	k := b.current()
 	if k.packed.Reset(); b.gzip && !b.begun {
@@ -96,7 +101,8 @@ func (b *blocks) start(last bool) {
 	}(b.gzip)
 }
 
-// await writes the oldest blocks until so many are left.
+// writeUntil waits for the oldest blocks and writes them, until at most remaining blocks are
+// pending.
 func (b *blocks) await(left int) error {
 	for len(b.running) > left {
 		k := b.running[0]
@@ -132,5 +138,5 @@ func (k *block) pack(gzip, last bool) (err error) {
 	if last {
 		return k.flate.Close()
 	}
-	return k.flate.Flush() // it ends on a byte, where the next block can go on
+	return k.flate.Flush() // ends on a byte boundary, so that the next block can follow
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// bulkDecoder reads the body of Elasticsearch's _bulk request. An action line and its document are one item, so no mark falls between them.
+// bulkDecoder reads the body of an Elasticsearch _bulk request. An action line and its document
+// form one item, so a Mark never falls between them.
 type bulkDecoder struct {
 	linesDecoder
 }
@@ -18,7 +19,7 @@ func (d *bulkDecoder) take(keep bool) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	action, _ := jsondoc.Parse(line) // what does not parse has no verb
+	action, _ := jsondoc.Parse(line) // invalid JSON yields no verb
 	verb, target := foreign.BulkAction(action.Root())
 	switch verb {
 	case "":

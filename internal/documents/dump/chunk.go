@@ -11,18 +11,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Chunk is a piece of an attachment's content: one item of kind Attachments. The pieces of a content follow each other.
+// Chunk is a piece of an attachment's content, stored as one item of kind Attachments. The chunks
+// of one content are consecutive.
 type Chunk struct {
-	Hash string // of the whole content, as documents name it; this package does not compute it
-	Size int64  // of the whole content, in bytes
-	Off  int64  // of Data in it
+	Hash string // hash of the whole content, as documents refer to it; not computed by this package
+	Size int64  // size of the whole content, in bytes
+	Off  int64  // offset of Data in the content
 	Data []byte
 }
 
-// Last reports whether the content ends with c.
+// Last reports whether c is the last chunk of its content.
 func (c *Chunk) Last() bool { return c.Off+int64(len(c.Data)) == c.Size }
 
-// ChunkError says that pieces of attachments are not what they say.
+// ChunkError reports attachment chunks that do not match their declared size or offset.
 type ChunkError struct {
 	Hash string
 	Msg  string
@@ -32,8 +33,9 @@ func (e *ChunkError) Error() string { return fmt.Sprintf("attachment %s: %s", qu
 
 func (e *ChunkError) Kind() fault.Kind { return fault.Invalid }
 
-// AddAttachment adds the content of an attachment, size bytes that come from content. When content gives less or more, or
-// fails, the error stays: a dump with half an attachment is not to be taken for a whole one.
+// AddAttachment adds an attachment of size bytes, read from content. If content fails or has a
+// different length, the error is sticky, so that a dump with a partial attachment cannot be
+// mistaken for a complete one.
 func (d *Writer) AddAttachment(hash string, size int64, content io.Reader) error {
 	if d.chunk == nil {
 		d.chunk = make([]byte, ChunkBytes)
@@ -56,6 +58,7 @@ func (d *Writer) AddAttachment(hash string, size int64, content io.Reader) error
 	return nil
 }
 
+// abandon makes err the writer's sticky error, unless it has one, and returns err.
 func (d *Writer) abandon(err error) error {
 	if d.out.err == nil {
 		d.out.err = err
@@ -67,7 +70,7 @@ func (d *Writer) addChunk(c Chunk) error {
 	return d.Add(Attachments, c.Append)
 }
 
-// Append appends the text of the item that c is.
+// Append appends the JSON text of the item for c.
 func (c *Chunk) Append(dst []byte) []byte {
 	dst = jsondoc.AppendString(append(dst, `{"Hash":`...), c.Hash)
 	dst = strconv.AppendInt(append(dst, `,"Size":`...), c.Size, 10)
@@ -76,16 +79,20 @@ func (c *Chunk) Append(dst []byte) []byte {
 	return append(dst, `"}`...)
 }
 
-// Chunks follows the pieces of attachments, as a Reader gives them. The zero value is ready.
+// ChunkDecoder decodes the attachment items that a Reader returns, and checks that the chunks are
+// contiguous. The zero value is ready to use.
 type Chunks struct {
-	open Chunk // the content that is not at its end; Hash is "" when there is none
+	open Chunk // the unfinished content; Hash is "" if there is none
 	next int64
 	data []byte
 }
 
-// Take reads the next item of kind Attachments. Data is valid until the next call. Errors: *ShapeError, and *ChunkError for a
-// piece that does not follow the one before. A *ChunkError with a Chunk that has a Hash speaks of the content before, which
-// was left unfinished: the Chunk is good, and begins the next one.
+// Decode decodes the next item of kind Attachments. Data is valid until the next call. Decode
+// returns a *ShapeError for a malformed item, and a *ChunkError for a chunk that does not follow
+// the previous one.
+//
+// If a *ChunkError comes with a Chunk whose Hash is set, the error refers to the previous content,
+// which was left unfinished. The Chunk is then valid, and starts the next content.
 func (c *Chunks) Take(doc jsondoc.Doc) (Chunk, error) {
 	chunk, err := c.parse(doc.Root())
 	if err != nil {
@@ -107,7 +114,7 @@ func (c *Chunks) Take(doc jsondoc.Doc) (Chunk, error) {
 	return chunk, nil
 }
 
-// begin notes what the next piece must be.
+// expectAfter records which chunk must follow chunk.
 func (c *Chunks) begin(chunk Chunk) {
 	c.open, c.next = Chunk{Hash: chunk.Hash, Size: chunk.Size}, chunk.Off+int64(len(chunk.Data))
 	if chunk.Last() {
@@ -115,7 +122,8 @@ func (c *Chunks) begin(chunk Chunk) {
 	}
 }
 
-// Close is called behind the last piece. The error is a *ChunkError if it was not the end of its content.
+// Close must be called after the last chunk. It returns a *ChunkError if that chunk did not
+// complete its content.
 func (c *Chunks) Close() error {
 	if c.open.Hash == "" {
 		return nil

@@ -6,18 +6,21 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Columns of a CSV file are paths into documents: names joined by dots. A name with a dot, a quote or white space at an end in it, one
-// that is empty, and one that begins with @ at the outermost level (but @metadata) stands in single quotes, quotes in it
-// twice: 'first.name'.x. Two short forms lead into the metadata: @id and @collection.
+// A CSV column names a path into a document: field names joined by dots. A name is put in single
+// quotes, with its own single quotes doubled, if it is empty, contains a dot or a single quote, has
+// white space at either end, or is a top-level name other than @metadata that starts with @. An
+// example is 'first.name'.x. The columns @id and @collection are shorthands for those properties of
+// the metadata.
 const (
 	metadataName   = "@metadata"
 	idName         = "@id"
 	collectionName = "@collection"
 
-	emptyCollection = "@empty" // that of documents without one
+	emptyCollection = "@empty" // the collection of documents that have none
 )
 
-// parseColumn returns the names of a path. The error is a *HeaderError.
+// parseColumn splits a column into the names of its path. It returns a *HeaderError if the column
+// is malformed.
 func parseColumn(column string) ([]string, error) {
 	if column == idName || column == collectionName {
 		return []string{metadataName, column}, nil
@@ -39,7 +42,7 @@ func parseColumn(column string) ([]string, error) {
 		if after == "" {
 			break
 		}
-		rest = after[1:] // behind the dot
+		rest = after[1:] // skip the dot
 	}
 	if len(path) >= jsondoc.DepthMax {
 		return nil, &HeaderError{Column: column, Msg: "the path is too deep"}
@@ -47,7 +50,7 @@ func parseColumn(column string) ([]string, error) {
 	return path, nil
 }
 
-// cutName cuts the first name off a path. after is empty, or begins with the dot.
+// cutName cuts the first name off a path. after is either empty or starts with the dot.
 func cutName(path string) (name string, quoted bool, after string, ok bool) {
 	if !strings.HasPrefix(path, "'") {
 		i := strings.IndexByte(path, '.')
@@ -73,7 +76,7 @@ func cutName(path string) (name string, quoted bool, after string, ok bool) {
 	return "", true, "", false
 }
 
-// columnOf returns the path as it stands in a header.
+// columnOf formats a path as a column name. It is the inverse of parseColumn.
 func columnOf(path []string) string {
 	if len(path) == 2 && path[0] == metadataName && (path[1] == idName || path[1] == collectionName) {
 		return path[1]
@@ -97,19 +100,22 @@ func needsQuotes(name string, outermost bool) bool {
 		outermost && name[0] == '@' && name != metadataName
 }
 
-// leaf reports whether v is a cell of its own: all but objects with something in them.
+// isLeaf reports whether v is written as a single cell, which holds for all values except non-empty
+// objects.
 func leaf(v jsondoc.Value) bool { return v.Kind() != jsondoc.Object || v.Len() == 0 }
 
-// Columns are the columns of a CSV file that is to be written, in their order. The zero value is ready, and empty.
+// Columns is the ordered list of columns of a CSV file that will be written. The zero value is an
+// empty list.
 type Columns struct {
 	names []string
-	cells map[string]int // from a column's name to its place
+	cells map[string]int // position of each column in names
 
-	values *valueNotes // nil unless NoteValues was called
+	values *valueNotes // nil unless ObserveValues was called
 }
 
-// Note adds columns for what doc has and there is no column for yet, in the order of the document; @id and @collection
-// come first. The error is a *TooLargeError when there are more than ColumnsMax.
+// AddFields adds a column for each field of doc that has none yet, in document order. @id and
+// @collection come first. It returns a *TooLargeError if there would be more than ColumnsMax
+// columns.
 func (c *Columns) Note(doc jsondoc.Doc) error {
 	if len(c.names) == 0 {
 		c.add(idName)
@@ -137,7 +143,8 @@ func (c *Columns) note(v jsondoc.Value, path []string) error {
 	return nil
 }
 
-// wholeAt returns the column that an object goes into as JSON: its own, unless the columns below it take all of its values.
+// objectColumn returns the column into which an object is written as JSON. ok is false if the
+// object has no column of its own, or if the columns of its fields cover all of its values.
 func (c *Columns) wholeAt(path []string, object jsondoc.Value) (place int, ok bool) {
 	place, ok = c.cells[columnOf(path)]
 	return place, ok && !c.takeAll(object, path)
@@ -166,11 +173,11 @@ func (c *Columns) add(column string) {
 	c.names = append(c.names, column)
 }
 
-// Names returns the columns as they stand in the header. The slice is not to be changed.
+// Names returns the column names in header order. The caller must not modify the slice.
 func (c *Columns) Names() []string { return c.names }
 
-// ColumnsOf returns columns that the caller names. Errors: *HeaderError for a path that cannot be read or comes twice,
-// *TooLargeError.
+// ColumnsOf returns the columns with the given names. It returns a *HeaderError for a malformed or
+// duplicate name, and a *TooLargeError if there are more than ColumnsMax.
 func ColumnsOf(names ...string) (*Columns, error) {
 	if len(names) > ColumnsMax {
 		return nil, &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
@@ -178,7 +185,8 @@ func ColumnsOf(names ...string) (*Columns, error) {
 	c := &Columns{}
 	for _, name := range names {
 		path, err := parseColumn(name)
-		if !strings.Contains(name, "'") && strings.Contains(name+" ", ". ") { // punctuation, as in "No.": no path is written so
+		// the dot is punctuation, as in "No.", not a path separator
+		if !strings.Contains(name, "'") && strings.Contains(name+" ", ". ") {
 			path, err = []string{name}, nil
 		}
 		if err != nil {

@@ -8,10 +8,11 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// Attachment is one whose content was inside of a document, as CouchDB exports it.
+// Attachment is an attachment whose content was inline in a document, as CouchDB exports it.
 type Attachment = foreign.Attachment
 
-// document makes r.doc, or item.Doc if it is converted, of the text of an item.
+// parseItem parses the text of an item into r.doc. If the item needs conversion, it sets item.Doc
+// to the result.
 func (r *Reader) document(item *Item, body []byte) error {
 	err := r.parse(body)
 	if err != nil && r.isJSON() {
@@ -37,7 +38,7 @@ func (r *Reader) document(item *Item, body []byte) error {
 	return convert(r.converter, item, root, key)
 }
 
-// convert puts what becomes of a value into its item.
+// convert converts v and stores the result in item.
 func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) error {
 	d, err := c.Convert(v, key)
 	if whole, ok := errors.AsType[*foreign.FileError](err); ok {
@@ -53,7 +54,8 @@ func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) erro
 
 func (r *Reader) isJSON() bool { return r.form != Dump && r.form != CSV }
 
-// parseAgain takes a text that is not quite JSON if there is no doubt what it means. Otherwise it returns err, with a hint if it has one.
+// parseLenient retries a text that failed to parse with err, and accepts it if its meaning is
+// unambiguous. Otherwise it returns err, possibly with an added hint.
 func (r *Reader) parseAgain(body []byte, err error) error {
 	bad, ok := errors.AsType[*faultyItem](err)
 	if !ok {
@@ -64,7 +66,7 @@ func (r *Reader) parseAgain(body []byte, err error) error {
 		return err
 	}
 	if line, cut := bytes.CutSuffix(bytes.TrimRight(body, blanks), []byte(",")); cut && r.parse(line) == nil {
-		return nil // a line that was copied out of an array
+		return nil // the line was copied out of an array
 	}
 	if len(body) > sampleBytesMax {
 		return err
@@ -80,15 +82,16 @@ func (r *Reader) parseAgain(body []byte, err error) error {
 	return err
 }
 
-// doubts watches documents that are not converted for signs that they should have been.
+// formatHints inspects unconverted documents for signs that the file should have been converted, so
+// that the report can suggest the right option.
 type doubts struct {
 	watching bool
-	inList   bool // the user has said where the documents are
+	inList   bool // the user has set ReadOptions.Path
 	seen     int64
-	shape    foreign.Shape // of the first document
-	keyed    bool          // the first document has _id, so any later one may show that MongoDB wrote the file
-	doubled  bool          // all backslashes so far may come from COPY
-	refuted  bool          // some do not
+	shape    foreign.Shape // shape of the first document
+	keyed    bool          // the first document has _id, so any later one may reveal a MongoDB export
+	doubled  bool          // the backslashes seen so far may have been doubled by COPY
+	refuted  bool          // some backslashes cannot have come from COPY
 }
 
 func (d *doubts) watch(item *Item, doc jsondoc.Value, origin Origin, log *foreign.Log) {
@@ -119,14 +122,15 @@ func (d *doubts) watch(item *Item, doc jsondoc.Value, origin Origin, log *foreig
 	}
 }
 
-// refused looks at why an item is bad: a whole file in one object may be too large to show its shape.
+// observeBadItem inspects the error of a bad item. A file that is a single object may be too large
+// to parse, so that observe never sees its shape.
 func (d *doubts) refused(item *Item, err error) {
 	if _, large := errors.AsType[*TooLargeError](err); large && item.Ordinal == 0 && d.watching && !d.inList {
 		d.shape.Finding = foreign.Finding{What: "the file is one object that is too large for a document", Remedy: "if it holds a list of documents, set the path to that list"}
 	}
 }
 
-// warnings appends what is in doubt after so many items.
+// warnings appends the hints to list. items is the number of items read so far.
 func (d *doubts) warnings(list []string, items int64) []string {
 	var log foreign.Log
 	if d.shape.What != "" && (d.shape.Sure || items == 1) {

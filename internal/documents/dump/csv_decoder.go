@@ -8,11 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// csvDecoder reads CSV as RFC 4180 describes it, and tables as people and programs really save them.
+// csvDecoder reads CSV as specified by RFC 4180, and also the variants that people and programs
+// produce in practice.
 //
-// Before the first row it looks ahead, and decides how the file is written (encoding.go, csv_layout.go), which fields the columns are (csv_header.go) and which types
-// they have (csv_types.go). That depends on nothing but the options and the first lookAheadBytes, so a reader that resumes at a mark decides the same.
-// Then each row is converted by itself (csv_value.go), and csv_report.go tells what was decided.
+// Before it returns the first row, it inspects a sample of the file to detect the encoding and
+// layout (encoding.go, csv_layout.go), the field of each column (csv_header.go) and the column
+// types (csv_types.go). These decisions depend only on the options and the first lookAheadBytes, so
+// a reader that resumes at a Mark makes the same ones. Each row is then converted independently
+// (csv_value.go), and csv_report.go reports the decisions to the user.
 type csvDecoder struct {
 	text *text
 	opts *ReadOptions
@@ -20,23 +23,23 @@ type csvDecoder struct {
 	facts tableFacts
 
 	root    node
-	columns []*column // nil before the header was read
-	end     int64     // where the rows end and a footer begins; 0 if at the end of the text
+	columns []*column // nil until the header has been read
+	end     int64     // offset at which the rows end and a footer begins; 0 if there is no footer
 
-	row        row // in hand
+	row        row // the current row
 	json       []byte
 	classifier cell.Classifier
 	met        rowFindings
 }
 
 func newCSVDecoder(t *text, opts *ReadOptions) *csvDecoder {
-	if opts.Origin == PostgreSQLCopy { // the rows tell which format of COPY it is
+	if opts.Origin == PostgreSQLCopy { // the rows reveal which COPY format the file has
 		opts.Origin = PostgreSQL
 	}
 	return &csvDecoder{text: t, opts: opts}
 }
 
-// begin decides all that holds for the whole file. Its errors are final.
+// begin makes all decisions that apply to the whole file. Its errors end the stream.
 func (d *csvDecoder) begin() error {
 	if err := d.findEncoding(); err != nil {
 		return err
@@ -52,13 +55,14 @@ func (d *csvDecoder) begin() error {
 	return d.findTypes()
 }
 
-// sample returns the text that decisions are based on, and whether it is all that is left.
+// sample returns the text on which those decisions are based, and whether it is the whole rest of
+// the file.
 func (d *csvDecoder) sample() (b []byte, whole bool) {
 	b = d.text.see(lookAheadBytes + 1)
 	return b[:min(len(b), lookAheadBytes)], len(b) <= lookAheadBytes && d.text.ended() == nil
 }
 
-// sampleIsCut reports whether reading failed within the sample.
+// sampleIsTruncated reports whether a read error cut the sample short.
 func (d *csvDecoder) sampleIsCut() bool {
 	b, whole := d.sample()
 	return !whole && len(b) == len(d.text.seen())
@@ -88,10 +92,10 @@ func (d *csvDecoder) next() (Kind, Position, error) {
 	return 0, Position{}, io.EOF
 }
 
-// skipBlank consumes lines with nothing in them but white space and delimiters, as spreadsheets write empty rows. It reports
-// whether something follows.
+// skipBlank consumes lines that contain only white space and delimiters, which is how spreadsheets
+// write empty rows. It reports whether more text follows.
 func (d *csvDecoder) skipBlank() bool {
-	n := 0 // bytes of the line in hand
+	n := 0 // bytes scanned of the current line
 	for {
 		for b := d.text.seen(); n < len(b) && (isBlank(b[n]) || b[n] == d.delimiter); {
 			n++
@@ -125,7 +129,8 @@ func (d *csvDecoder) take(keep bool) ([]byte, error) {
 	return body, err
 }
 
-// measure returns the length of the row at the window's start, without what ends its line. One that is too large is consumed, as with keep false.
+// measureRow returns the length of the row at the start of the window, without its newline. If keep
+// is false, or the row exceeds the item limit (tooBig), the row is consumed instead.
 func (d *csvDecoder) measure(keep bool) (n int, big bool, err error) {
 	start := d.text.at(0)
 	x := rowExtent{dialect: d.dialect, atCell: true}
@@ -158,7 +163,8 @@ func (d *csvDecoder) measure(keep bool) (n int, big bool, err error) {
 	return n, big, nil
 }
 
-// convert makes the JSON text of a row. unended says that the file ends in its line.
+// convert converts a row to JSON text. unterminated is true if the file ends in this row, without a
+// newline.
 func (d *csvDecoder) convert(text []byte, unended bool) ([]byte, error) {
 	why := d.row.split(text, d.dialect)
 	if why == "" {
@@ -178,8 +184,9 @@ func (d *csvDecoder) convert(text []byte, unended bool) ([]byte, error) {
 	return d.json, nil
 }
 
-// checkCells compares the row with the header. Many programs omit empty cells at the end of a row, so a short row is taken. A long one is not: more often than not,
-// a delimiter in a cell has moved its values into the wrong columns.
+// checkCells compares the row with the header, and returns the reason to reject it, or "". A short
+// row is accepted, because many programs omit trailing empty cells. A long row is rejected: usually
+// an unquoted delimiter has shifted its values into the wrong columns.
 func (d *csvDecoder) checkCells(unended bool) string {
 	cells := d.row.cells
 	if len(cells) < d.facts.width && (d.facts.exact || unended) {

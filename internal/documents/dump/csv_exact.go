@@ -10,26 +10,33 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// A reader gives each cell its own type in two sorts of files: those that begin with @id and @collection, and those that have all names and strings in quotes.
-// In any other it chooses a type for each column. So a writer of chosen columns adds the quotes if that choice would change a value; other programs read the same with them.
+// A reader types each cell individually in two kinds of CSV files: files whose first columns are
+// @id and @collection ("exact" files), and files in which all names and strings are quoted. In any
+// other file it infers one type per column. A writer with user-selected columns therefore quotes
+// all names and strings if that inference would change a value. The quotes make no difference to
+// other programs.
 
-// Exact reports whether a file with these columns is read back without loss, whatever its values are.
+// Exact reports whether a file with these columns is read back without loss, whatever its values
+// are.
 func (c *Columns) Exact() bool {
 	return len(c.names) >= 2 && c.names[0] == idName && c.names[1] == collectionName
 }
 
-// valueNotes is what the values of columns that are not Exact were so far.
+// roundTripCheck tracks the values of columns that are not Exact, to find out whether type
+// inference would change any of them.
 type valueNotes struct {
 	types      []ColumnType
-	codes      []bool // by the column's name
-	misread    bool   // a value would come back as another one
+	codes      []bool // whether each column's name marks its digits as codes; see codeBytesOf
+	misread    bool   // some value would be read back differently
 	classifier cell.Classifier
 }
 
-// plainName matches headers that cannot be taken for anything else, such as a value or the start of another format.
+// plainName matches headers that cannot be mistaken for something else, such as a value or the
+// start of another file format.
 var plainName = regexp.MustCompile(`^[@\pL_][\pL\d_.@ ()-]*$`)
 
-// NoteValues looks at a document that will be written. After it has seen all, a CSVWriter with these columns writes a file that is read back without loss.
+// ObserveValues inspects a document that will be written. Once it has seen all documents, a
+// CSVWriter with these columns writes a file that is read back without loss.
 func (c *Columns) NoteValues(doc jsondoc.Doc) {
 	if c.values == nil {
 		c.values = &valueNotes{types: make([]ColumnType, len(c.names))}
@@ -61,7 +68,8 @@ func (c *Columns) noteValues(v jsondoc.Value, path []string) {
 	}
 }
 
-// detected returns the type of a value if a reader detects that in any column of such values; else Mixed.
+// detectedType returns the type of v if a reader would infer that type for any column of such
+// values. Otherwise it returns Mixed.
 func (n *valueNotes) detected(v jsondoc.Value) ColumnType {
 	switch v.Kind() {
 	case jsondoc.String:
@@ -83,10 +91,12 @@ func (n *valueNotes) detected(v jsondoc.Value) ColumnType {
 	}
 }
 
-// needQuotes reports whether all names and strings are to be put in quotes.
+// needQuotes reports whether all names and strings must be quoted.
 func (c *Columns) needQuotes() bool { return c.values != nil && c.values.misread && !c.Exact() }
 
-// header returns the names as they are written. A reader takes more for prose and for arrays in a file that is not exact, so such names get single quotes.
+// header returns the column names as they are written. In a file that is not exact, a reader treats
+// some dots as punctuation and brackets as array indexes, so names that could be misread get single
+// quotes.
 func (c *Columns) header() []string {
 	if c.Exact() {
 		return c.names

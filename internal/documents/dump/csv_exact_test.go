@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// writeChosen exports documents with chosen columns, as an export does.
+// writeWithColumns writes documents as CSV with the named columns, as an export does.
 func writeChosen(t rapid.TB, delimiter byte, names []string, docs ...string) []byte {
 	t.Helper()
 	columns, err := dump.ColumnsOf(names...)
@@ -58,7 +58,7 @@ func TestCSVWriter_PutsAnObjectIntoItsOwnColumn(t *testing.T) {
 	f([]string{"a", "a.b", "a.c"}, "a,a.b,a.c\n,1,\"{\"\"d\"\":2}\"\n", doc)
 }
 
-// lookAlikes are values that a reader of tables could take for others.
+// lookAlikes are values that a CSV reader could mistake for other values.
 var lookAlikes = []any{
 	"x", "y z", "a;b", "a,b", "01234", "50667", "1E5", "1,5", "1.500", "TRUE", "t", "f", "NaN", "null", `\N`, `\.`, "{1,2}", "{}", `="1"`, "'=1", "Total", "", " ", " 5", `"q"`,
 	"2024-01-31", "2024-01-31 10:00:00+00", "01/02/2024", "infinity", "(2 rows)", "a\rb", nil, true, false,

@@ -10,21 +10,23 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// step is one part of a field's path: a name, or a place in an array.
+// pathStep is one element of a field path: a name or an array index.
 type step struct {
 	name    string
 	index   int
 	isIndex bool
 }
 
-// prose matches headers whose dots are punctuation: "Price (incl. VAT)", "Approx. weight", "PM2.5".
+// prosePattern matches headers whose dots are punctuation: "Price (incl. VAT)", "Approx. weight",
+// "PM2.5".
 var prose = regexp.MustCompile(`\.\s|\s\.|\d\.\d|\([^)]*\.`)
 
-// indexed matches a name with places in arrays after it: Lines[0].
+// indexPattern matches a name followed by array indexes, such as Lines[0].
 var indexed = regexp.MustCompile(`^(.*?[^\s\]])((?:\[(?:0|[1-9]\d{0,3})\])+)$`)
 
-// fieldPaths returns the fields that headers name; nil for an empty one. A header that is no path is one name, unless the file is exact: an export writes nothing else.
-// The error is a *HeaderError.
+// fieldPaths returns the field path of each header, or nil for an empty header. A header that is
+// not a valid path becomes a single name. So does a header that reads like prose, unless the file
+// is exact: an export writes only paths. The error is a *HeaderError.
 func fieldPaths(headers []string, exact bool) ([][]step, error) {
 	paths := make([][]step, len(headers))
 	for i, header := range headers {
@@ -51,7 +53,8 @@ func fieldPaths(headers []string, exact bool) ([][]step, error) {
 	return paths, nil
 }
 
-// findArrays makes places in arrays of the brackets in paths. They must count from 0, or from 1 to 2 at least: Population[1] and Sales[2024] are names.
+// findArrays turns the brackets in paths into array indexes. An array must have the index 0, or
+// both 1 and 2, so Population[1] and Sales[2024] remain plain names.
 func findArrays(headers []string, paths [][]step) {
 	split := make([][]step, len(paths))
 	places := map[string]bool{}
@@ -91,14 +94,14 @@ func withIndexes(path []step) (split []step) {
 		}
 		split = append(split, step{name: parts[1]})
 		for digits := range strings.SplitSeq(strings.Trim(parts[2], "[]"), "][") {
-			index, _ := strconv.Atoi(digits) // the pattern has checked them
+			index, _ := strconv.Atoi(digits) // indexPattern has validated the digits
 			split = append(split, step{index: index, isIndex: true})
 		}
 	}
 	return split
 }
 
-// pathText returns a path as a header that is read as that path.
+// pathText formats a path as a header that is read back as that path.
 func pathText(path []step) string {
 	if len(path) == 2 && path[0].name == metadataName && (path[1].name == idName || path[1].name == collectionName) {
 		return path[1].name
@@ -121,16 +124,17 @@ func pathText(path []step) string {
 	return b.String()
 }
 
-// node is a field in the tree that the columns make. It may have a column and children, as long as no row has values for both.
+// fieldNode is a field in the tree that the columns define. A node may have both a column and
+// children, as long as no row has values for both.
 type node struct {
 	step
-	key      []byte  // the name as it is in JSON, with its colon
-	column   *column // nil if it has none
-	children []*node // all names, or all places in their order
+	key      []byte  // the name as a JSON string, followed by a colon
+	column   *column // nil if the field has no column
+	children []*node // either all names, or all array indexes in ascending order
 	byStep   map[step]*node
 }
 
-// add puts a column below n. The error is a *HeaderError.
+// add inserts a column at path below n. The error is a *HeaderError.
 func (n *node) add(path []step, c *column) error {
 	for _, s := range path {
 		child := n.byStep[s]
@@ -157,8 +161,9 @@ func (n *node) add(path []step, c *column) error {
 	return nil
 }
 
-// appendChildren appends the object or array of the fields below n, and reports whether one has a value; else it appends nothing.
-// In an array, an empty cell before one with a value is null, so that the places stay.
+// appendChildren appends the object or array formed by n's children, and reports whether any child
+// has a value. If none has, it appends nothing. In an array, an empty cell before a non-empty one
+// becomes null, which preserves the indexes.
 func (d *csvDecoder) appendChildren(n *node) (some bool, why string) {
 	if len(n.children) == 0 {
 		return false, ""

@@ -10,12 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// footer matches the last lines that programs add: the row count of psql and sqlcmd, the end mark of COPY and of DOS, and the fence of Markdown.
+// footerPattern matches the trailing lines that programs add: the row count of psql and sqlcmd, the
+// end markers of COPY and DOS, and a Markdown code fence.
 var footer = regexp.MustCompile("^(\\(\\d+ rows?( affected)?\\)|\\\\\\.|\x1a|```)\\s*$")
 
 const footerBytesMax = 64
 
-// isFooter reports whether rest, which is all that is left of a file, is no row. In a file of one column it could be.
+// isFooter reports whether rest, the remainder of the file, is a footer. In a file with one column
+// it could be a row, so such files have no footer.
 func (d *csvDecoder) isFooter(rest []byte) bool {
 	return d.facts.width > 1 && len(rest) <= footerBytesMax && footer.Match(rest)
 }
@@ -25,21 +27,23 @@ func (d *csvDecoder) atFooter() bool {
 	return d.isFooter(d.text.see(footerBytesMax + 1))
 }
 
-// totalsLabel matches the first cell of a row that sums up the others.
+// totalsLabel matches the first cell of a row of totals.
 var totalsLabel = regexp.MustCompile(`^(?i)\s*((grand )?totals?|sum|summe|gesamt(summe|ergebnis)?|totale|totaal|suma|somme|итого|合计|合計)\s*:?\s*$`)
 
-// hasTotalsLabel reports whether a row calls itself a sum.
+// hasTotalsLabel reports whether the first non-empty cell of r is a label such as "Total".
 func (r *row) hasTotalsLabel() bool {
 	const labelBytesMax = 20
 	for _, text := range r.cells {
-		if len(text) > 0 { // the first letter spares nearly all rows the regular expression
+		if len(text) > 0 { // checking the first letter avoids the regular expression for most rows
 			return len(text) <= labelBytesMax && (text[0] >= 0x80 || bytes.IndexByte([]byte("gstGST"), text[0]) >= 0) && totalsLabel.Match(text)
 		}
 	}
 	return false
 }
 
-// sumsUp reports whether a row has nothing but a label and numbers, one of which is the sum of its column. The label alone is no proof: Total is also a company.
+// isTotalsRow reports whether a row contains only a label and numbers, at least one of which is the
+// sum of its column in the rows above. The label alone is not enough: Total is also the name of a
+// company.
 func (d *csvDecoder) sumsUp(totals *row, above []byte) bool {
 	number := func(r *row, i int) (float64, bool) {
 		if i >= len(r.cells) || i >= len(d.columns) {

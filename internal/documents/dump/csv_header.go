@@ -11,23 +11,23 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// column is a column of a file that is being read.
+// column is a column of a CSV file that is being read.
 type column struct {
-	header    string // as in the file; #3 if that is empty, or an earlier column has the same
+	header    string // as in the file, or like "#3" if that is empty or repeats an earlier header
 	place     int
-	name      string     // the field, as a path
-	unnamed   bool       // by the header and by the user
-	duplicate string     // the header, if an earlier column has the same field
-	given     ColumnType // by the user
+	name      string     // path of the field
+	unnamed   bool       // neither the header nor the user has named the column
+	duplicate string     // the header, if an earlier column maps to the same field
+	given     ColumnType // the type that the user has set
 	renamed   bool
-	isKey     bool // the ID or the collection
-	codeBytes int  // if its name says that it has codes: integers of this length are such
+	isKey     bool // the column is @id or @collection
+	codeBytes int  // integers of at least this length are codes; 0 unless the name suggests codes
 
-	first   cell.Kinds // of the sample
-	reading reading    // what was decided from them
+	first   cell.Kinds // kinds of the cells in the sample
+	reading reading    // chosen from sampleKinds
 	tally   columnTally
 
-	unguarded bool // a cell has lost the apostrophe in front of it
+	unguarded bool // a guarding apostrophe was removed from some cell
 }
 
 // readHeader consumes the header, if there is one, and returns the columns.
@@ -65,7 +65,7 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	return d.nameColumns(headers)
 }
 
-// headerOf returns the name in a cell of the header, without what is there for spreadsheets.
+// headerOf returns the name in a header cell, without any escaping for spreadsheets.
 func (d *csvDecoder) headerOf(text []byte) string {
 	text = bytes.TrimSpace(text)
 	if d.facts.exact || d.facts.quotedHeader && hasPrefix(text, []byte{'='}) {
@@ -73,7 +73,7 @@ func (d *csvDecoder) headerOf(text []byte) string {
 	}
 	if _, _, _, closed := cutName(string(text)); !closed && isGuarded(text) {
 		if string(text[1:]) == idName && d.delimiter == ';' {
-			d.facts.comma = true // as the export for spreadsheets has it
+			d.facts.comma = true // the spreadsheet export pairs semicolons with decimal commas
 		}
 		d.facts.guarded, text = true, text[1:]
 	}
@@ -81,10 +81,11 @@ func (d *csvDecoder) headerOf(text []byte) string {
 	return string(text)
 }
 
-// isGuarded reports whether a cell begins with the apostrophe that keeps a spreadsheet from running it as a formula.
+// isGuarded reports whether a cell starts with an apostrophe that keeps a spreadsheet from
+// evaluating it as a formula.
 func isGuarded(text []byte) bool { return len(text) > 1 && text[0] == '\'' && startsFormula(text[1:]) }
 
-// nameColumns gives each column its field, and builds the tree of fields.
+// nameColumns assigns a field to each column, and builds the tree of fields.
 func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 	columns := make([]*column, len(headers))
 	for i, header := range headers {
@@ -121,13 +122,13 @@ func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 	return columns, nil
 }
 
-// fieldNames finds fields for columns that have none of their own.
+// fieldNames generates unique field names for columns whose name is missing or already taken.
 type fieldNames struct {
-	all, taken map[string]bool // by any header, and by the columns so far
-	next       map[string]int  // the last suffix of a field
+	all, taken map[string]bool // fields named by any header, and fields assigned so far
+	next       map[string]int  // the last suffix used for each field
 }
 
-// free returns path with the next suffix that no column has.
+// withUniqueSuffix appends to the last name of path the next numeric suffix that no column uses.
 func (f *fieldNames) free(path []step) []step {
 	base, last := pathText(path), len(path)-1
 	for path[last].isIndex {
@@ -142,7 +143,7 @@ func (f *fieldNames) free(path []step) []step {
 	}
 }
 
-// addColumn puts a column into the tree.
+// addColumn assigns c its final field name, and inserts it into the tree of fields.
 func (d *csvDecoder) addColumn(c *column, path []step, fields *fieldNames) error {
 	if c.given == Skip {
 		return nil
@@ -164,7 +165,8 @@ func (d *csvDecoder) addColumn(c *column, path []step, fields *fieldNames) error
 	return d.root.add(path, c)
 }
 
-// applyOption sets what the user says about a column. A number may name one beyond the header, which is then added.
+// applyOption applies a user's column option. An option such as "#9" may refer to a column beyond
+// the header, which is then added.
 func applyOption(columns []*column, option ColumnOption) ([]*column, error) {
 	want := strings.TrimSpace(option.Header)
 	i := slices.IndexFunc(columns, func(c *column) bool { return c.header == want && want != "" })

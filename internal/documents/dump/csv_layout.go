@@ -8,36 +8,36 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// tableFacts is what holds for a whole file.
+// tableLayout holds what was detected about a CSV file as a whole.
 type tableFacts struct {
 	headerLine int64  // -1 if there is no header
 	title      string // the first line that was skipped above the header
-	firstIsRow bool   // the first line looks like a row of data
-	width      int    // cells in the header
+	firstIsRow bool   // the first line looks like data
+	width      int    // number of cells in the header
 
-	exact        bool // an export of Rookery with all columns
-	quotedHeader bool // each name is in quotes
-	quotesTexts  bool // so is each string: the writer has told the type of each cell
-	quotesAll    bool // so is each cell: quotes tell nothing
-	guarded      bool // written for a spreadsheet: an apostrophe keeps a text from being a formula
+	exact        bool // the file is a Rookery export with all columns; see csv_exact.go
+	quotedHeader bool // every header cell is quoted
+	quotesTexts  bool // so is every string, so the quoting shows each cell's type
+	quotesAll    bool // every cell is quoted, so the quoting shows nothing
+	guarded      bool // written for a spreadsheet: a leading apostrophe keeps text from being a formula
 	postgres     bool
-	comma        bool // some column shows that the decimal separator is a comma, and none that it is a point
-	point        bool // the reverse
+	comma        bool // some column shows that the decimal separator is a comma, and none shows a point
+	point        bool // some column shows a decimal point, and none shows a comma
 	dateOrder    cell.Kinds
-	totalsLine   int64 // of a row of totals that is skipped
+	totalsLine   int64 // line of a skipped row of totals, or 0
 }
 
-// shape is what the layout of a file is guessed from: one of its first rows.
+// rowShape summarizes one of the first rows of a file, for layout detection.
 type shape struct {
 	off    int
 	line   int64
 	filled int
-	kinds  []cell.Kinds // of its cells; 0 of an empty one
-	title  bool         // its first cell reads like a sentence or a comment
-	years  bool         // all its integers could be years
+	kinds  []cell.Kinds // kind of each cell; 0 for an empty one
+	title  bool         // the first cell looks like a sentence or a comment
+	years  bool         // all integers in the row could be years
 }
 
-// findLayout finds the dialect, and consumes all that is above the header.
+// findLayout detects the dialect, and consumes all lines above the header.
 func (d *csvDecoder) findLayout() error {
 	d.takeSeparatorLine()
 	d.delimiter = d.opts.Delimiter
@@ -81,13 +81,16 @@ func (d *csvDecoder) findLayout() error {
 	return nil
 }
 
-// beginsExactly reports whether a file begins as an export with all columns does.
+// hasExactHeader reports whether a file starts with the columns @id and @collection, as an export
+// with all columns does.
 func beginsExactly(b []byte, delimiter byte) bool {
 	rest, ok := bytes.CutPrefix(b, []byte(idName+string(delimiter)+collectionName))
 	return ok && (len(rest) == 0 || rest[0] == delimiter || rest[0] == '\n' || rest[0] == '\r')
 }
 
-// isCopyText reports whether a file is in the text format of COPY: it has tabs and \N, or is said to be from PostgreSQL, and no cell needs the quoting of CSV.
+// isCopyText reports whether a file is in the text format of PostgreSQL's COPY. Such a file is
+// tab-separated, contains \N or is declared to come from PostgreSQL, and has no cell with CSV
+// quoting.
 func (d *csvDecoder) isCopyText(sample []byte) bool {
 	if d.delimiter != '\t' || d.opts.Origin == PlainJSON || hasPrefix(sample, []byte{'"'}) {
 		return false
@@ -108,7 +111,8 @@ func (d *csvDecoder) isCopyText(sample []byte) bool {
 	return found
 }
 
-// hasBareBackslash reports whether a cell has a backslash that COPY would have doubled, as C:\Users has.
+// hasBareBackslash reports whether a cell has a backslash that COPY would have doubled, as in
+// C:\Users.
 func hasBareBackslash(text []byte) bool {
 	for i := 0; i+1 < len(text); i++ {
 		if text[i] != '\\' {
@@ -121,7 +125,7 @@ func hasBareBackslash(text []byte) bool {
 	return false
 }
 
-// shapes returns those of the first rows.
+// shapes returns the shapes of the first layoutRows rows of the sample.
 func (d *csvDecoder) shapes(f dialect, sample []byte, whole bool) []shape {
 	var all []shape
 	for r := range f.rows(sample, d.text.line, whole) {
@@ -147,7 +151,8 @@ func (d *csvDecoder) shapes(f dialect, sample []byte, whole bool) []shape {
 	return all
 }
 
-// findDelimiter prefers the delimiter that the first line has most of, unless the rows contradict it.
+// findDelimiter detects the delimiter. It prefers the most frequent one in the first line, unless
+// the rows contradict that choice.
 func (d *csvDecoder) findDelimiter(sample []byte, whole bool) byte {
 	first := commonestDelimiter(sample)
 	best, bestWidth := first, 1
@@ -173,7 +178,8 @@ func (d *csvDecoder) findDelimiter(sample []byte, whole bool) byte {
 	return best
 }
 
-// commonestDelimiter returns the one that occurs most in the first line, outside of quotes.
+// mostFrequentDelimiter returns the delimiter that occurs most often in the first line, outside of
+// quotes.
 func commonestDelimiter(b []byte) byte {
 	var counts [256]int
 	quoted := false
@@ -197,15 +203,16 @@ func commonestDelimiter(b []byte) byte {
 	return best
 }
 
-// valueKinds are cells that a header hardly has.
+// valueKinds are the kinds of cells that rarely occur in a header.
 const valueKinds = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.Booleans | cell.Dates | cell.Structure | cell.Null
 
-// findHeader returns which row names the columns: the first, unless it is one of a few sparse rows above a full row of words.
+// findHeader returns the index of the header row. That is the first row, unless the file starts
+// with a few sparse rows, such as a title, followed by a full row of words.
 func (d *csvDecoder) findHeader(shapes []shape) int {
 	if d.opts.HeaderLine != 0 {
 		return 0
 	}
-	most, title := 0, false // of the rows above
+	most, title := 0, false // summary of the rows above row i
 	for i := 1; i < min(len(shapes)-1, titleRowsMax+1); i++ {
 		above, s := shapes[i-1], shapes[i]
 		most, title = max(most, above.filled), title || above.title
@@ -230,7 +237,7 @@ func (d *csvDecoder) findHeader(shapes []shape) int {
 	return 0
 }
 
-// kindsOf collects the kinds of rows.
+// kindSummary accumulates the cell kinds of rows, in total and per column.
 type kindsOf struct {
 	all     cell.Kinds
 	columns []cell.Kinds
@@ -246,7 +253,9 @@ func (k *kindsOf) add(s shape) {
 	}
 }
 
-// firstIsRow reports whether the first row has values of the same sort as the rows below it, and no word above a column of values. Numbers alone leave a doubt.
+// firstIsRow reports whether the first row looks like data: its values are of the same class as the
+// values below them, and it has no word above a column of values. If the only evidence is numbers,
+// the result is likely but not sure.
 func firstIsRow(shapes []shape) (likely, surely bool) {
 	if len(shapes) < 2 {
 		return false, false
@@ -270,7 +279,8 @@ func firstIsRow(shapes []shape) (likely, surely bool) {
 	return likely, surely
 }
 
-// takeSeparatorLine consumes the line by which spreadsheets tell each other the delimiter: sep=;
+// consumeSeparatorLine consumes a first line such as "sep=;", with which spreadsheets declare the
+// delimiter.
 func (d *csvDecoder) takeSeparatorLine() {
 	const name = "sep="
 	b := d.text.see(len(name) + len("x\r\n"))
@@ -287,7 +297,8 @@ func (d *csvDecoder) takeSeparatorLine() {
 	d.text.advance(len(b) - len(end))
 }
 
-// spacedCells reports whether a space stands behind each delimiter of a header: then the rows are written so, too.
+// spacedCells reports whether every delimiter of a header is followed by a space. The rows are then
+// assumed to be written the same way.
 func spacedCells(header []byte, delimiter byte) bool {
 	quoted, some := false, false
 	for i, c := range header {

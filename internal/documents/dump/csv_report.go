@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// describe adds to a report how the file is read, and what the user should check.
+// describe adds to report how the file is being read, and what the user should check.
 func (d *csvDecoder) describe(report *Report) {
 	if d.columns == nil {
 		return
@@ -51,7 +51,7 @@ func (d *csvDecoder) describe(report *Report) {
 	report.Warnings = slices.Concat(report.Warnings, fileWarnings, firstMessages(warnings))
 }
 
-// isPadding reports whether a column is nothing but a delimiter too many.
+// isPadding reports whether a column exists only because of a surplus delimiter.
 func (c *column) isPadding() bool { return c.unnamed && c.tally.all == 0 && c.given == AutoType }
 
 func firstMessages(all []string) []string {
@@ -110,7 +110,8 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 	return column
 }
 
-// mixedType returns the type that all cells have which were each read by themselves, or Mixed.
+// mixedType returns the common type of a column's individually typed cells, or Mixed if they
+// differ.
 func mixedType(t *columnTally) ColumnType {
 	all := AutoType
 	for _, e := range t.examples {
@@ -133,10 +134,11 @@ func mixedType(t *columnTally) ColumnType {
 	return all
 }
 
-// numberLike are the cells that somebody may expect to become numbers.
+// numberLike are the kinds of cells that a user may expect to become numbers.
 const numberLike = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.Code | cell.NotANumber
 
-// whyText says why a column is text although it has cells that look like something else.
+// textReason explains why a column is text even though some of its cells look like numbers. It
+// returns "" if none do.
 func whyText(c *column) string {
 	k := c.first &^ noValue
 	reasons := []struct {
@@ -159,7 +161,7 @@ func whyText(c *column) string {
 	return ""
 }
 
-// noteAbout says what was converted in a column.
+// columnNote describes the conversions applied to a column, or returns "".
 func (d *csvDecoder) noteAbout(c *column) string {
 	converted := func(kinds cell.Kinds, to string) string {
 		if e, _ := c.tally.example(kinds); e.count > 0 {
@@ -192,7 +194,7 @@ func (d *csvDecoder) noteAbout(c *column) string {
 	return strings.Join(slices.DeleteFunc(notes, func(s string) bool { return s == "" }), "; ")
 }
 
-// warningAbout says what may be wrong with a column, and how to change it.
+// columnWarning describes what may be wrong with a column and how to change it, or returns "".
 func (d *csvDecoder) warningAbout(c *column, suggested ColumnType) string {
 	t := &c.tally
 	switch typ := c.reading.typ; {
@@ -219,15 +221,17 @@ func (d *csvDecoder) warningAbout(c *column, suggested ColumnType) string {
 
 var (
 	dateName   = regexp.MustCompile(`(?i:(^|[^a-z])(date|datum|created|updated|modified|ordered|shipped|birthday)($|[^a-z]))|[a-z](Date|At)$|_(at|on)$`)
-	serialDate = regexp.MustCompile(`^[2-5]\d{4}(\.\d+)?$`) // the days from 1954 to 2064
+	serialDate = regexp.MustCompile(`^[2-5]\d{4}(\.\d+)?$`) // day numbers from 1954 to 2064
 )
 
-// isSerialDates reports whether a column is named like dates, and has the numbers that a spreadsheet keeps dates as.
+// isSerialDates reports whether a column is named like a date, and holds the day numbers that
+// spreadsheets use for dates.
 func isSerialDates(c *column) bool {
 	return len(c.tally.samples) > 0 && !slices.ContainsFunc(c.tally.samples, func(s string) bool { return !serialDate.MatchString(s) }) && dateName.MatchString(c.name)
 }
 
-// warningAboutText speaks of a column that was left as text although it may be meant as something else.
+// textColumnWarning returns a warning about a column that was imported as text but may be meant as
+// another type, or "".
 func (d *csvDecoder) warningAboutText(c *column) string {
 	t := &c.tally
 	k := t.all &^ (noValue | cell.Quoted)
@@ -278,7 +282,8 @@ func orderFor(k cell.Kinds) string {
 	}
 }
 
-// warningAboutStrays speaks of a column of numbers or booleans that a few other cells have made text.
+// strayCellsWarning returns a warning about a column of numbers or booleans that became text
+// because of a few other cells, or "".
 func warningAboutStrays(t *columnTally) string {
 	for _, sort := range []struct {
 		kinds cell.Kinds

@@ -7,22 +7,23 @@ import (
 	"slices"
 )
 
-// dialect is how the cells of a file are kept apart.
+// dialect describes how the cells of a file are separated and quoted.
 type dialect struct {
 	delimiter byte
-	spaced    bool // spaces after a delimiter belong to no cell
-	escaped   bool // the text format of PostgreSQL's COPY: backslashes instead of quotes
+	spaced    bool // spaces after a delimiter are not part of the cell
+	escaped   bool // the text format of PostgreSQL's COPY, with backslash escapes instead of quotes
 }
 
-// rowExtent finds the end of a row in a text that comes in pieces.
+// rowScanner finds the end of a row in text that arrives in pieces.
 type rowExtent struct {
 	dialect
-	atCell bool // at the start of a cell, where a quote opens it
-	quoted bool // in a quoted cell; a quote in it, written twice, closes and opens it again
-	closed bool // behind a quote in a quoted cell
+	atCell bool // at the start of a cell, where a quote opens a quoted cell
+	quoted bool // inside a quoted cell; a doubled quote closes and reopens it
+	closed bool // directly after a closing quote
 }
 
-// scan goes on with b. It returns how many bytes of b belong to the row, and whether it ends there.
+// scan continues with the next piece b. It returns how many bytes of b belong to the row, and
+// whether the row ends there.
 func (x *rowExtent) scan(b []byte) (n int, done bool) {
 	for i, c := range b {
 		switch {
@@ -40,17 +41,18 @@ func (x *rowExtent) scan(b []byte) (n int, done bool) {
 	return len(b), false
 }
 
-// row is a row in its cells.
+// row is a CSV row, split into cells.
 type row struct {
 	line   int64
-	off    int      // of its text in the sample, if it is from one
-	cells  [][]byte // each a piece of plain or of the row's text
-	quoted []bool   // which of them were in quotes, or had escapes
-	plain  []byte   // cells without their quotes
+	off    int      // offset of the row in the sample, if it comes from one
+	cells  [][]byte // each cell points into plain or into the row's text
+	quoted []bool   // whether each cell was quoted, or is literal according to unescape
+	plain  []byte   // buffer for unquoted and unescaped cells
 }
 
-// rows returns the rows of a sample that begins in the given line, except for blank ones and those that cannot be split. All are the same *row.
-// The last one counts only if the sample is the whole rest of the file.
+// rows yields the rows of a sample that starts at the given line, skipping blank and malformed
+// ones. The yielded *row is reused. An unterminated last row is yielded only if the sample is the
+// whole rest of the file.
 func (f dialect) rows(sample []byte, line int64, whole bool) iter.Seq[*row] {
 	return func(yield func(*row) bool) {
 		for r := (row{line: line}); r.off < len(sample); {
@@ -77,7 +79,7 @@ func (f dialect) isBlank(text []byte) bool {
 	return true
 }
 
-// split sets the cells to those of a row's text. It returns what is wrong, or "".
+// split splits a row's text into r.cells. It returns a description of the syntax error, or "".
 func (r *row) split(text []byte, f dialect) string {
 	text = bytes.TrimSuffix(text, []byte{'\r'})
 	r.cells, r.quoted, r.plain = r.cells[:0], r.quoted[:0], emptied(r.plain, len(text))
@@ -100,7 +102,7 @@ func (r *row) split(text []byte, f dialect) string {
 		}
 		if last := len(r.cells) - 1; last < ColumnsMax {
 			r.cells, r.quoted = append(r.cells, cell), append(r.quoted, quoted)
-		} else if len(cell) > 0 { // one cell too many stands for all, so that a row of delimiters takes no memory
+		} else if len(cell) > 0 { // surplus cells share one slot, so that a row of delimiters uses bounded memory
 			r.cells[last] = cell
 		}
 		if len(text) == 0 {
@@ -112,8 +114,8 @@ func (r *row) split(text []byte, f dialect) string {
 	}
 }
 
-// emptied returns an empty slice with room for n bytes, so that appending n moves nothing: b itself, unless it is too small, or
-// holds memory that only a huge row needed.
+// resetBuffer returns an empty slice with capacity for n bytes, so that appending them does not
+// reallocate. It reuses b, unless b is too small or is oversized after a huge row.
 func emptied(b []byte, n int) []byte {
 	if cap(b) < n || cap(b) > keptBytesMax && n < keptBytesMax/2 {
 		return make([]byte, 0, n)
@@ -121,7 +123,8 @@ func emptied(b []byte, n int) []byte {
 	return b[:0]
 }
 
-// unquote takes the rest of a quoted cell from text, and returns what follows: nothing, or the delimiter and more.
+// unquote reads a quoted cell from text, which starts after the opening quote. rest is either empty
+// or starts with the delimiter.
 func (r *row) unquote(text []byte, delimiter byte) (cell, rest []byte, why string) {
 	start := len(r.plain)
 	for {
@@ -142,10 +145,11 @@ func (r *row) unquote(text []byte, delimiter byte) (cell, rest []byte, why strin
 	}
 }
 
-// copyNull is NULL in the text format of COPY, and in the exports of MySQL.
+// copyNull represents NULL in the text format of COPY and in MySQL exports.
 const copyNull = `\N`
 
-// unescape decodes a cell of COPY's text format. literal reports that it is a string although it looks like NULL, here or in CSV.
+// unescape decodes a cell in COPY's text format. literal reports that the cell is a string even
+// though it looks like NULL, either in that format (\N) or in CSV (empty).
 func (r *row) unescape(text []byte) (cell []byte, literal bool) {
 	if bytes.IndexByte(text, '\\') < 0 || string(text) == copyNull {
 		return text, len(text) == 0
@@ -164,7 +168,7 @@ func (r *row) unescape(text []byte) (cell []byte, literal bool) {
 	return r.plain[start:], string(r.plain[start:]) == copyNull
 }
 
-// filled returns how many cells have something in them, and the place of the first.
+// nonEmptyCells returns the number of non-blank cells, and the index of the first.
 func (r *row) filled() (n, first int) {
 	for i, cell := range r.cells {
 		if len(bytes.TrimSpace(cell)) == 0 {
@@ -177,7 +181,7 @@ func (r *row) filled() (n, first int) {
 	return n, first
 }
 
-// clone returns a row that does not change with the next one.
+// clone returns a deep copy of r, which stays valid when the next row is read.
 func (r *row) clone() *row {
 	c := &row{line: r.line, off: r.off, quoted: slices.Clone(r.quoted)}
 	for _, cell := range r.cells {
@@ -186,8 +190,9 @@ func (r *row) clone() *row {
 	return c
 }
 
-// quotesMeanText reports whether quotes around a cell say that it is a string, whatever it looks like. They do not where the cell needs them: JSON has quotes in it
-// itself, and numbers for people can have delimiters.
+// quotesMeanText reports whether quotes around a cell mark it as a string, whatever it looks like.
+// They do not if the cell needs them anyway: JSON contains quotes, and formatted numbers may
+// contain the delimiter.
 func (f dialect) quotesMeanText(cell []byte) bool {
 	return cell[0] != '"' && cell[0] != '[' && cell[0] != '{' && bytes.IndexByte(cell, f.delimiter) < 0
 }

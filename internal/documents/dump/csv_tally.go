@@ -8,30 +8,32 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// example is a cell that a message shows.
+// cellExample is a cell that is quoted in a message.
 type example struct {
 	kind  cell.Kinds
 	text  string
 	line  int64
-	count int64 // of the cells of that kind in the rows that were converted
+	count int64 // number of cells of this kind in the converted rows
 }
 
 func (e example) String() string { return fmt.Sprintf("%s in line %d", quote(e.text), e.line) }
 
-// columnTally is what the cells of a column were so far. It serves the report; no conversion depends on what comes after the sample.
+// columnStats summarizes the cells of a column that were read so far. It exists for the report: no
+// conversion depends on cells after the sample.
 type columnTally struct {
 	all      cell.Kinds
-	examples []example // the first of each kind, in the order of the file
+	examples []example // the first cell of each kind, in file order
 	samples  []string
 	empty    int64
 
-	misfits      example // the first, and the count of all
-	types        uint    // a bit for each type that cells got, if the sample had none
-	emptyString  bool    // the sample has ""
-	pointAssumed bool    // 1.234 was read with a decimal point, which nothing proved
+	misfits      example // the first cell that did not fit the column's type, and the count of all such cells
+	types        uint    // one bit for each type that cells were given, if the sample had no values
+	emptyString  bool    // the sample contains ""
+	pointAssumed bool    // a cell like 1.234 was read with a decimal point, without evidence for that
 }
 
-// note remembers a cell if it is the first of its kind.
+// recordKind returns the example for kind, and stores the cell as that example if it is the first
+// of its kind.
 func (t *columnTally) note(kind cell.Kinds, text []byte, line int64) *example {
 	for i := range t.examples {
 		if t.examples[i].kind == kind {
@@ -62,7 +64,7 @@ func (t *columnTally) misfit(text []byte, line int64) {
 	}
 }
 
-// example returns the first cell that has one of the kinds, with the count of all that have.
+// example returns the first cell that has one of the kinds, with the total count of such cells.
 func (t *columnTally) example(kinds cell.Kinds) (first example, ok bool) {
 	for _, e := range t.examples {
 		switch {
@@ -83,14 +85,14 @@ func shortened(text []byte) string {
 	return strings.ToValidUTF8(string(text), "\ufffd")
 }
 
-// rowFindings is what the rows were so far.
+// rowStats summarizes the rows that were read so far.
 type rowFindings struct {
-	short      example // the first row with fewer cells than the header, and the count of all
-	totalsLine int64   // of the last row, if it calls itself a sum
+	short      example // the first row with fewer cells than the header, and the count of all such rows
+	totalsLine int64   // line of the latest row if it has a totals label, otherwise 0
 	ended      bool
 }
 
-// noteRow adds the row in hand.
+// recordRow adds the current row to d.rowStats.
 func (d *csvDecoder) noteRow() {
 	if n := len(d.row.cells); n < d.facts.width && !d.columns[n].unnamed {
 		if d.met.short.count++; d.met.short.count == 1 {

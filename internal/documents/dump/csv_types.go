@@ -8,29 +8,30 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// reading is how the cells of a column are converted.
+// conversion describes how the cells of a column are converted to JSON.
 type reading struct {
 	typ      ColumnType
-	decimal  byte       // of Number: the decimal separator; 0 if the cells are numbers of JSON
-	order    cell.Kinds // of Date: DayFirst, MonthFirst, or 0
-	elements cell.Kinds // of List
+	decimal  byte       // for Number: the decimal separator, or 0 if the cells are JSON numbers
+	order    cell.Kinds // for Date: DayFirst, MonthFirst or 0
+	elements cell.Kinds // for List: the kind of the elements
 }
 
-// noValue are the kinds that say nothing about a column's type.
+// noValue are the kinds of cells that reveal nothing about a column's type.
 const noValue = cell.Null | cell.Blank
 
-// findTypes reads the sample and decides the type of each column.
+// findTypes infers the type of each column from the sample.
 func (d *csvDecoder) findTypes() error {
 	if d.sampleIsCut() && !d.facts.exact {
-		return &cutIn{"the rows"} // types from fewer rows could differ from those of a second attempt
+		return &cutIn{"the rows"} // types inferred from fewer rows could differ from the types that a retry infers
 	}
 	sample, whole := d.sample()
 	f := &d.facts
-	if f.exact && len(d.opts.Columns) == 0 && d.opts.DateOrder == "" { // nothing is to be decided, and the report needs only a few cells
+	// there is nothing to infer, and the report needs only a few cells
+	if f.exact && len(d.opts.Columns) == 0 && d.opts.DateOrder == "" {
 		sample, whole = sample[:min(len(sample), sniffBytes)], false
 	}
 	f.quotesTexts, f.quotesAll, f.dateOrder = f.quotedHeader, true, dateOrders[d.opts.DateOrder]
-	var totals *row // the last row so far, if it calls itself that
+	var totals *row // the latest row, if it has a totals label
 	for r := range d.rows(sample, d.text.line, whole) {
 		if whole && d.isFooter(sample[r.off:]) {
 			break
@@ -62,7 +63,7 @@ func (d *csvDecoder) findTypes() error {
 	return nil
 }
 
-// vote adds a row of the sample to what is known about the columns.
+// sampleRow adds a row of the sample to the evidence for the column types.
 func (d *csvDecoder) vote(r *row) {
 	if len(r.cells) > len(d.columns) {
 		if n, _ := (&row{cells: r.cells[len(d.columns):]}).filled(); n > 0 {
@@ -90,7 +91,8 @@ func (d *csvDecoder) vote(r *row) {
 	}
 }
 
-// findConventions finds what one column shows and the others follow.
+// findConventions detects the conventions that one column may reveal for the whole file: the
+// decimal separator, the date order, and whether PostgreSQL wrote the file.
 func (d *csvDecoder) findConventions() {
 	f := &d.facts
 	comma, point := f.comma, false
@@ -112,7 +114,7 @@ func (d *csvDecoder) findConventions() {
 	}
 }
 
-// showsPostgres reports whether a column is written as hardly another program writes one.
+// looksLikePostgres reports whether cells of these kinds are characteristic of PostgreSQL's output.
 func showsPostgres(k cell.Kinds) bool {
 	return k == cell.LetterT|cell.LetterF || k == cell.Bytea ||
 		k.Has(cell.PostgresTime) && k.Within(postgresTimes) || k.Has(cell.Several) && k.Within(cell.Arrays|cell.EmptyBraces)
@@ -120,7 +122,7 @@ func showsPostgres(k cell.Kinds) bool {
 
 const postgresTimes = cell.ISODate | cell.SQLTime | cell.PostgresTime | cell.EndlessTime
 
-// readingOf returns how a column is read whose cells have these kinds.
+// conversionFor returns the conversion for column c, given that its cells have the kinds k.
 func (d *csvDecoder) readingOf(c *column, k cell.Kinds) reading {
 	k &^= noValue
 	r := reading{typ: c.given, order: d.facts.dateOrder, elements: cell.Elements(k)}
@@ -140,16 +142,19 @@ func (d *csvDecoder) readingOf(c *column, k cell.Kinds) reading {
 	return r
 }
 
-// areDates reports whether cells are dates in the order that the user gave, and not all in ISO 8601.
+// areDates reports whether cells of these kinds are dates in the order that the user has set, and
+// are not all in ISO 8601 already.
 func (d *csvDecoder) areDates(k cell.Kinds) bool {
 	return k != cell.ISODate && k.Within(cell.Dates&^(cell.DayFirst|cell.MonthFirst)|d.facts.dateOrder)
 }
 
-// typeOf returns the type that all cells of these kinds have, and for numbers their decimal separator.
+// typeOf returns the type that fits all cells of these kinds and, for numbers, their decimal
+// separator.
 func (d *csvDecoder) typeOf(k cell.Kinds) (_ ColumnType, decimal byte) {
 	decimal, numbers := d.numbersOf(k)
 	postgres := d.facts.postgres
-	arrays := postgres && (k.Has(cell.Several|cell.EmptyBraces|cell.NumberArray) || d.opts.Origin == PostgreSQL || d.escaped) // Windows writes GUIDs in braces
+	// Windows writes GUIDs in braces
+	arrays := postgres && (k.Has(cell.Several|cell.EmptyBraces|cell.NumberArray) || d.opts.Origin == PostgreSQL || d.escaped)
 	switch {
 	case k == 0:
 		return AutoType, 0
@@ -167,11 +172,12 @@ func (d *csvDecoder) typeOf(k cell.Kinds) (_ ColumnType, decimal byte) {
 	return Text, 0
 }
 
-// jsonMarks are the cells that are JSON and nothing else.
+// jsonOnlyKinds are the kinds of cells that can only be JSON.
 const jsonMarks = cell.Structure | cell.EmptyBraces | cell.JSONString
 
-// numbersOf returns the decimal separator of a column whose type is not given, and the kinds that are numbers with it.
-// Decimal commas are detected only in files with semicolons, which exist because of them: elsewhere 1,5 may as well be a list.
+// numbersOf returns the decimal separator for a column without a given type, and the kinds that are
+// numbers under that separator. Decimal commas are detected only in semicolon-separated files,
+// which exist because of them. Elsewhere, 1,5 could as well be a list.
 func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) {
 	decimal = d.opts.Decimal
 	if decimal == 0 && d.delimiter == ';' && (k.Has(cell.CommaFraction) || d.facts.comma && !k.Has(cell.Fraction)) {
@@ -180,7 +186,8 @@ func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) 
 	numbers = cell.Integer | cell.PointOrGroup | cell.NotANumber
 	switch decimal {
 	case ',':
-		if numbers |= cell.CommaOrGroup | cell.CommaFraction | cell.PointGroups; d.opts.Decimal != 0 || k.Has(cell.CommaFraction|cell.Integer) { // alone, they may be phone numbers
+		// without other numbers in the column, they could be phone numbers
+		if numbers |= cell.CommaOrGroup | cell.CommaFraction | cell.PointGroups; d.opts.Decimal != 0 || k.Has(cell.CommaFraction|cell.Integer) {
 			numbers |= cell.SpaceGroups
 		}
 	case '.':
@@ -194,7 +201,8 @@ func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) 
 	return decimal, numbers
 }
 
-// knownDecimal returns the decimal separator that the user, the column or else the file shows; 0 if none does.
+// knownDecimal returns the decimal separator that the user has set, or else the one that the column
+// or the file reveals. It returns 0 if the separator is unknown.
 func (d *csvDecoder) knownDecimal(k cell.Kinds) byte {
 	comma, point := k.Has(cell.CommaFraction|cell.PointGroups), k.Has(cell.Fraction|cell.CommaGroups)
 	if !comma && !point {
@@ -209,14 +217,15 @@ func (d *csvDecoder) knownDecimal(k cell.Kinds) byte {
 	return '.'
 }
 
-// Names of columns whose digits are no quantity.
+// These patterns match the names of columns whose digits are codes, not quantities.
 var (
 	postalName = regexp.MustCompile(`(^|[^a-z])(zip|plz|post(al)?[ _-]?code|zip[ _-]?code|postleitzahl)[ _-]?\d?$`)
 	serialName = regexp.MustCompile(`(^|[^a-z])((tele)?phone|telefon|tel|fax|ean|gtin|upc|isbn|imei|(mobile|account|card)[ _-]?(no|number))[ _-]?(no|number|\d+)?$`)
 	wordStart  = regexp.MustCompile(`([a-z])([A-Z])`)
 )
 
-// codeBytesOf returns from which length integers in a column of that name are codes; 0 if they are not.
+// codeBytesOf returns the length from which integers in a column of this name are treated as codes,
+// or 0 if they never are.
 func codeBytesOf(name string) int {
 	words := bytes.ToLower(bytes.TrimRight(wordStart.ReplaceAll([]byte(name), []byte("$1 $2")), ".'"))
 	switch {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// isNull reports whether a cell is the marker of null.
+// isNull reports whether a cell is the null marker.
 func (d *csvDecoder) isNull(text []byte, quoted bool) bool {
 	if d.opts.Null != "" && string(cell.Trim(text)) == d.opts.Null {
 		return !quoted || d.facts.quotedHeader && d.facts.quotesAll
@@ -17,12 +17,14 @@ func (d *csvDecoder) isNull(text []byte, quoted bool) bool {
 	return string(text) == copyNull && !quoted && !d.facts.exact && d.opts.Origin != PlainJSON
 }
 
-// keepsEmptyStrings reports whether "" differs from an empty cell. It does not for programs that put all strings in quotes.
+// keepsEmptyStrings reports whether "" differs from an empty cell in this file. It does not if the
+// writing program quotes all strings.
 func (d *csvDecoder) keepsEmptyStrings() bool {
 	return !d.facts.exact && !d.facts.quotedHeader && d.facts.width > 1
 }
 
-// classify returns the kind of a cell that is not empty, and its text without what is there for spreadsheets.
+// classify returns the kind of a non-empty cell, and its text without any escaping for
+// spreadsheets.
 func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, []byte) {
 	if !d.facts.exact && (text[0] == '=' || text[0] == '\'') {
 		if inner, ok := cell.Formula(text); ok {
@@ -43,7 +45,8 @@ func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, 
 	return kind, text
 }
 
-// appendCell appends the value of a column in the row in hand, and reports whether it has one.
+// appendCell appends the value of column c in the current row, and reports whether there is one. A
+// non-empty reason rejects the row.
 func (d *csvDecoder) appendCell(c *column) (some bool, why string) {
 	if c.place >= len(d.row.cells) {
 		c.tally.empty++
@@ -88,14 +91,15 @@ func (d *csvDecoder) appendCell(c *column) (some bool, why string) {
 	return true, ""
 }
 
-// appendEmpty appends what an empty cell stands for. It is nothing, unless the file tells the empty string from NULL, as PostgreSQL does.
+// appendEmpty appends the value of an empty cell, and reports whether there is one. There is none
+// unless the file distinguishes the empty string from NULL, as PostgreSQL does.
 func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
 	c.tally.empty++
 	switch typ := c.reading.typ; {
 	case c.isKey || c.unnamed && c.first == 0:
 		return false
 	case quoted && (typ == Text || typ == AutoType) && d.keepsEmptyStrings():
-		if n, _ := d.row.filled(); n == 0 { // the quotes only keep the row from being blank
+		if n, _ := d.row.filled(); n == 0 { // the quotes only keep the row from being skipped as blank
 			return false
 		}
 		d.json = append(d.json, `""`...)
@@ -107,7 +111,9 @@ func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
 	return false
 }
 
-// lateReading returns how a cell is read whose kind the sample did not have. It does not depend on other late cells, which a resumed import has not seen.
+// lateConversion returns the conversion for a cell of a kind that did not occur in the sample. The
+// result must not depend on other cells after the sample, because a resumed import has not seen
+// them.
 func (d *csvDecoder) lateReading(c *column, kind cell.Kinds, text []byte) reading {
 	r := d.readingOf(c, c.first|kind)
 	switch {
@@ -122,7 +128,8 @@ func (d *csvDecoder) lateReading(c *column, kind cell.Kinds, text []byte) readin
 	return r
 }
 
-// appendText appends a cell as a string. Unless the user asked for just that, null and the strings of JSON that an export writes keep their meaning.
+// appendText appends a cell as a string. Unless the user has asked for plain text, null and the
+// JSON strings that an export writes keep their meaning.
 func (d *csvDecoder) appendText(c *column, kind cell.Kinds, text []byte) {
 	asExported := c.given == AutoType && !d.facts.postgres || d.facts.exact
 	if asExported && (kind == cell.Null && string(text) == "null" || kind == cell.JSONString && d.isExportedString(text)) {
@@ -132,13 +139,15 @@ func (d *csvDecoder) appendText(c *column, kind cell.Kinds, text []byte) {
 	d.json = jsondoc.AppendString(d.json, string(text))
 }
 
-// isExportedString reports whether a string of JSON is one that a CSVWriter would have written so. The quotes of any other are part of the text.
+// isExportedString reports whether a CSVWriter would have written this cell as a JSON string. If
+// not, the quotes are part of the text.
 func (d *csvDecoder) isExportedString(text []byte) bool {
 	doc, err := jsondoc.Parse(text)
 	return err == nil && text[0] == '"' && text[len(text)-1] == '"' && needsJSON(doc.Root().Bytes(nil), &d.classifier)
 }
 
-// appendTyped appends a cell as a value of the type, and reports whether it is one.
+// appendTyped appends a cell as a value of type r.typ, and reports whether the cell is valid for
+// that type.
 func (d *csvDecoder) appendTyped(c *column, r reading, kind cell.Kinds, text []byte) (ok bool) {
 	switch r.typ {
 	case Number:
@@ -169,7 +178,8 @@ func (d *csvDecoder) appendTyped(c *column, r reading, kind cell.Kinds, text []b
 	return ok
 }
 
-// appendNumber appends a number. JSON has none for NaN and the infinities: they stay strings, as in the JSON of PostgreSQL and .NET.
+// appendNumber appends a number. NaN and the infinities have no JSON number, so they remain
+// strings, as in the JSON of PostgreSQL and .NET.
 func (d *csvDecoder) appendNumber(c *column, decimal byte, kind cell.Kinds, text []byte) (ok bool) {
 	switch {
 	case kind == cell.NotANumber:
@@ -195,7 +205,8 @@ func (d *csvDecoder) appendNumber(c *column, decimal byte, kind cell.Kinds, text
 	return point || comma
 }
 
-// appendMixed appends what a cell is by itself: JSON if it is JSON, else a string.
+// appendMixed appends a cell typed by its own text: as JSON if it is valid JSON, and otherwise as a
+// string.
 func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	if !d.facts.exact && !d.facts.quotesTexts {
 		if kind, inner := d.classify(c, text, quoted); kind == cell.Word|cell.Quoted {
@@ -213,7 +224,8 @@ func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	var ok bool
 	if mark := d.opts.Decimal; mark != 0 && !isText {
 		d.json, ok = cell.AppendNumber(d.json, text, mark)
-		isText = mark == ',' && kind.Has(cell.JSONNumbers) // a point in it would be taken for the decimal separator
+		// as a JSON number, its point would become the decimal separator
+		isText = mark == ',' && kind.Has(cell.JSONNumbers)
 	}
 	switch {
 	case ok:
@@ -224,10 +236,11 @@ func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	}
 }
 
-// literalKinds are the cells that are JSON.
+// literalKinds are the kinds of cells that are valid JSON.
 const literalKinds = cell.JSONNumbers | cell.Boolean | cell.Null | jsonMarks
 
-// whyNot says why a cell is no value of the type that the user gave, and what to do.
+// mismatchReason explains why a cell is not a value of the type that the user has set, and how to
+// fix that.
 func whyNot(r reading, kind cell.Kinds) string {
 	const remedy = " (correct the cell, change the column's type, or set the null marker if it means that there is no value)"
 	switch {

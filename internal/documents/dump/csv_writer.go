@@ -10,28 +10,29 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// CSVWriter writes documents as rows, as docs/format/dump.md describes them. With columns for all that the documents
-// hold, reading gives the documents back, but for the order of their properties.
+// CSVWriter writes documents as CSV rows, as described in docs/format/dump.md. If there is a column
+// for every field, reading the file returns the same documents, apart from the order of their
+// properties.
 type CSVWriter struct {
 	out        *sink
 	columns    *Columns
 	delimiter  byte
-	cells      [][]byte // of the row in hand
+	cells      [][]byte // cells of the current row
 	path       []string
-	isString   []bool // which of them are strings, if those are put in quotes; else nil
+	isString   []bool // which cells are strings; nil unless all strings are quoted
 	classifier cell.Classifier
 	count      int64
 	leftOut    int64
 }
 
-// CSVOptions say how CSV is written.
+// CSVOptions configures a CSVWriter.
 type CSVOptions struct {
-	Columns     *Columns    // one at least; not to be changed any more
-	Delimiter   byte        // 0 is a comma
-	Compression Compression // AnyCompression is Plain
+	Columns     *Columns    // at least one; must not be modified afterwards
+	Delimiter   byte        // 0 means a comma
+	Compression Compression // AnyCompression means Plain
 }
 
-// NewCSVWriter begins a file with its header. The error is an *OptionError.
+// NewCSVWriter returns a writer that starts with the header row. The error is an *OptionError.
 func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 	if opts.Delimiter == 0 {
 		opts.Delimiter = delimiters[0]
@@ -60,7 +61,8 @@ func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 	return c, nil
 }
 
-// Add adds a document, as clients load it. The error is that of the file, and stays; *ClosedError behind Close.
+// Add writes a document, given in the form that clients load. Write errors are sticky. After Close,
+// Add returns a *ClosedError.
 func (c *CSVWriter) Add(doc jsondoc.Doc) error {
 	if c.out.err != nil {
 		return c.out.err
@@ -109,7 +111,8 @@ func (c *CSVWriter) markString(i int) {
 	}
 }
 
-// appendCell appends what stands for v: a string as it is when it cannot be taken for something else, any other value as JSON.
+// appendCell appends the cell for v. A string is written as it is, unless it could be mistaken for
+// something else. All other values are written as JSON.
 func (c *CSVWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 	if v.Kind() != jsondoc.String {
 		return v.AppendJSON(dst)
@@ -121,12 +124,13 @@ func (c *CSVWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 	return append(dst, content...)
 }
 
-// needsJSON reports whether a string is written as one of JSON.
+// needsJSON reports whether a string must be written as a JSON string.
 func needsJSON(content []byte, c *cell.Classifier) bool {
 	return len(content) == 0 || !isPlain(content) || c.IsJSON(content)
 }
 
-// isPlain reports whether b is UTF-8 without control characters, but for those that texts have. Lone surrogates are not.
+// isPlain reports whether b is valid UTF-8, which excludes lone surrogates, and has no control
+// characters other than tabs and line breaks.
 func isPlain(b []byte) bool {
 	for _, r := range b {
 		if r < ' ' && r != '\t' && r != '\n' && r != '\r' {
@@ -137,7 +141,7 @@ func isPlain(b []byte) bool {
 }
 
 func (c *CSVWriter) appendRow() {
-	blank := true // readers pass over such rows
+	blank := true // readers skip blank rows, so the first cell of one is quoted
 	for _, cell := range c.cells {
 		blank = blank && len(bytes.Trim(cell, " ")) == 0
 	}
@@ -154,7 +158,8 @@ func (c *CSVWriter) appendRow() {
 	c.out.block = append(c.out.block, '\n')
 }
 
-// needsQuotes is generous, so that whoever guesses the delimiter by the header guesses right.
+// needsQuotes reports whether a cell must be quoted. It checks for all common delimiters, so that a
+// reader that detects the delimiter from the header finds the right one.
 func (c *CSVWriter) needsQuotes(cell []byte) bool {
 	return bytes.IndexByte(cell, c.delimiter) >= 0 || bytes.ContainsAny(cell, ",;\t|\"\r\n")
 }
@@ -175,11 +180,11 @@ func appendQuotedCell(dst, cell []byte) []byte {
 // Count returns how many documents were added.
 func (c *CSVWriter) Count() int64 { return c.count }
 
-// LeftOut returns how many values had no column.
+// Omitted returns how many values were not written because they had no column.
 func (c *CSVWriter) LeftOut() int64 { return c.leftOut }
 
-// Flush passes on all there is.
+// Flush writes all buffered data to the underlying writer.
 func (c *CSVWriter) Flush() error { return c.out.flush() }
 
-// Close ends the file; the given io.Writer stays open. It may be called again.
+// Close finishes the file. It does not close the underlying writer, and is idempotent.
 func (c *CSVWriter) Close() error { return c.out.close() }

@@ -1,19 +1,27 @@
-// Package dump reads and writes the files of import and export: dumps, JSON lines, JSON arrays, single documents and CSV.
+// Package dump reads and writes import and export files: dumps, JSON Lines, JSON arrays, single
+// documents and CSV.
 //
-// Start at Open (open.go) and Reader.Next (reader.go) for reading, at Writer.Add (writer.go) for writing. The form of a
-// dump and of exported CSV is described in docs/format/dump.md, how other tables are read in docs/tables.md and at csvDecoder.
+// For reading, start at Open (open.go) and Reader.Next (reader.go). For writing, start at
+// Writer.Add (writer.go). docs/format/dump.md specifies dumps and exported CSV. docs/tables.md and
+// csvDecoder explain how CSV from other programs is read.
 //
-// A file is a stream of items: an item has a kind, and a JSON object as its value. A reader holds one item at a time, so
-// its memory is that of the largest item, or of the first rows of a table, however long the stream is.
-// What the objects hold is decided by those who export and import; this package knows only what filters ask of them (filter.go),
-// and how attachments are cut into pieces that fit into items (chunk.go).
+// A file is a stream of items, each of which has a kind and a JSON object. A Reader holds one item
+// at a time, so its memory use depends on the largest item, or on the first rows of a CSV file, and
+// not on the length of the stream. The content of the objects is up to the caller. This package
+// knows only the properties that filters need (filter.go), and how attachments are split into
+// chunks that fit into items (chunk.go).
 //
-// JSON of other databases is recognized by its first bytes (recognize.go, envelope.go, postgres.go) and converted one document at a time
-// (convert.go, package foreign). raven.go reads the dumps of a RavenDB server.
+// JSON exported by other databases is detected from its first bytes (recognize.go, envelope.go,
+// postgres.go) and converted one document at a time (convert.go and package foreign). raven.go
+// reads dumps written by a RavenDB server.
 //
-// Two things can be wrong with a file. A bad item (a line that is no JSON, a property that appears twice) is an
-// *ItemError: the stream goes on behind it, and as many as ReadOptions.BadMax allows are collected instead of returned.
-// Anything else (*SyntaxError between items, *CutError, *CompressionError) ends the stream; the items before it are good.
+// There are two classes of errors. A bad item, such as a line that is not JSON or an object with a
+// duplicate property, yields an *ItemError, and reading can continue after it. Up to
+// ReadOptions.BadMax of these errors are collected instead of returned. Any other error (a
+// *SyntaxError between items, a *TruncatedError, a *CompressionError) ends the stream, but the
+// items before it are valid.
 //
-// There are no files and no clocks here, and no goroutines but those that compress a block each (blocks.go). A Reader or Writer serves one goroutine at a time.
+// The package opens no files, reads no clock and takes no locks. Its only goroutines are the
+// short-lived ones that compress one block each (block_compressor.go). Readers and Writers are not
+// safe for concurrent use.
 package dump

@@ -9,30 +9,31 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// dumpDecoder reads a dump: one object, of which the members that it knows hold items.
+// dumpDecoder reads a dump, which is a single JSON object whose known members hold the items.
 type dumpDecoder struct {
 	text   *text
 	opts   *ReadOptions
 	report *Report
-	kind   Kind // of the items of the member that is being read
+	kind   Kind // kind of the items in the current member
 	place  dumpPlace
 	log    *foreign.Log
 	raven  *raven // nil for Rookery's own dumps
 }
 
-// dumpPlace is what comes next in a dump.
+// dumpState is the token that a dumpDecoder expects next.
 type dumpPlace uint8
 
 const (
-	atStart       dumpPlace = iota // of the object
-	atFirstMember                  // or the object's end
-	atMember                       // a comma before it, or the object's end
-	atFirstItem                    // or the array's end
-	atItem                         // a comma before it, or the array's end
-	atRecord                       // a member that is an item itself
+	atStart       dumpPlace = iota // the opening brace
+	atFirstMember                  // the first member, or the closing brace
+	atMember                       // a comma and a member, or the closing brace
+	atFirstItem                    // the first item, or the end of the array
+	atItem                         // a comma and an item, or the end of the array
+	atRecord                       // the value of a member that is itself an item
 )
 
-// buildVersion is the name of the member that comes first in a dump, and tells one from other objects.
+// buildVersion is the name of a dump's first member, which distinguishes a dump from other JSON
+// objects.
 const buildVersion = "BuildVersion"
 
 func (d *dumpDecoder) next() (Kind, Position, error) {
@@ -55,7 +56,7 @@ func (d *dumpDecoder) next() (Kind, Position, error) {
 	}
 }
 
-// advance takes one step towards the next item, and reports whether it is there.
+// advance takes one step towards the next item, and reports whether the window is at that item.
 func (d *dumpDecoder) advance() (found bool, err error) {
 	c, ok := d.text.peek()
 	if !ok {
@@ -72,13 +73,13 @@ func (d *dumpDecoder) advance() (found bool, err error) {
 		return d.nextMember(c)
 	case atFirstItem, atItem:
 		return d.nextItem(c)
-	case atRecord: // take was not called: the caller's mistake
+	case atRecord: // the caller has failed to call consume
 		return true, nil
 	}
 	return false, nil
 }
 
-// nextItem is in an array of items.
+// nextItem advances within an array of items. c is the next byte.
 func (d *dumpDecoder) nextItem(c byte) (found bool, err error) {
 	if c == ']' {
 		d.text.advance(1)
@@ -98,7 +99,7 @@ func (d *dumpDecoder) nextItem(c byte) (found bool, err error) {
 	return true, nil
 }
 
-// nextMember is between members, or at the end.
+// nextMember advances to the next member, or past the end of the dump. c is the next byte.
 func (d *dumpDecoder) nextMember(c byte) (found bool, err error) {
 	if c == '}' {
 		d.text.advance(1)
@@ -118,13 +119,13 @@ func (d *dumpDecoder) nextMember(c byte) (found bool, err error) {
 	return d.enter(at, name)
 }
 
-// enter is before the value of a member.
+// enterMember starts reading the value of a member.
 func (d *dumpDecoder) enter(at Position, name string) (found bool, err error) {
 	if name == buildVersion {
 		return false, d.readVersion()
 	}
 	kind, known := kindOfMember([]byte(name))
-	if !known && d.raven != nil && d.text.seen()[0] == '[' { // its items are counted
+	if !known && d.raven != nil && d.text.seen()[0] == '[' { // read its items, so that they can be counted
 		d.raven.member, d.kind, d.place = name, Unknown, atFirstItem
 		d.text.advance(1)
 		return false, nil
@@ -161,7 +162,8 @@ func (d *dumpDecoder) readVersion() error {
 	}
 	digits := string(d.text.seen()[:n])
 	version, err := strconv.ParseInt(digits, 10, 64)
-	if big || err != nil || version < 0 || digits != strconv.FormatInt(version, 10) { // JSON has no +1 and no 01
+	// JSON allows neither +1 nor 01
+	if big || err != nil || version < 0 || digits != strconv.FormatInt(version, 10) {
 		return &SyntaxError{At: at, Msg: buildVersion + " must be an integer"}
 	}
 	d.report.BuildVersion = version
@@ -172,7 +174,7 @@ func (d *dumpDecoder) readVersion() error {
 	return nil
 }
 
-// readNull consumes the null that stands for a member without items.
+// readNull consumes the null value of a member without items.
 func (d *dumpDecoder) readNull(member string) error {
 	at := d.text.at(0)
 	n, big, err := d.text.value(nameBytesMax, true)
@@ -193,7 +195,7 @@ func (d *dumpDecoder) noteUnknown(m UnknownMember) {
 	}
 }
 
-// passOver consumes a value whatever it is.
+// skipValue consumes any JSON value.
 func (d *dumpDecoder) passOver() error {
 	_, _, err := d.text.value(0, false)
 	return d.explain(err)
@@ -212,7 +214,8 @@ func (d *dumpDecoder) take(keep bool) (body []byte, err error) {
 	return body, err
 }
 
-// takeValue consumes the value at the window's start.
+// consumeValue consumes the JSON value at the start of the window and, if keep is true, returns its
+// text.
 func takeValue(t *text, limit int, keep bool) ([]byte, error) {
 	n, big, err := t.value(limit, keep)
 	if err != nil {
@@ -230,12 +233,12 @@ func tooLarge(limit int) *faultyItem {
 	return &faultyItem{&TooLargeError{What: "bytes of an item", Max: int64(limit)}}
 }
 
-// explain says in what the text was cut, if err says that it was.
+// wrapTruncated adds the decoder's location to errTruncated. It returns other errors unchanged.
 func (d *dumpDecoder) explain(err error) error {
 	return inside(d.where(), err)
 }
 
-// where says what the decoder is in, for people.
+// location names the part of the dump that is being read, for error messages.
 func (d *dumpDecoder) where() string {
 	switch d.place {
 	case atItem, atFirstItem:
@@ -251,7 +254,8 @@ func (d *dumpDecoder) unexpected(msg string) error {
 	return &SyntaxError{At: d.text.at(0), Msg: msg}
 }
 
-// theEnd returns io.EOF when nothing but white space is left, and the text was read to its end, checksums included.
+// expectEOF returns io.EOF if only white space is left and the input ends properly, which includes
+// its checksums. Otherwise it returns an error about the end of what.
 func theEnd(t *text, what string) error {
 	if _, ok := t.peek(); ok {
 		return &SyntaxError{At: t.at(0), Msg: "something follows the end of " + what}
@@ -262,7 +266,8 @@ func theEnd(t *text, what string) error {
 	return io.EOF
 }
 
-// appendNew appends name if it is not there; the known names bound the list.
+// appendUnique appends name unless names contains it. The list is short, because it holds only
+// known names.
 func appendNew(names []string, name string) []string {
 	if slices.Contains(names, name) {
 		return names

@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// EmptyColumns finds the columns for which no document has a value: their names are probably misspelled.
+// EmptyColumns finds the columns for which no document has a value. Their names are probably
+// misspelled.
 type EmptyColumns struct{ left []emptyColumn }
 
 type emptyColumn struct {
@@ -14,7 +15,7 @@ type emptyColumn struct {
 	path []string
 }
 
-// NewEmptyColumns begins with all columns but ID and collection.
+// NewEmptyColumns returns an EmptyColumns that starts with all columns except @id and @collection.
 func NewEmptyColumns(columns *Columns) *EmptyColumns {
 	e := &EmptyColumns{}
 	for _, name := range columns.Names() {
@@ -25,7 +26,8 @@ func NewEmptyColumns(columns *Columns) *EmptyColumns {
 	return e
 }
 
-// Note looks at a document that is written.
+// Observe removes the columns for which doc has a value. It is called for each document that is
+// written.
 func (e *EmptyColumns) Note(doc jsondoc.Doc) {
 	e.left = slices.DeleteFunc(e.left, func(c emptyColumn) bool {
 		v, found := doc.Root(), true

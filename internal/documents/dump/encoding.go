@@ -17,22 +17,24 @@ const (
 	westernName = "windows-1252"
 )
 
-// textEncoding is what is known about the bytes that a text was decoded from. Positions count the bytes of the decoded text.
+// textEncoding describes the encoding that the text is decoded from. Positions count bytes of the
+// decoded text.
 type textEncoding struct {
-	name     string // empty: UTF-8, unless the text shows otherwise
-	marked   bool   // the file begins with a byte order mark
-	guessed  string // a word that is not UTF-8, as it was decoded
-	replaced int    // characters that could not be decoded
+	name     string // empty means UTF-8, unless the text turns out not to be
+	marked   bool   // the file starts with a byte order mark
+	guessed  string // if the encoding was guessed: a decoded word that was not valid UTF-8
+	replaced int    // number of characters that could not be decoded
 }
 
-// takeEncoding consumes a byte order mark, and decodes what follows as the mark says, or else as the user does. The error is an *OptionError or a *FormError.
+// initEncoding consumes a byte order mark, and sets up decoding according to that mark, or else to
+// the given encoding. The error is an *OptionError or a *FormatError.
 func (t *text) takeEncoding(given string) error {
 	if given != "" {
 		e, err := htmlindex.Get(strings.NewReplacer("utf16", "utf-16", "latin-1", "latin1").Replace(strings.ToLower(given)))
 		if err != nil {
 			return &OptionError{Option: "Encoding", Msg: quote(given) + " is not a known encoding (use a name such as utf-8, utf-16, windows-1252, iso-8859-2, macintosh or shift_jis)"}
 		}
-		t.encoding.name, _ = htmlindex.Name(e) // it has one, as it was found by one
+		t.encoding.name, _ = htmlindex.Name(e) // cannot fail for an encoding that was found by name
 	}
 	const enough = 4
 	b := t.see(enough)
@@ -58,19 +60,19 @@ func (t *text) takeEncoding(given string) error {
 	return nil
 }
 
-// decode makes UTF-8 of all that is not consumed yet.
+// decode converts all unconsumed input to UTF-8.
 func (t *text) decode() {
 	if e, err := htmlindex.Get(t.encoding.name); err == nil && t.encoding.name != utf8Name {
 		t.transform(&countingDecoder{e.NewDecoder(), &t.encoding.replaced})
 	}
 }
 
-// transform passes all that is not consumed yet through a transformer.
+// transform passes all unconsumed input through a transformer.
 func (t *text) transform(by transform.Transformer) {
 	t.filter(func(in io.Reader) io.Reader { return transform.NewReader(in, by) })
 }
 
-// filter passes all that is not consumed yet through a reader.
+// filter passes all unconsumed input through the reader that wrap returns.
 func (t *text) filter(through func(io.Reader) io.Reader) {
 	rest := t.in
 	if t.end != nil {
@@ -84,7 +86,7 @@ type endedReader struct{ err error }
 
 func (e endedReader) Read([]byte) (int, error) { return 0, e.err }
 
-// countingDecoder counts the replacement characters that a decoder puts in the place of invalid bytes.
+// countingDecoder counts the replacement characters that a decoder substitutes for invalid bytes.
 type countingDecoder struct {
 	transform.Transformer
 	replaced *int
@@ -96,7 +98,7 @@ func (c *countingDecoder) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int
 	return nDst, nSrc, err
 }
 
-// returnsToNewlines makes a line end of each carriage return that is not followed by one.
+// returnsToNewlines replaces each carriage return that is not followed by a newline with a newline.
 type returnsToNewlines struct{ transform.NopResetter }
 
 func (returnsToNewlines) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
@@ -116,7 +118,8 @@ func (returnsToNewlines) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int,
 	return n, n, err
 }
 
-// findEncoding looks at the sample for what the first bytes do not tell: the code page of Windows, and the line ends of old Macs.
+// findEncoding inspects the sample for two things that the first bytes do not reveal: the Windows
+// code page, and the line endings of classic Mac OS.
 func (d *csvDecoder) findEncoding() error {
 	t := d.text
 	if b, _ := d.sample(); t.encoding.name == "" {
@@ -126,7 +129,7 @@ func (d *csvDecoder) findEncoding() error {
 				word = word[:end]
 			}
 			e, _ := htmlindex.Get(westernName)
-			decoded, _ := e.NewDecoder().Bytes(word) // decoders replace what they do not know
+			decoded, _ := e.NewDecoder().Bytes(word) // decoders replace invalid bytes instead of failing
 			t.encoding.name, t.encoding.guessed = westernName, string(decoded)
 			t.decode()
 		}
@@ -140,7 +143,8 @@ func (d *csvDecoder) findEncoding() error {
 	return nil
 }
 
-// firstOfCodePage returns the place of the first byte that is not UTF-8, if such bytes outnumber the characters that only UTF-8 explains; else -1.
+// firstCodePageByte returns the index of the first byte that is not valid UTF-8, if such bytes far
+// outnumber the valid multi-byte characters. Otherwise it returns -1.
 func firstOfCodePage(b []byte) int {
 	if utf8.Valid(b) {
 		return -1
@@ -157,13 +161,14 @@ func firstOfCodePage(b []byte) int {
 		}
 		i += n
 	}
-	if invalid <= 4*valid { // a code page forms UTF-8 only by rare accident; a file that mixes both has bad rows
+	// code page text is rarely valid UTF-8 by accident; a file that mixes both gets bad rows
+	if invalid <= 4*valid {
 		return -1
 	}
 	return first
 }
 
-// endsLineWithReturn reports whether the first line ends with a carriage return alone.
+// endsLineWithReturn reports whether the first line ends with a lone carriage return.
 func endsLineWithReturn(b []byte) bool {
 	quoted := false
 	for i, c := range b {
@@ -180,7 +185,7 @@ func endsLineWithReturn(b []byte) bool {
 	return false
 }
 
-// describe adds to a report what the user should know about the encoding.
+// describe adds warnings about the encoding to report.
 func (t *text) describe(report *Report) {
 	e := &t.encoding
 	if e.guessed != "" {

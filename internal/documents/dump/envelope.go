@@ -8,13 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// envelope is an object that another database puts around a list of documents.
+// envelope describes an object that another database wraps around a list of documents.
 type envelope struct {
 	origin Origin
-	list   string   // the member with the documents
-	others []string // all other members that it may have
-	empty  string   // one of those, which shows the origin when the list is empty
-	// fits reports whether the first of the list shows the origin. Its text may be cut off.
+	list   string   // the member that holds the documents
+	others []string // all other members that the object may have
+	empty  string   // the member of others that identifies the origin when the list is empty
+	// fits reports whether the first element of the list identifies the origin. The element may be
+	// truncated.
 	fits func(first []byte) bool
 }
 
@@ -37,7 +38,8 @@ func isCouchRow(row []byte) bool {
 		(member(member(row, "value"), "rev") != nil || member(member(row, "doc"), "_rev") != nil || string(member(row, "error")) == `"not_found"`)
 }
 
-// envelopeOf recognizes the object at the start of b, which may be cut off. With an origin given, its list is enough.
+// envelopeOf detects an envelope at the start of b, which may be truncated. If the origin is given,
+// the content of the list need not confirm it.
 func envelopeOf(b []byte, given Origin) (envelope, bool) {
 	for _, e := range envelopes {
 		if (given == AnyOrigin || given == e.origin) && e.is(b, given == e.origin) {
@@ -53,7 +55,7 @@ func (e *envelope) is(b []byte, trusted bool) bool {
 		if name == e.list {
 			list = value
 		} else if !slices.Contains(e.others, name) {
-			return false // also @metadata: Rookery's own documents are never taken apart
+			return false // this includes @metadata, so Rookery's own documents are never unwrapped
 		}
 	}
 	if !hasPrefix(list, []byte("[")) {
@@ -65,7 +67,7 @@ func (e *envelope) is(b []byte, trusted bool) bool {
 	return hasPrefix(bytes.TrimLeft(list[1:], blanks), []byte("]")) && (trusted || member(b, e.empty) != nil)
 }
 
-// member returns the text of a member of an object that may be cut off; nil if it is not there.
+// member returns the text of a member of a possibly truncated object, or nil if there is none.
 func member(object []byte, name string) []byte {
 	for found, value := range members(object) {
 		if found == name {
@@ -75,7 +77,7 @@ func member(object []byte, name string) []byte {
 	return nil
 }
 
-// firstOf returns the first element of an array that may be cut off.
+// firstElement returns the first element of a possibly truncated array.
 func firstOf(array []byte) []byte {
 	first, _, _ := cutValue(bytes.TrimLeft(bytes.TrimPrefix(array, []byte("[")), blanks))
 	return first

@@ -6,22 +6,23 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// SyntaxError says where a file is not of its form, outside of items: nothing behind can be read.
+// SyntaxError reports malformed text outside of any item. Nothing after it can be read.
 type SyntaxError struct {
 	At   Position
 	Msg  string
-	Hint string // what to do about it; may be empty
+	Hint string // how to fix the problem; may be empty
 }
 
 func (e *SyntaxError) Error() string { return e.At.String() + ": " + withHint(e.Msg, e.Hint) }
 
 func (e *SyntaxError) Kind() fault.Kind { return fault.Invalid }
 
-// CutError says that a file ends too early: it was not written to its end, or not copied whole. All items before At are good.
+// TruncatedError reports a file that ends early, because it was not completely written or copied.
+// All items before At are valid.
 type CutError struct {
 	At    Position
-	Items int64  // whole ones before the end
-	In    string // what was begun: "an item of Docs"
+	Items int64  // number of complete items
+	In    string // the unfinished part, such as "an item of Docs"
 }
 
 func (e *CutError) Error() string {
@@ -30,9 +31,9 @@ func (e *CutError) Error() string {
 
 func (e *CutError) Kind() fault.Kind { return fault.Invalid }
 
-// CompressionError says that compressed bytes are damaged.
+// CompressionError reports corrupt compressed data.
 type CompressionError struct {
-	Off         int64 // how far the compressed file was read, in bytes; the damage lies before
+	Off         int64 // bytes read of the compressed file; the corruption is before this offset
 	Compression Compression
 	Err         error
 }
@@ -45,11 +46,11 @@ func (e *CompressionError) Unwrap() error { return e.Err }
 
 func (e *CompressionError) Kind() fault.Kind { return fault.Invalid }
 
-// ItemError says what is wrong with one item. The reader can go on behind it.
+// ItemError reports a problem with one item. The reader can continue after it.
 type ItemError struct {
-	At      Position // of the fault where it is known, else of the item's start
+	At      Position // position of the problem if it is known, otherwise of the item's start
 	Item    Kind
-	Ordinal int64 // of the item in the file, from 0, over all kinds
+	Ordinal int64 // index of the item in the file, from 0, across all kinds
 	Err     error // a *jsondoc.SyntaxError, *TooLargeError, *ShapeError or *RowError
 }
 
@@ -57,15 +58,15 @@ func (e *ItemError) Error() string {
 	return fmt.Sprintf("%s: item %d (%s): %s", e.At, e.Ordinal, e.Item, e.Reason())
 }
 
-// Reason is what is wrong, without where.
+// Reason describes the problem without its position.
 func (e *ItemError) Reason() string { return reason(e.Err) }
 
 func (e *ItemError) Unwrap() error { return e.Err }
 
-// Kind is that of Err.
+// Kind returns the kind of Err.
 func (e *ItemError) Kind() fault.Kind { return fault.Of(e.Err) }
 
-// TooLargeError says that an item, or something of a file, passes a bound.
+// TooLargeError reports that an item, or some other part of a file, exceeds a limit.
 type TooLargeError struct {
 	What string
 	Max  int64 // in the unit that What names
@@ -75,21 +76,23 @@ func (e *TooLargeError) Error() string { return fmt.Sprintf("%s: at most %d are 
 
 func (e *TooLargeError) Kind() fault.Kind { return fault.TooLarge }
 
-// ShapeError says that an item is JSON, but not of the shape that its kind has.
+// ShapeError reports an item that is valid JSON, but does not have the structure that its kind
+// requires.
 type ShapeError struct{ Msg string }
 
 func (e *ShapeError) Error() string { return e.Msg }
 
 func (e *ShapeError) Kind() fault.Kind { return fault.Invalid }
 
-// RowError says what is wrong with a row of CSV.
+// RowError reports a CSV row that cannot be converted.
 type RowError struct{ Msg string }
 
 func (e *RowError) Error() string { return e.Msg }
 
 func (e *RowError) Kind() fault.Kind { return fault.Invalid }
 
-// HeaderError says why the first row of a CSV file, or a list of columns, names no properties.
+// HeaderError reports a column, in a CSV header or in a list of columns, that does not name a valid
+// field.
 type HeaderError struct {
 	Column string
 	Msg    string
@@ -99,7 +102,7 @@ func (e *HeaderError) Error() string { return fmt.Sprintf("column %q: %s", e.Col
 
 func (e *HeaderError) Kind() fault.Kind { return fault.Invalid }
 
-// FormError says that the first bytes of a file do not tell what it is.
+// FormatError reports a file whose format is unrecognized or unsupported.
 type FormError struct {
 	Msg  string
 	Hint string
@@ -109,7 +112,8 @@ func (e *FormError) Error() string { return withHint(e.Msg, e.Hint) }
 
 func (e *FormError) Kind() fault.Kind { return fault.Invalid }
 
-// MarkError says that a mark cannot be read (Text is set), or is none of this file.
+// MarkError reports a Mark that cannot be parsed (Text is set), or that does not belong to this
+// file.
 type MarkError struct {
 	Text string
 	Mark Mark
@@ -124,7 +128,7 @@ func (e *MarkError) Error() string {
 
 func (e *MarkError) Kind() fault.Kind { return fault.Invalid }
 
-// OptionError says which option of an import or export is wrong.
+// OptionError reports an invalid import or export option.
 type OptionError struct {
 	Option string
 	Msg    string
@@ -134,7 +138,7 @@ func (e *OptionError) Error() string { return fmt.Sprintf("option %s: %s", e.Opt
 
 func (e *OptionError) Kind() fault.Kind { return fault.Invalid }
 
-// ClosedError says that a writer was used behind its end.
+// ClosedError reports the use of a reader or writer after Close.
 type ClosedError struct{}
 
 func (e *ClosedError) Error() string { return "the file is closed" }

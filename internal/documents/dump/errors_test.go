@@ -30,7 +30,7 @@ func TestNext_SaysWhereAFileIsWrong(t *testing.T) {
 		}
 	}
 	const head = "{\"BuildVersion\":1,\"Docs\":[\n"
-	// between items
+	// Errors between items.
 	f(dump.Dump, head+`{"a":1} {"b":2}]}`, "line 2, column 9 (byte 35): a comma or ] was expected behind an item of Docs", 1)
 	f(dump.Dump, head+`{"a":1}] "x":1}`, "line 2, column 10 (byte 36): a comma or } was expected behind a member", 1)
 	f(dump.Dump, head+`{"a":1}],x:1}`, "column 10 (byte 36): the name of a member was expected", 1)
@@ -47,7 +47,7 @@ func TestNext_SaysWhereAFileIsWrong(t *testing.T) {
 	f(dump.Dump, `{"`+strings.Repeat("x", 2000)+`":1}`, "longer than 1,024 bytes", 0)
 	f(dump.Dump, "{\"a\x01\":1}", "the name of a member: ", 0)
 	f(dump.Dump, head+strings.Repeat("[", 200), "too deep", 0)
-	// inside of items: positions are those of the file
+	// Errors inside items. Positions are relative to the file.
 	f(dump.Dump, head+`{"a":1},{"b":2,`+"\n"+`"b":3}]}`, `line 3, column 1 (byte 43): item 1 (Documents): property "b" appears twice`, 1)
 	f(dump.Dump, head+`{"a":1},  {"b":tru}]}`, "line 2, column 16 (byte 42): item 1 (Documents)", 1)
 	f(dump.Dump, head+`{"a":1},7]}`, "item 1 (Documents): an object was expected, and this is a number", 1)
@@ -58,7 +58,7 @@ func TestNext_SaysWhereAFileIsWrong(t *testing.T) {
 	f(dump.Array, `[{"a":1}]]`, "something follows the end of the array", 1)
 	f(dump.Array, `{}`, "an array was expected", 0)
 	f(dump.Single, "{}\n[]", "line 2, column 1 (byte 3): something follows the end of the document", 1)
-	// cut files
+	// Truncated files.
 	f(dump.Dump, head+`{"a":1},{"b":2},{"c"`, "line 2, column 21 (byte 47): the file is incomplete: it ends in the middle of Docs (complete items: 2)", 2)
 	f(dump.Dump, head+`{"a":1}`, "ends in the middle of Docs (complete items: 1)", 1)
 	f(dump.Dump, head+`{"a":1},`, "ends in the middle of Docs", 1)
@@ -118,7 +118,7 @@ func TestNext_CollectsBadItems(t *testing.T) {
 	f(dump.Lines, "{}\n}\n{\"a\n{}", ten, 2, 2)
 	f(dump.Array, `[{},[],{}]`, ten, 2, 1)
 	f(dump.CSV, "a,b\n1,2\n3,3,3\n4,5\n\"x\"y,3\n6,7", ten, 3, 2)
-	// items that are too large are passed over too, in every form
+	// Oversized items are skipped too, in every format.
 	ten.ItemBytesMax = 20
 	huge := `{"a":"` + strings.Repeat("x\\\"", 1<<20) + `"}`
 	f(dump.Dump, `{"Docs":[{},`+huge+`,{}]}`, ten, 2, 1)
@@ -134,7 +134,7 @@ func TestNext_StopsAtTooManyBadItems(t *testing.T) {
 	if len(got) != 2 || !ok || bad.Ordinal != 3 || bad.At.Line != 4 {
 		t.Fatalf("got %d items and %v, want 2 and the error of item 3 in line 4", len(got), err)
 	}
-	if got, err = rest(r); len(got) != 1 || err != nil { // whoever wants to can go on
+	if got, err = rest(r); len(got) != 1 || err != nil { // the caller can continue after the error
 		t.Errorf("behind it: got %d items and %v, want 1", len(got), err)
 	}
 }
@@ -146,12 +146,13 @@ func TestNext_TooLargeIsAKind(t *testing.T) {
 	}
 }
 
-// A file that is cut anywhere gives the items before the cut, and a *CutError.
+// A file that is truncated at any offset yields the items before that offset, and then a
+// *TruncatedError.
 func TestNext_CutAnywhere(t *testing.T) {
 	for _, c := range []dump.Compression{dump.Plain, dump.Gzip, dump.Zstd} {
 		var file bytes.Buffer
 		w := dump.NewWriter(&file, dump.WriteOptions{Compression: c})
-		ends := make([]int, 0, 5) // how long the file was when so many items and one were flushed
+		ends := make([]int, 0, 5) // ends[i] is the file's length after item i was flushed
 		for i := range 5 {
 			check(t, w.AddText(dump.Documents, fmt.Appendf(nil, `{"n":%d,"s":"]}\"{["}`, i)))
 			check(t, w.Flush())
@@ -166,7 +167,7 @@ func TestNext_CutAnywhere(t *testing.T) {
 			}
 			if _, ok := errors.AsType[*dump.CutError](err); !ok {
 				if c == dump.Plain && n == file.Len()-1 {
-					continue // only the line's end is missing
+					continue // only the final newline is missing
 				}
 				t.Fatalf("%s cut behind %d of %d bytes: got %v", c, n, file.Len(), err)
 			}
@@ -251,7 +252,7 @@ func TestSkipTo_RefusesMarksOfOtherFiles(t *testing.T) {
 	}
 }
 
-// failing takes n bytes.
+// failingWriter accepts n bytes, and then fails.
 type failing struct{ n int }
 
 var errFull = errors.New("full")

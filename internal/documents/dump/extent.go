@@ -2,14 +2,15 @@ package dump
 
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
-// extent finds the end of one JSON value in a text that comes in pieces. It looks at quotes and brackets only: what is
-// between them is for jsondoc to judge. The zero value is ready for a value's first byte.
+// valueScanner finds the end of one JSON value in text that arrives in pieces. It tracks only
+// quotes and brackets, and leaves validation to jsondoc. The zero value is ready for the first byte
+// of a value.
 type extent struct {
 	depth   int
-	objects [jsondoc.DepthMax / 64]uint64 // bit d: the bracket at depth d is one of an object
+	objects [jsondoc.DepthMax / 64]uint64 // bit d is set if the open bracket at depth d is a brace
 	begun   bool
-	quoted  bool // inside of a string
-	escaped bool // behind a backslash in it
+	quoted  bool // inside a string
+	escaped bool // after a backslash in a string
 	fault   string
 }
 
@@ -27,8 +28,8 @@ var classes = [256]uint8{
 	',': classBetween, ':': classBetween, ' ': classBetween, '\n': classBetween, '\r': classBetween, '\t': classBetween,
 }
 
-// scan goes on with b, the next piece. It returns how many bytes of b belong to the value, and whether it ends there; or
-// where in b the fault is that x.fault tells.
+// scan continues with the next piece b. It returns how many bytes of b belong to the value, and
+// whether the value ends there. If it sets x.problem, n is the offset of the problem in b.
 func (x *extent) scan(b []byte) (n int, done bool) {
 	i := 0
 	for i < len(b) {
@@ -72,7 +73,8 @@ func (x *extent) scan(b []byte) (n int, done bool) {
 	return i, false
 }
 
-// scanString goes on in a string, and returns where it stopped: behind the closing quote, or at the end of b.
+// scanString continues inside a string at b[i]. It returns the index after the closing quote, or
+// the end of b.
 func (x *extent) scanString(b []byte, i int) int {
 	if x.escaped {
 		x.escaped = false
@@ -95,7 +97,7 @@ func (x *extent) scanString(b []byte, i int) int {
 	return i
 }
 
-// bracket notes a bracket. It reports false if the bracket cannot stand there.
+// bracket tracks an opening or closing bracket. It returns false if the bracket is invalid here.
 func (x *extent) bracket(c byte) bool {
 	object := c == '{' || c == '}'
 	if c == '{' || c == '[' {
@@ -123,10 +125,11 @@ func (x *extent) bracket(c byte) bool {
 	return true
 }
 
-// value measures the JSON value at the window's start, which is left where it is: n bytes are its text. When it has more
-// than limit bytes it is consumed, and big is true. keep false consumes any value, without holding it.
+// scanValue returns the length n of the JSON value at the start of the window, without consuming
+// it. A value longer than limit is consumed, and tooBig is true. If keep is false, any value is
+// consumed without being buffered.
 //
-// Errors: a *SyntaxError, or cut when the text ends before the value does.
+// The error is a *SyntaxError, or errTruncated if the text ends inside the value.
 func (t *text) value(limit int, keep bool) (n int, big bool, err error) {
 	var x extent
 	for {
@@ -154,7 +157,8 @@ func (t *text) value(limit int, keep bool) (n int, big bool, err error) {
 	}
 }
 
-// memberName consumes the name of a member and the colon behind it. name is memory of its own. The error is errCut when the text ends.
+// memberName consumes the name of a member and the colon after it. name does not point into the
+// window. The error is errTruncated if the text ends.
 func (t *text) memberName() (at Position, name string, err error) {
 	c, ok := t.peek()
 	if !ok {

@@ -8,23 +8,24 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Filter decides which items take part in an export or import.
+// Filter selects the items of an export or import.
 type Filter struct {
 	Kinds Kinds
-	// Collections are those of which documents, and what belongs to documents, take part; names compare without regard to
-	// case, @empty is that of documents without one. Empty means all. Pieces of attachments belong to no collection: they take
-	// part, and whoever imports keeps those that a document asks for.
+	// Collections restricts documents and their extensions to the named collections. Names are
+	// case-insensitive, and @empty selects documents without a collection. An empty list selects
+	// all. Attachment chunks have no collection and always pass; the importer keeps only the
+	// contents that some document refers to.
 	Collections []string
-	// IncludeExpired takes documents too that have expired at Now.
+	// IncludeExpired includes documents that have expired at Now.
 	IncludeExpired bool
 	Now            time.Time
-	// IncludeArtificial takes documents too that an index made.
+	// IncludeArtificial includes documents that an index has created.
 	IncludeArtificial bool
-	// IncludeArchived takes documents too that are archived.
+	// IncludeArchived includes archived documents.
 	IncludeArchived bool
 }
 
-// Keep reports whether an item takes part.
+// Keep reports whether an item passes the filter.
 func (f *Filter) Keep(kind Kind, doc jsondoc.Doc) bool {
 	switch {
 	case !f.Kinds.Has(kind), !f.ofCollections(kind, doc.Root()):
@@ -41,7 +42,8 @@ func (f *Filter) keepDocument(doc jsondoc.Value) bool {
 		(f.IncludeArchived || !hasFlag(doc, "Archived"))
 }
 
-// ofCollections reports whether an item belongs to one of the collections asked for, or to none at all.
+// matchesCollections reports whether an item belongs to a selected collection, or is of a kind that
+// has no collection.
 func (f *Filter) ofCollections(kind Kind, item jsondoc.Value) bool {
 	path := "Collection"
 	switch kind {
@@ -66,14 +68,15 @@ func (f *Filter) ofCollections(kind Kind, item jsondoc.Value) bool {
 	return false
 }
 
-// expired reports whether a document has expired, as the job that deletes such documents sees it. What is no time does not expire.
+// expired reports whether a document has expired, by the same rule as the expiration job. A value
+// that is not a valid time never expires.
 func (f *Filter) expired(doc jsondoc.Value) bool {
 	v, _ := doc.Path(metadataName + ".@expires")
 	at, err := instant.ParseDate(v.Str())
 	return err == nil && !at.After(f.Now)
 }
 
-// hasFlag reports whether the flags of a document, "HasRevisions, Artificial", have one.
+// hasFlag reports whether a document's @flags, such as "HasRevisions, Artificial", include flag.
 func hasFlag(doc jsondoc.Value, flag string) bool {
 	v, ok := doc.Path(metadataName + ".@flags")
 	if !ok {
@@ -87,8 +90,8 @@ func hasFlag(doc jsondoc.Value, flag string) bool {
 	return false
 }
 
-// RemoveAnalyzers returns the definition of an index without the analyzers of its fields, so that it works where these are
-// not there; def stays as it is.
+// RemoveAnalyzers returns an index definition without the analyzers of its fields, so that it works
+// on a server that lacks them. It does not modify def.
 func RemoveAnalyzers(def jsondoc.Doc) (jsondoc.Doc, error) {
 	fields, ok := def.Root().Field("Fields")
 	if !ok {

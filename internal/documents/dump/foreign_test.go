@@ -14,9 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// converted is what a reader made of a file.
+// converted is the result of reading a file.
 type converted struct {
-	docs   []string // with `id ` before each that has one, and a ~ before that if it is local
+	docs   []string // each prefixed with its ID if it has one, and with ~ if that ID is local
 	report dump.Report
 	err    error
 }
@@ -62,7 +62,8 @@ func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, behind f
 	return c
 }
 
-// convert reads a file, and wants the same documents byte by byte, and from each mark on.
+// convert reads a file. It also checks that reading byte by byte, and resuming at each mark, yield
+// the same documents.
 func convert(t *testing.T, file string, opts dump.ReadOptions) converted {
 	t.Helper()
 	marks := map[dump.Mark]int{}
@@ -208,7 +209,7 @@ func TestDynamo_ConvertsEachType(t *testing.T) {
 	wantRefused(t, `{"Metadata":{},"Keys":{"a":{"S":"x"}},"NewImage":{}}`, detect, "incremental export")
 }
 
-// The files are as psql 15 writes them; the column j has the type json, which keeps line breaks.
+// These files are as psql 15 writes them. The column j has the type json, which keeps line breaks.
 var postgresFiles = []string{
 	"   row_to_json   \n-----------------\n {\"id\":1,\"s\":\"\\\"a\\n\\\\ +\",\"j\":[   +\n  ]}\n {\"id\":2}\n(2 rows)\n\n",
 	"row_to_json\r\n{\"id\":1,\"s\":\"\\\"a\\n\\\\ +\",\"j\":[\r\n]}\r\n{\"id\":2}\r\n(2 rows)\r\n",
@@ -314,7 +315,7 @@ func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 	wantRefused(t, strings.Replace(file, `"Size":7`, `"Size":-7`, 1), detect, "does not give their size")
 }
 
-// Whatever a file is taken for, it gives the same in pieces and from each mark.
+// Whichever format is detected, reading in pieces and resuming at any mark yield the same result.
 func FuzzForeign(f *testing.F) {
 	for _, seed := range append([]string{couchRows, `{"Item":` + dynamoItem + `}`, ravenDump("x"), `{"_id":` + oidV + `,"a":{"$date":1},"b":NaN}`, `{"index":{}}` + "\n{}"}, postgresFiles...) {
 		f.Add([]byte(seed), uint8(0), "")

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// example returns the block of the format's page behind a mark.
+// docExample returns the code block that follows a marker comment in docs/format/dump.md.
 func example(t *testing.T, mark string) string {
 	t.Helper()
 	page, err := os.ReadFile("../../../docs/format/dump.md")
@@ -26,7 +26,7 @@ func example(t *testing.T, mark string) string {
 	return block
 }
 
-// TestFormat_PageShowsADump holds the page to the code.
+// The example dump in the documentation equals the writer's output.
 func TestFormat_PageShowsADump(t *testing.T) {
 	var file bytes.Buffer
 	w := dump.NewWriter(&file, dump.WriteOptions{Compression: dump.Plain})
@@ -50,7 +50,7 @@ func TestFormat_PageShowsCSV(t *testing.T) {
 	}
 }
 
-// Each member is in the page's table, and each line of it is a member.
+// The table in the documentation has exactly one row for each member.
 func TestFormat_PageListsTheMembers(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/dump.md")
 	check(t, err)
@@ -68,7 +68,7 @@ func TestFormat_PageListsTheMembers(t *testing.T) {
 	}
 }
 
-// How members and items are laid out on lines does not matter.
+// Line breaks between members and items do not matter.
 func TestFormat_ReadsOtherLayouts(t *testing.T) {
 	const file = `{"BuildVersion":54117,"Docs":[
 {"Name":"Ada","@metadata":{"@collection":"Users","@change-vector":"A:1-2ZYfAzcv8Ee+U/12oFmTJQ","@id":"users/1","@last-modified":"2001-09-09T01:46:40.0000000Z"}},

@@ -17,8 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// wantSameInPieces reads file whole and byte by byte, under a bound for items that real ones pass: both must give the same
-// items and the same end. It returns them.
+// wantSameInPieces reads file both at once and byte by byte, with a limit on bad items that is
+// never reached. It checks that both ways yield the same items and final error, and returns them.
 func wantSameInPieces(t *testing.T, file []byte, opts dump.ReadOptions) ([]thing, *dump.Reader, error) {
 	t.Helper()
 	opts.BadMax = 1 << 20
@@ -54,7 +54,7 @@ func mayBeUTF16(file []byte) bool {
 
 func message(err error) string {
 	if _, ok := errors.AsType[*dump.CompressionError](err); ok {
-		return "damaged" // before which byte depends on the pieces
+		return "damaged" // the reported offset depends on the size of the reads
 	}
 	if err == nil {
 		return ""
@@ -89,7 +89,8 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// A file that encoding/json takes is a dump or not, but never one that lost an item.
+// A file that encoding/json accepts may or may not be a valid dump, but reading it never loses an
+// item.
 func FuzzDump(f *testing.F) {
 	f.Add([]byte(`{"BuildVersion":1,"Docs":[{"a":1},{"b":"]}\""}],"X":{},"DatabaseRecord":{},"Indexes":null}`))
 	for _, wrong := range []string{`{"BuildVersion":1,"Docs":nul}`, `{"BuildVersion":+1}`, `{"BuildVersion":01}`} {
@@ -143,7 +144,7 @@ func FuzzLines(f *testing.F) {
 	})
 }
 
-// Whatever encoding/csv takes, the reader takes, with as many rows.
+// The reader accepts what encoding/csv accepts, with the same number of rows.
 func FuzzCSV(f *testing.F) {
 	f.Add([]byte("a,b\n1,\"x\"\"y\n\"\n\n3,4\r\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {
@@ -155,14 +156,14 @@ func FuzzCSV(f *testing.F) {
 		std.FieldsPerRecord = -1
 		rows, stdErr := std.ReadAll()
 		if stdErr != nil || len(rows) == 0 || bytes.Contains(file, []byte("\r")) {
-			return // lone \r are not the same to both
+			return // the two readers treat a lone \r differently
 		}
 		isEmpty := func(row []string) bool { return strings.Trim(strings.Join(row, ""), " \t") == "" }
 		if isEmpty(rows[0]) || bytes.Contains(file, []byte(", ")) || bytes.Contains(file, []byte("sep=")) {
-			return // how spreadsheets write: package csv has no such rules
+			return // package csv does not know these spreadsheet conventions
 		}
 		if r.Report().Table.HeaderLine != 1 || r.Report().Table.Encoding != "utf-8" || len(r.Report().Warnings) > 0 || bytes.ContainsAny(file, "(`\\\x1a") {
-			return // nor has it titles and footers
+			return // package csv does not know titles and footers either
 		}
 		most := len(rows) - 1
 		least := len(slices.DeleteFunc(rows, isEmpty)) - 1

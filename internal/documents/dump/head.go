@@ -8,10 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// The first bytes of JSON, by which a file is recognized. They never depend on the pieces in which the file arrives, so a reader that
-// resumes decides as the first one did.
+// The functions in this file inspect the first bytes of a JSON file to detect its origin. Their
+// results never depend on how the input is split into reads, so a resumed reader decides exactly as
+// the first one did.
 
-// head returns the next sniffBytes, or more until the first value ends, up to sampleBytesMax. It consumes nothing.
+// head returns the next sniffBytes, or more if the first value is longer, up to sampleBytesMax. It
+// consumes nothing.
 func head(t *text) []byte {
 	var x extent
 	scanned := 0
@@ -25,7 +27,8 @@ func head(t *text) []byte {
 	}
 }
 
-// cutValue splits b behind its first value. If that does not end in b, value is all of b and whole is false.
+// cutValue splits b after its first value. If that value does not end within b, value is all of b
+// and whole is false.
 func cutValue(b []byte) (value, rest []byte, whole bool) {
 	var x extent
 	n, whole := x.scan(b)
@@ -37,7 +40,7 @@ func cutValue(b []byte) (value, rest []byte, whole bool) {
 
 const blanks = " \t\r\n"
 
-// members yields the names and the text of the values of an object that may be cut off.
+// members yields the name and value text of each member of a possibly truncated object.
 func members(object []byte) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		rest, ok := bytes.CutPrefix(object, []byte("{"))
@@ -54,7 +57,7 @@ func members(object []byte) iter.Seq2[string, []byte] {
 	}
 }
 
-// sampleOf parses the objects at the start of b, with or without commas between them.
+// sampleObjects parses the objects at the start of b, with or without commas between them.
 func sampleOf(b []byte) (sample []jsondoc.Value) {
 	for len(sample) < sampleCountMax {
 		value, rest, whole := cutValue(bytes.TrimLeft(b, blanks+","))

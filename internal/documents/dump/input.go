@@ -9,10 +9,10 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Compression is how a file is compressed.
+// Compression is the compression format of a file.
 type Compression uint8
 
-// The compressions. AnyCompression is for reading: the first bytes tell.
+// The compression formats. When reading, AnyCompression detects the format from the first bytes.
 const (
 	AnyCompression Compression = iota
 	Plain
@@ -30,21 +30,22 @@ func (c Compression) String() string {
 	return "unknown"
 }
 
-// magic are the first bytes of compressed files: RFC 1952 section 2.3.1, RFC 8878 section 3.1.1.
+// These are the magic numbers of compressed files (RFC 1952, section 2.3.1, and RFC 8878, section
+// 3.1.1).
 var (
 	gzipMagic = []byte{0x1F, 0x8B}
 	zstdMagic = []byte{0x28, 0xB5, 0x2F, 0xFD}
 )
 
-// source is the file as it is given: it counts what is read, and keeps the error that reading it ended with.
+// source wraps the caller's reader. It counts the bytes read, and remembers a read error.
 type source struct {
 	from  io.Reader
-	head  []byte // read for sniffing, to be given again
-	bytes int64  // given to the decompressor
-	err   error  // other than io.EOF
+	head  []byte // peeked bytes, which Read returns first
+	bytes int64  // bytes returned by Read
+	err   error  // a read error other than io.EOF
 }
 
-// peek returns up to n first bytes, without consuming them.
+// peek returns up to the first n bytes, without consuming them.
 func (s *source) peek(n int) ([]byte, error) {
 	s.head = make([]byte, n)
 	got, err := io.ReadFull(s.from, s.head)
@@ -70,7 +71,8 @@ func (s *source) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
-// plainText gives the uncompressed text of a file. Its errors are io.EOF, errCut, *CompressionError and those of the file.
+// decompressor reads the uncompressed text of a file. It returns io.EOF, errTruncated, a
+// *CompressionError, or an error of the underlying reader.
 type plainText struct {
 	source      *source
 	compression Compression
@@ -78,7 +80,8 @@ type plainText struct {
 	close       func()
 }
 
-// uncompress begins to read s, which is compressed as c says, or as its first bytes do.
+// newDecompressor returns a decompressor for s. With AnyCompression, it detects the format from the
+// first bytes.
 func uncompress(s *source, c Compression) (*plainText, error) {
 	head, err := s.peek(len(zstdMagic))
 	if err != nil {
@@ -103,7 +106,7 @@ func uncompress(s *source, c Compression) (*plainText, error) {
 	default:
 	}
 	if errors.Is(err, io.EOF) {
-		err = io.ErrUnexpectedEOF // not even a header
+		err = io.ErrUnexpectedEOF // the file ends before its header
 	}
 	if err != nil {
 		return nil, p.explain(err)
@@ -126,7 +129,7 @@ func (p *plainText) Read(b []byte) (int, error) {
 	return n, p.explain(err)
 }
 
-// explain tells an error of the file from one of what is in it.
+// classifyError distinguishes a failure of the underlying reader from truncated or corrupt data.
 func (p *plainText) explain(err error) error {
 	switch {
 	case err == nil || p.source.err == nil && errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
@@ -139,5 +142,5 @@ func (p *plainText) explain(err error) error {
 	return &CompressionError{Off: p.source.bytes, Compression: p.compression, Err: err}
 }
 
-// errCut says that the text ends where it should go on. Readers make a *CutError of it.
+// errTruncated reports that the text ends prematurely. A Reader turns it into a *TruncatedError.
 var errCut = errors.New("the text is cut")

@@ -6,7 +6,8 @@ import (
 	"io"
 )
 
-// linesDecoder reads JSON lines: a document a line, blank lines between them. The last one needs no line's end.
+// linesDecoder reads JSON Lines: one document per line. Blank lines are skipped, and the last line
+// need not end with a newline.
 type linesDecoder struct {
 	text  *text
 	limit int
@@ -45,7 +46,7 @@ func (d *linesDecoder) take(keep bool) ([]byte, error) {
 	return d.line(n, big, keep)
 }
 
-// line consumes a line of n bytes; what ends it is left as white space.
+// line consumes a line of n bytes, and leaves its newline to be skipped as white space.
 func (d *linesDecoder) line(n int, big, keep bool) ([]byte, error) {
 	body := d.text.seen()[:n:n]
 	d.text.advance(n)
@@ -62,7 +63,7 @@ type arrayDecoder struct {
 	place arrayPlace
 }
 
-// arrayPlace is what comes next in an array.
+// arrayState is the token that an arrayDecoder expects next.
 type arrayPlace uint8
 
 const (
@@ -88,7 +89,7 @@ func (d *arrayDecoder) next() (Kind, Position, error) {
 			return 0, Position{}, &SyntaxError{At: d.text.at(0), Msg: "an array was expected"}
 		case c == ']':
 			d.text.advance(1)
-			if c, _ = d.text.peek(); c != '[' { // else the next array, as couchbackup writes one for each batch
+			if c, _ = d.text.peek(); c != '[' { // another array may follow: couchbackup writes one per batch
 				return 0, Position{}, theEnd(d.text, theArray)
 			}
 			d.place = beforeArray
@@ -110,7 +111,8 @@ func (d *arrayDecoder) take(keep bool) ([]byte, error) {
 	return body, inside(theArray, err)
 }
 
-// sequenceDecoder reads objects on any number of lines: one, or several in a row, as mongoexport --pretty and jq write them.
+// sequenceDecoder reads one or more consecutive objects that may span several lines, as mongoexport
+// --pretty and jq write them.
 type sequenceDecoder struct {
 	text  *text
 	limit int
@@ -140,7 +142,8 @@ func (d *sequenceDecoder) take(keep bool) ([]byte, error) {
 	return body, inside(theDocument, err)
 }
 
-// inside says in what the text was cut, if err says that it was.
+// truncatedIn turns errTruncated into a *truncation in the part named what. It returns other errors
+// unchanged.
 func inside(what string, err error) error {
 	if errors.Is(err, errCut) {
 		return &cutIn{what}

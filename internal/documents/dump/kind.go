@@ -5,10 +5,11 @@ import (
 	"strings"
 )
 
-// Kind is what an item of a file is. The names are those of the protocol's OperateOnTypes.
+// Kind is the type of an item. The names match the protocol's OperateOnTypes.
 type Kind uint8
 
-// The kinds, in the order in which they are printed: first those that clients ask for if nobody says otherwise.
+// The kinds, in the order in which they are printed. The kinds that clients request by default come
+// first.
 const (
 	Indexes Kind = iota
 	Documents
@@ -27,14 +28,14 @@ const (
 	CompareExchangeTombstones
 	TimeSeriesDeletedRanges
 
-	// What follows is in the protocol's list and in none of our files.
+	// The next four kinds are part of the protocol, but never occur in Rookery's files.
 
 	Counters
 	LegacyAttachments
 	LegacyDocumentDeletions
 	LegacyAttachmentDeletions
 
-	// RevisionsKept is in incremental backups, and not in the protocol.
+	// RevisionsKept occurs in incremental backups, and is not part of the protocol.
 	RevisionsKept
 	Unknown
 
@@ -48,7 +49,7 @@ var kindNames = [kindCount]string{
 	"Counters", "LegacyAttachments", "LegacyDocumentDeletions", "LegacyAttachmentDeletions", "RevisionsKept", "Unknown",
 }
 
-// String returns the protocol's name.
+// String returns the protocol's name for k.
 func (k Kind) String() string {
 	if k < kindCount {
 		return kindNames[k]
@@ -56,7 +57,7 @@ func (k Kind) String() string {
 	return "Unknown"
 }
 
-// Member returns the name of the dump's member that holds items of kind k: "" if there is none.
+// Member returns the name of the dump member that holds items of kind k, or "" if there is none.
 func (k Kind) Member() string {
 	switch {
 	case k == Documents:
@@ -67,7 +68,7 @@ func (k Kind) Member() string {
 	return ""
 }
 
-// kindOfMember is the way back from Member.
+// kindOfMember is the inverse of Member.
 func kindOfMember(name []byte) (Kind, bool) {
 	for k := range Unknown {
 		if len(name) > 0 && string(name) == k.Member() {
@@ -80,16 +81,16 @@ func kindOfMember(name []byte) (Kind, bool) {
 // Kinds is a set of kinds. The zero value is empty.
 type Kinds uint32
 
-// KindsDefault are the kinds that clients ask for if nobody says otherwise.
+// KindsDefault is the set of kinds that clients request by default.
 const KindsDefault = Kinds(1)<<Tombstones - 1
 
-// inFiles are the kinds that a dump has members for.
+// kindsInDumps is the set of kinds that a dump has members for.
 const inFiles = Kinds(1)<<Counters - 1
 
-// KindsAll are all kinds.
+// KindsAll is the set of all kinds.
 const KindsAll = Kinds(1)<<kindCount - 1
 
-// KindsOf returns the set of the kinds given.
+// KindsOf returns the set of the given kinds.
 func KindsOf(kinds ...Kind) Kinds {
 	var s Kinds
 	for _, k := range kinds {
@@ -101,7 +102,7 @@ func KindsOf(kinds ...Kind) Kinds {
 // Has reports whether k is in s.
 func (s Kinds) Has(k Kind) bool { return s>>k&1 == 1 }
 
-// String returns the names joined by commas, as in OperateOnTypes; "None" for the empty set.
+// String returns the names joined by commas, as in OperateOnTypes, or "None" for the empty set.
 func (s Kinds) String() string {
 	var names []string
 	for k := range kindCount {
@@ -115,11 +116,11 @@ func (s Kinds) String() string {
 	return strings.Join(names, ",")
 }
 
-// kindNone is the name of the empty set, alone or beside others.
+// kindNone is the name of the empty set. It may also appear together with other names.
 const kindNone = "None"
 
-// ParseKinds reads names joined by commas; spaces around a name do no harm. The empty text is the empty set. Names are
-// exact. The error is an *OptionError.
+// ParseKinds parses a comma-separated list of case-sensitive names, ignoring spaces around them. An
+// empty text is the empty set. The error is an *OptionError.
 func ParseKinds(text string) (Kinds, error) {
 	var s Kinds
 	if strings.TrimSpace(text) == "" {

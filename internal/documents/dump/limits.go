@@ -2,53 +2,65 @@ package dump
 
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
-// Bounds.
+// Limits and buffer sizes.
 const (
-	// ItemBytesMax bounds the text of one item, and so the memory of a reader: what a document may be at most.
+	// ItemBytesMax limits the text of one item, and therefore a reader's memory. It equals the
+	// maximum size of a document.
 	ItemBytesMax = jsondoc.TextBytesMax
-	// ChunkBytes is how much of an attachment one item carries: 256 KiB of base64, as much as the window's first size.
+	// ChunkBytes is the amount of attachment content in one item. It encodes to 256 KiB of base64,
+	// the initial size of the window.
 	ChunkBytes = 192 << 10
-	// ColumnsMax bounds the columns of a CSV file. Above it, rows of mostly empty cells outgrow the documents.
+	// ColumnsMax limits the columns of a CSV file. With more, rows of mostly empty cells become
+	// larger than the documents.
 	ColumnsMax = 4096
-	// BadKept bounds the bad items of which a report keeps the errors; further ones are counted.
+	// BadKept limits the errors of bad items that a report keeps. Further ones are only counted.
 	BadKept = 1000
-	// UnknownKept bounds the unknown members of which a report keeps the names; further ones are counted.
+	// UnknownKept limits the names of unknown members that a report keeps. Further ones are only
+	// counted.
 	UnknownKept = 100
-	// OptionsBytesMax bounds the JSON of Options: scripts are in it.
+	// OptionsBytesMax limits the JSON text of Options, which may contain scripts.
 	OptionsBytesMax = 4 << 20
 
-	// nameBytesMax bounds the name of a dump's member: no name that means something comes near.
+	// nameBytesMax limits the name of a dump member. Meaningful names are far shorter.
 	nameBytesMax = 1024
-	// windowBytes is the window's first size, and what it returns to after a huge item.
+	// windowBytes is the initial size of the window, to which it shrinks again after a huge item.
 	windowBytes = 256 << 10
-	// keptBytesMax is how large a buffer may be that is kept from item to item.
+	// keptBytesMax is the size of the largest buffer that is reused from item to item.
 	keptBytesMax = 4 << 20
-	// sniffBytes is how much of the text may be looked at to tell its form: a first document of average size fits.
+	// sniffBytes is how much text is inspected to detect the format. A first document of average
+	// size fits.
 	sniffBytes = 64 << 10
-	// sampleBytesMax is how much may be looked at to see the end of the first document, and sampleCountMax how many documents tell a file's origin.
+	// sampleBytesMax limits how far a reader looks ahead for the end of the first document.
+	// sampleCountMax limits the documents from which the origin is detected.
 	sampleBytesMax = 2 << 20
 	sampleCountMax = 100
-	// watchedMax is how many documents of plain JSON are searched for signs of another database.
+	// watchedMax is how many plain JSON documents are inspected for signs of another database.
 	watchedMax = 1000
-	// skippedNamesMax bounds the members that a message lists when a path is not found.
+	// skippedNamesMax limits the members that an error message lists when a path is not found.
 	skippedNamesMax = 20
-	// blobHeaderBytesMax bounds an item of RavenDB that raw bytes follow: it has two names and a hash.
+	// blobHeaderBytesMax limits a RavenDB item that is followed by raw bytes. Such an item holds
+	// two names and a hash.
 	blobHeaderBytesMax = 16 << 10
-	// lookAheadBytes of CSV decide its encoding and the types of its columns. The window that holds them is 4 MiB.
+	// lookAheadBytes is the size of the sample from which a CSV file's encoding and column types
+	// are detected. The window that holds it grows to 4 MiB.
 	lookAheadBytes = 3 << 20
-	// layoutRows is how many rows of CSV decide its delimiter and its header line, and titleRowsMax how many of them may be above the header.
+	// layoutRows is the number of rows from which a CSV file's delimiter and header line are
+	// detected. At most titleRowsMax of them may precede the header.
 	layoutRows   = 64
 	titleRowsMax = 20
-	// samplesMax different cells of each column are reported, each cut to shownBytesMax.
+	// samplesMax is the number of distinct cells reported for each column. Each is shortened to
+	// shownBytesMax.
 	samplesMax    = 3
 	shownBytesMax = 80
-	// columnMessagesMax bounds the columns that get a warning or a note of their own.
+	// columnMessagesMax limits the columns that get their own warning or note.
 	columnMessagesMax = 20
-	// zstdWindowMax bounds the memory that a zstd file can ask of its reader: what the levels up to 19 use.
+	// zstdWindowMax limits the memory that a zstd file can demand of its reader. It suffices for
+	// compression levels up to 19.
 	zstdWindowMax = 8 << 20
-	// writeBytes is how much a writer collects before it compresses.
+	// writeBytes is how much text a writer buffers before it passes the text to the compressor.
 	writeBytes = 64 << 10
-	// blockBytes of text are compressed by themselves, and blocksMax of them at a time: more would take the processors from requests.
+	// Text is compressed in independent blocks of blockBytes, at most blocksMax at a time. More
+	// would take CPU time away from requests.
 	blockBytes = 512 << 10
 	blocksMax  = 4
 )

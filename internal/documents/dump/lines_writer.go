@@ -7,13 +7,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// LinesWriter writes JSON lines: a document a line.
+// LinesWriter writes JSON Lines: one document per line.
 type LinesWriter struct {
 	out   *sink
 	count int64
 }
 
-// NewLinesWriter begins a file. AnyCompression is Plain here: lines are for pipes.
+// NewLinesWriter returns a writer to w. AnyCompression means Plain here, because JSON Lines is
+// typically piped.
 func NewLinesWriter(w io.Writer, c Compression) *LinesWriter {
 	if c == AnyCompression {
 		c = Plain
@@ -21,8 +22,8 @@ func NewLinesWriter(w io.Writer, c Compression) *LinesWriter {
 	return &LinesWriter{out: newSink(w, c)}
 }
 
-// Add adds a document: appendJSON appends its JSON text, an object on one line as jsondoc prints it, to what it is
-// given. The error is that of the file, and stays; *ClosedError behind Close.
+// Add writes a document. appendJSON must append a JSON object on a single line, as jsondoc prints
+// it. Write errors are sticky. After Close, Add returns a *ClosedError.
 func (l *LinesWriter) Add(appendJSON func(dst []byte) []byte) error {
 	if l.out.err != nil {
 		return l.out.err
@@ -38,8 +39,8 @@ func (l *LinesWriter) Add(appendJSON func(dst []byte) []byte) error {
 // Count returns how many documents were added.
 func (l *LinesWriter) Count() int64 { return l.count }
 
-// Flush passes on all there is.
+// Flush writes all buffered data to the underlying writer.
 func (l *LinesWriter) Flush() error { return l.out.flush() }
 
-// Close ends the file; the given io.Writer stays open. It may be called again.
+// Close finishes the file. It does not close the underlying writer, and is idempotent.
 func (l *LinesWriter) Close() error { return l.out.close() }

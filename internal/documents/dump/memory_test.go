@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// stream makes a dump of about size bytes of text, and gives it while it is made.
+// stream returns a dump with about size bytes of text, which is generated while it is read.
 func stream(size int64, c dump.Compression) io.ReadCloser {
 	out, in := io.Pipe()
 	go func() {
@@ -28,7 +28,7 @@ func stream(size int64, c dump.Compression) io.ReadCloser {
 	return out
 }
 
-// peakHeap runs step until it is done, and returns by how much the live heap grew at most.
+// peakHeap calls step until it returns false, and returns the peak growth of the live heap.
 func peakHeap(step func() bool) uint64 {
 	var m runtime.MemStats
 	runtime.GC()
@@ -36,7 +36,7 @@ func peakHeap(step func() bool) uint64 {
 	before, peak := m.HeapInuse, m.HeapInuse
 	for n := 0; step(); n++ {
 		if n%2000 == 0 {
-			runtime.GC() // how much garbage there is depends on GOGC, and on the tests before
+			runtime.GC() // the amount of garbage depends on GOGC and on earlier tests
 			runtime.ReadMemStats(&m)
 			peak = max(peak, m.HeapInuse)
 		}
@@ -44,7 +44,7 @@ func peakHeap(step func() bool) uint64 {
 	return peak - before
 }
 
-// allocated returns how many bytes act allocates, those that are free again included.
+// allocated returns the total number of bytes that fn allocates, including freed ones.
 func allocated(act func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -55,7 +55,7 @@ func allocated(act func()) uint64 {
 
 const heapMax = 20 << 20
 
-// The memory of a reader is that of its largest item, however long the stream.
+// A reader's memory depends on its largest item, not on the length of the stream.
 func TestReader_MemoryIsBounded(t *testing.T) {
 	size := int64(200 << 20)
 	if testing.Short() {
@@ -84,7 +84,7 @@ func TestReader_MemoryIsBounded(t *testing.T) {
 	}
 }
 
-// repeated gives text n times, after head.
+// repeatReader returns head, followed by n copies of text.
 type repeated struct {
 	head, text string
 	n          int
@@ -107,7 +107,7 @@ func (r *repeated) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Things without an end, where an end should come, do not fill memory: they end in an error, or are passed over.
+// Unterminated values do not fill the memory. They are skipped, or cause an error.
 func TestReader_EndlessThingsAreBounded(t *testing.T) {
 	n := 200 << 4
 	if testing.Short() {
@@ -142,7 +142,7 @@ func TestReader_EndlessThingsAreBounded(t *testing.T) {
 	}
 }
 
-// One huge item does not hold memory for good.
+// The memory for one huge item is released afterwards.
 func TestReader_GivesMemoryBack(t *testing.T) {
 	huge := strings.Repeat("x", 32<<20)
 	for form, file := range map[dump.Form]string{

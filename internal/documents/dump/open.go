@@ -8,17 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Form is what a file is made of.
+// Format is the format of a file, apart from its compression.
 type Form uint8
 
-// The forms. AnyForm is for reading: the first bytes tell.
+// The formats. When reading, AnyFormat detects the format from the first bytes.
 const (
 	AnyForm Form = iota
-	Dump         // all kinds of items, as docs/format/dump.md describes
-	Lines        // JSON lines: a document a line
+	Dump         // items of all kinds; see docs/format/dump.md
+	Lines        // JSON Lines: one document per line
 	Array        // a JSON array of documents
 	Single       // one document
-	CSV          // a header, then a document a row
+	CSV          // a header, then one document per row
 )
 
 var formNames = [...]string{"any", "dump", "lines", "array", "document", "csv"}
@@ -31,44 +31,56 @@ func (f Form) String() string {
 	return "unknown"
 }
 
-// ReadOptions say how a file is read. The zero value reads everything, tells the form by the first bytes, and gives up at the
-// first bad item.
+// ReadOptions configures a Reader. The zero value reads all kinds of items, detects the format from
+// the first bytes, and returns an error at the first bad item.
 type ReadOptions struct {
 	Form        Form
 	Compression Compression
 
-	// Origin is the database that wrote the file. AnyOrigin: the first documents tell.
+	// Origin is the database that wrote the file. AnyOrigin detects it from the first documents.
 	Origin Origin
-	// Path is the property that holds the documents, such as data or hits.hits. Empty: the file's own values are the documents.
+	// Path is the property that holds the documents, such as data or hits.hits. If it is empty, the
+	// top-level values are the documents.
 	Path string
-	// Keys are the properties whose values make the ID, such as DynamoDB's partition key and sort key. Empty: as Origin has it.
+	// Keys lists the properties whose values form the ID, such as DynamoDB's partition key and sort
+	// key. If it is empty, the default for Origin applies.
 	Keys []string
-	// NoIDs is for callers that make the IDs themselves: the keys of another database stay in their documents.
+	// NoIDs is for callers that generate the IDs themselves. The keys of another database then
+	// remain in their documents.
 	NoIDs bool
 
-	// Kinds are the items that Next returns; others are passed over without being parsed. Empty means all.
+	// Kinds selects the items that Next returns. Other items are skipped without being parsed. The
+	// empty set selects all kinds.
 	Kinds Kinds
-	// ItemBytesMax bounds the text of an item in bytes, and with it the memory, about ten times as much. 0 means the constant
-	// of that name. Lower, and large documents are bad items.
+	// ItemBytesMax limits the text of an item, and thereby the reader's memory, which is about ten
+	// times as large. Larger items are bad items. 0 means the constant ItemBytesMax, which is also
+	// the highest valid value.
 	ItemBytesMax int
-	// BadMax is how many bad items are collected in the report before Next returns one. 0: the first is returned.
+	// BadMax is how many bad items are collected in the report before Next returns the error of
+	// one. With 0, the first error is returned.
 	BadMax int
-	// Delimiter separates the cells of CSV: an ASCII character other than a quote or a line's end. 0: the first line tells.
+	// Delimiter separates CSV cells. It must be an ASCII character other than a quote or a line
+	// break. 0 detects it from the first line.
 	Delimiter byte
-	// Decimal is the decimal mark of CSV whose numbers are written for people, such as 1.234,50: a comma or a point. Digits may then
-	// stand in groups of three. 0: numbers of JSON are numbers, and decimal commas in a file with semicolons.
+	// Decimal is the decimal separator, a comma or a point, of formatted numbers in CSV, such as
+	// 1.234,50. If it is set, digits may be grouped in threes. With 0, only JSON numbers are
+	// recognized, plus decimal commas in semicolon-separated files.
 	Decimal byte
-	// Columns give types and names to columns of CSV. The first rows decide the types of the others.
+	// Columns sets the types and names of CSV columns. The types of other columns are inferred from
+	// the first rows.
 	Columns []ColumnOption
-	// Encoding is that of the text, such as "utf-8", "utf-16" or "windows-1252". Empty: the first bytes tell.
+	// Encoding is the text encoding, such as "utf-8", "utf-16" or "windows-1252". If it is empty,
+	// it is detected from the first bytes.
 	Encoding string
-	// DateOrder says what 01/02/2024 is in CSV: "dmy" or "mdy". Empty: such dates stay strings, unless their column has the type Date.
+	// DateOrder is "dmy" or "mdy", and decides the meaning of a CSV date such as 01/02/2024. If it
+	// is empty, such dates remain strings, unless their column has the type Date.
 	DateOrder string
-	// HeaderLine is the line of CSV that names the columns, from 1. 0: the first lines tell. -1: there is none.
+	// HeaderLine is the line number of the CSV header, from 1. 0 detects it from the first lines,
+	// and -1 means that there is no header.
 	HeaderLine int
-	// Null is a cell that stands for null in CSV, such as \N or NULL, unless it is in quotes.
+	// Null is the text of an unquoted CSV cell that represents null, such as \N or NULL.
 	Null string
-	// TotalBytes is the size of the file, for Progress. 0: unknown.
+	// TotalBytes is the size of the file, for Progress. 0 means unknown.
 	TotalBytes int64
 }
 
@@ -83,11 +95,12 @@ func (o *ReadOptions) complete() {
 	invariant.Assert(o.BadMax >= 0, "%d bad items", o.BadMax)
 }
 
-// Open begins to read a file, of which it takes the first bytes to tell what it is. The caller closes the Reader, and
-// after it whatever file is in.
+// Open returns a Reader for file, after reading the first bytes to detect the format. The caller
+// must close the Reader, and remains responsible for closing file afterwards.
 //
-// Errors: *FormError if the file is none that we read, *OptionError for an impossible delimiter or decimal mark, *CompressionError,
-// *CutError, and what file says.
+// Open returns a *FormatError for an unsupported file, an *OptionError for an invalid option such
+// as the delimiter or decimal separator, a *CompressionError, a *TruncatedError, or an error from
+// file.
 func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 	opts.complete()
 	if err := checkDelimiter(opts.Delimiter); err != nil {
@@ -108,7 +121,7 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 	return r, nil
 }
 
-// choose finds the form, if none was given, and its decoder.
+// chooseDecoder detects the format, unless it was given, and creates its decoder.
 func (r *Reader) choose() error {
 	if err := refuseNative(r.text); err != nil {
 		return err
@@ -143,7 +156,8 @@ func (r *Reader) choose() error {
 	return r.checkOrigin()
 }
 
-// asCut makes a *CutError of an end in the middle of the first compressed bytes.
+// asTruncated converts errTruncated, for a file that ends within its first compressed bytes, to a
+// *TruncatedError.
 func asCut(err error) error {
 	if errors.Is(err, errCut) {
 		return &CutError{At: Position{Line: 1, Col: 1}, In: "the compressed data"}

@@ -28,7 +28,7 @@ func TestOpen_TellsTheForm(t *testing.T) {
 	f("\xEF\xBB\xBF \n{ \"BuildVersion\" : 1 , \"Docs\" : [ {\"a\":1} , {} ] } \n", dump.Dump, `{"a":1}`, `{}`)
 	f(`[]`, dump.Array)
 	f(` [ {"a":1} , {} ] `, dump.Array, `{"a":1}`, `{}`)
-	f(`{"a":1}`, dump.Lines, `{"a":1}`) // one document on one line is a file of one line
+	f(`{"a":1}`, dump.Lines, `{"a":1}`) // one document on one line counts as JSON Lines
 	f("{\"a\":1}\r\n\r\n\t{\"a\":2}\r\n", dump.Lines, `{"a":1}`, `{"a":2}`)
 	f("{\"a\":\"}\\\"\"}\n{}", dump.Lines, `{"a":"}\""}`, `{}`)
 	f("{\n \"a\": 1\n}\n", dump.Single, `{"a":1}`)
@@ -73,7 +73,7 @@ func TestOpen_RefusesWhatIsNoForm(t *testing.T) {
 	}
 }
 
-// The order of members does not matter, and what is not known is passed over and told.
+// The order of members does not matter, and unknown members are skipped and reported.
 func TestDump_ToleratesOtherMembers(t *testing.T) {
 	const file = `{"BuildVersion":60002,"New":{"x":["]}\"",{}]},"Indexes":[{"Name":"i"}],"Compressed":true,"Docs":null,` +
 		`"n":12.5,"s":"x","Docs":[{"a":1}],"DatabaseRecord":{"DatabaseName":"db"},"Identities":[],"DatabaseRecord":null,"Docs":[{"a":2}]}`
@@ -160,27 +160,27 @@ func TestCSV_CellsAndPaths(t *testing.T) {
 			t.Errorf("%q: got %v and %v, want %s", file, got, err, want)
 		}
 	}
-	// ids and collections go into the metadata, dotted names into objects
+	// IDs and collections go into the metadata, and dotted names become nested objects.
 	f("@id,@collection,Name,Address.City,Address.Geo.Lat\nusers/1,Users,Ada,London,51.50\n",
 		`{"@metadata":{"@id":"users/1","@collection":"Users"},"Name":"Ada","Address":{"City":"London","Geo":{"Lat":51.50}}}`)
 	f("@metadata.@expires,@id\n2030,a\n", `{"@metadata":{"@expires":2030,"@id":"a"}}`)
 	f("'@id','a.b'.'it''s',''\n1,2,3\n", `{"@id":1,"a.b":{"it's":2},"":3}`)
-	// numbers keep their text; what is no number of JSON is a string
+	// Numbers keep their text. A cell that is not a JSON number is a string.
 	f("a,b,c,d,e,f\n1.50,-0,1e3,007,+5,1.\n", `{"a":1.50,"b":-0,"c":"1e3","d":"007","e":"+5","f":"1."}`)
 	f("a,b,c,d,e\ntrue,false,null,True,nil\n", `{"a":true,"b":false,"c":null,"d":true,"e":"nil"}`)
 	f("a,b,c\n\"[1,\"\"x\"\"]\",\"{\"\"k\"\":1}\",[1\n", `{"a":[1,"x"],"b":{"k":1},"c":"[1"}`)
 	f("a,b,c\n\"\"\"5\"\"\",\"\"\"\"\"\", 5\n", `{"a":"5","b":"","c":5}`)
-	// an empty cell is no property, and no object either
+	// An empty cell creates neither a property nor its parent object.
 	f("a,b.c,b.d\n\"\",,\n", `{}`)
 	f("a,b.c,b.d,e\n,1,,x\n", `{"b":{"c":1},"e":"x"}`)
-	// a column without a name may be there as long as it is empty
+	// An unnamed column is ignored if it is empty.
 	f("a,,\n1,,\n", `{"a":1}`)
 	f("a,b\n\"x\r\ny\",\"p,q\"\r\n", `{"a":"x\r\ny","b":"p,q"}`)
 	f("a,b\n\"x\"\"\ny\",\"\"\"\"\n", `{"a":"x\"\ny","b":"\""}`)
 	f("a,b\n5\" pipe,x\n", `{"a":"5\" pipe","b":"x"}`)
 }
 
-// Spreadsheets save empty rows, spaces behind delimiters, and a first line for each other.
+// Spreadsheets write empty rows, spaces after delimiters, and a sep= line.
 func TestCSV_AsSpreadsheetsWriteIt(t *testing.T) {
 	const want = `{"a":1,"b":"x,y","c":3}`
 	for _, file := range []string{
@@ -199,7 +199,7 @@ func TestCSV_AsSpreadsheetsWriteIt(t *testing.T) {
 	}
 }
 
-// Quotes make a string of what would be something else, unless the cell cannot do without them.
+// Quotes make a cell a string, unless the cell needs them anyway.
 func TestCSV_QuotedCellsAreStrings(t *testing.T) {
 	f := func(row, want string, opts dump.ReadOptions) {
 		t.Helper()

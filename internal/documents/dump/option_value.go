@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// optionValue is the value of one option, which is read as what it should be. err says what is wrong, if something is.
+// optionValue decodes the JSON value of one option as the expected type. A failure is recorded in
+// err.
 type optionValue struct {
 	name string
 	v    jsondoc.Value
@@ -37,7 +38,7 @@ func (p *optionValue) count() int {
 	return int(n)
 }
 
-// countMax is the protocol's largest number of steps or reads: an int of 32 bits.
+// countMax is the protocol's limit for numbers of steps or reads, which are 32-bit integers.
 const countMax = 1<<31 - 1
 
 func (p *optionValue) string() string {
@@ -71,7 +72,8 @@ func (p *optionValue) kinds() Kinds {
 	return kinds
 }
 
-// recordParts takes an array, as Node.js clients send it, or names joined by commas, as others do.
+// recordParts accepts an array, as the Node.js client sends it, or comma-separated names, as other
+// clients do.
 func (p *optionValue) recordParts() []string {
 	var list []string
 	if p.v.Kind() == jsondoc.String {

@@ -8,13 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Options are what clients send with an export or import. DefaultOptions has what they mean when they say nothing.
+// Options holds the options that clients send with an export or import. DefaultOptions returns the
+// defaults.
 //
-// Who acts on them: Filter on kinds, collections and the three Include; RemoveAnalyzers has a function of that name; the rest
-// is for the one who exports or imports, to follow or to refuse.
+// Options.Filter applies the kinds, the collections and the three Include options, and the function
+// RemoveAnalyzers implements the option of that name. The exporter or importer must either honor or
+// reject all other options.
 type Options struct {
 	OperateOnTypes              Kinds
-	OperateOnDatabaseRecordType []string // parts of the database record; exact names of the protocol
+	OperateOnDatabaseRecordType []string // parts of the database record, by their case-sensitive protocol names
 	MaxStepsForTransformScript  int
 	IncludeExpired              bool
 	IncludeArtificial           bool
@@ -23,16 +25,18 @@ type Options struct {
 	RemoveAnalyzers             bool
 	TransformScript             string
 	SkipRevisionCreation        bool
-	EncryptionKey               string // base64; a file with it is none that this package reads or writes
+	EncryptionKey               string // base64; this package cannot read or write encrypted files
 	SkipCorruptedData           bool
-	CompressionAlgorithm        Compression // Gzip, Zstd, or AnyCompression when nothing was said
-	MaxReadOpsPerSecond         int         // 0 is without bound
+	CompressionAlgorithm        Compression // Gzip, Zstd, or AnyCompression if it was not set
+	MaxReadOpsPerSecond         int         // 0 means no limit
 
-	// Unknown are the names of members that this version does not know, for the one who exports or imports to report.
+	// Unknown lists the properties that this version does not know, so that the exporter or
+	// importer can report them.
 	Unknown []string
 }
 
-// recordParts are the names that OperateOnDatabaseRecordType may have: first those that clients send if nobody says otherwise.
+// recordParts lists the valid names in OperateOnDatabaseRecordType. The names that clients send by
+// default come first.
 var recordParts = []string{
 	"Client", "ConflictSolverConfig", "Expiration", "ExternalReplications", "PeriodicBackups", "RavenConnectionStrings",
 	"RavenEtls", "Revisions", "Settings", "SqlConnectionStrings", "Sorters", "SqlEtls", "HubPullReplications",
@@ -42,10 +46,10 @@ var recordParts = []string{
 	"QueueSinks", "DataArchival", "RemoteAttachments", "SchemaValidation", kindNone,
 }
 
-// recordPartsDefault is how many of recordParts clients send if nobody says otherwise.
+// recordPartsDefault is the number of recordParts that clients send by default.
 const recordPartsDefault = 27
 
-// DefaultOptions returns what an empty object means.
+// DefaultOptions returns the options that an empty JSON object represents.
 func DefaultOptions() Options {
 	return Options{
 		OperateOnTypes:              KindsDefault,
@@ -56,8 +60,8 @@ func DefaultOptions() Options {
 	}
 }
 
-// ParseOptions reads the JSON of options. Members that are missing or null have their defaults. Errors: *OptionError,
-// *TooLargeError, *jsondoc.SyntaxError.
+// ParseOptions parses options from JSON. Missing or null properties keep their defaults. The error
+// is an *OptionError, a *TooLargeError or a *jsondoc.SyntaxError.
 func ParseOptions(text []byte) (Options, error) {
 	o := DefaultOptions()
 	if len(text) > OptionsBytesMax {
@@ -81,7 +85,7 @@ func ParseOptions(text []byte) (Options, error) {
 	return o, nil
 }
 
-// set reads one member.
+// set decodes one property into o.
 func (o *Options) set(name string, v jsondoc.Value) error {
 	p := optionValue{name: name, v: v}
 	switch name {
@@ -121,8 +125,8 @@ func (o *Options) set(name string, v jsondoc.Value) error {
 	return p.err
 }
 
-// AppendJSON appends the options as the protocol has them: the five members that clients always send, then those that
-// differ from their defaults.
+// AppendJSON appends the options in the protocol's form: the five properties that clients always
+// send, then the properties that differ from their defaults.
 func (o *Options) AppendJSON(dst []byte) []byte {
 	dst = append(dst, `{"OperateOnTypes":`...)
 	dst = jsondoc.AppendString(dst, o.OperateOnTypes.String())
@@ -159,7 +163,7 @@ func (o *Options) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// algorithmNames are the protocol's names of compressions.
+// algorithmNames holds the protocol's names for the compression formats.
 var algorithmNames = map[Compression]string{Gzip: "Gzip", Zstd: "Zstd"}
 
 func appendStrings(dst []byte, list []string) []byte {
@@ -173,7 +177,7 @@ func appendStrings(dst []byte, list []string) []byte {
 	return append(dst, ']')
 }
 
-// Filter returns what the options say of single items. now decides what has expired.
+// Filter returns the item filter for these options. Documents count as expired relative to now.
 func (o *Options) Filter(now time.Time) *Filter {
 	return &Filter{
 		Kinds: o.OperateOnTypes, Collections: o.Collections, Now: now,

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// sent is what an official client sends when nothing is changed.
+// clientDefaults is the JSON that an official client sends with default options.
 const sent = `{"OperateOnTypes":"Indexes,Documents,RevisionDocuments,Conflicts,DatabaseRecord,ReplicationHubCertificates,Identities,CompareExchange,Attachments,CounterGroups,Subscriptions,TimeSeries",` +
 	`"OperateOnDatabaseRecordType":["Client","ConflictSolverConfig","Expiration","ExternalReplications","PeriodicBackups","RavenConnectionStrings","RavenEtls","Revisions","Settings","SqlConnectionStrings","Sorters","SqlEtls","HubPullReplications","SinkPullReplications","TimeSeries","DocumentsCompression","Analyzers","LockMode","OlapConnectionStrings","OlapEtls","ElasticSearchConnectionStrings","ElasticSearchEtls","PostgreSqlIntegration","QueueConnectionStrings","QueueEtl","IndexesHistory","Refresh"],` +
 	`"MaxStepsForTransformScript":10000,"IncludeExpired":true,"Collections":[]}`
@@ -108,7 +108,7 @@ func TestFilter_Keep(t *testing.T) {
 		}
 	}
 	f(`{}`, dump.Documents, `{}`, true)
-	f(`{}`, dump.Tombstones, `{}`, false) // clients ask for them by name
+	f(`{}`, dump.Tombstones, `{}`, false) // not among the default kinds
 	f(`{"OperateOnTypes":"Indexes"}`, dump.Documents, `{}`, false)
 	f(`{"OperateOnTypes":"Indexes"}`, dump.Indexes, `{}`, true)
 	// collections
@@ -125,7 +125,7 @@ func TestFilter_Keep(t *testing.T) {
 	// expired documents
 	expires := func(s string) string { return `{"@metadata":{"@expires":` + s + `}}` }
 	const not = `{"IncludeExpired":false}`
-	f(not, dump.Documents, expires(`"2030-01-02T03:04:05.0000006Z"`), false) // this very moment
+	f(not, dump.Documents, expires(`"2030-01-02T03:04:05.0000006Z"`), false) // expires exactly now
 	f(not, dump.Documents, expires(`"2030-01-02T03:04:05.0000007Z"`), true)
 	f(not, dump.Documents, expires(`"2030-01-02"`), false) // midnight
 	f(not, dump.Documents, expires(`"2030-01-03"`), true)

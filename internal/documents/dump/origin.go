@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Origin is the database that wrote a file, and so what has to be converted.
+// Origin is the database that wrote a file. It determines how the documents are converted.
 type Origin uint8
 
-// The origins. AnyOrigin is for reading: the first documents tell.
+// The origins. When reading, AnyOrigin detects the origin from the first documents.
 const (
 	AnyOrigin  Origin = iota
 	PlainJSON         // nothing is converted
@@ -18,13 +18,13 @@ const (
 	PostgreSQL        // row_to_json or json_agg
 	RavenDB           // a dump that a RavenDB server wrote
 
-	PostgreSQLCopy // the same as PostgreSQL, through COPY, which doubles backslashes; a report calls it PostgreSQL
-	Elasticsearch  // hits of a search, or the body of _bulk
+	PostgreSQLCopy // like PostgreSQL, but with backslashes doubled by COPY; reported as PostgreSQL
+	Elasticsearch  // search hits, or the body of _bulk
 )
 
 var originNames = [...]string{"auto", "json", "mongodb", "couchdb", "dynamodb", "postgresql", "ravendb", "postgresql-copy", "elasticsearch"}
 
-// String returns the name that ParseOrigin takes.
+// String returns the name that ParseOrigin accepts.
 func (o Origin) String() string {
 	if int(o) < len(originNames) {
 		return originNames[o]
@@ -35,7 +35,8 @@ func (o Origin) String() string {
 // MarshalText returns the same as String.
 func (o Origin) MarshalText() ([]byte, error) { return []byte(o.String()), nil }
 
-// ParseOrigin returns the origin with this name, in any case; an empty name is AnyOrigin. The error is an *OptionError.
+// ParseOrigin returns the origin with the given case-insensitive name. An empty name means
+// AnyOrigin. The error is an *OptionError.
 func ParseOrigin(name string) (Origin, error) {
 	switch name = strings.ToLower(name); name {
 	case "":
@@ -53,7 +54,7 @@ func ParseOrigin(name string) (Origin, error) {
 	return AnyOrigin, &OptionError{Option: "From", Msg: fmt.Sprintf("%q is not one of %s", name, strings.Join(originNames[:], ", "))}
 }
 
-// checkOrigin refuses options that would have no effect on a file of this form.
+// checkOrigin rejects options that would have no effect on a file of the detected format.
 func (r *Reader) checkOrigin() error {
 	o := &r.opts
 	file := map[Form]string{Dump: "a dump", CSV: "CSV"}[r.form]

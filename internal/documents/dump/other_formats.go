@@ -12,7 +12,8 @@ const (
 	hintCopyCSV   = `export each table with psql: \copy NAME to 'NAME.csv' csv header`
 )
 
-// otherFormats are files that people take for tables, by their first bytes.
+// otherFormats identifies, by their first bytes, unsupported formats that users often try to import
+// as tables.
 var otherFormats = []struct {
 	begins    *regexp.Regexp
 	what, how string
@@ -38,11 +39,12 @@ var otherFormats = []struct {
 	},
 }
 
-// refuseOtherFormats says what a file is that is known to be no CSV, and how to get CSV from it.
+// rejectOtherFormats returns a *FormatError if the file has a known format other than CSV. The
+// error names the format and explains how to get CSV from it.
 func refuseOtherFormats(t *text) error {
 	b := t.see(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
-	if hasPrefix(b, []byte("\xD0\xCF\x11\xE0")) { // no pattern matches bytes that are not UTF-8
+	if hasPrefix(b, []byte("\xD0\xCF\x11\xE0")) { // a regular expression cannot match invalid UTF-8
 		return &FormError{Msg: "the file is an Excel workbook (.xls, or .xlsx with a password), which cannot be imported", Hint: hintSaveAsCSV}
 	}
 	for _, f := range otherFormats {
@@ -53,7 +55,8 @@ func refuseOtherFormats(t *text) error {
 	return nil
 }
 
-// sniffText refuses what is no text. A few control characters after the first line are the content of cells.
+// rejectBinary returns a *FormatError if the file is not text. A few control characters after the
+// first line are tolerated as cell content.
 func sniffText(t *text) error {
 	b := t.see(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]

@@ -10,30 +10,33 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// pathDecoder reads the documents at a path in each object of a file, which has one or, as pages of an API, several. The value there is
-// an array of documents, or an object with their keys as its names. All else is passed over without being held.
+// pathDecoder reads the documents at a path in each top-level object of a file. A file has several
+// such objects, called pages, if it holds the responses of a paginated API. The value at the path
+// is either an array of documents, or an object that maps keys to documents. Everything else is
+// skipped without being buffered.
 type pathDecoder struct {
 	text     *text
 	limit    int
 	path     []string
-	shown    string   // the path as it was given
-	expected []string // members beside the path that need no note
+	shown    string   // the path as the user gave it
+	expected []string // members outside of the path that are skipped without a note
 	log      *foreign.Log
 
-	open    []container // the brackets that are open
-	depth   int         // of the path: how many objects are open, the list among them
-	found   bool        // the path, in this page
-	skipped []string    // the first members of this page that are not on the path
-	key     string      // of the document that next went to
+	open    []container // stack of open arrays and objects
+	depth   int         // number of open objects, including the list if it is an object
+	found   bool        // the current page contains the path
+	skipped []string    // the first members of the current page that are not on the path
+	key     string      // key of the current document
 }
 
 type container struct {
 	closer byte
-	list   bool // of documents
-	behind bool // a value came, so a comma or the closer follows
+	list   bool // the container holds the documents
+	behind bool // a value was just read, so a comma or the closer must follow
 }
 
-// splitPath returns the names in a path. It takes $.a.b[] as a.b, as users of jq and JSONPath write it.
+// splitPath splits a path into names. It also accepts the notation of jq and JSONPath: $.a.b[]
+// means a.b.
 func splitPath(path string) (names []string) {
 	for rest := strings.TrimPrefix(strings.TrimPrefix(path, "$."), "."); rest != "" && rest != "$"; {
 		var name string
@@ -132,7 +135,8 @@ func (d *pathDecoder) pop() error {
 	return nil
 }
 
-// member consumes the name of a member, and goes into its value or passes over it. In the list, the value is a document.
+// member consumes the name of a member, and either enters or skips its value. Inside the list, the
+// value is a document.
 func (d *pathDecoder) member(inList bool) (found bool, err error) {
 	_, name, err := d.text.memberName()
 	if err != nil || inList {
@@ -167,7 +171,8 @@ func (d *pathDecoder) skip(name string) {
 	}
 }
 
-// end is behind the last page, which tells whether a scan of DynamoDB came to the end of its table.
+// end is called after the last page, and returns io.EOF. It adds a warning if that page shows that
+// a DynamoDB scan stopped before the end of the table.
 func (d *pathDecoder) end() error {
 	if slices.Contains(d.skipped, "LastEvaluatedKey") || slices.Contains(d.skipped, "NextToken") {
 		d.log.Say(foreign.Finding{What: "the scan stopped before the end of the table", Remedy: "run it again without --max-items and --no-paginate"})

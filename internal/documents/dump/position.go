@@ -6,30 +6,31 @@ import (
 	"strings"
 )
 
-// Position is a place in the uncompressed text.
+// Position is a position in the uncompressed text.
 type Position struct {
-	Off  int64 // in bytes from the start
+	Off  int64 // byte offset from the start
 	Line int64 // from 1; lines end with \n
-	Col  int64 // in the line in bytes, from 1
+	Col  int64 // byte position in the line, from 1
 }
 
-// String returns `line 3, column 14 (byte 512)`.
+// String returns a text such as `line 3, column 14 (byte 512)`.
 func (p Position) String() string {
 	return fmt.Sprintf("line %d, column %d (byte %d)", p.Line, p.Col, p.Off)
 }
 
-// Mark is how far a reader has come: what a later Reader over the same file is told to pass over.
+// Mark records how far a Reader has read. Another Reader of the same file can resume there with
+// SkipTo. Messages for users call it a marker.
 type Mark struct {
-	Items int64 // taken or passed over, of all kinds, bad ones included
-	Off   int64 // the end of the last of them, in bytes of the uncompressed text; 0 when Items is 0
+	Items int64 // number of items returned or skipped, of all kinds, including bad ones
+	Off   int64 // offset of the end of the last item in the uncompressed text; 0 if Items is 0
 }
 
-// String returns `items:off`, which ParseMark reads.
+// String returns `items:off`, which ParseMark accepts.
 func (m Mark) String() string {
 	return strconv.FormatInt(m.Items, 10) + ":" + strconv.FormatInt(m.Off, 10)
 }
 
-// ParseMark reads what Mark.String printed. The error is a *MarkError.
+// ParseMark parses the output of Mark.String. The error is a *MarkError.
 func ParseMark(s string) (Mark, error) {
 	items, off, _ := strings.Cut(s, ":")
 	n, err1 := strconv.ParseInt(items, 10, 64)

@@ -11,14 +11,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// wrapping is what PostgreSQL's tools put around JSON.
+// wrapping is the framing or escaping that PostgreSQL's tools add to JSON output.
 type wrapping uint8
 
 const (
 	unwrapped wrapping = iota
-	psqlTable          // a header, a + at the end of each line that continues, and the number of rows
+	psqlTable          // a header, a + at the end of each continued line, and a row count
 	copyText           // COPY: backslashes are doubled, and line breaks are \n
-	copyCSV            // COPY … CSV: each value is in quotes, and its quotes are doubled
+	copyCSV            // COPY … CSV: each value is quoted, and its quotes are doubled
 )
 
 var wrappingNotes = [...]string{
@@ -27,12 +27,14 @@ var wrappingNotes = [...]string{
 	copyCSV:   "the CSV quotes that COPY puts around each row were removed",
 }
 
-// psqlHeader finds the name of the column: any name above psql's rule, or without a rule that of a function that makes JSON.
+// psqlHeader matches psql's column header: any name above a horizontal rule or, without a rule, the
+// name of a function that returns JSON.
 var psqlHeader = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^\s*(?:[^\n|{\[]+\n(?:-|─){3,}|(?:row_to_json|to_jsonb?|jsonb?_agg|array_to_json|jsonb?_build_object))[ \r]*\n(\s*(?:[{\[]|\(0 rows\)))`)
 })
 
-// wrappingOf recognizes a wrapping by the first bytes, and returns the size of its header.
+// wrappingOf detects the wrapping from the first bytes of a file, and returns the size of its
+// header.
 func wrappingOf(b []byte) (w wrapping, header int) {
 	if found := psqlHeader().FindSubmatchIndex(b[:min(len(b), sniffBytes)]); found != nil {
 		return psqlTable, found[2]
@@ -64,7 +66,8 @@ func isJSON(b []byte) bool {
 	return err == nil
 }
 
-// wellFormed reports whether b, which may be cut off, is objects or arrays of them, one after the other.
+// wellFormed reports whether b, which may be truncated, is a sequence of objects or arrays of
+// objects.
 func wellFormed(b []byte) bool {
 	cut := len(b) >= sniffBytes/2
 	for {
@@ -82,7 +85,7 @@ func wellFormed(b []byte) bool {
 	}
 }
 
-// isCopyText reports whether all backslashes in b are as COPY writes them.
+// isCopyText reports whether all backslashes in b are escapes that COPY writes.
 func isCopyText(b []byte) bool {
 	for i := 0; i+1 < len(b); i++ {
 		if b[i] != '\\' {
@@ -95,8 +98,9 @@ func isCopyText(b []byte) bool {
 	return true
 }
 
-// doubling tells by the backslashes of a valid document whether COPY may have doubled them: they all come in pairs, and some pair
-// would be an escape such as \n.
+// checkDoubledBackslashes checks whether COPY may have doubled the backslashes of a valid document.
+// suspect is true if they all come in pairs that would be valid JSON escapes, such as \n, when
+// halved. refuted is true if some do not.
 func doubling(b []byte) (suspect, refuted bool) {
 	for {
 		i := bytes.IndexByte(b, '\\')
@@ -117,18 +121,19 @@ var doubled = foreign.Finding{
 	Remedy: `if PostgreSQL's COPY wrote the file, set the origin to "postgresql-copy"`,
 }
 
-// without returns b without a wrapping.
+// removeWrapping returns b without the wrapping w.
 func without(w wrapping, b []byte) []byte {
-	out, _ := io.ReadAll(newUnwrapper(w, bytes.NewReader(b))) // memory has no errors
+	out, _ := io.ReadAll(newUnwrapper(w, bytes.NewReader(b))) // reading from memory cannot fail
 	return out
 }
 
-// unwrapper takes a wrapping off a text. Lines stay where they are, so messages name the right ones.
+// unwrapper is a reader that removes a wrapping. It preserves line numbers, so that error messages
+// refer to the right lines.
 type unwrapper struct {
 	in       *bufio.Reader
 	wrapping wrapping
 	midLine  bool
-	inside   bool // of quotes for CSV; of the line with the number of rows for psql
+	inside   bool // inside quotes for copyCSV; inside the row count line for psqlTable
 	end      error
 }
 
@@ -154,7 +159,7 @@ func (u *unwrapper) translate(c byte) byte {
 			return c
 		}
 		if u.follows('n') || u.follows('r') || u.follows('t') {
-			return ' ' // JSON has these only between values
+			return ' ' // in JSON, these characters occur only as white space
 		}
 	case u.wrapping == copyCSV && c == '"':
 		if u.inside && u.follows('"') {
@@ -174,7 +179,7 @@ func (u *unwrapper) translate(c byte) byte {
 	return c
 }
 
-// peek returns the next byte; 0 at the end.
+// peek returns the next byte, or 0 at the end.
 func (u *unwrapper) peek() byte {
 	next, err := u.in.Peek(1)
 	if err != nil {
@@ -184,16 +189,16 @@ func (u *unwrapper) peek() byte {
 	return next[0]
 }
 
-// follows consumes the next byte if it is c.
+// accept consumes the next byte if it is c, and reports whether it did.
 func (u *unwrapper) follows(c byte) bool {
 	if u.peek() != c {
 		return false
 	}
-	_, _ = u.in.Discard(1) // it is in the buffer
+	_, _ = u.in.Discard(1) // cannot fail, because the byte is buffered
 	return true
 }
 
-// unwrap makes r read the JSON inside of what PostgreSQL's tools wrote, if they did.
+// unwrap detects a wrapping by PostgreSQL's tools, and makes r read the JSON inside it.
 func (r *Reader) unwrap() {
 	if r.opts.Origin != AnyOrigin && r.opts.Origin != PostgreSQL && r.opts.Origin != PostgreSQLCopy || r.form == Dump || r.form == CSV {
 		return

@@ -7,16 +7,17 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// raven is what a dumpDecoder needs for a dump that a RavenDB server wrote. Such a dump is not JSON: the content of an attachment, and a
-// segment of a time series, stand as raw bytes right behind the item that gives their size.
+// ravenDecoder is the additional state that a dumpDecoder needs for a dump written by a RavenDB
+// server. Such a dump is not valid JSON: attachment contents and time series segments follow, as
+// raw bytes, the item that declares their size.
 type raven struct {
 	text      *text
 	converter foreign.Converter
 
-	content Chunk  // the attachment that is being read, while pending
-	pending bool   // a piece of it is the next item
-	piece   bool   // the item that was taken last is a piece
-	member  string // the name of the unknown member whose items are being counted
+	content Chunk  // the attachment being read, while pending is set
+	pending bool   // the next item is a chunk of content
+	piece   bool   // the item that was consumed last is a chunk
+	member  string // name of the unknown member whose items are being counted
 	item    []byte
 }
 
@@ -25,18 +26,20 @@ var ravenDialects = map[Kind]foreign.Dialect{
 	CounterGroups: foreign.RavenCounters, TimeSeries: foreign.RavenSeries, TimeSeriesDeletedRanges: foreign.RavenDeletedRange,
 }
 
-// isRavens is asked behind BuildVersion. Rookery breaks the line there, and RavenDB does not.
+// isRavenDump reports whether a RavenDB server wrote the dump. It must be called right after the
+// value of BuildVersion, where Rookery writes a line break and RavenDB does not.
 func (d *dumpDecoder) isRavens() bool {
 	if d.opts.Origin != AnyOrigin {
 		return d.opts.Origin == RavenDB
 	}
-	const oldestBuild = 40 // 4.0
+	const oldestBuild = 40 // RavenDB 4.0
 	b := d.text.see(3)
 	own := d.report.BuildVersion == BuildVersion && (hasPrefix(b, []byte(",\n")) || hasPrefix(b, []byte(",\r\n")) || !hasPrefix(b, []byte(",")))
 	return d.report.BuildVersion >= oldestBuild && !own
 }
 
-// blob returns what foreign.RavenBlob says of the item at the window's start, and the size of that item's text.
+// peekBlobHeader returns the results of foreign.RavenBlob for the item at the start of the window,
+// and the length n of that item's text.
 func (v *raven) blob() (hash string, size int64, n int, follows bool) {
 	b := v.text.see(blobHeaderBytesMax)
 	item, _, whole := cutValue(b[:min(len(b), blobHeaderBytesMax)])
@@ -51,7 +54,8 @@ func (v *raven) blob() (hash string, size int64, n int, follows bool) {
 	return hash, size, len(item), follows
 }
 
-// begin is before an item in a member of some kind, and returns the kind that the item has.
+// begin is called before each item of a member of the given kind. It returns the item's actual
+// kind.
 func (v *raven) begin(kind Kind) (Kind, error) {
 	v.content = Chunk{}
 	hash, size, n, follows := v.blob()
@@ -69,7 +73,8 @@ func (v *raven) begin(kind Kind) (Kind, error) {
 	return Attachments, nil
 }
 
-// takePiece consumes raw bytes of an attachment, and returns them as an item of Rookery's dumps.
+// consumeChunk consumes the next raw bytes of an attachment, and returns them as a chunk item in
+// Rookery's format.
 func (v *raven) takePiece(keep bool) ([]byte, error) {
 	c := &v.content
 	n := int(min(ChunkBytes, c.Size-c.Off))
@@ -87,7 +92,7 @@ func (v *raven) takePiece(keep bool) ([]byte, error) {
 	return v.item, nil
 }
 
-// take consumes an item, and the raw bytes behind it.
+// consume consumes an item and any raw bytes after it.
 func (v *raven) take(limit int, keep bool) ([]byte, error) {
 	if v.pending {
 		return v.takePiece(keep)
@@ -110,7 +115,7 @@ func (v *raven) take(limit int, keep bool) ([]byte, error) {
 	return v.item, err
 }
 
-// convert gives an item the shape that it has in Rookery's dumps.
+// convert converts an item to the form that it has in Rookery's dumps.
 func (v *raven) convert(item *Item, root jsondoc.Value) error {
 	item.ForeignHash = v.piece
 	if item.Kind == Unknown {

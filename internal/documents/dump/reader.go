@@ -9,34 +9,36 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// Item is one thing of a file.
+// Item is one element of a file, such as a document or an index definition.
 type Item struct {
 	Kind    Kind
-	Ordinal int64       // from 0, over all items of the file, bad ones and those passed over included
-	At      Position    // where its text begins
-	Doc     jsondoc.Doc // an object; valid until the next call of Next, copy to keep
+	Ordinal int64       // index in the file, from 0, counting bad and skipped items too
+	At      Position    // start of the item's text
+	Doc     jsondoc.Doc // an object; valid until the next call to Next, so copy it to keep it
 
-	// What follows is for the files of other databases.
+	// The remaining fields apply to files from other databases.
 
-	ForeignID   bool         // the ID in Doc's metadata was made of another database's key
-	LocalID     bool         // that key, such as 1, is unique only in its table or collection
-	ForeignHash bool         // of a piece of an attachment: documents name the content by Hash, but that is not its SHA-256
-	LeftOut     bool         // it is to be counted as skipped, such as a deleted row; the report says why
-	Attachments []Attachment // that were inside of the document
+	ForeignID bool // the ID in Doc's metadata was derived from another database's key
+	LocalID   bool // that key, such as 1, is unique only within its table or collection
+	// for an attachment chunk: documents refer to the content by Hash, but Hash is not its SHA-256
+	ForeignHash bool
+	// the caller should count the item as skipped, as for a deleted row; the report has the reason
+	LeftOut     bool
+	Attachments []Attachment // attachments that were inline in the document
 }
 
-// Reader reads the items of one file, in their order. Open makes one.
+// Reader reads the items of one file in order. Use Open to create one.
 type Reader struct {
 	opts   ReadOptions
 	form   Form
 	plain  *plainText
 	text   *text
 	decode decoder
-	table  *csvDecoder // of CSV
+	table  *csvDecoder // nil unless the format is CSV
 
 	recognized bool
 	wrapping   wrapping
-	converter  *foreign.Converter // nil: documents stay as they are
+	converter  *foreign.Converter // nil if documents are not converted
 	doubts     doubts
 	log        foreign.Log
 
@@ -44,67 +46,72 @@ type Reader struct {
 	doc    []byte
 	mark   Mark
 	report Report
-	failed error // what the stream ended with
+	failed error // the error that ended the stream
 }
 
-// decoder knows one form.
+// decoder splits the text of one file format into items.
 type decoder interface {
-	// next goes to the next item and returns its kind and where it begins; io.EOF behind the last one.
+	// next advances to the next item, and returns its kind and start position. It returns io.EOF
+	// after the last item.
 	next() (Kind, Position, error)
-	// take consumes the item that next went to, and returns its JSON text, which is valid until the window moves; when keep
-	// is false it only consumes it. Errors about the item alone are *faultyItem; others end the stream.
+	// consume consumes the item that next has found, and returns its JSON text, which is valid
+	// until the window moves. If keep is false, the item is only skipped. A *badItemError affects
+	// only this item; any other error ends the stream.
 	take(keep bool) ([]byte, error)
 }
 
-// faultyItem is how a decoder says that an item is bad, and that it has been consumed.
+// badItemError is returned by a decoder for an invalid item that it has consumed.
 type faultyItem struct{ err error }
 
 func (f *faultyItem) Error() string { return f.err.Error() }
 
-// Report says what a reader has met so far.
+// Report summarizes what a Reader has read so far.
 type Report struct {
 	Read    [kindCount]int64 // items that Next returned
-	Skipped [kindCount]int64 // items of kinds that were not asked for, and those before a mark
+	Skipped [kindCount]int64 // items of unselected kinds, and items skipped by SkipTo
 	Bad     int64
-	Errors  []*ItemError // of the first BadKept bad items that were collected
+	Errors  []*ItemError // the first BadKept collected errors
 
-	Origin   Origin   // as detected or given; AnyOrigin for tables and Rookery's own dumps
-	Notes    []string // what was converted, with counts
-	Warnings []string // what may not be what the user wants, and the option that changes it
+	Origin   Origin   // as detected or given; AnyOrigin for CSV and Rookery's own dumps
+	Notes    []string // the conversions that were applied, with counts
+	Warnings []string // results that the user may not want, each with the option that changes it
 
-	BuildVersion  int64           // of a dump; 0 before it was read
-	Unknown       []UnknownMember // of a dump: the first UnknownKept
+	BuildVersion  int64           // a dump's BuildVersion; 0 until it has been read
+	Unknown       []UnknownMember // a dump's first UnknownKept unknown members
 	UnknownCount  int64
-	MembersInFile []string // names of the known members of a dump, in their order
+	MembersInFile []string // names of a dump's known members, in file order
 
-	Columns []Column  // of CSV, once its header was read; in the order of the file, without unnamed empty ones at the end
-	Table   TableInfo // of CSV, once its header was read
+	// CSV columns in file order, without trailing unnamed empty ones; set once the header has been
+	// read
+	Columns []Column
+	Table   TableInfo // CSV layout; set once the header has been read
 }
 
-// UnknownMember is a member of a dump that this version passes over.
+// UnknownMember is a member of a dump that this version does not know, and skips.
 type UnknownMember struct {
 	Name string
 	At   Position
 }
 
-// Progress is how far a reader is.
+// Progress describes how far a Reader has read.
 type Progress struct {
-	FileBytes  int64 // read of the file, as it is compressed
-	TotalBytes int64 // of the file, as ReadOptions said; 0 is unknown
-	TextBytes  int64 // consumed of the uncompressed text
+	FileBytes  int64 // bytes read from the file, before decompression
+	TotalBytes int64 // ReadOptions.TotalBytes; 0 if unknown
+	TextBytes  int64 // bytes of uncompressed text consumed
 	Items      int64
 }
 
-// Next returns the next item of a kind that was asked for. At the end the error is io.EOF, when the file is whole.
+// Next returns the next item of a selected kind. At the end of a complete file it returns io.EOF.
 //
-// An *ItemError speaks of one item, when BadMax bad ones have been collected before; Next may be called again, and goes
-// on behind it. All other errors are final, and returned again: *SyntaxError, *CutError, *CompressionError,
-// *HeaderError, and what the given io.Reader says.
+// Once BadMax bad items have been collected, Next returns an *ItemError for each further one. The
+// caller may then call Next again to continue after that item. All other errors are final, and
+// later calls return them again: *SyntaxError, *TruncatedError, *CompressionError, *HeaderError,
+// and errors of the underlying reader.
 func (r *Reader) Next() (Item, error) {
 	for r.failed == nil {
 		item, err := r.step()
 		if err == nil && item.Doc == nil {
-			continue // not asked for
+			continue // the item's kind is not selected
 		}
 		if bad, ok := errors.AsType[*ItemError](err); ok && r.collect(bad) {
 			continue
@@ -114,7 +121,7 @@ func (r *Reader) Next() (Item, error) {
 	return Item{}, r.failed
 }
 
-// step reads one item, or passes over it.
+// step reads one item. If its kind is not selected, step skips it and returns the zero Item.
 func (r *Reader) step() (Item, error) {
 	item, err := r.begin()
 	if err != nil {
@@ -132,7 +139,7 @@ func (r *Reader) step() (Item, error) {
 	return r.finish(item, err)
 }
 
-// begin goes to the next item.
+// begin advances to the next item.
 func (r *Reader) begin() (Item, error) {
 	kind, at, err := r.decode.next()
 	if err != nil {
@@ -145,10 +152,10 @@ func (r *Reader) begin() (Item, error) {
 	return Item{Kind: kind, Ordinal: r.mark.Items, At: at}, nil
 }
 
-// parse makes r.doc of the text of an item.
+// parse parses the text of an item into r.doc.
 func (r *Reader) parse(body []byte) error {
 	if cap(r.doc) > keptBytesMax && len(body) < keptBytesMax/2 {
-		r.doc, r.parser = nil, jsondoc.Parser{} // one huge item must not hold memory for good
+		r.doc, r.parser = nil, jsondoc.Parser{} // release the memory of an earlier huge item
 	}
 	doc, err := r.parser.Append(r.doc[:0], body)
 	r.doc = doc
@@ -161,7 +168,8 @@ func (r *Reader) parse(body []byte) error {
 	return nil
 }
 
-// finish counts the item that was consumed, and says what is wrong with it.
+// finish counts a consumed item, and converts a *badItemError to an *ItemError. Any other error
+// ends the stream.
 func (r *Reader) finish(item Item, err error) (Item, error) {
 	bad, ok := errors.AsType[*faultyItem](err)
 	if err != nil && !ok {
@@ -180,10 +188,11 @@ func (r *Reader) finish(item Item, err error) (Item, error) {
 	return item, nil
 }
 
-// faultAt returns where in the file a fault is, of which a parser may know where in the item it is.
+// errorPosition returns the position of err in the file, given the start of its item. A parser's
+// error has a position relative to the item.
 func (r *Reader) faultAt(start Position, err error) Position {
 	if r.form == CSV {
-		return start // the text that was parsed is not the file's
+		return start // the parsed text was generated, and is not in the file
 	}
 	in, ok := errors.AsType[*jsondoc.SyntaxError](err)
 	if !ok {
@@ -201,7 +210,7 @@ func (r *Reader) passed(item Item) {
 	r.report.Skipped[item.Kind]++
 }
 
-// collect keeps the error of a bad item, if so many are to be collected.
+// collect adds the error of a bad item to the report. It returns false if BadMax is exceeded.
 func (r *Reader) collect(bad *ItemError) bool {
 	if r.report.Bad > int64(r.opts.BadMax) {
 		return false
@@ -225,13 +234,15 @@ func (r *Reader) fail(err error) error {
 	return err
 }
 
-// cutIn is how a decoder says that the text ended, or could not be read on, in the middle of something.
+// truncation is returned by a decoder when the text ends, or cannot be read further, in the middle
+// of the part named what. Reader.fail turns it into a *TruncatedError or the read error.
 type cutIn struct{ what string }
 
 func (c *cutIn) Error() string { return "the text ends in " + c.what }
 
-// SkipTo passes over the items before m, which came from Mark of a Reader over the same file, without parsing them. It must be
-// called before Next. The error is a *MarkError when no item ends there, else as for Next.
+// SkipTo skips the items before m without parsing them. m must come from a Reader of the same file.
+// SkipTo must be called before Next. It returns a *MarkError if no item ends at m, and otherwise
+// the same errors as Next.
 func (r *Reader) SkipTo(m Mark) error {
 	for r.failed == nil && r.mark.Items < m.Items {
 		item, err := r.begin()
@@ -253,15 +264,16 @@ func (r *Reader) SkipTo(m Mark) error {
 	return r.failed
 }
 
-// Mark returns how far the reader has come: SkipTo of another Reader goes on behind the item that Next returned last.
+// Mark returns the position after the item that Next returned last. Another Reader can resume there
+// with SkipTo.
 func (r *Reader) Mark() Mark { return r.mark }
 
-// Progress returns how far the reader is.
+// Progress returns how far r has read.
 func (r *Reader) Progress() Progress {
 	return Progress{FileBytes: r.plain.source.bytes, TotalBytes: r.opts.TotalBytes, TextBytes: r.text.off, Items: r.mark.Items}
 }
 
-// Report returns what was met so far. Its slices are not to be changed.
+// Report returns a summary of what r has read so far. The caller must not modify its slices.
 func (r *Reader) Report() Report {
 	report := r.report
 	report.Notes, report.Warnings = r.log.Append(slices.Clip(report.Notes), r.doubts.warnings(slices.Clip(report.Warnings), r.mark.Items))
@@ -272,10 +284,11 @@ func (r *Reader) Report() Report {
 	return report
 }
 
-// Form returns what the file is.
+// Format returns the file's format.
 func (r *Reader) Form() Form { return r.form }
 
-// Close gives the memory of the decompressor back; the given io.Reader stays open. It may be called again.
+// Close releases the decompressor's memory. It does not close the underlying reader, and is
+// idempotent.
 func (r *Reader) Close() error {
 	r.plain.close()
 	r.plain.close = func() {}

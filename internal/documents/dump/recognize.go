@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// refuseNative names the files that other databases write only for themselves, and says how to get one that can be read.
+// rejectNativeFormats returns a *FormatError if the file is in an internal format of another
+// database. The error explains how to get a readable export.
 func refuseNative(t *text) error {
 	const export = "export each collection with mongoexport"
 	b := t.see(10)
@@ -23,7 +24,8 @@ func refuseNative(t *text) error {
 	return nil
 }
 
-// jsonDecoder returns the decoder for JSON of r.form, or for the list of documents inside of it.
+// jsonDecoder returns the decoder for a JSON file of r.format, or for the list of documents nested
+// in it.
 func (r *Reader) jsonDecoder() decoder {
 	t, o := r.text, &r.opts
 	if o.Path != "" {
@@ -45,25 +47,27 @@ func (r *Reader) jsonDecoder() decoder {
 			o.Path = "hits.hits"
 			return r.jsonDecoder()
 		}
-		action, _ := jsondoc.Parse(first) // what does not parse has no verb
+		action, _ := jsondoc.Parse(first) // invalid JSON yields no verb
 		if verb, _ := foreign.BulkAction(action.Root()); verb != "" {
 			return &bulkDecoder{linesDecoder{text: t, limit: o.ItemBytesMax}}
 		}
 	}
-	if r.form == Lines && r.report.Origin != PostgreSQL { // a column of the type json keeps its line breaks
+	if r.form == Lines && r.report.Origin != PostgreSQL { // a PostgreSQL column of type json keeps its line breaks
 		return &linesDecoder{text: t, limit: o.ItemBytesMax}
 	}
 	if hasPrefix(bytes.TrimLeft(rest, blanks+","), []byte("{")) {
 		r.form = Lines
 	}
-	return &sequenceDecoder{text: t, limit: o.ItemBytesMax, taken: r.form == Lines && len(b) == 0} // a table may have no rows
+	// a table may have no rows
+	return &sequenceDecoder{text: t, limit: o.ItemBytesMax, taken: r.form == Lines && len(b) == 0}
 }
 
 var dialects = map[Origin]foreign.Dialect{
 	MongoDB: foreign.Mongo, CouchDB: foreign.Couch, DynamoDB: foreign.Dynamo, PostgreSQL: foreign.Postgres, Elasticsearch: foreign.Elastic,
 }
 
-// recognize is called before the first document of JSON. It finds the origin, unless that is known, and with it the conversion.
+// recognize is called before the first document of a JSON file. It detects the origin, unless that
+// is known, and sets up the conversion.
 func (r *Reader) recognize() {
 	if r.report.Origin == AnyOrigin {
 		r.report.Origin = originOf(sampleOf(head(r.text)))
@@ -79,7 +83,9 @@ func (r *Reader) recognize() {
 	r.doubts.watching = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == unwrapped
 }
 
-// tableConverter gives rows their IDs as if they were JSON. It is nil unless the user has named keys or the origin: cells only hint at PostgreSQL.
+// tableConverter returns the converter that assigns IDs to CSV rows, as for JSON. It returns nil
+// unless the user has set the keys or the origin, because cells alone are only a hint that
+// PostgreSQL wrote the file.
 func (r *Reader) tableConverter() *foreign.Converter {
 	c := &foreign.Converter{Dialect: foreign.Plain, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
 	switch {
@@ -107,7 +113,8 @@ func originOf(sample []jsondoc.Value) Origin {
 	return PlainJSON
 }
 
-// isOwn reports whether a document comes from Rookery, or from a client of its protocol.
+// hasMetadata reports whether a document has @metadata, which means that it comes from Rookery or
+// from a client of its protocol.
 func isOwn(doc jsondoc.Value) bool {
 	_, ok := doc.Field(metadataName)
 	return ok

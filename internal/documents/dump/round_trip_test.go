@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// thing is an item as tests compare it.
+// testItem is an item in a form that tests can compare.
 type thing struct {
 	Kind dump.Kind
 	Text string
@@ -42,7 +42,8 @@ func open(t testing.TB, file io.Reader, opts dump.ReadOptions) *dump.Reader {
 	return r
 }
 
-// rest takes all items that are left, and returns the error behind them: nil at a proper end.
+// readRest reads all remaining items, and returns them with the final error, which is nil at a
+// proper end.
 func rest(r *dump.Reader) ([]thing, error) {
 	var things []thing
 	for {
@@ -62,7 +63,7 @@ func read(t testing.TB, file string, opts dump.ReadOptions) ([]thing, error) {
 	return rest(open(t, strings.NewReader(file), opts))
 }
 
-// drawName makes names that are hard on columns and quotes.
+// drawName generates names that stress column paths and quoting.
 var drawName = rapid.OneOf(
 	rapid.StringMatching(`[a-c]{1,2}`),
 	rapid.SampledFrom([]string{"", "@id", "@x", "a.b", "'", "it's", " a", "a,b", "x;y", "\"", "é", "a\nb", "𝄞"}),
@@ -103,7 +104,7 @@ func drawDocument(t *rapid.T) string {
 	return string(doc.Text())
 }
 
-// reader wraps file in one of several ways to hand out its bytes.
+// drawReader returns a reader of file that delivers the bytes in one of several patterns.
 func drawReader(t *rapid.T, file []byte) io.Reader {
 	r := io.Reader(bytes.NewReader(file))
 	switch rapid.IntRange(0, 3).Draw(t, "pieces") {
@@ -163,7 +164,7 @@ func check(t interface{ Fatal(...any) }, err error) {
 	}
 }
 
-// resumes reads a file in two parts, with a new Reader for the second.
+// checkResume reads a file in two parts, and resumes with a new Reader for the second part.
 func resumes(t *rapid.T, file []byte, want []thing) {
 	n := rapid.IntRange(0, len(want)).Draw(t, "first part")
 	first, err := dump.Open(bytes.NewReader(file), dump.ReadOptions{})
@@ -244,7 +245,7 @@ func TestCSV_RoundTrip(t *testing.T) {
 	})
 }
 
-// sorted returns the things with their properties in alphabetical order and numbers as written.
+// sorted returns the items with their properties in alphabetical order. Numbers keep their text.
 func sorted(t *rapid.T, things []thing) []thing {
 	var out []thing
 	for _, x := range things {

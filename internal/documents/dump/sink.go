@@ -15,15 +15,15 @@ type compressor interface {
 	Close() error
 }
 
-// sink collects text, compresses it and writes it out. Its first error stays.
+// sink buffers text, compresses it and writes it out. Its first error is sticky.
 type sink struct {
 	block []byte
 	to    compressor
-	bytes int64 // of text, compressed or waiting
+	bytes int64 // bytes of text passed to the compressor
 	err   error
 }
 
-// newSink compresses as c says; AnyCompression is gzip.
+// newSink returns a sink with compression c. AnyCompression means gzip.
 func newSink(w io.Writer, c Compression) *sink {
 	s := &sink{}
 	switch c {
@@ -36,13 +36,14 @@ func newSink(w io.Writer, c Compression) *sink {
 	return s
 }
 
-// plainCompressor compresses nothing.
+// plainCompressor passes text through unchanged.
 type plainCompressor struct{ io.Writer }
 
 func (plainCompressor) Flush() error { return nil }
 func (plainCompressor) Close() error { return nil }
 
-// wrote is called behind each item, and passes on what has come together.
+// drainIfFull is called after each item. It drains the buffer once that holds writeBytes, and
+// returns the sticky error.
 func (s *sink) wrote() error {
 	if len(s.block) >= writeBytes {
 		s.drain()
@@ -57,11 +58,11 @@ func (s *sink) drain() {
 		s.err = writing(s.err)
 	}
 	if s.block = s.block[:0]; cap(s.block) > keptBytesMax {
-		s.block = nil // one huge item must not hold memory for good
+		s.block = nil // release the memory of a huge item
 	}
 }
 
-// flush passes on all there is, so that whoever reads the file sees every item added.
+// flush writes all buffered data, so that a reader of the file sees every item that was added.
 func (s *sink) flush() error {
 	s.drain()
 	if s.err == nil {
@@ -70,7 +71,7 @@ func (s *sink) flush() error {
 	return s.err
 }
 
-// close ends the compressed data. Behind it, the error is *ClosedError.
+// close finishes the compressed stream. Afterwards, the sticky error is a *ClosedError.
 func (s *sink) close() error {
 	if errors.Is(s.err, errClosed) {
 		return nil

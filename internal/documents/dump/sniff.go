@@ -2,20 +2,22 @@ package dump
 
 import "bytes"
 
-// byteOrderMark is what some programs put before UTF-8.
+// byteOrderMark is the UTF-8 byte order mark, which some programs write.
 var byteOrderMark = []byte{0xEF, 0xBB, 0xBF}
 
-// hintForm is what to do when the first bytes do not tell.
+// hintFormat is the hint for a file whose format is not recognized.
 const hintForm = "dumps, JSON and CSV are read, plain or compressed with gzip or zstd"
 
-// sniff tells the form by the first bytes:
+// sniff detects the format from the first bytes:
 //
-//   - [ begins an array of documents;
-//   - { begins a dump if the first member is BuildVersion; else JSON lines if the first value ends on its line, or a line
-//     longer than sniffBytes begins with it; else objects in a row, with or without line breaks;
-//   - other text is CSV.
+//   - [ starts an array of documents.
+//   - { starts a dump if the first member is BuildVersion. Otherwise it starts JSON Lines if the
+//     first value ends on its line, or that line is longer than sniffBytes. Otherwise it starts a
+//     sequence of objects, with or without line breaks.
+//   - Any other text is CSV.
 //
-// It consumes nothing but white space in front; of CSV only lines of it, as the first column may have no name.
+// sniff consumes only leading white space. For CSV it consumes only whole blank lines, because the
+// first column may have no name.
 func sniff(t *text) (Form, error) {
 	blank := t.blank(sniffBytes)
 	if len(t.seen()) > blank && t.seen()[blank] != '[' && t.seen()[blank] != '{' {
@@ -38,7 +40,7 @@ func sniff(t *text) (Form, error) {
 	return CSV, sniffText(t)
 }
 
-// sniffObject tells the forms that begin with an object.
+// sniffObject distinguishes the formats that start with an object.
 func sniffObject(t *text) Form {
 	b := t.see(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
@@ -57,10 +59,11 @@ func beginsDump(b []byte) bool {
 	return hasPrefix(b, []byte("{")) && hasPrefix(bytes.TrimLeft(b[1:], blanks), []byte(`"`+buildVersion+`"`))
 }
 
-// delimiters are what separates cells, the likelier first.
+// delimiters lists the cell delimiters that can be detected, the most likely first.
 var delimiters = []byte{',', ';', '\t', '|'}
 
-// checkDelimiter refuses what cannot separate cells; 0 stands for a delimiter that is yet to be found.
+// checkDelimiter returns an error if c cannot be a delimiter. It accepts 0, which means that the
+// delimiter will be detected.
 func checkDelimiter(c byte) error {
 	if c == '"' || c == '\n' || c == '\r' || c >= 0x80 {
 		return &OptionError{Option: "Delimiter", Msg: "an ASCII character other than a quote or a line's end is needed"}

@@ -7,13 +7,15 @@ import (
 	"unicode/utf8"
 )
 
-// spreadsheetDigits is the precision of a spreadsheet's numbers: it replaces further digits by zeros.
+// spreadsheetDigits is the precision of numbers in a spreadsheet, which replaces further digits
+// with zeros.
 const spreadsheetDigits = 15
 
-// spreadsheetStyle writes cells as the spreadsheets of one region read them.
+// spreadsheetStyle formats cells for the spreadsheets of one locale.
 type spreadsheetStyle struct{ delimiter, decimal byte }
 
-// newSpreadsheetStyle completes one mark from the other: where the decimal mark is a comma, spreadsheets expect semicolons.
+// newSpreadsheetStyle derives a missing delimiter or decimal separator from the other one: in
+// locales with a decimal comma, spreadsheets expect semicolons.
 func newSpreadsheetStyle(delimiter, decimal byte) (spreadsheetStyle, error) {
 	s := spreadsheetStyle{',', '.'}
 	if delimiter == ';' || decimal == ',' {
@@ -31,15 +33,16 @@ func newSpreadsheetStyle(delimiter, decimal byte) (spreadsheetStyle, error) {
 	return s, checkDelimiter(s.delimiter)
 }
 
-// converted matches the texts of which a spreadsheet makes a number, a date, a time or a boolean: 01234, 1E5, 3/4, 10:30, (5), 2-Mar, SEPT2, true.
+// autoConverted matches the texts that a spreadsheet converts to a number, date, time or boolean:
+// 01234, 1E5, 3/4, 10:30, (5), 2-Mar, SEPT2, true.
 var converted = regexp.MustCompile(`^(?i:[$€£(.]? ?\d[\d .,:/-]*(?:e[+-]?\d+|[%)€]| ?[ap]m)?|(?:\d+[ ./-]*)?` + month + `[ ./-]*\d+|\d+[ ./-]*` + month + `|true|false)$`)
 
 const month = `(?:jan|feb|mar|march|apr|april|may|jun|june|jul|july|aug|sep|sept|oct|nov|dec)`
 
-// isoDate matches the dates that every spreadsheet reads as they are meant.
+// isoDate matches the dates that every spreadsheet reads correctly.
 var isoDate = regexp.MustCompile(`^\d{4}-(?:0[1-9]|1[0-2])-[0-3]\d(?: \d\d:\d\d(?::\d\d)?)?$`)
 
-// appendText appends a cell that a spreadsheet shows as this text.
+// appendText appends a cell that a spreadsheet displays as text, unchanged.
 func (s spreadsheetStyle) appendText(dst, text []byte) []byte {
 	if !utf8.Valid(text) {
 		text = bytes.ToValidUTF8(text, []byte("\ufffd"))
@@ -53,8 +56,10 @@ func (s spreadsheetStyle) appendText(dst, text []byte) []byte {
 	return s.appendField(dst, text)
 }
 
-// startsFormula reports whether a spreadsheet may evaluate a text. Some trim a cell first, and some take the full-width signs for the usual ones. Apostrophes in front count too,
-// so that removing one always gives the text back.
+// startsFormula reports whether a spreadsheet might evaluate text as a formula. Some spreadsheets
+// trim a cell first, and some accept the full-width signs. Leading apostrophes are ignored, so that
+// an already guarded text is guarded again, and removing one apostrophe always restores the
+// original.
 func startsFormula(text []byte) bool {
 	text = bytes.TrimLeft(text, "'")
 	if len(text) > 0 && (text[0] == '\t' || text[0] == '\r') {
@@ -69,14 +74,15 @@ func startsFormula(text []byte) bool {
 }
 
 func isConverted(text []byte) bool {
-	const longest = 255 // of a text in a formula
+	const longest = 255 // maximum length of a string in a formula
 	if len(text) > longest || len(text) > len("false") && !bytes.ContainsAny(text, "0123456789") {
 		return false
 	}
 	return converted.Match(bytes.Trim(text, " ")) && !isoDate.Match(text)
 }
 
-// appendConstant appends ="text", the one way to keep a spreadsheet from converting a text without showing an apostrophe. The text has no quotes, so it is no more than a constant.
+// appendConstant appends ="text", which is the only way to keep a spreadsheet from converting a
+// text without showing an apostrophe. text contains no quotes, so the formula is only a constant.
 func (s spreadsheetStyle) appendConstant(dst, text []byte) []byte {
 	if bytes.IndexByte(text, s.delimiter) >= 0 {
 		return s.appendField(dst, append(append([]byte(`="`), text...), '"'))
@@ -84,7 +90,8 @@ func (s spreadsheetStyle) appendConstant(dst, text []byte) []byte {
 	return append(append(append(dst, `="`...), text...), '"')
 }
 
-// appendNumber appends a number of JSON. A whole number that a spreadsheet would round is an identifier more often than an amount, and stays exact as a text.
+// appendNumber appends a JSON number. An integer that a spreadsheet would round is more likely an
+// identifier than an amount, so it is written as text to keep it exact.
 func (s spreadsheetStyle) appendNumber(dst, number []byte) []byte {
 	if digits := bytes.TrimPrefix(number, []byte{'-'}); len(digits) > spreadsheetDigits && !bytes.ContainsAny(digits, ".eE") {
 		return s.appendConstant(dst, number)
@@ -98,7 +105,8 @@ func (s spreadsheetStyle) appendNumber(dst, number []byte) []byte {
 	return append(dst, number...)
 }
 
-// appendField appends a cell, in quotes if it has any of the usual delimiters: a spreadsheet may split at several.
+// appendField appends a cell, and quotes it if it contains any common delimiter, because a
+// spreadsheet may split at several.
 func (s spreadsheetStyle) appendField(dst, cell []byte) []byte {
 	if bytes.IndexByte(cell, s.delimiter) < 0 && !bytes.ContainsAny(cell, ",;\t|\"\r\n") {
 		return append(dst, cell...)

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// spreadsheetOf returns the file for documents, with the given columns or else all.
+// spreadsheetOf returns the spreadsheet CSV for the documents, with the named columns, or with all
+// columns if names is nil.
 func spreadsheetOf(t testing.TB, opts dump.SpreadsheetOptions, names []string, texts ...string) string {
 	t.Helper()
 	columns, err := dump.ColumnsOf(names...)
@@ -54,7 +55,7 @@ func TestSpreadsheet_Cells(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", value, got, want)
 		}
 	}
-	// What needs nothing.
+	// Values that need no protection.
 	f(`"Köln"`, `Köln`)
 	f(`"12 Main Street"`, `12 Main Street`)
 	f(`"orders/1-A"`, `orders/1-A`)
@@ -81,7 +82,7 @@ func TestSpreadsheet_Cells(t *testing.T) {
 	f(`"＝1"`, `'＝1`)
 	f(`"'=1"`, `''=1`)
 	f(`"'t Hooft"`, `'t Hooft`)
-	// What would be converted.
+	// Values that a spreadsheet would convert.
 	for _, code := range []string{"01234", "50667", "1E5", "3/4", "10:30", "1.10", "01/02/2024", "(5)", "12%", "2-Mar", "SEPT2", "true", " 7"} {
 		f(`"`+code+`"`, `="`+code+`"`)
 	}
@@ -105,7 +106,8 @@ func TestSpreadsheet_Rows(t *testing.T) {
 	}
 }
 
-// Whatever a text is, it takes one cell, which is no formula but a constant, and from which the text can be read.
+// Any text takes exactly one cell, is never evaluated except as a constant, and can be recovered
+// from that cell.
 func FuzzSpreadsheet_TextStaysText(f *testing.F) {
 	for _, text := range []string{"=1", "1\"&A1&\"", "x,=1", "\n@a", "007", "1,5", "''-", "\u200b=1"} {
 		f.Add(text)

@@ -14,25 +14,28 @@ type RowWriter interface {
 	Close() error
 }
 
-// SpreadsheetWriter writes documents as CSV that a spreadsheet shows right when it is opened with a double click: no cell runs as a formula, and codes keep their digits.
-// Unlike a CSVWriter it gives up some differences, such as that between null, an empty string and a missing property.
+// SpreadsheetWriter writes documents as CSV that a spreadsheet displays correctly when the file is
+// simply opened: no cell is evaluated as a formula, and codes keep their digits. Unlike CSVWriter,
+// it loses some distinctions, such as between null, an empty string and a missing property.
 type SpreadsheetWriter struct {
 	out     *sink
 	columns *Columns
 	style   spreadsheetStyle
-	cells   [][]byte // of the row in hand, as they stand in the file
+	cells   [][]byte // cells of the current row, already escaped
 	text    []byte
 }
 
-// SpreadsheetOptions say how CSV for a spreadsheet is written.
+// SpreadsheetOptions configures a SpreadsheetWriter.
 type SpreadsheetOptions struct {
-	Columns     *Columns    // one at least; not to be changed any more
-	Delimiter   byte        // 0 is a semicolon with a decimal comma, else a comma
-	Decimal     byte        // a comma or a point; 0 is a comma with semicolons as delimiters, else a point
-	Compression Compression // AnyCompression is Plain
+	Columns   *Columns // at least one; must not be modified afterwards
+	Delimiter byte     // 0 means a semicolon if Decimal is a comma, and otherwise a comma
+	// a comma or a point; 0 means a comma if Delimiter is a semicolon, and otherwise a point
+	Decimal     byte
+	Compression Compression // AnyCompression means Plain
 }
 
-// NewSpreadsheetWriter begins a file with its header. The error is an *OptionError.
+// NewSpreadsheetWriter returns a writer that starts with the header row. The error is an
+// *OptionError.
 func NewSpreadsheetWriter(w io.Writer, opts SpreadsheetOptions) (*SpreadsheetWriter, error) {
 	style, err := newSpreadsheetStyle(opts.Delimiter, opts.Decimal)
 	if err != nil {
@@ -48,12 +51,14 @@ func NewSpreadsheetWriter(w io.Writer, opts SpreadsheetOptions) (*SpreadsheetWri
 	for _, name := range opts.Columns.Names() {
 		s.cells = append(s.cells, style.appendText(nil, []byte(withoutQuotes(name))))
 	}
-	s.out.block = append(s.out.block, "\ufeff"...) // without it, Excel reads the code page of the system
+	// without a byte order mark, Excel assumes the system's code page
+	s.out.block = append(s.out.block, "\ufeff"...)
 	s.appendRow()
 	return s, nil
 }
 
-// withoutQuotes returns a column as people write it, if a reader takes that for the same field: No. for 'No.'.
+// withoutQuotes removes the single quotes from a column name if a reader maps the result to the
+// same field. For example, 'No.' is written as No. instead.
 func withoutQuotes(column string) string {
 	path, err := parseColumn(column)
 	if err != nil || len(path) != 1 || path[0] != strings.TrimSpace(path[0]) || strings.HasPrefix(path[0], "'") {
@@ -65,7 +70,8 @@ func withoutQuotes(column string) string {
 	return path[0]
 }
 
-// Add adds a document, as clients load it. The error is that of the file, and stays; *ClosedError behind Close.
+// Add writes a document, given in the form that clients load. Write errors are sticky. After Close,
+// Add returns a *ClosedError.
 func (s *SpreadsheetWriter) Add(doc jsondoc.Doc) error {
 	if s.out.err != nil {
 		return s.out.err
@@ -78,7 +84,8 @@ func (s *SpreadsheetWriter) Add(doc jsondoc.Doc) error {
 	return s.out.wrote()
 }
 
-// fill puts the values of v into their cells. An object that has a column of its own goes there as JSON.
+// fill puts the values of v into their cells. An object that has its own column is written there as
+// JSON.
 func (s *SpreadsheetWriter) fill(v jsondoc.Value, path []string) {
 	for name, value := range v.Fields() {
 		below := append(path, name)
@@ -119,10 +126,10 @@ func (s *SpreadsheetWriter) appendRow() {
 	s.out.block = append(s.out.block, '\r', '\n')
 }
 
-// Close ends the file; the given io.Writer stays open. It may be called again.
+// Close finishes the file. It does not close the underlying writer, and is idempotent.
 func (s *SpreadsheetWriter) Close() error { return s.out.close() }
 
-// WithoutMetadata returns the columns that people want in a table: of the metadata, only the ID and the collection.
+// WithoutMetadata returns columns without the metadata columns, except for @id and @collection.
 func WithoutMetadata(columns []string) []string {
 	return slices.DeleteFunc(slices.Clone(columns), func(name string) bool { return strings.HasPrefix(name, metadataName) })
 }

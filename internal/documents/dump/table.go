@@ -7,25 +7,25 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// ColumnType says what the cells of a column become.
+// ColumnType is the type to which the cells of a CSV column are converted.
 type ColumnType uint8
 
-// The types of columns. In all of them, an empty cell leaves its field out.
+// The column types. For all of them, an empty cell omits its field.
 const (
-	AutoType ColumnType = iota // the first rows tell
-	Text                       // a string, as it stands in the file
+	AutoType ColumnType = iota // inferred from the first rows
+	Text                       // a string, exactly as in the file
 	Number
 	Boolean
 	Date  // a string in ISO 8601
 	JSON  // any value, written as JSON
-	Mixed // each cell for itself: JSON if it is JSON, else a string
-	Skip  // the column is left out
+	Mixed // each cell individually: JSON if it is valid JSON, otherwise a string
+	Skip  // the column is not imported
 	List  // an array as PostgreSQL writes it: {1,2,3}
 )
 
 var columnTypeNames = [...]string{"auto", "text", "number", "boolean", "date", "json", "mixed", "skip", "array"}
 
-// String returns the name that ParseColumnType reads.
+// String returns the name that ParseColumnType accepts.
 func (t ColumnType) String() string {
 	if int(t) < len(columnTypeNames) {
 		return columnTypeNames[t]
@@ -33,16 +33,17 @@ func (t ColumnType) String() string {
 	return "unknown"
 }
 
-// MarshalText returns the name.
+// MarshalText returns the same name as String.
 func (t ColumnType) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
-// UnmarshalText reads a name, as ParseColumnType does.
+// UnmarshalText parses a name, as ParseColumnType does.
 func (t *ColumnType) UnmarshalText(name []byte) (err error) {
 	*t, err = ParseColumnType(string(name))
 	return err
 }
 
-// ParseColumnType returns the type of that name, in any case. The error is an *OptionError.
+// ParseColumnType returns the type with the given case-insensitive name. The error is an
+// *OptionError.
 func ParseColumnType(name string) (ColumnType, error) {
 	for t, known := range columnTypeNames {
 		if strings.EqualFold(name, known) {
@@ -57,38 +58,43 @@ func ParseColumnType(name string) (ColumnType, error) {
 	}
 }
 
-// ColumnOption is what the user says about a column. Several may speak of the same one.
+// ColumnOption overrides the name or type of a CSV column. Several options may refer to the same
+// column.
 type ColumnOption struct {
 	Header string     // as in the file, or "#3" for the third column
-	Name   string     // the field, as a path; "" keeps the one that the header names
-	Type   ColumnType // AutoType leaves it to the rows
+	Name   string     // path of the field; "" keeps the path from the header
+	Type   ColumnType // AutoType infers the type from the rows
 }
 
-// Column is how a column is read, and what its cells were so far.
+// Column reports how a CSV column is being read, with statistics about its cells so far.
 type Column struct {
-	Header    string // as in the file, or "#3" if it has none or an earlier column has the same: what ColumnOption.Header takes
-	Name      string // the field, as a path
-	Type      ColumnType
-	Reason    string     // why it has that type, for people; empty if that is obvious
-	Samples   []string   // its first different cells
-	Empty     int64      // cells without a value
-	Misfits   int64      // cells that do not fit a detected type, and were kept as strings
-	Suggested ColumnType // by all rows read so far; differs from Type if there are misfits, or the first rows had no values
+	// as in the file, or like "#3" if that is empty or repeats an earlier header; valid for
+	// ColumnOption.Header
+	Header  string
+	Name    string // path of the field
+	Type    ColumnType
+	Reason  string   // why the column has this type, for users; empty if that is obvious
+	Samples []string // the first distinct cells
+	Empty   int64    // number of cells without a value
+	Misfits int64    // number of cells that did not fit an inferred type, and were kept as strings
+	// the type that fits all rows so far; differs from Type if there are misfits, or if the first
+	// rows had no values
+	Suggested ColumnType
 }
 
-// TableInfo is how a CSV file is written, as detected or given.
+// TableInfo describes the layout of a CSV file, as detected or given.
 type TableInfo struct {
 	Delimiter  string
-	Decimal    string // "." or ","; empty if no number has told
+	Decimal    string // "." or ","; empty if no number has revealed it
 	Encoding   string
 	HeaderLine int    // from 1; -1 if there is no header
-	DateOrder  string // "dmy" or "mdy"; empty if no date has told
+	DateOrder  string // "dmy" or "mdy"; empty if no date has revealed it
 }
 
-// dateOrders are the values of ReadOptions.DateOrder.
+// dateOrders maps the valid values of ReadOptions.DateOrder to cell kinds.
 var dateOrders = map[string]cell.Kinds{"": 0, "dmy": cell.DayFirst, "mdy": cell.MonthFirst}
 
-// checkTable refuses options for CSV that fit no file.
+// checkTable rejects CSV options that are invalid for any file.
 func (o *ReadOptions) checkTable() error {
 	if d := o.Decimal; d != 0 && d != '.' && d != ',' {
 		return &OptionError{Option: "Decimal", Msg: "the decimal mark is a comma or a point"}

@@ -20,7 +20,8 @@ func typed(header string, typ dump.ColumnType) options {
 	return options{Columns: []dump.ColumnOption{{Header: header, Type: typ}}}
 }
 
-// readTable returns the documents of a file, joined by spaces, and the report. An error takes the place of what was not read.
+// readTable returns the documents of a file joined by spaces, followed by the error if there is
+// one, and the report.
 func readTable(t *testing.T, file string, opts options) (string, dump.Report) {
 	t.Helper()
 	r := open(t, strings.NewReader(file), opts)
@@ -35,7 +36,8 @@ func readTable(t *testing.T, file string, opts options) (string, dump.Report) {
 	return strings.Join(texts, " "), r.Report()
 }
 
-// wantTable checks the documents of a file, and that there is one warning with the given text, or none.
+// wantTable checks the documents of a file. It expects exactly one warning that contains the given
+// text, or none if that is empty.
 func wantTable(t *testing.T, file string, opts options, want, warning string) dump.Report {
 	t.Helper()
 	got, report := readTable(t, file, opts)
@@ -48,7 +50,8 @@ func wantTable(t *testing.T, file string, opts options, want, warning string) du
 	return report
 }
 
-// wantColumn checks the values of a file with one column of interest. Cells and values are separated by |.
+// wantColumn checks the values of a file with one column of interest. Cells and values are
+// separated by |.
 func wantColumn(t *testing.T, delimiter, cells string, opts options, values, warning string) {
 	t.Helper()
 	file := "a" + delimiter + "b\n" + strings.ReplaceAll(cells, "|", delimiter+"\n") + delimiter + "\n"
@@ -77,7 +80,7 @@ func TestTable_TypesAreOfColumns(t *testing.T) {
 	f(`{name}|{x}`, `"{name}"|"{x}"`, "")
 	f(`m|f`, `"m"|"f"`, "")
 	f(`2024-01-31|2024-01-31T10:00:00+02:00`, `"2024-01-31"|"2024-01-31T10:00:00+02:00"`, "")
-	// what may be meant as something else stays text, with a warning
+	// Cells that may be meant as another type remain text, with a warning.
 	f(`"1,500"|7`, `"1,500"|"7"`, `values such as "1,500" were imported as text (2); if they are numbers, set the decimal separator`)
 	f(`$5|(3.50)`, `"$5"|"(3.50)"`, "set the column's type to number")
 	f(`1|n/a|2`, `"1"|"n/a"|"2"`, `"n/a" in line 3 is not a number (1 of 3 cells)`)
@@ -203,7 +206,8 @@ func TestTable_Headers(t *testing.T) {
 	f("p[1],p[2],Size[1],Sales[2024],Area [0]\n1,2,3,4,5\n", `{"p":[1,2],"Size[1]":3,"Sales[2024]":4,"Area [0]":5}`)
 	f("@id,@collection,a[0]\nx,X,1\n", `{"@metadata":{"@id":"x","@collection":"X"},"a[0]":1}`)
 	wantTable(t, "a,a,a_2\n1,2,3\n", options{}, `{"a":1,"a_3":2,"a_2":3}`, "column #2 was imported as a_3")
-	if _, report := readTable(t, "a,,b,\n1,,2,\n", options{}); len(report.Columns) != 3 || len(report.Notes) != 0 { // callers number them
+	// callers refer to columns by number
+	if _, report := readTable(t, "a,,b,\n1,,2,\n", options{}); len(report.Columns) != 3 || len(report.Notes) != 0 {
 		t.Errorf("got %+v and %q", report.Columns, report.Notes)
 	}
 	opts := options{Columns: []dump.ColumnOption{{Header: "k", Name: "@id"}, {Header: "#3", Name: "x.y"}, {Header: "#3", Type: dump.Text}, {Header: "s", Type: dump.Skip}}}
@@ -252,7 +256,7 @@ func TestTable_FromTheExportForSpreadsheets(t *testing.T) {
 	}
 }
 
-// lateFile has two rows after those that decide the types.
+// lateFile returns a file with two rows after the sample from which the types are inferred.
 func lateFile() (file string, firstRows int) {
 	const rows = 32
 	return "n,e,pad\n" + strings.Repeat("1,,"+strings.Repeat("x", 100<<10)+"\n", rows) + "007,5,\n2,05,\n", rows
@@ -270,7 +274,7 @@ func TestTable_LateCellsAreKept(t *testing.T) {
 		t.Errorf("got %q", w)
 	}
 
-	// A reader that resumes decides the same types.
+	// A resumed reader infers the same types.
 	first := open(t, strings.NewReader(file), opts)
 	for range firstRows {
 		_, err := first.Next()
@@ -283,7 +287,8 @@ func TestTable_LateCellsAreKept(t *testing.T) {
 	}
 }
 
-// Types from the few rows before a broken connection could differ from those of the second attempt.
+// Types inferred from the few rows before a broken connection could differ from the types that a
+// retry infers.
 func TestTable_NoRowsFromACutSample(t *testing.T) {
 	broken := errors.New("broken")
 	got, err := rest(open(t, io.MultiReader(strings.NewReader("a\n50667\n"), iotest.ErrReader(broken)), options{}))
@@ -292,7 +297,8 @@ func TestTable_NoRowsFromACutSample(t *testing.T) {
 	}
 }
 
-// With any types, a row becomes a document or is refused for a reason of its own: the JSON that is made of it is never wrong.
+// With any column types, a row either becomes a document or is rejected with a *RowError. The
+// generated JSON is never invalid.
 func FuzzTable(f *testing.F) {
 	for i, seed := range []string{
 		"a,b[0].c,b[1].c\n1.5,\"{1,2}\",t\n007,{},f\n", "Title;;\n\na;b;a\n1,5;31.01.2024 10:00;=\"01\"\n2;;\nTotal;3,5;\n", "1\t\\N\ta\\nb\n2\tt\t\n\\.\n",

@@ -6,18 +6,19 @@ import (
 	"io"
 )
 
-// text is the window through which a decoder sees the uncompressed text, and knows where in it it is.
+// window is a growable buffer through which a decoder reads the uncompressed text. It also tracks
+// the current position.
 //
-// What is seen begins at the first byte that is not consumed. more makes it longer at its end, and may move it in memory:
-// slices of it are valid until the next call of more or advance.
+// The buffered bytes start at the first unconsumed byte. fill extends them, and may move them in
+// memory, so slices of the buffer are valid only until the next call to fill or advance.
 type text struct {
 	in      io.Reader
 	buf     []byte
-	r, w    int   // buf[r:w] is seen
-	off     int64 // of buf[r] in the text
-	line    int64 // of buf[r], from 1
-	lineOff int64 // where that line begins
-	end     error // why in gives no more: io.EOF or a fault
+	r, w    int   // buf[r:w] is buffered and not yet consumed
+	off     int64 // offset of buf[r] in the text
+	line    int64 // line of buf[r], from 1
+	lineOff int64 // offset of the start of that line
+	end     error // why in has no more data: io.EOF or a read error
 
 	encoding textEncoding
 }
@@ -26,10 +27,11 @@ func newText(in io.Reader) *text {
 	return &text{in: in, buf: make([]byte, windowBytes), line: 1}
 }
 
-// seen returns the bytes that are there without reading.
+// buffered returns the bytes that are available without reading.
 func (t *text) seen() []byte { return t.buf[t.r:t.w] }
 
-// more reads on, by one byte or more. It reports false when there is nothing more, and then end says why.
+// fill reads at least one more byte. It returns false if there is no more data, and t.end then has
+// the reason.
 func (t *text) more() bool {
 	if t.end != nil {
 		return false
@@ -49,14 +51,15 @@ func (t *text) more() bool {
 	return false
 }
 
-// emptyReadsMax is how often a reader may give nothing and no error, as in package bufio.
+// emptyReadsMax limits consecutive reads that return neither data nor an error, as in package
+// bufio.
 const emptyReadsMax = 100
 
 func (t *text) makeRoom() {
 	if t.w < len(t.buf) {
 		return
 	}
-	if t.r >= len(t.buf)/2 { // then moving costs no more than it gives
+	if t.r >= len(t.buf)/2 { // moving the data frees at least as many bytes as it copies
 		t.w = copy(t.buf, t.seen())
 		t.r = 0
 		return
@@ -66,7 +69,7 @@ func (t *text) makeRoom() {
 	t.buf, t.r = grown, 0
 }
 
-// advance consumes the first n bytes that are seen. It gives memory back that only a huge item needed.
+// advance consumes the first n buffered bytes. It shrinks a buffer that has grown for a huge item.
 func (t *text) advance(n int) {
 	b := t.buf[t.r : t.r+n]
 	if lines := bytes.Count(b, newline); lines > 0 {
@@ -86,10 +89,10 @@ func (t *text) advance(n int) {
 
 var newline = []byte{'\n'}
 
-// at returns the position of the i-th byte that is seen.
+// position returns the position of the i-th buffered byte.
 func (t *text) at(i int) Position { return t.within(t.seen()[:i]) }
 
-// within returns the position behind passed, which are the first bytes that are seen.
+// positionAfter returns the position after prefix, which must be a prefix of the buffered bytes.
 func (t *text) within(passed []byte) Position {
 	p := Position{Off: t.off + int64(len(passed)), Line: t.line}
 	start := t.lineOff
@@ -101,7 +104,8 @@ func (t *text) within(passed []byte) Position {
 	return p
 }
 
-// blank returns how many bytes of white space come next, at most about most, and consumes nothing.
+// leadingSpace returns the number of white space bytes that come next, without consuming them. It
+// stops reading once it has found limit of them.
 func (t *text) blank(most int) (n int) {
 	for {
 		for n < len(t.seen()) && isBlank(t.seen()[n]) {
@@ -115,7 +119,8 @@ func (t *text) blank(most int) (n int) {
 
 func isBlank(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' }
 
-// peek returns the next byte that is no white space of JSON, and consumes what is before it. ok is false at the end.
+// peek consumes JSON white space, and returns the byte after it without consuming that. ok is false
+// at the end of the text.
 func (t *text) peek() (c byte, ok bool) {
 	for {
 		for i, c := range t.seen() {
@@ -131,14 +136,15 @@ func (t *text) peek() (c byte, ok bool) {
 	}
 }
 
-// see makes sure that n bytes are seen, or all that there are.
+// lookAhead reads until at least n bytes are buffered or the input ends, and returns all buffered
+// bytes.
 func (t *text) see(n int) []byte {
 	for t.w-t.r < n && t.more() {
 	}
 	return t.seen()
 }
 
-// ended returns nil when the text ended as it should, with nothing behind: else the fault of its input.
+// readError returns the error that ended the input, or nil if the input has not failed.
 func (t *text) ended() error {
 	if errors.Is(t.end, io.EOF) {
 		return nil

@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// How messages put things.
+// This file has helpers for formatting messages.
 
-// quote returns s in quotes, shortened so that a message stays one.
+// quote returns s in quotes, shortened to fit into a message.
 func quote(s string) string {
 	const shown = 64
 	if len(s) > shown {
@@ -19,7 +19,8 @@ func quote(s string) string {
 	return strconv.Quote(s)
 }
 
-// reason returns the message of err, without a position that counts from the start of the item: the file's is told already.
+// errorReason returns the message of err without any position relative to the item, because the
+// caller reports the position in the file.
 func reason(err error) string {
 	if e, ok := errors.AsType[*jsondoc.SyntaxError](err); ok {
 		return withHint(e.Msg, e.Hint)
@@ -27,7 +28,7 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// article returns the kind with its article.
+// withArticle returns the name of a JSON kind with its indefinite article.
 func article(k jsondoc.Kind) string {
 	switch k {
 	case jsondoc.Null:

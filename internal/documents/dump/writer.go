@@ -8,27 +8,31 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// BuildVersion tells importers which features a file may use: those of the protocol version that the server speaks.
+// BuildVersion identifies the protocol version that the server implements. Importers derive from it
+// which features a dump may use.
 const BuildVersion = 54117
 
-// WriteOptions say how a dump is written. The zero value is a gzipped dump of BuildVersion.
+// WriteOptions configures a Writer. The zero value writes a gzipped dump with the current
+// BuildVersion.
 type WriteOptions struct {
-	Compression  Compression // AnyCompression is Gzip
-	BuildVersion int64       // 0 is the constant of that name
+	Compression  Compression // AnyCompression means Gzip
+	BuildVersion int64       // 0 means the constant BuildVersion
 }
 
-// Writer writes a dump, as docs/format/dump.md describes it. What was added before a Flush can be read, whatever happens
-// then; without Close it is a file that is cut, of which readers take all whole items and then say so.
+// Writer writes a dump, as described in docs/format/dump.md. Items that were added before a Flush
+// stay readable, whatever happens later. Without Close the file is truncated: a Reader returns all
+// complete items, and then a *TruncatedError.
 type Writer struct {
 	out   *sink
-	kind  Kind // of the member that is open; Unknown when none is
+	kind  Kind // kind of the open member; Unknown if no member is open
 	done  Kinds
-	first bool // nothing was added to the member that is open
+	first bool // the open member has no items yet
 	count [kindCount]int64
 	chunk []byte
 }
 
-// NewWriter begins a dump. Errors of w come with the first block of items, Flush or Close.
+// NewWriter returns a writer of a dump. It does not write to w yet: errors surface with the first
+// block of items, or in Flush or Close.
 func NewWriter(w io.Writer, opts WriteOptions) *Writer {
 	if opts.BuildVersion == 0 {
 		opts.BuildVersion = BuildVersion
@@ -39,9 +43,9 @@ func NewWriter(w io.Writer, opts WriteOptions) *Writer {
 	return d
 }
 
-// Add adds an item: appendJSON appends its JSON text, an object, to what it is given. Items of one kind come together, and a
-// dump has at most one DatabaseRecord: anything else is the caller's mistake, and panics. The error is that of the file, and
-// stays; *ClosedError behind Close.
+// Add writes an item. appendJSON must append a JSON object. Add panics unless all items of one kind
+// are added consecutively and there is at most one DatabaseRecord. Write errors are sticky. After
+// Close, Add returns a *ClosedError.
 func (d *Writer) Add(kind Kind, appendJSON func(dst []byte) []byte) error {
 	if d.out.err != nil {
 		return d.out.err
@@ -64,12 +68,12 @@ func (d *Writer) Add(kind Kind, appendJSON func(dst []byte) []byte) error {
 	return d.out.wrote()
 }
 
-// AddText adds an item of which the JSON text, an object, is given.
+// AddText is like Add, but takes the item's JSON text.
 func (d *Writer) AddText(kind Kind, text []byte) error {
 	return d.Add(kind, func(dst []byte) []byte { return append(dst, text...) })
 }
 
-// enter opens the member for items of kind, unless it is open.
+// openMember starts the member for items of kind, unless it is already open.
 func (d *Writer) enter(kind Kind) {
 	if kind == d.kind && kind != DatabaseRecord {
 		return
@@ -85,7 +89,7 @@ func (d *Writer) enter(kind Kind) {
 	d.done |= 1 << kind
 }
 
-// leave ends the member that is open.
+// closeMember ends the open member, if there is one.
 func (d *Writer) leave() {
 	if d.kind != Unknown && d.kind != DatabaseRecord {
 		d.out.block = append(d.out.block, "\n]"...)
@@ -96,13 +100,14 @@ func (d *Writer) leave() {
 // Count returns how many items of a kind were added.
 func (d *Writer) Count(kind Kind) int64 { return d.count[kind] }
 
-// TextBytes returns how much was written, before compression.
+// TextBytes returns the number of bytes written, before compression.
 func (d *Writer) TextBytes() int64 { return d.out.bytes + int64(len(d.out.block)) }
 
-// Flush passes on all there is, so that whoever reads the file sees every item added. It costs compression; not for each item.
+// Flush writes all buffered data, so that a reader of the file sees every item that was added. It
+// worsens compression, so do not call it after every item.
 func (d *Writer) Flush() error { return d.out.flush() }
 
-// Close ends the dump; the given io.Writer stays open. It may be called again.
+// Close finishes the dump. It does not close the underlying writer, and is idempotent.
 func (d *Writer) Close() error {
 	d.leave()
 	d.out.block = append(d.out.block, "\n}\n"...)

@@ -1,6 +1,9 @@
-// Package receipt remembers the last write of each writer, so that a write that is sent again is not applied again.
+// Package receipt records the last write of each client, so that a retried write is not applied
+// twice.
 //
-// Start at Store.Get and Store.Put. The row is described in docs/format/receipt.md, the reasons in ADR 0060.
+// Start at Store.Get and Store.Put. The row format is described in docs/format/receipt.md, and the
+// rationale in ADR 0060.
 //
-// Every method works in the transaction it is given. Etags and times are arguments.
+// Every method runs in the transaction that it is given, and takes etags and times as arguments.
+// The package starts no goroutines and takes no locks.
 package receipt

@@ -33,7 +33,8 @@ func newTable() *table.Table {
 	})
 }
 
-// ID names one write. A writer sends one write at a time, each with a higher number.
+// ID identifies one write. A writer sends one write at a time, each with a higher number than the
+// last.
 type ID struct {
 	Writer string
 	Number uint64
@@ -44,11 +45,12 @@ func (id ID) String() string { return fmt.Sprintf("%s/%d", id.Writer, id.Number)
 // Receipt records that a write was applied.
 type Receipt struct {
 	ID
-	Position string // a change vector: a replica that has all of it has the write
+	Position string // a change vector; a replica that has reached it has the write
 	Response []byte // nil if it was too large to keep
 }
 
-// AppendOutcome appends the number and the response, as they are stored and replicated.
+// AppendOutcome appends the write's number and response, in the form that is stored and replicated.
+// It omits a response larger than ResponseBytesMax.
 func (r *Receipt) AppendOutcome(dst []byte) []byte {
 	dst = binary.BigEndian.AppendUint64(dst, r.Number)
 	if len(r.Response) > ResponseBytesMax {
@@ -57,7 +59,8 @@ func (r *Receipt) AppendOutcome(dst []byte) []byte {
 	return append(dst, r.Response...)
 }
 
-// Decode puts a receipt together from its parts. The response lies in outcome.
+// Decode builds a receipt from its stored parts, and reports whether they are valid. The response
+// points into outcome.
 func Decode(writer, position string, outcome []byte) (r Receipt, ok bool) {
 	if writer == "" || len(writer) > WriterBytesMax || len(outcome) < 8 {
 		return r, false
@@ -72,7 +75,7 @@ func Decode(writer, position string, outcome []byte) (r Receipt, ok bool) {
 	return r, true
 }
 
-// OfRow reads a row. The response lies in it.
+// DecodeRow decodes a receipt row. The response points into the row.
 func OfRow(row *table.Row) (Receipt, error) {
 	writer := string(row.Field(fieldWriter))
 	r, ok := Decode(writer, string(row.Field(FieldPosition)), row.Field(fieldOutcome))

@@ -9,13 +9,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Store is the receipts of one database.
+// Store holds the receipts of one database.
 type Store struct{ rows *table.Table }
 
 // New returns a store.
 func New() *Store { return &Store{rows: newTable()} }
 
-// Get returns the last receipt of a writer. Its response lies in a page: it is valid until tx changes or ends.
+// Get returns the last receipt of a writer. Its response points into a page, and is valid until tx
+// writes or ends.
 func (s *Store) Get(tx storage.Tx, writer string) (Receipt, bool, error) {
 	row, ok, err := s.rows.Get(tx, []byte(writer))
 	if err != nil || !ok {
@@ -35,12 +36,12 @@ func (s *Store) Put(tx *storage.WriteTx, r *Receipt, etag int64, now time.Time) 
 	})
 }
 
-// Rows returns the rows that were written after an etag, in the order of etags.
+// Rows returns the rows that were written after an etag, in etag order.
 func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.rows.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// Expired returns up to most writers whose receipts are older than Retention.
+// Expired returns up to limit writers whose receipts are older than Retention.
 func (s *Store) Expired(tx storage.Tx, now time.Time, most int) (writers []string, err error) {
 	before := now.Add(-Retention).Unix()
 	for row, err := range s.rows.Ascend(tx, etagIndex, make([]byte, 8)) {
@@ -53,7 +54,7 @@ func (s *Store) Expired(tx storage.Tx, now time.Time, most int) (writers []strin
 		}
 		stored := int64(binary.BigEndian.Uint64(row.Field(fieldStored)))
 		if stored > now.Unix() {
-			continue // the clock was set back: older rows may follow
+			continue // the clock was set back, so expired rows may follow
 		}
 		if stored >= before || len(writers) == most {
 			break
@@ -63,7 +64,7 @@ func (s *Store) Expired(tx storage.Tx, now time.Time, most int) (writers []strin
 	return writers, nil
 }
 
-// Expire deletes what Expired returns, and counts it.
+// Expire deletes the receipts that Expired selects, and returns their number.
 func (s *Store) Expire(tx *storage.WriteTx, now time.Time, most int) (int, error) {
 	writers, err := s.Expired(tx, now, most)
 	for _, writer := range writers {
@@ -93,5 +94,6 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// CopyParts says how receipts are copied into another environment; see storage.Copy.
+// CopyParts returns the parts that storage.Copy needs to copy the receipts into another
+// environment.
 func CopyParts() []storage.Part { return []storage.Part{newTable().Part()} }

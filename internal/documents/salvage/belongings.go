@@ -15,36 +15,40 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// belongings writes counters and time series, document by document, to where the document goes.
+// extensionWriter writes counters and time series, document by document, to the file that their
+// document went to.
 //
-// The row of a document lists what it has. That is the last word on everything written before it: a counter that is not listed was deleted. What was written later counts
-// without being listed, as then the newest version of the document is lost. Of a document that was perhaps deleted only what it lists is written; where its rows lie says nothing.
+// A document's row lists its counters and time series. That list is authoritative for all rows
+// written before it: a counter that is not listed was deleted. A row that was written later is kept
+// even if it is not listed, because the newest version of the document must then have been lost.
+// For a possibly deleted document, only the listed extensions are written, whether or not their
+// rows are in use.
 type belongings struct {
 	*exporter
 	find  *finder
 	group xxh3.Uint128
-	last  mark // of the group
+	last  mark // the previous reference in the group
 	owner *owner
 	lone  []mark // rows in use whose document was not found
 }
 
-// owner is a document that is written.
+// owner is the recovered document whose extensions are being written.
 type owner struct {
 	item.Owner
 	etag     int64
 	to       *output
 	mark     mark
-	counters map[string]listed // by lower-case name
-	series   map[string]listed // likewise
-	open     *seriesWriter     // the series whose segments come by
+	counters map[string]listed // by lowercase name
+	series   map[string]listed // by lowercase name
+	open     *seriesWriter     // the series whose segments are being read
 }
 
-// listed is a counter or series that a document has.
+// extensionState is what is known about one counter or time series of a document.
 type listed struct {
-	name  string // as it was first written
-	known bool   // it is in the document's list, else it was written later
+	name  string // in its original casing
+	known bool   // the document lists it; otherwise it was written after the document
 	found bool
-	etag  int64 // of the counter's group
+	etag  int64 // etag of the counter's group
 	total int64
 	live  bool
 }
@@ -57,7 +61,7 @@ func (e *exporter) belongings() error {
 	return b.finish()
 }
 
-// take takes the next mark.
+// add processes the next row reference. References must arrive in sorted order.
 func (b *belongings) take(m *mark) error {
 	if m.group != b.group {
 		if err := b.finish(); err != nil {
@@ -91,7 +95,8 @@ func (b *belongings) take(m *mark) error {
 	return b.counters(m)
 }
 
-// deletedRange writes one, whether the document still has series or not: whoever imports it into a database that has the entries deletes them.
+// writeDeletedRange writes a deleted range, whether or not the document still has time series.
+// Importing it into a database that has the entries deletes them.
 func (b *belongings) deletedRange(m *mark) error {
 	if m.unused() || m.sameThing(&b.last) {
 		return nil
@@ -108,7 +113,8 @@ func (b *belongings) deletedRange(m *mark) error {
 	return b.documents.add(dump.TimeSeriesDeletedRanges, gone.Append)
 }
 
-// begin takes the row of a document, if it is the version that is written.
+// beginDocument makes the document at m the current owner, if m is the version that is written to
+// the output.
 func (b *belongings) begin(m *mark) error {
 	is := b.run.verdicts.of(int64(m.place))
 	to := b.outputOf(is)
@@ -122,7 +128,7 @@ func (b *belongings) begin(m *mark) error {
 	d := docrow.Decode(r)
 	lists := d.Extensions
 	if b.body(&d) != "" {
-		return nil // reported when the document's turn comes
+		return nil // the second pass has reported it
 	}
 	b.owner = &owner{
 		Owner: item.Owner{ID: d.ID, Collection: d.Collection}, etag: d.Etag, to: to, mark: *m,
@@ -131,7 +137,7 @@ func (b *belongings) begin(m *mark) error {
 	return nil
 }
 
-// namesIn reads a list of names.
+// parseNameList parses a document's list of counter or time series names.
 func namesIn(list []byte) map[string]listed {
 	names := map[string]listed{}
 	if doc, err := jsondoc.Parse(list); err == nil && doc.Root().Kind() == jsondoc.Array {
@@ -144,7 +150,8 @@ func namesIn(list []byte) map[string]listed {
 
 func fold(name string) string { return string(docrow.AppendFolded(nil, name)) }
 
-// counters takes a group of counters. When a name is in several groups, as after a loss, the newest has the last word.
+// addCounterGroup processes a group of counters. After data loss a name can occur in several
+// groups, and then the newest group wins.
 func (b *belongings) counters(m *mark) error {
 	r, err := b.find.row(m)
 	if err != nil {
@@ -167,7 +174,8 @@ func (b *belongings) counters(m *mark) error {
 	return nil
 }
 
-// eachCounter takes the field of a group apart; false when it is damaged, which a sound checksum excludes.
+// eachCounter calls do for each counter in a group's field. It returns false if the field is
+// malformed, which should not happen with a valid checksum.
 func eachCounter(field []byte, do func(name string, parts countrow.Parts)) bool {
 	var g countrow.Group
 	ok := g.Decode(field, "")
@@ -184,7 +192,7 @@ func eachCounter(field []byte, do func(name string, parts countrow.Parts)) bool 
 	return ok
 }
 
-// finish writes what waits of the last document.
+// finishDocument writes the pending extensions of the current document.
 func (b *belongings) finish() error {
 	o := b.owner
 	b.owner = nil
@@ -225,7 +233,7 @@ func writeCounters(o *owner) error {
 	return o.to.add(dump.CounterGroups, piece.Append)
 }
 
-// reportMissing tells of what a document lists, and of which nothing was found.
+// reportMissing reports the extensions that a document lists, but for which no row was found.
 func (b *belongings) reportMissing(o *owner, what string, names map[string]listed) {
 	for _, key := range slices.Sorted(maps.Keys(names)) {
 		if n := names[key]; n.known && !n.found {
@@ -234,7 +242,8 @@ func (b *belongings) reportMissing(o *owner, what string, names map[string]liste
 	}
 }
 
-// reportLone tells of rows whose document was not found. Counters that were all deleted need none.
+// reportOrphans reports rows whose document was not found. A group in which all counters are
+// deleted needs no document, and is not reported.
 func (b *belongings) reportLone() error {
 	defer func() { b.lone = b.lone[:0] }()
 	for i := range b.lone {
@@ -266,7 +275,8 @@ func (b *belongings) lost(id string, m *mark, why string) {
 	b.run.report.damagedValue(ValueDamage{ID: id, Verified: true, Page: m.page, Reason: why})
 }
 
-// segment takes a segment of a time series; again says that it begins at the same time as the one before.
+// addSegment processes a time series segment. samePart is true if it starts at the same time as the
+// previous one.
 func (b *belongings) segment(m *mark, again bool) error {
 	o := b.owner
 	if o.open != nil && o.open.what != m.what {
@@ -302,7 +312,7 @@ func (b *belongings) segment(m *mark, again bool) error {
 	return nil
 }
 
-// endSeries writes what waits of a series.
+// endSeries writes the pending entries of the current series.
 func (b *belongings) endSeries(o *owner) error {
 	if o.open == nil {
 		return nil

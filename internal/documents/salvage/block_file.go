@@ -9,19 +9,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// blockFile reads a file from front to back through a window. A part of it that the disk does not give up is left out, and
-// what is around it is read.
+// blockFile reads a file through a read-ahead window. If the disk fails to read a block, only that
+// block is lost, and the blocks around it remain readable.
 type blockFile struct {
 	file      vfs.File
 	sizeBytes int64
-	// windowBytes is how much is read at once, at least.
+	// windowBytes is the minimum size of a read.
 	windowBytes int
 	buf         []byte
-	start       int64           // of buf in the file
-	bad         map[int64]error // blocks of page.SizeBytes in buf that cannot be read, by their place in the file
+	start       int64           // offset of buf in the file
+	bad         map[int64]error // unreadable page-sized blocks in buf, by file offset
 }
 
-// openBlocks opens the file called name to read.
+// openBlocks opens the named file for reading.
 func openBlocks(fsys vfs.FS, name string) (*blockFile, error) {
 	file, err := fsys.Open(name, 0)
 	if err != nil {
@@ -36,10 +36,11 @@ func openBlocks(fsys vfs.FS, name string) (*blockFile, error) {
 
 func (f *blockFile) close() error { return f.file.Close() }
 
-// pages is how many whole pages the file has.
+// pages returns the number of whole pages in the file.
 func (f *blockFile) pages() page.No { return page.No(f.sizeBytes / page.SizeBytes) }
 
-// readAt returns n bytes at off; fewer at the end of the file. They are valid until the next call. The error is the disk's.
+// readAt returns n bytes at off, or fewer at the end of the file. They are valid until the next
+// call. An error comes from the disk.
 func (f *blockFile) readAt(off int64, n int) ([]byte, error) {
 	n = int(min(int64(n), max(0, f.sizeBytes-off)))
 	if n == 0 {
@@ -57,7 +58,8 @@ func (f *blockFile) readAt(off int64, n int) ([]byte, error) {
 	return f.buf[at : at+n : at+n], nil
 }
 
-// fill reads the window that begins at off, a multiple of page.SizeBytes, n bytes or more.
+// fill reads a window of at least n bytes at off, which must be a multiple of page.SizeBytes. If
+// that read fails, fill retries block by block.
 func (f *blockFile) fill(off int64, n int) {
 	want := int(min(int64(max(n, f.windowBytes)), f.sizeBytes-off))
 	if cap(f.buf) < want || cap(f.buf) > runKeepBytesMax && want <= runKeepBytesMax {
@@ -77,7 +79,7 @@ func (f *blockFile) fill(off int64, n int) {
 	}
 }
 
-// readFull fills b from off. That the file ends sooner than its size said is an error as well.
+// readFull fills b from offset off. It also fails if the file is shorter than its reported size.
 func (f *blockFile) readFull(b []byte, off int64) error {
 	n, err := f.file.ReadAt(b, off)
 	if n == len(b) {
@@ -89,10 +91,11 @@ func (f *blockFile) readFull(b []byte, off int64) error {
 	return err
 }
 
-// page returns page no; fewer bytes when the file ends in it, none behind its end.
+// page returns page no. The result is short if the file ends within the page, and empty beyond the
+// end.
 func (f *blockFile) page(no page.No) ([]byte, error) { return f.run(no, 1) }
 
-// run returns the pages of a run; see page.
+// run is like page, but returns several consecutive pages.
 func (f *blockFile) run(no page.No, pages int) ([]byte, error) {
 	if no > f.pages() {
 		return nil, nil

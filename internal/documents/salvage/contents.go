@@ -12,19 +12,21 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// contents are what attachments hold, put together from their chunks.
+// contentIndex reassembles attachment contents from their chunks.
 //
-// Rows that tell which chunks a content has are not needed: all chunks with one number are read in order, and their hash says what they are. A content that lacks a chunk
-// has a hash that no document names. Chunks are read twice, to prove a content and to write it, so that none has to fit into memory.
+// It does not need the rows that map a content to its chunks: it reads all chunks with the same
+// content number in order, and their hash identifies the content. A content that lacks a chunk gets
+// a hash that no document refers to. The chunks are read twice, once to hash the content and once
+// to write it, so that no content has to fit into memory.
 type contents struct {
 	chunks *sorter
 	find   *finder
-	tell   func(readBytes int) // of the progress
-	known  []content           // by hash; behind byNumber by number
-	left   int64               // contents that there was no room to remember
+	tell   func(readBytes int) // called with the size of each chunk that is read
+	known  []content           // sorted by hash, until write sorts it by number
+	left   int64               // number of contents beyond contentsMax
 }
 
-// content is one whose chunks are there without a gap.
+// content is an attachment content whose chunks were found without a gap.
 type content struct {
 	hash      blobrow.Hash
 	number    uint64
@@ -32,7 +34,7 @@ type content struct {
 	wanted    wanted
 }
 
-// wanted says which files need a content.
+// outputSet is a set of output files.
 type wanted uint8
 
 const (
@@ -40,11 +42,11 @@ const (
 	byDeleted
 )
 
-// prove reads all chunks, and remembers which contents they are.
+// hashAll reads all chunks, and records the hash of each content.
 func (c *contents) prove() error {
 	var next content
 	hash := sha256.New()
-	places := uint64(0) // that came; more than any chunk has when one is missing
+	places := uint64(0) // chunks read of the current content, or missingChunk after a gap
 	end := func() {
 		if next.number == 0 || places == broken {
 			return
@@ -90,9 +92,10 @@ func (c *contents) prove() error {
 	return nil
 }
 
+// missingChunk exceeds every valid chunk index.
 const broken = 1 << 40
 
-// addEmpty adds the content without bytes, which has no chunks and cannot be lost.
+// addEmpty adds the empty content, which has no chunks and so cannot be lost.
 func (c *contents) addEmpty() {
 	empty := content{hash: sha256.Sum256(nil)}
 	i, _ := c.search(empty.hash)
@@ -103,7 +106,8 @@ func (c *contents) search(h blobrow.Hash) (int, bool) {
 	return slices.BinarySearchFunc(c.known, h, func(k content, h blobrow.Hash) int { return bytes.Compare(k.hash[:], h[:]) })
 }
 
-// want notes that a file needs the contents in a document's list, and returns the attachments whose contents are lost.
+// markWanted marks the contents of d's attachments as needed by the given output. It returns the
+// attachments whose content is lost.
 func (c *contents) want(d *docrow.Document, by wanted) (lost []attachrow.Attachment) {
 	list, _ := attachrow.ParseList(d.Extensions.Attachments)
 	for _, a := range list {
@@ -116,7 +120,7 @@ func (c *contents) want(d *docrow.Document, by wanted) (lost []attachrow.Attachm
 	return lost
 }
 
-// write writes what was wanted.
+// write writes each content to the outputs that need it.
 func (c *contents) write(to map[wanted]*output) error {
 	slices.SortFunc(c.known, func(a, b content) int { return cmp.Compare(a.number, b.number) })
 	w := contentWriter{to: to, dir: c.find.dir}
@@ -153,7 +157,7 @@ func (c *contents) write(to map[wanted]*output) error {
 	})
 }
 
-// contentWriter cuts contents into pieces as dumps have them.
+// contentWriter splits contents into the chunk items of a dump.
 type contentWriter struct {
 	to    map[wanted]*output
 	dir   string
@@ -161,7 +165,7 @@ type contentWriter struct {
 	piece dump.Chunk
 }
 
-// begin begins a content. One without bytes is one piece.
+// begin starts a content. An empty content is written as a single empty chunk.
 func (w *contentWriter) begin(c *content) error {
 	w.now = c
 	w.piece = dump.Chunk{Hash: c.hash.String(), Size: c.sizeBytes, Data: w.piece.Data[:0]}

@@ -10,14 +10,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// dictionaries opens bodies that are compressed. What they need is in two files beside the environment, and in the data file, where the first walk
-// meets it: each dictionary has a run of pages. An id stands for the same bytes for ever, so it does not matter which is found first.
+// dictionaries decompresses document bodies. The zstd dictionaries are stored in two sidecar files
+// of the environment, and in the data file, where each has an overflow run that the first pass
+// finds. A dictionary ID always refers to the same bytes, so it does not matter which copy is found
+// first.
 type dictionaries struct {
 	set   *zdict.Set
-	plain []byte // the value opened last
+	plain []byte // the most recently decompressed value
 }
 
-// readDictionaries reads the files beside the environment. That they are missing is no damage: most environments have none.
+// readDictionaries reads the sidecar files. A missing file is not damage, because most environments
+// have none.
 func (r *run) readDictionaries() (err error) {
 	if r.dictionaries.set, err = zdict.NewSet(); err != nil || r.alone {
 		return err
@@ -48,14 +51,14 @@ func (r *run) readDictionaries() (err error) {
 	return nil
 }
 
-// offer takes a long value of a tree, which may be a dictionary.
+// offer adds an overflow value of a tree to the set if it is a dictionary.
 func (d *dictionaries) offer(value []byte) {
 	if found, err := zdict.DecodeDictionary(value); err == nil {
-		_ = d.set.Add(found) // its checksum agrees; if zstd does not take it, what needs it is reported
+		_ = d.set.Add(found) // the checksum is valid; if zstd rejects it, the documents that need it are reported
 	}
 }
 
-// open returns the body that is stored as value, valid until the next call.
+// decompress returns the body that is stored as value. The result is valid until the next call.
 func (d *dictionaries) open(value []byte) (_ []byte, err error) {
 	if !zdict.IsCompressed(value) {
 		return value, nil
@@ -64,13 +67,14 @@ func (d *dictionaries) open(value []byte) (_ []byte, err error) {
 	return d.plain, err
 }
 
-// unsealer opens files beside an encrypted environment.
+// unsealer is a read-only zdict.Sealer, which decrypts the sidecar files of an encrypted
+// environment.
 type unsealer struct{ Opener }
 
-// Seal implements zdict.Sealer.
+// Seal always fails, because salvage does not write to its source.
 func (unsealer) Seal(dst, _, _ []byte) ([]byte, error) { return dst, errReadOnly }
 
-// Unseal implements zdict.Sealer.
+// Unseal decrypts the content of a sidecar file.
 func (u unsealer) Unseal(dst, sealed, bound []byte) ([]byte, error) {
 	return u.OpenBeside(dst, sealed, bound)
 }

@@ -1,20 +1,27 @@
-// Package salvage gets documents out of an environment that does not open any more.
+// Package salvage recovers documents from a storage environment that no longer opens.
 //
-// Start at Run (salvage.go), the steps of one run. It reads the data file forward, page by page (scan.go), and finds rows
-// by what pages and rows say of themselves; there is no tree in this package, nor in any package below it, and a test
-// keeps it so. Journals are applied in memory first (records.go, overlay.go), as far as they are valid.
+// Start at Run (salvage.go), which lists the steps. Salvage reads the data file sequentially, page
+// by page (scan.go), and finds rows because pages and rows are self-describing. It never follows a
+// tree: neither this package nor its dependencies import one, and a test enforces that. The valid
+// journal records are first replayed in memory, into an overlay over the data file (records.go,
+// overlay.go).
 //
-// A page counts when its checksum agrees. Which of the pages are in use is asked of the bitmap and of the headers of
-// sections (place.go); where these are gone, pages get the benefit of the doubt. Of all versions of an id the newest wins
-// (ledger.go). What was deleted, or lies where nothing is in use, goes to a file of its own. So the scan runs twice: once
-// to see which versions there are, once to write those that won (exporter.go). Nothing is guessed: what is written has passed
-// the checksum of its page, the checksum of its row, and jsondoc.Check.
+// A page is used only if its checksum matches. The free-space bitmap and the section headers show
+// which pages are in use (page_usage.go); where those are lost, pages are assumed to be in use. Of
+// all versions of a document, the newest wins (version_resolver.go). Documents that were deleted,
+// or that were found only in unused space, go to a separate file. The data is therefore scanned
+// twice: the first pass collects all versions, and the second writes the winners (exporter.go).
+// Nothing is guessed: every document that is written has passed its page checksum, its row checksum
+// and jsondoc.Check.
 //
-// What belongs to documents is marked by the first walk (marks.go) and looked up behind the second (finder.go): counters and
-// time series (belongings.go, series.go), revisions, and what attachments hold (contents.go). Of a document in conflict all versions that are in use are written. The output is a dump that an
-// import takes (output.go; docs/format/dump.md).
+// The first pass also records the locations of extension rows (row_refs.go), which are read again
+// after the second pass (row_finder.go): counters and time series (extensions.go, series.go),
+// revisions, and attachment contents (contents.go). For a document in conflict, all versions that
+// are in use are written. Rows of unknown kinds are only counted. The output is a dump that can be
+// imported (output.go, docs/format/dump.md).
 //
-// Source files are opened to read only. Memory is bounded (limits.go): what does not fit goes to temporary files beside
-// the output. Run works in the caller's goroutine and one for each kind of item that it compresses, which end before it returns.
-// Rows of kinds that the package does not know are counted.
+// The source files are opened read-only. Memory use is bounded (limits.go), and what does not fit
+// is spilled to temporary files next to the output. Run works in the caller's goroutine, plus one
+// compressing goroutine for each kind of item in each output file. All of them exit before Run
+// returns.
 package salvage

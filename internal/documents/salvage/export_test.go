@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// What tests in package salvage_test look at from outside.
+// This file exports internals for the tests in package salvage_test.
 
-// Header is what is read of a header file.
+// Header holds the decoded fields of a header file.
 type Header struct {
 	Env      [16]byte
 	Sequence uint64
@@ -21,20 +21,20 @@ type Header struct {
 	NextPage page.No
 }
 
-// DecodeHeader is decodeHeader.
+// DecodeHeader exports decodeHeader.
 func DecodeHeader(b []byte) (Header, string) {
 	h, why := decodeHeader(b)
 	return Header{Env: h.env, Sequence: h.sequence, Tx: h.tx, NextPage: h.nextPage}, why
 }
 
-// SealHeader puts the checksum into a header.
+// SealHeader sets the checksum of a header.
 func SealHeader(b []byte) []byte {
 	binary.LittleEndian.PutUint64(b[headerChecksumOff:], xxh3.Hash(b[:headerChecksumOff]))
 	return b
 }
 
-// UseOf tells which of the pages are in use, once those in seen have gone by, which are sound and in order. What it is asked
-// for is a page number and the page's bytes, nil for those of a damaged page.
+// UsageOf returns the usage of page no, after a usageTracker has observed the pages in seen, which
+// must be valid and in order. data is the page's content, or nil for a damaged page.
 func UseOf(seen [][]byte, no page.No, data []byte) string {
 	var p place
 	for _, b := range seen {
@@ -43,13 +43,13 @@ func UseOf(seen [][]byte, no page.No, data []byte) string {
 	return [...]string{unknown: "unknown", inUse: "in use", unused: "unused"}[p.of(no, data)]
 }
 
-// TempFile says where a ledger puts what does not fit into memory.
+// TempFile names the spill file of a versionResolver.
 type TempFile struct {
 	FS   vfs.FS
 	Name string
 }
 
-// Version is a row in a ledger.
+// Version describes a row for a versionResolver.
 type Version struct {
 	ID        string
 	Etag      int64
@@ -57,7 +57,7 @@ type Version struct {
 	Unused    bool
 }
 
-// Settle returns what becomes of each version: "", "document" or "deleted".
+// Resolve returns the disposition of each version: "", "document" or "deleted".
 func Settle(versions []Version, rowsMax int, temp TempFile) ([]string, error) {
 	l := &ledger{max: rowsMax, temp: tempFile{fs: temp.FS, name: temp.Name}}
 	for i, v := range versions {

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// exporter writes the rows that won to two files.
+// exporter writes the winning rows to the two output files.
 type exporter struct {
 	run       *run
 	find      *finder
@@ -20,7 +20,8 @@ type exporter struct {
 	deleted   output
 }
 
-// export writes what was found. The second walk writes documents; all that belongs to them was marked by the first one, and is looked up.
+// export writes everything that was recovered. The second pass writes the documents. Their
+// extensions are then read from the locations that the first pass has recorded.
 func (r *run) export() error {
 	e := &exporter{run: r, find: r.newFinder()}
 	e.contents = contents{chunks: &r.marks.chunks, find: e.find, tell: func(readBytes int) {
@@ -40,7 +41,7 @@ func (r *run) export() error {
 	return e.close()
 }
 
-// walk is the second walk.
+// writeDocuments is the second pass over the pages.
 func (e *exporter) walk() error {
 	s := e.run.newScan(newReport(e.run.opts), e.take)
 	if err := s.run(); err != nil {
@@ -52,7 +53,7 @@ func (e *exporter) walk() error {
 	return nil
 }
 
-// outputOf returns where a row goes; nil for nowhere.
+// outputOf returns the file for a row with the given disposition, or nil if the row is not written.
 func (e *exporter) outputOf(v verdict) *output {
 	switch v {
 	case document, inConflict:
@@ -64,7 +65,7 @@ func (e *exporter) outputOf(v verdict) *output {
 	return nil
 }
 
-// take writes a document if it has won.
+// writeRow writes a document or conflicting version, unless it is superseded.
 func (e *exporter) take(f found) error {
 	r := e.run
 	if f.ordinal >= r.rows {
@@ -95,7 +96,7 @@ func (e *exporter) take(f found) error {
 	return to.add(dump.Documents, d.AppendJSON)
 }
 
-// version writes a version of a document in conflict.
+// writeConflictVersion writes a version of a document in conflict.
 func (e *exporter) version(d *docrow.Document, at page.No) error {
 	v := docrow.Version{Document: *d, Deleted: len(d.Data) == 0}
 	if !v.Deleted {
@@ -107,7 +108,8 @@ func (e *exporter) version(d *docrow.Document, at page.No) error {
 	return e.documents.add(dump.Conflicts, v.AppendJSON)
 }
 
-// wantContents notes which contents are to go where d goes. Of what is certain, those that are lost are reported.
+// wantContents marks the contents of d's attachments for the file that d goes to. It reports lost
+// contents, unless d is possibly deleted.
 func (e *exporter) wantContents(d *docrow.Document, at page.No, to *output) {
 	by := byDeleted
 	if to.live {
@@ -125,7 +127,8 @@ func (e *exporter) wantContents(d *docrow.Document, at page.No, to *output) {
 	}
 }
 
-// body proves the body of d, and decompresses it if need be. It says what is wrong, or "".
+// checkBody decompresses the body of d if necessary, validates it and stores it in d.Data. It
+// returns a description of the problem, or "".
 func (e *exporter) body(d *docrow.Document) string {
 	plain, err := e.run.dictionaries.open(d.Data)
 	if err != nil {
@@ -139,12 +142,13 @@ func (e *exporter) body(d *docrow.Document) string {
 	return docrow.BodyProblem(body)
 }
 
-// revisions writes the revisions of all documents in the order in which they were made, as an import gives them that order again.
+// writeRevisions writes the revisions of all documents in the order of their creation, because an
+// import preserves the order of the file.
 func (e *exporter) revisions() error {
 	var last mark
 	return e.run.marks.revisions.each(func(m *mark) error {
 		if m.sameThing(&last) {
-			return nil // a copy
+			return nil // a duplicate
 		}
 		last = *m
 		r, err := e.find.row(m)
@@ -165,7 +169,7 @@ func (e *exporter) revisions() error {
 	})
 }
 
-// attachments writes the contents that documents and revisions want.
+// writeAttachments writes the contents that the written documents and revisions refer to.
 func (e *exporter) attachments() error {
 	if n := e.contents.left; n > 0 {
 		e.run.report.note("%d contents of attachments were left out: no more than %d can be remembered", n, contentsMax)
@@ -173,7 +177,7 @@ func (e *exporter) attachments() error {
 	return e.contents.write(map[wanted]*output{byDocuments: &e.documents, byDeleted: &e.deleted})
 }
 
-// close ends both files.
+// close finishes both files.
 func (e *exporter) close() (err error) {
 	report := e.run.report
 	report.Documents, err = e.documents.close()

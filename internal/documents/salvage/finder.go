@@ -8,10 +8,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// finder finds rows again that the first walk has met, in any order. A row is known by its checksum; so it does not matter which of the versions of a page the walk took it
-// from: they are looked through until it is there.
+// rowFinder reads rows again that the first pass has found, in any order. A row is identified by
+// its checksum, so the finder need not know which version of the page the pass has used: it
+// searches the overlay, the data file and the page images in turn.
 type finder struct {
-	scan *scan // which knows how to read pages, and walks nowhere
+	scan *scan // used only to read pages, never run
 	dir  string
 	seen row.Row
 }
@@ -24,7 +25,8 @@ func (r *run) newFinder() *finder {
 	return &finder{scan: s, dir: r.opts.Dir}
 }
 
-// row returns the row of a mark, valid until the next call. *ChangedError when it is not there any more.
+// row returns the row that m refers to, which is valid until the next call. It returns a
+// *ChangedError if the row is no longer there.
 func (f *finder) row(m *mark) (*row.Row, error) {
 	s := f.scan
 	data, err := s.overlay.load(m.page, &s.logFrame)
@@ -49,7 +51,8 @@ func (f *finder) row(m *mark) (*row.Row, error) {
 	return nil, &ChangedError{Dir: f.dir}
 }
 
-// within looks for the row in a page or run.
+// findInPage searches a page or overflow run for the row with checksum sum, and leaves it in
+// f.current.
 func (f *finder) within(data []byte, sum uint64) bool {
 	if len(data) < page.SizeBytes {
 		return false

@@ -14,19 +14,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Names in the directory of an environment; docs/format/environment.md describes them and the bytes of a header.
+// File names in the directory of an environment. docs/format/environment.md describes them, and the
+// layout of a header.
 const (
 	dataName    = "data"
 	lockName    = "lock"
 	journalsDir = "journals"
-	compactName = "compact" // what compaction makes takes the place of the environment,
-	swapName    = "swap"    // once this is there
+	compactName = "compact" // the compacted environment that is being built
+	swapName    = "swap"    // once this exists, the compacted environment replaces the old one
 )
 
-// headerNames are the two headers, which say the same unless one of them was being written.
+// headerNames are the two header files. They agree, unless one of them was being written.
 var headerNames = [2]string{"header.one", "header.two"}
 
-// What salvage reads of a header; it has no use for the rest. All numbers are little-endian.
+// The header fields that salvage needs. All numbers are little-endian.
 const (
 	headerBytes = 4096
 
@@ -45,7 +46,8 @@ const (
 	headerVersionEncrypted = 2
 )
 
-// header is what a header says: the data file holds everything up to transaction tx, in pages below nextPage.
+// header is a decoded header file. The data file holds all transactions up to tx, in pages below
+// nextPage.
 type header struct {
 	encrypted bool
 	env       journal.EnvID
@@ -54,7 +56,7 @@ type header struct {
 	nextPage  page.No
 }
 
-// decodeHeader reads a header file; why is what is wrong with it, or "".
+// decodeHeader decodes a header file. problem describes why it is invalid, or is "".
 func decodeHeader(b []byte) (h header, why string) {
 	switch {
 	case len(b) != headerBytes:
@@ -77,7 +79,8 @@ func decodeHeader(b []byte) (h header, why string) {
 	}, ""
 }
 
-// readHeaders returns the newest valid header, nil when there is none, and what became of each.
+// readHeaders returns the newest valid header, or nil if there is none, and a report for each
+// header file.
 func readHeaders(fsys vfs.FS, dir string) (newest *header, reports []HeaderReport) {
 	for _, name := range headerNames {
 		report := HeaderReport{File: name}

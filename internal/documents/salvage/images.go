@@ -12,10 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// imageNames are the files with copies of encrypted pages that a power cut may have torn in the data file.
+// imageNames are the files that hold copies of encrypted pages, for pages that a power cut may have
+// torn in the data file.
 var imageNames = [2]string{"images.one", "images.two"}
 
-// A batch of images: docs/format/images.md. All numbers are little-endian.
+// The layout of a batch of images; see docs/format/images.md. All numbers are little-endian.
 const (
 	imagesMagic uint64 = 0x31676d696b6f6f72 // "rookimg1"
 
@@ -26,25 +27,25 @@ const (
 	imagesCountOff  = 56
 	imagesHeadBytes = 64
 	imageEntryBytes = 12
-	imagePagesOff   = 8 // in an entry
+	imagePagesOff   = 8 // offset within an entry
 )
 
-// images are the newest copies of pages in both files, batches of earlier uses among them: where the data file is
-// damaged, an old version is better than none.
+// pageImages indexes the newest copy of each page in both image files. It includes batches left
+// over from earlier flushes: where the data file is damaged, an old version is better than none.
 type images struct {
-	files [2]*blockFile // nil when there is none
+	files [2]*blockFile // nil for a missing file
 	found map[page.No]imageRef
 }
 
-// imageRef is where an image lies.
+// imageRef is the location of a page image.
 type imageRef struct {
 	file  int
 	off   int64
 	pages int
-	tx    uint64 // of the flush
+	tx    uint64 // transaction of the flush that wrote the image
 }
 
-// openImages reads which images there are. A file that cannot be read has none.
+// openImages indexes the image files. A file that cannot be opened is treated as empty.
 func openImages(fsys vfs.FS, dir string, env journal.EnvID) *images {
 	s := &images{found: map[page.No]imageRef{}}
 	for i, name := range imageNames {
@@ -60,7 +61,8 @@ func openImages(fsys vfs.FS, dir string, env journal.EnvID) *images {
 	return s
 }
 
-// batch notes the images of the batch at off, if a valid one is there, and returns how far the next may begin.
+// readBatch indexes the images of the batch at off, if there is a valid one. It returns the
+// distance to the next offset at which a batch may start.
 func (s *images) batch(file int, off int64, env journal.EnvID) (next int64) {
 	f := s.files[file]
 	head, err := f.readAt(off, imagesHeadBytes)
@@ -87,7 +89,8 @@ func (s *images) batch(file int, off int64, env journal.EnvID) (next int64) {
 	return int64(len(b))
 }
 
-// load returns the page or run no, in clear in frame, with the transaction of the flush that it is from.
+// load decrypts the image of page or run no into frame, and returns it with the transaction of its
+// flush.
 func (s *images) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx uint64, ok bool) {
 	ref, known := s.found[no]
 	if !known || ref.pages > page.RunPagesMax {
@@ -101,7 +104,8 @@ func (s *images) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx
 	return data, tx, ok
 }
 
-// open fills dst with the page or run no, in clear; not ok when there is no image of that length that opens.
+// open decrypts the image of page or run no into dst. ok is false if there is no image of that
+// length, or if it cannot be decrypted.
 func (s *images) open(opener Opener, dst []byte, no page.No) (tx uint64, ok bool) {
 	ref, known := s.found[no]
 	if !known || ref.pages*page.SizeBytes != len(dst) {

@@ -9,11 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// applyJournals puts the pages that journals hold over those of the data file.
+// applyJournals replays the journals into the overlay.
 //
-// With a header and a whole data file, the transactions after the header are enough. Without, all records are applied that
-// can be found, those in used files too: what they say of a page is proven by its hash, and a newer version in the data
-// file is preferred.
+// With a valid header and a complete data file, only the transactions after the header are needed.
+// Otherwise all records that can be found are applied, including the old records in recycled
+// journal files. That is safe, because each page change is verified by its hash, and a newer
+// version in the data file takes precedence.
 func (r *run) applyJournals() error {
 	r.overlay = &overlay{
 		base: r.basePage, versions: map[page.No]*version{}, max: r.opts.OverlayBytesMax,
@@ -42,7 +43,7 @@ func (r *run) applyJournals() error {
 	return nil
 }
 
-// findRecords reads all journals.
+// findRecords returns the locations of the valid records in all journal files.
 func (r *run) findRecords() (all []recordRef) {
 	var err error
 	if r.records, err = listRecordFiles(r.opts.FS, path.Join(r.opts.Dir, journalsDir)); err != nil {
@@ -67,7 +68,8 @@ func (r *run) findRecords() (all []recordRef) {
 	return all
 }
 
-// chooseRecords settles whose records are applied, and after which transaction.
+// chooseRecords returns the transaction after which records are applied. Without a header, it also
+// chooses the environment ID from the records.
 func (r *run) chooseRecords(records []recordRef) (after uint64) {
 	if r.header == nil {
 		env, others := choose(records)
@@ -84,7 +86,8 @@ func (r *run) chooseRecords(records []recordRef) (after uint64) {
 	return 0
 }
 
-// applyRecord applies one record. One that cannot be read any more, or makes no sense, is passed over.
+// applyRecord applies one record. A record that can no longer be read, or is malformed, is reported
+// and skipped.
 func (r *run) applyRecord(ref recordRef, after uint64) error {
 	record, err := r.records.load(ref, r.opener)
 	if err != nil {
@@ -110,11 +113,12 @@ func (r *run) applyRecord(ref recordRef, after uint64) error {
 	return err
 }
 
-// gap is transactions of which no record is left.
+// gap is a range of transactions whose records are lost.
 type gap struct{ first, last uint64 }
 
-// noteGaps reports the missing transactions that matter: those after the header, or without a header those that the data
-// file knows nothing of. Used files have gaps in any case.
+// reportGaps reports the missing transactions that matter: the ones after the header or, without a
+// header, after fileTx, the newest transaction in the data file. Earlier gaps are normal, because
+// journal files are recycled.
 func (r *run) noteGaps(fileTx uint64) {
 	known := fileTx
 	if r.header != nil {
@@ -131,7 +135,8 @@ func (r *run) problem(format string, args ...any) {
 	r.report.Journals.Problems = append(r.report.Journals.Problems, fmt.Sprintf(format, args...))
 }
 
-// basePage is the overlay's way to the data file.
+// basePage is the overlay's baseFunc. For an encrypted page that is damaged, it falls back to the
+// page images.
 func (r *run) basePage(no page.No, dst []byte) (sound bool) {
 	clear(dst)
 	if r.data == nil || no >= r.data.pages() {

@@ -11,8 +11,8 @@ import (
 // KeyBytes is the length of a database key.
 const KeyBytes = crypt.KeyBytes
 
-// WithKey returns what Options.Encryption wants, for a database whose key is known. Which of the ciphers was used is found
-// out by trying: headers, which name it, may be lost.
+// WithKey returns a value for Options.Encryption that uses the given database key. The cipher is
+// found by trial, because the headers that name it may be lost.
 func WithKey(key [KeyBytes]byte) func(env [16]byte) (Opener, error) {
 	return func(env [16]byte) (Opener, error) {
 		k := &keyring{}
@@ -25,14 +25,15 @@ func WithKey(key [KeyBytes]byte) func(env [16]byte) (Opener, error) {
 	}
 }
 
-// keyring opens pages with the keys of all ciphers. The first that opens a page is tried first from then on.
+// keyring is an Opener that tries the keys of all ciphers. Once one of them has decrypted a page,
+// only that one is used for pages.
 type keyring struct {
 	keys    []*crypt.Keys
-	fixed   bool // keys[0] opened a page
+	fixed   bool // keys[0] has decrypted a page
 	records []*journal.Decoder
 }
 
-// OpenPage implements Opener.
+// OpenPage decrypts a page with the first cipher that succeeds.
 func (k *keyring) OpenPage(dst, src []byte, no page.No) (err error) {
 	for i, keys := range k.keys {
 		if err = keys.OpenPage(dst, src, no); err == nil {
@@ -47,7 +48,7 @@ func (k *keyring) OpenPage(dst, src []byte, no page.No) (err error) {
 	return err
 }
 
-// OpenRecord implements Opener. A record names its cipher.
+// OpenRecord decrypts a journal record, which names its own cipher.
 func (k *keyring) OpenRecord(src []byte) (r journal.Record, err error) {
 	for _, d := range k.records {
 		if r, err = d.Decode(src); err == nil {
@@ -57,7 +58,7 @@ func (k *keyring) OpenRecord(src []byte) (r journal.Record, err error) {
 	return r, err
 }
 
-// OpenBeside implements Opener.
+// OpenBeside decrypts a sidecar file with the first cipher that succeeds.
 func (k *keyring) OpenBeside(dst, sealed, bound []byte) (_ []byte, err error) {
 	for _, keys := range k.keys {
 		if dst, err = keys.OpenBeside(dst, sealed, bound); err == nil {
@@ -67,7 +68,7 @@ func (k *keyring) OpenBeside(dst, sealed, bound []byte) (_ []byte, err error) {
 	return dst, err
 }
 
-// recordCipher opens records, and makes none.
+// recordCipher is a journal cipher that can only decrypt.
 type recordCipher struct{ *crypt.Keys }
 
 func (c recordCipher) Algorithm() uint8 { return uint8(c.Keys.Algorithm()) }
@@ -78,7 +79,7 @@ func (c recordCipher) Nonce() ([journal.NonceBytes]byte, error) {
 
 var errReadOnly = errors.New("salvage writes no journals")
 
-// Close wipes the keys, and what was decrypted.
+// Close wipes the keys and the decrypted data.
 func (k *keyring) Close() error {
 	for _, d := range k.records {
 		d.Wipe()

@@ -12,34 +12,36 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// ledger remembers which versions of which ids were found, and decides between them: see settle.
+// versionResolver collects all versions of all documents that the first pass finds, and decides
+// which ones to write; see resolve.
 //
-// Ids are kept as hashes of 128 bits: two different ids with one hash are less likely than a sound checksum over damage.
+// IDs are stored as 128-bit hashes. A collision is less likely than a valid checksum over damaged
+// data.
 type ledger struct {
 	rows   []entry
-	max    int      // rows kept in memory
-	temp   tempFile // the rows that were found before those in memory
+	max    int      // maximum number of rows in memory
+	temp   tempFile // holds the rows that were spilled from memory
 	stored int
 }
 
-// entry is one row in the ledger.
+// versionEntry describes one document, tombstone or conflicting version.
 type entry struct {
-	id   xxh3.Uint128 // of the lower-case id
+	id   xxh3.Uint128 // hash of the lowercase ID
 	etag int64
-	what uint64 // ordinal times 16, plus the bits below
+	what uint64 // the row's ordinal shifted left by flagBits, plus the bits below
 }
 
 const (
-	tombstoneBit = 1 // it is a tombstone, or a version that says that the document was deleted
-	unusedBit    = 2 // it lies where nothing is in use
-	versionBit   = 4 // it is a version of a document in conflict
-	ownerBit     = 8 // such a one that tells of what belongs to the document
+	tombstoneBit = 1 // a tombstone, or a conflicting version that is a deletion
+	unusedBit    = 2 // the row was found in unused space
+	versionBit   = 4 // a version of a document in conflict
+	ownerBit     = 8 // a conflicting version that lists extensions
 	whatBits     = 4
 
 	entryBytes = 32
 )
 
-// add notes a row.
+// add records a row.
 func (l *ledger) add(f found) error {
 	what := uint64(f.ordinal) << whatBits
 	switch f.row.Kind() {
@@ -58,7 +60,7 @@ func (l *ledger) add(f found) error {
 	return l.spill()
 }
 
-// versionBits says what a version in conflict is like.
+// conflictBits returns the flag bits for a conflicting version.
 func versionBits(r *row.Row) uint64 {
 	what := uint64(versionBit)
 	if len(r.Field(docrow.FieldData)) == 0 {
@@ -70,7 +72,7 @@ func versionBits(r *row.Row) uint64 {
 	return what
 }
 
-// idHash returns the hash of the lower-case id of a row's document.
+// idHash returns the hash of the lowercase ID of a row's document.
 func idHash(r *row.Row) xxh3.Uint128 {
 	key := r.Field(docrow.FieldKey)
 	if r.Kind() == docrow.ConflictKind {
@@ -93,15 +95,18 @@ func (l *ledger) spill() error {
 	return l.temp.write(block, l.temp.reserve(len(block)))
 }
 
-// settle decides what becomes of each row, by these rules for the rows of one id:
+// resolve decides the disposition of each row. rows is the total number of rows. For the rows of
+// one ID, the rules are:
 //
-//   - Of documents in use the one with the greatest etag is written, unless a tombstone has a greater one: then it is
-//     possibly deleted.
-//   - Of documents not in use the one with the greatest etag is possibly deleted, if no document in use is newer.
-//   - Versions in conflict that are in use, and newer than all of these, are all written: one in the place of the document, the others as what they are.
-//   - All others are superseded.
+//   - Of the documents in use, the one with the highest etag is written. If a tombstone has a
+//     higher etag, that document is possibly deleted instead.
+//   - Of the documents in unused space, the one with the highest etag is possibly deleted, unless a
+//     document in use is newer.
+//   - Conflicting versions that are in use, and newer than all of the above, are all written: one
+//     as the document, and the others as conflicts.
+//   - All other rows are superseded.
 //
-// So each id is written once to either file, at most, but for its versions. rows is how many rows there are.
+// Apart from its conflicting versions, an ID is therefore written at most once to each file.
 func (l *ledger) settle(rows int64) (verdicts, error) {
 	v := newVerdicts(rows)
 	if l.stored == 0 {
@@ -111,7 +116,7 @@ func (l *ledger) settle(rows int64) (verdicts, error) {
 	if err := l.spill(); err != nil {
 		return nil, err
 	}
-	parts := uint64(l.stored/l.max + 1) // a share of the ids at a time, so that their rows fit into memory
+	parts := uint64(l.stored/l.max + 1) // partition the IDs, so that the rows of one partition fit into memory
 	for part := range parts {
 		if err := l.loadPart(part, parts); err != nil {
 			return nil, err
@@ -121,7 +126,7 @@ func (l *ledger) settle(rows int64) (verdicts, error) {
 	return v, nil
 }
 
-// loadPart loads the rows whose ids belong to one of so many parts.
+// loadPartition loads the spilled rows whose ID hashes fall into partition part of parts.
 func (l *ledger) loadPart(part, parts uint64) error {
 	l.rows = l.rows[:0]
 	block := make([]byte, min(l.stored, 1<<15)*entryBytes)
@@ -142,12 +147,13 @@ func (l *ledger) loadPart(part, parts uint64) error {
 	return nil
 }
 
-// decide settles all rows, which it sorts.
+// decide sorts rows, and sets their dispositions in v.
 func decide(rows []entry, v verdicts) {
 	slices.SortFunc(rows, func(a, b entry) int {
 		return cmp.Or(
 			cmp.Compare(a.id.Hi, b.id.Hi), cmp.Compare(a.id.Lo, b.id.Lo), cmp.Compare(b.etag, a.etag),
-			cmp.Compare(a.what&unusedBit, b.what&unusedBit), cmp.Compare(a.what, b.what), // what is in use comes before its copies
+			// a row in use precedes its stale copies
+			cmp.Compare(a.what&unusedBit, b.what&unusedBit), cmp.Compare(a.what, b.what),
 		)
 	})
 	for len(rows) > 0 {
@@ -160,10 +166,10 @@ func decide(rows []entry, v verdicts) {
 	}
 }
 
-// decideID settles the rows of one id, newest first.
+// decideID sets the dispositions for the rows of one ID, which are sorted newest first.
 func decideID(rows []entry, v verdicts) {
-	deleted := false // by a tombstone newer than the row
-	written := false // one possibly deleted document is enough
+	deleted := false // a newer tombstone was seen
+	written := false // a possibly deleted document was chosen, and one is enough
 	for i, e := range rows {
 		switch {
 		case e.what&(versionBit|unusedBit) == versionBit && !deleted:
@@ -178,7 +184,7 @@ func decideID(rows []entry, v verdicts) {
 				written = true
 			}
 			if e.what&unusedBit == 0 {
-				return // the newest one in use
+				return // this was the newest version in use
 			}
 		default:
 			v.set(e.ordinal(), document)
@@ -187,13 +193,14 @@ func decideID(rows []entry, v verdicts) {
 	}
 }
 
-// decideConflict settles the versions of a document in conflict, newest first. The one that is written as the document is chosen as docstore.MainVersion does.
+// decideConflict sets the dispositions for the versions of a document in conflict, which are sorted
+// newest first. The version that is written as the document is chosen as in docstore.MainVersion.
 func decideConflict(rows []entry, v verdicts) {
 	var versions []entry
 	main := -1
 	for _, e := range rows {
 		if e.what&(versionBit|unusedBit) != versionBit || len(versions) > 0 && versions[len(versions)-1].etag == e.etag {
-			continue // older, or a copy
+			continue // an older row, or a stale copy
 		}
 		if e.what&tombstoneBit == 0 && (main < 0 || versions[main].what&ownerBit == 0) {
 			main = len(versions)
@@ -213,17 +220,17 @@ func (e entry) ordinal() int64 { return int64(e.what >> whatBits) }
 
 func (l *ledger) close() error { return l.temp.close() }
 
-// verdict is what becomes of a row.
+// disposition says whether and how a row is written.
 type verdict uint8
 
 const (
-	superseded verdict = iota // or a tombstone
+	superseded verdict = iota // not written; also used for tombstones
 	document
 	possiblyDeleted
-	inConflict // a version of a document, beside the one that is written as the document
+	inConflict // a conflicting version other than the one that is written as the document
 )
 
-// verdicts are those of all rows, by ordinal, four in a byte.
+// dispositions holds the disposition of every row, indexed by ordinal, in two bits each.
 type verdicts []uint8
 
 func newVerdicts(rows int64) verdicts { return make(verdicts, (rows+3)/4) }

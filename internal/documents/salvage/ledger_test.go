@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/salvage"
 )
 
-// settleSlowly says what becomes of each version, by the rules one by one.
+// resolveNaively returns the disposition of each version, by applying the rules literally.
 func settleSlowly(versions []salvage.Version) []string {
 	became := make([]string, len(versions))
 	better := func(i, best int) bool { return best < 0 || versions[i].Etag > versions[best].Etag }
@@ -52,7 +52,7 @@ func TestLedger_AgreesWithTheRules(t *testing.T) {
 				Tombstone: rapid.Bool().Draw(t, "tombstone"), Unused: rapid.Bool().Draw(t, "unused"),
 			}
 			if v.Tombstone {
-				v.Etag++ // no document has the etag of a tombstone
+				v.Etag++ // tombstones and documents never share an etag
 			}
 			return v
 		}), 0, 30).Draw(t, "versions")

@@ -1,31 +1,38 @@
 package salvage
 
-// Bounds of what a run holds in memory. Those that tests make small are in Options.
+// Limits on the memory that salvage uses. The limits that tests need to lower are also in Options.
 const (
-	// windowBytes is read from a file at once: enough for the speed of any disk.
+	// windowBytes is the size of a sequential read. It is enough to saturate any disk.
 	windowBytes = 4 << 20
-	// overlayBytesMax is how much of the pages in journals is kept in memory before all of them go to a temporary file.
+	// overlayBytesMax limits the journal pages in memory. Beyond it, all of them are spilled to a
+	// temporary file.
 	overlayBytesMax = 256 << 20
-	// ledgerRowsMax is how many rows are remembered in memory, at 32 bytes each, before they go to a temporary file.
+	// resolverRowsMax is how many rows, of 32 bytes each, the versionResolver keeps in memory
+	// before it spills them to a temporary file.
 	ledgerRowsMax = 4 << 20
-	// marksPart is the part of the rows that are remembered of which there may be marks of each kind, at 56 bytes each.
+	// refsDivisor divides Options.ResolverRowsMax to give the number of row references, of 56 bytes
+	// each, that each sorter keeps in memory.
 	marksPart = 4
-	// runMarksBuffered is how many marks are read from each sorted run at once.
+	// runRefsBuffered is how many row references are read from a sorted run at once.
 	runMarksBuffered = 1024
-	// finderWindowBytes is read at once where rows are looked up one by one: their neighbours are seldom wanted.
+	// finderWindowBytes is the size of a read when rows are looked up individually. Their neighbors
+	// are rarely needed.
 	finderWindowBytes = 32 << 10
-	// contentsMax bounds the contents of attachments that are remembered, at 56 bytes each. One file of an import can have half as many.
+	// contentsMax limits the attachment contents that are indexed, at 56 bytes each. An import
+	// accepts half as many in one file.
 	contentsMax = 2 << 20
-	// loneMax is how many rows of a document that was not found are looked at, to tell whose they are.
+	// orphansMax is how many extension rows of a missing document are examined to find its ID.
 	loneMax = 1000
-	// runKeepBytesMax is how large the buffer for long values may stay: one of 500 MB must not hold memory for good.
+	// runKeepBytesMax is the largest buffer for overflow values that is reused, so that a 500 MB
+	// value does not pin its memory.
 	runKeepBytesMax = 16 << 20
-	// dumpBlockBytes is handed to the compressor at once; four such blocks are on their way at most.
+	// dumpBlockBytes is the size of the blocks passed to a compressor. At most four are in flight.
 	dumpBlockBytes = 256 << 10
-	// fileBlockBytes is written to a file at once.
+	// fileBlockBytes is the size of a write to an output file.
 	fileBlockBytes = 64 << 10
-	// damagesMax bounds each list of damages in the report; further ones are only counted.
+	// damagesMax limits each list of damage in the report. Further entries are only counted.
 	damagesMax = 100_000
-	// pageNumberMax bounds what a page that lies in the wrong place may say of itself to be worth a look: 8 PiB of file.
+	// pageNumberMax is the highest page number that a misplaced page may claim and still be
+	// examined. It corresponds to a file of 8 PiB.
 	pageNumberMax = 1 << 40
 )

@@ -18,28 +18,32 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// mark says where a row lies, and what it is a part of. In the order of marks, parts of one thing follow each other, and of several versions of a part the best comes first: one
-// that is in use, then the newest.
+// rowRef records where a row is stored, and which part of which object it is. In sorted order, the
+// parts of one object are adjacent. Among several versions of one part the best comes first: a
+// version in use, and then the newest.
 type mark struct {
-	group xxh3.Uint128 // a document, by the hash of its lower-case id; a content, by the number of its chunks; the etag of a revision
-	what  uint64       // headMark, countersMark, rangesMark, or the hash of a series' place
-	place uint64       // in that: of a chunk, of the first entry of a segment; the ordinal of a head, the etag of a deleted range
-	age   uint64       // see ageOf
-	page  page.No      // where the row is found again, with sum
-	sum   uint64       // checksum of the row
+	group xxh3.Uint128 // the object: a document's ID hash, an attachment content's number, or a revision's etag
+	what  uint64       // documentRef, countersRef, deletedRangeRef, or the hash of a series' or revision's key
+	// a chunk's index, a segment's start time, a document's ordinal, a deleted range's etag, or the
+	// hash of a counter group's first name
+	place uint64
+	age   uint64  // orders the versions of one part; see rankOf
+	page  page.No // the page in which sum identifies the row
+	sum   uint64  // checksum of the row
 }
 
 const markBytes = 56
 
-// What a document has comes in this order: its row, if that tells of counters or time series; groups of counters; deleted ranges of time series; segments, series by series.
+// The references of a document sort in this order: the document row, if it lists counters or time
+// series; the counter groups; the deleted ranges; and the segments, series by series.
 const (
 	headMark = iota
 	countersMark
 	rangesMark
-	seriesMark // and above
+	seriesMark // and all higher values
 )
 
-// ageOf is less for what is in use, and for what is newer.
+// rankOf returns a sort key that is lower for rows in use, and among those for newer rows.
 func ageOf(etag uint64, u use) uint64 {
 	age := ^etag &^ unusedAge
 	if u == unused {
@@ -50,13 +54,13 @@ func ageOf(etag uint64, u use) uint64 {
 
 const unusedAge = 1 << 63
 
-// unused says that nothing tells of the row any more.
+// unused reports whether the row was found in unused space.
 func (m *mark) unused() bool { return m.age&unusedAge != 0 }
 
-// etag is that of the row.
+// etag returns the row's etag.
 func (m *mark) etag() int64 { return int64(^m.age &^ unusedAge) }
 
-// sameThing says whether two marks are versions of the same part.
+// samePart reports whether m and o refer to versions of the same part.
 func (m *mark) sameThing(o *mark) bool {
 	return m.group == o.group && m.what == o.what && m.place == o.place
 }
@@ -80,21 +84,22 @@ func decodeMark(src []byte) mark {
 	return mark{group: xxh3.Uint128{Hi: n(0), Lo: n(1)}, what: n(2), place: n(3), age: n(4), page: page.No(n(5)), sum: n(6)}
 }
 
-// marks are those of all rows that belong to documents, by what is done with them.
+// rowRefs holds the references to all extension rows, grouped by the step that writes them.
 type marks struct {
-	documents sorter // heads, counters, time series
+	documents sorter // document rows, counters and time series
 	revisions sorter
 	chunks    sorter
 
-	chunkBytes int64 // of all rows with chunks
+	chunkBytes int64 // total size of the data in all chunk rows
 }
 
-// add notes a row. It says what is wrong with one that no version of the program can have written.
+// add records an extension row. If the row is malformed, it returns the reason instead.
 func (m *marks) add(r *row.Row, at page.No, tx uint64, u use) (why string, err error) {
 	found := mark{page: at, sum: r.Checksum()}
 	switch r.Kind() {
 	case docrow.RevisionKind:
-		found.group.Lo, found.age = uint64(docrow.Etag(r)), ageOf(tx, u) // so that they come as they were made
+		// sort revisions in the order of their creation
+		found.group.Lo, found.age = uint64(docrow.Etag(r)), ageOf(tx, u)
 		found.what = xxh3.Hash(r.Field(docrow.FieldKey))
 		return "", m.revisions.add(found)
 	case blobrow.ChunkKind:
@@ -139,7 +144,7 @@ func (m *marks) close() error {
 	return errors.Join(m.documents.close(), m.revisions.close(), m.chunks.close())
 }
 
-// addHead notes the row of a document that tells of counters or time series.
+// addDocument records a document row if it lists counters or time series.
 func (m *marks) addHead(f found) error {
 	flags, _, _ := docrow.DecodeFlags(f.row.Field(docrow.FieldFlags))
 	if f.row.Kind() == docrow.TombstoneKind || flags&(docrow.HasCounters|docrow.HasTimeSeries) == 0 {
@@ -148,7 +153,7 @@ func (m *marks) addHead(f found) error {
 	return m.documents.add(mark{group: idHash(f.row), what: headMark, place: uint64(f.ordinal), page: f.at, sum: f.row.Checksum()})
 }
 
-// countersOwner returns the lower-case id of the document that a group of counters belongs to.
+// countersOwner returns the lowercase ID of the document that a counter group belongs to.
 func countersOwner(r *row.Row) (document []byte, ok bool) {
 	if r.Fields() != countrow.Fields || len(r.Field(countrow.FieldEtag)) != 8 {
 		return nil, false
@@ -160,7 +165,8 @@ func countersOwner(r *row.Row) (document []byte, ok bool) {
 	return id[:len(id)-1], true
 }
 
-// segmentOwner returns the lower-case id of the document that a segment belongs to, and the segment's key.
+// segmentOwner returns the lowercase ID of the document that a segment belongs to, and the
+// segment's key.
 func segmentOwner(r *row.Row) (document string, key timeseries.Key, ok bool) {
 	if r.Fields() != seriesrow.Fields || len(r.Field(seriesrow.FieldEtag)) != 8 {
 		return "", key, false
@@ -170,7 +176,7 @@ func segmentOwner(r *row.Row) (document string, key timeseries.Key, ok bool) {
 	return document, key, ok && err == nil
 }
 
-// rangeOf returns the lower-case id of the document of whose time series a range was deleted, and the range.
+// decodeDeletedRange returns the deleted range in a row, and the lowercase ID of its document.
 func rangeOf(r *row.Row) (document string, gone item.DeletedRange, ok bool) {
 	if r.Fields() != seriesrow.Fields || len(r.Field(seriesrow.FieldDeletedEtag)) != 8 {
 		return "", gone, false
@@ -181,12 +187,13 @@ func rangeOf(r *row.Row) (document string, gone item.DeletedRange, ok bool) {
 	return document, gone, ok && err == nil
 }
 
-// sorter puts marks in order. Those that do not fit into memory go to a temporary file, in sorted runs that are merged when they are read.
+// sorter is an external merge sort for row references. References that do not fit into memory are
+// spilled to a temporary file in sorted runs, which are merged when they are read.
 type sorter struct {
 	marks []mark
-	max   int // marks kept in memory
+	max   int // maximum number of references in memory
 	temp  tempFile
-	runs  []int // marks in each run in the file
+	runs  []int // length of each run in the file
 }
 
 func (s *sorter) add(m mark) error {
@@ -197,7 +204,7 @@ func (s *sorter) add(m mark) error {
 	return s.spill()
 }
 
-// spill moves the marks in memory to the temporary file.
+// spill writes the references in memory to the temporary file, as a sorted run.
 func (s *sorter) spill() error {
 	slices.SortFunc(s.marks, compareMarks)
 	block := make([]byte, 0, len(s.marks)*markBytes)
@@ -208,7 +215,8 @@ func (s *sorter) spill() error {
 	return s.temp.write(block, s.temp.reserve(len(block)))
 }
 
-// each calls do with all marks in order. It can be called again, but nothing can be added any more.
+// each calls do for all references in sorted order. It may be called repeatedly, but add must not
+// be called afterwards.
 func (s *sorter) each(do func(m *mark) error) error {
 	if len(s.runs) > 0 {
 		return s.merge(do)
@@ -222,7 +230,7 @@ func (s *sorter) each(do func(m *mark) error) error {
 	return nil
 }
 
-// merge is each for marks in the file.
+// merge implements each for a sorter that has spilled.
 func (s *sorter) merge(do func(m *mark) error) error {
 	if len(s.marks) > 0 {
 		if err := s.spill(); err != nil {
@@ -266,14 +274,14 @@ func (s *sorter) close() error { return s.temp.close() }
 type sortedRun struct {
 	file  *tempFile
 	off   int64
-	left  int // marks not in buf yet
+	left  int // references not yet read into buf
 	block []byte
 	buf   []byte
 	head  mark
 	over  bool
 }
 
-// next goes to the next mark.
+// next advances head to the next reference.
 func (r *sortedRun) next() error {
 	if len(r.buf) == 0 {
 		if r.left == 0 {

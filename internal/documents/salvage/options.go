@@ -8,39 +8,44 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Options says what to read and where to write. FS, Dir, Out and Now are required.
+// Options configures Run. FS, Dir, Out and Now are required.
 type Options struct {
 	FS  vfs.FS
-	Dir string // of the environment, or its data file alone; only read
-	Out string // made when missing; must be empty unless Force, and must not lie in Dir
+	Dir string // the environment's directory, or a data file by itself; never modified
+	Out string // created if missing; must be outside of Dir, and empty unless Force is set
 	Now func() time.Time
 
-	// Force writes into a directory that is not empty; files of an earlier run are replaced.
+	// Force allows an output directory that is not empty. The files of an earlier run are replaced.
 	Force bool
-	// IgnoreJournals reads the data file as it is: what to try when what the journals hold seems wrong.
+	// IgnoreJournals reads the data file as it is. Use it if the journals' content seems to be
+	// wrong.
 	IgnoreJournals bool
 
-	// Encryption gives what opens the pages of the environment with that id; nil for plain files; see WithKey. It is asked
-	// at most once, before the first page is read. An Opener that is an io.Closer is closed at the end.
+	// Encryption returns the Opener for the environment with the given ID; see WithKey. It is nil
+	// for unencrypted files. It is called at most once, before the first page is read. If the
+	// Opener is an io.Closer, Run closes it.
 	Encryption func(env [16]byte) (Opener, error)
 
-	// Progress is told from time to time how many bytes were read, of how many. It must return soon. Nil tells nobody.
+	// Progress, if not nil, is called periodically with the bytes read so far and the expected
+	// total. It must return quickly.
 	Progress func(doneBytes, totalBytes int64)
 
-	// OverlayBytesMax and LedgerRowsMax are how much is kept in memory before temporary files take over; 0: 256 MiB of pages
-	// from journals, and four million rows.
+	// OverlayBytesMax and ResolverRowsMax limit what is kept in memory before it is spilled to
+	// temporary files. The defaults, for 0, are 256 MiB of journal pages and four million rows.
 	OverlayBytesMax int64
 	LedgerRowsMax   int
 }
 
-// Opener turns what lies in encrypted files into what was stored, and proves it.
+// Opener decrypts and authenticates the content of encrypted files.
 type Opener interface {
-	// OpenPage writes the page or whole overflow run no to dst, in clear, with MAC and nonce zero. src is as long as dst and
-	// is as it lies in the file. Any error means that src is not what was written as page no.
+	// OpenPage decrypts the page or whole overflow run no into dst, with its MAC and nonce zeroed.
+	// src holds the bytes from the file, and is as long as dst. Any error means that src is not
+	// what was written as page no.
 	OpenPage(dst, src []byte, no page.No) error
-	// OpenRecord returns the journal record that src is, valid until the next call.
+	// OpenRecord decrypts the journal record in src. The result is valid until the next call.
 	OpenRecord(src []byte) (journal.Record, error)
-	// OpenBeside appends to dst what a file beside the environment has sealed, and bound to itself.
+	// OpenBeside decrypts the sealed content of one of the environment's sidecar files, and appends
+	// it to dst. bound is the additional data that ties the content to that file.
 	OpenBeside(dst, sealed, bound []byte) ([]byte, error)
 }
 

@@ -12,23 +12,25 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// output is one file that a run writes: a dump, as docs/format/dump.md describes it.
+// output is one of the dump files that salvage writes; see docs/format/dump.md.
 //
-// Its items are found in the order in which they lie in the pages, and needed in another: contents of attachments before the documents that name them. So each kind has a
-// part of its own, and close puts the parts one behind the other. Compressed parts may follow each other as they are (RFC 1952, 2.2).
+// Items are found in page order, but an import needs them in a different order, such as attachment
+// contents before the documents that refer to them. Each kind of item is therefore written to its
+// own part, and close concatenates the parts. Gzip members can be concatenated as they are (RFC
+// 1952, section 2.2).
 type output struct {
 	fs    vfs.FS
 	name  string
-	parts [dump.Unknown]*part // nil: no items of that kind
-	live  bool                // it gets what is certain, not what was perhaps deleted
+	parts [dump.Unknown]*part // nil for a kind without items
+	live  bool                // the file for live documents, as opposed to possibly deleted ones
 
-	counters, series, contents int64 // that were written; items are other numbers
+	counters, series, contents int64 // how many were written, which differs from the number of items
 }
 
-// outputOrder is the order in which an import wants the members.
+// outputOrder is the order in which an import needs the members.
 var outputOrder = [...]dump.Kind{dump.Attachments, dump.Documents, dump.CounterGroups, dump.TimeSeriesDeletedRanges, dump.TimeSeries, dump.RevisionDocuments, dump.Conflicts}
 
-// add appends an item, which appendJSON appends to what it is given.
+// add adds an item, whose JSON text appendJSON appends.
 func (o *output) add(kind dump.Kind, appendJSON func(dst []byte) []byte) (err error) {
 	p := o.parts[kind]
 	if p == nil {
@@ -41,7 +43,8 @@ func (o *output) add(kind dump.Kind, appendJSON func(dst []byte) []byte) (err er
 	return nil
 }
 
-// close puts the parts together, makes the file durable and gives it its name. It returns what the file got.
+// close concatenates the parts, syncs the file and renames it to its final name. It returns the
+// counts of what was written.
 func (o *output) close() (OutputReport, error) {
 	report := OutputReport{File: path.Base(o.name), Counters: o.counters, TimeSeries: o.series, Attachments: o.contents}
 	if p := o.parts[dump.Documents]; p != nil {
@@ -71,7 +74,7 @@ func (o *output) close() (OutputReport, error) {
 	return report, o.fs.SyncDir(path.Dir(o.name))
 }
 
-// assemble writes the file under another name, and removes the parts.
+// assemble writes the file under a temporary name, and removes the parts.
 func (o *output) assemble() (size int64, err error) {
 	err = o.finish()
 	defer func() { err = errors.Join(err, o.remove()) }()
@@ -104,7 +107,7 @@ func (o *output) fill(to *appender) error {
 	return to.compress("\n}\n")
 }
 
-// finish waits for all parts. It may be called again.
+// finish finishes all parts and waits for their compressors. It is idempotent.
 func (o *output) finish() (err error) {
 	for _, p := range o.parts {
 		if p != nil && !p.finished {
@@ -124,9 +127,9 @@ func (o *output) remove() (err error) {
 	return err
 }
 
-// abandon ends the goroutines after an error elsewhere, and removes what was written.
+// abandon stops the goroutines and removes the parts, after an error elsewhere.
 func (o *output) abandon() {
-	_ = o.finish() // the other error is the one that counts
+	_ = o.finish() // the caller reports the original error
 	_ = o.remove()
 }
 
@@ -136,7 +139,7 @@ type appender struct {
 	end  *int64
 }
 
-// Write implements io.Writer.
+// Write appends p to the file.
 func (a *appender) Write(p []byte) (int, error) {
 	n, err := a.file.WriteAt(p, *a.end)
 	*a.end += int64(n)

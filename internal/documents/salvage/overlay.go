@@ -11,40 +11,44 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// overlay is the pages that journals hold: each in its newest version that could be proven.
+// overlay holds the pages that the journals have changed, each in its newest version that could be
+// verified. A version is verified if its bytes match the hash in the journal record.
 //
-// A page that is sound in the data file is where its records go on; those up to its own transaction are part of it. One that
-// is not sound, such as one that was torn, takes all records: their ranges are absolute, so it does not matter which
-// version, or which mixture of them, the file holds. A page is proven when its bytes have the hash that the record names. A page
-// whose history has a gap is not proven by later records, unless they happen to say all that the lost one said; then the
-// last version before the gap stays.
+// Replay of a page starts from the data file. If the page there is valid, the records up to its own
+// transaction are skipped, because it already includes them. If it is invalid, for example torn,
+// all records are applied: they overwrite absolute byte ranges, so it does not matter which
+// version, or which mixture of versions, the file holds.
+//
+// After a gap in a page's history, later records do not verify, unless they happen to overwrite
+// everything that the lost records have changed. In that case the overlay keeps the last verified
+// version before the gap.
 type overlay struct {
 	base     baseFunc
 	versions map[page.No]*version
 	memory   int64 // bytes of pages in memory
-	max      int64 // above which all of them go to temp
+	max      int64 // when memory exceeds max, all pages are spilled to temp
 	temp     tempFile
-	order    []page.No // of all versions, once finish was called
+	order    []page.No // sorted keys of versions; set by finish
 }
 
-// baseFunc fills dst with the page or run no as the data file holds it, and says whether that is sound. What is not is there
-// as it lies in the file, if it can be read.
+// baseFunc fills dst with page or run no from the data file, and reports whether it is valid.
+// Invalid content is passed on as it is in the file, if it can be read.
 type baseFunc func(no page.No, dst []byte) (sound bool)
 
-// version is a page or run in the overlay.
+// pageVersion is the state of a page or run in the overlay.
 type version struct {
 	pages  int
-	tx     uint64 // of the last record that changed it
-	now    blob   // after all records so far; nowhere when finish found no proven version
-	proven bool   // now has the hash that the last record names
-	good   blob   // the last proven version when now is not
+	tx     uint64 // transaction of the last record that changed the page
+	now    blob   // content after all records so far; empty if finish found no verified version
+	proven bool   // current matches the hash in the last record
+	good   blob   // the last verified content, if current is not verified
 }
 
-// blob is bytes in memory, in the temporary file, or nowhere.
+// blob is page content that is in memory, spilled to the temporary file, or absent.
 type blob struct {
 	bytes  []byte
 	stored bool
-	off    int64 // in the temporary file, if it ever was there
+	off    int64 // offset in the temporary file, if spilled
 	length int
 }
 
@@ -85,12 +89,12 @@ func (o *overlay) change(record journal.Record, c journal.Change) error {
 		v = o.begin(no, c.Pages)
 	}
 	if v.proven && v.tx >= record.Tx {
-		return nil // the data file had it
+		return nil // the data file already includes this change
 	}
 	return o.advance(v, record.Tx, c)
 }
 
-// begin takes page no from the data file.
+// loadBase adds page or run no to the overlay, with its content from the data file.
 func (o *overlay) begin(no page.No, pages int) *version {
 	v := &version{pages: pages, now: blob{bytes: make([]byte, pages*page.SizeBytes), length: pages * page.SizeBytes}}
 	if v.proven = o.base(no, v.now.bytes); v.proven {
@@ -102,7 +106,8 @@ func (o *overlay) begin(no page.No, pages int) *version {
 	return v
 }
 
-// advance brings v to its next version, and keeps the one before when that is proven and the next one is not.
+// advance applies a change to v. If the previous content was verified and the new content is not,
+// it keeps the previous content as lastVerified.
 func (o *overlay) advance(v *version, tx uint64, c journal.Change) error {
 	next := make([]byte, v.pages*page.SizeBytes)
 	if c.Kind != journal.New {
@@ -140,7 +145,7 @@ func (o *overlay) forget(b *blob) {
 	*b = blob{}
 }
 
-// copyOf copies the bytes of b to dst.
+// readBlob copies the bytes of b to dst.
 func (o *overlay) copyOf(b *blob, dst []byte) error {
 	if b.bytes != nil {
 		copy(dst, b.bytes)
@@ -149,7 +154,7 @@ func (o *overlay) copyOf(b *blob, dst []byte) error {
 	return o.temp.read(dst[:b.length], b.off)
 }
 
-// spill moves all bytes to the temporary file.
+// spill moves all page content to the temporary file.
 func (o *overlay) spill() error {
 	for _, v := range o.versions {
 		for _, b := range []*blob{&v.now, &v.good} {
@@ -167,7 +172,8 @@ func (o *overlay) spill() error {
 	return nil
 }
 
-// finish settles for each page on its last proven version, if there is one.
+// finish reverts each unverified page to its last verified version, if there is one. It must be
+// called after the last record.
 func (o *overlay) finish() {
 	for _, v := range o.versions {
 		if v.proven {
@@ -179,8 +185,8 @@ func (o *overlay) finish() {
 	o.order = slices.Sorted(maps.Keys(o.versions))
 }
 
-// load returns the proven version of page or run no, in clear; nil when there is none. It lies in the overlay, or in frame,
-// which grows when it is too small.
+// load returns the verified plaintext of page or run no, or nil if there is none. The result points
+// into the overlay or into frame, which is grown as needed.
 func (o *overlay) load(no page.No, frame *[]byte) ([]byte, error) {
 	v := o.versions[no]
 	if v == nil || !v.now.exists() {
@@ -196,7 +202,8 @@ func (o *overlay) load(no page.No, frame *[]byte) ([]byte, error) {
 	return b, o.temp.read(b, v.now.off)
 }
 
-// changed returns the transaction of the last record that changed page no; 0 when none did.
+// lastChange returns the transaction of the last record that changed page no, or 0 if there is
+// none.
 func (o *overlay) changed(no page.No) uint64 {
 	if v := o.versions[no]; v != nil {
 		return v.tx
@@ -204,7 +211,8 @@ func (o *overlay) changed(no page.No) uint64 {
 	return 0
 }
 
-// after returns the first page at or behind no that the overlay holds; false when there is none.
+// nextPage returns the lowest page number in the overlay that is at least no. It returns false if
+// there is none.
 func (o *overlay) after(no page.No) (page.No, bool) {
 	i, _ := slices.BinarySearch(o.order, no)
 	if i == len(o.order) {
@@ -213,7 +221,7 @@ func (o *overlay) after(no page.No) (page.No, bool) {
 	return o.order[i], true
 }
 
-// end is the first page number behind all that the overlay holds.
+// end returns the page number after the last page in the overlay.
 func (o *overlay) end() page.No {
 	end := page.No(0)
 	for no, v := range o.versions {

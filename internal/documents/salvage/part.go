@@ -11,25 +11,26 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// part is the items of one kind in an output file: a member of the dump, compressed, in a file of its own until the output is put together. A goroutine of its
-// own compresses; it ends with finish.
+// part holds the items of one kind for an output file. It is one compressed member of the dump, and
+// is kept in a temporary file until the output is assembled. Each part has a goroutine that
+// compresses its blocks, and that finish stops.
 type part struct {
 	fs    vfs.FS
 	name  string
-	block []byte      // being filled
-	full  chan []byte // to the compressor; capacity 2, so that it never waits for a block when there is work
-	empty chan []byte // back from it; capacity 4, which is all blocks
-	done  chan error  // the compressor's end; capacity 1
+	block []byte      // the block being filled
+	full  chan []byte // blocks for the compressor; capacity 2 keeps the compressor busy
+	empty chan []byte // blocks back from the compressor; capacity 4 holds all blocks
+	done  chan error  // the compressor's result; capacity 1
 	items int64
 	bytes int64
 
 	finished bool
 
 	file      vfs.File
-	fileBytes int64 // the compressor's until done
+	fileBytes int64 // owned by the compressor until it sends on done
 }
 
-// createPart begins the file called name with items of a kind.
+// createPart creates the named file for items of one kind, and starts its compressor.
 func createPart(fsys vfs.FS, name string, kind dump.Kind) (*part, error) {
 	file, err := fsys.Open(name, vfs.Write|vfs.Create)
 	if err != nil {
@@ -50,7 +51,7 @@ func createPart(fsys vfs.FS, name string, kind dump.Kind) (*part, error) {
 	return p, nil
 }
 
-// add appends one item, which appendJSON appends to what it is given. An error of the disk may show only in finish.
+// add adds an item, whose JSON text appendJSON appends. A write error is only reported by finish.
 func (p *part) add(appendJSON func(dst []byte) []byte) {
 	if p.items > 0 {
 		p.block = append(p.block, ',')
@@ -66,16 +67,18 @@ func (p *part) add(appendJSON func(dst []byte) []byte) {
 	}
 }
 
-// compress takes blocks until there are no more. After an error it takes them and drops them.
+// compress compresses blocks until p.full is closed. After an error it discards the remaining
+// blocks.
 func (p *part) compress() error {
-	file := bufio.NewWriterSize(&appender{file: p.file, end: &p.fileBytes}, fileBlockBytes) // gzip writes some hundred bytes at a time
+	// gzip writes only a few hundred bytes at a time
+	file := bufio.NewWriterSize(&appender{file: p.file, end: &p.fileBytes}, fileBlockBytes)
 	zip, err := gzip.NewWriterLevel(file, gzip.BestSpeed)
 	for block := range p.full {
 		if err == nil {
 			_, err = zip.Write(block)
 		}
 		if cap(block) > 4*dumpBlockBytes {
-			block = nil // one huge item must not hold memory for good
+			block = nil // release the memory of a huge item
 		}
 		p.empty <- block[:0]
 	}

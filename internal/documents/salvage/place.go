@@ -8,35 +8,36 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// use says whether a page is part of the newest state.
+// pageUsage says whether a page is part of the newest state.
 type use uint8
 
 const (
-	unknown use = iota // the pages that would tell are damaged, or older than the page
+	unknown use = iota // the bitmap or section header is damaged, or older than the page
 	inUse
-	unused // free, or in a section that has not come to it
+	unused // free, or reserved by a section that has not used it yet
 )
 
-// place tells which pages are in use, while they go by in order of their numbers: each bitmap page comes before the pages that it
-// describes, and the header of a section before the section's data pages.
+// usageTracker determines which pages are in use, during a scan in page order. That order suffices,
+// because each bitmap page precedes the pages that it describes, and a section's header precedes
+// its data pages.
 //
-// A bitmap or header may be older than the page in question, when journals are lost or damaged. What it says of pages that
-// were written later is nothing.
+// If journals are lost or damaged, a bitmap or header may be older than the page in question. It
+// then cannot show that the page is unused.
 type place struct {
-	bitmap   []byte // the bitmap page of the span, nil when it is damaged
+	bitmap   []byte // the bitmap page of the current span; nil if it is damaged
 	bitmapNo page.No
 	section  sectionPlace
 }
 
-// sectionPlace is the last section whose header was seen.
+// sectionInfo describes the section whose header was seen last.
 type sectionPlace struct {
-	no    page.No // of the header
+	no    page.No // page number of the header
 	pages page.No
 	made  page.No
 	tx    uint64
 }
 
-// Page gives the bitmap page to freespace.View.
+// Page returns the current bitmap page, for freespace.View.
 func (p *place) Page(no page.No) ([]byte, error) {
 	if p.bitmap == nil || p.bitmapNo != no {
 		return nil, errNoBitmap
@@ -46,7 +47,8 @@ func (p *place) Page(no page.No) ([]byte, error) {
 
 var errNoBitmap = errors.New("the bitmap page is damaged")
 
-// note takes what a page of the newest state says of those behind it. data is copied if need be.
+// observe records a bitmap page or section header of the newest state, for the pages that follow
+// it. It does not retain data.
 func (p *place) note(no page.No, data []byte) {
 	switch page.KindOf(data) {
 	case page.Bitmap:
@@ -58,11 +60,12 @@ func (p *place) note(no page.No, data []byte) {
 		if err == nil && p.of(no, data) != unused {
 			p.section = sectionPlace{no: no, pages: page.No(pages), made: page.No(made), tx: page.Tx(data)}
 		}
-	default: // says nothing of others
+	default: // describes no other pages
 	}
 }
 
-// of tells of page no; data are its bytes if they are proven, else nil.
+// usageOf returns the usage of page no. data is the page's verified content, or nil if the page is
+// damaged.
 func (p *place) of(no page.No, data []byte) use {
 	if no < freespace.FirstPage {
 		return unused

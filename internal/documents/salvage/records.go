@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// recordRef is where a valid record lies.
+// recordRef describes a valid journal record and its location.
 type recordRef struct {
 	env      journal.EnvID
 	journal  uint64
@@ -25,17 +25,18 @@ type recordRef struct {
 	off      int64
 }
 
-// recordFiles are the files that may hold records: journals in use, and used ones that wait as spares.
+// recordFiles reads the files that may hold records: active journals, and used ones that are kept
+// for recycling.
 type recordFiles struct {
 	fs    vfs.FS
 	dir   string
 	names []string
-	open  *blockFile // the one that was read last
+	open  *blockFile // the file that was read last
 	at    int        // its index in names
-	newer uint16     // the latest version of a record that this program does not read; 0: there is none
+	newer uint16     // the highest unsupported record version seen, or 0
 }
 
-// listRecordFiles returns the files of a journal directory; none when it is missing.
+// listRecordFiles lists the journal files in dir. A missing directory has no files.
 func listRecordFiles(fsys vfs.FS, dir string) (*recordFiles, error) {
 	names, err := fsys.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -45,7 +46,7 @@ func listRecordFiles(fsys vfs.FS, dir string) (*recordFiles, error) {
 	return &recordFiles{fs: fsys, dir: dir, names: names, at: -1}, nil
 }
 
-// blocks returns file i, opened to read.
+// blocks opens file i for reading, and closes the previous one.
 func (f *recordFiles) blocks(i int) (*blockFile, error) {
 	if f.at == i {
 		return f.open, nil
@@ -70,10 +71,11 @@ func (f *recordFiles) close() error {
 	return err
 }
 
-// scan returns every valid record in file i, of any environment, and how many bytes it read.
+// scan returns every valid record in file i, whatever its environment, and the number of bytes
+// read.
 //
-// Records begin at multiples of journal.BlockBytes. Behind one that is valid the next is looked for, so what a document holds
-// is not taken for a record.
+// Records start at multiples of journal.BlockBytes. After a valid record the scan continues at its
+// end, so that document content is not mistaken for a record.
 func (f *recordFiles) scan(i int) (found []recordRef, read int64, err error) {
 	blocks, err := f.blocks(i)
 	if err != nil {
@@ -98,7 +100,7 @@ func (f *recordFiles) scan(i int) (found []recordRef, read int64, err error) {
 	return found, blocks.sizeBytes, nil
 }
 
-// noteNewer looks whether what begins at off is a record of a later version.
+// checkNewerVersion updates f.newerVersion if a record of a later format version starts at off.
 func (f *recordFiles) noteNewer(blocks *blockFile, off int64) {
 	head, err := blocks.readAt(off, journal.HeaderBytes)
 	if err != nil {
@@ -110,7 +112,8 @@ func (f *recordFiles) noteNewer(blocks *blockFile, off int64) {
 	}
 }
 
-// load returns a record that scan found, opened with opener if that is not nil. It is valid until the next call.
+// load reads a record that scan has found, and decrypts it if opener is not nil. The record is
+// valid until the next call.
 func (f *recordFiles) load(r recordRef, opener Opener) (journal.Record, error) {
 	blocks, err := f.blocks(r.file)
 	if err != nil {
@@ -126,7 +129,8 @@ func (f *recordFiles) load(r recordRef, opener Opener) (journal.Record, error) {
 	return journal.DecodeRecord(b)
 }
 
-// bytes returns what may be a record at off: as much as its header says.
+// readRecord returns the bytes of a possible record at off, with the length that its header
+// declares.
 func (f *recordFiles) bytes(blocks *blockFile, off int64) ([]byte, error) {
 	head, err := blocks.readAt(off, journal.HeaderBytes)
 	if err != nil {
@@ -142,7 +146,8 @@ func (f *recordFiles) bytes(blocks *blockFile, off int64) ([]byte, error) {
 	return blocks.readAt(off, n)
 }
 
-// choose returns the environment whose records are most, for when no header names it.
+// mostFrequentEnv returns the environment with the most records, and the number of other records.
+// It is used when no header names the environment.
 func choose(records []recordRef) (env journal.EnvID, others int) {
 	counts := map[journal.EnvID]int{}
 	for _, r := range records {
@@ -157,8 +162,9 @@ func choose(records []recordRef) (env journal.EnvID, others int) {
 	return env, len(records) - best
 }
 
-// inOrder returns the records of env after transaction after, by transaction, one for each: of several with the same number
-// the one that follows the record before, else the one written last.
+// orderRecords returns the records of env after the given transaction, in transaction order, with
+// one record per transaction. Among several records of one transaction it prefers the one that is
+// chained to the previous record, and otherwise the one written last.
 func inOrder(records []recordRef, env journal.EnvID, after uint64) []recordRef {
 	records = slices.DeleteFunc(slices.Clone(records), func(r recordRef) bool { return r.env != env || r.tx <= after })
 	slices.SortFunc(records, func(a, b recordRef) int {

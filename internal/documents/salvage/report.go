@@ -10,16 +10,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Report is what a run found. It is written to report.json as it stands.
+// Report describes what Run has found. It is also written to report.json.
 type Report struct {
 	Source         string  `json:"source"`
 	Output         string  `json:"output"`
 	ElapsedSeconds float64 `json:"elapsedSeconds"`
-	// ReadBytes counts what was read of the source; the data file is read twice.
+	// ReadBytes is the number of bytes read from the source. The data file is read twice.
 	ReadBytes          int64   `json:"readBytes"`
 	MegabytesPerSecond float64 `json:"megabytesPerSecond"`
 
-	DataBytes int64          `json:"dataBytes"` // of the data file; -1 when it is missing
+	DataBytes int64          `json:"dataBytes"` // size of the data file; -1 if it is missing
 	Headers   []HeaderReport `json:"headers"`
 	Journals  JournalReport  `json:"journals"`
 	Pages     PageReport     `json:"pages"`
@@ -27,57 +27,60 @@ type Report struct {
 	Documents OutputReport   `json:"documents"`       // in documents.ravendbdump
 	Deleted   OutputReport   `json:"possiblyDeleted"` // in possibly-deleted.ravendbdump
 
-	DamagedPages  []PageDamage  `json:"damagedPages"`  // by number; each range of pages of the same kind of damage once
-	DamagedValues []ValueDamage `json:"damagedValues"` // what is known to be lost, or there only in part
+	// in page order; adjacent pages with the same damage form one range
+	DamagedPages  []PageDamage  `json:"damagedPages"`
+	DamagedValues []ValueDamage `json:"damagedValues"` // values that are known to be wholly or partly lost
 	Unlisted      int64         `json:"unlistedDamages,omitempty"`
 	Notes         []string      `json:"notes,omitempty"`
 }
 
-// HeaderReport is what became of one header file.
+// HeaderReport describes the state of one header file.
 type HeaderReport struct {
-	File        string `json:"file"`
-	Problem     string `json:"problem,omitempty"`
-	Transaction uint64 `json:"transaction,omitempty"` // up to which it says the data file is complete
+	File    string `json:"file"`
+	Problem string `json:"problem,omitempty"`
+	// the transaction up to which the data file is complete, according to this header
+	Transaction uint64 `json:"transaction,omitempty"`
 }
 
-// JournalReport is what the journals gave.
+// JournalReport describes what was recovered from the journals.
 type JournalReport struct {
-	Ignored          bool     `json:"ignored,omitempty"` // as asked for
+	Ignored          bool     `json:"ignored,omitempty"` // Options.IgnoreJournals was set
 	Files            int      `json:"files"`
-	Records          int      `json:"records"` // valid ones
+	Records          int      `json:"records"` // number of valid records
 	Applied          int      `json:"applied"`
-	FirstTransaction uint64   `json:"firstTransaction,omitempty"` // of those applied
+	FirstTransaction uint64   `json:"firstTransaction,omitempty"` // the first transaction that was applied
 	LastTransaction  uint64   `json:"lastTransaction,omitempty"`
-	Pages            int      `json:"pages"`    // that changed in the records applied
-	Outdated         int      `json:"outdated"` // pages of which only an older version could be proven
+	Pages            int      `json:"pages"`    // number of pages that the applied records have changed
+	Outdated         int      `json:"outdated"` // number of pages for which only an older version could be verified
 	Problems         []string `json:"problems,omitempty"`
 }
 
-// PageReport counts pages. Those of an overflow run count one by one.
+// PageReport counts pages. Each page of an overflow run is counted.
 type PageReport struct {
 	Total     int64            `json:"total"`
-	Sound     map[string]int64 `json:"sound"`     // by kind
-	Unused    int64            `json:"unused"`    // free, or never used, whatever they hold
-	Damaged   int64            `json:"damaged"`   // in use, or perhaps in use
-	Misplaced int64            `json:"misplaced"` // sound, but in the place of another page
+	Sound     map[string]int64 `json:"sound"`     // valid pages, by kind
+	Unused    int64            `json:"unused"`    // free or never used, whatever their content
+	Damaged   int64            `json:"damaged"`   // damaged, and possibly in use
+	Misplaced int64            `json:"misplaced"` // valid, but stored at another page's position
 }
 
-// RowReport counts rows that were found, in all their versions.
+// RowReport counts the rows that were found, including all of their versions.
 type RowReport struct {
 	Documents  Count `json:"documents"`
 	Tombstones Count `json:"tombstones"`
-	// Belongings are rows of what belongs to documents, by what they hold.
+	// Extensions counts the rows of extensions, revisions and conflicts, by their description.
 	Belongings map[string]Count `json:"belongings,omitempty"`
-	// Unknown are rows of kinds that this version does not know, by kind. They are not written.
+	// Unknown counts the rows of kinds that this version does not know, by kind. They are not
+	// written.
 	Unknown map[string]Count `json:"unknownKinds,omitempty"`
-	// Superseded are documents of which there is a newer version.
+	// Superseded counts the documents for which a newer version exists.
 	Superseded int64 `json:"superseded"`
-	// Uncertain are written documents on pages of which nothing tells whether they are in use.
+	// Uncertain counts the written documents on pages that are not known to be in use.
 	Uncertain int64 `json:"uncertain"`
-	Malformed int64 `json:"malformed"` // with a sound checksum, but no row that this version can have written
+	Malformed int64 `json:"malformed"` // rows with a valid checksum that this version cannot have written
 }
 
-// Count is a number of things and their bytes.
+// Count is a number of rows and their total size.
 type Count struct {
 	Count int64 `json:"count"`
 	Bytes int64 `json:"bytes"`
@@ -88,7 +91,7 @@ func (c *Count) add(bytes int) { c.Count++; c.Bytes += int64(bytes) }
 // count adds a row that is neither a document nor a tombstone.
 func (r *RowReport) count(kind uint8, bytes int) {
 	if kind == docrow.RemovedKind || kind == receiptKind {
-		return // bookkeeping of replicas and retries: no data is lost with it
+		return // bookkeeping for replicas and retries, which holds no user data
 	}
 	list, name := &r.Belongings, ""
 	if what, ok := docrow.Belonging(kind); ok {
@@ -104,25 +107,26 @@ func (r *RowReport) count(kind uint8, bytes int) {
 	(*list)[name] = c
 }
 
-// receiptKind is the row kind of docs/format/receipt.md, whose package needs the storage engine.
+// receiptKind is the row kind of receipts (docs/format/receipt.md). It is repeated here because
+// package receipt imports the storage engine.
 const receiptKind = 12
 
-// OutputReport is what one file got.
+// OutputReport counts what was written to one file.
 type OutputReport struct {
 	File        string `json:"file"`
 	Documents   int64  `json:"documents"`
 	Revisions   int64  `json:"revisions"`
 	Counters    int64  `json:"counters"`
 	TimeSeries  int64  `json:"timeSeries"`
-	Attachments int64  `json:"attachments"` // different contents
-	// Versions are those of documents in conflict, beside the one that stands for the document.
+	Attachments int64  `json:"attachments"` // distinct contents
+	// Versions counts conflicting versions, except for the ones written as documents.
 	Versions      int64 `json:"versions"`
-	DeletedRanges int64 `json:"deletedRanges"` // of time series
-	Bytes         int64 `json:"bytes"`         // of JSON
-	FileBytes     int64 `json:"fileBytes"`     // compressed
+	DeletedRanges int64 `json:"deletedRanges"` // deleted ranges of time series
+	Bytes         int64 `json:"bytes"`         // size of the JSON text
+	FileBytes     int64 `json:"fileBytes"`     // compressed size
 }
 
-// others lists what there is besides documents.
+// extensionSummary formats the non-zero counts of everything except documents.
 func (o *OutputReport) others() string {
 	var text strings.Builder
 	for _, part := range []struct {
@@ -136,23 +140,24 @@ func (o *OutputReport) others() string {
 	return text.String()
 }
 
-// PageDamage is a range of pages that are lost in the same way.
+// PageDamage is a range of pages with the same kind of damage.
 type PageDamage struct {
 	First  page.No `json:"first"`
 	Last   page.No `json:"last"`
 	Reason string  `json:"reason"`
 }
 
-// ValueDamage is a value that could not be written whole.
+// ValueDamage describes a value that could not be written completely.
 type ValueDamage struct {
-	ID string `json:"id,omitempty"` // of the document; empty when the part that has it is lost
-	// Verified says that the id has passed a checksum; else it is what stands where an id should stand.
+	ID string `json:"id,omitempty"` // the document's ID; empty if the part with the ID is lost
+	// Verified reports whether the ID has passed a checksum. If not, ID is the unverified content
+	// of the ID's position.
 	Verified bool    `json:"idVerified"`
 	Page     page.No `json:"page"`
 	Reason   string  `json:"reason"`
 }
 
-// Damage says whether anything was found that is not as it should be.
+// HasDamage reports whether any damage was found.
 func (r *Report) Damage() bool {
 	for _, h := range r.Headers {
 		if h.Problem != "" {
@@ -163,7 +168,8 @@ func (r *Report) Damage() bool {
 		len(r.Journals.Problems) > 0 || r.Journals.Outdated > 0
 }
 
-// damagedPage adds one page, to the range before it if that is damaged in the same way.
+// addDamagedPage records a damaged page. It extends the previous range if that is adjacent and has
+// the same reason.
 func (r *Report) damagedPage(no page.No, reason string) {
 	r.Pages.Damaged++
 	if n := len(r.DamagedPages); n > 0 && r.DamagedPages[n-1].Last+1 == no && r.DamagedPages[n-1].Reason == reason {
@@ -189,7 +195,7 @@ func (r *Report) note(format string, args ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, args...))
 }
 
-// Summary writes the report in a few lines, for people.
+// Summary writes a short human-readable summary of the report.
 func (r *Report) Summary(w io.Writer) {
 	fmt.Fprintf(w, "%s -> %s\n", r.Source, r.Output)
 	for _, h := range r.Headers {

@@ -10,12 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// rows takes the rows in the slots of a data page, then what is left of others between them.
+// scanDataPage handles the rows in the slots of a data page, and then the remains of deleted rows
+// in its free space.
 func (s *scan) rows(no page.No, data []byte, use use) error {
 	p, err := section.ReadDataPage(data, no)
 	if err != nil {
 		s.report.Rows.Malformed++
-		return nil // a sound checksum over nonsense: counted
+		return nil // malformed despite a valid checksum, and only counted
 	}
 	for slot := range p.Slots() {
 		cell, run, ok := p.Cell(slot)
@@ -34,7 +35,7 @@ func (s *scan) rows(no page.No, data []byte, use use) error {
 	for rest := range p.Remains([]byte(row.Mark)) {
 		r, _, err := row.Decode(rest)
 		if err != nil {
-			continue // the mark alone is left, or a part of the row
+			continue // only the row marker or a part of the row is left
 		}
 		if err := s.take(no, &r, unused); err != nil {
 			return err
@@ -43,7 +44,7 @@ func (s *scan) rows(no page.No, data []byte, use use) error {
 	return nil
 }
 
-// row takes one cell, which should be one row.
+// scanCell handles a cell, which should hold exactly one row.
 func (s *scan) row(no page.No, cell []byte, use use) error {
 	r, rest, err := row.Decode(cell)
 	if err != nil || len(rest) > 0 {
@@ -51,12 +52,12 @@ func (s *scan) row(no page.No, cell []byte, use use) error {
 			s.report.Rows.Malformed++
 			s.report.damagedValue(ValueDamage{ID: idOf(cell), Page: no, Reason: "the row is not what its checksum says"})
 		}
-		return nil // rows of something that is no table
+		return nil // a cell without the row marker does not belong to a table
 	}
 	return s.take(no, &r, use)
 }
 
-// longRow takes a sound run, which may hold one row, or a long value of a tree.
+// scanOverflow handles a valid overflow run, which holds either one row or a large value of a tree.
 func (s *scan) longRow(no page.No, run []byte, use use) error {
 	value := page.Payload(run)[:page.OverflowBytes(run)]
 	if !bytes.HasPrefix(value, []byte(row.Mark)) {
@@ -67,7 +68,7 @@ func (s *scan) longRow(no page.No, run []byte, use use) error {
 	return s.row(no, value, use)
 }
 
-// take counts a row, and hands it on.
+// handleRow counts a row, and passes it to s.onRow or s.refs.
 func (s *scan) take(no page.No, r *row.Row, use use) error {
 	switch r.Kind() {
 	case docrow.DocumentKind:
@@ -88,7 +89,7 @@ func (s *scan) take(no page.No, r *row.Row, use use) error {
 	return s.found(found{ordinal: s.ordinal - 1, page: no, at: s.here, row: r, use: use})
 }
 
-// belonging notes a row that belongs to a document.
+// handleExtensionRow records a reference to an extension or revision row.
 func (s *scan) belonging(no page.No, r *row.Row, use use) error {
 	if s.marks == nil {
 		return nil
@@ -111,7 +112,8 @@ func (s *scan) malformed(no page.No, r *row.Row, why string) {
 	s.report.damagedValue(ValueDamage{ID: idOf(r.Bytes()), Page: no, Reason: why})
 }
 
-// problem says why a row with a sound checksum is no document or tombstone, or "".
+// validateRow returns the reason why a row with a valid checksum is not a valid document or
+// tombstone, or "".
 func (s *scan) problem(r *row.Row) string {
 	fields := docrow.DocumentFields
 	if r.Kind() == docrow.TombstoneKind {
@@ -123,14 +125,14 @@ func (s *scan) problem(r *row.Row) string {
 	return docrow.Problem(r)
 }
 
-// idOf returns what stands where a row should have its document's id, or "".
+// unverifiedID returns the result of peekID, or "" if there is none.
 func idOf(src []byte) string {
 	id, _ := seemingID(src)
 	return id
 }
 
-// seemingID returns the id in the row that src begins with, of which nothing is proven and the end may be missing; not ok when
-// it looks like no id.
+// peekID returns the document ID of the row at the start of src, which is unverified and may be
+// truncated. ok is false if the field is not a plausible ID.
 func seemingID(src []byte) (id string, ok bool) {
 	b, ok := row.PeekField(src, docrow.FieldID)
 	if !ok || len(b) == 0 || len(b) > docrow.IDBytesMax || docrow.IDProblem(string(b)) != "" {

@@ -7,27 +7,29 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// runLedger compares the long values that rows lead to with those that were found.
+// overflowTracker matches the overflow runs that data pages refer to with the runs that the scan
+// finds, in order to report lost values.
 type runLedger struct {
-	wants map[page.No]page.No // from a run to the data page that leads to it
+	wants map[page.No]page.No // maps a run that was not found yet to the data page that refers to it
+	// runs that were found, but have no reference yet
 	there map[page.No]bool
-	ids   map[page.No]string // of damaged runs, as far as they can be seen
+	ids   map[page.No]string // unverified document IDs in damaged runs
 }
 
 func newRunLedger() *runLedger {
 	return &runLedger{wants: map[page.No]page.No{}, there: map[page.No]bool{}, ids: map[page.No]string{}}
 }
 
-// wanted notes that data page from leads to a run.
+// addReference records that data page from refers to a run.
 func (l *runLedger) wanted(run, from page.No) {
 	if l.there[run] {
-		delete(l.there, run) // found before: both are known, and need no memory any more
+		delete(l.there, run) // the run is matched, and needs no more memory
 		return
 	}
 	l.wants[run] = from
 }
 
-// has notes that a run is there and holds a row.
+// addRun records a valid run that holds a row.
 func (l *runLedger) has(run page.No) {
 	if _, wanted := l.wants[run]; wanted {
 		delete(l.wants, run)
@@ -36,10 +38,10 @@ func (l *runLedger) has(run page.No) {
 	l.there[run] = true
 }
 
-// lost notes the id that can be seen in a damaged run.
+// addDamaged records the unverified ID in a damaged run.
 func (l *runLedger) lost(run page.No, id string) { l.ids[run] = id }
 
-// settle reports each value of which the run is damaged or missing.
+// reportMissing reports each value whose run is damaged or missing.
 func (l *runLedger) settle(r *Report) {
 	for _, run := range slices.Sorted(maps.Keys(l.wants)) {
 		r.damagedValue(ValueDamage{ID: l.ids[run], Page: run, Reason: "the pages of the value are damaged"})

@@ -16,17 +16,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Names of the files that a run writes.
+// Names of the files that Run writes.
 const (
 	DocumentsName       = "documents.ravendbdump"
 	PossiblyDeletedName = "possibly-deleted.ravendbdump"
 	ReportName          = "report.json"
 )
 
-// Run reads the environment in o.Dir and writes what can be saved of it to o.Out, with a report.
+// Run reads the environment in o.Dir, and writes everything that can be recovered to o.Out,
+// together with a report.
 //
-// Damage is no error: it is in the report. Errors are *NothingFoundError, *BusyError, *OutputError, *ChangedError, *KeyError,
-// those of o.Encryption, and of the file system when something cannot be written.
+// Damage is not an error, and is described in the report. Run returns a *NothingFoundError,
+// *BusyError, *OutputError, *ChangedError or *KeyError, an error from o.Encryption, or a file
+// system error if it cannot write.
 func Run(o Options) (_ *Report, err error) {
 	o = o.withDefaults()
 	r := &run{opts: o, started: o.Now(), report: newReport(o)}
@@ -49,7 +51,7 @@ func newReport(o Options) *Report {
 	}
 }
 
-// run is one run of Run.
+// salvager holds the state of one call to Run.
 type run struct {
 	opts    Options
 	started time.Time
@@ -58,16 +60,16 @@ type run struct {
 	lock    io.Closer
 	data    *blockFile
 	records *recordFiles
-	alone   bool // o.Dir is a data file without an environment around it
+	alone   bool // Options.Dir names a data file, not an environment
 
 	header  *header
 	env     [16]byte
 	overlay *overlay
 	opener  Opener
 	images  *images // nil unless encrypted
-	next    page.No // lowest page that was never in use; 0: not known
-	certain uint64  // see scan
-	gaps    []gap   // in the records that were applied
+	next    page.No // the lowest page that was never used; 0 if unknown
+	certain uint64  // see scan.gaplessFromTx
+	gaps    []gap   // gaps between the applied records
 
 	dictionaries dictionaries
 
@@ -79,7 +81,7 @@ type run struct {
 	doneBytes, totalBytes int64
 }
 
-// openSource opens what there is of the environment.
+// openSource opens the parts of the environment that exist.
 func (r *run) openSource() error {
 	info, err := r.opts.FS.Stat(r.opts.Dir)
 	if err != nil {
@@ -103,7 +105,8 @@ func (r *run) openSource() error {
 	return nil
 }
 
-// lookAround makes sure that the directory is that of an environment which nobody has open.
+// checkAndLockDir checks that the directory holds an environment, and locks it to make sure that no
+// server has it open.
 func (r *run) lookAround() error {
 	names, err := r.opts.FS.List(r.opts.Dir)
 	if err != nil {
@@ -116,7 +119,7 @@ func (r *run) lookAround() error {
 		r.report.note("a compaction was about to end: %s is an environment too, perhaps the newer one; it can be salvaged by itself", path.Join(r.opts.Dir, compactName))
 	}
 	if !slices.Contains(names, lockName) {
-		return nil // made by whoever opens; salvage makes nothing here
+		return nil // a server would have created the lock file; salvage creates nothing here
 	}
 	r.lock, err = r.opts.FS.Lock(path.Join(r.opts.Dir, lockName))
 	if _, locked := errors.AsType[*vfs.LockedError](err); locked {
@@ -128,14 +131,16 @@ func (r *run) lookAround() error {
 	return nil
 }
 
-// IsEnvironment says whether names are those in the directory of an environment, or of what is left of one.
+// IsEnvironment reports whether a directory with these entries holds an environment, or the remains
+// of one.
 func IsEnvironment(names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		return name == dataName || name == journalsDir || slices.Contains(headerNames[:], name)
 	})
 }
 
-// prepareOutput makes the output directory. It refuses one with files in it, and one inside of the source.
+// prepareOutput creates the output directory. It rejects a directory inside the source and, unless
+// Force is set, one that is not empty.
 func (r *run) prepareOutput() error {
 	out, dir := path.Clean(r.opts.Out), path.Clean(r.opts.Dir)
 	if !r.alone && (out == dir || strings.HasPrefix(out, dir+"/")) {
@@ -168,7 +173,7 @@ func (r *run) readHeaders() error {
 	return nil
 }
 
-// openPages gets the keys, if the pages are encrypted.
+// initDecryption obtains the Opener and indexes the page images, if the environment is encrypted.
 func (r *run) openPages() (err error) {
 	encrypted := r.opts.Encryption != nil
 	if r.header != nil && r.header.encrypted != encrypted {
@@ -185,7 +190,7 @@ func (r *run) openPages() (err error) {
 	return err
 }
 
-// newScan returns a walk over all pages that notes what it sees in report.
+// newScan returns a scan of all pages that records its findings in report.
 func (r *run) newScan(report *Report, found func(found) error) *scan {
 	before := r.doneBytes
 	return &scan{
@@ -197,7 +202,8 @@ func (r *run) newScan(report *Report, found func(found) error) *scan {
 	}
 }
 
-// synced is the transaction up to which the data file surely holds everything; the greatest there is when nothing tells.
+// syncedTx returns the transaction up to which the data file is known to be complete, or the
+// maximum value if there is no header.
 func (r *run) synced() uint64 {
 	if r.header == nil {
 		return math.MaxUint64
@@ -205,7 +211,8 @@ func (r *run) synced() uint64 {
 	return r.header.tx
 }
 
-// survey is the first walk: what there is, what is damaged, and which version of each id wins.
+// firstPass scans all pages to find the rows and the damage, and then decides which version of each
+// document wins.
 func (r *run) survey() error {
 	r.ledger = &ledger{max: r.opts.LedgerRowsMax, temp: tempFile{fs: r.opts.FS, name: path.Join(r.opts.Out, "rows.tmp")}}
 	part := r.opts.LedgerRowsMax/marksPart + 1
@@ -233,7 +240,8 @@ func (r *run) survey() error {
 	return err
 }
 
-// noteLostEnd says so when pages were written by transactions that come after everything that headers and journals tell of.
+// reportLostTail reports missing journal records at the end, which show as pages that are newer
+// than all headers and journals.
 func (r *run) noteLostEnd(newestTx uint64) {
 	known := r.report.Journals.LastTransaction
 	if r.header != nil {
@@ -257,7 +265,7 @@ func (r *run) writeReport() error {
 	return vfs.WriteFileDurable(r.opts.FS, path.Join(r.opts.Out, ReportName), append(text, '\n'))
 }
 
-// close closes and removes whatever was opened and made on the way.
+// close closes all open files, and removes the temporary ones.
 func (r *run) close() error {
 	var err error
 	if r.ledger != nil {

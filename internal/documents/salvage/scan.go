@@ -8,46 +8,50 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// scan is one walk over all pages, in the order of their numbers, from the data file and from journals. Two walks over the
-// same files find the same rows in the same order.
+// scan is one pass over all pages in ascending order, taking each from the data file or the
+// overlay. Two passes over the same files find the same rows in the same order, so a row's ordinal
+// identifies it across passes.
 type scan struct {
-	data         *blockFile // nil when it is missing
+	data         *blockFile // nil if the data file is missing
 	overlay      *overlay
-	opener       Opener            // nil: plain files
-	images       *images           // nil unless encrypted
-	dictionaries *dictionaries     // gets those that lie in the pages
-	synced       uint64            // images of flushes up to this transaction may be older than what the data file had
-	report       *Report           // gets pages, rows and damages
-	next         page.No           // pages from here on were never in use; 0: not known
-	certain      uint64            // versions in the overlay of this transaction and later ones are the newest: no later record is missing
-	found        func(found) error // gets documents and tombstones
-	marks        *marks            // gets what belongs to documents; nil: nobody wants to know
-	tell         func(doneBytes int64)
+	opener       Opener        // nil unless encrypted
+	images       *images       // nil unless encrypted
+	dictionaries *dictionaries // receives the dictionaries found in the pages
+	// images from flushes up to this transaction may be older than the data file's page was
+	synced uint64
+	report *Report // receives the counts of pages and rows, and the damage
+	next   page.No // pages from this number on were never used; 0 if unknown
+	// no record after this transaction is missing, so overlay pages from it on are current
+	certain uint64
+	found   func(found) error // receives documents, tombstones and conflicting versions
+	marks   *marks            // receives the extension rows; nil to ignore them
+	tell    func(doneBytes int64)
 
 	place    place
-	here     page.No // the place that is looked at
-	tx       uint64  // of the page that was found there
+	here     page.No // the position that is being visited
+	tx       uint64  // transaction of the page at that position
 	ordinal  int64
 	runs     *runLedger
-	newestTx uint64  // of all pages in use
-	fileTx   uint64  // the newest transaction of any sound page in the data file
-	coverEnd page.No // the pages below belong to a run that was read, but for those in the overlay
-	coverTx  uint64  // of that run, when it is from a journal
-	lostEnd  page.No // the pages below may belong to a damaged run
-	logFrame []byte  // for a page of the overlay
-	frame    []byte  // for a page of the file, in clear
+	newestTx uint64  // the newest transaction of any page in use
+	fileTx   uint64  // the newest transaction of any valid page in the data file
+	coverEnd page.No // pages below this belong to a run that was already read, unless they are in the overlay
+	coverTx  uint64  // transaction of that run if it came from a journal, otherwise 0
+	lostEnd  page.No // pages below this may belong to a damaged run
+	logFrame []byte  // buffer for a page of the overlay
+	frame    []byte  // buffer for a decrypted page of the file
 }
 
-// found is a row.
+// foundRow is a row that a scan has found.
 type found struct {
-	ordinal int64 // counts the rows of a scan
+	ordinal int64 // index of the row within the scan
 	page    page.No
-	at      page.No // where it was found, which is another place when the page is in a wrong one
+	at      page.No // position in the file, which differs from page if the page is misplaced
 	row     *row.Row
 	use     use
 }
 
-// run walks over everything. The first error ends it: of the temporary file, or of found.
+// run visits all pages. It stops at the first error, which comes from the temporary file or from
+// onRow.
 func (s *scan) run() error {
 	end := s.overlay.end()
 	if s.data != nil {
@@ -66,7 +70,8 @@ func (s *scan) run() error {
 	return nil
 }
 
-// at looks at what lies at page no.
+// visit handles position no. It uses the newer of the overlay's version and the data file's
+// version, and falls back to a page image if the file's version is damaged.
 func (s *scan) at(no page.No) error {
 	s.here = no
 	data, err := s.overlay.load(no, &s.logFrame)
@@ -74,7 +79,7 @@ func (s *scan) at(no page.No) error {
 		return err
 	}
 	if data != nil && (page.Number(data) != no || page.RunLen(data)*page.SizeBytes != len(data)) {
-		data = nil // a record with a sound hash says so, which no version of the program writes
+		data = nil // the hash matches, but no version of Rookery writes such a page
 	}
 	if data == nil && no < s.coverEnd {
 		return s.inside(no)
@@ -101,8 +106,9 @@ func (s *scan) at(no page.No) error {
 	return s.sound(no, data, older || !inFile && page.Tx(data) < s.certain || page.Tx(data) < s.overlay.changed(no))
 }
 
-// inside looks at a page inside of a run that was read. In a run from the data file there is nothing else; where a run from
-// a journal will be, the file may hold something newer, when the records between are lost.
+// visitInsideRun handles a position inside a run that was already read. A run from the data file
+// leaves nothing else there. If the run came from a journal and later records are lost, the file
+// may hold a newer page at that position.
 func (s *scan) inside(no page.No) error {
 	if s.coverTx == 0 || s.data == nil || no >= s.data.pages() {
 		return nil
@@ -113,13 +119,14 @@ func (s *scan) inside(no page.No) error {
 	return nil
 }
 
-// Reasons for which a page is not what it should be, other than those of package page.
+// These are the reasons for a damaged page, in addition to the errors of package page.
 var (
 	errBlank = errors.New("all zeros")
 	errCut   = errors.New("cut off")
 )
 
-// fromFile returns the page or run no from the data file, proven and in clear, or why it cannot be had.
+// readFromFile returns page or run no from the data file, verified and decrypted, or the reason why
+// it is unusable.
 func (s *scan) fromFile(no page.No) ([]byte, error) {
 	if s.data == nil || no >= s.data.pages() {
 		return nil, errCut
@@ -137,7 +144,7 @@ func (s *scan) fromFile(no page.No) ([]byte, error) {
 	return s.open(no, no)
 }
 
-// open proves the page or run that calls itself claimed and lies at place at.
+// verify reads the page or run at position at, and verifies or decrypts it as page number claimed.
 func (s *scan) open(at, claimed page.No) ([]byte, error) {
 	run, err := s.data.page(at)
 	if err != nil {
@@ -173,7 +180,7 @@ func isBlank(p []byte) bool {
 	return true
 }
 
-// sound takes a page or run that is proven, but perhaps not its newest version.
+// handleValid handles a verified page or run. outdated is true if a newer version may have existed.
 func (s *scan) sound(no page.No, data []byte, outdated bool) error {
 	use := s.place.of(no, data)
 	s.tx = page.Tx(data)
@@ -206,7 +213,7 @@ func (s *scan) sound(no page.No, data []byte, outdated bool) error {
 	}
 }
 
-// outdated lists a page or run of which there was, or may have been, a newer version.
+// reportOutdated reports a page or run that had, or may have had, a newer version.
 func (s *scan) outdated(no, pages page.No) {
 	s.report.Journals.Outdated += int(pages)
 	for i := range pages {
@@ -214,7 +221,7 @@ func (s *scan) outdated(no, pages page.No) {
 	}
 }
 
-// cover notes that the pages of a run hold nothing else.
+// cover records that the given pages belong to one run, and need no separate visit.
 func (s *scan) cover(no, pages page.No, run []byte) {
 	if no+pages <= s.coverEnd {
 		return
@@ -225,7 +232,8 @@ func (s *scan) cover(no, pages page.No, run []byte) {
 	}
 }
 
-// replaced says whether a page inside the run is in the overlay in a newer version than the run's: then the run is history.
+// isOverwritten reports whether the overlay has a newer version of some page inside the run, which
+// makes the run obsolete.
 func (s *scan) replaced(no page.No, run []byte) bool {
 	inner, ok := s.overlay.after(no + 1)
 	end := no + page.No(len(run)/page.SizeBytes)
@@ -237,7 +245,7 @@ func (s *scan) replaced(no page.No, run []byte) bool {
 	return false
 }
 
-// lost takes a page that is not what it should be.
+// handleDamaged handles a page that failed verification.
 func (s *scan) lost(no page.No, why error) error {
 	if moved, err := s.misplaced(no, why); moved || err != nil {
 		return err
@@ -259,7 +267,8 @@ func (s *scan) lost(no page.No, why error) error {
 	return nil
 }
 
-// reasonOf says why in the same words for all pages of the same kind of damage, so that ranges can be listed.
+// reasonOf returns the same text for all pages with the same kind of damage, so that the report can
+// merge them into ranges.
 func reasonOf(why error) string {
 	if sum, ok := errors.AsType[*page.ChecksumError](why); ok {
 		return sum.Reason.String()
@@ -267,8 +276,8 @@ func reasonOf(why error) string {
 	return why.Error()
 }
 
-// noteLostRun takes what can be seen of a run whose bytes are not proven: how long it seems to be, and the id of a
-// document that seems to be in it.
+// recordDamagedRun records the unverified information in the first page of a damaged run: its
+// length, and the ID of the document in it.
 func (s *scan) noteLostRun(no page.No) {
 	if s.data == nil {
 		return
@@ -283,8 +292,9 @@ func (s *scan) noteLostRun(no page.No) {
 	}
 }
 
-// misplaced takes a page that is sound but for its place. What it holds was stored once; whether it is the newest version
-// nobody can tell, so its rows count as no longer in use.
+// handleMisplaced handles a page that is valid but stored at the wrong position, and reports
+// whether the page is of that kind. Its content was once stored, but may not be the newest version,
+// so its rows are treated as unused.
 func (s *scan) misplaced(no page.No, why error) (bool, error) {
 	wrong, ok := errors.AsType[*page.ChecksumError](why)
 	if !ok || wrong.Reason != page.WrongNumber || wrong.Got == 0 || wrong.Got > pageNumberMax {
@@ -292,7 +302,7 @@ func (s *scan) misplaced(no page.No, why error) (bool, error) {
 	}
 	data, err := s.open(no, page.No(wrong.Got))
 	if err != nil {
-		return false, nil // not a page at all, which the caller reports
+		return false, nil // not a valid page at all, which the caller reports
 	}
 	s.report.Pages.Misplaced++
 	s.tx = page.Tx(data)
@@ -311,7 +321,7 @@ func (s *scan) misplaced(no page.No, why error) (bool, error) {
 	return true, err
 }
 
-// cutOff reports the pages from end on that should be there.
+// reportTruncated reports the pages from end on that are missing from a truncated file.
 func (s *scan) cutOff(end page.No) {
 	for no := max(end, s.coverEnd); no < s.next; no++ {
 		if s.place.of(no, nil) != unused {

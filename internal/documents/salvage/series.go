@@ -12,23 +12,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// seriesWriter writes the entries of one time series, whose segments come in the order of their first entries.
+// seriesWriter writes the entries of one time series. It receives the segments in the order of
+// their start times.
 //
-// In a sound series no two segments overlap. Where one does, the newest version of a page is lost: then the segment that was written later has the last word on its time.
+// The segments of an intact series never overlap. If they do, the newest version of some page is
+// lost, and the segment that was written later wins for the overlapping time.
 type seriesWriter struct {
-	what    uint64 // of its marks
+	what    uint64 // rowRef.kind of the series' segments
 	kind    timeseries.Kind
-	known   bool // the document lists it
+	known   bool // the document lists the series
 	piece   item.Series
 	to      *output
-	waiting []segment // that begin at the same time
-	current *segment  // written when it is known where the next one begins
+	waiting []segment // segments with the same start time
+	current *segment  // held back until the start of the next segment is known
 	written bool
 }
 
-// segment is a row of a series, in memory of its own.
+// segment is a decoded segment row that owns its memory.
 type segment struct {
-	name string // of the series, in lower case
+	name string // lowercase name of the series
 	key  timeseries.Key
 	etag int64
 	timeseries.Segment
@@ -57,7 +59,8 @@ func (o *owner) openSeries(what uint64, name string) *seriesWriter {
 	return w
 }
 
-// wait takes a segment that begins when those that wait do. Of two with one key the newer stays.
+// add adds a segment that starts at the same time as the pending ones. Of two segments with the
+// same key, the newer one is kept.
 func (w *seriesWriter) wait(s segment) {
 	i := slices.IndexFunc(w.waiting, func(o segment) bool { return o.key == s.key })
 	switch {
@@ -68,7 +71,8 @@ func (w *seriesWriter) wait(s segment) {
 	}
 }
 
-// settle writes the segments before those that wait, as far as these do not replace them.
+// resolvePending writes each segment up to the start of the pending segment that follows it. A
+// pending segment that overlaps a newer one is dropped.
 func (w *seriesWriter) settle() error {
 	slices.SortFunc(w.waiting, func(a, b segment) int { return strings.Compare(a.key.Tag, b.key.Tag) })
 	for i := range w.waiting {
@@ -88,7 +92,7 @@ func (w *seriesWriter) settle() error {
 	return nil
 }
 
-// end writes all that is left.
+// end writes all remaining entries.
 func (w *seriesWriter) end() error {
 	if err := w.settle(); err != nil {
 		return err
@@ -104,7 +108,7 @@ func (w *seriesWriter) end() error {
 	return w.flush()
 }
 
-// write writes the live entries of a segment that come before until; all when it is nil.
+// write writes the live entries of a segment that precede until, or all of them if until is nil.
 func (w *seriesWriter) write(s *segment, until *timeseries.Key) error {
 	c := s.Cursor()
 	for c.Next() {

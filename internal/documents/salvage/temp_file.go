@@ -7,16 +7,16 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// tempFile is a file beside the output for what does not fit into memory. It is made when it is first written, and removed
-// by close.
+// tempFile is a spill file next to the output. It is created by the first write, and removed by
+// close.
 type tempFile struct {
 	fs   vfs.FS
 	name string
 	file vfs.File
-	end  int64 // bytes
+	end  int64 // bytes reserved so far
 }
 
-// reserve returns the place of n bytes at the end.
+// reserve reserves n bytes at the end of the file, and returns their offset.
 func (f *tempFile) reserve(n int) (off int64) {
 	off = f.end
 	f.end += int64(n)

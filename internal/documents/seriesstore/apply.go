@@ -11,10 +11,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Take merges a segment as another replica has stored it; seriesrow.SegmentProblem found nothing in it. collection is that of the document, in lower case; empty when there is none. Segments may have other
-// bounds here. What was deleted here stays so, if it was not written anew.
+// ApplySegment merges a segment row from another replica. The row must have passed
+// seriesrow.SegmentProblem. collection is the lowercase collection of the document, or empty if
+// there is no document. The local segments may have different bounds. Entries that were deleted
+// here stay deleted, unless they were written again in a later round.
 //
-// Rows that it writes get new etags, and have the merge of both change vectors: no entry is added, so that all replicas come to the same.
+// The rows that ApplySegment writes get new etags, and the merge of both change vectors. No local
+// write is added to the vector, so that all replicas converge to the same one.
 func (s *Store) Take(tx *storage.WriteTx, r *table.Row, collection string) (Outcome, error) {
 	place, vector := bytes.Clone(r.Field(seriesrow.FieldPlace)), bytes.Clone(r.Field(seriesrow.FieldVector))
 	document, name, _ := seriesrow.SplitPlace(place)
@@ -33,14 +36,14 @@ func (s *Store) Take(tx *storage.WriteTx, r *table.Row, collection string) (Outc
 	}
 	at := Place{Document: []byte(document), Collection: collection, Name: name}
 	if _, there, err := s.Record(tx, at.Document, name); err != nil || !there && !in.HasLive() {
-		return Outcome{Name: name}, err // a series without entries has no segments
+		return Outcome{Name: name}, err // a series without live entries has no segments
 	}
 	first, last := in.Keys(kind)
 	touched := span{from: first.At, to: last.At}
 	w := s.begin(tx, at)
 	if key, old, err := w.AtOrBefore(first); err != nil {
 		return Outcome{}, err
-	} else if old != nil && key == first && in.Continues(old) { // only what is new has to be rolled up
+	} else if old != nil && key == first && in.Continues(old) { // only the new entries need to be rolled up
 		segment, _ := timeseries.Open(old)
 		touched.from = segment.End()
 	}
@@ -51,20 +54,21 @@ func (s *Store) Take(tx *storage.WriteTx, r *table.Row, collection string) (Outc
 	if err != nil || out.Went {
 		return out, err
 	}
-	if out.Came { // it has its name now
+	if out.Came { // the record now holds the name
 		if err := changeNote(tx, place, func(n *note) { n.name = "" }); err != nil {
 			return out, err
 		}
 	}
 	if !out.Changed && changevector.IsReceived(vector) {
-		return out, nil // each arrival has a new vector, and would go back and forth
+		return out, nil // each arrival from another cluster has a new vector, and merging it would echo forever
 	}
 	covered, err := s.cover(tx, at, first, last, vector)
 	out.Changed = out.Changed || covered
 	return out, err
 }
 
-// buriedIn returns what tells whether an entry was deleted with one of some ranges; nil when there are none.
+// deletedBy returns a function that reports whether one of the tombstones deletes an entry. It
+// returns nil if there are no tombstones.
 func buriedIn(graves []grave) func(timeseries.Entry) bool {
 	if len(graves) == 0 {
 		return nil
@@ -79,7 +83,8 @@ func buriedIn(graves []grave) func(timeseries.Entry) bool {
 	}
 }
 
-// cover has the segments between two keys say that they have all that a change vector has. It reports whether one did not.
+// mergeVectors merges vector into the change vectors of the segments between two keys. It reports
+// whether any of them has changed.
 func (s *Store) cover(tx *storage.WriteTx, at Place, first, last timeseries.Key, vector []byte) (changed bool, err error) {
 	w := s.begin(tx, at)
 	w.taken = vector
@@ -102,7 +107,9 @@ func (s *Store) cover(tx *storage.WriteTx, at Place, first, last timeseries.Key,
 	return changed, err
 }
 
-// Bury deletes a range as another replica has deleted it; seriesrow.DeletedProblem found nothing in its row. The range is remembered, as entries in it may still come from a third one.
+// ApplyDeletedRange applies a deleted range from another replica. The row must have passed
+// seriesrow.DeletedProblem. The range is also stored, because entries in it may still arrive from a
+// third replica.
 func (s *Store) Bury(tx *storage.WriteTx, r *table.Row, collection string) (Outcome, error) {
 	place := bytes.Clone(r.Field(seriesrow.FieldPlace))
 	document, name, _ := seriesrow.SplitPlace(place)
@@ -154,7 +161,9 @@ func (s *Store) Bury(tx *storage.WriteTx, r *table.Row, collection string) (Outc
 	return out, s.putGrave(tx, place, &g, graves)
 }
 
-// Expect notes how another replica tells the name of a series, as the rows of segments have it in lower case only. Replicas agree on the lesser casing. It reports whether the series has another name now.
+// MergeName records the casing of a series' name on another replica, since segment rows hold only
+// the lowercase name. Replicas converge on the casing that sorts first. MergeName reports whether
+// the local series was renamed.
 func (s *Store) Expect(tx *storage.WriteTx, document []byte, collection, name string) (renamed bool, err error) {
 	place := seriesrow.AppendPlace(nil, document, name)
 	r, there, err := s.anyRecord(tx, place)

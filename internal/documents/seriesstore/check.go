@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Check reads all segments, and yields everything that is not as the methods of Store leave it. It goes on after each problem.
+// Check reads all segments, records and deleted ranges, and yields every inconsistency that it
+// finds. It continues after each one.
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{store: s, tx: tx, yield: yield}
@@ -27,7 +28,7 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// checker is one run of Check.
+// checker holds the state of one call to Check.
 type checker struct {
 	store   *Store
 	tx      storage.Tx
@@ -41,7 +42,8 @@ func (c *checker) report(err error) {
 	}
 }
 
-// segments reads each segment, and sees that it comes after the one before, and has a record.
+// checkSegments checks that each segment is valid, follows the previous one without overlap, and
+// belongs to a series with a record.
 func (c *checker) segments() {
 	var place []byte
 	var last timeseries.Instant
@@ -74,7 +76,7 @@ func (c *checker) segments() {
 	}
 }
 
-// records compares what records say with what there is.
+// checkRecords compares each record with the entries of its series.
 func (c *checker) records() {
 	for r, err := range c.store.AllRecords(c.tx, nil) {
 		if c.report(err); err != nil || c.stopped {
@@ -82,7 +84,7 @@ func (c *checker) records() {
 		}
 		st, err := c.store.View(c.tx, []byte(r.Document), r.Name).Stats()
 		if r.Entries == 0 {
-			st.Start, st.End = r.Start, r.End // they mean nothing
+			st.Start, st.End = r.Start, r.End // meaningless for an empty series
 		}
 		if err == nil && (st != timeseries.Stats{Entries: r.Entries, Start: r.Start, End: r.End}) {
 			place := string(seriesrow.AppendPlace(nil, []byte(r.Document), r.Name))

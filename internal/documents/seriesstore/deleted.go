@@ -11,18 +11,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// grave is a deleted range: the entries between two times, up to a round.
+// rangeTombstone is a deleted range. It deletes the entries in its span whose round is at most its
+// own.
 type grave struct {
 	span
 	round  uint32
-	etag   []byte // the field
+	etag   []byte // encoded as in the row
 	vector []byte
 }
 
-// has says whether all that o deletes is deleted by g.
+// covers reports whether g deletes everything that o deletes.
 func (g *grave) has(o *grave) bool { return g.from <= o.from && g.to >= o.to && g.round >= o.round }
 
-// keepDeleted remembers a range that was deleted here, in the place of those that it covers. Entries of later rounds are not affected: those that are written from now on.
+// addTombstone stores a range that was deleted on this replica, replacing the recent tombstones
+// that it covers. It does not affect the entries written from now on, which have a later round.
 func (s *Store) keepDeleted(tx *storage.WriteTx, place []byte, gone span, round uint32, stamp Stamp) error {
 	etag, vector, err := stamp(tx)
 	if err != nil {
@@ -36,7 +38,8 @@ func (s *Store) keepDeleted(tx *storage.WriteTx, place []byte, gone span, round 
 	return s.putGrave(tx, place, &g, graves)
 }
 
-// putGrave stores a range in the place of those among graves that it covers, and begins the next round.
+// putTombstone stores g, replacing the given tombstones that it covers, and starts the series' next
+// round.
 func (s *Store) putGrave(tx *storage.WriteTx, place []byte, g *grave, graves []grave) (err error) {
 	for i := range graves {
 		if !g.has(&graves[i]) {
@@ -58,7 +61,7 @@ func (s *Store) putGrave(tx *storage.WriteTx, place []byte, g *grave, graves []g
 	return changeNote(tx, place, func(n *note) { n.round = max(n.round, g.round+1) })
 }
 
-// gravesOf returns the ranges that were deleted of a series, the newest first, and so many at most; 0 is all.
+// tombstonesOf returns up to limit tombstones of a series, newest first. A limit of 0 means all.
 func (s *Store) gravesOf(tx storage.Tx, place []byte, most int) (list []grave, err error) {
 	if s.deleted.Count(tx) == 0 {
 		return nil, nil
@@ -84,10 +87,11 @@ func decodeDeleted(row *table.Row) (span, error) {
 	return span{from: from, to: to}, err
 }
 
-// trace is the key of a deleted range.
+// tombstoneKey is the primary key of a deleted range.
 type trace struct{ place, etag []byte }
 
-// forgettable returns the oldest ranges up to an etag that may go by their change vectors, so many at most.
+// purgeable returns up to limit of the oldest deleted ranges whose etag is at most upTo and whose
+// change vector canPurge accepts.
 func (s *Store) forgettable(tx storage.Tx, upto int64, most int, may func(vector []byte) (bool, error)) (list []trace, err error) {
 	for row, err := range s.deleted.Ascend(tx, etagIndex, numberField(0)) {
 		if err != nil {
@@ -108,13 +112,14 @@ func (s *Store) forgettable(tx storage.Tx, upto int64, most int, may func(vector
 	return list, nil
 }
 
-// HasForgettable says whether ForgetRanges would remove something.
+// HasPurgeable reports whether PurgeRanges would remove anything.
 func (s *Store) HasForgettable(tx storage.Tx, upto int64, may func(vector []byte) (bool, error)) (bool, error) {
 	list, err := s.forgettable(tx, upto, 1, may)
 	return len(list) > 0, err
 }
 
-// ForgetRanges removes what tells of deleted ranges, up to an etag, at most so many, and only those that may go by their change vectors. It returns how many it were.
+// PurgeRanges removes up to limit deleted ranges whose etag is at most upTo and whose change vector
+// canPurge accepts. It returns the number removed.
 func (s *Store) ForgetRanges(tx *storage.WriteTx, upto int64, most int, may func(vector []byte) (bool, error)) (int, error) {
 	list, err := s.forgettable(tx, upto, most, may)
 	if err != nil {

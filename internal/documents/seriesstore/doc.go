@@ -1,13 +1,18 @@
-// Package seriesstore keeps the time series of documents: their segments as rows of a table, and a record for each series.
+// Package seriesstore stores the time series of documents: a table row for each segment, and a
+// summary record for each series.
 //
-// Start at Store.Append (write.go) and Store.View (read.go). What entries, segments, policies and their rules are is package timeseries'
-// affair; here they get places in the environment of a database (format.go; docs/format/timeseries.md says the same), and each segment
-// that is written gets an etag and a change vector, by which others find what is new. A record says how many entries a series has, from when to
-// when, and what was changed since its entries were last rolled up (record.go, policy.go), so that nobody has to read segments for that.
+// Start at Store.Append (write.go) and Store.View (read.go). Package timeseries defines entries,
+// segments, policies and their rules. This package stores them in the database's environment
+// (format.go, docs/format/timeseries.md), and gives each written segment an etag and a change
+// vector, through which consumers of the change feed find it. A Record holds a series' entry count,
+// its time range, and the range that has changed since the last rollup (record.go, policy.go), so
+// that none of these requires reading segments.
 //
-// A deletion leaves a row of its own, the deleted range, as other copies of the database have to learn of it. A series that has no entry left
-// has no segments; its record stays only until what it was rolled up into is told.
+// A deletion is stored in its own row, a deleted range, because other replicas must learn of it. A
+// series without live entries has no segments. Its record remains only until the deletion has been
+// propagated to its rollups.
 //
-// The package knows documents by their lower-case ids alone, and does not look whether there is such a document: package bundle does.
-// Reading methods may be called by any number of goroutines, writing ones by one at a time.
+// The package identifies documents only by their lowercase IDs, and does not check that they exist;
+// package bundle does. It takes no locks and starts no goroutines. Any number of goroutines may
+// call the reading methods, but only one at a time may call the writing methods.
 package seriesstore

@@ -8,9 +8,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Drop deletes all series of a document that is deleted itself. Deleted ranges tell others of what it has seen, and stay, as tombstones do; they get their etags from stamp.
+// Drop deletes all series of a document that is being deleted. It stores a deleted range for the
+// entries of each series, so that other replicas learn which entries the deletion has seen. These
+// ranges remain, like tombstones, and get their etags from stamp.
 func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp Stamp) error {
-	var gone []Record // the tree must not change while it is walked through
+	var gone []Record // collected first, because the tree must not change during iteration
 	for r, err := range s.Records(tx, document) {
 		if err != nil {
 			return err
@@ -35,9 +37,9 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp Stamp) error {
 	return s.dropRecords(tx, seriesrow.AppendDocument(nil, document))
 }
 
-// DropGone forgets the series of a document that have no entries any more.
+// DropEmptyRecords deletes the records of a document's series that have no entries left.
 func (s *Store) DropGone(tx *storage.WriteTx, document []byte) error {
-	var gone [][]byte // the tree must not change while it is walked through
+	var gone [][]byte // collected first, because the tree must not change during iteration
 	for r, err := range s.records(tx, seriesrow.AppendDocument(nil, document), true, func(r *Record) bool { return r.Document == string(document) }) {
 		if err != nil {
 			return err
@@ -54,7 +56,7 @@ func (s *Store) DropGone(tx *storage.WriteTx, document []byte) error {
 	return nil
 }
 
-// remove deletes a series whole, without reading it.
+// removeSeries deletes a whole series without decoding its entries.
 func (s *Store) remove(tx *storage.WriteTx, w *writer, r *Record, how manner) (Outcome, error) {
 	_, vector, err := s.stamp(tx)
 	if err != nil {
@@ -67,8 +69,9 @@ func (s *Store) remove(tx *storage.WriteTx, w *writer, r *Record, how manner) (O
 	return out, s.leave(tx, w.place, r, how)
 }
 
-// leave ends a series without entries. If it was rolled up, here or where it was copied from, and somebody deleted it, its record stays until that is told to what it
-// was rolled up into.
+// finishEmptySeries cleans up a series that has no live entries left. If its entries were deleted,
+// as opposed to removed by retention or repair, and it was rolled up, here or on the replica that
+// it came from, the record is kept until the deletion has been propagated to the rollups.
 func (s *Store) leave(tx *storage.WriteTx, place []byte, r *Record, how manner) error {
 	if err := s.dropSegments(tx, place); err != nil {
 		return err
@@ -87,7 +90,8 @@ func (s *Store) leave(tx *storage.WriteTx, place []byte, r *Record, how manner) 
 	return s.putRecord(tx, place, r)
 }
 
-// hasRollups says whether a series was rolled up into others that are there. Their places follow its own.
+// hasRollups reports whether any rollup of a series exists. Rollup keys start with the series' own
+// name.
 func hasRollups(tx storage.Tx, place []byte) (bool, error) {
 	tree, ok := tx.Tree(recordsTree)
 	if !ok {
@@ -99,16 +103,17 @@ func hasRollups(tx storage.Tx, place []byte) (bool, error) {
 	return c.Seek(prefix) && bytes.HasPrefix(c.Key(), prefix), c.Err()
 }
 
-// dropSegments deletes the segments of all series whose places begin with prefix.
+// dropSegments deletes the segments of all series whose keys start with prefix.
 func (s *Store) dropSegments(tx *storage.WriteTx, prefix []byte) error {
 	for {
-		var keys [][]byte // the table must not change while it is walked through
+		var keys [][]byte // collected first, because the table must not change during iteration
 		for row, err := range s.segments.AscendPrefix(tx, "", prefix) {
 			if err != nil {
 				return err
 			}
 			keys = append(keys, append(bytes.Clone(row.Field(seriesrow.FieldPlace)), row.Field(seriesrow.FieldKey)...))
-			if segment, err := timeseries.Open(row.Field(seriesrow.FieldData)); err == nil { // a damaged one can be deleted too
+			// a corrupt segment can be deleted too
+			if segment, err := timeseries.Open(row.Field(seriesrow.FieldData)); err == nil {
 				s.writing.round = max(s.writing.round, segment.Round())
 			}
 			if len(keys) == dropRowsBatch {
@@ -126,7 +131,7 @@ func (s *Store) dropSegments(tx *storage.WriteTx, prefix []byte) error {
 	}
 }
 
-// dropRecords deletes the records of all series whose places begin with prefix.
+// dropRecords deletes the records of all series whose keys start with prefix.
 func (s *Store) dropRecords(tx *storage.WriteTx, prefix []byte) error {
 	for {
 		view, ok := tx.Tree(recordsTree)

@@ -6,14 +6,13 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CorruptError reports what no method of Store can have written.
+// CorruptError reports stored data that no method of Store can have written.
 type CorruptError struct {
-	Where string // a table or tree
-	Place string // of the series
+	Where string // name of the table or tree
+	Place string // see seriesrow.AppendSeriesKey
 	Why   string
 }
 
-// Kind implements the fault package's contract.
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {

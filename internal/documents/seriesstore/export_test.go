@@ -1,7 +1,7 @@
 package seriesstore
 
-// DecodeRecord reads the bytes of a record.
+// DecodeRecord exports decodeRecord.
 var DecodeRecord = decodeRecord
 
-// AppendRecord writes them.
+// AppendRecord exports Record.append.
 func AppendRecord(dst []byte, r *Record) []byte { return r.append(dst) }

@@ -16,18 +16,18 @@ const (
 	etagIndex = "etag"
 )
 
-// The tree of records has the place of a series as key, and this value:
+// The records tree maps a series key to this value:
 //
-//	off  bytes  what
+//	off  bytes  content
 //	  0      1  version, 1
-//	  1      8  entries, 1 or more
-//	  9      8  time of the first entry, milliseconds since 1970, signed
+//	  1      8  number of entries; 0 while a deletion awaits its rollup
+//	  9      8  time of the first entry, in milliseconds since 1970, signed
 //	 17      8  time of the last entry
-//	 25      8  first time that was changed since the series was rolled up; after the next when there is none
-//	 33      8  last time that was
-//	 41      4  mark of the policy by which it was rolled up; 0: none
-//	 45      1  length of the collection's name in lower case, in two bytes
-//	 47      …  that name, then the name of the series as first written
+//	 25      8  first time changed since the last rollup; after the next field if there is none
+//	 33      8  last time changed since the last rollup
+//	 41      4  fingerprint of the rule of the last rollup; 0 if there was none
+//	 45      2  length of the lowercase collection name
+//	 47      …  that name, then the series' name in its original casing
 const (
 	recordVersion = 1
 
@@ -57,7 +57,8 @@ func newDeleted() *table.Table {
 	})
 }
 
-// CopyParts says how all that a store keeps is copied into another environment; see storage.Copy.
+// CopyParts returns the parts that storage.Copy needs to copy all time series into another
+// environment.
 func CopyParts() []storage.Part {
 	return []storage.Part{newSegments().Part(), newDeleted().Part(), storage.TreePart(recordsTree), storage.TreePart(notesTree)}
 }

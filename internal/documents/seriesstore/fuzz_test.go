@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
 )
 
-// FuzzDecodeRecord: whatever the bytes are, they are refused, or are those that the record writes.
+// FuzzDecodeRecord checks that any input is either rejected, or encodes back to the same bytes.
 func FuzzDecodeRecord(f *testing.F) {
 	record := seriesstore.AppendRecord(nil, &seriesstore.Record{Name: "HR", Collection: "users", Entries: 3, Start: -5, End: 7})
 	f.Add([]byte("users/1\x00hr\x00"), record)

@@ -1,11 +1,13 @@
 package seriesstore
 
-// Bounds of one transaction: what takes longer goes on in the next one, so that other writes wait for milliseconds.
+// These limits bound the work of one transaction, so that other writes wait only for milliseconds.
+// Longer work continues in the next transaction.
 const (
-	// removeSegmentsMax is how many segments retention empties at once.
+	// removeSegmentsMax limits the segments that retention removes at once.
 	removeSegmentsMax = 512
-	// dropRowsBatch is how many keys are held while the rows of a document are deleted.
+	// dropRowsBatch is how many keys are held in memory while the rows of a document are deleted.
 	dropRowsBatch = 1024
-	// rangesJoinedMax is how many of the newest deleted ranges of a series a further one is compared with: it takes the place of those it covers.
+	// rangesMergedMax is how many of a series' newest deleted ranges a new one is compared with.
+	// The new range replaces the ones that it covers.
 	rangesJoinedMax = 16
 )

@@ -8,19 +8,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// note is what has to be remembered of a series beside its record, which is only there while the series is.
+// note holds the state of a series that must exist independently of its record, which exists only
+// while the series does.
 type note struct {
-	round uint32 // of the next entries: no deleted range affects them
-	name  string // as its document tells it, while nothing of the series has come from another replica yet
+	round uint32 // round for new entries, higher than that of any deleted range
+	name  string // the name as the document lists it, until the series' first segment arrives from another replica
 }
 
-// The tree of notes has the place of a series as key, and this value:
+// The notes tree maps a series key to this value:
 //
-//	off  bytes  what
-//	  0      4  round of the next entries
-//	  4      …  name of the series as its document tells it; empty when nobody waits for it
+//	off  bytes  content
+//	  0      4  round for new entries
+//	  4      …  name of the series as its document lists it; empty unless its segments are pending
 //
-// Under the key of a zero byte is the round at which series begin of which there is no note: no range that is forgotten here, but perhaps not yet elsewhere, affects them.
+// The key consisting of a single zero byte holds the initial round for series without a note. It is
+// higher than the round of every range that was purged here, because other replicas may still have
+// such a range.
 const (
 	notesTree = "timeseries-notes"
 	noteHead  = 4
@@ -28,7 +31,8 @@ const (
 
 var allSeries = []byte{0}
 
-// noteOf returns the note of a series. Where nothing was ever deleted it costs nothing.
+// noteOf returns the note of a series. It is nearly free in a database in which nothing was ever
+// deleted.
 func noteOf(tx storage.Tx, place []byte) (note, error) {
 	if _, ok := tx.Tree(notesTree); !ok {
 		return note{}, nil
@@ -57,7 +61,7 @@ func readNote(tx storage.Tx, key []byte) (note, error) {
 	return note{round: binary.BigEndian.Uint32(value), name: string(value[noteHead:])}, nil
 }
 
-// changeNote changes a note, and removes it when it says nothing any more.
+// updateNote applies change to a note, and deletes the note if it becomes empty.
 func changeNote(tx *storage.WriteTx, key []byte, change func(*note)) error {
 	old, err := readNote(tx, key)
 	if err != nil {
@@ -78,7 +82,8 @@ func changeNote(tx *storage.WriteTx, key []byte, change func(*note)) error {
 	return tree.Put(key, append(binary.BigEndian.AppendUint32(nil, n.round), n.name...))
 }
 
-// forgetRound takes the round from a note whose ranges are forgotten. From now on all series without a note begin behind it.
+// purgeRound moves the round of a series whose deleted ranges are all purged into the note for all
+// series, so that series without a note start at that round or later.
 func forgetRound(tx *storage.WriteTx, place []byte) error {
 	var round uint32
 	if err := changeNote(tx, place, func(n *note) { round, n.round = n.round, 0 }); err != nil {
@@ -87,13 +92,14 @@ func forgetRound(tx *storage.WriteTx, place []byte) error {
 	return changeNote(tx, allSeries, func(n *note) { n.round = max(n.round, round) })
 }
 
-// ForgetNames forgets the names of series for which a document that is no more has waited in vain.
+// DropPendingNames removes the names that were recorded for a deleted document's series whose
+// segments never arrived.
 func (s *Store) ForgetNames(tx *storage.WriteTx, document []byte) error {
 	tree, ok := tx.Tree(notesTree)
 	if !ok {
 		return nil
 	}
-	var places [][]byte // the tree must not change while it is walked through
+	var places [][]byte // collected first, because the tree must not change during iteration
 	prefix := seriesrow.AppendDocument(nil, document)
 	c := tree.Cursor()
 	for ok := c.Seek(prefix); ok && bytes.HasPrefix(c.Key(), prefix); ok = c.Next() {

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// IsDue tells whether ApplyPolicy would find something to do for the series of r at now.
+// IsDue reports whether ApplyPolicy would have work to do for r's series at time now.
 func (r *Record) IsDue(c *timeseries.CollectionConfiguration, now timeseries.Instant) bool {
 	rule, ok := c.Rule(r.Name)
 	if !ok || r.Entries == 0 {
@@ -17,13 +17,14 @@ func (r *Record) IsDue(c *timeseries.CollectionConfiguration, now timeseries.Ins
 	return r.hasUnrolled(rule, now) || r.Start < rule.Cutoff(now)
 }
 
-// hasUnrolled tells whether frames are over at now in which something changed since they were rolled up.
+// needsRollup reports whether a frame that has ended by now has changed since it was rolled up.
 func (r *Record) hasUnrolled(rule timeseries.Rule, now timeseries.Instant) bool {
 	touched := r.unrolled(rule)
 	return rule.Target != "" && !touched.empty() && touched.from < rule.Frame.Start(now)
 }
 
-// unrolled returns what is to be rolled up: all there is, when it was not done by this policy yet.
+// pendingRollup returns the time range that must be rolled up. That is the whole series if this
+// rule has not been applied to it before.
 func (r *Record) unrolled(rule timeseries.Rule) span {
 	if r.mark != rule.Mark() {
 		return span{from: r.Start, to: r.End}.and(r.touched)
@@ -31,15 +32,16 @@ func (r *Record) unrolled(rule timeseries.Rule) span {
 	return r.touched
 }
 
-// Applied is what ApplyPolicy did to a series.
+// PolicyResult describes what ApplyPolicy did.
 type Applied struct {
-	Rolled  Outcome // of the series into which it was rolled up
-	Removed Outcome // of the series itself
-	More    bool    // there is more to do than one transaction should: call it again
+	Rolled  Outcome // the change to the target series of the rollup
+	Removed Outcome // the change to the series itself
+	More    bool    // work remains that did not fit into this transaction, so call ApplyPolicy again
 }
 
-// ApplyPolicy rolls up the entries of a series into the next one, where c wants that, and then removes those that are too old. It does a
-// bounded part. What is rolled up is there before what it was made of goes.
+// ApplyPolicy rolls up a series into the next one, if c says so, and then removes the entries that
+// have exceeded their retention. It does a bounded amount of work. Entries are removed only after
+// their rollup has been written.
 func (s *Store) ApplyPolicy(tx *storage.WriteTx, at Place, c *timeseries.CollectionConfiguration, now timeseries.Instant) (Applied, error) {
 	place := seriesrow.AppendPlace(nil, at.Document, at.Name)
 	r, ok, err := s.anyRecord(tx, place)
@@ -77,14 +79,16 @@ func (s *Store) ApplyPolicy(tx *storage.WriteTx, at Place, c *timeseries.Collect
 	return done, err
 }
 
-// rollUp makes the entries of the next series from those of r that were touched, and takes from r what it has done.
+// rollUp computes the rollup entries for the changed range of r's series, and shrinks r.touched by
+// the part that it has completed.
 func (s *Store) rollUp(tx *storage.WriteTx, at Place, r *Record, rule timeseries.Rule, now timeseries.Instant) (Outcome, error) {
 	todo := r.unrolled(rule)
 	from, next := s.View(tx, at.Document, at.Name), todo.from
 	into := Place{Document: at.Document, Collection: r.Collection, Name: rule.Target}
 	touched := span{from: rule.Frame.Start(todo.from), to: min(todo.to, rule.Frame.Start(now)-1)}
 	var old Outcome
-	if r.mark != 0 && r.mark != rule.Mark() { // the frames of another policy lie between those of this one
+	// the rule has changed, and the old rule's frames would remain between the new ones
+	if r.mark != 0 && r.mark != rule.Mark() {
 		var err error
 		if old, err = s.Delete(tx, into, rule.Whole(now), timeseries.InstantMax); err != nil {
 			return Outcome{}, err
@@ -103,7 +107,8 @@ func (s *Store) rollUp(tx *storage.WriteTx, at Place, r *Record, rule timeseries
 	return out, err
 }
 
-// removeBefore removes the oldest entries, up to a time or as many as one transaction should.
+// removeBefore removes the entries before cutoff, or as many of them as fit into one transaction.
+// It reports whether more remain.
 func (s *Store) removeBefore(tx *storage.WriteTx, at Place, cutoff timeseries.Instant) (Outcome, bool, error) {
 	part, err := s.View(tx, at.Document, at.Name).Part(cutoff, removeSegmentsMax)
 	if err != nil {
@@ -119,7 +124,8 @@ func (s *Store) removeBefore(tx *storage.WriteTx, at Place, cutoff timeseries.In
 	return out, part < cutoff, err
 }
 
-// putFirst writes the first segment that is left once more: what was removed before it has no row that could tell others of it.
+// putFirst rewrites the first remaining segment. Removed segments leave no row, so its new etag is
+// the only way for consumers of the change feed to notice the removal.
 func (w *writer) putFirst() error {
 	key, segment, err := w.After(timeseries.Key{At: timeseries.InstantMin - 1})
 	if err != nil || segment == nil {

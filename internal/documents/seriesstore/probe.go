@@ -12,14 +12,15 @@ import (
 
 // SegmentProbe is a segment that one replica compares with the series of another.
 type SegmentProbe struct {
-	Document []byte // lower-case ID
-	Name     string // in lower case
+	Document []byte // lowercase ID
+	Name     string // in lowercase
 	Segment  []byte
-	Missing  []byte `json:",omitempty"` // set in the answer; see timeseries.View.Missing
+	Missing  []byte `json:",omitempty"` // set in the response; see timeseries.View.Missing
 }
 
-// SettledSegments reads up to segmentsMax segments from the key from on, and returns those that have
-// live entries and are settled. It also returns the key to continue at, or nil at the end.
+// SettledSegments reads up to segmentsMax segments, starting at the key from, and returns the ones
+// that have live entries and are settled. It also returns the key to continue at, or nil at the
+// end.
 //
 // Entries have no change vectors of their own. One write that is not settled therefore excludes its
 // whole segment.
@@ -56,9 +57,9 @@ func (s *Store) SettledSegments(
 // RemoveMissing removes the entries of a settled segment that another replica lacks; see
 // timeseries.Series.RemoveMissing.
 //
-// It adds no write to change vectors and stores no deleted range, which would also delete concurrent
-// entries. Rollups are not computed again: the other replica may have removed the entries for their
-// age, and the segments of rollups are probed like any others.
+// It adds no write to change vectors and stores no deleted range, which would also delete
+// concurrent entries. Rollups are not computed again: the other replica may have removed the
+// entries for their age, and the segments of rollups are probed like any others.
 func (s *Store) RemoveMissing(tx *storage.WriteTx, at Place, probed timeseries.Segment, bitmap []byte) (Outcome, error) {
 	if _, exists, err := s.Record(tx, at.Document, at.Name); err != nil || !exists {
 		return Outcome{Name: at.Name}, err
@@ -74,7 +75,7 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, at Place, probed timeseries.S
 	})
 }
 
-// putAround writes the segments in a span again, and the one before it, or else the first one of the
+// putAround rewrites the segments in a span, and the one before it, or else the first one of the
 // series. Indexes notice a removed segment only when its neighbor gets a new etag.
 func (w *writer) putAround(within span) error {
 	key, segment, err := w.Before(timeseries.Key{At: within.from})

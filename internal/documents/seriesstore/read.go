@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// View returns the entries of a series, which may be missing: then there are none. What it yields lies in pages of tx.
+// View returns a view of a series. A missing series has no entries. The view reads from pages of
+// tx, and is valid as long as they are.
 func (s *Store) View(tx storage.Tx, document []byte, name string) timeseries.View {
 	return timeseries.NewView(&source{store: s, tx: tx, place: seriesrow.AppendPlace(nil, document, name)}, timeseries.KindOf(name))
 }
@@ -23,8 +24,8 @@ type RowVersion struct {
 	Vector []byte
 }
 
-// RowVersions yields the versions of all segments and deleted ranges of the document with that
-// lower-case ID. The sequence stops at the first error.
+// RowVersions yields the versions of all segments and deleted ranges of the document with the given
+// lowercase ID. The sequence stops at the first error.
 func (s *Store) RowVersions(tx storage.Tx, document []byte) iter.Seq2[RowVersion, error] {
 	return func(yield func(RowVersion, error) bool) {
 		prefix := seriesrow.AppendDocument(nil, document)
@@ -49,14 +50,16 @@ func (s *Store) RowVersions(tx storage.Tx, document []byte) iter.Seq2[RowVersion
 	}
 }
 
-// DeletedRange is a time of a series from which all entries were deleted, both ends included.
+// DeletedRange is a time range of a series in which all entries were deleted. Both ends are
+// inclusive.
 type DeletedRange struct {
-	Document, Name string // in lower case
+	Document, Name string // in lowercase
 	Etag           int64
 	From, To       timeseries.Instant
 }
 
-// DeletedRanges yields the ranges that were deleted after etag, oldest first. The sequence ends at its first error.
+// DeletedRanges yields the ranges that were deleted after etag, oldest first. The sequence stops at
+// the first error.
 func (s *Store) DeletedRanges(tx storage.Tx, etag int64) iter.Seq2[DeletedRange, error] {
 	return func(yield func(DeletedRange, error) bool) {
 		for row, err := range s.deleted.Ascend(tx, etagIndex, numberField(etag+1)) {
@@ -82,29 +85,30 @@ func (s *Store) CountDeletedRanges(tx storage.Tx, after int64) (int64, error) {
 	return s.deleted.CountFrom(tx, etagIndex, uint64(after)+1)
 }
 
-// Has says whether there are any series, at no cost.
+// HasAny reports whether the database has any time series. It takes constant time.
 func (s *Store) Has(tx storage.Tx) bool { return s.segments.Count(tx) > 0 }
 
-// Stats are counts of all series.
+// Stats holds row counts across all series.
 type Stats struct {
 	Segments, DeletedRanges int64
 }
 
-// Stats costs no reading.
+// Stats returns the row counts without reading any rows.
 func (s *Store) Stats(tx storage.Tx) Stats {
 	return Stats{Segments: int64(s.segments.Count(tx)), DeletedRanges: int64(s.deleted.Count(tx))}
 }
 
-// Written is a segment as it was last written.
+// SegmentInfo identifies a segment and its last write.
 type Written struct {
-	Document string // lower-case id
-	Name     string // of the series, in lower case
+	Document string // lowercase ID
+	Name     string // lowercase name of the series
 	Key      timeseries.Key
 	Etag     int64
 }
 
-// Since yields the segments that were written after an etag, oldest first. A segment that was removed is not among them, but then one beside it is, unless its whole series has
-// gone. The sequence ends at its first error.
+// Since yields the segments that were written after an etag, oldest first. A removed segment is not
+// yielded, but one of its neighbors is, unless the whole series is gone. The sequence stops at the
+// first error.
 func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[Written, error] {
 	return func(yield func(Written, error) bool) {
 		for row, err := range s.segments.Ascend(tx, etagIndex, numberField(after+1)) {
@@ -119,7 +123,7 @@ func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[Written, error] {
 	}
 }
 
-// WrittenBefore tells whether a series has a segment that was last written before an etag.
+// WrittenBefore reports whether a series has a segment that was last written before an etag.
 func (s *Store) WrittenBefore(tx storage.Tx, document []byte, name string, etag int64) (bool, error) {
 	for row, err := range s.segments.AscendPrefix(tx, "", seriesrow.AppendPlace(nil, document, name)) {
 		var w Written
@@ -133,12 +137,13 @@ func (s *Store) WrittenBefore(tx storage.Tx, document []byte, name string, etag 
 	return false, nil
 }
 
-// SegmentRows returns the segments that were written after an etag, in the order of etags and undecoded.
+// SegmentRows returns the undecoded rows of the segments that were written after an etag, in etag
+// order.
 func (s *Store) SegmentRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.segments.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// DeletedRows is SegmentRows of deleted ranges.
+// DeletedRows is like SegmentRows, for deleted ranges.
 func (s *Store) DeletedRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.deleted.Sequence(tx, etagIndex, uint64(after)+1)
 }
@@ -153,12 +158,12 @@ func decodeWritten(row *table.Row) (w Written, err error) {
 	return w, err
 }
 
-// source is the segments of one series, as package timeseries wants them.
+// segmentSource is a timeseries.Source for the segments of one series.
 type source struct {
 	store *Store
 	tx    storage.Tx
 	place []byte
-	key   []byte // scratch: a primary key
+	key   []byte // scratch buffer for a primary key
 }
 
 func (r *source) rowKey(key timeseries.Key) []byte {
@@ -166,7 +171,7 @@ func (r *source) rowKey(key timeseries.Key) []byte {
 	return r.key
 }
 
-// AtOrBefore implements timeseries.Source.
+// AtOrBefore returns the last segment whose key is at most key.
 func (r *source) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) {
 	for row, err := range r.store.segments.Descend(r.tx, "", r.rowKey(key)) {
 		return r.open(&row, err)
@@ -174,7 +179,7 @@ func (r *source) AtOrBefore(key timeseries.Key) (timeseries.Key, []byte, error) 
 	return timeseries.Key{}, nil, nil
 }
 
-// Before implements timeseries.Source.
+// Before returns the last segment whose key is less than key.
 func (r *source) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
 	from := r.rowKey(key)
 	for row, err := range r.store.segments.Descend(r.tx, "", from) {
@@ -186,16 +191,16 @@ func (r *source) Before(key timeseries.Key) (timeseries.Key, []byte, error) {
 	return timeseries.Key{}, nil, nil
 }
 
-// After implements timeseries.Source.
+// After returns the first segment whose key is greater than key.
 func (r *source) After(key timeseries.Key) (timeseries.Key, []byte, error) {
-	next := append(r.rowKey(key), 0) // no key lies between
+	next := append(r.rowKey(key), 0) // the smallest possible key after key
 	for row, err := range r.store.segments.Ascend(r.tx, "", next) {
 		return r.open(&row, err)
 	}
 	return timeseries.Key{}, nil, nil
 }
 
-// open returns the segment in row, unless that is one of another series.
+// open returns the segment in row, or no segment if the row belongs to another series.
 func (r *source) open(row *table.Row, err error) (timeseries.Key, []byte, error) {
 	if err != nil || !bytes.Equal(row.Field(seriesrow.FieldPlace), r.place) {
 		return timeseries.Key{}, nil, err

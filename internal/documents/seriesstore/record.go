@@ -9,27 +9,29 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Record is what is known of a series without reading it.
+// Record summarizes a series, so that callers need not read its segments.
 type Record struct {
-	Document   string // lower-case id
-	Name       string // with the casing it was created with
-	Collection string // of the document, in lower case
-	Entries    int    // times that have an entry; 0: the series has gone, and what it was rolled up into is still to be told
+	Document   string // lowercase ID
+	Name       string // in the casing that it was created with
+	Collection string // lowercase collection of the document
+	// number of distinct times with a live entry; 0 if the series is gone and its rollups still
+	// need updating
+	Entries    int
 	Start, End timeseries.Instant
 
-	touched span   // what was changed since the series was rolled up
-	mark    uint32 // of the policy by which it was; see timeseries.Step.Mark
+	touched span   // the range that has changed since the last rollup
+	mark    uint32 // identifies the rule of the last rollup; see timeseries.Rule.Fingerprint
 }
 
-// span is the time from one entry to another, both included.
+// span is a time range. Both ends are inclusive.
 type span struct{ from, to timeseries.Instant }
 
-// nowhere is the span without any time.
+// emptySpan returns the span that contains no time, which is the identity for union.
 func nowhere() span { return span{from: timeseries.InstantMax, to: timeseries.InstantMin} }
 
 func (s span) empty() bool { return s.from > s.to }
 
-// and returns the span over both.
+// union returns the smallest span that contains both.
 func (s span) and(o span) span { return span{from: min(s.from, o.from), to: max(s.to, o.to)} }
 
 func (r *Record) append(dst []byte) []byte {
@@ -43,7 +45,7 @@ func (r *Record) append(dst []byte) []byte {
 	return append(append(dst, r.Collection...), r.Name...)
 }
 
-// decodeRecord reads what append wrote, under the place of the series.
+// decodeRecord decodes the value that Record.append has written for the given series key.
 func decodeRecord(place, value []byte) (Record, error) {
 	document, name, ok := seriesrow.SplitPlace(place)
 	if !ok || len(value) < recordHead || value[0] != recordVersion {
@@ -67,13 +69,14 @@ func decodeRecord(place, value []byte) (Record, error) {
 	return r, nil
 }
 
-// Record returns what is known of a series; false when there is none. document is a lower-case id.
+// Record returns the record of a series, or false if the series does not exist. document is a
+// lowercase ID.
 func (s *Store) Record(tx storage.Tx, document []byte, name string) (Record, bool, error) {
 	r, ok, err := s.anyRecord(tx, seriesrow.AppendPlace(nil, document, name))
 	return r, ok && r.Entries > 0, err
 }
 
-// anyRecord is Record that finds those of series that have gone as well.
+// anyRecord is like Record, but also returns the record of a series without entries.
 func (s *Store) anyRecord(tx storage.Tx, place []byte) (Record, bool, error) {
 	tree, ok := tx.Tree(recordsTree)
 	if !ok {
@@ -87,13 +90,14 @@ func (s *Store) anyRecord(tx storage.Tx, place []byte) (Record, bool, error) {
 	return r, err == nil, err
 }
 
-// Records yields the series of a document by name, without regard to case. The sequence ends at its first error.
+// Records yields the records of a document's series, ordered by lowercase name. The sequence stops
+// at the first error.
 func (s *Store) Records(tx storage.Tx, document []byte) iter.Seq2[Record, error] {
 	return s.records(tx, seriesrow.AppendDocument(nil, document), false, func(r *Record) bool { return r.Document == string(document) })
 }
 
-// AllRecords yields the records of all documents, in the order of their places, those of series that have gone too; with last, only those behind it. The
-// sequence ends at its first error.
+// AllRecords yields the records of all documents in key order, including the records of series
+// without entries. If last is not nil, it starts after last. The sequence stops at the first error.
 func (s *Store) AllRecords(tx storage.Tx, last *Record) iter.Seq2[Record, error] {
 	var from []byte
 	if last != nil {
@@ -102,7 +106,8 @@ func (s *Store) AllRecords(tx storage.Tx, last *Record) iter.Seq2[Record, error]
 	return s.records(tx, from, true, func(*Record) bool { return true })
 }
 
-// records yields from a place on, as long as wanted says so; with gone, also series without entries.
+// records yields records from the series key from on, as long as inRange accepts them. It skips
+// series without entries unless includeEmpty is set.
 func (s *Store) records(tx storage.Tx, from []byte, gone bool, wanted func(*Record) bool) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		tree, ok := tx.Tree(recordsTree)

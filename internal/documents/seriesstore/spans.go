@@ -8,13 +8,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ChangedSpan is a segment with the time, both ends included, from the segment before it to the one behind it. That of the first one begins at InstantMin.
+// ChangedSpan is a changed segment, together with the inclusive time range from the end of the
+// previous segment to the start of the next. The range of a series' first segment starts at
+// InstantMin.
 type ChangedSpan struct {
 	Written
 	From, To timeseries.Instant
 }
 
-// SpansSince is Since with those times. Outside of them a series that is there has the entries that it had at the etag, also where some went without a deleted range.
+// SpansSince is like Since, but adds those ranges. Outside of them, a series that still exists has
+// the same entries as at the etag, even if some entries were removed without a deleted range.
 func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[ChangedSpan, error] {
 	return func(yield func(ChangedSpan, error) bool) {
 		for w, err := range s.Since(tx, after) {

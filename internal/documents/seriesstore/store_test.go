@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// What series say is tested with their documents, in package bundle, and their policies in package rollup.
+// The content of series is tested together with their documents in package bundle, and policies are
+// tested in package rollup.
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -21,7 +22,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// store is a Store with an environment and etags of its own.
+// store is a Store with its own environment and etag counter.
 type store struct {
 	*seriesstore.Store
 	t    *testing.T
@@ -87,7 +88,8 @@ func place(name string) seriesstore.Place {
 
 func minute(n int) timeseries.Instant { return timeseries.Instant(n) * 60_000 }
 
-// TestDelete_RemembersRanges: one row each, and none for what a later one covers, or where there was nothing to delete.
+// Each delete stores one row, unless there was nothing to delete. A later range replaces the ranges
+// that it covers.
 func TestDelete_RemembersRanges(t *testing.T) {
 	s := open(t)
 	want := func(ranges, segments int64) {
@@ -112,13 +114,13 @@ func TestDelete_RemembersRanges(t *testing.T) {
 	s.delete("HR", -5, 100)
 	want(2, 1)
 	s.update(func(tx *storage.WriteTx) error { return s.Drop(tx, []byte("users/1"), s.stamp) })
-	want(3, 0) // as tombstones, and for hr2, which was there
+	want(3, 0) // the ranges remain like tombstones, and hr2 gets another one
 	if problems := s.problems(); problems != nil {
 		t.Error(problems)
 	}
 }
 
-// TestCheck_FindsWhatDoesNotAgree: records that are lost, or say something else, and segments that are damaged.
+// Check detects missing, malformed and wrong records.
 func TestCheck_FindsWhatDoesNotAgree(t *testing.T) {
 	const key = "users/1\x00hr\x00"
 	f := func(want string, damage func(tx *storage.WriteTx) error) {

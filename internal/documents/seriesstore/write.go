@@ -13,16 +13,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Stamp gives a row the next etag of the database, and the change vector of that write, valid until the next one.
+// Stamp allocates the database's next etag for a row, and returns it with the change vector of that
+// write. The vector is valid until the next call.
 type Stamp func(tx *storage.WriteTx) (etag int64, vector []byte, err error)
 
-// Store is the time series of one database. All it holds is memory to work in.
+// Store stores the time series of one database. It caches no data, and holds only scratch buffers.
 type Store struct {
 	segments, deleted *table.Table
 	stamp             Stamp
-	writing           writer // of the one writer
+	writing           writer // reused by the environment's single writer
 	series            [2]*timeseries.Series
-	value             []byte // scratch: a record
+	value             []byte // scratch buffer for an encoded record
 }
 
 // New returns a store whose rows get their etags from stamp.
@@ -35,34 +36,36 @@ func New(stamp Stamp) *Store {
 	return s
 }
 
-// Place says whose series a write is about.
+// SeriesID identifies the series that a write applies to.
 type Place struct {
-	Document   []byte // lower-case id
-	Collection string // in lower case
+	Document   []byte // lowercase ID
+	Collection string // in lowercase
 	Name       string
 }
 
-// Outcome is what a write did to its series.
+// WriteResult describes what a write did to its series.
 type Outcome struct {
 	Changed bool // something was written
-	Came    bool // the series was not there before
-	Went    bool // it is not there any more
+	Came    bool // the series did not exist before
+	Went    bool // the series no longer exists
 	Name    string
-	Vector  string // of the last row written
+	Vector  string // change vector of the last row written
 }
 
-// Append writes entries into a plain series, over what is there at their times. Errors that refuse them are *timeseries.InvalidError and
-// *timeseries.LimitError; nothing was written then.
+// Append writes entries to a plain series, replacing any entries at the same times. If it rejects
+// the entries with a *timeseries.InvalidError or a *timeseries.LimitError, it has written nothing.
 func (s *Store) Append(tx *storage.WriteTx, at Place, entries []timeseries.Entry) (Outcome, error) {
 	return s.add(tx, at, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Append(entries) })
 }
 
-// Increment adds entries to what a replica has in an incremental series. Errors are those of Append.
+// Increment adds entries to a replica's share of an incremental series. It returns the same errors
+// as Append.
 func (s *Store) Increment(tx *storage.WriteTx, at Place, replica string, entries []timeseries.Entry) (Outcome, error) {
 	return s.add(tx, at, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Increment(replica, entries) })
 }
 
-// Restore takes over entries as another incremental series, or a file, has them.
+// Restore merges the stored entries of another incremental series, or of a dump, into an
+// incremental series.
 func (s *Store) Restore(tx *storage.WriteTx, at Place, entries []timeseries.Entry) (Outcome, error) {
 	return s.add(tx, at, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Restore(entries) })
 }
@@ -78,7 +81,8 @@ func (s *Store) add(tx *storage.WriteTx, at Place, entries []timeseries.Entry, c
 	return s.change(tx, at, touched, adds, change)
 }
 
-// Delete deletes the entries from one time to another, both included, and remembers the range for others to learn of it.
+// Delete deletes the entries between from and to, inclusive, and stores a deleted range so that
+// other replicas learn of it.
 func (s *Store) Delete(tx *storage.WriteTx, at Place, from, to timeseries.Instant) (Outcome, error) {
 	out, err := s.change(tx, at, span{from: from, to: to}, deletes, func(series *timeseries.Series) (timeseries.Change, error) {
 		change, err := series.Delete(from, to)
@@ -91,19 +95,19 @@ func (s *Store) Delete(tx *storage.WriteTx, at Place, from, to timeseries.Instan
 	return out, s.keepDeleted(tx, bytes.Clone(s.writing.place), span{from: from, to: to}, s.writing.round, s.stamp)
 }
 
-// act changes a series.
+// changeFunc applies a change to a series.
 type act func(*timeseries.Series) (timeseries.Change, error)
 
-// manner says what an act may do.
+// writeMode says why a series is being changed, and so what a changeFunc may do.
 type manner uint8
 
 const (
-	adds    manner = iota // entries come
-	deletes               // entries go, because somebody wants that
-	ages                  // entries go, because they are old: what was made of them stays
-	rolls                 // entries come and go
-	takes                 // likewise, as another replica has written and deleted them
-	repairs               // entries go, because another replica no longer has them
+	adds    manner = iota // only adds entries
+	deletes               // removes entries on request
+	ages                  // removes entries that are too old, and keeps their rollups
+	rolls                 // adds and removes the entries of a rollup
+	takes                 // adds and removes entries as another replica did
+	repairs               // removes entries that another replica no longer has
 )
 
 // keepsRollups reports whether the change leaves the rollups of the series as they are.
@@ -111,7 +115,8 @@ func (m manner) keepsRollups() bool { return m == ages || m == repairs }
 
 func (m manner) onlyRemoves() bool { return m == deletes || m == ages }
 
-// change lets do change a series between two times, and brings its record up to that.
+// change calls do to change a series within the span touched, and updates the series' record to
+// match.
 func (s *Store) change(tx *storage.WriteTx, at Place, touched span, how manner, do act) (Outcome, error) {
 	w := s.begin(tx, at)
 	n, err := noteOf(tx, w.place)
@@ -128,7 +133,8 @@ func (s *Store) change(tx *storage.WriteTx, at Place, touched span, how manner, 
 	}
 	if how.onlyRemoves() {
 		touched.to = min(touched.to, r.End)
-		if how == deletes { // what is old goes with the dead entries before the first live one
+		// retention is not clamped, as it also removes the dead entries before the first live one
+		if how == deletes {
 			touched.from = max(touched.from, r.Start)
 		}
 		if !there || touched.empty() {
@@ -163,7 +169,7 @@ func (s *Store) change(tx *storage.WriteTx, at Place, touched span, how manner, 
 	out := Outcome{Changed: true, Came: !there && r.Entries > 0, Went: there && r.Entries == 0, Name: r.Name, Vector: string(w.vector)}
 	if r.Entries == 0 {
 		err := s.leave(tx, w.place, &r, how)
-		if err == nil && how == rolls { // the dead entries that told of it are gone too
+		if err == nil && how == rolls { // the dead entries that would have replicated the deletion are gone too
 			err = s.keepDeleted(tx, bytes.Clone(w.place), span{from: timeseries.InstantMin, to: timeseries.InstantMax}, w.round, s.stamp)
 		}
 		return out, err
@@ -174,11 +180,12 @@ func (s *Store) change(tx *storage.WriteTx, at Place, touched span, how manner, 
 	return out, s.putRecord(tx, w.place, &r)
 }
 
-// recordFor returns the record of a series, or the beginnings of one that is not there. One that went keeps what is still to be rolled up.
+// recordFor returns the record of a series, or an initial record if the series does not exist. For
+// a series that was deleted, the initial record keeps the range that is still to be rolled up.
 func (s *Store) recordFor(tx storage.Tx, place []byte, at Place, touched span) (r Record, there bool, err error) {
 	r, known, err := s.anyRecord(tx, place)
 	if at.Collection != "" && err == nil {
-		r.Collection = at.Collection // it was not known while the series had no document
+		r.Collection = at.Collection // the collection was unknown while the series had no document
 	}
 	if err != nil || known && r.Entries > 0 {
 		return r, true, err
@@ -191,8 +198,9 @@ func (s *Store) recordFor(tx storage.Tx, place []byte, at Place, touched span) (
 	}, false, nil
 }
 
-// countSums counts the times that have entries in an incremental series, where a change says how many nodes' entries came. Of others it counts
-// nothing: their change says it.
+// countSums counts the distinct times with live entries in an incremental series, whose
+// timeseries.Change counts per-replica entries instead. For a plain series it returns 0, because
+// the Change has the right count.
 func countSums(v timeseries.View, kind timeseries.Kind, within span) (int, error) {
 	if kind == timeseries.Plain {
 		return 0, nil
@@ -200,7 +208,7 @@ func countSums(v timeseries.View, kind timeseries.Kind, within span) (int, error
 	return v.Count(within.from, within.to)
 }
 
-// resize brings Start and End up to a change.
+// updateBounds updates Start and End after a change within touched.
 func (r *Record) resize(v timeseries.View, touched span, how manner) error {
 	if how == adds {
 		r.Start, r.End = min(r.Start, touched.from), max(r.End, touched.to)
@@ -236,7 +244,7 @@ func (s *Store) putRecord(tx *storage.WriteTx, place []byte, r *Record) error {
 	return tree.Put(place, s.value)
 }
 
-// begin makes the store's one writer ready for a series.
+// begin resets the store's segmentWriter for a series.
 func (s *Store) begin(tx *storage.WriteTx, at Place) *writer {
 	w := &s.writing
 	w.write, w.tx = tx, tx
@@ -245,18 +253,21 @@ func (s *Store) begin(tx *storage.WriteTx, at Place) *writer {
 	return w
 }
 
-// writer is the segments of the series that is being changed.
+// segmentWriter is the timeseries.Store for the series that is being changed.
 type writer struct {
 	source
 	write  *storage.WriteTx
 	etag   [8]byte
-	vector []byte // of the last segment put
-	before []byte // of the last one that was replaced or deleted: what is written next has its entries
-	taken  []byte // of the row of another replica that is merged; nil for writes of this one
-	round  uint32 // of the next entries; see timeseries.Series.Round
+	vector []byte // change vector of the last segment written
+	// change vector of the last segment replaced or deleted, whose entries go into the next one
+	// written
+	before []byte
+	taken  []byte // change vector of the remote row being merged; nil for local writes
+	round  uint32 // round for new entries; see timeseries.Series.Round
 }
 
-// Put implements timeseries.Store.
+// Put stores a segment with a new etag. Its change vector is the merge of the replaced segment's
+// vector and the vector of this write.
 func (w *writer) Put(key timeseries.Key, segment []byte) error {
 	etag, vector, err := w.store.stamp(w.write)
 	if err != nil {
@@ -276,7 +287,7 @@ func (w *writer) Put(key timeseries.Key, segment []byte) error {
 	return w.store.segments.Put(w.write, [][]byte{w.place, rowKey[len(w.place):], w.etag[:], w.vector, segment})
 }
 
-// Delete implements timeseries.Store.
+// Delete deletes a segment, and remembers its change vector for the next Put.
 func (w *writer) Delete(key timeseries.Key) error {
 	rowKey := w.rowKey(key)
 	err := w.replace(rowKey)
@@ -286,7 +297,7 @@ func (w *writer) Delete(key timeseries.Key) error {
 	return err
 }
 
-// replace remembers the change vector of a segment that is there.
+// saveReplacedVector remembers the change vector of the segment at rowKey, if there is one.
 func (w *writer) replace(rowKey []byte) error {
 	row, ok, err := w.store.segments.Get(w.write, rowKey)
 	if ok {

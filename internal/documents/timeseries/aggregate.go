@@ -6,13 +6,13 @@ import (
 	"slices"
 )
 
-// Sample is an entry as a query sees it.
+// Sample is an entry as the input of a query.
 type Sample struct {
 	Entry
-	IsRollup bool // values come in sixes
+	IsRollup bool // the entry has six values for each raw value; see Rollup
 }
 
-// Samples yields entries as samples.
+// Samples converts a sequence of entries to samples.
 func Samples(entries iter.Seq2[Entry, error], isRollup bool) iter.Seq2[Sample, error] {
 	return func(yield func(Sample, error) bool) {
 		for e, err := range entries {
@@ -23,13 +23,13 @@ func Samples(entries iter.Seq2[Entry, error], isRollup bool) iter.Seq2[Sample, e
 	}
 }
 
-// Query is what to make of samples.
+// Query describes how samples are aggregated.
 type Query struct {
-	Frame    Frame // zero: one bucket of all samples
-	ByTag    bool  // a bucket for each tag in a frame
+	Frame    Frame // zero puts all samples into one bucket
+	ByTag    bool  // create a bucket for each tag in a frame
 	Measures []Measure
-	Scale    float64 // every value is multiplied by it; 0 is 1
-	Fill     Fill    // of frames between others that have no samples; not with ByTag
+	Scale    float64 // factor for every value; 0 means 1
+	Fill     Fill    // interpolation of empty frames between others; not allowed with ByTag
 }
 
 func (q Query) scale() float64 {
@@ -63,20 +63,23 @@ func (q Query) check() error {
 	return nil
 }
 
-// Bucket is one row of a result.
+// Bucket is one result of an aggregation.
 //
-// Without frames From and To are the times of the first and the last sample.
+// If the query has no Frame, From and To are the times of the first and the last sample.
 type Bucket struct {
-	From, To Instant // To is the beginning of the next frame
+	From, To Instant // To is the start of the next frame
 	Key      string  // the tag, with ByTag
-	Entries  int     // raw entries, those of rollups too; 0 when filled
-	Counts   []int   // for each column: entries that have it
+	Entries  int     // number of raw entries, including those behind rollups; 0 for an interpolated bucket
+	Counts   []int   // for each column, the number of entries that have it
 	Results  [][]float64
 }
 
-// Aggregate yields buckets by time, those of one time by key; Results has a list for each measure of q, in their order, with a
-// number for each column. Samples come by time. What is yielded is the reader's to keep. It ends after its first error: one of samples, an
-// *InvalidError when q cannot be answered, a *LimitError.
+// Aggregate groups samples, which must be ordered by time, into buckets. It yields the buckets by
+// time, and within one frame by key. Bucket.Results has a list for each of q's measures, in order,
+// with one number per column. The caller may retain the buckets.
+//
+// The sequence stops at the first error: an error from samples, an *InvalidError if q is invalid
+// for these samples, or a *LimitError.
 func Aggregate(samples iter.Seq2[Sample, error], q Query) iter.Seq2[Bucket, error] {
 	buckets := func(yield func(Bucket, error) bool) {
 		if err := q.check(); err != nil {
@@ -104,15 +107,15 @@ func Aggregate(samples iter.Seq2[Sample, error], q Query) iter.Seq2[Bucket, erro
 	return fill(buckets, q)
 }
 
-// current is the frame that samples go into.
+// openFrame accumulates the samples of the current frame.
 type current struct {
 	query  Query
 	from   Instant
-	to     Instant // the last sample, without frames
+	to     Instant // without frames, the time of the last sample
 	groups map[string]*group
 }
 
-// endsBefore reports whether there is a frame that at lies behind.
+// endsBefore reports whether a frame is open, and at is past its end.
 func (c *current) endsBefore(at Instant) bool {
 	return len(c.groups) > 0 && c.query.Frame != (Frame{}) && at >= c.to
 }
@@ -148,7 +151,8 @@ func (c *current) begin(at Instant) {
 	}
 }
 
-// yield hands out the groups of the frame, and makes it empty. It reports whether to go on.
+// flush yields a bucket for each group of the frame, and resets the frame. It returns false if the
+// consumer has stopped.
 func (c *current) yield(yield func(Bucket, error) bool) bool {
 	for _, key := range slices.Sorted(maps.Keys(c.groups)) {
 		g := c.groups[key]

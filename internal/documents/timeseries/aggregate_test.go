@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// at returns a time from text.
+// at parses a time.
 func at(t testing.TB, text string) timeseries.Instant {
 	t.Helper()
 	parsed, err := time.Parse("2006-01-02T15:04:05.999", text)
@@ -21,7 +21,7 @@ func at(t testing.TB, text string) timeseries.Instant {
 	return timeseries.InstantOf(parsed)
 }
 
-// bruteColumns sums up whole numbers, one at a time.
+// bruteColumns computes the column summaries of integer values naively.
 func bruteColumns(entries []timeseries.Entry) timeseries.Columns {
 	var columns timeseries.Columns
 	for _, e := range entries {
@@ -36,7 +36,8 @@ func bruteColumns(entries []timeseries.Entry) timeseries.Columns {
 	return columns
 }
 
-// drawWhole returns entries with whole values, which add up the same in any order, over some segments.
+// drawIntegerEntries returns entries that span several segments. Their values are integers, so sums
+// do not depend on the order of addition.
 func drawWhole(t *rapid.T, n int) []timeseries.Entry {
 	seed := rapid.Uint64().Draw(t, "seed") | 1
 	next := func(below uint64) uint64 {
@@ -94,7 +95,7 @@ func TestSummary_PassesOverNaN(t *testing.T) {
 	}
 }
 
-// allMeasures are all that there are.
+// allMeasures has one measure of each kind.
 var allMeasures = []timeseries.Measure{
 	{Kind: timeseries.Min},
 	{Kind: timeseries.Max},
@@ -108,7 +109,7 @@ var allMeasures = []timeseries.Measure{
 	{Kind: timeseries.StandardDeviation},
 }
 
-// bruteMeasures computes each measure of one column the long way.
+// bruteMeasures computes all measures of one column naively.
 func bruteMeasures(entries []timeseries.Entry, column int, scale float64) []float64 {
 	var values []float64
 	var times []timeseries.Instant
@@ -187,7 +188,7 @@ func TestAggregate_MatchesBruteForce(t *testing.T) {
 	})
 }
 
-// collectBuckets aggregates entries.
+// collectBuckets aggregates entries, and returns all buckets.
 func collectBuckets(t *testing.T, q timeseries.Query, isRollup bool, entries ...timeseries.Entry) []timeseries.Bucket {
 	t.Helper()
 	var list []timeseries.Bucket

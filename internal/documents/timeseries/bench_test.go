@@ -9,12 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// shapes are series as users have them.
+// shapes are generators of typical series.
 var shapes = []struct {
 	name string
 	make func(r *rand.Rand, i int, before []float64) []float64
 }{
-	{"heartbeat", func(r *rand.Rand, _ int, before []float64) []float64 { // whole numbers near 70, often the same
+	{"heartbeat", func(r *rand.Rand, _ int, before []float64) []float64 { // integers near 70 that often repeat
 		if before == nil {
 			return []float64{70}
 		}
@@ -26,7 +26,8 @@ var shapes = []struct {
 	{"random", func(r *rand.Rand, _ int, _ []float64) []float64 { return []float64{r.Float64()} }},
 }
 
-// walk goes up or down by up to one with two decimals, like a price.
+// walk returns the next step of a random walk that moves by up to one, with two decimals, like a
+// price.
 func walk(r *rand.Rand, before []float64, columns int) []float64 {
 	values := make([]float64, columns)
 	for i := range values {
@@ -39,7 +40,7 @@ func walk(r *rand.Rand, before []float64, columns int) []float64 {
 	return values
 }
 
-// shaped returns entries of a shape, one a second.
+// shaped returns n entries of a shape, one per second.
 func shaped(n int, next func(*rand.Rand, int, []float64) []float64) []timeseries.Entry {
 	r := rand.New(rand.NewPCG(1, 2))
 	list := make([]timeseries.Entry, n)
@@ -51,7 +52,8 @@ func shaped(n int, next func(*rand.Rand, int, []float64) []float64) []timeseries
 	return list
 }
 
-// BenchmarkAppend writes entries into segments in memory; plain bytes are 8 of time and 8 of each value.
+// BenchmarkAppend builds segments in memory. plainB/entry is the uncompressed size: 8 bytes for the
+// time, and 8 for each value.
 func BenchmarkAppend(b *testing.B) {
 	for _, shape := range shapes {
 		list := shaped(10_000, shape.make)
@@ -80,7 +82,8 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// BenchmarkPlain writes and reads the walk as 8 bytes of time and 8 of value, to compare with.
+// BenchmarkPlain is the baseline. It writes and reads the random walk uncompressed, as 8 bytes of
+// time and 8 of value.
 func BenchmarkPlain(b *testing.B) {
 	list := shaped(10_000, shapes[1].make)
 	var buf []byte
@@ -138,7 +141,8 @@ func BenchmarkRead(b *testing.B) {
 	}
 }
 
-// BenchmarkSeriesAppend adds one entry at a time, through the store in memory, which copies a segment twice.
+// BenchmarkSeriesAppend adds one entry at a time through the in-memory store, which copies each
+// segment twice.
 func BenchmarkSeriesAppend(b *testing.B) {
 	for _, place := range []string{"end", "middle"} {
 		b.Run("to="+place, func(b *testing.B) {
@@ -161,7 +165,7 @@ func BenchmarkSeriesAppend(b *testing.B) {
 	}
 }
 
-// BenchmarkSummary sums up a series by its heads, and by reading it.
+// BenchmarkSummary compares summarizing a series from its segment headers with decoding it.
 func BenchmarkSummary(b *testing.B) {
 	s := timeseries.NewSeries(&memory{}, timeseries.Plain)
 	list := shaped(100_000, shapes[1].make)
@@ -191,7 +195,7 @@ func BenchmarkSummary(b *testing.B) {
 	})
 }
 
-// TestSegment_BytesOfAPoint holds what docs/adr/0016-time-series-segments.md says of sizes.
+// The sizes must stay within the figures in docs/adr/0016-time-series-segments.md.
 func TestSegment_BytesOfAPoint(t *testing.T) {
 	most := map[string]float64{"heartbeat": 1.2, "walk": 2.5, "rows of 5": 12, "constant": 0.5, "random": 8}
 	for _, shape := range shapes {

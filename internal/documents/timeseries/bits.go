@@ -2,13 +2,13 @@ package timeseries
 
 import "encoding/binary"
 
-// bitWriter appends bits, the highest of each byte first.
+// bitWriter appends bits to a buffer, most significant bit first.
 type bitWriter struct {
-	buf  []byte // the bits of the last byte that are not in use are zero
-	bits int    // in use
+	buf  []byte // the unused bits of the last byte are zero
+	bits int    // number of bits written
 }
 
-// write appends the n low bits of v, 0 to 64.
+// write appends the n low bits of v. n is 0 to 64.
 func (w *bitWriter) write(v uint64, n int) {
 	for n > 0 {
 		free := -w.bits & 7
@@ -27,12 +27,12 @@ func (w *bitWriter) write(v uint64, n int) {
 // bitReader reads what a bitWriter wrote.
 type bitReader struct {
 	buf   []byte
-	off   int // of the next bit
-	bits  int // that there are; buf has room for them
+	off   int // offset of the next bit
+	bits  int // total number of bits; buf holds at least as many
 	short bool
 }
 
-// read returns the next n bits, 0 to 64. Past the end it returns zero and sets short.
+// read returns the next n bits. n is 0 to 64. Past the end it returns zero and sets short.
 func (r *bitReader) read(n int) uint64 {
 	if n > r.bits-r.off {
 		r.short = true
@@ -41,7 +41,7 @@ func (r *bitReader) read(n int) uint64 {
 	}
 	i, shift := r.off>>3, r.off&7
 	r.off += n
-	var window [9]byte // as many as 64 bits that begin within a byte touch
+	var window [9]byte // 64 unaligned bits span up to 9 bytes
 	src := r.buf[i:]
 	if len(src) < len(window) {
 		copy(window[:], src)
@@ -54,5 +54,5 @@ func (r *bitReader) read(n int) uint64 {
 // bit reads one bit.
 func (r *bitReader) bit() bool { return r.read(1) != 0 }
 
-// signed reads n bits as a number in two's complement.
+// signed reads n bits as a two's complement number.
 func (r *bitReader) signed(n int) int64 { return int64(r.read(n)<<(64-n)) >> (64 - n) }

@@ -8,17 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Builder makes a segment by adding entries to its end. The zero value is an empty one.
+// Builder builds a segment by appending entries. The zero value is an empty segment.
 type Builder struct {
 	head    head
 	bits    bitWriter
 	columns Columns
 	states  []columnState
 	tags    []string
-	tagsLen int // bytes of all tags, with their lengths
+	tagsLen int // encoded size of all tags, including their length bytes
 }
 
-// Reset makes b empty, and keeps its memory.
+// Reset empties b, and keeps its buffers.
 func (b *Builder) Reset() {
 	*b = Builder{
 		bits:    bitWriter{buf: b.bits.buf[:0]},
@@ -26,7 +26,7 @@ func (b *Builder) Reset() {
 	}
 }
 
-// Resume makes b continue s. It copies the stream and does not read it.
+// Resume resets b to continue segment s. It copies the bit stream without decoding it.
 func (b *Builder) Resume(s Segment) {
 	b.Reset()
 	b.head = s.head
@@ -43,16 +43,16 @@ func (b *Builder) Resume(s Segment) {
 	}
 }
 
-// Len returns how many entries b has, dead ones too.
+// Len returns the number of entries in b, including dead ones.
 func (b *Builder) Len() int { return b.head.entries }
 
-// Bytes returns the size of the segment as it is.
+// Bytes returns the current encoded size of the segment.
 func (b *Builder) Bytes() int {
 	return b.head.bytes() + len(b.columns)*columnBytes + b.tagsLen + len(b.bits.buf)
 }
 
-// Append adds e, which passed Entry.check and stands after all entries before. It reports whether e had room; if not, b is
-// as it was. An empty builder has room for every entry.
+// Append adds e, which must have passed Entry.check and must sort after all previous entries. It
+// reports whether e fits. If it does not, b is unchanged. Any entry fits into an empty builder.
 func (b *Builder) Append(e Entry) bool {
 	if b.head.entries == 0 {
 		b.head.start = e.At
@@ -78,7 +78,7 @@ func (b *Builder) Append(e Entry) bool {
 	return false
 }
 
-// AppendTo appends the bytes of the segment, which has entries, to dst.
+// AppendTo appends the encoded segment to dst. The segment must not be empty.
 func (b *Builder) AppendTo(dst []byte) []byte {
 	invariant.Assert(b.head.entries > 0, "a segment has entries")
 	h := b.head
@@ -93,7 +93,7 @@ func (b *Builder) AppendTo(dst []byte) []byte {
 	return append(dst, b.bits.buf...)
 }
 
-// boundOf returns more bytes than the segment can have with e.
+// sizeBound returns an upper bound for the size of the segment after adding e.
 func (b *Builder) boundOf(e Entry, tagFound bool) int {
 	bound := b.Bytes() + (shapeBits+timeBitsMax+len(e.Values)*valueBitsMax)/8 + 1
 	bound += max(0, len(e.Values)-len(b.columns)) * columnBytes
@@ -113,7 +113,8 @@ func (b *Builder) clone() Builder {
 	return saved
 }
 
-// tagPlace returns the place of a tag in the list, from 1, or the place that it would get; 0 is no tag.
+// tagIndex returns the 1-based index of a tag in the tag list, or the index that it would get. 0
+// means no tag.
 func (b *Builder) tagPlace(tag string) (place int, found bool) {
 	if tag == "" {
 		return 0, true
@@ -127,7 +128,7 @@ func (b *Builder) tagPlace(tag string) (place int, found bool) {
 	return len(b.tags) + 1, false
 }
 
-// add writes e, whose tag has the given place.
+// add encodes e, whose tag has the given index.
 func (b *Builder) add(e Entry, tag int, tagFound bool) {
 	if !tagFound {
 		b.tags = append(b.tags, e.Tag)
@@ -187,13 +188,13 @@ func (b *Builder) writeTime(at Instant) {
 	if class == len(timeBits)-1 {
 		b.bits.write(1<<len(timeBits)-1, len(timeBits))
 	} else {
-		b.bits.write(1<<(class+2)-2, class+2) // class+1 bits set, then one that is not
+		b.bits.write(1<<(class+2)-2, class+2) // class+1 one bits, then a zero bit
 	}
 	b.bits.write(uint64(change), timeBits[class])
 }
 
-// writeValue writes how a value differs from the one before, in the fewest bits: those in the window, a new window, or a step in
-// decimals.
+// writeValue encodes a value relative to the previous value of its column. It chooses the cheapest
+// of three forms: the XOR within the current window, the XOR with a new window, or a decimal step.
 func (b *Builder) writeValue(state *columnState, value uint64) {
 	before := state.before
 	differ := value ^ before

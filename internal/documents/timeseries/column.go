@@ -2,21 +2,22 @@ package timeseries
 
 import "math"
 
-// Column sums up one place in the values of some entries: Values[0] of each, or Values[1].
+// Column summarizes the values at one index, such as Values[0], of a run of entries.
 //
-// Min and Max pass over NaN and are NaN only when all values are; Sum does not. All are zero when Count is.
+// Min and Max ignore NaN, and are NaN only if all values are. Sum does not ignore NaN. All fields
+// are zero if Count is.
 type Column struct {
 	First, Last, Min, Max, Sum float64
-	Count                      int // entries that have the value
+	Count                      int // number of entries that have a value at this index
 }
 
-// Average returns the mean, NaN without values.
+// Average returns the mean, or NaN if there are no values.
 func (c Column) Average() float64 { return c.Sum / float64(c.Count) }
 
-// add takes a value that follows those before.
+// add adds a value that follows the previous ones.
 func (c *Column) add(v float64) { c.join(Column{First: v, Last: v, Min: v, Max: v, Sum: v, Count: 1}) }
 
-// join takes the values of next, which follow those of c.
+// merge adds the values of next, which follow the values of c.
 func (c *Column) join(next Column) {
 	switch {
 	case next.Count == 0:
@@ -32,7 +33,7 @@ func (c *Column) join(next Column) {
 	c.Count += next.Count
 }
 
-// lesser returns the less of two, which is the other one when one is NaN.
+// minIgnoringNaN returns the smaller of a and b. If one is NaN, it returns the other.
 func lesser(a, b float64) float64 {
 	switch {
 	case math.IsNaN(a):
@@ -43,10 +44,10 @@ func lesser(a, b float64) float64 {
 	return math.Min(a, b)
 }
 
-// Columns are those of some entries, by their place.
+// Columns holds the Column for each value index.
 type Columns []Column
 
-// join takes over next, whose entries follow, and returns the longer list.
+// merge adds next, whose entries follow those of c, and returns the possibly extended list.
 func (c Columns) join(next Columns) Columns {
 	for i := range next {
 		c = c.at(i)
@@ -55,7 +56,7 @@ func (c Columns) join(next Columns) Columns {
 	return c
 }
 
-// add takes over the values of an entry that follows.
+// add adds the values of the next entry, and returns the possibly extended list.
 func (c Columns) add(values []float64) Columns {
 	for i, v := range values {
 		c = c.at(i)
@@ -64,7 +65,7 @@ func (c Columns) add(values []float64) Columns {
 	return c
 }
 
-// at returns c with at least i+1 columns, if it has i.
+// ensure returns c with at least i+1 columns. c must have at least i.
 func (c Columns) at(i int) Columns {
 	if i == len(c) {
 		c = append(c, Column{})
@@ -72,7 +73,8 @@ func (c Columns) at(i int) Columns {
 	return c
 }
 
-// same reports whether both say the same to the bit; one NaN is as good as another where it was computed.
+// equal reports whether c and o are bitwise equal, except that all NaNs are equal in the computed
+// fields Min, Max and Sum.
 func (c Column) same(o Column) bool {
 	near := func(a, b float64) bool { return compareBits(a, b) == 0 || math.IsNaN(a) && math.IsNaN(b) }
 	return c.Count == o.Count && compareBits(c.First, o.First) == 0 && compareBits(c.Last, o.Last) == 0 &&

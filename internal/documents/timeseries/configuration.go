@@ -8,47 +8,49 @@ import (
 	"time"
 )
 
-// CheckFrequencyDefault is how often policies are applied unless the configuration says otherwise.
+// CheckFrequencyDefault is the default interval at which policies are applied.
 const CheckFrequencyDefault = 30 * time.Minute
 
-// RawPolicyName is the name of the policy that says how long raw entries are kept.
+// RawPolicyName is the name of the policy that sets the retention of raw entries.
 const RawPolicyName = "rawpolicy"
 
-// Configuration is what a database record says of time series. Its JSON is that of clients.
+// Configuration is the time series section of a database record. Its JSON form is the one that
+// clients use.
 type Configuration struct {
 	Collections          map[string]*CollectionConfiguration
-	PolicyCheckFrequency Interval                       // 0: CheckFrequencyDefault
-	NamedValues          map[string]map[string][]string // by collection, then series: names of the values in their order
+	PolicyCheckFrequency Interval // 0 means CheckFrequencyDefault
+	// names of a series' values in order, by collection and then by series
+	NamedValues map[string]map[string][]string
 }
 
-// CollectionConfiguration is what holds for the series of one collection.
+// CollectionConfiguration holds the policies for the series of one collection.
 type CollectionConfiguration struct {
-	Disabled  bool      // neither rolled up nor removed
-	Policies  []Policy  // by length of aggregation, shortest first, once Tidy has run
-	RawPolicy RawPolicy // zero: raw entries are kept for ever; Tidy writes that out
+	Disabled  bool      // disables both rollups and retention
+	Policies  []Policy  // sorted by aggregation time, shortest first, after Normalize
+	RawPolicy RawPolicy // the zero value keeps raw entries forever; Normalize makes that explicit
 }
 
-// Policy says into which frames a series is rolled up, and how long the result is kept.
+// Policy defines the frames into which a series is rolled up, and how long the rollups are kept.
 type Policy struct {
 	Name            string
 	RetentionTime   TimeValue
 	AggregationTime TimeValue
 }
 
-// RawPolicy says how long raw entries are kept.
+// RawPolicy defines how long raw entries are kept.
 type RawPolicy struct {
 	Name            string
 	RetentionTime   TimeValue
-	AggregationTime TimeValue // zero: clients read one with every policy
+	AggregationTime TimeValue // always zero; present because clients expect it in every policy
 }
 
-// defaultRawPolicy keeps raw entries for ever.
+// defaultRawPolicy returns the policy that keeps raw entries forever.
 func defaultRawPolicy() RawPolicy {
 	return RawPolicy{Name: RawPolicyName, RetentionTime: Unlimited()}
 }
 
-// ParseConfiguration reads the JSON of a configuration, and tidies it. Empty text and null are an empty one. The error is an *InvalidError or a
-// *LimitError.
+// ParseConfiguration parses and normalizes a configuration. Empty text and null yield an empty
+// configuration. The error is an *InvalidError or a *LimitError.
 func ParseConfiguration(text []byte) (*Configuration, error) {
 	c := &Configuration{}
 	if len(text) == 0 {
@@ -60,7 +62,7 @@ func ParseConfiguration(text []byte) (*Configuration, error) {
 	return c, c.Tidy()
 }
 
-// IsIdle reports whether the policies have nothing to do, whatever series there are.
+// IsIdle reports whether the policies require no work for any series.
 func (c *Configuration) IsIdle() bool {
 	for _, collection := range c.Collections {
 		if !collection.Disabled && (len(collection.Policies) > 0 || collection.RawPolicy.RetentionTime.Unit != None) {
@@ -70,7 +72,7 @@ func (c *Configuration) IsIdle() bool {
 	return true
 }
 
-// CheckFrequency returns how often policies are applied.
+// CheckFrequency returns the interval at which policies are applied.
 func (c *Configuration) CheckFrequency() time.Duration {
 	if c.PolicyCheckFrequency == 0 {
 		return CheckFrequencyDefault
@@ -78,7 +80,8 @@ func (c *Configuration) CheckFrequency() time.Duration {
 	return time.Duration(c.PolicyCheckFrequency)
 }
 
-// Collection returns what holds for a collection, whose name is compared without regard to case; nil is nothing.
+// Collection returns the configuration for a collection, whose name is case-insensitive, or nil if
+// there is none.
 func (c *Configuration) Collection(name string) *CollectionConfiguration {
 	if found := c.Collections[name]; found != nil {
 		return found
@@ -91,10 +94,11 @@ func (c *Configuration) Collection(name string) *CollectionConfiguration {
 	return nil
 }
 
-// Tidy sorts policies by aggregation time and checks everything. The error is an *InvalidError or a *LimitError; c may
-// then be partly sorted.
+// Normalize fills in defaults, sorts the policies by aggregation time, and validates the
+// configuration. The error is an *InvalidError or a *LimitError, after which c may be partly
+// sorted.
 func (c *Configuration) Tidy() error {
-	if c.Collections == nil { // clients read maps, not null
+	if c.Collections == nil { // clients expect maps, not null
 		c.Collections = map[string]*CollectionConfiguration{}
 	}
 	if c.NamedValues == nil {
@@ -111,7 +115,7 @@ func (c *Configuration) Tidy() error {
 	return c.checkNames()
 }
 
-// SetPolicy puts a policy in place of one with its name, or beside the others, and tidies.
+// SetPolicy adds a policy, or replaces the one with the same name, and normalizes c.
 func (c *CollectionConfiguration) SetPolicy(p Policy) error {
 	if i := c.find(p.Name); i >= 0 {
 		c.Policies[i] = p
@@ -121,13 +125,14 @@ func (c *CollectionConfiguration) SetPolicy(p Policy) error {
 	return c.tidy()
 }
 
-// SetRawPolicy sets how long raw entries are kept, and tidies.
+// SetRawPolicy sets the retention of raw entries, and normalizes c.
 func (c *CollectionConfiguration) SetRawPolicy(p RawPolicy) error {
 	c.RawPolicy = p
 	return c.tidy()
 }
 
-// RemovePolicy takes a policy out, the raw one by RawPolicyName, and tidies what is left. It reports whether it was there.
+// RemovePolicy removes the named policy, normalizes c, and reports whether the policy existed.
+// RawPolicyName resets the raw policy.
 func (c *CollectionConfiguration) RemovePolicy(name string) (bool, error) {
 	if strings.EqualFold(name, RawPolicyName) {
 		was := c.RawPolicy != RawPolicy{} && c.RawPolicy != defaultRawPolicy()

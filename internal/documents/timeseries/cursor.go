@@ -2,13 +2,13 @@ package timeseries
 
 import "math"
 
-// columnState is what the next value of a column is written relative to.
+// columnState is the state relative to which a column's next value is encoded.
 type columnState struct {
-	before uint64 // bits of the value before
+	before uint64 // bits of the previous value
 	window
 }
 
-// Cursor reads the entries of a segment in order.
+// Cursor decodes the entries of a segment in order.
 type Cursor struct {
 	segment Segment
 	bits    bitReader
@@ -17,13 +17,13 @@ type Cursor struct {
 	values  [ValuesMax]float64
 	entry   Entry
 	tag     int
-	count   int // values of the entry; 0 is dead
+	count   int // number of values in the entry; 0 if it is dead
 	step    int64
 	read    int
 	err     error
 }
 
-// Cursor returns a cursor before the first entry.
+// Cursor returns a cursor positioned before the first entry.
 func (s Segment) Cursor() *Cursor {
 	c := &Cursor{}
 	c.reset(s)
@@ -42,13 +42,14 @@ func (c *Cursor) reset(s Segment) {
 	c.entry.Round = 0
 }
 
-// Entry returns the entry that Next came to. Its Values are valid until the next call of Next.
+// Entry returns the current entry. Its Values are valid until the next call to Next.
 func (c *Cursor) Entry() Entry { return c.entry }
 
-// Err returns nil, or the *CorruptError that ended the entries early.
+// Err returns the *CorruptError that stopped the cursor, or nil.
 func (c *Cursor) Err() error { return c.err }
 
-// Next goes to the next entry; false after the last one, or at damage.
+// Next advances to the next entry. It returns false after the last entry, or if the segment is
+// corrupt.
 func (c *Cursor) Next() bool {
 	if c.err != nil {
 		return false
@@ -75,8 +76,8 @@ func (c *Cursor) Next() bool {
 	return c.err == nil
 }
 
-// key is the place of the entry when all entries of the segment count by time and tag. That is so in incremental series; in
-// others no two have the same time, and the tag does not matter.
+// key returns the current entry's time and tag, for the order check. That is the entry's key in an
+// incremental series. In a plain series all times differ, so the tag does not matter.
 func (c *Cursor) key() Key { return Key{At: c.entry.At, Tag: c.entry.Tag} }
 
 func (c *Cursor) readShape() {
@@ -112,7 +113,7 @@ func (c *Cursor) readRound(round int) {
 }
 
 func (c *Cursor) readTime() {
-	class := 0 // how many bits are set, four at most
+	class := 0 // number of leading one bits, at most four
 	for class < len(timeBits) && c.bits.bit() {
 		class++
 	}
@@ -155,14 +156,14 @@ func (c *Cursor) readDecimal(state *columnState) {
 	step := decimalStep{decimals: int(c.bits.read(decimalsBits)), class: int(c.bits.read(unitClassBits))}
 	step.units = c.bits.signed(unitBits[step.class])
 	before := math.Float64frombits(state.before)
-	if !(math.Abs(before) < decimalMax) { // NaN is not either
+	if !(math.Abs(before) < decimalMax) { // also true for NaN
 		c.fail("step in units from a value that has none")
 		return
 	}
 	state.before = math.Float64bits(step.apply(before))
 }
 
-// finish compares where the stream led with what the head says.
+// finish checks that the decoder's final state matches the header.
 func (c *Cursor) finish() {
 	h := c.segment.head
 	if c.entry.At != h.end() || c.step != h.step || c.count != h.lastValues || c.tag != h.lastTag || c.entry.Round != h.lastRound || c.bits.off != h.bits {

@@ -5,39 +5,45 @@ import (
 	"math/bits"
 )
 
-// Prices and measurements have few decimals, but as binary fractions no two of them look alike: 0.1 and 0.2 share no run of
-// bits worth a window. Of two numbers with at most three decimals the difference is written instead, in units of the last
-// decimal. What is written is computed back at once and compared to the bit, so that nothing depends on what a decimal is.
+// Prices and measurements have few decimals, but their binary representations differ widely: 0.1
+// and 0.2 share no run of bits that would make XOR encoding worthwhile. For two numbers with at
+// most three decimals, the encoder therefore stores their difference in units of the last decimal.
+// It immediately decodes each such step and compares the result bit for bit, so correctness does
+// not depend on any assumption about decimals.
 
-// decimalMax bounds numbers that are written so: in thousandths they are whole numbers that a float64 holds exactly.
+// decimalMax limits the numbers that are encoded as decimal steps. Expressed in thousandths, they
+// are integers that a float64 holds exactly.
 const decimalMax = 1e12
 
-// windowBitsCheap is a cost up to which windows are not compared with steps: a new window is an outlay for the values that
-// follow, which a step never is. With it, whole numbers near 70 take 1.0 bytes, without it 1.3.
+// windowBitsCheap is the cost in bits up to which XOR encoding is used without trying a decimal
+// step. A new window also benefits the values that follow, which a step never does. With this
+// threshold, integers near 70 take 1.0 bytes each, and without it 1.3.
 const windowBitsCheap = 24
 
-// powers are the units in one, by decimals.
+// powers holds the power of ten for each number of decimals.
 var powers = [1 << decimalsBits]float64{1, 10, 100, 1000}
 
-// decimalStep is how one number follows from another: so many units further.
+// decimalStep is the difference between two numbers, in units of their last decimal.
 type decimalStep struct {
 	decimals int
 	units    int64
-	class    int // place in unitBits
+	class    int // index into unitBits
 }
 
-// cost returns the bits that the step is written in.
+// cost returns the encoded size of the step in bits.
 func (s decimalStep) cost() int { return 3 + decimalsBits + unitClassBits + unitBits[s.class] }
 
-// apply returns the number that follows; before is less than decimalMax in size.
+// apply returns the number that results from applying the step to before, whose magnitude must be
+// below decimalMax.
 func (s decimalStep) apply(before float64) float64 {
 	power := powers[s.decimals]
 	return float64(int64(math.Round(before*power))+s.units) / power
 }
 
-// stepBetween returns the step that leads from one number to another with fewest decimals, if there is one.
+// stepBetween returns the step with the fewest decimals that leads exactly from before to after, if
+// there is one.
 func stepBetween(before, after float64) (decimalStep, bool) {
-	if !(math.Abs(before) < decimalMax && math.Abs(after) < decimalMax) { // neither are NaN
+	if !(math.Abs(before) < decimalMax && math.Abs(after) < decimalMax) { // also true for NaN
 		return decimalStep{}, false
 	}
 	for decimals, power := range powers {
@@ -45,7 +51,7 @@ func stepBetween(before, after float64) (decimalStep, bool) {
 		if math.Float64bits(s.apply(before)) != math.Float64bits(after) {
 			continue
 		}
-		magnitude := s.units ^ s.units>>63 // what two's complement needs, but for the sign
+		magnitude := s.units ^ s.units>>63 // the bits that two's complement needs, without the sign bit
 		need := 1 + bits.Len64(uint64(magnitude))
 		for need > unitBits[s.class] {
 			if s.class++; s.class == len(unitBits) {

@@ -7,20 +7,22 @@ import (
 	"strings"
 )
 
-// Entry is one row of a series.
+// Entry is one data point of a series.
 //
-// A dead entry has no values: it stands where one was deleted. In an incremental series Tag says whose entry it is, dead or
-// not; in others a dead entry has none.
+// A dead entry is the tombstone of a deleted entry, and has no values. In an incremental series,
+// Tag identifies the replica of a live or dead entry. In a plain series, a dead entry has no tag.
 type Entry struct {
 	At     Instant
-	Values []float64 // 1 to ValuesMax, of any bits; none when dead
-	Tag    string    // up to TagBytesMax; empty is none
+	Values []float64 // 1 to ValuesMax values with arbitrary bits; none if the entry is dead
+	Tag    string    // at most TagBytesMax bytes; empty means no tag
 	Dead   bool
-	// Round is how often the entry was written over another one that would have won a merge, or after its time was deleted. Of two entries the one of the later round wins.
+	// Round is a version counter for merging: of two entries with the same key, the higher round
+	// wins. It is incremented when a write replaces an entry that would otherwise win the merge, or
+	// writes to a time that was deleted.
 	Round uint32
 }
 
-// check refuses what a segment cannot hold: an *InvalidError or a *LimitError.
+// check returns an *InvalidError or a *LimitError if a segment cannot hold e.
 func (e Entry) check() error {
 	switch {
 	case !e.At.inRange():
@@ -37,21 +39,22 @@ func (e Entry) check() error {
 	return nil
 }
 
-// Clone returns e with values of its own.
+// Clone returns a copy of e that does not share its Values.
 func (e Entry) Clone() Entry {
 	e.Values = slices.Clone(e.Values)
 	return e
 }
 
-// Equal reports whether the two are the same to the bit.
+// Equal reports whether e and o are bitwise equal.
 func (e Entry) Equal(o Entry) bool {
 	return e.At == o.At && e.Round == o.Round && e.Dead == o.Dead && e.Tag == o.Tag && compareValues(e.Values, o.Values) == 0
 }
 
-// compareValues compares in the order of lists: the first value that differs says it, else the shorter list is less.
+// compareValues compares two lists lexicographically, in the order of compareBits.
 func compareValues(a, b []float64) int { return slices.CompareFunc(a, b, compareBits) }
 
-// compareBits is the total order of IEEE 754-2019, clause 5.10: negative NaN, -Inf, numbers, -0, 0, numbers, Inf, NaN.
+// compareBits implements the total order of IEEE 754-2019, clause 5.10: negative NaN, -Inf,
+// negative numbers, -0, 0, positive numbers, Inf, NaN.
 func compareBits(a, b float64) int { return cmp.Compare(orderBits(a), orderBits(b)) }
 
 func orderBits(v float64) uint64 {
@@ -62,9 +65,10 @@ func orderBits(v float64) uint64 {
 	return bits | signBit
 }
 
-// newer returns which of two entries with one key wins when they come from different nodes: that of the later round, then a dead one over a live one, then
-// more values, then greater values, then the greater tag. This is a total order of entries, and the greatest wins; therefore
-// merging commutes, associates, and repeats without effect.
+// winner returns the entry that wins when two replicas have entries with the same key. It prefers
+// the higher round, then a dead entry to a live one, then more values, then greater values, and
+// then the greater tag. Since it takes the maximum in a total order, merging is commutative,
+// associative and idempotent.
 func newer(a, b Entry) Entry {
 	switch {
 	case a.Round != b.Round:

@@ -1,6 +1,7 @@
 package timeseries
 
-// Layout is the offset of each field as the code has it, for the test that compares it with docs/format/timeseries.md.
+// Layout holds the offset of each field, for the test that compares them with
+// docs/format/timeseries.md.
 var Layout = map[string]int{
 	"version": versionOff, "columns": columnsOff, "entries": entriesOff, "live": liveOff, "start": startOff, "span": spanOff,
 	"step": stepOff, "last values": lastValuesOff, "last tag": lastTagOff, "tags": tagsOff, "bits": bitsOff, "head": headBytes,
@@ -9,5 +10,5 @@ var Layout = map[string]int{
 	"values": countOff, "leading": leadingOff, "width": widthOff, "column": columnBytes,
 }
 
-// Widths are the widths of steps by the beginning of their line in the document.
+// Widths holds the bit widths of time and decimal steps, keyed by their names in that document.
 var Widths = map[string][]int{"time": timeBits[:], "units": unitBits[:]}

@@ -2,20 +2,20 @@ package timeseries
 
 import "iter"
 
-// Fill says what stands in frames without samples, between two that have some. Frames before the first and after the last sample
-// are not there.
+// Fill selects how empty frames between two non-empty ones are interpolated. Frames before the
+// first sample and after the last one are never produced.
 type Fill uint8
 
-// The ways to fill, by the names they have in queries.
+// The interpolation modes, named as in queries.
 const (
-	FillNone    Fill = iota // frames without samples are left out
-	FillLinear              // on the line between the results before and after
-	FillNearest             // the nearer of both; the one before when both are as near
-	FillLast                // the results before
-	FillNext                // the results after
+	FillNone    Fill = iota // empty frames are omitted
+	FillLinear              // linear interpolation between the previous and the next result
+	FillNearest             // the nearer result, or the previous one in a tie
+	FillLast                // the previous result
+	FillNext                // the next result
 )
 
-// fill puts buckets between those that do not follow each other.
+// fill inserts interpolated buckets into the gaps between buckets.
 func fill(buckets iter.Seq2[Bucket, error], q Query) iter.Seq2[Bucket, error] {
 	return func(yield func(Bucket, error) bool) {
 		var before Bucket
@@ -35,9 +35,10 @@ func fill(buckets iter.Seq2[Bucket, error], q Query) iter.Seq2[Bucket, error] {
 	}
 }
 
-// fillGap yields what lies between two buckets. It reports whether to go on.
+// fillGap yields the interpolated buckets between before and after. It returns false if the
+// consumer has stopped, or on an error.
 func fillGap(before, after Bucket, q Query, yield func(Bucket, error) bool) (bool, error) {
-	steps := 1 // from before to after
+	steps := 1 // number of frames from before to after
 	for from := before.To; from < after.From; from = q.Frame.Next(from) {
 		if steps++; steps > BucketsMax {
 			return false, &LimitError{What: "time frames to interpolate in one gap", Got: steps, Max: BucketsMax}
@@ -57,8 +58,8 @@ func fillGap(before, after Bucket, q Query, yield func(Bucket, error) bool) (boo
 	return true, nil
 }
 
-// between returns the results i steps behind a, of those that lead to b. Columns that only one of both has are left out, and there
-// is nothing to count.
+// interpolate returns the results at step i of steps between a and b. Columns that only one side
+// has are omitted, and a Count measure is 0.
 func between(a, b []float64, i, steps int, m Measure, how Fill) []float64 {
 	list := make([]float64, min(len(a), len(b)))
 	for j := range list {

@@ -5,57 +5,61 @@ import (
 	"math"
 )
 
-// A segment is a head, a block for each column, the tags, and a stream of bits. Numbers are little-endian. The page
-// docs/format/timeseries.md says the same.
+// A segment consists of a header, a summary block for each column, the tags, and a bit stream.
+// Numbers are little-endian. See also docs/format/timeseries.md.
 //
-//	 0  1  version: 1, or 2 when an entry is of a round above 0
-//	 1  1  columns: the most values of an entry, 0 to 32
-//	 2  2  entries, dead ones too; at least 1
-//	 4  2  live entries
+//	 0  1  version: 1, or 2 if any entry has a round above 0
+//	 1  1  columns: the largest number of values in an entry, 0 to 32
+//	 2  2  number of entries, including dead ones; at least 1
+//	 4  2  number of live entries
 //	 6  8  start: time of the first entry, in milliseconds since 1970
-//	14  4  span: milliseconds from the first to the last entry
-//	18  4  step: milliseconds from the last entry but one to the last; 0 with one entry
-//	22  1  values of the last entry; 0 when it is dead
-//	23  1  tag of the last entry: place in the list of tags, from 1; 0 is none
-//	24  1  tags
-//	25  2  bits of the stream
-//	27  4  only in version 2: round of the last entry
-//	31  4  only in version 2: greatest round
+//	14  4  span: milliseconds from the first entry to the last
+//	18  4  step: milliseconds between the last two entries; 0 with one entry
+//	22  1  number of values in the last entry; 0 if it is dead
+//	23  1  tag of the last entry: 1-based index in the tag list, or 0 for none
+//	24  1  number of tags
+//	25  2  length of the stream in bits
+//	27  4  version 2 only: round of the last entry
+//	31  4  version 2 only: highest round
 //
-// Each column, over live entries:
+// Each column block summarizes the live entries:
 //
 //	 0  8  first value
 //	 8  8  last value
-//	16  8  least value; NaN only when there is nothing else
-//	24  8  greatest value; likewise
+//	16  8  minimum; NaN only if all values are
+//	24  8  maximum; NaN only if all values are
 //	32  8  sum
-//	40  2  values
+//	40  2  number of values
 //	42  1  window: leading zero bits
-//	43  1  window: width in bits; 0 is none yet
+//	43  1  window: width in bits; 0 if there is no window yet
 //
-// Each tag: its length in one byte, then its bytes. Then the stream; bits beyond its length are zero.
+// Each tag is a length byte followed by its bytes. The stream comes last, padded with zero bits.
 //
-// The stream has for each entry a shape, a time and values. Before the first entry the time is start, the step 0, the
-// shape no values and no tag, the round 0, and the value before the first of each column is its first value.
+// For each entry the stream holds a shape (the number of values and the tag), a time and the
+// values, each relative to the previous entry. Before the first entry, the time is start, the step
+// is 0, the shape has no values and no tag, the round is 0, and each column's previous value is its
+// first value.
 //
-//	shape   0              as the entry before
-//	        1 vvvvvv ttttttt   values (0: dead), tag
-//	        1 111111 rrrrrrr   only in version 2: another round from here on; 127 stands before 32 bits with the round. The shape follows
-//	time    the difference between this step and the one before, in two's complement
-//	        0              none
-//	        10             7 bits
-//	        110            12 bits
-//	        1110           20 bits
-//	        1111           32 bits
-//	value   the bits that differ from the value before in the column
-//	        0              none
-//	        10             those in the window
-//	        110 lllll wwwwww   a new window: leading zero bits, width less one; then those in it
-//	        111 dd cc      so many units more than the value before, in two's complement of 5, 8, 12 or 18 bits as c says; a
-//	                       unit is 1, 1/10, 1/100 or 1/1000 as d says, and the value before is rounded to units
+//	shape   0                  same as the previous entry
+//	        1 vvvvvv ttttttt   number of values (0 means dead), tag
+//	        1 111111 rrrrrrr   version 2 only: the round from here on; if r is 127, the round
+//	                           follows in 32 bits. The actual shape comes next.
+//	time    the difference between this step and the previous one, in two's complement
+//	        0                  no difference
+//	        10                 7 bits follow
+//	        110                12 bits follow
+//	        1110               20 bits follow
+//	        1111               32 bits follow
+//	value   the XOR with the column's previous value, or a decimal step
+//	        0                  same value
+//	        10                 the XOR bits within the current window follow
+//	        110 lllll wwwwww   a new window (leading zero bits, width minus one), then its bits
+//	        111 dd cc          a number of units to add follows, in two's complement of 5, 8, 12
+//	                           or 18 bits according to c. A unit is 1, 1/10, 1/100 or 1/1000
+//	                           according to d, and the previous value is first rounded to units.
 const (
 	segmentVersion = 1
-	roundsVersion  = 2 // has entries of a round above 0
+	roundsVersion  = 2 // the segment has entries with a round above 0
 
 	versionOff    = 0
 	columnsOff    = 1
@@ -72,7 +76,7 @@ const (
 
 	lastRoundOff     = 27
 	greatestRoundOff = 31
-	roundsHeadBytes  = 35 // of version 2
+	roundsHeadBytes  = 35 // header size in version 2
 
 	firstOff    = 0
 	lastOff     = 8
@@ -88,7 +92,8 @@ const (
 	shapeTagBits    = 7
 	shapeBits       = 1 + shapeValuesBits + shapeTagBits
 
-	roundCode    = 1<<shapeValuesBits - 1 // in the place of values, which are ValuesMax at most
+	// an escape code in the values field, which is otherwise at most ValuesMax
+	roundCode    = 1<<shapeValuesBits - 1
 	longRound    = 1<<shapeTagBits - 1
 	roundBitsMax = shapeBits + 32
 
@@ -100,29 +105,32 @@ const (
 	unitClassBits = 2
 	timeBitsMax   = 4 + 32
 
-	// entryBitsMin is an entry like the one before, one step later, when it is dead: it has no values.
+	// entryBitsMin is the size of the smallest entry: a dead one with the same shape and step as
+	// the previous entry.
 	entryBitsMin = 2
 )
 
-// timeBits are the widths of differences of steps, each behind one more bit that is set. Milliseconds of jitter of a clock
-// fit into 7 bits, of a network into 12, a gap of some minutes into 20.
+// timeBits are the widths for differences between steps. Each width has one more leading one bit in
+// its prefix. The milliseconds of clock jitter fit into 7 bits, network jitter into 12, and a gap
+// of a few minutes into 20.
 var timeBits = [4]int{7, 12, 20, 32}
 
-// unitBits are the widths of a step in units: the last digit, two digits, three, five.
+// unitBits are the widths of a decimal step, which suffice for a change in one, two, three and five
+// digits.
 var unitBits = [1 << unitClassBits]int{5, 8, 12, 18}
 
-// head is the beginning of a segment.
+// header is the decoded header of a segment.
 type head struct {
 	columns, entries, live int
 	start                  Instant
 	span, step             int64
 	lastValues, lastTag    int
 	tags, bits             int
-	rounds                 bool // it is of version 2
+	rounds                 bool // the segment has version 2
 	lastRound, greatest    uint32
 }
 
-// bytes is the length of the head.
+// bytes returns the encoded size of the header.
 func (h head) bytes() int {
 	if h.rounds {
 		return roundsHeadBytes
@@ -152,7 +160,8 @@ func appendHead(dst []byte, h head) []byte {
 	return dst
 }
 
-// decodeHead reads what src begins with and refuses numbers out of their ranges. The error is a *CorruptError.
+// decodeHeader decodes the header at the start of src, and checks the ranges of its fields. The
+// error is a *CorruptError.
 func decodeHead(src []byte) (head, error) {
 	if len(src) < headBytes || len(src) > SegmentBytesMax {
 		return head{}, &CorruptError{Reason: "no segment has this length"}
@@ -199,7 +208,7 @@ func decodeHead(src []byte) (head, error) {
 	return h, nil
 }
 
-// window is where the bits lie that the values of a column differed in.
+// window is the range of bits in which consecutive values of a column have differed.
 type window struct{ leading, width int }
 
 func appendColumn(dst []byte, c Column, w window) []byte {
@@ -210,7 +219,7 @@ func appendColumn(dst []byte, c Column, w window) []byte {
 	return append(dst, byte(w.leading), byte(w.width))
 }
 
-// decodeColumn reads a column; src holds at least columnBytes.
+// decodeColumn decodes a column block. src must hold at least columnBytes.
 func decodeColumn(src []byte) (Column, window) {
 	number := func(off int) float64 { return math.Float64frombits(binary.LittleEndian.Uint64(src[off:])) }
 	c := Column{

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// TestFormat_AgreesWithTheDocument: offsets and widths in docs/format/timeseries.md are those in the code.
+// The offsets and widths in docs/format/timeseries.md match the code.
 func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/timeseries.md")
 	must(t, err)
@@ -39,7 +39,8 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	}
 }
 
-// TestFormat_Bytes holds one segment with every code of the stream, byte by byte. When it fails, files of users do not open any more.
+// TestFormat_Bytes pins the encoding of a segment that uses every code of the stream. If it fails,
+// existing databases can no longer be read.
 func TestFormat_Bytes(t *testing.T) {
 	data := build(t,
 		timeseries.Entry{At: 0, Values: []float64{1}},
@@ -54,13 +55,13 @@ func TestFormat_Bytes(t *testing.T) {
 	}
 }
 
-// segmentHex: head, one column, one tag, stream.
+// segmentHex consists of the header, one column, one tag and the stream.
 const segmentHex = "0101060005000000000000000000a1bb0d00010000000000010a01" +
 	"000000000000f03f0000000000205940000000000000f03f0000000000205940b41051ed87dc694005001202" +
 	"026162" +
 	"820082071f47009998490fdaa22168db067d84bdef000db3ced2078003fffc930c80"
 
-// TestFormat_BytesOfRounds is TestFormat_Bytes for version 2.
+// TestFormat_BytesOfRounds is like TestFormat_Bytes, for version 2.
 func TestFormat_BytesOfRounds(t *testing.T) {
 	data := build(t,
 		timeseries.Entry{At: 0, Values: []float64{1}},

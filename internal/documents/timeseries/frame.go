@@ -8,17 +8,17 @@ const (
 	monthsPerYear   = 12
 )
 
-// Frame cuts time into pieces that follow each other: so many months of the calendar, or so many milliseconds. One of the two
-// is set, and greater than 0.
+// Frame divides time into consecutive intervals, called frames, of a number of calendar months or
+// of milliseconds. Exactly one of the two fields is set, and it is positive.
 //
-// Pieces are counted from 0001-01-01 UTC, a Monday: frames of a day begin at midnight, of seven days on Mondays, of three months
-// with the quarters of a year.
+// Frames are aligned to 0001-01-01 UTC, a Monday. One-day frames therefore start at midnight,
+// seven-day frames on Mondays, and three-month frames with the quarters of the year.
 type Frame struct {
 	Months int
 	Millis int64
 }
 
-// check refuses a frame that cuts nothing.
+// check returns an error unless exactly one field is positive and the other is zero.
 func (f Frame) check() error {
 	if f.Months < 0 || f.Millis < 0 || (f.Months == 0) == (f.Millis == 0) {
 		return invalidf("a time frame has a number of months or of milliseconds, one of them, and greater than 0")
@@ -26,7 +26,7 @@ func (f Frame) check() error {
 	return nil
 }
 
-// Start returns the beginning of the piece in which at lies; at is in the years 1 to 9999.
+// Start returns the start of the frame that contains at, which must be within the years 1 to 9999.
 func (f Frame) Start(at Instant) Instant {
 	if f.Months == 0 {
 		since := int64(at - InstantMin)
@@ -37,7 +37,8 @@ func (f Frame) Start(at Instant) Instant {
 	return monthStart(months - months%f.Months)
 }
 
-// Next returns the beginning of the piece that follows the one which begins at start. It may lie after the year 9999.
+// Next returns the start of the frame after the one that begins at start. The result may be beyond
+// the year 9999.
 func (f Frame) Next(start Instant) Instant {
 	if f.Months == 0 {
 		return start + Instant(f.Millis)
@@ -46,7 +47,7 @@ func (f Frame) Next(start Instant) Instant {
 	return monthStart((t.Year()-1)*monthsPerYear + int(t.Month()) - 1 + f.Months)
 }
 
-// monthStart returns the first moment of a month, counted from January of the year 1 as 0.
+// monthStart returns the start of a month, counting January of the year 1 as 0.
 func monthStart(months int) Instant {
 	return InstantOf(time.Date(1, time.January+time.Month(months), 1, 0, 0, 0, 0, time.UTC))
 }

@@ -6,16 +6,19 @@ import (
 	"strings"
 )
 
-// In an incremental series a replica has two entries at a time: what it added, and what it took away. The first only grows, the
-// second only falls, so that of two copies of one of them the one further from zero is newer, value by value. This is the
-// PN-counter of Shapiro et al., "A comprehensive study of Convergent and Commutative Replicated Data Types", INRIA 2011, 3.1.3.
+// In an incremental series, each replica has up to two entries per time: the total of its
+// increments, and the total of its decrements. The first only grows and the second only falls, so
+// of two copies of an entry, the value further from zero is the newer one. This is the PN-counter
+// of Shapiro et al., "A comprehensive study of Convergent and Commutative Replicated Data Types",
+// INRIA 2011, section 3.1.3.
 const (
-	addedTag = "TC:INC-" // then the replica: tag of the node, "-", id of the database
+	addedTag = "TC:INC-" // followed by the replica: its node tag, "-", and its database ID
 	takenTag = "TC:DEC-"
-	sumTag   = "TC:INC" // of a sum as it is read
+	sumTag   = "TC:INC" // tag of the sums that readers see
 )
 
-// increments returns the entries that add e's values to those of a node, at e's time.
+// splitIncrement splits e into the decrement and increment entries of a replica. It omits an entry
+// that would have no values of its sign.
 func increments(node string, e Entry) []Entry {
 	added, taken := make([]float64, len(e.Values)), make([]float64, len(e.Values))
 	takes, adds := false, false
@@ -36,7 +39,7 @@ func increments(node string, e Entry) []Entry {
 	return list
 }
 
-// checkIncrement refuses what cannot be added up.
+// checkIncrement returns an error if e is not a valid increment for the replica.
 func checkIncrement(node string, e Entry) error {
 	if node == "" || len(addedTag)+len(node) > TagBytesMax {
 		return invalidf("the name of a replica has %d bytes: 1 to %d are allowed", len(node), TagBytesMax-len(addedTag))
@@ -52,18 +55,20 @@ func checkIncrement(node string, e Entry) error {
 	return e.check()
 }
 
-// sum adds the values of two entries of one replica, in place of an old one that is dead.
+// addIncrement adds an increment to a replica's existing entry. A dead entry is replaced, in a new
+// round.
 func sum(old, added Entry) Entry {
 	if old.Dead {
 		added.Round = max(added.Round, old.Round+1)
 		return added
 	}
-	added.Round = old.Round // what deletes of this round had not seen goes with them
+	added.Round = old.Round // a concurrent delete in this round also removes the increments that it has not seen
 	added.Values = addValues(append([]float64(nil), old.Values...), added.Values)
 	return added
 }
 
-// taken is further for a copy that comes from a file, which knows nothing of rounds. Like any write it takes the place of a dead entry.
+// restoreIncrement is like mergeIncrements, for an entry from a dump, which has no rounds. Like any
+// write, it replaces a dead entry.
 func taken(old, next Entry) Entry {
 	if old.Dead && !next.Dead {
 		next.Round = max(next.Round, old.Round+1)
@@ -73,7 +78,8 @@ func taken(old, next Entry) Entry {
 	return further(old, next)
 }
 
-// addValues adds b to a, place by place; the shorter list counts as ending in zeros. It may change a.
+// addValues adds b to a, element by element, as if the shorter list were padded with zeros. It may
+// modify a.
 func addValues(a, b []float64) []float64 {
 	for i, v := range b {
 		if i < len(a) {
@@ -85,7 +91,8 @@ func addValues(a, b []float64) []float64 {
 	return a
 }
 
-// further merges two copies of a replica's entry: the one of the later round wins, then the dead one, else each value is the one further from zero.
+// mergeIncrements merges two copies of a replica's entry. The higher round wins, and then a dead
+// entry. Otherwise each value is the one further from zero.
 func further(a, b Entry) Entry {
 	if a.Dead || b.Dead || a.Round != b.Round {
 		return newer(a, b)
@@ -102,14 +109,14 @@ func further(a, b Entry) Entry {
 	return a
 }
 
-// Sum is what an incremental series says at one time.
+// Sum is the value of an incremental series at one time.
 type Sum struct {
-	Entry                      // the sums, with a tag of its own kind
-	Nodes map[string][]float64 // what each node added, less what it took away, by the tag of the node
+	Entry                      // the sums over all nodes, tagged "TC:INC"
+	Nodes map[string][]float64 // the net contribution of each node, by node tag
 }
 
-// Sums yields what an incremental series says from one time to another, both included. Values are the reader's to keep. It ends after
-// its first error.
+// Sums yields the values of an incremental series between from and to, inclusive. The caller may
+// retain them. The sequence stops at the first error.
 func (v View) Sums(from, to Instant) iter.Seq2[Sum, error] {
 	return func(yield func(Sum, error) bool) {
 		var sum Sum
@@ -137,11 +144,12 @@ func (s *Sum) take(e Entry) {
 		*s = Sum{Entry: Entry{At: e.At, Tag: sumTag}, Nodes: map[string][]float64{}}
 	}
 	s.Values = addValues(s.Values, e.Values)
-	node, _, _ := strings.Cut(e.Tag[min(len(addedTag), len(e.Tag)):], "-") // earlier releases left out the database
+	// tags from earlier releases have no database ID
+	node, _, _ := strings.Cut(e.Tag[min(len(addedTag), len(e.Tag)):], "-")
 	s.Nodes[node] = addValues(s.Nodes[node], e.Values)
 }
 
-// plainSums leaves the nodes out.
+// sumEntries converts sums to entries, dropping the per-node values.
 func plainSums(sums iter.Seq2[Sum, error]) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		for s, err := range sums {

@@ -6,35 +6,36 @@ import (
 	"time"
 )
 
-// Instant is a moment in milliseconds since 1970-01-01 UTC; negative before.
+// Instant is a point in time, in milliseconds since 1970-01-01 UTC. Earlier times are negative.
 type Instant int64
 
-// The first and the last moment that clients can write: years 1 to 9999. They stand for open ends of ranges too.
+// These are the earliest and latest times that clients can write, spanning the years 1 to 9999.
+// They also represent the open ends of ranges.
 const (
 	InstantMin Instant = -62_135_596_800_000 // 0001-01-01T00:00:00.000Z
 	InstantMax Instant = 253_402_300_799_999 // 9999-12-31T23:59:59.999Z
 )
 
-// InstantOf returns the millisecond in which t lies.
+// InstantOf converts t to an Instant, rounding down to the millisecond.
 func InstantOf(t time.Time) Instant { return Instant(t.UnixMilli()) }
 
 // Time returns i in UTC.
 func (i Instant) Time() time.Time { return time.UnixMilli(int64(i)).UTC() }
 
-// String returns i as clients write it: 2024-01-02T03:04:05.6780000Z.
+// String formats i as clients do: 2024-01-02T03:04:05.6780000Z.
 func (i Instant) String() string { return i.Time().Format("2006-01-02T15:04:05.000") + "0000Z" }
 
-// inRange reports whether clients can write i.
+// inRange reports whether i is between InstantMin and InstantMax.
 func (i Instant) inRange() bool { return i >= InstantMin && i <= InstantMax }
 
-// Key is the place of an entry in its series, and of a segment, which has the key of its first entry. Tag is empty but in
-// incremental series, where entries of several nodes share a time.
+// Key orders the entries of a series. A segment has the key of its first entry. Tag is empty except
+// in incremental series, where the entries of several replicas share a time.
 type Key struct {
 	At  Instant
 	Tag string
 }
 
-// Compare returns -1, 0 or 1 as k is before, at or after o.
+// Compare returns -1, 0 or 1 if k is less than, equal to or greater than o.
 func (k Key) Compare(o Key) int {
 	switch {
 	case k.At < o.At:
@@ -45,18 +46,18 @@ func (k Key) Compare(o Key) int {
 	return strings.Compare(k.Tag, o.Tag)
 }
 
-// keyTimeBytes are the bytes of a key before the tag.
+// keyTimeBytes is the size of the time in an encoded key. The tag follows it.
 const keyTimeBytes = 8
 
-// signBit moves negative times before the others when bytes are compared.
+// signBit is flipped in encoded keys, so that negative times sort first in byte order.
 const signBit = 1 << 63
 
-// AppendKey appends bytes to dst that sort as keys do.
+// AppendKey appends an encoding of k whose byte order matches Key.Compare.
 func AppendKey(dst []byte, k Key) []byte {
 	return append(binary.BigEndian.AppendUint64(dst, uint64(k.At)^signBit), k.Tag...)
 }
 
-// DecodeKey reads all of src as a key. The error is a *CorruptError.
+// DecodeKey decodes all of src as a key. The error is a *CorruptError.
 func DecodeKey(src []byte) (Key, error) {
 	if len(src) < keyTimeBytes || len(src) > keyTimeBytes+TagBytesMax {
 		return Key{}, &CorruptError{Reason: "the key has a length that no key has"}

@@ -7,14 +7,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
-// Interval is how often something is done, to 100 ns. JSON has it as clients write it, "1.02:03:04.5000000" with days and
-// fractions where there are any; 0 is null, the
-// default. It is not negative.
+// Interval is a non-negative period, with a precision of 100 ns. In JSON it has the clients' time
+// span format, such as "1.02:03:04.5000000", where days and fractions appear only if they are not
+// zero. 0 is encoded as null, and selects the default.
 type Interval time.Duration
 
 func (i Interval) String() string { return timespan.Format(time.Duration(i)) }
 
-// MarshalJSON writes i, 0 as null.
+// MarshalJSON encodes i as a time span, or as null if it is 0.
 func (i Interval) MarshalJSON() ([]byte, error) {
 	if i == 0 {
 		return []byte("null"), nil
@@ -22,7 +22,7 @@ func (i Interval) MarshalJSON() ([]byte, error) {
 	return json.Marshal(i.String())
 }
 
-// UnmarshalJSON reads what MarshalJSON writes. The error is an *InvalidError.
+// UnmarshalJSON decodes the output of MarshalJSON. The error is an *InvalidError.
 func (i *Interval) UnmarshalJSON(data []byte) error {
 	if string(data) == "null" {
 		*i = 0

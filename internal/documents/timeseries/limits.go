@@ -3,36 +3,48 @@ package timeseries
 import "math"
 
 const (
-	// ValuesMax is the most values in an entry. A column costs a segment 44 bytes; with more columns one entry might not fit.
+	// ValuesMax limits the values of an entry. Each column adds 44 bytes to a segment, and with
+	// more columns a single entry might not fit.
 	ValuesMax = 32
-	// SegmentBytesMax is the largest segment: several fit into a page, and rewriting one for a late entry stays cheap.
+	// SegmentBytesMax limits the size of a segment, so that several fit into a page, and rewriting
+	// one for an out-of-order entry stays cheap.
 	SegmentBytesMax = 2048
-	// EntriesMax is the most entries in a segment. The bytes are used up before: an entry takes two bits at least.
+	// EntriesMax limits the entries of a segment. The size limit is reached first, because an entry
+	// takes at least two bits.
 	EntriesMax = 1<<15 - 1
-	// SpanMax is the most milliseconds between the first and the last entry of a segment, almost 25 days: differences of
-	// differences of times take 32 bits.
+	// SpanMax limits the milliseconds between the first and last entry of a segment to almost 25
+	// days, so that a delta of deltas fits into 32 bits.
 	SpanMax = math.MaxInt32
-	// TagsMax is the most tags that differ in a segment: an entry names its tag in seven bits, and zero is no tag.
+	// TagsMax limits the distinct tags of a segment. An entry refers to its tag in seven bits, and
+	// zero means no tag.
 	TagsMax = 127
-	// TagBytesMax is the longest tag: its length is one byte.
+	// TagBytesMax limits the length of a tag, which is stored in one byte.
 	TagBytesMax = 255
-	// NameBytesMax is the longest name of a series, the bound of a document's id, which it stands beside in keys.
+	// NameBytesMax limits the name of a series. It equals the limit for a document ID, with which
+	// the name shares a key.
 	NameBytesMax = 512
 
-	// RollupValuesMax is how many values of an entry are rolled up: each becomes six, and an entry holds ValuesMax.
+	// RollupValuesMax is how many of an entry's values are rolled up. Each becomes six values, and
+	// an entry holds at most ValuesMax.
 	RollupValuesMax = ValuesMax / rollupFields
-	// PoliciesMax is the most policies of one collection: each is read through whenever policies are applied.
+	// PoliciesMax limits the policies of a collection, all of which are scanned whenever policies
+	// are applied.
 	PoliciesMax = 64
-	// rollupBatch is how many rolled up entries are kept in memory before they are written, about 300 bytes each.
+	// rollupBatch is how many rollup entries, of about 300 bytes each, are buffered before they are
+	// written.
 	rollupBatch = 4096
-	// rollupEntriesMax is how many entries are read before others may write, a few milliseconds' worth; a frame is not divided.
+	// rollupEntriesMax is how many entries a rollup reads before it lets other writes run, which
+	// takes a few milliseconds. A frame is never split.
 	rollupEntriesMax = 1 << 17
-	// PolicyNameBytesMax is the longest name of a policy: with that of a series and a document's id it must fit a key.
+	// PolicyNameBytesMax limits the name of a policy, which must fit into a key together with a
+	// series name and a document ID.
 	PolicyNameBytesMax = 128
-	// BucketsMax is the most buckets that one gap is filled with by interpolation: a gap of a year in seconds is not.
+	// BucketsMax limits the buckets that interpolation creates for one gap. It rules out, for
+	// example, filling a year with seconds.
 	BucketsMax = 100_000
-	// SamplesMax is the most values that one bucket keeps for a percentile, which needs all of them: 8 MiB a column.
+	// SamplesMax limits the values that one bucket keeps for a percentile, which needs all of them.
+	// That is 8 MiB per column.
 	SamplesMax = 1 << 20
-	// GroupsMax is the most tags that one frame is split by: each has sums of its own.
+	// GroupsMax limits the tags by which one frame is grouped, each of which needs its own sums.
 	GroupsMax = 1 << 14
 )

@@ -5,10 +5,11 @@ import (
 	"slices"
 )
 
-// MeasureKind is what is computed of the values in a bucket, for each column.
+// MeasureKind is an aggregate function, which is computed for each column of a bucket.
 type MeasureKind uint8
 
-// The kinds. Min to Count can be told of rollups; the others need raw entries.
+// The aggregate functions. Min to Count can also be computed from rollups. The others need raw
+// entries.
 const (
 	Min MeasureKind = iota
 	Max
@@ -17,19 +18,22 @@ const (
 	First
 	Last
 	Count
-	// Percentile is the value below which so many percent lie, between two values in proportion (Hyndman and Fan,
-	// "Sample Quantiles in Statistical Packages", 1996, definition 7).
+	// Percentile is the value below which the given percentage of values fall, with linear
+	// interpolation (Hyndman and Fan, "Sample Quantiles in Statistical Packages", 1996, definition
+	// 7).
 	Percentile
-	// Slope is the last value less the first, for each millisecond between them; 0 when there is no time between.
+	// Slope is the difference between the last and the first value, per millisecond between them.
+	// It is 0 if they have the same time.
 	Slope
-	// StandardDeviation is that of all values there are, divided by their number (Welford's method, TAOCP 4.2.2).
+	// StandardDeviation is the population standard deviation, computed with Welford's method
+	// (TAOCP, section 4.2.2).
 	StandardDeviation
 )
 
-// Measure is one column of a query's result.
+// Measure is one aggregate in a query's result.
 type Measure struct {
 	Kind    MeasureKind
-	Percent float64 // of Percentile, 0 to 100
+	Percent float64 // for Percentile: 0 to 100
 }
 
 func (m Measure) check() error {
@@ -42,22 +46,22 @@ func (m Measure) check() error {
 	return nil
 }
 
-// raw reports whether a measure needs raw entries.
+// needsRawEntries reports whether m cannot be computed from rollups.
 func (m Measure) raw() bool { return m.Kind >= Percentile }
 
-// group takes the values of one bucket.
+// group accumulates the values of one bucket.
 type group struct {
 	key     string
-	entries int // raw ones
+	entries int // number of raw entries
 	columns Columns
-	spread  []spread // of each column, when a measure needs raw entries
+	spread  []spread // one per column, if a measure needs raw entries
 }
 
-// spread is what the column does not say.
+// rawStats holds the statistics of a column that only raw entries can provide.
 type spread struct {
 	first, last Instant
-	mean, m2    float64   // m2: sum of squares of what differs from the mean
-	values      []float64 // when a percentile is asked for
+	mean, m2    float64   // m2 is the sum of squared deviations from the mean
+	values      []float64 // kept only for a percentile
 }
 
 func (s *spread) add(at Instant, v float64, n int, keep bool) {
@@ -73,7 +77,8 @@ func (s *spread) add(at Instant, v float64, n int, keep bool) {
 	}
 }
 
-// take adds a sample. Raw measures are refused of rollups: *InvalidError; too many values: *LimitError.
+// add adds a sample. It returns an *InvalidError for a rollup if a measure needs raw entries, and a
+// *LimitError if a percentile has too many values.
 func (g *group) take(s Sample, q Query) error {
 	if s.IsRollup {
 		if q.raw() {
@@ -107,7 +112,7 @@ func (g *group) take(s Sample, q Query) error {
 	return nil
 }
 
-// scaled multiplies what c sums up.
+// scaled returns the summary of c's values multiplied by a factor.
 func (c Column) scaled(by float64) Column {
 	c.First, c.Last, c.Min, c.Max, c.Sum = c.First*by, c.Last*by, c.Min*by, c.Max*by, c.Sum*by
 	if by < 0 {
@@ -116,7 +121,7 @@ func (c Column) scaled(by float64) Column {
 	return c
 }
 
-// results returns one list for each measure with one number for each column.
+// results returns a list for each measure, with one number per column.
 func (g *group) results(measures []Measure) [][]float64 {
 	for i := range g.spread {
 		slices.Sort(g.spread[i].values)
@@ -168,7 +173,8 @@ func (s spread) result(m Measure, c Column) float64 {
 	}
 }
 
-// percentile returns the value at a share of sorted values, of which there are some; between two values, in proportion.
+// percentile returns a percentile of a non-empty sorted list, interpolating linearly between
+// neighbors.
 func percentile(sorted []float64, percent float64) float64 {
 	place := percent / 100 * float64(len(sorted)-1)
 	below := int(place)

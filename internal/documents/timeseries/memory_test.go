@@ -10,19 +10,19 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// row is a segment in a memory.
+// row is a segment in a memoryStore.
 type row struct {
 	key  timeseries.Key
 	data []byte
 }
 
-// memory is a Store: rows in the order of their keys. It gives out copies that it overwrites at the next change, so that bytes that
-// are kept too long are seen.
+// memoryStore is a Store that keeps its rows sorted by key. It returns copies of segments, and
+// overwrites them at the next change, to expose callers that retain them for too long.
 type memory struct {
 	rows   []row
 	lent   [][]byte
 	puts   int
-	failAt int // the call that fails, from 1; 0 is none
+	failAt int // number of the call that fails, from 1; 0 for none
 	calls  int
 }
 
@@ -102,14 +102,14 @@ func (m *memory) Delete(key timeseries.Key) error {
 	return m.change()
 }
 
-// tb is what checks need of testing.TB and of rapid.T.
+// tb is the part of testing.TB and rapid.T that the checks need.
 type tb interface {
 	Helper()
 	Fatalf(format string, args ...any)
 	Errorf(format string, args ...any)
 }
 
-// wantSound checks every segment, and that they follow each other without overlap.
+// wantValid checks that every segment is valid, and that the segments do not overlap.
 func wantSound(t tb, m *memory) {
 	t.Helper()
 	for i, r := range m.rows {
@@ -129,7 +129,7 @@ func wantSound(t tb, m *memory) {
 	}
 }
 
-// all returns every entry as it is stored, dead ones too.
+// all returns all stored entries, including dead ones.
 func (m *memory) all(t tb) []timeseries.Entry {
 	t.Helper()
 	var list []timeseries.Entry
@@ -149,7 +149,7 @@ func (m *memory) all(t tb) []timeseries.Entry {
 	return list
 }
 
-// collect keeps what a sequence of entries yields.
+// collect returns copies of the entries that a sequence yields.
 func collect(t tb, seq func(func(timeseries.Entry, error) bool)) []timeseries.Entry {
 	t.Helper()
 	var list []timeseries.Entry
@@ -162,7 +162,7 @@ func collect(t tb, seq func(func(timeseries.Entry, error) bool)) []timeseries.En
 	return list
 }
 
-// withoutRounds is what readers see of entries.
+// withoutRounds clears the rounds of entries, which readers do not see.
 func withoutRounds(list []timeseries.Entry) []timeseries.Entry {
 	for i := range list {
 		list[i].Round = 0
@@ -170,7 +170,7 @@ func withoutRounds(list []timeseries.Entry) []timeseries.Entry {
 	return list
 }
 
-// wantEntries compares to the bit.
+// wantEntries compares entries bit for bit.
 func wantEntries(t tb, got, want []timeseries.Entry) {
 	t.Helper()
 	if slices.EqualFunc(got, want, timeseries.Entry.Equal) {

@@ -10,7 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawCopy returns entries of another node's copy, few times and values, so that many meet.
+// drawReplicaEntries returns the entries of another replica. It uses few times and values, so that
+// collisions are common.
 func drawCopy(t *rapid.T, kind timeseries.Kind, label string) []timeseries.Entry {
 	value := rapid.SampledFrom([]float64{0, math.Copysign(0, -1), 1, 2, -1, math.NaN(), math.Inf(1)})
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) timeseries.Entry {
@@ -34,7 +35,7 @@ func drawCopy(t *rapid.T, kind timeseries.Kind, label string) []timeseries.Entry
 	}), 0, 6).Draw(t, label)
 }
 
-// merged returns a copy that has merged lists in turn.
+// merged returns a new store into which the lists were merged in order.
 func merged(t *rapid.T, kind timeseries.Kind, lists ...[]timeseries.Entry) *memory {
 	t.Helper()
 	store := &memory{}
@@ -53,13 +54,13 @@ func TestMerge_Laws(t *testing.T) {
 		rapid.Check(t, func(t *rapid.T) {
 			a, b, c := drawCopy(t, kind, "a"), drawCopy(t, kind, "b"), drawCopy(t, kind, "c")
 			want := merged(t, kind, a, b, c).all(t)
-			// commutes
+			// Merging is commutative.
 			wantEntries(t, merged(t, kind, c, a, b).all(t), want)
 			wantEntries(t, merged(t, kind, b, c, a).all(t), want)
-			// associates: what another merged first, as it stands there
+			// Merging is associative: another replica's merged state can be merged instead.
 			bc := merged(t, kind, b, c)
 			wantEntries(t, merged(t, kind, a, bc.all(t)).all(t), want)
-			// repeats, and then writes nothing
+			// Merging is idempotent, and a repeated merge writes nothing.
 			store := merged(t, kind, a, b, c)
 			puts := store.puts
 			s := timeseries.NewSeries(store, kind)
@@ -98,15 +99,15 @@ func TestMerge_WhoWins(t *testing.T) {
 	}
 	f(live("", 9), live("", 1, 1))                 // more values
 	f(live("", 1, 9), live("", 2, 0))              // greater first value
-	f(live("", 2, 0), live("", 2, 1))              // then the next
-	f(live("", math.Copysign(0, -1)), live("", 0)) // down to the bit
+	f(live("", 2, 0), live("", 2, 1))              // then the next value
+	f(live("", math.Copysign(0, -1)), live("", 0)) // values are compared bit for bit
 	f(live("", math.Inf(1)), live("", math.NaN()))
 	f(live("a", 1), live("b", 1))
-	f(live("z", 9, 9), timeseries.Entry{At: start, Dead: true}) // a deletion beats all
+	f(live("z", 9, 9), timeseries.Entry{At: start, Dead: true}) // a deletion beats any live entry
 }
 
-// TestMerge_LastWriteWinsOnOneNode: what was deleted can be written again, and the deletion still wins elsewhere.
-// What was written last on one node wins on all others too, whatever they have and in whatever order it comes.
+// The last write on one node wins on all others, whatever they hold and in whatever order the
+// states arrive. That includes a deletion, and a write after a deletion.
 func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 	store, other := &memory{}, &memory{}
 	s := timeseries.NewSeries(store, timeseries.Plain)
@@ -116,7 +117,7 @@ func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 		t.Helper()
 		wantEntries(t, withoutRounds(store.all(t)), want)
 		states = append(states, store.all(t))
-		for i := range states { // the newest first, then what is late
+		for i := range states { // the newest state first, then the older ones
 			_, err := there.Merge(states[len(states)-1-i])
 			must(t, err)
 		}
@@ -139,7 +140,7 @@ func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 	told(timeseries.Entry{At: start, Values: []float64{2}})
 }
 
-// An increment after a delete counts everywhere, and what the delete has seen does not come back.
+// An increment after a delete counts on every replica, and the deleted increments do not return.
 func TestIncrement_AfterDeleteCountsEverywhere(t *testing.T) {
 	store, other := &memory{}, &memory{}
 	s, there := timeseries.NewSeries(store, timeseries.Incremental), timeseries.NewSeries(other, timeseries.Incremental)
@@ -166,7 +167,8 @@ func TestIncrement_AfterDeleteCountsEverywhere(t *testing.T) {
 	}
 }
 
-// TestIncrement_AddsUpAcrossNodes: two nodes write, exchange copies in both directions, and read the same sums as a model.
+// Two nodes write and exchange their segments in both directions. They must read the same sums as a
+// model.
 func TestIncrement_AddsUpAcrossNodes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		stores := map[string]*memory{"A-x": {}, "B-y": {}}
@@ -189,7 +191,7 @@ func TestIncrement_AddsUpAcrossNodes(t *testing.T) {
 			for i, v := range values {
 				sum[i] += v
 			}
-			want[at][node[:1]] = sum // shown by the tag of the node
+			want[at][node[:1]] = sum // sums are reported by node tag
 			if rapid.Bool().Draw(t, "replicate") {
 				exchange(t, stores[node], stores["B-y"], stores["A-x"])
 			}
@@ -201,7 +203,7 @@ func TestIncrement_AddsUpAcrossNodes(t *testing.T) {
 	})
 }
 
-// exchange merges the segments of one copy into others.
+// exchange merges the segments of one replica into others.
 func exchange(t *rapid.T, from *memory, into ...*memory) {
 	t.Helper()
 	for _, to := range into {
@@ -253,7 +255,7 @@ func wantSums(t *rapid.T, v timeseries.View, want map[timeseries.Instant]map[str
 	}
 }
 
-// TestIncrement_ManyNodesAtOneTime: more than fits into a segment.
+// One time can have more entries than fit into a segment.
 func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
 	store := &memory{}
 	s := timeseries.NewSeries(store, timeseries.Incremental)

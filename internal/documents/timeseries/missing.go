@@ -42,7 +42,7 @@ func (v View) Missing(other Segment) ([]byte, error) {
 	return bitmap, nil
 }
 
-// search finds a key in sorted entries.
+// search performs a binary search for key in sorted entries.
 func (k Kind) search(entries []Entry, key Key) (int, bool) {
 	return slices.BinarySearchFunc(entries, key, func(e Entry, key Key) int { return k.key(e).Compare(key) })
 }

@@ -6,14 +6,15 @@ import (
 	"unicode/utf8"
 )
 
-// rollupSign stands between the name of a series and the policy that rolled it up.
+// rollupSeparator separates the name of a series from the name of the policy that rolled it up.
 const rollupSign = "@"
 
-// incrementalPrefix begins the names of incremental series, in any case.
+// incrementalPrefix is the case-insensitive prefix of the names of incremental series.
 const incrementalPrefix = "INC:"
 
-// CheckWritable refuses what cannot be the name of a series that clients write: that of a raw one, or one with a policy behind it, as which clients write what they have rolled
-// up themselves. The errors are those of CheckName.
+// CheckWritable returns an error unless clients may write to a series of this name. They may write
+// to a raw series, or to a name with a policy suffix, to store rollups that they have computed
+// themselves. The errors are the same as for CheckName.
 func CheckWritable(name string) error {
 	raw, policy, ok := SplitRollup(name)
 	if !ok {
@@ -25,7 +26,8 @@ func CheckWritable(name string) error {
 	return CheckName(policy)
 }
 
-// CheckRolledUp refuses entries of a rolled up series whose values are not six for each raw one. The error is an *InvalidError.
+// CheckRolledUp returns an *InvalidError unless the number of values in each entry is a multiple of
+// six, as a rollup series requires.
 func CheckRolledUp(entries []Entry) error {
 	for _, e := range entries {
 		if len(e.Values)%rollupFields != 0 {
@@ -35,8 +37,9 @@ func CheckRolledUp(entries []Entry) error {
 	return nil
 }
 
-// CheckName refuses what cannot be the name of a raw series, or of a policy: empty, over NameBytesMax bytes, not UTF-8, with
-// control characters, or with "@", which rollups have. The error is an *InvalidError or a *LimitError.
+// CheckName validates the name of a raw series or a policy. It rejects a name that is empty, longer
+// than NameBytesMax, or not UTF-8, or that contains control characters or "@", which is reserved
+// for rollups. The error is an *InvalidError or a *LimitError.
 func CheckName(name string) error {
 	switch {
 	case strings.TrimSpace(name) == "":
@@ -53,10 +56,11 @@ func CheckName(name string) error {
 	return nil
 }
 
-// Identity returns what two names of one series have in common: series are told apart without regard to case.
+// FoldName returns the form in which series names are compared, which is case-insensitive.
 func Identity(name string) string { return strings.ToLower(name) }
 
-// KindOf returns the kind that the name of a series tells. A rollup of an incremental series is plain.
+// KindOf returns the kind of a series, as determined by its name. The rollup of an incremental
+// series is plain.
 func KindOf(name string) Kind {
 	if len(name) >= len(incrementalPrefix) && strings.EqualFold(name[:len(incrementalPrefix)], incrementalPrefix) && !IsRollup(name) {
 		return Incremental
@@ -64,13 +68,13 @@ func KindOf(name string) Kind {
 	return Plain
 }
 
-// IsRollup reports whether name is that of a rolled up series.
+// IsRollup reports whether name is the name of a rollup series.
 func IsRollup(name string) bool { return strings.Contains(name, rollupSign) }
 
 // RollupName returns the name of the series into which policy rolls up the raw series name.
 func RollupName(name, policy string) string { return name + rollupSign + policy }
 
-// SplitRollup takes the name of a rolled up series apart; false for other names.
+// SplitRollup splits the name of a rollup series into its parts. ok is false for other names.
 func SplitRollup(rollup string) (name, policy string, ok bool) {
 	name, policy, ok = strings.Cut(rollup, rollupSign)
 	return name, policy, ok && name != "" && policy != ""

@@ -1,16 +1,21 @@
 package timeseries
 
-// Piece is the part of a series that one segment answers for: whoever makes something of a series keeps it by pieces, and makes a piece anew when its segment was written.
+// Piece is the time range of a series that one segment is responsible for. A consumer that derives
+// data from a series, such as an index, stores that data per piece, and recomputes a piece whenever
+// its segment is written.
 type Piece struct {
 	Key      Key
-	From, To Instant // of its entries, both included; From is after To when the pieces before have them all
-	// Before and After are the keys of the segments beside it; nil: there is none. What was made of other pieces between them is of segments that are there no more.
+	From, To Instant // inclusive range of the entries; From is after To if earlier pieces cover all of them
+	// Before and After are the keys of the neighboring segments, or nil if there are none. Data
+	// derived from any other piece between them belongs to a segment that no longer exists.
 	Before, After *Key
-	// Shared says that the time at which the segment begins belongs to the piece before, which sums up both: it has to be made anew too. It is so in incremental series only.
+	// Shared reports that the segment's first time belongs to the previous piece, which sums the
+	// entries of both segments at that time, and so must be recomputed too. This happens only in
+	// incremental series.
 	Shared bool
 }
 
-// Piece returns the piece whose segment has a key; false when there is none.
+// Piece returns the piece of the segment with the given key, or false if there is none.
 func (v View) Piece(key Key) (Piece, bool, error) {
 	f, err := open(v.source.AtOrBefore(key))
 	if err != nil || !f.ok || f.key != key {
@@ -31,7 +36,8 @@ func (v View) Piece(key Key) (Piece, bool, error) {
 	return p, err == nil, err
 }
 
-// PieceAfter returns the first piece behind a key, or the first of all when that is nil; false when there is none.
+// PieceAfter returns the first piece after key, or the first of all if key is nil. It returns false
+// if there is none.
 func (v View) PieceAfter(key *Key) (Piece, bool, error) {
 	var next *Key
 	var err error

@@ -24,7 +24,7 @@ func policy(name string, retention, aggregation timeseries.TimeValue) timeseries
 	return timeseries.Policy{Name: name, RetentionTime: retention, AggregationTime: aggregation}
 }
 
-// collection returns a configuration for one collection; a zero raw retention is none.
+// collection returns a configuration for one collection. A zero raw retention omits the raw policy.
 func collection(raw timeseries.TimeValue, policies ...timeseries.Policy) *timeseries.Configuration {
 	c := &timeseries.CollectionConfiguration{Policies: policies}
 	if raw != (timeseries.TimeValue{}) {
@@ -41,7 +41,7 @@ func TestConfiguration_KeepsTheClientsJSON(t *testing.T) {
 		`"PolicyCheckFrequency":"00:00:01","NamedValues":{"Users":{"HR":["bpm"]}}}`
 	var c timeseries.Configuration
 	must(t, json.Unmarshal([]byte(strings.Replace(text, `{"Value":0,"Unit":"None"}`, "null", 1)), &c))
-	must(t, c.Tidy()) // 30 days are as long as some months
+	must(t, c.Tidy()) // a retention of 30 days is enough for monthly rollups
 	got, err := json.Marshal(&c)
 	must(t, err)
 	if string(got) != text {
@@ -109,7 +109,7 @@ func TestConfiguration_RefusesWithKnownTexts(t *testing.T) {
 	f(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": nil}}, "is empty")
 	f(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": {RawPolicy: timeseries.RawPolicy{Name: "x"}}}}, "must have 'rawpolicy'")
 	f(collection(none, make([]timeseries.Policy, timeseries.PoliciesMax+1)...), "at most 64")
-	// what passes
+	// Valid configurations.
 	f(collection(months(1), policy("By27Days", ever, days(27))), "")
 	f(collection(seconds(4), policy("A", seconds(4), seconds(1)), policy("B", seconds(8), seconds(2)), policy("C", ever, seconds(4))), "")
 	f(collection(none, policy("ByDay", days(32), days(1)), policy("ByMonth", ever, months(1))), "")

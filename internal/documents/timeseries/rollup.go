@@ -9,20 +9,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// rollupFields is how many values a rolled up entry has for each value of the raw ones: first, last, min, max, sum, count.
+// rollupFields is the number of values that a rollup entry has for each raw value: first, last,
+// min, max, sum and count.
 const rollupFields = 6
 
-// Rule is what the policies of a collection say of one series: how long its entries are kept, and into which series they are rolled up.
-// Rules are applied from the raw series on, each to what the one before made.
+// Rule is what a collection's policies prescribe for one series: how long its entries are kept, and
+// into which series they are rolled up. Rules form a chain that starts at the raw series, in which
+// each applies to the target of the previous one.
 type Rule struct {
 	Retention TimeValue
-	IsRollup  bool   // the entries are rolled up already
-	Own       Frame  // of these; zero for raw entries
-	Target    string // the series into which they are rolled up; empty: none
-	Frame     Frame  // of Target
+	IsRollup  bool   // the series is itself a rollup
+	Own       Frame  // the frame of the series' own entries; zero for raw entries
+	Target    string // name of the series to roll up into; empty if there is none
+	Frame     Frame  // the frame of Target
 }
 
-// Rule returns what is to be done with a series, raw or rolled up; false when nothing is. c is tidy.
+// Rule returns the rule for a raw or rollup series, or false if there is nothing to do for it. c
+// must be normalized.
 func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 	if c == nil || c.Disabled {
 		return Rule{}, false
@@ -32,7 +35,7 @@ func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 	if isRollup {
 		i := c.find(policy)
 		if i < 0 {
-			return Rule{}, false // what is left of a policy that was removed
+			return Rule{}, false // a leftover of a removed policy
 		}
 		rule.Retention, rule.Own, next = c.Policies[i].RetentionTime, c.Policies[i].AggregationTime.Frame(), i+1
 	}
@@ -45,7 +48,8 @@ func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 	return rule, true
 }
 
-// Mark tells rules apart that make something else of the same entries. It is never 0.
+// Fingerprint returns a hash that distinguishes rules that produce different rollups from the same
+// entries. It is never 0.
 func (r Rule) Mark() uint32 {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(strings.ToLower(r.Target)))
@@ -56,8 +60,10 @@ func (r Rule) Mark() uint32 {
 	return max(h.Sum32(), 1)
 }
 
-// Cutoff returns the time before which entries are too old at now. A rolled up entry, which stands at the beginning of its frame, stays until all of that is too old. Where a
-// retention in days is shorter than a month, the entries of the month wait until it is over.
+// Cutoff returns the time before which entries have exceeded their retention at time now. A rollup
+// entry, whose time is the start of its frame, is kept until the whole frame is too old. Entries
+// are also kept until their target frame has ended, which matters if a retention in days is shorter
+// than the current month.
 func (r Rule) Cutoff(now Instant) Instant {
 	if r.Retention.Unit == None {
 		return InstantMin
@@ -72,7 +78,8 @@ func (r Rule) Cutoff(now Instant) Instant {
 	return cutoff
 }
 
-// Whole returns the first frame of which no entry has been removed at now for being old.
+// FirstCompleteFrame returns the start of the first target frame from which retention has removed
+// no entries at time now.
 func (r Rule) Whole(now Instant) Instant {
 	whole := r.Cutoff(now)
 	if start := r.Frame.Start(whole); start < whole {
@@ -81,17 +88,19 @@ func (r Rule) Whole(now Instant) Instant {
 	return whole
 }
 
-// Rolled is what a part of rolling up did.
+// RollupResult is the result of one call to Rule.Run.
 type Rolled struct {
-	Change         // of the target
-	Next   Instant // what was touched from there on is still to be rolled up, now or when its frame is over
+	Change         // the change to the target series
+	Next   Instant // changes from this time on are still to be rolled up, either now or when their frame has ended
 }
 
-// Run rolls up the frames that entries of source were written, changed or deleted in, from one time to another, and that are over at now: a
-// bounded number of them. Frames without live entries are deleted in target.
+// Run recomputes a bounded number of the target's frames that overlap the changed range of source
+// between from and to, and that have ended by now. A frame without live entries is deleted from
+// target.
 //
-// Of a frame that begins before the cutoff, entries may be gone. What target has of it is then all that is known, and stays; what it does
-// not have yet is made of the entries that are there.
+// A frame that starts before the retention cutoff may have lost entries. If target already has such
+// a frame, that is the best information available, and it is kept. Otherwise the frame is computed
+// from the remaining entries.
 func (r Rule) Run(source View, target *Series, from, to, now Instant) (Rolled, error) {
 	over := r.Frame.Start(now)
 	from, to = r.Frame.Start(from), min(to, over-1)
@@ -111,7 +120,8 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (Rolled, e
 		rolled.Next = over
 	}
 	gap := max(from, whole)
-	for _, e := range append(batch, Entry{At: end}) { // reading is over: both series may be in one store
+	// write only after all reading, because both series may share a store
+	for _, e := range append(batch, Entry{At: end}) {
 		if gap < e.At {
 			change, err := target.Delete(gap, e.At-1)
 			if err != nil {
@@ -126,8 +136,8 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (Rolled, e
 	return rolled, err
 }
 
-// rollSome rolls up the frames from one time up to, not including, another: so many that they fit into memory and take no longer than other
-// writes can wait. It returns how far it came.
+// rollUpBatch rolls up frames from the time from up to, but excluding, end. It stops early to bound
+// its memory and the time that other writes must wait, and returns the time that it has reached.
 func (r Rule) rollSome(source View, from, end Instant) (batch []Entry, until Instant, err error) {
 	read := 0
 	counted := func(yield func(Entry, error) bool) {
@@ -149,7 +159,7 @@ func (r Rule) rollSome(source View, from, end Instant) (batch []Entry, until Ins
 	return batch, end, nil
 }
 
-// withoutKnown takes out of batch the frames from one time up to another that target has.
+// withoutExisting removes from batch the frames in [from, until) that target already has.
 func withoutKnown(batch []Entry, target *Series, from, until Instant) ([]Entry, error) {
 	if from >= until || planted.Is(planted.RollUpRest) {
 		return batch, nil
@@ -164,9 +174,10 @@ func withoutKnown(batch []Entry, target *Series, from, until Instant) ([]Entry, 
 	return slices.DeleteFunc(batch, func(e Entry) bool { return known[e.At] }), nil
 }
 
-// Rollup makes one entry of all entries in a frame, at its beginning: six values for each of the first RollupValuesMax. Entries come in
-// order; when they are rolled up already their sixes are joined. What is yielded is the reader's to keep. It ends after its
-// first error.
+// Rollup aggregates the entries of each frame into one entry at the frame's start, with six values
+// for each of the first RollupValuesMax columns. The entries must be ordered by time. If isRollup
+// is set, they are rollups themselves, and their groups of six are merged. The caller may retain
+// the results. The sequence stops at the first error.
 func Rollup(entries iter.Seq2[Entry, error], frame Frame, isRollup bool) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if err := frame.check(); err != nil {
@@ -198,7 +209,7 @@ func Rollup(entries iter.Seq2[Entry, error], frame Frame, isRollup bool) iter.Se
 	}
 }
 
-// take adds an entry, which is a rollup or not.
+// addEntry adds a raw or rollup entry.
 func (c Columns) take(e Entry, isRollup bool) Columns {
 	if isRollup {
 		return c.join(RollupColumns(e))
@@ -215,7 +226,7 @@ func rolledUp(at Instant, columns Columns) Entry {
 	return e
 }
 
-// RollupColumns reads the values of a rolled up entry in sixes. What is left over is nothing.
+// RollupColumns decodes the values of a rollup entry in groups of six. It ignores any remainder.
 func RollupColumns(e Entry) Columns {
 	columns := make(Columns, 0, RollupValuesMax)
 	for v := e.Values; len(v) >= rollupFields; v = v[rollupFields:] {

@@ -9,7 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestRollup_OfRollupsIsRollupOfRaw: going through minutes changes nothing in hours, whatever was touched again in between.
+// Rolling up by minute and then by hour yields the same result as rolling up the raw entries by
+// hour, whichever entries change in between.
 func TestRollup_OfRollupsIsRollupOfRaw(t *testing.T) {
 	c := &timeseries.CollectionConfiguration{Policies: []timeseries.Policy{
 		policy("ByHour", timeseries.Unlimited(), seconds(3600)), policy("ByMinute", days(365), seconds(60)),
@@ -33,7 +34,7 @@ func TestRollup_OfRollupsIsRollupOfRaw(t *testing.T) {
 				name = rule.Target
 			}
 		}
-		// first without some entries, and with others that go again
+		// Start without some of the entries, and with an extra one that is deleted again.
 		for i, e := range list {
 			if i%5 != 0 {
 				appendAll(t, series["HR"], e)
@@ -54,7 +55,7 @@ func TestRollup_OfRollupsIsRollupOfRaw(t *testing.T) {
 		}
 		for _, e := range list {
 			if e.At == extra {
-				return // it went with the one that was there for a while
+				return // this entry was deleted together with the extra one
 			}
 		}
 		for _, p := range c.Policies {
@@ -72,7 +73,7 @@ func TestRollup_OfRollupsIsRollupOfRaw(t *testing.T) {
 	})
 }
 
-// runAll runs a rule until nothing is left that is over.
+// runAll runs a rule until all frames that have ended are rolled up.
 func runAll(r timeseries.Rule, source timeseries.View, target *timeseries.Series, from, to, now timeseries.Instant) error {
 	for {
 		rolled, err := r.Run(source, target, from, to, now)
@@ -111,7 +112,7 @@ func TestRollup_TakesFiveValuesInSixes(t *testing.T) {
 	}
 }
 
-// TestRule_LeavesFramesThatLostEntries: what retention took from the source stays in the target.
+// Entries that retention has removed from the source still count in the target.
 func TestRule_LeavesFramesThatLostEntries(t *testing.T) {
 	source, target := timeseries.NewSeries(&memory{}, timeseries.Plain), timeseries.NewSeries(&memory{}, timeseries.Plain)
 	rule := timeseries.Rule{Target: "x", Frame: seconds(60).Frame(), Retention: seconds(90)}
@@ -148,9 +149,9 @@ func TestRule_LeavesFramesThatLostEntries(t *testing.T) {
 	counts(2)
 	run(120)
 	counts(2, 1)
-	_, err := source.Remove(timeseries.InstantMin, day+10*second) // by retention
+	_, err := source.Remove(timeseries.InstantMin, day+10*second) // as retention does
 	must(t, err)
-	write(3) // too late: the frame is not known any more
+	write(3) // too late: this frame has lost entries, and is not recomputed
 	write(70)
 	run(121)
 	counts(2, 2)
@@ -158,7 +159,7 @@ func TestRule_LeavesFramesThatLostEntries(t *testing.T) {
 	must(t, err)
 	run(122)
 	counts(2)
-	write(-600) // from before any retention, and not rolled up yet
+	write(-600) // before the cutoff, but in a frame that has no rollup yet
 	_, err = rule.Run(source.View, target, day-3600*second, day, day+122*second)
 	must(t, err)
 	counts(1, 2)
@@ -183,7 +184,8 @@ func TestConfiguration_Rules(t *testing.T) {
 	f("HR", minute, "2024-05-06T00:00:00", "2024-05-05T23:58:30")
 	month := timeseries.Rule{Retention: days(30), IsRollup: true, Own: minute.Frame, Target: "HR@ByMonth", Frame: timeseries.Frame{Months: 1}}
 	f("HR@byminute", month, "2024-05-06T00:00:00", "2024-04-06T00:00:00")
-	f("HR@byminute", month, "2024-05-06T00:00:59", "2024-04-06T00:00:00") // a second of that minute is not too old yet
+	// a second of that minute is not too old yet
+	f("HR@byminute", month, "2024-05-06T00:00:59", "2024-04-06T00:00:00")
 	f("HR@byminute", month, "2024-05-31T12:00:00", "2024-05-01T00:00:00") // the month is not over yet
 	f("HR@ByMonth", timeseries.Rule{}, "", "")
 	f("HR@Gone", timeseries.Rule{}, "", "")

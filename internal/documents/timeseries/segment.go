@@ -1,14 +1,15 @@
 package timeseries
 
-// Segment is a view of the bytes of one segment. It is valid as long as they are unchanged.
+// Segment is a read-only view of an encoded segment. It is valid as long as the bytes are
+// unchanged.
 type Segment struct {
 	head   head
 	data   []byte
 	stream []byte
 }
 
-// Open reads the head of a segment and checks its bounds, not its stream: a Cursor does that as it goes. The error is a
-// *CorruptError. Nothing is copied.
+// Open decodes the header of a segment and checks the sizes of its parts, without copying. It does
+// not validate the bit stream, which a Cursor does as it reads. The error is a *CorruptError.
 func Open(data []byte) (Segment, error) {
 	h, err := decodeHead(data)
 	if err != nil {
@@ -33,16 +34,16 @@ func (s Segment) Start() Instant { return s.head.start }
 // End returns the time of the last entry, dead or live.
 func (s Segment) End() Instant { return s.head.end() }
 
-// Entries returns how many entries there are, dead ones too: 1 to EntriesMax.
+// Entries returns the number of entries, including dead ones: 1 to EntriesMax.
 func (s Segment) Entries() int { return s.head.entries }
 
-// Live returns how many entries are not dead.
+// Live returns the number of entries that are not dead.
 func (s Segment) Live() int { return s.head.live }
 
-// Round returns the greatest round of its entries.
+// Round returns the highest round of the segment's entries.
 func (s Segment) Round() uint32 { return s.head.greatest }
 
-// Columns sums up the live entries, without reading them.
+// Columns returns the stored summary of the live entries, without decoding them.
 func (s Segment) Columns() Columns {
 	columns := make(Columns, s.head.columns)
 	for i := range columns {
@@ -55,7 +56,7 @@ func (s Segment) column(i int) (Column, window) {
 	return decodeColumn(s.data[s.head.bytes()+i*columnBytes:])
 }
 
-// tags returns the tags in the order in which entries name them, nil without any.
+// tags returns the segment's tag list, or nil if it is empty.
 func (s Segment) tags() []string {
 	if s.head.tags == 0 {
 		return nil
@@ -78,7 +79,7 @@ func (s Segment) lastTag() string {
 	return s.tags()[s.head.lastTag-1]
 }
 
-// decode returns all entries, dead ones too, with memory of their own.
+// decode returns copies of all entries, including dead ones.
 func (s Segment) decode() ([]Entry, error) {
 	entries := make([]Entry, 0, s.head.entries)
 	values := make([]float64, 0, s.head.live*s.head.columns)
@@ -93,10 +94,11 @@ func (s Segment) decode() ([]Entry, error) {
 	return entries, c.Err()
 }
 
-// Check reads all entries and compares them with the head. The error is a *CorruptError.
+// Check decodes all entries, and compares them with the header and the column summaries. The error
+// is a *CorruptError.
 func (s Segment) Check() error { return s.check(func(Entry) error { return nil }) }
 
-// check is Check with a look at each entry.
+// check is like Check, but also calls each for every entry.
 func (s Segment) check(each func(Entry) error) error {
 	var columns Columns
 	live, greatest := 0, uint32(0)

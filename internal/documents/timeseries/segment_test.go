@@ -16,10 +16,10 @@ import (
 
 const second = 1000
 
-// start is a time that no field of which is zero.
+// start is a time in which no field is zero.
 const start timeseries.Instant = 1_704_164_645_678
 
-// build makes one segment of entries, or fails.
+// build encodes entries into one segment, and fails the test if they do not fit.
 func build(t tb, entries ...timeseries.Entry) []byte {
 	t.Helper()
 	var b timeseries.Builder
@@ -92,7 +92,7 @@ func TestSegment_KeepsRounds(t *testing.T) {
 		t.Errorf("a segment without rounds has version %d", plain[0])
 	}
 	var b timeseries.Builder
-	for _, e := range want { // each one behind a segment that was stored
+	for _, e := range want { // append each entry to a resumed segment
 		if b.Len() > 0 {
 			s, err := timeseries.Open(b.AppendTo(nil))
 			must(t, err)
@@ -124,7 +124,7 @@ func TestSegment_KeepsDifferentShapes(t *testing.T) {
 	}
 }
 
-// drawEntries returns entries in order, of all shapes, with steps of all widths.
+// drawEntries returns sorted entries of all shapes, with steps of all widths.
 func drawEntries(t *rapid.T) []timeseries.Entry {
 	at := timeseries.Instant(rapid.Int64Range(-1e12, 1e12).Draw(t, "start"))
 	decimal := rapid.Custom(func(t *rapid.T) float64 {
@@ -143,7 +143,7 @@ func drawEntries(t *rapid.T) []timeseries.Entry {
 	}), 1, 60).Draw(t, "entries")
 }
 
-// TestBuilder_ResumesWhereItWas: stopping after each entry makes the same bytes as going on.
+// Resuming the builder after each entry yields the same bytes as building without interruption.
 func TestBuilder_ResumesWhereItWas(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var whole, parts timeseries.Builder
@@ -169,7 +169,7 @@ func TestBuilder_ResumesWhereItWas(t *testing.T) {
 	})
 }
 
-// TestBuilder_FillsUpToItsBound: no segment passes it, a refused entry leaves no trace, and little room is wasted.
+// No segment exceeds the size limit, a rejected entry leaves no trace, and little space is wasted.
 func TestBuilder_FillsUpToItsBound(t *testing.T) {
 	for _, columns := range []int{1, 5, timeseries.ValuesMax} {
 		var b timeseries.Builder
@@ -244,7 +244,7 @@ func TestOpen_RefusesDamage(t *testing.T) {
 			t.Errorf("opened the first %d bytes", i)
 		}
 	}
-	// what Open looks at
+	// Open itself checks these header fields.
 	for off, value := range map[int]byte{0: 2, 1: 33, 2: 200, 4: 9, 12: 0x7f, 17: 0xff, 18: 99, 22: 3, 23: 2, 24: 3, 25: 0} {
 		bad := slices.Clone(data)
 		bad[off] = value
@@ -254,7 +254,8 @@ func TestOpen_RefusesDamage(t *testing.T) {
 	}
 }
 
-// TestCursor_EndsAtNoise: under a sound head, a stream of noise gives entries in order and then a typed error, or none.
+// With a valid header, a random stream yields entries in order, followed by a *CorruptError or no
+// error.
 func TestCursor_EndsAtNoise(t *testing.T) {
 	var b timeseries.Builder
 	for i := range 20 {
@@ -268,7 +269,8 @@ func TestCursor_EndsAtNoise(t *testing.T) {
 	ends := map[string]int{}
 	for range 20_000 {
 		for i := streamOff; i < len(data); i++ {
-			data[i] = byte(r.Uint32()) & byte(r.Uint32()|r.Uint32()) // times are more often in range when few bits are set
+			// with fewer one bits, times are more often in range
+			data[i] = byte(r.Uint32()) & byte(r.Uint32()|r.Uint32())
 		}
 		s, err := timeseries.Open(data)
 		must(t, err)
@@ -298,7 +300,7 @@ func TestCursor_EndsAtNoise(t *testing.T) {
 	}
 }
 
-// TestSegment_KeepsStepsOfAllWidths: changes of steps at the bounds of each width, and beside them.
+// Changes of the step are tested at and around the limit of each width.
 func TestSegment_KeepsStepsOfAllWidths(t *testing.T) {
 	for _, width := range []int{1, 7, 12, 20, 31} {
 		for beside := timeseries.Instant(-2); beside <= 2; beside++ {
@@ -336,7 +338,7 @@ func FuzzDecode(f *testing.F) {
 		if len(list) != s.Entries() {
 			t.Fatalf("%d entries, the head says %d", len(list), s.Entries())
 		}
-		var b timeseries.Builder // what is sound can be continued
+		var b timeseries.Builder // any valid segment can be resumed
 		b.Resume(s)
 		if b.Append(timeseries.Entry{At: s.End() + 1, Values: []float64{42}}) {
 			wantEntries(t, read(t, b.AppendTo(nil))[:len(list)], list)

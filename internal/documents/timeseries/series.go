@@ -6,27 +6,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Series changes a series in the store it is given; it keeps nothing between calls but memory to work in. Who calls runs
-// each in one transaction: after an error the store may hold a part of the change.
+// Series modifies a series in a Store. It keeps only scratch buffers between calls. The caller must
+// run each call in a transaction, because after an error the store may hold part of the change.
 type Series struct {
 	View
-	// Round is that of entries where there is none yet: it is behind those in which times were deleted that nothing tells of here.
+	// Round is the lowest round for newly written entries. The caller sets it above the round of
+	// every deleted range, because the series may no longer have dead entries for those.
 	Round   uint32
 	store   Store
 	builder Builder
 	out     []byte
 }
 
-// NewSeries returns the series whose segments store has.
+// NewSeries returns a Series for the segments in store.
 func NewSeries(store Store, kind Kind) *Series {
 	return &Series{View: NewView(store, kind), store: store}
 }
 
-// Change says what a call did.
+// Change describes the effect of a call.
 type Change struct {
-	Live     int // live entries that came, less those that went
-	Segments int // that were written or removed; 0: nothing changed
-	// Round is the greatest of what a delete found.
+	Live     int // net change in the number of live entries
+	Segments int // number of segments written or removed; 0 if nothing has changed
+	// Round is the highest round among the entries that a Delete has found.
 	Round uint32
 }
 
@@ -36,13 +37,14 @@ func (c *Change) add(o Change) {
 	c.Round = max(c.Round, o.Round)
 }
 
-// combine returns the entry that follows from two with one key: what is there, and what comes.
+// combine resolves two entries with the same key, the existing one and the new one, into one.
 type combine func(old, next Entry) Entry
 
-// last is the rule of one write: its last entry counts.
+// lastWins combines the entries of a single write: the last one counts.
 func last(_, next Entry) Entry { return next }
 
-// overwrite is the rule of one node: the last write wins. Where it would lose a merge against what it replaces, it begins a new round, so that it wins everywhere.
+// overwrite combines a local write with the stored entry: the write wins. If it would lose a merge
+// against the entry that it replaces, it gets the next round, so that it wins on every replica.
 func overwrite(old, next Entry) Entry {
 	next.Round = max(next.Round, old.Round)
 	if !next.Equal(old) && newer(old, next).Equal(old) && !planted.Is(planted.KeepRound) {
@@ -51,8 +53,9 @@ func overwrite(old, next Entry) Entry {
 	return next
 }
 
-// Append writes entries in any order into a plain series; of several at one time the last one counts, over what is there as
-// well. An entry that cannot be stored (*InvalidError, *LimitError) is refused with all others before anything is written.
+// Append writes entries, in any order, to a plain series. They replace existing entries at the same
+// times, and among several with one time the last wins. If any entry is invalid, Append returns an
+// *InvalidError or a *LimitError before it writes anything.
 func (s *Series) Append(entries []Entry) (Change, error) {
 	if s.kind != Plain {
 		return Change{}, invalidf("entries are appended to plain series only; an incremental one takes increments")
@@ -68,7 +71,7 @@ func (s *Series) Append(entries []Entry) (Change, error) {
 	return s.write(s.begin(slices.Clone(entries)), last, overwrite)
 }
 
-// begin gives entries that are written here the round of the series.
+// withRound sets the round of locally written entries to s.Round.
 func (s *Series) begin(entries []Entry) []Entry {
 	for i := range entries {
 		entries[i].Round = s.Round
@@ -76,7 +79,8 @@ func (s *Series) begin(entries []Entry) []Entry {
 	return entries
 }
 
-// Increment adds the values of entries, which have no tags, to what a replica has at their times, in an incremental series.
+// Increment adds the values of entries to a replica's entries at the same times, in an incremental
+// series. The entries must not have tags.
 func (s *Series) Increment(replica string, entries []Entry) (Change, error) {
 	if s.kind != Incremental {
 		return Change{}, invalidf("increments go to incremental series only; a plain one takes appends")
@@ -91,7 +95,8 @@ func (s *Series) Increment(replica string, entries []Entry) (Change, error) {
 	return s.write(s.begin(batch), sum, sum)
 }
 
-// Restore takes over entries of an incremental series as a file has them. Those that are here in a newer state stay.
+// Restore merges entries from a dump into an incremental series. Where the stored entries are
+// newer, they are kept.
 func (s *Series) Restore(entries []Entry) (Change, error) {
 	for _, e := range entries {
 		if err := s.checkMerged(e); err != nil {
@@ -101,8 +106,8 @@ func (s *Series) Restore(entries []Entry) (Change, error) {
 	return s.write(s.begin(slices.Clone(entries)), further, taken)
 }
 
-// Merge takes over entries of another node's copy of the series, dead ones too, in any order and as often as they come. Copies
-// that have merged the same entries are equal, whatever the order.
+// Merge merges entries from another replica, including dead ones. They may arrive in any order, and
+// repeatedly: replicas that have merged the same entries are equal.
 func (s *Series) Merge(entries []Entry) (Change, error) {
 	for _, e := range entries {
 		if err := s.checkMerged(e); err != nil {
@@ -125,7 +130,8 @@ func (s *Series) checkMerged(e Entry) error {
 	return e.check()
 }
 
-// MergeSegment is Merge with the entries of a segment of the other copy. The error may be a *CorruptError.
+// MergeSegment is like Merge, for the entries of another replica's segment. It can also return a
+// *CorruptError.
 func (s *Series) MergeSegment(segment []byte) (Change, error) {
 	from, err := Open(segment)
 	if err != nil {
@@ -138,8 +144,9 @@ func (s *Series) MergeSegment(segment []byte) (Change, error) {
 	return s.Merge(entries)
 }
 
-// Delete makes the entries from one time to another dead, both included. They go on to take room, and win against copies of
-// other nodes. Entries that only another node has are not touched: it needs the range itself.
+// Delete turns the entries between from and to, inclusive, into dead entries. These still take
+// space, and win against the copies on other replicas. Entries that exist only on another replica
+// are not affected, so that replica needs the deleted range itself.
 func (s *Series) Delete(from, to Instant) (Change, error) {
 	greatest := uint32(0)
 	change, err := s.edit(from, to, func(entries []Entry) []Entry {
@@ -155,15 +162,17 @@ func (s *Series) Delete(from, to Instant) (Change, error) {
 	return change, err
 }
 
-// Remove takes the entries from one time to another out, dead ones too, both included: for retention, where every node does the same by
-// itself, and for what all nodes know to be dead. Nothing remains that could win a merge.
+// Remove physically removes the entries between from and to, inclusive, including dead ones. It
+// leaves nothing that could win a merge. It is for retention, which every replica applies on its
+// own, and for entries that all replicas know to be dead.
 func (s *Series) Remove(from, to Instant) (Change, error) {
 	return s.edit(from, to, func(entries []Entry) []Entry {
 		return slices.DeleteFunc(entries, func(e Entry) bool { return e.At >= from && e.At <= to })
 	})
 }
 
-// write brings entries, which are checked, into the series. It sorts them in place. Those of one key become one by among, and with what is there by pick.
+// write merges validated entries into the series, sorting batch in place. inBatch combines entries
+// of the batch that have the same key, and withStored combines an entry with the stored one.
 func (s *Series) write(batch []Entry, among, pick combine) (Change, error) {
 	var change Change
 	batch = s.sortBatch(batch, among)
@@ -186,7 +195,7 @@ func (s *Series) write(batch []Entry, among, pick combine) (Change, error) {
 	return change, nil
 }
 
-// sortBatch puts entries in order and makes one of those that have the same key.
+// sortBatch sorts the entries, and combines those with equal keys.
 func (s *Series) sortBatch(batch []Entry, pick combine) []Entry {
 	byKey := func(a, b Entry) int { return s.kind.key(a).Compare(s.kind.key(b)) }
 	if !slices.IsSortedFunc(batch, byKey) {
@@ -203,7 +212,8 @@ func (s *Series) sortBatch(batch []Entry, pick combine) []Entry {
 	return out
 }
 
-// countFor returns how many of batch, at least one, lie before the segment that follows target.
+// countForSegment returns how many entries of batch, at least one, precede the segment after
+// target.
 func (s *Series) countFor(target found, batch []Entry) (int, error) {
 	if !target.ok {
 		return len(batch), nil
@@ -216,7 +226,8 @@ func (s *Series) countFor(target found, batch []Entry) (int, error) {
 	return n, nil
 }
 
-// keyOnly leaves the bytes of a segment alone.
+// keyOrNil converts a result of Source to a key that is nil if there is no segment. It does not
+// decode the segment.
 func keyOnly(key Key, data []byte, err error) (*Key, []byte, error) {
 	if err != nil || data == nil {
 		return nil, nil, err
@@ -224,7 +235,8 @@ func keyOnly(key Key, data []byte, err error) (*Key, []byte, error) {
 	return &key, data, nil
 }
 
-// writeInto brings entries that belong into one segment there: at its end, if they follow it, else by writing it anew.
+// writeInto writes entries that belong to one segment. It appends them if they all follow its last
+// entry, and otherwise rewrites the segment.
 func (s *Series) writeInto(target found, batch []Entry, pick combine) (Change, error) {
 	if !target.ok || target.lastKey(s.kind).Compare(s.kind.key(batch[0])) < 0 {
 		return s.fill(target, batch)
@@ -240,7 +252,7 @@ func (s *Series) writeInto(target found, batch []Entry, pick combine) (Change, e
 	return s.replace(target.key, old, merged)
 }
 
-// fill adds entries to the end of a segment, and to new ones as each is full.
+// appendToSegment appends entries to a segment, and starts a new segment whenever one is full.
 func (s *Series) fill(target found, batch []Entry) (Change, error) {
 	var change Change
 	b := &s.builder
@@ -269,13 +281,13 @@ func (s *Series) fill(target found, batch []Entry) (Change, error) {
 	return change, s.put(key)
 }
 
-// put stores what the builder holds.
+// put stores the builder's segment under key.
 func (s *Series) put(key Key) error {
 	s.out = s.builder.AppendTo(s.out[:0])
 	return s.store.Put(key, s.out)
 }
 
-// merge returns both lists as one, in order, and whether it differs from old.
+// merge merges two sorted lists, and reports whether the result differs from old.
 func (s *Series) merge(old, batch []Entry, pick combine) (merged []Entry, changed bool) {
 	merged = make([]Entry, 0, len(old)+len(batch))
 	for len(old) > 0 && len(batch) > 0 {
@@ -294,7 +306,7 @@ func (s *Series) merge(old, batch []Entry, pick combine) (merged []Entry, change
 	return append(append(merged, old...), batch...), changed
 }
 
-// replace writes entries in place of the segment under key, which had old.
+// replace replaces the segment at key, which held old, with entries.
 func (s *Series) replace(key Key, old, entries []Entry) (Change, error) {
 	var change Change
 	if len(entries) == 0 || s.kind.key(entries[0]) != key {
@@ -309,8 +321,8 @@ func (s *Series) replace(key Key, old, entries []Entry) (Change, error) {
 	return change, err
 }
 
-// spread writes entries into as many segments as they need. It halves a list that is too long, so that each half has room for
-// more that come between.
+// writeSplit writes entries into as many segments as they need. It splits an oversized list in
+// half, so that both halves have space for later insertions.
 func (s *Series) spread(entries []Entry) (segments int, err error) {
 	if len(entries) == 0 {
 		return 0, nil
@@ -331,7 +343,8 @@ func (s *Series) spread(entries []Entry) (segments int, err error) {
 	return 1, s.put(s.kind.key(entries[0]))
 }
 
-// edit rewrites the segments that have entries from one time to another, as change says, which may use its argument's memory.
+// edit applies change to the entries of each segment that overlaps the range between from and to,
+// and rewrites the segments that differ. change may modify its argument.
 func (s *Series) edit(from, to Instant, change func([]Entry) []Entry) (Change, error) {
 	var total Change
 	f, err := covering(s.store, Key{At: from})

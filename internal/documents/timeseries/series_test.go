@@ -11,10 +11,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// model is a plain series as a map; a dead entry has no values.
+// model represents a plain series as a map. A dead entry has no values.
 type model map[timeseries.Instant]timeseries.Entry
 
-// entries returns those from one time to another, in order.
+// entries returns the entries between from and to in order, including dead ones if dead is set.
 func (m model) entries(from, to timeseries.Instant, dead bool) []timeseries.Entry {
 	var list []timeseries.Entry
 	for _, at := range slices.Sorted(maps.Keys(m)) {
@@ -36,7 +36,7 @@ func drawTime(t *rapid.T, label string) timeseries.Instant {
 		rapid.Custom(func(t *rapid.T) timeseries.Instant {
 			return start + second*timeseries.Instant(rapid.IntRange(0, 400).Draw(t, "s"))
 		}),
-		rapid.Custom(func(t *rapid.T) timeseries.Instant { // segments end by their span as well
+		rapid.Custom(func(t *rapid.T) timeseries.Instant { // distant times, so that segments also end at SpanMax
 			return start + 1_500_000_000*timeseries.Instant(rapid.IntRange(0, 6).Draw(t, "far"))
 		})).Draw(t, label)
 }
@@ -107,7 +107,7 @@ func TestSeries_MatchesMap(t *testing.T) {
 	})
 }
 
-// wantReads compares every way to read with the model.
+// wantReads compares the results of all read methods with the model.
 func wantReads(t *rapid.T, s *timeseries.Series, want model) {
 	t.Helper()
 	from, to := drawRange(t)
@@ -157,7 +157,7 @@ func TestSeries_AppendInOrderWritesOneSegment(t *testing.T) {
 	}
 }
 
-// TestSeries_BackwardsFillsSegments: the worst order does not leave a segment for each entry.
+// Appending in reverse order, the worst case, does not create a segment per entry.
 func TestSeries_BackwardsFillsSegments(t *testing.T) {
 	store := &memory{}
 	s := timeseries.NewSeries(store, timeseries.Plain)
@@ -215,7 +215,7 @@ func TestSeries_RefusesWhatItCannotStore(t *testing.T) {
 	f(c, err, fault.Corrupt)
 }
 
-// TestSeries_ReturnsErrorsOfItsStore: whichever call fails, the error comes up.
+// Whichever call to the store fails, the error is returned.
 func TestSeries_ReturnsErrorsOfItsStore(t *testing.T) {
 	var batch []timeseries.Entry
 	for i := range 2000 {
@@ -243,7 +243,7 @@ func TestSeries_ReturnsErrorsOfItsStore(t *testing.T) {
 	}
 }
 
-// work uses a store in each way and returns the first error.
+// exerciseSeries uses the store in every way, and returns the first error.
 func work(s *timeseries.Series) error {
 	if _, err := s.Append([]timeseries.Entry{{At: start + 1, Values: []float64{1}}, {At: start - 1, Values: []float64{1}}}); err != nil {
 		return err

@@ -1,7 +1,8 @@
 package timeseries
 
-// Source is the segments of one series in one snapshot, in the order of their keys. A result without data means that there is
-// no such segment. The bytes belong to the source and are valid until the next change of its store.
+// Source provides the segments of one series in one snapshot, in key order. A result with nil data
+// means that there is no such segment. The bytes belong to the source, and are valid until its
+// store is next modified.
 type Source interface {
 	// AtOrBefore returns the last segment whose key is at most key.
 	AtOrBefore(key Key) (Key, []byte, error)
@@ -11,25 +12,25 @@ type Source interface {
 	After(key Key) (Key, []byte, error)
 }
 
-// Store is a Source that can be changed.
+// Store is a Source that can be modified.
 type Store interface {
 	Source
-	// Put stores a copy of segment, in place of what has its key.
+	// Put stores a copy of segment, replacing any segment with the same key.
 	Put(key Key, segment []byte) error
-	// Delete removes the segment under a key; one that is not there is no error.
+	// Delete removes the segment with the given key. It succeeds even if there is none.
 	Delete(key Key) error
 }
 
-// Kind says how the entries of a series are told apart.
+// Kind determines what identifies an entry within a series.
 type Kind uint8
 
 // The kinds of series.
 const (
-	Plain       Kind = iota // one entry at a time
-	Incremental             // one entry for each node and sign at a time; what is read is their sum
+	Plain       Kind = iota // one entry per time
+	Incremental             // one entry per time, replica and sign; readers see their sum
 )
 
-// key returns the place of e in a series of kind k.
+// key returns the key of e in a series of kind k.
 func (k Kind) key(e Entry) Key {
 	if k == Incremental {
 		return Key{At: e.At, Tag: e.Tag}
@@ -37,14 +38,14 @@ func (k Kind) key(e Entry) Key {
 	return Key{At: e.At}
 }
 
-// found is a segment that a source gave.
+// foundSegment is the result of a lookup in a Source.
 type found struct {
 	key     Key
 	segment Segment
 	ok      bool
 }
 
-// open makes a found of what a verb of Source returned.
+// openFound opens the segment that a method of Source has returned, and checks it against its key.
 func open(key Key, data []byte, err error) (found, error) {
 	if err != nil || data == nil {
 		return found{}, err
@@ -56,7 +57,7 @@ func open(key Key, data []byte, err error) (found, error) {
 	return found{key: key, segment: segment, ok: err == nil}, err
 }
 
-// covering returns the first segment that can have entries at key or after.
+// seekSegment returns the first segment that can contain entries at or after key.
 func covering(s Source, key Key) (found, error) {
 	f, err := open(s.AtOrBefore(key))
 	if f.ok || err != nil {
@@ -65,7 +66,7 @@ func covering(s Source, key Key) (found, error) {
 	return open(s.After(key))
 }
 
-// lastKey returns the place of the last entry of a segment.
+// lastKey returns the key of the segment's last entry.
 func (f found) lastKey(kind Kind) Key {
 	key := Key{At: f.segment.End()}
 	if kind == Incremental {

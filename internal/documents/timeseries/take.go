@@ -6,14 +6,16 @@ import (
 	"slices"
 )
 
-// Incoming is a segment of another replica's copy of a series, without what was deleted here.
+// Incoming is a segment from another replica, in which the entries that were deleted here are
+// marked as dead.
 type Incoming struct {
 	Segment
-	key     Key     // of the first entry
-	entries []Entry // nil: as the segment has them
+	key     Key     // key of the first entry
+	entries []Entry // nil if no entry had to be marked
 }
 
-// OpenIncoming reads a segment that another replica has stored under a key. buried, if not nil, says of a live entry that it was deleted here. The error is a *CorruptError.
+// OpenIncoming opens a segment that another replica has stored under key. isDeleted, if not nil,
+// reports whether a live entry was deleted on this replica. The error is a *CorruptError.
 func OpenIncoming(kind Kind, key Key, data []byte, buried func(Entry) bool) (Incoming, error) {
 	segment, err := Open(data)
 	in := Incoming{Segment: segment, key: key}
@@ -30,7 +32,7 @@ func OpenIncoming(kind Kind, key Key, data []byte, buried func(Entry) bool) (Inc
 	return in, err
 }
 
-// HasLive says whether an entry is there that was not deleted.
+// HasLive reports whether any entry is still live.
 func (in *Incoming) HasLive() bool {
 	if in.entries == nil {
 		return in.Live() > 0
@@ -38,12 +40,13 @@ func (in *Incoming) HasLive() bool {
 	return countLive(in.entries) > 0
 }
 
-// Keys returns the places of the first and the last entry.
+// Keys returns the keys of the first and the last entry.
 func (in *Incoming) Keys(kind Kind) (first, last Key) {
 	return in.key, found{segment: in.Segment}.lastKey(kind)
 }
 
-// Take is Merge with the entries of in. Where they follow what is here, or where nothing is, the segment is stored as it is.
+// MergeIncoming is like Merge, for the entries of in. As an optimization, it stores the segment
+// without re-encoding it if it extends the local segment, or overlaps none.
 func (s *Series) Take(in *Incoming) (Change, error) {
 	first, last := in.Keys(s.kind)
 	target, err := covering(s.store, first)
@@ -77,7 +80,8 @@ func (s *Series) Take(in *Incoming) (Change, error) {
 	return change, s.store.Put(first, in.data)
 }
 
-// Continues says whether s has all entries that the segment in old has, and perhaps more behind them. It reads none of them: what is written first is the same then.
+// Extends reports whether s starts with all entries of the encoded segment old. It decodes no
+// entries: because segments are built by appending, it is enough to compare their prefixes.
 func (s Segment) Continues(old []byte) bool {
 	o, err := Open(old)
 	return err == nil && s.continues(o)
@@ -104,7 +108,8 @@ func (s Segment) continues(old Segment) bool {
 	return rest == 0 || (old.stream[whole]^s.stream[whole])>>(8-rest) == 0
 }
 
-// Bury is Delete for entries up to a round, as another replica has deleted them: what was written in later rounds stays.
+// DeleteUpToRound is like Delete, for a range that another replica has deleted. Entries with a
+// higher round are kept.
 func (s *Series) Bury(from, to Instant, round uint32) (Change, error) {
 	return s.edit(from, to, func(entries []Entry) []Entry {
 		for i, e := range entries {
@@ -116,7 +121,8 @@ func (s *Series) Bury(from, to Instant, round uint32) (Change, error) {
 	})
 }
 
-// CheckOf is Check for a segment of a series of a kind that comes from another replica, stored under a key.
+// CheckIncoming is like Check, for a segment from another replica. It also checks the segment
+// against the kind of its series and the key that it is stored under.
 func (s Segment) CheckOf(kind Kind, key Key) error {
 	read := 0
 	var last Key

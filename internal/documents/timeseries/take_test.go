@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// TestTake_IsMerge: segments that are stored as they came say the same as entries that were merged one by one. Copies of one series have gone on by themselves, and times lie so far apart that few fit into a segment.
+// Storing segments as they arrive yields the same series as merging their entries. The replicas
+// have diverged, and the times are so far apart that few fit into one segment.
 func TestTake_IsMerge(t *testing.T) {
 	const days = 24 * 3600 * second
 	batch := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) timeseries.Entry {

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Unit is what a TimeValue counts.
+// Unit is the unit of a TimeValue.
 type Unit uint8
 
-// The units. None is no bound: of unlimited retention.
+// The units. None means unlimited, and is used for retention.
 const (
 	None Unit = iota
 	Second
@@ -22,10 +22,10 @@ var unitNames = [...]string{"None", "Second", "Month"}
 
 func (u Unit) String() string { return unitNames[u] }
 
-// MarshalText writes the name of u as clients do.
+// MarshalText returns the name that clients use for u.
 func (u Unit) MarshalText() ([]byte, error) { return []byte(u.String()), nil }
 
-// UnmarshalText reads a name, in any case. The error is an *InvalidError.
+// UnmarshalText parses a case-insensitive name. The error is an *InvalidError.
 func (u *Unit) UnmarshalText(text []byte) error {
 	for i, name := range unitNames {
 		if strings.EqualFold(name, string(text)) {
@@ -36,16 +36,16 @@ func (u *Unit) UnmarshalText(text []byte) error {
 	return invalidf("unit of time %q: None, Second and Month are known", text)
 }
 
-// TimeValue is a length of time: so many seconds or months, or without an end.
+// TimeValue is a duration in seconds or calendar months, or an unlimited one.
 type TimeValue struct {
 	Value int32
 	Unit  Unit
 }
 
-// Unlimited is the length that does not end.
+// Unlimited returns the unlimited duration.
 func Unlimited() TimeValue { return TimeValue{Value: math.MaxInt32, Unit: None} }
 
-// Frame returns the frames of this length, which is not unlimited.
+// Frame returns the Frame of length v, which must not be unlimited.
 func (v TimeValue) Frame() Frame {
 	if v.Unit == Month {
 		return Frame{Months: int(v.Value)}
@@ -53,8 +53,8 @@ func (v TimeValue) Frame() Frame {
 	return Frame{Millis: int64(v.Value) * millisPerSecond}
 }
 
-// Before returns the time that lies v before at, InstantMin at the earliest. Months are those of the calendar; the last day of
-// a month stands for a day that it does not have.
+// Before subtracts v from at, and returns at least InstantMin. Months are calendar months. If the
+// resulting month lacks the day, its last day is used.
 func (v TimeValue) Before(at Instant) Instant {
 	switch v.Unit {
 	case Second:
@@ -74,7 +74,7 @@ func monthsBefore(at Instant, months int) Instant {
 	return InstantOf(first.AddDate(0, 0, min(t.Day(), daysMax)-1)) + at - InstantOf(midnight)
 }
 
-// bounds returns the fewest and the most seconds that v can have.
+// bounds returns the minimum and maximum length of v in seconds.
 func (v TimeValue) bounds() (least, most int64) {
 	switch v.Unit {
 	case Second:
@@ -87,8 +87,8 @@ func (v TimeValue) bounds() (least, most int64) {
 	}
 }
 
-// compare returns -1, 0 or 1 as v is shorter than, as long as, or longer than o. The error is an *InvalidError: months and seconds
-// of about the same length.
+// compare returns -1, 0 or 1 if v is shorter than, equal to or longer than o. It returns an
+// *InvalidError for months and seconds of about the same length.
 func (v TimeValue) compare(o TimeValue) (int, error) {
 	if v.Unit == o.Unit && v.Unit != None {
 		return cmp.Compare(v.Value, o.Value), nil
@@ -106,9 +106,10 @@ func (v TimeValue) compare(o TimeValue) (int, error) {
 	return 0, v.incomparable(o)
 }
 
-// lasts reports whether entries that are kept for v are there until a frame of the length o can be rolled up. Days that are as long as some
-// months do: those of a longer month are kept until it is over (Rule.Cutoff). A retention in months is held against days strictly, as clients
-// expect; the error is that of compare.
+// coversFrame reports whether a retention of v keeps entries until a frame of length o can be
+// rolled up. A retention in days is enough if it is as long as the shortest such months, because in
+// longer months the entries are kept until the frame ends (Rule.Cutoff). A retention in months is
+// compared with days strictly, as clients expect, and can fail as in compare.
 func (v TimeValue) lasts(o TimeValue) (bool, error) {
 	if v.Unit == Second && o.Unit == Month {
 		least, _ := o.bounds()
@@ -122,8 +123,9 @@ func (v TimeValue) incomparable(o TimeValue) error {
 	return invalidf("unable to compare %s with %s, since a month might have different number of days", v, o)
 }
 
-// String returns v in words: months as "2 years 3 months"; seconds as days, hours, minutes and seconds, where a unit is used only
-// when there is more than one of it, so that a minute is "60 seconds".
+// String formats v in words. Months are written like "2 years 3 months". Seconds are written as
+// days, hours, minutes and seconds, where a unit is used only for more than one of it, so that one
+// minute is "60 seconds".
 func (v TimeValue) String() string {
 	switch v.Unit {
 	case Second:
@@ -149,7 +151,7 @@ func secondsInWords(left int64) string {
 	return joinWords(append(words, count(left, "second"))...)
 }
 
-// count returns "1 day", "2 days", or nothing for 0.
+// countInWords returns a text like "1 day" or "2 days", or "" for 0.
 func count(n int64, unit string) string {
 	switch n {
 	case 0:

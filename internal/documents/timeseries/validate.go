@@ -8,7 +8,7 @@ import (
 
 func (c *CollectionConfiguration) tidy() error {
 	if c.Policies == nil {
-		c.Policies = []Policy{} // clients read a list, not null
+		c.Policies = []Policy{} // clients expect a list, not null
 	}
 	if len(c.Policies) > PoliciesMax {
 		return &LimitError{What: "time series policies of a collection", Got: len(c.Policies), Max: PoliciesMax}
@@ -30,7 +30,7 @@ func (c *CollectionConfiguration) tidy() error {
 	return c.checkChain()
 }
 
-// checkRawPolicy puts in the raw policy that is meant when there is none.
+// normalizeRawPolicy fills in the defaults of the raw policy, and validates it.
 func (c *CollectionConfiguration) checkRawPolicy() error {
 	c.RawPolicy.AggregationTime = TimeValue{}
 	if (c.RawPolicy == RawPolicy{}) {
@@ -45,7 +45,7 @@ func (c *CollectionConfiguration) checkRawPolicy() error {
 	return checkRetention(RawPolicyName, c.RawPolicy.RetentionTime)
 }
 
-// check refuses a policy that cannot stand by itself.
+// check validates a policy independently of the others.
 func (p Policy) check() error {
 	if err := CheckName(p.Name); err != nil {
 		return fmt.Errorf("the name of a policy becomes a part of names of series: %w", err)
@@ -69,7 +69,8 @@ func checkRetention(policy string, v TimeValue) error {
 	return nil
 }
 
-// sortPolicies puts the shortest aggregation first. The error is that of a pair which cannot be compared.
+// sortPolicies sorts by aggregation time, shortest first. It returns an error if two of the times
+// cannot be compared.
 func sortPolicies(policies []Policy) error {
 	var failed error
 	slices.SortStableFunc(policies, func(a, b Policy) int {
@@ -82,8 +83,8 @@ func sortPolicies(policies []Policy) error {
 	return failed
 }
 
-// checkChain compares each policy with the next, which rolls up its results: those must be there long enough, and fill its
-// frames.
+// checkChain checks each policy against the next one, which rolls up its results. The results must
+// be retained long enough, and their frames must divide the next policy's frames.
 func (c *CollectionConfiguration) checkChain() error {
 	name, retention := RawPolicyName, c.RawPolicy.RetentionTime
 	for i, p := range c.Policies {
@@ -105,7 +106,7 @@ func (c *CollectionConfiguration) checkChain() error {
 	return nil
 }
 
-// checkDivides refuses two policies of which the frames of the longer one are not filled by frames of the shorter one.
+// checkDivides returns an error unless each frame of long consists of whole frames of short.
 func checkDivides(short, long Policy) error {
 	a, b := short.AggregationTime, long.AggregationTime
 	switch {
@@ -114,7 +115,7 @@ func checkDivides(short, long Policy) error {
 	case a.Unit == b.Unit && b.Value%a.Value == 0:
 		return nil
 	case a.Unit == Second && b.Unit == Month && secondsPerDay%a.Value == 0:
-		return nil // a month has whole days
+		return nil // a month consists of whole days
 	case a.Unit != b.Unit:
 		return b.incomparable(a)
 	}
@@ -122,7 +123,7 @@ func checkDivides(short, long Policy) error {
 		long.Name, b, short.Name, a)
 }
 
-// checkNames refuses names of values that nothing can have.
+// checkNames validates NamedValues: no series may have more than ValuesMax names, or an empty one.
 func (c *Configuration) checkNames() error {
 	for collection, series := range c.NamedValues {
 		for name, values := range series {
@@ -137,7 +138,8 @@ func (c *Configuration) checkNames() error {
 	return nil
 }
 
-// NameValues gives names to the values of a series. It refuses to change names that are there unless update is set.
+// NameValues sets the names of a series' values. It refuses to replace existing names unless update
+// is set.
 func (c *Configuration) NameValues(collection, series string, values []string, update bool) error {
 	if c.NamedValues == nil {
 		c.NamedValues = map[string]map[string][]string{}

@@ -5,18 +5,20 @@ import (
 	"math"
 )
 
-// View reads a series. Errors are those of its source, or a *CorruptError.
+// View reads a series. Its methods return errors from the Source, or a *CorruptError.
 type View struct {
 	source Source
 	kind   Kind
 }
 
-// NewView returns a view of the series whose segments source has.
+// NewView returns a view of the segments in source.
 func NewView(source Source, kind Kind) View { return View{source: source, kind: kind} }
 
-// Range yields the live entries from one time to another, both included, by time. It ends after its first error.
+// Range yields the live entries between from and to, inclusive, in time order. The sequence stops
+// at the first error.
 //
-// Values are valid until the next step. In an incremental series entries stand as they are stored, several at a time; see Sums.
+// An entry's Values are valid until the next iteration. For an incremental series, Range yields the
+// stored per-replica entries, several per time; see Sums.
 func (v View) Range(from, to Instant) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		var c Cursor
@@ -28,7 +30,7 @@ func (v View) Range(from, to Instant) iter.Seq2[Entry, error] {
 			c.reset(f.segment)
 			for c.Next() && c.Entry().At <= to {
 				e := c.Entry()
-				e.Round = 0 // it is of no concern to readers
+				e.Round = 0 // rounds are internal
 				if e.At >= from && !e.Dead && !yield(e, nil) {
 					return
 				}
@@ -41,8 +43,9 @@ func (v View) Range(from, to Instant) iter.Seq2[Entry, error] {
 	}
 }
 
-// Page yields size entries of Range, or of Sums in an incremental series, after passing over the first start. Entries of a
-// plain series that are passed over cost a look at the heads of their segments. A negative size is all there are.
+// Page yields up to size entries of Range, or of Sums for an incremental series, after skipping the
+// first start entries. A negative size means no limit. In a plain series, whole segments are
+// skipped by reading only their headers.
 func (v View) Page(from, to Instant, start, size int) iter.Seq2[Entry, error] {
 	if size < 0 {
 		size = math.MaxInt
@@ -63,7 +66,8 @@ func (v View) Page(from, to Instant, start, size int) iter.Seq2[Entry, error] {
 	}
 }
 
-// passOver returns from where a page has to be read, and how many entries are still to be passed over.
+// skipSegments skips the segments that lie entirely before a page. It returns the time from which
+// to read, and the number of entries still to skip.
 func (v View) passOver(from, to Instant, start int) (Instant, int, error) {
 	for f, err := range v.segments(from, to) {
 		if err != nil {
@@ -81,7 +85,7 @@ func (v View) passOver(from, to Instant, start int) (Instant, int, error) {
 	return from, start, nil
 }
 
-// liveWithin counts the live entries from one time to another, both included.
+// liveWithin counts the live entries between from and to, inclusive.
 func (s Segment) liveWithin(from, to Instant) (int, error) {
 	if s.Start() >= from && s.End() <= to {
 		return s.Live(), nil
@@ -96,7 +100,8 @@ func (s Segment) liveWithin(from, to Instant) (int, error) {
 	return n, c.Err()
 }
 
-// Count returns how many entries Page yields from one time to another, both included. Of a plain series it looks at the heads of segments.
+// Count returns the number of entries that Page yields between from and to, inclusive. For a plain
+// series it mostly reads only segment headers.
 func (v View) Count(from, to Instant) (int, error) {
 	n := 0
 	if v.kind == Incremental {
@@ -124,7 +129,8 @@ func (v View) Count(from, to Instant) (int, error) {
 	return n, nil
 }
 
-// Part returns the time until, or an earlier one before which the series has about so many segments.
+// BatchEnd returns until, or an earlier time before which the series has about the given number of
+// segments.
 func (v View) Part(until Instant, segments int) (Instant, error) {
 	first, n := until, 0
 	for f, err := range v.segments(InstantMin, until-1) {
@@ -141,7 +147,7 @@ func (v View) Part(until Instant, segments int) (Instant, error) {
 	return until, nil
 }
 
-// segments yields the segments that can have entries from one time to another.
+// segments yields the segments that can contain entries between from and to.
 func (v View) segments(from, to Instant) iter.Seq2[found, error] {
 	return func(yield func(found, error) bool) {
 		f, err := covering(v.source, Key{At: from})
@@ -158,7 +164,7 @@ func (v View) segments(from, to Instant) iter.Seq2[found, error] {
 	}
 }
 
-// cut passes over the first start entries of seq and yields size of those that follow.
+// paginate skips the first start entries of seq, and yields up to size of the following ones.
 func cut(seq iter.Seq2[Entry, error], start, size int) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if size == 0 {
@@ -182,7 +188,8 @@ func cut(seq iter.Seq2[Entry, error], start, size int) iter.Seq2[Entry, error] {
 	}
 }
 
-// First returns the first live entry, in an incremental series the sum at the first time; false without any.
+// First returns the first live entry or, for an incremental series, the first sum. It returns false
+// if there is none.
 func (v View) First() (Entry, bool, error) {
 	for e, err := range v.Page(InstantMin, InstantMax, 0, 1) {
 		return e.Clone(), err == nil, err
@@ -190,7 +197,8 @@ func (v View) First() (Entry, bool, error) {
 	return Entry{}, false, nil
 }
 
-// Last returns the last live entry, in an incremental series the sum at the last time; false without any.
+// Last returns the last live entry or, for an incremental series, the last sum. It returns false if
+// there is none.
 func (v View) Last() (Entry, bool, error) {
 	at, ok, err := v.SinceLast(1)
 	if err != nil || !ok {
@@ -202,14 +210,15 @@ func (v View) Last() (Entry, bool, error) {
 	return Entry{}, false, nil
 }
 
-// SinceLast returns the time of the first of the last n entries, or of the first entry when there are fewer; false without any.
-// Segments are read from the end, and of a plain series only the one with that entry as a whole.
+// StartOfLastN returns the time at which the last n entries start, or the time of the first entry
+// if there are fewer. It returns false if the series is empty. It reads segments from the end. In a
+// plain series without dead entries, it decodes only the segment that contains the result.
 func (v View) SinceLast(n int) (Instant, bool, error) {
 	var at Instant
 	left := max(n, 1)
 	f, err := open(v.source.AtOrBefore(Key{At: InstantMax, Tag: "\xff"}))
 	if f.ok && left == 1 && f.segment.head.lastValues > 0 {
-		return f.segment.End(), true, nil // mostly
+		return f.segment.End(), true, nil // the common case
 	}
 	for err == nil && f.ok && left > 0 {
 		if v.kind == Plain && f.segment.Live() < left && f.segment.Live() == f.segment.Entries() {
@@ -222,7 +231,8 @@ func (v View) SinceLast(n int) (Instant, bool, error) {
 	return at, err == nil && left < max(n, 1), err
 }
 
-// backInto counts times of live entries from the end of s. It returns the last time counted, at before any, and what is left.
+// countBackward counts up to remaining distinct times of live entries, from the end of s. at is the
+// time counted last, unless none is set. It returns the updated at and remaining.
 func (v View) backInto(s Segment, at Instant, left int, none bool) (Instant, int, error) {
 	entries, err := s.decode()
 	if err != nil {
@@ -237,13 +247,15 @@ func (v View) backInto(s Segment, at Instant, left int, none bool) (Instant, int
 	return at, left, nil
 }
 
-// Stats is the size and extent of a series, over live entries. Start and End mean nothing when Entries is 0.
+// Stats holds the size and time range of a series' live entries. Start and End are meaningless if
+// Entries is 0.
 type Stats struct {
-	Entries    int // times that have an entry
+	Entries    int // number of distinct times with a live entry
 	Start, End Instant
 }
 
-// Stats looks at the head of each segment, and reads those that have dead entries, or are of an incremental series.
+// Stats reads the header of each segment. It decodes a segment only if it has dead entries or the
+// series is incremental.
 func (v View) Stats() (Stats, error) {
 	var st Stats
 	for f, err := range v.segments(InstantMin, InstantMax) {
@@ -276,8 +288,9 @@ func (st *Stats) take(start, end Instant, entries int) {
 	st.Entries += entries
 }
 
-// Summary sums up the live entries from one time to another, both included. Segments that lie within are not read: their heads
-// say it. In an incremental series it sums up sums.
+// Summary summarizes the live entries between from and to, inclusive. For segments that are
+// entirely in the range, it uses the stored column summaries. For an incremental series it
+// summarizes the sums.
 func (v View) Summary(from, to Instant) (Columns, error) {
 	var sum Columns
 	if v.kind == Incremental {

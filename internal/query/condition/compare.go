@@ -5,7 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// compare returns the test of "Left Op Right". Left is a field.
+// compare returns the predicate for "Left Op Right", where Left is a field.
 func (b *builder) compare(c *rql.Compare) test {
 	f := b.operand(c.Left)
 	if isField(c.Right) {
@@ -22,14 +22,15 @@ func (b *builder) compare(c *rql.Compare) test {
 	}
 }
 
-// equal returns the test that f has a value that is equal to v.
+// equal returns a predicate that holds if some value of f equals v.
 func (f field) equal(v jsondoc.Value) test {
 	w := wanted{as: f.as}
 	w.add(v)
 	return f.where(w.has)
 }
 
-// within returns the test that f has a value in the range. One that is open on both sides holds where f exists.
+// within returns a predicate that holds if some value of f is in the range. For a range without
+// bounds, it holds if f exists.
 func (f field) within(s *span) test {
 	if s.low == nil && s.high == nil {
 		return f.exists
@@ -37,7 +38,8 @@ func (f field) within(s *span) test {
 	return f.where(s.has)
 }
 
-// spanOf returns the range that "f op v" tells. at is where the query has v.
+// rangeOf returns the range described by "f op v". at is the operand that v came from, for error
+// positions.
 func (b *builder) spanOf(f field, op rql.CompareOp, v jsondoc.Value, at rql.Value) *span {
 	s := &span{as: f.as}
 	switch op {
@@ -49,7 +51,8 @@ func (b *builder) spanOf(f field, op rql.CompareOp, v jsondoc.Value, at rql.Valu
 	return s
 }
 
-// bound returns the bound that v tells, or nil when it leaves the side open: as null does, and the text that clients send for it.
+// bound returns v as a bound. It returns nil for an unbounded end, which is written as null or as
+// the string that clients send for it.
 func (b *builder) bound(v jsondoc.Value, at rql.Value, open string, included bool) *bound {
 	switch v.Kind() {
 	case jsondoc.Null:
@@ -60,7 +63,7 @@ func (b *builder) bound(v jsondoc.Value, at rql.Value, open string, included boo
 		if v.Str() == open {
 			return nil
 		}
-	default: // a number, true or false
+	default: // a number or a boolean
 	}
 	return &bound{v, included}
 }
@@ -105,7 +108,7 @@ func (b *builder) in(c *rql.In) test {
 	return f.where(w.has)
 }
 
-// appendItems appends v, or the items of an array however deep.
+// appendFlattened appends v or, if v is an array, its items at any depth.
 func appendItems(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 	v.Walk("", func(item jsondoc.Value) bool {
 		dst = append(dst, item)
@@ -114,8 +117,8 @@ func appendItems(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 	return dst
 }
 
-// compareFields returns the test that some value of f and some value of g compare so. Only filter comes here: no index holds pairs of
-// fields.
+// compareFields returns a predicate that holds if some value of f and some value of g satisfy op.
+// Only the filter clause supports this, because no index holds pairs of fields.
 func (b *builder) compareFields(f field, op rql.CompareOp, g field) test {
 	pair := func(compares func(v, w jsondoc.Value) bool) test {
 		return func(r *row) bool {
@@ -141,7 +144,7 @@ func (b *builder) compareFields(f field, op rql.CompareOp, g field) test {
 	}
 }
 
-// inOrder reports whether values that compare as c tells are in the order that op asks for.
+// inOrder reports whether the comparison result c satisfies op.
 func inOrder(c int, op rql.CompareOp) bool {
 	switch op {
 	case rql.Less:

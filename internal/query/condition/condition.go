@@ -7,23 +7,24 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Condition is a condition with its parameters put in.
+// Condition is a compiled condition with its parameters bound.
 type Condition struct{ test test }
 
-// Scope is what a condition may speak of beside the document.
+// Scope holds everything other than the document that a condition can refer to.
 type Scope struct {
-	Alias  string      // of the document, from the from clause; empty when it has none
-	Params jsondoc.Doc // the values of parameters: an object, or nil when there are none
-	// Call gives conditions that are calls of declared functions. They are refused when it is nil.
+	Alias  string      // the document's alias in the from clause; empty if there is none
+	Params jsondoc.Doc // an object with the values of the query parameters, or nil
+	// Call compiles a condition that calls a declared function. If Call is nil, such conditions are
+	// rejected.
 	Call func(*rql.Test) (Caller, error)
 }
 
-// Caller tells whether a declared function holds for a document.
+// CallFunc reports whether a declared function returns true for a document.
 type Caller func(id string, doc jsondoc.Doc) (bool, error)
 
-// New makes c ready to look at documents. c may be nil, which holds for every document.
+// New compiles c. A nil c matches every document.
 //
-// The error is an *InvalidError, a *ParameterError, or one of scope.Call.
+// The error is an *InvalidError, a *ParameterError, or an error from scope.Call.
 func New(c rql.Condition, scope Scope) (*Condition, error) {
 	b := builder{scope: scope}
 	t := b.condition(c)
@@ -33,27 +34,28 @@ func New(c rql.Condition, scope Scope) (*Condition, error) {
 	return &Condition{t}, nil
 }
 
-// Holds reports whether the condition holds for the document with this id. Errors come from declared functions only.
+// Holds reports whether the document with the given ID satisfies the condition. Only declared
+// functions can cause an error.
 func (c *Condition) Holds(id string, doc jsondoc.Doc) (bool, error) {
 	r := row{id: id, doc: doc}
 	holds := c.test(&r)
 	return holds && r.err == nil, r.err
 }
 
-// row is the document in hand.
+// evalContext holds the document being tested.
 type row struct {
 	id  string
 	doc jsondoc.Doc
-	err error // of a declared function; the first one sticks
+	err error // the first error of a declared function
 }
 
-// test tells whether a part of the condition holds for a document.
+// predicate reports whether a document satisfies a part of the condition.
 type test func(*row) bool
 
 func always(*row) bool { return true }
 func never(*row) bool  { return false }
 
-// builder makes tests of the tree. The first error sticks.
+// builder compiles a syntax tree into predicates. It keeps only the first error.
 type builder struct {
 	scope Scope
 	exact bool // inside exact(…)
@@ -71,7 +73,7 @@ func (b *builder) condition(c rql.Condition) test {
 		return never
 	case *rql.And:
 		return every(b.conditions(c.Terms))
-	case *rql.Intersect: // a document is one row of its collection, so that one row holds for all
+	case *rql.Intersect: // without an index a document is a single entry, so intersect is the same as and
 		return every(b.conditions(c.Terms))
 	case *rql.Or:
 		return some(b.conditions(c.Terms))
@@ -79,7 +81,7 @@ func (b *builder) condition(c rql.Condition) test {
 		return not(b.condition(c.Term))
 	case *rql.Exact:
 		return b.exactly(c)
-	case *rql.Boost: // matters for order only
+	case *rql.Boost: // a boost only affects the order of results
 		b.number(c.Factor, 0, math.MaxFloat64, "the factor")
 		return b.condition(c.Term)
 	case *rql.Exists:
@@ -168,14 +170,14 @@ func (b *builder) fail(err error) {
 	}
 }
 
-// check fails with err, if it is one.
+// check records err if it is not nil.
 func (b *builder) check(err error) {
 	if err != nil {
 		b.fail(err)
 	}
 }
 
-// wrong reports what cannot be answered, and what to write instead.
+// reject records an *InvalidError that says what is wrong and what to write instead.
 func (b *builder) wrong(at rql.Pos, what, instead string) test {
 	b.fail(&InvalidError{at, what, instead})
 	return never

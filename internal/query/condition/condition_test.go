@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// build makes the condition behind where ready, over documents that are called o.
+// build compiles a where clause for documents with the alias o.
 func build(t testing.TB, where, params string) (*condition.Condition, error) {
 	t.Helper()
 	q, err := rql.Parse("from Orders as o where " + where)
@@ -32,7 +32,7 @@ func parse(t testing.TB, text string) jsondoc.Doc {
 	return doc
 }
 
-// holds checks conditions, one after the other, on the document orders/1-A.
+// checkerFor returns a function that checks a condition against doc, which has the ID orders/1-A.
 func holds(t *testing.T, doc string) func(want bool, where string, params ...string) {
 	t.Helper()
 	d := parse(t, doc)
@@ -53,14 +53,14 @@ const yes, no = true, false
 
 func TestHolds_Numbers(t *testing.T) {
 	f := holds(t, `{"Total":12.5,"Count":7,"Whole":7.0,"Big":9007199254740993,"Huge":18446744073709551615,"Small":1e-7,"Text":"7","Zero":-0.0}`)
-	f(yes, "Total > 12") // numbers compare by value, however they are written
+	f(yes, "Total > 12") // numbers compare by value, regardless of notation
 	f(yes, "Total > 12.0 and Total < 13")
 	f(no, "Total = 12")
 	f(yes, "Count = 7.0 and Whole = 7 and Count = $p", `{"p":70e-1}`)
 	f(yes, "Count = '7' and Whole = '7' and Text = '7'")
-	f(no, "Text = 7") // a number of the query never looks at texts
+	f(no, "Text = 7") // a number in the query never matches a string
 	f(no, "Text >= 0")
-	f(yes, "Count < '8' and Count > '10'") // as texts
+	f(yes, "Count < '8' and Count > '10'") // compared as strings
 	f(yes, "Big = 9007199254740993")
 	f(no, "Big = 9007199254740992")
 	f(yes, "Big > 9007199254740992 and Big < 9007199254740994")
@@ -77,11 +77,11 @@ func TestHolds_Texts(t *testing.T) {
 	f(yes, "Name = 'äRGER AM sEE'")
 	f(no, "exact(Name = 'ärger am see')")
 	f(yes, "exact(Name = 'Ärger am See') and Name = 'ärger am see'")
-	f(yes, "Name > 'zebra'") // by bytes
+	f(yes, "Name > 'zebra'") // compared bytewise
 	f(yes, "Empty = '' and Empty < 'a'")
 	f(yes, "On = true and On = 'TRUE' and not On = false")
 	f(yes, "Address = $p", `{"p":{"City":"ULM","Zip":89073}}`)
-	f(no, "Address = $p", `{"p":{"Zip":89073,"City":"Ulm"}}`) // as stored
+	f(no, "Address = $p", `{"p":{"Zip":89073,"City":"Ulm"}}`) // the order of fields matters
 	f(no, "exact(Address = $p)", `{"p":{"City":"ULM","Zip":89073}}`)
 	f(yes, "startsWith(Name, 'ÄR') and endsWith(Name, 'see')")
 	f(no, "exact(startsWith(Name, 'är')) or exact(endsWith(Name, 'see'))")
@@ -110,9 +110,9 @@ func TestHolds_NullMissingAndMany(t *testing.T) {
 	f(no, "None != null or Gone != 'x' or Gone = null or Nothing = null")
 	f(yes, "None != 'x' and not Gone = 'x'")
 	f(yes, "Tags = 'b' and Tags = 3 and Tags = null and exists(Tags)")
-	f(no, "Tags != 'b'") // has one that is
+	f(no, "Tags != 'b'") // one of the values is equal
 	f(yes, "Lines.Product = 'p/2' and Lines[].Product = 'P/1'")
-	f(no, "Lines[].N between 2 and 8") // one value must be inside
+	f(no, "Lines[].N between 2 and 8") // a single value must be within both bounds
 	f(yes, "Lines[].N > 2 and Lines[].N < 8")
 	f(yes, "Tags in ('x', 'B')")
 	f(yes, "Tags in ($p, 'x')", `{"p":["q",["b"]]}`)
@@ -127,13 +127,13 @@ func TestHolds_OpenRanges(t *testing.T) {
 	f(no, "Total between null and 4 or Total between 6 and 'NULL'")
 	f(yes, "Total between null and null and None >= null and None <= 'NULL' and None >= '*'")
 	f(no, "Gone >= null or None between null and 5")
-	f(yes, "Total < '*a' or Total > '*a'") // texts like any other
+	f(yes, "Total < '*a' or Total > '*a'") // ordinary strings, not unbounded ends
 	f(no, "Total <= '*'")
 }
 
 func TestHolds_NamesInQuotes(t *testing.T) {
 	f := holds(t, `{"v1.2":7,"v1":{"2":8},"Ship To":{"Zip Code":"E1"},"Lines":[{"a.b":1},{"a":{"b":2}}]}`)
-	f(yes, "o.'v1.2' = 7 and 'v1.2' = 8") // alone in quotes it is a path, as clients write paths
+	f(yes, "o.'v1.2' = 7 and 'v1.2' = 8") // a quoted name on its own is a path, since clients quote paths
 	f(yes, "o.'Ship To'.'Zip Code' = 'e1' and 'Ship To'.'Zip Code' = 'e1' and 'Ship To.Zip Code' = 'e1'")
 	f(yes, "Lines[].'a.b' = 1 and Lines[].a.b = 2")
 	f(no, "Lines[].'a.b' = 2")
@@ -153,7 +153,8 @@ func TestHolds_Joined(t *testing.T) {
 	f(no, "(A = 1 or A = 2) and B = 3")
 	f(yes, "true and not (A = 2 or B = 1)")
 	f(yes, "boost(A = 1, 0) and intersect(A = 1, B = 2)")
-	f(yes, "A < B and B > A and A != B and B = C and not C = B") // the right one says what is compared
+	// the right operand determines the kind of comparison
+	f(yes, "A < B and B > A and A != B and B = C and not C = B")
 	f(no, "A >= B or A = Gone or Gone != A")
 	f(no, "false")
 }

@@ -1,11 +1,13 @@
-// Package condition tells whether a condition of RQL holds for a document, by looking at it.
+// Package condition evaluates an RQL condition directly on one document.
 //
-// Start at New (condition.go), which puts in the values of parameters and refuses what one document cannot tell, and at
-// Condition.Holds. What the values of a field are and how they compare is in value.go, number.go and instant.go.
+// Start at New (condition.go), which binds the query parameters and rejects conditions that cannot
+// be evaluated on a single document, and at Condition.Holds. value.go and number.go define how
+// values compare.
 //
-// docs/querying.md says what is right, and this package is that text as a program. The code is kept as plain as the text: filter uses
-// it, and all indexes are measured by it. Where plain and fast part, plain wins.
+// docs/querying.md specifies the semantics of conditions, and this package is its reference
+// implementation. The filter clause uses it, and all indexes are tested against it, so the code
+// favors clarity over speed.
 //
-// It knows nothing of indexes, and nothing of documents beyond the one in hand. Everything is pure; a Condition never changes, so any number
-// of goroutines may use it.
+// The package knows nothing about indexes, or about documents other than the one being tested. All
+// functions are pure. A Condition is immutable and safe for concurrent use.
 package condition

@@ -7,14 +7,13 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// InvalidError reports a query that is RQL but cannot be answered as it is written.
+// InvalidError reports a query that is valid RQL but cannot be executed as written.
 type InvalidError struct {
-	rql.Pos        // of what is wrong
-	What    string // what it is
-	Instead string // how to mend it; may be empty
+	rql.Pos        // position of the problem
+	What    string // description of the problem
+	Instead string // how to fix it; may be empty
 }
 
-// Kind reports fault.Invalid.
 func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string {
@@ -25,10 +24,10 @@ func (e *InvalidError) Error() string {
 	return e.Place() + ": " + e.What + instead
 }
 
-// Told returns what is wrong and how to mend it, for those who show it apart.
+// Told returns the problem and the suggested fix, for callers that display them separately.
 func (e *InvalidError) Told() (what, instead string) { return e.What, e.Instead }
 
-// NotText returns the error for v where the function needs a text.
+// NotStringError returns the error for an argument v of a function that requires a string.
 func NotText(v rql.Value, function string) error {
 	if p, ok := v.(*rql.Param); ok {
 		return &ParameterError{p.Pos, p.Name, "is not a text, as " + function + "() needs it"}
@@ -36,7 +35,8 @@ func NotText(v rql.Value, function string) error {
 	return &InvalidError{v.Position(), function + "() looks for a text, not for " + rql.FormatValue(v), "put it in quotes"}
 }
 
-// TooLong returns the error for a text of a function that has more than most bytes; nil if it has not.
+// CheckLength returns an error if text, the value of the argument v of a function, is longer than
+// limit bytes.
 func TooLong(v rql.Value, text, function string, most int) error {
 	if len(text) <= most {
 		return nil
@@ -44,14 +44,14 @@ func TooLong(v rql.Value, text, function string, most int) error {
 	return &InvalidError{v.Position(), fmt.Sprintf("%s() looks for a text of %d bytes", function, len(text)), fmt.Sprintf("it can have %d", most)}
 }
 
-// ParameterError reports a parameter that has no value, or one that cannot stand where it is used.
+// ParameterError reports a query parameter that has no value, or whose value is invalid where it is
+// used.
 type ParameterError struct {
-	rql.Pos        // where the query uses it
-	Name    string // without $
+	rql.Pos        // position of the parameter in the query
+	Name    string // without the leading $
 	Why     string
 }
 
-// Kind reports fault.Invalid.
 func (e *ParameterError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ParameterError) Error() string {

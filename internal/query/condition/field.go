@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// field is what a condition looks at: the values at a path, or the id of the document.
+// field is the subject of a condition: the values at a path, or the document ID.
 type field struct {
-	path string // as jsondoc walks it
+	path string // in the syntax of jsondoc.Value.Walk
 	as   reading
 }
 
@@ -27,7 +27,7 @@ func (b *builder) operand(v rql.Value) field {
 	return field{}
 }
 
-// isField reports whether v is a path or id(), and not a value.
+// isField reports whether v is a path or id() rather than a value.
 func isField(v rql.Value) bool {
 	call, ok := v.(*rql.Call)
 	if ok {
@@ -37,7 +37,7 @@ func isField(v rql.Value) bool {
 	return ok
 }
 
-// field returns the field at p, whose path may begin with the alias of the document.
+// field returns the field at p, which may start with the document's alias.
 func (b *builder) field(p *rql.Path) field {
 	f := field{path: p.Below(b.scope.Alias)}
 	if b.exact {
@@ -54,7 +54,7 @@ func (b *builder) isAlias(v rql.Selected) bool {
 	return ok && b.scope.Alias != "" && p.Text() == b.scope.Alias
 }
 
-// any reports whether the document has a value in f for which fn holds.
+// any reports whether fn holds for some value of f in the document.
 func (f field) any(r *row, fn func(jsondoc.Value) bool) bool {
 	if f.as == asID {
 		return fn(textValue(r.id))
@@ -67,12 +67,12 @@ func (f field) any(r *row, fn func(jsondoc.Value) bool) bool {
 	return found
 }
 
-// exists reports whether the document has f: null and an empty array are something.
+// exists reports whether the document has f. Null and an empty array count as present.
 func (f field) exists(r *row) bool {
 	return f.as == asID || r.doc.Root().Has(f.path)
 }
 
-// where returns the test that f has a value for which fn holds.
+// matching returns a predicate that holds if fn holds for some value of f.
 func (f field) where(fn func(jsondoc.Value) bool) test {
 	return func(r *row) bool { return f.any(r, fn) }
 }

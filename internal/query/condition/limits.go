@@ -1,10 +1,13 @@
 package condition
 
-// PatternBytesMax bounds the pattern of regex(…): 1,000 bytes. Matching takes time in proportion to the pattern times the text.
+// PatternBytesMax limits the length of a regex(…) pattern. Matching takes time proportional to the
+// length of the pattern times the length of the text.
 const PatternBytesMax = 1000
 
-// SimilarBytesMax bounds the text that fuzzy(…) looks for: 255 bytes. Comparing two texts takes time in proportion to the product of their lengths.
+// FuzzyBytesMax limits the length of the text in fuzzy(…). Comparing two strings takes time
+// proportional to the product of their lengths.
 const SimilarBytesMax = 255
 
-// NearBytesMax bounds the words that proximity(…) looks for: 1,000 bytes, some 150 words. Each is looked for in each text.
+// ProximityBytesMax limits the length of the text in proximity(…) to about 150 words. Each word is
+// searched for in each value.
 const NearBytesMax = 1000

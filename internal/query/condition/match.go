@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// match returns the test of startsWith, endsWith and regex: some text of the field fits.
+// match returns the predicate for startsWith, endsWith and regex. It holds if the text of some
+// value of the field matches.
 func (b *builder) match(c *rql.Match) test {
 	f := b.operand(c.Field)
 	value := b.value(c.Text)
@@ -39,7 +40,8 @@ func (b *builder) match(c *rql.Match) test {
 	})
 }
 
-// pattern returns the test that the pattern is found anywhere in a text.
+// pattern returns a function that reports whether the regular expression matches anywhere in a
+// string.
 func (b *builder) pattern(pattern string, as reading, at rql.Pos) func(string) bool {
 	if len(pattern) > PatternBytesMax {
 		b.wrong(at, "the pattern has more than "+strconv.Itoa(PatternBytesMax)+" bytes", "")

@@ -9,14 +9,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// number is the value of a number: whole if it is a whole number of 64 bits, else broken, and the other is zero. So equal numbers are
-// equal in Go as well.
+// number is a number in canonical form. If the value is an integer that fits in an int64, it is in
+// integer; otherwise it is in float. The other field is zero, so equal numbers are also equal under
+// ==.
 type number struct {
 	whole  int64
 	broken float64
 }
 
-// numberOf returns the number of v; ok is false for what is not a number.
+// numberOf returns v as a number. ok is false if v is not a number.
 func numberOf(v jsondoc.Value) (n number, ok bool) {
 	if i, ok := v.Int64(); ok {
 		return number{whole: i}, true
@@ -35,11 +36,12 @@ func (n number) compare(m number) int {
 	if c := cmp.Compare(n.double(), m.double()); c != 0 {
 		return c
 	}
-	// Two broken numbers that are equal; or 2^63 beside a whole number that was rounded up to it.
+	// Either both are equal floats, or one is 2^63 and the other is an integer that was rounded up
+	// to it.
 	return cmp.Compare(n.broken, m.broken)
 }
 
-// double returns the nearest double.
+// double returns the nearest float64.
 func (n number) double() float64 {
 	if n.broken != 0 {
 		return n.broken
@@ -47,7 +49,7 @@ func (n number) double() float64 {
 	return float64(n.whole)
 }
 
-// String returns the shortest text of the value, as JavaScript writes it: 7, 184.5, 1e+21, 1e-7.
+// String returns the shortest representation, as JavaScript writes it: 7, 184.5, 1e+21, 1e-7.
 func (n number) String() string {
 	if n.broken == 0 {
 		return strconv.FormatInt(n.whole, 10)

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// value returns what v stands for: a literal, or the value of a parameter.
+// value evaluates a literal or a parameter.
 func (b *builder) value(v rql.Value) jsondoc.Value {
 	switch v := v.(type) {
 	case *rql.NullLit:
@@ -47,8 +47,9 @@ func (b *builder) numberValue(n *rql.NumberLit) jsondoc.Value {
 	return parsed(strconv.AppendFloat(nil, f, 'g', -1, 64))
 }
 
-// Words returns the text that search and fuzzy look for when they are given v: a text, a number or truth value as it is written, or those of
-// an array with blanks between them. Null and objects have none.
+// Words returns the text that search and fuzzy look for when given v. A string, number or boolean
+// gives its text, and an array gives the texts of its items, separated by spaces. Null and objects
+// give no text.
 func Words(v jsondoc.Value) string {
 	var all []string
 	for _, item := range appendItems(nil, v) {
@@ -57,13 +58,14 @@ func Words(v jsondoc.Value) string {
 			all = append(all, item.Str())
 		case jsondoc.Number, jsondoc.Bool:
 			all = append(all, string(item.Raw()))
-		default: // no words
+		default: // null and objects have no text
 		}
 	}
 	return strings.Join(all, " ")
 }
 
-// number returns the number that v stands for, or refuses it. what names it: "the distance".
+// number evaluates v as a number from low to high, and records an error otherwise. what names the
+// argument in the message, for example "the distance".
 func (b *builder) number(v rql.Value, least, most float64, what string) float64 {
 	f, ok := b.value(v).Float64()
 	if b.err == nil && (!ok || f < least || f > most) {
@@ -74,7 +76,7 @@ func (b *builder) number(v rql.Value, least, most float64, what string) float64 
 
 func textValue(s string) jsondoc.Value { return parsed(jsondoc.AppendString(nil, s)) }
 
-// parsed returns the value that a text of our own making tells.
+// mustParse parses JSON text that this package generated.
 func parsed(text []byte) jsondoc.Value {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// search returns the test that the field has any of the words, or with "and" all of them.
+// search returns a predicate that holds if the field contains any of the words or, with the
+// operator "and", all of them.
 func (b *builder) search(c *rql.Search) test {
 	f := b.field(c.Field)
 	words := text.Default().Search(Words(b.value(c.Terms)))
@@ -24,17 +25,17 @@ func (b *builder) search(c *rql.Search) test {
 	return some(tests)
 }
 
-// place is a term and where it stands.
+// token is a term and its position in the text.
 type place struct {
 	position int
 	term     string
 }
 
-// termsOf returns the terms of a value's text in their order.
+// termsOf analyzes the text of v and returns its tokens in order.
 func termsOf(v jsondoc.Value) []place {
 	s, _ := textOf(v, exactly)
 	if v.Kind() == jsondoc.String {
-		s = v.Str() // an instant as it was written
+		s = v.Str() // use a date as written, not in canonical form
 	}
 	var all []place
 	for t := range text.Default().Terms([]byte(s)) {
@@ -43,7 +44,7 @@ func termsOf(v jsondoc.Value) []place {
 	return all
 }
 
-// hasWord reports whether the word is among the terms of a text.
+// hasWord reports whether terms contains w, which may be a phrase or have wildcards.
 func hasWord(terms []place, w text.Word) bool {
 	if len(w.Terms) > 1 {
 		return hasPhrase(terms, w.Terms)
@@ -62,7 +63,7 @@ func hasWord(terms []place, w text.Word) bool {
 	})
 }
 
-// hasPhrase reports whether the terms stand somewhere as far from each other as in the phrase.
+// hasPhrase reports whether terms contains the terms of the phrase at the same relative positions.
 func hasPhrase(terms []place, phrase []text.Term) bool {
 	all := map[place]bool{}
 	for _, t := range terms {
@@ -75,7 +76,8 @@ func hasPhrase(terms []place, phrase []text.Term) bool {
 	})
 }
 
-// proximity returns the test that one text of the field has all terms of the search near each other.
+// proximity returns a predicate that holds if one value of the field contains all search terms
+// within the given distance.
 func (b *builder) proximity(c *rql.Proximity) test {
 	f := b.field(c.Term.Field)
 	distance := b.number(c.Distance, 0, math.MaxInt32, "the distance")
@@ -96,10 +98,11 @@ func (b *builder) proximity(c *rql.Proximity) test {
 	})
 }
 
-// between returns how many other words stand at least between the first and the last where all that are wanted stand together.
+// minSlop finds the smallest window that contains all wanted terms, and returns the number of other
+// words in it. ok is false if a term is missing.
 func between(terms []place, wanted map[string]bool) (others int, ok bool) {
 	terms = slices.DeleteFunc(terms, func(t place) bool { return !wanted[t.term] })
-	inside := map[string]int{} // how often each is among the terms from start to t
+	inside := map[string]int{} // frequency of each term in the window from start to t
 	start := 0
 	for _, t := range terms {
 		inside[t.term]++
@@ -117,7 +120,8 @@ func between(terms []place, wanted map[string]bool) (others int, ok bool) {
 	return others, ok
 }
 
-// fuzzy returns the test that some text of the field is spelt like the one sought.
+// fuzzy returns a predicate that holds if the text of some value of the field is spelled similarly
+// to the argument.
 func (b *builder) fuzzy(c *rql.Fuzzy) test {
 	f := b.operand(c.Term.Left)
 	sought := []byte(inCase(Words(b.value(c.Term.Right)), f.as))

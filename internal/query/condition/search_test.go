@@ -6,17 +6,19 @@ func TestHolds_Search(t *testing.T) {
 	f := holds(t, `{"Notes":"The grey heron, seen at dawn by O'Neil","Tags":["red fox","Fox in Boots",7],"Box":{"a":"hidden words"},"At":"2024-03-08T10:00:00Z","None":null}`)
 	f(yes, "search(Notes, 'HERON') and search(Notes, 'owl heron') and search(Notes, 'owl heron', or)")
 	f(no, "search(Notes, 'owl heron', and) or search(Notes, 'owl')")
-	f(yes, "search(Notes, 'dawn the heron', and)") // the dropped word does not count
+	f(yes, "search(Notes, 'dawn the heron', and)") // the stop word is ignored
 	f(no, "search(Notes, 'the') or search(Notes, '') or search(Notes, 'the', and) or search(None, '*')")
 	f(yes, "search(Notes, 'her*') and search(Notes, '*awn') and search(Notes, '*ero*') and search(Notes, '*')")
 	f(no, "search(Notes, '*her') or search(Notes, 'ero*')")
 	f(yes, "search(Notes, $p)", `{"p":"\"grey heron\""}`)
-	f(yes, "search(Notes, $p)", `{"p":"\"seen by dawn\""}`) // by and at are both dropped and leave a place
+	// "by" and "at" are both stop words, and each leaves a position gap
+	f(yes, "search(Notes, $p)", `{"p":"\"seen by dawn\""}`)
 	f(no, "search(Notes, $p)", `{"p":"\"heron grey\""}`)
 	f(no, "search(Notes, $p)", `{"p":"\"seen dawn\""}`)
-	f(yes, "search(Tags, 'boots red', and) and search(Tags, '7')") // each wherever in the field
+	// the words may be in different values of the field
+	f(yes, "search(Tags, 'boots red', and) and search(Tags, '7')")
 	f(no, "search(Tags, $p)", `{"p":"\"red fox boots\""}`)
-	f(no, "search(Tags, $p)", `{"p":"\"fox fox\""}`) // in one text
+	f(no, "search(Tags, $p)", `{"p":"\"fox fox\""}`) // a phrase must be within one value
 	f(yes, "search(Box, 'hidden') and search(At, '2024-03-08T10')")
 }
 

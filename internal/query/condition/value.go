@@ -7,19 +7,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// reading says which text of a value counts.
+// compareMode determines how a value is converted to text for comparison.
 type reading uint8
 
 const (
-	ignoreCase reading = iota // in lower case
-	exactly                   // as it stands; inside exact(…)
-	asID                      // in lower case, and nothing but texts has one
+	ignoreCase reading = iota // lowercased
+	exactly                   // unchanged; used inside exact(…)
+	asID                      // lowercased, and only strings have a text
 )
 
-// Text returns the text of v that conditions and orderings compare; ok is false if it has none.
+// Text returns the text by which conditions and orderings compare v. ok is false if v has none.
 func Text(v jsondoc.Value) (text string, ok bool) { return textOf(v, ignoreCase) }
 
-// textOf returns the text of v; ok is false if it has none.
+// textOf returns the text of v in the given mode. ok is false if v has none.
 func textOf(v jsondoc.Value, as reading) (text string, ok bool) {
 	if as == asID {
 		return strings.ToLower(v.Str()), v.Kind() == jsondoc.String
@@ -42,7 +42,7 @@ func textOf(v jsondoc.Value, as reading) (text string, ok bool) {
 	return inCase(text, as), true
 }
 
-// inCase returns s as it is compared.
+// foldCase lowercases s unless mode is matchCase.
 func inCase(s string, as reading) string {
 	if as == exactly {
 		return s
@@ -50,7 +50,7 @@ func inCase(s string, as reading) string {
 	return strings.ToLower(s)
 }
 
-// wanted is what = and in look for.
+// valueSet holds the values that = and in compare a field with.
 type wanted struct {
 	as      reading
 	null    bool
@@ -58,7 +58,8 @@ type wanted struct {
 	texts   map[string]bool
 }
 
-// add puts v, a value of the query, among what is looked for. An array adds nothing: no value of a field is one.
+// add adds v, a value from the query, to the set. An array adds nothing, because no value of a
+// field is an array.
 func (w *wanted) add(v jsondoc.Value) {
 	if v.IsNull() {
 		w.null = true
@@ -79,8 +80,8 @@ func (w *wanted) add(v jsondoc.Value) {
 	}
 }
 
-// has reports whether v, a value of a document, is equal to one that is looked for. A number of the query is compared with numbers
-// only, a text with the texts of everything.
+// has reports whether v, a value from a document, equals a value in the set. A number in the query
+// matches only numbers, whereas a string matches the text of any value.
 func (w *wanted) has(v jsondoc.Value) bool {
 	if v.IsNull() {
 		return w.null
@@ -95,29 +96,31 @@ func (w *wanted) has(v jsondoc.Value) bool {
 	return ok && w.texts[text]
 }
 
-// span is a range of numbers or of texts. A side without a bound is open; with none, everything is inside.
+// valueRange is a range of numbers or of strings. A nil bound leaves that side unbounded.
 type span struct {
 	as        reading
 	low, high *bound
 }
 
 type bound struct {
-	value    jsondoc.Value // a number, a text, true or false
+	value    jsondoc.Value // a number, a string or a boolean
 	included bool
 }
 
-// has reports whether v, a value of a document, lies in the range.
+// has reports whether v, a value from a document, is in the range.
 func (s *span) has(v jsondoc.Value) bool {
 	return (s.low == nil || s.low.below(v, s.as, 1)) && (s.high == nil || s.high.below(v, s.as, -1))
 }
 
-// below reports whether the bound is below v, or with sign -1 above it.
+// admits reports whether v is on the inner side of the bound. sign is 1 for a lower bound and -1
+// for an upper bound.
 func (b *bound) below(v jsondoc.Value, as reading, sign int) bool {
 	c, ok := compare(v, b.value, as)
 	return ok && (c == sign || c == 0 && b.included)
 }
 
-// compare compares v with w, a value of the query, as the kind of w wants it; ok is false if v has nothing to compare.
+// compare compares v with w, a value from the query: as numbers if w is a number, and as text
+// otherwise. ok is false if they are not comparable.
 func compare(v, w jsondoc.Value, as reading) (c int, ok bool) {
 	if want, isNumber := numberOf(w); isNumber {
 		have, ok := numberOf(v)

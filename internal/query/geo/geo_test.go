@@ -54,14 +54,14 @@ func TestSpace_Relations(t *testing.T) {
 		}
 	}
 	f("POINT (1 1)", house, true, true)
-	f("POINT (0 5)", house, true, true)   // on the border
-	f("POINT (4 5)", house, true, true)   // on that of the hole
+	f("POINT (0 5)", house, true, true)   // on the boundary
+	f("POINT (4 5)", house, true, true)   // on the boundary of the hole
 	f("POINT (5 5)", house, false, false) // in the hole
 	f("point(11 1)", house, false, false)
 	f("MULTIPOINT (1 1, (2 2))", house, true, true)
 	f("MULTIPOINT (1 1, 20 2)", house, false, true)
 	f("LINESTRING (1 1, 9 1)", house, true, true)
-	f("LINESTRING (1 5, 9 5)", house, false, true) // over the hole
+	f("LINESTRING (1 5, 9 5)", house, false, true) // across the hole
 	f("LINESTRING (-1 -1, 11 -1)", house, false, false)
 	f("POLYGON ((1 1, 3 1, 3 3, 1 3, 1 1))", house, true, true)
 	f("POLYGON ((4.5 4.5, 5 4.5, 5 5, 4.5 4.5))", house, false, false)
@@ -69,7 +69,7 @@ func TestSpace_Relations(t *testing.T) {
 	f("ENVELOPE (-5, 15, 15, -5)", house, false, true)
 	f(house, "ENVELOPE (-5, 15, 15, -5)", true, true)
 	f("GEOMETRYCOLLECTION (POINT Z (1 1 7), LINESTRING (1 1, 2 2))", house, true, true)
-	// A degree is 111.2 km.
+	// One degree is 111.2 km.
 	f("POINT (1 0)", "CIRCLE (0 0 d=112)", true, true)
 	f("POINT (1 0)", "CIRCLE (0 0 d=111)", false, false)
 	f("CIRCLE (0 0 d=50)", "CIRCLE (0.5 0 d=106)", true, true)
@@ -81,7 +81,7 @@ func TestSpace_Relations(t *testing.T) {
 	f("ENVELOPE (1, 2, 2, 1)", "CIRCLE (1.5 1.5 d=100)", true, true)
 }
 
-// What is written wider than half the Earth goes the other way round.
+// A segment that spans more than 180 degrees crosses the antimeridian.
 func TestShape_OnGlobe(t *testing.T) {
 	f := func(a, b string, within, intersects bool) {
 		t.Helper()
@@ -106,7 +106,7 @@ func TestShape_OnGlobe(t *testing.T) {
 	f("LINESTRING (-170 -18, 170 -18)", fiji, false, true)
 	f("POLYGON ((178 -19, -178 -19, -178 -17, 178 -17, 178 -19))", fiji, true, true)
 	f("ENVELOPE (176, -176, -17, -19)", fiji, true, true)
-	f("POINT (0 0)", "ENVELOPE (-170, 170, 10, -10)", true, true) // boxes are as wide as they say
+	f("POINT (0 0)", "ENVELOPE (-170, 170, 10, -10)", true, true) // an envelope is never wrapped
 	f("POINT (175 0)", "ENVELOPE (-170, 170, 10, -10)", false, false)
 	f("POINT (0 0)", "POLYGON ((-180 -90, 180 -90, 180 90, -180 90, -180 -90))", true, true)
 	if got := parse(t, fiji).OnGlobe().Center(); got != (geo.Point{X: 180, Y: -15}) {
@@ -130,7 +130,7 @@ func TestSpace_Distance(t *testing.T) {
 	}
 }
 
-// Whatever lies in a shape lies in the cells that cover it, and in those around it.
+// Every point of a shape is in the cells from Cover and in the cells from CellsAround.
 func TestGrid_CoversTheShape(t *testing.T) {
 	longitude, latitude := rapid.Float64Range(-180, 180), rapid.Float64Range(-90, 90)
 	rapid.Check(t, func(t *rapid.T) {

@@ -6,30 +6,33 @@ import (
 	"slices"
 )
 
-// gridBits is how often a grid divides each side by two: cells are some 2 cm wide on the Earth.
+// gridBits is the number of times that a grid halves each side. On the Earth, the smallest cells
+// are about 2 cm wide.
 const gridBits = 31
 
-// Grid divides a box into cells, each of which has four smaller ones. What lies outside counts as if it stood at the border.
+// Grid is a quadtree over a box: each cell is divided into four smaller cells. A point outside the
+// box is clamped to its border.
 type Grid struct{ Box Box }
 
-// Earth is the grid of all longitudes and latitudes.
+// Earth returns the grid of all longitudes and latitudes.
 func Earth() Grid { return Grid{Box{-180, -90, 180, 90}} }
 
-// Cell is a cell of any size.
+// Cell is a grid cell at any level.
 type Cell struct {
-	First uint64 // the number of the first of the smallest cells in it
-	Level int    // 0 is the whole grid, 31 one of the smallest cells
+	First uint64 // number of the first leaf cell that it contains
+	Level int    // 0 is the whole grid, and 31 is a leaf cell
 }
 
-// Last returns the number of the last of the smallest cells in c.
+// Last returns the number of the last leaf cell in c.
 func (c Cell) Last() uint64 { return c.First | (1<<(2*(gridBits-c.Level)) - 1) }
 
-// Parent returns the cell at that level in which c lies.
+// Parent returns the cell at the given level that contains c.
 func (c Cell) Parent(level int) Cell {
 	return Cell{c.First &^ (1<<(2*(gridBits-level)) - 1), level}
 }
 
-// At returns the number of the smallest cell that a point lies in: the bits of both sides by turns (Morton, 1966).
+// At returns the number of the leaf cell that contains p. The number is a Morton code, which
+// interleaves the bits of both coordinates (Morton, 1966).
 func (g Grid) At(p Point) uint64 {
 	return spread(index(p.X, g.Box.MinX, g.Box.MaxX))<<1 | spread(index(p.Y, g.Box.MinY, g.Box.MaxY))
 }
@@ -40,7 +43,7 @@ func index(v, low, high float64) uint64 {
 	return uint64(min(cells-1, max(0, i)))
 }
 
-// spread puts a zero before each bit.
+// spreadBits inserts a zero bit before each bit of v.
 func spread(v uint64) uint64 {
 	for _, step := range [...]struct {
 		by   uint
@@ -51,7 +54,7 @@ func spread(v uint64) uint64 {
 	return v
 }
 
-// Around returns the cells that together hold a box: four at most, none much larger than the box.
+// CellsAround returns at most four cells that together cover b, none much larger than b.
 func (g Grid) Around(b Box) []Cell {
 	low, high := Point{b.MinX, b.MinY}, Point{b.MaxX, b.MaxY}
 	wide := max(index(high.X, g.Box.MinX, g.Box.MaxX)-index(low.X, g.Box.MinX, g.Box.MaxX), index(high.Y, g.Box.MinY, g.Box.MaxY)-index(low.Y, g.Box.MinY, g.Box.MaxY))
@@ -68,13 +71,15 @@ func (g Grid) Around(b Box) []Cell {
 	return cells
 }
 
-// coverMax is how many cells are taken for a shape: more hold less beside it, and cost a search each.
+// coverMax is the number of cells at which Cover stops subdividing. More cells cover less area
+// outside the shape, but each costs a range scan.
 const coverMax = 24
 
-// Cover returns cells that together hold all boxes, in the order of their numbers, none in another. They hold what is nearly the same as a place at the
-// border, too: for relations it is.
+// Cover returns disjoint cells that together cover all boxes, sorted by number. The boxes are
+// expanded by epsilon, because the spatial relations treat points that close to a border as being
+// on it.
 func (g Grid) Cover(boxes []Box) []Cell {
-	var areas [][4]uint64 // first and last index of both sides
+	var areas [][4]uint64 // first and last cell index on each axis
 	for _, b := range boxes {
 		areas = append(areas, [4]uint64{
 			index(b.MinX-nearlyTheSame, g.Box.MinX, g.Box.MaxX), index(b.MaxX+nearlyTheSame, g.Box.MinX, g.Box.MaxX),
@@ -83,12 +88,12 @@ func (g Grid) Cover(boxes []Box) []Cell {
 	}
 	type square struct {
 		Cell
-		x, y uint64 // of its first cell
+		x, y uint64 // indexes of its first leaf cell
 	}
 	var done, open []square
 	open = append(open, square{})
 	for len(open) > 0 && len(open)+len(done) < coverMax {
-		s := open[0] // the largest
+		s := open[0] // breadth first, so this is the largest
 		open = open[1:]
 		half := uint64(1) << (gridBits - s.Level - 1)
 		for i := range uint64(4) {

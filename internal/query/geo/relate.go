@@ -5,21 +5,22 @@ import (
 	"slices"
 )
 
-// Within reports whether all of a lies in b, borders included. Each part of a must lie in one part of b.
+// Within reports whether a is entirely within b, including its boundary. Each part of a must be
+// within a single part of b.
 func (s Space) Within(a, b *Shape) bool {
 	return !slices.ContainsFunc(a.parts, func(p part) bool {
 		return !slices.ContainsFunc(b.parts, func(q part) bool { return s.isInside(&p, &q) })
 	})
 }
 
-// Intersects reports whether a and b have any place in common.
+// Intersects reports whether a and b have a point in common.
 func (s Space) Intersects(a, b *Shape) bool {
 	return slices.ContainsFunc(a.parts, func(p part) bool {
 		return slices.ContainsFunc(b.parts, func(q part) bool { return s.meet(&p, &q) })
 	})
 }
 
-// Has reports whether a point lies in shape, borders included.
+// ContainsPoint reports whether shape contains the point, including its boundary.
 func (s Space) Has(shape *Shape, at Point) bool {
 	for i := range shape.parts {
 		p := &shape.parts[i]
@@ -44,7 +45,7 @@ func (s Space) isInside(p, q *part) bool {
 	if slices.ContainsFunc(p.points, func(at Point) bool { return !q.has(at) }) {
 		return false
 	}
-	// All corners are inside: what lies between them leaves q only through its border.
+	// All vertices of p are in q, so an edge of p can leave q only by crossing its boundary.
 	for a, b := range p.segments() {
 		if !q.has(Point{(a.X + b.X) / 2, (a.Y + b.Y) / 2}) {
 			return false
@@ -55,7 +56,7 @@ func (s Space) isInside(p, q *part) bool {
 			}
 		}
 	}
-	// A hole that lies in p is not part of q.
+	// If p covers a hole of q, p is not within q.
 	return !slices.ContainsFunc(q.holes, func(hole []Point) bool { return p.area && p.has(hole[0]) && !isOnWay(hole[0], p.points) })
 }
 
@@ -82,7 +83,7 @@ func (s Space) meet(p, q *part) bool {
 	return false
 }
 
-// has says whether a point lies on the way of p, or in its area.
+// contains reports whether the point is on the path of p or inside its area.
 func (p *part) has(at Point) bool {
 	if len(p.points) == 1 {
 		return near(at, p.points[0])
@@ -100,7 +101,7 @@ func near(a, b Point) bool {
 	return math.Abs(a.X-b.X) <= nearlyTheSame && math.Abs(a.Y-b.Y) <= nearlyTheSame
 }
 
-// segments yields the pieces of the way.
+// segments yields the segments of the outer path.
 func (p *part) segments() func(func(a, b Point) bool) {
 	return func(yield func(a, b Point) bool) {
 		for i := 1; i < len(p.points); i++ {
@@ -111,7 +112,7 @@ func (p *part) segments() func(func(a, b Point) bool) {
 	}
 }
 
-// allSegments yields those of the holes as well.
+// allSegments yields the segments of the outer path and of the holes.
 func (p *part) allSegments() func(func(a, b Point) bool) {
 	return func(yield func(a, b Point) bool) {
 		for _, way := range append([][]Point{p.points}, p.holes...) {
@@ -124,7 +125,8 @@ func (p *part) allSegments() func(func(a, b Point) bool) {
 	}
 }
 
-// isSurrounded counts how often a line from the point to the right crosses the way.
+// isInRing reports whether the point is inside the ring, by counting how often a ray to the right
+// crosses it.
 func isSurrounded(at Point, way []Point) bool {
 	inside := false
 	for i := 1; i < len(way); i++ {
@@ -151,21 +153,22 @@ func isOn(at, a, b Point) bool {
 		at.Y >= min(a.Y, b.Y)-nearlyTheSame && at.Y <= max(a.Y, b.Y)+nearlyTheSame
 }
 
-// side tells by its sign on which side of the line from a to b a point lies.
+// orientation returns a value whose sign indicates on which side of the line from a to b the point
+// is.
 func side(a, b, at Point) float64 { return (b.X-a.X)*(at.Y-a.Y) - (b.Y-a.Y)*(at.X-a.X) }
 
-// cross says whether two pieces pass through each other; touching is not enough.
+// segmentsCross reports whether the segments ab and cd properly cross. Touching does not count.
 func cross(a, b, c, d Point) bool {
 	return side(a, b, c)*side(a, b, d) < 0 && side(c, d, a)*side(c, d, b) < 0 &&
 		!isOn(a, c, d) && !isOn(b, c, d) && !isOn(c, a, b) && !isOn(d, a, b)
 }
 
-// touch says whether two pieces have a point in common.
+// segmentsIntersect reports whether the segments ab and cd have a point in common.
 func touch(a, b, c, d Point) bool {
 	return cross(a, b, c, d) || isOn(a, c, d) || isOn(b, c, d) || isOn(c, a, b) || isOn(d, a, b)
 }
 
-// toWays returns how far a point is from the nearest border of q.
+// distanceToBoundary returns the distance from a point to the nearest edge of q.
 func (s Space) toWays(at Point, q *part) float64 {
 	if len(q.points) == 1 {
 		return s.Distance(at, q.points[0])
@@ -177,10 +180,11 @@ func (s Space) toWays(at Point, q *part) float64 {
 	return least
 }
 
-// toSegment returns how far a point is from a piece of a way. On the Earth the nearest place is found on a map around the point, which is right near it, and
-// the distance to that place is exact.
+// distanceToSegment returns the distance from a point to the segment ab. On the Earth, the nearest
+// point of the segment is found in a planar projection around the given point, which is accurate
+// nearby. The distance to that nearest point is then computed exactly.
 func (s Space) toSegment(at, a, b Point) float64 {
-	squeeze := 1.0 // a degree of longitude is shorter than one of latitude
+	squeeze := 1.0 // a degree of longitude is shorter than a degree of latitude
 	if !s.Plane {
 		squeeze = math.Cos(at.Y * degree)
 	}

@@ -5,11 +5,12 @@ import (
 	"slices"
 )
 
-// OnGlobe returns s as it lies on the Earth: a piece of a way that is wider than 180 degrees of longitude goes the shorter way, over the line of 180 degrees,
-// and what lies over that line becomes parts on both sides of it. Ways around a pole stay as they are.
+// OnGlobe returns s as it is interpreted on the Earth. A segment that spans more than 180 degrees
+// of longitude takes the shorter way, across the antimeridian, and a part that crosses the
+// antimeridian is split into parts on both sides. Rings around a pole are left unchanged.
 func (s *Shape) OnGlobe() *Shape {
 	if !slices.ContainsFunc(s.parts, func(p part) bool { _, over := unrolled(p.points); return over }) {
-		return s // nearly always
+		return s // the common case
 	}
 	out := &Shape{over: true}
 	for _, p := range s.parts {
@@ -26,13 +27,14 @@ func (s *Shape) OnGlobe() *Shape {
 	return out
 }
 
-// unrolled returns a way with longitudes that go on behind 180 degrees; over is false for one that never comes there.
+// unwrapLongitudes returns path with longitudes that continue beyond ±180 degrees instead of
+// wrapping around. crosses is false if the path does not cross the antimeridian.
 func unrolled(way []Point) (_ []Point, over bool) {
 	turns := 0.0
 	var out []Point
 	for i := 1; i < len(way); i++ {
 		wide := way[i].X - way[i-1].X
-		if math.Abs(wide) > 180 && math.Abs(wide) < 360 { // 360 is all around, as in a box of the whole Earth
+		if math.Abs(wide) > 180 && math.Abs(wide) < 360 { // 360 spans the globe, as in a box around the whole Earth
 			if out == nil {
 				out = slices.Clone(way)
 			}
@@ -48,7 +50,7 @@ func unrolled(way []Point) (_ []Point, over bool) {
 	return out, true
 }
 
-// turned returns a way moved around the Earth.
+// shiftLongitudes returns a copy of path with by degrees added to each longitude.
 func turned(way []Point, by float64) []Point {
 	out := slices.Clone(way)
 	for i := range out {
@@ -57,7 +59,7 @@ func turned(way []Point, by float64) []Point {
 	return out
 }
 
-// areasOf cuts an area that lies over the line.
+// splitPolygon splits a polygon that crosses the antimeridian.
 func areasOf(way []Point, holes [][]Point) (parts []part) {
 	var cutHoles [][]Point
 	for _, by := range [...]float64{-360, 0, 360} {
@@ -76,7 +78,8 @@ func areasOf(way []Point, holes [][]Point) (parts []part) {
 	return parts
 }
 
-// clipped returns what of a ring lies between -180 and 180 degrees; nil for nothing (Sutherland and Hodgman, "Reentrant Polygon Clipping", 1974).
+// clipRing returns the part of a ring between -180 and 180 degrees, or nil if there is none
+// (Sutherland and Hodgman, "Reentrant Polygon Clipping", 1974).
 func clipped(ring []Point) []Point {
 	for _, side := range [...]float64{-1, 1} {
 		inside := func(p Point) bool { return p.X*side <= 180 }
@@ -102,7 +105,7 @@ func atLongitude(a, b Point, x float64) Point {
 	return Point{x, a.Y + (b.Y-a.Y)*(x-a.X)/(b.X-a.X)}
 }
 
-// linesOf cuts a line that lies over the line of 180 degrees, perhaps several times.
+// splitLine splits a line that crosses the antimeridian one or more times.
 func linesOf(way []Point) (parts []part) {
 	turn := func(x float64) float64 { return math.Floor((x+180)/360) * 360 }
 	for i := 1; i < len(way); i++ {
@@ -119,7 +122,7 @@ func linesOf(way []Point) (parts []part) {
 	return parts
 }
 
-// Boxed returns the boxes around a shape, as a shape.
+// BoundingShape returns the bounding boxes of shape as a shape.
 func (s Space) Boxed(shape *Shape) *Shape {
 	out := &Shape{over: shape.over}
 	for _, b := range s.Boxes(shape) {

@@ -5,37 +5,38 @@ import (
 	"slices"
 )
 
-// Point is a place. On the Earth X is the longitude and Y the latitude, in degrees.
+// Point is a location. On the Earth, X is the longitude and Y is the latitude, in degrees.
 type Point struct{ X, Y float64 }
 
-// Box is what lies between two longitudes and two latitudes, borders included.
+// Box is the region between two longitudes and two latitudes, including its boundary.
 type Box struct{ MinX, MinY, MaxX, MaxY float64 }
 
-// Shape is one or several points, lines, areas and circles.
+// Shape is a set of one or more points, lines, polygons and circles.
 type Shape struct {
 	parts []part
-	over  bool // some parts go on behind the line of 180 degrees
+	over  bool // some parts continue across the antimeridian
 }
 
-// part is one of them: a circle, or what lies on a way from point to point.
+// part is one element of a Shape: a circle, or a path through points.
 type part struct {
 	points []Point
-	area   bool      // the way comes back to its beginning, and what it surrounds belongs to the part
-	holes  [][]Point // do not
+	area   bool      // the path is a closed ring, and its interior belongs to the part
+	holes  [][]Point // rings whose interior does not belong to the part
 
-	circle bool // around the only point
+	circle bool // a circle around the only point
 	radius float64
 }
 
-// Dot returns a point as a shape.
+// PointShape returns a shape that consists of one point.
 func Dot(p Point) *Shape { return &Shape{parts: []part{{points: []Point{p}}}} }
 
-// Circle returns what lies at most radius from center: kilometres on the Earth, else units of the plane.
+// Circle returns the set of points within radius of center. The radius is in kilometers on the
+// Earth, and in the plane's units otherwise.
 func Circle(center Point, radius float64) *Shape {
 	return &Shape{parts: []part{{points: []Point{center}, circle: true, radius: radius}}}
 }
 
-// Point returns the point that s is, if it is one.
+// Point returns the point of s, if s is a single point.
 func (s *Shape) Point() (p Point, ok bool) {
 	if len(s.parts) != 1 || len(s.parts[0].points) != 1 || s.parts[0].circle {
 		return p, false
@@ -43,7 +44,8 @@ func (s *Shape) Point() (p Point, ok bool) {
 	return s.parts[0].points[0], true
 }
 
-// InUnits returns s with the radius of each circle multiplied by km: the kilometres of a unit.
+// InUnits returns s with the radius of each circle multiplied by km, the number of kilometers per
+// unit.
 func (s *Shape) InUnits(km float64) *Shape {
 	parts := slices.Clone(s.parts)
 	for i := range parts {
@@ -52,7 +54,7 @@ func (s *Shape) InUnits(km float64) *Shape {
 	return &Shape{parts, s.over}
 }
 
-// Center returns the middle of the box around s.
+// Center returns the center of the bounding box of s.
 func (s *Shape) Center() Point {
 	first := s.parts[0].points[0]
 	box := Box{first.X, first.Y, first.X, first.Y}
@@ -80,33 +82,36 @@ func (b Box) with(points []Point) Box {
 	return b
 }
 
-// Space says where shapes lie.
+// Space is the surface on which shapes are interpreted.
 type Space struct {
-	Plane bool // instead of the Earth
+	Plane bool // a Cartesian plane instead of the Earth
 }
 
-// The Earth, as a globe.
+// Constants for the Earth, which is modeled as a sphere.
 const (
-	earthRadius   = 6371.0087714 // mean, in kilometres
+	earthRadius   = 6371.0087714 // mean radius in kilometers
 	degree        = math.Pi / 180
 	degreeKM      = earthRadius * degree
-	MileKM        = 1.609344 // kilometres in a mile
-	boxSlack      = 1e-9     // of a degree, for what rounding takes
+	MileKM        = 1.609344 // kilometers per mile
+	boxSlack      = 1e-9     // in degrees; absorbs rounding errors
 	nearlyTheSame = 1e-12
 )
 
-// Distance returns how far two points are from each other: in kilometres on the Earth, else in units of the plane.
+// Distance returns the distance between two points: in kilometers on the Earth, and in the plane's
+// units otherwise.
 func (s Space) Distance(a, b Point) float64 {
 	if s.Plane {
 		return math.Hypot(a.X-b.X, a.Y-b.Y)
 	}
-	// The haversine formula, which is exact for small distances (Sinnott, "Virtues of the Haversine", 1984).
+	// The haversine formula stays accurate for small distances (Sinnott, "Virtues of the
+	// Haversine", 1984).
 	dy, dx := math.Sin((b.Y-a.Y)*degree/2), math.Sin((b.X-a.X)*degree/2)
 	h := dy*dy + math.Cos(a.Y*degree)*math.Cos(b.Y*degree)*dx*dx
 	return 2 * earthRadius * math.Asin(math.Min(1, math.Sqrt(h)))
 }
 
-// Boxes returns boxes that hold all of a shape: one for each part, and two for a circle over the line of 180 degrees.
+// Boxes returns bounding boxes that together cover shape: one for each part, or two for a circle
+// that crosses the antimeridian.
 func (s Space) Boxes(shape *Shape) []Box {
 	var boxes []Box
 	for i := range shape.parts {
@@ -121,17 +126,17 @@ func (s Space) Boxes(shape *Shape) []Box {
 	return boxes
 }
 
-// around returns boxes that hold a circle.
+// circleBoxes returns the bounding boxes of a circle.
 func (s Space) around(center Point, radius float64) []Box {
 	if s.Plane {
 		return []Box{{center.X - radius, center.Y - radius, center.X + radius, center.Y + radius}}
 	}
 	high := radius/degreeKM + boxSlack
 	box := Box{-180, max(-90, center.Y-high), 180, min(90, center.Y+high)}
-	if box.MinY == -90 || box.MaxY == 90 { // a pole is inside, and with it every longitude
+	if box.MinY == -90 || box.MaxY == 90 { // the circle contains a pole, and therefore every longitude
 		return []Box{box}
 	}
-	// The widest place of a circle is nearer to the pole than its center.
+	// A circle spans the most longitude at a latitude closer to the pole than its center.
 	wide := math.Asin(math.Min(1, math.Sin(high*degree)/math.Cos(center.Y*degree)))/degree + boxSlack
 	box.MinX, box.MaxX = center.X-wide, center.X+wide
 	switch {

@@ -8,9 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Parse reads a shape in WKT (OGC 06-103r4, section 7): POINT (30 10), LINESTRING, POLYGON, their MULTI forms, GEOMETRYCOLLECTION; and ENVELOPE (minX, maxX,
-// maxY, minY) and CIRCLE (x y d=radius), as many programs write them. The longitude comes first. Letters' case does not matter; more than two coordinates
-// are read, and the rest left out. The error is of kind fault.Invalid.
+// Parse reads a shape in WKT (OGC 06-103r4, section 7): POINT (30 10), LINESTRING, POLYGON, their
+// MULTI forms, GEOMETRYCOLLECTION; and ENVELOPE (minX, maxX, maxY, minY) and CIRCLE (x y d=radius),
+// as many programs write them. The longitude comes first. Letters' case does not matter; more than
+// two coordinates are read, and the rest left out. The error is of kind fault.Invalid.
 func Parse(text string) (*Shape, error) {
 	p := parser{text: text}
 	var s Shape
@@ -27,13 +28,13 @@ func Parse(text string) (*Shape, error) {
 	return &s, nil
 }
 
-// depthMax is how deep collections may lie in each other.
+// depthMax limits the nesting of geometry collections.
 const depthMax = 16
 
 type parser struct {
 	text string
 	at   int
-	err  error // the first one; everything after it does nothing
+	err  error // the first error; once it is set, the parser does nothing
 }
 
 func (p *parser) fail(msg string) {
@@ -48,7 +49,7 @@ func (p *parser) space() {
 	}
 }
 
-// is passes over c, if it comes next.
+// accept consumes c if it comes next, and reports whether it did.
 func (p *parser) is(c byte) bool {
 	if p.space(); p.err != nil || p.at == len(p.text) || p.text[p.at] != c {
 		return false
@@ -63,7 +64,7 @@ func (p *parser) want(c byte) {
 	}
 }
 
-// list reads items in parentheses.
+// list parses comma-separated items in parentheses.
 func (p *parser) list(item func()) {
 	p.want('(')
 	for p.err == nil {
@@ -143,7 +144,7 @@ func (p *parser) number() float64 {
 	return n
 }
 
-// point reads two coordinates, and passes over others.
+// point parses two coordinates and skips any further ones.
 func (p *parser) point() Point {
 	at := Point{p.number(), p.number()}
 	for p.space(); p.err == nil && p.at < len(p.text) && strings.IndexByte("+-.0123456789", p.text[p.at]) >= 0; p.space() {
@@ -186,7 +187,7 @@ func (p *parser) envelope() part {
 	p.want(')')
 	minX, maxX, maxY, minY := n[0], n[1], n[2], n[3]
 	box := Box{minX, minY, maxX, maxY}.part()
-	if minX < maxX { // however wide: points between see to it that it does not go the other way round
+	if minX < maxX { // midpoints keep a wide box from being taken to cross the antimeridian
 		middle := (minX + maxX) / 2
 		box.points = slices.Insert(box.points, 3, Point{middle, maxY})
 		box.points = slices.Insert(box.points, 1, Point{middle, minY})

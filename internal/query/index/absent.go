@@ -9,10 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
-// Presence knows which fields the documents have: those that none has are kept out of auto-indexes. See docs/adr/0092-absent-fields.md.
+// Presence returns the tracker of which fields the documents have. Fields that no document has are
+// kept out of auto-indexes; see docs/adr/0092-absent-fields.md.
 func (s *Set) Presence() *schema.Presence { return s.presence }
 
-// EachPath calls fn with the paths in documents that the need looks at, some more than once. Those in the metadata are left out: the server adds to it.
+// EachPath calls fn with each document path in the requirements, possibly more than once. It skips
+// metadata paths, because the server adds metadata that stored documents do not have.
 func (n *Need) EachPath(fn func(path string)) {
 	each := func(path string) {
 		if path != "" && !strings.HasPrefix(path, "@") {
@@ -28,7 +30,7 @@ func (n *Need) EachPath(fn func(path string)) {
 	}
 }
 
-// Without returns the need without the fields that look at any of the paths.
+// Without returns the requirements without the fields that use any of the paths.
 func (n Need) Without(paths []string) Need {
 	n.Fields = slices.DeleteFunc(slices.Clone(n.Fields), func(f NeedField) bool {
 		return slices.Contains(paths, f.Path) || slices.Contains(paths, f.Longitude)
@@ -36,15 +38,16 @@ func (n Need) Without(paths []string) Need {
 	return n
 }
 
-// Watch notices which of some paths the documents have that auto-indexes take in. An index that lacks a field answers for it as long as none of them has it.
+// FieldWatch detects whether auto-indexes process a document that has one of a set of paths. An
+// index that lacks a field can serve a query on that field as long as no indexed document has it.
 type Watch struct {
 	set        *Set
-	collection string // in lower case; empty for all documents
+	collection string // lowercase; empty for all documents
 	paths      []string
-	met        []atomic.Bool // for each path
+	met        []atomic.Bool // parallel to paths
 }
 
-// Watch begins to watch the paths of a need. The caller must call Close.
+// WatchFields starts watching the paths in n. The caller must call Close.
 func (s *Set) Watch(n Need) *Watch {
 	w := &Watch{set: s, collection: key(n.Collection)}
 	n.EachPath(func(path string) {
@@ -57,20 +60,22 @@ func (s *Set) Watch(n Need) *Watch {
 	return w
 }
 
-// Paths returns what is watched, each once.
+// Paths returns the watched paths, without duplicates.
 func (w *Watch) Paths() []string { return w.paths }
 
-// Met reports whether a document with path has been taken in since the watch began. Ask after the index is read: it is told before it commits.
+// Seen reports whether a document with path has been indexed since the watch started. Call it after
+// opening the index snapshot: a batch updates the watch before it commits.
 func (w *Watch) Met(path string) bool { return w.met[slices.Index(w.paths, path)].Load() }
 
-// Close ends the watch.
+// Close stops the watch.
 func (w *Watch) Close() {
 	w.set.changeWatches(func(all []*Watch) []*Watch {
 		return slices.DeleteFunc(all, func(other *Watch) bool { return other == w })
 	})
 }
 
-// changeWatches replaces the list, which indexes read without a lock.
+// updateWatches replaces the list of watches with a modified copy, because indexing loops read it
+// without a lock.
 func (s *Set) changeWatches(change func([]*Watch) []*Watch) {
 	s.watching.Lock()
 	defer s.watching.Unlock()
@@ -81,7 +86,7 @@ func (s *Set) changeWatches(change func([]*Watch) []*Watch) {
 	s.watches.Store(new(change(all)))
 }
 
-// showWatches tells the watches of a document that x takes in.
+// notifyWatches checks a document that x is indexing against the watches.
 func (x *Index) showWatches(root jsondoc.Value) {
 	all := x.set.watches.Load()
 	if all == nil || len(*all) == 0 || x.spec.Load().automatic == nil {

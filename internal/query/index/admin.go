@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// definition returns what people see of an index as its definition. That of an automatic one tells what it has; it cannot be put.
+// definition returns the definition that is shown to users. For an auto-index, it describes the
+// indexed fields and cannot be used to create an index.
 func (s *spec) definition() *Definition {
 	switch {
 	case s.static != nil:
@@ -50,14 +51,15 @@ func (s *spec) definition() *Definition {
 	return d
 }
 
-// Definition returns the definition of the index. It must not be changed.
+// Definition returns the definition of the index. The caller must not modify it.
 func (x *Index) Definition() *Definition {
 	d := *x.spec.Load().definition()
 	d.Name = x.shownName()
 	return &d
 }
 
-// Check says why a definition could not run. *DefinitionError, and those of the languages.
+// Check returns an error if d cannot be run: a *DefinitionError, or a compile error of its
+// language.
 func (s *Set) Check(d *Definition) error {
 	if len(d.AdditionalAssemblies) > 0 {
 		return d.refuseAssembly()
@@ -72,14 +74,15 @@ func (s *Set) Check(d *Definition) error {
 	return s.checkRoom(d)
 }
 
-// specOf returns what an index with this definition is to be now.
+// specOf returns the spec for d with the database's current analyzers.
 func (s *Set) specOf(d *Definition) spec {
 	s.changing.Lock()
 	defer s.changing.Unlock()
 	return s.analyzers.given(spec{static: d})
 }
 
-// refuseAssembly says that the first assembly cannot be had. Clients know the beginnings of the texts.
+// assemblyError returns the error that rejects the first additional assembly. Clients match on the
+// prefixes of these messages.
 func (d *Definition) refuseAssembly() error {
 	var assembly struct{ AssemblyName, PackageName, PackageVersion string }
 	if err := json.Unmarshal(d.AdditionalAssemblies[0], &assembly); err != nil {
@@ -92,7 +95,9 @@ func (d *Definition) refuseAssembly() error {
 	return &DefinitionError{Name: d.Name, Why: why + ": this server does not run .NET code"}
 }
 
-// Changes returns those of the definitions that the record has to be given: not those that it has, nor those that are locked. *LockedError.
+// FilterChanged returns the definitions in list that must be written to the database record. It
+// omits those that are unchanged or whose lock mode ignores changes, and returns a *LockedError for
+// a change that the lock mode forbids.
 func (s *Set) Changes(list []*Definition) (changed []*Definition, err error) {
 	s.changing.Lock()
 	defer s.changing.Unlock()
@@ -100,7 +105,8 @@ func (s *Set) Changes(list []*Definition) (changed []*Definition, err error) {
 		have := s.wanted[key(d.Name)].static
 		switch {
 		case have == nil:
-		case have.Equal(d), have.LockMode == LockIgnore, have.LockMode == LockError && have.SameRows(d): // an application that starts again puts what it has
+		case have.Equal(d), have.LockMode == LockIgnore, have.LockMode == LockError && have.SameRows(d):
+			// an application puts the same definitions again on every start
 			continue
 		case have.LockMode == LockError:
 			return nil, &LockedError{Name: have.Name}
@@ -110,8 +116,9 @@ func (s *Set) Changes(list []*Definition) (changed []*Definition, err error) {
 	return changed, nil
 }
 
-// Wanted returns the definition that the record has of an index, which may differ from that of an index which is yet to be replaced. Exactly one of them is there.
-// *MissingError.
+// DesiredDefinition returns the definition of an index in the database record. It may differ from
+// the definition of an open index that has not been replaced yet. Exactly one of the two results is
+// set, unless the error is a *MissingError.
 func (s *Set) Wanted(name string) (*Definition, *Automatic, error) {
 	s.changing.Lock()
 	defer s.changing.Unlock()
@@ -122,10 +129,11 @@ func (s *Set) Wanted(name string) (*Definition, *Automatic, error) {
 	return sp.static, sp.automatic, nil
 }
 
-// Reset has an index built anew from nothing, with the analyzers that there are now. Until it has all documents, its answers lack some, and say that they are stale. *MissingError.
+// Reset rebuilds an index from scratch, with the current analyzers. Until the index has caught up,
+// its results are incomplete and marked stale. The error is a *MissingError.
 func (s *Set) Reset(name string) error { return s.reset(name, false) }
 
-// ResetBeside is Reset while the index as it was goes on to answer, until the new one has all documents.
+// ResetSideBySide is like Reset, but the old index serves queries until the new one has caught up.
 func (s *Set) ResetBeside(name string) error { return s.reset(name, true) }
 
 func (s *Set) reset(name string, beside bool) error {
@@ -153,12 +161,13 @@ func (s *Set) reset(name string, beside bool) error {
 }
 
 // CheckDefinition returns the error that Set.Check would return for d in an empty database with the
-// given analyzers, a JSON object as for TakeAnalyzers. It is for databases that may not exist yet.
+// given analyzers, a JSON object as for SetAnalyzers. It is for databases that may not exist yet.
 func CheckDefinition(d *Definition, analyzers []byte, scripts *script.Engine) error {
 	if len(d.AdditionalAssemblies) > 0 {
 		return d.refuseAssembly()
 	}
-	// The compiler requires Values and a Maker to be present, but never calls them.
+	// The compiler requires compare-exchange values and an OutputWriter to be present, but never
+	// calls them.
 	s := &Set{o: Options{Scripts: scripts, Values: struct{ Values }{}, Maker: struct{ Maker }{}}}
 	s.list.Store(&list{})
 	_ = s.TakeAnalyzers(analyzers) // an invalid analyzer is reported as missing if d uses it

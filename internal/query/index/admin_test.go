@@ -9,12 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// While an index with a high priority builds, others take a batch now and then.
+// While a high-priority index builds, other indexes run a batch only occasionally.
 func TestPriority_HighGoesFirst(t *testing.T) {
 	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.BatchBytesMax = 1 })
 	t.Cleanup(s.close)
 	orders := map[string]string{}
-	for i := range 300 { // each is a batch
+	for i := range 300 { // each document is one batch
 		orders[fmt.Sprintf("o/%d", i)] = `{"N":1}`
 	}
 	s.put("Orders", orders)
@@ -40,9 +40,9 @@ func TestResetBeside_GoesOnToAnswer(t *testing.T) {
 	old, err := s.indexes.Index("A")
 	must(t, err)
 	must(t, old.Wait(t.Context()))
-	s.indexes.Pause() // the new one, too: it is made while all are paused
+	s.indexes.Pause() // also pauses the replacement, which is created afterwards
 	must(t, s.indexes.ResetBeside("a"))
-	must(t, s.indexes.Follow([]byte(record), nil)) // a record that means the same changes nothing
+	must(t, s.indexes.Follow([]byte(record), nil)) // an equivalent record changes nothing
 	must(t, s.indexes.ResetBeside("a"))            // replaces the replacement
 	now, err := s.indexes.Index("A")
 	must(t, err)
@@ -66,7 +66,7 @@ func TestResetBeside_GoesOnToAnswer(t *testing.T) {
 	if st.Entries != 2 || len(s.indexes.All()) != 1 {
 		t.Errorf("%d entries in %d indexes", st.Entries, len(s.indexes.All()))
 	}
-	s.want(names(t, list), "A", "ReplacementOf/A") // who still looks at it does not see the same name twice, nor an error
+	s.want(names(t, list), "A", "ReplacementOf/A") // an old list shows neither a duplicate name nor an error
 }
 
 func names(t *testing.T, list []index.Listed) (names []string) {
@@ -82,7 +82,7 @@ func names(t *testing.T, list []index.Listed) (names []string) {
 	return names
 }
 
-// An index answers no more when its groups fail, as when its documents do.
+// An index stops serving queries when too many groups fail, just as when too many documents do.
 func TestIndex_FailsWithItsGroups(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"N":0}`, "o/2": `{"N":1}`})
@@ -98,7 +98,8 @@ func TestIndex_FailsWithItsGroups(t *testing.T) {
 	}
 }
 
-// A definition that fails does not take the place of one that works; one that has failed does not stay in the way of its replacement.
+// A failing definition does not replace a working index, and a failed index does not block its
+// replacement.
 func TestReplacement_OfAndByWhatFails(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"N":0}`})
@@ -128,7 +129,7 @@ func TestReplacement_OfAndByWhatFails(t *testing.T) {
 	if !wait("A") {
 		t.Fatal("a bad definition works")
 	}
-	s.indexes.Pause() // so that the next one cannot have all documents
+	s.indexes.Pause() // keep the next index from catching up
 	define("2")
 	s.want(names(t, s.indexes.All()), "A")
 	s.indexes.Resume()

@@ -8,8 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Adopt makes the indexes in o.Dir those of o.DatabaseID: their documents were restored with them, under a new ID. No set may be open
-// there, and o.Documents is not used. Whether each fits its documents is seen when it is opened; one that is damaged is removed.
+// Adopt reassigns the indexes in o.Dir to o.DatabaseID, after they were restored together with
+// their documents under a new database ID. No Set may be open on the directory, and o.Documents is
+// not used. Adopt removes damaged indexes. Whether an index is consistent with the documents is
+// checked later, when it is opened.
 func Adopt(o Options) error {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -30,7 +32,8 @@ func Adopt(o Options) error {
 	return nil
 }
 
-// errOtherValues: changes of compare-exchange values are numbered by the cluster, anew for a restored copy.
+// errReadCompareExchange rejects a restored index that has read compare-exchange values. The
+// cluster numbers their changes, and a restored database gets new numbers.
 var errOtherValues = errors.New("it has read compare-exchange values of the original")
 
 func (s *Set) adopt(dir string) error {
@@ -39,7 +42,8 @@ func (s *Set) adopt(dir string) error {
 		return err
 	}
 	return errors.Join(env.Update(func(tx *storage.WriteTx) error {
-		if before, err := getOwn(tx, databaseKey); err != nil || before == nil { // it was copied before it knew what it is
+		// the index was copied before it was initialized
+		if before, err := getOwn(tx, databaseKey); err != nil || before == nil {
 			return err
 		}
 		if exchanged, err := getExchanged(tx); err != nil || exchanged > 0 {

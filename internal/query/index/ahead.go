@@ -7,21 +7,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Mapping documents and writing their rows take about the same time. So a large batch opens its transaction early, and a second goroutine writes one part of the rows while the
-// next is mapped. It is still one transaction, committed with the progress.
+// Mapping documents and writing their entries take about the same time. A large batch therefore
+// opens its write transaction early, and a second goroutine writes one chunk of entries while the
+// next chunk is being mapped. There is still only one transaction, which is committed together with
+// the progress.
 
-// ahead is what a batch writes before its end.
+// pipelinedWriter holds the state of the writes that a batch makes before its commit.
 type ahead struct {
-	tx    *storage.WriteTx // nil: nothing so far
+	tx    *storage.WriteTx // nil until the first write
 	part  *inverted.Writer
-	bytes int // of all parts
+	bytes int // total size of all chunks
 
 	writing  sync.WaitGroup
-	err      error // of a part; to be read after writing
-	panicked any   // likewise
+	err      error // error from writing a chunk; read it only after writing.Wait
+	panicked any   // panic from writing a chunk; read it only after writing.Wait
 }
 
-// writeAhead hands on what was gathered, if that is enough. Groups are reduced once for a whole batch, and an index with a low priority keeps to one processor.
+// flushChunk hands the buffered entries to the writing goroutine if there are enough of them. It
+// does nothing for a map-reduce index, which reduces once per batch, or for a low-priority index,
+// which stays on one CPU.
 func (b *batch) writeAhead() (err error) {
 	x, a := b.x, &b.ahead
 	rows, ok := x.sink.(rowSink)
@@ -42,10 +46,11 @@ func (b *batch) writeAhead() (err error) {
 	return nil
 }
 
-// transaction returns that of the batch, when no part is being written in it.
+// transaction waits until no chunk is being written and returns the batch's transaction, opening it
+// if necessary.
 func (a *ahead) transaction(env *storage.Env) (*storage.WriteTx, error) {
 	if a.writing.Wait(); a.panicked != nil {
-		panic(a.panicked) // in the goroutine of the batch, which may be that of a request
+		panic(a.panicked) // re-panic in the batch's goroutine, which may be serving a request
 	}
 	if a.tx == nil && a.err == nil {
 		a.tx, a.err = env.Write()
@@ -53,7 +58,7 @@ func (a *ahead) transaction(env *storage.Env) (*storage.WriteTx, error) {
 	return a.tx, a.err
 }
 
-// end drops the transaction, unless it was committed.
+// rollback discards the transaction unless it was committed.
 func (a *ahead) end() {
 	if a.writing.Wait(); a.tx != nil {
 		a.tx.Rollback()

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// A batch has parts of 129 documents here. Fields come up in late parts, and the second time all rows are replaced.
+// With this limit, a chunk has 129 documents. New fields appear in late chunks, and the second
+// round replaces all entries.
 func TestBatch_WritesPartsWhileItMaps(t *testing.T) {
 	s := openShopOn(t, memfs.New(memfs.WithoutCrashes()), func(o *index.Options) { o.BatchBytesMax = 32 << 10 })
 	t.Cleanup(s.close)

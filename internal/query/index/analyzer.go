@@ -11,23 +11,22 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// AnalyzerError reports an analyzer that somebody wrote and that cannot be had.
+// AnalyzerError reports an invalid custom analyzer.
 type AnalyzerError struct {
 	Name  string
 	Cause error
 }
 
-// Kind implements the fault package's contract.
 func (e *AnalyzerError) Kind() fault.Kind { return fault.Invalid }
 
-// Unwrap returns what stands in the way.
 func (e *AnalyzerError) Unwrap() error { return e.Cause }
 
 func (e *AnalyzerError) Error() string {
 	return fmt.Sprintf("analyzer %q cannot be made: %v", e.Name, e.Cause)
 }
 
-// CheckAnalyzer says why an analyzer cannot be had under a name. *AnalyzerError.
+// CheckAnalyzer returns an *AnalyzerError if code cannot be registered as an analyzer with the
+// given name.
 func CheckAnalyzer(name, code string) error {
 	_, err := recipeOf(name, code)
 	if _, known := text.Find(name); known && err == nil {
@@ -36,7 +35,8 @@ func CheckAnalyzer(name, code string) error {
 	return err
 }
 
-// recipeOf returns the recipe that an analyzer's code is, or that its C# text amounts to.
+// recipeOf returns the recipe for an analyzer's code, which is either a JSON recipe or C# that
+// translates to one.
 func recipeOf(name, code string) (recipe string, err error) {
 	var r text.Recipe
 	if strings.HasPrefix(strings.TrimSpace(code), "{") {
@@ -53,10 +53,12 @@ func recipeOf(name, code string) (recipe string, err error) {
 	return r.String(), nil
 }
 
-// analyzers are those that a database has beside the ones of every server: recipes by lower-case names.
+// customAnalyzers holds the analyzers that a database has in addition to the built-in ones. It maps
+// lowercase names to recipes.
 type analyzers map[string]string
 
-// parseAnalyzers reads a JSON object from names to analyzers. Those that cannot be had are left out, and told in the error.
+// parseAnalyzers parses a JSON object that maps names to analyzers. It skips invalid analyzers and
+// reports them in the error.
 func parseAnalyzers(object []byte) (analyzers, error) {
 	var members map[string]struct{ Code string }
 	if len(object) == 0 {
@@ -78,13 +80,14 @@ func parseAnalyzers(object []byte) (analyzers, error) {
 	return all, failed
 }
 
-// plainName returns the name of an analyzer as a database has it: definitions may write a namespace before, and a file behind.
+// analyzerKey returns the key of an analyzer in customAnalyzers. A definition may qualify the name
+// with a namespace before it and an assembly after it.
 func plainName(name string) string {
 	name, _, _ = strings.Cut(name, ",")
 	return key(strings.TrimSpace(name[strings.LastIndexByte(name, '.')+1:]))
 }
 
-// given returns sp with the recipes of the analyzers that its fields name.
+// resolve returns sp with the recipes of the custom analyzers that its fields use.
 func (all analyzers) given(sp spec) spec {
 	sp.analyzers = ""
 	if sp.static == nil {
@@ -100,7 +103,7 @@ func (all analyzers) given(sp spec) spec {
 	if len(used) == 0 {
 		return sp
 	}
-	text, err := json.Marshal(used) // sorts the names
+	text, err := json.Marshal(used) // Marshal sorts the keys
 	if err != nil {
 		panic("BUG: recipes have no JSON: " + err.Error())
 	}
@@ -108,7 +111,8 @@ func (all analyzers) given(sp spec) spec {
 	return sp
 }
 
-// keepAnalyzers lets indexes go on with analyzers that are gone since they were built. Only when they are reset, or defined anew, they need them again.
+// retainDeletedAnalyzers lets open indexes keep using analyzers that were deleted after the indexes
+// were built. The analyzers must exist again only when such an index is reset or redefined.
 func (s *Set) keepAnalyzers(open []*Index) {
 	for _, x := range open {
 		had := x.spec.Load()
@@ -122,7 +126,7 @@ func (s *Set) keepAnalyzers(open []*Index) {
 	}
 }
 
-// lacksNone says whether there are all analyzers that the definition names.
+// hasAllAnalyzers reports whether every analyzer that the definition names is available.
 func (s spec) lacksNone() bool {
 	for _, f := range s.static.Fields {
 		if _, ok := s.analyzer(f.Analyzer); !ok {
@@ -137,7 +141,9 @@ func isBuiltIn(analyzer string) bool {
 	return ok
 }
 
-// analyzer returns what the rows of an index call the analyzer that a definition calls name: a recipe, if the database has it.
+// analyzer translates an analyzer name in the definition to the name that the inverted index uses:
+// a built-in name is unchanged, and a custom analyzer becomes its recipe. It returns false for an
+// unknown analyzer.
 func (s spec) analyzer(name string) (string, bool) {
 	if name == "" || isBuiltIn(name) {
 		return name, true

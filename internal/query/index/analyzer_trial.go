@@ -2,13 +2,14 @@ package index
 
 import "github.com/rookerydb/rookery/internal/query/text"
 
-// TryAnalyzer returns the first most terms that the code of an analyzer makes of a text, and whether there are more. *AnalyzerError.
+// DryRunAnalyzer runs the analyzer defined by code on sample. It returns at most limit terms and
+// reports whether there are more. The error is an *AnalyzerError.
 func TryAnalyzer(name, code, sample string, most int) (terms []string, more bool, err error) {
 	recipe, err := recipeOf(name, code)
 	if err != nil {
 		return nil, false, err
 	}
-	a, _ := text.Find(recipe) // recipeOf has composed it once
+	a, _ := text.Find(recipe) // cannot fail: recipeOf has validated the recipe
 	terms = []string{}
 	for t := range a.Terms([]byte(sample)) {
 		if len(terms) == most {

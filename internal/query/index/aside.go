@@ -9,11 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// openAside opens an index in memory that nobody finds, and that has no loop. It reads documents, which may be those of a moment in the past.
+// openInMemory opens an in-memory index that is not listed in the set and has no indexing loop. It
+// reads from documents, which may be an older snapshot.
 func (s *Set) openAside(sp spec, documents Documents) (*Index, error) {
 	aside := &Set{o: s.o, store: s.store}
 	aside.o.Documents, aside.o.Changes = documents, nil
-	aside.list.Store(s.list.Load()) // a map must not look at what others make of its rows
+	aside.list.Store(s.list.Load()) // needed to reject maps that load the index's own output
 	x := &Index{set: aside, stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, log: s.o.Logger, program: &program{}}
 	close(x.stopped)
 	s.changing.Lock()
@@ -23,9 +24,11 @@ func (s *Set) openAside(sp spec, documents Documents) (*Index, error) {
 	return x, s.openParts(x, sp, o)
 }
 
-// ReadAt is Read for those who want the rows of a moment in the past: what the reading has is what documents, a snapshot of then, make of it, neither less nor more. Mostly that is
-// what the index has now. Where something that it looks at was written since, or it does not come that far soon, the documents are indexed once more, in memory. That has an end, and then the
-// error is a *PastError. Compare-exchange values are always those of now.
+// OpenSnapshotAt is like OpenSnapshot for a point in time: the result has exactly the entries that
+// the definition produces from the snapshot documents. Usually these are the current entries of the
+// index. If the index's sources have changed since, or the index does not catch up in time, the
+// documents are indexed again in memory. That is limited in time and size, and fails with a
+// *PointInTimeError. Compare-exchange values are always the current ones.
 func (x *Index) ReadAt(ctx context.Context, documents *storage.ReadTx) (*Reading, error) {
 	last, err := x.set.store.LastEtag(documents)
 	if err != nil {
@@ -46,7 +49,8 @@ func (x *Index) ReadAt(ctx context.Context, documents *storage.ReadTx) (*Reading
 	return x.set.readPast(ctx, *x.spec.Load(), documents)
 }
 
-// readUnmoved is Read, unless anything that the index looks at was written after an etag: then it returns nil.
+// snapshotIfUnchanged is like OpenSnapshot, but returns nil if any source of the index was written
+// after the etag last.
 func (x *Index) readUnmoved(last int64) (*Reading, error) {
 	reading, err := x.Read()
 	if err != nil {
@@ -59,7 +63,8 @@ func (x *Index) readUnmoved(last int64) (*Reading, error) {
 	return reading, nil
 }
 
-// hasMoved says whether anything that the index looks at was written after an etag.
+// sourcesChangedAfter reports whether anything that the index reads was written after the etag
+// last.
 func (r *Reading) hasMoved(last int64) (moved bool, err error) {
 	x := r.index
 	err = x.set.o.Documents.View(func(tx *storage.ReadTx) error {
@@ -78,7 +83,8 @@ func (r *Reading) hasMoved(last int64) (moved bool, err error) {
 	return moved, err
 }
 
-// readPast makes an index of documents, and reads it. It is gone when the reading is closed.
+// buildPointInTime indexes documents in memory and returns a snapshot of the result. The index is
+// freed when the snapshot is closed.
 func (s *Set) readPast(ctx context.Context, sp spec, documents *storage.ReadTx) (*Reading, error) {
 	select {
 	case s.trials <- struct{}{}:
@@ -90,14 +96,14 @@ func (s *Set) readPast(ctx context.Context, sp spec, documents *storage.ReadTx) 
 	if err != nil {
 		return nil, err
 	}
-	defer x.close() // a reading that is open stays valid
+	defer x.close() // an open snapshot stays valid
 	if err := x.takeAll(ctx); err != nil {
 		return nil, err
 	}
 	return x.Read()
 }
 
-// takeAll takes in all documents, unless that takes too much time or memory.
+// indexAll indexes all documents, unless that exceeds the time or memory limit.
 func (x *Index) takeAll(ctx context.Context) error {
 	within, cancel := context.WithTimeout(ctx, pastTimeMax)
 	defer cancel()
@@ -119,18 +125,16 @@ func (x *Index) takeAll(ctx context.Context) error {
 	}
 }
 
-// past is the documents of one moment.
+// fixedDocuments is a DocumentSource that always reads the same snapshot.
 type past struct {
 	tx    *storage.ReadTx
 	store *bundle.Store
 }
 
-// View implements Documents.
 func (p past) View(fn func(tx *storage.ReadTx) error) error {
-	tx := p.tx.Again() // what one batch has read need not stay until the last
+	tx := p.tx.Again() // a separate transaction releases the pages that each batch has read
 	defer tx.Close()
 	return fn(tx)
 }
 
-// Store implements Documents.
 func (p past) Store() *bundle.Store { return p.store }

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// followed has the shop follow a definition.
+// define applies one static definition and returns its index.
 func (s *shop) followed(name, text string) *index.Index {
 	s.t.Helper()
 	must(s.t, s.indexes.Follow([]byte(`{"`+name+`":`+text+`}`), nil))
@@ -20,7 +20,7 @@ func (s *shop) followed(name, text string) *index.Index {
 	return x
 }
 
-// past returns the ids of an index as it was when tx began, for which City is Ulm.
+// idsAt returns the IDs of the documents with City = Ulm in the index as of tx.
 func (s *shop) past(x *index.Index, tx *storage.ReadTx) (ids []string) {
 	s.t.Helper()
 	r, err := x.ReadAt(s.t.Context(), tx)
@@ -35,7 +35,8 @@ func (s *shop) past(x *index.Index, tx *storage.ReadTx) (ids []string) {
 	return ids
 }
 
-// An index of the past has what the documents of then make of it: also where one was written, deleted or added since, or one that maps look at.
+// A point-in-time snapshot reflects the documents of that time, even if a document was since
+// written, deleted or added, or a loaded document has changed.
 func TestReadAt_IsOfThen(t *testing.T) {
 	s := openShop(t)
 	x := s.followed("A", `{"Name":"A","Maps":["from o in docs.Orders select new { LoadDocument(o.Company, \"Companies\").City }"]}`)
@@ -64,7 +65,7 @@ func TestReadAt_IsOfThen(t *testing.T) {
 	}
 }
 
-// What is too much to be indexed for one question is refused.
+// A point-in-time build that is too large for one query is rejected.
 func TestReadAt_HasAnEnd(t *testing.T) {
 	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.BatchBytesMax, o.PastBytesMax = 1, 1 })
 	defer s.close()

@@ -11,27 +11,32 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// Automatic is the definition of an index that the server made up, because queries needed it.
+// AutoDefinition is the definition of an auto-index, which the server creates because queries need
+// it.
 //
-// Its name is made of what it has: Auto/Orders/ByCompanyAndSearch(Notes), Auto/Orders/ByCountReducedByCompany.
+// Its name is derived from its fields, as in Auto/Orders/ByCompanyAndSearch(Notes) or
+// Auto/Orders/ByCountReducedByCompany.
 type Automatic struct {
 	Name     string
-	Need     Need // in canonical form; see canonical
+	Need     Need // in canonical form
 	Priority Priority
 	State    State
 	LockMode LockMode
 }
 
-// newAutomatic returns the index that has what n asks for, and nothing else.
+// newAutoDefinition returns the definition of an index that provides exactly n.
 func newAutomatic(n Need) *Automatic {
-	if n = n.canonical(); len(n.Fields) == 0 { // a query that looks at nothing but ids is answered by any index of the collection; this is the first
+	// any index of the collection can serve a query on IDs alone, but there is none yet
+	if n = n.canonical(); len(n.Fields) == 0 {
 		n.Fields = []NeedField{{Path: inverted.FieldID}}
 	}
 	return &Automatic{Name: n.name(), Need: n, Priority: PriorityNormal, State: StateNormal, LockMode: LockNone}
 }
 
-// canonical returns the need in the form in which equal ones are the same: fields by their names, each once. A field that is searched or compared
-// exactly can be compared plainly as well, so that is not asked for twice. Groups are always counted: that costs nothing, and serves the next query.
+// canonical returns n in a form in which equivalent requirements are identical: fields are sorted
+// by name and have no duplicates. A Search or Exact field also supports plain comparisons, so the
+// Plain field for the same path is dropped. Groups always get a Count field, which costs nothing
+// and may serve a later query.
 func (n Need) canonical() Need {
 	c := Need{Collection: n.Collection, GroupBy: slices.Clone(n.GroupBy)}
 	if len(n.GroupBy) > 0 {
@@ -49,13 +54,14 @@ func (n Need) canonical() Need {
 	return c
 }
 
-// finds says that plain comparisons with the values at path need no field of their own.
+// impliesPlain reports whether plain comparisons on path are supported without a Plain field for
+// it.
 func (n Need) finds(path string) bool {
 	isKey := slices.ContainsFunc(n.GroupBy, func(k NeedKey) bool { return k.Path == path })
 	return isKey || slices.ContainsFunc(n.Fields, func(f NeedField) bool { return f.Path == path && (f.Kind == Exact || f.Kind == Search) })
 }
 
-// add takes in a field, and what is asked of one that is there already.
+// add adds f. If a field with that name exists, add merges the options of f into it.
 func (n *Need) add(f NeedField) {
 	for i := range n.Fields {
 		have := &n.Fields[i]
@@ -68,7 +74,8 @@ func (n *Need) add(f NeedField) {
 	n.Fields = append(n.Fields, f)
 }
 
-// title is the field in the name of an index: that of the field, functions with a capital. Sums go by their path.
+// displayName returns the field as it appears in an index name: its name, with a function name
+// capitalized. A sum appears as its path.
 func (f NeedField) title() string {
 	name := f.Name()
 	if f.Kind == Sum {
@@ -80,10 +87,11 @@ func (f NeedField) title() string {
 	return name
 }
 
-// place is what fields are sorted by. Of two points, one whose path begins like the other's comes later.
+// sortKey returns the key by which fields are sorted. Of two points, the one whose path is a prefix
+// of the other's comes first.
 func (f NeedField) place() string { return strings.ReplaceAll(key(f.title()), "|", " ") }
 
-// name returns the name of the index that has what a canonical need asks for.
+// indexName returns the name of the auto-index for n, which must be canonical.
 func (n Need) name() string {
 	var fields, keys []string
 	for _, f := range n.Fields {
@@ -102,7 +110,7 @@ func (n Need) name() string {
 	return shorten(name)
 }
 
-// shorten cuts a name that is too long, and ends it in a hash of the whole.
+// shortenName truncates a name that is too long and appends a hash of the full name.
 func shorten(name string) string {
 	if utf8.RuneCountInString(name) <= nameRunesMax {
 		return name
@@ -112,12 +120,14 @@ func shorten(name string) string {
 	return string([]rune(name)[:nameRunesMax-len(end)]) + end
 }
 
-// sameRows says whether two needs ask for indexes whose rows stand for the same: documents of one collection, or groups by the same keys.
+// sameGranularity reports whether the entries of indexes for n and other represent the same things:
+// the documents of one collection, or groups by the same keys.
 func (n Need) sameRows(other Need) bool {
 	return key(n.Collection) == key(other.Collection) && slices.Equal(n.GroupBy, other.GroupBy)
 }
 
-// Covers says whether an index has what a query needs. why is for people, and empty when it has.
+// Mismatch returns a human-readable reason why the index cannot serve a query with the requirements
+// n, or "" if it can.
 func (a *Automatic) Covers(n Need) (why string) {
 	n = n.canonical()
 	switch {
@@ -136,7 +146,7 @@ func (a *Automatic) Covers(n Need) (why string) {
 	return ""
 }
 
-// has says whether a canonical need asks for f as well.
+// has reports whether n, which must be canonical, provides f.
 func (n Need) has(f NeedField) bool {
 	for _, have := range n.Fields {
 		if have.Name() == f.Name() {
@@ -146,8 +156,9 @@ func (n Need) has(f NeedField) bool {
 	return f.Kind == Plain && !f.Suggestions && n.finds(f.Path)
 }
 
-// widened returns the index that serves n, and all that the others serve whose rows are the same: so a collection ends up with one, or with several that have about
-// widthMax fields each.
+// mergeAutoDefinitions returns the definition of an index that serves n and also replaces those of
+// the others that have the same granularity. A collection thus converges to one auto-index, or to
+// several with about autoIndexFieldsMax fields each.
 func widened(n Need, others []*Automatic) *Automatic {
 	n = n.canonical()
 	narrowFirst := slices.SortedStableFunc(slices.Values(others), func(a, b *Automatic) int { return len(a.Need.Fields) - len(b.Need.Fields) })
@@ -155,7 +166,7 @@ func widened(n Need, others []*Automatic) *Automatic {
 		if !n.sameRows(other.Need) {
 			continue
 		}
-		n.Collection = other.Need.Collection // the casing that it began with
+		n.Collection = other.Need.Collection // keep the casing of the first index
 		wider := n
 		wider.Fields = slices.Clone(n.Fields)
 		for _, f := range other.Need.Fields {
@@ -168,10 +179,10 @@ func widened(n Need, others []*Automatic) *Automatic {
 	return newAutomatic(n)
 }
 
-// supersededBy says whether other serves all queries that a serves, and is not a.
+// supersededBy reports whether other is a different index that serves every query that a serves.
 func (a *Automatic) supersededBy(other *Automatic) bool {
 	if key(a.Name) == key(other.Name) || other.Covers(a.Need) != "" {
 		return false
 	}
-	return a.Covers(other.Need) != "" || other.Name < a.Name // two with the same fields: the first stays
+	return a.Covers(other.Need) != "" || other.Name < a.Name // of two equivalent indexes, the first by name stays
 }

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// automaticJSON is an automatic index in the record of a database, as clients know it.
+// autoDefinitionJSON is an auto-index definition in the database record, in the format that clients
+// use.
 type automaticJSON struct {
 	Type          Type
 	Name          string
@@ -18,7 +19,8 @@ type automaticJSON struct {
 	GroupByFields map[string]*automaticField
 }
 
-// automaticField is a field of an automatic index, or a key. Indexing has all kinds in which the values at one path are needed.
+// autoFieldJSON is a field or a group by key of an auto-index. Indexing lists all the ways in which
+// the values at one path are indexed.
 type automaticField struct {
 	Storage              string
 	Indexing             string
@@ -29,20 +31,20 @@ type automaticField struct {
 	IsNameQuoted         bool
 }
 
-// automaticPlace says where in a document a place is.
+// autoSpatialJSON identifies the paths that make up a spatial field.
 type automaticPlace struct {
 	MethodType      string
 	MethodArguments []string
 }
 
-// The words of automaticField.
+// Values of the properties of autoFieldJSON.
 const (
 	indexingPositions = "Highlighting"
 	keyOfItems        = "ByIndividualValues"
 	keyOfArray        = "ByContent"
 )
 
-// JSON returns the definition as the record of a database has it.
+// JSON returns the definition as it is stored in the database record.
 func (a *Automatic) JSON() []byte {
 	out := automaticJSON{
 		Type: AutoMapType(a.Need), Name: a.Name, Collection: a.Need.Collection, Priority: a.Priority, State: a.State, LockMode: a.LockMode,
@@ -74,7 +76,7 @@ func (a *Automatic) JSON() []byte {
 	return text
 }
 
-// AutoMapType returns the type of the automatic index that a need asks for.
+// AutoMapType returns the type of the auto-index for n.
 func AutoMapType(n Need) Type {
 	if len(n.GroupBy) > 0 {
 		return TypeAutoMapReduce
@@ -86,7 +88,7 @@ func newAutomaticField() *automaticField {
 	return &automaticField{Storage: "No", Indexing: "Default", Aggregation: "None", GroupByArrayBehavior: "NotApplicable"}
 }
 
-// take adds what need asks for.
+// merge adds the indexing options of a required field to f.
 func (f *automaticField) take(need NeedField) {
 	f.Suggestions = f.Suggestions || need.Suggestions
 	switch need.Kind {
@@ -117,7 +119,8 @@ func (f *automaticField) addIndexing(word string) {
 	}
 }
 
-// ParseAutomatic reads what JSON wrote, or another version of it. *DefinitionError.
+// ParseAutoDefinition parses the output of JSON, from this or another version. The error is a
+// *DefinitionError.
 func ParseAutomatic(text []byte) (*Automatic, error) {
 	var in automaticJSON
 	if err := json.Unmarshal(text, &in); err != nil {
@@ -150,7 +153,8 @@ func ParseAutomatic(text []byte) (*Automatic, error) {
 	return a, nil
 }
 
-// fields returns what the field called name stands for.
+// fields converts the JSON field with the given name to required fields. If it is invalid, reason
+// says why.
 func (f *automaticField) fields(name string) (fields []NeedField, why string) {
 	if s := f.Spatial; s != nil {
 		switch {

@@ -8,24 +8,26 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// automaticMap makes the one row of a document that an automatic index has: what stands at the paths of its fields, in place. It allocates nothing once warm.
+// autoMap is the map of an auto-index. It produces one entry per document, whose values point into
+// the document without copying. It does not allocate once its buffers have grown.
 type automaticMap struct {
 	collection string
 	fields     []automaticPath
 	names      []string
 
 	row    [1]entry.Entry
-	values []jsondoc.Value // of all fields
-	places []byte          // points as documents
+	values []jsondoc.Value // backing array for the values of all fields
+	places []byte          // backing buffer for points, encoded as jsondoc values
 	parser jsondoc.Parser
 	text   []byte
-	none   [1]jsondoc.Value // an empty array, for fields that are one
+	none   [1]jsondoc.Value // the value of fields whose path holds an empty array
 }
 
-// automaticPath is a path with the names under which what stands there is indexed: plain, exact, and as full text.
+// autoMapPath is a document path with the field names under which its values are indexed: plain,
+// exact and full-text.
 type automaticPath struct {
 	path      string
-	walked    string // path from where it is walked: the body, or the metadata
+	walked    string // path relative to its root, which is the body or the metadata
 	longitude string
 	kind      FieldKind
 	names     []string
@@ -59,7 +61,7 @@ func newAutomaticMap(n Need) *automaticMap {
 	return m
 }
 
-// automaticOptions returns the options of the fields of an automatic index.
+// autoFieldOptions returns the field options of an auto-index.
 func automaticOptions(n Need) map[string]entry.Options {
 	options := map[string]entry.Options{}
 	for _, f := range n.Fields {
@@ -78,13 +80,13 @@ func automaticOptions(n Need) map[string]entry.Options {
 	return options
 }
 
-// Source implements entry.Map, as all that follows.
 func (m *automaticMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
 func (m *automaticMap) Fields() []string     { return m.names }
 func (m *automaticMap) Dynamic() bool        { return false }
 func (m *automaticMap) Close()               {}
 
-// Map returns one row, also for a document that has none of the fields: conditions with not and exists ask for it.
+// Map returns one entry, even for a document that has none of the fields, because conditions with
+// not and exists must be able to match it.
 func (m *automaticMap) Map(_ context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
 	fields := m.row[0].Fields[:0]
 	m.values, m.places = m.values[:0], m.places[:0]
@@ -117,7 +119,8 @@ func (m *automaticMap) Map(_ context.Context, item entry.Item, world entry.World
 	return m.row[:], nil
 }
 
-// metadataPath is where the server's own knowledge of a document is found, too, which is not in the body.
+// metadataPath is the prefix of metadata paths. The metadata also has fields that the server
+// maintains and that are not in the stored body.
 const metadataPath = "@metadata."
 
 func isMetadata(path string) bool { return strings.HasPrefix(path, metadataPath) }
@@ -132,7 +135,8 @@ func (m *automaticMap) valuesAt(root jsondoc.Value, path string) []jsondoc.Value
 	return m.values[start:len(m.values):len(m.values)]
 }
 
-// appendPoint appends a place whose latitude and longitude stand in two places of the document. Without both there is none.
+// appendPoint appends a spatial field built from a latitude path and a longitude path. It appends
+// nothing unless both hold numbers.
 func (m *automaticMap) appendPoint(fields []entry.Field, f *automaticPath, root jsondoc.Value) []entry.Field {
 	latitude, longitude := m.valuesAt(root, f.path), m.valuesAt(root, f.longitude)
 	if len(latitude) == 0 || len(longitude) == 0 || latitude[0].Kind() != jsondoc.Number || longitude[0].Kind() != jsondoc.Number {
@@ -143,7 +147,7 @@ func (m *automaticMap) appendPoint(fields []entry.Field, f *automaticPath, root 
 	start := len(m.places)
 	places, err := m.parser.Append(m.places, m.text)
 	if err != nil {
-		return fields // numbers that were read before are numbers
+		return fields // cannot happen: both values were parsed as numbers
 	}
 	m.places = places
 	return append(fields, entry.Field{Name: f.names[0], Value: jsondoc.Doc(places[start:]).Root(), Spatial: true})

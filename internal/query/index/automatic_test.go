@@ -61,7 +61,7 @@ func TestAutomatic_Covers(t *testing.T) {
 	f("it groups by other fields", Need{Collection: "Orders", GroupBy: []NeedKey{{Path: "Company"}}})
 }
 
-// drawNeed returns a need among few fields, so that needs meet.
+// drawRequirements draws requirements from a small set of fields, so that they often overlap.
 func drawNeed(t *rapid.T) Need {
 	n := Need{Collection: rapid.SampledFrom([]string{"Orders", "orders"}).Draw(t, "collection")}
 	if rapid.Bool().Draw(t, "grouped") {
@@ -98,7 +98,7 @@ func TestAutomatic_WideningServesAllBefore(t *testing.T) {
 				}
 			}
 		}
-		for i, a := range have { // one of two always stays
+		for i, a := range have { // of any two indexes, at least one must survive
 			for _, b := range have[:i] {
 				if a.supersededBy(b) && b.supersededBy(a) {
 					t.Fatalf("%s and %s remove each other", a.Name, b.Name)
@@ -108,7 +108,8 @@ func TestAutomatic_WideningServesAllBefore(t *testing.T) {
 	})
 }
 
-// However many fields are asked for, no index takes in all of them, and there are not many.
+// However many fields are queried, no index absorbs all of them, and the number of indexes stays
+// small.
 func TestAutomatic_WideningEnds(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	var have []*Automatic

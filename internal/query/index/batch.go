@@ -13,33 +13,36 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// batch takes in changes of documents from one snapshot, as many as its limits allow, and commits what they make together with how far it has come.
+// batch indexes changes from one snapshot of the documents, as many as its limits allow, and
+// commits the resulting entries together with its progress.
 //
-// What is gone is taken in first, and documents only when nothing gone is left. So a document that went from one collection to another is not removed after it was put.
+// A batch processes all tombstones before it maps any document. Otherwise a document that moved
+// from one collection to another could be indexed first and then removed by the tombstone in its
+// old collection.
 type batch struct {
 	x     *Index
 	meter meter
 	stats BatchStats
 
-	next      progress // in place of x.progress once it is committed
-	last      int64    // etag of the last write before the snapshot
-	upto      int64    // etag up to which everything is taken in; 0 where that is not known
+	next      progress // replaces x.progress once the batch has committed
+	last      int64    // etag of the last write in the snapshot
+	upto      int64    // all changes up to this etag are indexed; 0 if unknown
 	changed   bool     // there is something to commit
 	committed bool
-	full      bool // there is more to do
-	looked    int  // at so many things
+	full      bool // the batch hit a limit, so more work remains
+	looked    int  // number of items processed so far
 	rows      []entry.Entry
 	failures  []Failure
-	links     []link            // of the items that were mapped, when maps look at other documents
+	links     []link            // references of the mapped items, if maps load other documents
 	remap     map[string]string // see references.go
-	own       *storage.ReadTx   // what the index had before the batch
-	parts     parts             // see parts.go
-	ahead     ahead             // see ahead.go
+	own       *storage.ReadTx   // the state of the index before this batch
+	parts     parts             // see extension_items.go
+	ahead     ahead             // see pipeline.go
 
-	mapped func(document string, rows []entry.Entry) // is shown what maps make; nil: nobody wants to see it
+	mapped func(document string, rows []entry.Entry) // if set, receives the output of the maps
 
-	exchanged  uint64 // number of the last change of compare-exchange values that is taken in, as it is to be kept; see exchange.go
-	valuesUpto uint64 // up to which nothing else was for the index
+	exchanged  uint64 // compare-exchange change number to persist; see compare_exchange.go
+	valuesUpto uint64 // all compare-exchange changes up to this number are indexed or irrelevant
 }
 
 func (x *Index) newBatch() *batch {
@@ -47,7 +50,8 @@ func (x *Index) newBatch() *batch {
 	return &batch{x: x, meter: meter{now: x.set.o.Now, last: now}, stats: BatchStats{Began: now, Batches: 1}}
 }
 
-// run takes in changes, commits what they make, and stores documents that are made of results. more says that others of these are left.
+// run indexes and commits changes, and then writes pending output documents. more reports that
+// further output documents remain.
 func (b *batch) run(ctx context.Context) (more bool, err error) {
 	if err := b.takeIn(ctx); err != nil {
 		return false, err
@@ -58,7 +62,7 @@ func (b *batch) run(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-// takeIn reads changes, and commits what they make.
+// indexChanges maps the changes and commits the resulting entries.
 func (b *batch) takeIn(ctx context.Context) error {
 	defer b.ahead.end()
 	if err := b.look(func(tx *storage.ReadTx) error { return b.read(ctx, tx) }); err != nil {
@@ -67,7 +71,7 @@ func (b *batch) takeIn(ctx context.Context) error {
 	return b.commit(ctx)
 }
 
-// figures returns those of a batch that has ended.
+// finalStats returns the statistics of the finished batch.
 func (b *batch) figures(err error) *BatchStats {
 	b.stats.Ended, b.stats.Steps = b.meter.last, b.meter.steps
 	if err != nil {
@@ -76,7 +80,8 @@ func (b *batch) figures(err error) *BatchStats {
 	return &b.stats
 }
 
-// look runs fn while the world can be looked at, on one snapshot of the documents.
+// withSnapshots runs fn with one snapshot each of the index, the compare-exchange values and the
+// documents. The mapContext is valid while fn runs.
 func (b *batch) look(fn func(tx *storage.ReadTx) error) error {
 	x := b.x
 	b.next = *x.progress
@@ -97,7 +102,7 @@ func (b *batch) look(fn func(tx *storage.ReadTx) error) error {
 	})
 }
 
-// read takes in changes.
+// processChanges runs the steps of a batch in order, until they are done or the batch is full.
 func (b *batch) read(ctx context.Context, tx *storage.ReadTx) error {
 	x := b.x
 	for i := range x.program.sources {
@@ -121,7 +126,7 @@ func (b *batch) read(ctx context.Context, tx *storage.ReadTx) error {
 	return nil
 }
 
-// removeGone removes what is left of documents that are not in their collections any more.
+// processTombstones removes the entries of documents that have left their collections.
 func (b *batch) removeGone(ctx context.Context, tx *storage.ReadTx) error {
 	for i := range b.next.cursors {
 		c := &b.next.cursors[i]
@@ -140,7 +145,8 @@ func (b *batch) removeGone(ctx context.Context, tx *storage.ReadTx) error {
 				return nil
 			}
 		}
-		if c.written == 0 { // it has no rows of what was forgotten before it began; see checkLost
+		// a new index needs none of the tombstones that were already purged; see checkConsistency
+		if c.written == 0 {
 			forgotten, err := b.x.set.store.ForgottenIn(tx, c.collection)
 			if err != nil {
 				return err
@@ -151,7 +157,7 @@ func (b *batch) removeGone(ctx context.Context, tx *storage.ReadTx) error {
 	return nil
 }
 
-// remove takes away what a document gave. id is in any case.
+// remove removes the entries of a document. id is case-insensitive.
 func (b *batch) remove(id string) error {
 	if b.x.program.kind != entry.Documents {
 		return b.removeParts(id)
@@ -159,7 +165,7 @@ func (b *batch) remove(id string) error {
 	return b.removeItem(id)
 }
 
-// removeItem takes away what an item gave: a document, or a part of one.
+// removeItem removes the entries of one item: a document or an extension item.
 func (b *batch) removeItem(id string) error {
 	b.changed = true
 	b.stats.Removed++
@@ -167,7 +173,7 @@ func (b *batch) removeItem(id string) error {
 	return b.x.sink.remove(id)
 }
 
-// mapWritten maps the documents that were written.
+// mapChangedDocuments maps the documents that were written since the last batch.
 func (b *batch) mapWritten(ctx context.Context, tx *storage.ReadTx) error {
 	store, sources := b.x.set.store, b.x.program.sources
 	b.meter.reading = b.meter.last
@@ -200,7 +206,8 @@ func (b *batch) mapWritten(ctx context.Context, tx *storage.ReadTx) error {
 	return nil
 }
 
-// uptoOf returns how far the sources that are left have come at least. All that is gone was taken in before.
+// minIndexedEtag returns the etag that all of the remaining sources have reached. All tombstones
+// have been processed at this point.
 func (b *batch) uptoOf(left []*source) int64 {
 	upto := b.last
 	for _, source := range left {
@@ -209,7 +216,8 @@ func (b *batch) uptoOf(left []*source) int64 {
 	return upto
 }
 
-// isFull says whether the batch has to end: it is large, it has taken long, or the index is being closed.
+// isFull counts one item and reports whether the batch must end because it is too large, has run
+// too long, or the index is closing.
 func (b *batch) isFull(ctx context.Context) bool {
 	end := EndDone
 	b.looked++
@@ -218,9 +226,11 @@ func (b *batch) isFull(ctx context.Context) bool {
 		end = EndClose
 	case b.ahead.bytes+b.x.sink.bytes() >= b.x.set.o.BatchBytesMax:
 		end = EndBytes
-	case b.looked%clockEvery == 1, b.looked < clockEvery && bits.OnesCount(uint(b.looked)) == 1: // the second look comes soon: maps may take a second for each document
+	case b.looked%clockEvery == 1, b.looked < clockEvery && bits.OnesCount(uint(b.looked)) == 1:
+		// check the clock more often at first: a map may take a second per document
 		b.meter.reading = b.meter.now()
-		if b.looked > 1 && b.meter.reading.Sub(b.stats.Began) > batchTimeMax { // a batch gets somewhere, however slow the machine is
+		// always make progress, however slow the machine is
+		if b.looked > 1 && b.meter.reading.Sub(b.stats.Began) > batchTimeMax {
 			end = EndTime
 		}
 	}
@@ -228,7 +238,8 @@ func (b *batch) isFull(ctx context.Context) bool {
 	return b.full
 }
 
-// mapDocument makes the rows of a document anew, or those of its parts that are not as the index has them.
+// mapDocument rebuilds the entries of a document or, for an index on counters or time series, of
+// its extension items that are out of date.
 func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
 	if b.x.program.kind != entry.Documents {
 		return b.mapPartsOf(ctx, d)
@@ -237,7 +248,8 @@ func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
 	return b.mapItem(ctx, d, link{id: d.ID}, d.Data.Root(), b.x.program.mapsOf(d.Collection))
 }
 
-// mapItem makes the rows of an item anew, which is a document or a part of it. as says by what name the index knows it.
+// mapItem rebuilds the entries of one item: a document or an extension item. l gives the ID under
+// which the index knows the item.
 func (b *batch) mapItem(ctx context.Context, d docstore.Document, as link, value jsondoc.Value, maps []entry.Map) error {
 	x, w := b.x, &b.x.world
 	w.begin(d)
@@ -286,7 +298,7 @@ func (b *batch) mapItem(ctx context.Context, d docstore.Document, as link, value
 	return nil
 }
 
-// fail notes that a document could not be indexed, or a group has no result.
+// recordFailure records an indexing error for a document or a group.
 func (b *batch) fail(id, action string, err error) {
 	if action == actionReduce {
 		b.next.groups.failures++
@@ -302,7 +314,7 @@ func (b *batch) fail(id, action string, err error) {
 	b.failures = append(b.failures, Failure{Timestamp: b.x.set.o.Now().UTC(), Document: id, Action: action, Error: text[:min(len(text), failureBytesMax)]})
 }
 
-// commit writes what was gathered.
+// commit writes the buffered entries and the progress in one transaction.
 func (b *batch) commit(ctx context.Context) error {
 	defer b.ahead.end()
 	x := b.x
@@ -316,7 +328,7 @@ func (b *batch) commit(ctx context.Context) error {
 		return err
 	}
 	if b.changed || b.stats.Bytes > 0 {
-		x.changedBy.Store(uint64(tx.ID())) // before anybody can see it
+		x.changedBy.Store(uint64(tx.ID())) // must be set before any reader can see the commit
 	}
 	if err := x.sink.flush(ctx, tx, b); err != nil {
 		return fmt.Errorf("write rows: %w", err)

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// BenchmarkBuild builds an index of the same four fields in each language. What documents cost to read and rows to write is in it.
+// BenchmarkBuild builds an index on the same four fields in each language. It includes the cost of
+// reading documents and writing entries.
 func BenchmarkBuild(b *testing.B) {
 	const documents = 20_000
 	s := openShop(b)

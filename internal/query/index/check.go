@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// check says what is wrong with a definition before anybody has read its texts. *DefinitionError.
+// check validates a definition without compiling its maps or its reduce. The error is a
+// *DefinitionError.
 func (d *Definition) check() error {
 	refuse := func(format string, args ...any) error {
 		return &DefinitionError{Name: d.Name, Why: fmt.Sprintf(format, args...)}
@@ -47,7 +48,7 @@ func (d *Definition) checkWords(refuse func(string, ...any) error) error {
 	return nil
 }
 
-// FieldOptions returns the options that the definition has for a field, those for all fields included.
+// FieldOptions returns the options of a field, with the options of AllFields as defaults.
 func (d *Definition) FieldOptions(name string) FieldOptions {
 	o, ok := d.Fields[name]
 	all, hasAll := d.Fields[AllFields]

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// CheckContents verifies that the structures in the environment of an index agree with each other, and
-// yields every problem. It does not map the documents again, and leaves pages and trees to
+// CheckContents verifies that the structures in the environment of an index agree with each other,
+// and yields every problem. It does not map the documents again, and leaves pages and trees to
 // storage.Check. An environment that holds no index has no problems.
 func CheckContents(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
@@ -33,8 +33,8 @@ func CheckContents(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// IsRemovedDirectory reports whether name is the directory of an index whose removal was interrupted.
-// Such a directory may be incomplete, and is deleted when the database is next opened.
+// IsRemovedDirectory reports whether name is the directory of an index whose removal was
+// interrupted. Such a directory may be incomplete, and is deleted when the database is next opened.
 func IsRemovedDirectory(name string) bool { return strings.HasSuffix(name, removedSuffix) }
 
 // checkMetadata decodes the values that opening the index reads. Like the other parts of
@@ -114,7 +114,7 @@ func checkLinks(tx storage.Tx) iter.Seq[error] {
 func decodeLink(id string, value []byte) (referenced []string, err error) {
 	r := numbers{src: value}
 	if isPart(id) {
-		r.text() // its place
+		r.text() // skip the item's key
 	}
 	for len(r.src) > 0 && !r.bad {
 		referenced = append(referenced, r.text())

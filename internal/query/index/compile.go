@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// compile makes a spec into what can be run.
+// compile compiles a spec into a program.
 func (s *Set) compile(sp spec) (*program, error) {
 	p := &program{}
 	if sp.static != nil {
@@ -29,7 +29,8 @@ func (s *Set) compile(sp spec) (*program, error) {
 	return p, nil
 }
 
-// compileDefinition compiles the maps and the reduce of a definition. *DefinitionError, *linq.CompileError, *jsmap.CompileError.
+// compileDefinition compiles the maps and the reduce of a static index. The error is a
+// *DefinitionError, a *linq.CompileError or a *jsmap.CompileError.
 func (s *Set) compileDefinition(p *program, sp spec) error {
 	d := sp.static
 	if p.values = d.readsValues(); p.values && s.o.Values == nil {
@@ -85,13 +86,13 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 	return p.takeOptions(sp)
 }
 
-// translator compiles texts of one language.
+// compiler compiles the maps and the reduce of one language.
 type translator struct {
 	maps   func(text string) ([]entry.Map, error)
 	reduce func(text string, p *program) (reduce.Function, error)
 }
 
-// translator returns that of the language that d is written in.
+// compilerFor returns the compiler for the language of d.
 func (s *Set) translator(d *Definition) (translator, error) {
 	switch {
 	case d.Type == TypeMap || d.Type == TypeMapReduce:
@@ -129,10 +130,11 @@ func (s *Set) translator(d *Definition) (translator, error) {
 	}, nil
 }
 
-// kindText says what maps read.
+// kindNames names the kinds of items that maps read, for error messages.
 var kindText = map[entry.Kind]string{entry.Documents: "documents", entry.Counters: "counters", entry.TimeSeries: "time series"}
 
-// takeOptions notes how the fields of a definition are indexed. Those of counters and time series are stored unless the definition says otherwise: there is no document that has them.
+// resolveFieldOptions determines how each field of the definition is indexed. Fields of an index on
+// counters or time series are stored by default, because no document holds their values.
 func (p *program) takeOptions(sp spec) (err error) {
 	d := sp.static
 	for name, f := range d.Fields {
@@ -161,13 +163,13 @@ func (p *program) takeOptions(sp spec) (err error) {
 	return nil
 }
 
-// The settings that say how long the pieces of NGram are.
+// Settings for the minimum and maximum gram length of the NGram analyzer.
 const (
 	gramMinSetting = "Indexing.Analyzers.NGram.MinGram"
 	gramMaxSetting = "Indexing.Analyzers.NGram.MaxGram"
 )
 
-// grams returns the analyzer that NGram stands for in d.
+// ngramAnalyzer returns the analyzer that the name NGram denotes with the settings of d.
 func (d *Definition) grams() (string, error) {
 	bounds := [2]int{2, 6}
 	for i, setting := range []string{gramMinSetting, gramMaxSetting} {

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// mapCountersOf compares the counters of a document with those that the index has, and maps the ones that differ. Once a batch is enough: it sees one state.
+// mapCountersOf compares the counters of a document with the indexed ones, and maps those that
+// differ. A batch reads one snapshot, so it does this at most once per document.
 func (b *batch) mapCountersOf(ctx context.Context, document string) error {
 	if b.parts.whole[document] {
 		return nil
@@ -57,7 +58,7 @@ func (b *batch) mapCountersOf(ctx context.Context, document string) error {
 	return nil
 }
 
-// mapCounter makes the rows of a counter anew.
+// mapCounter rebuilds the entries of one counter.
 func (b *batch) mapCounter(ctx context.Context, d docstore.Document, place string, c *counter.Counter) error {
 	text := strconv.AppendInt([]byte(`{"Value":`), c.Total, 10)
 	text = jsondoc.AppendString(append(text, `,"Name":`...), c.Name)

@@ -7,15 +7,16 @@ import (
 	"strings"
 )
 
-// Definition is an index that somebody wrote, as clients send and get it.
+// Definition is the definition of a static index, in the form that clients send and receive.
 type Definition struct {
 	Name   string
-	Maps   []string // texts in one language; their order does not matter
+	Maps   []string // all in one language; their order does not matter
 	Reduce string   `json:",omitempty"`
 
-	Fields        map[string]FieldOptions `json:",omitempty"` // those of AllFields hold for the others
+	// the options of AllFields are the defaults for all other fields
+	Fields        map[string]FieldOptions `json:",omitempty"`
 	Configuration map[string]string       `json:",omitempty"`
-	// AdditionalSources are texts with functions for the others.
+	// AdditionalSources holds scripts with functions that the maps and the reduce can call.
 	AdditionalSources    map[string]string `json:",omitempty"`
 	AdditionalAssemblies []json.RawMessage `json:",omitempty"`
 
@@ -24,41 +25,43 @@ type Definition struct {
 	PatternForOutputReduceToCollectionReferences string `json:",omitempty"`
 	PatternReferencesCollectionName              string `json:",omitempty"`
 
-	// What follows changes nothing in what the index holds.
+	// The following fields do not affect the entries of the index.
 	LockMode       LockMode       `json:",omitempty"`
 	Priority       Priority       `json:",omitempty"`
 	State          State          `json:",omitempty"`
 	DeploymentMode DeploymentMode `json:",omitempty"`
 
-	// Type and SourceType are found in the texts: what clients say of them is not reliable.
+	// Type and SourceType are derived from the maps and the reduce, because the values that clients
+	// send are unreliable.
 	Type       Type       `json:",omitempty"`
 	SourceType SourceType `json:",omitempty"`
 }
 
-// AllFields is the name under which a definition has the options of all fields that have none of their own.
+// AllFields is the key in Definition.Fields for the default options of all fields.
 const AllFields = "__all_fields"
 
-// The words of definitions. An empty one is the default, which stands first.
+// The enumerations of a definition. An empty value means the default, which is the first constant
+// of each type.
 type (
-	// LockMode says what becomes of a changed definition.
+	// LockMode controls what happens to an attempt to change the definition.
 	LockMode string
-	// Priority says how an index shares the machine with others.
+	// Priority controls how an index shares the machine with other indexes.
 	Priority string
-	// State says whether an index works.
+	// State is the operational state of an index.
 	State string
-	// DeploymentMode says whether all nodes build at once.
+	// DeploymentMode controls whether all nodes build the index at the same time.
 	DeploymentMode string
-	// Type says what an index does, and in which language.
+	// Type is the kind of an index and the language of its definition.
 	Type string
-	// SourceType says what an index reads.
+	// SourceType is the kind of data that an index reads.
 	SourceType string
 )
 
-// The words.
+// Values of the enumerations.
 const (
 	LockNone   LockMode = "Unlock"
-	LockIgnore LockMode = "LockedIgnore" // nothing changes, no error
-	LockError  LockMode = "LockedError"  // *LockedError
+	LockIgnore LockMode = "LockedIgnore" // changes are silently ignored
+	LockError  LockMode = "LockedError"  // changes fail with a *LockedError
 
 	PriorityNormal Priority = "Normal"
 	PriorityLow    Priority = "Low"
@@ -85,12 +88,13 @@ const (
 	SourceTimeSeries SourceType = "TimeSeries"
 )
 
-// Reduces says whether indexes of this type have groups.
+// Reduces reports whether indexes of this type are map-reduce indexes.
 func (t Type) Reduces() bool {
 	return t == TypeMapReduce || t == TypeJavaScriptMapReduce || t == TypeAutoMapReduce
 }
 
-// ParseDefinition reads a definition as a client sends it. Missing members and null are the defaults. *DefinitionError.
+// ParseDefinition parses a definition as clients send it. Missing and null properties get their
+// defaults. The error is a *DefinitionError.
 func ParseDefinition(text []byte) (*Definition, error) {
 	d := &Definition{}
 	if err := json.Unmarshal(text, d); err != nil {
@@ -100,7 +104,7 @@ func ParseDefinition(text []byte) (*Definition, error) {
 	return d, d.check()
 }
 
-// complete puts the defaults where nothing stands, and takes away what says nothing.
+// normalize fills in defaults, removes meaningless values, and derives Type and SourceType.
 func (d *Definition) complete() {
 	orDefault(&d.LockMode, LockNone)
 	orDefault(&d.Priority, PriorityNormal)
@@ -120,10 +124,12 @@ func orDefault[T ~string](word *T, usual T) {
 	}
 }
 
-// lines returns a text without what editors and systems add to it.
+// normalizeSource trims white space and converts line endings, which vary between editors and
+// operating systems.
 func lines(text string) string { return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")) }
 
-// Members returns definitions as the record of a database has them: an object with their names.
+// DefinitionsJSON returns definitions as they are stored in the database record: a JSON object
+// keyed by name.
 func Members(list []*Definition) json.RawMessage {
 	members := map[string]json.RawMessage{}
 	for _, d := range list {
@@ -136,16 +142,17 @@ func Members(list []*Definition) json.RawMessage {
 	return text
 }
 
-// Equal says whether two definitions mean the same.
+// Equal reports whether two definitions are equivalent.
 func (d *Definition) Equal(other *Definition) bool {
 	return d.SameRows(other) && d.LockMode == other.LockMode && d.Priority == other.Priority && d.State == other.State &&
 		d.DeploymentMode == other.DeploymentMode
 }
 
-// SameRows says whether both make the same rows of the same documents, so that one can go on where the other was.
+// SameEntries reports whether both definitions produce the same entries from the same documents, so
+// that an index built with one can continue with the other.
 func (d *Definition) SameRows(other *Definition) bool { return d.fingerprint() == other.fingerprint() }
 
-// fingerprint is a text that is equal for definitions with the same rows.
+// fingerprint returns a string that is equal for definitions that produce the same entries.
 func (d *Definition) fingerprint() string {
 	same := Definition{
 		Name: strings.ToLower(d.Name), Reduce: d.Reduce, Maps: slices.Sorted(slices.Values(d.Maps)),
@@ -156,7 +163,8 @@ func (d *Definition) fingerprint() string {
 	}
 	for name, o := range same.Fields {
 		same.Fields[name] = o.canonical()
-		if o.Storage == "No" && d.SourceType != SourceDocuments { // where it is not the default
+		// "No" is not the default for counters and time series
+		if o.Storage == "No" && d.SourceType != SourceDocuments {
 			o = same.Fields[name]
 			o.Storage = "No"
 			same.Fields[name] = o

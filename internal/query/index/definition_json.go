@@ -7,10 +7,11 @@ import (
 	"slices"
 )
 
-// JSON returns the definition as it is kept: without what says nothing.
+// JSON returns the definition in its stored form, which omits empty properties.
 func (d *Definition) JSON() []byte { return mustJSON(d) }
 
-// Shown returns the definition with every member that clients read, some of them without looking whether it is there.
+// ClientJSON returns the definition with every property that clients read. Some clients do not
+// check whether a property is present.
 func (d *Definition) Shown() []byte { return mustJSON(d.shown()) }
 
 func mustJSON(v any) []byte {
@@ -21,7 +22,8 @@ func mustJSON(v any) []byte {
 	return text
 }
 
-// shownDefinition is a Definition for clients. Texts that were not given are null, maps and lists are empty.
+// clientDefinition is a Definition in the form that clients expect. Unset strings are null, and
+// unset maps and lists are empty.
 type shownDefinition struct {
 	Name                 string
 	Maps                 []string
@@ -46,7 +48,7 @@ type shownDefinition struct {
 	ArchivedDataProcessingBehavior *string
 }
 
-// shownField likewise is FieldOptions.
+// clientFieldOptions is FieldOptions in the form that clients expect.
 type shownField struct {
 	Indexing    *string
 	Storage     *string
@@ -74,7 +76,7 @@ func (d *Definition) shown() *shownDefinition {
 	return s
 }
 
-// shown returns the options with the defaults where nothing was given.
+// withDefaults returns a copy of the options with defaults for all unset fields.
 func (s *SpatialOptions) shown() *SpatialOptions {
 	if s == nil {
 		return nil
@@ -107,8 +109,9 @@ func notNilMap(m map[string]string) map[string]string {
 	return m
 }
 
-// ShownMembers returns the definitions of a record, an object with their names, as clients read them. Members that nobody here knows stay, and so does a definition that cannot
-// be read.
+// ClientDefinitionsJSON converts the definitions in a database record, a JSON object keyed by name,
+// to the form that clients expect. Unknown properties are preserved, and a definition that cannot
+// be parsed is left unchanged.
 func ShownMembers(object []byte) []byte {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(object, &members) != nil {

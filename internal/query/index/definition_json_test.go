@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestDefinition_ShownHasEveryMember: clients read them without looking whether they are there, and walk through maps and lists.
+// Clients read properties without checking that they exist, and iterate over maps and lists.
 func TestDefinition_ShownHasEveryMember(t *testing.T) {
 	f := func(text, want string) {
 		t.Helper()
@@ -40,7 +40,7 @@ func TestDefinition_ShownHasEveryMember(t *testing.T) {
 		"LockMode":"Unlock","Priority":"High","State":"Normal","DeploymentMode":"Parallel","Type":"JavaScriptMapReduce","SourceType":"Documents","ArchivedDataProcessingBehavior":null}`)
 }
 
-// TestShownMembers_KeepsWhatIsNotKnown of what a client has put into a record.
+// Unknown properties that a client has put into the database record are preserved.
 func TestShownMembers_KeepsWhatIsNotKnown(t *testing.T) {
 	var got map[string]map[string]any
 	if err := json.Unmarshal(ShownMembers([]byte(`{"A":{"Name":"A","Maps":["map('U', u => u)"],"Odd":{"a":[1]},"IndexType":"Map"},"B":{"Name":"B"}}`)), &got); err != nil {
@@ -54,7 +54,7 @@ func TestShownMembers_KeepsWhatIsNotKnown(t *testing.T) {
 	}
 }
 
-// TestDefinition_FingerprintStays: indexes are found by it, and would all be rebuilt if it changed.
+// Index directories are found by the fingerprint, so changing it would rebuild all indexes.
 func TestDefinition_FingerprintStays(t *testing.T) {
 	got := parse(t, `{"Name":"A","Maps":["map('U', u => u)"],"Fields":{"n":{"Indexing":"Search","Storage":"No"}},"AdditionalSources":{},"Priority":"High"}`).fingerprint()
 	if want := `{"Name":"a","Maps":["map('U', u =\u003e u)"],"Fields":{"n":{"Indexing":"Search"}}}`; got != want {

@@ -11,24 +11,26 @@ import (
 	"strings"
 )
 
-// Each version of each index has a directory of its own:
+// directory is the parsed name of an index directory. Each version of each index has its own:
 //
 //	orders-bycompany-1f0c98d2a3b4c5d6.77aa2e09b1c3d5e7.3
-//	name, for people and as a hash    what it holds    grows with each that is begun
+//	readable name    name hash        fingerprint hash generation
 //
-// So nothing is ever moved into the place of something else. The highest number with the definition that is wanted is the index, or will be as soon as it has all
-// documents; an older directory of that name answers until then.
+// The generation increases with every new directory, so no directory is ever renamed over another.
+// The highest generation with the desired fingerprint is the index, or will be once it has caught
+// up. Until then, an older directory with the same name hash serves queries.
 type directory struct {
-	name   string // of the directory
-	of     string // hash of the index's name
-	holds  string // hash of its fingerprint
+	name   string // the full name of the directory
+	of     string // hash of the index name
+	holds  string // hash of the spec's fingerprint
 	number int
 }
 
-// removedSuffix marks a directory that is being removed: a crash leaves no half of an environment under a name that means one.
+// removedSuffix marks a directory that is being removed, so that a crash cannot leave a partial
+// environment under a valid name.
 const removedSuffix = ".removed"
 
-// readableBytes is how much of a name stands in that of its directory.
+// readableBytes is the maximum length of the readable part of a directory name.
 const readableBytes = 40
 
 func hashOf(text string) string {
@@ -36,11 +38,11 @@ func hashOf(text string) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// newDirectory names the directory of an index that is begun.
+// newDirectory returns the directory for a new index.
 func (s *Set) newDirectory(sp spec, number int) directory {
 	d := directory{of: hashOf(key(sp.name())), holds: hashOf(sp.fingerprint()), number: number}
 	readable := ""
-	if s.o.Encryption == nil { // else it would say in clear what the documents have
+	if s.o.Encryption == nil { // for an encrypted database, the name would reveal what the documents contain
 		readable = readableName(sp.name()) + "-"
 	}
 	d.name = fmt.Sprintf("%s%s.%s.%d", readable, d.of, d.holds, number)
@@ -57,7 +59,7 @@ func readableName(name string) string {
 	return name[:min(len(name), readableBytes)]
 }
 
-// parseDirectory reads the name of a directory.
+// parseDirectory parses the name of an index directory.
 func parseDirectory(name string) (directory, bool) {
 	rest, number, ok1 := cutLast(name, ".")
 	rest, holds, ok2 := cutLast(rest, ".")
@@ -77,7 +79,7 @@ func cutLast(s, sep string) (before, after string, found bool) {
 	return s[:i], s[i+len(sep):], true
 }
 
-// directories lists those that are there, and removes what was to be removed before.
+// directories lists the index directories, and finishes any interrupted removals.
 func (s *Set) directories() ([]directory, error) {
 	names, err := s.o.FS.List(s.o.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -99,7 +101,8 @@ func (s *Set) directories() ([]directory, error) {
 	return list, nil
 }
 
-// removeDirectory removes an index that is closed. What cannot be removed now goes when the database is opened the next time.
+// removeDirectory deletes the files of a closed index. Files that cannot be deleted now are deleted
+// the next time the database is opened.
 func (s *Set) removeDirectory(name string) {
 	from := path.Join(s.o.Dir, name)
 	err := s.o.FS.Rename(from, from+removedSuffix)

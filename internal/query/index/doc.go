@@ -1,23 +1,48 @@
-// Package index keeps the indexes of one database: their definitions, one loop that follows the documents for each, and which of them answers what.
+// Package index manages the indexes of one database: their definitions, one indexing loop for each,
+// and the choice of an index for a query.
 //
-// Start at Set.Follow (follow.go), which makes the indexes those that the record of a database has; at Set.Find (find.go) for the automatic index that answers a query;
-// and at Index.Read (read.go) for what an index knows. What an index does is Index.run (index.go): a batch (batch.go) reads what was written since the last one on a snapshot of
-// the documents, has it mapped, and commits rows and progress in one transaction of the index's own environment. Killed anywhere, it repeats a batch.
+// Start at Set.ApplyDefinitions (reconcile.go), which reconciles the open indexes with the database
+// record; at Set.Find (find.go), which picks the auto-index for a query; and at Index.OpenSnapshot
+// (snapshot.go), which reads an index.
 //
-// The loop sleeps until Ring tells that something was written in its collections. That is a hint; the etags in progress.go are the truth.
+// # Indexing
 //
-// Instead of documents, maps may be given counters or segments of time series (parts.go). They may look at other documents (references.go) and at values of the cluster (exchange.go), and are
-// run again when these change. Results of a reduce can be documents themselves (output.go, lists.go).
+// Index.run (index.go) is the indexing loop. A batch (batch.go) takes a snapshot of the documents,
+// reads the changes since the previous batch, and runs the maps on them. It commits the resulting
+// entries together with its progress, in one transaction of the index's own storage environment.
+// After a crash at any point, the index therefore repeats at most one batch.
 //
-// Fields that no document has stay out of auto-indexes (absent.go), or get one that only this node has, for a while (provisional.go).
+// The loop sleeps until Set.Notify reports a write to one of its collections. The notification is
+// only a hint; the etags in progress.go determine what remains to be indexed.
 //
-// What an index still needs of what tells of deletes is in follower.go: the rest may go.
+// Maps may run on counters or time series segments instead of documents (extension_items.go). They
+// may load other documents (references.go) and compare-exchange values (compare_exchange.go), and
+// are run again when those change. Reduce results can also be written out as documents (output.go,
+// output_references.go).
 //
-// For people who look inside: history.go tells what the last batches did, trial.go makes an index of some documents, in memory, to see what a definition makes of them. aside.go
-// makes such an index for queries of a snapshot, when documents were written since.
+// An index holds back the tombstones that it still needs (follower.go). All others may be purged.
 //
-// When a definition changes, the index goes on to answer while another is built beside it, in a directory of its own (directory.go), and takes its place when it has all documents.
+// # Life cycle
 //
-// Goroutines: one for each index, which waits for its bell, and one for the set, which waits for an index that has all documents for the first time. Close ends and waits for them.
-// Locks: Set.changing is held while indexes are opened and closed, so also while a loop ends: loops never take it. Index.mu is below it, and held for a moment.
+// When a definition changes, the old index continues to serve queries while its replacement is
+// built side by side, in a directory of its own (directory.go). The replacement takes over once it
+// has caught up.
+//
+// Fields that no document has are kept out of auto-indexes (absent.go), or get a short-lived index
+// on this node only (provisional.go).
+//
+// # Diagnostics
+//
+// history.go records statistics of recent batches. dry_run.go builds an in-memory index of a few
+// documents, to show what a definition produces. point_in_time.go builds such an index for a query
+// on an older snapshot, if documents have changed since.
+//
+// # Concurrency
+//
+// Each index has one goroutine for its loop, and a large batch uses a second one to write entries
+// (pipeline.go). The Set has one maintenance goroutine, which swaps in finished replacements,
+// removes retired indexes and retries failed opens. Set.Close stops all of them and waits for them.
+//
+// Set.mu is held while indexes are opened and closed, and so also while waiting for a loop to stop.
+// A loop must therefore never acquire it. Index.mu is acquired after Set.mu and held only briefly.
 package index

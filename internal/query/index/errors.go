@@ -7,34 +7,31 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// DefinitionError reports a definition that cannot be followed. Nothing was changed.
+// DefinitionError reports an invalid index definition. Nothing was changed.
 type DefinitionError struct {
-	Name string // of the index
+	Name string // name of the index
 	Why  string
 }
 
-// Kind implements the fault package's contract.
 func (e *DefinitionError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *DefinitionError) Error() string {
 	return fmt.Sprintf("cannot create index %q: %s", e.Name, e.Why)
 }
 
-// CorruptError reports what an index cannot have written. It must be built anew.
+// CorruptError reports invalid data in an index. The index must be rebuilt.
 type CorruptError struct{ What, Why string }
 
-// Kind implements the fault package's contract.
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string { return fmt.Sprintf("%s of an index: %s", e.What, e.Why) }
 
-// MissingError reports an index that there is not.
+// MissingError reports an index that does not exist.
 type MissingError struct {
 	Name    string
-	Nearest string // the index that was probably meant; mostly empty
+	Nearest string // a similar index name; usually empty
 }
 
-// Kind implements the fault package's contract.
 func (e *MissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *MissingError) Error() string {
@@ -44,34 +41,34 @@ func (e *MissingError) Error() string {
 	return fmt.Sprintf("index %q does not exist", e.Name)
 }
 
-// RemovedError reports an index that was removed, replaced or closed while somebody waited for it.
+// RemovedError reports an index that was removed, replaced or closed while a caller was waiting for
+// it.
 type RemovedError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *RemovedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *RemovedError) Error() string {
 	return fmt.Sprintf("index %q was deleted or replaced while the query ran: retry the query", e.Name)
 }
 
-// PastError reports an index that cannot be had as it was: too much has to be indexed for that.
+// PointInTimeError reports that an index cannot be rebuilt for an older snapshot, because too much
+// would have to be indexed.
 type PastError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *PastError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *PastError) Error() string {
 	return fmt.Sprintf("too many documents of index %q have changed since the snapshot was opened: open a new snapshot", e.Name)
 }
 
-// FailingError reports an index in which too many documents or groups fail: what it would answer misleads.
+// TooManyFailuresError reports an index in which so many documents or groups have failed that its
+// results would be misleading.
 type FailingError struct {
 	Name               string
-	Of                 string // what fails, in the plural
+	Of                 string // "documents" or "groups"
 	Attempts, Failures int64
 }
 
-// Kind implements the fault package's contract.
 func (e *FailingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *FailingError) Error() string {
@@ -79,16 +76,16 @@ func (e *FailingError) Error() string {
 		e.Name, e.Failures, e.Attempts, e.Of, 100*float64(e.Failures)/float64(e.Attempts), failingPercent)
 }
 
-// FaultyError reports an index whose files cannot be used, or whose definition cannot be run. Others are not touched by that.
+// FaultyError reports an index whose files cannot be used or whose definition cannot be run. Other
+// indexes are not affected.
 type FaultyError struct {
 	Name  string
 	Cause error
 }
 
-// Kind is that of the cause.
+// Kind returns the kind of the cause.
 func (e *FaultyError) Kind() fault.Kind { return fault.Of(e.Cause) }
 
-// Unwrap returns what stands in the way.
 func (e *FaultyError) Unwrap() error { return e.Cause }
 
 func (e *FaultyError) Error() string {
@@ -98,10 +95,9 @@ func (e *FaultyError) Error() string {
 	return fmt.Sprintf("index %q cannot be used: %v; reset the index to rebuild it", e.Name, e.Cause)
 }
 
-// LockedError reports a definition that is not to be changed.
+// LockedError reports an attempt to change a locked definition.
 type LockedError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *LockedError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *LockedError) Error() string {

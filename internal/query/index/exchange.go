@@ -15,32 +15,39 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Maps can look at compare-exchange values of the cluster. These are followed as documents are that maps looked at (references.go): their keys stand among what was looked at, behind
-// exchangeMark, with which no id begins. A referrer that found nothing under the key says so, by one byte.
+// Maps can read the compare-exchange values of the cluster. These reads are tracked like loaded
+// documents (references.go): a key is recorded as a reference with exchangePrefix before it, which
+// no document ID starts with. If the key had no value, the entry in the referrers tree records that
+// in one byte.
 //
-// There is no list of what has changed: when any value of the database has, those that maps looked at are compared with the number of the last change that was taken in.
+// There is no feed of changed values. When any value of the database has changed, a batch checks
+// each value that maps have read against the number of the last change that was indexed.
 
-// Values are the compare-exchange values that the cluster has for the database. Changes have numbers that grow.
+// CompareExchangeSource gives access to the compare-exchange values that the cluster stores for the
+// database. Changes have increasing numbers.
 type Values interface {
 	// View runs fn on a snapshot.
 	View(fn func(Exchange) error) error
-	// Changed returns the number of the last change of any of them, or a later one. It is not before what any snapshot has.
+	// LastChange returns a number that is at least the number of the last change to any value. It
+	// is never lower than the number of any change in a snapshot.
 	Changed() uint64
 }
 
-// Exchange is a snapshot of them.
+// CompareExchangeSnapshot is a snapshot of the compare-exchange values.
 type Exchange interface {
-	// Index returns the number of a change up to which all are in the snapshot.
+	// Index returns a change number such that the snapshot contains all changes up to it.
 	Index() (uint64, error)
-	// Get returns what is stored under a key, in any case, and the number of its last change.
+	// Get returns the value for a case-insensitive key, and the number of its last change.
 	Get(key string) (object jsondoc.Doc, index uint64, found bool, err error)
 }
 
 const exchangeMark = "\x01"
 
-var exchangeKey = []byte("exchange") // of the tree "index": number of the last change of values that was taken in; 8 bytes
+// key in metaTree: the number of the last indexed compare-exchange change, 8 bytes
+var exchangeKey = []byte("exchange")
 
-// readsValues says whether the texts of a definition speak of compare-exchange values.
+// readsCompareExchange reports whether the source of the definition mentions compare-exchange
+// values.
 func (d *Definition) readsValues() bool {
 	speaks := func(text string) bool {
 		return strings.Contains(text, "cmpxchg") || strings.Contains(text, "LoadCompareExchangeValue")
@@ -48,7 +55,8 @@ func (d *Definition) readsValues() bool {
 	return slices.ContainsFunc(d.Maps, speaks) || slices.ContainsFunc(slices.Collect(maps.Values(d.AdditionalSources)), speaks)
 }
 
-// RingValues tells that compare-exchange values may have changed. It never waits.
+// NotifyCompareExchange wakes the indexes that read compare-exchange values, which may have
+// changed. It never blocks.
 func (s *Set) RingValues() {
 	for _, x := range s.list.Load().all {
 		if x.program.values {
@@ -57,7 +65,8 @@ func (s *Set) RingValues() {
 	}
 }
 
-// withValues runs fn while the world has the values, if maps want them.
+// withCompareExchange runs fn with a snapshot of the compare-exchange values in the mapContext, if
+// the maps read any.
 func (b *batch) withValues(fn func() error) error {
 	x := b.x
 	if !x.program.values {
@@ -75,7 +84,8 @@ func (b *batch) withValues(fn func() error) error {
 	return err
 }
 
-// noteValues has the items mapped again whose maps looked at a value that has changed.
+// findChangedValues schedules for remapping the items whose maps read a compare-exchange value that
+// has changed.
 func (b *batch) noteValues(ctx context.Context, _ *storage.ReadTx) error {
 	b.exchanged = b.x.exchanged
 	v := b.x.world.values
@@ -110,15 +120,15 @@ func (b *batch) noteValues(ctx context.Context, _ *storage.ReadTx) error {
 		if found == missed || found && index > seen || seen > now {
 			b.setRemap(string(referred), "")
 		}
-		ok = c.Seek(append(referred, 1)) // behind all that looked at this one
+		ok = c.Seek(append(referred, 1)) // skip the other referrers of this key
 	}
 	return c.Err()
 }
 
-// CompareExchange implements entry.World.
+// CompareExchange returns the value for key and records the read as a reference.
 func (w *world) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	switch {
-	case w.values == nil: // readsValues has not found the name
+	case w.values == nil: // readsCompareExchange found no mention in the source
 		return jsondoc.Value{}, false, errors.New("a definition that looks at compare-exchange values has to name cmpxchg, or LoadCompareExchangeValue, in its text")
 	case key == "":
 		return jsondoc.Value{}, false, nil

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// FieldOptions say how a definition wants a field indexed, in the words of clients. An empty word is the default.
+// FieldOptions specifies how a field is indexed, using the names that clients send. An empty string
+// means the default.
 type FieldOptions struct {
 	Indexing    string          `json:",omitempty"` // Default, Search, Exact, No, Highlighting
 	Storage     string          `json:",omitempty"` // No, Yes
@@ -17,29 +18,30 @@ type FieldOptions struct {
 	Spatial     *SpatialOptions `json:",omitempty"`
 }
 
-// SpatialOptions say how places are indexed, in the words of clients.
+// SpatialOptions specifies how a spatial field is indexed, using the names that clients send.
 type SpatialOptions struct {
-	Type         string   `json:",omitempty"` // Geography, Cartesian
-	Strategy     string   `json:",omitempty"` // GeohashPrefixTree, QuadPrefixTree, BoundingBox
-	MaxTreeLevel int      `json:",omitempty"` // 0: that of the strategy. Places are compared exactly, whatever it is
+	Type     string `json:",omitempty"` // Geography, Cartesian
+	Strategy string `json:",omitempty"` // GeohashPrefixTree, QuadPrefixTree, BoundingBox
+	// 0 means the strategy's default; shapes are compared exactly at any level
+	MaxTreeLevel int      `json:",omitempty"`
 	MinX         *float64 `json:",omitempty"`
 	MaxX         *float64 `json:",omitempty"`
 	MinY         *float64 `json:",omitempty"`
 	MaxY         *float64 `json:",omitempty"`
-	Units        string   `json:",omitempty"` // unitsUsual, Miles
+	Units        string   `json:",omitempty"` // defaultUnits, Miles
 }
 
-// unitsUsual is the default of Units.
+// defaultUnits is the default of SpatialOptions.Units.
 const unitsUsual = "Kilometers"
 
-// The levels of cells that the strategies have unless a definition says others: cells of some metres.
+// Default tree levels of the strategies, which give cells of a few meters.
 const (
 	geohashLevel = 9
 	quadLevel    = 23
-	levelMax     = 50 // of cells smaller than an atom
+	levelMax     = 50 // cells at this level are smaller than an atom
 )
 
-// canonical returns the options with empty words for defaults.
+// canonical returns the options with default values replaced by zero values.
 func (o FieldOptions) canonical() FieldOptions {
 	blank := func(word *string, usual string) {
 		if *word == usual {
@@ -78,7 +80,8 @@ func (s *SpatialOptions) level() int {
 	}
 }
 
-// entryOptions returns the options as rows have them. why says which word is unknown.
+// entryOptions converts o to the options of index entries. If a value is invalid, reason says
+// which.
 func (o FieldOptions) entryOptions() (e entry.Options, why string) {
 	e = entry.Options{Analyzer: o.Analyzer, Suggestions: o.Suggestions}
 	switch o.Indexing {

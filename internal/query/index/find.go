@@ -5,9 +5,11 @@ import (
 	"fmt"
 )
 
-// Find returns the automatic index that answers what a query needs. Without one, missing is the definition to create: it serves the queries before as well.
+// Find returns the auto-index that serves a query with the requirements n. If there is none,
+// missing is the definition to create, which also serves earlier queries.
 //
-// An index that has not had all documents yet is returned only when no other answers: whoever wants fresh answers waits for it.
+// An index that has not finished its initial build is returned only if no other index qualifies. A
+// caller that needs non-stale results waits for it.
 func (s *Set) Find(n Need) (x *Index, missing *Automatic) {
 	all := s.list.Load().all
 	if x = covering(all, n); x != nil {
@@ -22,7 +24,8 @@ func (s *Set) Find(n Need) (x *Index, missing *Automatic) {
 	return nil, widened(n, others)
 }
 
-// Covering is Find for those who create no index: nil if none answers.
+// Covering is like Find for callers that do not create indexes. It returns nil if no index
+// qualifies.
 func (s *Set) Covering(n Need) *Index { return covering(s.list.Load().all, n) }
 
 func covering(all []*Index, n Need) (best *Index) {
@@ -34,7 +37,8 @@ func covering(all []*Index, n Need) (best *Index) {
 	return best
 }
 
-// compareFit puts the index behind that answers better: one that works and has all documents, then the one with more fields, which will be the one that stays.
+// compareSuitability returns a positive number if a is the better choice. It prefers an index that
+// is healthy and fully built, and then the one with more fields, which will outlive the other.
 func compareFit(a, b *Index) int {
 	rank := func(x *Index) int {
 		now, _ := x.standingNow()
@@ -50,10 +54,11 @@ func compareFit(a, b *Index) int {
 	return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(fields(a), fields(b)), cmp.Compare(b.Name(), a.Name()))
 }
 
-// Explanation says why an index was not chosen.
+// Explanation says why an index was or was not chosen.
 type Explanation struct{ Index, Reason string }
 
-// Explain says for each automatic index of the collection why it does not answer what a query needs, or answers it.
+// Explain reports, for each auto-index of the collection, why it is or is not chosen for a query
+// with the requirements n.
 func (s *Set) Explain(n Need) []Explanation {
 	chosen := s.Covering(n)
 	list := []Explanation{}

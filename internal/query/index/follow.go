@@ -10,10 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// Follow makes the indexes those that the record of the database has: two JSON objects with a definition for each name. An index whose definition has changed goes on
-// to answer until its replacement has all documents.
+// ApplyDefinitions reconciles the open indexes with the definitions in the database record. static
+// and automatic are JSON objects that map names to definitions. An index whose definition has
+// changed continues to serve queries until its replacement has caught up.
 //
-// The error says which definitions could not be read; the others are followed.
+// The error lists the definitions that could not be parsed. All others are applied.
 func (s *Set) Follow(static, automatic []byte) error {
 	wanted, err := parseWanted(static, automatic)
 	s.changing.Lock()
@@ -29,10 +30,10 @@ func (s *Set) Follow(static, automatic []byte) error {
 	return errors.Join(err, s.reconcile())
 }
 
-// TakeAnalyzers says which analyzers the database has beside those of every server: a JSON object from names to {"Code": …}. The next Follow builds the indexes anew whose
-// analyzers have changed.
+// SetAnalyzers sets the custom analyzers of the database from a JSON object that maps names to
+// {"Code": …}. The next ApplyDefinitions rebuilds the indexes whose analyzers have changed.
 //
-// The error says which of them cannot be had; the others are taken.
+// The error lists the invalid analyzers. All others are set.
 func (s *Set) TakeAnalyzers(object []byte) error {
 	all, err := parseAnalyzers(object)
 	s.changing.Lock()
@@ -69,7 +70,7 @@ func parseWanted(static, automatic []byte) (map[string]spec, error) {
 	return wanted, failed
 }
 
-// reconcile compares what is open with what is wanted, and acts. The caller holds changing.
+// reconcileLocked opens, replaces and removes indexes until they match s.desired.
 func (s *Set) reconcile() error {
 	all := slices.Clone(s.list.Load().all)
 	if !s.opened {
@@ -104,13 +105,15 @@ func (s *Set) reconcile() error {
 	return nil
 }
 
-// holds says whether the rows of the index are those that sp asks for, as this version makes them.
+// matchesSpec reports whether the entries of x are those that this version of the program produces
+// for sp.
 func (x *Index) holds(sp spec) bool {
 	d, ok := parseDirectory(x.dir)
 	return ok && d.holds == hashOf(sp.fingerprint())
 }
 
-// provide sees to it that there is an index as sp wants it, at once or as a replacement.
+// ensureIndex makes sure that all contains an index for sp, creating it directly or as a
+// replacement, and returns the new list.
 func (s *Set) provide(all []*Index, name string, sp spec) []*Index {
 	exists, held := false, false
 	for _, x := range all {
@@ -118,9 +121,10 @@ func (s *Set) provide(all []*Index, name string, sp spec) []*Index {
 			continue
 		}
 		exists = true
-		if x.spec.Load().rows() == sp.rows() { // two do when one was reset beside the other
+		if x.spec.Load().rows() == sp.rows() { // two indexes match during a side-by-side reset
 			x.adopt(sp)
-			held = held || x.holds(sp) || sp.disabled() // what another version has built is built anew when it is enabled
+			// an index from another version is rebuilt only once it is enabled
+			held = held || x.holds(sp) || sp.disabled()
 		}
 	}
 	if held {
@@ -130,26 +134,27 @@ func (s *Set) provide(all []*Index, name string, sp spec) []*Index {
 	if exists {
 		shown = ReplacementPrefix + shown
 	}
-	s.tell(changes.IndexAdded, shown) // before it tells of its first batch
+	s.tell(changes.IndexAdded, shown) // before the index reports its first batch
 	x := s.begin(sp)
 	x.replaces.Store(exists)
 	return append(all, x)
 }
 
-// begin opens an index that is not there yet.
+// createIndex opens a new, empty index.
 func (s *Set) begin(sp spec) *Index {
 	s.numbered++
 	return s.openIndex(sp, s.newDirectory(sp, s.numbered).name)
 }
 
-// retire has an index removed that is not in the list any more. Its loop may be in the middle of a batch: nobody who changes a definition has to wait for that.
+// retire schedules the removal of an index that is no longer listed. Its loop may be in the middle
+// of a batch, and a caller that changes a definition should not have to wait for that.
 func (s *Set) retire(x *Index) {
 	x.stop()
 	s.retired = append(s.retired, x)
 	s.ringKeeper()
 }
 
-// removeRetired removes what was retired.
+// removeRetired closes and deletes the retired indexes.
 func (s *Set) removeRetired() {
 	s.changing.Lock()
 	retired := s.retired
@@ -160,13 +165,13 @@ func (s *Set) removeRetired() {
 	}
 }
 
-// remove closes an index and removes its files.
+// remove closes an index and deletes its files.
 func (s *Set) remove(x *Index) {
 	x.close()
 	s.removeDirectory(x.dir)
 }
 
-// openFound opens the indexes that the directory has and that are still wanted, and removes the others.
+// openExisting opens the indexes on disk that are still desired, and deletes the others.
 func (s *Set) openFound() ([]*Index, error) {
 	found, err := s.directories()
 	if err != nil {
@@ -191,7 +196,8 @@ func (s *Set) openFound() ([]*Index, error) {
 	return all, nil
 }
 
-// openVersions opens the newest version that sp wants, and the newest of the others, which answers until that one has all documents. The rest is removed.
+// openVersions opens the newest version that matches sp, and the newest of the other versions,
+// which serves queries until the first has caught up. It deletes all other versions.
 func (s *Set) openVersions(sp spec, versions []directory) []*Index {
 	slices.SortFunc(versions, func(a, b directory) int { return b.number - a.number })
 	var wanted, old *Index
@@ -211,10 +217,11 @@ func (s *Set) openVersions(sp spec, versions []directory) []*Index {
 	return slices.DeleteFunc([]*Index{wanted, old}, func(x *Index) bool { return x == nil })
 }
 
-// openOld opens an index as it was. One that cannot be used has no more to give.
+// openOld opens an outdated index with its stored definition. If the index is unusable, openOld
+// deletes it and returns nil.
 func (s *Set) openOld(d directory) *Index {
 	x := s.openIndex(spec{}, d.name)
-	if x.isPutOff() { // it is there for the next time
+	if x.isPutOff() { // keep the files for the next attempt
 		x.close()
 		return nil
 	}
@@ -225,7 +232,8 @@ func (s *Set) openOld(d directory) *Index {
 	return x
 }
 
-// adopt takes over what a definition says beside its rows, and tells what of it is new.
+// updateSpec applies the settings of sp that do not affect entries, and publishes an event for each
+// one that changed.
 func (x *Index) adopt(sp spec) {
 	before := x.spec.Swap(&sp)
 	if before.disabled() && !sp.disabled() {
@@ -245,8 +253,9 @@ func (x *Index) adopt(sp spec) {
 
 func (s *Set) ringKeeper() { ring(s.bell) }
 
-// replaceRipe puts replacements in the place of what they replace when they have all documents, or when that answers nobody any more. One that fails itself waits for a better
-// definition, while what worked goes on to. The caller holds changing.
+// swapReadyReplacementsLocked swaps in each replacement that has caught up, or whose predecessor
+// has failed. A replacement that fails itself waits for a corrected definition while the working
+// index continues to serve queries.
 func (s *Set) replaceRipe() {
 	all := s.list.Load().all
 	for _, x := range all {
@@ -260,13 +269,13 @@ func (s *Set) replaceRipe() {
 	}
 }
 
-// hasFailed says whether the index works no more, and answers nobody.
+// hasFailed reports whether the index has stopped with an error and rejects queries.
 func (x *Index) hasFailed() bool {
 	now, _ := x.standingNow()
 	return now.err != nil
 }
 
-// replace puts x in the place of the index with its name, and returns what is left of all. The caller holds changing.
+// replaceLocked swaps x in for the index with the same name, and returns all without that index.
 func (s *Set) replace(all []*Index, x *Index) []*Index {
 	var old *Index
 	all = slices.DeleteFunc(slices.Clone(all), func(other *Index) bool {
@@ -276,7 +285,7 @@ func (s *Set) replace(all []*Index, x *Index) []*Index {
 		return other == old && old != nil
 	})
 	x.replaces.Store(false)
-	x.ring() // documents that it makes have waited for this
+	x.ring() // its output documents were held back until now
 	s.publish(all)
 	s.tell(changes.IndexReplaced, x.Name())
 	if old != nil {

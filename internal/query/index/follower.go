@@ -2,14 +2,16 @@ package index
 
 import "github.com/rookerydb/rookery/internal/storage"
 
-// Follower says how far an index is with the changes of the database, for those who want to remove what tells of deletes.
+// Follower is the position of an index in the change feed. Callers use it to decide which
+// tombstones can be purged.
 type Follower struct {
-	Name   string // by which the index is found
-	Upto   int64  // etag up to which it needs nothing of that
+	Name   string // the name under which the index is listed
+	Upto   int64  // the index needs no tombstones up to this etag
 	Status string // Running, Paused, Disabled, or Error
 }
 
-// Followers returns the indexes, by name, and how far they are with what a snapshot has. known is false while nobody has said which indexes there are.
+// Followers returns the position of each index in the snapshot documents, sorted by name. known is
+// false until ApplyDefinitions has been called.
 func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err error) {
 	last, err := s.store.LastEtag(documents)
 	if err != nil {
@@ -33,15 +35,17 @@ func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err 
 	return list, known, nil
 }
 
-// needsAfter returns the etag behind which the index needs to learn of deletes. These are the ones in the collections that it follows, and only those that it has not taken in: one that sleeps, or is
-// disabled, holds back nothing of others.
+// tombstoneHorizon returns the etag after which the index still needs tombstones. It needs only the
+// unprocessed tombstones of the collections that it follows, so an idle or disabled index does not
+// hold back tombstones of other collections.
 //
-// The documents must have been looked at before: a batch that begins now then has a snapshot that is no older, and learns of nothing that it needs from what is before that.
+// The caller must have opened documents before the call. A batch that starts afterwards then has a
+// snapshot that is at least as new, and cannot come to need an earlier tombstone.
 func (x *Index) needsAfter(documents storage.Tx, last int64) (int64, error) {
 	x.mu.Lock()
 	p, reads, upto := x.progress, x.reads, x.upto
 	x.mu.Unlock()
-	if p == nil || reads { // what the batch will follow is not known yet
+	if p == nil || reads { // the running batch may start to follow more collections
 		return min(upto, last), nil
 	}
 	for _, c := range p.cursors {
@@ -56,7 +60,7 @@ func (x *Index) needsAfter(documents storage.Tx, last int64) (int64, error) {
 	return last, nil
 }
 
-// setReads says whether a batch is on its way.
+// setInBatch records whether a batch is in progress.
 func (x *Index) setReads(reads bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// meddled are documents of which one is deleted when a batch has read them, and has not committed yet.
+// interceptedDocuments runs a hook once, after a batch has read the documents and before it
+// commits.
 type meddled struct {
 	*shop
 	meddle func()
@@ -30,7 +31,8 @@ func (m *meddled) View(fn func(tx *storage.ReadTx) error) error {
 	return err
 }
 
-// A batch that looks at a document of another collection for the first time needs to learn that it was deleted since, although nothing on disk says yet that the index follows it.
+// A batch that loads a document from another collection for the first time must learn of its later
+// deletion, although nothing on disk says yet that the index follows that collection.
 func TestFollowers_NeedWhatABatchMayFollow(t *testing.T) {
 	upto := make(chan int64, 1)
 	var s *shop
@@ -52,7 +54,7 @@ func TestFollowers_NeedWhatABatchMayFollow(t *testing.T) {
 	defer s.close()
 	must(t, s.indexes.Follow([]byte(`{"A":{"Name":"A","Maps":["from o in docs.Orders select new { City = LoadDocument(o.Company, \"Companies\").City }"]}}`), nil))
 	s.put("Companies", map[string]string{"companies/1": `{"City":"Rome"}`})     // etag 1
-	s.put("Orders", map[string]string{"orders/1": `{"Company":"companies/1"}`}) // 2; 3 is the delete
+	s.put("Orders", map[string]string{"orders/1": `{"Company":"companies/1"}`}) // etag 2; the delete gets 3
 	if got := <-upto; got >= 3 {
 		t.Errorf("the index would let the tombstone with etag 3 go: it has taken in %d", got)
 	}

@@ -11,19 +11,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// groupSink keeps what documents make together. The rows that are searched are results of groups, each under the name of its group.
+// reduceSink is the sink of a map-reduce index. The entries that queries search are the reduce
+// results, each stored under the name of its group.
 type groupSink struct {
 	groups  groups
 	results *inverted.Writer
 	aliases map[string][]string
-	output  string // see output.go
+	output  string // the output collection; see output.go
 	lists   *lists
 	due     []due
-	names   []string // of the last result's fields: those of the next are the same
+	names   []string // field names of the previous result, which the next one usually shares
 	row     [1]entry.Entry
 }
 
-// groups keep what documents give to groups: one of the writers of package reduce.
+// groupWriter adds the map results of documents to their groups. It is one of the writers of
+// package reduce.
 type groups interface {
 	put(ctx context.Context, item entry.Item, rows []entry.Entry) (made int, err error)
 	Delete(id string)
@@ -31,7 +33,8 @@ type groups interface {
 	Flush(ctx context.Context, tx *storage.WriteTx, changed func(reduce.Change) error) error
 }
 
-// resultsBytesMax is how much of results is gathered before it is written: a small batch can change many groups.
+// resultsBytesMax limits the reduce results that are buffered before they are written. Even a small
+// batch can change many groups.
 const resultsBytesMax = 32 << 20
 
 func (s *groupSink) put(ctx context.Context, item entry.Item, rows []entry.Entry) (int, error) {
@@ -81,7 +84,8 @@ func (s *groupSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) er
 	return s.results.Flush(tx)
 }
 
-// dueOf returns the document of a group that has changed. fail is told when no other can list it.
+// pendingOutputOf returns the output document for a changed group. It calls fail if the ID of the
+// reference document cannot be computed.
 func (s *groupSink) dueOf(c *reduce.Change, fail func(error)) due {
 	d := dueOf(s.output, c)
 	if s.lists != nil && d.exists {
@@ -93,7 +97,8 @@ func (s *groupSink) dueOf(c *reduce.Change, fail func(error)) due {
 	return d
 }
 
-// rows returns the row of a result: all its fields, and those that are indexed in other ways too. It is valid until the next.
+// entriesOf returns the index entry for a reduce result: all of its fields, and their aliases. The
+// entry is valid until the next call.
 func (s *groupSink) rows(result jsondoc.Doc) []entry.Entry {
 	root, fields := result.Root(), s.row[0].Fields[:0]
 	var buf [64]byte
@@ -114,7 +119,7 @@ func (s *groupSink) rows(result jsondoc.Doc) []entry.Entry {
 	return s.row[:]
 }
 
-// compileGroups makes an automatic index that groups documents, counts them, and adds what they have.
+// compileAutoMapReduce compiles an auto-index that groups documents and computes counts and sums.
 func (p *program) compileGroups(n Need) {
 	def := reduce.Totals{}
 	p.options, p.aliases = automaticOptions(n), map[string][]string{}
@@ -129,7 +134,7 @@ func (p *program) compileGroups(n Need) {
 			def.Count = f.Name()
 		case Sum:
 			def.Sums = append(def.Sums, reduce.Sum{Name: f.Name(), Path: f.Path})
-		case Plain, Exact, Search, Point, WKT: // a key, compared in another way
+		case Plain, Exact, Search, Point, WKT: // a group by key that is also indexed in another way
 			if f.Name() != f.Path {
 				p.aliases[f.Path] = append(p.aliases[f.Path], f.Name())
 			}
@@ -141,7 +146,8 @@ func (p *program) compileGroups(n Need) {
 	p.add(m)
 }
 
-// groupMap leaves it to the writer of totals to look at a document, and gives it no more than the metadata, where it is asked for.
+// autoReduceMap is the map of an auto map-reduce index. The reduce.TotalsWriter reads the document
+// itself, so the map only supplies the metadata, if any path needs it.
 type groupMap struct {
 	collection string
 	names      []string
@@ -154,13 +160,12 @@ func (m *groupMap) add(name, path string) {
 	m.metadata = m.metadata || isMetadata(path)
 }
 
-// Source implements entry.Map, as all that follows.
 func (m *groupMap) Source() entry.Source { return entry.Source{Collection: m.collection} }
 func (m *groupMap) Fields() []string     { return m.names }
 func (m *groupMap) Dynamic() bool        { return false }
 func (m *groupMap) Close()               {}
 
-// Map returns a row with the metadata, or none.
+// Map returns one entry with the metadata, or no entries if the metadata is not needed.
 func (m *groupMap) Map(_ context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
 	if !m.metadata {
 		return nil, nil
@@ -170,7 +175,7 @@ func (m *groupMap) Map(_ context.Context, item entry.Item, world entry.World) ([
 	return m.row[:], err
 }
 
-// countedGroups are those of an automatic index.
+// autoGroupWriter is the groupWriter of an auto-index.
 type countedGroups struct{ *reduce.TotalsWriter }
 
 func (g countedGroups) put(_ context.Context, item entry.Item, rows []entry.Entry) (int, error) {
@@ -181,7 +186,7 @@ func (g countedGroups) put(_ context.Context, item entry.Item, rows []entry.Entr
 	return g.Put(key(item.ID), item.Value, meta)
 }
 
-// reducedGroups are those of a definition with a reduce.
+// staticGroupWriter is the groupWriter of a static index with a reduce.
 type reducedGroups struct{ *reduce.RowWriter }
 
 func (g reducedGroups) put(ctx context.Context, item entry.Item, rows []entry.Entry) (int, error) {

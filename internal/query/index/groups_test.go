@@ -21,10 +21,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// shop is documents in memory with indexes that follow them.
+// shop is an in-memory database with a set of indexes.
 type shop struct {
-	made    chan int     // how many documents indexes have stored at once
-	step    atomic.Int64 // by how many nanoseconds the clock goes on with each look at it
+	made    chan int     // receives the number of documents in each output write
+	step    atomic.Int64 // nanoseconds by which the clock advances on each read
 	passed  atomic.Int64
 	t       testing.TB
 	env     *storage.Env
@@ -36,7 +36,7 @@ type shop struct {
 func (s *shop) View(fn func(tx *storage.ReadTx) error) error { return s.env.View(fn) }
 func (s *shop) Store() *bundle.Store                         { return s.store }
 
-// Make implements index.Maker.
+// WriteOutput stores the documents and signals outputWrites.
 func (s *shop) Make(_ context.Context, made []index.Made) error {
 	err := s.env.Update(func(tx *storage.WriteTx) (err error) {
 		for _, d := range made {
@@ -77,7 +77,7 @@ func openShop(t testing.TB) *shop {
 	return s
 }
 
-// openShopOn opens a shop that the caller closes.
+// openShopOn opens a shop on fs. The caller must close it.
 func openShopOn(t testing.TB, fs *memfs.FS, change ...func(*index.Options)) *shop {
 	t.Helper()
 	s := &shop{t: t, made: make(chan int, 100)}
@@ -109,7 +109,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// put stores documents, by their ids; an empty text deletes.
+// put stores documents by ID. An empty text deletes the document.
 func (s *shop) put(collection string, documents map[string]string) {
 	s.t.Helper()
 	must(s.t, s.env.Update(func(tx *storage.WriteTx) error {
@@ -131,7 +131,7 @@ func (s *shop) put(collection string, documents map[string]string) {
 	s.indexes.Ring([]string{""})
 }
 
-// results returns the groups that a query finds in an index, once it is fresh.
+// results waits for the index and returns the reduce results that match q.
 func (s *shop) results(x *index.Index, q inverted.Query, by ...inverted.Order) (list []string) {
 	s.t.Helper()
 	must(s.t, x.Wait(s.t.Context()))
@@ -229,7 +229,8 @@ func testDefinition(t *testing.T, texts string) {
 	s.want(s.results(x, inverted.All{}, byTotal), `{"Product":"p/1","Count":1,"Total":100}`)
 }
 
-// totalsTo is the definition of an index that adds what orders, or its own results, have by a field.
+// totalsDefinition returns a definition that sums Total over the collection from, grouped by a
+// field, and writes the results to the collection output.
 func totalsTo(name, from, by, output string) string {
 	return fmt.Sprintf(`"%s":{"Name":"%[1]s","OutputReduceToCollection":"%[4]s",
 		"Maps":["from o in docs.%[2]s select new { o.%[3]s, o.Total }"],
@@ -247,7 +248,7 @@ func TestGroups_AsDocuments(t *testing.T) {
 	<-s.made
 	s.want(s.collection("Totals"), `{"Company":"b","Total":3`+end)
 
-	// Another definition takes over: what it does not make itself goes.
+	// A new definition takes over and deletes the output documents that it does not produce.
 	must(t, s.indexes.Follow([]byte("{"+totalsTo("A", "Orders", "City", "Totals")+"}"), nil))
 	<-s.made
 	<-s.made

@@ -7,38 +7,39 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tail"
 )
 
-// BatchStats are the figures of a batch, or of several small ones that came close together.
+// BatchStats holds the statistics of one batch, or of several small batches that ran in quick
+// succession.
 type BatchStats struct {
 	Began, Ended time.Time
 	Batches      int
 
-	Mapped  int64 // documents, or parts of them, that were given to maps
-	Failed  int64 // of them
-	Removed int64 // that had rows, and are gone
-	Rows    int64 // that maps made, or that groups were given
-	Groups  int64 // whose results have changed
-	Bytes   int64 // that the rows took in memory
+	Mapped  int64 // documents or extension items passed to the maps
+	Failed  int64 // mapped items that failed
+	Removed int64 // deleted items whose entries were removed
+	Rows    int64 // entries that the maps produced, or map results added to groups
+	Groups  int64 // groups whose results changed
+	Bytes   int64 // memory used by the buffered entries
 
-	FailedGroups int64 // that have no result, or no document of it
+	FailedGroups int64 // groups whose reduce or output document failed
 
 	Steps [Steps]time.Duration
 	End   End
-	Err   error // of EndError
+	Err   error // set for EndError
 }
 
-// Step is a part of the work of a batch.
+// Step is a phase of a batch.
 type Step uint8
 
-// The steps, in their order.
+// The steps of a batch, in order.
 const (
-	StepRemove Step = iota // take in what is gone
-	StepRefer              // find out what has changed that maps looked at
-	StepRead               // documents; measured for some of them, and taken to be the same for the others
+	StepRemove Step = iota // process tombstones
+	StepRefer              // find changed documents and values that maps have loaded
+	StepRead               // read documents; sampled and extrapolated
 	StepMap
 	StepReduce
-	StepWrite  // rows into trees
-	StepCommit // until all is durable
-	StepStore  // documents that are made of results
+	StepWrite  // write entries to the trees
+	StepCommit // commit and sync
+	StepStore  // write output documents
 	Steps
 )
 
@@ -46,27 +47,28 @@ func (s Step) String() string {
 	return [...]string{"Remove", "Refer", "Read", "Map", "Reduce", "Write", "Commit", "Store"}[s]
 }
 
-// End says why a batch has ended.
+// EndReason is the reason why a batch ended.
 type End uint8
 
-// The reasons.
+// Reasons why a batch ends.
 const (
-	EndDone  End = iota // everything is taken in
-	EndBytes            // the rows take as much memory as they may
-	EndTime             // others need a newer state of the documents
-	EndClose            // the index is closed
+	EndDone  End = iota // all changes are indexed
+	EndBytes            // the entries reached the memory limit
+	EndTime             // the time limit for holding one snapshot was reached
+	EndClose            // the index is closing
 	EndError
 )
 
 func (e End) String() string { return [...]string{"Done", "Bytes", "Time", "Close", "Error"}[e] }
 
-// history has the figures of the last batches.
+// history holds the statistics of recent batches.
 //
-// Small ones that come close together are one entry: else somebody who writes document by document would push out all others within a moment.
+// Small batches in quick succession are merged into one record. Otherwise a client that writes one
+// document at a time would evict all other records within moments.
 type history struct {
 	log  *tail.Log[BatchStats]
-	mu   sync.Mutex // guards open, and is above that of log
-	open BatchStats // takes in what comes next; there is none without Batches
+	mu   sync.Mutex // guards current; acquired before the mutex of log
+	open BatchStats // the record that later batches are merged into; empty if Batches is 0
 }
 
 func newHistory() *history { return &history{log: tail.New[BatchStats](HistoryMax)} }
@@ -87,7 +89,7 @@ func (h *history) close() {
 	h.open = BatchStats{}
 }
 
-// join takes in a batch that came next, if both are small.
+// merge adds the statistics of the next batch to b if both are small, and reports whether it did.
 func (b *BatchStats) join(next *BatchStats) bool {
 	if b.End != EndDone || next.End != EndDone || next.Ended.Sub(b.Began) > joinedMax {
 		return false
@@ -103,8 +105,9 @@ func (b *BatchStats) join(next *BatchStats) bool {
 	return true
 }
 
-// Batches appends to dst the figures of batches after a sequence number, which begin at 1 with each opening of the index; oldest first, and at most limit. lost is how many
-// before them are not known any more.
+// Batches appends to dst at most limit records with sequence numbers greater than after, oldest
+// first. Sequence numbers restart at 1 each time the index is opened. lost is the number of
+// requested records that were already evicted.
 func (x *Index) Batches(after uint64, limit int, dst []BatchStats) (list []BatchStats, lost uint64) {
 	h := x.history
 	h.mu.Lock()
@@ -115,21 +118,22 @@ func (x *Index) Batches(after uint64, limit int, dst []BatchStats) (list []Batch
 	return h.log.Since(after, limit, dst)
 }
 
-// meter says where the time of a batch goes.
+// stepTimer attributes the time of a batch to its steps.
 type meter struct {
 	now   func() time.Time
-	last  time.Time // when the last step ended
+	last  time.Time // when the previous step ended
 	steps [Steps]time.Duration
 
-	// A look at the clock takes a good part of what it takes to read a document. So only some readings are measured.
-	documents int           // that were read
-	reading   time.Time     // when a reading began that is measured; else zero
-	first     time.Duration // of the first one, which has to find the place
-	took      time.Duration // of those of the others that were measured
+	// Reading the clock costs a significant fraction of reading a document, so only a sample of the
+	// reads is timed.
+	documents int           // number of documents read
+	reading   time.Time     // start of the read that is being timed, or zero
+	first     time.Duration // duration of the first read, which includes the seek
+	took      time.Duration // total duration of the other timed reads
 	measured  int
 }
 
-// lap ends a step.
+// lap ends step s.
 func (m *meter) lap(s Step) {
 	now := m.now()
 	took := now.Sub(m.last)
@@ -143,7 +147,7 @@ func (m *meter) lap(s Step) {
 	*m = meter{now: m.now, last: now, steps: m.steps}
 }
 
-// read is called with each document that was read.
+// documentRead must be called after each document is read.
 func (m *meter) read() {
 	m.documents++
 	if m.reading.IsZero() {

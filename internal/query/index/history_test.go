@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// openParts opens an index that makes two rows of each order, or none of one without N, and groups them.
+// runTwoBatches builds a map-reduce index that has two map results per order and fails for an order
+// with N = 0. It then deletes one order.
 func openParts(s *shop) *index.Index {
 	s.t.Helper()
 	orders := map[string]string{"o/0": `{"N":0}`}
@@ -24,7 +25,7 @@ func openParts(s *shop) *index.Index {
 	must(s.t, x.Wait(s.t.Context()))
 	s.put("Orders", map[string]string{"o/1": ""})
 	must(s.t, x.Wait(s.t.Context()))
-	x.Pause() // waits for the end of the batch, which is told after others see what it did
+	x.Pause() // waits for the batch, whose statistics are recorded after its results become visible
 	return x
 }
 
@@ -88,7 +89,7 @@ func TestHistory_CountsWhatAutomaticGroupsAreGiven(t *testing.T) {
 	}
 }
 
-// Maps may take long for each document. A batch of them ends after its time all the same.
+// A batch ends at its time limit even if the maps are slow for every document.
 func TestHistory_OfSlowMaps(t *testing.T) {
 	s := openShop(t)
 	orders := map[string]string{}
@@ -96,7 +97,7 @@ func TestHistory_OfSlowMaps(t *testing.T) {
 		orders[fmt.Sprintf("o/%d", i)] = `{"N":1}`
 	}
 	s.put("Orders", orders)
-	s.step.Store(int64(time.Second)) // with each look at the clock
+	s.step.Store(int64(time.Second)) // on each read of the clock
 	x := s.followed("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
 	must(t, x.Wait(t.Context()))
 	x.Pause()

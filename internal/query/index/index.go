@@ -13,79 +13,80 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Index is one open index: an environment with rows, and a loop that follows the documents. Its methods may be called by any number of goroutines.
+// Index is an open index: a storage environment with the entries, and a loop that keeps them up to
+// date. It is safe for concurrent use.
 type Index struct {
 	set     *Set
-	spec    atomic.Pointer[spec] // priority, lock mode and state may change, nothing else
+	spec    atomic.Pointer[spec] // only the priority, the lock mode and the state may change
 	dir     string
 	log     *slog.Logger
 	program *program
 	env     *storage.Env
-	totals  *inverted.TotalCache // of env
-	begun   time.Time            // when it was made
+	totals  *inverted.TotalCache // cache for env
+	begun   time.Time            // when the index was created
 
-	openedAt  int64 // nanoseconds since 1970
-	openError error // why env is nil
+	openedAt  int64 // Unix nanoseconds
+	openError error // the reason why env is nil
 
 	history *history
 
-	bell    chan struct{} // capacity 1: there may be something to do
+	bell    chan struct{} // capacity 1; signals that there may be work
 	stop    context.CancelFunc
-	stopped chan struct{} // closed when the loop has ended
+	stopped chan struct{} // closed when the loop has exited
 
-	// What only the loop uses.
+	// The following fields are used only by the loop.
 
 	sink      sink
 	world     world
-	progress  *progress     // written while mu is held, so that others may read it then
-	linked    bool          // maps have looked at other documents
-	tidied    bool          // see output.go
-	exchanged uint64        // see exchange.go
-	hurried   bool          // see hurry
-	waited    time.Duration // see resumeLater
+	progress  *progress     // written with mu held, so other goroutines may read it under mu
+	linked    bool          // the maps have loaded other documents
+	tidied    bool          // see removeStaleOutput
+	exchanged uint64        // see compare_exchange.go
+	hurried   bool          // see setUrgent
+	waited    time.Duration // see waitToRetry
 
-	replaces   atomic.Bool  // it waits to take the place of the one with its name
-	everywhere atomic.Bool  // it follows more collections than those of its sources
-	queriedAt  atomic.Int64 // nanoseconds since 1970; 0: never
-	wideRows   atomic.Int64 // most rows that one document, or part of it, gave
+	replaces   atomic.Bool  // the index is waiting to replace the one with the same name
+	everywhere atomic.Bool  // it depends on more collections than its named sources
+	queriedAt  atomic.Int64 // Unix nanoseconds; 0 means never
+	wideRows   atomic.Int64 // the most entries that one item has produced
 	passed     atomic.Pointer[passed]
-	changedBy  atomic.Uint64 // the last transaction that has changed rows, or is about to; see etag
+	changedBy  atomic.Uint64 // the last transaction that changed entries, or is about to; see etag
 
-	working sync.Mutex // held during a batch, and above mu: who pauses the index waits for it
+	working sync.Mutex // held during a batch, so that Pause can wait for it; acquired before mu
 
-	mu sync.Mutex // guards what follows; held for a moment
+	mu sync.Mutex // guards the following fields; held only briefly
 	standing
-	changed chan struct{} // closed when standing changes, and replaced
-	reads   bool          // a batch has a snapshot of the documents, or is about to take one, and has not committed what it found; see follower.go
+	changed chan struct{} // closed and replaced whenever indexStatus changes
+	reads   bool          // a batch has, or is about to take, a snapshot and has not committed yet; see follower.go
 }
 
-// standing is how an index stands, for those who wait for it and those who look.
+// indexStatus is the state of an index as seen by waiters and by monitoring.
 type standing struct {
-	// upto is the etag of a write up to which all changes of the documents are in what readers see.
+	// indexedEtag is an etag up to which all document changes are visible to readers.
 	upto int64
-	// valuesUpto likewise is the number of a change of compare-exchange values.
+	// indexedExchange is the corresponding change number for compare-exchange values.
 	valuesUpto uint64
-	built      bool // it has once had all documents
+	built      bool // the index has caught up at least once
 	builtAt    time.Time
 	paused     bool
-	err        error // why the loop has ended for good; nil while it works, or was closed
+	err        error // why the loop stopped permanently; nil while it runs and after a normal close
 	closed     bool
 	speed      speed
 }
 
-// Name returns the name of the index, as its definition has it.
+// Name returns the name in the index's definition.
 func (x *Index) Name() string { return x.spec.Load().name() }
 
-// Built says whether the index has once had all documents.
+// Built reports whether the index has caught up with the documents at least once.
 func (x *Index) Built() bool {
 	now, _ := x.standingNow()
 	return now.built
 }
 
-// ring wakes the loop.
+// wake wakes the indexing loop.
 func (x *Index) ring() { ring(x.bell) }
 
-// ring rings a bell of capacity 1: one ring is as good as many.
+// wakeUp sends on a channel of capacity 1 without blocking, so multiple signals coalesce into one.
 func ring(bell chan struct{}) {
 	select {
 	case bell <- struct{}{}:
@@ -93,14 +94,15 @@ func ring(bell chan struct{}) {
 	}
 }
 
-// standingNow returns how the index stands, and a channel that is closed when that changes.
+// currentStatus returns the status of the index, and a channel that is closed when the status
+// changes.
 func (x *Index) standingNow() (standing, <-chan struct{}) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.standing, x.changed
 }
 
-// change lets fn change how the index stands, and tells those who wait.
+// updateStatus calls fn to modify the status and wakes all waiters.
 func (x *Index) change(fn func(*standing)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -109,10 +111,11 @@ func (x *Index) change(fn func(*standing)) {
 	x.changed = make(chan struct{})
 }
 
-// tell publishes what has become of the index.
+// publishEvent publishes a change notification for the index.
 func (x *Index) tell(act changes.Act) { x.set.tell(act, x.Name()) }
 
-// run is the loop of the index: it takes in what was written, batch by batch, and sleeps when there is nothing. It ends with ctx, or when the environment has failed.
+// run is the indexing loop. It indexes changes batch by batch and sleeps when there are none. It
+// exits when ctx is canceled; after a permanent error, it runs no more batches.
 func (x *Index) run(ctx context.Context) {
 	defer close(x.stopped)
 	defer x.hurry(false)
@@ -131,7 +134,8 @@ func (x *Index) run(ctx context.Context) {
 	}
 }
 
-// hurry says whether the index has more to do, and so others have to wait, if it has a high priority.
+// setUrgent records whether this is a high-priority index with more work to do. While any such
+// index exists, normal-priority indexes are throttled.
 func (x *Index) hurry(more bool) {
 	more = more && x.spec.Load().priority() == PriorityHigh
 	if more == x.hurried {
@@ -144,8 +148,9 @@ func (x *Index) hurry(more bool) {
 	}
 }
 
-// rest leaves the machine to others for a while between two batches, for as long as the last one may have taken: always if the index has a low priority, and if it has none
-// while one with a high priority has something to do.
+// throttle pauses between two batches for the maximum duration of a batch, to leave the machine to
+// others. It pauses a low-priority index always, and a normal-priority index while a high-priority
+// index has work.
 func (x *Index) rest(ctx context.Context) {
 	switch p := x.spec.Load().priority(); {
 	case p == PriorityLow, p == PriorityNormal && x.set.hurried.Load() > 0:
@@ -153,7 +158,7 @@ func (x *Index) rest(ctx context.Context) {
 	}
 }
 
-// sleep waits for the bell. It is false when ctx has ended.
+// waitForWork blocks until the loop is woken. It returns false if ctx is canceled.
 func (x *Index) sleep(ctx context.Context) bool {
 	select {
 	case <-x.bell:
@@ -163,7 +168,8 @@ func (x *Index) sleep(ctx context.Context) bool {
 	}
 }
 
-// turn runs a batch, unless the index shall not work. more says that there is more to do already.
+// runBatch runs one batch, unless the index is paused, disabled or has failed. more reports that
+// further work is already waiting.
 func (x *Index) turn(ctx context.Context) (more bool, err error) {
 	x.working.Lock()
 	defer x.working.Unlock()

@@ -8,22 +8,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// What an index keeps beside its rows: in the tree "index" what it is and how far it has come, and its failures. docs/format/index.md says the same.
+// Besides its entries, an index stores its identity and progress in metaTree, and its indexing
+// errors in failuresTree. See docs/format/index.md.
 const (
 	ownTree      = "index"
-	failuresTree = "failures" // from 8 bytes, which grow, to a Failure as JSON
+	failuresTree = "failures" // maps an increasing 8-byte number to a Failure in JSON
 )
 
-// The keys of the tree "index".
+// Keys of metaTree.
 var (
 	specKey     = []byte("definition") // one byte for the kind, then JSON
-	databaseKey = []byte("database")   // id of the database whose documents it has
-	begunKey    = []byte("begun")      // nanoseconds since 1970, 8 bytes
+	databaseKey = []byte("database")   // ID of the database whose documents are indexed
+	begunKey    = []byte("begun")      // Unix nanoseconds, 8 bytes
 	progressKey = []byte("progress")   // see progress.go
-	tidyKey     = []byte("tidy")       // there when documents that older indexes made are gone; see output.go
+	// present once the output documents of earlier indexes are deleted; see output.go
+	tidyKey = []byte("tidy")
 )
 
-// Failure is a document that could not be indexed, and why.
+// Failure is an indexing error: a document that could not be indexed, and the reason.
 type Failure struct {
 	Timestamp time.Time
 	Document  string
@@ -31,13 +33,13 @@ type Failure struct {
 	Error     string
 }
 
-// The actions.
+// Values of Failure.Action.
 const (
 	actionMap    = "Map"
 	actionReduce = "Reduce"
 )
 
-// putOwn writes a value of the tree "index".
+// putMeta writes a value to metaTree.
 func putOwn(tx *storage.WriteTx, key, value []byte) error {
 	tree, err := tx.WriteTree(ownTree)
 	if err != nil {
@@ -46,7 +48,7 @@ func putOwn(tx *storage.WriteTx, key, value []byte) error {
 	return tree.Put(key, value)
 }
 
-// getOwn reads one; nil when it is not there.
+// getMeta reads a value from metaTree. It returns nil if the key does not exist.
 func getOwn(tx storage.Tx, key []byte) ([]byte, error) {
 	tree, ok := tx.Tree(ownTree)
 	if !ok {
@@ -68,7 +70,7 @@ func getProgress(tx storage.Tx) (*progress, error) {
 	return decodeProgress(value)
 }
 
-// putFailures adds failures behind those that are there, and removes the oldest when they are too many.
+// putFailures appends failures to the stored ones, and deletes the oldest beyond storedFailuresMax.
 func putFailures(tx *storage.WriteTx, failures []Failure) error {
 	if len(failures) == 0 {
 		return nil
@@ -106,7 +108,7 @@ func putFailures(tx *storage.WriteTx, failures []Failure) error {
 	return nil
 }
 
-// Failures returns the last documents that could not be indexed, oldest first.
+// Failures returns the most recent indexing errors, oldest first.
 func (x *Index) Failures() (list []Failure, err error) {
 	if x.env == nil {
 		now, _ := x.standingNow()
@@ -130,7 +132,8 @@ func (x *Index) Failures() (list []Failure, err error) {
 	return list, err
 }
 
-// ForgetFailures removes the list of failures. It does not lift an index out of its errors.
+// ClearFailures deletes the stored indexing errors. It does not take the index out of the Error
+// state.
 func (x *Index) ForgetFailures() error {
 	if x.env == nil {
 		return nil

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// language is what a definition is written in.
+// language is the language in which a definition is written.
 type language uint8
 
 const (
@@ -13,7 +13,7 @@ const (
 	cSharp
 )
 
-// The beginnings by which clients tell the languages and sources apart.
+// Patterns for the start of a map, by which clients distinguish languages and sources.
 var (
 	comments   = regexp.MustCompile(`(?s)/\*.*?\*/|//[^\n]*`)
 	cSharpText = regexp.MustCompile(`(?i)^(from\b|docs\b|timeseries\b|counters\b)`)
@@ -21,7 +21,7 @@ var (
 	sourceText = regexp.MustCompile(`(?i)^(?:from\s+\S+\s+in\s+)?(timeseries|counters)\b`)
 )
 
-// languageOf tells the language of a map by how it begins.
+// languageOf detects the language of a map from how it starts.
 func languageOf(text string) language {
 	text = beginning(text)
 	if cSharpText.MatchString(text) && !scriptText.MatchString(text) {
@@ -30,10 +30,10 @@ func languageOf(text string) language {
 	return javaScript
 }
 
-// beginning returns a text without the comments and blanks in front.
+// stripComments returns text without comments and surrounding white space.
 func beginning(text string) string { return strings.TrimSpace(comments.ReplaceAllString(text, " ")) }
 
-// typeOf finds out what an index does and what it reads.
+// typeOf derives the type and the source type of an index from its definition.
 func typeOf(d *Definition) (Type, SourceType) {
 	if len(d.Maps) == 0 {
 		return TypeMap, SourceDocuments

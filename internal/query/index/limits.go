@@ -3,64 +3,79 @@ package index
 import "time"
 
 const (
-	// nameRunesMax bounds the name of an index. Clients know this bound.
+	// nameRunesMax limits the length of an index name. Clients depend on this limit.
 	nameRunesMax = 256
 
-	// batchBytesMax is how much the rows of one batch take, unless Options say otherwise: enough that a term that many documents have is written once for thousands of them.
+	// batchBytesMax is the default limit on the size of a batch's entries. It is large enough that
+	// a frequent term is written once for thousands of documents.
 	batchBytesMax = 16 << 20
-	// aheadDocuments are written while the next are mapped: as many as a block of a term has rows, so that few blocks are written twice. Small batches have parts of one
-	// document for each aheadDocumentBytes.
+	// chunkDocuments is the number of documents that are written while the next ones are mapped. It
+	// equals the number of rows in a posting block, so that few blocks are written twice. With a
+	// small batch limit, a chunk has one document per chunkBytesPerDocument of that limit.
 	aheadDocuments     = 8192
 	aheadDocumentBytes = 256
-	// batchTimeMax bounds the time in which a batch keeps one state of the documents, and in which nothing new is seen.
+	// batchTimeMax limits how long a batch holds one snapshot of the documents, during which
+	// queries see no new entries.
 	batchTimeMax = time.Second
-	// clockEvery is how many documents are taken in between two looks at the clock, but for the first ones of a batch.
+	// clockCheckInterval is the number of documents between two clock checks, except at the start
+	// of a batch.
 	clockEvery = 64
 
-	// HistoryMax is how many entries the history of an index has, of some 250 bytes each. joinedMax is how much time one takes that stands for several batches.
+	// HistoryMax is the number of records in the history of an index, about 250 bytes each.
+	// mergedDurationMax limits the time that a record of several merged batches can span.
 	HistoryMax = 256
 	joinedMax  = 100 * time.Millisecond
 
-	// trialsMax is how many definitions are tried at once: each takes a processor, and some MiB. trialTimeMax is how long the maps of one may take, and its reduce;
-	// trialBytesMax bounds what is shown of the rows and of the results, each.
+	// dryRunsMax limits the number of concurrent dry runs; each uses a CPU and a few MiB.
+	// dryRunTimeMax limits the maps of a dry run, and separately its reduce. dryRunBytesMax limits
+	// the returned entries, and separately the returned reduce results.
 	trialsMax     = 2
 	trialTimeMax  = 5 * time.Second
 	trialBytesMax = 2 << 20
 
-	// pastTimeMax and pastBytesMax bound the making of an index for a moment in the past: the documents of an application's usual collection, not of its largest.
+	// pointInTimeDurationMax and pointInTimeBytesMax limit the in-memory build of an index for an
+	// older snapshot. They allow for a typical collection of an application, not for its largest.
 	pastTimeMax  = 5 * time.Second
 	pastBytesMax = 64 << 20
 
-	// widthMax is up to how many fields an automatic index takes over those of others: every write of the collection pays for each of them. Applications whose field
-	// names are data ask for ever new ones.
+	// autoIndexFieldsMax is the number of fields up to which an auto-index absorbs the fields of
+	// others. Every write to the collection pays for each field, and applications that use data as
+	// field names keep querying new ones.
 	widthMax = 128
 
-	// provisionalMax bounds the provisional indexes of a database, and droppedMax the names that are remembered of removed ones.
+	// provisionalMax limits the provisional indexes of a database, and droppedMax limits the
+	// remembered names of dropped ones.
 	provisionalMax = 16
 	droppedMax     = 1024
 
-	// keptBytesMax is how much memory a world keeps from one document to the next.
+	// retainedBytesMax limits the buffer that a mapContext retains from one document to the next.
 	keptBytesMax = 1 << 20
-	// attachmentBytesMax bounds a content that maps look at: it is in memory as a whole.
+	// attachmentBytesMax limits the size of an attachment that a map loads, since it is read into
+	// memory whole.
 	attachmentBytesMax = 16 << 20
 
-	// valueKeyBytesMax bounds keys of compare-exchange values, as the cluster does.
+	// exchangeKeyBytesMax limits the keys of compare-exchange values. It is the same as the
+	// cluster's limit.
 	valueKeyBytesMax = 512
 
-	// failuresKept is how many failures are listed; clients know this bound.
+	// storedFailuresMax is the number of indexing errors that are stored. Clients depend on this
+	// limit.
 	failuresKept = 500
-	// failureBytesMax bounds the text of one.
+	// failureBytesMax limits the message of one indexing error.
 	failureBytesMax = 4 << 10
-	// failingPercent is the share of documents above which an index is in error, once it has seen failingAttempts of them, or all there are.
+	// failurePercentMax is the percentage of failed documents at which an index enters the Error
+	// state. It applies once the index has processed failureSampleMin documents, or all that exist.
 	failingPercent  = 15
 	failingAttempts = 100
 
-	// retryAfter is how long an index waits at first when the disk is full or the memory for page versions short, and retryMax at most.
+	// retryMin and retryMax are the initial and the maximum backoff when the disk is full or memory
+	// for page versions is short.
 	retryAfter = time.Second
 	retryMax   = 10 * time.Second
 
-	// idleAfter is for how long others are asked and an automatic index is not, until it is idle; deletedAfter, until it is removed; supersededFor is how long one goes on
-	// after another serves all that it does. Clients know these bounds.
+	// An auto-index becomes idle when other indexes have been queried for idleAfter and it has not,
+	// and is deleted after deletedAfter. supersededGrace is how long it is kept after another index
+	// serves all of its queries. Clients depend on these durations.
 	idleAfter     = 30 * time.Minute
 	deletedAfter  = 72 * time.Hour
 	supersededFor = 15 * time.Second

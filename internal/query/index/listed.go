@@ -7,16 +7,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Listed is an index by the name that it had at one moment, when no other had it. The index itself may take the place of another while somebody looks at it, and then has that one's name.
+// Listed is an index together with the unique name that it had when the list was taken. The index
+// itself may replace another one while the caller is using it, and then takes that index's name.
 type Listed struct {
 	*Index
 	name string
 }
 
-// All returns the indexes by their names, those among them that will replace others.
+// All returns all indexes sorted by name, including replacements.
 func (s *Set) All() []Listed { return s.list.Load().listed }
 
-// Named returns the indexes with these names, in any case; without any, all of them. *MissingError.
+// ByNames returns the indexes with the given case-insensitive names, or all indexes if names is
+// empty. The error is a *MissingError.
 func (s *Set) Named(names []string) ([]Listed, error) {
 	l := s.list.Load()
 	if len(names) == 0 {
@@ -33,23 +35,26 @@ func (s *Set) Named(names []string) ([]Listed, error) {
 	return list, nil
 }
 
-// Definition returns the definition of the index. It must not be changed.
+// Definition returns the definition of the index under its listed name. The caller must not modify
+// it.
 func (x Listed) Definition() *Definition {
 	d := x.Index.Definition()
 	d.Name = x.name
 	return d
 }
 
-// Environment is where the index lies, to be looked at. env is nil when it could not be opened.
+// Environment returns the storage environment of the index, for inspection. env is nil if it could
+// not be opened.
 func (x Listed) Environment() (name, dir string, env *storage.Env) { return x.name, x.dir, x.env }
 
-// Stats reads the figures of the index but those of its collections, and looks whether the documents have anything newer.
+// Stats is like Index.Stats with the listed name.
 func (x Listed) Stats() (Stats, error) { return x.shown(x.stats(false)) }
 
-// DetailedStats is Stats with the collections, for which it counts what waits.
+// DetailedStats is like Index.DetailedStats with the listed name.
 func (x Listed) DetailedStats() (Stats, error) { return x.shown(x.stats(true)) }
 
-// shown gives figures the name of the list. Of an index that was removed since then, nothing is left to tell.
+// fixStats sets the listed name in st. It suppresses the error of an index that was removed after
+// it was listed.
 func (x Listed) shown(st Stats, err error) (Stats, error) {
 	st.Name = x.name
 
@@ -59,7 +64,7 @@ func (x Listed) shown(st Stats, err error) (Stats, error) {
 	return st, err
 }
 
-// Failures returns the last documents that could not be indexed, oldest first.
+// Failures returns the most recent indexing errors, oldest first.
 func (x Listed) Failures() ([]Failure, error) {
 	list, err := x.Index.Failures()
 	if _, closed := errors.AsType[*storage.ClosedError](err); closed {

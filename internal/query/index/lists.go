@@ -13,25 +13,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A definition whose results are documents can ask for others that list them: reports/{Day:yyyy-MM} names a document for each month, with the ids of the results of its days. Which result
-// is listed where is noted with the rows, like the results themselves (output.go), and lists are written the same way: from what is noted, when that is durable.
+// An index that writes its reduce results as documents can also maintain reference documents that
+// list them. For example, the pattern reports/{Day:yyyy-MM} gives one document per month, with the
+// IDs of the results for its days. Like the results themselves (output.go), the assignment of
+// results to reference documents is committed with the entries, and the reference documents are
+// written from it once it is durable.
 
-// listsTree goes from the id of a list, in lower case, a zero byte and the id of a result, to nothing.
+// outputRefsTree has a key for each listed result: the lowercase ID of the reference document, a
+// zero byte, and the ID of the result. Its values are empty.
 const listsTree = "made-lists"
 
-// lists says in which documents results are listed.
+// outputRefPattern determines which reference document lists a reduce result.
 type lists struct {
 	collection string
 	parts      []listPart
 }
 
-// listPart is a part of the ids of lists: a text, or a field.
+// patternPart is a part of the ID of a reference document: either literal text or a formatted
+// field.
 type listPart struct {
 	text          string
 	field, layout string
 }
 
-// parseLists reads PatternForOutputReduceToCollectionReferences; nil when there is none. why says what is wrong.
+// parseOutputRefPattern parses PatternForOutputReduceToCollectionReferences. It returns nil if
+// there is no pattern, and a reason if the pattern is invalid.
 func (d *Definition) parseLists(fields []string) (l *lists, why string) {
 	rest := d.PatternForOutputReduceToCollectionReferences
 	if rest == "" {
@@ -67,7 +73,7 @@ func (d *Definition) parseLists(fields []string) (l *lists, why string) {
 	return l, ""
 }
 
-// idOf returns the id of the document that lists a result.
+// idOf returns the ID of the reference document that lists result.
 func (l *lists) idOf(result jsondoc.Doc) (string, error) {
 	var id strings.Builder
 	for _, p := range l.parts {
@@ -93,7 +99,8 @@ func (l *lists) idOf(result jsondoc.Doc) (string, error) {
 
 func listKey(list, result string) []byte { return append(append([]byte(key(list)), 0), result...) }
 
-// moveInLists notes that a result is listed in another document than before; empty is none. Both documents are due.
+// moveOutputRef moves a result from one reference document to another, and marks both as pending.
+// An empty ID means no document.
 func moveInLists(tx *storage.WriteTx, result, from, to string) error {
 	if from == to {
 		return nil
@@ -116,7 +123,8 @@ func moveInLists(tx *storage.WriteTx, result, from, to string) error {
 	return err
 }
 
-// document returns a list as it is to be; nil when there is nothing in it.
+// document builds the current content of a reference document. It returns nil if the document lists
+// no results.
 func (l *lists) document(tx storage.Tx, id string) (jsondoc.Doc, error) {
 	tree, _ := tx.Tree(listsTree)
 	prefix := listKey(id, "")
@@ -136,7 +144,8 @@ func (l *lists) document(tx storage.Tx, id string) (jsondoc.Doc, error) {
 	return parseMade(append(text, ']'), l.collection)
 }
 
-// parseMade ends the text of a document, whose last brace is left out, with the metadata of its collection.
+// finishOutputDocument completes text, a JSON object without its closing brace, with the metadata
+// for the collection, and parses it.
 func parseMade(text []byte, collection string) (jsondoc.Doc, error) {
 	if len(text) > 1 {
 		text = append(text, ',')
@@ -145,7 +154,7 @@ func parseMade(text []byte, collection string) (jsondoc.Doc, error) {
 	return jsondoc.Parse(append(jsondoc.AppendString(text, collection), "}}"...))
 }
 
-// hasList says whether the index has a list with that id.
+// hasOutputRef reports whether the index has a reference document with the given ID.
 func hasList(tx storage.Tx, id string) (bool, error) {
 	tree, ok := tx.Tree(listsTree)
 	if !ok {

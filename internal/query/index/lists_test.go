@@ -16,15 +16,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// daysRecord is an index that stores a total for each day, and lists the days of each month.
+// daysRecord defines an index that outputs a total for each day, and a reference document for each
+// month.
 const daysRecord = `{"Days":{"Name":"Days","OutputReduceToCollection":"Days","PatternForOutputReduceToCollectionReferences":"months/{Day:yyyy-MM}",
 	"Maps":["from o in docs.Orders select new { o.Day, o.Total }"],
 	"Reduce":"from r in results group r by r.Day into g select new { Day = g.Key, Total = g.Sum(x => x.Total) }"}}`
 
-// until waits for documents that indexes make until check finds nothing wrong.
+// waitForOutput waits for output writes until check reports no problem.
 func (s *shop) until(check func() string) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute) // only a broken index takes so long
+	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute) // only a broken index takes this long
 	defer cancel()
 	for {
 		wrong := check()
@@ -39,7 +40,7 @@ func (s *shop) until(check func() string) {
 	}
 }
 
-// checkDays compares the documents that daysRecord makes with the orders that are there.
+// checkDays compares the output documents of daysRecord with the stored orders.
 func (s *shop) checkDays() string {
 	days, months := map[string]int64{}, map[string][]string{}
 	var want, got []string
@@ -88,7 +89,8 @@ func (s *shop) order(id, day string, total int) {
 	s.put("Orders", map[string]string{id: fmt.Sprintf(`{"Day":%q,"Total":%d}`, day, total)})
 }
 
-// Results and the documents that list them follow the orders, and after a power cut at any time they are what the orders say: none is missing, and none is left over.
+// Output and reference documents track the orders. After a power cut at any point they converge to
+// the orders again, with none missing and none left over.
 func TestLists_SurvivePowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -98,7 +100,7 @@ func TestLists_SurvivePowerCuts(t *testing.T) {
 	for i, step := range []func(){
 		func() { s.order("o/1", "2024-03-08", 1); s.order("o/2", "2024-03-09", 2) },
 		func() { s.order("o/3", "2024-04-01", 4); s.order("o/2", "2024-03-08", 3) },
-		func() { s.order("o/3", "2024-03-08", 5) }, // April has none any more
+		func() { s.order("o/3", "2024-03-08", 5) }, // April becomes empty
 		func() {
 			s.put("Orders", map[string]string{"o/1": "", "o/2": "", "o/3": ""})
 			s.order("o/4", "2025-01-01", 1)
@@ -138,7 +140,7 @@ func TestLists_Refuse(t *testing.T) {
 	f("months", "it names no field")
 }
 
-// A map that loads what its own index makes, on whatever way, would be mapped again for ever.
+// A map that loads its own index's output, directly or indirectly, would be remapped forever.
 func TestGroups_DoNotLoadThemselves(t *testing.T) {
 	s := openShop(t)
 	must(t, s.indexes.Follow([]byte(`{`+totalsTo("B", "Days", "Month", "Months")+`,"A":{"Name":"A","OutputReduceToCollection":"Days",
@@ -147,7 +149,7 @@ func TestGroups_DoNotLoadThemselves(t *testing.T) {
 	s.put("Orders", map[string]string{"o/1": `{"Month":1}`})
 	x, err := s.indexes.Index("A")
 	must(t, err)
-	_ = x.Wait(t.Context()) // it may have failed already
+	_ = x.Wait(t.Context()) // the index may have failed already
 	failures, err := x.Failures()
 	must(t, err)
 	if len(failures) != 1 || !strings.Contains(failures[0].Error, "documents in Months are derived from this index") {

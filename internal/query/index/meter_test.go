@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// The first document costs a search for its place. What the others cost must not be taken from that: else small batches would do nothing but read.
+// The first read includes a seek. Extrapolating it to the other reads would attribute all the time
+// of a small batch to reading.
 func TestMeter_FirstReadingStandsForItself(t *testing.T) {
 	begun := time.Unix(1, 0)
 	now := begun

@@ -9,13 +9,13 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// Settings in the configuration of a definition, of what queries find of documents that do not have its fields.
+// Settings in Definition.Configuration that control how documents with missing fields are indexed.
 const (
-	missingAsNull = "Indexing.IndexMissingFieldsAsNull" // a field without a value is null
-	emptyRows     = "Indexing.IndexEmptyEntries"        // a row without any field is kept; else there is none
+	missingAsNull = "Indexing.IndexMissingFieldsAsNull" // index a field without a value as null
+	emptyRows     = "Indexing.IndexEmptyEntries"        // keep an entry that has no fields, instead of dropping it
 )
 
-// isSet reads one of them.
+// boolSetting returns the value of a boolean setting, which is false by default.
 func (d *Definition) isSet(name string) (bool, error) {
 	text, ok := d.Configuration[name]
 	if !ok {
@@ -30,7 +30,8 @@ func (d *Definition) isSet(name string) (bool, error) {
 
 func isEmpty(row entry.Entry) bool { return len(row.Fields) == 0 }
 
-// wholeMap gives each row all fields of the map: null where that has made no value.
+// nullFillingMap wraps a map and gives each entry all fields of the map, with null for those that
+// have no value.
 type wholeMap struct {
 	inner
 
@@ -38,7 +39,8 @@ type wholeMap struct {
 	rows []entry.Entry
 }
 
-// inner is the map by another name than that of its method.
+// inner lets nullFillingMap embed an entry.Map under a name that does not clash with its Map
+// method.
 type inner interface{ entry.Map }
 
 func newWholeMap(m entry.Map) *wholeMap {
@@ -49,7 +51,7 @@ func newWholeMap(m entry.Map) *wholeMap {
 	return &wholeMap{inner: m, null: null.Root()}
 }
 
-// Map implements entry.Map.
+// Map runs the wrapped map and adds the missing fields.
 func (m *wholeMap) Map(ctx context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
 	rows, err := m.inner.Map(ctx, item, world)
 	m.rows = append(m.rows[:0], rows...)
@@ -57,7 +59,8 @@ func (m *wholeMap) Map(ctx context.Context, item entry.Item, world entry.World) 
 		row := &m.rows[i]
 		for _, name := range m.Fields() {
 			if !slices.ContainsFunc(row.Fields, func(f entry.Field) bool { return f.Name == name }) {
-				row.Fields = append(slices.Clip(row.Fields), entry.Field{Name: name, Value: m.null}) // what is behind them belongs to the next row
+				// the spare capacity belongs to the next entry
+				row.Fields = append(slices.Clip(row.Fields), entry.Field{Name: name, Value: m.null})
 			}
 		}
 	}

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// Fields without a value can be null, in either language, also where rows lie behind each other.
+// Missing fields can be indexed as null in both languages, including when entries share one backing
+// array.
 func TestMissingFieldsAsNull(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"Lines":[{},{"A":1},{"B":2}]}`, "o/2": `{"Lines":[{"A":1,"B":null}]}`})
@@ -29,7 +30,8 @@ func TestMissingFieldsAsNull(t *testing.T) {
 	}
 }
 
-// A row without any field is none, unless the definition wants it; in a reduce it is one of the group of null.
+// An entry without fields is dropped unless the definition keeps it. In a map-reduce index, it
+// belongs to the group with a null key.
 func TestRowsWithoutFields(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"A":1}`, "o/2": `{"A":null}`, "o/3": `{"B":1}`})

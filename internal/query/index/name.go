@@ -7,16 +7,16 @@ import (
 	"unicode/utf8"
 )
 
-// Beginnings of names that are the server's own.
+// Prefixes of the index names that are reserved for the server.
 const (
 	AutoPrefix        = "Auto/"
-	ReplacementPrefix = "ReplacementOf/" // an index that will take the place of the one behind it
+	ReplacementPrefix = "ReplacementOf/" // followed by the name of the index that is being replaced
 )
 
-// key is the form in which names of indexes, and of collections, are the same.
+// key returns the form in which index names and collection names are compared.
 func key(name string) string { return strings.ToLower(name) }
 
-// checkName says why no definition can have the name; empty when one can.
+// checkName returns the reason why a static index cannot have the name, or "" if it can.
 func checkName(name string) string {
 	switch {
 	case name == "":

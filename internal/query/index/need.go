@@ -1,42 +1,47 @@
 package index
 
-// Need is what a query looks at, when it leaves it to the server which index answers: one that covers it, or a new one.
+// Requirements describes what a query needs from an index when the server chooses the index: either
+// an existing auto-index that covers it, or a new one.
+//
+// The field names of Requirements, RequiredField and GroupKey are part of the fingerprint of an
+// auto-index, which formats them with %+v. Renaming or adding a field rebuilds all auto-indexes.
 type Need struct {
-	Collection string      // as the query writes it; letters' case does not matter. Empty: all documents
-	Fields     []NeedField // each name once, in the order in which the query has them
-	GroupBy    []NeedKey   // not empty: the index has a row for each group, and the fields are keys and aggregates
+	Collection string      // as written in the query; case-insensitive; empty for all documents
+	Fields     []NeedField // no duplicate names; in query order
+	// if not empty, the index has one entry per group, and the fields are keys and aggregates
+	GroupBy []NeedKey
 }
 
-// FieldKind says what a field of a Need is for.
+// FieldKind is the way in which a query uses a field.
 type FieldKind uint8
 
-// The kinds of fields.
+// Kinds of fields.
 const (
-	Plain  FieldKind = iota // comparisons and orderings; letters' case does not count
-	Exact                   // comparisons in which letters' case counts
-	Search                  // full text
-	Point                   // a place: Path is the latitude, Longitude the other path
-	WKT                     // a place or shape, as a text in WKT
-	Count                   // of the documents of a group; has no path
-	Sum                     // of the numbers at Path in a group
+	Plain  FieldKind = iota // case-insensitive comparisons and orderings
+	Exact                   // case-sensitive comparisons
+	Search                  // full-text search
+	Point                   // a location; Path holds the latitude and Longitude the longitude
+	WKT                     // a location or shape, as a WKT string
+	Count                   // the number of documents in a group; has no path
+	Sum                     // the sum of the numbers at Path in a group
 )
 
-// NeedField is a field of the index that a query looks at.
+// RequiredField is an index field that a query uses.
 type NeedField struct {
 	Kind        FieldKind
-	Path        string // in the document, as jsondoc.Value.Walk takes it
-	Longitude   string // of Point only
-	Positions   bool   // of Search: where words stand, for highlights
-	Suggestions bool   // terms are asked for by their spelling
+	Path        string // path in the document, in the syntax of jsondoc.Value.Walk
+	Longitude   string // only for Point
+	Positions   bool   // only for Search: term positions are needed, as for highlighting
+	Suggestions bool   // terms are looked up by similar spelling
 }
 
-// NeedKey is a key by which documents are grouped.
+// GroupKey is a key by which documents are grouped.
 type NeedKey struct {
 	Path  string
-	Array bool // the whole content of the array is one key, instead of each item
+	Array bool // the whole array is one key, rather than each of its items
 }
 
-// Name is how queries call the field in an automatic index.
+// Name returns the name of the field in an auto-index.
 func (f NeedField) Name() string {
 	switch f.Kind {
 	case Exact:
@@ -49,14 +54,14 @@ func (f NeedField) Name() string {
 		return "spatial.wkt(" + f.Path + ")"
 	case Count:
 		return "Count"
-	case Sum: // what is added may be a key as well
+	case Sum: // the summed path may also be a key, so it needs a different name
 		return "sum(" + f.Path + ")"
 	default:
 		return f.Path
 	}
 }
 
-// Name is how queries call the key.
+// Name returns the name of the key's field in an auto-index.
 func (k NeedKey) Name() string {
 	if k.Array {
 		return "array(" + k.Path + ")"

@@ -4,8 +4,10 @@ import (
 	"time"
 )
 
-// Obsolete returns the automatic indexes that are not needed any more: another one has served all that they do for a while, or nobody has asked them for long although others
-// were asked. The cluster has to remove them, as it has made them. next is when to look again, unless Built tells earlier.
+// Obsolete returns the auto-indexes that are no longer needed: another index has served all of
+// their queries for a while, or they have not been queried for a long time although other indexes
+// have. The cluster created them, so the cluster must remove them. next is the time until the next
+// check, unless Built fires earlier.
 func (s *Set) Obsolete() (names []string, next time.Duration) {
 	next = idleAfter
 	now := s.o.Now()
@@ -30,7 +32,8 @@ func (s *Set) Obsolete() (names []string, next time.Duration) {
 	return names, next
 }
 
-// supersededSince returns since when another automatic index has answered all that x does.
+// supersededSince returns the time since which another auto-index has served all queries that x
+// serves.
 func (x *Index) supersededSince(all []*Index) (since time.Time, ok bool) {
 	a := x.spec.Load().automatic
 	for _, other := range all {
@@ -45,5 +48,6 @@ func (x *Index) supersededSince(all []*Index) (since time.Time, ok bool) {
 	return since, ok
 }
 
-// Built is rung when an index has all documents for the first time, so that others may be obsolete soon.
+// Built returns a channel that is signaled when an index finishes its initial build, which may soon
+// make others obsolete.
 func (s *Set) Built() <-chan struct{} { return s.ripe }

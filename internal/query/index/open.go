@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Environments of indexes are small, and many: they begin with little, and keep little.
+// A database has many small index environments, so each starts with little space and retains little
+// memory.
 const (
 	journalBytesMin = 64 << 10
 	journalBytesMax = 4 << 20
@@ -31,12 +32,14 @@ func (s *Set) environment(dir string) storage.Options {
 	}
 }
 
-// errOther says that a directory has an index, but not one of these documents.
+// errMismatch reports that a directory holds an index that does not match the documents of this
+// database.
 var errOther = errors.New("the index is of other documents")
 
-// openIndex opens the index in a directory. sp is what it is to be; where that is nothing, what it was is read from it: it will be replaced.
+// openIndex opens the index in dir with the spec sp. If sp is zero, the index is about to be
+// replaced, and its spec is read from the directory.
 //
-// An index that cannot be used is returned as well, with an error that everybody gets who asks it.
+// An unusable index is returned too. It reports its error to every query.
 func (s *Set) openIndex(sp spec, dir string) *Index {
 	x := &Index{set: s, dir: dir, bell: make(chan struct{}, 1), stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, program: &program{}, history: newHistory()}
 	x.openedAt, x.paused = s.o.Now().UnixNano(), s.paused.Load()
@@ -61,7 +64,8 @@ func (s *Set) openIndex(sp spec, dir string) *Index {
 	return x
 }
 
-// openParts opens the environment and what works on it. Nothing stays open when it fails.
+// openEnvironment opens the storage environment of x, compiles its program and opens its sink. On
+// error, it leaves nothing open.
 func (s *Set) openParts(x *Index, sp spec, o storage.Options) (err error) {
 	x.spec.Store(&sp)
 	env, err := storage.Open(o)
@@ -93,7 +97,7 @@ func (s *Set) openParts(x *Index, sp spec, o storage.Options) (err error) {
 	return x.openSinkAgain()
 }
 
-// recognise reads what the environment is, or makes it what it is to be when it is new.
+// loadOrInit loads the stored state of the index, or initializes a new environment for sp.
 func (x *Index) recognise(sp spec) error {
 	var known bool
 	err := x.env.View(func(tx *storage.ReadTx) error {
@@ -120,7 +124,9 @@ func (x *Index) recognise(sp spec) error {
 	})
 }
 
-// recall reads what the index knew when it was closed. Documents may have been lost since, by an operator who opened a damaged journal: then it knows too much.
+// loadState loads the state that the index had when it was closed. Documents may have been lost
+// since, if an operator opened a damaged journal. The index is then ahead of the documents, which
+// checkConsistency detects.
 func (x *Index) recall(tx *storage.ReadTx, sp spec) error {
 	begun, err := getOwn(tx, begunKey)
 	if err != nil || len(begun) != 8 {
@@ -155,8 +161,8 @@ func cmpError(err, otherwise error) error {
 	return otherwise
 }
 
-// checkLost returns errOther when the index has come further than the documents, or is of before deletes whose tombstones are gone:
-// older files of it were put back.
+// checkConsistency returns errMismatch if the index is ahead of the documents, or is so far behind
+// that tombstones it needs have been purged. The latter happens if older index files were restored.
 func (x *Index) checkLost() error {
 	store := x.set.store
 	return x.set.o.Documents.View(func(tx *storage.ReadTx) error {
@@ -174,7 +180,7 @@ func (x *Index) checkLost() error {
 	})
 }
 
-// close ends the loop and closes the environment. Readings that are open stay valid.
+// close stops the loop and closes the environment. Open snapshots stay valid.
 func (x *Index) close() {
 	x.stop()
 	<-x.stopped
@@ -187,7 +193,8 @@ func (x *Index) close() {
 	}
 }
 
-// shownName is the name by which the index is found.
+// listedName returns the name under which the index is listed, which has ReplacementPrefix while it
+// is a replacement.
 func (x *Index) shownName() string {
 	if x.replaces.Load() {
 		return ReplacementPrefix + x.Name()

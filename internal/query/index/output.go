@@ -15,21 +15,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The groups of a definition can be documents of a collection as well: to be loaded, and indexed again. What has changed is noted with the rows, in one
-// transaction, and the documents are written when that is durable. So a crash forgets none, and at worst some are written twice, which changes nothing.
+// The reduce results of a static index can also be written as documents of a collection, where they
+// can be loaded and indexed again. The changed groups are recorded in the same transaction as the
+// entries, and the documents are written once that transaction is durable. A crash therefore loses
+// no document; at worst some are written twice, which has no effect.
 //
-// An index that will replace another begins with this when it has done so. Then it removes the documents that the other made and it does not.
+// A replacement index starts to write its output only after it has replaced its predecessor. It
+// then deletes the documents that the predecessor wrote and that it does not produce itself.
 
-// Maker stores documents that indexes make.
+// OutputWriter stores the output documents of map-reduce indexes.
 type Maker interface {
-	// Make stores all of them durably, but those that are refused: these get an Err.
+	// WriteOutput stores the documents durably. It sets Err on each document that is rejected.
 	Make(ctx context.Context, made []Made) error
 }
 
-// Made is a document that an index has made of a group.
+// OutputDocument is a document that an index builds from a reduce result.
 type Made struct {
 	ID   string
-	Data jsondoc.Doc // nil: the document is to go
+	Data jsondoc.Doc // nil means that the document is deleted
 	// Collection is the index's collection for this ID. A delete spares a user's document in any
 	// other collection, and every user's document if Collection is empty.
 	Collection string
@@ -37,23 +40,26 @@ type Made struct {
 }
 
 const (
-	madeTree = "made"     // from ids, in lower case, of the documents that the index makes of groups to that of the document that lists them, or nothing
-	dueTree  = "made-due" // from ids of those that are to be written to the names of their groups, or to nothing for lists
+	// maps the lowercase ID of each output document to the ID of its reference document, if any
+	madeTree = "made"
+	dueTree  = "made-due" // maps the ID of each document to write to its group name; empty for reference documents
 
-	// makeMax is how many documents are written at once: others who write wait for them.
+	// outputBatchMax limits the number of documents in one write, which other writers have to wait
+	// for.
 	makeMax = 256
-	// makeBytesMax likewise bounds their length.
+	// outputBatchBytesMax limits the total size of the documents in one write.
 	makeBytesMax = 1 << 20
 )
 
-// due is a document that is to be written, or removed when its group has no result.
+// pendingOutput is an output document that must be written, or deleted if its group has no result.
 type due struct {
 	id, group string
 	exists    bool
-	list      string // id of the document that lists it
+	list      string // ID of the reference document that lists it
 }
 
-// dueOf names the document of a group by its key: on every node, and in every index of the same definition, it is the same.
+// newPendingOutput derives the ID of a group's output document from the group key, so that the ID
+// is the same on every node and in every index with the same definition.
 func dueOf(collection string, c *reduce.Change) due {
 	hash := sha256.Sum256(c.Key)
 	return due{id: collection + "/" + hex.EncodeToString(hash[:16]), group: c.Group.String(), exists: c.Row != nil}
@@ -91,7 +97,8 @@ func putDue(tx *storage.WriteTx, all []due) error {
 	return err
 }
 
-// makeDocuments writes some of the documents that are due. more says that others are left.
+// writePendingOutput writes one batch of pending output documents. more reports that further work
+// may remain.
 func (x *Index) makeDocuments(ctx context.Context) (more bool, err error) {
 	if x.program.output == "" || x.replaces.Load() {
 		return false, nil
@@ -123,7 +130,7 @@ func (x *Index) makeDocuments(ctx context.Context) (more bool, err error) {
 	})
 }
 
-// nextDue returns the next documents that are due, as they are to be.
+// nextPendingOutput returns the next batch of pending output documents with their current content.
 func (x *Index) nextDue() (made []Made, err error) {
 	err = x.env.View(func(tx *storage.ReadTx) error {
 		waiting, _ := tx.Tree(dueTree)
@@ -151,7 +158,8 @@ func (x *Index) nextDue() (made []Made, err error) {
 	return made, err
 }
 
-// documentOf returns the result of a group with the metadata of its collection; nil when there is none.
+// outputDocumentOf returns the result of a group with the metadata of the output collection, or nil
+// if the group has no result.
 func (x *Index) documentOf(results reduce.View, group reduce.Group) (jsondoc.Doc, error) {
 	result, exists, err := results.Result(group)
 	if err != nil || !exists {
@@ -161,7 +169,8 @@ func (x *Index) documentOf(results reduce.View, group reduce.Group) (jsondoc.Doc
 	return parseMade(text[:len(text)-1], x.program.output)
 }
 
-// tidy removes, once, what other indexes have made in the collection before, and this one does not.
+// removeStaleOutput deletes the documents that earlier indexes wrote to the output collections and
+// that this index does not produce. It runs to completion once per index.
 func (x *Index) tidy(ctx context.Context) (more bool, err error) {
 	if x.tidied || !x.Built() {
 		return false, nil
@@ -192,7 +201,8 @@ func (x *Index) tidy(ctx context.Context) (more bool, err error) {
 	return false, x.env.Update(func(tx *storage.WriteTx) error { return putOwn(tx, tidyKey, []byte{1}) })
 }
 
-// strangers returns some documents of a collection that an index has made, but not this one.
+// findStaleOutput returns a batch of documents in the collection that were written by an index but
+// do not belong to this one.
 func (x *Index) strangers(collection string, isOwn func(id string) (bool, error)) (list []Made, err error) {
 	err = x.set.o.Documents.View(func(tx *storage.ReadTx) error {
 		for d, err := range x.set.store.InCollection(tx, collection, 0) {
@@ -215,7 +225,8 @@ func (x *Index) strangers(collection string, isOwn func(id string) (bool, error)
 	return list, err
 }
 
-// checkOutput says why the results of a definition cannot be documents: above all because the index would, by one way or another, follow itself.
+// checkOutput validates the output settings of d. Most importantly, the index must not index its
+// own output, directly or through other indexes.
 func (s *Set) checkOutput(p *program, d *Definition) error {
 	refuse := func(why string, args ...any) error {
 		return &DefinitionError{Name: d.Name, Why: fmt.Sprintf("OutputReduceToCollection: "+why, args...)}
@@ -245,7 +256,8 @@ func (s *Set) checkOutput(p *program, d *Definition) error {
 	return nil
 }
 
-// checkRoom refuses a new definition whose results would be among documents that have come by other ways.
+// checkOutputCollectionEmpty rejects a new definition whose output collection already contains
+// other documents.
 func (s *Set) checkRoom(d *Definition) error {
 	if d.OutputReduceToCollection == "" {
 		return nil
@@ -264,15 +276,17 @@ func (s *Set) checkRoom(d *Definition) error {
 	})
 }
 
-// step is a part of a way from what an index makes back to it: documents of a collection are read by an index.
+// dependencyEdge is one edge on a path from the output of an index back to that index: an index
+// reads the documents of a collection.
 type step struct{ collection, index string }
 
-// reads says whether maps are given documents of a collection.
+// reads reports whether the maps run on the documents of the collection.
 func (p *program) reads(collection string) bool {
 	return slices.ContainsFunc(p.sources, func(s *source) bool { return s.Collection == "" || s.Collection == key(collection) })
 }
 
-// wayTo returns how documents of a collection come to the index of d, by those of other indexes; nil when they do not.
+// findDependencyPath returns a path along which the documents of collection reach the index of d,
+// possibly through the output of other indexes. It returns nil if there is none.
 func (s *Set) wayTo(p *program, d *Definition, collection string, before []step) []step {
 	if p.reads(collection) {
 		return append(before, step{collection, d.Name})
@@ -289,7 +303,8 @@ func (s *Set) wayTo(p *program, d *Definition, collection string, before []step)
 	return nil
 }
 
-// makes says whether documents of a collection are made of what x makes, by itself or by other indexes.
+// producesCollection reports whether the documents of the collection derive from the output of x,
+// directly or through other indexes.
 func (x *Index) makes(collection string) bool {
 	reached := []string{key(x.program.output)}
 	if l := x.program.lists; l != nil {

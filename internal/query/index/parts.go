@@ -14,29 +14,33 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Maps of counters and of time series are given parts of documents: a counter, or a segment of a series. Each part has rows of its own, so that a change of one costs no others.
-// A tree knows which parts the index has:
+// The maps of an index on counters or time series run on extension items: one counter, or one
+// segment of a series. Each item has its own entries, so a change to one item does not remap the
+// others. extensionItemsTree records which items the index has:
 //
-//	parts  place of a part → of a counter the value with which it was mapped; of a segment nothing
+//	item key → for a counter, the value that was mapped; for a segment, nothing
 //
-// The place is the lower-case id of the document, a zero byte, the name of the counter or series in lower case, a zero byte, and of a segment its key. As places can be long, rows know
-// the part by the id of the document, a zero byte, and a hash of the rest (partID).
+// An item key consists of the lowercase document ID, a zero byte, the lowercase name of the counter
+// or series, a zero byte, and, for a segment, the segment's key. Item keys can be long, so entries
+// identify an item by the document ID, a zero byte and a hash of the rest (extensionItemID).
 const partsTree = "parts"
 
-// parts is what a batch does with them.
+// extensionState holds the changes that a batch makes to extension items.
 type parts struct {
-	changes []partChange    // in their order
-	emptied map[string]bool // documents of which none are left, of those that the index had before the batch
-	whole   map[string]bool // of series the places that were begun anew; of counters the documents that were compared
+	changes []partChange    // in the order in which they were made
+	emptied map[string]bool // documents whose previously indexed items were all removed in this batch
+	// for series, the keys that are mapped from the start; for counters, the documents that were
+	// compared
+	whole map[string]bool
 }
 
-// partChange is an entry of the tree of parts that is to be written, or removed when value is nil.
+// itemChange is a pending write to extensionItemsTree, or a delete if value is nil.
 type partChange struct {
 	place string
 	value []byte
 }
 
-// putParts brings the tree of parts to what a batch has done.
+// putItemChanges applies the changes of a batch to extensionItemsTree.
 func putParts(tx *storage.WriteTx, changes []partChange) error {
 	if len(changes) == 0 {
 		return nil
@@ -55,29 +59,32 @@ func putParts(tx *storage.WriteTx, changes []partChange) error {
 	return err
 }
 
-// placeOf returns the place of a counter or series of a document, whose id is in lower case.
+// itemKeyOf returns the item key of a counter, or the key prefix of a series. document must be a
+// lowercase ID.
 func placeOf(document, name string) string {
 	return document + "\x00" + string(docstore.Folded(name)) + "\x00"
 }
 
-// cutPlace returns the parts of a place.
+// splitItemKey splits an item key into its components.
 func cutPlace(place string) (document, name, key string) {
 	document, rest, _ := strings.Cut(place, "\x00")
 	name, key, _ = strings.Cut(rest, "\x00")
 	return document, name, key
 }
 
-// isPart says whether an id is that of a part of a document, or a place.
+// isExtensionItem reports whether id is the ID or the key of an extension item, rather than a
+// document ID.
 func isPart(id string) bool { return strings.IndexByte(id, 0) >= 0 }
 
-// partID is how rows know a part.
+// extensionItemID returns the ID under which the entries of an item are indexed.
 func partID(place string) string {
 	document, rest, _ := strings.Cut(place, "\x00")
 	hash := sha256.Sum256([]byte(rest))
 	return document + "\x00" + hex.EncodeToString(hash[:16])
 }
 
-// known yields the places of the parts that the index had before the batch, and their values: those that begin with prefix, from one place on.
+// eachIndexedItem yields the key and value of each item that the index had before this batch and
+// whose key starts with prefix, beginning at from.
 func (b *batch) known(prefix, from string, yield func(place string, value []byte) (more bool)) error {
 	tree, ok := b.own.Tree(partsTree)
 	if document, _, _ := strings.Cut(prefix, "\x00"); !ok || b.parts.emptied[document] {
@@ -92,13 +99,14 @@ func (b *batch) known(prefix, from string, yield func(place string, value []byte
 	return c.Err()
 }
 
-// removeParts takes away what the parts of a document gave. id is in any case.
+// removeExtensionItems removes the entries of all extension items of a document. id is
+// case-insensitive.
 func (b *batch) removeParts(id string) error {
 	document := string(docstore.Folded(id))
 	if err := b.removeKnown(document + "\x00"); err != nil {
 		return err
 	}
-	for what := range b.remap { // series of which earlier batches have left some: if the document is back, they begin anew
+	for what := range b.remap { // cancel partly mapped series; they start over if the document is recreated
 		if strings.HasPrefix(what, document+"\x00") {
 			b.remap[what] = remapped
 		}
@@ -107,7 +115,7 @@ func (b *batch) removeParts(id string) error {
 	return nil
 }
 
-// removeKnown takes away what the parts gave whose places begin with prefix.
+// removeItemsByPrefix removes the entries of the items whose keys start with prefix.
 func (b *batch) removeKnown(prefix string) (err error) {
 	failed := b.known(prefix, prefix, func(place string, _ []byte) bool {
 		err = b.removePart(place)
@@ -131,7 +139,7 @@ func mark(set *map[string]bool, key string) {
 	(*set)[key] = true
 }
 
-// partMaps returns the maps that want a counter or series of a document.
+// extensionMaps returns the maps that run on the named counter or series in the collection.
 func (p *program) partMaps(collection, name string) (maps []entry.Map) {
 	for _, s := range p.sources {
 		if (s.Collection == "" || s.Collection == key(collection)) && (s.Name == "" || s.Name == key(name)) {
@@ -141,7 +149,8 @@ func (p *program) partMaps(collection, name string) (maps []entry.Map) {
 	return maps
 }
 
-// mapParts maps the counters or segments that were written. Those that were written before the first batch are mapped with their documents.
+// mapChangedExtensions maps the counters or segments that were written since the last batch. Those
+// that were written before the first batch are mapped together with their documents.
 func (b *batch) mapParts(ctx context.Context, tx *storage.ReadTx) error {
 	store, kind := b.x.set.store, b.x.program.kind
 	switch {
@@ -178,7 +187,8 @@ func (b *batch) mapParts(ctx context.Context, tx *storage.ReadTx) error {
 	return nil
 }
 
-// mapPartsOf brings the parts of a document up to date that was written: it may be new, or back again.
+// mapExtensionsOf brings the extension items of a written document up to date. The document may be
+// new or recreated.
 func (b *batch) mapPartsOf(ctx context.Context, d docstore.Document) error {
 	document := string(docstore.Folded(d.ID))
 	if b.x.program.kind == entry.Counters {
@@ -187,7 +197,7 @@ func (b *batch) mapPartsOf(ctx context.Context, d docstore.Document) error {
 	return b.mapSeriesOf(ctx, d, document)
 }
 
-// mapPartAgain maps a part that looked at a document which has changed.
+// remapExtensionItem maps an item again because a document that it loaded has changed.
 func (b *batch) mapPartAgain(ctx context.Context, id string) error {
 	tree, _ := b.own.Tree(linksTree)
 	value, _, err := tree.Get([]byte(id))
@@ -197,7 +207,7 @@ func (b *batch) mapPartAgain(ctx context.Context, id string) error {
 	r := numbers{src: value}
 	place := r.text()
 	document, name, segment := cutPlace(place)
-	if b.parts.emptied[document] { // if it is back, all its parts are mapped with it
+	if b.parts.emptied[document] { // if the document was recreated, all of its items are mapped with it
 		return nil
 	}
 	d, ok, err := b.x.world.read(document)
@@ -226,10 +236,12 @@ func (b *batch) mapPartAgain(ctx context.Context, id string) error {
 	return b.mapSegment(ctx, &s, &piece)
 }
 
-// passed says that of what was written to counters or series behind one etag, up to another, nothing is for the index. So what is written elsewhere is looked at once.
+// etagRange is a range (from, to] in which no counter or time series write is relevant to the
+// index. Caching it means that writes to other collections are examined only once.
 type passed struct{ from, to int64 }
 
-// hasPartsAfter says whether counters or series that the program wants were written after an etag. It looks at the documents that have them.
+// hasExtensionChangesAfter reports whether a counter or series that the program reads was written
+// after etag. It has to read the owning documents to learn their collections.
 func (x *Index) hasPartsAfter(documents storage.Tx, etag int64) (bool, error) {
 	known := passed{etag, etag}
 	if p := x.passed.Load(); p != nil && p.from <= etag && etag <= p.to {
@@ -267,7 +279,8 @@ func (x *Index) hasPartsAfter(documents storage.Tx, etag int64) (bool, error) {
 	return false, nil
 }
 
-// wants says whether some map wants the counters or series of that name; an empty name is any.
+// readsExtension reports whether any map runs on the named counter or series in the collection. An
+// empty name matches any.
 func (p *program) wants(collection, name string) bool {
 	for _, s := range p.sources {
 		if (s.Collection == "" || s.Collection == key(collection)) && (s.Name == "" || name == "" || s.Name == key(name)) {

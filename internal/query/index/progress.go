@@ -6,18 +6,21 @@ import (
 	"time"
 )
 
-// progress says how far an index has come. It is committed with the rows, so it is true of each state of the environment. It is never changed, but replaced.
+// progress records how far an index has come. It is committed together with the entries, so it is
+// accurate for every state of the environment. A published progress is never modified, only
+// replaced.
 type progress struct {
-	maps, groups tally // documents that were mapped, and groups whose results were made, since the index was begun
+	maps, groups tally // documents mapped and groups reduced since the index was created
 	indexedAt    time.Time
-	parts        int64 // etag of the last change of counters or time series that was taken in, where maps want these
+	parts        int64 // etag of the last indexed counter or time series change, if the maps read those
 	cursors      []cursor
 }
 
-// tally counts what was tried, and what of it failed.
+// attemptCounts counts attempts and the failures among them.
 type tally struct{ attempts, failures int64 }
 
-// isFailing says whether too much of it did. complete: all there is has been tried.
+// exceedsErrorRate reports whether too many attempts have failed. complete means that the index has
+// processed everything that exists.
 func (t tally) isFailing(complete bool) bool {
 	if t.failures == 0 || t.attempts < failingAttempts && !complete {
 		return false
@@ -25,17 +28,19 @@ func (t tally) isFailing(complete bool) bool {
 	return t.failures*100 >= t.attempts*failingPercent
 }
 
-// cursor says which changes of a collection an index has taken in: all that a snapshot had up to these etags.
+// cursor is the position of an index in one collection. The index has processed all changes that a
+// snapshot had up to these etags.
 type cursor struct {
-	collection    string // in lower case; empty: all documents
-	referred      bool   // documents of it are looked at by maps of others, not mapped
-	written, gone int64  // etags of the last document, and of the last that has left
+	collection    string // lowercase; empty for all documents
+	referred      bool   // maps load the documents of the collection, rather than run on them
+	written, gone int64  // etags of the last processed document and tombstone
 }
 
-// progressVersion is the version of the record below; see docs/format/index.md. Before it, groups were not counted.
+// progressVersion is the version of the encoded progress; see docs/format/index.md. Version 1 had
+// no counts for groups.
 const progressVersion = 2
 
-// appendProgress appends the record of p.
+// appendProgress appends the encoding of p.
 func appendProgress(dst []byte, p *progress) []byte {
 	dst = append(dst, progressVersion)
 	for _, t := range []tally{p.maps, p.groups} {
@@ -58,7 +63,7 @@ func appendProgress(dst []byte, p *progress) []byte {
 	return dst
 }
 
-// decodeProgress reads what appendProgress wrote. *CorruptError.
+// decodeProgress decodes the output of appendProgress. The error is a *CorruptError.
 func decodeProgress(src []byte) (*progress, error) {
 	if len(src) == 0 || src[0] == 0 || src[0] > progressVersion {
 		return nil, &CorruptError{What: "progress", Why: fmt.Sprintf("it is of version %d, this program reads up to %d", append(src, 0)[0], progressVersion)}
@@ -82,7 +87,7 @@ func decodeProgress(src []byte) (*progress, error) {
 	return p, nil
 }
 
-// numbers reads a record part by part. After the first that is not whole, bad stays true.
+// decoder reads the fields of a record in order. After the first truncated field, bad stays true.
 type numbers struct {
 	src []byte
 	bad bool
@@ -93,7 +98,7 @@ func (r *numbers) next() int64 {
 	return n * r.take(size)
 }
 
-// take goes on by so many bytes, and returns 0 when they are not there.
+// advance consumes size bytes and returns 1, or returns 0 if they are not available.
 func (r *numbers) take(size int) int64 {
 	if r.bad || size <= 0 || size > len(r.src) {
 		r.bad = true
@@ -124,7 +129,7 @@ func (r *numbers) text() string {
 	return s
 }
 
-// cursorOf returns the place of the cursor of a collection; a new one when there is none.
+// cursorOf returns a pointer to the cursor of a collection, adding the cursor if necessary.
 func (p *progress) cursorOf(collection string, referred bool) *cursor {
 	for i := range p.cursors {
 		if c := &p.cursors[i]; c.collection == collection && c.referred == referred {
@@ -135,7 +140,7 @@ func (p *progress) cursorOf(collection string, referred bool) *cursor {
 	return &p.cursors[len(p.cursors)-1]
 }
 
-// follows says whether there is a cursor of the collection.
+// follows reports whether there is a cursor for the collection.
 func (p *progress) follows(collection string, referred bool) bool {
 	for _, c := range p.cursors {
 		if c.collection == collection && c.referred == referred {

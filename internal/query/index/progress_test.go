@@ -7,12 +7,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Indexes that were made before groups were counted are read as they were.
+// Progress records of version 1, which have no counts for groups, can still be decoded.
 func TestProgress_FirstVersion(t *testing.T) {
 	want := &progress{maps: tally{7, 2}, indexedAt: time.Unix(5, 0).UTC(), parts: 3, cursors: []cursor{{collection: "a", written: 4, gone: 1}}}
 	text := appendProgress(nil, want)
 	first := append([]byte{1}, text[1:3]...)
-	first = append(first, text[5:]...) // behind the two bytes of groups
+	first = append(first, text[5:]...) // skip the two bytes of the group counts
 	got, err := decodeProgress(first)
 	if err != nil {
 		t.Fatal(err)

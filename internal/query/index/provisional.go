@@ -7,12 +7,15 @@ import (
 	"time"
 )
 
-// Provisional returns an index for a query that names a field which no document has, where leaving the field out does not give an index worth keeping. Only this node
-// has it, Find does not know it, and DropProvisional removes it. It is nil if there are too many.
+// Provisional returns an index for a query on a field that no document has, for cases where an
+// index without that field would not be worth keeping. The index exists only on this node, Find
+// ignores it, and DropProvisional removes it. Provisional returns nil if there are too many such
+// indexes.
 func (s *Set) Provisional(n Need) (*Index, error) {
 	a := newAutomatic(n)
 	a.Need.Collection = key(a.Need.Collection)
-	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", a.Need)) // names do not tell Company from company, which is the likeliest mistake
+	// index names are case-insensitive, but wrong casing is the most likely typo
+	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", a.Need))
 	a.Need.Collection, a.Name = n.Collection, shorten(fmt.Sprintf("%s/Provisional-%x", a.Name, sum[:4]))
 	name := key(a.Name)
 	if x := s.list.Load().byName[name]; x != nil {
@@ -36,7 +39,7 @@ func (s *Set) Provisional(n Need) (*Index, error) {
 	return s.list.Load().byName[name], err
 }
 
-// provisionalSpecs returns those that are wanted, by name. The caller holds changing.
+// provisionalSpecsLocked returns the desired provisional indexes, by name.
 func (s *Set) provisionalSpecs() map[string]spec {
 	all := map[string]spec{}
 	for name, sp := range s.wanted {
@@ -47,8 +50,9 @@ func (s *Set) provisionalSpecs() map[string]spec {
 	return all
 }
 
-// DropProvisional removes the provisional indexes that nobody has asked for a while. One that is needed again after that belongs to an application, not to a typing
-// error: it is kept as long as any auto-index.
+// DropProvisional removes the provisional indexes that have not been queried for a while. If a
+// dropped index is needed again, an application is using it and it is not a typo, so it is then
+// kept as long as any other auto-index.
 func (s *Set) DropProvisional() error {
 	now := s.o.Now().UnixNano()
 	return s.dropProvisional(func(x *Index, name string) bool {
@@ -64,7 +68,9 @@ func (s *Set) DropProvisional() error {
 	})
 }
 
-// DeleteProvisional removes the index called name, in any case, if it is provisional: the cluster cannot, as it does not know it.
+// DeleteProvisional removes the index with the given case-insensitive name if it is provisional,
+// and reports whether it was. The cluster cannot remove such an index, because it does not know
+// about it.
 func (s *Set) DeleteProvisional(name string) (was bool, err error) {
 	err = s.dropProvisional(func(_ *Index, have string) bool {
 		was = was || have == key(name)
@@ -89,7 +95,8 @@ func (s *Set) dropProvisional(goes func(x *Index, name string) bool) error {
 	return s.reconcile()
 }
 
-// decided returns the definition of an auto-index that may answer any query; nil for static and provisional indexes.
+// sharedAutoDefinition returns the definition of an auto-index that may serve any query. It returns
+// nil for static and provisional indexes.
 func (x *Index) decided() *Automatic {
 	if sp := x.spec.Load(); !sp.provisional {
 		return sp.automatic

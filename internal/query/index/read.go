@@ -11,23 +11,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Reading is what an index has at one moment. It must be closed.
+// Snapshot is a consistent view of an index. The caller must close it.
 type Reading struct {
-	Name      string // of the index
+	Name      string // name of the index
 	IndexedAt time.Time
 	Rows      *inverted.Reader
-	Etag      int64 // another one whenever rows may have changed, or another index has taken the place of this one
+	Etag      int64 // changes whenever the entries may have changed or the index was replaced
 
 	index    *Index
 	tx       *storage.ReadTx
 	progress *progress
-	upto     int64 // etag up to which it has everything at least; 0 where that is not known
+	upto     int64 // all changes up to at least this etag are indexed; 0 if unknown
 	groups   reduce.View
 }
 
-// Read opens a snapshot of the rows. Open it before that of the documents: then it never knows more than they do, and IsStale misses nothing.
+// OpenSnapshot opens a snapshot of the index. Open it before the snapshot of the documents, so that
+// the index is never ahead of them and IsStale misses no change.
 //
-// *FailingError, *FaultyError, *RemovedError.
+// The error is a *TooManyFailuresError, a *FaultyError or a *RemovedError.
 func (x *Index) Read() (*Reading, error) {
 	now, _ := x.standingNow()
 	switch {
@@ -39,18 +40,21 @@ func (x *Index) Read() (*Reading, error) {
 	x.noteQuery()
 	r, err := x.look()
 	if err == nil {
-		r.upto = now.upto // of a moment before the snapshot
+		r.upto = now.upto // read before the snapshot was opened, so it is a lower bound
 	}
 	return r, err
 }
 
-// HasGroups says that the rows are results of groups: the ids of hits name groups, not documents.
+// IsMapReduce reports whether the entries are reduce results. The IDs of hits then name groups
+// rather than documents.
 func (r *Reading) HasGroups() bool { return r.index.program.groups != nil }
 
-// HasParts says that the rows are about parts of documents: a document has a hit for each row of each of its counters, or of the segments of its series.
+// OnExtensions reports whether the entries come from counters or time series. A document then has
+// one hit for each entry of each of its counters or segments.
 func (r *Reading) HasParts() bool { return r.index.program.kind != entry.Documents && !r.HasGroups() }
 
-// Fields returns the names of all fields that rows can have. It is nil when there can be others, and for automatic indexes, which are asked by what they have.
+// Fields returns the names of all fields that entries can have. It returns nil if the index has
+// dynamic fields, and for an auto-index, which is chosen by the fields that it has.
 func (r *Reading) Fields() []string {
 	if p := r.index.program; !p.dynamic && r.index.spec.Load().static != nil {
 		return p.fields
@@ -58,8 +62,9 @@ func (r *Reading) Fields() []string {
 	return nil
 }
 
-// Results returns a function that gives the result that an id of a hit names: an object with all fields of the row. It lies in a page, and is valid until Close.
-// The function serves one goroutine. Its error is a *reduce.CorruptError.
+// ResultFinder returns a function that looks up the reduce result for the ID of a hit. The result
+// is an object with all fields of the entry; it points into a page and is valid until Close. The
+// function is not safe for concurrent use, and its error is a *reduce.CorruptError.
 func (r *Reading) Results() func(id string) (result jsondoc.Doc, found bool, err error) {
 	find := r.groups.Finder()
 	return func(id string) (jsondoc.Doc, bool, error) {
@@ -71,18 +76,20 @@ func (r *Reading) Results() func(id string) (result jsondoc.Doc, found bool, err
 	}
 }
 
-// Groups is how many groups there are, and Grouped how many documents have rows in them.
+// GroupCounts returns the number of groups and the number of documents that contribute to them.
 func (r *Reading) Groups() (groups, documents int) { return r.groups.Groups(), r.groups.Documents() }
 
-// Guide finds how results come from documents. It is valid until Close.
+// Inspector returns a tool that shows how reduce results derive from documents. It is valid until
+// Close.
 func (r *Reading) Guide() *reduce.Guide {
 	return &reduce.Guide{View: r.groups, Totals: r.index.program.totals}
 }
 
-// Close ends the snapshot, and all that was read from it.
+// Close releases the snapshot and invalidates everything that was read from it.
 func (r *Reading) Close() { r.tx.Close() }
 
-// IsStale says whether documents, a snapshot that was opened after the reading, has changes that the index has not taken in.
+// IsStale reports whether documents has changes that the index has not processed. documents must
+// have been opened after the index snapshot.
 func (r *Reading) IsStale(documents storage.Tx) (bool, error) {
 	if tree, ok := r.tx.Tree(remapTree); ok && tree.Entries() > 0 {
 		return true, nil
@@ -116,7 +123,8 @@ func (r *Reading) IsStale(documents storage.Tx) (bool, error) {
 	return false, nil
 }
 
-// Wait returns when the index has taken in all that is written now, whatever is written meanwhile. Errors are those of ctx, and as of Read.
+// Wait blocks until the index has processed everything that was written before the call. Later
+// writes do not prolong the wait. It returns the errors of ctx and of OpenSnapshot.
 func (x *Index) Wait(ctx context.Context) error {
 	var last int64
 	err := x.set.o.Documents.View(func(tx *storage.ReadTx) (err error) {
@@ -129,7 +137,8 @@ func (x *Index) Wait(ctx context.Context) error {
 	return x.waitFor(ctx, last, x.valuesNow())
 }
 
-// valuesNow is the number of the last change of compare-exchange values, if maps look at these.
+// currentExchangeIndex returns the number of the last compare-exchange change, or 0 if the maps
+// read no such values.
 func (x *Index) valuesNow() uint64 {
 	if !x.program.values {
 		return 0
@@ -138,7 +147,7 @@ func (x *Index) valuesNow() uint64 {
 }
 
 func (x *Index) waitFor(ctx context.Context, etag int64, values uint64) error {
-	x.ring() // writes elsewhere do not wake it, and it has to look once more
+	x.ring() // writes to other collections do not wake the loop, but it must advance indexedEtag
 	for {
 		now, changed := x.standingNow()
 		switch {
@@ -157,7 +166,7 @@ func (x *Index) waitFor(ctx context.Context, etag int64, values uint64) error {
 	}
 }
 
-// noteQuery remembers when the index was last asked.
+// recordQuery records the time of the latest query.
 func (x *Index) noteQuery() {
 	now := x.set.o.Now().UnixNano()
 	x.queriedAt.Store(now)

@@ -10,27 +10,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Maps can look at other documents. When one of these changes, the items whose maps looked at it are mapped again. Three trees know who that is:
+// Maps can load other documents. When such a document changes, the items whose maps loaded it, its
+// referrers, are mapped again. Three trees track this:
 //
-//	links      from an item to what its maps looked at; of a part of a document its place stands before that (parts.go)
-//	referrers  the same the other way round: what was looked at, a zero byte, the item
-//	remap      of what more is to be mapped than fits into a batch: a document that has changed, for its referrers, or a time series; the value is the last that was mapped
+//	links      item → the IDs that its maps loaded; for an extension item, preceded by its key
+//	referrers  the inverse, as keys: loaded ID, a zero byte, item
+//	remap      unfinished work → the last referrer or segment that was mapped
 //
-// So a document to which a million others refer is taken in over many batches, and a crash in between repeats one of them.
+// A key in the remap tree is a changed document whose referrers, or a time series whose segments,
+// did not fit into one batch. A document with a million referrers is thus processed over many
+// batches, and a crash repeats only one of them.
 const (
 	linksTree     = "links"
 	referrersTree = "referrers"
 	remapTree     = "remap"
 )
 
-// link says what the maps of an item looked at.
+// itemReferences lists what the maps of one item loaded.
 type link struct {
-	id     string // of the document, in any case, or of a part of it
-	place  string // of the part
+	id     string // ID of the document, in any casing, or of the extension item
+	place  string // set for an extension item
 	loaded []reference
 }
 
-// link notes what the maps of an item looked at, unless nobody ever did.
+// recordReferences records what the maps of an item loaded. It does nothing as long as no map of
+// the index has ever loaded anything.
 func (b *batch) link(l link) {
 	x := b.x
 	if len(l.loaded) == 0 && !x.linked {
@@ -41,14 +45,15 @@ func (b *batch) link(l link) {
 	l.id, l.loaded = string(docstore.Folded(l.id)), slices.Clone(l.loaded)
 	b.links = append(b.links, l)
 	for _, r := range l.loaded {
-		if !r.isValue() && !b.next.follows(r.collection, true) { // what changed before the snapshot was seen in it
+		// the map has already seen all changes up to the snapshot
+		if !r.isValue() && !b.next.follows(r.collection, true) {
 			c := b.next.cursorOf(r.collection, true)
 			c.written, c.gone = b.last, b.last
 		}
 	}
 }
 
-// putLinks writes what documents looked at, in place of what they had.
+// putLinks replaces the stored references of each item.
 func putLinks(tx *storage.WriteTx, links []link) error {
 	if len(links) == 0 {
 		return nil
@@ -109,7 +114,7 @@ func referrerKey(referred, referrer string) []byte {
 	return append(append(append(make([]byte, 0, len(referred)+1+len(referrer)), referred...), 0), referrer...)
 }
 
-// findReferrers notes which of the documents that maps looked at have changed.
+// findChangedReferences schedules the referrers of the loaded documents that have changed.
 func (b *batch) findReferrers(ctx context.Context, tx *storage.ReadTx) error {
 	x := b.x
 	if !x.linked {
@@ -151,7 +156,7 @@ func (b *batch) findReferrers(ctx context.Context, tx *storage.ReadTx) error {
 	return nil
 }
 
-// noteChanged has the referrers of a document mapped again, if there are any.
+// scheduleReferrers schedules the referrers of a document for remapping, if it has any.
 func (b *batch) noteChanged(id string) error {
 	referred := string(docstore.Folded(id))
 	next, err := nextReferrer(b.own, referred, "")
@@ -161,7 +166,8 @@ func (b *batch) noteChanged(id string) error {
 	return err
 }
 
-// setRemap notes up to which referrer of a document, or segment of a series, all were mapped.
+// setRemap records the last referrer of a document, or the last segment of a series, that has been
+// mapped.
 func (b *batch) setRemap(referred, upto string) {
 	if b.remap == nil {
 		b.remap = map[string]string{}
@@ -170,10 +176,11 @@ func (b *batch) setRemap(referred, upto string) {
 	b.changed = true
 }
 
-// remapped stands for the end: neither ids nor keys of segments begin so.
+// remapDone is the position of a finished remap. No ID or segment key starts with this byte.
 const remapped = "\xff"
 
-// nextReferrer returns who refers to a document, behind after; empty when there is nobody.
+// nextReferrer returns the first referrer of a document that sorts after the given one, or "" if
+// there is none.
 func nextReferrer(own *storage.ReadTx, referred, after string) (string, error) {
 	tree, ok := own.Tree(referrersTree)
 	if !ok {
@@ -192,7 +199,8 @@ func nextReferrer(own *storage.ReadTx, referred, after string) (string, error) {
 	return string(c.Key()[len(prefix):]), nil
 }
 
-// mapRest maps what earlier batches have left, and those who looked at what has changed.
+// processRemaps maps the referrers of changed documents, and the work that earlier batches left
+// unfinished.
 func (b *batch) mapRest(ctx context.Context, _ *storage.ReadTx) error {
 	for what := range b.remap {
 		if err := b.mapRestOf(ctx, what); err != nil || b.full {
@@ -202,7 +210,8 @@ func (b *batch) mapRest(ctx context.Context, _ *storage.ReadTx) error {
 	return nil
 }
 
-// mapRestOf maps the referrers of a document, or the segments of a series, until the batch is full.
+// processRemap maps the referrers of a document, or the segments of a series, until the batch is
+// full.
 func (b *batch) mapRestOf(ctx context.Context, what string) error {
 	for b.remap[what] != remapped {
 		var next string
@@ -225,7 +234,7 @@ func (b *batch) mapRestOf(ctx context.Context, what string) error {
 	return nil
 }
 
-// leavesRest says that something is left for the next batches.
+// hasPendingRemaps reports whether remapping work remains for later batches.
 func (b *batch) leavesRest() bool {
 	for _, upto := range b.remap {
 		if upto != remapped {
@@ -235,7 +244,8 @@ func (b *batch) leavesRest() bool {
 	return false
 }
 
-// mapAgain maps an item that looked at a document that has changed. One that is gone is taken care of elsewhere.
+// remapItem maps an item again because a document that it loaded has changed. A deleted item is
+// skipped; its tombstone removes it.
 func (b *batch) mapAgain(ctx context.Context, id string) error {
 	if isPart(id) {
 		return b.mapPartAgain(ctx, id)
@@ -247,7 +257,7 @@ func (b *batch) mapAgain(ctx context.Context, id string) error {
 	return b.mapDocument(ctx, d)
 }
 
-// loadRemap reads what earlier batches have left.
+// loadRemap loads the work that earlier batches left unfinished.
 func (b *batch) loadRemap() error {
 	tree, ok := b.own.Tree(remapTree)
 	if !ok {
@@ -260,7 +270,7 @@ func (b *batch) loadRemap() error {
 	return c.Err()
 }
 
-// putRemap writes whose referrers are yet to be mapped.
+// putRemap stores the unfinished remaps and deletes the finished ones.
 func putRemap(tx *storage.WriteTx, remap map[string]string) error {
 	if len(remap) == 0 {
 		return nil

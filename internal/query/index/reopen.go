@@ -9,18 +9,21 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// A full disk, or a shortage of descriptors, ends no index for good. One that could not be opened because of that is opened again by the
-// keeper; one that could not write goes on by itself. Both wait longer each time, up to retryMax.
+// A full disk or a shortage of file descriptors never stops an index permanently. The maintenance
+// goroutine retries an index that could not be opened, and an index that could not write retries by
+// itself. Both back off exponentially, up to retryMax.
 
-// isPutOff says that the index could not be opened because of what passes.
+// isOpenDeferred reports whether opening the index failed with a transient error.
 func (x *Index) isPutOff() bool { return x.env == nil && vfs.Passes(x.openError) }
 
-// hasPutOff says whether the index in dir is one that was put off, and logged.
+// hasDeferredOpen reports whether the index in dir is already listed as deferred, so that its error
+// has been logged.
 func (s *Set) hasPutOff(dir string) bool {
 	return slices.ContainsFunc(s.list.Load().all, func(x *Index) bool { return x.dir == dir && x.isPutOff() })
 }
 
-// reopen opens the indexes again that were put off. left says that some still are. The caller holds changing.
+// reopenDeferredLocked retries opening the deferred indexes, and reports whether any are still
+// deferred.
 func (s *Set) reopen() (left bool) {
 	all := slices.Clone(s.list.Load().all)
 	changed := false
@@ -31,7 +34,7 @@ func (s *Set) reopen() (left bool) {
 		again := s.openIndex(*x.spec.Load(), x.dir)
 		if again.isPutOff() {
 			left = true
-			continue // it has nothing open
+			continue // the failed attempt holds no resources
 		}
 		again.replaces.Store(x.replaces.Load())
 		again.queriedAt.Store(x.queriedAt.Load())
@@ -44,11 +47,11 @@ func (s *Set) reopen() (left bool) {
 	return left
 }
 
-// keep puts replacements in the place of what they replace, removes what is not wanted any more, and opens what was put off. It ends with the
-// set.
+// runMaintenance is the maintenance loop of the set. It retries deferred opens, swaps in finished
+// replacements and deletes retired indexes. It exits when the set is closed.
 func (s *Set) keep() {
 	var wait time.Duration
-	var again <-chan time.Time // nil: nothing was put off
+	var again <-chan time.Time // nil while no open is deferred
 	for {
 		select {
 		case <-s.bell:
@@ -69,13 +72,14 @@ func (s *Set) keep() {
 	}
 }
 
-// longer is how long to wait after waiting so long in vain.
+// nextBackoff returns the wait before the next retry, given the previous wait.
 func longer(waited time.Duration) time.Duration {
 	return retry.Backoff{Min: retryAfter, Max: retryMax}.Next(waited)
 }
 
-// resumeLater has an index that could not write forget what it gathered, and waits: for a moment in any case, and then until it is rung, or for
-// longer each time. It is false when ctx has ended, or the index can go on no more, which err says.
+// waitToRetry waits after a failed write and then discards the buffered entries. It always waits
+// for retryMin, and then until the loop is woken or the growing backoff expires. more is false if
+// ctx is canceled, or if the index cannot continue, in which case err is set.
 func (x *Index) resumeLater(ctx context.Context) (more bool, err error) {
 	x.waited = longer(x.waited)
 	for {

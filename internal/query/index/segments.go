@@ -11,16 +11,17 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// series is a time series whose segments are mapped.
+// series is a time series whose segments are being mapped.
 type series struct {
 	document docstore.Document
 	place    string
-	name     string // as it was given
+	name     string // in its original casing
 	view     timeseries.View
 	maps     []entry.Map
 }
 
-// openSeries returns the series at a place; false when there is none, or no map wants it.
+// openSeries opens the series with the given key prefix. ok is false if it does not exist or no map
+// reads it.
 func (b *batch) openSeries(d docstore.Document, place string) (s series, ok bool, err error) {
 	document, name, _ := cutPlace(place)
 	s = series{document: d, place: place, maps: b.x.program.partMaps(d.Collection, name)}
@@ -32,7 +33,8 @@ func (b *batch) openSeries(d docstore.Document, place string) (s series, ok bool
 	return s, ok, err
 }
 
-// mapSeriesOf maps the series of a document that the index does not have at all, and removes those that the document has no more. Others are followed by their segments.
+// mapSeriesOf maps the series of a document that are not indexed at all, and removes those that the
+// document no longer has. Changes to the other series are picked up segment by segment.
 func (b *batch) mapSeriesOf(ctx context.Context, d docstore.Document, document string) error {
 	there := map[string]bool{}
 	for r, err := range b.x.set.store.SeriesOf(b.x.world.tx, document) {
@@ -63,7 +65,8 @@ func (b *batch) mapSeriesOf(ctx context.Context, d docstore.Document, document s
 	return err
 }
 
-// knownSeries returns the places of the series of which the index has segments. It looks at one segment of each.
+// indexedSeries returns the key prefixes of the document's series that have indexed segments. It
+// reads one segment per series.
 func (b *batch) knownSeries(document string) (places []string, err error) {
 	from := document
 	for more := true; more && err == nil; {
@@ -74,13 +77,13 @@ func (b *batch) knownSeries(document string) (places []string, err error) {
 			return false
 		})
 		if more {
-			from = places[len(places)-1] + "\xff" // no key of a segment begins so
+			from = places[len(places)-1] + "\xff" // no segment key starts with this byte
 		}
 	}
 	return places, err
 }
 
-// hasSeries says whether the index has any segment of a series, or will have all.
+// hasSeries reports whether the index has any segment of a series, or is about to map all of them.
 func (b *batch) hasSeries(place string) (has bool, err error) {
 	if b.parts.whole[place] {
 		return true, nil
@@ -92,14 +95,16 @@ func (b *batch) hasSeries(place string) (has bool, err error) {
 	return has, err
 }
 
-// beginSeries maps all segments of a series, in this batch and those that follow.
+// mapWholeSeries maps all segments of a series, starting in this batch and continuing in later
+// ones.
 func (b *batch) beginSeries(ctx context.Context, place string) error {
 	mark(&b.parts.whole, place)
 	b.setRemap(place, "")
 	return b.mapRestOf(ctx, place)
 }
 
-// mapNextSegment maps the first segment of a series behind a key, and returns its key; empty when there is none.
+// mapNextSegment maps the first segment of a series after the given key. It returns the key of that
+// segment, or "" if there is none.
 func (b *batch) mapNextSegment(ctx context.Context, place, after string) (string, error) {
 	document, _, _ := cutPlace(place)
 	d, ok, err := b.x.world.read(document)
@@ -125,7 +130,8 @@ func (b *batch) mapNextSegment(ctx context.Context, place, after string) (string
 	return string(timeseries.AppendKey(nil, piece.Key)), b.mapSegment(ctx, &s, &piece)
 }
 
-// mapWrittenSegment maps a segment that was written, and removes what the index has of segments that were where it is now.
+// mapWrittenSegment maps a segment that was written, and removes the indexed segments that it has
+// replaced.
 func (b *batch) mapWrittenSegment(ctx context.Context, place string, at timeseries.Key) error {
 	if b.parts.whole[place] {
 		return nil
@@ -161,7 +167,8 @@ func (b *batch) mapWrittenSegment(ctx context.Context, place string, at timeseri
 	return err
 }
 
-// removeBeside removes what the index has of a series between the segments beside a piece, but the piece itself.
+// removeReplacedSegments removes the indexed segments between the two neighbors of p, other than p
+// itself.
 func (b *batch) removeBeside(s *series, p *timeseries.Piece) error {
 	own := s.place + string(timeseries.AppendKey(nil, p.Key))
 	from, to := s.place, ""
@@ -191,7 +198,7 @@ func (b *batch) removeBeside(s *series, p *timeseries.Piece) error {
 	return nil
 }
 
-// mapSegment makes the rows of a segment anew.
+// mapSegment rebuilds the entries of one segment.
 func (b *batch) mapSegment(ctx context.Context, s *series, p *timeseries.Piece) error {
 	value, err := valueOf(s, p)
 	if err != nil {
@@ -199,13 +206,14 @@ func (b *batch) mapSegment(ctx context.Context, s *series, p *timeseries.Piece) 
 	}
 	place, maps := s.place+string(timeseries.AppendKey(nil, p.Key)), s.maps
 	b.parts.changes = append(b.parts.changes, partChange{place, []byte{}})
-	if value == nil { // nothing but deleted entries
+	if value == nil { // the segment has only deleted entries
 		return b.removeItem(partID(place))
 	}
 	return b.mapItem(ctx, s.document, link{id: partID(place), place: place}, value.Root(), maps)
 }
 
-// valueOf returns what maps are given for a segment, as entry.Item says; nil when it has no entries.
+// segmentValue returns the value that maps receive for a segment, as described at entry.Item. It
+// returns nil if the segment has no entries.
 func valueOf(s *series, p *timeseries.Piece) (jsondoc.Doc, error) {
 	if p.From > p.To {
 		return nil, nil
@@ -271,7 +279,7 @@ func appendEntry(dst []byte, e *timeseries.Entry) []byte {
 	return append(jsondoc.AppendString(dst, e.Tag), '}')
 }
 
-// appendNumber appends a number, and null for what is none.
+// appendNumber appends v as JSON, or null for NaN and the infinities.
 func appendNumber(dst []byte, v float64) []byte {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return append(dst, "null"...)

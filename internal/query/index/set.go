@@ -20,41 +20,47 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Documents are what indexes follow.
+// DocumentSource is the database whose documents are indexed.
 type Documents interface {
 	// View runs fn on a snapshot.
 	View(fn func(tx *storage.ReadTx) error) error
-	// Store reads in it.
+	// Store returns the store that reads documents from such a snapshot.
 	Store() *bundle.Store
 }
 
-// Options says what a Set works with. All fields but Logger, Changes, Encryption, Scripts and the bounds are required.
+// Options configures a Set. All fields are required, except Logger, those that say what nil means,
+// Encryption and the limits.
 type Options struct {
-	Database   string // its name, for the log
-	DatabaseID string // indexes of another one are not used
+	Database   string // name of the database, for logging
+	DatabaseID string // indexes that belong to another database ID are not used
 	FS         vfs.FS
-	Dir        string // with a directory for each index; created when there is one
+	Dir        string // holds one directory per index; created with the first index
 	Now        func() time.Time
-	Rand       *rand.Rand // owned by the set from here on
+	Rand       *rand.Rand // owned by the Set after Open
 	Logger     *slog.Logger
 	Documents  Documents
-	Changes    *changes.Hub        // is told what becomes of indexes; nil: nobody
-	Encryption *storage.Encryption // of the documents, and so of the indexes
-	Scripts    *script.Engine      // runs definitions in JavaScript; nil: they are refused
-	Values     Values              // that maps can look at; nil: definitions that do are refused
-	Maker      Maker               // stores documents that indexes make; nil: definitions that want some are refused
+	Changes    *changes.Hub        // receives index events; may be nil
+	Encryption *storage.Encryption // the documents' encryption, which also applies to the indexes
+	Scripts    *script.Engine      // runs JavaScript definitions; if nil, they are rejected
+	Values     Values              // compare-exchange values; if nil, definitions that read them are rejected
+	// stores output documents; if nil, definitions with an output collection are rejected
+	Maker Maker
 
-	// BatchBytesMax bounds the rows of a batch, in bytes: larger ones make a first build quicker, and take memory. Default 16 MiB.
+	// BatchBytesMax limits the size of a batch's entries. Larger batches speed up the initial build
+	// but use more memory. The default is 16 MiB.
 	BatchBytesMax int
-	// TrialTimeMax bounds how long the maps of a definition that is tried may take, and its reduce. Default 5 seconds.
+	// DryRunTimeMax limits the time for the maps of a dry run, and separately for its reduce. The
+	// default is 5 seconds.
 	TrialTimeMax time.Duration
-	// PastBytesMax bounds the rows of an index that is made for a moment in the past, in bytes. Default 64 MiB.
+	// PointInTimeBytesMax limits the size of the entries of an index that is built for an older
+	// snapshot. The default is 64 MiB.
 	PastBytesMax int64
-	// Storage has the settings that environments of indexes share with that of the documents.
+	// Storage holds the settings that index environments share with the environment of the
+	// documents.
 	Storage StorageOptions
 }
 
-// StorageOptions are settings of storage.Options by the same names.
+// StorageOptions holds the fields of storage.Options with the same names.
 type StorageOptions struct {
 	CompressAboveBytes int
 	SyncEvery          time.Duration
@@ -64,47 +70,48 @@ type StorageOptions struct {
 	ManualFlush        bool
 }
 
-// Set is the indexes of one database. Its methods may be called by any number of goroutines.
+// Set holds the indexes of one database. It is safe for concurrent use.
 type Set struct {
 	o     Options
 	store *bundle.Store
 	list  atomic.Pointer[list]
 
-	paused    atomic.Bool   // all indexes were paused together
-	mapped    atomic.Int64  // documents, by all indexes together
-	hurried   atomic.Int32  // how many indexes with a high priority have something to do
-	queriedAt atomic.Int64  // when any index was last asked; nanoseconds since 1970
-	bell      chan struct{} // capacity 1: there is something for the keeper
+	paused    atomic.Bool   // all indexes were paused with Set.Pause
+	mapped    atomic.Int64  // documents mapped by all indexes
+	hurried   atomic.Int32  // number of high-priority indexes that have work
+	queriedAt atomic.Int64  // time of the last query on any index, in Unix nanoseconds
+	bell      chan struct{} // capacity 1; wakes the maintenance goroutine
 
 	presence *schema.Presence
-	watching sync.Mutex // held while watches is replaced
+	watching sync.Mutex // serializes updates of watches
 	watches  atomic.Pointer[[]*Watch]
 
-	ripe   chan struct{}   // capacity 1: see Built
+	ripe   chan struct{}   // capacity 1; see Built
 	ctx    context.Context //nolint:containedctx // of the goroutines, which Close ends
 	stop   context.CancelFunc
 	keeper sync.WaitGroup
-	trials chan struct{} // holds one for each that runs; see trial.go
+	trials chan struct{} // semaphore for dry runs and point-in-time builds
 
-	changing  sync.Mutex // held while indexes are opened, closed and removed; above Index.mu
+	changing  sync.Mutex // held while indexes are opened, closed and removed; acquired before Index.mu
 	closed    bool
-	opened    bool            // Follow was called
-	numbered  int             // the highest number of a directory
-	retired   []*Index        // to be removed
-	wanted    map[string]spec // by lower-case name
-	dropped   map[string]bool // provisional indexes that were removed as unused
+	opened    bool            // ApplyDefinitions has been called
+	numbered  int             // the highest generation of any directory
+	retired   []*Index        // waiting to be deleted
+	wanted    map[string]spec // by lowercase name
+	dropped   map[string]bool // provisional indexes that were dropped as unused
 	analyzers analyzers
 }
 
-// list is the indexes of one moment; it is never changed, but replaced.
+// indexList is an immutable list of the open indexes. Every change publishes a new one.
 type list struct {
-	all          []*Index            // by name
-	listed       []Listed            // the same, each with its name
-	byName       map[string]*Index   // in lower case
-	byCollection map[string][]*Index // in lower case: whom a write there wakes
+	all          []*Index            // sorted by name
+	listed       []Listed            // the same indexes with their listed names
+	byName       map[string]*Index   // by lowercase name
+	byCollection map[string][]*Index // by lowercase collection: the indexes that a write to it wakes
 }
 
-// Open returns the indexes of a database: none until Follow says which there are to be. It reads nothing.
+// Open returns the Set of a database. The Set is empty until ApplyDefinitions is called; Open
+// itself reads nothing from disk.
 func Open(o Options) *Set {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -120,7 +127,7 @@ func Open(o Options) *Set {
 	return s
 }
 
-// Close ends the loops and closes the indexes. Readings that are open stay valid. Idempotent.
+// Close stops the loops and closes the indexes. Open snapshots stay valid. Close is idempotent.
 func (s *Set) Close() {
 	s.stop()
 	s.keeper.Wait()
@@ -134,7 +141,8 @@ func (s *Set) Close() {
 	s.list.Store(&list{})
 }
 
-// Ring tells that something was written in these collections, in lower case; an empty name stands for all. It never waits.
+// Notify wakes the indexes that depend on the given collections after a write. The names must be
+// lowercase; an empty name means all collections. Notify never blocks.
 func (s *Set) Ring(touched []string) {
 	l := s.list.Load()
 	if len(l.all) == 0 || len(touched) == 0 {
@@ -152,7 +160,7 @@ func (s *Set) Ring(touched []string) {
 	}
 }
 
-// Index returns the index called name, in any case. *MissingError.
+// Index returns the index with the given case-insensitive name. The error is a *MissingError.
 func (s *Set) Index(name string) (*Index, error) {
 	if x := s.list.Load().byName[key(name)]; x != nil {
 		return x, nil
@@ -160,7 +168,8 @@ func (s *Set) Index(name string) (*Index, error) {
 	return nil, &MissingError{Name: name}
 }
 
-// Queried is Index for a name that a user has written in a query: the error suggests a similar one.
+// IndexForQuery is like Index for a name that a user wrote in a query. Its error suggests a similar
+// name.
 func (s *Set) Queried(name string) (*Index, error) {
 	l := s.list.Load()
 	if x := l.byName[key(name)]; x != nil {
@@ -173,7 +182,8 @@ func (s *Set) Queried(name string) (*Index, error) {
 	return nil, &MissingError{Name: name, Nearest: spelling.Meant(name, names...)}
 }
 
-// Following returns the indexes that follow any of these collections, in any case; without any, all of them.
+// ForCollections returns the indexes that depend on any of the case-insensitive collections, or all
+// indexes if collections is nil.
 func (s *Set) Following(collections []string) (list []*Index) {
 	l := s.list.Load()
 	if collections == nil {
@@ -188,7 +198,7 @@ func (s *Set) Following(collections []string) (list []*Index) {
 	return list
 }
 
-// publish makes a new list of all.
+// publish makes all the current list of indexes.
 func (s *Set) publish(all []*Index) {
 	l := &list{all: all, byName: map[string]*Index{}, byCollection: map[string][]*Index{}}
 	slices.SortFunc(all, func(a, b *Index) int { return strings.Compare(key(a.shownName()), key(b.shownName())) })
@@ -203,10 +213,10 @@ func (s *Set) publish(all []*Index) {
 		}
 	}
 	s.list.Store(l)
-	ring(s.ripe) // an index may have been built before it was listed
+	ring(s.ripe) // an index may have finished building before it was listed
 }
 
-// tell publishes what has become of an index.
+// publishEvent publishes a change notification for the named index.
 func (s *Set) tell(act changes.Act, name string) {
 	if s.o.Changes != nil && s.o.Changes.Watched() {
 		s.o.Changes.Publish([]changes.Change{changes.Index{Act: act, Name: name}})

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// settle makes what a batch has committed known.
+// publishBatch makes the outcome of a committed batch visible to waiters and subscribers.
 func (x *Index) settle(b *batch) {
 	done := b.next.maps.attempts - x.progress.maps.attempts
 	x.set.mapped.Add(done)
@@ -45,7 +45,8 @@ func (x *Index) settle(b *batch) {
 	}
 }
 
-// failing returns why the index is to be marked as failing; nil when too few documents and groups have failed. complete: all there are have been tried.
+// checkErrorRate returns an error if so many documents or groups have failed that the index must
+// enter the Error state. complete means that the index has processed everything that exists.
 func (x *Index) failing(p *progress, complete bool) error {
 	switch {
 	case p.maps.isFailing(complete):
@@ -56,7 +57,8 @@ func (x *Index) failing(p *progress, complete bool) error {
 	return nil
 }
 
-// outlive decides what becomes of the loop after an error that is no document's fault. more says to try again.
+// handleLoopError handles an error that is not specific to one document. It reports whether the
+// loop should retry; otherwise the index is marked as faulty.
 func (x *Index) outlive(ctx context.Context, err error) (more bool) {
 	if fault.Of(err) == fault.Unavailable && x.env.Failed() == nil {
 		if x.waited == 0 {
@@ -75,19 +77,21 @@ func (x *Index) outlive(ctx context.Context, err error) (more bool) {
 	return false
 }
 
-// openSinkAgain forgets what was gathered: what a sink knows after a transaction that failed is not to be trusted.
+// resetSink replaces the sink and discards its buffered entries. The state of a sink is unreliable
+// after a failed transaction.
 func (x *Index) openSinkAgain() (err error) {
 	x.sink, err = x.program.openSink(x.env, x.totals)
 	return err
 }
 
-// speed is how fast an index maps, as a mean over the last minute or so.
+// mapRate is a moving average of the documents that an index maps per second, over roughly the last
+// minute.
 type speed struct {
 	at        time.Time
 	perSecond float64
 }
 
-// speedKept is the time after which the figures before count a third.
+// mapRateWindow is the time constant of the moving average.
 const speedKept = time.Minute
 
 func (s *speed) add(now time.Time, documents int64, took time.Duration) {

@@ -8,20 +8,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// sink gathers what a batch makes of documents, and brings it into one transaction. It lives as long as its index is open, but is made anew when a
-// transaction fails.
+// sink buffers the map output of a batch and writes it in one transaction. It lives as long as its
+// index is open, but is replaced after a failed transaction.
 type sink interface {
-	// put replaces what a document gave before by rows, and returns how many it gives now. What it refuses is the document's fault, which then has what it had.
+	// put replaces the entries of an item with rows, and returns the number of entries that the
+	// item now has. An error is specific to the item, which then keeps its previous entries.
 	put(ctx context.Context, item entry.Item, rows []entry.Entry) (made int, err error)
-	// remove takes away what a document gave. id is in any case.
+	// remove removes the entries of an item. id is case-insensitive.
 	remove(id string) error
-	// bytes is about how much memory is taken by what was gathered.
+	// bytes returns the approximate memory used by the buffered output.
 	bytes() int
-	// flush writes what was gathered, and forgets it. b is told of groups that have no result, and of what takes time.
+	// flush writes and clears the buffered output. It reports failed groups and step timings to b.
 	flush(ctx context.Context, tx *storage.WriteTx, b *batch) error
 }
 
-// rowSink keeps the rows of documents as they are.
+// mapSink is the sink of an index without a reduce. It indexes the map output directly.
 type rowSink struct{ writer *inverted.Writer }
 
 func (s rowSink) put(_ context.Context, item entry.Item, rows []entry.Entry) (int, error) {
@@ -33,7 +34,7 @@ func (s rowSink) flush(_ context.Context, tx *storage.WriteTx, _ *batch) error {
 	return s.writer.Flush(tx)
 }
 
-// openSink returns the sink of an index with this program.
+// openSink returns a new sink for the program.
 func (p *program) openSink(env *storage.Env, totals *inverted.TotalCache) (s sink, err error) {
 	err = env.View(func(tx *storage.ReadTx) error {
 		writer, err := inverted.NewWriter(tx, p.options)

@@ -9,13 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
 )
 
-// spec is what an index is to be: a definition that somebody wrote, or an automatic one. The zero spec is not known yet.
+// spec is the desired form of an index: either a static or an automatic definition. The zero spec
+// means that it is not known yet.
 type spec struct {
 	static      *Definition
 	automatic   *Automatic
-	temporary   bool   // automatic is not in the record: see Set.Provide
-	provisional bool   // nor is it to get there: see Set.Provisional
-	analyzers   string // recipes of those that static names and that are the database's own: a JSON object by lower-case names; empty for none
+	temporary   bool // automatic is not in the database record yet; see Set.CreateTemporary
+	provisional bool // automatic will never be in the database record; see Set.Provisional
+	// recipes of the custom analyzers that static uses, as a JSON object by lowercase name; empty
+	// for none
+	analyzers string
 }
 
 func (s spec) name() string {
@@ -28,10 +31,10 @@ func (s spec) name() string {
 	return ""
 }
 
-// fingerprint is the same for specs whose indexes hold the same.
+// fingerprint returns a string that is equal for specs whose indexes have the same contents.
 func (s spec) fingerprint() string { return strconv.Itoa(entry.Version) + " " + s.rows() }
 
-// rows is what the definition says of rows.
+// contentKey returns the part of the fingerprint that comes from the definition.
 func (s spec) rows() string {
 	if s.static != nil && s.static.SourceType != SourceDocuments {
 		return "parts " + s.static.fingerprint() + s.analyzers
@@ -77,10 +80,10 @@ func (s spec) json() []byte {
 	return append([]byte{'a'}, s.automatic.JSON()...)
 }
 
-// withAnalyzers is how a definition is kept that needs analyzers of the database's own.
+// specWithAnalyzers is the stored form of a definition that uses custom analyzers.
 type withAnalyzers struct{ Analyzers, Definition json.RawMessage }
 
-// parseSpec reads what json wrote.
+// parseSpec parses the output of spec.json.
 func parseSpec(text []byte) (s spec, err error) {
 	switch {
 	case len(text) > 0 && text[0] == 'c':
@@ -99,28 +102,29 @@ func parseSpec(text []byte) (s spec, err error) {
 	return s, err
 }
 
-// program is a spec that can be run.
+// program is a compiled spec.
 type program struct {
-	kind    entry.Kind // of the items that all maps want
+	kind    entry.Kind // the kind of items that all maps read
 	sources []*source
-	options map[string]entry.Options // of fields whose rows come without
-	fields  []string                 // that rows can have
-	dynamic bool                     // and others
-	groups  func() groups            // makes what keeps the groups; nil when rows are those of documents
-	totals  *reduce.Totals           // of groups that keep nothing else; nil for others
-	aliases map[string][]string      // of fields of results that are indexed under other names as well
-	lists   *lists                   // documents that list them; nil: there are none
-	values  bool                     // maps look at compare-exchange values
+	options map[string]entry.Options // options of the fields whose entries carry none
+	fields  []string                 // the fields that entries can have
+	dynamic bool                     // entries can also have other fields
+	groups  func() groups            // nil unless this is a map-reduce index
+	totals  *reduce.Totals           // set for an auto map-reduce index, whose groups store only totals
+	aliases map[string][]string      // additional names under which fields of reduce results are indexed
+	lists   *lists                   // nil if there are no reference documents
+	values  bool                     // the maps read compare-exchange values
 
-	someField bool   // rows without any are left out
-	output    string // the collection in which results are documents as well; empty: there is none
+	someField bool   // entries without any field are not indexed
+	output    string // the collection that reduce results are written to; empty for none
 
-	// of the documents that came last, as mostly the next one is of the same collection
+	// These cache the last result of mapsOf, because consecutive documents are usually in the same
+	// collection.
 	last     string
 	lastMaps []entry.Map
 }
 
-// source is what an index reads, with the maps that want it.
+// source is one input of an index, with the maps that read it.
 type source struct {
 	entry.Source
 
@@ -135,7 +139,7 @@ func (p *program) close() {
 	}
 }
 
-// add takes in a map.
+// add adds a map to the program.
 func (p *program) add(m entry.Map) {
 	p.dynamic = p.dynamic || m.Dynamic()
 	from := m.Source()
@@ -149,7 +153,8 @@ func (p *program) add(m entry.Map) {
 	p.sources = append(p.sources, &source{Source: from, maps: []entry.Map{m}})
 }
 
-// mapsOf returns the maps that want documents of a collection. It is for the loop of the index.
+// mapsOf returns the maps that run on the documents of a collection. Only the indexing loop may
+// call it.
 func (p *program) mapsOf(collection string) []entry.Map {
 	if p.lastMaps != nil && p.last == collection {
 		return p.lastMaps

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Pause has the index do nothing until Resume, or until the database is opened anew. It still answers. A batch on its way is waited for.
+// Pause stops indexing until Resume is called or the database is reloaded. The index continues to
+// serve queries. Pause waits for a running batch.
 func (x *Index) Pause() {
 	x.change(func(s *standing) { s.paused = true })
 	x.waitForBatch()
@@ -22,22 +23,22 @@ func (x *Index) waitForBatch() {
 	x.working.Unlock() //nolint:staticcheck // nothing is guarded: it was waited for
 }
 
-// Resume ends Pause.
+// Resume restarts indexing after Pause.
 func (x *Index) Resume() {
 	x.change(func(s *standing) { s.paused = false })
 	x.ring()
 	x.tell(changes.IndexAwake)
 }
 
-// Pause pauses all indexes, also those that are made later.
+// Pause pauses all indexes, including those that are created later.
 func (s *Set) Pause() {
-	for _, x := range s.pauseAll(true) { // without the lock: others go on to define indexes
+	for _, x := range s.pauseAll(true) { // wait without the lock, so that indexes can still be defined
 		x.waitForBatch()
 		x.tell(changes.IndexPaused)
 	}
 }
 
-// Resume ends Pause, of the set and of each index.
+// Resume resumes all indexes, including those that were paused individually.
 func (s *Set) Resume() {
 	for _, x := range s.pauseAll(false) {
 		x.ring()
@@ -45,7 +46,7 @@ func (s *Set) Resume() {
 	}
 }
 
-// pauseAll says to all indexes whether they are paused, and returns them.
+// setAllPaused pauses or resumes all indexes, and returns them.
 func (s *Set) pauseAll(paused bool) []*Index {
 	s.changing.Lock()
 	defer s.changing.Unlock()
@@ -57,49 +58,52 @@ func (s *Set) pauseAll(paused bool) []*Index {
 	return all
 }
 
-// Paused says whether all indexes were paused together.
+// Paused reports whether all indexes were paused with Set.Pause.
 func (s *Set) Paused() bool { return s.paused.Load() }
 
-// Mapped returns how many documents the indexes have mapped since the set was opened. Each index counts a document for itself.
+// Mapped returns the number of documents mapped since the set was opened. A document counts once
+// for each index that maps it.
 func (s *Set) Mapped() int64 { return s.mapped.Load() }
 
-// Stats are the figures of an index at one moment.
+// Stats holds the statistics of an index.
 type Stats struct {
-	Name       string // by which it is found; begins with ReplacementPrefix while it waits to replace another
+	Name       string // the listed name; starts with ReplacementPrefix for a replacement
 	Definition *Definition
 	Type       Type
 	State      State
 	Paused     bool
 	Stale      bool
-	Err        error // why it works no more; nil while it does
+	Err        error // why the index has stopped; nil while it works
 
-	Attempts, Failures int64 // documents that were mapped, and how many of them could not be
-	Reduced, Unreduced int64 // groups whose results were made, each time counted, and how many could not be
-	Listed             int   // failures that are kept
-	Entries            int   // rows
-	RowsPerDocument    int64 // the most that one document gave
+	Attempts, Failures int64 // documents mapped, and how many of them failed
+	Reduced, Unreduced int64 // reductions of groups, counting repeats, and how many of them failed
+	Listed             int   // number of stored indexing errors
+	Entries            int   // number of index entries
+	RowsPerDocument    int64 // the most entries that one document has produced
 	MappedPerSecond    float64
 	Begun              time.Time
-	IndexedAt          time.Time // zero: never
-	QueriedAt          time.Time // zero: never
+	IndexedAt          time.Time // zero if never
+	QueriedAt          time.Time // zero if never
 	Collections        []CollectionProgress
 }
 
-// CollectionProgress says how far an index is with a collection.
+// CollectionProgress is the progress of an index in one collection.
 type CollectionProgress struct {
 	Name                string
-	Written, Gone       int64 // etags of the last document and of the last tombstone that were taken in
-	WrittenLag, GoneLag int64 // how many wait; LagMax is that or more
-	Referenced          bool  // it is looked at by maps of other documents
+	Written, Gone       int64 // etags of the last processed document and tombstone
+	WrittenLag, GoneLag int64 // unprocessed documents and tombstones, capped at LagMax
+	Referenced          bool  // maps load the documents of the collection, rather than run on them
 }
 
-// LagMax bounds what Stats counts of what waits.
+// LagMax limits how far DetailedStats counts unprocessed changes.
 const LagMax = 100_000
 
-// Stats reads the figures of the index but those of its collections, and looks whether the documents have anything newer.
+// Stats returns the statistics of the index without Collections, and checks whether the index is
+// stale.
 func (x *Index) Stats() (Stats, error) { return x.stats(false) }
 
-// DetailedStats is Stats with the collections, for which it counts what waits.
+// DetailedStats is like Stats, but also fills Collections, which requires counting the unprocessed
+// changes.
 func (x *Index) DetailedStats() (Stats, error) { return x.stats(true) }
 
 func (x *Index) stats(detailed bool) (Stats, error) {
@@ -137,7 +141,7 @@ func (x *Index) stats(detailed bool) (Stats, error) {
 	return st, err
 }
 
-// look is Read for those who do not ask a question of the rows.
+// openSnapshot is like OpenSnapshot, but does not check the status or count as a query.
 func (x *Index) look() (*Reading, error) {
 	tx, err := x.env.Read()
 	if err != nil {
@@ -157,12 +161,14 @@ func (x *Index) look() (*Reading, error) {
 	return r, nil
 }
 
-// etag is the same for snapshots with the same rows, unless a change of them is on its way or the index was opened again. Other transactions only note how far the index has come.
+// etag returns a value that is equal for snapshots with the same entries, unless a change to the
+// entries is in progress or the index was reopened. Transactions that only record progress do not
+// change it.
 func (x *Index) etag(tx *storage.ReadTx) int64 {
 	return int64(min(uint64(tx.ID()), x.changedBy.Load())) ^ x.begun.UnixNano()
 }
 
-// collections tells of each collection how far the index is.
+// collectionProgress returns the progress of the index in each of its collections.
 func (r *Reading) collections(documents storage.Tx, stale bool) ([]CollectionProgress, error) {
 	store := r.index.set.store
 	names, err := store.Collections(documents)
@@ -205,7 +211,7 @@ func (r *Reading) collections(documents storage.Tx, stale bool) ([]CollectionPro
 	return list, nil
 }
 
-// state is the state of the index in the word that clients know.
+// state returns the state of the index as reported to clients.
 func (x *Index) state(now standing) State {
 	sp := x.spec.Load()
 	switch {
@@ -219,16 +225,18 @@ func (x *Index) state(now standing) State {
 	return StateNormal
 }
 
-// isIdle says that nobody has asked the index for long, while others were asked. So a night in which nobody asks anything makes no index idle.
+// isIdle reports whether the index has not been queried for a long time while other indexes have. A
+// night without any queries therefore makes no index idle.
 func (x *Index) isIdle() bool { return x.idleFor() >= idleAfter }
 
-// idleFor returns how long before the last query of any index this one was last asked, or begun.
+// idleFor returns the time from when this index was last queried or opened until the last query on
+// any index.
 func (x *Index) idleFor() time.Duration {
 	last := max(x.queriedAt.Load(), x.openedAt)
 	return time.Duration(x.set.queriedAt.Load() - last)
 }
 
-// Status says whether the index works, in the word that clients know.
+// Status returns the running status of the index as reported to clients.
 func (x *Index) Status() string {
 	now, _ := x.standingNow()
 	switch {

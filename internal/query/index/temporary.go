@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Provide builds a temporary index: an auto-index on which the cluster cannot decide at the moment. The next Follow keeps it if the record has it by then.
+// CreateTemporary builds a temporary index: an auto-index that the cluster cannot commit at the
+// moment. The next ApplyDefinitions keeps it if the database record contains it by then.
 func (s *Set) Provide(a *Automatic) error {
 	s.changing.Lock()
 	defer s.changing.Unlock()
@@ -30,13 +31,14 @@ func (s *Set) Temporary() (list []*Automatic) {
 	return list
 }
 
-// IsTemporary reports whether only this node has the index: see Set.Provide.
+// IsTemporary reports whether only this node has the index; see Set.CreateTemporary.
 func (x *Index) IsTemporary() bool { return x.spec.Load().temporary }
 
-// IsTemporary reports whether the index that is read is temporary.
+// IsTemporary reports whether the snapshot belongs to a temporary index.
 func (r *Reading) IsTemporary() bool { return r.index.IsTemporary() }
 
-// AutomaticByName returns definitions as the database record has them: a JSON object by name.
+// AutoDefinitionsJSON returns definitions as they are stored in the database record: a JSON object
+// keyed by name.
 func AutomaticByName(list ...*Automatic) []byte {
 	object := []byte{'{'}
 	for i, a := range list {

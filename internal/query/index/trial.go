@@ -14,34 +14,38 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Trial is an index of some documents that was made to be looked at. It is in memory, and gone when nobody looks at it any more.
+// DryRun is an in-memory index of a few documents, built to show what a definition produces. It is
+// valid only during the callback of Set.DryRun.
 type Trial struct {
 	*Reading
 
-	Documents int      // that were mapped
-	End       End      // EndDone, or why there are not more of them: EndTime or EndBytes
-	Names     []string // of the fields that rows can have
+	Documents int      // number of documents mapped
+	End       End      // EndDone, or the limit that stopped the mapping: EndTime or EndBytes
+	Names     []string // the fields that entries can have
 	Mapped    []MappedDocument
-	Reduced   [][]byte // results of the reduce, as JSON
-	AllShown  bool     // of the results
+	Reduced   [][]byte // reduce results as JSON
+	AllShown  bool     // Reduced is complete
 	Failures  []Failure
 }
 
-// MappedDocument is a document that maps were given, or some parts of it.
+// MappedDocument holds the map output for one document, or for its extension items.
 type MappedDocument struct {
 	ID   string
-	Rows [][]byte // objects, as JSON
+	Rows [][]byte // JSON objects
 }
 
-// Sample says with which documents a definition is tried.
+// Sample selects the documents for a dry run.
 type Sample struct {
-	IDs   []string // in any case
-	Count int      // without IDs: so many of those that were not written for the longest time, in equal parts from each source
+	IDs []string // case-insensitive
+	// used if IDs is nil: this many least recently written documents, divided evenly among the
+	// sources
+	Count int
 }
 
-// Try makes an index of some documents as d says, and shows it to fn. Nothing is stored, and no document is made of its results.
+// DryRun indexes a sample of documents with d and passes the result to fn. It stores nothing and
+// writes no output documents.
 //
-// Check must have passed d. Errors are *TrialError, and those of ctx and fn.
+// d must have passed Check. The error is a *DryRunTimeoutError, or an error from ctx or fn.
 func (s *Set) Try(ctx context.Context, d *Definition, of Sample, fn func(*Trial) error) error {
 	select {
 	case s.trials <- struct{}{}:
@@ -68,14 +72,14 @@ func (s *Set) Try(ctx context.Context, d *Definition, of Sample, fn func(*Trial)
 	return fn(&t.Trial)
 }
 
-// trier makes a Trial.
+// dryRunner builds a DryRun.
 type trier struct {
 	Trial
 	batch *batch
-	bytes int // of rows that are kept
+	bytes int // size of the collected entries
 }
 
-// run maps the documents and reduces their rows.
+// run maps the sample and reduces the map results.
 func (t *trier) run(ctx context.Context, of Sample) error {
 	b := t.batch
 	b.mapped = t.keep
@@ -99,7 +103,7 @@ func (t *trier) mapSample(ctx context.Context, tx *storage.ReadTx, of Sample) er
 	if of.IDs != nil {
 		documents = t.chosen(tx, of.IDs)
 	}
-	seen := map[string]bool{} // documents can be in several sources
+	seen := map[string]bool{} // a document can be in several sources
 	for d, err := range documents {
 		if err != nil {
 			return err
@@ -124,7 +128,7 @@ func (t *trier) mapSample(ctx context.Context, tx *storage.ReadTx, of Sample) er
 	return nil
 }
 
-// first yields the first documents of each source.
+// firstDocuments yields the first documents of each source.
 func (t *trier) first(tx *storage.ReadTx, count int) iter.Seq2[docstore.Document, error] {
 	x := t.batch.x
 	each := (count + len(x.program.sources) - 1) / len(x.program.sources)
@@ -147,7 +151,8 @@ func (t *trier) first(tx *storage.ReadTx, count int) iter.Seq2[docstore.Document
 	}
 }
 
-// chosen yields documents by their ids. Those that cannot be mapped are told as failures.
+// documentsByID yields the documents with the given IDs. It records a failure for each one that
+// cannot be mapped.
 func (t *trier) chosen(tx *storage.ReadTx, ids []string) iter.Seq2[docstore.Document, error] {
 	b := t.batch
 	return func(yield func(docstore.Document, error) bool) {
@@ -169,7 +174,7 @@ func (t *trier) chosen(tx *storage.ReadTx, ids []string) iter.Seq2[docstore.Docu
 	}
 }
 
-// keep keeps what maps have made of a document, or of a part of it.
+// collect records the map output for a document or one of its extension items.
 func (t *trier) keep(id string, rows []entry.Entry) {
 	if n := len(t.Mapped); n == 0 || t.Mapped[n-1].ID != id {
 		t.Mapped = append(t.Mapped, MappedDocument{ID: id})
@@ -182,7 +187,7 @@ func (t *trier) keep(id string, rows []entry.Entry) {
 	}
 }
 
-// appendRow appends a row as an object with its fields.
+// appendEntryJSON appends the fields of an entry as a JSON object.
 func appendRow(dst []byte, row *entry.Entry) []byte {
 	dst = append(dst, '{')
 	for i, f := range row.Fields {
@@ -203,7 +208,7 @@ func appendRow(dst []byte, row *entry.Entry) []byte {
 	return append(dst, '}')
 }
 
-// readResults reads the results of groups, as many as are shown.
+// readResults reads the reduce results, up to dryRunBytesMax.
 func (t *trier) readResults() error {
 	t.AllShown = true
 	if !t.HasGroups() {
@@ -225,13 +230,12 @@ func (t *trier) readResults() error {
 	return nil
 }
 
-// TrialError reports a definition that takes too long for a look at it.
+// DryRunTimeoutError reports a definition that takes too long for a dry run.
 type TrialError struct {
 	Step Step
-	Most time.Duration // that it may take
+	Most time.Duration // the time limit
 }
 
-// Kind implements the fault package's contract.
 func (e *TrialError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *TrialError) Error() string {

@@ -20,7 +20,7 @@ func definition(t testing.TB, text string) *index.Definition {
 	return d
 }
 
-// shown returns what a trial shows, in lines.
+// dryRunLines returns the outcome of a dry run as lines of text.
 func (s *shop) shown(d *index.Definition, of index.Sample) (lines []string) {
 	s.t.Helper()
 	must(s.t, s.indexes.Try(s.t.Context(), d, of, func(t *index.Trial) error {
@@ -59,7 +59,7 @@ func TestTry_ShowsRowsAndResults(t *testing.T) {
 	}
 }
 
-// A definition that takes too long shows what it got to, or says which step it was.
+// A dry run that takes too long returns its partial output, or an error that names the slow step.
 func TestTry_HasAnEnd(t *testing.T) {
 	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.TrialTimeMax = time.Millisecond })
 	defer s.close()
@@ -77,7 +77,8 @@ func TestTry_HasAnEnd(t *testing.T) {
 	}
 }
 
-// The transaction of a reduce that was given up must end, or closing the trial would wait for ever.
+// The transaction of an aborted reduce must be rolled back, or closing the dry run would block
+// forever.
 func TestTry_EndsAReduceThatTakesTooLong(t *testing.T) {
 	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.TrialTimeMax = 20 * time.Millisecond })
 	defer s.close()
@@ -89,7 +90,7 @@ func TestTry_EndsAReduceThatTakesTooLong(t *testing.T) {
 	slow := definition(t, `{"Name":"A","Maps":["map('Orders', o => ({ N: o.N, C: 1 }))"],
 		"Reduce":"groupBy(x => x.N).aggregate(g => { for (let i = 0; i < 1e6; i++) ; return { N: g.key, C: g.values.length } })"}`)
 	err := s.indexes.Try(t.Context(), slow, index.Sample{Count: 100}, func(trial *index.Trial) error {
-		if trial.End != index.EndTime { // on a busy machine the maps take all their time
+		if trial.End != index.EndTime { // on a busy machine, the maps may already hit the limit
 			t.Errorf("it reduced %d documents", trial.Documents)
 		}
 		return nil

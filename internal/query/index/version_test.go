@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// builtByAnother returns the files of a shop whose index A another version has built.
+// buildWithOtherVersion returns the files of a shop whose index A appears to have been built by
+// another version.
 func builtByAnother(t *testing.T) (*memfs.FS, *index.Index) {
 	t.Helper()
 	fs := memfs.New()
@@ -24,13 +25,13 @@ func builtByAnother(t *testing.T) (*memfs.FS, *index.Index) {
 	found, err := fs.List(dir)
 	must(t, err)
 	parts := strings.Split(found[0], ".")
-	parts[1] = strings.Repeat("0", len(parts[1])) // the hash of what another version would hold
+	parts[1] = strings.Repeat("0", len(parts[1])) // a different fingerprint hash
 	must(t, fs.Rename(path.Join(dir, found[0]), path.Join(dir, strings.Join(parts, "."))))
 	must(t, fs.SyncDir(dir))
 	return fs, x
 }
 
-// One that was disabled stays so, and is built anew when it is enabled.
+// A disabled index stays disabled, and is rebuilt once it is enabled.
 func TestOpen_KeepsIndexesOfOtherVersionsDisabled(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	fs, _ := builtByAnother(t)
@@ -48,7 +49,7 @@ func TestOpen_KeepsIndexesOfOtherVersionsDisabled(t *testing.T) {
 	s.want(names(t, s.indexes.All()), "A", "ReplacementOf/A")
 }
 
-// An index whose entries an earlier version has made answers until it is built anew.
+// An index that an earlier version built serves queries until it has been rebuilt.
 func TestOpen_RebuildsIndexesOfOtherVersions(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const record = `{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`

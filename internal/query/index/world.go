@@ -14,44 +14,46 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// world is what maps can look at besides their item, and remembers what they looked at.
+// mapContext gives maps access to data other than their item, and records what they load.
 type world struct {
 	store *bundle.Store
 	tx    storage.Tx
-	item  docstore.Document // that is being mapped
+	item  docstore.Document // the document that is being mapped
 
-	values Exchange // nil when no map wants any
+	values Exchange // nil if no map reads compare-exchange values
 
-	makes func(collection string) bool // says whether documents there are made, by whatever way, of what the index makes; nil: it makes none
-	made  map[string]bool              // what it said during a batch
+	// reports whether a collection derives from the index's output; nil if there is no output
+	makes func(collection string) bool
+	made  map[string]bool // results of produces in the current batch
 
-	loaded []reference // by the maps of item, each once
-	// err is the first error that is no fault of the item.
+	loaded []reference // what the maps of item have loaded, without duplicates
+	// err is the first error that is not specific to the item.
 	err error
 
 	parser jsondoc.Parser
 	text   []byte
-	memory []byte // of documents that were made for the maps of item
+	memory []byte // holds the metadata objects built for the maps of item
 }
 
-// reference is a document that a map has looked at, whether it is there or not; or a compare-exchange value.
+// reference is a document or a compare-exchange value that a map has loaded, whether or not it
+// exists.
 type reference struct {
-	id         string // in lower case
-	collection string // in lower case; empty: any
-	missed     bool   // of a value: there was none
+	id         string // lowercase
+	collection string // lowercase; empty for any collection
+	missed     bool   // for a compare-exchange value: the key had no value
 }
 
-// isValue says that r is a compare-exchange value.
+// isCompareExchange reports whether r refers to a compare-exchange value.
 func (r *reference) isValue() bool { return strings.HasPrefix(r.id, exchangeMark) }
 
-// note remembers what a map has looked at.
+// addReference records that a map has loaded r.
 func (w *world) note(r reference) {
 	if !slices.Contains(w.loaded, r) {
 		w.loaded = append(w.loaded, r)
 	}
 }
 
-// begin makes w ready for the maps of another item.
+// reset prepares w for the maps of the next item.
 func (w *world) begin(d docstore.Document) {
 	w.item, w.err = d, nil
 	clear(w.loaded)
@@ -61,7 +63,8 @@ func (w *world) begin(d docstore.Document) {
 	}
 }
 
-// Load implements entry.World, as the methods that follow.
+// Load returns a document and records the reference. It rejects documents that derive from the
+// index's own output.
 func (w *world) Load(id, collection string) (entry.Item, bool, error) {
 	if w.isMadeHere(key(collection)) {
 		return entry.Item{}, false, fmt.Errorf("documents in %s are derived from this index, so it would depend on its own output; load them without tracking, or use another index", collection)
@@ -72,7 +75,7 @@ func (w *world) Load(id, collection string) (entry.Item, bool, error) {
 	return w.Peek(id, collection)
 }
 
-// Peek implements entry.World.
+// Peek returns a document without recording a reference.
 func (w *world) Peek(id, collection string) (entry.Item, bool, error) {
 	if id == "" || len(id) > docstore.IDBytesMax {
 		return entry.Item{}, false, nil
@@ -84,13 +87,13 @@ func (w *world) Peek(id, collection string) (entry.Item, bool, error) {
 	return entry.Item{ID: d.ID, Value: d.Data.Root()}, true, nil
 }
 
-// read reads a document that no map has asked for.
+// getUntracked resets w and reads a document on behalf of the batch rather than a map.
 func (w *world) read(id string) (docstore.Document, bool, error) {
 	w.begin(docstore.Document{})
 	return w.get(id)
 }
 
-// get reads a document. One in conflict is as good as none.
+// get reads a document. A document in conflict is treated as missing.
 func (w *world) get(id string) (docstore.Document, bool, error) {
 	if id == w.item.ID {
 		return w.item, true, nil
@@ -107,7 +110,7 @@ func isConflict(err error) bool {
 	return is
 }
 
-// keep notes an error that is no fault of the item.
+// recordError records and returns an error that is not specific to the item.
 func (w *world) keep(err error) error {
 	if w.err == nil {
 		w.err = err
@@ -115,7 +118,7 @@ func (w *world) keep(err error) error {
 	return err
 }
 
-// Metadata implements entry.World.
+// Metadata returns the metadata of a document as clients see it.
 func (w *world) Metadata(id string) (jsondoc.Value, error) {
 	d, ok, err := w.get(id)
 	if err != nil || !ok {
@@ -130,7 +133,7 @@ func (w *world) Metadata(id string) (jsondoc.Value, error) {
 	return meta, nil
 }
 
-// Attachment implements entry.World.
+// Attachment returns the content of an attachment of at most attachmentBytesMax bytes.
 func (w *world) Attachment(id, name string) (content []byte, found bool, err error) {
 	a, ok, err := w.store.Attachment(w.tx, id, name)
 	if err != nil || !ok {
@@ -148,7 +151,7 @@ func (w *world) Attachment(id, name string) (content []byte, found bool, err err
 	return content, err == nil, w.keep(err)
 }
 
-// isMadeHere asks makes, once a batch for each collection.
+// isOwnOutput calls w.produces, at most once per collection and batch.
 func (w *world) isMadeHere(collection string) bool {
 	if w.makes == nil {
 		return false

@@ -1,8 +1,10 @@
-// Package javascript cuts JavaScript into tokens: for queries, which must know where a script in them ends, and for texts that are changed before the engine sees them.
+// Package javascript tokenizes JavaScript. The RQL parser uses it to find the end of a script in a
+// query, and other packages use it to rewrite scripts before the engine compiles them.
 //
-// It knows brackets, strings, templates with code inside, comments, and when a slash begins a regular expression. It knows no grammar: whether a text is valid is
-// for the engine to say. Behind a closing brace it takes a slash for a regular expression, because there a statement begins far more often than a division of an
-// object goes on.
+// The scanner handles brackets, strings, template literals with embedded code, comments, and the
+// choice between a division and a regular expression. It knows no grammar, and leaves validation to
+// the engine. After a closing brace it takes a slash as the start of a regular expression, because
+// a new statement is far more common there than a division of an object.
 package javascript
 
 import (
@@ -11,7 +13,7 @@ import (
 	"unicode/utf8"
 )
 
-// Scanner goes through a text. Next returns one token after the other.
+// Scanner splits a text into tokens.
 type Scanner struct {
 	text string
 	off  int
@@ -19,17 +21,17 @@ type Scanner struct {
 	open []Bracket
 }
 
-// Bracket is an open bracket, or an open template.
+// Bracket is an unclosed bracket or template literal.
 type Bracket struct {
-	Close byte // what closes it: ) ] } or `
+	Close byte // the closing character: ) ] } or `
 	Off   int
-	head  bool // it is that of if (…) and the like
+	head  bool // the parenthesis after if, while or a similar keyword
 }
 
-// NewScanner returns a scanner of text.
+// NewScanner returns a Scanner for text.
 func NewScanner(text string) *Scanner { return &Scanner{text: text} }
 
-// Tokens returns all tokens of a text but for its End.
+// Tokens returns all tokens of text, without the final End.
 func Tokens(text string) []Token {
 	var all []Token
 	for s := NewScanner(text); ; {
@@ -41,7 +43,8 @@ func Tokens(text string) []Token {
 	}
 }
 
-// Open returns the innermost bracket that is open behind the last token; ok is false when there is none.
+// Open returns the innermost bracket that is unclosed after the last token. ok is false if there is
+// none.
 func (s *Scanner) Open() (b Bracket, ok bool) {
 	if len(s.open) == 0 {
 		return b, false
@@ -49,7 +52,8 @@ func (s *Scanner) Open() (b Bracket, ok bool) {
 	return s.open[len(s.open)-1], true
 }
 
-// Next returns the next token. At the end of the text, and where a comment does not end, it is an End.
+// Next returns the next token. At the end of the text, and at an unterminated comment, it returns a
+// token of kind End.
 func (s *Scanner) Next() Token {
 	t := Token{}
 	t.NewLine, t.Broken = s.skipSpace()
@@ -87,7 +91,8 @@ func (s *Scanner) Next() Token {
 	return t
 }
 
-// skipSpace skips white space and comments. It reports whether a line ended, and whether it stands at a comment that does not end.
+// skipSpace skips white space and comments. It reports whether it passed a line break, and whether
+// it stopped at an unterminated comment.
 func (s *Scanner) skipSpace() (newLine, unclosed bool) {
 	for s.off < len(s.text) {
 		rest := s.text[s.off:]
@@ -114,7 +119,7 @@ func (s *Scanner) skipSpace() (newLine, unclosed bool) {
 	return newLine, false
 }
 
-// push opens the bracket c, which stands so many bytes behind the scanner.
+// push opens the bracket c, which is offset bytes after the current position.
 func (s *Scanner) push(c byte, behind int) {
 	b := Bracket{Close: c, Off: s.off + behind}
 	switch c {
@@ -128,13 +133,14 @@ func (s *Scanner) push(c byte, behind int) {
 	s.open = append(s.open, b)
 }
 
-// inTemplate reports whether the innermost bracket is that of code in a template.
+// inTemplate reports whether the innermost bracket is the ${ of a template literal.
 func (s *Scanner) inTemplate() bool {
 	n := len(s.open)
 	return n > 1 && s.open[n-1].Close == '}' && s.open[n-2].Close == '`'
 }
 
-// template reads the piece of a template that begins with a backquote, or with the brace behind code, and returns how long it is.
+// template scans a piece of a template literal, which starts with a backquote or with the brace
+// that ends embedded code, and returns its length.
 func (s *Scanner) template(t *Token, rest string) int {
 	t.Kind = Template
 	for i := 1; i < len(rest); i++ {
@@ -153,7 +159,7 @@ func (s *Scanner) template(t *Token, rest string) int {
 	return len(rest)
 }
 
-// sign notes what a sign opens or closes, and whether a value ends with it.
+// punctuator updates the stack of brackets for a punctuator, and sets t.EndsValue.
 func (s *Scanner) sign(t *Token, text string) {
 	switch text {
 	case "(", "[", "{":
@@ -169,7 +175,8 @@ func (s *Scanner) sign(t *Token, text string) {
 	}
 }
 
-// spaceLen returns how long the white space is with which s begins: one character, or none.
+// spaceLen returns the length in bytes of the white space character at the start of s, or 0 if
+// there is none.
 func spaceLen(s string) int {
 	if s[0] < utf8.RuneSelf {
 		if s[0] <= ' ' {
@@ -183,7 +190,8 @@ func spaceLen(s string) int {
 	return 0
 }
 
-// stringLen returns how long a string is, with its quotes. One that is not closed ends with its line.
+// stringLen returns the length of a string literal, including its quotes. An unterminated string
+// ends at the end of its line.
 func stringLen(s string) (size int, broken bool) {
 	i := 1
 	for ; i < len(s) && s[i] != '\n'; i++ {
@@ -197,7 +205,8 @@ func stringLen(s string) (size int, broken bool) {
 	return min(i, len(s)), true
 }
 
-// patternLen returns how long a regular expression is, with its flags. A slash inside [ ] does not end it. Where none ends on the line, it is the slash alone.
+// regexpLen returns the length of a regular expression literal, including its flags. A slash inside
+// [ ] does not end it. If it does not end on the same line, the token is only the slash.
 func patternLen(s string) (size int, broken bool) {
 	class := false
 	for i := 1; i < len(s) && s[i] != '\n'; i++ {
@@ -251,7 +260,8 @@ func signLen(s string) int {
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// isNameByte tells bytes of names, with # of private ones and \ of escapes, and of all letters beyond ASCII.
+// isNameByte reports whether c can be part of an identifier. That includes # for private names, \
+// for escapes, and all non-ASCII bytes.
 func isNameByte(c byte) bool {
 	return 'a' <= c|0x20 && c|0x20 <= 'z' || isDigit(c) || c == '_' || c == '$' || c == '#' || c == '\\' || c >= utf8.RuneSelf
 }

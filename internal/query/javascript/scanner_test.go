@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// show writes tokens with a letter for each kind; behind it | when a line ends before the token, and ! when it is broken.
+// show formats tokens with one character for the kind, followed by | if a line break precedes the
+// token, and by ! if it is invalid.
 func show(text string) string {
 	var all []string
 	for s := javascript.NewScanner(text); ; {
@@ -40,11 +41,11 @@ func TestScanner(t *testing.T) {
 	f("1.5e-3.toFixed 0xe-1 1_000n", "d:1.5e-3 s:. n:toFixed d:0xe s:- d:1 d:1_000n")
 	f("a >>>= b ...c=>{}", "n:a s:>>>= n:b s:... n:c s:=> s:{ s:}")
 	f(`'it\'s' "}"`, `':'it\'s' ':"}"`)
-	f("größe\u00a0#n \\u0061", "n:größe n:#n n:\\u0061") // a space that does not break is one
+	f("größe\u00a0#n \\u0061", "n:größe n:#n n:\\u0061") // a no-break space is white space
 	f("a // b\n/* c\n */ d /* e */ f", "n:a n|:d n:f")
 	f("`a${ {} }b${`}`}` c", "`:`a${ s:{ s:} `:}b${ `:`}` `:}` n:c")
 
-	// A slash begins a regular expression where a value is awaited.
+	// A slash starts a regular expression where a value is expected.
 	f("x = /[/]\\/=/gi / 2", "n:x s:= /:/[/]\\/=/gi s:/ d:2")
 	f("return /a/", "n:return /:/a/")
 	f("a.return /b/ c", "n:a s:. n:return s:/ n:b s:/ n:c")
@@ -54,7 +55,7 @@ func TestScanner(t *testing.T) {
 	f("i++ /b/ c", "n:i s:++ s:/ n:b s:/ n:c")
 	f("i\n++/b/", "n:i s|:++ /:/b/")
 
-	// What is wrong is a token all the same.
+	// Invalid input still produces tokens.
 	f("'a\nb", "'!:'a n|:b")
 	f("= /a\nb", "s:= /!:/ n:a n|:b")
 	f("(]", "s:( s!:]")
@@ -80,7 +81,8 @@ func TestScanner_KnowsWhatIsOpen(t *testing.T) {
 	f("{ `a${b}", "`", 2)
 }
 
-// FuzzTokens holds that tokens are in the text one after the other, with nothing but white space and comments between them.
+// FuzzTokens checks that tokens appear in the text in order, with only white space and comments
+// between them.
 func FuzzTokens(f *testing.F) {
 	f.Add("o.a[`${b.c}`].d = /x/.y // z")
 	f.Add("1..x ?. .5 }{ `${ /* ")

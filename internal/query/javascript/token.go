@@ -1,46 +1,48 @@
 package javascript
 
-// Kind is what a token is.
+// Kind is the kind of a token.
 type Kind uint8
 
-// The kinds.
+// Kinds of tokens.
 const (
-	End  Kind = iota // of the text
-	Name             // or a keyword
+	End  Kind = iota // the end of the text
+	Name             // an identifier or a keyword
 	Number
 	String   // in single or double quotes
-	Template // a piece of a text in backquotes, up to its end or to ${ with code; the } behind that begins the next piece
+	Template // a piece of a template literal, up to its end or to ${; the matching } starts the next piece
 	Pattern  // a regular expression with its flags
 	Sign
 )
 
-// Token is a piece of a text.
+// Token is a lexical token.
 type Token struct {
 	Kind Kind
-	Text string // as it stands there
+	Text string // the source text
 	Off  int
-	// NewLine says that a line ends before it.
+	// NewLine reports that a line break precedes the token.
 	NewLine bool
-	// EndsValue says that a value can end with it: so a slash behind it divides, and a bracket takes a member.
+	// EndsValue reports that the token can end an expression, so that a following slash is a
+	// division and a following bracket is a member access.
 	EndsValue bool
-	// Broken says what the engine will refuse: a string or regular expression that is not closed on its line, a bracket that does not close the one that is open, and
-	// as End a comment that is not closed.
+	// Invalid marks a token that the engine will reject: a string or regular expression that is not
+	// closed on its line, a mismatched closing bracket, or, for an End token, an unterminated
+	// comment.
 	Broken bool
 }
 
-// Is reports whether t is that sign.
+// Is reports whether t is the given punctuator.
 func (t Token) Is(sign string) bool { return t.Kind == Sign && t.Text == sign }
 
-// isMember reports whether a name behind t is that of a member.
+// isMemberAccess reports whether a name after t is a property name.
 func (t Token) isMember() bool { return t.Is(".") || t.Is("?.") }
 
-// signs of more than one character, longest first.
+// punctuators lists the punctuators of more than one character, longest first.
 var signs = [...]string{
 	">>>=", "...", "===", "!==", "**=", "<<=", ">>=", ">>>", "&&=", "||=", "??=",
 	"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?.", "++", "--", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "<<", ">>", "**",
 }
 
-// beginsValue reports whether a value comes behind the keyword, or a statement.
+// precedesValue reports whether word is a keyword that is followed by an expression or a statement.
 func beginsValue(word string) bool {
 	switch word {
 	case "return", "typeof", "instanceof", "in", "of", "new", "delete", "void", "throw", "case", "do", "else", "yield", "await", "if", "while", "for", "with",
@@ -50,7 +52,8 @@ func beginsValue(word string) bool {
 	return false
 }
 
-// hasHead reports whether behind the keyword and its parentheses a statement begins.
+// hasControlHead reports whether word is a keyword that is followed by parentheses and then a
+// statement.
 func hasHead(word string) bool {
 	switch word {
 	case "if", "while", "for", "with", "switch", "catch":

@@ -8,13 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// call is one map(…) of a text: which items it wants, and its function.
+// mapCall is one map(…) call in a text: the items that it reads, and its function.
 type call struct {
 	source   entry.Source
 	function []javascript.Token
 }
 
-// calls finds the maps of a text. They stand by themselves, with names in quotes, so that it is known what a definition wants before it runs.
+// findMapCalls returns the map calls of a text. They must be at the top level and have string
+// literals as names, so that the sources of a definition are known before it runs.
 func calls(text string) ([]call, error) {
 	tokens := javascript.Tokens(text)
 	var all []call
@@ -39,7 +40,8 @@ func calls(text string) ([]call, error) {
 	return all, nil
 }
 
-// end returns where the bracket at i is closed, however far that is.
+// closingBracket returns the index of the bracket that closes the one at i, or len(tokens) if there
+// is none.
 func end(tokens []javascript.Token, i int) int {
 	depth := 0
 	for ; i < len(tokens); i++ {
@@ -55,7 +57,7 @@ func end(tokens []javascript.Token, i int) int {
 	return len(tokens)
 }
 
-// readCall reads the call whose name stands at i.
+// readCall parses the call whose name is at index i.
 func readCall(text string, tokens []javascript.Token, i int) (call, error) {
 	c := call{}
 	if i > 1 && tokens[i-1].Is(".") {
@@ -83,7 +85,8 @@ func readCall(text string, tokens []javascript.Token, i int) (call, error) {
 	if !slices.ContainsFunc(args, func(t javascript.Token) bool { return t.Is("=>") || t.Text == "function" }) && len(args) != 1 {
 		return c, newCompileError(text, tokens[i].Off, "map needs a function", "functions are written document => ({ Name: document.Name })")
 	}
-	if len(names) > 0 && names[0] != "@all_docs" { // without a name, counters and time series are those of all collections
+	// without a name, counters and time series of all collections are read
+	if len(names) > 0 && names[0] != "@all_docs" {
 		c.source.Collection = names[0]
 	}
 	if len(names) > 1 {
@@ -93,22 +96,26 @@ func readCall(text string, tokens []javascript.Token, i int) (call, error) {
 	return c, nil
 }
 
-// unquote returns the content of a text in quotes, as far as names of collections go.
+// unquote returns the content of a string literal. It handles only the escapes that collection
+// names need.
 func unquote(s string) string {
 	s = s[1:max(1, len(s)-1)]
 	return strings.NewReplacer(`\\`, `\`, `\'`, `'`, `\"`, `"`).Replace(s)
 }
 
-// shape is what can be told of the results of a function without running it.
+// shape describes the results of a function, as far as they can be determined without running it.
 type shape struct {
 	fields []string
-	// open says that there may be other fields: something is returned that the text does not spell out.
+	// dynamic is set if results may have other fields, because the function returns something that
+	// is not an object literal.
 	open bool
-	// certain says that fields are those of each result. Where a text has several objects, some may be no results.
+	// certain is set if every result has exactly these fields. If a function has several object
+	// literals, some may not be results.
 	certain bool
 }
 
-// shapeOf collects the fields of all objects that the function returns, or puts into what it returns.
+// shapeOf collects the fields of all object literals that the function returns or adds to its
+// result.
 func shapeOf(function []javascript.Token) shape {
 	s, variable, objects := shape{}, false, 0
 	for i := 0; i < len(function); i++ {
@@ -137,7 +144,7 @@ func shapeOf(function []javascript.Token) shape {
 	return s
 }
 
-// add adds the fields of the object that begins at i.
+// add adds the fields of the object literal that starts at index i.
 func (s *shape) add(tokens []javascript.Token, i int) {
 	last := end(tokens, i)
 	for k := i + 1; k < last; k++ {
@@ -162,7 +169,8 @@ func (s *shape) add(tokens []javascript.Token, i int) {
 	}
 }
 
-// same returns an error, at off in text, if s are certainly not the fields that a map gives.
+// checkSameFields returns an error, positioned at off in text, if s certainly has different fields
+// than mapShape.
 func (s shape) same(text string, off int, of shape) error {
 	if !s.certain || !of.certain {
 		return nil

@@ -1,11 +1,16 @@
 // Package jsmap runs index definitions that are written in JavaScript.
 //
-// Start at Compile (map.go) and CompileReduce (reduce.go). What a map wants, and which fields it gives, is read off its text (calls.go), for an index must know
-// it before anything runs. Then the text is mended where people rely on an engine that forgives more (mend.go), joined with its additional sources and the functions
-// that only definitions have (library.js), and becomes one program of package script (program.go), which sees documents in place. What it returns is
-// read as rows (map.go, marks.go).
+// Start at Compile (map.go) and CompileReduce (reduce.go). An index must know the source and the
+// fields of a map before anything runs, so they are extracted from its text (calls.go). The text is
+// then rewritten to accept the lenient syntax that existing definitions rely on (rewrite.go).
+// Together with its additional sources and the functions that only definitions have (library.js),
+// it becomes one program of package script (program.go), which reads documents in place. The
+// program's return value is converted to index entries (map.go, annotations.go).
 //
-// Most definitions only pick fields, and need no engine for that (native.go, native_reduce.go). Documents for which they mean more still go there.
+// Most definitions only select fields, and run on a native fast path without the script engine
+// (native.go, native_reduce.go). A document for which the fast path does not apply still goes to
+// the engine.
 //
-// An index must say the same of a document at any time: so the present is always the beginning of 1970, and Math.random always gives the same.
+// An index must produce the same entries for a document at any time. The current time is therefore
+// always the Unix epoch, and Math.random is deterministic.
 package jsmap

@@ -8,19 +8,19 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// CompileError reports a text that is not a definition, and where.
+// CompileError reports an invalid definition, with the position of the problem.
 type CompileError struct {
 	rql.Pos
 	Msg    string // without the position
-	Hint   string // how to mend it; may be empty
-	In     string // the name of the additional source that the text is; empty for a map or reduce
+	Hint   string // how to fix it; may be empty
+	In     string // name of the additional source that has the error; empty for a map or reduce
 	Source string // the whole text
 }
 
-// Kind reports fault.Invalid: the text is at fault.
 func (e *CompileError) Kind() fault.Kind { return fault.Invalid }
 
-// Error returns position and message, the line with a caret below the place, and the hint.
+// Error returns the position and the message, the source line with a caret under the position, and
+// the hint.
 func (e *CompileError) Error() string {
 	s := e.Place() + ": " + e.Msg + "\n" + rql.Excerpt(e.Source, e.Pos)
 	if e.In != "" {
@@ -38,14 +38,13 @@ func newCompileError(text string, off int, msg, hint string) *CompileError {
 	return &CompileError{Pos: pos, Msg: msg, Hint: hint, Source: text}
 }
 
-// MapError reports a document that a definition cannot work on.
+// MapError reports a document on which a definition failed.
 type MapError struct {
-	Place string // "line 3, column 14"; empty if it is not known
+	Place string // such as "line 3, column 14"; empty if unknown
 	Msg   string
 	cause error
 }
 
-// Kind reports fault.Invalid: document and text do not go together.
 func (e *MapError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *MapError) Error() string {
@@ -55,5 +54,5 @@ func (e *MapError) Error() string {
 	return e.Place + ": " + e.Msg
 }
 
-// Unwrap returns the error of the engine.
+// Unwrap returns the error of the script engine.
 func (e *MapError) Unwrap() error { return e.cause }

@@ -2,7 +2,7 @@ package jsmap
 
 import "github.com/rookerydb/rookery/internal/query/index/entry"
 
-// LeaveToEngine makes m do everything in the engine, and reports whether it would not have.
+// DisableFastPath makes m always use the engine, and reports whether it had a fast path.
 func LeaveToEngine(m entry.Map) bool {
 	js := m.(*Map)
 	was := js.native != nil
@@ -10,14 +10,14 @@ func LeaveToEngine(m entry.Map) bool {
 	return was
 }
 
-// LeaveReduceToEngine is the same for a reduce.
+// DisableReduceFastPath is like DisableFastPath, for a reduce.
 func LeaveReduceToEngine(d *Reduce) bool {
 	was := d.native != nil
 	d.native = nil
 	return was
 }
 
-// Mend returns text with what is put into it.
+// Rewrite returns the rewritten form of text.
 func Mend(text string) string {
 	m := mend(text)
 	return m.Text()

@@ -9,19 +9,19 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// host shows a script the world of the item that it maps.
+// host gives a script access to the entry.World of the item that it maps.
 type host struct {
 	world entry.World
-	err   error // of the world, which the script must not catch
+	err   error // an error from mapCtx, which the script must not catch
 }
 
-// worldError ends the run that it happens in.
+// mapContextError wraps an error of the entry.World and aborts the script.
 type worldError struct{ error }
 
-// Kind keeps scripts from catching it.
+// Kind returns fault.Internal, so that scripts cannot catch the error.
 func (worldError) Kind() fault.Kind { return fault.Internal }
 
-// Call implements script.Host.
+// Call runs the host function with the given name.
 func (h *host) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	id := text(args, 0)
 	var v script.Value
@@ -63,7 +63,7 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	return v, nil
 }
 
-// null is what stands for a document that is not there.
+// null is the value of a missing document.
 var null = script.Value{Doc: nullDoc()}
 
 func nullDoc() jsondoc.Doc {
@@ -81,7 +81,7 @@ func item(i entry.Item, ok bool, err error) (script.Value, error) {
 	return script.Value{Doc: whole(i.Value), ID: i.ID}, nil
 }
 
-// whole returns v as a document, nearly always without a copy.
+// asDocument returns v as a document, almost always without copying.
 func whole(v jsondoc.Value) jsondoc.Doc {
 	if d, ok := v.Whole(); ok {
 		return d

@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// Options say what definitions run in. The zero value takes the defaults of package script.
+// Options configures how definitions run. The zero value uses the defaults of package script.
 type Options struct {
-	Limits script.Limits // of each call: Indexing.MaxStepsForScript is Limits.Steps
+	Limits script.Limits // for each call; Indexing.MaxStepsForScript sets Limits.Steps
 }
 
 // Map is one map(…) of a definition. It implements entry.Map.
@@ -22,16 +22,17 @@ type Map struct {
 	options Options
 	source  entry.Source
 	shape   shape
-	native  *native // what can do without the engine for nearly all documents; may be nil
+	native  *native // fast path that handles most documents without the engine; may be nil
 	program *program
 	rows    rows
 }
 
 var _ entry.Map = (*Map)(nil)
 
-// Compile returns the maps of text, which are one or several, in their order. sources are texts with functions that they call, by name.
+// Compile returns the maps in text, in order. sources holds the additional sources that they can
+// call, by name.
 //
-// Errors that belong to the text are *CompileError, and *script.LimitError where it is too long.
+// An invalid text gives a *CompileError, and a text that is too long gives a *script.LimitError.
 func Compile(engine *script.Engine, sources map[string]string, text string, o Options) ([]entry.Map, error) {
 	found, err := calls(text)
 	if err != nil {
@@ -48,22 +49,23 @@ func Compile(engine *script.Engine, sources map[string]string, text string, o Op
 	return all, nil
 }
 
-// Source says which items the map wants.
+// Source returns the items that the map reads.
 func (m *Map) Source() entry.Source { return m.source }
 
-// Fields are the names that rows can have, as far as the text spells them out.
+// Fields returns the field names that appear literally in the map's text.
 func (m *Map) Fields() []string { return m.shape.fields }
 
-// Dynamic says whether rows can have other fields too.
+// Dynamic reports whether entries can also have other fields.
 func (m *Map) Dynamic() bool { return m.shape.open }
 
 // Close does nothing: runtimes belong to the engine.
 func (m *Map) Close() {}
 
-// epoch is what a definition takes for the present: an index must say the same of a document at any time.
+// epoch is the current time as definitions see it, because an index must produce the same entries
+// for a document at any time.
 var epoch = time.Unix(0, 0)
 
-// Map returns the rows of item. Errors that belong to the item are of type *MapError.
+// Map returns the entries for item. An error that is specific to the item is a *MapError.
 func (m *Map) Map(ctx context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
 	if m.native != nil && m.native.rows(&m.rows, item.Value) {
 		return m.rows.entries, nil
@@ -80,19 +82,20 @@ func (m *Map) Map(ctx context.Context, item entry.Item, world entry.World) ([]en
 	return m.rows.read(result.Returned)
 }
 
-// rows reads what maps return. Its memory is used again for the next item.
+// entryBuilder converts the return value of a map to entries. Its memory is reused for the next
+// item.
 type rows struct {
 	parser  jsondoc.Parser
 	doc     []byte
 	entries []entry.Entry
 	fields  []entry.Field
-	names   map[string]string // those seen before, so that a name costs no memory
+	names   map[string]string // interned field names, to avoid allocations
 }
 
-// namesMax bounds rows.names: definitions may make names up.
+// namesMax limits entryBuilder.names, because definitions can compute field names.
 const namesMax = 1024
 
-// errShape says that a map returned something else than rows.
+// errShape reports that a map returned something other than entries.
 var errShape = errors.New("a map returns an object with fields, or an array of such")
 
 func (w *rows) read(returned []byte) ([]entry.Entry, error) {
@@ -110,7 +113,7 @@ func (w *rows) read(returned []byte) ([]entry.Entry, error) {
 	return w.entries, nil
 }
 
-// add adds the rows that v is.
+// add adds the entries in v, which is an object, an array of them, or null.
 func (w *rows) add(v jsondoc.Value) error {
 	switch v.Kind() {
 	case jsondoc.Null:
@@ -129,7 +132,7 @@ func (w *rows) add(v jsondoc.Value) error {
 	}
 }
 
-// row adds the row with the fields of v.
+// addEntry adds an entry with the fields of v.
 func (w *rows) row(v jsondoc.Value) error {
 	v, marks, err := unwrap(v)
 	if err != nil {

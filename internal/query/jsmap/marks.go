@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// marks are what a definition says of a value besides: functions of library.js return it in an object whose names begin with $.
+// annotations holds the extra information that a definition attaches to a value. The functions of
+// library.js return it in a wrapper object whose property names start with $.
 type marks struct {
 	name    string
 	boost   float64
@@ -16,7 +17,7 @@ type marks struct {
 	options *entry.Options
 }
 
-// unwrap returns the value in v, and what is said of it. Most values are nothing but themselves.
+// unwrap returns the value inside v and its annotations. Most values have no wrapper.
 func unwrap(v jsondoc.Value) (jsondoc.Value, marks, error) {
 	m := marks{}
 	for v.Kind() == jsondoc.Object && v.Len() > 0 {
@@ -73,7 +74,8 @@ func (m *marks) read(v jsondoc.Value) error {
 	return nil
 }
 
-// dynamic adds the fields whose names the document has: v is one, or an array of them.
+// addDynamicFields adds fields whose names are computed at run time. v is one such field or an
+// array of them.
 func (w *rows) dynamic(start int, v jsondoc.Value) error {
 	if v.IsNull() {
 		return nil
@@ -97,7 +99,8 @@ func (w *rows) dynamic(start int, v jsondoc.Value) error {
 	return nil
 }
 
-// put adds f to the row that begins at start. Values for the same name become one field with all of them.
+// addField adds f to the entry whose fields begin at start. Values with the same name are merged
+// into one field.
 func (w *rows) put(start int, f entry.Field) {
 	for i := start; f.Options != nil && i < len(w.fields); i++ {
 		old := &w.fields[i]

@@ -7,8 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// Definitions are written for an engine in which a member of nothing is nothing, and which does not miss a comma at the end of a line.
-// mend puts into a text what the language wants for that: o?.a?.b for o.a.b, and the commas. Lines stay as they are.
+// rewrite converts a lenient definition to standard JavaScript. Definitions are written for an
+// engine in which a property of null or undefined is undefined, and which tolerates a missing comma
+// at the end of a line. rewrite therefore turns o.a.b into o?.a?.b and inserts the commas. Line
+// numbers are preserved.
 
 func mend(text string) script.Mended {
 	inserted := append(commas(javascript.Tokens(text)), script.OptionalChains(text)...)
@@ -16,11 +18,12 @@ func mend(text string) script.Mended {
 	return script.Mended{Original: text, Inserted: inserted}
 }
 
-// commas returns those that are missing between the fields of an object when a line ends there.
+// missingCommas returns insertions for the commas that are missing between object properties on
+// separate lines.
 func commas(tokens []javascript.Token) (missing []script.Insertion) {
-	var open []bool // of each open bracket: whether it is that of an object
+	var open []bool // for each open bracket, whether it starts an object literal
 	for i, t := range tokens {
-		code := t.Kind == javascript.Template // whose pieces have code between them
+		code := t.Kind == javascript.Template // the pieces of a template literal enclose code
 		if (closes(t) || code && t.Text[0] == '}') && len(open) > 0 {
 			open = open[:len(open)-1]
 		}
@@ -36,7 +39,7 @@ func commas(tokens []javascript.Token) (missing []script.Insertion) {
 	return missing
 }
 
-// beginsValue reports whether a brace behind t begins an object, and not statements.
+// precedesObject reports whether a brace after t starts an object literal rather than a block.
 func beginsValue(t javascript.Token) bool {
 	if t.Kind == javascript.Name {
 		return t.Text == "return" || t.Text == "typeof" || t.Text == "in" || t.Text == "of"

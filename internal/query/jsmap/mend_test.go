@@ -21,25 +21,27 @@ func TestMend(t *testing.T) {
 	f(`load(x.y, 'C').z`, `load(x?.y, 'C')?.z`)
 	f(`(a || b).c`, `(a || b)?.c`)
 
-	// What is assigned to cannot be optional; what is compared can.
+	// The target of an assignment cannot use optional chaining, but the operand of a comparison
+	// can.
 	f(`a.b.c = d.e`, `a.b.c = d?.e`)
 	f(`a.b[x.y] /= 2; a.b++; --a.b; a.b == c.d; a.b >= 1`, `a.b[x?.y] /= 2; a.b++; --a.b; a?.b == c?.d; a?.b >= 1`)
 	f(`new A.B(c.d).e`, `new A.B(c?.d).e`)
 	f("a.b`x`", "a.b`x`")
 
-	// What is no member.
+	// Dots and brackets that are not member accesses.
 	f(`Math.max(1.5, ...a.b, this.c) + [1, 2][a.b] + /a.b[c]/.test(a.c)`, `Math?.max(1.5, ...a?.b, this?.c) + [1, 2]?.[a?.b] + /a.b[c]/?.test(a?.c)`)
 	f(`return [a.b]; 'a.b' // a.b`, `return [a?.b]; 'a.b' // a.b`)
 	f("`a.b${a.b}c.d${{ e: a.b }.e}` + a.b", "`a.b${a?.b}c.d${{ e: a?.b }?.e}` + a?.b")
 
-	// Commas between fields at the end of a line, and nowhere else.
+	// Commas are inserted between properties on separate lines, and nowhere else.
 	f("({\n a: b.c\n d: 1\n 'e': f()\n})", "({\n a: b?.c,\n d: 1,\n 'e': f()\n})")
 	f("x => { a\n b: for (;;) { c\n } }", "x => { a\n b: for (;;) { c\n } }")
 	f("({ a: b ?\n c\n : d })", "({ a: b ?\n c\n : d })")
 	f("({\n a: `${b}-${c}`\n d: {}\n e: 1\n})", "({\n a: `${b}-${c}`,\n d: {},\n e: 1\n})")
 }
 
-// FuzzMend holds that no text becomes wrong by being mended, and that what was put in is all that is new.
+// FuzzMend checks that rewriting never breaks a valid text, never shortens it, and preserves its
+// lines.
 func FuzzMend(f *testing.F) {
 	names, _ := filepath.Glob("testdata/*.txt")
 	for _, name := range names {

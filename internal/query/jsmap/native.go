@@ -9,18 +9,21 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// native does what most maps do, and needs no engine for it: they return an object of paths and constants, or one for each item of an array.
+// native is a fast path that runs the most common maps without the script engine. They return an
+// object of paths and constants, or one such object for each item of an array:
 //
 //	u => ({ Name: u.Name, City: u.Address.City })
 //	o => o.Lines.map(l => ({ Product: l.Product, Company: o.Company }))
 //
-// A document for which paths mean more than fields of objects, as in name.length, is left to the engine.
+// A document for which a path is more than a lookup in objects, as with name.length, is left to the
+// engine.
 type native struct {
-	each   []string // of the array; nil if there is none
+	each   []string // path to the array; nil if there is none
 	fields []nativeField
 }
 
-// nativeField is a field of the result: a path from the item of the array or, if outer, from the whole; or a constant.
+// nativeField is a field of the result. It is a constant or a path, which starts at the array item
+// or, if outer is set, at the document.
 type nativeField struct {
 	name     string
 	path     []string
@@ -28,20 +31,21 @@ type nativeField struct {
 	constant jsondoc.Value
 }
 
-// reader reads a function that native can do. It gives up at everything else.
+// reader parses a function in the subset that native supports, and fails on anything else.
 type reader struct {
 	tokens []javascript.Token
 	failed bool
 }
 
-// nativeOf returns function as a native one, or nil.
+// nativeOf compiles function for the fast path. It returns nil if that is not possible.
 func nativeOf(function []javascript.Token) *native {
 	r := &reader{tokens: function}
 	item, block := r.head()
 	n := &native{}
 	if block {
 		r.want("return")
-		r.failed = r.failed || len(r.tokens) > 0 && r.tokens[0].NewLine // that ends the statement
+		// a line break after return ends the statement
+		r.failed = r.failed || len(r.tokens) > 0 && r.tokens[0].NewLine
 	}
 	outer := ""
 	if len(r.tokens) > 2 && r.tokens[0].Text == item && r.tokens[1].Text == "." {
@@ -95,7 +99,7 @@ func (r *reader) want(text string) {
 	}
 }
 
-// head reads x =>, (x) => or function (x), and reports whether a block follows.
+// head parses x =>, (x) => or function (x), and reports whether a block follows.
 func (r *reader) head() (param string, block bool) {
 	function := r.take("function")
 	brackets := r.take("(")
@@ -112,12 +116,13 @@ func (r *reader) head() (param string, block bool) {
 	return t.Text, r.take("{")
 }
 
-// names that all objects have, so that looking for a field is not enough.
+// inheritedNames lists the properties that every object inherits, for which a field lookup is not
+// enough.
 var inherited = []string{
 	"constructor", "hasOwnProperty", "isPrototypeOf", "propertyIsEnumerable", "toLocaleString", "toString", "valueOf", "__proto__",
 }
 
-// path reads what follows item: .a.b, and returns the names.
+// path parses item.a.b and returns the names after item.
 func (r *reader) path(item string) []string {
 	if r.next().Text != item {
 		r.failed = true
@@ -133,7 +138,7 @@ func (r *reader) path(item string) []string {
 	return names
 }
 
-// object reads ({ name: value, … }), with brackets or without.
+// object parses ({ name: value, … }), with or without the parentheses.
 func (r *reader) object(item, outer string) []nativeField {
 	brackets := r.take("(")
 	r.want("{")
@@ -145,7 +150,7 @@ func (r *reader) object(item, outer string) []nativeField {
 		}
 		fields = append(fields, f)
 		if len(r.tokens) > 0 && r.tokens[0].Text != "}" {
-			r.take(",") // which may be missing; see mend.go
+			r.take(",") // the comma may be missing; see rewrite.go
 		}
 	}
 	if brackets {
@@ -180,13 +185,14 @@ func (r *reader) field(item, outer string) nativeField {
 	}
 	if len(r.tokens) > 0 {
 		t := r.tokens[0]
-		next := t.NewLine && (t.Kind == javascript.Name || t.Kind == javascript.String) // a field, with no comma before it
-		r.failed = r.failed || !next && !t.Is(",") && !t.Is("}")                        // an operator, or a call
+		// the next field, without a comma before it
+		next := t.NewLine && (t.Kind == javascript.Name || t.Kind == javascript.String)
+		r.failed = r.failed || !next && !t.Is(",") && !t.Is("}") // an operator or a call
 	}
 	return f
 }
 
-// constant reads a number, a text without escapes, true or false.
+// constant parses a number, a string without escapes, true or false.
 func (r *reader) constant() jsondoc.Value {
 	t := r.next()
 	text := t.Text
@@ -199,14 +205,14 @@ func (r *reader) constant() jsondoc.Value {
 		return jsondoc.Value{}
 	}
 	d, err := jsondoc.Parse([]byte(text))
-	if err != nil { // 0x10, 1_000
+	if err != nil { // not valid JSON, such as 0x10 or 1_000
 		r.failed = true
 		return jsondoc.Value{}
 	}
 	return d.Root()
 }
 
-// rows adds the rows of item to w; ok is false if that takes the engine.
+// buildEntries builds the entries for item in w. ok is false if the item needs the engine.
 func (n *native) rows(w *rows, item jsondoc.Value) (ok bool) {
 	w.entries, w.fields = w.entries[:0], w.fields[:0]
 	if n.each == nil {
@@ -250,7 +256,8 @@ func (n *native) row(w *rows, item, outer jsondoc.Value) bool {
 	return true
 }
 
-// follow returns what is at path, and whether anything is; ok is false if the path leads through something else than objects and null.
+// lookupPath returns the value at path and whether it exists. ok is false if the path passes
+// through anything but objects and null.
 func follow(v jsondoc.Value, path []string) (found jsondoc.Value, there, ok bool) {
 	for _, name := range path {
 		if v.IsNull() {

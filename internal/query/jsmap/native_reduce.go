@@ -10,24 +10,29 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// nativeReduce does what most reduces do, and needs no engine for it: they group by paths, and give keys and sums. Sums are those of JavaScript: of float64s, in the
-// order of the rows.
+// nativeReduce is a fast path that runs the most common reduces without the script engine. They
+// group by paths, and return keys and sums. Sums are computed as in JavaScript: with float64
+// values, in the order of the rows.
 //
-//	groupBy(x => ({ City: x.City })).aggregate(g => ({ City: g.key.City, Count: g.values.reduce((a, v) => a + v.Count, 0) }))
+//	groupBy(x => ({ City: x.City })).aggregate(g => ({
+//		City: g.key.City,
+//		Count: g.values.reduce((a, v) => a + v.Count, 0),
+//	}))
 type nativeReduce struct {
-	keys   []nativeField // of a row; the only one has no name if the key is no object
+	keys   []nativeField // paths in a row; a single key without a name if the key is not an object
 	fields []reducedField
 }
 
-// reducedField is a field of the result: what the rows have at the path in common, or its sum.
+// reducedField is a field of the result. It is either the value that all rows of the group have at
+// path, or the sum of their values there.
 type reducedField struct {
-	name string // as JSON
+	name string // as a JSON string
 	path []string
 	sum  bool
 	seed float64
 }
 
-// nativeReduceOf returns the text that tokens are as a native reduce, or nil.
+// nativeReduceOf compiles a reduce for the fast path. It returns nil if that is not possible.
 func nativeReduceOf(tokens []javascript.Token) *nativeReduce {
 	r := &reader{tokens: tokens}
 	r.want("groupBy")
@@ -67,7 +72,7 @@ func nativeReduceOf(tokens []javascript.Token) *nativeReduce {
 	return n
 }
 
-// keys reads the function that gives the key: a path, or an object of paths.
+// keys parses the key function, which returns a path or an object of paths.
 func (r *reader) keys() []nativeField {
 	row, block := r.head()
 	if block {
@@ -85,12 +90,13 @@ func (r *reader) keys() []nativeField {
 		r.want("}")
 	}
 	for _, k := range keys {
-		r.failed = r.failed || len(k.path) == 0 // a constant, or the whole row
+		r.failed = r.failed || len(k.path) == 0 // constants and the whole row are not supported
 	}
 	return keys
 }
 
-// reduced reads a field of the result: g.key, g.key.name, or g.values.reduce((a, v) => a + v.path, 0).
+// reducedField parses a field of the result: g.key, g.key.name, or g.values.reduce((a, v) => a +
+// v.path, 0).
 func (r *reader) reduced(group string, keys []nativeField) reducedField {
 	t := r.next()
 	name := t.Text
@@ -125,7 +131,7 @@ func (r *reader) reduced(group string, keys []nativeField) reducedField {
 	return f
 }
 
-// sum reads ((a, v) => a + v.path, 0).
+// sum parses ((a, v) => a + v.path, 0).
 func (r *reader) sum() (path []string, seed float64) {
 	r.want("(")
 	r.want("(")
@@ -144,11 +150,11 @@ func (r *reader) sum() (path []string, seed float64) {
 	return path, seed
 }
 
-// appendKey appends the values that make the key of row; ok is false if that takes the engine.
+// appendKey appends the values that form the key of row. ok is false if the row needs the engine.
 func (n *nativeReduce) appendKey(dst []jsondoc.Value, row jsondoc.Value) (_ []jsondoc.Value, ok bool) {
 	for _, k := range n.keys {
 		v, _, ok := follow(row, k.path)
-		if !ok || v.Kind() == jsondoc.Object { // an object alone is many parts
+		if !ok || v.Kind() == jsondoc.Object { // an object would be split into several key values
 			return dst, false
 		}
 		dst = append(dst, v)
@@ -156,7 +162,7 @@ func (n *nativeReduce) appendKey(dst []jsondoc.Value, row jsondoc.Value) (_ []js
 	return dst, true
 }
 
-// appendRow appends the result as JSON; ok is false if that takes the engine.
+// appendRow appends the reduce result as JSON. ok is false if the rows need the engine.
 func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok bool) {
 	dst = append(dst, '{')
 	for _, f := range n.fields {
@@ -176,7 +182,7 @@ func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok
 		if !ok {
 			return dst, false
 		}
-		if v.IsNull() { // or not there
+		if v.IsNull() { // null or missing
 			dst = append(dst, "null"...)
 		} else {
 			dst = v.AppendJSON(dst)
@@ -185,7 +191,8 @@ func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok
 	return append(dst, '}'), true
 }
 
-// total adds the numbers of rows. What is no number, and what is not written plainly, is left to the engine.
+// total sums the field over rows. ok is false if a value is not a number, or if JavaScript would
+// print the sum with an exponent.
 func (f *reducedField) total(rows []jsondoc.Value) (total float64, ok bool) {
 	total = f.seed
 	for _, row := range rows {
@@ -200,5 +207,5 @@ func (f *reducedField) total(rows []jsondoc.Value) (total float64, ok bool) {
 		total += n
 	}
 	abs := math.Abs(total)
-	return total + 0, abs == 0 || abs >= 1e-6 && abs < 1e21 // -0 + 0 is 0
+	return total + 0, abs == 0 || abs >= 1e-6 && abs < 1e21 // adding 0 turns -0 into 0
 }

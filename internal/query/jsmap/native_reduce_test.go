@@ -21,7 +21,7 @@ func compileReduce(t testing.TB, text string) *jsmap.Reduce {
 	return d
 }
 
-// Groups made without the engine are those that it would have made.
+// The fast path produces the same groups as the engine.
 func TestReduce_SameWithoutEngine(t *testing.T) {
 	for _, text := range []string{
 		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => a + v.b, 0) }))`,
@@ -36,7 +36,7 @@ func TestReduce_SameWithoutEngine(t *testing.T) {
 			c := entrytest.Case{}
 			for i := range rapid.IntRange(1, 5).Draw(r, "rows") {
 				row := drawObject(r, 2)
-				if rapid.Bool().Draw(r, "plain") { // as most rows are
+				if rapid.Bool().Draw(r, "plain") { // a typical row
 					row = fmt.Sprintf(`{"a":%d,"b":%v}`, rapid.IntRange(0, 2).Draw(r, "a"), float64(rapid.IntRange(-5000, 5000).Draw(r, "b"))/100)
 				}
 				c.Items = append(c.Items, [2]string{fmt.Sprint(i), row})
@@ -61,7 +61,7 @@ func TestReduce_SameWithoutEngine(t *testing.T) {
 	}
 }
 
-// The engine is given each row as a parameter, so there must be room for many.
+// Each row is passed to the engine as an argument, so the engine must accept many.
 func TestReduce_ManyRows(t *testing.T) {
 	d := compileReduce(t, `groupBy(x => x.a).aggregate(g => ({ a: g.key, n: g.values.length }))`)
 	const n = 5000
@@ -91,6 +91,6 @@ func TestCompileReduce_SameFields(t *testing.T) {
 	f(`map('C', x => ({ n: 1, a: x.a }))`, "<nil>")
 	f(`map('C', x => ({ a: x.a }))`, "the results have 'n'")
 	f(`map('C', x => ({ n: 1, a: x.a })); map('D', x => { return { n: 1, a: x.a, b: 1 }; })`, "the results lack 'b'")
-	// Whether b is a field only running it can tell.
+	// Only running the map could show whether b is a field.
 	f(`map('C', x => { const all = x.l.map(l => ({ b: l })); return { a: all.length, n: 1 }; })`, "<nil>")
 }

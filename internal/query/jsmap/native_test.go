@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/jsmap"
 )
 
-// What is done without the engine is what the engine would have done, whatever the document looks like.
+// The fast path produces the same entries as the engine, for any document.
 func TestMap_SameWithoutEngine(t *testing.T) {
 	engine := newEngine(t)
 	for _, text := range []string{
@@ -45,7 +45,8 @@ func TestMap_SameWithoutEngine(t *testing.T) {
 	}
 }
 
-// drawObject returns an object with a few fields of any kind, most of them called as the maps above want.
+// drawObject returns an object with a few fields of any kind, named like the fields that the maps
+// above read.
 func drawObject(r *rapid.T, depth int) string {
 	var fields []string
 	for _, name := range []string{"a", "b", "c"} {

@@ -14,27 +14,29 @@ import (
 //go:embed library.js
 var library string
 
-// program is a text made ready for the engine, with all that it needs, and a way back from its places to those of what people wrote.
+// program is a definition compiled together with the library and its additional sources. It can map
+// positions in the combined text back to the texts that the user wrote.
 type program struct {
 	*script.Program
 	parts []part
 }
 
-// part is a text among those of a program.
+// part is one of the user's texts within a program.
 type part struct {
-	name string // of an additional source; empty for the definition
-	line int    // where it begins, and behind how many characters of that line
+	name string // name of an additional source; empty for the definition
+	line int    // the line of the program at which the part starts, after col characters
 	col  int
 	script.Mended
 }
 
-// compile makes a program of a definition and its sources. last is what returns the function that runs.
+// compile compiles a definition and its additional sources. epilogue is the code that returns the
+// function to run.
 func compile(engine *script.Engine, sources map[string]string, text, last string) (*program, error) {
 	p, err := compileAs(engine, sources, text, last, mend)
 	if err == nil {
 		return p, nil
 	}
-	// What was put in may have been too much for a text that needs nothing.
+	// The rewrite may have broken a text that is valid as it is.
 	if asIs, other := compileAs(engine, sources, text, last, func(text string) script.Mended { return script.Mended{Original: text} }); other == nil {
 		return asIs, nil
 	}
@@ -48,7 +50,7 @@ func compileAs(engine *script.Engine, sources map[string]string, text, last stri
 	add := func(name, text string) {
 		m := mend(text)
 		p.parts = append(p.parts, part{name, 1 + strings.Count(b.String(), "\n"), min(1, len(p.parts)), m})
-		b.WriteString(m.Text() + "\n;") // which takes the one character before the next part
+		b.WriteString(m.Text() + "\n;") // the semicolon is the one character before the next part
 	}
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		add(name, sources[name])
@@ -63,7 +65,7 @@ func compileAs(engine *script.Engine, sources map[string]string, text, last stri
 	return p, nil
 }
 
-// located returns an error of the compiler as one of the text that it means.
+// compileError converts a parse error of the combined text to a *CompileError in the user's text.
 func (p *program) located(err error) error {
 	var e *script.ParseError
 	if !errors.As(err, &e) {
@@ -79,7 +81,7 @@ func (p *program) located(err error) error {
 	return &CompileError{Pos: pos, Msg: e.Msg, In: in.name, Source: text}
 }
 
-// place returns which part a place of the program is in, and where there.
+// locate maps a position in the program to a part, and a position in its original text.
 func (p *program) place(line, col int) (in part, partLine, partCol int) {
 	in = p.parts[0]
 	for _, other := range p.parts {
@@ -95,7 +97,8 @@ func (p *program) place(line, col int) (in part, partLine, partCol int) {
 	return in, partLine, max(1, in.Column(partLine, col))
 }
 
-// failure returns an error of a run as one of the document, if it is one.
+// mapError converts an error of a run to a *MapError if it is specific to the document. It returns
+// other errors unchanged.
 func (p *program) failure(err error) error {
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
 		e := &MapError{Msg: thrown.Msg, cause: err}

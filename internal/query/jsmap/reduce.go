@@ -10,20 +10,22 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// Reduce is groupBy(…).aggregate(…): how rows with one key become one row. It does what reduce.Function asks for, for one goroutine at a time.
+// Reduce is a compiled groupBy(…).aggregate(…), which combines the rows with one key into a single
+// row. It implements reduce.Function, and is not safe for concurrent use.
 type Reduce struct {
 	engine  *script.Engine
 	options Options
 	shape   shape
-	native  *nativeReduce // what can do without the engine for nearly all rows; may be nil
+	native  *nativeReduce // fast path that handles most rows without the engine; may be nil
 	text    []byte
 	key     *program
 	reduce  *program
 	parser  jsondoc.Parser
 }
 
-// CompileReduce returns text as a reduce. sources are as for Compile. maps are those whose rows it is to reduce: results must have the same
-// fields, because they are reduced again. That is checked as far as texts spell them out.
+// CompileReduce compiles a reduce. sources is as for Compile. maps are the maps whose rows it will
+// reduce. The results must have the same fields as those rows, because they are reduced again. That
+// is checked as far as the fields appear literally in the texts.
 func CompileReduce(engine *script.Engine, sources map[string]string, text string, maps []entry.Map, o Options) (*Reduce, error) {
 	tokens := javascript.Tokens(text)
 	at := slices.IndexFunc(tokens, func(t javascript.Token) bool { return t.Kind == javascript.Name && t.Text == "aggregate" })
@@ -49,14 +51,15 @@ func CompileReduce(engine *script.Engine, sources map[string]string, text string
 	return d, nil
 }
 
-// Fields are the names that results have, as far as the text spells them out.
+// Fields returns the result fields that appear literally in the text.
 func (d *Reduce) Fields() []string { return d.shape.fields }
 
-// keyText makes null of what a key has not: else the keys {A: 1} and {B: 1} would be one value each, the same, and it would depend on the order of the rows what
-// the group of null and nothing has.
+// keyPrelude defines $key, which replaces undefined with null in a key. Otherwise keys with
+// different missing parts would collapse: {A: 1} and {B: 1} would both be the single value 1. Also,
+// the key of a group that mixes null and undefined would depend on the order of its rows.
 const keyText = "const $key = k => { if (k === undefined) return null; if (typeof k === 'object') for (const n in k) if (k[n] === undefined) k[n] = null; return k; };"
 
-// AppendKey appends the values that make the key of row.
+// AppendKey appends the values that form the key of row.
 func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
 	if d.native != nil {
 		if keys, ok := d.native.appendKey(dst, row); ok {
@@ -81,7 +84,7 @@ func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Va
 	return slices.AppendSeq(dst, key.Root().Items()), nil
 }
 
-// Reduce appends to dst, as a document, the row that rows of one key make.
+// Reduce reduces rows that have the same key, and appends the result to dst as a document.
 func (d *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
 	if d.native != nil {
 		var ok bool

@@ -14,7 +14,7 @@ import (
 
 var _ = flag.Bool("update", false, "write the answers of the scripts in testdata anew; read the difference as a reviewer")
 
-// sources are there for all cases.
+// sources are the additional sources for all cases.
 var sources = map[string]string{
 	"Names":   "function shout(s) {\n  return s.name.toUpperCase() + '!';\n}",
 	"Recurse": "function all(x) { return x ? [x.n].concat((x.children || []).flatMap(all)) : []; }\nfunction city(u) { return load(u.city, 'Cities').name }",

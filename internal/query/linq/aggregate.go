@@ -1,6 +1,7 @@
 package linq
 
-// values calls fn with what the function gives for each item, or the items themselves, but for null.
+// eachValue calls fn for each item, or for the lambda's result if the call has a lambda. It skips
+// nulls.
 func (c call) values(fn func(v value)) {
 	this := c.this()
 	if this.isNull() {
@@ -24,7 +25,7 @@ func (c call) values(fn func(v value)) {
 	}
 }
 
-// total returns the sum, and of how many numbers.
+// total returns the sum of the values, and their count.
 func (c call) total() (sum value, n int64) {
 	sum = wholeValue(0)
 	c.values(func(v value) {
@@ -41,7 +42,7 @@ func (c call) total() (sum value, n int64) {
 	return c.finite(c.at, sum), n
 }
 
-// average returns a number with its fraction; that of integers is a double in C#.
+// average returns the mean, including its fraction. As in C#, the mean of integers is a double.
 func average(c call) value {
 	sum, n := c.total()
 	if n == 0 {
@@ -53,7 +54,7 @@ func average(c call) value {
 	return ratio(sum, wholeValue(n))
 }
 
-// extreme returns the greatest value, or with sign -1 the least.
+// extreme returns the greatest value, or the least if sign is -1.
 func (c call) extreme(sign int) value {
 	best := value{}
 	c.values(func(v value) {
@@ -64,7 +65,8 @@ func (c call) extreme(sign int) value {
 	return best
 }
 
-// extremeBy returns the first item for which the function gives the greatest value, or with sign -1 the least.
+// extremeBy returns the first item for which the lambda returns the greatest value, or the least if
+// sign is -1.
 func (c call) extremeBy(sign int) value {
 	best, most := value{}, value{}
 	for _, v := range c.items() {
@@ -75,7 +77,7 @@ func (c call) extremeBy(sign int) value {
 	return best
 }
 
-// aggregate calls the function with its last result and the next item. It begins with the argument, or else with the first item.
+// aggregate folds the items with the lambda. The seed is the argument, or else the first item.
 func aggregate(c call) value {
 	all := c.items()
 	var result value

@@ -8,8 +8,10 @@ import (
 	terms "github.com/rookerydb/rookery/internal/query/text"
 )
 
-// CompileAnalyzer reads the C# text of an analyzer of Lucene.Net as a recipe: a class called name that composes, in its method TokenStream, a tokenizer
-// and filters that this server has too. Nothing of the class is ever run. *CompileError.
+// CompileAnalyzer converts the C# source of a Lucene.Net analyzer to a recipe. The source must
+// define a class with the given name, whose TokenStream method combines a tokenizer and filters
+// that this server also has. The class is only analyzed, and never run. The error is a
+// *CompileError.
 func CompileAnalyzer(name, source string) (terms.Recipe, error) {
 	p := &analyzerParser{parser: parser{lexer: lexer{text: source}}, known: map[string]made{}}
 	switch {
@@ -31,18 +33,19 @@ func CompileAnalyzer(name, source string) (terms.Recipe, error) {
 	return r, nil
 }
 
-// analyzerParser reads a class that composes an analyzer, and finds out on the way what it composes.
+// analyzerParser parses an analyzer class, and evaluates it symbolically to find the tokenizer and
+// filters.
 type analyzerParser struct {
 	parser
 
-	known map[string]made // fields, parameters and variables
-	base  *terms.Analyzer // the analyzer that the class derives from; nil: none that does anything
-	main  parser          // at the body of TokenStream, once that is found
-	build parser          // at that of the constructor, if there is one
-	drops made            // the words that the constructor hands to that of the base, if any
+	known map[string]made // values of fields, parameters and variables
+	base  *terms.Analyzer // the analyzer that the class derives from; nil for the abstract Analyzer
+	main  parser          // positioned at the body of TokenStream, once that is found
+	build parser          // positioned at the body of the constructor, if there is one
+	drops made            // the stop words passed to the base constructor, if any
 }
 
-// findClass goes to what stands behind the name of the class.
+// findClass advances to just after the name of the class.
 func (p *analyzerParser) findClass(name string) {
 	for p.tok.kind != tokenEnd {
 		if p.takeWord("class") && p.takeWord(name) {
@@ -55,7 +58,7 @@ func (p *analyzerParser) findClass(name string) {
 	}
 }
 
-// class reads the rest of the class, and returns what it composes.
+// class parses the rest of the class, and returns its recipe.
 func (p *analyzerParser) class(name string) terms.Recipe {
 	if p.take(":") {
 		off := p.tok.off
@@ -93,7 +96,7 @@ func (p *analyzerParser) class(name string) terms.Recipe {
 	return p.ofBase()
 }
 
-// ofBase returns the recipe of the base, which may have been given words to drop.
+// baseRecipe returns the recipe of the base class, with any stop words that were passed to it.
 func (p *analyzerParser) ofBase() terms.Recipe {
 	r := p.base.Recipe()
 	if p.drops.what == aSet {
@@ -110,7 +113,7 @@ var modifiers = map[string]bool{
 	"public": true, "private": true, "protected": true, "internal": true, "static": true, "readonly": true, "const": true, "override": true, "sealed": true, "virtual": true,
 }
 
-// member reads a field, the constructor, or a method.
+// member parses a field, the constructor or a method.
 func (p *analyzerParser) member(class string) {
 	for p.tok.kind == tokenName && modifiers[p.tok.text] {
 		p.advance()
@@ -143,13 +146,13 @@ func (p *analyzerParser) member(class string) {
 	switch name {
 	case "TokenStream", "CreateComponents":
 		p.main = body
-	case "ReusableTokenStream": // gives the same terms, by contract
+	case "ReusableTokenStream": // produces the same terms, by contract
 	default:
 		p.fail(off, "the method "+name+" is not run here", "an analyzer is composed in TokenStream alone, of the filters that the server has")
 	}
 }
 
-// handedOn reads : base(…) behind a constructor.
+// baseCall parses the base(…) call of a constructor.
 func (p *analyzerParser) handedOn() {
 	p.expectName("base")
 	for _, v := range p.arguments() {
@@ -159,7 +162,7 @@ func (p *analyzerParser) handedOn() {
 	}
 }
 
-// parameters reads those of a method. The text to be cut comes in one of the type TextReader.
+// parameters parses the parameters of a method. The one of type TextReader is the text to analyze.
 func (p *analyzerParser) parameters() {
 	p.expect("(", "")
 	for p.err == nil && !p.take(")") {
@@ -173,7 +176,7 @@ func (p *analyzerParser) parameters() {
 	}
 }
 
-// skipBody goes behind the body of a method, and returns a parser that stands at it.
+// skipBody skips the body of a method, and returns a parser positioned at its start.
 func (p *analyzerParser) skipBody() parser {
 	at := p.parser
 	if p.take("=>") {
@@ -194,7 +197,8 @@ func (p *analyzerParser) skipBody() parser {
 	return at
 }
 
-// body goes through the statements of a method, and returns what it returns. The parser is where it was afterwards, unless there was an error.
+// body evaluates the statements of a method, and returns its result. It restores the parser's
+// position afterwards, unless there was an error.
 func (p *analyzerParser) body(at parser) (result made) {
 	after := p.parser
 	p.parser = at
@@ -206,7 +210,7 @@ func (p *analyzerParser) body(at parser) (result made) {
 			if p.takeWord("return") {
 				result = p.value()
 				p.expect(";", "")
-				break // nothing behind it is reached: there are no conditions
+				break // the rest is unreachable, since there are no conditionals
 			}
 			p.statement()
 		}
@@ -217,7 +221,7 @@ func (p *analyzerParser) body(at parser) (result made) {
 	return result
 }
 
-// statement reads a declaration or an assignment.
+// statement parses a declaration or an assignment.
 func (p *analyzerParser) statement() {
 	const hint = "TokenStream declares, assigns and returns; it has no conditions and no loops"
 	if p.takeWord("this") {

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/linq"
 )
 
-// inClass returns a class with these members.
+// analyzerClass returns the C# source of a class Names with the given base class and members.
 func inClass(base, members string) string {
 	return `using System.IO;
 using Lucene.Net.Analysis;
@@ -34,7 +34,7 @@ func TestCompileAnalyzer(t *testing.T) {
 			t.Errorf("%s\ngot  %s\nwant %s", source, got, want)
 		}
 	}
-	// The usual shape: streams around streams.
+	// The usual form: filters wrapped around a tokenizer.
 	f(inClass("Lucene.Net.Analysis.Analyzer", `public override TokenStream TokenStream(string fieldName, TextReader reader)
         {
             TokenStream result = new StandardTokenizer(Lucene.Net.Util.Version.LUCENE_30, reader);
@@ -43,14 +43,14 @@ func TestCompileAnalyzer(t *testing.T) {
             result = new StopFilter(false, result, StopAnalyzer.ENGLISH_STOP_WORDS_SET);
             return new ASCIIFoldingFilter(result);
         }`), `{"Tokenizer":"Standard","Filters":["LowerCase","Stop","AsciiFolding"]}`)
-	// One that is there already, with more behind it.
+	// A built-in analyzer as the base class, with a filter added.
 	f(inClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30) { }
         public override TokenStream TokenStream(string fieldName, System.IO.TextReader reader) => new PorterStemFilter(base.TokenStream(fieldName, reader));`),
 		`{"Tokenizer":"Standard","Filters":["LowerCase","Stop","PorterStem"]}`)
 	f(inClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30, new HashSet<string> { "von", "zu" }) { }`),
 		`{"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["von","zu"]}]}`)
 	f(inClass("WhitespaceAnalyzer", ""), `{"Tokenizer":"Whitespace"}`)
-	// Fields, in any order, and a constructor that sets one.
+	// Fields declared in any order, one of them set by the constructor.
 	f(inClass("Analyzer", `public override TokenStream TokenStream(string field, TextReader text)
         {
             var stream = new LowerCaseTokenizer(text);
@@ -67,7 +67,7 @@ func TestCompileAnalyzer(t *testing.T) {
 		`{"Tokenizer":"Keyword","Filters":[{"EdgeNGram":[2,5]},"LowerCase"]}`)
 }
 
-// What cannot be done here is refused with its place.
+// Unsupported code is rejected with an error that has a position.
 func TestCompileAnalyzer_Refuses(t *testing.T) {
 	f := func(source, want string) {
 		t.Helper()
@@ -101,7 +101,8 @@ func TestCompileAnalyzer_Refuses(t *testing.T) {
 	f("class Names : Analyzer { \xff }", "not UTF-8")
 }
 
-// FuzzCompileAnalyzer holds for every text: it is refused with a place, or gives an analyzer.
+// FuzzCompileAnalyzer checks that any source either compiles to an analyzer or is rejected with a
+// position.
 func FuzzCompileAnalyzer(f *testing.F) {
 	f.Add(inClass("StandardAnalyzer", `public Names() : base(Version.LUCENE_30, new HashSet<string> { "von" }) { }`))
 	f.Add(inClass("Analyzer", `public override TokenStream TokenStream(string f, TextReader r) { var a = new NGramTokenizer(r, 1, 2); return new StopFilter(a, _s); } string _s = "";`))

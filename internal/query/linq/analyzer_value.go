@@ -9,30 +9,30 @@ import (
 	terms "github.com/rookerydb/rookery/internal/query/text"
 )
 
-// madeKind is what an expression of an analyzer makes, as far as that matters.
+// analyzerValueKind is the type of an expression in an analyzer class, as far as it matters here.
 type madeKind uint8
 
 const (
-	aThing    madeKind = iota // something that says nothing here, such as a version of Lucene
-	aReader                   // the text to be cut
-	aStream                   // terms
-	aSet                      // words
-	aNumber                   // or a truth value: 0 and 1
-	aText                     // one
-	aAnalyzer                 // with the recipe
+	aThing    madeKind = iota // an irrelevant value, such as a Lucene version
+	aReader                   // the text to analyze
+	aStream                   // a token stream
+	aSet                      // a set of words
+	aNumber                   // a number, or a boolean as 0 or 1
+	aText                     // a string
+	aAnalyzer                 // an analyzer, with its recipe
 )
 
-// made is what an expression of an analyzer makes.
+// analyzerValue is the symbolic value of an expression in an analyzer class.
 type made struct {
 	what   madeKind
 	recipe terms.Recipe
-	words  []string // of aSet; nil: the usual English ones
+	words  []string // for wordSetExpr; nil means the default English stop words
 	text   string
 	number int
-	truth  bool // the number is a truth value
+	truth  bool // number represents a boolean
 }
 
-// value reads an expression.
+// value parses and evaluates an expression.
 func (p *analyzerParser) value() made {
 	defer p.enter()()
 	var v made
@@ -64,7 +64,7 @@ func (p *analyzerParser) value() made {
 	return v
 }
 
-// named reads a variable, or a member of a class.
+// named evaluates a variable, or a static member of a class.
 func (p *analyzerParser) named() made {
 	off, first := p.tok.off, p.tok.text
 	p.advance()
@@ -93,7 +93,7 @@ func (p *analyzerParser) named() made {
 	return made{}
 }
 
-// calledOf returns what a method of a class gives.
+// staticCall evaluates a call of a static method, or of a method of the base class.
 func (p *analyzerParser) calledOf(off int, class, method string, args []made) made {
 	switch {
 	case class == "base" && (method == "TokenStream" || method == "CreateComponents") && p.base != nil:
@@ -107,7 +107,7 @@ func (p *analyzerParser) calledOf(off int, class, method string, args []made) ma
 	return made{}
 }
 
-// methodOf reads the call of a method of v.
+// methodCall parses and evaluates a method call on v.
 func (p *analyzerParser) methodOf(v made) made {
 	off := p.tok.off
 	name := p.expectName("a method")
@@ -121,7 +121,7 @@ func (p *analyzerParser) methodOf(v made) made {
 	return made{}
 }
 
-// setOf gathers the words of all values.
+// setOf returns the set of the words in all values.
 func setOf(values []made) made {
 	set := made{what: aSet, words: []string{}}
 	for _, v := range values {
@@ -137,7 +137,7 @@ func setOf(values []made) made {
 	return set
 }
 
-// arguments reads (…), with or without names in front.
+// arguments parses an argument list. It ignores the names of named arguments.
 func (p *analyzerParser) arguments() []made {
 	p.expect("(", "")
 	return p.valuesUntil(")")
@@ -157,7 +157,7 @@ func (p *analyzerParser) valuesUntil(end string) (list []made) {
 	return list
 }
 
-// newObject reads what stands behind new: a type with arguments, or with words in braces.
+// newObject parses the expression after new: a type with arguments, or with words in braces.
 func (p *analyzerParser) newObject() made {
 	off, typ := p.tok.off, "[]"
 	if !p.tok.is("[") {
@@ -179,7 +179,7 @@ func (p *analyzerParser) newObject() made {
 	return p.constructed(off, typ, args)
 }
 
-// constructed returns what a constructor makes.
+// construct evaluates a constructor call.
 func (p *analyzerParser) constructed(off int, typ string, args []made) made {
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
 		return setOf(args)
@@ -212,13 +212,15 @@ func (p *analyzerParser) constructed(off int, typ string, args []made) made {
 	return made{}
 }
 
-// tokenizersOfLucene says for classes what cuts texts as they do, before what filtersOfLucene has for them.
+// luceneTokenizers maps Lucene classes to the equivalent tokenizers. tokenizerSteps lists the
+// filters that some of them imply.
 var tokenizersOfLucene = map[string]string{
 	"StandardTokenizer": "Standard", "ClassicTokenizer": "Standard", "LetterTokenizer": "Letter", "LowerCaseTokenizer": "Letter", "WhitespaceTokenizer": "Whitespace",
 	"KeywordTokenizer": "Keyword", "LowerCaseKeywordTokenizer": "Keyword", "NGramTokenizer": "Keyword", "EdgeNGramTokenizer": "Keyword",
 }
 
-// filtersOfLucene says for classes which filters do the same. A nil step is nothing, for the tokenizer did it already.
+// luceneFilters maps Lucene classes to the equivalent filters. A nil step means that the tokenizer
+// already does that work.
 var filtersOfLucene = map[string]func(args []made) (s *terms.Step, wrong string){
 	"StandardFilter":        func([]made) (*terms.Step, string) { return nil, "" },
 	"ClassicFilter":         func([]made) (*terms.Step, string) { return nil, "" },
@@ -233,7 +235,7 @@ var filtersOfLucene = map[string]func(args []made) (s *terms.Step, wrong string)
 	"EdgeNGramTokenFilter":  numbersStep("EdgeNGram", []int{1, 1}),
 }
 
-// stepsOfTokenizers are what some tokenizers do beside cutting.
+// tokenizerSteps holds the filters that some Lucene tokenizers apply in addition to tokenizing.
 var stepsOfTokenizers = map[string]func(args []made) (s *terms.Step, wrong string){
 	"LowerCaseTokenizer":        plainStep("LowerCase"),
 	"LowerCaseKeywordTokenizer": plainStep("LowerCase"),
@@ -245,7 +247,7 @@ func classesOfLucene() []string {
 	return append(slices.Sorted(maps.Keys(tokenizersOfLucene)), slices.Sorted(maps.Keys(filtersOfLucene))...)
 }
 
-// stepped adds to a stream what a class does with it.
+// addStep adds the filter that class typ applies, if any, to a stream.
 func (p *analyzerParser) stepped(stream made, off int, typ string, args []made) made {
 	make := filtersOfLucene[typ]
 	if make == nil {
@@ -268,7 +270,7 @@ func plainStep(name string) func([]made) (*terms.Step, string) {
 	return func([]made) (*terms.Step, string) { return &terms.Step{Name: name}, "" }
 }
 
-// numbersStep makes a step of the last two numbers among the arguments.
+// numbersStep returns a constructor for a step that takes the last two numeric arguments.
 func numbersStep(name string, usual []int) func([]made) (*terms.Step, string) {
 	return func(args []made) (*terms.Step, string) {
 		var n []int
@@ -303,7 +305,7 @@ func stopFilter(args []made) (*terms.Step, string) {
 	return nil, "is not given the words to drop"
 }
 
-// lowered tells whether the stream among the values is in lower case.
+// isLowercased reports whether the stream among the arguments has passed a LowerCase filter.
 func lowered(args []made) bool {
 	return slices.ContainsFunc(args, func(v made) bool {
 		return v.what == aStream && slices.ContainsFunc(v.recipe.Filters, func(s terms.Step) bool { return s.Name == "LowerCase" })

@@ -7,7 +7,8 @@ import (
 	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
 )
 
-// aligned returns a and b with as many digits behind the point; ok is false if that is too long, or one is no decimal.
+// alignScales returns the coefficients of a and b at a common scale. ok is false if that overflows,
+// or if one of them is not of kind decimal.
 func aligned(a, b value) (x, y int64, scale int, ok bool) {
 	if a.kind != decimal || b.kind != decimal {
 		return 0, 0, 0, false
@@ -23,7 +24,7 @@ func aligned(a, b value) (x, y int64, scale int, ok bool) {
 	return x, y, scale, ok
 }
 
-// times returns a * b if that fits.
+// mulInt64 returns a * b, and false if that overflows.
 func times(a, b int64) (int64, bool) {
 	high, low := bits.Mul64(magnitude(a), magnitude(b))
 	if high != 0 || low > math.MaxInt64 {
@@ -59,7 +60,9 @@ func compareNumbers(a, b value) int {
 	return 0
 }
 
-// calculated returns the result of an operation whose result is no decimal: exactly or rounded as .NET's decimal does, or as a float64 if one of the two is of that type or the result is too large or small.
+// slowPath performs an operation whose result does not fit kind decimal. It computes exactly, or
+// rounds like .NET's decimal. It uses float64 if an operand has that type, or if the result is too
+// large or too small.
 func calculated(a, b value, exact func(a, b dec.Decimal) (dec.Decimal, bool), float func(a, b float64) float64) value {
 	typ := max(a.typ, b.typ)
 	if typ != doubleType && a.kind != double && b.kind != double {
@@ -110,7 +113,7 @@ func multiply(a, b value) value {
 	return calculated(a, b, dec.Decimal.Mul, func(x, y float64) float64 { return x * y })
 }
 
-// divide returns a / b as C# does: integers leave no fraction. b is not zero.
+// divide returns a / b as C# does, truncating if both are integers. b must not be zero.
 func divide(a, b value) value {
 	if a.typ == wholeType && b.typ == wholeType {
 		if a.kind == decimal && b.kind == decimal && b.num != -1 {
@@ -121,7 +124,7 @@ func divide(a, b value) value {
 	return ratio(a, b)
 }
 
-// ratio returns a / b with its fraction. b is not zero.
+// ratio returns a / b including its fraction. b must not be zero.
 func ratio(a, b value) value {
 	if x, y, _, ok := aligned(a, b); ok && y != -1 {
 		whole, rest := x/y, x%y
@@ -141,7 +144,8 @@ func ratio(a, b value) value {
 	return calculated(a, b, dec.Decimal.Quo, func(x, y float64) float64 { return x / y })
 }
 
-// placesOf returns with how many digits behind the point rest / y ends, or a few more; -1 if it does not within what a decimal holds.
+// fractionDigits returns a number of fractional digits that is enough to represent rest / y
+// exactly, or -1 if that takes more than scaleMax.
 func placesOf(rest, y int64) int {
 	if rest == 0 {
 		return 0
@@ -158,7 +162,7 @@ func placesOf(rest, y int64) int {
 	return -1
 }
 
-// remainder returns what is left of a when b is taken away as often as it fits. b is not zero.
+// remainder returns a % b. b must not be zero.
 func remainder(a, b value) value {
 	if x, y, scale, ok := aligned(a, b); ok && y != -1 {
 		v := decimalValue(x%y, scale)
@@ -171,10 +175,10 @@ func remainder(a, b value) value {
 // truncate returns a without its fraction.
 func truncate(a value) value { return rounded(a, 0, dec.ToZero) }
 
-// floatRoundings are the ways to round for float64.
+// floatRoundings holds the float64 function for each rounding mode.
 var floatRoundings = [...]func(float64) float64{dec.ToEven: math.RoundToEven, dec.AwayFromZero: math.Round, dec.ToZero: math.Trunc, dec.Down: math.Floor, dec.Up: math.Ceil}
 
-// rounded returns a with no more than so many digits behind the point.
+// rounded rounds a to at most the given number of fractional digits.
 func rounded(a value, places int, how dec.Rounding) value {
 	if a.kind != double {
 		if int(a.scale) <= places {
@@ -196,5 +200,5 @@ func rounded(a value, places int, how dec.Rounding) value {
 		v.typ = a.typ
 		return v
 	}
-	return a // it has no such digits
+	return a // a is too large to have such digits
 }

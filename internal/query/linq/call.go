@@ -8,26 +8,28 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
 
-// builtin is a function that definitions can call.
+// builtin is a function or method that definitions can call.
 type builtin struct {
-	// args says what it takes, one letter each: v a value, f a function, * any number of values. Capital letters may be left out.
+	// args is the signature, with one letter per parameter: v for a value, f for a lambda, and *
+	// for any number of values. Uppercase letters mark optional parameters.
 	args string
-	// run is given the values (of a method, the value before the dot first) and the functions, in their order. It is nil for the orderings.
+	// run implements the function. It gets the values, starting with a method's receiver, and the
+	// lambdas, each in order. It is nil for the ordering methods, which sort.go compiles.
 	run func(c call) value
 }
 
-// call is one call of a builtin.
+// call is one invocation of a builtin.
 type call struct {
 	*run
 	at     int
-	args   []value // only until the call returns
+	args   []value // valid only until the call returns
 	lambda []lambda
 }
 
-// this returns the first argument.
+// this returns the first argument, which is the receiver of a method.
 func (c call) this() value { return c.args[0] }
 
-// arg returns the i-th argument; nothing if it was left out.
+// arg returns the i-th argument, or a missing value if it was omitted.
 func (c call) arg(i int) value {
 	if i < len(c.args) {
 		return c.args[i]
@@ -35,19 +37,20 @@ func (c call) arg(i int) value {
 	return value{}
 }
 
-// lambda is a function in the text. Its parameters are variables, so that a call is an assignment.
+// lambda is a compiled lambda expression. Its parameters are slots in run.vars, so calling it only
+// assigns those and evaluates the body.
 type lambda struct {
 	slots []int
 	body  eval
 }
 
-// on calls f with one value.
+// call1 calls f with one argument.
 func (f lambda) on(r *run, v value) value {
 	r.vars[f.slots[0]] = v
 	return f.body(r)
 }
 
-// on2 calls f with two values, or with the first alone if it takes but one.
+// call2 calls f with two arguments, or only with the first if it has one parameter.
 func (f lambda) on2(r *run, a, b value) value {
 	r.vars[f.slots[0]] = a
 	if len(f.slots) > 1 {
@@ -56,7 +59,7 @@ func (f lambda) on2(r *run, a, b value) value {
 	return f.body(r)
 }
 
-// functionsOfReduce need no document.
+// reduceFunctions lists the functions that a reduce may use, because they need no document.
 var functionsOfReduce = []string{"Recurse", "AsJson", "AsDateOnly", "AsTimeOnly", "TryConvert"}
 
 func (c *compiler) call(n *callNode) expr {
@@ -95,9 +98,9 @@ func (c *compiler) call(n *callNode) expr {
 	return c.fail(n.at(), "this cannot be called", "")
 }
 
-// class returns the name of the class that n is, if it is none of the variables.
+// class returns the class name that n denotes. It returns false if n is a variable, or not a name.
 func (c *compiler) class(n node) (string, bool) {
-	if m, ok := n.(*memberNode); ok { // with its namespace: System.Math
+	if m, ok := n.(*memberNode); ok { // qualified with its namespace, as in System.Math
 		if base, ok := m.target.(*nameNode); !ok || base.name != "System" {
 			return "", false
 		}
@@ -111,7 +114,8 @@ func (c *compiler) class(n node) (string, bool) {
 	return name.name, !bound
 }
 
-// isEnumerable reports whether a class has the methods of lists as functions. Clients write the second name.
+// isEnumerable reports whether a class has the list methods as static functions. Clients generate
+// DynamicEnumerable.
 func isEnumerable(class string) bool {
 	return class == "Enumerable" || class == "DynamicEnumerable" || class == "Queryable"
 }
@@ -119,7 +123,8 @@ func isEnumerable(class string) bool {
 // static compiles Class.Name(…).
 func (c *compiler) static(n *callNode, class, name string) expr {
 	full := class + "." + name
-	if _, ok := statics[full]; !ok && isEnumerable(class) && len(n.args) > 0 { // a method, written as what it is for .NET
+	// an extension method in its static form
+	if _, ok := statics[full]; !ok && isEnumerable(class) && len(n.args) > 0 {
 		return c.call(&callNode{n.place, &memberNode{n.place, n.args[0], name}, n.typ, n.args[1:]})
 	}
 	if c.reduces && class == "NoTracking" {
@@ -134,7 +139,7 @@ func (c *compiler) static(n *callNode, class, name string) expr {
 	return c.fail(n.at(), "'"+full+"' is not known", "only what is built in can be called: "+suggestClass(class))
 }
 
-// suggestClass says what class has.
+// suggestClass returns a hint that lists the supported functions of class.
 func suggestClass(class string) string {
 	var found []string
 	for name := range statics {
@@ -149,7 +154,7 @@ func suggestClass(class string) string {
 	return strings.Join(found, ", ")
 }
 
-// builtin compiles a call of f. target is what stands before the dot, if anything does.
+// builtin compiles a call of f. target is the receiver, or nil for a function.
 func (c *compiler) builtin(n *callNode, name string, f builtin, target node) expr {
 	var evals []eval
 	if target != nil {
@@ -159,7 +164,7 @@ func (c *compiler) builtin(n *callNode, name string, f builtin, target node) exp
 	kinds := f.args
 	for _, a := range c.positional(name, n.args) {
 		for len(kinds) > 1 && (kinds[0] == 'V' && isFunction(a) || kinds[0] == 'F' && !isFunction(a)) && strings.ContainsAny(kinds[1:], "vVfF") {
-			kinds = kinds[1:] // left out
+			kinds = kinds[1:] // an optional parameter was omitted
 		}
 		if kinds == "" {
 			return c.fail(a.at(), name+" takes no more parameters", "")
@@ -185,7 +190,7 @@ func (c *compiler) builtin(n *callNode, name string, f builtin, target node) exp
 			r.stack = append(r.stack, v)
 		}
 		v := value{}
-		if r.err == nil { // else loops that are still running would go on for nothing
+		if r.err == nil { // after an error, let the enclosing loops finish without more work
 			v = do(call{run: r, at: at, args: r.stack[base:], lambda: lambdas})
 		}
 		r.stack = r.stack[:base]
@@ -201,12 +206,12 @@ func isFunction(n node) bool {
 	return ok
 }
 
-// lambda compiles n, which must be a function.
+// lambda compiles n, which must be a lambda or a method group.
 func (c *compiler) lambda(n node) lambda {
 	if cast, ok := n.(*castNode); ok {
 		n = cast.value
 	}
-	if m, ok := n.(*memberNode); ok { // int.Parse is x => int.Parse(x)
+	if m, ok := n.(*memberNode); ok { // the method group int.Parse means x => int.Parse(x)
 		if _, ok := c.class(m.target); ok {
 			item := &nameNode{m.place, "(item)"}
 			n = &lambdaNode{m.place, []string{item.name}, &callNode{m.place, m, "", []node{item}}}
@@ -231,7 +236,8 @@ func (c *compiler) lambda(n node) lambda {
 	return f
 }
 
-// positional returns args in the order in which CreateField takes them, the only function that is called with names.
+// positional converts named arguments to positional ones. CreateField is the only function that
+// accepts them.
 func (c *compiler) positional(name string, args []node) []node {
 	if name != "CreateField" {
 		return args
@@ -249,7 +255,7 @@ func (c *compiler) positional(name string, args []node) []node {
 		}
 		at, ok := order[f.name]
 		if !ok {
-			return args // which complains of the name
+			return args // compiling the argument reports the unknown name
 		}
 		for len(sorted) <= at {
 			sorted = append(sorted, &literalNode{place: f.place})
@@ -259,7 +265,7 @@ func (c *compiler) positional(name string, args []node) []node {
 	return sorted
 }
 
-// suggest returns a hint with the name among known that is most like name.
+// suggest returns a hint with the known name that is most similar to name.
 func suggest(name string, known map[string]builtin) string {
 	best := spelling.Nearest(name, min(len(name)/2, 7), slices.Sorted(maps.Keys(known))...)
 	if best == "" {

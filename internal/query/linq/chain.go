@@ -2,8 +2,15 @@ package linq
 
 import "slices"
 
-// clauses returns n, a query or a chain of methods, as the clauses of one query: docs.Users.Where(u => u.Age > 3) is
-// from u in docs.Users where u.Age > 3 select u. The last clause has no name yet: what it gives is called by whatever follows.
+// clauses converts n, a query or a method chain, to the clauses of a single query. For example,
+//
+//	docs.Users.Where(u => u.Age > 3)
+//
+// becomes
+//
+//	from u in docs.Users where u.Age > 3 select u
+//
+// The last clause has no name yet. Whatever follows it assigns a name to its result.
 func (c *compiler) clauses(n node) []clause {
 	switch n := n.(type) {
 	case *queryNode:
@@ -27,7 +34,7 @@ func (c *compiler) clauses(n node) []clause {
 	return []clause{{place: place(n.at()), kind: fromClause, value: n}}
 }
 
-// chained returns m(args) as clauses, if there are clauses that do the same.
+// methodClauses converts the call m(args) to clauses, if there are equivalent ones.
 func (c *compiler) chained(n *callNode, m *memberNode, args []node) ([]clause, bool) {
 	switch m.name {
 	case "ToList", "ToArray", "AsEnumerable", "AsQueryable":
@@ -53,7 +60,7 @@ func (c *compiler) chained(n *callNode, m *memberNode, args []node) ([]clause, b
 	return c.link(n.place, m, lambdas), true
 }
 
-// link appends what one method does.
+// appendMethod returns the clauses of m's receiver, followed by the clauses for the method.
 func (c *compiler) link(at place, m *memberNode, lambdas []*lambdaNode) []clause {
 	all := slices.Clone(c.clauses(m.target))
 	fn := lambdas[0]
@@ -75,7 +82,8 @@ func (c *compiler) link(at place, m *memberNode, lambdas []*lambdaNode) []clause
 	return append(all, clause{place: at, kind: selectClause, value: item})
 }
 
-// grouped appends what GroupBy does: others may make something of each item, and of a key with its group.
+// appendGroupBy appends the clauses for GroupBy. others holds the optional element selector and
+// result selector.
 func grouped(at place, all []clause, key *lambdaNode, others []*lambdaNode) []clause {
 	g := clause{place: at, kind: groupClause, key: key.body, value: &nameNode{at, key.params[0]}}
 	if len(others) > 0 && len(others[0].params) == 1 {
@@ -91,7 +99,8 @@ func grouped(at place, all []clause, key *lambdaNode, others []*lambdaNode) []cl
 	return append(all, clause{place: at, kind: selectClause, value: result.body})
 }
 
-// many appends what SelectMany does: it goes through inner for each item, and may make something of the two.
+// appendSelectMany appends the clauses for SelectMany, which iterates over inner for each item.
+// result holds the optional result selector.
 func many(at place, all, inner []clause, item node, result []*lambdaNode) []clause {
 	all = append(all, inner...)
 	if len(result) == 0 {

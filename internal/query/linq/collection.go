@@ -2,7 +2,7 @@ package linq
 
 import "slices"
 
-// collectionMethods are those of .NET's own arrays, lists and dictionaries, and of values that may be null.
+// collectionMethods are the methods of .NET's arrays, lists, dictionaries and nullable values.
 var collectionMethods = map[string]builtin{
 	"Exists":     {"f", func(c call) value { return boolValue(len(c.matching()) > 0) }},
 	"TrueForAll": {"f", func(c call) value { return boolValue(len(c.matching()) == len(c.items())) }},
@@ -19,7 +19,7 @@ var collectionMethods = map[string]builtin{
 	"GetValueOrDefault": {"VV", valueOrDefault},
 }
 
-// place returns where the first item stands for which fn holds, or -1.
+// indexWhere returns the index of the first item that satisfies fn, or -1.
 func (c call) place(fn func(value) bool) value {
 	return wholeValue(int64(slices.IndexFunc(c.items(), fn)))
 }
@@ -33,7 +33,7 @@ func getRange(c call) value {
 	return listValue(all[start : start+n])
 }
 
-// entry returns what the dictionary has for the first argument.
+// entry looks up the first argument in the receiver, which is a dictionary.
 func (c call) entry() (value, bool) {
 	if c.this().kind != object {
 		return value{}, false
@@ -41,7 +41,9 @@ func (c call) entry() (value, bool) {
 	return c.this().field(c.textOf(1))
 }
 
-// valueOrDefault returns what a dictionary has for a key, or else the second argument; and of a value that may be null, the value, or else the argument or zero.
+// valueOrDefault implements GetValueOrDefault. For a dictionary, it returns the value for a key, or
+// else the second argument. For a nullable value, it returns the value, or else the argument, or
+// zero.
 func valueOrDefault(c call) value {
 	this := c.this()
 	if this.kind == object && len(c.args) > 1 {
@@ -55,7 +57,8 @@ func valueOrDefault(c call) value {
 		return this
 	case len(c.args) == 1:
 		return wholeValue(0)
-	case len(c.args) == 2 && c.arg(1).kind == text: // the key for a dictionary that is not there: texts have no default of their own
+	case len(c.args) == 2 && c.arg(1).kind == text:
+		// the argument is a key for a missing dictionary, since strings are not Nullable
 		return value{}
 	}
 	return c.arg(len(c.args) - 1)
@@ -82,19 +85,19 @@ func keysOf(v value) []value {
 	return all
 }
 
-// numberRange returns so many integers from the first argument on.
+// numberRange implements Enumerable.Range.
 func numberRange(c call) value {
 	start := c.number(0).int()
 	return c.made(1, func(i int64) value { return wholeValue(start + i) })
 }
 
-// repeated returns a list of so many times the first argument.
+// repeated implements Enumerable.Repeat.
 func repeated(c call) value {
 	v := c.this()
 	return c.made(1, func(int64) value { return v })
 }
 
-// made returns a list of as many items as the n-th argument says.
+// generate returns a list of fn's results. Argument n is the length.
 func (c call) made(n int, fn func(i int64) value) value {
 	all := []value{}
 	for i := range c.number(n).int() {

@@ -8,22 +8,24 @@ import (
 // expr is a compiled expression.
 type expr struct {
 	eval eval
-	path *path // the same, where it is nothing but a path
+	path *path // set if the expression is only a path, which allows a fast path
 }
 
-// compiler turns a tree into functions, and finds out what each name means. Errors stick.
+// compiler compiles a syntax tree to closures, and resolves its names. The first error is sticky.
 type compiler struct {
 	text    string
 	err     *CompileError
-	scope   []binding // names that can be used here, innermost last
-	slots   int       // variables so far
-	dynamic bool      // whether there is a CreateField
-	reduces bool      // the text is a reduce, which sees rows and no documents
+	scope   []binding // the names in scope, innermost last
+	slots   int       // number of variables so far
+	dynamic bool      // the text calls CreateField
+	reduces bool      // the text is a reduce, which sees rows instead of documents
 }
 
-// binding is what a name stands for: a variable, or an object of which each member is a binding of its own.
+// binding is the meaning of a name: either a variable, or a virtual object whose members are
+// bindings themselves.
 //
-// The latter come from select new { a, b } in the middle of a chain, which compilers of C# write for each let and from. So they cost nothing.
+// Virtual objects come from select new { a, b } in the middle of a chain, which C# compilers
+// generate for each let and from. They are resolved at compile time, and cost nothing at run time.
 type binding struct {
 	name    string
 	slot    int
@@ -37,7 +39,7 @@ func (c *compiler) fail(at int, msg, hint string) expr {
 	return expr{eval: func(*run) value { return value{} }}
 }
 
-// variable gives a new variable that name.
+// declare declares a new variable, and returns its slot.
 func (c *compiler) variable(name string) int {
 	c.slots++
 	c.scope = append(c.scope, binding{name: name, slot: c.slots - 1})
@@ -53,7 +55,7 @@ func (c *compiler) lookup(name string) (binding, bool) {
 	return binding{}, false
 }
 
-// bound returns what n stands for if it is nothing but a name.
+// bindingOf returns the binding of n, if n is a plain name.
 func (c *compiler) bound(n node) (binding, bool) {
 	name, ok := n.(*nameNode)
 	if !ok {
@@ -141,7 +143,8 @@ func (c *compiler) index(n *indexNode) expr {
 		switch {
 		case i.kind == text && v.kind == text, v.isNull(), i.isNull():
 			return value{}
-		case i.text == "@metadata" && v.parts != nil && v.parts.id != "" && !c.reduces: // the whole of it, not only what the writer gave
+		case i.text == "@metadata" && v.parts != nil && v.parts.id != "" && !c.reduces:
+			// return the full metadata, not only the part that the client has stored
 			return metadata(call{run: r, at: n.at(), args: []value{v}})
 		case i.kind == text:
 			return metadataField(v, i.text)

@@ -6,10 +6,10 @@ import (
 	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
 )
 
-// conversion makes a value of another type; ok is false if it is none.
+// conversion converts a value to another type. ok is false if that is not possible.
 type conversion func(v value) (value, bool)
 
-// conversionOf returns the conversion to a type of C#.
+// conversionOf returns the conversion to a C# type.
 func conversionOf(typ string) (conversion, bool) {
 	switch strings.TrimRight(typ, "?") {
 	case "int", "long", "short", "byte", "sbyte", "uint", "ulong", "ushort", "Int32", "Int64", "Int16":
@@ -36,7 +36,8 @@ func conversionOf(typ string) (conversion, bool) {
 	return nil, false
 }
 
-// numberOf returns v as a number, if it is one or a text that is one.
+// numberOf converts v to a number. It also accepts booleans, time spans, enum constants and numeric
+// strings.
 func numberOf(v value) (value, bool) {
 	switch v.kind {
 	case decimal, wide, double:
@@ -67,7 +68,7 @@ func toWhole(v value) (value, bool) {
 	return truncate(n).as(wholeType), true
 }
 
-// toNearest is toWhole as the class Convert does it: it rounds.
+// toRoundedInteger is like toInteger, but rounds to even as the class Convert does.
 func toNearest(v value) (value, bool) {
 	n, ok := numberOf(v)
 	return rounded(n, 0, dec.ToEven).as(wholeType), ok
@@ -100,7 +101,7 @@ func toBool(v value) (value, bool) {
 
 func (c *compiler) cast(n *castNode) expr {
 	if l, ok := n.value.(*lambdaNode); ok {
-		return c.expr(l) // which complains: functions are only taken as parameters
+		return c.expr(l) // reports an error, since lambdas are only allowed as arguments
 	}
 	e := c.expr(n.value)
 	if strings.ContainsAny(n.typ, "<[") {
@@ -109,7 +110,7 @@ func (c *compiler) cast(n *castNode) expr {
 	return c.converted(n.at(), n.typ, e)
 }
 
-// converted returns e as a typ. Null stays null.
+// convert compiles the conversion of e to typ. Null stays null.
 func (c *compiler) converted(at int, typ string, e expr) expr {
 	convert, ok := conversionOf(typ)
 	if !ok {
@@ -128,7 +129,7 @@ func (c *compiler) converted(at int, typ string, e expr) expr {
 	}}
 }
 
-// tried returns e as the type of TryConvert<T>(…), or nothing if it is no such value.
+// tryConvert compiles TryConvert<T>(e), which yields a missing value if the conversion fails.
 func (c *compiler) tried(n *callNode, e expr) expr {
 	convert, ok := conversionOf(n.typ)
 	if !ok {
@@ -144,7 +145,7 @@ func (c *compiler) tried(n *callNode, e expr) expr {
 	}}
 }
 
-// parsed compiles int.Parse and its like.
+// parseCall compiles int.Parse and similar calls.
 func (c *compiler) parsed(n *callNode, class string, _ conversion) expr {
 	if len(n.args) == 0 {
 		return c.fail(n.at(), class+".Parse needs a text", "")

@@ -2,46 +2,48 @@ package linq
 
 import "time"
 
-// Dates are counted as .NET does: in ticks of 100 nanoseconds since the first day of the year 1. They are of the type date, which is DateTime and DateTimeOffset, or day, which is DateOnly. Texts of
-// documents are taken for what they look like.
+// As in .NET, dates are counted in ticks of 100 nanoseconds since the start of the year 1. Kind
+// date represents DateTime and DateTimeOffset, and kind dateOnly represents DateOnly. Strings in
+// documents are treated as dates if they look like dates.
 const (
 	ticksPerSecond = 10_000_000
 	ticksPerMinute = 60 * ticksPerSecond
 	ticksPerHour   = 60 * ticksPerMinute
 	ticksPerDay    = 24 * ticksPerHour
-	secondsToUnix  = 62_135_596_800 // from the year 1 to 1970
+	secondsToUnix  = 62_135_596_800 // seconds from the year 1 to 1970
 
-	dateLast = 3_155_378_975_999_999_999 // the last tick of 9999
+	dateLast = 3_155_378_975_999_999_999 // the last tick of the year 9999
 )
 
-// What is known of the zone of a date, as its scale.
+// For a date, value.scale holds one of these, which describe its time zone.
 const (
 	zoneUnknown int8 = iota // compared as if it were UTC
 	zoneUTC
-	zoneOffset // high is the minutes that its clock is ahead of UTC
+	zoneOffset // value.high is the offset from UTC in minutes
 )
 
 func dateValue(t time.Time) value {
 	return value{kind: date, num: (t.Unix()+secondsToUnix)*ticksPerSecond + int64(t.Nanosecond())/100}
 }
 
-// time returns what the clock of the date shows.
+// time returns the wall-clock time of a date.
 func (v value) time() time.Time {
 	return time.Unix(v.num/ticksPerSecond-secondsToUnix, v.num%ticksPerSecond*100).UTC()
 }
 
-// withTicks returns the date v at another time of its clock.
+// withTicks returns the date v with another wall-clock time, in the same zone.
 func (v value) withTicks(n int64) value {
 	return value{kind: v.kind, num: n, scale: v.scale, high: v.high}
 }
 
-// ahead returns the ticks that the clock of the date is ahead of UTC.
+// offsetTicks returns the date's offset from UTC in ticks.
 func (v value) ahead() int64 { return int64(int32(v.high)) * ticksPerMinute }
 
-// instant returns the ticks of the date in UTC.
+// utcTicks returns the date's time in UTC, in ticks.
 func (v value) instant() int64 { return v.num - v.ahead() }
 
-// toDate returns v as a date or a day, if it is one or a text that is one. The others are nothing.
+// toDate converts a date, a dateOnly or a date string to kind date or dateOnly. It returns false
+// for other values.
 func toDate(v value) (value, bool) {
 	switch v.kind {
 	case date, day:
@@ -53,7 +55,7 @@ func toDate(v value) (value, bool) {
 	}
 }
 
-// toDateTime is toDate for who wants a time too: that of a day is its midnight.
+// toDateTime is like toDate, but converts a dateOnly to midnight of that day.
 func toDateTime(v value) (value, bool) {
 	d, ok := toDate(v)
 	if ok {
@@ -62,7 +64,7 @@ func toDateTime(v value) (value, bool) {
 	return d, ok
 }
 
-// toDay returns the day of a date.
+// toDateOnly converts a date to a dateOnly.
 func toDay(v value) (value, bool) {
 	d, ok := toDate(v)
 	if !ok {
@@ -71,7 +73,8 @@ func toDay(v value) (value, bool) {
 	return value{kind: day, num: d.num - d.num%ticksPerDay}, true
 }
 
-// parseDate reads 2024-03-08, and with a time behind T or a blank: 10:00, 10:00:00, 10:00:00.1234567; and then Z or +01:00.
+// parseDate parses a date such as 2024-03-08. A time such as 10:00, 10:00:00 or 10:00:00.1234567
+// may follow after T or a space, and then a zone such as Z or +01:00.
 func parseDate(s string) (value, bool) {
 	if len(s) < 10 || len(s) > 40 || s[4] != '-' || s[7] != '-' {
 		return value{}, false
@@ -104,7 +107,7 @@ func parseDate(s string) (value, bool) {
 	return v, ok && v.instant() >= 0 && v.instant() <= dateLast
 }
 
-// parseTime reads a time of day, and returns it in ticks with what follows.
+// parseTime parses a time of day. It returns the ticks, and the rest of s.
 func parseTime(s string) (ticks int64, rest string, ok bool) {
 	if len(s) < 5 || s[2] != ':' {
 		return 0, "", false
@@ -131,7 +134,7 @@ func parseTime(s string) (ticks int64, rest string, ok bool) {
 	return ticks, s, true
 }
 
-// parseOffset reads an offset such as +01:00, and returns its minutes.
+// parseOffset parses an offset such as +01:00, and returns it in minutes.
 func parseOffset(s string) (int32, bool) {
 	if len(s) != 6 || s[0] != '+' && s[0] != '-' || s[3] != ':' {
 		return 0, false
@@ -147,7 +150,7 @@ func parseOffset(s string) (int32, bool) {
 	return n, true
 }
 
-// digits returns the number that s is, or -1.
+// parseDigits parses a string of decimal digits. It returns -1 if s has other characters.
 func digits(s string) int {
 	n := 0
 	for i := range len(s) {
@@ -163,7 +166,8 @@ func daysIn(year, month int) int {
 	return time.Date(year, time.Month(month)+1, 0, 0, 0, 0, 0, time.UTC).Day()
 }
 
-// appendDate appends v as documents have dates: with seven digits behind the second, and Z if the zone is known. A day has no time.
+// appendDate appends v in the format that documents use: with seven fractional digits, and with Z
+// if the zone is known. A dateOnly has no time.
 func appendDate(dst []byte, v value) []byte {
 	if v.kind == day {
 		return v.time().AppendFormat(dst, time.DateOnly)

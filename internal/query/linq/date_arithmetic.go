@@ -1,6 +1,7 @@
 package linq
 
-// compareTimes orders a and b if they are dates, times of day or time spans, or texts that are some.
+// compareTimes compares a and b if they are dates, times of day or time spans, or strings in one of
+// those formats.
 func compareTimes(a, b value) (order int, ok bool) {
 	if x, isDate := toDate(a); isDate {
 		y, isDate := toDate(b)
@@ -14,14 +15,16 @@ func compareTimes(a, b value) (order int, ok bool) {
 	return compareInts(x.num, y.num), isSpan
 }
 
-// mayBeTime says whether a text can be a date or a time span. It is asked for each text that is compared or joined to another.
+// mayBeTime is a cheap check for whether s could be a date or a time span. It runs for every string
+// that is compared or concatenated.
 func mayBeTime(s string) bool {
 	return len(s) >= len("10:30:00") && (isDigit(s[0]) || s[0] == '-' && isDigit(s[1])) && (s[4] == '-' || s[len(s)-3] == ':' || s[len(s)-8] == '.')
 }
 
 func isTime(k kind) bool { return k == date || k == day || k == clock || k == span }
 
-// plusTimes returns a + b if both are dates or time spans, or texts that are some.
+// addTimes returns a + b if a is a date, time or time span, and b is a time span. Strings in those
+// formats count too.
 func (r *run) plusTimes(at int, a, b value) (value, bool) {
 	if a.kind == text && !mayBeTime(a.text) || b.kind == text && !mayBeTime(b.text) {
 		return value{}, false
@@ -40,7 +43,8 @@ func (r *run) plusTimes(at int, a, b value) (value, bool) {
 	return value{kind: span, num: x.num + y.num}, ok
 }
 
-// minusTimes returns a - b if both are dates or time spans, or texts that are some: what lies between two dates is a time span.
+// subtractTimes returns a - b if both are dates, times or time spans, or strings in those formats.
+// The difference of two dates is a time span.
 func (r *run) minusTimes(at int, a, b value) (value, bool) {
 	if x, ok := toDate(a); ok {
 		if y, ok := toDate(b); ok {
@@ -56,7 +60,7 @@ func (r *run) minusTimes(at int, a, b value) (value, bool) {
 	}
 	y, ok := toSpan(b)
 	switch {
-	case a.kind == clock && b.kind == clock: // how long it takes the clock from b to a
+	case a.kind == clock && b.kind == clock: // the time from b forward to a, wrapping at midnight
 		return value{kind: span, num: onClock(x.num - y.num)}, true
 	case a.kind == clock:
 		return value{kind: clock, num: onClock(x.num - y.num)}, ok
@@ -64,10 +68,10 @@ func (r *run) minusTimes(at int, a, b value) (value, bool) {
 	return value{kind: span, num: x.num - y.num}, ok
 }
 
-// onClock returns what a clock shows that has gone on from midnight for so many ticks.
+// wrapToDay returns the time of day that is the given ticks after midnight.
 func onClock(ticks int64) int64 { return (ticks%ticksPerDay + ticksPerDay) % ticksPerDay }
 
-// ticksOf returns the ticks of a time span, or of a text that is one, as a number.
+// ticksOf returns the ticks of a time span, or of a time span string, as a number.
 func ticksOf(v value) (value, bool) {
 	if v.isNumber() || v.kind == clock {
 		return v, false
@@ -79,7 +83,7 @@ func ticksOf(v value) (value, bool) {
 	return decimalValue(s.num, 0), true
 }
 
-// times returns a * b, of which one may be a time span.
+// mul returns a * b. One operand may be a time span.
 func (r *run) times(at int, a, b value) value {
 	if a.isNumber() && b.isNumber() {
 		return r.finite(at, multiply(a, b))
@@ -92,7 +96,7 @@ func (r *run) times(at int, a, b value) value {
 	return spanOf(r.calculate(at, x, y, multiply))
 }
 
-// over returns a / b. A time span can be divided by a number, and by another.
+// div returns a / b. A time span can be divided by a number, or by another time span.
 func (r *run) over(at int, a, b value) value {
 	if a.isNumber() {
 		return r.divided(at, a, b, divide)
@@ -109,7 +113,7 @@ func (r *run) over(at int, a, b value) value {
 	return spanOf(v)
 }
 
-// spanOf returns a number of ticks as a time span.
+// spanOf converts a number of ticks to a time span.
 func spanOf(v value) value {
 	if v.isNull() {
 		return v
@@ -117,7 +121,7 @@ func spanOf(v value) value {
 	return value{kind: span, num: v.int()}
 }
 
-// inRange refuses dates outside of the years 1 to 9999.
+// checkDateRange returns v, or fails if it is outside the years 1 to 9999.
 func (r *run) inRange(at int, v value) value {
 	if v.instant() < 0 || v.instant() > dateLast || v.num < 0 || v.num > dateLast {
 		return r.fail(at, "the date is outside of the years 1 to 9999")

@@ -1,6 +1,7 @@
 package linq
 
-// dateMember returns what C# calls name of a date, in any case. It is told by the clock of the date, also where that is not UTC.
+// dateMember returns the member of a date with the given lowercase C# name. It uses the date's
+// wall-clock time, even if that is not UTC.
 func dateMember(v value, name string) (value, bool) {
 	t := v.time()
 	n := 0
@@ -35,7 +36,8 @@ func dateMember(v value, name string) (value, bool) {
 	return wholeValue(int64(n)), true
 }
 
-// datePart returns members of dates that are dates or time spans themselves.
+// datePart returns the members of a date that are not simple components, such as Date, TimeOfDay
+// and Offset.
 func datePart(v value, name string) (value, bool) {
 	switch name {
 	case "date": // a DateTime, whose zone is known only if it is UTC
@@ -58,19 +60,21 @@ func datePart(v value, name string) (value, bool) {
 	return value{}, false
 }
 
-// enumText, as the scale of a text, says that it is the name of a constant, and num its number.
+// enumText, as the scale of a string value, marks an enum constant: text is its name, and num its
+// number.
 const enumText int8 = 1
 
-// weekdays are the constants of DayOfWeek.
+// withWeekdays adds the constants of DayOfWeek to all.
 func weekdays(all map[string]value) map[string]value {
 	for i := range int64(7) {
-		d, _ := dateMember(value{kind: day, num: (i + 6) * ticksPerDay}, "dayofweek") // the year 1 began on a Monday
+		// the year 1 began on a Monday
+		d, _ := dateMember(value{kind: day, num: (i + 6) * ticksPerDay}, "dayofweek")
 		all["DayOfWeek."+d.text] = d
 	}
 	return all
 }
 
-// spanMember returns what C# calls name of a time span, in any case.
+// spanMember returns the member of a time span with the given lowercase C# name.
 func spanMember(v value, name string) (value, bool) {
 	unit, total := int64(0), true
 	switch name {
@@ -107,7 +111,9 @@ func spanMember(v value, name string) (value, bool) {
 	return value{}, false
 }
 
-// timeMember returns a member of a time span, or of a time of day: they have the same texts, and no member in common but one that is the same.
+// timeMember returns a member of a time span or a time of day. The two cannot be distinguished in
+// strings, but that does no harm: the only member name that they share has the same meaning for
+// both.
 func timeMember(v value, name string) (value, bool) {
 	if m, ok := spanMember(v, name); ok {
 		return m, true

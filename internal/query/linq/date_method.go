@@ -2,7 +2,8 @@ package linq
 
 import "time"
 
-// dateMethods are methods of dates, times of day and time spans, and of texts that are some.
+// dateMethods are the methods of dates, times of day and time spans. They also apply to strings in
+// those formats.
 var dateMethods = map[string]builtin{
 	"AddDays":         {"v", func(c call) value { return c.moved(ticksPerDay) }},
 	"AddHours":        {"v", func(c call) value { return c.moved(ticksPerHour) }},
@@ -26,7 +27,8 @@ var dateMethods = map[string]builtin{
 	"ToUnixTimeMilliseconds": {"", func(c call) value { return c.unix(ticksPerSecond / 1000) }},
 }
 
-// asTime returns v as a date, a time of day or a time span if it is one.
+// asTime converts a string to a date or a time span if it has that format, and a dateOnly to a
+// date.
 func asTime(v value) value {
 	if d, ok := toDateTime(v); ok {
 		return d
@@ -37,7 +39,7 @@ func asTime(v value) value {
 	return v
 }
 
-// date returns the value before the dot as a date; ok is false if it is null, or wrong.
+// date returns the receiver as a date. ok is false if it is null, or not a date, which is an error.
 func (c call) date() (value, bool) {
 	d, ok := toDate(c.this())
 	if !ok && !c.this().isNull() {
@@ -46,7 +48,7 @@ func (c call) date() (value, bool) {
 	return d, ok
 }
 
-// member returns a member of the date.
+// member returns a member of the receiver, which is a date.
 func (c call) member(name string) value {
 	d, ok := c.date()
 	if !ok {
@@ -56,7 +58,8 @@ func (c call) member(name string) value {
 	return m
 }
 
-// moved returns the date or time of day, the argument times unit later. A day that is moved by days is a day.
+// addUnits adds the argument, in units of the given ticks, to a date or time of day. Adding whole
+// days to a dateOnly yields a dateOnly.
 func (c call) moved(unit int64) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return value{}
@@ -78,10 +81,11 @@ func (c call) moved(unit int64) value {
 	return c.inRange(c.at, d.withTicks(d.num+by.num))
 }
 
-// isDate reports whether the value before the dot is a date.
+// isDate reports whether the receiver is a date.
 func (c call) isDate() bool { _, ok := toDate(c.this()); return ok }
 
-// movedMonths returns the date, the argument times unit months later; the day is one that the month has.
+// addMonths adds the argument, in units of the given months, to a date. The day is clamped to the
+// length of the resulting month.
 func (c call) movedMonths(unit int) value {
 	d, ok := c.date()
 	if !ok || c.arg(1).isNull() {
@@ -101,7 +105,7 @@ func (c call) movedMonths(unit int) value {
 	return d.withTicks(dateValue(time.Date(year, time.Month(month), dayOfMonth, 0, 0, 0, 0, time.UTC)).num + d.num%ticksPerDay)
 }
 
-// spanFrom returns the time span whose ticks fn gives for those of the value before the dot.
+// mapSpan applies fn to the ticks of the receiver, which is a time span.
 func (c call) spanFrom(fn func(int64) int64) value {
 	s := c.convert(toSpan, "time span")
 	if s.isNull() {
@@ -110,7 +114,8 @@ func (c call) spanFrom(fn func(int64) int64) value {
 	return value{kind: span, num: fn(s.num)}
 }
 
-// isBetween reports whether a time of day lies in the time from the first argument up to the second, which may begin on the day before.
+// isBetween reports whether a time of day is in the range from the first argument up to, but
+// excluding, the second. The range may wrap around midnight.
 func isBetween(c call) value {
 	var at [3]int64
 	for i := range at {
@@ -123,7 +128,7 @@ func isBetween(c call) value {
 	return boolValue(onClock(at[0]-at[1]) < onClock(at[2]-at[1]))
 }
 
-// atTime returns a day at a time.
+// combineDateAndTime implements DateOnly.ToDateTime.
 func atTime(c call) value {
 	d, ok := c.date()
 	t, isTime := toClock(c.arg(1))
@@ -133,7 +138,7 @@ func atTime(c call) value {
 	return value{kind: date, num: d.num - d.num%ticksPerDay + t.num}
 }
 
-// toOffset returns the same moment as clocks show it that are ahead of UTC for the time span.
+// toOffset returns the same instant with the given offset from UTC.
 func toOffset(c call) value {
 	d, ok := c.date()
 	by, isSpan := toSpan(c.arg(1))
@@ -143,12 +148,12 @@ func toOffset(c call) value {
 	return c.inRange(c.at, withOffset(d.instant()+by.num, by.num))
 }
 
-// withOffset returns the date whose clock shows ticks, and is ahead of UTC for so many.
+// withOffset returns the date with the given wall-clock time and offset from UTC, both in ticks.
 func withOffset(ticks, ahead int64) value {
 	return value{kind: date, num: ticks, scale: zoneOffset, high: uint32(int32(ahead / ticksPerMinute))}
 }
 
-// unix returns how many units lie between 1970 and the date.
+// toUnix returns the time from 1970 to the date, in units of the given ticks.
 func (c call) unix(unit int64) value {
 	d, ok := c.date()
 	if !ok {
@@ -158,7 +163,7 @@ func (c call) unix(unit int64) value {
 	return wholeValue((since - (since%unit+unit)%unit) / unit)
 }
 
-// fromUnix returns the date that lies so many units behind 1970.
+// fromUnix returns the date that is the argument's number of units after 1970.
 func (c call) fromUnix(unit int64) value {
 	ticks := c.calculate(c.at, c.this(), wholeValue(unit), multiply)
 	if ticks.isNull() {

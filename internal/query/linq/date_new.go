@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// constructors are what can stand behind new: how many arguments there may be, and what makes a value of them, none of which is null.
+// constructors lists the types that new can create, each with its valid argument counts and its
+// constructor. The arguments are never null.
 var constructors = map[string]struct {
 	args []int
 	make func(args []value) (value, bool)
@@ -18,7 +19,7 @@ var constructors = map[string]struct {
 	"Guid":           {[]int{1}, func(args []value) (value, bool) { return args[0], args[0].kind == text }},
 }
 
-// newValue compiles new DateTime(…) and its like.
+// newValue compiles new DateTime(…) and similar expressions.
 func (c *compiler) newValue(n *newNode) expr {
 	evals := make([]eval, len(n.args))
 	for i, a := range n.args {
@@ -44,7 +45,7 @@ func (c *compiler) newValue(n *newNode) expr {
 	}}
 }
 
-// integers returns args, which must be numbers, without their fractions.
+// integers truncates args to integers. It returns false unless all are numbers.
 func integers(args []value) ([]int64, bool) {
 	all := make([]int64, len(args))
 	for i, a := range args {
@@ -56,7 +57,8 @@ func integers(args []value) ([]int64, bool) {
 	return all, true
 }
 
-// newDateTime makes a date of its ticks; of a day and a time; or of year, month, day, hour, minute, second, millisecond. The kind of its zone may follow.
+// newDateTime creates a date from ticks, from a day and a time, or from year, month, day, hour,
+// minute, second and millisecond. A DateTimeKind may follow.
 func newDateTime(args []value) (value, bool) {
 	last := len(args) - 1
 	if zone := args[last]; zone.kind == text && last > 0 {
@@ -93,7 +95,8 @@ func newDateTime(args []value) (value, bool) {
 	return dateValue(time.Date(int(p[0]), time.Month(p[1]), int(p[2]), int(p[3]), int(p[4]), int(p[5]), int(p[6])*1_000_000, time.UTC)), true
 }
 
-// newDateTimeOffset makes a date of another one, or of what newDateTime takes; behind it may stand how far its clock is ahead of UTC.
+// newDateTimeOffset creates a date from another date, or from the arguments of newDateTime. An
+// offset from UTC may follow.
 func newDateTimeOffset(args []value) (value, bool) {
 	last := len(args) - 1
 	ahead, has := toSpan(args[last])
@@ -119,7 +122,7 @@ func newDateOnly(args []value) (value, bool) {
 	return v, ok
 }
 
-// newTimeOnly makes a time of day of its ticks, or of hour, minute, second, millisecond.
+// newTimeOnly creates a time of day from ticks, or from hour, minute, second and millisecond.
 func newTimeOnly(args []value) (value, bool) {
 	p, ok := integers(args)
 	if !ok {
@@ -138,7 +141,7 @@ func newTimeOnly(args []value) (value, bool) {
 	return value{kind: clock, num: ticks}, true
 }
 
-// newSpan makes a time span of its ticks, or of (days,) hours, minutes, seconds(, milliseconds).
+// newSpan creates a time span from ticks, or from [days,] hours, minutes, seconds[, milliseconds].
 func newSpan(args []value) (value, bool) {
 	p, ok := integers(args)
 	if !ok {

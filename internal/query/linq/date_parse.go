@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// parseExact reads a date by a pattern, as formatDate writes it.
+// parseExact parses a date with a pattern. It is the inverse of formatDate.
 func parseExact(c call) value {
 	if c.this().isNull() {
 		return value{}
@@ -22,11 +22,11 @@ func parseExact(c call) value {
 	return v
 }
 
-// dateReader reads a text by the letters of a pattern.
+// dateReader parses a string according to a date pattern.
 type dateReader struct {
 	rest   string
-	fields map[byte]int // by their letters; f is ticks, p is 12 in the afternoon
-	zone   value        // a date of which only that counts
+	fields map[byte]int // by pattern letter; f holds ticks, and p is 12 for PM
+	zone   value        // a date of which only the zone is used
 }
 
 func (r *dateReader) read(layout string) (value, bool) {
@@ -65,7 +65,7 @@ func (r *dateReader) take(s string) (ok bool) {
 	return ok
 }
 
-// part reads what n letters c stand for.
+// part parses the component that a run of n letters c specifies.
 func (r *dateReader) part(c byte, n int) bool {
 	switch c {
 	case 'M', 'd':
@@ -109,7 +109,7 @@ func (r *dateReader) part(c byte, n int) bool {
 	return size > 0 && (size >= n)
 }
 
-// name reads the name of a month, or passes over that of a weekday.
+// name parses the name of a month, or skips the name of a weekday.
 func (r *dateReader) name(c byte, n int) bool {
 	for i := range 12 {
 		name := time.Month(i + 1).String()
@@ -129,7 +129,7 @@ func (r *dateReader) name(c byte, n int) bool {
 	return false
 }
 
-// offset reads Z or +01:00, or nothing if it may be left out.
+// offset parses a zone such as Z or +01:00. If optional is set, the zone may be missing.
 func (r *dateReader) offset(optional bool) bool {
 	if r.take("Z") {
 		r.zone.scale = zoneUTC
@@ -145,7 +145,7 @@ func (r *dateReader) offset(optional bool) bool {
 	return ok || optional
 }
 
-// date returns the date that was read.
+// date returns the parsed date, and reports whether it is valid and all input was consumed.
 func (r *dateReader) date() (value, bool) {
 	f := r.fields
 	hour := f['H']

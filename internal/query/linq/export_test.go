@@ -5,5 +5,6 @@ import (
 	"slices"
 )
 
-// Names returns all functions and methods that have no class before them.
+// Names returns the sorted names of all functions and methods that are not qualified by a class
+// name.
 func Names() []string { return slices.Sorted(maps.Keys(joined(functions, methods))) }

@@ -6,14 +6,15 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// indexingMethods say how a value is indexed, or read what only indexes have.
+// indexingMethods are the methods that control how a value is indexed, or that only index
+// definitions have.
 var indexingMethods = map[string]builtin{
 	"Boost":              {"v", boost},
 	"Value":              {"v", func(c call) value { return metadataField(c.this(), c.textOf(1)) }},
 	"GetContentAsString": {"V", attachmentContent},
 }
 
-// boost gives scores of the value a weight.
+// boost sets the weight of a value for scoring.
 func boost(c call) value {
 	v := c.this()
 	if v.isNull() || c.arg(1).isNull() {
@@ -22,7 +23,7 @@ func boost(c call) value {
 	return v.marked(func(o *fieldOptions) { o.boost = c.number(1).float() })
 }
 
-// marked returns v with options changed.
+// withOptions returns a copy of v whose field options are modified by change.
 func (v value) marked(change func(o *fieldOptions)) value {
 	p := parts{}
 	if v.parts != nil {
@@ -38,7 +39,8 @@ func (v value) marked(change func(o *fieldOptions)) value {
 	return v
 }
 
-// metadataField returns a field of metadata, also by the names of old: Last-Modified is @last-modified now.
+// metadataField returns a field of v. For metadata it also accepts legacy names, such as
+// Last-Modified for @last-modified.
 func metadataField(v value, name string) value {
 	f, ok := v.field(name)
 	if ok || v.parts == nil || !v.parts.metadata {
@@ -51,7 +53,8 @@ func metadataField(v value, name string) value {
 	return f
 }
 
-// createSpatialField makes a place of a text in WKT, or of latitude and longitude. Without them, there is none.
+// createSpatialField creates a location from a WKT string, or from a latitude and longitude. If
+// they are null, the result is missing.
 func createSpatialField(c call) value {
 	v := c.this()
 	if len(c.args) > 1 {
@@ -74,7 +77,7 @@ func createSpatialField(c call) value {
 	return v.marked(func(o *fieldOptions) { o.spatial = true })
 }
 
-// createField makes a field whose name is the document's.
+// createField creates a field whose name is computed at run time.
 func createField(c call) value {
 	if c.this().isNull() {
 		return value{}
@@ -95,7 +98,8 @@ func createField(c call) value {
 	return v.marked(func(o *fieldOptions) { o.name, o.options = name, options })
 }
 
-// setIndexing takes what definitions say of indexing: a name, or whether to look for words.
+// setIndexing applies an indexing argument, which is either the name of a mode, or a boolean that
+// enables full-text search.
 func (c call) setIndexing(o *entry.Options, v value) {
 	name := v.text
 	if v.kind == boolean {
@@ -111,7 +115,7 @@ func (c call) setIndexing(o *entry.Options, v value) {
 	o.Indexing, o.Stored, o.Positions = named.Indexing, o.Stored || named.Stored, o.Positions || named.Positions
 }
 
-// readOptions takes new CreateFieldOptions { Storage = …, Indexing = …, TermVector = … }.
+// readOptions applies new CreateFieldOptions { Storage = …, Indexing = …, TermVector = … }.
 func (c call) readOptions(o *entry.Options, v value) {
 	for i := range v.len() {
 		p := v.item(i).parts.items

@@ -6,13 +6,14 @@ import (
 	"time"
 )
 
-// formatted returns v as a text; that of null is empty, and so is one whose format is not known.
+// formatted is like format, but returns "" for an unknown layout. Null is formatted as "".
 func formatted(v value, layout string) string {
 	s, _ := format(v, layout)
 	return s
 }
 
-// format returns v as a text that .NET would make of it with that layout; without one, dates are written as documents have them.
+// format formats v as .NET would with the given layout. With an empty layout, dates use the format
+// of documents. It returns false if the layout is not supported.
 func format(v value, layout string) (string, bool) {
 	switch v.kind {
 	case missing, null:
@@ -55,13 +56,13 @@ func format(v value, layout string) (string, bool) {
 	}
 }
 
-// datePatterns are what .NET calls standard formats, in the invariant culture.
+// datePatterns holds .NET's standard date formats for the invariant culture.
 var datePatterns = map[string]string{
 	"d": "MM/dd/yyyy", "D": "dddd, dd MMMM yyyy", "t": "HH:mm", "T": "HH:mm:ss", "s": "yyyy-MM-ddTHH:mm:ss", "g": "MM/dd/yyyy HH:mm", "G": "MM/dd/yyyy HH:mm:ss",
 	"o": "yyyy-MM-ddTHH:mm:ss.fffffffK", "O": "yyyy-MM-ddTHH:mm:ss.fffffffK", "u": "yyyy-MM-dd HH:mm:ssZ", "Y": "yyyy MMMM", "y": "yyyy MMMM", "M": "MMMM dd", "m": "MMMM dd",
 }
 
-// formatDate writes a date by a pattern in which runs of a letter stand for its parts.
+// formatDate formats a date with a .NET pattern, in which runs of a letter represent components.
 func formatDate(v value, layout string) string {
 	if p, ok := datePatterns[layout]; ok {
 		layout = p
@@ -91,7 +92,7 @@ func formatDate(v value, layout string) string {
 	return b.String()
 }
 
-// zonePart returns what n letters c stand for, K or z: the offset of a date from UTC.
+// zonePart formats the date's offset from UTC, for a run of n letters c, which is K or z.
 func zonePart(v value, c byte, n int) string {
 	if c == 'K' && v.scale != zoneOffset {
 		return map[int8]string{zoneUTC: "Z"}[v.scale]
@@ -106,7 +107,8 @@ func zonePart(v value, c byte, n int) string {
 	return sign + padded(minutes/60, 2) + ":" + padded(minutes%60, 2)
 }
 
-// patternPart returns what n letters c stand for; asIs if for nothing.
+// patternPart formats the component for a run of n letters c. It returns asIs if c is not a pattern
+// letter.
 func patternPart(t time.Time, c byte, n int, asIs string) string {
 	switch c {
 	case 'y':
@@ -134,7 +136,8 @@ func patternPart(t time.Time, c byte, n int, asIs string) string {
 	return asIs
 }
 
-// named returns number with one or two digits, or with three letters the beginning of name, or the whole.
+// nameOrNumber formats a month or day for a run of n letters: as a number for one or two, as an
+// abbreviation for three, and as the full name for more.
 func named(name string, number, n int) string {
 	switch {
 	case n <= 2:
@@ -145,7 +148,7 @@ func named(name string, number, n int) string {
 	return name
 }
 
-// padded returns n with at least that many digits.
+// padded formats n with leading zeros to at least the given number of digits.
 func padded(n, digits int) string {
 	s := strconv.Itoa(n)
 	return strings.Repeat("0", max(0, digits-len(s))) + s

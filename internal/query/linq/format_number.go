@@ -7,7 +7,8 @@ import (
 	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
 )
 
-// formatNumber writes a number by a standard format such as D5, F2, N2 or P0, or by a pattern such as #,##0.00.
+// formatNumber formats a number with a standard format such as D5, F2, N2 or P0, or with a pattern
+// such as #,##0.00.
 func formatNumber(v value, layout string) (string, bool) {
 	n, err := strconv.Atoi(layout[1:])
 	if err != nil && layout[1:] != "" || n < 0 || n > 100 {
@@ -32,7 +33,8 @@ func formatNumber(v value, layout string) (string, bool) {
 	return formatPattern(v, layout)
 }
 
-// formatPattern writes a number by a pattern: 0 stands for a digit that is always there, # for one that may be. What stands around it is kept.
+// formatPattern formats a number with a pattern, in which 0 is a required digit and # an optional
+// one. Text around the digits is copied.
 func formatPattern(v value, layout string) (string, bool) {
 	start, end := strings.IndexAny(layout, "0#."), strings.LastIndexAny(layout, "0#.")+1
 	if start < 0 || strings.Trim(layout[start:end], "0#.,") != "" || strings.ContainsAny(layout, ";\\'\"") {
@@ -52,7 +54,8 @@ func formatPattern(v value, layout string) (string, bool) {
 	return layout[:start] + strings.TrimSuffix(s, ".") + layout[end:], true
 }
 
-// digitsOf returns v with places digits behind the point and at least whole before it, if wanted with a comma between thousands. A half is rounded away from zero.
+// formatFixed formats v with the given number of fractional digits, at least integerDigits before
+// the point, and optional thousands separators. Halves are rounded away from zero.
 func digitsOf(v value, places, whole int, commas bool) string {
 	var s string
 	if v.kind == double {

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// functions are those that only index definitions have.
+// functions are the global functions, which only index definitions have.
 var functions = map[string]builtin{
 	"LoadDocument":             {"vV", func(c call) value { return c.load(c.world.Load) }},
 	"LoadCompareExchangeValue": {"v", compareExchange},
@@ -31,12 +31,13 @@ var functions = map[string]builtin{
 	"TryConvert":         {"v", func(c call) value { return c.this() }}, // see compiler.call
 }
 
-// documentValue returns a document with its id.
+// documentValue returns the value for a document, which also carries its ID.
 func documentValue(item entry.Item) value {
 	return value{kind: object, json: item.Value, parts: &parts{id: item.ID}}
 }
 
-// load returns the document with that id, or a list for a list of ids.
+// load returns the document whose ID is the first argument, or a list of documents for a list of
+// IDs.
 func (c call) load(from func(id, collection string) (entry.Item, bool, error)) value {
 	collection := c.arg(1).text
 	if c.this().kind == list {
@@ -99,7 +100,8 @@ func metadata(c call) value {
 	return value{kind: object, json: v, parts: &parts{metadata: true}}
 }
 
-// listed returns a list that the metadata have; an empty one if they do not.
+// metadataList returns the named list in the document's metadata, or an empty list if there is
+// none.
 func (c call) listed(name string) value {
 	if v, ok := metadata(c).field(name); ok && v.kind == list {
 		return v
@@ -124,7 +126,8 @@ func loadAttachment(c call) value {
 	return c.attachment(c.this(), c.listed("@attachments"), c.textOf(1))
 }
 
-// attachment returns the attachment called name as an object that knows where its content is.
+// attachment returns the named attachment as an object that remembers its document, so that its
+// content can be loaded.
 func (c call) attachment(doc, all value, name string) value {
 	for i := range all.len() {
 		a := all.item(i)
@@ -155,7 +158,8 @@ func attachmentContent(c call) value {
 	return c.keep(c.at, string(content))
 }
 
-// recurse returns the value, what the function gives for it, what it gives for that, and so on.
+// recurse returns the value, followed by the results of applying the lambda to it repeatedly, depth
+// first.
 func recurse(c call) value {
 	all := []value{}
 	var visit func(v value, depth int)
@@ -180,7 +184,8 @@ func recurse(c call) value {
 	return listValue(all)
 }
 
-// asJSON returns an object as such, so that it can be gone through; of a document, without its metadata.
+// asJSON returns an object for iterating over its properties. For a document, it omits the
+// metadata.
 func asJSON(c call) value {
 	v := c.this()
 	if v.kind != object || v.parts == nil || v.parts.id == "" {

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/linq"
 )
 
-// FuzzCompile holds for every text: it is refused with a place, or it runs on any document without a panic.
+// FuzzCompile checks that any text is either rejected with a position or runs on any document
+// without panicking.
 func FuzzCompile(f *testing.F) {
 	names, _ := filepath.Glob("testdata/*.txt")
 	for _, name := range names {
@@ -60,6 +61,7 @@ func reduceAny(t *testing.T, text string, doc jsondoc.Doc) {
 	}
 }
 
+// wantPosition checks that err is a *linq.CompileError with a message and a position inside text.
 func wantPlace(t *testing.T, text string, err error) {
 	t.Helper()
 	var e *linq.CompileError

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/linq"
 )
 
-// The page for people who write definitions names each function.
+// The manual page on index definitions must mention every function.
 func TestGuide_NamesAllFunctions(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/definitions.md")
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// letters returns those of a text as a list.
+// toCharArray returns the characters of a string as a list.
 func letters(c call) value {
 	if c.this().isNull() {
 		return value{}
@@ -20,7 +20,7 @@ func letters(c call) value {
 	return listValue(all)
 }
 
-// insert puts a text into another at a place.
+// insert inserts a string into the receiver at an index.
 func insert(c call) value {
 	s := c.textOf(0)
 	at, ok := c.unit(s, 1)
@@ -30,7 +30,7 @@ func insert(c call) value {
 	return c.ofText(s[:at] + c.textOf(2) + s[at:])
 }
 
-// remove leaves out what stands from a place on, or so many letters of it.
+// remove removes the characters from an index on, either all or a given number of them.
 func remove(c call) value {
 	s := c.textOf(0)
 	at, ok := c.unit(s, 1)
@@ -47,7 +47,7 @@ func remove(c call) value {
 	return c.ofText(s[:at] + s[at+end:])
 }
 
-// unit returns where in s the letter stands whose number the i-th argument is.
+// charOffset returns the byte offset in s of the character whose index is argument i.
 func (c call) unit(s string, i int) (int, bool) {
 	if c.this().isNull() {
 		return 0, false
@@ -60,7 +60,7 @@ func (c call) unit(s string, i int) (int, bool) {
 	return unitOff(s, int(n)), true
 }
 
-// lastIndex is IndexOf from the end.
+// lastIndex implements LastIndexOf for strings and lists.
 func lastIndex(c call) value {
 	if c.this().kind != list {
 		if c.arg(2).isNumber() {
@@ -76,7 +76,7 @@ func lastIndex(c call) value {
 	return wholeValue(-1)
 }
 
-// letterFunctions are those of the class char.
+// charFunctions are the static functions of the class char.
 var letterFunctions = map[string]builtin{
 	"IsDigit": is(unicode.IsDigit), "IsNumber": is(unicode.IsNumber), "IsLetter": is(unicode.IsLetter),
 	"IsLetterOrDigit": is(func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }),
@@ -85,7 +85,8 @@ var letterFunctions = map[string]builtin{
 	"ToLower": {"v", textMethods["ToLower"].run}, "ToLowerInvariant": {"v", textMethods["ToLower"].run},
 }
 
-// is returns a function that tells whether the letter, or that at a place of a text, is one of those for which fn holds.
+// charPredicate returns a builtin that applies fn to a character, or to the character at an index
+// of a string.
 func is(fn func(rune) bool) builtin {
 	return builtin{"vV", func(c call) value {
 		s := c.textOf(0)

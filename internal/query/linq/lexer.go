@@ -6,11 +6,11 @@ import (
 	"unicode/utf8"
 )
 
-// lexer cuts a text into tokens.
+// lexer splits a text into tokens.
 type lexer struct {
 	text string
 	off  int
-	err  *CompileError // the first fault; only tokenEnd comes after it
+	err  *CompileError // the first error, after which all tokens are tokenEnd
 }
 
 func (l *lexer) fail(off int, msg, hint string) {
@@ -20,7 +20,7 @@ func (l *lexer) fail(off int, msg, hint string) {
 	l.off = len(l.text)
 }
 
-// next returns the next token, tokenEnd at the end of the text and after an error.
+// next returns the next token. That is tokenEnd at the end of the text, and after an error.
 func (l *lexer) next() token {
 	l.skipSpace()
 	t := token{off: l.off}
@@ -48,7 +48,7 @@ func (l *lexer) read(t *token) {
 	}
 }
 
-// at returns the byte n places ahead, 0 behind the end.
+// at returns the byte n positions ahead, or 0 past the end.
 func (l *lexer) at(n int) byte {
 	if i := l.off + n; i < len(l.text) {
 		return l.text[i]
@@ -82,7 +82,7 @@ func (l *lexer) skipSpace() {
 	}
 }
 
-// name reads a name. An @ before it, which makes a name of a reserved word, is left out.
+// name reads an identifier. It drops a leading @, which escapes a reserved word.
 func (l *lexer) name() string {
 	if l.text[l.off] == '@' {
 		l.off++
@@ -103,7 +103,8 @@ func (l *lexer) name() string {
 	return l.text[start:l.off]
 }
 
-// number reads a number with its suffix, such as 1M or 2.5f, and returns it without suffix and separators.
+// number reads a number with its suffix, such as 1M or 2.5f. It sets *typ, and returns the text
+// without suffix and separators.
 func (l *lexer) number(typ *numberType) string {
 	start := l.off
 	l.digits()
@@ -153,7 +154,7 @@ func (l *lexer) digits() {
 	}
 }
 
-// sign reads an operator or a bracket.
+// punctuator reads an operator or a bracket.
 func (l *lexer) sign() string {
 	for _, s := range [...]string{"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?."} {
 		if strings.HasPrefix(l.text[l.off:], s) && (s != "?." || !isDigit(l.at(2))) {

@@ -6,10 +6,11 @@ import (
 	"unicode/utf16"
 )
 
-// quoted reads a text in quotes and returns its content.
+// quoted reads a string literal and returns its content.
 //
-// Definitions were often copied out of texts of other languages. So whole texts may stand in single quotes, and quotes may be
-// doubled around a text ("" stands before a letter nowhere else).
+// Definitions are often copied out of string literals of other languages. The lexer therefore also
+// accepts strings in single quotes, and strings with doubled quotes around them. That is
+// unambiguous, because "" is otherwise never followed by a letter.
 func (l *lexer) quoted(quote byte) string {
 	start := l.off
 	if quote == '"' && l.at(1) == '"' && (isNameStart(l.at(2)) || l.at(2) == '@') {
@@ -34,7 +35,8 @@ func (l *lexer) quoted(quote byte) string {
 	return s
 }
 
-// closing returns where the quote stands that ends the text that goes on at l.off; -1 if the line ends before.
+// closing returns the offset of the quote that closes the string at l.off, or -1 if the line ends
+// first.
 func (l *lexer) closing(quote byte) int {
 	for i := l.off; i < len(l.text); i++ {
 		switch l.text[i] {
@@ -49,7 +51,8 @@ func (l *lexer) closing(quote byte) int {
 	return -1
 }
 
-// prefixed reads texts that begin with @, $ or both. It reports whether there is one.
+// prefixed reads a verbatim or interpolated string, which starts with @, $ or both. It reports
+// whether there is one.
 func (l *lexer) prefixed(t *token) bool {
 	n := 1
 	if c := l.at(1); (c == '@' || c == '$') && c != l.at(0) {
@@ -79,7 +82,8 @@ func (l *lexer) prefixed(t *token) bool {
 	return true
 }
 
-// closingVerbatim is closing for texts in which only quotes are special, and written twice.
+// closingVerbatim is like closing, for verbatim strings, in which the only escape is a doubled
+// quote.
 func (l *lexer) closingVerbatim() int {
 	for i := l.off; i < len(l.text); i++ {
 		if l.text[i] != '"' {
@@ -93,7 +97,7 @@ func (l *lexer) closingVerbatim() int {
 	return -1
 }
 
-// unescape returns the content of a text; bad is where an escape is not known, or -1.
+// unescape decodes the escapes of a string literal. bad is the offset of an unknown escape, or -1.
 func unescape(raw string) (s string, bad int) {
 	if strings.IndexByte(raw, '\\') < 0 {
 		return raw, -1
@@ -129,7 +133,7 @@ func unescape(raw string) (s string, bad int) {
 	return b.String(), -1
 }
 
-// lowSurrogate returns the second half of a pair, if s begins with its escape.
+// lowSurrogate returns the low half of a surrogate pair, if s starts with its escape.
 func lowSurrogate(s string) (rune, bool) {
 	if len(s) < 6 || s[0] != '\\' || s[1] != 'u' {
 		return 0, false

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// methods are what can be called behind a dot; the value before it is the first argument.
+// methods holds all methods. The receiver is passed as the first argument.
 var methods = joined(listMethods, pairMethods, collectionMethods, textMethods, dateMethods, indexingMethods)
 
 func joined(all ...map[string]builtin) map[string]builtin {
@@ -43,7 +43,8 @@ var listMethods = map[string]builtin{
 	"DefaultIfEmpty": {"V", defaultIfEmpty},
 
 	"Order": {"", func(c call) value { return c.sorted(1) }}, "OrderDescending": {"", func(c call) value { return c.sorted(-1) }},
-	"OrderBy": {"f", nil}, "OrderByDescending": {"f", nil}, "ThenBy": {"f", nil}, "ThenByDescending": {"f", nil}, // see compiler.sorted
+	// see compiler.sorted
+	"OrderBy": {"f", nil}, "OrderByDescending": {"f", nil}, "ThenBy": {"f", nil}, "ThenByDescending": {"f", nil},
 
 	"GroupBy":      {"fFF", groupBy},
 	"ToLookup":     {"fF", func(c call) value { return listValue(groups(c.pairs())) }},
@@ -65,7 +66,8 @@ var listMethods = map[string]builtin{
 	"MaxBy":   {"f", func(c call) value { return c.extremeBy(1) }},
 }
 
-// itemsOf returns the items of v in memory of their own: none of null, pairs of name and value of an object.
+// itemsOf returns the items of v in a new slice. Null has no items, and an object's items are its
+// key-value pairs.
 func (c call) itemsOf(v value) []value {
 	if v.isNull() {
 		return []value{}
@@ -87,13 +89,14 @@ func (c call) itemsOf(v value) []value {
 func (c call) items() []value { return c.itemsOf(c.this()) }
 
 func items(c call) value {
-	if v := c.this(); v.kind == list || v.kind == text { // a text is the list of its letters; what follows takes it as it is
+	// a string acts as its list of characters, and later methods handle it as a string
+	if v := c.this(); v.kind == list || v.kind == text {
 		return v
 	}
 	return listValue(c.items())
 }
 
-// collect returns what fn keeps of the items.
+// collect maps and filters the items with fn, which also gets each item's index.
 func (c call) collect(fn func(v, i value) (value, bool)) value {
 	all := c.items()
 	n := 0
@@ -106,7 +109,7 @@ func (c call) collect(fn func(v, i value) (value, bool)) value {
 	return listValue(all[:n])
 }
 
-// reverse turns a list around, or the letters of a text.
+// reverse reverses a list, or the characters of a string.
 func reverse(c call) value {
 	if c.this().kind == text {
 		letters := []rune(c.textOf(0))
@@ -133,7 +136,7 @@ func selectMany(c call) value {
 
 func distinct(c call) value { return listValue(c.unique(c.items())) }
 
-// keyOf returns a text that is the same for equal values.
+// keyOf returns a map key that is the same for equal values.
 func keyOf(v value) string { return string(appendKey(nil, v)) }
 
 func appendKey(dst []byte, v value) []byte {
@@ -159,13 +162,13 @@ func appendKey(dst []byte, v value) []byte {
 	}
 }
 
-// cut returns the argument as a number of items that all has.
+// clampedCount returns the argument, clamped to the range from 0 to len(all).
 func (c call) cut(all []value) int {
 	n := c.number(1).int()
 	return int(min(max(n, 0), int64(len(all))))
 }
 
-// leading returns how many items there are before the first for which the function does not hold.
+// leadingCount returns the number of leading items that satisfy the lambda.
 func (c call) leading(all []value) int {
 	if i := slices.IndexFunc(all, func(v value) bool { return !c.lambda[0].on(c.run, v).holds() }); i >= 0 {
 		return i
@@ -173,7 +176,7 @@ func (c call) leading(all []value) int {
 	return len(all)
 }
 
-// chunk returns lists of so many items.
+// chunk splits the items into lists of the given size.
 func chunk(c call) value {
 	all, parts := c.items(), []value{}
 	n := c.cut(all)
@@ -214,10 +217,11 @@ func defaultIfEmpty(c call) value {
 	return listValue(all)
 }
 
-// pair is an item and the key of its group.
+// keyedItem is an item with the key of its group.
 type pair struct{ key, item value }
 
-// groupBy returns the groups, or what a function of two parameters makes of each key and group.
+// groupBy returns the groups or, if the last lambda has two parameters, its result for each key and
+// group.
 func groupBy(c call) value {
 	var result *lambda
 	if last := len(c.lambda) - 1; len(c.lambda[last].slots) == 2 {
@@ -232,7 +236,8 @@ func groupBy(c call) value {
 	return listValue(all)
 }
 
-// pairs returns the items, or what the second function makes of them, with the keys that the first one gives.
+// keyedItems returns the items with the keys that the first lambda computes. If there is a second
+// lambda, it maps the items.
 func (c call) pairs() []pair {
 	var all []pair
 	for _, v := range c.items() {
@@ -245,7 +250,7 @@ func (c call) pairs() []pair {
 	return all
 }
 
-// groups returns the items with equal keys together, in the order in which the keys came first.
+// groups groups the items by key, in the order of each key's first occurrence.
 func groups(pairs []pair) []value {
 	found := map[string]int{}
 	all := []value{}
@@ -275,7 +280,7 @@ func toDictionary(c call) value {
 	return value{kind: object, parts: o}
 }
 
-// matching returns the items for which the function holds, or all if there is none.
+// matching returns the items that satisfy the lambda, or all items if there is no lambda.
 func (c call) matching() []value {
 	all := c.items()
 	if len(c.lambda) == 0 {

@@ -6,16 +6,17 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// Map is a compiled map. It implements entry.Map, and keeps its memory from document to document.
+// Map is a compiled map. It implements entry.Map, and reuses its memory from one document to the
+// next.
 type Map struct {
 	source  entry.Source
-	others  []entry.Source // for which there are to be maps too
+	others  []entry.Source // further sources, each of which needs its own Map; see PerSource
 	names   []string
 	dynamic bool
 
 	query  *pipeline
 	fields []output
-	boost  eval // of the whole row; may be nil
+	boost  eval // boost of the whole entry; may be nil
 	emit   func(*run)
 
 	run run
@@ -23,14 +24,15 @@ type Map struct {
 
 var _ entry.Map = (*Map)(nil)
 
-// output is a field of the rows.
+// output is a field of the results.
 type output struct {
 	name string
-	path *path // where it is nothing but a path
+	path *path // set if the field is only a path
 	eval eval
 }
 
-// Compile returns text, a query or a chain of methods over docs, counters or timeSeries, as a map. Errors are *CompileError.
+// Compile compiles a map, which is a query or method chain over docs, counters or timeSeries. The
+// error is a *CompileError.
 func Compile(text string) (*Map, error) {
 	n, err := parse(text)
 	if err != nil {
@@ -65,7 +67,8 @@ func (m *Map) prepare(text string, slots int) {
 	m.run = run{text: text, vars: make([]value, slots)}
 }
 
-// Each returns the map for each of its sources: itself, and others if the text names several collections.
+// PerSource returns one map for each source: m itself, and copies of it if the text names several
+// collections.
 func (m *Map) Each() []entry.Map {
 	all := []entry.Map{m}
 	for _, source := range m.others {
@@ -77,7 +80,8 @@ func (m *Map) Each() []entry.Map {
 	return all
 }
 
-// begin compiles all clauses but the last. The first one's name becomes the first variable: the item.
+// planClauses compiles all clauses except the last. The name of the first clause becomes variable
+// 0, the item.
 func (c *compiler) begin(clauses []clause) *planner {
 	last := len(clauses) - 1
 	if last == 0 || clauses[last].kind != selectClause {
@@ -87,7 +91,7 @@ func (c *compiler) begin(clauses []clause) *planner {
 	p := c.planner()
 	c.variable(clauses[0].name)
 	for _, cl := range clauses[1:last] {
-		if cl.kind != orderClause { // rows of an index have no order of their own
+		if cl.kind != orderClause { // index entries have no order, so orderby is only checked
 			p.clause(cl)
 			continue
 		}
@@ -96,7 +100,8 @@ func (c *compiler) begin(clauses []clause) *planner {
 	return p
 }
 
-// outputs compiles the last select: the fields of a row, and the weight of the whole.
+// outputs compiles the final select. It returns the fields of an entry, and the boost of the whole
+// entry.
 func (c *compiler) outputs(last clause) (fields []output, weight eval) {
 	n := last.value
 	for {
@@ -129,7 +134,7 @@ func (c *compiler) outputs(last clause) (fields []output, weight eval) {
 	return fields, weight
 }
 
-// memberOutputs are the fields of an object that exists only as variables.
+// memberOutputs returns the fields of a virtual object; see binding.
 func (c *compiler) memberOutputs(b binding) []output {
 	var fields []output
 	for _, m := range b.members {
@@ -143,19 +148,19 @@ func (c *compiler) memberOutputs(b binding) []output {
 	return fields
 }
 
-// Source says which items the map wants.
+// Source returns the items that the map reads.
 func (m *Map) Source() entry.Source { return m.source }
 
-// Fields are the names that rows can have.
+// Fields returns the field names that appear literally in the map.
 func (m *Map) Fields() []string { return m.names }
 
-// Dynamic says whether rows can have other fields too.
+// Dynamic reports whether entries can also have other fields.
 func (m *Map) Dynamic() bool { return m.dynamic }
 
-// Close does nothing: a map is memory alone.
+// Close does nothing, because a Map holds only memory.
 func (m *Map) Close() {}
 
-// Map returns the rows of item. Errors that belong to the item are of type *MapError.
+// Map returns the entries for item. An error that is specific to the item is a *MapError.
 func (m *Map) Map(ctx context.Context, item entry.Item, world entry.World) ([]entry.Entry, error) {
 	r := &m.run
 	r.begin(ctx, world)
@@ -171,7 +176,7 @@ func (m *Map) Map(ctx context.Context, item entry.Item, world entry.World) ([]en
 	return r.rows.entries, nil
 }
 
-// row makes a row of the variables.
+// emitEntry builds an entry from the current values of the variables.
 func (m *Map) row(r *run) {
 	w := &r.rows
 	row := w.row(len(m.fields))

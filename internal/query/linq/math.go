@@ -6,7 +6,8 @@ import (
 	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
 )
 
-// mathFunctions are those of the class Math. Those that round leave numbers exact, the others are calculated as float64.
+// mathFunctions are the functions of the class Math. The rounding functions keep numbers exact, and
+// the others compute in float64.
 var mathFunctions = map[string]builtin{
 	"Abs": {"v", func(c call) value {
 		return c.math(func(v value) value {
@@ -42,7 +43,7 @@ var mathFunctions = map[string]builtin{
 	}},
 }
 
-// decimalFunctions are those of the class decimal that Math lacks.
+// decimalFunctions are the functions of the class decimal that Math lacks.
 var decimalFunctions = map[string]builtin{
 	"Add": {"vv", func(c call) value { return c.calculate(c.at, c.this(), c.arg(1), add) }},
 	"Subtract": {"vv", func(c call) value {
@@ -69,27 +70,28 @@ func lesser(a, b value) value {
 	return a
 }
 
-// math calls fn with the number.
+// math applies fn to the first argument, which must be a number or null.
 func (c call) math(fn func(value) value) value {
 	return c.calculate(c.at, c.this(), wholeValue(0), func(v, _ value) value { return fn(v) })
 }
 
-// float returns a function that is calculated as float64.
+// floatFunction returns a builtin that applies a float64 function.
 func float(fn func(float64) float64) builtin {
 	return builtin{"v", func(c call) value {
 		return c.math(func(v value) value { return doubleValue(fn(v.float())) })
 	}}
 }
 
-// floats calls fn with both arguments.
+// floats applies a float64 function to both arguments.
 func (c call) floats(fn func(a, b float64) float64) value {
 	return c.calculate(c.at, c.this(), c.arg(1), func(a, b value) value { return doubleValue(fn(a.float(), b.float())) })
 }
 
-// roundings are the ways to round by the names that .NET has for them.
+// roundings maps the names of .NET's MidpointRounding to rounding modes.
 var roundings = map[string]dec.Rounding{"ToEven": dec.ToEven, "AwayFromZero": dec.AwayFromZero, "ToZero": dec.ToZero, "ToNegativeInfinity": dec.Down, "ToPositiveInfinity": dec.Up}
 
-// round rounds to so many digits behind the point, or to none. Unless an argument says otherwise, a half goes to the even neighbour, as in .NET.
+// round rounds to the given number of fractional digits, or to an integer. By default, halves are
+// rounded to even, as in .NET.
 func round(c call) value {
 	places, how := int64(0), dec.ToEven
 	for i := 1; i < len(c.args); i++ {

@@ -7,12 +7,13 @@ import (
 	"unicode/utf8"
 )
 
-// memberName is the name of a member as it is written, and in lower case: members that .NET has of dates are found in any case.
+// memberName is the name of a member as written, and in lowercase, because the members of dates are
+// matched case-insensitively.
 type memberName struct{ name, lower string }
 
 func newMemberName(name string) memberName { return memberName{name, strings.ToLower(name)} }
 
-// member returns v.name. What is not there has members that are not there.
+// member returns v.name. A member of a null or missing value is missing.
 func member(v value, m memberName) value {
 	if v.isNull() {
 		if m.name == "HasValue" {
@@ -42,15 +43,15 @@ func member(v value, m memberName) value {
 		found, ok = dateMember(v, m.lower)
 	case clock, span:
 		found, ok = timeMember(v, m.lower)
-	case decimal: // a time span, as the map of a reduce has written it
+	case decimal: // in a reduce, a time span that the map has stored as ticks
 		found, ok = spanMember(value{kind: span, num: v.num}, m.lower)
 		ok = ok && v.scale == 0
-	default: // others have no members of their own
+	default: // other kinds have no members
 	}
 	switch {
 	case ok:
 		return found
-	case m.name == "Value": // of what may be null in C#
+	case m.name == "Value": // Nullable<T>.Value
 		return v
 	case m.name == "HasValue":
 		return boolValue(true)
@@ -58,7 +59,8 @@ func member(v value, m memberName) value {
 	return value{}
 }
 
-// objectMember returns what C# calls name where an object has no such field: the id of a document, and the keys and values of a dictionary.
+// objectMember returns the built-in members of an object that has no field of that name: a
+// document's Id, and a dictionary's Keys and Values.
 func objectMember(v value, name string) value {
 	isDocument := v.parts != nil && v.parts.id != ""
 	switch {
@@ -72,7 +74,8 @@ func objectMember(v value, name string) value {
 	return value{}
 }
 
-// member returns v.name. Keys and values of a dictionary are made anew each time, so they count like a loop.
+// member returns v.name. A dictionary's Keys and Values are built on each access, so they count as
+// loop steps.
 func (r *run) member(v value, m memberName) value {
 	if r.err != nil {
 		return value{}
@@ -97,7 +100,7 @@ func listMember(v value, name string) value {
 	return value{}
 }
 
-// member compiles a name or a member, with all members before it.
+// member compiles a name, or a chain of member accesses.
 func (c *compiler) member(n node) expr {
 	var chain []*memberNode
 	for {
@@ -134,7 +137,7 @@ func (c *compiler) member(n node) expr {
 	return expr{eval: p.eval, path: p}
 }
 
-// members returns e followed by the members of chain.
+// members compiles the member accesses in chain, applied to e.
 func members(e expr, chain []*memberNode) expr {
 	for _, m := range chain {
 		target, name := e.eval, newMemberName(m.name)
@@ -143,7 +146,7 @@ func members(e expr, chain []*memberNode) expr {
 	return e
 }
 
-// whole returns an object that exists only as variables as one value.
+// materialize compiles an expression that builds the value of a virtual object; see binding.
 func (c *compiler) whole(b binding) expr {
 	names, evals := make([]string, len(b.members)), make([]eval, len(b.members))
 	for i, m := range b.members {
@@ -159,7 +162,8 @@ func (c *compiler) whole(b binding) expr {
 	}}
 }
 
-// constant compiles what begins with a name that is no variable: a constant of .NET, or a mistake.
+// constant compiles a chain that starts with a name other than a variable. That is either a .NET
+// constant or an error.
 func (c *compiler) constant(base *nameNode, chain []*memberNode) expr {
 	if len(chain) == 0 {
 		return c.unknown(base)
@@ -182,7 +186,7 @@ func (c *compiler) unknown(n *nameNode) expr {
 	return c.fail(n.at(), "the name '"+n.name+"' is not known here", "known are "+names(c.scope))
 }
 
-// names lists bindings for people.
+// listNames lists the names of bindings for an error message.
 func names(bindings []binding) string {
 	var all []string
 	for _, b := range bindings {
@@ -196,7 +200,7 @@ func names(bindings []binding) string {
 	return strings.Join(all, ", ")
 }
 
-// constants are members of .NET's own types.
+// constants holds the supported constants of .NET types.
 var constants = weekdays(map[string]value{
 	"string.Empty": textValue(""), "String.Empty": textValue(""),
 	"int.MaxValue": wholeValue(1<<31 - 1), "int.MinValue": wholeValue(-1 << 31),
@@ -234,7 +238,7 @@ var constants = weekdays(map[string]value{
 	"FieldTermVector.WithPositionsAndOffsets": textValue("WithPositionsAndOffsets"),
 })
 
-// textLen returns the length of s as .NET counts it: in units of UTF-16.
+// utf16Len returns the length of s in UTF-16 code units, as .NET counts it.
 func textLen(s string) int {
 	n := 0
 	for _, r := range s {
@@ -246,7 +250,7 @@ func textLen(s string) int {
 	return n
 }
 
-// unitOff returns where in s the n-th unit of UTF-16 begins; len(s) if it is shorter.
+// utf16Offset returns the byte offset of the n-th UTF-16 code unit of s, or len(s) if s is shorter.
 func unitOff(s string, n int) int {
 	for i, r := range s {
 		if n <= 0 {

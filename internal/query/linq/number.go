@@ -8,19 +8,22 @@ import (
 	dec "github.com/rookerydb/rookery/internal/query/linq/decimal"
 )
 
-// Numbers are exact as far as .NET's decimal is: those of up to 18 digits, nearly all, as decimal, longer ones as wide. What is beyond that is a float64. So 0.1 + 0.2 is 0.3
-// whatever the type; the type only says what becomes of a result that has no end.
+// Numbers are exact within the range of .NET's decimal. Numbers of up to 18 digits, which is nearly
+// all, have kind decimal, and longer ones have kind wideDecimal. Anything beyond that is a float64.
+// So 0.1 + 0.2 is 0.3 whatever the C# type. The type only determines what happens to a result that
+// cannot be represented exactly.
 
-// numberType is the type that C# gives a number. The greater of two is that of what is calculated from both.
+// numberType is the C# type of a number. The result of an operation has the greater type of its
+// operands.
 type numberType int8
 
 const (
-	wholeType  numberType = iota - 1 // int, long: dividing one by another leaves no fraction
-	exactType                        // decimal, and all that comes from documents
-	doubleType                       // double, float: results that have no end are float64
+	wholeType  numberType = iota - 1 // int, long: division truncates
+	exactType                        // decimal, and all numbers from documents
+	doubleType                       // double, float: inexact results are float64
 )
 
-// scaleMax is how many digits behind the point a decimal keeps.
+// scaleMax is the maximum number of fractional digits of kind decimal.
 const scaleMax = 18
 
 var powers = func() (p [scaleMax + 1]int64) {
@@ -31,7 +34,7 @@ var powers = func() (p [scaleMax + 1]int64) {
 	return p
 }()
 
-// parseNumber returns the value of s, a number as JSON writes it.
+// parseNumber parses a JSON number.
 func parseNumber(s string) value {
 	var n int64
 	scale, digits, point := 0, 0, false
@@ -63,7 +66,7 @@ func parseNumber(s string) value {
 	return decimalValue(n, scale)
 }
 
-// parseLong is parseNumber for numbers with an exponent or many digits.
+// parseLong is the slow path of parseNumber, for numbers with an exponent or many digits.
 func parseLong(s string) value {
 	if d, ok := dec.Parse(s); ok {
 		return exactValue(d)
@@ -74,7 +77,7 @@ func parseLong(s string) value {
 	return v
 }
 
-// decimalValue returns n / 10^scale, without zeros at the end.
+// decimalValue returns n / 10^scale, without trailing zeros.
 func decimalValue(n int64, scale int) value {
 	for scale > 0 && n%10 == 0 {
 		n /= 10
@@ -83,14 +86,14 @@ func decimalValue(n int64, scale int) value {
 	return value{kind: decimal, num: n, scale: int8(scale)}
 }
 
-// wholeValue returns n as an int of C#.
+// intValue returns n as a C# integer.
 func wholeValue(n int64) value { return value{kind: decimal, typ: wholeType, num: n} }
 
 func doubleValue(f float64) value {
 	return value{kind: double, typ: doubleType, num: int64(math.Float64bits(f))}
 }
 
-// exactValue returns d, as a decimal if that holds it.
+// fromDecimal returns d with kind decimal if it fits, and otherwise with kind wideDecimal.
 func exactValue(d dec.Decimal) value {
 	if n, scale, ok := d.Int64(); ok && scale <= scaleMax {
 		return value{kind: decimal, num: n, scale: int8(scale)}
@@ -99,7 +102,7 @@ func exactValue(d dec.Decimal) value {
 	return value{kind: wide, num: int64(low), high: high, scale: int8(scale), negative: negative}
 }
 
-// exact returns v, a decimal or wide.
+// toDecimal converts v, which must have kind decimal or wideDecimal.
 func (v value) exact() dec.Decimal {
 	if v.kind == wide {
 		return dec.FromParts(uint64(v.num), v.high, uint8(v.scale), v.negative)
@@ -107,12 +110,12 @@ func (v value) exact() dec.Decimal {
 	return dec.FromParts(magnitude(v.num), 0, uint8(v.scale), v.num < 0)
 }
 
-// as returns v as a number of that type.
+// as returns the number v with the C# type t.
 func (v value) as(t numberType) value {
 	switch {
 	case v.typ == t:
 		return v
-	case v.kind == double && t == exactType: // as it would be written
+	case v.kind == double && t == exactType: // convert through its shortest text
 		if d, ok := dec.Parse(string(appendNumber(nil, v))); ok {
 			return exactValue(d)
 		}
@@ -133,13 +136,14 @@ func (v value) float() float64 {
 	case v.scale == 0:
 		return float64(v.num)
 	case -1<<53 < v.num && v.num < 1<<53:
-		return float64(v.num) / float64(powers[v.scale]) // both exact up to 10^22: rounded once
+		// both operands are exact, as are powers up to 10^22, so this rounds only once
+		return float64(v.num) / float64(powers[v.scale])
 	}
 	f, _ := strconv.ParseFloat(string(appendNumber(nil, v)), 64)
 	return f
 }
 
-// int returns the value of a number without its fraction; where that is too large for an int64, the one nearest to it.
+// int truncates a number to an int64, saturating if it is out of range.
 func (v value) int() int64 {
 	if v = truncate(v); v.kind == decimal {
 		return v.num
@@ -150,7 +154,7 @@ func (v value) int() int64 {
 	return math.MaxInt64
 }
 
-// appendNumber appends v as JSON writes it.
+// appendNumber appends v as a JSON number.
 func appendNumber(dst []byte, v value) []byte {
 	switch {
 	case v.kind == double:
@@ -166,12 +170,13 @@ func appendNumber(dst []byte, v value) []byte {
 	n, unit := magnitude(v.num), uint64(powers[v.scale])
 	dst = append(strconv.AppendUint(dst, n/unit, 10), '.')
 	start := len(dst)
-	dst = strconv.AppendUint(dst, n%unit+unit, 10) // the 1 in front keeps the zeros, and becomes the first of them
+	// adding unit preserves the leading zeros, and its 1 is removed below
+	dst = strconv.AppendUint(dst, n%unit+unit, 10)
 	copy(dst[start:], dst[start+1:])
 	return dst[:len(dst)-1]
 }
 
-// readNumber returns the number that people write as s.
+// parseLenientNumber parses a finite number that need not be in JSON syntax.
 func readNumber(s string) (value, bool) {
 	s = strings.TrimPrefix(s, "+")
 	f, err := strconv.ParseFloat(s, 64)

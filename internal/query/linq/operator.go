@@ -2,7 +2,8 @@ package linq
 
 import "math"
 
-// comparisons are the operators that give a truth value. Null is only equal to null, and neither less nor greater than anything.
+// comparisons holds the comparison operators. Null equals only null, and is neither less nor
+// greater than anything.
 var comparisons = map[string]func(a, b value) bool{
 	"==": equal,
 	"!=": func(a, b value) bool { return !equal(a, b) },
@@ -73,7 +74,8 @@ func (c *compiler) arithmetic(op string, a, b eval, at int) eval {
 	return func(r *run) value { return r.over(at, a(r), b(r)) }
 }
 
-// combined returns a & b, a | b or a ^ b: of truth values, of the bits of integers, and of the options that functions take.
+// bitwiseOp returns a & b, a | b or a ^ b, for booleans, integers, and the flag enums that some
+// functions take.
 func (r *run) combined(at int, op string, a, b value) value {
 	switch {
 	case a.kind == boolean && b.kind == boolean:
@@ -96,7 +98,7 @@ func bitwise(op string, a, b int64) int64 {
 	return a ^ b
 }
 
-// calculate returns fn(a, b) of two numbers. Null gives null, as it does all through C#.
+// calculate returns fn(a, b) for two numbers. Null propagates, as in C#.
 func (r *run) calculate(at int, a, b value, fn func(a, b value) value) value {
 	switch {
 	case a.isNull():
@@ -109,10 +111,10 @@ func (r *run) calculate(at int, a, b value, fn func(a, b value) value) value {
 	return r.finite(at, fn(a, b))
 }
 
-// unlocated returns null or nothing as a result of its own.
+// bareNull returns a null or missing value of v's kind, without v's link to a document.
 func unlocated(v value) value { return value{kind: v.kind} }
 
-// finite refuses what JSON has no number for.
+// checkFinite returns v, or fails if v is NaN or infinite, which JSON cannot represent.
 func (r *run) finite(at int, v value) value {
 	if v.kind == double {
 		if f := v.float(); math.IsInf(f, 0) || math.IsNaN(f) {
@@ -122,8 +124,8 @@ func (r *run) finite(at int, v value) value {
 	return v
 }
 
-// divided is calculate for what cannot be done by zero. A divisor that is not there counts as zero: that is a mistake in the
-// definition, which people want to hear of.
+// checkedDivide is like calculate, but fails if b is zero. A null or missing divisor also fails,
+// because it indicates a mistake in the definition that the user should see.
 func (r *run) divided(at int, a, b value, fn func(a, b value) value) value {
 	if b.isNull() || b.isNumber() && b.float() == 0 {
 		return r.fail(at, "divided by zero")
@@ -131,7 +133,7 @@ func (r *run) divided(at int, a, b value, fn func(a, b value) value) value {
 	return r.calculate(at, a, b, fn)
 }
 
-// plus adds numbers, joins texts, and moves dates.
+// plus adds numbers, concatenates strings, and adds time spans to dates.
 func (r *run) plus(at int, a, b value) value {
 	if a.isNumber() && b.isNumber() {
 		return r.finite(at, add(a, b))
@@ -149,7 +151,7 @@ func (r *run) plus(at int, a, b value) value {
 	return r.calculate(at, a, b, add)
 }
 
-// minus subtracts numbers, and finds the time between dates.
+// minus subtracts numbers, dates and time spans.
 func (r *run) minus(at int, a, b value) value {
 	if !a.isNumber() && !a.isNull() {
 		if v, ok := r.minusTimes(at, a, b); ok {

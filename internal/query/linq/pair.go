@@ -2,7 +2,7 @@ package linq
 
 import "slices"
 
-// pairMethods compare the items of two lists, or bring them together.
+// setMethods are the methods that compare or combine two lists: set operations, Zip and joins.
 var pairMethods = map[string]builtin{
 	"Concat":    {"v", func(c call) value { return listValue(append(c.items(), c.itemsOf(c.arg(1))...)) }},
 	"Union":     {"v", func(c call) value { return listValue(c.unique(append(c.items(), c.itemsOf(c.arg(1))...))) }},
@@ -20,7 +20,8 @@ var pairMethods = map[string]builtin{
 	"GroupJoin":     {"vfff", groupJoin},
 }
 
-// unique returns the first of each equal items, or of those for which the function gives the same.
+// unique removes duplicates, keeping the first of each. If the call has a lambda, it compares the
+// lambda's results.
 func (c call) unique(all []value) []value {
 	seen := make(map[string]bool, len(all))
 	return slices.DeleteFunc(all, func(v value) bool {
@@ -31,7 +32,7 @@ func (c call) unique(all []value) []value {
 	})
 }
 
-// keyOf returns a text by which items are compared: that of the item, or of what the function gives for it.
+// keyOf returns the comparison key of an item, or of the lambda's result for it.
 func (c call) keyOf(v value) string {
 	if len(c.lambda) > 0 {
 		v = c.lambda[0].on(c.run, v)
@@ -39,7 +40,8 @@ func (c call) keyOf(v value) string {
 	return keyOf(v)
 }
 
-// against returns the items that are, or are not, among those of the argument. Where there is a function, the argument has what it gives.
+// filterByMembership returns the distinct items that occur in the argument, or that do not if
+// keepMembers is false. If the call has a lambda, the argument is a list of keys.
 func (c call) against(among bool) value {
 	other := map[string]bool{}
 	for _, v := range c.itemsOf(c.arg(1)) {
@@ -48,10 +50,10 @@ func (c call) against(among bool) value {
 	return listValue(slices.DeleteFunc(c.unique(c.items()), func(v value) bool { return other[c.keyOf(v)] != among }))
 }
 
-// pairNamesOfZip are the members of what Zip gives without a function.
+// tupleNames are the members of the tuples that Zip returns without a lambda.
 var pairNamesOfZip = []string{"Item1", "Item2"}
 
-// zip brings together the first items of both lists, the second ones, and so on until one ends.
+// zip combines the items of two lists pairwise, until the shorter one ends.
 func zip(c call) value {
 	all, other := c.items(), c.itemsOf(c.arg(1))
 	all = all[:min(len(all), len(other))]
@@ -65,7 +67,8 @@ func zip(c call) value {
 	return listValue(all)
 }
 
-// matches returns the items of the argument by the keys that the second function gives. Null matches nothing.
+// joinTable groups the items of the argument by the keys that the second lambda computes. Null keys
+// match nothing.
 func (c call) matches() map[string][]value {
 	found := map[string][]value{}
 	for _, v := range c.itemsOf(c.arg(1)) {
@@ -76,7 +79,7 @@ func (c call) matches() map[string][]value {
 	return found
 }
 
-// joinLists gives the third function each pair of items with equal keys.
+// joinLists calls the third lambda for each pair of items with equal keys.
 func joinLists(c call) value {
 	all, found := []value{}, c.matches()
 	for _, v := range c.items() {
@@ -90,7 +93,7 @@ func joinLists(c call) value {
 	return listValue(all)
 }
 
-// groupJoin gives the third function each item with the list of those that have its key.
+// groupJoin calls the third lambda for each item, with the list of its matching items.
 func groupJoin(c call) value {
 	all, found := c.items(), c.matches()
 	for i, v := range all {

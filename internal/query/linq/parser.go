@@ -5,15 +5,16 @@ import (
 	"unicode/utf8"
 )
 
-// parser reads one text with one token of sight; where C# needs more, a copy of the lexer looks ahead. Errors stick: after the
-// first one there are only ends of the text, and whatever is returned is thrown away.
+// parser is a recursive descent parser with one token of lookahead. Where C# needs more, it looks
+// ahead with a copy of the lexer. The first error is sticky: afterwards all tokens are tokenEnd,
+// and the results are discarded.
 type parser struct {
 	lexer
 	tok   token
 	depth int
 }
 
-// parse reads a whole definition.
+// parse parses a whole definition.
 func parse(text string) (node, error) {
 	p := &parser{lexer: lexer{text: text}}
 	switch {
@@ -36,7 +37,7 @@ func parse(text string) (node, error) {
 	return n, nil
 }
 
-// hintAfter says what may be wrong when t stands behind a complete expression.
+// hintAfter returns a hint for an unexpected token t after a complete expression, or "".
 func hintAfter(t token) string {
 	switch {
 	case t.is(")") || t.is("}") || t.is("]"):
@@ -51,7 +52,7 @@ func hintAfter(t token) string {
 
 func (p *parser) advance() { p.tok = p.next() }
 
-// take skips the sign if it comes next, and reports whether it did.
+// accept consumes the next token if it is the given punctuator, and reports whether it did.
 func (p *parser) take(sign string) bool {
 	if !p.tok.is(sign) {
 		return false
@@ -60,7 +61,7 @@ func (p *parser) take(sign string) bool {
 	return true
 }
 
-// takeWord is take for words.
+// acceptWord is like accept, for a keyword.
 func (p *parser) takeWord(w string) bool {
 	if !p.tok.word(w) {
 		return false
@@ -75,13 +76,13 @@ func (p *parser) expect(sign, hint string) {
 	}
 }
 
-// unexpected complains that want does not come next.
+// unexpected reports that want was expected instead of the current token.
 func (p *parser) unexpected(want, hint string) {
 	p.fail(p.tok.off, "expected "+want+", found "+p.tok.describe(), hint)
 	p.tok = token{off: len(p.text)}
 }
 
-// expectName returns the name that comes next.
+// expectName consumes and returns an identifier.
 func (p *parser) expectName(what string) string {
 	if p.tok.kind != tokenName {
 		p.unexpected(what, "")
@@ -92,13 +93,14 @@ func (p *parser) expectName(what string) string {
 	return name
 }
 
-// peek returns the token behind the next one.
+// peek returns the token after the current one.
 func (p *parser) peek() token {
 	ahead := p.lexer
 	return ahead.next()
 }
 
-// enter counts nesting; its result is to be called when the nested part has been read.
+// enter increments the nesting depth, and checks it. The caller must call leave after parsing the
+// nested part.
 func (p *parser) enter() (leave func()) {
 	p.depth++
 	if p.depth > DepthMax {
@@ -108,7 +110,8 @@ func (p *parser) enter() (leave func()) {
 	return func() { p.depth-- }
 }
 
-// chained checks the n-th link of a chain.
+// checkChain checks the n-th link of a chain against ChainMax, and reports whether parsing can
+// continue.
 func (p *parser) chained(n int) bool {
 	if n < ChainMax {
 		return p.err == nil
@@ -118,7 +121,7 @@ func (p *parser) chained(n int) bool {
 	return false
 }
 
-// expr reads any expression: a query, a lambda, or a value.
+// expr parses any expression: a query, a lambda or a value.
 func (p *parser) expr() node {
 	defer p.enter()()
 	if p.tok.word("from") && p.peek().kind == tokenName {
@@ -130,7 +133,7 @@ func (p *parser) expr() node {
 	return p.choice()
 }
 
-// choice reads test ? yes : no, or what binds tighter.
+// conditional parses test ? yes : no, or an expression of higher precedence.
 func (p *parser) choice() node {
 	test := p.fallback()
 	if !p.tok.is("?") {
@@ -144,7 +147,7 @@ func (p *parser) choice() node {
 	return n
 }
 
-// fallback reads a ?? b, which groups from the right.
+// coalesce parses a ?? b, which is right-associative.
 func (p *parser) fallback() node {
 	left := p.binary(0)
 	if !p.tok.is("??") {
@@ -156,10 +159,10 @@ func (p *parser) fallback() node {
 	return &binaryNode{place: place(off), op: "??", left: left, right: p.fallback()}
 }
 
-// levels are the operators that group from the left, loosest first.
+// levels lists the left-associative operators, from lowest to highest precedence.
 var levels = [...][]string{{"||"}, {"&&"}, {"|"}, {"^"}, {"&"}, {"==", "!="}, {"<", ">", "<=", ">="}, {"+", "-"}, {"*", "/", "%"}}
 
-// Places in levels.
+// Indexes into levels.
 const (
 	relational = 6
 	additive   = 7
@@ -184,7 +187,7 @@ func (p *parser) binary(level int) node {
 	}
 }
 
-// operator returns the operator of that level that comes next, or "".
+// operator returns the current token if it is an operator of the given level, and otherwise "".
 func (p *parser) operator(level int) string {
 	if p.tok.kind != tokenSign {
 		return ""
@@ -214,7 +217,7 @@ func (p *parser) unary() node {
 	return p.postfix(p.primary())
 }
 
-// castValue reads what a cast stands before. Lambdas are cast too, and then stand in brackets.
+// castValue parses the operand of a cast. That can be a parenthesized lambda.
 func (p *parser) castValue() node {
 	if n, ok := p.lambda(); ok {
 		return n

@@ -1,6 +1,6 @@
 package linq
 
-// query reads from … select …
+// query parses a query expression: from … select ….
 func (p *parser) query() node {
 	q := &queryNode{place: place(p.tok.off)}
 	for p.err == nil {
@@ -14,10 +14,10 @@ func (p *parser) query() node {
 	return q
 }
 
-// last reports whether the query may end with c.
+// isFinal reports whether c ends its query.
 func (c clause) last() bool { return (c.kind == selectClause || c.kind == groupClause) && c.name == "" }
 
-// clause reads one clause; an orderby with several keys gives several.
+// clause parses one clause. An orderby with several keys yields several clauses.
 func (p *parser) clause() []clause {
 	off := place(p.tok.off)
 	word := p.tok.text
@@ -62,7 +62,7 @@ func (p *parser) from(off place) []clause {
 	p.advance()
 	c := clause{place: off, kind: fromClause}
 	if next := p.peek(); next.kind == tokenName && next.text != "in" || next.is("<") || next.is("?") {
-		p.typeName(0) // of the items; they are what they are
+		p.typeName(0) // the type of the items is ignored
 	}
 	c.name = p.expectName("a name")
 	if !p.takeWord("in") {
@@ -87,7 +87,7 @@ func (p *parser) orderings(off place) []clause {
 	return all
 }
 
-// into returns the name behind into, if that comes next.
+// into parses an optional into clause, and returns its name.
 func (p *parser) into() string {
 	if !p.takeWord("into") {
 		return ""
@@ -95,7 +95,7 @@ func (p *parser) into() string {
 	return p.expectName("a name")
 }
 
-// lambda reads x => body or (a, b) => body if that comes next.
+// lambda parses x => body or (a, b) => body, if that comes next.
 func (p *parser) lambda() (node, bool) {
 	off := place(p.tok.off)
 	if p.tok.kind == tokenName {
@@ -118,11 +118,11 @@ func (p *parser) lambda() (node, bool) {
 	return p.lambdaBody(off, params), true
 }
 
-// params reads names up to the bracket that closes them, and reports whether an arrow follows.
+// params parses parameter names up to the closing parenthesis, and reports whether => follows.
 func (p *parser) params() (names []string, ok bool) {
 	for p.tok.kind == tokenName {
 		name := p.expectName("")
-		if p.tok.kind == tokenName { // a type stood before it
+		if p.tok.kind == tokenName { // the previous name was the parameter's type
 			name = p.expectName("")
 		}
 		names = append(names, name)
@@ -141,7 +141,7 @@ func (p *parser) lambdaBody(off place, params []string) node {
 	return &lambdaNode{off, params, p.expr()}
 }
 
-// switched reads value switch { test => result, … }.
+// switchExpr parses value switch { test => result, … }.
 func (p *parser) switched(value node) node {
 	n := &switchNode{place: place(p.tok.off), value: value}
 	p.advance()
@@ -161,7 +161,7 @@ func (p *parser) switched(value node) node {
 	return n
 }
 
-// patterns reads what a value is compared with in one case of a switch: a or b, > c, or _ for all.
+// patterns parses the pattern of one switch arm: a or b, > c, or the wildcard _.
 func (p *parser) patterns() []armNode {
 	var arms []armNode
 	for p.err == nil {

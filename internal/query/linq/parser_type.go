@@ -2,11 +2,11 @@ package linq
 
 import "strings"
 
-// typeDepthMax bounds types in types, which are only read to be skipped.
+// typeDepthMax limits the nesting of type arguments, which are only parsed to be skipped.
 const typeDepthMax = 8
 
-// cast skips (type) if that comes next, and returns the type. A name in brackets is a type if C# or .NET have one of that name: nobody
-// calls a variable so.
+// cast consumes (type) if that comes next, and returns the type. A name in parentheses counts as a
+// type if it is a known C# or .NET type, since variables do not have such names.
 func (p *parser) cast() (typ string, ok bool) {
 	ahead := parser{lexer: p.lexer}
 	ahead.advance()
@@ -19,7 +19,7 @@ func (p *parser) cast() (typ string, ok bool) {
 	return baseType(typ), true
 }
 
-// typeTests reads what stands behind a value: as and a type, or is and what it is compared with.
+// typeTests parses an optional "as type" or "is pattern" after the value n.
 func (p *parser) typeTests(n node) node {
 	off := place(p.tok.off)
 	switch {
@@ -44,7 +44,7 @@ func (p *parser) typeTests(n node) node {
 	return n
 }
 
-// defaultValue reads what stands behind default: a type in brackets, or nothing.
+// defaultValue parses the rest of a default expression: an optional type in parentheses.
 func (p *parser) defaultValue(off place) node {
 	if !p.take("(") {
 		return &literalNode{off, nullValue}
@@ -64,7 +64,8 @@ func (p *parser) defaultValue(off place) node {
 	return &literalNode{off, v}
 }
 
-// typeArgs skips <type, …> if that comes next and a bracket follows, as in Value<DateTime>("x"), and returns the types.
+// typeArgs consumes <type, …> if that comes next and is followed by a parenthesis, as in
+// Value<DateTime>("x"). It returns the types, or "".
 func (p *parser) typeArgs() string {
 	if !p.tok.is("<") {
 		return ""
@@ -78,7 +79,8 @@ func (p *parser) typeArgs() string {
 	return baseType(typ)
 }
 
-// typeName reads a type such as System.DateTime?, string[] or Func<dynamic, dynamic>, and returns it without blanks.
+// typeName parses a type such as System.DateTime?, string[] or Func<dynamic, dynamic>, and returns
+// it without spaces.
 func (p *parser) typeName(depth int) (string, bool) {
 	if p.tok.kind != tokenName || depth > typeDepthMax {
 		return "", false
@@ -101,11 +103,11 @@ func (p *parser) typeName(depth int) (string, bool) {
 	for {
 		switch {
 		case p.take("?"):
-			// that it may be null says nothing here
+			// Nullability is ignored.
 		case p.tok.is("[") && p.peek().is("]"):
 			p.advance()
 			p.advance()
-			array = "[]" // of arrays or not: it is skipped
+			array = "[]" // the array's rank is ignored
 		default:
 			return typ + array, true
 		}
@@ -130,7 +132,7 @@ func (p *parser) typeList(depth int) (string, bool) {
 	}
 }
 
-// baseType returns typ as conversions know it: without namespace, and without saying that it may be null.
+// baseType returns typ without its namespace and nullability, as conversionOf expects it.
 func baseType(typ string) string {
 	typ = strings.TrimRight(typ, "?")
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
@@ -139,7 +141,7 @@ func baseType(typ string) string {
 	return typ[strings.LastIndexByte(typ, '.')+1:]
 }
 
-// isType reports whether typ can stand in a cast.
+// isType reports whether typ is allowed in a cast.
 func isType(typ string) bool {
 	typ = baseType(typ)
 	if i := strings.IndexAny(typ, "<["); i >= 0 {

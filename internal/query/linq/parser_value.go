@@ -2,7 +2,7 @@ package linq
 
 import "strings"
 
-// primary reads a value that is no operator: a literal, a name, something new, or an expression in brackets.
+// primary parses a literal, a name, a new expression or a parenthesized expression.
 func (p *parser) primary() node {
 	t := p.tok
 	switch {
@@ -29,7 +29,7 @@ func (p *parser) primary() node {
 	return nil
 }
 
-// named reads what begins with a name.
+// named parses an expression that starts with a name.
 func (p *parser) named() node {
 	t := p.tok
 	p.advance()
@@ -48,16 +48,16 @@ func (p *parser) named() node {
 	return &nameNode{place(t.off), t.text}
 }
 
-// postfix reads what stands behind a value: members, indexes, calls, and switch.
+// postfix parses the member accesses, indexers, calls and switch expressions after a value.
 func (p *parser) postfix(n node) node {
 	for links := 0; p.chained(links); links++ {
 		off := place(p.tok.off)
 		switch {
 		case p.take(".") || p.take("?."):
 			n = &memberNode{off, n, p.expectName("the name of a member")}
-		case p.tok.is("!"): // after a value it says only that it is not null
+		case p.tok.is("!"): // the null-forgiving operator has no effect
 			p.advance()
-		case p.tok.is("?") && p.peek().is("["): // a?[i] is a[i], as null has no items
+		case p.tok.is("?") && p.peek().is("["): // a?[i] equals a[i], because indexing null yields a missing value
 			p.advance()
 		case p.take("["):
 			n = &indexNode{off, n, p.expr()}
@@ -95,7 +95,7 @@ func (p *parser) call(callee node, typ string) node {
 	return n
 }
 
-// args reads arguments and the closing bracket; the opening one has been read.
+// args parses arguments and the closing parenthesis. The opening one has already been consumed.
 func (p *parser) args() []node {
 	var args []node
 	for !p.take(")") {
@@ -117,7 +117,7 @@ func (p *parser) args() []node {
 	return args
 }
 
-// newValue reads what stands behind new.
+// newValue parses the expression after new.
 func (p *parser) newValue(off place) node {
 	typ := ""
 	if p.tok.kind == tokenName {
@@ -153,7 +153,8 @@ func (p *parser) newValue(off place) node {
 	return p.object(off)
 }
 
-// collection reads what stands behind new[] and new List<T>: the items, or another collection in brackets.
+// collection parses what follows new[] or new List<T>: the items, or another collection in
+// parentheses.
 func (p *parser) collection(off place, typ string) node {
 	if !p.take("(") {
 		return p.array(off)
@@ -172,7 +173,7 @@ func (p *parser) collection(off place, typ string) node {
 	return &callNode{place: off, callee: &memberNode{off, args[0], method}, args: args[1:]}
 }
 
-// dictionary reads { { "a", 1 }, ["b"] = 2 }.
+// dictionary parses an initializer such as { { "a", 1 }, ["b"] = 2 }.
 func (p *parser) dictionary(off place) node {
 	n := &objectNode{place: off}
 	p.expect("{", "entries of a dictionary stand in braces")
@@ -235,7 +236,7 @@ func (p *parser) object(off place) node {
 	return n
 }
 
-// field reads Name = value, or a path, whose last part is its name.
+// field parses Name = value, or a path, whose last part becomes the name.
 func (p *parser) field() fieldNode {
 	f := fieldNode{place: place(p.tok.off)}
 	if p.tok.kind == tokenName && p.peek().is("=") {
@@ -256,7 +257,7 @@ func (p *parser) field() fieldNode {
 	return f
 }
 
-// interpolated reads a text with values in it.
+// interpolated parses an interpolated string.
 func (p *parser) interpolated() node {
 	t := p.tok
 	n := &joinNode{place: place(t.off)}
@@ -278,7 +279,8 @@ func (p *parser) interpolated() node {
 	return n
 }
 
-// untilBrace returns the content of raw before its first value, and where that begins: at a brace, or the end.
+// untilBrace returns the decoded text of raw before its first placeholder, and the offset of that
+// placeholder's brace, or len(raw).
 func untilBrace(raw string, verbatim bool) (text string, size int) {
 	for size < len(raw) && (raw[size] != '{' || strings.HasPrefix(raw[size:], "{{")) {
 		if raw[size] == '{' {
@@ -294,7 +296,8 @@ func untilBrace(raw string, verbatim bool) (text string, size int) {
 	return text, size
 }
 
-// hole reads the value in braces that begins at off into part, and returns where the text goes on.
+// placeholder parses the placeholder whose expression starts at off into part, and returns the
+// offset after its closing brace.
 func (p *parser) hole(off, end int, part *partNode) int {
 	sub := parser{lexer: lexer{text: p.text[:end], off: off}, depth: p.depth}
 	sub.advance()

@@ -2,14 +2,16 @@ package linq
 
 import "slices"
 
-// pipeline is the clauses of a query before its last one. An item goes through all stages, and then to whoever takes the results; only
-// where something is sorted or grouped all items wait for each other.
+// pipeline is the compiled form of a query's clauses before the last one. Each item streams through
+// all stages, and then to the consumer of the results. Only sorting and grouping buffer all items,
+// in a barrier.
 type pipeline struct {
 	stages []stage
-	wait   *barrier // nil at the end
+	wait   *barrier // nil in the last pipeline
 }
 
-// stage sets a variable, to a value or to each item of it; or it lets only some items through.
+// stage assigns a value, or each of its items in turn, to a variable. A where stage filters
+// instead.
 type stage struct {
 	kind  clauseKind // fromClause, letClause or whereClause
 	slot  int
@@ -17,17 +19,18 @@ type stage struct {
 	at    int
 }
 
-// barrier keeps what reaches it, and lets go groups, or the same in order.
+// barrier buffers all items that reach it, and then passes them to the next pipeline, either
+// grouped or sorted.
 type barrier struct {
 	keys       []eval
 	descending []bool
-	slots      []int // variables that are known behind a sorting
-	item       eval  // what is in groups; nil for a sorting
-	slot       int   // of the group
+	slots      []int // the variables that are preserved across a sort
+	item       eval  // computes the element of a group; nil for a sort
+	slot       int   // the variable that receives each group
 	next       *pipeline
 }
 
-// run gives emit each result of the pipeline, which finds it in the variables.
+// run calls emit for each result of the pipeline. emit reads the result from the variables.
 func (p *pipeline) run(r *run, emit func(*run)) {
 	if p.wait == nil {
 		p.from(r, 0, emit)
@@ -44,7 +47,7 @@ func (p *pipeline) run(r *run, emit func(*run)) {
 	p.wait.sorted(r, kept, emit)
 }
 
-// from runs the stages from i on.
+// runStages runs the stages from index i on.
 func (p *pipeline) from(r *run, i int, emit func(*run)) {
 	for ; i < len(p.stages); i++ {
 		s := &p.stages[i]
@@ -66,7 +69,7 @@ func (p *pipeline) from(r *run, i int, emit func(*run)) {
 	}
 }
 
-// each runs the stages behind i for each item of v.
+// runForEach runs the stages after index i for each item of v.
 func (p *pipeline) each(r *run, i int, v value, emit func(*run)) {
 	s := &p.stages[i]
 	if v.isNull() {
@@ -85,7 +88,7 @@ func (p *pipeline) each(r *run, i int, v value, emit func(*run)) {
 	}
 }
 
-// keep puts what a row needs behind the barrier on the run's stack of results.
+// collect pushes the values that the current item needs after the barrier onto r.results.
 func (b *barrier) keep(r *run) {
 	for _, key := range b.keys {
 		v := key(r)
@@ -133,13 +136,13 @@ func (b *barrier) sorted(r *run, kept []value, emit func(*run)) {
 	}
 }
 
-// planner compiles clauses one after the other.
+// planner compiles a sequence of clauses into pipelines.
 type planner struct {
 	*compiler
 	first *pipeline
-	last  *pipeline // where stages are added
-	base  int       // names before this one stay known for the whole query
-	sort  *barrier  // the sorting that was made last
+	last  *pipeline // the pipeline to which stages are added
+	base  int       // the names in scope before this index stay visible for the whole query
+	sort  *barrier  // the most recent sort barrier
 }
 
 func (c *compiler) planner() *planner {
@@ -149,7 +152,7 @@ func (c *compiler) planner() *planner {
 
 func (p *planner) stage(s stage) { p.last.stages = append(p.last.stages, s) }
 
-// clause compiles c, which is not the last one.
+// clause compiles c, which is not the final clause.
 func (p *planner) clause(c clause) {
 	switch c.kind {
 	case nestClause:
@@ -174,7 +177,7 @@ func (p *planner) clause(c clause) {
 	}
 }
 
-// order adds a key. Those that follow each other make one sorting.
+// order adds a sort key. Consecutive keys share one sort.
 func (p *planner) order(c clause) {
 	key := p.expr(c.value).eval
 	if p.sort != nil && p.sort.next == p.last && len(p.last.stages) == 0 {
@@ -189,7 +192,8 @@ func (p *planner) order(c clause) {
 	p.last.wait, p.last = b, b.next
 }
 
-// bind gives the value of n a name. Other names for variables cost nothing, and objects become a variable for each member.
+// bind binds a name to the value of n. An alias for a variable costs nothing, and an object literal
+// becomes a virtual object with one variable per member.
 func (p *planner) bind(name string, n node) binding {
 	if b, ok := p.bound(n); ok {
 		b.name = name
@@ -208,7 +212,7 @@ func (p *planner) bind(name string, n node) binding {
 	return binding{name: name, slot: p.slots - 1}
 }
 
-// subquery compiles a query inside of an expression. It gives a list.
+// subquery compiles a query that is nested in an expression. Its value is a list.
 func (c *compiler) subquery(n *queryNode) expr {
 	outside := len(c.scope)
 	p := c.planner()

@@ -8,17 +8,18 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Reduce is a compiled reduce: how rows with one key become one row. It keeps its memory from call to call, so it serves one goroutine
-// at a time; it does what reduce.Function asks for.
+// Reduce is a compiled reduce, which combines the rows with one key into a single row. It
+// implements reduce.Function. It reuses its memory from call to call, and so is not safe for
+// concurrent use.
 type Reduce struct {
 	names []string
 
-	before *pipeline // what is computed of a row before it has a key; nearly always nothing
-	keys   []output  // of a row
-	object bool      // the key is an object, with keys as its members
-	item   eval      // what is in a group; nil for the row itself
+	before *pipeline // the clauses before the grouping, which are usually empty
+	keys   []output  // compute the key of a row
+	object bool      // the key is an object, whose members are keys
+	item   eval      // computes the element of a group; nil for the row itself
 
-	group  int // the variable
+	group  int // slot of the group variable
 	after  *pipeline
 	fields []output
 	emit   func(*run)
@@ -28,8 +29,9 @@ type Reduce struct {
 	text   []byte
 }
 
-// CompileReduce returns text, a query or a chain of methods over results, as a reduce. fields are the names that the rows of all maps have, in any order:
-// results must have the same, because they are reduced again. Errors are *CompileError.
+// CompileReduce compiles a reduce, which is a query or method chain over results. fields lists the
+// fields of the maps' rows, in any order. The results must have the same fields, because they are
+// reduced again. The error is a *CompileError.
 func CompileReduce(text string, fields []string) (*Reduce, error) {
 	n, err := parse(text)
 	if err != nil {
@@ -57,7 +59,7 @@ func CompileReduce(text string, fields []string) (*Reduce, error) {
 	return d, nil
 }
 
-// compile compiles the clauses, of which the one at the index at groups.
+// compile compiles the clauses. clauses[at] is the group clause.
 func (d *Reduce) compile(c *compiler, clauses []clause, at int) {
 	row := clauses[0].name
 	c.variable(row)
@@ -90,7 +92,8 @@ func (d *Reduce) compile(c *compiler, clauses []clause, at int) {
 	}
 }
 
-// clause compiles one that neither groups nor ends the query. Hint says why it must not change how many rows there are.
+// clause compiles a clause that neither groups nor ends the query. Such a clause must not change
+// the number of rows, and hint explains why.
 func (d *Reduce) clause(p *planner, c clause, hint string) {
 	switch c.kind {
 	case letClause, selectClause:
@@ -116,7 +119,8 @@ func (d *Reduce) compileKey(c *compiler, n node) {
 	}
 }
 
-// check sees to it that results can be reduced again: they need the fields of the maps' rows, and those that make the key.
+// check verifies that the results can be reduced again: they need the same fields as the maps'
+// rows, including the fields of the key.
 func (d *Reduce) check(c *compiler, clauses []clause, at int, fields []string) {
 	end := clauses[len(clauses)-1].at()
 	for _, k := range d.keys {
@@ -142,10 +146,11 @@ func (d *Reduce) check(c *compiler, clauses []clause, at int, fields []string) {
 	}
 }
 
-// Fields are the names that results have.
+// Fields returns the names of the result fields.
 func (d *Reduce) Fields() []string { return d.names }
 
-// AppendKey appends the values that make the key of row. They lie in row or in memory of their own.
+// AppendKey appends the values that form the key of row. They point into row, or into newly
+// allocated memory.
 func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
 	r := &d.run
 	r.begin(context.Background(), nil)
@@ -173,7 +178,7 @@ func (d *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Va
 	return dst, r.err
 }
 
-// Reduce appends to dst, as a document, the row that rows of one key make.
+// Reduce reduces rows that have the same key, and appends the result to dst as a document.
 func (d *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
 	r := &d.run
 	r.begin(ctx, nil)
@@ -194,7 +199,8 @@ func (d *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) (
 	return out, nil
 }
 
-// keyOf returns g.Key. What it has not is null, as for the rows that come without it and with null are one group.
+// keyOf returns g.Key for the group of row. Missing parts become null, because rows with a missing
+// value and rows with null are in the same group.
 func (d *Reduce) keyOf(row jsondoc.Value) *value {
 	r := &d.run
 	r.vars[0] = value{kind: object, json: row}
@@ -217,7 +223,7 @@ func orNull(v value) value {
 	return v
 }
 
-// items returns what is in the group of rows.
+// items returns the elements of the group of rows.
 func (d *Reduce) items(rows []jsondoc.Value) []value {
 	r := &d.run
 	all := make([]value, len(rows))
@@ -229,7 +235,7 @@ func (d *Reduce) items(rows []jsondoc.Value) []value {
 	return all
 }
 
-// result writes the row that the variables make.
+// writeResult writes the result row for the current values of the variables.
 func (d *Reduce) result(r *run) {
 	d.text = append(d.text, '{')
 	for i := range d.fields {

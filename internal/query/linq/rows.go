@@ -7,36 +7,38 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// fieldOptions is what makes a value more than a value to an index.
+// fieldOptions holds the indexing options that a definition has attached to a value.
 type fieldOptions struct {
-	name    string // of the field that the value is for, when the map makes it up
+	name    string // name of the field, if it is created by CreateField
 	options *entry.Options
 	boost   float64
 	spatial bool
 }
 
-// rows collects what a map gives for one document.
+// entryBuilder collects the entries that a map produces for one document.
 //
-// Values from the document are handed on where they lie. Those that the map computed are written as one JSON array, which is read
-// once at the end: jsondoc has no values outside of documents.
+// Values from the document are referenced in place. Computed values are written into one JSON
+// array, which is parsed once at the end, because a jsondoc.Value can only exist within a document.
 type rows struct {
 	entries []entry.Entry
-	fields  []entry.Field // memory of all entries
+	fields  []entry.Field // backing array for the fields of all entries
 
 	out     []byte // the array of computed values
 	pending []computed
 	parser  jsondoc.Parser
-	doc     []byte // out as a document
+	doc     []byte // out, parsed
 }
 
-// computed says which field waits for a value from rows.out; they stand in the same order.
+// pendingField identifies a field that awaits its value from entryBuilder.out. The pending fields
+// are in the same order as those values.
 type computed struct{ entry, field int }
 
 func (w *rows) reset() {
 	w.entries, w.fields, w.out, w.pending = w.entries[:0], w.fields[:0], w.out[:0], w.pending[:0]
 }
 
-// row returns room for n fields. Rows given before keep theirs.
+// allocFields returns an empty slice with capacity for n fields. Slices returned earlier remain
+// valid.
 func (w *rows) row(n int) []entry.Field {
 	used := len(w.fields)
 	if cap(w.fields)-used < n {
@@ -47,7 +49,7 @@ func (w *rows) row(n int) []entry.Field {
 	return w.fields[used : used : used+n]
 }
 
-// add appends v as the field f of the row that is being made. Nothing gives no field.
+// add appends field f with value v to the entry that is being built. A missing value adds no field.
 func (w *rows) add(row []entry.Field, f entry.Field, v value) []entry.Field {
 	if v.parts != nil && v.parts.field != nil {
 		o := v.parts.field
@@ -72,7 +74,7 @@ func (w *rows) add(row []entry.Field, f entry.Field, v value) []entry.Field {
 	return append(row, f)
 }
 
-// finish puts the computed values in their places.
+// finish parses the computed values, and assigns them to their fields.
 func (w *rows) finish() error {
 	if len(w.pending) == 0 {
 		return nil
@@ -89,7 +91,7 @@ func (w *rows) finish() error {
 	return nil
 }
 
-// appendJSON appends v as JSON. Nothing is null, where it must be something.
+// appendJSON appends v as JSON. A missing value is written as null.
 func appendJSON(dst []byte, v value) []byte {
 	if v.json.Kind() != jsondoc.Null {
 		return v.json.AppendJSON(dst)
@@ -119,8 +121,9 @@ func appendJSON(dst []byte, v value) []byte {
 	}
 }
 
-// appendParts appends a list or an object that the map made. One part may stand in many places, so that a short text could make a result without end: beyond
-// ResultBytesMax nothing is added, and the run ends with an error.
+// appendParts appends a list or object that the map has built. One value can occur in many places,
+// so a short definition could produce a huge result. Beyond ResultBytesMax nothing more is
+// appended, and the run ends with an error.
 func appendParts(dst []byte, v value, open, closing byte) []byte {
 	dst = append(dst, open)
 	first := true
@@ -141,7 +144,7 @@ func appendParts(dst []byte, v value, open, closing byte) []byte {
 	return append(dst, closing)
 }
 
-// creates reports whether v is a field with a name of its own, or a list of such.
+// isDynamicField reports whether v is a field from CreateField, or a list of such fields.
 func (v value) creates() bool {
 	if v.kind == list && v.made() && len(v.parts.items) > 0 {
 		v = v.parts.items[0]
@@ -149,7 +152,8 @@ func (v value) creates() bool {
 	return v.parts != nil && v.parts.field != nil && v.parts.field.name != ""
 }
 
-// dynamic appends the fields whose names the map made up: v is one, or a list of them. Values for the same name become one field.
+// addDynamicFields appends the fields from CreateField. v is one such field, or a list of them.
+// Values with the same name are merged into one field.
 func (r *run) dynamic(row []entry.Field, static []output, v value) []entry.Field {
 	if v.isNull() {
 		return row
@@ -182,7 +186,8 @@ func (r *run) dynamic(row []entry.Field, static []output, v value) []entry.Field
 	return row
 }
 
-// named puts values into the field called name. If the row has it already, it gets them too.
+// addNamedField adds values to the named field. If the entry already has that field, the values are
+// merged with it.
 func (r *run) named(row []entry.Field, static []output, name string, values []value) []entry.Field {
 	options := values[0].parts.field
 	k := slices.IndexFunc(row, func(f entry.Field) bool { return f.Name == name })

@@ -8,34 +8,36 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// eval computes an expression. After r.err is set, results mean nothing; loops end, and nothing else looks.
+// eval evaluates an expression. Once r.err is set, results are meaningless. Loops then stop, and no
+// other code needs to check.
 type eval func(r *run) value
 
-// run is the state of one text at work on one document. It is used again for the next, so that a document costs no memory of its own.
+// run is the state for evaluating one definition on one document. It is reused for the next
+// document, to avoid allocations.
 type run struct {
-	vars  []value // each name of the text has its place
+	vars  []value // one slot for each variable of the definition
 	world entry.World
 	ctx   context.Context //nolint:containedctx // of the one call that run is in
-	text  string          // of the definition, for places in errors
+	text  string          // the definition, for error positions
 	err   error
 
-	steps int // items gone through
-	made  int // bytes of texts
+	steps int // loop iterations so far
+	made  int // bytes of the strings created so far
 
-	stack   []value // arguments of the calls that are running
-	results []value // of the queries inside of expressions that are running
+	stack   []value // arguments of the calls in progress
+	results []value // results of the nested queries in progress
 
-	item parts // what is known of the document besides its body
+	item parts // the current document's ID and other attributes
 	rows rows
 }
 
-// begin forgets the document before.
+// begin resets r for the next document.
 func (r *run) begin(ctx context.Context, world entry.World) {
 	r.ctx, r.world, r.err, r.steps, r.made = ctx, world, nil, 0, 0
 	r.rows.reset()
 }
 
-// fail ends the run with an error that belongs to the document.
+// fail ends the run with an error that is specific to the document.
 func (r *run) fail(at int, format string, args ...any) value {
 	if r.err == nil {
 		r.err = &MapError{Pos: position(r.text, at), Msg: fmt.Sprintf(format, args...)}
@@ -43,7 +45,7 @@ func (r *run) fail(at int, format string, args ...any) value {
 	return value{}
 }
 
-// step counts an item of a loop, and reports whether to go on.
+// step counts one loop iteration, and reports whether the loop may continue.
 func (r *run) step(at int) bool {
 	r.steps++
 	if r.steps > StepsMax {
@@ -55,7 +57,7 @@ func (r *run) step(at int) bool {
 	return r.err == nil
 }
 
-// keep counts the bytes of a text that was made, and returns it as a value.
+// newString accounts for the bytes of a newly created string, and returns it as a value.
 func (r *run) keep(at int, s string) value {
 	if !r.room(at, len(s)) {
 		return value{}
@@ -63,7 +65,7 @@ func (r *run) keep(at int, s string) value {
 	return textValue(s)
 }
 
-// room reports whether texts of n more bytes may be made.
+// reserve accounts for n more bytes of strings, and reports whether the run may continue.
 func (r *run) room(at, n int) bool {
 	r.made += n
 	if r.made > TextMadeBytesMax || n > TextMadeBytesMax {
@@ -72,14 +74,14 @@ func (r *run) room(at, n int) bool {
 	return r.err == nil
 }
 
-// bounded ends the run if its results have become longer than they may.
+// checkResultSize fails the run if n, the size of its results, exceeds ResultBytesMax.
 func (r *run) bounded(n int) {
 	if n > ResultBytesMax {
 		r.fail(0, "the results are longer than %d bytes", ResultBytesMax)
 	}
 }
 
-// path is a variable and names of members behind it: the most common expression by far.
+// path is a variable followed by member names, which is by far the most common expression.
 type path struct {
 	slot    int
 	members []memberName
@@ -98,7 +100,8 @@ func (p *path) eval(r *run) value {
 	return v
 }
 
-// find returns what stands at p if that lies in a document and is reached by names of fields alone, as it nearly always does.
+// find is the fast path of eval. It returns the value at p if that is in a document and is reached
+// through field names alone, which is nearly always the case.
 func (p *path) find(r *run) (v jsondoc.Value, ok bool) {
 	start := &r.vars[p.slot]
 	v = start.json

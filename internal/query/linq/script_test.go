@@ -21,7 +21,8 @@ func TestCompile_Scripts(t *testing.T) {
 	})
 }
 
-// Reduces are given rows as if documents with the ids before them had made them. They are reduced all at once, and again in parts.
+// Each case lists map results, each preceded by the ID of its source document. The results are
+// reduced all at once, and then again in parts.
 func TestCompileReduce_Scripts(t *testing.T) {
 	entrytest.Run(t, "testdata/reduce_*.txt", func(t testing.TB, c entrytest.Case) string {
 		t.Helper()

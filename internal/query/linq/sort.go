@@ -5,16 +5,18 @@ import (
 	"strings"
 )
 
-// sortKey is what a list is sorted by: what fn gives for each item. A sign of -1 turns the order around.
+// sortKey is one key of a sort, computed by fn for each item. A sign of -1 reverses the order.
 type sortKey struct {
 	fn   lambda
 	sign int
 }
 
-// orderings are the methods that sort by a function. The ThenBy ones add a key to the sorting before them.
+// orderings lists the methods that sort by a lambda. The ThenBy methods add a key to the preceding
+// sort.
 var orderings = map[string]struct{ sign int }{"OrderBy": {1}, "OrderByDescending": {-1}, "ThenBy": {1}, "ThenByDescending": {-1}}
 
-// sorted compiles n, one of the orderings, together with those that it follows: all keys make one sorting.
+// sorted compiles n, a call of an ordering method, together with the ordering calls before it. All
+// their keys form one sort.
 func (c *compiler) sorted(n *callNode, m *memberNode) expr {
 	var keys []sortKey
 	for {
@@ -35,7 +37,7 @@ func (c *compiler) sorted(n *callNode, m *memberNode) expr {
 	return expr{eval: func(r *run) value {
 		this := target(r)
 		all := call{run: r, at: at}.itemsOf(this)
-		r.steps += len(all) * (len(keys) - 1) // each key costs as much as an item
+		r.steps += len(all) * (len(keys) - 1) // each additional key costs one step per item
 		if !r.step(at) {
 			return value{}
 		}
@@ -43,7 +45,8 @@ func (c *compiler) sorted(n *callNode, m *memberNode) expr {
 	}}
 }
 
-// methodCall returns n as a call of a method, also if it is written Enumerable.OrderBy(items, …); nil if it is none.
+// methodCall returns n as a method call, even if it has the static form Enumerable.OrderBy(items,
+// …). It returns nil if n is not a method call.
 func (c *compiler) methodCall(n node) (*callNode, *memberNode) {
 	call, ok := n.(*callNode)
 	if !ok {
@@ -59,7 +62,7 @@ func (c *compiler) methodCall(n node) (*callNode, *memberNode) {
 	return call, m
 }
 
-// sortedBy sorts all by keys, of which the first counts most. Items with equal keys keep their order.
+// sortedBy sorts all stably by keys, the first of which is the most significant.
 func sortedBy(r *run, all []value, keys []sortKey) []value {
 	type keyed struct {
 		by   []value
@@ -86,14 +89,15 @@ func sortedBy(r *run, all []value, keys []sortKey) []value {
 	return all
 }
 
-// sorted returns the items in their own order; sign -1 turns it around.
+// sorted sorts the items by their own values. A sign of -1 reverses the order.
 func (c call) sorted(sign int) value {
 	all := c.items()
 	slices.SortStableFunc(all, func(a, b value) int { return sign * order(a, b) })
 	return listValue(all)
 }
 
-// order is compare for sorting, where all values need a place: null first, then by kind.
+// compareForSort extends compare to a total order: null comes first, and values of different kinds
+// are ordered by kind.
 func order(a, b value) int {
 	if n, ok := compare(a, b); ok {
 		return n

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// sources returns what n, the beginning of a map, goes through: one source, or one for each collection that docs.WhereEntityIs names.
+// sources returns the sources that n, the start of a map, reads: a single one, or one for each
+// collection named in docs.WhereEntityIs.
 func (c *compiler) sources(n node) []entry.Source {
 	call, m := c.methodCall(n)
 	if call == nil || m.name != "WhereEntityIs" {
@@ -28,7 +29,7 @@ func (c *compiler) sources(n node) []entry.Source {
 	return all
 }
 
-// collections returns the names that stand in args, one by one or in an array.
+// collections returns the collection names in args, which are strings or arrays of strings.
 func (c *compiler) collections(args []node) []string {
 	var names []string
 	for _, a := range args {
@@ -47,7 +48,8 @@ func (c *compiler) collections(args []node) []string {
 	return names
 }
 
-// source returns what n goes through: docs, docs.Users, counters.Users.Likes, timeSeries.Users.HeartRate.
+// source returns the source that n denotes, such as docs, docs.Users, counters.Users.Likes or
+// timeSeries.Users.HeartRate.
 func (c *compiler) source(n node) entry.Source {
 	names, ok := sourceNames(n)
 	if !ok {

@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// Time spans are of the type span, times of day (TimeOnly) of the type clock. Both are ticks. Those that come from a text of a document stay that text for the index; those that are calculated are
-// indexed as ticks, and as a text such as 10:30:00.0000000.
+// Kind timeSpan represents TimeSpan, and kind timeOnly represents TimeOnly. Both hold ticks. A
+// value that comes from a string in a document is indexed as that string. A computed time span is
+// indexed as ticks, and a computed time of day as a string such as 10:30:00.0000000.
 
-// toSpan returns v as a time span, if it is one or a text that is one.
+// toTimeSpan converts a time span, a time of day or a string in that format to a time span.
 func toSpan(v value) (value, bool) {
 	switch v.kind {
 	case span:
@@ -24,7 +25,7 @@ func toSpan(v value) (value, bool) {
 	}
 }
 
-// toClock returns v as a time of day: that of a date, or a time span of less than a day.
+// toTimeOnly returns the time of day of a date, or converts a time span of less than a day.
 func toClock(v value) (value, bool) {
 	if d, ok := toDate(v); ok {
 		return value{kind: clock, num: d.num % ticksPerDay}, true
@@ -37,7 +38,7 @@ func toClock(v value) (value, bool) {
 	return s, ok && s.num >= 0 && s.num < ticksPerDay
 }
 
-// parseSpan reads what appendSpan writes.
+// parseSpan parses the output of appendSpan.
 func parseSpan(s string) (ticks int64, ok bool) {
 	rest := strings.TrimPrefix(s, "-")
 	if len(rest) < len("10:30:00") || !isDigit(rest[0]) {
@@ -61,7 +62,7 @@ func parseSpan(s string) (ticks int64, ok bool) {
 	return ticks, true
 }
 
-// appendSpan appends ticks as .NET writes time spans: [-][d.]hh:mm:ss[.fffffff].
+// appendSpan appends ticks in .NET's time span format: [-][d.]hh:mm:ss[.fffffff].
 func appendSpan(dst []byte, ticks int64) []byte {
 	n := magnitude(ticks)
 	if ticks < 0 {
@@ -77,21 +78,23 @@ func appendSpan(dst []byte, ticks int64) []byte {
 	return dst
 }
 
-// appendFraction appends a point and the ticks of a second, as seven digits.
+// appendFraction appends a point and the ticks within a second, as seven digits.
 func appendFraction(dst []byte, ticks uint64) []byte {
 	start := len(dst)
-	dst = strconv.AppendUint(dst, ticks+ticksPerSecond, 10) // the 1 in front keeps the zeros, and makes room for the point
+	// the added 1 preserves the leading zeros, and is replaced by the point
+	dst = strconv.AppendUint(dst, ticks+ticksPerSecond, 10)
 	dst[start] = '.'
 	return dst
 }
 
-// appendClock appends a time of day as documents have them: 10:30:00.0000000.
+// appendTimeOnly appends a time of day in the format that documents use: 10:30:00.0000000.
 func appendClock(dst []byte, v value) []byte {
 	dst = v.time().AppendFormat(dst, time.TimeOnly)
 	return appendFraction(dst, uint64(v.num%ticksPerSecond))
 }
 
-// formatSpan writes a time span by a pattern such as hh\\:mm, in which runs of d, h, m, s and f stand for its parts and other letters are escaped.
+// formatSpan formats a time span with a pattern such as hh\:mm, in which runs of d, h, m, s and f
+// represent its components, and other characters must be escaped.
 func formatSpan(ticks int64, layout string) (string, bool) {
 	if layout == "" || layout == "c" || layout == "t" || layout == "T" {
 		return string(appendSpan(nil, ticks)), true

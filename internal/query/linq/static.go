@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// statics are functions of .NET's own classes.
+// statics holds the supported static functions of .NET classes.
 var statics = withClasses(map[string]builtin{
 	"Enumerable.Range":  {"vv", numberRange},
 	"Enumerable.Repeat": {"vv", repeated},
@@ -36,13 +36,13 @@ var statics = withClasses(map[string]builtin{
 	"TimeSpan.FromTicks":        {"v", func(c call) value { return c.span(1) }},
 
 	"object.Equals": {"vv", func(c call) value { return boolValue(equal(c.this(), c.arg(1))) }},
-	"double.IsNaN":  {"v", func(call) value { return boolValue(false) }}, // there are none
+	"double.IsNaN":  {"v", func(call) value { return boolValue(false) }}, // NaN never occurs
 
 	"Convert.ToString": {"vV", func(c call) value { return c.convert(toText, "text") }}, "Convert.ToBoolean": {"v", func(c call) value { return c.convert(toBool, "truth value") }},
 	"Convert.ToDateTime": {"vV", func(c call) value { return c.convert(toDateTime, "date") }},
 })
 
-// withClasses adds the functions of whole classes, under each name that C# has for them.
+// withClasses adds the functions of whole classes to all, under each of the classes' C# names.
 func withClasses(all map[string]builtin) map[string]builtin {
 	for _, class := range []struct {
 		names     []string
@@ -63,7 +63,7 @@ func withClasses(all map[string]builtin) map[string]builtin {
 	return all
 }
 
-// numberConversions are the functions of the class Convert that make numbers.
+// numberConversions returns the functions of the class Convert that produce numbers.
 func numberConversions() map[string]builtin {
 	all := map[string]builtin{}
 	for names, to := range map[string]conversion{"Int16 Int32 Int64 UInt16 UInt32 UInt64 Byte SByte": toNearest, "Decimal": toExact, "Double Single": toDouble} {
@@ -74,7 +74,7 @@ func numberConversions() map[string]builtin {
 	return all
 }
 
-// stringFunctions are those of the class string.
+// stringFunctions are the static functions of the class string.
 var stringFunctions = map[string]builtin{
 	"Format":             {"v*", formatText},
 	"Concat":             {"*", concat},
@@ -86,7 +86,7 @@ var stringFunctions = map[string]builtin{
 	"CompareOrdinal":     {"vv", textMethods["CompareTo"].run},
 }
 
-// compareAs is string.Compare. Its third argument says whether case counts.
+// compareStrings implements string.Compare. The third argument selects case-insensitive comparison.
 func compareAs(c call) value {
 	a, b := c.this(), c.arg(1)
 	if option := c.arg(2); option.holds() || option.text == "IgnoreCase" {
@@ -99,7 +99,7 @@ func (c call) span(unit int64) value {
 	return spanOf(c.calculate(c.at, c.this(), wholeValue(unit), multiply))
 }
 
-// convert returns the argument as what; null stays null.
+// convert converts the first argument. what names the target type in errors. Null stays null.
 func (c call) convert(to conversion, what string) value {
 	if c.this().isNull() {
 		return value{}
@@ -111,7 +111,7 @@ func (c call) convert(to conversion, what string) value {
 	return v
 }
 
-// tried returns the argument converted, or nothing if it cannot be.
+// tryConvert converts the first argument, or returns a missing value if that fails.
 func (c call) tried(to conversion) value {
 	if v, ok := to(c.this()); ok {
 		return v
@@ -129,7 +129,8 @@ func concat(c call) value {
 	return textValue(b.String())
 }
 
-// join puts the first argument between the others, or between the items of a list.
+// join implements string.Join. The first argument separates the other arguments, or the items of a
+// list.
 func join(c call) value {
 	items := c.args[1:]
 	if len(items) == 1 && (items[0].kind == list || items[0].isNull()) {
@@ -149,7 +150,7 @@ func join(c call) value {
 	return textValue(b.String())
 }
 
-// formatText replaces {0}, {1:format} and so on by the arguments.
+// formatString implements string.Format, with placeholders such as {0} and {1:format}.
 func formatText(c call) value {
 	rest := c.textOf(0)
 	var b strings.Builder

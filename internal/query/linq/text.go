@@ -7,7 +7,8 @@ import (
 	"unicode"
 )
 
-// textMethods are methods of texts. What is null stays null; other values are taken as their text.
+// textMethods are the methods of strings. Null stays null, and other values are first converted to
+// strings.
 var textMethods = map[string]builtin{
 	"ToString": {"VV", func(c call) value { // the culture is always the invariant one
 		s, ok := format(c.this(), c.arg(1).text)
@@ -59,10 +60,10 @@ var textMethods = map[string]builtin{
 	"ParseDouble":  {"V", func(c call) value { return c.parseOr(false) }},
 }
 
-// textOf returns the i-th argument as a text; that of null is empty.
+// textOf returns the i-th argument as a string. Null yields "".
 func (c call) textOf(i int) string { return formatted(c.arg(i), "") }
 
-// ofText returns s, or nothing if the method is called on nothing.
+// stringResult returns s, or a missing value if the receiver is null or missing.
 func (c call) ofText(s string) value {
 	if c.this().isNull() {
 		return value{}
@@ -72,7 +73,7 @@ func (c call) ofText(s string) value {
 
 func (c call) mapText(fn func(string) string) value { return c.ofText(fn(c.textOf(0))) }
 
-// trimmed leaves out white space, or the letters of the arguments, where cut does.
+// trim uses cut to remove white space, or the characters of the arguments.
 func (c call) trimmed(cut func(string, func(rune) bool) string) value {
 	letters := strings.Join(texts(c.args[1:]), "")
 	return c.ofText(cut(c.textOf(0), func(r rune) bool {
@@ -111,7 +112,7 @@ func substring(c call) value {
 	return c.ofText(s[unitOff(s, int(start)):unitOff(s, int(end))])
 }
 
-// texts returns the texts among args, and in the lists among them.
+// texts returns the strings in args, including those in nested lists.
 func texts(args []value) []string {
 	var all []string
 	for _, a := range args {
@@ -127,12 +128,13 @@ func texts(args []value) []string {
 	return all
 }
 
-// split cuts a text at any of the given ones. Options and a number of parts may be among the arguments.
+// split splits a string at any of the given separators. The arguments may also include options and
+// a maximum number of parts.
 func split(c call) value {
 	if c.this().isNull() {
 		return value{}
 	}
-	const cutsMax = 64 // each is looked for at each letter
+	const cutsMax = 64 // each separator is tested at every position
 	var cuts []string
 	leaveOut, trim, most := false, false, math.MaxInt
 	for _, s := range texts(c.args[1:]) {
@@ -172,7 +174,8 @@ func split(c call) value {
 	return listValue(all)
 }
 
-// cutFirst cuts s at the first of cuts, or at white space if there are none.
+// cutFirst cuts s at the first occurrence of any separator, or at white space if there are no
+// separators.
 func cutFirst(s string, cuts []string) (before, after string, found bool) {
 	for i := range len(s) {
 		for _, c := range cuts {
@@ -187,7 +190,7 @@ func cutFirst(s string, cuts []string) (before, after string, found bool) {
 	return s, "", false
 }
 
-// padding returns what a text lacks to be as long as the first argument says.
+// padding returns the padding that extends the receiver to the length in the first argument.
 func (c call) padding() string {
 	n := c.number(1).int() - int64(textLen(c.textOf(0)))
 	with := c.textOf(2)
@@ -200,7 +203,8 @@ func (c call) padding() string {
 	return strings.Repeat(with, int(n))
 }
 
-// compared calls fn on both texts, in lower case if the last argument says that it does not count.
+// compareStrings applies fn to the receiver and the argument, both lowercased if the last argument
+// asks to ignore case.
 func (c call) compared(fn func(a, b string) bool) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return boolValue(false)
@@ -212,7 +216,8 @@ func (c call) compared(fn func(a, b string) bool) value {
 	return boolValue(fn(a, b))
 }
 
-// index returns where the argument stands, in units of UTF-16, or -1. The others say where to begin, and whether case counts.
+// index returns the position of the argument in UTF-16 code units, or -1. Further arguments give
+// the start index and ask to ignore case.
 func (c call) index(find func(s, part string) int) value {
 	if c.this().isNull() {
 		return value{}
@@ -236,7 +241,7 @@ func (c call) index(find func(s, part string) int) value {
 	return wholeValue(int64(skipped + textLen(rest[:i])))
 }
 
-// parseOr returns the number that a text is, or else the argument, or zero.
+// parseOr parses the receiver as a number. If that fails, it returns the argument, or zero.
 func (c call) parseOr(whole bool) value {
 	n, ok := numberOf(c.this())
 	if ok && whole {

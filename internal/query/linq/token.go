@@ -2,33 +2,34 @@ package linq
 
 import "strconv"
 
-// tokenKind is what a token is. Signs are told by their text.
+// tokenKind is the kind of a token. Punctuators are distinguished by their text.
 type tokenKind uint8
 
 const (
 	tokenEnd tokenKind = iota
 	tokenName
 	tokenNumber
-	tokenText         // content in token.text, without escapes
-	tokenInterpolated // content between the quotes, as written
+	tokenText         // token.text is the unescaped content
+	tokenInterpolated // token.text is the content between the quotes, as written
 	tokenSign
 )
 
-// token is a piece of the text: its kind, content, and where it begins and ends.
+// token is a lexical token, with its start and end offsets.
 type token struct {
 	kind     tokenKind
 	text     string
 	off, end int
-	verbatim bool       // of tokenInterpolated: backslashes stand for themselves
-	typ      numberType // of tokenNumber
+	verbatim bool       // for tokenInterpolated: backslashes are not escapes
+	typ      numberType // for tokenNumber
 }
 
 func (t token) is(sign string) bool { return t.kind == tokenSign && t.text == sign }
 
-// word reports whether t is the name w. C# has words that mean something only in their place, such as from and select.
+// isWord reports whether t is the name w. It is used for contextual keywords, such as from and
+// select.
 func (t token) word(w string) bool { return t.kind == tokenName && t.text == w }
 
-// describe returns t as errors speak of it.
+// describe describes t for an error message.
 func (t token) describe() string {
 	const charsMax = 32
 	text := t.text

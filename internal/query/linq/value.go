@@ -7,55 +7,56 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// kind is what a value is.
+// kind is the dynamic type of a value.
 type kind uint8
 
 const (
-	missing kind = iota // a member that is not there, and what comes of it
-	null                // a member that is null
+	missing kind = iota // a member that does not exist, and anything derived from it
+	null                // an explicit null
 	boolean             // num is 1 or 0
-	decimal             // num / 10^scale: nearly all numbers; see number.go
-	wide                // a number of more digits: high and num are an integer of 96 bits
-	double              // num is the bits of a float64
-	text                // text
+	decimal             // num / 10^scale, used for nearly all numbers; see number.go
+	wide                // a number with more digits: high and num form a 96-bit coefficient
+	double              // num holds the bits of a float64
+	text                // a string
 	date                // num is in ticks since the year 1; see date.go
-	day                 // the same, without a time
+	day                 // like date, without a time
 	clock               // num is in ticks since midnight
 	span                // num is in ticks
-	list                // items of json, or of parts
-	object              // fields of json, or of parts
+	list                // the items are in json or in parts
+	object              // the fields are in json or in parts
 )
 
 func (k kind) String() string {
 	return [...]string{"nothing", "null", "a truth value", "a number", "a number", "a number", "a text", "a date", "a date", "a time", "a time span", "a list", "an object"}[k]
 }
 
-// value is anything an expression can be. It is passed by value; what it points to never changes.
+// value is the value of any expression. It is passed by value, and the memory that it points to is
+// never modified.
 type value struct {
 	kind     kind
-	typ      numberType // of numbers
+	typ      numberType // for numbers
 	scale    int8
-	negative bool   // of wide
-	high     uint32 // of wide, and of dates with an offset
-	// json is the value as it stands in a document, if that is where it comes from: printing it is a copy.
+	negative bool   // for wideDecimal
+	high     uint32 // for wideDecimal, and for dates with an offset
+	// json is the value in its document, if it comes from one. Writing it out is then a plain copy.
 	json  jsondoc.Value
 	num   int64
-	text  string // may lie in the document
-	parts *parts // of lists and objects that the map made, and of documents
+	text  string // may point into the document
+	parts *parts // for computed lists and objects, and for documents
 }
 
-// parts is what lies in a list or object, or what is known of a value besides.
+// parts holds the elements of a list or object, and the rarely used attributes of a value.
 type parts struct {
 	items []value
-	names []string        // of an object: one for each item
-	rows  []jsondoc.Value // in place of items: rows of a group, as they are stored
-	key   *value          // of a group
+	names []string        // for an object: one name per item
+	rows  []jsondoc.Value // instead of items: the stored rows of a group
+	key   *value          // the key of a group
 
-	id           string // of the document that the value is; "" for others
+	id           string // the ID if the value is a document, otherwise ""
 	metadata     bool   // the value is the metadata of a document
-	attachmentOf string // the value is an attachment of the document with that id
+	attachmentOf string // the value is an attachment of the document with this ID
 
-	field *fieldOptions // of what is more than a value to the index: a place, a weight, a field with a name of its own
+	field *fieldOptions // indexing options: a location, a boost, or a dynamic field name
 }
 
 var nullValue = value{kind: null}
@@ -73,10 +74,10 @@ func pairValue(key string, v value) value {
 	return value{kind: object, parts: &parts{names: pairNames, items: []value{textValue(key), v}}}
 }
 
-// pairNames are the members of what an object is made of, when it is gone through.
+// pairNames are the members of the key-value pairs that iterating over an object yields.
 var pairNames = []string{"Key", "Value"}
 
-// fromJSON returns v, whose memory must outlive the result.
+// fromJSON wraps v, whose memory must outlive the result.
 func fromJSON(v jsondoc.Value) value {
 	switch v.Kind() {
 	case jsondoc.Bool:
@@ -99,19 +100,19 @@ func fromJSON(v jsondoc.Value) value {
 	}
 }
 
-// borrow is string(b) without the copy, for memory that is not written to while the string is in use.
+// borrow is like string(b) without the copy. b must not be modified while the string is in use.
 func borrow(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 func (v value) isNull() bool   { return v.kind <= null }
 func (v value) isNumber() bool { return v.kind == decimal || v.kind == double || v.kind == wide }
 
-// made reports whether v is a list or object that the map made.
+// isComputed reports whether v is a list or object that the definition has built.
 func (v value) made() bool { return v.parts != nil && v.parts.items != nil }
 
-// holds reports whether v is true.
+// isTrue reports whether v is the boolean true.
 func (v value) holds() bool { return v.kind == boolean && v.num == 1 }
 
-// len returns how many items a list, or fields an object, has.
+// len returns the number of items of a list, or of fields of an object.
 func (v value) len() int {
 	switch {
 	case v.made():
@@ -122,7 +123,7 @@ func (v value) len() int {
 	return v.json.Len()
 }
 
-// item returns the i-th item of a list, or field of an object as a pair.
+// item returns the i-th item of a list, or the i-th field of an object as a key-value pair.
 func (v value) item(i int) value {
 	if v.kind != object {
 		return v.part(i)
@@ -139,7 +140,7 @@ func (v value) name(i int) string {
 	return name.Str()
 }
 
-// part returns the i-th item of a list, or value of an object.
+// part returns the i-th item of a list, or the value of the i-th field of an object.
 func (v value) part(i int) value {
 	switch {
 	case v.made():
@@ -150,7 +151,7 @@ func (v value) part(i int) value {
 	return fromJSON(v.json.At(i))
 }
 
-// field returns the field called name of an object.
+// field returns the named field of an object.
 func (v value) field(name string) (value, bool) {
 	if !v.made() {
 		f, ok := v.json.Field(name)
@@ -167,7 +168,8 @@ func (v value) field(name string) (value, bool) {
 	return value{}, false
 }
 
-// compare orders a and b. ok is false where they have no order: null, and values of different kinds.
+// compare compares a and b. ok is false if they have no order, as for null and for values of
+// different kinds.
 func compare(a, b value) (order int, ok bool) {
 	switch {
 	case a.isNumber() && b.isNumber():
@@ -178,7 +180,8 @@ func compare(a, b value) (order int, ok bool) {
 		return compareTimes(a, b)
 	case a.kind == boolean && b.kind == boolean:
 		return compareInts(a.num, b.num), true
-	case a.scale == enumText && a.kind == text && b.isNumber(), b.scale == enumText && b.kind == text && a.isNumber(): // as C# compares its constants
+	case a.scale == enumText && a.kind == text && b.isNumber(), b.scale == enumText && b.kind == text && a.isNumber():
+		// as in C#, enum constants compare as numbers
 		a, _ = numberOf(a)
 		b, _ = numberOf(b)
 		return compareNumbers(a, b), true
@@ -186,7 +189,8 @@ func compare(a, b value) (order int, ok bool) {
 	return 0, false
 }
 
-// compareTexts orders two texts; those that are dates or time spans by what they tell, however they are written.
+// compareTexts compares two strings. Dates and time spans are compared by their values, whatever
+// their notation.
 func compareTexts(a, b value) int {
 	switch {
 	case a.text == b.text:
@@ -211,7 +215,8 @@ func compareInts(a, b int64) int {
 	return 0
 }
 
-// equal reports whether a and b are the same value; numbers whatever way they are written, lists and objects by their parts.
+// equal reports whether a and b are equal. Numbers are compared by value, and lists and objects by
+// their elements.
 func equal(a, b value) bool {
 	if a.isNull() || b.isNull() {
 		return a.isNull() && b.isNull()

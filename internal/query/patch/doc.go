@@ -1,13 +1,19 @@
-// Package patch changes documents by script: it says what a patch does to a state of the database, and does it.
+// Package patch changes documents with scripts and JSON patches. It first computes what a patch
+// would write, and applies those writes in a separate step.
 //
-// Start at Runner.Plan (plan.go): it runs the script of a Request on a snapshot and returns a Plan, which is what was read and what is to be
-// written. Plan.Holds tells whether the same was read in a later state, Plan.Apply writes. Package database runs plans ahead and lets its one writer
-// only check and apply them; why, in docs/adr/0024-patching.md.
+// Start at Runner.Plan (plan.go). It runs the script of a Request on a snapshot and returns a Plan,
+// which records the reads and the pending writes. This is optimistic concurrency control:
+// Plan.IsValid checks that the reads would return the same in a later state, and Plan.Apply
+// performs the writes. Package database computes plans ahead of its single writer, which then only
+// has to validate and apply them. See docs/adr/0024-patching.md for the reasons.
 //
-// Runner.PlanScript does the same for a script without a document, such as that of a queue sink.
+// Runner.PlanScript does the same for a script that has no document, such as the script of a queue
+// sink.
 //
-// What a script can ask of the database stands in host.go, in one table. It sees its own writes before anybody else does; they are carried out in their order when the
-// script has ended well.
+// The database functions that scripts can call are listed in host.Call (host.go). A script sees its
+// own pending writes, which are invisible to everything else. They are applied in order, and only
+// if the script succeeds.
 //
-// A Runner belongs to an open database; the engine below it to the node. Nothing here locks or starts a goroutine.
+// A Runner belongs to an open database, and its script engine to the server. The package takes no
+// locks and starts no goroutines.
 package patch

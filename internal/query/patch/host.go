@@ -16,26 +16,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// host is the database as one script sees it. It notes in the plan what the script reads and writes.
+// host implements the database functions for one run of a script. It records the script's reads and
+// writes in the plan.
 type host struct {
 	tx      storage.Tx
 	store   *bundle.Store
 	turn    *Turn
 	values  Values
 	plan    *Plan
-	written map[string]int // place in plan.writes of the last write of a document, by its folded id
+	written map[string]int // index in plan.writes of each document's last write, by folded ID
 	now     time.Time
 }
 
-// ArgumentError reports a call of a function with something that it does not take. The script may catch it.
+// ArgumentError reports that a script called a function with an invalid argument. The script can
+// catch it.
 type ArgumentError struct{ Function, Why string }
 
-// Kind implements the fault package's contract.
 func (e *ArgumentError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ArgumentError) Error() string { return e.Function + "(): " + e.Why }
 
-// Call implements script.Host: the functions that patches have, beside those of the language and of package script itself.
+// Call dispatches the functions that patches have in addition to those of JavaScript and of package
+// script.
 func (h *host) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	c := call{name, args}
 	switch name {
@@ -63,7 +65,9 @@ func (h *host) Call(_ context.Context, name string, args []script.Value) (script
 	return script.Value{}, &script.NotOfferedError{Name: name}
 }
 
-// observe returns what look tells, as JSON, of something that belongs to a document. The plan holds as long as it tells the same.
+// observe runs query, which reads a document extension and returns JSON, and returns its result as
+// a script value. It records the result in the plan, which stays valid only while query returns the
+// same bytes.
 func (h *host) observe(look func(tx storage.Tx, store *bundle.Store) ([]byte, error)) (script.Value, error) {
 	text, err := look(h.tx, h.store)
 	if err != nil {
@@ -73,13 +77,13 @@ func (h *host) observe(look func(tx storage.Tx, store *bundle.Store) ([]byte, er
 	return value(string(text), nil)
 }
 
-// call is a call with its arguments.
+// call is a function name with its arguments.
 type call struct {
 	name string
 	args []script.Value
 }
 
-// text returns an argument that must be a string.
+// stringArg returns argument i, which must be a string. what names the argument in the error.
 func (c call) text(i int, what string) (string, error) {
 	if i >= len(c.args) || c.args[i].Doc == nil || c.args[i].Doc.Root().Kind() != jsondoc.String {
 		return "", &ArgumentError{c.name, what + " must be a string"}
@@ -87,7 +91,9 @@ func (c call) text(i int, what string) (string, error) {
 	return c.args[i].Doc.Root().Str(), nil
 }
 
-// expected returns what an argument says of a document: nothing, that there is none (""), or its change vector.
+// expectedArg returns the concurrency check given by argument i. A missing or null argument means
+// no check, "" means that the document must not exist, and any other string is the expected change
+// vector.
 func (c call) expected(i int) (docstore.Expected, error) {
 	if i >= len(c.args) || c.args[i].Doc == nil || c.args[i].Doc.Root().IsNull() {
 		return docstore.Any(), nil
@@ -96,7 +102,8 @@ func (c call) expected(i int) (docstore.Expected, error) {
 	return docstore.At(vector), err
 }
 
-// document returns a document as the script has left it, or as it is stored; then the plan depends on it.
+// document returns the script's pending version of a document, if it wrote one. Otherwise it reads
+// the document and records the read in the plan.
 func (h *host) document(id string) (doc docstore.Document, exists bool, err error) {
 	if i, ok := h.written[string(fold(id))]; ok {
 		w := h.plan.writes[i]
@@ -105,7 +112,8 @@ func (h *host) document(id string) (doc docstore.Document, exists bool, err erro
 	return h.turn.get(h.tx, h.store, id, h.plan)
 }
 
-// load returns a document, or null. Null is taken for an id, so that load(this.Company) needs no check.
+// load returns a document, or null if it does not exist. It accepts null as an ID, so that
+// load(this.Company) needs no check.
 func (h *host) load(c call) (script.Value, error) {
 	if len(c.args) == 0 || c.args[0].Doc == nil || c.args[0].Doc.Root().IsNull() {
 		return null()
@@ -121,7 +129,8 @@ func (h *host) load(c call) (script.Value, error) {
 	return script.Value{Doc: doc.Data, ID: doc.ID}, nil
 }
 
-// metadata returns the metadata of a document with what the server knows of it; null when there is no such document.
+// metadata returns the metadata of a document, including the properties that the server maintains,
+// or null if the document does not exist.
 func (h *host) metadata(c call) (script.Value, error) {
 	id, err := c.text(0, "the document")
 	if err != nil {
@@ -131,12 +140,12 @@ func (h *host) metadata(c call) (script.Value, error) {
 	switch {
 	case err != nil:
 		return script.Value{}, err
-	case !exists && equalID(id, h.plan.request.ID): // it is being made
+	case !exists && equalID(id, h.plan.request.ID): // The patch is creating this document.
 		return value(string(append(jsondoc.AppendString([]byte(`{"@id":`), id), '}')), nil)
 	case !exists:
 		return null()
 	}
-	h.plan.unsure = h.plan.unsure || doc.ChangeVector == "" // it is not written yet
+	h.plan.unsure = h.plan.unsure || doc.ChangeVector == "" // A pending document has no change vector yet.
 	all, err := jsondoc.Parse(doc.AppendNamedMetadata(nil))
 	if err != nil {
 		return script.Value{}, fmt.Errorf("metadata of %s: %w", id, err)
@@ -145,7 +154,8 @@ func (h *host) metadata(c call) (script.Value, error) {
 	return value(string(own.Raw()), nil)
 }
 
-// lastModified returns when a document was written, in milliseconds since 1970; null when there is none.
+// lastModified returns the time of a document's last write in Unix milliseconds, or null if the
+// document does not exist.
 func (h *host) lastModified(c call) (script.Value, error) {
 	id, err := c.text(0, "the document")
 	if err != nil {
@@ -159,7 +169,8 @@ func (h *host) lastModified(c call) (script.Value, error) {
 	return value(strconv.FormatInt(doc.LastModified.UnixMilli(), 10), nil)
 }
 
-// put(id, document, changeVector) stores another document and returns its id. One that ends with "/" is completed.
+// put implements put(id, document, changeVector). It plans a write of a document and returns its
+// ID. The server generates the rest of an ID that is empty or ends in "/".
 func (h *host) put(c call) (script.Value, error) {
 	id, err := c.text(0, "the id")
 	if err != nil {
@@ -173,7 +184,8 @@ func (h *host) put(c call) (script.Value, error) {
 			return script.Value{}, err
 		}
 		h.plan.made++
-		h.plan.reads = append(h.plan.reads, read{id: id}) // another may get it first
+		// Record that the ID was free: another writer may take it first.
+		h.plan.reads = append(h.plan.reads, read{id: id})
 	}
 	if id[len(id)-1] == '|' {
 		return script.Value{}, &docstore.IdentityIDError{ID: id}
@@ -181,7 +193,8 @@ func (h *host) put(c call) (script.Value, error) {
 	return h.write(c, id, c.args[1].Doc, string(jsondoc.AppendString(nil, id)))
 }
 
-// delete (id, changeVector) deletes a document and tells whether there was one.
+// delete implements del(id, changeVector). It plans the deletion of a document and returns whether
+// the document existed.
 func (h *host) delete(c call) (script.Value, error) {
 	id, err := c.text(0, "the id")
 	if err != nil {
@@ -194,7 +207,8 @@ func (h *host) delete(c call) (script.Value, error) {
 	return h.write(c, id, nil, strconv.FormatBool(exists))
 }
 
-// write plans a write of another document: data, or its delete. The last argument of c may say what the document is expected to be.
+// write plans a put of data, or a delete if data is nil, and returns the JSON text result to the
+// script. The optional last argument of c is the expected change vector.
 func (h *host) write(c call, id string, data jsondoc.Doc, answer string) (script.Value, error) {
 	last := 2
 	if data == nil {
@@ -221,7 +235,7 @@ func (h *host) write(c call, id string, data jsondoc.Doc, answer string) (script
 	return value(answer, nil)
 }
 
-// exchange returns the compare-exchange value of a key; null when there is none.
+// compareExchange returns the compare-exchange value of a key, or null if there is none.
 func (h *host) exchange(c call) (script.Value, error) {
 	key, err := c.text(0, "the key")
 	if err != nil {
@@ -239,7 +253,7 @@ func (h *host) exchange(c call) (script.Value, error) {
 
 func null() (script.Value, error) { return value("null", nil) }
 
-// value returns a JSON text as a value for the script, unless there is an error.
+// jsonValue parses text as a script value. If err is not nil, it returns err instead.
 func value(text string, err error) (script.Value, error) {
 	if err != nil {
 		return script.Value{}, err
@@ -250,5 +264,5 @@ func value(text string, err error) (script.Value, error) {
 
 func fold(id string) []byte { return docrow.AppendFolded(nil, id) }
 
-// equalID compares ids as the store does.
+// equalID compares IDs as the store does, ignoring case.
 func equalID(a, b string) bool { return string(fold(a)) == string(fold(b)) }

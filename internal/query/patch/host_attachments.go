@@ -5,7 +5,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// attachments calls a function of attachments(document, name), which come before the function's own arguments.
+// attachments dispatches the methods of attachments(document, name). Those two arguments precede
+// the method's own.
 func (h *host) attachments(c call) (script.Value, error) {
 	id, err := c.text(0, "the document")
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// counter calls a function over a counter: its first arguments are the document and the name.
+// counter dispatches the counter functions. Their first two arguments are the document and the
+// counter name.
 func (h *host) counter(c call) (script.Value, error) {
 	id, err := c.text(0, "the document")
 	if err != nil {
@@ -36,7 +37,8 @@ func (h *host) counter(c call) (script.Value, error) {
 	return script.Value{}, nil
 }
 
-// readCounter returns the total of a counter as the script has left it; null when there is none.
+// readCounter returns the total of a counter, including the script's pending changes, or null if
+// the counter does not exist.
 func (h *host) readCounter(id, name string) (script.Value, error) {
 	stored, err := h.observe(func(tx storage.Tx, store *bundle.Store) ([]byte, error) {
 		c, ok, err := store.Counter(tx, id, name)

@@ -15,12 +15,14 @@ import (
 )
 
 const (
-	// seriesEntriesMax is how many entries a script gets at once: about 1 MiB of values for it, and 1 ms to compare them in the writer.
+	// seriesEntriesMax is the maximum number of entries that one call returns to a script. That is
+	// about 1 MiB of script values, and takes about 1 ms to validate in the writer.
 	seriesEntriesMax = 10_000
-	seriesEntryBytes = 24 // about
+	seriesEntryBytes = 24 // approximate
 )
 
-// series calls a function of timeseries(document, name), which come before the function's own arguments.
+// series dispatches the methods of timeseries(document, name). Those two arguments precede the
+// method's own.
 func (h *host) series(c call) (script.Value, error) {
 	id, err := c.text(0, "the document")
 	if err != nil {
@@ -53,7 +55,8 @@ func (h *host) series(c call) (script.Value, error) {
 	return script.Value{}, nil
 }
 
-// entry reads time, value or values, and tag. Without a time it is now.
+// entryArgs parses the arguments of an entry: a timestamp, one value or an array of values, and a
+// tag. The timestamp defaults to now.
 func (c call) entry(now time.Time) ([]timeseries.Entry, error) {
 	e, next := timeseries.Entry{At: timeseries.InstantOf(now)}, 0
 	if len(c.args) > 1 {
@@ -89,7 +92,7 @@ func (c call) entry(now time.Time) ([]timeseries.Entry, error) {
 	return []timeseries.Entry{e}, nil
 }
 
-// span reads from and to, both of which may be left out.
+// rangeArgs parses the optional arguments from and to.
 func (c call) span() (from, to timeseries.Instant, err error) {
 	if from, err = c.instant(0, timeseries.InstantMin); err == nil {
 		to, err = c.instant(1, timeseries.InstantMax)
@@ -97,7 +100,8 @@ func (c call) span() (from, to timeseries.Instant, err error) {
 	return from, to, err
 }
 
-// instant reads a date, or milliseconds since 1970; fallback when it was left out.
+// instantArg parses argument i as a date or as Unix milliseconds. It returns fallback if the
+// argument is missing or null.
 func (c call) instant(i int, fallback timeseries.Instant) (timeseries.Instant, error) {
 	if i >= len(c.args) || c.args[i].Doc == nil || c.args[i].Doc.Root().IsNull() {
 		return fallback, nil
@@ -113,7 +117,8 @@ func (c call) instant(i int, fallback timeseries.Instant) (timeseries.Instant, e
 	return timeseries.InstantOf(at), nil
 }
 
-// readSeries returns entries, or what is known of the series. It tells of the series as it was before the script, so it refuses one that the script has changed.
+// readSeries returns the entries or the statistics of a series. It cannot see pending changes, so
+// it fails if the script has already changed the series.
 func (h *host) readSeries(c call, id, name string) (script.Value, error) {
 	for _, w := range h.plan.writes {
 		if w.Series != nil && equalID(w.ID, id) && timeseries.Identity(w.Series.Name) == timeseries.Identity(name) {
@@ -133,7 +138,7 @@ func (h *host) readSeries(c call, id, name string) (script.Value, error) {
 	return h.observe(look)
 }
 
-// SeriesStats returns what timeseries(…).getStats() tells scripts of a series, as JSON.
+// SeriesStats returns the result of the script function timeseries(…).getStats(), as JSON.
 func SeriesStats(tx storage.Tx, store *bundle.Store, id, name string) ([]byte, error) {
 	_, r, ok, err := store.Series(tx, id, name)
 	if err != nil || !ok {
@@ -142,8 +147,9 @@ func SeriesStats(tx storage.Tx, store *bundle.Store, id, name string) ([]byte, e
 	return fmt.Appendf(nil, `{"Start":%q,"End":%q,"Count":%d}`, r.Start, r.End, r.Entries), nil
 }
 
-// SeriesEntries returns what timeseries(…).get(from, to) gives scripts, as JSON: the entries from one time to another, both included. More than
-// scripts get at once are an *ArgumentError.
+// SeriesEntries returns the result of the script function timeseries(…).get(from, to), as JSON.
+// Both bounds are inclusive. It returns an *ArgumentError if the range has more than
+// seriesEntriesMax entries.
 func SeriesEntries(tx storage.Tx, store *bundle.Store, id, name string, from, to timeseries.Instant) ([]byte, error) {
 	view, _, ok, err := store.Series(tx, id, name)
 	if err != nil || !ok {

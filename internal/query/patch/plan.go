@@ -17,31 +17,39 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Runner runs patches of one database.
+// Runner plans the patches of one database.
 type Runner struct {
-	Engine *script.Engine // nil: scripts are refused
+	Engine *script.Engine // if nil, scripts are rejected
 	Store  *bundle.Store
-	Limits script.Limits // of one script
+	Limits script.Limits // for each script run
 	Now    func() time.Time
 }
 
-// Plan is what a request does to one state of the database.
+// Plan records the reads and the pending writes of a request against one state of the database.
 type Plan struct {
 	request *Request
 	reads   []read
-	unsure  bool // it tells of something that is known in the writer only, so it never holds
-	looks   []observation
-	own     *Write  // of the patched document; done first, so that what belongs to a new one finds it
-	writes  []Write // the others, in their order
-	size    int
-	made    int // ids that were made for new documents
+	// needsReplan is set if the plan depends on values that are assigned only in the writer, such
+	// as the change vector of a pending document. Such a plan is never valid.
+	unsure bool
+	looks  []observation
+	// targetWrite is the write of the patched document. It is applied first, so that a new document
+	// exists before its extensions are written.
+	own    *Write
+	writes []Write // the other writes, in order
+	size   int
+	made   int // number of IDs generated for new documents
 
-	original docstore.Document // as it was read, without what lies in pages once the plan is made
+	// original is the document as it was read. finish clears the parts that point into pages.
+	original docstore.Document
 	outcome  Outcome
 }
 
-// Plan says what request does to the state that tx reads. Errors are those of package script, *docstore.ConflictError when the document is not as expected, and the
-// store's. The scripts' time is taken from turn: a *script.LimitError when it is used up.
+// Plan computes the effect of request on the state that tx reads.
+//
+// It returns the errors of package script and of the store, and a *docstore.ConflictError if the
+// document does not match request.Expected. Script time is deducted from state.TimeLeft; when that
+// runs out, the error is a *script.LimitError.
 func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, turn *Turn) (*Plan, error) {
 	p := &Plan{request: request}
 	doc, exists, err := turn.get(tx, r.Store, request.ID, p)
@@ -49,7 +57,8 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, turn
 		return nil, err
 	}
 	p.original = doc
-	if p.reads[0].early && request.Expected != docstore.Any() { // the change vector is not known yet
+	// The document is pending, so its change vector is not known yet.
+	if p.reads[0].early && request.Expected != docstore.Any() {
 		p.unsure = true
 		return p, nil
 	}
@@ -74,7 +83,8 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, turn
 	return p, err
 }
 
-// PlanScript says what a script does that has no document of its own. It finds input as this, and what it does to that is lost. Errors are those of Plan.
+// PlanScript computes the effect of a script that has no target document. The script sees input as
+// this, and its changes to input are discarded. The errors are the same as for Plan.
 func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request, input jsondoc.Doc, turn *Turn) (*Plan, error) {
 	started := time.Now()
 	p := &Plan{request: request, original: docstore.Document{Data: input}, made: turn.made}
@@ -83,13 +93,15 @@ func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request
 	if err != nil {
 		return nil, err
 	}
-	if !turn.Urgent { // in the writer, the etag has moved on by the next script
+	// In the writer, each plan is applied before the next script runs. That advances the etag, so
+	// IDs cannot repeat.
+	if !turn.Urgent {
 		turn.made = p.made
 	}
 	return p, nil
 }
 
-// change plans what c does to the document.
+// planChange plans the effect of c on the target document.
 func (r *Runner) change(ctx context.Context, tx storage.Tx, p *Plan, c *Change, turn *Turn) error {
 	started := time.Now()
 	defer func() { turn.Left -= time.Since(started) }()
@@ -104,12 +116,12 @@ func (r *Runner) change(ctx context.Context, tx storage.Tx, p *Plan, c *Change, 
 		return err
 	}
 	exists := p.original.Data != nil
-	byID := p.last() // what the script did to the document by its id counts, and not what it did to this
+	byID := p.last() // If the script put or deleted the target by its ID, that write overrides its changes to this.
 	switch {
 	case !exists:
 		p.putDocument(data)
 		p.finish(Created, exists)
-	case byID != nil && byID.Data != nil: // it was put, perhaps into another collection
+	case byID != nil && byID.Data != nil: // The script put the target, possibly into another collection.
 		p.finish(Patched, exists)
 	case string(data.Text()) != string(p.original.Data.Text()):
 		if byID == nil {
@@ -122,7 +134,8 @@ func (r *Runner) change(ctx context.Context, tx storage.Tx, p *Plan, c *Change, 
 	return nil
 }
 
-// script runs a script and returns the document that it left. What else it did is in p.
+// runScript runs the script of c and returns the resulting document. The script's other writes are
+// recorded in p.
 func (r *Runner) script(ctx context.Context, tx storage.Tx, p *Plan, c *Change, turn *Turn) (jsondoc.Doc, error) {
 	program, err := r.compile(c.Script)
 	if err != nil {
@@ -133,7 +146,7 @@ func (r *Runner) script(ctx context.Context, tx storage.Tx, p *Plan, c *Change, 
 		limits.Time = max(turn.Left, time.Nanosecond)
 	}
 	if p.request.AnySteps {
-		limits.Steps = math.MaxInt32 / 2 // the engine counts them in 32 bits
+		limits.Steps = math.MaxInt32 / 2 // The engine counts steps in 32 bits.
 	}
 	now := r.Now()
 	h := &host{tx: tx, store: r.Store, turn: turn, values: p.request.Values, plan: p, now: now}
@@ -161,7 +174,7 @@ func (r *Runner) script(ctx context.Context, tx storage.Tx, p *Plan, c *Change, 
 	return data, nil
 }
 
-// operate applies a JSON patch, looking at the time between its operations.
+// applyJSONPatch applies a JSON patch. It checks ctx and the time limit after each operation.
 func operate(ctx context.Context, data jsondoc.Doc, operations []jsonpatch.Operation, turn *Turn) (jsondoc.Doc, error) {
 	started := time.Now()
 	for i := range operations {
@@ -196,13 +209,13 @@ func actionOf(a script.Action) Action {
 	return out
 }
 
-// putDocument plans a write of the patched document itself.
+// putDocument plans a write of the target document.
 func (p *Plan) putDocument(data jsondoc.Doc) {
 	p.own = &Write{ID: p.request.ID, Data: data}
 	p.size += p.own.sizeBytes()
 }
 
-// last returns the last write of the patched document itself; nil when there is none.
+// lastTargetWrite returns the last put or delete of the target document, or nil if there is none.
 func (p *Plan) last() (last *Write) {
 	for w := range p.Writes() {
 		if w.OfDocument() && equalID(w.ID, p.request.ID) {
@@ -212,19 +225,21 @@ func (p *Plan) last() (last *Write) {
 	return last
 }
 
-// add plans a write of something else.
+// add plans a write that the script requested through a host function.
 func (p *Plan) add(w Write) {
 	p.writes = append(p.writes, w)
 	p.size += w.sizeBytes()
 }
 
-// observation is what a script was told of something that belongs to a document.
+// observation records a read of a document extension, so that IsValid can repeat it and compare the
+// results.
 type observation struct {
 	look func(tx storage.Tx, store *bundle.Store) ([]byte, error)
 	text []byte
 }
 
-// finish settles the status, and what can be told now of the document as it was read.
+// finish sets the status, and fills in the parts of the outcome that come from the original
+// document.
 func (p *Plan) finish(status Status, exists bool) {
 	p.outcome.Status, p.outcome.ID = status, p.request.ID
 	if !exists {
@@ -240,14 +255,16 @@ func (p *Plan) finish(status Status, exists bool) {
 	if p.request.Show.Modified && status != Patched {
 		p.outcome.Modified = doc.AppendJSON(nil)
 	}
-	p.original.Data, p.original.Extensions = nil, docstore.Extensions{} // they lie in pages
+	// These point into the pages of the transaction.
+	p.original.Data, p.original.Extensions = nil, docstore.Extensions{}
 }
 
-// SizeBytes is about how many bytes Apply will write.
+// SizeBytes returns approximately how many bytes Apply will write.
 func (p *Plan) SizeBytes() int { return p.size }
 
-// Outcome tells what Apply would do, before it has: change vector and time are those of the document as it was. Where Show.Modified asks for it, the
-// changed document is told with them.
+// Outcome returns the outcome of the plan without applying it. The change vector and the
+// modification time are those of the original document, also in the modified document that
+// Show.Modified requests.
 func (p *Plan) Outcome() Outcome {
 	out := p.outcome
 	if w := p.last(); w != nil && w.Data != nil && p.request.Show.Modified {
@@ -258,7 +275,8 @@ func (p *Plan) Outcome() Outcome {
 	return out
 }
 
-// Holds reports whether all that the plan read is as it was, so that Apply does to tx what the script would.
+// IsValid reports whether everything that the plan read is unchanged in tx. If so, Apply has the
+// same effect as running the script in tx.
 func (p *Plan) Holds(tx storage.Tx, store *bundle.Store) (bool, error) {
 	if p.unsure || planted.Is(planted.TrustPlan) {
 		return !p.unsure, nil
@@ -278,7 +296,7 @@ func (p *Plan) Holds(tx storage.Tx, store *bundle.Store) (bool, error) {
 	return true, nil
 }
 
-// Writes yields what the plan will do, in that order.
+// Writes yields the pending writes in the order in which Apply performs them.
 func (p *Plan) Writes() iter.Seq[*Write] {
 	return func(yield func(*Write) bool) {
 		if p.own != nil && !yield(p.own) {
@@ -292,7 +310,8 @@ func (p *Plan) Writes() iter.Seq[*Write] {
 	}
 }
 
-// Apply carries out the plan, which must hold. After an error, drop tx.
+// Apply performs the writes of the plan, which must be valid in tx. After an error, the caller must
+// discard tx.
 func (p *Plan) Apply(tx *storage.WriteTx, store *bundle.Store) (Outcome, error) {
 	out, again := p.outcome, false
 	for w := range p.Writes() {
@@ -306,7 +325,7 @@ func (p *Plan) Apply(tx *storage.WriteTx, store *bundle.Store) (Outcome, error) 
 			again = again || equalID(w.ID, p.request.ID)
 		}
 	}
-	if again { // such as when its list of time series has grown
+	if again { // A later write changed the target again, for example by adding to its list of time series.
 		doc, exists, err := store.Get(tx, p.request.ID)
 		if err != nil {
 			return Outcome{}, err
@@ -318,7 +337,7 @@ func (p *Plan) Apply(tx *storage.WriteTx, store *bundle.Store) (Outcome, error) 
 	return out, nil
 }
 
-// tell fills in what the document is like now.
+// updateOutcome sets the fields of out that describe the document after the patch.
 func (p *Plan) tell(out *Outcome, doc *docstore.Document) {
 	out.ID, out.Collection, out.ChangeVector, out.LastModified = doc.ID, doc.Collection, doc.ChangeVector, doc.LastModified
 	if p.request.Show.Modified {

@@ -8,30 +8,32 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Request is what is to be done to one document.
+// Request describes a patch of one document.
 type Request struct {
 	ID       string
 	Expected docstore.Expected
-	// SkipMismatch makes a document that is not as Expected a patch with the status Skipped, where it else is a *docstore.ConflictError.
+	// SkipMismatch selects what happens if the document does not match Expected: the patch ends
+	// with the status Skipped instead of a *docstore.ConflictError.
 	SkipMismatch bool
 
 	Change Change
-	// IfMissing is run on an empty document where there is none; its zero value is not.
+	// IfMissing, unless it is zero, is run on an empty document if the document does not exist.
 	IfMissing Change
-	// Create is stored as it is where there is none; nil is not.
+	// Create, unless it is nil, is stored unchanged if the document does not exist. It takes
+	// precedence over IfMissing.
 	Create jsondoc.Doc
 
-	Values Values // for cmpxchg(); nil offers none
-	// AnySteps lets scripts take as many steps as they can in their time.
+	Values Values // for cmpxchg(), which is unavailable if Values is nil
+	// IgnoreStepLimit lifts the limit on script steps. The time limit still applies.
 	AnySteps bool
 	Show     Show
 }
 
-// Change is a way to change a document: a script or a JSON patch. The zero value is none.
+// Change is a script or a JSON patch. The zero value means no change.
 type Change struct {
-	Script string      // JavaScript: the document is this
-	Args   jsondoc.Doc // args in the script; nil stands for {}
-	// Operations are a JSON patch, in place of a script.
+	Script string      // JavaScript, run with the document as this
+	Args   jsondoc.Doc // the script's args; nil means {}
+	// Operations is a JSON patch, which is used instead of Script.
 	Operations []jsonpatch.Operation
 }
 
@@ -39,51 +41,52 @@ func (c *Change) isZero() bool { return c.Script == "" && c.Operations == nil }
 
 func (c *Change) sizeBytes() int { return len(c.Script) + len(c.Args) }
 
-// Values are the compare-exchange values of the database, which the cluster keeps.
+// Values gives access to the compare-exchange values of the database, which the cluster stores.
 type Values interface {
-	// CompareExchange returns the object under key; false when there is none.
+	// CompareExchange returns the object stored under key, or false if there is none.
 	CompareExchange(key string) (jsondoc.Doc, bool, error)
 }
 
-// Show says what an outcome tells beside its status.
+// Show selects the documents that an Outcome includes.
 type Show struct {
 	Modified bool // the document after the patch
-	Original bool // the document before it
+	Original bool // the document before the patch
 }
 
-// Status says what became of a patch. Its texts are those of the protocol.
+// Status is the result of a patch. Its values are part of the client protocol.
 type Status string
 
 // The statuses.
 const (
 	Patched              Status = "Patched"
 	Created              Status = "Created"
-	NotModified          Status = "NotModified" // the script left the document equal: nothing was written
+	NotModified          Status = "NotModified" // the script left the document unchanged, so it was not written
 	DocumentDoesNotExist Status = "DocumentDoesNotExist"
 	Skipped              Status = "Skipped"
 )
 
-// Outcome tells of a patch that was carried out, or tested. All of it is memory of its own.
+// Outcome describes a patch that was applied or tested. It owns all of its memory.
 type Outcome struct {
 	Status       Status
-	ID           string // as stored
-	Collection   string // empty when there is no document
+	ID           string // spelled as stored
+	Collection   string // empty if the document does not exist
 	ChangeVector string
 	LastModified time.Time
 
-	Modified, Original []byte // as clients read documents; nil when not asked for, or when there is none
+	// in the JSON form that clients read; nil if not requested or if there is no such document
+	Modified, Original []byte
 
-	Output  []string // lines that the script wrote
-	Actions []Action // what it did besides changing its document
+	Output  []string // output lines of the script
+	Actions []Action // the script's writes, apart from changes to this
 }
 
-// Action is a call of the script that wrote something.
+// Action is a call of a host function that writes.
 type Action struct {
 	Name string
 	Args []jsondoc.Doc // nil for undefined
 }
 
-// SizeBytes is about how many bytes the request carries.
+// SizeBytes returns the approximate size of the request.
 func (r *Request) SizeBytes() int {
 	return len(r.ID) + r.Change.sizeBytes() + r.IfMissing.sizeBytes() + len(r.Create)
 }

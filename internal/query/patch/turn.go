@@ -10,18 +10,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Turn is what the patches of one command share while they are planned, one after the other.
+// PlanState is the state that the patches of one command share while they are planned, one after
+// another.
 type Turn struct {
-	Left   time.Duration // for all of their scripts
-	Urgent bool          // others wait meanwhile; see script.Input
-	// Background says that no request waits; see script.Input.
+	Left   time.Duration // time budget for all remaining scripts
+	Urgent bool          // other work waits for these scripts; see script.Input
+	// Background is true if no request waits for the scripts; see script.Input.
 	Background bool
 
-	made  int                    // ids that PlanScript has made for new documents
-	early map[string]jsondoc.Doc // what earlier commands will leave, by folded id; nil: no document
+	made  int                    // number of IDs that PlanScript has generated
+	early map[string]jsondoc.Doc // documents written by earlier steps of the command, by folded ID; nil if deleted
 }
 
-// Writes tells that the command will have put a document, or deleted it (nil), when later patches of it have their turn.
+// RecordWrite records that the command puts a document, or deletes it if data is nil, before its
+// later patches are applied. Those patches are planned against the recorded version.
 func (t *Turn) Writes(id string, data jsondoc.Doc) {
 	if t.early == nil {
 		t.early = map[string]jsondoc.Doc{}
@@ -29,15 +31,15 @@ func (t *Turn) Writes(id string, data jsondoc.Doc) {
 	t.early[string(fold(id))] = data
 }
 
-// read is a document that a plan depends on, and which state of it.
+// documentRead records the version of a document that a plan depends on.
 type read struct {
 	id    string
-	etag  int64       // 0: there was none
-	early bool        // it is not written yet: data tells the state
-	data  jsondoc.Doc // nil: there will be none
+	etag  int64       // 0 if the document did not exist
+	early bool        // the version is not written yet, and data identifies it instead of etag
+	data  jsondoc.Doc // nil for a pending delete
 }
 
-// is reports whether doc is what was read.
+// matches reports whether doc is the version that was read.
 func (r *read) is(doc *docstore.Document) bool {
 	if r.early {
 		return bytes.Equal(r.data, doc.Data)
@@ -45,7 +47,7 @@ func (r *read) is(doc *docstore.Document) bool {
 	return r.etag == doc.Etag
 }
 
-// get returns a document as it will be when the plan is applied, which then depends on it.
+// get returns a document as it will be when p is applied, and records the read in p.
 func (t *Turn) get(tx storage.Tx, store *bundle.Store, id string, p *Plan) (doc docstore.Document, exists bool, err error) {
 	if len(t.early) > 0 {
 		if data, ok := t.early[string(fold(id))]; ok {

@@ -8,18 +8,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Write is one thing that a plan does. A write of a document has none of the last fields, one of what belongs to a document has one.
+// Write is one pending write of a plan. To change a document extension, exactly one of Counter,
+// Series, DeleteAttachment and CopyAttachment is set. If none is set, the write puts or deletes the
+// document itself.
 type Write struct {
-	ID   string      // of the document
-	Data jsondoc.Doc // to be put; nil: the document is deleted
+	ID   string      // document ID
+	Data jsondoc.Doc // the document to put; nil deletes it
 
 	Counter *counter.Op
 	Series  *bundle.SeriesChange
-	Detach  string                 // name of an attachment to be deleted
-	Attach  *bundle.TakeAttachment // to be copied to the document
+	Detach  string                 // name of the attachment to delete
+	Attach  *bundle.TakeAttachment // attachment to copy to the document
 }
 
-// OfDocument tells whether the document itself is written.
+// IsDocument reports whether w puts or deletes the document itself, as opposed to one of its
+// extensions.
 func (w *Write) OfDocument() bool {
 	return w.Counter == nil && w.Series == nil && w.Detach == "" && w.Attach == nil
 }
@@ -32,7 +35,7 @@ func (w *Write) sizeBytes() int {
 	return n
 }
 
-// apply does it. The document returned is the one that was put, if any.
+// apply performs the write. For a put, it returns the stored document.
 func (w *Write) apply(tx *storage.WriteTx, store *bundle.Store) (doc docstore.Document, err error) {
 	switch {
 	case w.Counter != nil:

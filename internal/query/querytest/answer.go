@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/condition"
 )
 
-// Matches returns the ids of the documents that answer q, in the order of ids.
+// Matches returns the sorted IDs of the documents that match q.
 func (s Shelf) Matches(t rapid.TB, q Question) []string {
 	t.Helper()
 	c, err := condition.New(q.Query.Where, condition.Scope{Alias: q.Query.From.Alias, Params: q.Params})
@@ -20,7 +20,8 @@ func (s Shelf) Matches(t rapid.TB, q Question) []string {
 		t.Fatalf("%s with %s: %v", q.Text, q.Params.Text(), err)
 	}
 	ids := []string{}
-	known := map[*byte]bool{} // of documents that stand under several ids, where ids are not asked for
+	// results for documents that are stored under several IDs; unused if the query refers to IDs
+	known := map[*byte]bool{}
 	asksIDs := strings.Contains(q.Text, "id(")
 	for _, id := range s.IDs() {
 		if holds, ok := known[&s[id][0]]; ok && !asksIDs {
@@ -41,8 +42,8 @@ func (s Shelf) Matches(t rapid.TB, q Question) []string {
 	return ids
 }
 
-// Check reports an answer that has other documents than it should, or has them in a wrong order. Documents that are equal in all orderings may
-// stand in any.
+// Check fails the test if ids are not exactly the documents that match q, or are in the wrong
+// order. Documents that are equal under all orderings may appear in any order.
 func (s Shelf) Check(t rapid.TB, q Question, ids []string) {
 	t.Helper()
 	want := s.Matches(t, q)
@@ -58,7 +59,7 @@ func (s Shelf) Check(t rapid.TB, q Question, ids []string) {
 	}
 }
 
-// show tells the documents that are in one list only.
+// describeDifference lists the documents that are in only one of a and b.
 func (s Shelf) show(a, b []string) string {
 	var text strings.Builder
 	for _, id := range s.IDs() {

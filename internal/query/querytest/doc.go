@@ -1,8 +1,11 @@
-// Package querytest draws documents and queries at random, and knows the right answers by looking at each document.
+// Package querytest generates random documents and queries, and computes the expected results by
+// brute force.
 //
-// Start at Shelf (shelf.go): the documents, by id. Shelf.Document draws one more (document.go), Shelf.Question a query that is likely to
-// match some of them (question.go), and Shelf.Check holds an answer to it against package condition and the orders of
-// docs/querying.md (answer.go).
+// Start at Model (model.go), which holds documents by ID. DrawDocument generates a document
+// (document.go), and Model.DrawQuery a query that is likely to match some of the model's documents
+// (query.go). Model.Check compares a query's results with package condition and with the sort
+// orders of docs/querying.md (check.go).
 //
-// Everything is drawn with rapid, so that a difference ends as a few short documents and one short query. Only tests import it.
+// All values are drawn with rapid, so a failure shrinks to a few short documents and one short
+// query. Only tests import this package.
 package querytest

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Texts, numbers and instants that documents have, as JSON. Many are nearly the same, for there the mistakes are.
+// The strings, numbers and timestamps of generated documents, as JSON. Many are nearly equal,
+// because such values expose bugs.
 var (
 	texts = []string{
 		`"a"`, `"A"`, `"b"`, `""`, `"ab"`, `"Ab c"`, `"ä"`, `"Ä"`, `"İ"`, `"i̇"`, `"ß"`, `"Straße"`, `"STRASSE"`, `"漢字"`, `"🙂"`, `"a\u0000b"`, `"a\u0000"`, `"\ud800"`, `"\u00ff"`,
@@ -29,13 +30,14 @@ var (
 	}
 )
 
-// Document draws a document: the fields of most are of one kind, as in life, and of some they are not.
+// DrawDocument draws a document. As in real data, each field usually has one type, but is sometimes
+// missing or of another type.
 func Document(t *rapid.T) jsondoc.Doc {
 	var b strings.Builder
 	b.WriteString(`{"@metadata":{"@collection":"` + Collection + `"}`)
 	member := func(name string, usual ...[]string) {
 		switch rapid.IntRange(0, 9).Draw(t, name) {
-		case 0: // missing
+		case 0: // The field is missing.
 		case 9:
 			b.WriteString(`,"` + name + `":` + anything(t, 2))
 		default:
@@ -67,7 +69,7 @@ func Document(t *rapid.T) jsondoc.Doc {
 	return doc
 }
 
-// anything draws a value of any kind, with arrays and objects so deep at most.
+// drawValue draws a value of any type, with arrays and objects nested at most depth levels.
 func anything(t *rapid.T, deep int) string {
 	kinds := [][]string{texts, numbers, instants, others}
 	i := rapid.IntRange(0, len(kinds)+1).Draw(t, "kind")
@@ -90,7 +92,7 @@ func array(t *rapid.T, item func() string) string {
 	return "[" + strings.Join(items, ",") + "]"
 }
 
-// prose draws some words.
+// drawWords draws up to six words, separated by spaces.
 func prose(t *rapid.T) string {
 	return strings.Join(rapid.SliceOfN(rapid.SampledFrom(words), 0, 6).Draw(t, "words"), " ")
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// orders puts rows in order, the first ordering first.
+// orders is the order by clause of a query, most significant ordering first.
 type orders []ordering
 
 type ordering struct {
-	path string // empty: the id
+	path string // empty to sort by ID
 	as   rql.OrderType
 	desc bool
 }
@@ -46,7 +46,7 @@ func (all orders) compare(a, b row) int {
 	return 0
 }
 
-// compare has rows without a value first.
+// compare compares two rows in ascending order. Rows without a value sort first.
 func (o ordering) compare(a, b row) int {
 	if o.path == "" {
 		return strings.Compare(a.id, b.id)
@@ -72,7 +72,7 @@ func (o ordering) compare(a, b row) int {
 	return strings.Compare(textA, textB)
 }
 
-// text returns the first text of the field.
+// text returns the first value of the field that has a string form.
 func (o ordering) text(r row) (text string, ok bool) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		text, ok = condition.Text(v)
@@ -81,7 +81,8 @@ func (o ordering) text(r row) (text string, ok bool) {
 	return text, ok
 }
 
-// firstNumber returns the first value of the field that has a text, if it is a number.
+// firstNumber returns the first value of the field that has a string form, or nil if that value is
+// not a number.
 func (o ordering) firstNumber(r row) (n *big.Float) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
@@ -110,7 +111,7 @@ func (o ordering) number(r row) (n *big.Float) {
 	return n
 }
 
-// compareKinds compares two numbers, or has the one that is a number first.
+// compareKinds compares two optional numbers. A number sorts before nil.
 func compareKinds(a, b *big.Float) int {
 	if a == nil || b == nil {
 		return -compareNumbers(a, b)
@@ -132,7 +133,8 @@ func compareNumbers(a, b *big.Float) int {
 
 var pieces = regexp.MustCompile(`[0-9]+|[^0-9]`)
 
-// compareAlphaNumeric compares character by character, but a run of digits as a number.
+// compareAlphaNumeric compares a and b character by character, except that runs of digits compare
+// as numbers.
 func compareAlphaNumeric(a, b string) int {
 	as, bs := pieces.FindAllString(a, -1), pieces.FindAllString(b, -1)
 	for i := range min(len(as), len(bs)) {

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/querytest"
 )
 
-// Questions that match nothing, or everything, prove little.
+// Queries that match no documents, or all of them, test little.
 func TestShelf_AsksWhatMatches(t *testing.T) {
 	asked, telling := 0, 0
 	rapid.Check(t, func(t *rapid.T) {

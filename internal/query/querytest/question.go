@@ -11,17 +11,19 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Question is a query with the values of its parameters.
+// Query is a generated query with its parameter values.
 type Question struct {
 	Text   string
 	Params jsondoc.Doc
-	Query  *rql.Query // of Text
+	Query  *rql.Query // the syntax tree of Text
 }
 
-// Fields that are asked for. Lines[].P and Lines.P are one field to documents, and two to those who name things.
+// paths lists the fields that queries use. Lines[].P and Lines.P select the same values of a
+// document, but are different field names.
 var paths = []string{"Name", "Total", "At", "Any", "Tags", "Tags[]", "Lines[].N", "Lines[].P", "Lines.P", "Box", "Box.In", "Lines", "Notes", "Gone", "t.Name", "t.Box.In"}
 
-// Question draws a query on the documents. Values that it looks for are mostly taken from them.
+// DrawQuery draws a query over the model's documents. Most values in its conditions are taken from
+// those documents.
 func (s Shelf) Question(t *rapid.T) Question {
 	w := writer{t: t, shelf: s}
 	text := "from " + Collection + " as t"
@@ -32,11 +34,11 @@ func (s Shelf) Question(t *rapid.T) Question {
 	return w.question(text)
 }
 
-// writer writes one query.
+// queryGenerator generates the text and the parameters of one query.
 type writer struct {
 	t      *rapid.T
 	shelf  Shelf
-	params []string // values in JSON; their names are p0, p1 …
+	params []string // JSON values of the parameters p0, p1, …
 }
 
 func (w *writer) question(text string) Question {
@@ -55,7 +57,7 @@ func (w *writer) question(text string) Question {
 	return q
 }
 
-// condition writes a condition of so many levels at most.
+// condition generates a condition nested at most depth levels.
 func (w *writer) condition(deep int) string {
 	if deep > 0 {
 		switch rapid.IntRange(0, 9).Draw(w.t, "shape") {
@@ -111,7 +113,8 @@ func (w *writer) in(path string) string {
 	return path + oneOf(w.t, []string{" in (", " in (", " all in ("}, "in") + strings.Join(list, ", ") + ")"
 }
 
-// match writes startsWith, endsWith or regex, mostly with a piece of a text that is there.
+// match generates a call of startsWith, endsWith or regex, usually with a substring of an existing
+// value.
 func (w *writer) match(path string) string {
 	piece := []rune(w.text(path))
 	start := rapid.IntRange(0, min(len(piece), 3)).Draw(w.t, "start")
@@ -145,7 +148,7 @@ func (w *writer) byID(string) string {
 	return strings.Replace(form, "%", w.write(quote(strings.ToUpper(id))), 1)
 }
 
-// rare writes what is seldom asked, and nothing but truth.
+// rare generates one of the rarely used conditions, or the constant true.
 func (w *writer) rare(path string) string {
 	switch rapid.IntRange(0, 4).Draw(w.t, "rare") {
 	case 0:
@@ -160,7 +163,7 @@ func (w *writer) rare(path string) string {
 	return "intersect(" + w.compare(path) + ", " + w.exists(path) + ")"
 }
 
-// value writes a value to compare with the field: mostly one that a document has there.
+// value generates a value to compare the field with, usually one that a document has in that field.
 func (w *writer) value(path string, ordered bool) string {
 	var v string
 	there := w.shelf.valuesAt(strings.TrimPrefix(path, "t."))
@@ -169,7 +172,7 @@ func (w *writer) value(path string, ordered bool) string {
 	} else {
 		v = oneOf(w.t, oneOf(w.t, [][]string{numbers, texts, instants, others}, "kind"), "value")
 	}
-	if ordered && (v[0] == '{' || v[0] == '[') { // neither less nor greater than anything
+	if ordered && (v[0] == '{' || v[0] == '[') { // Objects and arrays are unordered.
 		v = "7"
 	}
 	if v[0] == '"' && len(v) < 100 && chance(w.t, 3, "other case") && !strings.Contains(v, `\`) {
@@ -178,7 +181,7 @@ func (w *writer) value(path string, ordered bool) string {
 	return w.write(v)
 }
 
-// text returns a text that a document has in the field, or any.
+// text returns a string that a document has in the field, or one of a few fixed strings.
 func (w *writer) text(path string) string {
 	all := []string{"a", "Ab c", "2024-03"}
 	for _, v := range w.shelf.valuesAt(strings.TrimPrefix(path, "t.")) {
@@ -189,7 +192,7 @@ func (w *writer) text(path string) string {
 	return oneOf(w.t, all, "text")
 }
 
-// write writes a value in JSON as it stands in the query, or as a parameter.
+// literalOrParam returns the RQL for the JSON value v: either a literal or a new parameter.
 func (w *writer) write(v string) string {
 	literal := v == "null" || v == "true" || v == "false" || v[0] != '"' && v[0] != '[' && v[0] != '{' || v[0] == '"' && !strings.ContainsAny(v, `\'`)
 	if literal && !chance(w.t, 3, "parameter") {
@@ -201,7 +204,7 @@ func (w *writer) write(v string) string {
 
 func quote(s string) string { return string(jsondoc.AppendString(nil, s)) }
 
-// orderBy writes up to two orderings.
+// orderBy generates an order by clause with up to two orderings.
 func (w *writer) orderBy() string {
 	var items []string
 	for range rapid.IntRange(0, 2).Draw(w.t, "orderings") {
@@ -217,7 +220,7 @@ func (w *writer) orderBy() string {
 	return " order by " + strings.Join(items, ", ")
 }
 
-// Paths returns the paths of all fields that questions look at, without the alias.
+// Paths returns the paths of all fields that generated queries use, without the alias.
 func Paths() []string {
 	return slices.DeleteFunc(slices.Clone(paths), func(p string) bool { return strings.HasPrefix(p, "t.") })
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Shelf has documents by their ids in lower case.
+// Model holds documents by their lower-case IDs.
 type Shelf map[string]jsondoc.Doc
 
-// Collection is the one that all documents are in.
+// Collection is the collection of all generated documents.
 const Collection = "Things"
 
-// IDs returns the ids in their order.
+// IDs returns the document IDs in sorted order.
 func (s Shelf) IDs() []string {
 	ids := make([]string, 0, len(s))
 	for id := range s {
@@ -24,7 +24,8 @@ func (s Shelf) IDs() []string {
 	return ids
 }
 
-// valuesAt returns the values that documents have at path, to ask for what is there.
+// valuesAt returns all values that the documents have at path, so that queries can search for
+// values that exist.
 func (s Shelf) valuesAt(path string) []jsondoc.Value {
 	var all []jsondoc.Value
 	for _, id := range s.IDs() {
@@ -36,12 +37,12 @@ func (s Shelf) valuesAt(path string) []jsondoc.Value {
 	return all
 }
 
-// oneOf draws an item of a list.
+// oneOf draws an element of list.
 func oneOf[T any](t *rapid.T, list []T, label string) T {
 	return rapid.SampledFrom(list).Draw(t, label)
 }
 
-// chance draws whether something is so; less likely the more of is. Shrinking makes it false.
+// chance draws a boolean that is true about one time in n. It shrinks to false.
 func chance(t *rapid.T, of int, label string) bool {
 	return rapid.IntRange(0, of-1).Draw(t, label) == of-1
 }

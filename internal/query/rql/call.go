@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// argShape is what may stand in the parentheses of a function that yields a value.
+// signature describes the argument list of a function that returns a value.
 type argShape uint8
 
 const (
@@ -24,15 +24,17 @@ const (
 	wktArgs      // text, optional unit
 )
 
-// valueFunction is a function that yields a value; name is canonical.
+// valueFunction is a function that returns a value. name is its canonical spelling.
 type valueFunction struct {
 	name string
 	args argShape
 }
 
-// functionSet is the functions that yield a value in one place of the language. others are names that are functions there too,
-// but are read by someone else: they count when a misspelt name is corrected. abroad has functions of other languages; otherwise is the hint for a name
-// near none.
+// functionSet lists the value functions that are allowed in one part of a query.
+//
+// The other fields serve error hints. otherNames lists functions that are also allowed there but
+// are parsed elsewhere; they are candidates for spelling corrections. foreignHints covers functions
+// of other languages. defaultHint is used when no name is similar.
 type functionSet struct {
 	functions []valueFunction
 	others    []string
@@ -77,7 +79,7 @@ var (
 	spatialFieldFunctions = functionSet{functions: []valueFunction{{"spatial.point", twoPaths}, {"spatial.wkt", onePath}}}
 )
 
-// call reads the arguments of the function word; tok is the opening parenthesis.
+// call parses a call of the function named by word. The current token is the opening parenthesis.
 func (p *parser) call(word token, set *functionSet) Value {
 	c := &Call{Pos: word.pos}
 	if !p.enter() {
@@ -127,7 +129,8 @@ func (p *parser) unknownFunction(word token, set *functionSet) {
 	p.fail(word.pos, fmt.Sprintf("unknown function '%s'", word.text), hint)
 }
 
-// elsewhere returns where a function that is unknown here is at home, "" when it is nowhere.
+// misplacedFunctionHint returns a hint that says where the named function is allowed, or "" if
+// there is no such function.
 func elsewhere(name string) string {
 	for _, f := range boolFunctions {
 		if foldEqual(name, f) {
@@ -152,7 +155,8 @@ func elsewhere(name string) string {
 	return ""
 }
 
-// declaredArgs reads the arguments of a declared function: aliases, paths, literals, parameters, other calls.
+// declaredArgs parses the arguments of a declared function: aliases, paths, literals, parameters
+// and other calls.
 func (p *parser) declaredArgs() []Value {
 	if p.tok.kind == tokenCloseParen {
 		return nil
@@ -164,7 +168,7 @@ func (p *parser) declaredArgs() []Value {
 	return args
 }
 
-// callArgs reads arguments of the shape, up to the closing parenthesis.
+// callArgs parses the arguments that sig describes, up to the closing parenthesis.
 func (p *parser) callArgs(shape argShape) []Value {
 	switch shape {
 	case optionalAlias:
@@ -199,7 +203,7 @@ func (p *parser) callArgs(shape argShape) []Value {
 	return nil
 }
 
-// then reads a comma and one more argument.
+// requiredArg parses a comma and an argument, and appends the argument to args.
 func (p *parser) then(args []Value, in place) []Value {
 	p.comma()
 	if in == fieldPlace {
@@ -208,7 +212,8 @@ func (p *parser) then(args []Value, in place) []Value {
 	return append(args, p.operand(valuePlace))
 }
 
-// more reads one more argument if there is one; a comma comes first unless args is empty.
+// optionalArg parses one more argument, if present, and appends it to args. A comma must precede it
+// unless args is empty.
 func (p *parser) more(args []Value) []Value {
 	if len(args) == 0 && p.tok.kind != tokenCloseParen || p.accept(tokenComma) {
 		return append(args, p.operand(valuePlace))
@@ -216,7 +221,7 @@ func (p *parser) more(args []Value) []Value {
 	return args
 }
 
-// members reads the path behind a call: .name.first
+// members parses the path after a call, such as .name.first.
 func (p *parser) members() []Segment {
 	var segs []Segment
 	for p.accept(tokenDot) {

@@ -17,13 +17,14 @@ import (
 
 var update = flag.Bool("update", false, "write the answers of the scripts in testdata anew; read the difference as a reviewer")
 
-// corpusCase is one query of a script and what stands below it: the canonical text and the tree, or the error.
+// corpusCase is one query of a test script with its expected output: the canonical text and the
+// tree, or the error.
 type corpusCase struct {
 	comment, input, want string
 }
 
-// readCorpus reads testdata/*.txt. Cases are divided by lines of "====", a query from its answer by "----"; lines that begin
-// with # before a query are comments.
+// readCorpus reads testdata/*.txt. A line "====" separates cases, and a line "----" separates a
+// query from its expected output. Lines that begin with # before a query are comments.
 func readCorpus(t testing.TB) []corpusCase {
 	t.Helper()
 	var all []corpusCase
@@ -89,7 +90,7 @@ func writeScript(t *testing.T, name, text string) {
 	}
 }
 
-// answer parses and prints: the canonical text and the tree, or the error.
+// parseAndDump parses input and returns its canonical text and its tree, or the error.
 func answer(t *testing.T, input string) string {
 	t.Helper()
 	q, err := rql.Parse(input)
@@ -103,7 +104,7 @@ func answer(t *testing.T, input string) string {
 	return q.String() + "\n" + b.String()
 }
 
-// dumpNode prints a tree by its fields, without positions and without what is empty.
+// dumpNode prints a tree field by field, omitting positions and zero values.
 func dumpNode(b *bytes.Buffer, indent, label string, v reflect.Value) {
 	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
 		v = v.Elem()

@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// declaration reads "declare function name(a, b) { … }" or "declare timeseries name(a) { from … }".
+// declaration parses "declare function name(a, b) { … }" or "declare timeseries name(a) { from …
+// }".
 func (p *parser) declaration() Declaration {
 	d := Declaration{Pos: p.tok.pos}
 	p.next()
@@ -35,7 +36,8 @@ func (p *parser) checkDeclared(name string, at Pos) {
 	}
 }
 
-// isDeclared returns the declaration of the name, letters' case ignored, nil if there is none.
+// findDeclaration returns the declaration with the given name, ignoring case, or nil if there is
+// none.
 func (p *parser) isDeclared(name string) *Declaration {
 	for i := range p.declared {
 		if strings.EqualFold(p.declared[i].Name, name) {
@@ -45,7 +47,8 @@ func (p *parser) isDeclared(name string) *Declaration {
 	return nil
 }
 
-// paramNames reads the parameters of a declaration. With defaults, a name may have one behind it: "limit = 5".
+// paramNames parses the parameter list of a declaration. If defaults is true, a parameter may have
+// a default value, as in "limit = 5".
 func (p *parser) paramNames(defaults bool) []string {
 	var names []string
 	p.openParen()
@@ -53,7 +56,7 @@ func (p *parser) paramNames(defaults bool) []string {
 		return nil
 	}
 	for {
-		if p.accept(tokenParam) { // clients hand on parameters of the query by their own names
+		if p.accept(tokenParam) { // Clients pass query parameters to a function under their $names.
 			names = append(names, "$"+p.last.text)
 		} else {
 			names = append(names, p.ident("the name of a parameter"))
@@ -69,7 +72,7 @@ func (p *parser) paramNames(defaults bool) []string {
 	return names
 }
 
-// defaultValue reads the JavaScript behind the = that tok is.
+// defaultValue parses the JavaScript expression after the current token, which is =.
 func (p *parser) defaultValue() string {
 	start := p.tok.end
 	x := readExpression(p.lex.text[start:], func(javascript.Token) bool { return false })

@@ -9,32 +9,35 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// SyntaxError reports a text that is not RQL, and where reading stopped.
+// SyntaxError reports text that is not valid RQL, with the position at which parsing stopped.
 type SyntaxError struct {
 	Pos
-	Msg   string // what was expected and found, without the position
-	Hint  string // how to mend it; may be empty
-	Query string // the whole text
+	Msg   string // what was expected and what was found, without the position
+	Hint  string // a suggested fix; may be empty
+	Query string // the complete query text
 }
 
-// Kind reports fault.Invalid: the text is at fault.
 func (e *SyntaxError) Kind() fault.Kind { return fault.Invalid }
 
-// Error returns position and message, the line with a caret below the place, and the hint.
+// Error returns the position and the message, the offending line with a caret under the position,
+// and the hint.
 func (e *SyntaxError) Error() string {
 	return withExcerpt(e.Place()+": "+e.Msg, e.Query, e.Pos, e.Hint)
 }
 
-// PlacedError is an error about a query that could be read. It is told like a SyntaxError: with the line it speaks of.
+// PositionError wraps an error about a query that parsed successfully. Like a SyntaxError, its
+// message quotes the offending line.
 type PlacedError struct {
 	Pos
 	Err   error
-	Query string // the whole text
+	Query string // the complete query text
 }
 
-// Show returns err, which speaks of query, so that its message shows the place; as it is when it has none, or shows it already.
+// WithExcerpt wraps err, an error about query, so that its message quotes the offending line. It
+// returns err unchanged if err has no position or is a *SyntaxError, which quotes the line already.
 //
-// What has a method Told gets the second part, how to mend it, below the line.
+// If err has a method Told that returns a problem and a suggested fix, the fix is printed below the
+// quoted line.
 func Show(err error, query string) error {
 	at, ok := errors.AsType[interface {
 		error
@@ -58,10 +61,11 @@ func (e *PlacedError) Error() string {
 	return withExcerpt(message, e.Query, e.Pos, hint)
 }
 
-// Unwrap returns the error itself, which knows its kind.
+// Unwrap returns the underlying error, which determines the fault.Kind.
 func (e *PlacedError) Unwrap() error { return e.Err }
 
-// withExcerpt returns the message, the line with a caret below the place, and the hint if there is one.
+// formatWithExcerpt returns the message, the line with a caret under the position, and the hint if
+// there is one.
 func withExcerpt(message, query string, at Pos, hint string) string {
 	message += "\n" + Excerpt(query, at)
 	if hint != "" {
@@ -70,23 +74,25 @@ func withExcerpt(message, query string, at Pos, hint string) string {
 	return message
 }
 
-// LimitError reports a query that passes a bound of this package: its length or its nesting.
+// LimitError reports a query that exceeds a limit of this package, such as its length or nesting
+// depth.
 type LimitError struct {
 	Pos
-	What string // what is bounded: "query text in bytes", "nesting"
+	What string // the limited quantity, such as "query text in bytes" or "nesting"
 	Max  int
 }
 
-// Kind reports fault.TooLarge.
 func (e *LimitError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *LimitError) Error() string {
 	return fmt.Sprintf("%s: %s exceeds the limit of %d", e.Place(), e.What, e.Max)
 }
 
-// Excerpt returns the line of text that holds p and, below it, a caret under the place; both indented by two blanks.
+// Excerpt returns the line of text that contains p and, below it, a caret under p. Both lines are
+// indented by two spaces.
 //
-// Long lines are cut on both sides of the caret and marked with "…". Tabs become blanks, so that the caret stands right.
+// A long line is truncated on both sides of the caret and marked with "…". Tabs are replaced by
+// spaces so that the caret lines up.
 func Excerpt(text string, p Pos) string {
 	off := min(max(p.Off, 0), len(text))
 	start := strings.LastIndexByte(text[:off], '\n') + 1
@@ -122,7 +128,8 @@ func firstChars(s string) string {
 	return s
 }
 
-// visible replaces characters that would move the caret or the terminal's cursor.
+// sanitizeRune replaces control characters, which would misalign the caret or move the terminal's
+// cursor, with a space.
 func visible(r rune) rune {
 	if r < ' ' || r == 0x7f {
 		return ' '

@@ -2,7 +2,8 @@ package rql
 
 import "strings"
 
-// facet reads facet(…): a field, ranges over a field, or a set-up document; then aggregations and options in any order.
+// facet parses facet(…). The arguments are a field, ranges over a field, or a setup document, and
+// then aggregations and options in any order.
 func (p *parser) facet() *Facet {
 	f := &Facet{Pos: p.tok.pos}
 	p.next()
@@ -49,7 +50,8 @@ func (p *parser) checkFacetForm(at Pos, ok bool) {
 	}
 }
 
-// facetRange reads the rest of "A < 1" and further conditions joined by and.
+// facetRange parses the rest of a range such as "A < 1", whose left operand has been parsed, and
+// any further bounds joined by "and".
 func (p *parser) facetRange(at Pos, left Value) Condition {
 	first := p.facetBound(at, left)
 	if !p.isWord("and") {
@@ -73,7 +75,7 @@ func (p *parser) facetBound(at Pos, left Value) Condition {
 	return c
 }
 
-// facetCall reads id('facets/x') or an aggregation like sum(Total) as T.
+// facetCall parses id('facets/x') or an aggregation such as sum(Total) as T.
 func (p *parser) facetCall(f *Facet) {
 	at, name := p.tok.pos, strings.ToLower(p.tok.text)
 	switch name {

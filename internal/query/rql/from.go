@@ -1,6 +1,7 @@
 package rql
 
-// from reads "from Orders as o", "from index 'Orders/ByTotal'", "from @all_docs", "from Users (Revisions = true) as u".
+// from parses the from clause, such as "from Orders as o", "from index 'Orders/ByTotal'", "from
+// @all_docs" or "from Users (Revisions = true) as u".
 func (p *parser) from() From {
 	f := From{Pos: p.tok.pos}
 	if !p.acceptWord("from") {
@@ -9,7 +10,8 @@ func (p *parser) from() From {
 	}
 	f.NameAt = p.tok.pos
 	switch {
-	case p.isWord("@all_docs"), p.isWord("@all"), p.tok.kind == tokenString && foldEqual(p.tok.text, "@all_docs"): // clients quote all names
+	case p.isWord("@all_docs"), p.isWord("@all"), p.tok.kind == tokenString && foldEqual(p.tok.text, "@all_docs"):
+		// Clients quote all names.
 		f.Kind = AllDocs
 		p.next()
 	case p.isWord("index") && p.nameFollows():
@@ -29,7 +31,8 @@ func (p *parser) from() From {
 	return f
 }
 
-// nameFollows tells "from index 'X'" and "from index X" from a collection called index.
+// nameFollows reports whether the next token is a name. It distinguishes "from index 'X'" and "from
+// index X" from a query on a collection named index.
 func (p *parser) nameFollows() bool {
 	t := p.peek()
 	return t.kind == tokenString || t.kind == tokenIdent && !t.isWord("as") && clauseOf(&t) == noClause

@@ -1,13 +1,13 @@
 package rql
 
-// boolFunctions are the functions that are conditions, as they are printed.
+// boolFunctions lists the functions that are conditions, in canonical spelling.
 var boolFunctions = [...]string{
 	"exact", "boost", "search", "startsWith", "endsWith", "lucene", "regex", "exists", "fuzzy", "proximity", "intersect",
 	"moreLikeThis", "spatial.within", "spatial.contains", "spatial.intersects", "spatial.disjoint",
 }
 
-// boolFunction reads a boolean function if one begins at tok. A field that has the name of a function is not followed by a
-// parenthesis.
+// boolFunction parses a boolean function if one begins at the current token. A function's name that
+// is not followed by a parenthesis is a field name.
 func (p *parser) boolFunction() (Condition, bool) {
 	if p.tok.kind != tokenIdent {
 		return nil, false
@@ -81,7 +81,7 @@ func (p *parser) search(at Pos) *Search {
 	return s
 }
 
-// searchOperator reads and or or, as a bare word or a text.
+// searchOperator parses "and" or "or", as a bare word or a string.
 func (p *parser) searchOperator() SearchOperator {
 	t := p.tok
 	if t.kind == tokenString {
@@ -99,7 +99,7 @@ func (p *parser) searchOperator() SearchOperator {
 	return SearchUnstated
 }
 
-// matcher reads the arguments of startsWith and its relatives.
+// matchParser returns a parser for the arguments of f: startsWith, endsWith, lucene or regex.
 func matcher(f MatchFunc) func(*parser, Pos) Condition {
 	return func(p *parser, at Pos) Condition {
 		m := &Match{Pos: at, Func: f, Field: p.matchField()}
@@ -109,7 +109,7 @@ func matcher(f MatchFunc) func(*parser, Pos) Condition {
 	}
 }
 
-// matchField reads a path or id().
+// matchField parses a path or id().
 func (p *parser) matchField() Value {
 	at := p.tok.pos
 	switch v := p.operand(fieldPlace).(type) {

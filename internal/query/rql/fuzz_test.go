@@ -11,10 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// diffTrees compares trees and leaves out where things stood.
+// diffTrees compares two trees, ignoring positions.
 func diffTrees(a, b *rql.Query) string { return cmp.Diff(a, b, cmpopts.IgnoreTypes(rql.Pos{})) }
 
-// FuzzParse: any text ends in a tree or in a typed error with a place inside the text; a tree prints as RQL that means the same.
+// FuzzParse checks that any text either fails with a typed error whose position is inside the text,
+// or parses to a tree that prints as equivalent RQL.
 func FuzzParse(f *testing.F) {
 	for _, c := range readCorpus(f) {
 		f.Add(c.input)
@@ -44,7 +45,7 @@ func wantRoundTrip(t testing.TB, q *rql.Query) {
 	}
 }
 
-// wantPlace checks that the error is of this package and points into the text.
+// wantPosition checks that err is an error of package rql and that its position is inside text.
 func wantPlace(t testing.TB, text string, err error) {
 	t.Helper()
 	var at rql.Pos

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// A tree that is printed and read is the tree, for trees of every shape.
+// Printing a tree of any shape and parsing the result gives the same tree.
 func TestString_ParsesToTheSameTree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q := drawQuery(t)
@@ -25,7 +25,7 @@ func TestString_ParsesToTheSameTree(t *testing.T) {
 	})
 }
 
-// Letters' case of keywords, blanks, comments and a semicolon say nothing.
+// White space, comments and a trailing semicolon do not affect the tree.
 func TestParse_IgnoresLayout(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q := drawQuery(t)
@@ -43,7 +43,7 @@ func TestParse_IgnoresLayout(t *testing.T) {
 	})
 }
 
-// relayout replaces the blanks outside quotes.
+// relayout replaces each space outside quotes with separator.
 func relayout(text, blank string) string {
 	var b strings.Builder
 	quoted := false
@@ -64,7 +64,7 @@ func relayout(text, blank string) string {
 	return b.String()
 }
 
-// ---- drawing trees
+// Generators of random trees.
 
 func drawQuery(t *rapid.T) *rql.Query {
 	q := &rql.Query{From: drawFrom(t)}
@@ -135,7 +135,7 @@ func drawIdent(t *rapid.T) string {
 	return s
 }
 
-// drawName draws the name of an alias or a source: any text but the empty one.
+// drawName draws an alias or a source name, which can be any non-empty string.
 func drawName(t *rapid.T) string {
 	if maybe(t) {
 		if s := drawText.Draw(t, "name"); s != "" {
@@ -150,7 +150,8 @@ func drawFrom(t *rapid.T) rql.From {
 	if f.Kind != rql.AllDocs {
 		f.Name = drawName(t)
 	}
-	if f.Kind == rql.Collection && strings.EqualFold(f.Name, "@all_docs") { // in quotes too it means all documents
+	// Even when quoted, this name means all documents.
+	if f.Kind == rql.Collection && strings.EqualFold(f.Name, "@all_docs") {
 		f.Name = "@empty"
 	}
 	if maybe(t) {
@@ -191,7 +192,8 @@ func drawCount(t *rapid.T) rql.Value {
 	return one[rql.Value](t, "count", drawParam(t), &rql.NullLit{}, &rql.NumberLit{Text: "10"}, &rql.NumberLit{Text: "1_0"})
 }
 
-// drawValue draws what stands on the right: a text in quotes is a literal there, so a path of one quoted name is not drawn.
+// drawValue draws a right-hand operand. A quoted string is a literal in that position, so a path of
+// one quoted name is never drawn.
 func drawValue(t *rapid.T) rql.Value {
 	path := drawPath(t)
 	if first := path.Segments[0]; len(path.Segments) == 1 && first.Quoted && !first.Array {

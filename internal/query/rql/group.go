@@ -1,6 +1,6 @@
 package rql
 
-// groupKeys reads the keys of group by: paths and array(path).
+// groupKeys parses the keys of group by. Each is a path or array(path).
 func (p *parser) groupKeys() []GroupKey {
 	keys := []GroupKey{p.groupKey()}
 	for p.accept(tokenComma) {

@@ -2,12 +2,12 @@ package rql
 
 import "fmt"
 
-// includeFunctions are the forms of include items, as they are printed.
+// includeFunctions lists the functions of the include clause, in canonical spelling.
 var includeFunctions = [...]string{
 	"counters", "timeseries", "cmpxchg", "revisions", "highlight", "explanations", "timings",
 }
 
-// includeItems reads the items of include.
+// includeItems parses the items of the include clause.
 func (p *parser) includeItems() []Include {
 	items := []Include{p.includeItem()}
 	for p.accept(tokenComma) {
@@ -54,7 +54,8 @@ func (p *parser) includeFunction(at Pos, word token) Include {
 	return nil
 }
 
-// includeCounters reads an optional path without quotes, then names: texts or parameters.
+// includeCounters parses an optional unquoted path, followed by counter names, which are strings or
+// parameters.
 func (p *parser) includeCounters(at Pos) Include {
 	c := &IncludeCounters{Pos: at}
 	if p.tok.kind == tokenCloseParen {
@@ -102,7 +103,8 @@ func (p *parser) numberOrParam() Value {
 	return nil
 }
 
-// includeTimeSeries reads [source,] name [, range]. Which of the arguments a path is follows from how many there are.
+// includeTimeSeries parses [source,] name [, range]. The number of arguments determines whether the
+// first one is the source.
 func (p *parser) includeTimeSeries(at Pos) Include {
 	t := &IncludeTimeSeries{Pos: at}
 	args := []Value{p.seriesArg()}
@@ -121,7 +123,7 @@ func (p *parser) includeTimeSeries(at Pos) Include {
 	return t
 }
 
-// seriesArg reads a text, a path, a parameter or null.
+// seriesArg parses a string, a path, a parameter or null.
 func (p *parser) seriesArg() Value {
 	at := p.tok.pos
 	switch v := p.operand(valuePlace).(type) {
@@ -132,7 +134,7 @@ func (p *parser) seriesArg() Value {
 	return nil
 }
 
-// seriesName splits the arguments without the range into source and name.
+// seriesName sets the source and the name of t from the arguments that precede the range.
 func (p *parser) seriesName(t *IncludeTimeSeries, args []Value) {
 	if p.err != nil {
 		return
@@ -155,7 +157,8 @@ func (p *parser) seriesName(t *IncludeTimeSeries, args []Value) {
 	}
 }
 
-// countedRange reads last(3, 'Month') or first(10).
+// countedRange parses a range such as last(3, 'Month') or first(10), if one begins at the current
+// token.
 func (p *parser) countedRange() (IncludeRange, bool) {
 	r := IncludeRange{}
 	switch {

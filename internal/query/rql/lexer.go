@@ -6,18 +6,18 @@ import (
 	"unicode/utf8"
 )
 
-// lexer cuts a text into tokens. It is a value: a copy of it looks ahead without moving the original.
+// lexer splits a text into tokens. It is a value type: the parser looks ahead by advancing a copy.
 type lexer struct {
 	text string
 	pos  Pos
-	err  *SyntaxError // the first fault; next returns tokenEnd from then on
+	err  *SyntaxError // the first error; once it is set, next returns tokenEnd
 }
 
 func newLexer(text string) lexer {
 	return lexer{text: text, pos: Pos{Off: 0, Line: 1, Col: 1}}
 }
 
-// fail keeps the first error. Lexing goes on at the end of the text.
+// fail records an error, unless there is one already, and skips to the end of the text.
 func (l *lexer) fail(pos Pos, msg, hint string) {
 	if l.err == nil {
 		l.err = &SyntaxError{Pos: pos, Msg: msg, Hint: hint, Query: l.text}
@@ -25,27 +25,27 @@ func (l *lexer) fail(pos Pos, msg, hint string) {
 	l.moveTo(len(l.text))
 }
 
-// moveTo advances to offset off, counting lines and characters on the way.
+// moveTo advances to offset off, updating the line and column.
 func (l *lexer) moveTo(off int) {
 	for i := l.pos.Off; i < off; i++ {
 		switch c := l.text[i]; {
 		case c == '\n':
 			l.pos.Line++
 			l.pos.Col = 1
-		case c&0xC0 != 0x80: // the continuation bytes of a character are not counted
+		case c&0xC0 != 0x80: // UTF-8 continuation bytes do not count as columns.
 			l.pos.Col++
 		}
 	}
 	l.pos.Off = off
 }
 
-// skip advances over n bytes of ASCII without a line break.
+// skip advances over n ASCII bytes that contain no line break.
 func (l *lexer) skip(n int) {
 	l.pos.Off += n
 	l.pos.Col += n
 }
 
-// next returns the next token, tokenEnd at the end of the text and after an error.
+// next returns the next token. It returns tokenEnd at the end of the text and after an error.
 func (l *lexer) next() token {
 	l.skipSpace()
 	t := token{pos: l.pos}
@@ -72,7 +72,7 @@ func (l *lexer) next() token {
 	return t
 }
 
-// at returns the byte n places ahead, 0 behind the end.
+// peekByte returns the byte n positions ahead, or 0 past the end of the text.
 func (l *lexer) at(n int) byte {
 	if i := l.pos.Off + n; i < len(l.text) {
 		return l.text[i]
@@ -80,7 +80,7 @@ func (l *lexer) at(n int) byte {
 	return 0
 }
 
-// skipSpace skips blanks, line breaks and both forms of comments.
+// skipSpace skips white space, line comments and block comments.
 func (l *lexer) skipSpace() {
 	for l.pos.Off < len(l.text) {
 		switch c := l.text[l.pos.Off]; {
@@ -107,7 +107,8 @@ func (l *lexer) skipBlockComment() {
 	l.moveTo(l.pos.Off + 2 + i + 2)
 }
 
-// lineEnd returns the offset of the line break that ends the line of off, or of the end of the text.
+// lineEnd returns the offset of the first line break at or after off, or len(text) if there is
+// none.
 func lineEnd(text string, off int) int {
 	if i := strings.IndexByte(text[off:], '\n'); i >= 0 {
 		return off + i
@@ -115,7 +116,8 @@ func lineEnd(text string, off int) int {
 	return len(text)
 }
 
-// ident reads letters, digits and _ @ -. The text is valid UTF-8.
+// ident scans an identifier, which consists of letters, digits, _, @ and -. It assumes that the
+// text is valid UTF-8.
 func (l *lexer) ident() string {
 	start, i := l.pos.Off, l.pos.Off
 	for i < len(l.text) {
@@ -167,7 +169,7 @@ func (l *lexer) number() string {
 	return l.text[start:i]
 }
 
-// digits returns the offset behind the digits and underscores at i.
+// digits returns the offset after the run of digits and underscores that starts at i.
 func (l *lexer) digits(i int) int {
 	for i < len(l.text) && (isDigit(l.text[i]) || l.text[i] == '_') {
 		i++
@@ -185,7 +187,7 @@ func (l *lexer) param() string {
 	return l.ident()
 }
 
-// sign reads punctuation and comparison operators.
+// punctuation scans a punctuation character or a comparison operator.
 func (l *lexer) sign(t *token, c byte) {
 	n := 1
 	switch c {
@@ -223,7 +225,8 @@ func (l *lexer) sign(t *token, c byte) {
 	l.skip(n)
 }
 
-// compareSign returns the operator that c and the byte after it make, and its length; 0 when they make none.
+// compareOperator returns the operator that begins with the bytes c and after, and its length. The
+// length is 0 if they begin no operator.
 func compareSign(c, after byte) (CompareOp, int) {
 	switch {
 	case c == '=' && after == '=':
@@ -253,7 +256,8 @@ func isIdentStart(c byte) bool {
 
 func isIdentByte(c byte) bool { return isIdentStart(c) || isDigit(c) || c == '-' }
 
-// hintOfSign tells people who write c, followed by after, what stands for it here.
+// unexpectedCharHint returns a hint for the unexpected character c, followed by after: the RQL
+// equivalent of what the user probably meant.
 func hintOfSign(c, after byte) string {
 	switch c {
 	case '&':

@@ -7,7 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// str reads a text in quotes of the kind q and returns its content. Without escapes that is a part of the query text.
+// str scans a string literal delimited by the quote q and returns its value. If the literal has no
+// escapes, the value is a substring of the query text.
 func (l *lexer) str(q byte) string {
 	start := l.pos
 	for i := start.Off + 1; i < len(l.text); i++ {
@@ -30,7 +31,8 @@ func (l *lexer) failOpenString(start Pos, q byte) {
 	l.fail(start, "unterminated string", "close it with "+string(rune(q))+"; inside it, write "+`\`+string(rune(q))+" for the quote itself")
 }
 
-// strEscaped goes on at i, the first escape of the text that begins at start.
+// strEscaped is the slow path of str. It continues at i, the first escape of the literal that
+// begins at start.
 func (l *lexer) strEscaped(start Pos, i int, q byte) string {
 	b := append(make([]byte, 0, 2*(i-start.Off)+16), l.text[start.Off+1:i]...)
 	for i < len(l.text) {
@@ -59,7 +61,8 @@ func (l *lexer) strEscaped(start Pos, i int, q byte) string {
 	return ""
 }
 
-// unescape reads the escape at the start of s and returns its character and length; length 0 when it is none.
+// unescape decodes the escape sequence at the start of s and returns its character and length. The
+// length is 0 if the sequence is invalid.
 func unescape(s string) (rune, int) {
 	if len(s) < 2 {
 		return 0, 0
@@ -84,7 +87,8 @@ func unescape(s string) (rune, int) {
 	}
 }
 
-// unescapeUnicode reads \uXXXX, or two of them when they are a surrogate pair. Half a pair is no character, so no escape.
+// unescapeUnicode decodes \uXXXX, or two such sequences that form a surrogate pair. An unpaired
+// surrogate is invalid.
 func unescapeUnicode(s string) (rune, int) {
 	first, ok := hex4(s)
 	if !ok {
@@ -108,7 +112,7 @@ func hex4(s string) (rune, bool) {
 	return rune(n), err == nil
 }
 
-// appendQuoted appends s in single quotes, escaped so that str reads it back.
+// appendQuoted appends s as a single-quoted literal, escaped so that str decodes it to s.
 func appendQuoted(dst []byte, s string) []byte {
 	dst = append(dst, '\'')
 	for i := range len(s) {

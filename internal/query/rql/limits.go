@@ -1,19 +1,25 @@
 package rql
 
-// TextBytesMax bounds the text of one query: 4 MiB, room for a list of some 100,000 ids. Longer lists belong in a parameter.
+// TextBytesMax is the maximum length of a query, enough for a list of about 100,000 IDs. Longer
+// lists belong in a parameter.
 const TextBytesMax = 4 << 20
 
-// SubscriptionBytesMax bounds the query of a subscription: 256 KiB. Each node keeps it in memory, and its conditions may be read twice.
+// SubscriptionBytesMax is the maximum length of a subscription's query. Every node keeps the query
+// in memory, and its conditions may be parsed twice.
 const SubscriptionBytesMax = 256 << 10
 
-// ScriptTestsMax bounds how many conditions of a subscription run JavaScript. Each is a program of its own, with all declared functions; && and || join any number in one.
+// ScriptTestsMax is the maximum number of conditions in a subscription that run JavaScript. Each is
+// compiled to a separate program that contains all declared functions. Expressions joined by && or
+// || count as one condition.
 const ScriptTestsMax = 64
 
-// DepthMax bounds how deep parentheses and function calls nest. Parsing, printing and planning recurse this deep and no deeper.
+// DepthMax is the maximum nesting depth of parentheses and function calls. It bounds the recursion
+// of parsing, printing and planning.
 const DepthMax = 128
 
-// excerptCharsMax bounds the part of a line that an error shows on each side of the caret: both halves fit a terminal.
+// excerptCharsMax is the maximum number of characters that an error shows on each side of the
+// caret, so that the line fits a terminal.
 const excerptCharsMax = 60
 
-// tokenCharsMax bounds how much of one token an error message repeats.
+// tokenCharsMax is the maximum number of characters of a token that an error message quotes.
 const tokenCharsMax = 32

@@ -1,6 +1,6 @@
 package rql
 
-// loadItems reads "path as alias, path as alias[], $id as alias".
+// loadItems parses the items of the load clause: "path as alias, path as alias[], $id as alias".
 func (p *parser) loadItems() []LoadItem {
 	items := []LoadItem{p.loadItem()}
 	for p.accept(tokenComma) {

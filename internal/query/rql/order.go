@@ -1,12 +1,12 @@
 package rql
 
-// orderTypeWords are the words behind as, by OrderType.
+// orderTypeWords holds the keywords that may follow "as", indexed by OrderType.
 var orderTypeWords = [...]string{"", "string", "long", "double", "alphaNumeric"}
 
-// String returns the word of the type, empty for OrderUnstated.
+// String returns the keyword of the type, or "" for OrderUnstated.
 func (t OrderType) String() string { return orderTypeWords[t] }
 
-// orderItems reads the orderings of order by.
+// orderItems parses the orderings of the order by clause.
 func (p *parser) orderItems() []OrderItem {
 	items := make([]OrderItem, 0, 1)
 	for {

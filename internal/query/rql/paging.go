@@ -1,6 +1,7 @@
 package rql
 
-// paging reads "limit offset, size", "limit size", and offset before or behind limit. Both words fill the one Limit.
+// paging parses a limit or offset clause: "limit offset, size", "limit size", or "offset n" before
+// or after limit. Both clauses fill in q.Limit.
 func (p *parser) paging(c clauseKind, at Pos, q *Query) {
 	if q.Limit == nil {
 		q.Limit = &Limit{Pos: at}
@@ -26,7 +27,7 @@ func (p *parser) setOffset(at Pos, v Value, l *Limit) {
 	l.Offset = v
 }
 
-// countValue reads a count of results: a whole number from 0, a parameter, or null.
+// countValue parses a number of results: a non-negative integer, a parameter or null.
 func (p *parser) countValue(clause string) Value {
 	t := p.tok
 	switch {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// wantSamePlace checks the offset of p against its line and column, counted in the slow obvious way.
+// wantConsistentPosition checks the line and column of p by recomputing them naively from its
+// offset.
 func wantSamePlace(t testing.TB, text string, p rql.Pos) {
 	t.Helper()
 	before := text[:p.Off]
@@ -39,7 +40,7 @@ func TestParse_LimitErrors(t *testing.T) {
 		t.Fatalf("%d parentheses: %v", rql.DepthMax-1, err)
 	}
 	f(deep("(", "a = 1", ")", rql.DepthMax), 14+rql.DepthMax, "line 1, column 142: nesting exceeds the limit of 128")
-	// functions nest twice: their parenthesis and the condition in it
+	// Each function call nests two levels: its parentheses and the condition inside them.
 	f(deep("exact(", "a = 1", ")", 100_000), 14+6*64, "line 1, column 398: nesting exceeds the limit of 128")
 	f("declare function f() {} "+deep("f(", "", ")", 100_000), 293, "line 1, column 293: nesting exceeds the limit of 128")
 	f("from A where a = '"+strings.Repeat("x", rql.TextBytesMax)+"'", 1, "line 1, column 1: query text in bytes exceeds the limit of 4194304")

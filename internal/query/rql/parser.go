@@ -5,10 +5,10 @@ import (
 	"unicode/utf8"
 )
 
-// Parse reads one query.
+// Parse parses one query. The tree shares memory with text.
 //
-// The error is a *SyntaxError (the first fault, with its place and a hint), or a *LimitError when the text is longer than
-// TextBytesMax or nests deeper than DepthMax. The tree shares memory with text.
+// The error is a *SyntaxError that describes the first mistake, with its position and a hint, or a
+// *LimitError if the text is longer than TextBytesMax or nests deeper than DepthMax.
 func Parse(text string) (*Query, error) {
 	p, err := newParser(text, TextBytesMax)
 	if err != nil {
@@ -22,7 +22,7 @@ func Parse(text string) (*Query, error) {
 	return q, nil
 }
 
-// ParsePath reads a field path that stands alone. The errors are those of Parse.
+// ParsePath parses a text that consists of one field path. The errors are the same as for Parse.
 func ParsePath(text string) (*Path, error) {
 	p, err := newParser(text, SubscriptionBytesMax)
 	if err != nil {
@@ -33,7 +33,7 @@ func ParsePath(text string) (*Path, error) {
 		p.expected("a field")
 	}
 	at := p.tok.pos
-	path := p.pathFrom(at, p.segment()) // no clause can follow, so no word is reserved
+	path := p.pathFrom(at, p.segment()) // No clause can follow, so no word is reserved.
 	if p.tok.kind != tokenEnd {
 		p.expectedHint("the end of the path", "write one path, such as ShipTo.City")
 	}
@@ -64,21 +64,22 @@ func invalidUTF8(text string) error {
 	return &SyntaxError{Pos: l.pos, Msg: "the query is not valid UTF-8 here", Query: text}
 }
 
-// parser holds the one token it looks at. Once err is set the token is the end of the text and stays so.
+// parser is a recursive descent parser whose current token is tok. Once err is set, tok is tokenEnd
+// and no longer changes.
 type parser struct {
 	lex      lexer
 	tok      token
 	last     token // the token before tok
 	depth    int
-	inSeries bool // inside a time-series query, where Values[n] is a path
+	inSeries bool // inside a time series query, where Values[n] is a valid path
 	declared []Declaration
 	err      error
 
 	subscription bool
-	mixed        bool         // inside the where clause of a subscription, which may have JavaScript
-	foreign      *SyntaxError // what the lexer says of a tokenForeign
-	scripts      int          // JavaScript conditions so far
-	settled      bool         // err stands, whether the text is read as RQL or as JavaScript
+	mixed        bool         // inside the where clause of a subscription, which may contain JavaScript
+	foreign      *SyntaxError // the lexer's error for the current tokenNonRQL
+	scripts      int          // number of JavaScript conditions so far
+	settled      bool         // err applies whether the text is RQL or JavaScript, so do not backtrack
 }
 
 func (p *parser) next() {
@@ -98,7 +99,8 @@ func (p *parser) next() {
 	}
 }
 
-// peek returns the token after tok. Its errors are reported once it is its turn.
+// peek returns the token after tok. A lexical error in that token is not reported until next
+// reaches it.
 func (p *parser) peek() token {
 	ahead := p.lex
 	return ahead.next()
@@ -115,7 +117,7 @@ func (p *parser) fail(at Pos, msg, hint string) {
 	p.stop(&SyntaxError{Pos: at, Msg: msg, Hint: hint, Query: p.lex.text})
 }
 
-// expected reports that tok is not what.
+// expected fails with the message "expected <what>, found <tok>".
 func (p *parser) expected(what string) { p.expectedHint(what, "") }
 
 func (p *parser) expectedHint(what, hint string) {
@@ -133,7 +135,8 @@ func (p *parser) expectedHint(what, hint string) {
 	p.fail(p.tok.pos, fmt.Sprintf("expected %s%s, found %s", what, after, p.lex.describe(p.tok)), hint)
 }
 
-// enter counts one level of nesting; every call has its leave.
+// enter increments the nesting depth, and fails if it exceeds DepthMax. It reports whether parsing
+// can continue; if so, the caller must call leave.
 func (p *parser) enter() bool {
 	p.depth++
 	if p.depth > DepthMax {
@@ -146,7 +149,7 @@ func (p *parser) leave() { p.depth-- }
 
 func (p *parser) isWord(lower string) bool { return p.tok.isWord(lower) }
 
-// acceptWord steps over the word if tok is it.
+// acceptWord consumes the current token if it is the given keyword, and reports whether it did.
 func (p *parser) acceptWord(lower string) bool {
 	if !p.isWord(lower) {
 		return false
@@ -161,7 +164,7 @@ func (p *parser) expectWord(lower string) {
 	}
 }
 
-// accept steps over tok if it is of the kind.
+// accept consumes the current token if it is of kind k, and reports whether it did.
 func (p *parser) accept(k tokenKind) bool {
 	if p.tok.kind != k || p.err != nil {
 		return false
@@ -180,7 +183,7 @@ func (p *parser) openParen()  { p.expect(tokenOpenParen, "'('") }
 func (p *parser) closeParen() { p.expect(tokenCloseParen, "')'") }
 func (p *parser) comma()      { p.expect(tokenComma, "','") }
 
-// ident steps over an unquoted word and returns it.
+// ident consumes an unquoted identifier and returns it.
 func (p *parser) ident(what string) string {
 	if p.tok.kind != tokenIdent {
 		p.expected(what)
@@ -191,7 +194,8 @@ func (p *parser) ident(what string) string {
 	return text
 }
 
-// name steps over a word or a text in quotes, which is a quoted name here, and returns it. Empty names are refused.
+// name consumes an identifier or a string, which is taken as a quoted name, and returns it. It
+// rejects the empty name.
 func (p *parser) name(what string) string {
 	if p.tok.kind != tokenString {
 		return p.ident(what)

@@ -2,13 +2,14 @@ package rql
 
 import "strings"
 
-// phrase is how RQL says what people write who know SQL, or the methods of a client.
+// keywordHint gives the RQL equivalent of keywords from SQL or of method names from the clients.
 type phrase struct {
-	words string // of the other language, separated by blanks
+	words string // the foreign keywords, separated by spaces
 	here  string
 }
 
-// phrasebook has the phrases of one place of a query. It is looked into where something else was expected, so that fields can have these names.
+// hintTable holds the hints for one position in a query. The parser consults it only after an
+// error, so the keywords are not reserved and fields can have these names.
 type phrasebook []phrase
 
 var (
@@ -33,7 +34,7 @@ var (
 	}
 )
 
-// translate returns how word is said here, "" when the book does not have it.
+// lookup returns the hint for word, or "" if there is none.
 func (b phrasebook) translate(word string) string {
 	for _, p := range b {
 		for w := range strings.FieldsSeq(p.words) {

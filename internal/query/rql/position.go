@@ -2,15 +2,16 @@ package rql
 
 import "fmt"
 
-// Pos is a place in a query text: Off counts bytes from 0; Line and Col count from 1, Col in characters (code points).
+// Pos is a position in a query text. Off is a byte offset from 0. Line and Col count from 1, and
+// Col counts code points.
 //
-// Nodes of the tree embed it: it is where their first token begins.
+// Each node of the syntax tree embeds the Pos of its first token.
 type Pos struct {
 	Off, Line, Col int
 }
 
-// Position returns p; through embedding it is the position of every node.
+// Position returns p. Nodes inherit this method by embedding Pos.
 func (p Pos) Position() Pos { return p }
 
-// Place returns "line 1, column 19".
+// LineColumn formats the position as in "line 1, column 19".
 func (p Pos) Place() string { return fmt.Sprintf("line %d, column %d", p.Line, p.Col) }

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// Every node of the tree stands where its text begins.
+// The position of every node is the start of its text.
 func TestParse_Positions(t *testing.T) {
 	text := "from Örders as o // ü\nwhere (o.Total > $p or exists(Ö)) and\n\tid() in ('a', 5)\norder by Due desc limit 1, 2"
 	q, err := rql.Parse(text)
@@ -42,7 +42,8 @@ func TestParse_Positions(t *testing.T) {
 	f(q.Limit.Offset, 4, 25, "1")
 }
 
-// Whatever stands in the corpus: line, column and offset agree, and no node begins before the one around it.
+// For every query in the corpus, line, column and offset are consistent, and no node begins before
+// its parent.
 func TestParse_PositionsOfCorpus(t *testing.T) {
 	for _, c := range readCorpus(t) {
 		q, err := rql.Parse(c.input)
@@ -50,7 +51,7 @@ func TestParse_PositionsOfCorpus(t *testing.T) {
 			continue
 		}
 		walkPositions(reflect.ValueOf(q), rql.Pos{}, func(parent, p rql.Pos) {
-			if p.Line == 0 { // the position of something that is not there
+			if p.Line == 0 { // the zero position of an absent part
 				return
 			}
 			wantSamePlace(t, c.input, p)
@@ -61,7 +62,8 @@ func TestParse_PositionsOfCorpus(t *testing.T) {
 	}
 }
 
-// walkPositions visits every position in the tree together with that of the node around it.
+// walkPositions visits every position in the tree, together with the position of the enclosing
+// node.
 func walkPositions(v reflect.Value, parent rql.Pos, visit func(parent, p rql.Pos)) {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:

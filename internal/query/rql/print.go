@@ -2,10 +2,11 @@ package rql
 
 import "strconv"
 
-// String returns the query as canonical RQL on one line: clauses in a fixed order, keywords and functions in their usual case,
-// texts in single quotes, no parentheses but those that are needed. JavaScript stands as it was written.
+// String returns the query as canonical RQL on one line: clauses in a fixed order, keywords and
+// functions in their usual case, strings in single quotes, and only the parentheses that are
+// necessary. JavaScript is printed as it was written.
 //
-// Parsing the result gives a tree equal to q up to positions, if q came from Parse.
+// If q came from Parse, parsing the result gives a tree equal to q except for positions.
 func (q *Query) String() string {
 	p := printer{b: make([]byte, 0, 256)}
 	for i := range q.Declarations {
@@ -36,7 +37,7 @@ func (q *Query) String() string {
 	return string(p.b)
 }
 
-// FormatCondition returns c as RQL, as it stands behind where.
+// FormatCondition returns c as RQL, as it would appear after "where".
 func FormatCondition(c Condition) string {
 	p := printer{}
 	p.condition(c)
@@ -55,7 +56,7 @@ type printer struct{ b []byte }
 func (p *printer) text(s string)   { p.b = append(p.b, s...) }
 func (p *printer) quoted(s string) { p.b = appendQuoted(p.b, s) }
 
-// name prints an alias or the name of a source, in quotes when it needs them.
+// name prints an alias or a source name, quoted if necessary.
 func (p *printer) name(s string) {
 	if isPlainName(s) {
 		p.text(s)
@@ -132,7 +133,8 @@ func (p *printer) groupBy(keys []GroupKey) {
 	}
 }
 
-// begin prints the word of a clause before its first item and a comma before the others.
+// clauseItem prints the separator before item i of a clause: the clause's keyword for the first
+// item, and a comma for the others.
 func (p *printer) begin(i int, clause string) {
 	if i == 0 {
 		p.text(clause)

@@ -1,6 +1,6 @@
 package rql
 
-// condition prints c without parentheses around it.
+// condition prints c without enclosing parentheses.
 func (p *printer) condition(c Condition) {
 	switch c := c.(type) {
 	case *Or:
@@ -43,7 +43,8 @@ func (p *printer) in(c *In) {
 	p.text(")")
 }
 
-// terms prints a chain; what the predicate names would be read as part of the chain and gets parentheses.
+// terms prints terms separated by operator. A term for which needsParens returns true is
+// parenthesized, because it would otherwise parse as part of the same list.
 func (p *printer) terms(terms []Condition, operator string, wrap func(Condition) bool) {
 	for i, t := range terms {
 		if i > 0 {
@@ -78,7 +79,7 @@ func isOrAndNot(c Condition) bool {
 	return ok || isOrAnd(c)
 }
 
-// function prints the conditions that are written as functions.
+// function prints a condition that has the form of a function call.
 func (p *printer) function(c Condition) {
 	switch c := c.(type) {
 	case *Match:
@@ -124,7 +125,7 @@ func (p *printer) function(c Condition) {
 	p.text(")")
 }
 
-// then prints a comma and v, nothing when v is nil.
+// nextArg prints a comma and v. It prints nothing if v is nil.
 func (p *printer) then(v Value) {
 	if v != nil {
 		p.text(", ")

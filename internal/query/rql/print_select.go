@@ -115,7 +115,8 @@ func (p *printer) include(item Include) {
 	p.text(")")
 }
 
-// thenParam prints a comma and v; a nil *Param in a Value would not be nil.
+// nextParamArg is nextArg for a *Param. It is needed because a nil *Param converted to a Value is
+// not nil.
 func (p *printer) thenParam(v *Param) {
 	if v != nil {
 		p.then(v)

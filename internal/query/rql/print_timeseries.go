@@ -2,7 +2,7 @@ package rql
 
 import "strconv"
 
-// timeSeries prints a time-series query, as it stands in timeseries(…).
+// timeSeries prints a time series query as it appears inside timeseries(…).
 func (p *printer) timeSeries(t *TimeSeries) {
 	p.text("from ")
 	p.path(t.Source)

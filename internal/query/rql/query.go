@@ -5,7 +5,8 @@ import (
 	"fmt"
 )
 
-// query reads the whole text: declarations, from, the clauses, an optional semicolon.
+// query parses the whole text: declarations, the from clause, the other clauses and an optional
+// semicolon.
 func (p *parser) query() *Query {
 	q := &Query{}
 	p.refuseGraph()
@@ -31,7 +32,7 @@ func (p *parser) refuseGraph() {
 	}
 }
 
-// clauseKind numbers the clauses in the order in which they are printed.
+// clauseKind identifies a clause. The values are in the order in which clauses are printed.
 type clauseKind uint8
 
 const (
@@ -50,12 +51,12 @@ const (
 	clauseCount
 )
 
-// clauseWords are the words that begin the clauses, by clauseKind.
+// clauseWords holds the first keyword of each clause, indexed by clauseKind.
 var clauseWords = [clauseCount]string{
 	"", "group", "where", "order", "load", "filter", "select", "include", "limit", "offset", "filter_limit", "update",
 }
 
-// clauseOf returns the clause that t begins, noClause if none.
+// clauseOf returns the clause that t begins, or noClause.
 func clauseOf(t *token) clauseKind {
 	if t.kind != tokenIdent {
 		return noClause
@@ -68,7 +69,8 @@ func clauseOf(t *token) clauseKind {
 	return noClause
 }
 
-// clauses reads clauses in any order, each at most once; select and update exclude each other.
+// clauses parses the clauses after from, in any order and each at most once. select and update are
+// mutually exclusive.
 func (p *parser) clauses(q *Query) {
 	var seen [clauseCount]Pos
 	for p.err == nil {
@@ -132,7 +134,8 @@ func (p *parser) clause(c clauseKind, q *Query) {
 	}
 }
 
-// trailing reports text behind the last clause, with the clause that may have been meant.
+// failTrailingText fails on text after the last clause, and suggests the clause that may have been
+// meant.
 func (p *parser) trailing(q *Query) {
 	hint := ""
 	switch {

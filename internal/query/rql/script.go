@@ -2,14 +2,15 @@ package rql
 
 import "github.com/rookerydb/rookery/internal/query/javascript"
 
-// Script is JavaScript in a query, from its opening to its closing brace, both included. Brackets, strings, templates and
-// comments in it are balanced; whether it is valid JavaScript is for the engine to say.
+// Script is a JavaScript block in a query, including its braces. Its brackets, strings, templates
+// and comments are balanced. Only the script engine checks whether it is valid JavaScript.
 type Script struct {
 	Pos
 	Text string
 }
 
-// script reads a JavaScript block. The parser stands on its opening brace, the lexer behind it.
+// script parses a JavaScript block. The current token is its opening brace, and the lexer is just
+// past that brace.
 func (p *parser) script() *Script {
 	if p.tok.kind != tokenOpenBrace {
 		p.expected("'{'")
@@ -33,7 +34,8 @@ func (p *parser) script() *Script {
 	return b
 }
 
-// endOfBlock returns the offset behind the block that text begins with, or the place of a fault and what it is.
+// endOfBlock returns the offset after the block at the start of text. If the block is malformed, it
+// returns the offset of the error and a message instead.
 func endOfBlock(text string) (end, fault int, msg string) {
 	for s := javascript.NewScanner(text); ; {
 		t := s.Next()
@@ -51,7 +53,8 @@ func endOfBlock(text string) (end, fault int, msg string) {
 	}
 }
 
-// whyBroken says what is wrong with t, which stands in a bracket.
+// invalidTokenMessage returns the error message for the invalid token t. in is the innermost open
+// bracket.
 func whyBroken(t javascript.Token, in javascript.Bracket) string {
 	switch t.Kind {
 	case javascript.End:

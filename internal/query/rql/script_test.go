@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// A block of JavaScript ends at its own brace, whatever braces stand in its strings, templates, comments and regular expressions.
+// A JavaScript block ends at its matching brace. Braces in strings, templates, comments and regular
+// expressions do not count.
 func TestParse_FindsTheEndOfScripts(t *testing.T) {
 	f := func(block string) {
 		t.Helper()
@@ -27,13 +28,13 @@ func TestParse_FindsTheEndOfScripts(t *testing.T) {
 	f(`{ x = "}\"}" + '\'}' }`)
 	f("{ // }\n }")
 	f("{ /* } */ }")
-	// templates hold text and code in turns
+	// Templates alternate between text and code.
 	f("{ `}` }")
 	f("{ `${ '}' }}` }")
 	f("{ `${ `${ {} }` }` }")
 	f("{ `\\`}\\${` }")
 	f("{ `$}{$` }")
-	// a slash behind an operator, a bracket that opens, or a keyword begins a regular expression
+	// After an operator, an opening bracket or a keyword, a slash begins a regular expression.
 	f("{ x = /}/ }")
 	f("{ f(/}/) }")
 	f("{ [/}/] }")
@@ -46,7 +47,7 @@ func TestParse_FindsTheEndOfScripts(t *testing.T) {
 	f("{ while ((x)) /}/.test(y) }")
 	f("{ if (x) { } /}/.test(y) }")
 	f("{ /}/ }")
-	// behind a value it divides
+	// After a value, a slash is a division.
 	f("{ x / y }")
 	f("{ (x) / 2 + '/' }")
 	f("{ x[0] / 2 + '/' }")

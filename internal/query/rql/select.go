@@ -1,6 +1,6 @@
 package rql
 
-// selectClause reads what stands behind select; at is the place of that word.
+// selectClause parses the rest of a select clause. at is the position of the keyword select.
 func (p *parser) selectClause(at Pos) *Select {
 	s := &Select{Pos: at, Distinct: p.acceptWord("distinct")}
 	switch p.tok.kind {
@@ -32,7 +32,8 @@ func (p *parser) selectItem() SelectItem {
 	return item
 }
 
-// selected reads one column. A text in quotes is the name of a field here: clients quote fields in this way.
+// selected parses one item of the select list. A string is taken as a field name here, because
+// clients quote fields that way.
 func (p *parser) selected() Selected {
 	if p.tok.kind == tokenIdent && p.peekIs(tokenOpenParen) {
 		switch {

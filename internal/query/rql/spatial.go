@@ -2,7 +2,8 @@ package rql
 
 import "strings"
 
-// spatial reads spatial.within(…) and its relatives. tok is the word spatial; a field of that name is left alone.
+// spatial parses spatial.within(…) or one of the other spatial conditions. The current token is the
+// word spatial. If that is a field name, spatial consumes nothing and returns false.
 func (p *parser) spatial() (Condition, bool) {
 	ahead := parser{lex: p.lex}
 	ahead.next()
@@ -34,7 +35,8 @@ func (p *parser) spatialTest(f SpatialFunc, at Pos) Condition {
 	return s
 }
 
-// spatialField reads a path, spatial.point(lat, lng) or spatial.wkt(field); the calls may stand in quotes.
+// spatialField parses a path, spatial.point(lat, lng) or spatial.wkt(field). The calls may be
+// quoted.
 func (p *parser) spatialField() Value {
 	if p.tok.kind == tokenString && isSpatialCall(p.tok.text) {
 		return p.quotedSpatialField()
@@ -52,7 +54,8 @@ func isSpatialCall(s string) bool {
 	return len(s) > len("spatial.") && foldEqual(s[:len("spatial.")], "spatial.") && strings.HasSuffix(s, ")")
 }
 
-// quotedSpatialField reads the text of tok as a query text of its own. All its nodes get the place of the text.
+// quotedSpatialField parses the content of the current string token with a separate parser. All
+// resulting nodes get the position of the string.
 func (p *parser) quotedSpatialField() Value {
 	at := p.tok.pos
 	inner := parser{lex: newLexer(p.tok.text), depth: p.depth}
@@ -72,7 +75,7 @@ func (p *parser) quotedSpatialField() Value {
 	return call
 }
 
-// shape reads spatial.circle(…), spatial.wkt(…) or spatial.point(…).
+// shape parses spatial.circle(…), spatial.wkt(…) or spatial.point(…).
 func (p *parser) shape() *Call {
 	at := p.tok.pos
 	if p.tok.kind == tokenIdent {

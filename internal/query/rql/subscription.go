@@ -1,14 +1,17 @@
 package rql
 
-// Subscription is the query of a subscription. Of its Query only Declarations, From, Where, Load, Select and Include are set, and Where may hold a ScriptTest.
+// Subscription is the parsed query of a subscription. Only Declarations, From, Where, Load, Select
+// and Include are set in its Query, and Where may contain ScriptTest nodes.
 type Subscription struct {
 	*Query
-	Revisions bool // (Revisions = true) stands behind the collection; From.Filter is nil
+	Revisions bool // (Revisions = true) follows the collection name; From.Filter is always nil
 }
 
-// ParseSubscription reads the query of a subscription: RQL without what needs an index, a set of results or parameters, and with JavaScript among its conditions.
+// ParseSubscription parses the query of a subscription. The language is RQL without the features
+// that need an index, a complete result set or parameters, and with JavaScript expressions as
+// additional conditions.
 //
-// The errors are those of Parse; the text has at most SubscriptionBytesMax bytes.
+// The errors are the same as for Parse. The text is limited to SubscriptionBytesMax bytes.
 func ParseSubscription(text string) (*Subscription, error) {
 	p, err := newParser(text, SubscriptionBytesMax)
 	if err != nil {
@@ -28,7 +31,7 @@ func ParseSubscription(text string) (*Subscription, error) {
 	return s, nil
 }
 
-// refuse reports what queries have and subscriptions do not.
+// reject fails on a query feature that subscriptions do not support.
 func (p *parser) refuse(at Pos, what, hint string) {
 	p.fail(at, "a subscription cannot use "+what, hint)
 }
@@ -37,7 +40,7 @@ func (p *parser) refuseParameter(at Pos) {
 	p.refuse(at, "parameters", "write the value in the query")
 }
 
-// refuseClause refuses the clause at tok, unless subscriptions have it.
+// rejectClause fails if subscriptions do not support clause c, which begins at the current token.
 func (p *parser) refuseClause(c clauseKind) {
 	at := p.tok.pos
 	switch c {
@@ -54,7 +57,7 @@ func (p *parser) refuseClause(c clauseKind) {
 	}
 }
 
-// subscriptionSource checks the from clause, and reports whether it asks for revisions.
+// subscriptionSource validates the from clause and reports whether it requests revisions.
 func (p *parser) subscriptionSource(f *From) bool {
 	if f.Kind == Index {
 		p.refuse(f.NameAt, "an index", "name a collection: from Orders")
@@ -74,7 +77,8 @@ func (p *parser) subscriptionSource(f *From) bool {
 	return false
 }
 
-// checkCondition refuses a condition that only an index can answer, or that only ranks results.
+// checkCondition rejects conditions that need an index, only affect ranking, or depend on the
+// current time.
 func (p *parser) checkCondition(c Condition) {
 	const byText = "compare fields with =, startsWith(), endsWith() or regex(), or use JavaScript: o.Name.includes('text')"
 	switch c := c.(type) {

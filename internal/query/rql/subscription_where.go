@@ -6,13 +6,15 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// ScriptTest is a JavaScript expression that stands as a condition; only subscriptions have it. A single = outside of braces compares, as it does in the conditions
-// around it, so Text has == in its place.
+// ScriptTest is a JavaScript expression used as a condition. It occurs only in subscriptions. A
+// single = outside braces is a comparison, as in the surrounding RQL, so Text has == in its place.
 type ScriptTest struct{ Script }
 
 func (*ScriptTest) condition() {}
 
-// mixedPrimary reads what stands between and, or and not in the where clause of a subscription: as RQL if all of it is that, else as JavaScript.
+// rqlOrScriptPrimary parses an operand of and, or or not in the where clause of a subscription. It
+// first tries RQL. Unless the whole operand parses as RQL, it backtracks and takes the operand as
+// JavaScript.
 func (p *parser) mixedPrimary() Condition {
 	if p.err != nil {
 		return nil
@@ -31,16 +33,17 @@ func (p *parser) mixedPrimary() Condition {
 		return nil
 	}
 	x := readExpression(p.lex.text[before.tok.pos.Off:], endsScriptTest)
-	if p.err == nil && x.vague && before.tok.pos.Off+x.fault == p.tok.pos.Off { // a misspelled clause, which the caller has a better hint for
+	// A misspelled clause follows. The caller has a better hint for that.
+	if p.err == nil && x.vague && before.tok.pos.Off+x.fault == p.tok.pos.Off {
 		return c
 	}
 	asRQL, scripts := p.err, p.scripts
 	*p = before
-	p.scripts = scripts // discarded ones count too, which bounds how often a text is read again
+	p.scripts = scripts // Discarded conditions count too, which bounds the amount of backtracking.
 	return p.scriptTest(&x, asRQL)
 }
 
-// endsCondition reports whether tok can follow a whole condition.
+// endsCondition reports whether the current token can follow a complete condition.
 func (p *parser) endsCondition() bool {
 	switch p.tok.kind {
 	case tokenEnd, tokenSemicolon, tokenCloseParen, tokenComma:
@@ -49,7 +52,9 @@ func (p *parser) endsCondition() bool {
 	return p.isWord("and") || p.isWord("or") || clauseOf(&p.tok) != noClause
 }
 
-// meansScript reports whether c, which reaches from tok to the offset end, is RQL only by chance: this and length would be fields there, and no value comes first.
+// looksLikeScript reports whether c, which extends from the current token to offset end, parsed as
+// RQL only by accident. That is the case if it uses "this" or ".length", which RQL would take as
+// field names, or if it is a comparison that begins with a number, a boolean or null.
 func (p *parser) meansScript(c Condition, end int) bool {
 	if compare, ok := c.(*Compare); ok {
 		switch compare.Left.(type) {
@@ -57,7 +62,7 @@ func (p *parser) meansScript(c Condition, end int) bool {
 			return true
 		}
 	}
-	if _, ok := c.(*Exact); ok { // the conditions in it have been looked at
+	if _, ok := c.(*Exact); ok { // The nested conditions have been checked already.
 		return false
 	}
 	ahead, last := p.lex, token{}
@@ -70,7 +75,7 @@ func (p *parser) meansScript(c Condition, end int) bool {
 	return false
 }
 
-// countCall counts c if it calls a declared function.
+// countCall counts c as a JavaScript condition if it calls a declared function.
 func (p *parser) countCall(c Condition) {
 	switch c := c.(type) {
 	case *Test:
@@ -88,7 +93,9 @@ func (p *parser) countScript(at Pos) {
 	}
 }
 
-// scriptTest steps over x, which begins at tok. asRQL is why that was no RQL, if it was not: it is the better complaint about what is no JavaScript either.
+// scriptTest consumes x, which begins at the current token. rqlErr is the error from parsing the
+// same text as RQL, if any. It is the more helpful error for some texts that are not valid
+// JavaScript either.
 func (p *parser) scriptTest(x *expression, asRQL error) Condition {
 	at := p.tok.pos
 	p.countScript(at)
@@ -106,31 +113,33 @@ func (p *parser) scriptTest(x *expression, asRQL error) Condition {
 	return &ScriptTest{Script{at, x.comparing()}}
 }
 
-// skipTo goes on behind JavaScript that ends at the offset.
+// skipTo resumes parsing after JavaScript that ends at offset end.
 func (p *parser) skipTo(end int) {
 	p.lex.moveTo(end)
 	p.next()
-	p.last = token{} // no word of RQL for errors to quote
+	p.last = token{} // There is no preceding RQL token for errors to quote.
 }
 
-// endsScriptTest reports whether t, behind a value and outside of brackets, is RQL again.
+// endsScriptTest reports whether t, which follows a value outside all brackets, is an RQL keyword
+// that ends the JavaScript.
 func endsScriptTest(t javascript.Token) bool {
 	word := token{kind: tokenIdent, text: t.Text}
 	return t.Kind == javascript.Name && (word.isWord("and") || word.isWord("or") || clauseOf(&word) != noClause)
 }
 
-// expression is JavaScript that no brackets enclose.
+// expression is a scanned JavaScript expression that is not delimited by brackets.
 type expression struct {
 	text   string
 	end    int
-	equals []int // where a single = stands outside of braces
+	equals []int // offsets of each single = outside braces
 
 	fault     int
-	msg, hint string // what is wrong at fault; empty if nothing
-	vague     bool   // it may as well be a mistake in RQL
+	msg, hint string // the error at errOff; empty if there is none
+	vague     bool   // the error could equally be a mistake in RQL
 }
 
-// readExpression reads the expression that text begins with: up to a comma, a semicolon, a parenthesis that it has not opened, or a word that ends says so of.
+// readExpression scans the expression at the start of text. Outside brackets, the expression ends
+// at a comma, a semicolon, an unmatched closing parenthesis, or a word for which ends returns true.
 func readExpression(text string, ends func(javascript.Token) bool) expression {
 	x, s := expression{text: text}, javascript.NewScanner(text)
 	var last javascript.Token
@@ -163,13 +172,15 @@ func readExpression(text string, ends func(javascript.Token) bool) expression {
 	return x
 }
 
-// goesOn reports whether t is called or has a member taken: load(…) begins an expression, not a clause.
+// isCallOrMember reports whether t is followed by "(" or ".". For example, load(…) begins an
+// expression, not a load clause.
 func goesOn(text string, t javascript.Token) bool {
 	rest := text[t.Off+len(t.Text):]
 	return strings.HasPrefix(rest, "(") || strings.HasPrefix(rest, ".")
 }
 
-// look looks for what people bring along from RQL at t, which stands outside of braces.
+// checkToken looks for RQL syntax at t, a token outside braces. It records a single =, and fails on
+// RQL constructs that JavaScript does not have.
 func (x *expression) look(last, t javascript.Token) {
 	isName := t.Kind == javascript.Name
 	switch {
@@ -188,7 +199,7 @@ func (x *expression) look(last, t javascript.Token) {
 
 func (x *expression) wrong(at int, msg, hint string) { x.fault, x.msg, x.hint = at, msg, hint }
 
-// comparing returns the expression with == for each single =.
+// textWithEquality returns the text of the expression with each single = replaced by ==.
 func (x *expression) comparing() string {
 	var b strings.Builder
 	from := 0

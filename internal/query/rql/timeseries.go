@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// timeSeries reads a time-series query up to the bracket that closes it. Its clauses stand in any order, each at most once; a
-// range stands right behind the source.
+// timeSeries parses a time series query, up to its closing bracket. The range must directly follow
+// the source. The other clauses may appear in any order, each at most once.
 func (p *parser) timeSeries() *TimeSeries {
 	t := &TimeSeries{Pos: p.tok.pos}
 	outer := p.inSeries
@@ -35,7 +35,8 @@ func (p *parser) timeSeries() *TimeSeries {
 
 var seriesClauses = [...]string{"load", "where", "group", "select", "scale", "offset"}
 
-// seriesClause returns the position in seriesClauses of the clause that begins at tok, -1 if none.
+// seriesClause returns the index in seriesClauses of the clause that begins at the current token,
+// or -1.
 func (p *parser) seriesClause() int {
 	for i, w := range seriesClauses {
 		if p.isWord(w) {
@@ -64,7 +65,8 @@ func (p *parser) readSeriesClause(t *TimeSeries) {
 	}
 }
 
-// seriesSource reads HeartRate, 'gas usage', or one of them behind an alias and a dot.
+// seriesSource parses the name of a series, such as HeartRate or 'gas usage', optionally preceded
+// by an alias and a dot.
 func (p *parser) seriesSource() *Path {
 	if p.tok.kind != tokenIdent && p.tok.kind != tokenString {
 		p.expected("the name of a time series")
@@ -77,7 +79,7 @@ func (p *parser) seriesSource() *Path {
 	return path
 }
 
-// timeRange reads "between a and b", "last 3 days" or "first 3 days".
+// timeRange parses an optional range: "between a and b", "last 3 days" or "first 3 days".
 func (p *parser) timeRange() TimeRange {
 	switch {
 	case p.acceptWord("between"):
@@ -128,7 +130,7 @@ func (p *parser) interpolation() Interpolation {
 	return InterpolationNone
 }
 
-// span reads 1h, 1 hour or '1 hours'.
+// span parses a duration such as 1h, 1 hour or '1 hours'.
 func (p *parser) span() Span {
 	at := p.tok.pos
 	var number, unit string
@@ -165,7 +167,7 @@ func (p *parser) makeSpan(at Pos, number, unit string) Span {
 	return Span{at, int(n), u}
 }
 
-// timeUnit returns the unit with the name, in any of its forms.
+// timeUnit looks up a unit by any of its names, ignoring case.
 func timeUnit(name string) (TimeUnit, bool) {
 	switch strings.ToLower(name) {
 	case "ms", "milli", "millisecond", "milliseconds":

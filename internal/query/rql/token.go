@@ -7,9 +7,9 @@ type tokenKind uint8
 const (
 	tokenEnd tokenKind = iota
 	tokenIdent
-	tokenString // text is the content, unescaped
+	tokenString // text is the unescaped value
 	tokenNumber
-	tokenParam // text is the name without $
+	tokenParam // text is the name without the $
 	tokenCompare
 	tokenComma
 	tokenDot
@@ -21,24 +21,26 @@ const (
 	tokenCloseBrace
 	tokenSemicolon
 	tokenStar
-	tokenForeign // no token of RQL, where JavaScript may stand
+	tokenForeign // not an RQL token; produced only where JavaScript is allowed
 )
 
-// token is one word or sign of the text, from pos.Off up to end.
+// token is a lexical token, which spans the offsets from pos.Off up to end.
 type token struct {
 	pos  Pos
 	end  int
 	kind tokenKind
-	op   CompareOp // of tokenCompare
+	op   CompareOp // set for tokenCompare
 	text string
 }
 
-// isWord reports whether t is the unquoted word lower, which is in lower case, in any case.
+// isWord reports whether t is the unquoted keyword lower, ignoring case. lower must be in lower
+// case.
 func (t *token) isWord(lower string) bool {
 	return t.kind == tokenIdent && foldEqual(t.text, lower)
 }
 
-// foldEqual compares s with lower, which is ASCII in lower case, ignoring the case of ASCII letters.
+// foldEqual reports whether s equals lower, ignoring the case of ASCII letters. lower must be
+// lower-case ASCII.
 func foldEqual(s, lower string) bool {
 	if len(s) != len(lower) {
 		return false
@@ -55,7 +57,7 @@ func foldEqual(s, lower string) bool {
 	return true
 }
 
-// describe names t for "found …" in an error message.
+// describe describes t for the "found …" part of an error message.
 func (l *lexer) describe(t token) string {
 	switch t.kind {
 	case tokenEnd:
@@ -71,7 +73,7 @@ func (l *lexer) describe(t token) string {
 	}
 }
 
-// quote returns t as it stands in the text, in single quotes unless it has quotes of its own.
+// quote returns the source text of t in single quotes. A string token keeps its own quotes instead.
 func (l *lexer) quote(t token) string {
 	s := l.source(t)
 	if t.kind == tokenString {
@@ -80,7 +82,7 @@ func (l *lexer) quote(t token) string {
 	return "'" + s + "'"
 }
 
-// source returns t as it stands in the text, cut when it is long, on one line.
+// source returns the source text of t on one line, truncated to tokenCharsMax characters.
 func (l *lexer) source(t token) string {
 	s, n := l.text[t.pos.Off:t.end], 0
 	for i := range s {

@@ -1,6 +1,6 @@
 package rql
 
-// Query is one parsed query. Clauses that are absent are nil or empty.
+// Query is the syntax tree of a query. Absent clauses are nil or empty.
 type Query struct {
 	Declarations []Declaration
 	From         From
@@ -9,7 +9,7 @@ type Query struct {
 	OrderBy      []OrderItem
 	Load         []LoadItem
 	Filter       Condition
-	Select       *Select // never together with Update
+	Select       *Select // mutually exclusive with Update
 	Update       *Script
 	Include      []Include
 	Limit        *Limit
@@ -20,42 +20,43 @@ type Query struct {
 type Declaration struct {
 	Pos
 	Name       string
-	Params     []string // names; those of a function with their default value, if they have one: "limit = 5"
+	Params     []string // parameter names; a function's parameter includes its default value, if any: "limit = 5"
 	Function   *Script
 	TimeSeries *TimeSeries
 }
 
-// SourceKind says what a query reads.
+// SourceKind is the kind of source that a query reads.
 type SourceKind uint8
 
-// The sources.
+// The kinds of sources.
 const (
 	Collection SourceKind = iota // From.Name is the collection
 	Index                        // From.Name is the index
-	AllDocs                      // every document; From.Name is empty
+	AllDocs                      // all documents; From.Name is empty
 )
 
 // From is the from clause.
 type From struct {
-	Pos    // of the word from
+	Pos    // position of the keyword from
 	Kind   SourceKind
 	Name   string
 	NameAt Pos
-	Filter Condition // the parenthesis behind the name, as subscriptions use it: (Revisions = true)
-	Alias  string    // empty when there is none
+	Filter Condition // the parenthesized condition after the name, used by subscriptions: (Revisions = true)
+	Alias  string    // empty if there is none
 }
 
-// GroupKey is one key of group by; Array groups by the content of the whole array.
+// GroupKey is one key of the group by clause. If Array is true, the whole array at Path is the key.
 type GroupKey struct {
 	Pos
 	Path  *Path
 	Array bool
 }
 
-// OrderType is the "as …" of an ordering.
+// OrderType is the sort type of an ordering, given by "as …".
 type OrderType uint8
 
-// The order types. OrderUnstated has numbers first, by their value, and then texts; OrderString has numbers by how they are written.
+// The sort types. OrderUnstated sorts numbers by value, and before strings. OrderString sorts
+// numbers by their text.
 const (
 	OrderUnstated OrderType = iota
 	OrderString
@@ -64,17 +65,19 @@ const (
 	OrderAlphaNumeric
 )
 
-// NullsOrder says where rows without a value come.
+// NullsOrder specifies where results without a value are sorted.
 type NullsOrder uint8
 
-// The orders of nulls. NullsUnstated has them first, and with desc last.
+// The orders for nulls. NullsUnstated sorts them first in ascending order and last in descending
+// order.
 const (
 	NullsUnstated NullsOrder = iota
 	NullsFirst
 	NullsLast
 )
 
-// OrderItem is one ordering. By is a *Path or a *Call of id, score, random, custom, count, sum, key or spatial.distance.
+// OrderItem is one ordering. By is a *Path or a *Call of id, score, random, custom, count, sum, key
+// or spatial.distance.
 type OrderItem struct {
 	Pos
 	By    Value
@@ -83,7 +86,8 @@ type OrderItem struct {
 	Nulls NullsOrder
 }
 
-// LoadItem is "path as alias"; Array means "alias[]". In "$id as alias" Path is nil, and ID the parameter.
+// LoadItem is "path as alias", or "path as alias[]" if Array is true. For "$id as alias", Path is
+// nil and ID is the parameter.
 type LoadItem struct {
 	Pos
 	Path  *Path
@@ -101,26 +105,26 @@ type Select struct {
 	Items    []SelectItem
 }
 
-// SelectItem is one column. Alias is empty when there is none.
+// SelectItem is one item of the select list. Alias is empty if there is none.
 type SelectItem struct {
 	Pos
 	Value Selected
 	Alias string
 }
 
-// Selected is what a column can be: any Value, a *Facet or a *TimeSeries.
+// Selected is the expression of a SelectItem: any Value, a *Facet or a *TimeSeries.
 type Selected interface {
 	Position() Pos
 	selected()
 }
 
-// Facet is facet(…) in its four forms: by Field; by Ranges over one field; by a set-up document; or, with none of these, one
-// bucket for all.
+// Facet is facet(…), which has four forms. It groups by Field, by Ranges over one field, or as the
+// Setup document specifies. If none of these is set, it has a single bucket for all results.
 type Facet struct {
 	Pos
 	Field        *Path
 	Ranges       []Condition
-	Setup        Value // facet(id('facets/x')): the id, a StringLit or Param
+	Setup        Value // the document ID in facet(id('facets/x')): a StringLit or Param
 	Aggregations []FacetAggregation
 	Options      *Param
 }
@@ -139,20 +143,22 @@ type Include interface {
 	include()
 }
 
-// IncludePath includes the documents whose ids stand at Path.
+// IncludePath includes the documents whose IDs are stored at Path.
 type IncludePath struct {
 	Pos
 	Path *Path
 }
 
-// IncludeCounters includes counters of the result, or of the document that Source refers to. No Names means all counters.
+// IncludeCounters includes counters of each result, or of the document that Source refers to. If
+// Names is empty, it includes all counters.
 type IncludeCounters struct {
 	Pos
 	Source *Path
 	Names  []Value // StringLit or Param
 }
 
-// IncludeTimeSeries includes a range of a time series of the result, or of the document that Source refers to.
+// IncludeTimeSeries includes a range of a time series of each result, or of the document that
+// Source refers to.
 type IncludeTimeSeries struct {
 	Pos
 	Source *Path
@@ -160,19 +166,20 @@ type IncludeTimeSeries struct {
 	Range  IncludeRange
 }
 
-// RangeKind says how a range of a time series is given.
+// RangeKind is the form in which a time series range is specified.
 type RangeKind uint8
 
 // The kinds of ranges.
 const (
-	RangeAll     RangeKind = iota // none given
-	RangeBetween                  // From and To
+	RangeAll     RangeKind = iota // no range was specified
+	RangeBetween                  // between From and To
 	RangeLast                     // counted back from the end of the series
-	RangeFirst                    // counted from its start
+	RangeFirst                    // counted from the start of the series
 )
 
-// IncludeRange is the range of an included time series. With RangeBetween, From and To are set (a NullLit is an open end); with
-// RangeLast and RangeFirst, Count is set, and Unit when time units are counted rather than entries.
+// IncludeRange is the range of an included time series. For RangeBetween, From and To are set, and
+// a NullLit is an open end. For RangeLast and RangeFirst, Count is a number of entries, or a number
+// of time units if Unit is set.
 type IncludeRange struct {
 	Kind     RangeKind
 	From, To Value
@@ -180,13 +187,14 @@ type IncludeRange struct {
 	Unit     Value
 }
 
-// IncludeCompareExchange includes the compare-exchange value whose key stands at Path.
+// IncludeCompareExchange includes the compare-exchange value whose key is stored at Path.
 type IncludeCompareExchange struct {
 	Pos
 	Path *Path
 }
 
-// IncludeRevisions includes revisions by change vectors (a Path or Param) or as of dates (a StringLit or Param).
+// IncludeRevisions includes revisions by change vectors (a Path or Param) or as of dates (a
+// StringLit or Param).
 type IncludeRevisions struct {
 	Pos
 	Args []Value
@@ -201,13 +209,13 @@ type IncludeHighlight struct {
 	Options        *Param
 }
 
-// IncludeExplanations includes how scores came to be. Options may be nil.
+// IncludeExplanations includes explanations of the scores. Options may be nil.
 type IncludeExplanations struct {
 	Pos
 	Options *Param
 }
 
-// IncludeTimings includes how long each step took.
+// IncludeTimings includes the duration of each step of the query.
 type IncludeTimings struct{ Pos }
 
 func (*IncludePath) include()            {}
@@ -219,8 +227,8 @@ func (*IncludeHighlight) include()       {}
 func (*IncludeExplanations) include()    {}
 func (*IncludeTimings) include()         {}
 
-// Limit is the limit and offset clauses in any of their forms. A nil Offset or Size was not given; both are a NumberLit that
-// is not negative, a NullLit or a Param.
+// Limit combines the limit and offset clauses. Offset and Size are each a non-negative NumberLit, a
+// NullLit or a Param, or nil if not specified.
 type Limit struct {
 	Pos
 	Offset, Size Value

@@ -1,24 +1,25 @@
 package rql
 
-// Condition is a node of where and filter: one of the types of this file. Parentheses have no node: nesting says it.
+// Condition is a node of a where or filter clause: one of the types in this file, or a *ScriptTest.
+// Parentheses have no node; the shape of the tree expresses the grouping.
 type Condition interface {
 	Position() Pos
 	condition()
 }
 
-// Or holds when any of its two or more terms does.
+// Or is true if any of its terms is true. It has at least two.
 type Or struct {
 	Pos
 	Terms []Condition
 }
 
-// And holds when all of its two or more terms do.
+// And is true if all of its terms are true. It has at least two.
 type And struct {
 	Pos
 	Terms []Condition
 }
 
-// Not holds when Term does not.
+// Not is true if Term is false.
 type Not struct {
 	Pos
 	Term Condition
@@ -33,7 +34,7 @@ type Constant struct {
 // CompareOp is a comparison operator.
 type CompareOp uint8
 
-// The comparison operators. == is read as Equal, <> as NotEqual.
+// The comparison operators. == parses as Equal, and <> as NotEqual.
 const (
 	Equal CompareOp = iota
 	NotEqual
@@ -56,14 +57,15 @@ type Compare struct {
 	Right Value
 }
 
-// Between holds for values from Low to High, both included.
+// Between matches values from Low to High, inclusive.
 type Between struct {
 	Pos
 	Operand   Value
 	Low, High Value
 }
 
-// In is "Operand in (List)", or with All "Operand all in (List)". A parameter in List that is an array stands for its items.
+// In is "Operand in (List)", or "Operand all in (List)" if All is true. A parameter in List whose
+// value is an array is expanded to its items.
 type In struct {
 	Pos
 	Operand Value
@@ -71,7 +73,7 @@ type In struct {
 	List    []Value
 }
 
-// MatchFunc is a function that tests a field against one text.
+// MatchFunc is a function that tests a field against a string.
 type MatchFunc uint8
 
 // The functions of Match.
@@ -84,7 +86,7 @@ const (
 
 var matchNames = [...]string{"startsWith", "endsWith", "lucene", "regex"}
 
-// String returns the function's name as RQL writes it.
+// String returns the function's name in RQL.
 func (f MatchFunc) String() string { return matchNames[f] }
 
 // Match is startsWith(field, text), endsWith, lucene or regex. Field is a *Path or a *Call of id.
@@ -107,7 +109,7 @@ const (
 
 var searchOperators = [...]string{"", "or", "and"}
 
-// String returns the word of the operator, empty for SearchUnstated.
+// String returns the keyword of the operator, or "" for SearchUnstated.
 func (o SearchOperator) String() string { return searchOperators[o] }
 
 // Search is search(field, terms, operator).
@@ -124,7 +126,7 @@ type Exists struct {
 	Field *Path
 }
 
-// Exact is exact(condition): everything inside compares with letters' case.
+// Exact is exact(condition), which makes all comparisons inside it case-sensitive.
 type Exact struct {
 	Pos
 	Term Condition
@@ -157,7 +159,8 @@ type Intersect struct {
 	Terms []Condition
 }
 
-// MoreLikeThis is moreLikeThis(condition or $document, options): exactly one of Term and Document is set. Options may be nil.
+// MoreLikeThis is moreLikeThis(condition or $document, options): exactly one of Term and Document
+// is set. Options may be nil.
 type MoreLikeThis struct {
 	Pos
 	Term     Condition
@@ -178,13 +181,14 @@ const (
 
 var spatialNames = [...]string{"spatial.within", "spatial.contains", "spatial.intersects", "spatial.disjoint"}
 
-// String returns the function's name as RQL writes it.
+// String returns the function's name in RQL.
 func (f SpatialFunc) String() string { return spatialNames[f] }
 
-// Spatial is spatial.within(field, shape, error) and its relatives.
+// Spatial is spatial.within(field, shape, error) or another spatial relation.
 //
-// Field is a *Path or a *Call of spatial.point or spatial.wkt with paths as arguments; it makes no difference whether the call
-// was written in quotes. Shape is a *Call of spatial.circle, spatial.wkt or spatial.point with values. Error may be nil.
+// Field is a *Path, or a *Call of spatial.point or spatial.wkt whose arguments are paths; the tree
+// is the same whether or not the call was quoted. Shape is a *Call of spatial.circle, spatial.wkt
+// or spatial.point whose arguments are values. Error may be nil.
 type Spatial struct {
 	Pos
 	Func  SpatialFunc
@@ -193,7 +197,7 @@ type Spatial struct {
 	Error Value
 }
 
-// Test is a call of a declared function that stands as a condition.
+// Test is a call of a declared function, used as a condition.
 type Test struct {
 	Pos
 	Call *Call

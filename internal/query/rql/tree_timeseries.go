@@ -1,19 +1,21 @@
 package rql
 
-// TimeSeries is a query over one time series: the content of timeseries(…) in select and of declare timeseries.
+// TimeSeries is a query over one time series. It is the body of timeseries(…) in select, and of
+// declare timeseries.
 type TimeSeries struct {
 	Pos
-	Source   *Path // HeartRate, or with an alias in front u.HeartRate: one or two segments
+	Source   *Path // one or two segments: HeartRate, or u.HeartRate with an alias
 	Range    TimeRange
 	TagAlias string    // load Tag as …; empty when absent
-	Where    Condition // over Value, Values[n], Tag, Timestamp and the alias of the tag's document
+	Where    Condition // may refer to Value, Values[n], Tag, Timestamp and TagAlias
 	GroupBy  *TimeGroup
 	Select   []TimeAggregate
 	Scale    *NumberLit
 	Offset   Value
 }
 
-// TimeRange is the part of the series that is read: RangeBetween uses From and To, RangeLast and RangeFirst use Span.
+// TimeRange is the part of the series that is read: RangeBetween uses From and To, RangeLast and
+// RangeFirst use Span.
 type TimeRange struct {
 	Kind     RangeKind
 	From, To Value
@@ -40,17 +42,17 @@ var unitNames = [...]string{"millisecond", "second", "minute", "hour", "day", "m
 // String returns the unit in the singular: "hour".
 func (u TimeUnit) String() string { return unitNames[u] }
 
-// Span is a length of time, at least one unit.
+// Span is a duration of at least one unit.
 type Span struct {
 	Pos
 	Count int
 	Unit  TimeUnit
 }
 
-// Interpolation fills empty buckets.
+// Interpolation is a method of filling empty buckets.
 type Interpolation uint8
 
-// The interpolations.
+// The interpolation methods.
 const (
 	InterpolationNone Interpolation = iota
 	InterpolationLinear
@@ -61,10 +63,12 @@ const (
 
 var interpolationNames = [...]string{"", "linear", "nearest", "last", "next"}
 
-// String returns the word of the language, empty for InterpolationNone.
+// String returns the method's keyword, or "" for InterpolationNone.
 func (i Interpolation) String() string { return interpolationNames[i] }
 
-// TimeGroup is group by: buckets of Span, and within them by the tag (the path tag) or a member of its document. By may be nil.
+// TimeGroup is the group by clause of a time series query. Entries are grouped into buckets of
+// length Span. If By is not nil, each bucket is grouped further by the tag (By is the path "tag")
+// or by a field of the tag's document.
 type TimeGroup struct {
 	Pos
 	Span          Span
@@ -72,7 +76,7 @@ type TimeGroup struct {
 	Interpolation Interpolation
 }
 
-// TimeFunc is an aggregate over the entries of a bucket.
+// TimeFunc is an aggregate function over the entries of a bucket.
 type TimeFunc uint8
 
 // The aggregates.
@@ -91,7 +95,7 @@ const (
 
 var timeFuncNames = [...]string{"min", "max", "sum", "average", "first", "last", "count", "slope", "standardDeviation", "percentile"}
 
-// String returns the function's name as RQL writes it.
+// String returns the function's name in RQL.
 func (f TimeFunc) String() string { return timeFuncNames[f] }
 
 // TimeAggregate is one item of a time-series select. Percentile is set for TimePercentile only.

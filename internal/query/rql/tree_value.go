@@ -11,13 +11,14 @@ type Value interface {
 	value()
 }
 
-// StringLit is a text in quotes; Text is its content.
+// StringLit is a string literal. Text is its unescaped value.
 type StringLit struct {
 	Pos
 	Text string
 }
 
-// NumberLit keeps the number as it was written, 500_000 or -1.50, so that nothing is lost before someone needs a number.
+// NumberLit is a number literal. Text is the number as written, such as 500_000 or -1.50, so no
+// precision is lost before it is converted.
 type NumberLit struct {
 	Pos
 	Text string
@@ -47,14 +48,15 @@ type Path struct {
 // Segment is one step of a path.
 type Segment struct {
 	Name    string
-	Quoted  bool // written in quotes; such a name may itself hold dots and []
-	Array   bool // followed by []: every item of the array
-	Indexed bool // followed by [Index]; only Values[n] in time-series conditions
+	Quoted  bool // written in quotes; the name may then contain dots and []
+	Array   bool // followed by [], which selects every item of the array
+	Indexed bool // followed by [Index]; only for Values[n] in time series conditions
 	Index   int
 }
 
-// Call is a function call that yields a value. Functions of the language have their canonical name, in which letters' case is
-// fixed; declared functions the name as declared. Member is the path behind the call: cmpxchg('k').name.
+// Call is a function call that returns a value. Name is the canonical spelling of a built-in
+// function, or the name of a declared function as it was declared. Member is the path after the
+// call, as in cmpxchg('k').name.
 type Call struct {
 	Pos
 	Name   string
@@ -80,20 +82,20 @@ func (*Call) selected()       {}
 func (*Facet) selected()      {}
 func (*TimeSeries) selected() {}
 
-// Int64 returns the number when it is written without fraction and exponent and fits.
+// Int64 returns the number if it is written without a fraction or an exponent and fits in an int64.
 func (n *NumberLit) Int64() (int64, bool) {
 	i, err := strconv.ParseInt(strings.ReplaceAll(n.Text, "_", ""), 10, 64)
 	return i, err == nil
 }
 
-// Float64 returns the nearest double; false when the number is out of range.
+// Float64 returns the nearest float64, or false if the number is out of range.
 func (n *NumberLit) Float64() (float64, bool) {
 	f, err := strconv.ParseFloat(strings.ReplaceAll(n.Text, "_", ""), 64)
 	return f, err == nil
 }
 
-// Text returns the path as documents know it, without quotes: u.roles[].role. A quoted segment that holds a whole path
-// gives the same text as that path without quotes.
+// Text returns the path without quotes, as in u.roles[].role. A quoted segment that contains a
+// whole path gives the same text as the unquoted path.
 func (p *Path) Text() string {
 	if len(p.Segments) == 1 && !p.Segments[0].Array && !p.Segments[0].Indexed {
 		return p.Segments[0].Name
@@ -109,10 +111,12 @@ func (p *Path) Text() string {
 	return b.String()
 }
 
-// Below returns the path without the alias in front, if it has it, in the form in which jsondoc walks it: names stand in quotes where a dot or bracket in
-// them would be taken for one between names. alias may be empty.
+// WithoutAlias returns the path in jsondoc syntax, with a leading alias removed. alias may be
+// empty. A name is quoted if it contains a dot or a bracket that would otherwise be taken for a
+// separator.
 //
-// Clients quote a whole path when it has other signs than letters in it, so a single text in quotes is a path, not a name.
+// Clients quote a whole path if it contains characters other than letters, so a single quoted
+// segment is treated as a path, not as one name.
 func (p *Path) Below(alias string) string {
 	segments := p.Segments
 	if len(segments) == 1 && segments[0].Quoted {

@@ -2,7 +2,8 @@ package rql
 
 import "strconv"
 
-// place says what a text in quotes means: a name where a field is expected, a literal where a value is.
+// operandKind determines what a quoted string means: a field name where a field is expected, and a
+// literal where a value is expected.
 type place bool
 
 const (
@@ -10,12 +11,13 @@ const (
 	valuePlace place = true
 )
 
-// operand reads a path, literal, parameter or function call, with the functions of conditions.
+// operand parses a path, a literal, a parameter, or a call of one of the functions that conditions
+// allow.
 func (p *parser) operand(in place) Value {
 	return p.value(in, &conditionFunctions)
 }
 
-// value reads an operand in which the named functions may be called, besides declared ones.
+// value parses an operand that may call the given functions and any declared function.
 func (p *parser) value(in place, functions *functionSet) Value {
 	at := p.tok.pos
 	switch p.tok.kind {
@@ -43,7 +45,7 @@ func (p *parser) value(in place, functions *functionSet) Value {
 	return nil
 }
 
-// wordValue reads a value that begins with an unquoted word.
+// wordValue parses a value that begins with an identifier.
 func (p *parser) wordValue(at Pos, functions *functionSet) Value {
 	if p.isReserved() {
 		p.expectedHint("a value", "put this field name in quotes: '"+p.tok.text+"'")
@@ -68,7 +70,8 @@ func (p *parser) wordValue(at Pos, functions *functionSet) Value {
 	return p.pathFrom(at, Segment{Name: word.text})
 }
 
-// dotted reads a path that begins with spatial, or a call like spatial.distance(…).
+// spatialPathOrCall parses a path that begins with "spatial.", or a call such as
+// spatial.distance(…).
 func (p *parser) dotted(word token, functions *functionSet) Value {
 	path := p.pathFrom(word.pos, Segment{Name: word.text})
 	if p.tok.kind != tokenOpenParen {
@@ -79,7 +82,7 @@ func (p *parser) dotted(word token, functions *functionSet) Value {
 	return p.call(word, functions)
 }
 
-// path reads a field path. A text in quotes is the name of a segment.
+// path parses a field path. A string is taken as the name of a segment.
 func (p *parser) path() *Path {
 	at := p.tok.pos
 	switch {
@@ -93,10 +96,10 @@ func (p *parser) path() *Path {
 	return &Path{Pos: at}
 }
 
-// pathFrom goes on behind the name of the first segment.
+// pathFrom parses the rest of a path after the name of its first segment.
 func (p *parser) pathFrom(at Pos, first Segment) *Path {
 	p.checkSegment(at, first)
-	// one allocation for the usual path of one segment
+	// Most paths have one segment. Allocate it together with the Path.
 	node := &struct {
 		path Path
 		one  [1]Segment
@@ -120,7 +123,7 @@ func (p *parser) checkSegment(at Pos, s Segment) {
 	}
 }
 
-// segment reads the name of one segment.
+// segment parses the name of one segment.
 func (p *parser) segment() Segment {
 	s := Segment{Name: p.tok.text, Quoted: p.tok.kind == tokenString}
 	if !s.Quoted && p.tok.kind != tokenIdent {
@@ -130,7 +133,7 @@ func (p *parser) segment() Segment {
 	return s
 }
 
-// subscript reads [] behind a segment, and in time-series queries [n].
+// subscript parses an optional [] after a segment. In time series queries it also accepts [n].
 func (p *parser) subscript(s *Segment) {
 	if !p.accept(tokenOpenBracket) {
 		return
@@ -159,8 +162,8 @@ func (p *parser) expectedClose() {
 	p.expectedHint("']'", hint)
 }
 
-// isReserved reports whether tok is a word that cannot be a field without quotes, because a clause or an alias may follow the
-// place where fields stand. Clients quote exactly these.
+// isReserved reports whether the current token is a keyword that must be quoted to be a field name,
+// because it could begin a clause or an alias there. Clients quote exactly these words.
 func (p *parser) isReserved() bool { return p.tok.kind == tokenIdent && reserved(p.tok.text) }
 
 func reserved(word string) bool {
@@ -172,7 +175,7 @@ func reserved(word string) bool {
 	return false
 }
 
-// isPlainName reports whether s can stand as an alias or the name of a source without quotes.
+// isPlainName reports whether s can be used as an alias or a source name without quotes.
 func isPlainName(s string) bool {
 	l := newLexer(s)
 	t := l.next()

@@ -2,7 +2,8 @@ package rql
 
 import "cmp"
 
-// condition reads terms joined by or, the weakest operator. where, filter and every parenthesis begin here.
+// condition parses terms joined by "or", the operator of lowest precedence. It is the entry point
+// for where, filter and every parenthesized condition.
 func (p *parser) condition() Condition {
 	if !p.enter() {
 		return nil
@@ -20,7 +21,7 @@ func (p *parser) condition() Condition {
 	return or
 }
 
-// conjunction reads terms joined by and.
+// conjunction parses terms joined by "and".
 func (p *parser) conjunction() Condition {
 	at := p.tok.pos
 	first := p.negation()
@@ -34,7 +35,8 @@ func (p *parser) conjunction() Condition {
 	return and
 }
 
-// negation reads an optional not, the strongest operator, before a parenthesis or predicate.
+// negation parses a parenthesized condition or a predicate, optionally preceded by "not", the
+// operator of highest precedence.
 func (p *parser) negation() Condition {
 	if !p.isWord("not") || p.operatorFollows() {
 		return p.primary()
@@ -44,7 +46,8 @@ func (p *parser) negation() Condition {
 	return &Not{Pos: at, Term: p.primary()}
 }
 
-// operatorFollows tells a field that is called not from the operator.
+// operatorFollows reports whether the next token is an operator or a dot. If so, the current word
+// is a field name even if it is "not", "and" or "or".
 func (p *parser) operatorFollows() bool {
 	t := p.peek()
 	return t.kind == tokenCompare || t.kind == tokenDot || t.isWord("in") || t.isWord("between") || t.isWord("all")
@@ -66,7 +69,7 @@ func (p *parser) rqlPrimary() Condition {
 	return p.predicate()
 }
 
-// predicate reads a boolean function, or an operand and what is said of it.
+// predicate parses a boolean function, or an operand and its comparison.
 func (p *parser) predicate() Condition {
 	switch {
 	case p.tok.kind == tokenEnd, p.isReserved(), (p.isWord("and") || p.isWord("or")) && !p.operatorFollows():
@@ -83,7 +86,7 @@ func (p *parser) predicate() Condition {
 	return p.relation(at, p.operand(fieldPlace))
 }
 
-// relation reads what follows the left operand.
+// relation parses the operator and the operands that follow the left operand.
 func (p *parser) relation(at Pos, left Value) Condition {
 	switch {
 	case p.err != nil:
@@ -106,7 +109,8 @@ func (p *parser) relation(at Pos, left Value) Condition {
 	return p.bare(at, left)
 }
 
-// bare turns an operand that stands alone into a condition: true, false, or a call of a declared function.
+// bareOperand converts an operand without an operator to a condition. Only true, false and calls of
+// declared functions are allowed.
 func (p *parser) bare(at Pos, left Value) Condition {
 	switch v := left.(type) {
 	case *BoolLit:
@@ -127,7 +131,8 @@ func (p *parser) bare(at Pos, left Value) Condition {
 	return nil
 }
 
-// list reads the values of in: a parenthesis, possibly empty, or one parameter without one.
+// list parses the values after "in": a parenthesized list, which may be empty, or a single
+// parameter without parentheses.
 func (p *parser) list() []Value {
 	if p.tok.kind == tokenParam {
 		return []Value{p.operand(valuePlace)}

@@ -1,7 +1,10 @@
-// Package running knows which queries run at the moment, so that people can look at them and end them.
+// Package running tracks the queries that are currently running, so that operators can list and
+// kill them.
 //
-// Start at Queries.Begin (queries.go), which whoever runs a query calls before, and Query.End, which it calls after. Queries.Kill ends the
-// context that Begin has made; whoever runs the query notices, and KilledError says why it has ended.
+// Start at Registry.Begin (registry.go). The code that runs a query calls it first, and calls
+// Query.End when the query finishes. Registry.Kill cancels the context that Begin returned, and
+// Query.End then returns a *KilledError.
 //
-// It is asked for every query, so it keeps a list and one lock, held for a few stores; it starts no goroutine and knows nothing of how queries run.
+// Every query passes through this package, so it is only a slice and one briefly held mutex. It
+// starts no goroutines and does not know how queries are executed.
 package running

@@ -12,42 +12,46 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Spec says what a query is.
+// Spec describes a query.
 type Spec struct {
 	Database   string
 	Text       string
-	Parameters []byte // a JSON object; nil for none. Not to be changed while the query runs
+	Parameters []byte // a JSON object, or nil; must not be modified while the query runs
 	StartedAt  time.Time
-	Stream     bool // its answer goes out while it runs, at the pace of its client
+	Stream     bool // results are sent while the query runs, at the client's pace
 }
 
-// Status is a query that runs, as it is now.
+// Status is a snapshot of a running query.
 type Status struct {
 	ID int64
 	Spec
-	Index string // what answers; empty as long as that is not known
+	Index string // the index that serves the query; empty until it is known
 }
 
-// Queries are those that run on one node. The zero value is ready. Its methods may be called by any number of goroutines.
+// Registry holds the running queries of one server. The zero value is ready to use. It is safe for
+// concurrent use.
 type Queries struct {
-	mu   sync.Mutex // guards what follows, and the fields of every query in it
+	mu   sync.Mutex // guards the fields below, and the fields of every Query in list
 	last int64
 	list []*Query
 }
 
-// Query is one that runs.
+// Query is a registered running query.
 type Query struct {
 	of      *Queries
 	cancel  context.CancelCauseFunc
-	unblock func() // lets go of whatever the query waits for and its context does not end
+	unblock func() // interrupts waits that canceling the context does not end
 
 	status Status
-	at     int // in of.list
+	at     int // index in registry.list
 	killed bool
 }
 
-// Begin notes a query, which runs until End. Its context is the one that Begin returns: Kill ends it. unblock is called by Kill after that, with a lock held: it
-// must return at once, and call nothing of this package.
+// Begin registers a query until End is called. The query must use the returned context, which Kill
+// cancels.
+//
+// After canceling, Kill calls unblock, if it is not nil, with the registry's lock held. unblock
+// must return immediately and must not call into this package.
 func (l *Queries) Begin(ctx context.Context, spec Spec, unblock func()) (context.Context, *Query) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	q := &Query{of: l, cancel: cancel, unblock: unblock, status: Status{Spec: spec}}
@@ -59,21 +63,22 @@ func (l *Queries) Begin(ctx context.Context, spec Spec, unblock func()) (context
 	return ctx, q
 }
 
-// AnsweredBy notes the name of the index that answers.
+// SetIndex records the name of the index that serves the query.
 func (q *Query) AnsweredBy(index string) {
 	q.of.mu.Lock()
 	defer q.of.mu.Unlock()
 	q.status.Index = index
 }
 
-// Killed says whether Kill was called for the query.
+// Killed reports whether Kill was called for the query.
 func (q *Query) Killed() bool {
 	q.of.mu.Lock()
 	defer q.of.mu.Unlock()
 	return q.killed
 }
 
-// End takes the query out. err is what it has ended with; when that is so because it was killed, End returns a *KilledError in its place.
+// End unregisters the query. err is the error that the query ended with. End returns err, or a
+// *KilledError if err is not nil and the query was killed.
 func (q *Query) End(err error) error {
 	killed := q.leave()
 	q.cancel(nil)
@@ -95,7 +100,8 @@ func (q *Query) leave() (killed bool) {
 	return q.killed
 }
 
-// List returns the queries of a database that run, the oldest first; those of all databases when it is empty.
+// List returns the running queries of a database, oldest first. If database is empty, it returns
+// the queries of all databases.
 func (l *Queries) List(database string) []Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -109,8 +115,9 @@ func (l *Queries) List(database string) []Status {
 	return list
 }
 
-// Kill asks a query of that database to end, which it does soon. *MissingError when no such query runs. index, unless it is empty, has to be the one that
-// answers it: who has mistaken the id is told so.
+// Kill cancels a query of the given database, which stops soon afterwards. It returns a
+// *NotFoundError if no such query is running. If index is not empty, it must be the index that
+// serves the query; this guards against a mistaken ID.
 func (l *Queries) Kill(database, index string, id int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -131,20 +138,19 @@ func (l *Queries) Kill(database, index string, id int64) error {
 
 var errKilled = errors.New("the query was killed")
 
-// KilledError reports a query that somebody has ended.
+// KilledError reports that an operator killed the query.
 type KilledError struct{ ID int64 }
 
-// Kind implements the fault package's contract: somebody would not let it take longer.
+// Kind returns fault.Timeout, because the query was not allowed to run any longer.
 func (*KilledError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *KilledError) Error() string {
 	return fmt.Sprintf("query %d was killed by an operator", e.ID)
 }
 
-// MissingError reports a query that does not run, or runs no more.
+// NotFoundError reports a query that is not running, or no longer running.
 type MissingError struct{ ID int64 }
 
-// Kind implements the fault package's contract.
 func (*MissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *MissingError) Error() string {

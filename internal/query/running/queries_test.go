@@ -50,7 +50,8 @@ func TestKill_EndsOneQueryAndSaysWhy(t *testing.T) {
 	}
 }
 
-// Queries begin, end and are looked at by many at a time; the race detector looks on.
+// Many goroutines begin, list, kill and end queries concurrently. The race detector checks the
+// locking.
 func TestQueries_BesideEachOther(t *testing.T) {
 	var l running.Queries
 	var all sync.WaitGroup
@@ -74,7 +75,7 @@ func TestQueries_BesideEachOther(t *testing.T) {
 	}
 }
 
-// What every query pays for being known.
+// BenchmarkBegin measures the cost that registration adds to every query.
 func BenchmarkBegin(b *testing.B) {
 	var l running.Queries
 	ctx, cancel := context.WithCancel(b.Context())

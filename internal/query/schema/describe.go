@@ -10,46 +10,49 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Description is what a sample shows of a collection.
+// Description describes the fields found in a sample of a collection.
 type Description struct {
-	Collection string // as its documents spell it
+	Collection string // spelled as in its documents
 	Documents  int64
 	Sampled    int
-	Truncated  bool     // a limit was reached: the sampled documents have more than Fields tells
-	Fields     []*Field // in the order of first appearance, each followed by those inside it
+	Truncated  bool     // a limit was reached, so Fields is incomplete for the sample
+	Fields     []*Field // in order of first appearance, each followed by its nested fields
 
 	root Field
 }
 
-// Field is a place in documents.
+// Field describes one path in the sampled documents.
 type Field struct {
-	// Path is how queries name it: names joined by dots, with "[]" behind an array for its items.
+	// Path is the field's name in queries: names joined by dots, with "[]" after an array for its
+	// items.
 	Path  string
-	Count int // of the sampled documents that have it
-	// Types are in the order of first appearance. A document counts for each type that it has at Path: items of an array may have several.
+	Count int // number of sampled documents that have the field
+	// Types is in order of first appearance. A document is counted once for each type that it has
+	// at Path, and the items of an array may have several.
 	Types   []TypeCount
-	Samples []json.RawMessage // different strings, numbers and booleans; long strings are cut and end in "…"
+	Samples []json.RawMessage // distinct strings, numbers and booleans; long strings are truncated and end in "…"
 
-	fields map[string]*Field // of objects here, by name
-	items  *Field            // of arrays here
-	inside []*Field          // both, in order
-	last   int               // the number of the document that was counted last
-	kinds  uint8             // a bit for each kind that this document was counted for
+	fields map[string]*Field // the fields of objects at this path, by name
+	items  *Field            // the items of arrays at this path
+	inside []*Field          // fields and items, in order of first appearance
+	last   int               // ordinal of the last document that was counted
+	kinds  uint8             // bit set of the kinds counted for that document
 }
 
-// TypeCount is how many sampled documents have a value of a kind.
+// TypeCount is the number of sampled documents that have a value of one kind.
 type TypeCount struct {
 	Kind  jsondoc.Kind
 	Count int
 }
 
-// Options says what Describe looks at.
+// Options configures Describe.
 type Options struct {
-	Sample   int  // documents; SampleDefault if 0, SampleMax at most
-	Metadata bool // describe @metadata too
+	Sample   int  // number of documents; 0 means SampleDefault, and the limit is SampleMax
+	Metadata bool // also describe @metadata
 }
 
-// Describe looks at documents of every age. Errors are those of ctx and of the store.
+// Describe samples old and new documents of c alike, and describes their fields. It returns the
+// errors of ctx and of the store.
 func Describe(ctx context.Context, c Collection, o Options) (d *Description, err error) {
 	err = c.apart(func(c Collection) error {
 		d, err = describe(ctx, c, o)
@@ -90,16 +93,16 @@ func describe(ctx context.Context, c Collection, o Options) (*Description, error
 	return &d.Description, nil
 }
 
-// describer gathers fields in a tree, so that a field that is known costs no allocation.
+// describer collects fields in a tree, so that a known field is found without allocating.
 type describer struct {
 	Description
 	metadata bool
-	count    int // of fields
-	left     int // values of this document that may still be looked at
+	count    int // number of fields so far
+	left     int // number of values of the current document that may still be visited
 	buf      []byte
 }
 
-// below notes what is inside of v, which stands at f.
+// walk records the fields or items of v, the value at f, recursively.
 func (d *describer) below(f *Field, v jsondoc.Value, depth int) {
 	n := v.Len()
 	if v.Kind() == jsondoc.Array && n > itemsMax {
@@ -131,7 +134,8 @@ func (d *describer) itemsOf(f *Field) *Field {
 	return f.items
 }
 
-// fieldOf returns the field of that name in f; nil if it is not described.
+// fieldOf returns the named child of f, adding it if necessary. It returns nil if the field is
+// excluded or a limit is reached.
 func (d *describer) fieldOf(f *Field, name []byte) *Field {
 	if inner := f.fields[string(name)]; inner != nil {
 		return inner
@@ -154,7 +158,7 @@ func (d *describer) fieldOf(f *Field, name []byte) *Field {
 	return inner
 }
 
-// add returns a new field inside of f; nil if there is no room.
+// add adds a child to f. It returns nil if a limit is reached.
 func (d *describer) add(f *Field, path string) *Field {
 	if d.count == FieldsMax || len(path) > pathBytesMax {
 		d.Truncated = true
@@ -173,7 +177,8 @@ func (d *describer) list(f *Field) {
 	}
 }
 
-// note counts a value of the document with that number.
+// record counts a value of f in the document with the given ordinal, and keeps it as an example if
+// there is room.
 func (f *Field) note(v jsondoc.Value, document int) {
 	if f.last != document {
 		f.last, f.kinds = document, 0
@@ -197,7 +202,8 @@ func (f *Field) note(v jsondoc.Value, document int) {
 	}
 }
 
-// example returns v as JSON, cut if it is a long string; nil for a number that is too long, as a part of it would be another number.
+// example returns v as JSON, truncated if it is a long string. It returns nil for a number that is
+// too long, because truncating it would give a different number.
 func example(v jsondoc.Value) []byte {
 	if len(v.Raw()) <= exampleRunesMax {
 		return v.Raw()
@@ -216,7 +222,7 @@ func example(v jsondoc.Value) []byte {
 	return jsondoc.AppendString(nil, string(text[:end])+"…")
 }
 
-// join returns the path of the field called name in the object at path.
+// joinPath returns the path of the field name in the object at path.
 func join(path, name string) string {
 	if path == "" {
 		return QuoteName(name)
@@ -224,7 +230,8 @@ func join(path, name string) string {
 	return path + "." + QuoteName(name)
 }
 
-// QuoteName returns the path of the field of that name, as jsondoc.Value.Path and queries read it.
+// QuoteName returns a field name as a path segment, quoted if jsondoc.Value.Path and queries
+// require it.
 func QuoteName(name string) string {
 	if name != "" && !strings.ContainsAny(name, ".'[] ") {
 		return name

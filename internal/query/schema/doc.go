@@ -1,8 +1,13 @@
-// Package schema tells which fields the documents of a collection have. Documents declare none, so it looks at them.
+// Package schema infers which fields the documents of a collection have. Documents declare no
+// schema, so the package reads them.
 //
-// Describe (describe.go) lists fields, types and example values of a sample (sample.go). A sample cannot tell that a field is in no document: Presence
-// (presence.go) proves that with one scan, and from then on reads only what was written since. Presence.Hints (hints.go) makes messages of such proofs, with the
-// name that was probably meant (suggest.go). Why it is done this way is in docs/adr/0092-absent-fields.md.
+// Describe (describe.go) lists the fields, types and example values of a sample (sample.go). A
+// sample cannot show that no document has a field. Presence (presence.go) proves that with one full
+// scan, and afterwards reads only the documents written since. Presence.Hints (hints.go) turns such
+// results into hints for queries, with the name that was probably meant (suggest.go). See
+// docs/adr/0092-absent-fields.md for the reasons.
 //
-// It stores nothing and starts no goroutines. Locks: that of a proof is held while documents are read for it; Presence.mu is below it, and held for a moment.
+// The package stores nothing on disk and starts no goroutines. The semaphore of a fieldState is
+// held while documents are read for that field. Presence.mu comes after it in the lock order, and
+// is held only briefly.
 package schema

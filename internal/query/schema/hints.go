@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
 
-// Hint tells of a name in a query that is probably a mistake. Its fields are those of the API.
+// Hint reports a name in a query that is probably a mistake. Its field names are part of the API.
 type Hint struct {
 	Kind       string // UnknownCollection or UnknownField
 	Name       string
@@ -24,7 +24,8 @@ const (
 	UnknownField      = "UnknownField"
 )
 
-// NewHint returns a hint whose message is a sentence with the fact, and the suggestion as a question.
+// NewHint returns a hint whose Message is the sentence message, followed by "Did you mean …?" if
+// suggestion is not empty.
 func NewHint(kind, name, suggestion, fact string) Hint {
 	if suggestion != "" {
 		fact += fmt.Sprintf(" Did you mean %q?", suggestion)
@@ -32,31 +33,34 @@ func NewHint(kind, name, suggestion, fact string) Hint {
 	return Hint{Kind: kind, Name: name, Suggestion: suggestion, Message: fact}
 }
 
-// Mention is a field that a query names.
+// Mention is a field that a query refers to.
 type Mention struct {
 	Path    string
-	Or      string // another path that it may stand for; mostly empty
-	Indexed bool   // an index answers for it, and may know documents that a sample misses
+	Or      string // another path that the query may mean; usually empty
+	Indexed bool   // an index serves the field, and may contain documents that a sample misses
 }
 
-// Names are the fields that a query names.
+// QueryFields provides the fields that a query refers to.
 type Names interface {
-	// NamesHash is the same for queries that name the same collection and fields.
+	// NamesHash returns a hash that is equal for queries that refer to the same collection and
+	// fields.
 	NamesHash() uint64
-	// Mentions lists them.
+	// Mentions returns the fields.
 	Mentions() []Mention
 }
 
-// verdict is the hints that a query got.
+// cachedHints holds the hints of a query, with the period and the collection state for which they
+// were computed. A period is an interval of length recheckAfter.
 type verdict struct {
 	period int64
 	of     state
 	hints  []Hint
 }
 
-// Hints returns the hints for a query; the list must not be changed. A query without mistakes that was checked in this second costs one look-up in a map.
+// Hints returns the hints for a query. The caller must not modify the slice. For a query without
+// mistakes that was already checked in the current second, the cost is one map lookup.
 //
-// Errors are those of ctx and of the store.
+// It returns the errors of ctx and of the store.
 func (p *Presence) Hints(ctx context.Context, from Source, names Names, now time.Time) ([]Hint, error) {
 	hash, period := names.NamesHash(), now.UnixNano()/int64(recheckAfter)
 	p.mu.RLock()
@@ -69,7 +73,8 @@ func (p *Presence) Hints(ctx context.Context, from Source, names Names, now time
 	return p.judge(ctx, from, names, period, last, ok)
 }
 
-// judge is the slow part of Hints. Hints that were given in this period are given again as long as the documents are the same.
+// computeHints is the slow path of Hints. It reuses hints from the current period if the collection
+// has not changed since.
 func (p *Presence) judge(ctx context.Context, from Source, names Names, period int64, last verdict, recent bool) ([]Hint, error) {
 	v := verdict{period: period}
 	err := p.in(from, func(c Collection) (err error) {
@@ -111,13 +116,13 @@ func collectionHints(c Collection) ([]Hint, error) {
 	return []Hint{NewHint(UnknownCollection, strings.Clone(c.Name), spelling.Meant(c.Name, names...), fact)}, err
 }
 
-// hinter makes the hints for the fields of one query.
+// hintBuilder computes the hints for the fields of one query.
 type hinter struct {
 	*Presence
 	from   Source
 	period int64
-	left   int64        // documents that may still be scanned
-	sample *Description // once a suggestion needed it
+	left   int64        // number of documents that may still be scanned
+	sample *Description // loaded when the first suggestion needs it
 }
 
 func (h *hinter) fieldHints(ctx context.Context, mentions []Mention) (hints []Hint, err error) {
@@ -145,7 +150,8 @@ func (h *hinter) fieldHints(ctx context.Context, mentions []Mention) (hints []Hi
 	return hints, nil
 }
 
-// fieldHint returns nil if there is nothing to say.
+// fieldHint returns the hint for one field, or nil if the field exists or there is too little
+// evidence that it is a mistake.
 func (h *hinter) fieldHint(ctx context.Context, path string, indexed bool) (hint *Hint, err error) {
 	err = h.with(ctx, h.from, path, func(c Collection, pr *proof) error {
 		most, before := min(hintScanMax, max(h.left, 0)), pr.read
@@ -174,7 +180,8 @@ func (h *hinter) fieldHint(ctx context.Context, path string, indexed bool) (hint
 		}
 		fact := fmt.Sprintf("No document%s has the field %q.", in, path)
 		if found == unknown {
-			if pr.suggestion.path == "" { // more likely a rare field than a mistake
+			// Without a similar name, this is more likely a rare field than a mistake.
+			if pr.suggestion.path == "" {
 				return nil
 			}
 			fact = fmt.Sprintf("The field %q was not found in a sample of the documents%s.", path, in)

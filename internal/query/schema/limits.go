@@ -3,43 +3,55 @@ package schema
 import "time"
 
 const (
-	// SampleDefault is how many documents Describe looks at unless told otherwise.
+	// SampleDefault is the default number of documents that Describe samples.
 	SampleDefault = 1000
-	// SampleMax is the largest sample.
+	// SampleMax is the maximum sample size.
 	SampleMax = 10_000
-	// FieldsMax bounds the fields of a description, and pathBytesMax the path of one: objects whose names are data have ever new ones.
+	// FieldsMax limits the number of fields in a description, and pathBytesMax the length of a
+	// path. Objects that use data as keys would otherwise add fields without bound.
 	FieldsMax    = 2048
 	pathBytesMax = 1024
-	// namesMax bounds the fields of one nested object, so that one whose names are data leaves room for the rest of the document.
+	// objectFieldsMax limits the fields of one nested object, so that an object with data as keys
+	// leaves room for the rest of the document.
 	namesMax = 256
-	// DepthMax is how many objects and arrays deep fields are described, and itemsMax how many items of an array are looked at.
+	// DepthMax is the maximum nesting depth of described fields. itemsMax is the number of items of
+	// an array that are examined.
 	DepthMax = 8
 	itemsMax = 128
-	// valuesMax bounds the values that are looked at in one document, and sampleBytesMax the documents of a sample together.
+	// valuesMax limits the values examined in one document, and sampleBytesMax the total size of
+	// the sampled documents.
 	valuesMax      = 8192
 	sampleBytesMax = 256 << 20
-	// heldBytesMax is how much memory the pages that were read may take before they are given back.
+	// heldBytesMax is the amount of page memory that a scan may hold before it releases the pages.
 	heldBytesMax = 1 << 20
-	// examplesMax is how many different values are shown of a field, and exampleRunesMax how long one is.
+	// examplesMax is the number of distinct example values per field, and exampleRunesMax the
+	// maximum length of one.
 	examplesMax     = 3
 	exampleRunesMax = 80
 
-	// partsMax is into how many parts of equal size a collection is divided for a sample. Finding a part passes over the keys before it, some milliseconds for a
-	// million: passedMax bounds that for all parts together.
+	// partsMax is the maximum number of equal parts into which a collection is divided for
+	// sampling. Finding a part skips over the preceding keys, which takes a few milliseconds per
+	// million. skippedKeysMax limits the keys skipped for all parts together.
 	partsMax  = 32
 	passedMax = 16_000_000
-	// partSampleMin is how many documents a part gives at least, so that small samples have few parts.
+	// partSampleMin is the minimum number of documents sampled from each part, so that small
+	// samples use few parts.
 	partSampleMin = 32
 
-	// proofsMax and verdictsMax bound what a Presence remembers: fields, and the hints of queries.
+	// fieldStatesMax and cachedHintsMax limit the number of fields and of queries that a Presence
+	// caches.
 	proofsMax   = 4096
 	verdictsMax = 4096
-	// probeSize is the sample that is tried before a longer scan, and that names are suggested from.
+	// probeSize is the size of the sample that is tried before a long scan. Suggestions come from a
+	// sample of the same size.
 	probeSize = 256
-	// HintsMax bounds the hints of a query. For them it reads hintScanMax documents for a field at most, a few milliseconds, and hintScansMax for all fields.
+	// HintsMax limits the hints of a query. To compute them, at most fieldScanMax documents are
+	// read for one field, which takes a few milliseconds, and at most queryScanMax for all fields
+	// together.
 	HintsMax     = 8
 	hintScanMax  = 10_000
 	hintScansMax = 50_000
-	// recheckAfter is for how long the work for a hint is not repeated: a scan that has not ended, a suggestion, and the finding that a query has no mistakes.
+	// recheckAfter is the interval at which the work for a hint is repeated at most: resuming an
+	// unfinished scan, computing a suggestion, and rechecking a query that had no mistakes.
 	recheckAfter = time.Second
 )

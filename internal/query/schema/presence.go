@@ -10,60 +10,65 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Presence knows of the fields that queries have named whether any document has them. It belongs to one open database, and may be used by any number of goroutines.
+// Presence tracks, for each field that queries have referred to, whether any document has it. It
+// belongs to one open database and is safe for concurrent use.
 type Presence struct {
 	store *docstore.Store
 	view  func(func(*storage.ReadTx) error) error
 
 	mu       sync.RWMutex
 	proofs   map[place]*proof
-	verdicts map[uint64]verdict // see hints.go
+	verdicts map[uint64]verdict // by QueryFields.NamesHash; see hints.go
 }
 
-// NewPresence returns one that knows nothing yet. view runs its argument on the newest snapshot of store.
+// NewPresence returns an empty Presence. view must run its argument on the latest snapshot of
+// store.
 func NewPresence(store *docstore.Store, view func(func(*storage.ReadTx) error) error) *Presence {
 	return &Presence{store: store, view: view, proofs: map[place]*proof{}, verdicts: map[uint64]verdict{}}
 }
 
-// Source is the documents that are asked about.
+// Source identifies the documents to examine.
 type Source struct {
-	Collection string          // in any case; empty for all documents
-	Past       *storage.ReadTx // an older snapshot; nil for the newest
+	Collection string          // case-insensitive; empty for all documents
+	Past       *storage.ReadTx // an older snapshot, or nil for the latest
 }
 
-// place is a field of a collection, as queries spell both.
+// fieldKey identifies a field of a collection, with both spelled as in the query.
 type place struct{ collection, path string }
 
-// proof is what is known of a place.
+// fieldState is what is known about one field.
 type proof struct {
-	turn chan struct{} // capacity 1: held while the rest is used
+	turn chan struct{} // a lock, as a channel of capacity 1, that guards the fields below
 	scan
-	pausedAt   int64 // the period in which a scan for a hint last ran into its limit
+	pausedAt   int64 // the last period in which a scan for a hint reached its limit
 	suggestion suggestion
 }
 
-// scan is the search for a document with a field. A write gives its document a new etag, so what holds for the etags up to clear holds in all later snapshots.
+// scan is a resumable search for a document that has a field. Every write gives its document a new,
+// higher etag, so once no document up to absentUpTo has the field, that remains true in all later
+// snapshots.
 type scan struct {
 	clear   int64 // no document up to this etag has the field
-	witness int64 // the etag of one that had it; 0: none is known
-	probed  bool  // a sample was tried
-	proven  state // the last one in which no document had it
-	read    int64 // documents, ever
+	witness int64 // etag of a document that had the field; 0 if none is known
+	probed  bool  // a sample has been tried
+	proven  state // the last state in which no document had the field
+	read    int64 // total number of documents examined
 }
 
-// state tells sets of documents of a collection apart: a write raises newest, and a delete alone lowers the count.
+// collectionState identifies a version of a collection. A put raises lastEtag, and deletes without
+// a put lower the count.
 type state struct{ documents, newest int64 }
 
-// finding is what a scan ends with.
+// scanResult is the result of a scan.
 type finding uint8
 
 const (
-	unknown finding = iota // the scan ran into its limit
+	unknown finding = iota // the scan reached its limit
 	present
 	absent
 )
 
-// IsEmpty reports whether there are no documents.
+// IsEmpty reports whether source has no documents.
 func (p *Presence) IsEmpty(from Source) (empty bool, err error) {
 	err = p.in(from, func(c Collection) error {
 		documents, _, err := c.state()
@@ -73,8 +78,9 @@ func (p *Presence) IsEmpty(from Source) (empty bool, err error) {
 	return empty, err
 }
 
-// IsAbsent reports whether no document has anything at path, as jsondoc.Value.Has tells it. The first call for an absent field reads the whole collection; if ctx
-// ends it, the next one goes on from there.
+// IsAbsent reports whether no document has a value at path, as defined by jsondoc.Value.Has. The
+// first call for an absent field reads the whole collection. If ctx interrupts the scan, the next
+// call resumes it.
 func (p *Presence) IsAbsent(ctx context.Context, from Source, path string) (is bool, err error) {
 	err = p.with(ctx, from, path, func(c Collection, pr *proof) error {
 		found, err := pr.look(ctx, c, path, math.MaxInt64)
@@ -91,7 +97,11 @@ func (p *Presence) in(from Source, fn func(Collection) error) error {
 	return p.view(func(tx *storage.ReadTx) error { return fn(Collection{Tx: tx, Store: p.store, Name: from.Collection}) })
 }
 
-// with runs fn on what is known of a field. The snapshot is opened after the turn is taken, so it is never older than the proof; an older one gets what holds for it.
+// withField locks the state of a field and runs fn on it.
+//
+// The latest snapshot is opened after the lock is taken, so it is never older than the state. If
+// source.Snapshot has a different version of the collection, fn gets a temporary copy of only those
+// parts of the state that are also valid for older snapshots.
 func (p *Presence) with(ctx context.Context, from Source, path string, fn func(Collection, *proof) error) error {
 	pr := p.proofOf(place{from.Collection, path})
 	select {
@@ -138,12 +148,13 @@ func (p *Presence) proofOf(at place) *proof {
 	if pr = p.proofs[at]; pr == nil {
 		makeRoom(p.proofs, proofsMax)
 		pr = &proof{turn: make(chan struct{}, 1)}
-		p.proofs[place{strings.Clone(at.collection), strings.Clone(at.path)}] = pr // they are parts of a query's text, which may be long
+		// Clone the strings, or they would keep a possibly long query text alive.
+		p.proofs[place{strings.Clone(at.collection), strings.Clone(at.path)}] = pr
 	}
 	return pr
 }
 
-// makeRoom forgets any entry of a map that is full.
+// evictIfFull deletes an arbitrary entry if m has limit entries or more.
 func makeRoom[K comparable, V any](m map[K]V, most int) {
 	if len(m) < most {
 		return
@@ -154,7 +165,7 @@ func makeRoom[K comparable, V any](m map[K]V, most int) {
 	}
 }
 
-// look goes on with the search. It scans most documents at most.
+// resume continues the search, scanning at most limit documents.
 func (s *scan) look(ctx context.Context, c Collection, path string, most int64) (finding, error) {
 	now, err := c.stateNow()
 	if err != nil {
@@ -183,7 +194,8 @@ func (s *scan) look(ctx context.Context, c Collection, path string, most int64) 
 	return absent, nil
 }
 
-// probe looks where a field that exists is likely to be: in the document that had it last time, in the newest one, and once in a sample.
+// probe checks the documents most likely to have the field: the one that had it last time, the
+// newest one, and, only once, a sample.
 func (s *scan) probe(c Collection, now state, path string) (found bool, err error) {
 	for _, etag := range [...]int64{s.witness, now.newest} {
 		if etag == 0 {
@@ -207,6 +219,7 @@ func (s *scan) probe(c Collection, now state, path string) (found bool, err erro
 	return false, nil
 }
 
+// check reports whether doc has the field, and if so remembers its etag.
 func (s *scan) meets(doc docstore.Document, path string) bool {
 	s.read++
 	if !doc.Data.Root().Has(path) {

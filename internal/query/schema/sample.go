@@ -8,14 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Collection is the documents of one collection in one snapshot.
+// Collection refers to the documents of one collection in one snapshot.
 type Collection struct {
 	Tx    *storage.ReadTx
 	Store *docstore.Store
-	Name  string // in any case; empty for all documents
+	Name  string // case-insensitive; empty for all documents
 }
 
-// state returns how many documents there are, and the etag of the newest.
+// stats returns the number of documents and the etag of the newest one.
 func (c Collection) state() (documents, newest int64, err error) {
 	if c.Name != "" {
 		return c.Store.CollectionState(c.Tx, c.Name)
@@ -24,7 +24,8 @@ func (c Collection) state() (documents, newest int64, err error) {
 	return stats.Documents, stats.LastDocumentEtag, err
 }
 
-// after yields the documents that were written after an etag, oldest first. Each is valid until the next one is read.
+// after yields the documents written after etag, oldest first. Each document is valid only until
+// the next one is read.
 func (c Collection) after(etag int64) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for from, more := etag, true; more; {
@@ -46,22 +47,23 @@ func (c Collection) after(etag int64) iter.Seq2[docstore.Document, error] {
 	}
 }
 
-// release gives back the pages that were read, if they are many: those of an encrypted database take memory, of which a transaction gets only so much. So nobody
-// else may be using Tx: see apart.
+// releasePages releases the pages that Tx has read, once they reach heldBytesMax. In an encrypted
+// database those pages take memory, which is limited for each transaction. Tx must therefore not be
+// shared with other code; see withOwnTx.
 func (c Collection) release() {
 	if c.Tx.HeldBytes() >= heldBytesMax {
 		c.Tx.Forget()
 	}
 }
 
-// apart runs fn on the same snapshot in a transaction of its own.
+// withOwnTx runs fn in a separate transaction on the same snapshot.
 func (c Collection) apart(fn func(Collection) error) error {
 	c.Tx = c.Tx.Again()
 	defer c.Tx.Close()
 	return fn(c)
 }
 
-// first returns the first of docs; its etag is 0 if there is none.
+// first returns the first of docs, or a document with etag 0 if there is none.
 func first(docs iter.Seq2[docstore.Document, error]) (docstore.Document, error) {
 	for doc, err := range docs {
 		return doc, err
@@ -69,10 +71,12 @@ func first(docs iter.Seq2[docstore.Document, error]) (docstore.Document, error) 
 	return docstore.Document{}, nil
 }
 
-// sample yields size of the total documents, or all if they are no more, each once. The same documents give the same sample.
+// sample yields size distinct documents out of total, or all of them if total does not exceed size.
+// The sample is deterministic for a given set of documents.
 //
-// Documents are found by etag, and etags have gaps: after an import and a year of single changes, nearly all documents lie in a tiny range. So the collection
-// is first divided by position, and each part gives its share.
+// Documents are looked up by etag, but etags are unevenly distributed: after an import and a year
+// of single updates, nearly all documents are in a tiny part of the range. So sample first divides
+// the collection into parts with equal numbers of documents, and takes an equal share from each.
 func (c Collection) sample(total, size int64) iter.Seq2[docstore.Document, error] {
 	if total <= size {
 		return c.after(0)
@@ -99,7 +103,9 @@ func (c Collection) sample(total, size int64) iter.Seq2[docstore.Document, error
 	}
 }
 
-// samplePart yields share documents whose etags are above from, up to last. Steps of equal length would meet only every other one of documents that alternate.
+// samplePart yields count documents with etags in the range (from, last]. The steps have random
+// jitter, because with equal steps the sample could contain only one of two alternating kinds of
+// documents.
 func (c Collection) samplePart(from, last, share int64, chance *rand.Rand, yield func(docstore.Document, error) bool) (more bool) {
 	taken := make(map[int64]bool, share)
 	take := func(doc docstore.Document, err error) bool {
@@ -112,14 +118,16 @@ func (c Collection) samplePart(from, last, share int64, chance *rand.Rand, yield
 	step := float64(last-from) / float64(share)
 	for i := range share {
 		at := from + int64(step*(float64(i)+chance.Float64()))
-		if i == share-1 { // a field that was added today is in the newest documents only
+		// Always include the last document: a recently added field exists only in the newest ones.
+		if i == share-1 {
 			at = last - 1
 		}
 		if !take(first(c.after(min(at, last-1)))) {
 			return false
 		}
 	}
-	for doc, err := range c.after(from) { // in place of the steps that fell into one gap
+	// Make up for steps that fell into the same gap and found the same document.
+	for doc, err := range c.after(from) {
 		if err == nil && (int64(len(taken)) >= share || doc.Etag > last) {
 			break
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// things is a store with that collection.
+// fixture is a document store with the collection Things.
 type things struct {
 	*schema.Presence
 	t     *testing.T
@@ -47,7 +47,8 @@ func (s *things) must(err error) {
 	}
 }
 
-// put writes n documents: doc returns the number in the ID of each, and its fields.
+// put writes n documents. doc returns the numeric part of each document's ID, and its fields as
+// JSON.
 func (s *things) put(n int, doc func(i int) (id int, fields string)) {
 	s.t.Helper()
 	s.must(s.env.Update(func(tx *storage.WriteTx) error {
@@ -78,7 +79,7 @@ func (s *things) describe(sample int) (d *schema.Description, byPath map[string]
 	return d, byPath
 }
 
-// Half of all etags went to one document, and documents of two kinds alternate.
+// One document consumes half of all etags, and the other documents alternate between two kinds.
 func TestDescribe_SamplesEveryAgeAlike(t *testing.T) {
 	s := newThings(t)
 	s.put(800, func(i int) (int, string) { return i, fmt.Sprintf(`"Quarter%d":1,"Kind%d":1`, i/200, i%2) })
@@ -143,7 +144,7 @@ func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 	f(true, 5)
 }
 
-// Pages of encrypted databases are read into memory too.
+// Without memory mapping, pages are read into memory, as they are in encrypted databases.
 func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	o := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	o.NoMapping, o.TxPageBytesMax = true, 2<<20
@@ -151,7 +152,7 @@ func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	for batch := range 8 {
 		s.put(200, func(i int) (int, string) { return batch*200 + i, `"A":"` + strings.Repeat("x", 1500) + `"` })
 	}
-	s.must(s.env.Close()) // so that the pages come from the file
+	s.must(s.env.Close()) // Reopen, so that the pages are read from the file.
 	s.env = storagetest.OpenWith(t, o)
 	s.Presence = schema.NewPresence(s.store, s.env.View)
 	if absent, err := s.IsAbsent(t.Context(), all, "B"); !absent || err != nil {
@@ -164,7 +165,7 @@ func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	}
 }
 
-// paths are the names of a query.
+// fieldPaths implements schema.QueryFields for a fixed list of paths.
 type paths []string
 
 func (p paths) NamesHash() uint64 { return uint64(len(p[0])) }
@@ -208,7 +209,7 @@ func TestHints_SayNoDocumentOnlyAfterAll(t *testing.T) {
 			t.Errorf("got %q, %v\nwant %q", got, err, want)
 		}
 	}
-	for range 2 { // a write does not start another scan within the second
+	for range 2 { // A write does not trigger another scan within the same second.
 		f(`The field "Prize" was not found in a sample of the documents in Things. Did you mean "Price"?`,
 			`The field "Prise" was not found in a sample of the documents in Things. Did you mean "Price"?`)
 		s.put(1, func(int) (int, string) { return 0, `"Price":2` })

@@ -10,17 +10,18 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
 
-// suggestion is what was probably meant in place of an absent field.
+// suggestion is the field that was probably meant instead of an absent one.
 type suggestion struct {
 	made       bool
 	period     int64
 	of         state
-	collection string // as documents spell it
-	path       string // empty: no field is similar
-	dotted     bool   // a field has the whole path as its name
+	collection string // spelled as in its documents
+	path       string // empty if no field is similar
+	dotted     bool   // a field has the whole dotted path as its name
 }
 
-// suggest brings the suggestion of a proof up to date. It needs a sample, so while documents change that happens once in a period.
+// updateSuggestion brings the suggestion of a field up to date. That needs a sample, so it is done
+// at most once per period, and only if the collection has changed.
 func (h *hinter) suggest(ctx context.Context, c Collection, pr *proof, path string) error {
 	now, err := c.stateNow()
 	if s := pr.suggestion; err != nil || s.made && (s.period == h.period || s.of == now) {
@@ -36,7 +37,7 @@ func (h *hinter) suggest(ctx context.Context, c Collection, pr *proof, path stri
 	return nil
 }
 
-// nearest returns the path of the field that path most likely stands for; "" if none is similar.
+// nearest returns the existing path that was most likely meant by path, or "" if none is similar.
 func (d *Description) nearest(path string) string {
 	var names []string
 	for rest := path; rest != ""; {
@@ -45,12 +46,14 @@ func (d *Description) nearest(path string) string {
 		names = append(names, name)
 	}
 	if f := d.root.follow(names); f != nil {
-		if strings.ReplaceAll(f.Path, "[]", "") == strings.ReplaceAll(path, "[]", "") { // this sample has what an earlier one missed
+		// This sample has the field that an earlier one missed.
+		if strings.ReplaceAll(f.Path, "[]", "") == strings.ReplaceAll(path, "[]", "") {
 			return ""
 		}
 		return f.Path
 	}
-	// The name may be right and its place wrong: City for Address.City, or o.Freight without the alias o.
+	// The name may be right but at the wrong level: City for Address.City, or o.Freight when there
+	// is no alias o.
 	for _, f := range slices.Concat([]*Field{&d.root}, d.Fields) {
 		if len(names) > 0 && f.fields[names[len(names)-1]] != nil {
 			return f.fields[names[len(names)-1]].Path
@@ -64,10 +67,11 @@ func (d *Description) nearest(path string) string {
 	return ""
 }
 
-// follow goes down from f by each name, or by the one that it was meant to be; nil if one has no match.
+// follow descends from f along names, correcting misspelled ones. It returns nil if a name has no
+// match.
 func (f *Field) follow(names []string) *Field {
 	for _, name := range names {
-		for f.fields == nil && f.items != nil { // paths lead through arrays
+		for f.fields == nil && f.items != nil { // Paths pass through arrays implicitly.
 			f = f.items
 		}
 		inner := f.fields[name]

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// order is a document of about 1 KB.
+// order returns a document of about 1 KB.
 func order() string {
 	var lines []string
 	for i := range 6 {
@@ -41,7 +41,7 @@ func BenchmarkRun(b *testing.B) {
 	f("increment", `this.n = this.n ? this.n + args.v : args.v`, script.PatchBody)
 	f("push", `this.Lines.push(args.v)`, script.PatchBody)
 	f("map", `({ company: this.Company, city: this.ShipTo.City, total: this.Lines.reduce((t, l) => t + l.PricePerUnit * l.Quantity, 0) })`, script.Expression)
-	// what it would take to go through JSON text, without the engine's own way in and out
+	// For comparison: the cost of converting through JSON text instead of using lazy objects.
 	f("throughJSON", fmt.Sprintf(`const o = JSON.parse(%q); o.x = args.v; return JSON.stringify(o)`, order()), script.PatchBody)
 	f("loop=4000", `for (let i = 0; i < 4000; i++) {}`, script.PatchBody)
 }
@@ -57,7 +57,7 @@ func BenchmarkCompile(b *testing.B) {
 	}
 }
 
-// BenchmarkRuntime is what a stopped script costs: its runtime is thrown away.
+// BenchmarkRuntime measures the cost of a stopped script, whose runtime is discarded.
 func BenchmarkRuntime(b *testing.B) {
 	e := newEngine(b, 1)
 	p, err := e.Compile(`for (;;) {}`, script.PatchBody)

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// root returns what stands for doc in the script. An id makes it a document that functions like id() know.
+// root returns the script value for doc. A non-empty id marks the value as a document for functions
+// such as id().
 func (u *run) root(doc jsondoc.Doc, id string) lib.TJSValue {
 	if len(doc) == 0 {
 		return u.newLazy(jsondoc.Value{}, id)
@@ -20,7 +21,8 @@ func (u *run) root(doc jsondoc.Doc, id string) lib.TJSValue {
 	return u.build(doc.Root())
 }
 
-// build returns v as a value of the engine; the caller owns it. It may be an exception: no memory.
+// build converts v to an engine value, which the caller owns. The result is an exception if the
+// engine is out of memory.
 func (u *run) build(v jsondoc.Value) lib.TJSValue {
 	switch v.Kind() {
 	case jsondoc.Bool:
@@ -39,7 +41,8 @@ func (u *run) build(v jsondoc.Value) lib.TJSValue {
 	}
 }
 
-// newLazy returns an object that stands for v. An object without fields needs nobody to stand for it.
+// newLazy returns a lazy object backed by v. For an empty object without an ID, it returns an
+// ordinary object.
 func (u *run) newLazy(v jsondoc.Value, id string) lib.TJSValue {
 	r := u.r
 	if v.Len() == 0 && id == "" {
@@ -54,7 +57,8 @@ func (u *run) newLazy(v jsondoc.Value, id string) lib.TJSValue {
 	return obj
 }
 
-// buildArray returns a true array, for only these are arrays to all of the language. Objects in it are lazy.
+// buildArray converts v to a real array, because no lazy object would be treated as an array by the
+// whole language. Objects inside it are lazy.
 func (u *run) buildArray(v jsondoc.Value) lib.TJSValue {
 	r := u.r
 	array := lib.XJS_NewArray(r.tls, r.ctx)
@@ -77,7 +81,8 @@ func (u *run) buildArray(v jsondoc.Value) lib.TJSValue {
 	return u.hold(array)
 }
 
-// digitsExactMax is up to how many digits every decimal has a float64 of its own.
+// exactDigitsMax is the number of digits up to which distinct decimal numbers convert to distinct
+// float64 values.
 const digitsExactMax = 15
 
 func (u *run) buildNumber(v jsondoc.Value) lib.TJSValue {
@@ -95,19 +100,21 @@ func (u *run) buildNumber(v jsondoc.Value) lib.TJSValue {
 	return jsFloatFrom(f, uint32(len(u.numbers)))
 }
 
-// keepExact remembers the text of a number that may have more digits than a float64, so that it can be moved and copied whole. It does so
-// too for one that is all that the float64 says: it must not get the digits of another.
+// rememberExactText records the text of a number that may have more digits than a float64 holds, so
+// that a script can move and copy the number without loss. It also records long numbers that a
+// float64 holds exactly, so that they are not printed with the digits of another number.
 func (u *run) keepExact(f float64, raw string) {
 	if u.exact == nil {
 		u.exact = map[float64]string{}
 	}
 	if had, ok := u.exact[f]; ok && had != raw {
-		raw = "" // two numbers with one float64: which one a script means cannot be told
+		raw = "" // Two numbers round to the same float64, so it is unknown which one the script means.
 	}
 	u.exact[f] = raw
 }
 
-// appendNumber appends f as JSON.stringify writes it (ECMA-262, Number::toString; null for what is not finite).
+// appendNumber appends f as JSON.stringify does: according to Number::toString in ECMA-262, or as
+// null if f is not finite.
 func appendNumber(dst []byte, f float64) []byte {
 	if math.IsNaN(f) || math.IsInf(f, 0) {
 		return append(dst, "null"...)
@@ -117,7 +124,7 @@ func appendNumber(dst []byte, f float64) []byte {
 	}
 	if abs := math.Abs(f); abs < 1e-6 || abs >= 1e21 {
 		dst = strconv.AppendFloat(dst, f, 'e', -1, 64)
-		if n := len(dst); n >= 4 && dst[n-4] == 'e' && dst[n-2] == '0' { // e-07 is e-7
+		if n := len(dst); n >= 4 && dst[n-4] == 'e' && dst[n-2] == '0' { // Shorten e-07 to e-7.
 			dst[n-2] = dst[n-1]
 			dst = dst[:n-1]
 		}

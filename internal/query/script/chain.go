@@ -7,17 +7,20 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// Insertion is a text to be put into a source at Off, in bytes.
+// Insertion is text to insert into a source at byte offset Off.
 type Insertion struct {
 	Off  int
 	Text string
 }
 
-// OptionalChains returns what makes missing members undefined instead of an error: in o.Address.City, which is an error in the language when there is no
-// Address, each access becomes an optional one, o?.Address?.City. Chains that are written to stay as they are, as the language wants it.
+// OptionalChains returns the insertions that turn the member accesses in source into optional ones.
+// For example, o.Address.City throws if there is no Address; it becomes o?.Address?.City, which is
+// undefined in that case. Assignment targets are left unchanged, because JavaScript does not allow
+// optional chains there.
 //
-// It reads tokens and no grammar. For texts that are stranger than what people write the result may not compile, or one chain stay strict; who uses it
-// falls back on the source as it is.
+// The function works on tokens and does not parse. For unusual source, the result may fail to
+// compile, or a chain may stay strict. If the result does not compile, the caller should fall back
+// to the original source.
 func OptionalChains(source string) []Insertion {
 	c := chains{open: make([]chain, 1, 8)}
 	for _, t := range javascript.Tokens(source) {
@@ -29,22 +32,24 @@ func OptionalChains(source string) []Insertion {
 	return c.found
 }
 
-// chains goes through the tokens of a text. It keeps one chain for each bracket that is open.
+// chainScanner finds the access chains in a sequence of tokens. It keeps a stack with one chain for
+// each open bracket.
 type chains struct {
 	last  javascript.Token
 	open  []chain
 	found []Insertion
 }
 
-// chain is a value and what is accessed of it: a.b[c].d(e)
+// chain is a value followed by member accesses and calls, such as a.b[c].d(e).
 type chain struct {
-	strict  bool // nothing of this chain may be optional
+	strict  bool // no access in this chain may be made optional
 	pending []Insertion
 }
 
 func (c *chains) top() *chain { return &c.open[len(c.open)-1] }
 
-// end ends the chain of the innermost bracket; operator is what comes behind it.
+// end finishes the chain of the innermost bracket. operator is the operator that follows it, if
+// any.
 func (c *chains) end(operator string) {
 	t := c.top()
 	if !t.strict && !assigns(operator) {
@@ -74,9 +79,9 @@ func (c *chains) token(t javascript.Token) {
 	}
 }
 
-// begin begins a chain, unless one goes on.
+// begin starts a new chain at the current token.
 func (c *chains) begin() {
-	if c.last.EndsValue { // a line without a semicolon has ended
+	if c.last.EndsValue { // The previous statement ended without a semicolon.
 		c.end("")
 	}
 	if !c.last.EndsValue && (c.last.Text == "new" || c.last.Is("++") || c.last.Is("--")) {
@@ -84,7 +89,7 @@ func (c *chains) begin() {
 	}
 }
 
-// name reads a word: a value, the name of a member, or a keyword.
+// name handles an identifier: a variable, a member name or a keyword.
 func (c *chains) name(t javascript.Token) {
 	switch {
 	case c.last.Is("."):
@@ -97,11 +102,12 @@ func (c *chains) name(t javascript.Token) {
 	}
 }
 
-// template reads a piece of a template. Code between two of them is a bracket.
+// template handles a text part of a template literal. The code between two parts is treated like
+// the inside of a bracket.
 func (c *chains) template(t javascript.Token) {
 	if t.Text[0] == '}' {
 		c.close()
-	} else if c.last.EndsValue { // a tag before it
+	} else if c.last.EndsValue { // a tagged template
 		c.top().strict = true
 	} else {
 		c.begin()
@@ -111,7 +117,8 @@ func (c *chains) template(t javascript.Token) {
 	}
 }
 
-// sign reads a bracket or an operator. A dot goes on with the chain, as a bracket behind a value does; anything else ends it.
+// punctuator handles a bracket or an operator. A dot continues the chain, and so does a bracket
+// after a value. Anything else ends it.
 func (c *chains) sign(t javascript.Token) {
 	switch t.Text {
 	case "(", "[", "{":
@@ -125,7 +132,7 @@ func (c *chains) sign(t javascript.Token) {
 	case ")", "]", "}":
 		c.close()
 		if t.Text == "}" {
-			c.end("") // a statement has ended, far more often than an object that goes on
+			c.end("") // This is far more often the end of a block than an object literal with a member access.
 		}
 	case ".", "?.":
 		if c.last.Text == "new" { // new.target
@@ -142,10 +149,10 @@ func (c *chains) sign(t javascript.Token) {
 	}
 }
 
-// close leaves the innermost bracket.
+// close pops the innermost bracket.
 func (c *chains) close() {
 	c.end("")
-	if len(c.open) > 1 { // else the engine will say what is wrong
+	if len(c.open) > 1 { // If brackets are unbalanced, the engine reports the error.
 		c.open = c.open[:len(c.open)-1]
 	}
 }

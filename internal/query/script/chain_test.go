@@ -29,7 +29,8 @@ func TestOptionalChains(t *testing.T) {
 	f("o.Lines.map(l => l.Price * l.Count).reduce((a, b) => a + b, 0)", "o?.Lines?.map(l => l?.Price * l?.Count)?.reduce((a, b) => a + b, 0)")
 	f("o['a'][0].b", "o?.['a']?.[0]?.b")
 	f("a?.b?.[0].c", "a?.b?.[0]?.c")
-	// what is written to stays; what is read on the way does too, as the language wants it
+	// Assignment targets stay unchanged, including the accesses that lead to them, as JavaScript
+	// requires.
 	f("o.a.b = p.c.d", "o.a.b = p?.c?.d")
 	f("o[p.q].b += 1; r.s == 2", "o[p?.q].b += 1; r?.s == 2")
 	f("o.n++; ++o.n; o.n + +o.m", "o.n++; ++o.n; o?.n + +o?.m")
@@ -37,11 +38,11 @@ func TestOptionalChains(t *testing.T) {
 	f("new Date(o.At).getTime() - new a.B().c", "new Date(o?.At).getTime() - new a.B().c")
 	f("o.tag`x${o.y.z}`", "o.tag`x${o?.y?.z}`")
 	f("`${o.a.b} ${`${c.d}`}`.length", "`${o?.a?.b} ${`${c?.d}`}`?.length")
-	// brackets that are no access
+	// Brackets that are not member accesses.
 	f("const [a, b] = o.c; for (const x of [1, 2]) [x.y].push(1)", "const [a, b] = o?.c; for (const x of [1, 2]) [x?.y]?.push(1)")
 	f("if (o.a) [1].map(f)", "if (o?.a) [1]?.map(f)")
 	f("return [o.a, { b: o.b }]", "return [o?.a, { b: o?.b }]")
-	// texts, numbers, patterns, comments
+	// Strings, numbers, regular expressions and comments.
 	f(`'a.b' + "c.d" + 1.5.toFixed(1) + 1..x + .5 + 1e-5.x // e.f`, `'a.b' + "c.d" + 1.5?.toFixed(1) + 1.?.x + .5 + 1e-5.x // e.f`)
 	f("a.b / c.d / /[/.]x.y/g.exec(s).index /* z.z */", "a?.b / c?.d / /[/.]x.y/g?.exec(s)?.index /* z.z */")
 	f("{ ...o.a, b: x ? .5 : y.z }", "{ ...o?.a, b: x ? .5 : y?.z }")
@@ -49,7 +50,7 @@ func TestOptionalChains(t *testing.T) {
 	f("(o.a).b", "(o?.a)?.b")
 }
 
-// What both spellings make of members that are there is the same.
+// If all members exist, the original and the rewritten source give the same result.
 func TestOptionalChains_ChangeNothingElse(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parse(t, order())}

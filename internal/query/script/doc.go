@@ -1,20 +1,26 @@
-// Package script runs JavaScript that users send: patches, later projections, maps and filters. It is the one place with an
-// engine in it.
+// Package script runs user-supplied JavaScript: patches, projections, index maps and filters. It is
+// the only package that contains a JavaScript engine.
 //
-// Start at Engine.Compile and Engine.Run (engine.go), then run.execute (run.go), which tells the story of a run. Why this
-// engine, how it is kept in bounds, and where these end: docs/adr/0015-script-engine.md.
+// Start at Engine.Compile and Engine.Run (engine.go), and then at runtime.execute (run.go), which
+// lists the steps of a run. docs/adr/0015-script-engine.md explains the choice of engine, how it is
+// contained, and the limits of that containment.
 //
-// Everybody may send a script, so each is taken for hostile. Bounds stand in limits.go. Steps and time are looked at when
-// the engine's counter of steps is used up, which costs nothing in between; a clock empties the counter early. Built-ins
-// that do not count are guarded by the prelude (prelude.js), which also freezes all that one run could leave to the next.
-// A runtime that was stopped is thrown away. There is no eval, no module, no file, no network, no timer; Date and
-// Math.random are given from outside.
+// Any user can send a script, so every script is treated as hostile. The limits are in limits.go.
+// The step and time limits are checked when the engine's step counter reaches zero, so there is no
+// cost in between; a timer zeroes the counter when the time is up. Built-in functions that do not
+// count steps are guarded by the prelude (prelude.js), which also freezes all state that one run
+// could leave behind for the next. A runtime whose script was stopped is discarded. Scripts have no
+// eval, modules, files, network or timers, and the caller supplies the values of Date and
+// Math.random.
 //
-// A document is seen through lazy objects (object.go): reading makes values from the binary document one by one, the
-// first change fills the object, and printing (print.go) copies what was not touched as text. So numbers keep their text.
+// Scripts access documents through lazy objects (object.go). A read converts a single value from
+// the binary document, and the first modification materializes the object. Printing (print.go)
+// copies unmodified parts as text, so numbers keep their original spelling.
 //
-// Programs that only set fields or add to them need no engine (quick.go).
+// Programs that only assign to fields or do simple arithmetic on them run without the engine
+// (fast_path.go).
 //
-// The engine is C translated to Go, with memory of its own outside the Go heap; runtime.go and value64.go are the only
-// files that know how its values lie. A runtime serves one goroutine at a time; an Engine any number.
+// The engine is QuickJS, translated from C to Go, and its memory is outside the Go heap. Only
+// runtime.go, value32.go and value64.go depend on its memory layout. A runtime serves one goroutine
+// at a time. An Engine is safe for concurrent use.
 package script

@@ -2,9 +2,13 @@ package script
 
 import lib "modernc.org/libquickjs"
 
-// Emitter is a Host to which a script hands many values, by $emit(number, value). That costs less than a Call, and is not among Limits.HostCalls: the host has to bound it.
+// Emitter is a Host that receives many values from a script through $emit(number, value). That is
+// cheaper than Call. It does not count toward Limits.HostCalls, so the host must enforce its own
+// limit.
 type Emitter interface {
-	// Emit takes the JSON text of a value, which is valid until it returns; nil if the value has none. Input.Nulls holds for it. Errors are as those of Call.
+	// Emit receives the JSON text of a value, or nil if the value has no JSON form. text is valid
+	// only until Emit returns. Input.UndefinedAsNull applies to it. Errors are handled as for
+	// Host.Call.
 	Emit(number int, text []byte) error
 }
 
@@ -15,7 +19,7 @@ func (r *runtime) nativeEmit(args []lib.TJSValue) lib.TJSValue {
 		return u.throwHostError(&NotOfferedError{Name: "$emit"})
 	}
 	p := printer{u: u, nulls: u.in.Nulls, out: r.emitted[:0]}
-	r.emitted = nil // a getter of the value may emit, too
+	r.emitted = nil // A getter of the value may call $emit too, and must not share the buffer.
 	text, err := p.whole(args[1])
 	if err == nil {
 		err = u.guarded(func() error { return host.Emit(int(intOf(args[0])), text) })

@@ -9,30 +9,32 @@ import (
 
 // Options configures an Engine. The zero value works.
 type Options struct {
-	// RuntimesMax is how many scripts may run at once, each in a runtime of about 1 MiB; the others wait. Default: twice the
-	// processors, 4 at least.
+	// RuntimesMax is the number of scripts that can run concurrently; further ones wait. Each needs
+	// a runtime of about 1 MiB. The default is twice GOMAXPROCS, and at least 4.
 	RuntimesMax int
-	// ProgramsMax is how many compiled programs are kept. Default 2,048. Their memory has a bound of its own.
+	// ProgramsMax is the number of compiled programs to cache. The default is 2,048. The cache also
+	// has a fixed memory limit.
 	ProgramsMax int
-	// Now is the clock for runs that bring no instant. Default time.Now.
+	// Now is the clock for runs whose Input.Now is zero. The default is time.Now.
 	Now func() time.Time
 }
 
-// Engine compiles scripts and runs them on a pool of runtimes. Safe for any number of goroutines.
+// Engine compiles scripts and runs them on a pool of runtimes. It is safe for concurrent use.
 type Engine struct {
 	now    func() time.Time
-	slots  chan struct{} // one token for each runtime that may be at work
-	urgent chan struct{} // the same for runs that others wait for
-	// background has a token for each background run that has a slot or waits for one; freed wakes those that wait.
+	slots  chan struct{} // semaphore with one token for each non-urgent run in progress
+	urgent chan struct{} // a separate semaphore for urgent runs
+	// background holds a token for each background run that has a slot or is waiting for one.
+	// slotFreed wakes the waiting ones.
 	background, freed chan struct{}
-	prelude           []byte // bytecode; written by the first compilation, before there is a program to run
+	prelude           []byte // bytecode; set by the first compilation, so before any program can run
 
 	mu       sync.Mutex
-	idle     []*runtime // newest last, which is the one used next: its memory is warm
-	made     int        // runtimes made since New
+	idle     []*runtime // a stack: the most recently used runtime is reused first, because its memory is warm
+	made     int        // runtimes created since New
 	closed   bool
 	programs map[programKey]*Program
-	// programBytes is the size of programs.
+	// programBytes is the total size of the cached programs.
 	programBytes int
 	programsMax  int
 
@@ -45,14 +47,15 @@ type programKey struct {
 	source string
 }
 
-// Stats counts what an engine has.
+// Stats holds the statistics of an Engine.
 type Stats struct {
-	Idle     int // runtimes that wait for work
-	Made     int // runtimes made so far; those above the most used at once replaced ones thrown away
-	Programs int // compiled programs kept
+	Idle     int // idle runtimes
+	Made     int // runtimes created so far; any beyond the peak concurrency replaced discarded ones
+	Programs int // cached programs
 }
 
-// New returns an engine. All that is large is made when it is needed: the first compilation takes some 15 ms.
+// New returns an Engine. Expensive state is created on first use, so the first compilation takes
+// about 15 ms.
 func New(o Options) *Engine {
 	if o.RuntimesMax <= 0 {
 		o.RuntimesMax = max(4, 2*goruntime.GOMAXPROCS(0))
@@ -71,7 +74,8 @@ func New(o Options) *Engine {
 	}
 }
 
-// Close throws the idle runtimes away, and the others when their runs end. Idempotent. Afterwards calls return ErrClosed.
+// Close frees the idle runtimes, and the others when their runs end. Later calls of Compile and Run
+// return ErrClosed. Close is idempotent.
 func (e *Engine) Close() {
 	e.compileMu.Lock()
 	defer e.compileMu.Unlock()
@@ -88,15 +92,16 @@ func (e *Engine) Close() {
 	}
 }
 
-// Stats returns the engine's counts.
+// Stats returns the engine's current statistics.
 func (e *Engine) Stats() Stats {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return Stats{Idle: len(e.idle), Made: e.made, Programs: len(e.programs)}
 }
 
-// Compile returns source as a program, the same one for the same text as long as it is kept. The errors are *ParseError,
-// and *LimitError for a text that is too long or nests too deep.
+// Compile compiles source, or returns the cached program for the same source and kind. It returns a
+// *ParseError for invalid source, and a *LimitError for source that is too long or nested too
+// deeply.
 func (e *Engine) Compile(source string, kind Kind) (*Program, error) {
 	if len(source) > SourceBytesMax {
 		return nil, (&run{}).overLimit(SourceBytes)
@@ -120,11 +125,12 @@ func (e *Engine) Compile(source string, kind Kind) (*Program, error) {
 	if e.closed {
 		return nil, ErrClosed
 	}
-	if _, ok := e.programs[key]; !ok { // else another goroutine was as quick
+	if _, ok := e.programs[key]; !ok { // Another goroutine may have compiled the same source meanwhile.
 		e.programs[key] = p
 		e.programBytes += p.sizeBytes()
 	}
-	for old, other := range e.programs { // any: those in use come back at their next compilation
+	// Evict arbitrary programs. One that is still in use is cached again by its next Compile.
+	for old, other := range e.programs {
 		if len(e.programs) <= e.programsMax && e.programBytes <= programBytesMax {
 			break
 		}
@@ -136,7 +142,8 @@ func (e *Engine) Compile(source string, kind Kind) (*Program, error) {
 	return p, nil
 }
 
-// compile has the one compiler; one that has been left large, by a long text or an error, is replaced.
+// compile compiles source with the engine's single compiler. It discards the compiler if a long
+// source or an error has left it with too much memory.
 func (e *Engine) compile(source string, kind Kind) (p *Program, err error) {
 	e.compileMu.Lock()
 	defer e.compileMu.Unlock()
@@ -161,11 +168,16 @@ func (e *Engine) compile(source string, kind Kind) (p *Program, err error) {
 	return p, err
 }
 
-// Run runs p on in. It waits for a runtime, or for ctx.
+// Run runs p on in. It waits until a runtime is available or ctx is done. No run can observe the
+// state of another.
 //
-// What the script threw is a *ScriptError; a bound that stopped it, a *LimitError; a ctx that ended, its cause; a value
-// that has no JSON, a *ResultError; a failure of the engine, an *EngineError; and errors of the host that are none of
-// the script's business come back as they are. Nothing of one run can be seen by another.
+// The error is:
+//   - a *ScriptError if the script threw an exception;
+//   - a *LimitError if it exceeded a limit;
+//   - the cause of ctx if ctx is done;
+//   - a *ResultError if a result cannot be converted to JSON;
+//   - an *EngineError if the engine failed;
+//   - the host's error, unchanged, if it is one that scripts cannot catch (see Host).
 func (e *Engine) Run(ctx context.Context, p *Program, in Input) (Result, error) {
 	if result, ok := p.quick(&in); ok {
 		return result, nil
@@ -186,7 +198,7 @@ func (e *Engine) Run(ctx context.Context, p *Program, in Input) (Result, error) 
 	return result, err
 }
 
-// take returns a runtime that nobody uses.
+// getRuntime returns an idle runtime, or creates one.
 func (e *Engine) take() (*runtime, error) {
 	e.mu.Lock()
 	if e.closed {
@@ -212,7 +224,7 @@ func (e *Engine) take() (*runtime, error) {
 	return r, nil
 }
 
-// give takes a runtime back, or throws it away.
+// putRuntime returns r to the pool if it is reusable, and discards it otherwise.
 func (e *Engine) give(r *runtime, clean bool) {
 	e.mu.Lock()
 	keep := clean && !e.closed

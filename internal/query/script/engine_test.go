@@ -27,7 +27,7 @@ func parse(tb testing.TB, text string) jsondoc.Doc {
 	return d
 }
 
-// patch runs source on one engine.
+// patch compiles source as a PatchBody and runs it on e.
 func patch(tb testing.TB, e *script.Engine, source string, in script.Input) (script.Result, error) {
 	tb.Helper()
 	p, err := e.Compile(source, script.PatchBody)
@@ -53,7 +53,7 @@ func TestRun_PatchesDocument(t *testing.T) {
 			t.Errorf("%s: Changed = %v, want %v", source, got.Changed, changed)
 		}
 	}
-	// what client libraries write
+	// Statements that client libraries generate.
 	f(`{"x":1}`, `{"val_0":{"Foo":1.0}}`, `this.x = args.val_0;`, `{"x":{"Foo":1.0}}`)
 	f(`{"n":5}`, `{"val_0":7}`, "this.n = this.n ? this.n + args.val_0 : args.val_0\nthis.m = this.m ? this.m + args.val_0 : args.val_0;", `{"n":12,"m":7}`)
 	f(`{"items":[1.0,2]}`, `{"a":3.50,"b":"x"}`, `this.items.push(args.a,args.b);`, `{"items":[1.0,2,3.5,"x"]}`)
@@ -64,7 +64,7 @@ func TestRun_PatchesDocument(t *testing.T) {
 	f(`{"a":1,"b":null}`, ``, `this.a = null`, `{"a":null,"b":null}`)
 	f(``, ``, `this.y = 1`, `{"y":1}`)
 
-	// what was not touched keeps its text; what is set to what it was is no change
+	// Unmodified values keep their text, and assigning an equal value is not a change.
 	f(`{"a":1.0,"b":9007199254740993,"c":1e3,"d":0.1000}`, ``, `this.z = 1`, `{"a":1.0,"b":9007199254740993,"c":1e3,"d":0.1000,"z":1}`)
 	f(`{"a":1.0,"b":9007199254740993}`, ``, `this.a = 1; this.b = this.b`, `{"a":1.0,"b":9007199254740993}`)
 	f(`{"a":{"b":9007199254740993},"l":[9007199254740993,1.0]}`, ``, `this.c = this.a; delete this.a; this.l.reverse(); this.s = this.l[1]`,
@@ -78,12 +78,12 @@ func TestRun_PatchesDocument(t *testing.T) {
 	f(`{"a":1}`, ``, `this.a = 9007199254740993n`, `{"a":9007199254740993}`)
 	f(`{"a":{"x":{"y":1.0,"z":2.0}},"b":{"k":1.0}}`, ``, `this.a.x.y = 3`, `{"a":{"x":{"y":3,"z":2.0}},"b":{"k":1.0}}`)
 
-	// order of properties, names that are numbers too
+	// Property order is preserved, even for numeric names.
 	f(`{"b":1,"2":"x","a":2,"1":"y"}`, ``, `this.c = 3; this[0] = 'n'`, `{"b":1,"2":"x","a":2,"1":"y","0":"n","c":3}`)
 	f(`{"b":1,"a":2}`, ``, `let s = ''; for (const k in this) s += k; this.keys = s + Object.keys(this).join()`, `{"b":1,"a":2,"keys":"bab,a"}`)
 	f(`{"b":1,"a":2}`, ``, `delete this.b; this.b = 3`, `{"a":2,"b":3}`)
 
-	// objects of a document are objects
+	// Lazy objects behave like ordinary objects.
 	f(`{"a":{"b":1}}`, ``, `this.r = [this.a === this.a, 'b' in this.a, this.a.hasOwnProperty('b'), Array.isArray(this.a), JSON.stringify(this.a), Object.entries(this.a)]`,
 		`{"a":{"b":1},"r":[true,true,true,false,"{\"b\":1}",[["b",1]]]}`)
 	f(`{"a":{"b":1}}`, ``, `const o = this.a; Object.freeze(o); try { o.c = 1 } catch (e) { this.e = e.name } try { o.b = 2 } catch (e) { this.f = e.name }`,
@@ -93,7 +93,7 @@ func TestRun_PatchesDocument(t *testing.T) {
 	f(`{"a":{}}`, ``, `this.a.b = {toString: 1, constructor: 2}; this.toString = 's'; this.valueOf = 1`, `{"a":{"b":{"toString":1,"constructor":2}},"toString":"s","valueOf":1}`)
 	f(`{"__proto__":{"x":1},"constructor":3}`, ``, `this.p = this.__proto__.x + this.constructor; this.__proto__ = 2`, `{"__proto__":2,"constructor":3,"p":4}`)
 
-	// values without JSON, and with JSON of their own
+	// Values that have no JSON form, or a custom one.
 	f(`{"a":1}`, ``, `this.a = undefined; this.f = function(){}; this.l = [undefined, () => 1, NaN, -0, 1e21, 1e-7]`, `{"l":[null,null,null,0,1e+21,1e-7]}`)
 	f(`{}`, ``, `this.d = new Date(Date.UTC(2024, 0, 2)); this.m = new Map([[1, 2]]); this.s = new String('x')`, `{"d":"2024-01-02T00:00:00.000Z","m":{},"s":"x"}`)
 	f(`{"s":"é\ud83d\ude00\ud800\u0000\"\\/"}`, ``, `this.t = this.s + '\u2028'`, "{\"s\":\"é😀\\ud800\\u0000\\\"\\\\/\",\"t\":\"é😀\\ud800\\u0000\\\"\\\\/\u2028\"}")

@@ -57,7 +57,7 @@ func TestRun_SaysWhereItThrew(t *testing.T) {
 	f(`put("a", {})`, "script, line 1, column 4: Error: put() is not offered where this script runs\n  put(\"a\", {})\n     ^")
 }
 
-// host is a store of documents that notes what it is asked.
+// fakeHost returns fixed results and records the calls that it receives.
 type host struct {
 	t     *testing.T
 	calls []string
@@ -116,7 +116,7 @@ func TestRun_CallsItsHost(t *testing.T) {
 	}
 }
 
-// What is none of the script's business ends the run, whatever the script catches.
+// A host error that scripts may not handle ends the run, even inside try and catch.
 func TestRun_ReturnsFatalErrorsOfItsHost(t *testing.T) {
 	e := newEngine(t, 1)
 	_, err := patch(t, e, `try { counter('a', 'b') } catch (e) {} finally { this.x = 1 }`, script.Input{Host: &host{t: t}})

@@ -9,33 +9,33 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// ParseError reports a text that is not a script, and where reading stopped.
+// ParseError reports a syntax error in a script, with its position.
 type ParseError struct {
-	Line, Col int    // from 1; the column in characters
-	Msg       string // of the engine, without the place
-	Source    string // the whole text
+	Line, Col int    // counted from 1; Col counts characters
+	Msg       string // the engine's message, without the position
+	Source    string // the complete source
 }
 
-// Kind is Invalid: the text is at fault.
 func (e *ParseError) Kind() fault.Kind { return fault.Invalid }
 
-// Error returns place, message, and the line with a caret below the place.
+// Error returns the position and the message, and the offending line with a caret under the
+// position.
 func (e *ParseError) Error() string {
 	return fmt.Sprintf("script, line %d, column %d: %s\n%s", e.Line, e.Col, e.Msg, excerpt(e.Source, e.Line, e.Col))
 }
 
-// ScriptError reports what a script threw and did not catch.
+// ScriptError reports an uncaught exception of a script.
 type ScriptError struct { //nolint:revive // Error would hide what threw: the script, not this package
-	Name      string // "TypeError"; empty when something other than an error was thrown
-	Msg       string // message of the error, or the text of what was thrown
-	Line, Col int    // where, from 1; 0 when unknown, as when something other than an error was thrown
-	Stack     string // the script's own frames, one a line; may be empty
-	Source    string // the whole text
+	Name      string // such as "TypeError"; empty if the thrown value is not an Error
+	Msg       string // the message of the Error, or the thrown value as a string
+	Line, Col int    // counted from 1; 0 if unknown, as when the thrown value is not an Error
+	Stack     string // the script's own stack frames, one per line; may be empty
+	Source    string // the complete source
 	Output    []string
-	Cause     error // of the host, if its error is what was thrown
+	Cause     error // the host's error, if that is what was thrown
 }
 
-// Kind is that of the host's error if there is one, else Invalid.
+// Kind returns the kind of Cause if it is set, and fault.Invalid otherwise.
 func (e *ScriptError) Kind() fault.Kind {
 	if e.Cause != nil {
 		return fault.Of(e.Cause)
@@ -43,10 +43,10 @@ func (e *ScriptError) Kind() fault.Kind {
 	return fault.Invalid
 }
 
-// Unwrap returns the host's error.
 func (e *ScriptError) Unwrap() error { return e.Cause }
 
-// Error returns place and message, and the line with a caret below the place, if that is known.
+// Error returns the message. If the position is known, it adds the position and the offending line
+// with a caret.
 func (e *ScriptError) Error() string {
 	var b strings.Builder
 	b.WriteString("script")
@@ -64,10 +64,11 @@ func (e *ScriptError) Error() string {
 	return b.String()
 }
 
-// Limit names a bound of a run.
+// Limit identifies one of the limits of a run.
 type Limit string
 
-// The limits. StackDepth and Memory are thrown inside the script and may be caught there; the others cannot be.
+// The limits. Exceeding StackDepth or Memory throws an exception that the script can catch. The
+// others cannot be caught.
 const (
 	Steps       Limit = "steps"
 	Time        Limit = "time"
@@ -79,14 +80,14 @@ const (
 	SourceBytes Limit = "source"
 )
 
-// LimitError reports a script that was stopped at a bound.
+// LimitError reports a script that was stopped for exceeding a limit.
 type LimitError struct {
 	Limit  Limit
-	Value  string // of the bound, with its unit: "10000 steps", "1s", "33554432 bytes"
+	Value  string // the value of the limit with its unit: "10000 steps", "1s", "33554432 bytes"
 	Output []string
 }
 
-// Kind is Timeout for Time, else TooLarge.
+// Kind returns fault.Timeout for the Time limit, and fault.TooLarge for the others.
 func (e *LimitError) Kind() fault.Kind {
 	if e.Limit == Time {
 		return fault.Timeout
@@ -98,28 +99,28 @@ func (e *LimitError) Error() string {
 	return fmt.Sprintf("script stopped: over the limit on %s of %s", e.Limit, e.Value)
 }
 
-// NotOfferedError reports a call of a function that the script may not use where it runs.
+// UnavailableFunctionError reports a call of a function that is not available in the context in
+// which the script runs.
 type NotOfferedError struct{ Name string }
 
-// Kind is Invalid.
 func (e *NotOfferedError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NotOfferedError) Error() string {
 	return e.Name + "() is not offered where this script runs"
 }
 
-// ResultError reports a value that cannot become JSON: nested too deep or in a circle, or of a kind that has no JSON.
+// ResultError reports a value that cannot be converted to JSON, because it is nested too deeply, is
+// circular, or has a type that JSON cannot represent.
 type ResultError struct{ Msg string }
 
-// Kind is Invalid.
 func (e *ResultError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ResultError) Error() string { return "result of the script: " + e.Msg }
 
-// EngineError reports a failure inside the engine itself. The runtime is thrown away; the next run has another one.
+// EngineError reports a failure of the engine itself. The runtime is discarded, and the next run
+// uses another one.
 type EngineError struct{ Msg string }
 
-// Kind is Internal.
 func (e *EngineError) Kind() fault.Kind { return fault.Internal }
 
 func (e *EngineError) Error() string { return "script engine: " + e.Msg }
@@ -127,7 +128,8 @@ func (e *EngineError) Error() string { return "script engine: " + e.Msg }
 // ErrClosed is returned after Close.
 var ErrClosed = errors.New("script engine is closed")
 
-// excerpt returns the line-th line of text and, below it, a caret under the col-th character; both indented by two blanks.
+// excerpt returns the given line of text and, below it, a caret under column col. Both lines are
+// indented by two spaces.
 func excerpt(text string, line, col int) string {
 	for ; line > 1; line-- {
 		_, text, _ = strings.Cut(text, "\n")
@@ -140,10 +142,12 @@ func excerpt(text string, line, col int) string {
 	return "  " + shown + "\n  " + strings.Repeat(" ", at-from) + "^"
 }
 
-// excerptCharsMax is how many characters an excerpt shows before and behind the caret.
+// excerptCharsMax is the maximum number of characters that an excerpt shows on each side of the
+// caret.
 const excerptCharsMax = 60
 
-// visible replaces characters that would move the caret or the terminal's cursor.
+// sanitizeRune replaces characters that would misalign the caret or move the terminal's cursor with
+// a space.
 func visible(r rune) rune {
 	if r < ' ' || r == 0x7f || r == utf8.RuneError {
 		return ' '

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// grammar makes random programs: what stands in angle brackets is replaced by one of its forms.
+// grammar describes random programs. Each symbol in angle brackets is replaced by one of its
+// productions.
 var grammar = map[string][]string{
 	"s": {
 		"<l> = <e>;", "let <v> = <e>;", "delete this.<n>;", "if (<e>) { <s> } else { <s> }", "for (let i = 0; i < 5; i++) { <s> }",
@@ -31,7 +32,7 @@ var grammar = map[string][]string{
 	},
 }
 
-// program expands a statement; depth bounds it.
+// generate expands symbol randomly. depth limits the recursion.
 func program(r *rand.Rand, symbol string, depth int) string {
 	forms := grammar[symbol]
 	form := forms[r.IntN(len(forms))]
@@ -61,7 +62,8 @@ func program(r *rand.Rand, symbol string, depth int) string {
 	}
 }
 
-// FuzzRun: whatever a program does, the run ends within its bounds, with JSON or a typed error, and the next one is right.
+// FuzzRun checks that any program ends within its limits with valid JSON or a typed error, and does
+// not affect the next run.
 func FuzzRun(f *testing.F) {
 	for seed := range uint64(40) {
 		f.Add(seed)

@@ -11,29 +11,34 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Host is what a script can do to the world around it, given for each run.
+// Host provides the functions through which a script accesses the outside world. Each run has its
+// own.
 //
-// Call is called on the goroutine of Run, with the name of the function as scripts write it ("load", "put",
-// "timeseries.append") and its arguments; those that are documents, where a script may give the document or its id, come
-// as the id. A function that is not there is answered with a *NotOfferedError. Errors of kind Invalid, NotFound and
-// Conflict are thrown in the script, which may catch them; all others end the run, and Run returns them.
+// Call runs on the goroutine that called Run. It receives the function's name as scripts write it
+// ("load", "put", "timeseries.append") and its arguments. Where a script may pass either a document
+// or its ID, Call receives the ID. For a function that it does not provide, Call returns an
+// *UnavailableFunctionError.
+//
+// Errors of kind Invalid, NotFound and Conflict are thrown in the script, which can catch them. Any
+// other error ends the run, and Run returns it.
 type Host interface {
 	Call(ctx context.Context, name string, args []Value) (Value, error)
 }
 
-// Value is a value between script and host: a JSON value, or undefined.
+// Value is a value passed between a script and its host: a JSON value or undefined.
 type Value struct {
-	Doc jsondoc.Doc // nil is undefined; must stay valid until Run returns
-	ID  string      // of the document that Doc is, when the host returns one; "" for other values
+	Doc jsondoc.Doc // nil means undefined; must stay valid until Run returns
+	ID  string      // the document ID if the host returns a document; otherwise empty
 }
 
-// Action is a call of the host that writes.
+// Action is a call of a host function that writes.
 type Action struct {
 	Name string
 	Args []Value
 }
 
-// writes lists the functions that change something, and so are actions.
+// isWriteFunction reports whether the named host function writes, so that its calls are recorded as
+// actions.
 func writes(name string) bool {
 	return slices.Contains([]string{
 		"put", "del", "incrementCounter", "deleteCounter", "timeseries.append", "timeseries.delete", "timeseries.increment",
@@ -41,14 +46,15 @@ func writes(name string) bool {
 	}, name)
 }
 
-// natives are the functions that the prelude is given, in the order of its parameters. Scripts do not see them.
+// natives returns the Go functions that are passed to the prelude, in the order of its parameters.
+// Scripts cannot access them directly.
 func (r *runtime) natives() []func(args []lib.TJSValue) lib.TJSValue {
 	return []func(args []lib.TJSValue) lib.TJSValue{
 		r.nativeID, r.nativeHost, r.nativeOutput, r.nativeNow, r.nativeRandom, r.nativeRaw, r.nativeClass, r.nativeVisit, r.nativeEmit,
 	}
 }
 
-// newFunction makes f a function of the engine.
+// newFunction wraps f as a JavaScript function.
 func (r *runtime) newFunction(f func(args []lib.TJSValue) lib.TJSValue) lib.TJSValue {
 	enter := func(_ *libc.TLS, _ uintptr, _ lib.TJSValue, argc int32, argv uintptr) lib.TJSValue {
 		if r.run == nil {
@@ -63,7 +69,8 @@ func (r *runtime) newFunction(f func(args []lib.TJSValue) lib.TJSValue) lib.TJSV
 	return lib.XJS_NewCFunction2(r.tls, r.ctx, r.callback(enter), copyIn(r, ""), 0, lib.EJS_CFUNC_generic, 0)
 }
 
-// nativeID returns the id of the document whose root the argument is, else undefined.
+// nativeID returns the document ID if its argument is the root object of a document, and undefined
+// otherwise.
 func (r *runtime) nativeID(args []lib.TJSValue) lib.TJSValue {
 	if len(args) == 0 || !isObject(args[0]) {
 		return jsUndefined()
@@ -80,7 +87,7 @@ func (r *runtime) nativeNow([]lib.TJSValue) lib.TJSValue {
 
 func (r *runtime) nativeRandom([]lib.TJSValue) lib.TJSValue { return jsFloat(r.run.random.float()) }
 
-// nativeOutput takes one line, made a string by the prelude.
+// nativeOutput records one line of output, which the prelude has converted to a string.
 func (r *runtime) nativeOutput(args []lib.TJSValue) lib.TJSValue {
 	u := r.run
 	line, _ := r.text(args[0])
@@ -92,7 +99,8 @@ func (r *runtime) nativeOutput(args []lib.TJSValue) lib.TJSValue {
 	return jsUndefined()
 }
 
-// nativeRaw returns the text of a number as it stands in the document: of the object given, by the names that follow.
+// nativeRaw returns a value as it is written in the document, such as the exact text of a number.
+// The first argument is a lazy object, and the others are the field names that lead to the value.
 func (r *runtime) nativeRaw(args []lib.TJSValue) lib.TJSValue {
 	if len(args) == 0 || !isObject(args[0]) {
 		return jsUndefined()
@@ -116,9 +124,10 @@ func (r *runtime) nativeRaw(args []lib.TJSValue) lib.TJSValue {
 	return newString(r, v.Raw())
 }
 
-// nativeClass says what the engine takes its argument for, whatever it pretends to be.
+// nativeClass returns the engine's internal class of its argument, which a script cannot fake.
 func (r *runtime) nativeClass(args []lib.TJSValue) lib.TJSValue {
-	r.run.mostBytes = max(r.run.mostBytes, r.usedBytes()) // who fills arrays comes by here
+	// Scripts that fill arrays pass through here, so sample the memory use.
+	r.run.mostBytes = max(r.run.mostBytes, r.usedBytes())
 	class := "other"
 	if len(args) > 0 && isObject(args[0]) {
 		switch id := int(lib.XJS_GetClassID(r.tls, args[0])); {
@@ -135,17 +144,18 @@ func (r *runtime) nativeClass(args []lib.TJSValue) lib.TJSValue {
 	return newString(r, class)
 }
 
-// nativeVisit is a replacer for JSON.stringify that replaces nothing: it is there to look at the clock.
+// nativeVisit is a replacer for JSON.stringify that returns each value unchanged. Its purpose is to
+// check the time limit and the context periodically.
 func (r *runtime) nativeVisit(args []lib.TJSValue) lib.TJSValue {
 	u := r.run
-	*r.counter()++ // this call is not one of the script's
+	*r.counter()++ // Do not count this call as a step of the script.
 	if u.visits++; u.visits%visitsSliceMax == 0 && (u.late.Load() || u.ctx.Err() != nil) {
 		return r.throwFatal(u.exhausted().Error())
 	}
 	return r.dup(args[1])
 }
 
-// nativeHost calls the host: its first argument is the name.
+// nativeHost calls a host function, whose name is the first argument.
 func (r *runtime) nativeHost(args []lib.TJSValue) lib.TJSValue {
 	u := r.run
 	if len(args) == 0 {
@@ -172,7 +182,8 @@ func (r *runtime) nativeHost(args []lib.TJSValue) lib.TJSValue {
 	return u.throwHostError(err)
 }
 
-// values prints args and parses them: what the host gets is no memory of the engine.
+// hostValues converts args by printing and parsing them, so that the host gets no references to the
+// engine's memory.
 func (u *run) values(args []lib.TJSValue) ([]Value, error) {
 	values := make([]Value, len(args))
 	for i, arg := range args {
@@ -201,7 +212,9 @@ func (u *run) callHost(name string, args []Value) (v Value, err error) {
 	return v, err
 }
 
-// guarded remembers what the host panics with: it has to get around the engine to Run's caller.
+// capturePanic runs call. If call panics, capturePanic records the value before it panics again, so
+// that execute can distinguish a panic of the host from a failure of the engine, and pass it on to
+// the caller of Run.
 func (u *run) guarded(call func() error) error {
 	returned := false
 	defer func() {
@@ -215,7 +228,8 @@ func (u *run) guarded(call func() error) error {
 	return err
 }
 
-// throwHostError throws err in the script, or past it if the script has no business with it.
+// throwHostError throws err as an exception in the script. The exception is uncatchable unless err
+// is of a kind that scripts may handle.
 func (u *run) throwHostError(err error) lib.TJSValue {
 	if u.stop != nil {
 		return u.r.throwFatal(u.stop.Error())

@@ -14,14 +14,15 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// hostileLimits are those of scripts that may end by their time. Others get more of it than any machine needs, however loaded:
-// one limit must not turn into another.
+// hostileLimits are the limits for scripts that are allowed to time out. Other scripts get more
+// time than even a heavily loaded machine needs, so that they never hit the time limit instead of
+// the expected one.
 var hostileLimits = script.Limits{Time: time.Second, ResultBytes: 4 << 20}
 
 const hostilePatience = time.Minute
 
-// TestRun_ContainsHostileScripts runs each script of testdata/hostile. Its first line says how it must end. The run after
-// it, on the same pool, has to be right and to see nothing of it.
+// TestRun_ContainsHostileScripts runs each script in testdata/hostile, whose first line states the
+// expected outcome. The next run on the same pool must be correct and unaffected.
 func TestRun_ContainsHostileScripts(t *testing.T) {
 	tiertest.Medium(t)
 	files, err := filepath.Glob("testdata/hostile/*.js")
@@ -56,7 +57,8 @@ func TestRun_ContainsHostileScripts(t *testing.T) {
 	}
 }
 
-// ending names the way in which a run ended, as the first lines of hostile scripts do.
+// outcome classifies the result of a run, in the terms used by the first lines of the hostile
+// scripts.
 func ending(err error) string {
 	limits := map[script.Limit]string{
 		script.Steps: "steps", script.Time: "time", script.Memory: "memory", script.StackDepth: "depth",
@@ -81,7 +83,8 @@ func ending(err error) string {
 	}
 }
 
-// wantUntouched runs a script that uses much of what the one before could have spoilt.
+// wantCleanRuntime runs a script that uses many of the built-ins that the previous script could
+// have corrupted.
 func wantUntouched(t *testing.T, e *script.Engine) {
 	t.Helper()
 	const source = `
@@ -96,7 +99,7 @@ func wantUntouched(t *testing.T, e *script.Engine) {
 	}
 }
 
-// TestRun_GoesOnBesideHostileScripts: while one runtime is stopped again and again, another keeps answering.
+// While one runtime is stopped repeatedly, another keeps running scripts correctly.
 func TestRun_GoesOnBesideHostileScripts(t *testing.T) {
 	tiertest.Medium(t)
 	e := newEngine(t, 2)
@@ -122,7 +125,7 @@ func TestRun_GoesOnBesideHostileScripts(t *testing.T) {
 	}
 }
 
-// TestRun_ManyStopsLeakNothing: what a stopped run held outside of the Go heap is given back.
+// The memory that a stopped run held outside the Go heap is freed.
 func TestRun_ManyStopsLeakNothing(t *testing.T) {
 	e := newEngine(t, 1)
 	stop := func(n int) {
@@ -147,7 +150,8 @@ func TestRun_ManyStopsLeakNothing(t *testing.T) {
 	wantUntouched(t, e)
 }
 
-// residentBytes asks the system; it skips the test where that is not Linux.
+// residentBytes returns the resident set size of the process. It skips the test on systems other
+// than Linux.
 func residentBytes(t *testing.T) int {
 	t.Helper()
 	text, err := os.ReadFile("/proc/self/statm")
@@ -170,7 +174,8 @@ func TestRun_EndsWithItsContext(t *testing.T) {
 	why := errors.New("called off")
 	ctx, cancel := context.WithCancelCause(context.Background())
 	cancel(why)
-	// not noticed before the run, for the slot is free; so by the run
+	// A slot is free, so Run may not notice the cancellation while acquiring it. The run itself
+	// then has to.
 	_, err = e.Run(ctx, p, script.Input{Limits: script.Limits{Steps: 1 << 40}})
 	if !errors.Is(err, why) {
 		t.Errorf("got %v, want %v", err, why)
@@ -190,6 +195,6 @@ func TestRun_EndsAtItsTime(t *testing.T) {
 	}
 	f(`for (;;) {}`)
 	f(`/(a+)+$/.test("a".repeat(60) + "b")`)
-	f(`for (;;) "x".repeat(1e6).split("")`) // few steps, each of them long
+	f(`for (;;) "x".repeat(1e6).split("")`) // few steps, but each is slow
 	wantUntouched(t, e)
 }

@@ -2,25 +2,32 @@ package script
 
 import "time"
 
-// Limits bounds one run. Zero fields take the default; there is no way to switch one off, only to set it high.
+// Limits holds the limits of one run. A zero field means the default. A limit cannot be disabled,
+// only raised.
 type Limits struct {
-	// Steps is how many branches back, tests of loops and calls a run may make: two for a round of a for loop, one for a
-	// call. They are counted exactly. Default 10,000, as RavenDB's Patching.MaxStepsForScript; too low refuses honest loops over large arrays.
+	// Steps limits the number of backward branches, loop tests and calls, which are counted
+	// exactly. An iteration of a for loop takes two steps, and a call takes one. The default is
+	// 10,000, like RavenDB's Patching.MaxStepsForScript. A value that is too low rejects legitimate
+	// loops over large arrays.
 	Steps int
-	// Time is how long a run may take, calls of the host included. Default 1 s; a patch holds the writer that long.
+	// Time limits the duration of a run, including host calls. The default is 1 s. A patch that
+	// runs in the writer blocks it for that long.
 	Time time.Duration
-	// MemoryBytes is how much the engine may allocate for a run, beyond what it needs itself. Default 32 MiB; below 256 KiB
-	// there is no room for the error.
+	// MemoryBytes limits the memory that the engine allocates for a run, in addition to its own
+	// needs. The default is 32 MiB. The minimum is 256 KiB, which the engine needs to report the
+	// error.
 	MemoryBytes int
-	// Depth is how deep calls may nest, in frames of the engine: a call of a function takes one, a call through a built-in
-	// such as map takes 3 to 9. Default 400. A frame is about 3 KiB of goroutine stack; 5,000 is the most taken.
+	// Depth limits the call depth, in engine frames. A function call takes one frame, and a call
+	// through a built-in such as map takes 3 to 9. A frame uses about 3 KiB of goroutine stack. The
+	// default is 400, and the maximum is 5,000.
 	Depth int
-	// OutputBytes bounds all lines of output and console.log together. Default 64 KiB.
+	// OutputBytes limits the total size of the lines written by output and console.log. The default
+	// is 64 KiB.
 	OutputBytes int
-	// ResultBytes bounds the text of the document after the run, and of each value given to the host or returned.
-	// Default 16 MiB.
+	// ResultBytes limits the JSON size of the document after the run, and of each value that is
+	// returned or passed to the host. The default is 16 MiB.
 	ResultBytes int
-	// HostCalls is how many calls of the host a run may make. Default 1,024.
+	// HostCalls limits the number of host function calls. The default is 1,024.
 	HostCalls int
 }
 
@@ -34,61 +41,72 @@ const (
 	hostCallsDefault   = 1024
 
 	memoryBytesMin = 256 << 10
-	depthMax       = 5000 // 16 MiB of goroutine stack on amd64; the port itself starts with it
+	depthMax       = 5000 // 16 MiB of goroutine stack on amd64; also the initial limit of the Go port of QuickJS
 
-	// SourceBytesMax bounds the text of a script: 512 KiB. Scripts of 300 KB were seen in the field; parsing is linear, so
-	// this is some 50 ms.
+	// SourceBytesMax is the maximum length of a script. Scripts of 300 KB have been seen in
+	// production. Parsing takes linear time, about 50 ms at this limit.
 	SourceBytesMax = 512 << 10
 
-	// programsDefault is how many compiled programs an Engine keeps, as RavenDB's Patching.MaxNumberOfCachedScripts.
+	// programsDefault is the default number of compiled programs that an Engine caches, like
+	// RavenDB's Patching.MaxNumberOfCachedScripts.
 	programsDefault = 2048
-	// programBytesMax bounds their texts and bytecode together: 16 KiB for each of them, where most have 1 KiB.
+	// programBytesMax limits the total source and bytecode of the cached programs. It allows 16 KiB
+	// for each, and most take 1 KiB.
 	programBytesMax = 32 << 20
 
-	// loadedMax is how many programs a runtime keeps loaded; above it, it forgets all of them, which costs each about 10 us.
+	// loadedProgramsMax is the number of programs that a runtime keeps loaded. At the limit, it
+	// unloads all of them; loading one again takes about 10 µs.
 	loadedMax = 128
 
-	// atomsMax is how many property names a runtime keeps translated.
+	// atomsMax is the number of property names whose atoms a runtime caches.
 	atomsMax = 1024
-	// atomBytesMax keeps long names out of that table.
+	// atomBytesMax is the maximum length of a name in that cache.
 	atomBytesMax = 64
 
-	// lazyObjectsMax is for how many objects a runtime keeps the memory from run to run: about 100 KiB.
+	// lazyObjectsMax is the largest capacity of run.objects that a runtime keeps for the next run,
+	// about 100 KiB.
 	lazyObjectsMax = 1024
 
-	// stepsSliceMax is after how many steps at most a run looks at the clock, and whether it was called off. It is below the
-	// 10,000 that the engine sets by itself, so that the two can be told apart.
+	// stepsPerCheckMax is the maximum number of steps between checks of the time limit and the
+	// context. It must be below 10,000, the value to which the engine resets its counter, so that
+	// runtime.interrupt can distinguish the two.
 	stepsSliceMax = 1000
-	// visitsSliceMax is after how many values written as JSON a run looks at the clock.
+	// visitsPerCheckMax is the number of values that JSON.stringify writes between checks of the
+	// time limit.
 	visitsSliceMax = 1024
-	// regexpSteps is how many steps a look at the limits from inside a regular expression stands for: the engine asks after
-	// 10,000 characters tried again, which takes as long as about 1,000 rounds of a loop. So the default allows 100 ms at most.
+	// regexpSteps is the number of steps charged for each interrupt from inside a regular
+	// expression. The engine interrupts after backtracking over 10,000 characters, which takes
+	// about as long as 1,000 loop iterations. The default step limit therefore allows at most 100
+	// ms of matching.
 	regexpSteps = 100
-	// nudgeInterval is how often a run that is past its time is told so, until it notices.
+	// interruptInterval is the interval at which a run that has timed out is interrupted, until it
+	// stops.
 	nudgeInterval = 5 * time.Millisecond
 
-	// backgroundPatience is how long a background run lets others go first. Its caller may hold a snapshot meanwhile.
+	// backgroundYieldMax is how long a background run yields to other runs. It is short because the
+	// caller may hold a snapshot meanwhile.
 	backgroundPatience = 10 * time.Millisecond
 
-	// garbageBytesMax is how much more memory than at its start a runtime may hold after a run, before the garbage is
-	// collected; if it still holds more then, it is thrown away.
+	// garbageBytesMax is how much a runtime's memory may grow during a run before garbage is
+	// collected. If the growth still exceeds it after the collection, the runtime is discarded.
 	garbageBytesMax = 2 << 20
-	// compileBytesMax bounds what compiling one script may take: 64 MiB.
+	// compileBytesMax limits the memory for compiling one script.
 	compileBytesMax = 64 << 20
 
-	// runtimeBytesMax bounds the engine's own needs: the built-ins, loaded programs, names.
+	// runtimeBytesMax limits the engine's own memory: built-ins, loaded programs and atoms.
 	runtimeBytesMax = 8 << 20
 
-	// elementsMax is how long an array may be for built-ins that walk it without looking at the limits: at 10 ns an
-	// element 10 ms. Longer ones are refused by the prelude.
+	// elementsMax is the maximum array length for built-ins that iterate without checking the
+	// limits. At 10 ns per element, that is 10 ms. The prelude rejects longer arrays.
 	elementsMax = 1_000_000
-	// textWorkMax bounds length times length where a built-in compares strings naively.
+	// textWorkMax limits the product of the two lengths for built-ins that compare strings naively.
 	textWorkMax = 1 << 28
-	// textEasyMax is up to how many characters nobody looks.
+	// textEasyMax is the string length up to which the prelude skips that check.
 	textEasyMax = 1 << 12
 )
 
-// WithDefaults returns l with the defaults in place of zeros and everything within what the engine can do.
+// WithDefaults returns l with zero fields set to their defaults, and all fields clamped to what the
+// engine supports.
 func (l Limits) WithDefaults() Limits {
 	set := func(field *int, value int) {
 		if *field <= 0 {

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// A Maker's function is made once, and what it kept of an earlier document is not taken for one of the next.
+// The function of a Factory is created once, and an object that it kept from an earlier document is
+// not mistaken for one of the current document.
 func TestRun_Maker(t *testing.T) {
 	e := newEngine(t, 1)
 	p, err := e.Compile(`let n = 0, last; return function (args, more) { const was = last; last = this.o; return [++n, this.o.x, more.y, was ? was.x : null]; }`, script.Maker)

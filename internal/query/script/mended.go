@@ -5,13 +5,14 @@ import (
 	"unicode/utf8"
 )
 
-// Mended is a text with what was put into it, so that it means what people expect who are used to a more forgiving engine. Lines stay as they are.
+// RewrittenSource is a script's source with insertions that make it behave as users of a more
+// lenient engine expect. Insertions never change line numbers.
 type Mended struct {
 	Original string
-	Inserted []Insertion // by offset
+	Inserted []Insertion // sorted by offset
 }
 
-// Text returns the original with everything put in.
+// Text returns the source with the insertions applied.
 func (m *Mended) Text() string {
 	if len(m.Inserted) == 0 {
 		return m.Original
@@ -26,7 +27,8 @@ func (m *Mended) Text() string {
 	return b.String()
 }
 
-// Column returns the column in the original of one in the text, in the same line.
+// OriginalColumn maps a column of the rewritten text to the column in the same line of the
+// original.
 func (m *Mended) Column(line, col int) int {
 	if len(m.Inserted) == 0 {
 		return col
@@ -47,7 +49,7 @@ func (m *Mended) Column(line, col int) int {
 	return col
 }
 
-// lineLen returns how long the first line of s is.
+// lineLen returns the length of the first line of s, in bytes.
 func lineLen(s string) int {
 	if i := strings.IndexByte(s, '\n'); i >= 0 {
 		return i

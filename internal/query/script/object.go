@@ -9,25 +9,28 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// lazy is an object of the script that stands for an object of a document. As long as the script only reads it, it has no
-// properties of its own: each answer is made from the document. At the first change it is filled, and then is an ordinary
-// object; only what it was made from is remembered.
+// lazyObject is the state of a script object that is backed by an object in a document. While the
+// script only reads it, it has no properties of its own, and each read is served from the document.
+// The first modification materializes it. From then on it behaves as an ordinary object, and only
+// its origin is remembered.
 type lazy struct {
 	value    jsondoc.Value
-	id       string // of the document whose root it is
+	id       string // the document ID, if this is the root of a document
 	filled   bool
 	sealed   bool    // Object.preventExtensions was called
-	children []child // arrays and objects handed out before it was filled, or the script would get another one each time
+	children []child // nested arrays and objects read before materialization, cached to preserve their identity
 }
 
-// child is an array or object below a lazy one; the run holds a reference to it.
+// child is an array or object nested in a lazy object. The run holds a reference to it.
 type child struct {
-	start int // of its text in the document
+	start int // offset of its text in the document
 	v     lib.TJSValue
 }
 
-// defineExotic makes the class of lazy objects. The engine asks its methods only
-// for what is not there as an ordinary property. Those that read must not fill: the engine may be counting properties.
+// defineLazyClass registers the class of lazy objects, which is an exotic class in QuickJS terms.
+// The engine calls its methods only for properties that the object does not have as ordinary ones.
+// The methods that read must not materialize the object, because the engine may be counting its
+// properties.
 func (r *runtime) defineExotic() {
 	type def = lib.TJSClassDef
 	type methods = lib.TJSClassExoticMethods
@@ -57,7 +60,8 @@ func (r *runtime) defineExotic() {
 	lib.XJS_SetClassProto(r.tls, r.ctx, r.classID, lib.XJS_GetClassProto(r.tls, r.ctx, lib.EJS_CLASS_OBJECT))
 }
 
-// lazyOf returns what is known of a lazy object; nil for others, and outside of the run that made it.
+// lazyOf returns the state of the lazy object v. It returns nil if v is not a lazy object or was
+// created by another run.
 func (r *runtime) lazyOf(v lib.TJSValue) *lazy {
 	n := lib.XJS_GetOpaque(r.tls, v, r.classID)
 	i := n - r.objects
@@ -67,8 +71,9 @@ func (r *runtime) lazyOf(v lib.TJSValue) *lazy {
 	return &r.run.objects[i]
 }
 
-// filled returns what is known of obj, which has its properties now. The result is nil, with an exception that the script
-// cannot catch, if there was no memory: half an object must not be taken for the whole.
+// materialize defines the properties of the lazy object obj, if that has not been done, and returns
+// its state. If memory runs out, it returns nil and raises an uncatchable exception, because the
+// script must not continue with an incomplete object.
 func (r *runtime) filled(obj lib.TJSValue) *lazy {
 	o := r.lazyOf(obj)
 	if o == nil {
@@ -83,10 +88,10 @@ func (r *runtime) filled(obj lib.TJSValue) *lazy {
 		lib.XJS_SetUncatchableException(r.tls, r.ctx, 1)
 		return nil
 	}
-	return r.lazyOf(obj) // filling made other objects, so the list may have moved
+	return r.lazyOf(obj) // Materializing created other objects, so run.objects may have been reallocated.
 }
 
-// fill defines the fields of o as properties of obj.
+// defineProperties defines the fields of o as properties of obj.
 func (u *run) fill(obj lib.TJSValue, o *lazy) bool {
 	r := u.r
 	value, children := o.value, o.children
@@ -108,7 +113,7 @@ func (u *run) fill(obj lib.TJSValue, o *lazy) bool {
 	return true
 }
 
-// childOr returns the one of children that was made from field, or a new value.
+// childOrBuild returns the child that was built from field, or builds a new value.
 func (u *run) childOr(children []child, field jsondoc.Value) lib.TJSValue {
 	if len(children) > 0 {
 		start, _ := field.Span()
@@ -121,7 +126,8 @@ func (u *run) childOr(children []child, field jsondoc.Value) lib.TJSValue {
 	return u.build(field)
 }
 
-// read returns the value of a field of the object that o, number i of the run, stands for.
+// readField returns the value of a field of lazy object number i. It caches arrays and objects as
+// children.
 func (u *run) read(i uintptr, field jsondoc.Value) lib.TJSValue {
 	v := u.childOr(u.objects[i].children, field)
 	if isObject(v) {
@@ -136,7 +142,7 @@ func (u *run) read(i uintptr, field jsondoc.Value) lib.TJSValue {
 	return v
 }
 
-// hold keeps v until the run ends.
+// hold keeps a reference to v until the run ends.
 func (u *run) hold(v lib.TJSValue) lib.TJSValue {
 	u.held = append(u.held, u.r.dup(v))
 	return v
@@ -168,7 +174,7 @@ func (r *runtime) getOwnProperty(_ *libc.TLS, _, desc uintptr, obj lib.TJSValue,
 	return 1
 }
 
-// getOwnPropertyNames hands out a table of atoms that the engine frees.
+// getOwnPropertyNames returns a table of atoms, which the engine frees.
 func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj lib.TJSValue) int32 {
 	*(*uintptr)(at(tab)) = 0
 	*(*uint32)(at(count)) = 0
@@ -197,7 +203,7 @@ func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj li
 
 func (r *runtime) deleteProperty(_ *libc.TLS, _ uintptr, obj lib.TJSValue, prop lib.TJSAtom) int32 {
 	if o := r.lazyOf(obj); o == nil || o.filled {
-		return 1 // it was looked for among the ordinary ones
+		return 1 // The engine has already searched the ordinary properties.
 	}
 	if r.filled(obj) == nil {
 		return -1

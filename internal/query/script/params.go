@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/javascript"
 )
 
-// paramsOf returns the names that a patch writes as $name and does not define itself: they stand for args.name.
+// paramsOf returns the names that a patch uses as $name without declaring them. Each is shorthand
+// for args.name.
 func paramsOf(source string) (names []string) {
 	if !strings.Contains(source, "$") {
 		return nil
@@ -29,8 +30,12 @@ func paramsOf(source string) (names []string) {
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(own, "$"+name) })
 }
 
-// paramScope returns what stands around a text so that names are variables in it. One that args does not have stays without a value: its switch goes past the definition, so
-// that using it is an error, and defining it in the text is none.
+// paramScope returns the code to put around a source so that each of names is a variable $name in
+// it.
+//
+// Each variable is declared by a let inside a switch, which skips the declaration if args lacks the
+// name. The variable then stays uninitialized: using it throws, but the source can still declare
+// its own variable of that name.
 func paramScope(names []string) (head, tail string) {
 	if len(names) == 0 {
 		return "", ""

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// TestPatch_ParametersHaveNames: $name is args.name, unless the script has a variable of that name.
+// $name means args.name, unless the script declares a variable of that name.
 func TestPatch_ParametersHaveNames(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parse(t, `{"notes":[1]}`), Args: parse(t, `{"note":5,"other":[2]}`)}
@@ -32,7 +32,8 @@ func TestPatch_ParametersHaveNames(t *testing.T) {
 	}
 }
 
-// TestPatch_WhatIsMissingHasNoMembers: reading them, and calling what they would be, does nothing. Writing them is an error, as it would be lost.
+// Reading or calling a member of a missing value does nothing. Assigning to one is an error,
+// because the write would be lost.
 func TestPatch_WhatIsMissingHasNoMembers(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parse(t, `{"a":1}`)}
@@ -43,7 +44,7 @@ func TestPatch_WhatIsMissingHasNoMembers(t *testing.T) {
 	}
 	_, err := patch(t, e, `this.a = this.x.y; this.b.c.d = 1`, in)
 	thrown := new(script.ScriptError)
-	if !errors.As(err, &thrown) || thrown.Col != 26 { // in the text as it was sent
+	if !errors.As(err, &thrown) || thrown.Col != 26 { // the column in the original source
 		t.Errorf("got %v, want a ScriptError at column 26", err)
 	}
 }

@@ -9,8 +9,8 @@ import (
 //go:embed prelude.js
 var preludeSource string
 
-// prepare makes r fit for scripts: the class of lazy objects, and the prelude, which is given the natives and the bounds
-// that it guards.
+// prepare readies r for running scripts. It registers the class of lazy objects and runs the
+// prelude, passing it the native functions and the limits that it enforces.
 func (r *runtime) prepare(prelude []byte) error {
 	r.defineExotic()
 	f := r.evaluate(prelude)

@@ -8,24 +8,25 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// printer writes values of the engine as canonical JSON text. What a script did not touch is copied from the document that
-// it came from; what it did is compared with it, so that equal numbers keep their text.
+// printer writes engine values as canonical JSON. It copies whatever the script did not modify from
+// the source document. It compares modified parts with their originals, so that numbers whose value
+// is unchanged keep their text.
 type printer struct {
 	u     *run
 	out   []byte
 	depth int
-	seen  int  // values so far
-	nulls bool // properties that are undefined are null
+	seen  int  // values printed so far
+	nulls bool // print undefined properties as null instead of omitting them
 }
 
-// print returns v as JSON text; nil if it has none, as undefined and functions have not. The errors are *LimitError,
-// *ResultError, and what getters of the script throw.
+// print returns v as JSON, or nil if v has no JSON form, as for undefined and functions. The error
+// is a *LimitError, a *ResultError, or an exception from one of the script's getters.
 func (u *run) print(v lib.TJSValue, nulls bool) ([]byte, error) {
 	p := printer{u: u, nulls: nulls}
 	return p.whole(v)
 }
 
-// whole is print with the printer's memory.
+// print is like run.print, but uses the printer's buffer.
 func (p *printer) whole(v lib.TJSValue) ([]byte, error) {
 	ok, err := p.value(v, jsondoc.Value{}, false)
 	if err != nil || !ok {
@@ -34,7 +35,8 @@ func (p *printer) whole(v lib.TJSValue) ([]byte, error) {
 	return p.out, nil
 }
 
-// value appends v, which stands where origin stood if known. ok is false, and nothing appended, if v has no JSON.
+// value appends v. If hasOrigin is true, origin is the value that the source document had in the
+// same place. If v has no JSON form, value appends nothing and returns false.
 func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, known bool) (ok bool, err error) {
 	if err := p.check(); err != nil {
 		return false, err
@@ -52,7 +54,8 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, known bool) (ok bo
 		p.number(float64(intOf(v)), origin, known)
 	case lib.EJS_TAG_FLOAT64:
 		f := floatOf(v)
-		if n := int(sourceOf(v)); n != 0 && n <= len(p.u.numbers) { // else a function has kept it from an earlier run
+		// An index out of range comes from a number that a function kept from an earlier run.
+		if n := int(sourceOf(v)); n != 0 && n <= len(p.u.numbers) {
 			if source := p.u.numbers[n-1]; equals(source, f) {
 				p.out = source.AppendJSON(p.out)
 				return true, nil
@@ -71,7 +74,8 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, known bool) (ok bo
 	return true, nil
 }
 
-// check looks at the bounds: the bytes each time, the rest now and then.
+// checkLimits checks the result size on every call, and the time limit and the context
+// periodically.
 func (p *printer) check() error {
 	u := p.u
 	if len(p.out) > u.limits.ResultBytes {
@@ -101,7 +105,8 @@ func (p *printer) number(f float64, origin jsondoc.Value, known bool) {
 	p.out = appendNumber(p.out, f)
 }
 
-// bigIntDigitsMax bounds what is written as a number: beyond, no float64 is left.
+// bigIntDigitsMax limits the digits of a BigInt that is printed as a number. Much longer numbers
+// overflow a float64.
 const bigIntDigitsMax = 300
 
 func (p *printer) bigInt(v lib.TJSValue) error {
@@ -153,7 +158,8 @@ func (p *printer) object(v lib.TJSValue) (bool, error) {
 	}
 }
 
-// unfilled appends an object whose fields are those of the document; only arrays and objects below may have changed.
+// lazyObject appends an object that has not been materialized. Its fields are those of the
+// document, and only nested arrays and objects can have changed.
 func (p *printer) unfilled(o *lazy) error {
 	if len(o.children) == 0 {
 		p.out = o.value.AppendJSON(p.out)
@@ -180,13 +186,13 @@ func (p *printer) unfilled(o *lazy) error {
 	return nil
 }
 
-// field is a property that is to be written.
+// field is a property to print.
 type field struct {
 	name string
 	atom lib.TJSAtom
 }
 
-// fields appends an object by its enumerable properties.
+// fields appends an object with the enumerable properties of v.
 func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
 	r := p.u.r
 	list, free, err := p.u.properties(v)
@@ -225,7 +231,8 @@ func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
 	return nil
 }
 
-// properties lists the enumerable properties of v with string names; free must be called when they are done with.
+// properties returns the enumerable string-keyed properties of v. The caller must call free when it
+// is done with them.
 func (u *run) properties(v lib.TJSValue) (list []field, free func(), err error) {
 	r := u.r
 	out := r.tls.Alloc(16)
@@ -243,8 +250,9 @@ func (u *run) properties(v lib.TJSValue) (list []field, free func(), err error) 
 	return list, func() { lib.XJS_FreePropertyEnum(r.tls, r.ctx, tab, n) }, nil
 }
 
-// inOrder returns list in the order of origin, and then what is new. The language sorts names that are whole numbers to
-// the front; only where origin has such names is there anything to do.
+// inOriginalOrder returns list in the field order of origin, followed by the new fields. JavaScript
+// keeps insertion order except that it moves integer keys to the front, so there is work to do only
+// if origin has such keys.
 func inOrder(list []field, origin jsondoc.Value) []field {
 	numbers := false
 	for i := range origin.Len() {
@@ -274,7 +282,7 @@ func inOrder(list []field, origin jsondoc.Value) []field {
 	return sorted
 }
 
-// array appends an array by its elements; what has no JSON is null there.
+// array appends an array. Elements that have no JSON form are printed as null.
 func (p *printer) array(v lib.TJSValue) error {
 	r := p.u.r
 	origin := p.u.arrays[pointerOf(v)]
@@ -317,8 +325,9 @@ func (u *run) length(array lib.TJSValue) (uint32, error) {
 	return uint32(floatOf(v)), nil
 }
 
-// element returns which element of origin a number at i was, if any: the one at the same place, or, since elements move
-// when others are removed, any with the same value. Numbers is made when it is first needed.
+// originalElement returns the element of origin that item, the number at index i, came from, if
+// any. That is the element at the same index or, because elements shift when others are removed,
+// any element with the same value. *numbers is an index of origin by value, built on first use.
 func element(origin jsondoc.Value, i int, item lib.TJSValue, numbers *map[float64]jsondoc.Value) (was jsondoc.Value, known bool) {
 	var f float64
 	switch tagOf(item) {
@@ -347,7 +356,8 @@ func element(origin jsondoc.Value, i int, item lib.TJSValue, numbers *map[float6
 	return was, known
 }
 
-// foreign appends what is neither a plain object nor an array (a Date, a Proxy, a Map) as JSON.stringify has it.
+// stringify appends an object that is neither a plain object nor an array, such as a Date, a Proxy
+// or a Map, using JSON.stringify.
 func (p *printer) foreign(v lib.TJSValue) (bool, error) {
 	r := p.u.r
 	text := lib.XJS_JSONStringify(r.tls, r.ctx, v, r.visit, jsUndefined())
@@ -363,7 +373,7 @@ func (p *printer) foreign(v lib.TJSValue) (bool, error) {
 		p.u.stop = p.u.overLimit(Memory)
 		return false, p.u.stop
 	}
-	doc, err := jsondoc.Parse([]byte(raw)) // canonical: the engine spells some characters otherwise
+	doc, err := jsondoc.Parse([]byte(raw)) // Canonicalize the text: the engine escapes some characters differently.
 	if err != nil {
 		return false, &ResultError{Msg: err.Error()}
 	}

@@ -9,41 +9,49 @@ import (
 	lib "modernc.org/libquickjs"
 )
 
-// Kind is what a text is to be read as.
+// Kind specifies how a script's source is interpreted.
 type Kind uint8
 
 const (
-	// PatchBody is statements: the body of a function of args, called with the document as this. It may return. Members of what is missing are undefined, and $name stands for
-	// args.name.
+	// PatchBody is the body of a function of args, which is called with the document as this. It
+	// may return a value. Members of missing values are undefined instead of an error, and $name is
+	// shorthand for args.name.
 	PatchBody Kind = iota
-	// Expression is one expression over this and args, whose value is the result: a projection, a filter.
+	// Expression is a single expression over this and args, such as a projection or a filter. Its
+	// value is the result.
 	Expression
-	// Function is statements as in a PatchBody, of which only the returned value counts. What it does to this is lost.
+	// Function is a function body like PatchBody, but only its return value is used. Changes to
+	// this are discarded.
 	Function
-	// Maker is statements that return a function, which is what runs: as a Function it is called for each run, but made only now and then. What it
-	// remembers from run to run may be lost at any time, and other goroutines may have another one.
+	// Factory is a function body that returns a function. Each run calls the returned function as
+	// it would a Function, but the body runs only when a runtime does not have that function yet.
+	// State that the function keeps between runs can be lost at any time, and other goroutines may
+	// use other instances.
 	Maker
 )
 
-// Program is a compiled script. It belongs to no runtime, and is good for any number of runs at once.
+// Program is a compiled script. It is not tied to a runtime, and any number of runs can use it
+// concurrently.
 type Program struct {
 	kind     Kind
 	source   string
-	mended   Mended // what was compiled; its original is source
+	mended   Mended // the text that was compiled; its Original is source
 	bytecode []byte
-	steps    []quickStep // when it needs no engine
+	steps    []quickStep // set if the program can run on the fast path, without the engine
 }
 
-// Source returns the text that was compiled.
+// Source returns the source that was passed to Compile.
 func (p *Program) Source() string { return p.source }
 
-func (p *Program) sizeBytes() int { return 2*len(p.source) + len(p.bytecode) } // the text is a part of the key too
+// The source is also part of the cache key.
+func (p *Program) sizeBytes() int { return 2*len(p.source) + len(p.bytecode) }
 
-// headLines is how many lines a wrapper has before the text.
+// headLines is the number of lines that a wrapper adds before the source.
 const headLines = 1
 
-// wrappers return the text as a function. The second is only parsed: a text that closes the wrapper's brackets itself
-// and opens others fits the first or the second, but not both.
+// wrappers returns source wrapped in a function, in two ways. run is executed, and check is only
+// compiled. The two use different brackets, so a source that escapes its wrapper by closing
+// brackets and opening new ones can compile in one of them, but not in both.
 func wrappers(source string, kind Kind) (run, proof string) {
 	head, tail := "", "\n"
 	if kind == Expression {
@@ -57,7 +65,8 @@ func wrappers(source string, kind Kind) (run, proof string) {
 	return `(function(args){"use strict";` + head + "\n" + source + tail + "})", proof
 }
 
-// compiler is a runtime that has eval, which compiling needs; runs have none, they load the bytecode.
+// compiler is a runtime with eval enabled, which compiling requires. The runtimes that run scripts
+// have no eval, and load bytecode instead.
 type compiler struct{ r *runtime }
 
 func newCompiler() (*compiler, error) {
@@ -70,7 +79,7 @@ func newCompiler() (*compiler, error) {
 	return &compiler{r}, nil
 }
 
-// compile returns source as a program. The error is a *ParseError or a *LimitError.
+// compile compiles source to a program. The error is a *ParseError or a *LimitError.
 func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 	out := &Program{kind: kind, source: source, mended: Mended{Original: source}}
 	if kind == PatchBody {
@@ -78,7 +87,9 @@ func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 		out.mended.Inserted = OptionalChains(source)
 	}
 	err := c.fill(out)
-	if err != nil && len(out.mended.Inserted) > 0 { // what was put in may have been too much; if not, the error is about the text as it was sent
+	// Retry without the insertions. Either they caused the error, or the error now refers to the
+	// original source.
+	if err != nil && len(out.mended.Inserted) > 0 {
 		out.mended.Inserted = nil
 		err = c.fill(out)
 	}
@@ -88,7 +99,7 @@ func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 	return out, nil
 }
 
-// fill compiles the mended text of p.
+// compileRewritten compiles the rewritten source of p and sets p.bytecode.
 func (c *compiler) fill(p *Program) (err error) {
 	c.r.limitMemory(c.r.usedBytes() + compileBytesMax)
 	text, proof := wrappers(p.mended.Text(), p.kind)
@@ -98,7 +109,8 @@ func (c *compiler) fill(p *Program) (err error) {
 	return err
 }
 
-// bytecode compiles text, which stacks call file, and of which source is what the user wrote.
+// bytecode compiles text. file is its name in stack traces, and source is the part that the user
+// wrote, for error messages.
 func (c *compiler) bytecode(file, text, source string) ([]byte, error) {
 	r := c.r
 	name, err := libc.CString(file)
@@ -122,7 +134,7 @@ func (c *compiler) bytecode(file, text, source string) ([]byte, error) {
 	return append([]byte(nil), bytesAt(p, int(*(*lib.Tsize_t)(at(size))))...), nil
 }
 
-// parseError takes the pending exception.
+// parseError clears the pending exception and converts it to an error.
 func (c *compiler) parseError(source string) error {
 	r := c.r
 	thrown := lib.XJS_GetException(r.tls, r.ctx)
@@ -137,21 +149,21 @@ func (c *compiler) parseError(source string) error {
 	}
 	lines := strings.Split(source, "\n")
 	p := &ParseError{Line: max(1, e.Line), Col: max(1, e.Col), Msg: e.Msg, Source: source}
-	if p.Line > len(lines) { // in the wrapper: something is still open at the end of the text
+	if p.Line > len(lines) { // The error is in the wrapper, so something is unclosed at the end of the source.
 		p.Line = len(lines)
 		p.Col = len([]rune(lines[p.Line-1])) + 1
 	}
 	return p
 }
 
-// scriptName is what the engine calls the text in stacks.
+// scriptName is the file name of a script in stack traces.
 const scriptName = "script"
 
-// place finds line and column in a frame of a stack: "    at f (script:3:14)".
+// framePosition matches the line and column in a stack frame, such as " at f (script:3:14)".
 var place = regexp.MustCompile(`\b` + scriptName + `:(\d+)(?::(\d+))?`)
 
-// describe reads what can be read of a value that was thrown by text. It may run getters and toString of the script; what those throw is
-// dropped.
+// toScriptError extracts what it can from a value thrown by source. It may run the script's getters
+// and toString methods, and ignores their exceptions.
 func (r *runtime) describe(thrown lib.TJSValue, text *Mended) *ScriptError {
 	e := &ScriptError{}
 	if !isObject(thrown) || lib.XJS_IsError(r.tls, r.ctx, thrown) == 0 {
@@ -166,12 +178,12 @@ func (r *runtime) describe(thrown lib.TJSValue, text *Mended) *ScriptError {
 	for frame := range strings.Lines(firstBytes(r.stringProperty(thrown, "stack"))) {
 		m := place.FindStringSubmatchIndex(frame)
 		if m == nil {
-			continue // of the prelude, or a built-in
+			continue // a frame of the prelude or of a built-in
 		}
 		line, _ := strconv.Atoi(frame[m[2]:m[3]])
 		line -= headLines
 		if line < 1 {
-			continue // of the wrapper
+			continue // a frame of the wrapper
 		}
 		col, shown, rest := 0, "", frame[m[3]:]
 		if m[4] >= 0 {
@@ -189,7 +201,8 @@ func (r *runtime) describe(thrown lib.TJSValue, text *Mended) *ScriptError {
 	return e
 }
 
-// messageBytesMax bounds each text of an error: what a script throws can be as long as its memory.
+// messageBytesMax limits each string of an error, because a thrown value can be as large as the
+// script's memory.
 const messageBytesMax = 8 << 10
 
 func firstBytes(s string) string {
@@ -199,7 +212,7 @@ func firstBytes(s string) string {
 	return strings.ToValidUTF8(s, "\uFFFD")
 }
 
-// stringProperty returns v[name] if it is a string that can be read, else "".
+// stringProperty returns v[name], or "" if that is not a string or cannot be read.
 func (r *runtime) stringProperty(v lib.TJSValue, name string) string {
 	p := r.property(v, name)
 	defer r.free(p)
@@ -225,7 +238,8 @@ func (r *runtime) intProperty(v lib.TJSValue, name string) int {
 	return 0
 }
 
-// load returns the program's function on this runtime, which keeps it.
+// load returns the function of p in this runtime, loading it if necessary. The runtime owns the
+// value.
 func (r *runtime) load(p *Program) (lib.TJSValue, error) {
 	if f, ok := r.loaded[p]; ok {
 		return f, nil
@@ -242,7 +256,8 @@ func (r *runtime) load(p *Program) (lib.TJSValue, error) {
 	return f, nil
 }
 
-// evaluate runs bytecode of this process as a global script and returns its value.
+// evaluate runs bytecode as a global script and returns its value. The bytecode must have been
+// compiled by this process.
 func (r *runtime) evaluate(bytecode []byte) lib.TJSValue {
 	f := lib.XJS_ReadObject(r.tls, r.ctx, copyIn(r, bytecode), lib.Tsize_t(len(bytecode)), lib.MJS_READ_OBJ_BYTECODE)
 	if isException(f) {

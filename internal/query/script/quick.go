@@ -8,35 +8,40 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Most patches are what client libraries write for "set this field" and "add to that one", or the same in an update by query. A program that has only such
-// statements is carried out on the document's text, without the engine, where that gives the same to the byte; where it might not, because something is missing or
-// of another kind, the engine has its turn. TestRun_QuickIsTheSame holds the two against each other.
+// This file implements the fast path for simple patches. Most patches are the statements that
+// client libraries generate to set a field or add to it, or the same statements in a patch by
+// query. A program that consists only of such statements is applied directly to the document's
+// text, without the engine, provided that the result is identical byte for byte. If it might
+// differ, for example because a value is missing or has another type, the engine runs the program.
+// TestRun_FastPathMatchesEngine compares the two.
 
-// quickStep is one statement.
+// fastStep is one statement of a fast-path program.
 type quickStep struct {
 	act  quickAct
-	path []string // of the field, from this
+	path []string // path of the field, relative to this
 	by   quickTerm
 }
 
-// quickTerm is what a field is set to, or changed by: a field of args, or a literal.
+// fastOperand is the right-hand operand of a statement: a field of args, or a literal.
 type quickTerm struct {
 	arg     string
-	literal jsondoc.Doc // nil: arg says which
+	literal jsondoc.Doc // if nil, the operand is args[arg]
 }
 
 type quickAct byte
 
 const (
-	quickSet      quickAct = '=' // this.path = term
-	quickAddOr    quickAct = '?' // this.path = this.path ? this.path + term : term
-	quickAdd      quickAct = '+' // this.path += term, this.path = this.path + term, this.path++
+	quickSet      quickAct = '=' // this.path = operand
+	quickAddOr    quickAct = '?' // this.path = this.path ? this.path + operand : operand
+	quickAdd      quickAct = '+' // this.path += operand, this.path = this.path + operand, this.path++
 	quickSubtract quickAct = '-'
 	quickMultiply quickAct = '*'
 	quickDivide   quickAct = '/'
 
-	quickDigits  = digitsExactMax
-	quickBytes   = 1 << 20 // larger documents are printed once by the engine, and here for each statement
+	quickDigits = digitsExactMax
+	// The fast path rewrites the document for each statement. The engine prints it only once, which
+	// is better for larger documents.
+	quickBytes   = 1 << 20
 	quickStepMax = 8
 )
 
@@ -46,7 +51,8 @@ const (
 	quickBy   = `(-?\d+(?:\.\d+)?|'[^'\\\x00-\x1f]*'|"[^"\\\x00-\x1f]*"|` + quickName + `(?:\.` + quickName + `)?)`
 )
 
-// What the statements look like. Go has no back-references: that the paths are the same is looked at later.
+// The statement forms. Go's regular expressions have no backreferences, so parseStep checks that
+// repeated paths are equal.
 var (
 	quickConst     = regexp.MustCompile(`^const (` + quickName + `) ?= ?(this|args\.` + quickName + `)$`)
 	quickSetForm   = regexp.MustCompile(`^` + quickPath + ` ?= ?` + quickBy + `$`)
@@ -56,10 +62,12 @@ var (
 	quickAgainForm = regexp.MustCompile(`^` + quickPath + ` ?= ?` + quickPath + ` ?([-+*/]) ?` + quickBy + `$`)
 )
 
-// quickNames are the constants of a program, and what they stand for: this, or a field of args.
+// fastConstants maps the constants that a program declares to their values: this, or a field of
+// args.
 type quickNames map[string]string
 
-// quickSteps returns the statements of a source that has only such; nil for others.
+// parseFastSteps returns the statements of source if all of them qualify for the fast path, and nil
+// otherwise.
 func quickSteps(source string) []quickStep {
 	var steps []quickStep
 	names := quickNames{}
@@ -68,7 +76,8 @@ func quickSteps(source string) []quickStep {
 		if statement == "" {
 			continue
 		}
-		if m := quickConst.FindStringSubmatch(statement); m != nil && names[m[1]] == "" { // a block may have a constant of the same name
+		// A block may redeclare a constant. That disqualifies the program.
+		if m := quickConst.FindStringSubmatch(statement); m != nil && names[m[1]] == "" {
 			names[m[1]] = m[2]
 			continue
 		}
@@ -81,7 +90,9 @@ func quickSteps(source string) []quickStep {
 	return steps
 }
 
-// withoutBlock takes the braces off the block at the end of source, as updates by query have it. What else has braces there is no statement of ours without them.
+// withoutBlock removes the braces of a block at the end of source, the form that patches by query
+// have. If the braces belong to any other construct, the remaining text matches none of the
+// statement forms.
 func withoutBlock(source string) string {
 	head, block, ok := strings.Cut(source, "{")
 	block, ends := strings.CutSuffix(strings.TrimRight(block, " \r\t\n"), "}")
@@ -91,7 +102,9 @@ func withoutBlock(source string) string {
 	return head + "\n" + block
 }
 
-// meets tells whether one of the steps writes what the other one reads or writes. What an engine prints then depends on the document as it was before both.
+// overlaps reports whether one of the two steps writes a field that the other reads or writes. In
+// that case the engine's output depends on the document as it was before both steps, which the fast
+// path does not reproduce.
 func (s quickStep) meets(other quickStep) bool {
 	n := min(len(s.path), len(other.path))
 	return slices.Equal(s.path[:n], other.path[:n])
@@ -142,11 +155,11 @@ func (n quickNames) term(text string) (t quickTerm, ok bool) {
 	case (c == '-' || c >= '0' && c <= '9') && len(text) > quickDigits:
 		return t, false
 	}
-	literal, err := jsondoc.Parse([]byte(text)) // not of a name, but for null, true and false
+	literal, err := jsondoc.Parse([]byte(text)) // This fails for any identifier except null, true and false.
 	return quickTerm{literal: literal}, err == nil
 }
 
-// inherited tells whether all objects have something of that name.
+// isInherited reports whether every object inherits a property of that name.
 func inherited(name string) bool {
 	switch name {
 	case "constructor", "toString", "toLocaleString", "valueOf", "hasOwnProperty", "isPrototypeOf", "propertyIsEnumerable", "__proto__":
@@ -155,7 +168,7 @@ func inherited(name string) bool {
 	return false
 }
 
-// quick carries out p without the engine. It is false, and nothing has happened, where it cannot.
+// runFast runs p without the engine. If that is not possible, it returns false and has no effect.
 func (p *Program) quick(in *Input) (Result, bool) {
 	if len(p.steps) == 0 || len(in.Document) == 0 || len(in.Document) > quickBytes || in.Document.Root().Kind() != jsondoc.Object {
 		return Result{}, false
@@ -178,7 +191,8 @@ func (p *Program) quick(in *Input) (Result, bool) {
 	return result, true
 }
 
-// apply returns doc after the statement: doc itself if that changes nothing.
+// apply returns doc with the statement applied. It returns doc itself if nothing changes, and false
+// if the statement needs the engine.
 func (s *quickStep) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
 	parent := doc.Root()
 	for _, name := range s.path[:len(s.path)-1] {
@@ -204,7 +218,7 @@ func (s *quickStep) apply(doc, args jsondoc.Doc) (jsondoc.Doc, bool) {
 	return next, err == nil
 }
 
-// value returns what t stands for; false where that is undefined.
+// value returns the value of the operand, or false if it is undefined.
 func (t *quickTerm) value(args jsondoc.Doc) (v jsondoc.Value, ok bool) {
 	if t.literal != nil {
 		return t.literal.Root(), true
@@ -215,7 +229,8 @@ func (t *quickTerm) value(args jsondoc.Doc) (v jsondoc.Value, ok bool) {
 	return args.Root().Field(t.arg)
 }
 
-// value returns the text that the field gets. buf is memory for it.
+// newValue returns the JSON text of the field's new value, using buf as scratch space. It returns
+// false if the statement needs the engine.
 func (s *quickStep) value(buf []byte, old jsondoc.Value, exists bool, by jsondoc.Value) ([]byte, bool) {
 	if s.act == quickSet || s.act == quickAddOr && (!exists || isFalsy(old)) {
 		if by.Kind() != jsondoc.Number {
@@ -245,7 +260,7 @@ func (s *quickStep) value(buf []byte, old jsondoc.Value, exists bool, by jsondoc
 	return quickNumber(buf, a, old, exists), true
 }
 
-// quickNumber returns f as the engine's printer has it: an equal number keeps its text.
+// formatNumber formats f as printer does: if f equals the old value, it keeps the old text.
 func quickNumber(buf []byte, f float64, old jsondoc.Value, exists bool) []byte {
 	if was, ok := old.Float64(); exists && ok && was == f {
 		return old.Raw()
@@ -253,7 +268,7 @@ func quickNumber(buf []byte, f float64, old jsondoc.Value, exists bool) []byte {
 	return appendNumber(buf, f)
 }
 
-// shortNumber returns a number whose digits a float64 holds.
+// shortNumber returns v if it is a number short enough for a float64 to hold all of its digits.
 func shortNumber(v jsondoc.Value) (float64, bool) {
 	if v.Kind() != jsondoc.Number || len(v.Raw()) > quickDigits {
 		return 0, false
@@ -261,7 +276,7 @@ func shortNumber(v jsondoc.Value) (float64, bool) {
 	return v.Float64()
 }
 
-// isFalsy tells what a condition takes for false.
+// isFalsy reports whether JavaScript treats v as false in a condition.
 func isFalsy(v jsondoc.Value) bool {
 	switch v.Kind() {
 	case jsondoc.Null:

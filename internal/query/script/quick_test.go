@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// TestRun_QuickIsTheSame runs statements that need no engine as they are, and behind one that does.
+// TestRun_FastPathMatchesEngine runs random simple statements twice: unchanged, and after a
+// statement that forces the use of the engine.
 func TestRun_QuickIsTheSame(tt *testing.T) {
 	e := newEngine(tt, 1)
 	values := []string{
@@ -58,7 +59,7 @@ func TestRun_QuickIsTheSame(tt *testing.T) {
 	})
 }
 
-// TestRun_KnowsWhatNeedsNoEngine looks at what client libraries and updates by query write most.
+// The most common patches of client libraries and of patches by query must take the fast path.
 func TestRun_KnowsWhatNeedsNoEngine(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parse(t, `{"a":1,"b":{"c":2}}`), Args: parse(t, `{"p":5}`)}

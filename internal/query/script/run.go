@@ -13,69 +13,78 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Input is what one run works on. Documents must stay valid until Run returns.
+// Input is the input of one run. Its documents must stay valid until Run returns.
 type Input struct {
-	Document jsondoc.Doc // this; nil stands for {}
-	ID       string      // of the document, for id(this) and what else takes a document; "" has none
-	Args     jsondoc.Doc // args; nil stands for {}
-	More     []Value     // further arguments behind args: a program finds them in arguments[1] and so on
-	Host     Host        // nil offers nothing
-	Limits   Limits      // zero fields take the defaults
-	Now      time.Time   // what Date says, all through the run; zero asks Options.Now
-	Seed     uint64      // of Math.random
-	// Urgent says that others wait for the caller, who holds what they need. Such runs do not queue up behind the common ones. Give them
-	// a short time.
+	Document jsondoc.Doc // the script's this; nil means {}
+	ID       string      // the ID of Document, for id(this) and other functions that take a document; may be empty
+	Args     jsondoc.Doc // the script's args; nil means {}
+	More     []Value     // arguments after args, available as arguments[1] and so on
+	Host     Host        // if nil, no host functions are available
+	Limits   Limits      // zero fields mean the defaults
+	Now      time.Time   // the constant time that Date reports during the run; if zero, Options.Now is called
+	Seed     uint64      // seed for Math.random
+	// Urgent means that the caller holds a resource that others are waiting for. Urgent runs have
+	// their own slots and do not queue behind ordinary runs. Give them a short time limit.
 	Urgent bool
-	// Background says that no request waits for the run. Such runs have at most half of the runtimes, and let others go first.
+	// Background means that no request is waiting for the run. Background runs use at most half of
+	// the runtimes, and yield to other runs.
 	Background bool
-	// Nulls says that properties of the returned value that are undefined are null, not left out.
+	// UndefinedAsNull prints undefined properties of the returned value as null instead of omitting
+	// them.
 	Nulls bool
-	// Spelled says that short numbers keep their text when they are moved, too: 1.50 stays that. Long ones always do. It needs a 64-bit system.
+	// PreserveNumberText makes short numbers keep their text when the script moves them, so that
+	// 1.50 stays 1.50. Long numbers always keep their text. The option works only on 64-bit
+	// systems.
 	Spelled bool
 }
 
-// Result is what a run left. All of it is memory of its own.
+// Result is the result of a run. It owns all of its memory.
 type Result struct {
-	Document []byte      // canonical JSON text of this after the run; nil unless the program is a PatchBody
-	Parsed   jsondoc.Doc // the same, where it has been parsed already; else nil
-	Changed  bool        // whether Document differs from the text of the document before
-	Returned []byte      // JSON text of the returned value; nil if that has none (undefined, a function)
-	Output   []string    // lines of output and console.log
-	Actions  []Action    // calls of the host that write, in their order
-	Steps    int         // loop rounds and calls
+	Document []byte      // canonical JSON of this after the run; nil unless the program is a PatchBody
+	Parsed   jsondoc.Doc // Document in parsed form, if that is already available; otherwise nil
+	Changed  bool        // whether Document differs from the text of the input document
+	Returned []byte      // JSON of the returned value; nil if it has no JSON form (undefined, a function)
+	Output   []string    // lines written by output and console.log
+	Actions  []Action    // calls of host functions that write, in order
+	Steps    int         // steps used by loop iterations and calls
 }
 
-// run is one run on a runtime: its bounds, what it has used of them, and what its values were made from.
+// run is the state of one script execution on a runtime: its limits, its resource usage, and the
+// origins of its values.
 type run struct {
 	r      *runtime
 	ctx    context.Context //nolint:containedctx // a run is one call: its callbacks have no other way to see it
 	in     Input
-	source string  // of the program
-	text   *Mended // which of it runs
+	source string  // the program's original source
+	text   *Mended // the source as it was compiled
 	limits Limits
 	random random
 
 	stepsLeft, slice int
-	late             atomic.Bool // set by the clock
+	late             atomic.Bool // set by the timer
 
-	objects []lazy                    // by number, as kept in the object; 0 is none
-	arrays  map[uintptr]jsondoc.Value // what arrays were made from, by where they lie
-	held    []lib.TJSValue            // references to arrays and objects that must stay where they are until the end
-	numbers []jsondoc.Value           // that a float64 may not hold: values of the engine say which they are, from 1
-	exact   map[float64]string        // the same by what a float64 makes of them, for values that do not say it; "" if there are two
+	objects []lazy                    // indexed by the number stored in each lazy object; index 0 is unused
+	arrays  map[uintptr]jsondoc.Value // the origin of each array, by its address
+	// references that keep arrays and objects, and thus their addresses, alive until the run ends
+	held []lib.TJSValue
+	// numbers whose text must be preserved; an engine value carries its index here, counted from 1
+	numbers []jsondoc.Value
+	// text of long numbers by float64 value, for values without an index; "" if ambiguous
+	exact map[float64]string
 
-	stop        error // why the run is being stopped; wins over what the script threw
-	hostError   error // the last error of the host, which the script may have caught
+	stop        error // why the run is being stopped; takes precedence over the script's exception
+	hostError   error // the host's last error, which the script may have caught
 	output      []string
 	outputBytes int
 	actions     []Action
 	hostCalls   int
-	mostBytes   int // that the engine was seen to hold
-	visits      int // by JSON.stringify
-	panicked    any // what the host panicked with
+	mostBytes   int // the highest memory use of the engine that was observed
+	visits      int // values visited by JSON.stringify
+	panicked    any // the value that the host panicked with
 }
 
-// execute runs p and returns what it left. The runtime is good for another run only if clean is true.
+// execute runs p and returns its result. The runtime may be used for another run only if reusable
+// is true.
 func (r *runtime) execute(ctx context.Context, p *Program, in Input) (result Result, clean bool, err error) {
 	u := &run{r: r, ctx: ctx, in: in, source: p.source, text: &p.mended, limits: in.Limits.WithDefaults(), random: random{in.Seed}}
 	u.stepsLeft = u.limits.Steps + 1
@@ -90,7 +99,8 @@ func (r *runtime) execute(ctx context.Context, p *Program, in Input) (result Res
 		if !abandoned {
 			return
 		}
-		failure := recover() // of the engine: its stack is gone, it can run no more and free nothing
+		// The panic unwound the engine's stack, so the runtime can neither run nor free anything.
+		failure := recover()
 		if u.panicked != nil {
 			panic(u.panicked)
 		}
@@ -132,10 +142,12 @@ func (u *run) end() {
 	r.shrink()
 }
 
-// startClock sees to it that the run notices soon after its time is over; stop ends that.
+// startTimer starts the timer that interrupts the run soon after its time limit. The caller must
+// call stop when the run ends.
 //
-// The engine looks at the limits when its counter of steps is used up; the clock empties the counter. It does so again
-// and again, for the engine's own write may come between. This is the one word of its memory that two goroutines write.
+// The engine checks the limits when its step counter reaches zero, so the timer zeroes the counter.
+// It does so repeatedly, because a concurrent write by the engine may overwrite the zero. The
+// counter is the only word of the engine's memory that two goroutines write.
 func (u *run) startClock() (stop func()) {
 	done := make(chan struct{})
 	counter := u.r.counter()
@@ -163,15 +175,18 @@ func (u *run) startClock() (stop func()) {
 	}
 }
 
-// interrupt is called by the engine when its counter is used up, and from inside regular expressions. Not 0 stops the
-// script; nothing in it can catch that.
+// interrupt is the engine's interrupt handler. The engine calls it when the step counter reaches
+// zero, and periodically during regular expression matching. A nonzero result stops the script with
+// an uncatchable exception.
 func (r *runtime) interrupt() int32 {
 	u := r.run
 	if u == nil {
 		return 0
 	}
 	u.mostBytes = max(u.mostBytes, r.usedBytes())
-	if counter := r.counter(); *counter > stepsSliceMax { // the engine has just set it anew: code, not an expression
+	// The engine has just reset its counter, so this call comes from bytecode and not from a
+	// regular expression.
+	if counter := r.counter(); *counter > stepsSliceMax {
 		u.stepsLeft -= u.slice
 		u.slice = max(1, min(u.stepsLeft, stepsSliceMax))
 		*counter = int32(u.slice)
@@ -184,7 +199,7 @@ func (r *runtime) interrupt() int32 {
 	return 0
 }
 
-// exhausted returns why the run has to stop, or nil.
+// checkStop returns the reason why the run must stop, or nil.
 func (u *run) exhausted() error {
 	switch {
 	case u.stop != nil:
@@ -221,7 +236,7 @@ func (u *run) overLimit(l Limit) error {
 	return e
 }
 
-// perform calls the program's function and prints what it left.
+// callProgram calls f, the function of p, and builds the result.
 func (u *run) perform(p *Program, f lib.TJSValue) (Result, error) {
 	r := u.r
 	if p.kind == Maker {
@@ -253,7 +268,8 @@ func (u *run) perform(p *Program, f lib.TJSValue) (Result, error) {
 	return u.collect(p, this, returned)
 }
 
-// make returns the function that maker returns, which the runtime keeps. Objects of this run mean nothing to later ones.
+// instantiate returns the function that factory returns, calling factory only if the runtime has
+// not cached it yet. Lazy objects that the function keeps from this run are invalid in later runs.
 func (u *run) make(p *Program, maker lib.TJSValue) (lib.TJSValue, error) {
 	r := u.r
 	if f, ok := r.made[p]; ok {
@@ -271,7 +287,8 @@ func (u *run) make(p *Program, maker lib.TJSValue) (lib.TJSValue, error) {
 	return f, nil
 }
 
-// collect prints the document and the returned value. Getters that the script made run meanwhile, within its bounds.
+// buildResult prints the document and the returned value. That may run getters defined by the
+// script, subject to the run's limits.
 func (u *run) collect(p *Program, this, returned lib.TJSValue) (result Result, err error) {
 	if p.kind == PatchBody {
 		if result.Document, err = u.print(this, false); err != nil {
@@ -283,7 +300,7 @@ func (u *run) collect(p *Program, this, returned lib.TJSValue) (result Result, e
 		return Result{}, err
 	}
 	if err := u.exhausted(); err != nil && u.stepsLeft > 0 {
-		return Result{}, err // past its time while printing
+		return Result{}, err // The run timed out or was canceled while printing.
 	}
 	left := u.stepsLeft - u.slice + int(*u.r.counter())
 	result.Steps = max(0, u.limits.Steps+1-left)
@@ -291,7 +308,7 @@ func (u *run) collect(p *Program, this, returned lib.TJSValue) (result Result, e
 	return result, nil
 }
 
-// failure takes the pending exception and returns it as an error.
+// takeException clears the pending exception and converts it to an error.
 func (u *run) failure() error {
 	r := u.r
 	thrown := lib.XJS_GetException(r.tls, r.ctx)
@@ -300,13 +317,14 @@ func (u *run) failure() error {
 	if u.stop != nil {
 		return u.stop
 	}
-	r.limitMemory(r.usedBytes() + memoryBytesMin) // so that there is room to read the error
+	r.limitMemory(r.usedBytes() + memoryBytesMin) // Allow enough memory to read the error.
 	e := r.describe(thrown, u.text)
 	e.Output, e.Source = u.output, u.source
 	if name, ok := strings.CutSuffix(e.Msg, " is not initialized"); ok && e.Name == "ReferenceError" && strings.HasPrefix(name, "$") {
 		e.Msg = name + " is not defined: there is no " + name[1:] + " among the values"
 	}
-	// Where there is no memory even for the error, the engine throws null; by now all may have been given back.
+	// If there is not even enough memory for an Error object, the engine throws null. That memory
+	// may have been freed since, so use the peak.
 	full := max(u.mostBytes, r.usedBytes()) > u.limits.MemoryBytes/2
 	if e.Name == "InternalError" && e.Msg == "out of memory" || tagOf(thrown) == lib.EJS_TAG_NULL && full {
 		u.stop = u.overLimit(Memory)
@@ -322,7 +340,8 @@ func (u *run) failure() error {
 	return e
 }
 
-// clean reports whether the runtime may serve another run: nothing waits to be run, and it holds no more memory than before.
+// isReusable reports whether the runtime can serve another run: it has no pending jobs, and uses
+// little more memory than it did before the run.
 func (r *runtime) clean(before int) bool {
 	if r.jobsPending() {
 		return false
@@ -333,7 +352,7 @@ func (r *runtime) clean(before int) bool {
 	return r.usedBytes() <= before+garbageBytesMax && r.usedBytes() <= runtimeBytesMax
 }
 
-// abandon gives up a runtime whose code was left in the middle by a panic. What it allocated is lost.
+// abandon marks a runtime as unusable after a panic interrupted the engine. Its memory is leaked.
 func (r *runtime) abandon() { r.run, r.rt = nil, 0 }
 
 func (r *runtime) abandoned() bool { return r.rt == 0 }

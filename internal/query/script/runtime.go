@@ -8,36 +8,41 @@ import (
 	lib "modernc.org/libquickjs"
 )
 
-// errNoMemory says that not even an empty runtime could be made.
+// errNoMemory reports that there is not enough memory to create an empty runtime.
 var errNoMemory = errors.New("script engine: no memory for a runtime")
 
-// runtime is one instance of the engine with one realm: heap, built-ins, interrupt handler. One goroutine at a time.
+// runtime is one instance of the engine with a single realm: a heap, the built-ins and an interrupt
+// handler. It must be used by one goroutine at a time.
 //
-// The engine is C translated to Go. Its memory is outside the Go heap and its functions take each other as addresses, so
-// all that Go gives it (callbacks) is kept alive by the fields below, and all bytes go through scratch memory of its own.
+// The engine is C translated to Go. Its memory is outside the Go heap, and it refers to functions
+// by address. The fields below therefore keep alive every Go callback that is passed to it, and all
+// bytes are passed through scratch memory outside the Go heap.
 type runtime struct {
 	tls     *libc.TLS
 	rt, ctx uintptr
 
-	scratch      uintptr // for strings on their way in, and results by pointer
+	scratch      uintptr // for passing strings to the engine, and for results returned by pointer
 	scratchBytes int
-	callbacks    []any // what the engine holds addresses of
+	callbacks    []any // Go functions whose addresses the engine holds
 	exotic       uintptr
 	classID      uint32
 
-	atoms  map[string]lib.TJSAtom // names translated before; the table owns a reference to each
+	atoms  map[string]lib.TJSAtom // cache of atoms by name; it owns a reference to each
 	names  map[lib.TJSAtom]string
 	loaded map[*Program]lib.TJSValue
-	made   map[*Program]lib.TJSValue // what Makers returned
-	visit  lib.TJSValue              // nativeVisit, as a function of the engine
+	made   map[*Program]lib.TJSValue // the functions that Factory programs returned
+	visit  lib.TJSValue              // nativeVisit as a JavaScript function
 
-	run     *run    // the run that goes on, or nil
-	emitted []byte  // memory for the text that an Emitter gets
-	lazies  []lazy  // memory of run.objects, for the next run
-	objects uintptr // how many lazy objects earlier runs had: numbers go on, so that what a function kept of them is known to be old
+	run     *run   // the current run, or nil
+	emitted []byte // reusable buffer for the text passed to an Emitter
+	lazies  []lazy // backing array of run.objects, reused by the next run
+	// objectBase is the number of lazy objects in all earlier runs. Numbering continues across
+	// runs, so that an object that a function kept from an earlier run is recognized as stale.
+	objects uintptr
 }
 
-// newRuntime returns a runtime with nothing but the language: no eval, no Function from text, no modules, no std.
+// newRuntime returns a runtime with only the core language: no eval, no Function constructor for
+// source text, no modules and no std library.
 func newRuntime() (*runtime, error) {
 	r := &runtime{
 		tls:    libc.NewTLS(),
@@ -75,7 +80,7 @@ func (r *runtime) addIntrinsics() bool {
 		lib.XJS_AddIntrinsicProxy,
 		lib.XJS_AddIntrinsicMapSet,
 		lib.XJS_AddIntrinsicTypedArrays,
-		lib.XJS_AddIntrinsicPromise, // async functions need it, even if nothing runs them
+		lib.XJS_AddIntrinsicPromise, // required by async functions, even though their jobs are never run
 	} {
 		if add(r.tls, r.ctx) != 0 {
 			return false
@@ -84,14 +89,15 @@ func (r *runtime) addIntrinsics() bool {
 	return true
 }
 
-// callback returns f's address as the engine wants it, and keeps f alive. f must be a function.
+// callback returns the address of the function f in the form that the engine expects, and keeps f
+// alive.
 func (r *runtime) callback(f any) uintptr {
 	r.callbacks = append(r.callbacks, f)
 	type iface struct{ typ, data uintptr }
 	return (*iface)(unsafe.Pointer(&f)).data
 }
 
-// close gives everything back. The runtime must not have been abandoned.
+// close frees all memory of the runtime. It must not be called on an abandoned runtime.
 func (r *runtime) close() {
 	if r.ctx != 0 {
 		r.free(r.visit)
@@ -134,13 +140,14 @@ func isException(v lib.TJSValue) bool         { return tagOf(v) == lib.EJS_TAG_E
 func isObject(v lib.TJSValue) bool            { return tagOf(v) == lib.EJS_TAG_OBJECT }
 func isUndefined(v lib.TJSValue) bool         { return tagOf(v) == lib.EJS_TAG_UNDEFINED }
 
-// at turns an address in the engine's memory, which the garbage collector knows nothing of, into a pointer.
+// pointerAt converts an address in the engine's memory, which the Go garbage collector does not
+// manage, to a pointer.
 func at(p uintptr) unsafe.Pointer { return *(*unsafe.Pointer)(unsafe.Pointer(&p)) }
 
-// bytesAt returns the n bytes at p, in place.
+// bytesAt returns the n bytes at p without copying them.
 func bytesAt(p uintptr, n int) []byte { return unsafe.Slice((*byte)(at(p)), n) }
 
-// space returns scratch memory of at least n bytes. It is the engine's until the next call.
+// scratchSpace returns at least n bytes of scratch memory, which are valid until the next call.
 func (r *runtime) space(n int) uintptr {
 	if n > r.scratchBytes {
 		libc.Xfree(r.tls, r.scratch)
@@ -153,7 +160,7 @@ func (r *runtime) space(n int) uintptr {
 	return r.scratch
 }
 
-// shrink gives large scratch memory back.
+// shrink frees scratch buffers that have grown large.
 func (r *runtime) shrink() {
 	if cap(r.emitted) > 1<<20 {
 		r.emitted = nil
@@ -164,7 +171,8 @@ func (r *runtime) shrink() {
 	}
 }
 
-// copyIn puts text into scratch memory, with the zero behind it that the engine's parsers want.
+// copyIn copies text to scratch memory and adds the terminating NUL that the engine's parsers
+// require.
 func copyIn[T string | []byte](r *runtime, text T) (p uintptr) {
 	p = r.space(len(text) + 1)
 	b := bytesAt(p, len(text)+1)
@@ -173,12 +181,14 @@ func copyIn[T string | []byte](r *runtime, text T) (p uintptr) {
 	return p
 }
 
-// newString returns text, which is UTF-8 or WTF-8, as a string of the engine, or an exception.
+// newString converts text, which is UTF-8 or WTF-8, to an engine string. The result may be an
+// exception.
 func newString[T string | []byte](r *runtime, text T) lib.TJSValue {
 	return lib.XJS_NewStringLen(r.tls, r.ctx, copyIn(r, text), lib.Tsize_t(len(text)))
 }
 
-// atom returns the engine's number for name; the caller owns a reference. 0 is an exception.
+// atom returns the atom for name: the engine's interned ID of a property name. The caller owns a
+// reference to it. A result of 0 means that an exception is pending.
 func (r *runtime) atom(name string) lib.TJSAtom {
 	if a, ok := r.atoms[name]; ok {
 		return lib.XJS_DupAtom(r.tls, r.ctx, a)
@@ -188,7 +198,7 @@ func (r *runtime) atom(name string) lib.TJSAtom {
 	return a
 }
 
-// atomOf is atom for a name that lies in a document: it allocates nothing for names seen before.
+// atomOf is like atom for a name in a document. It does not allocate if the name is cached.
 func (r *runtime) atomOf(name []byte) lib.TJSAtom {
 	if a, ok := r.atoms[string(name)]; ok {
 		return lib.XJS_DupAtom(r.tls, r.ctx, a)
@@ -196,7 +206,7 @@ func (r *runtime) atomOf(name []byte) lib.TJSAtom {
 	return r.atom(string(name))
 }
 
-// remember keeps the pair for later, if there is room.
+// cacheAtom adds an atom to the cache, if there is room.
 func (r *runtime) remember(a lib.TJSAtom, name string) {
 	if a == 0 || len(name) > atomBytesMax || len(r.atoms) >= atomsMax {
 		return
@@ -208,7 +218,7 @@ func (r *runtime) remember(a lib.TJSAtom, name string) {
 	r.names[a] = name
 }
 
-// nameOf returns the name behind an atom; ok is false for symbols, and when there is no memory.
+// nameOf returns the name of an atom. ok is false for symbols, and if the engine is out of memory.
 func (r *runtime) nameOf(a lib.TJSAtom) (name string, ok bool) {
 	if name, ok := r.names[a]; ok {
 		return name, true
@@ -225,8 +235,8 @@ func (r *runtime) nameOf(a lib.TJSAtom) (name string, ok bool) {
 	return text, ok
 }
 
-// text returns v as a string: a string's content as WTF-8, what toString says of others. ok is false if that threw; the
-// exception is dropped.
+// toString returns the content of a string as WTF-8, or the result of toString for any other value.
+// If the conversion throws, ok is false and the exception is discarded.
 func (r *runtime) text(v lib.TJSValue) (s string, ok bool) {
 	n := r.tls.Alloc(8)
 	defer r.tls.Free(8)
@@ -246,7 +256,7 @@ func (r *runtime) property(v lib.TJSValue, name string) lib.TJSValue {
 	return lib.XJS_GetPropertyInternal(r.tls, r.ctx, v, a, v, 0)
 }
 
-// throw throws an error of the class that the global constructor names, and returns the exception.
+// throw throws an error created by the named global constructor, and returns the exception value.
 func (r *runtime) throw(constructor, msg string) lib.TJSValue {
 	global := lib.XJS_GetGlobalObject(r.tls, r.ctx)
 	defer r.free(global)
@@ -261,7 +271,7 @@ func (r *runtime) throw(constructor, msg string) lib.TJSValue {
 	return lib.XJS_Throw(r.tls, r.ctx, e)
 }
 
-// throwFatal throws what no catch and no finally of the script sees.
+// throwFatal throws an error that bypasses the script's catch and finally blocks.
 func (r *runtime) throwFatal(msg string) lib.TJSValue {
 	v := r.throw("Error", msg)
 	lib.XJS_SetUncatchableException(r.tls, r.ctx, 1)
@@ -274,7 +284,7 @@ func (r *runtime) construct(class lib.TJSValue, args ...lib.TJSValue) lib.TJSVal
 	return lib.XJS_CallConstructor(r.tls, r.ctx, class, int32(len(args)), argv)
 }
 
-// call calls f; the caller keeps args and owns the result.
+// call calls f. The caller retains ownership of args, and owns the result.
 func (r *runtime) call(f, this lib.TJSValue, args ...lib.TJSValue) lib.TJSValue {
 	argv, free := r.arguments(args)
 	defer free()

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// acquire waits until the run may have a runtime. After nil, release must follow.
+// acquire waits until the run may use a runtime. If it returns nil, the caller must call release.
 func (e *Engine) acquire(ctx context.Context, in *Input) error {
 	switch {
 	case in.Urgent:
@@ -32,8 +32,9 @@ func enter(ctx context.Context, slots chan<- struct{}) error {
 	}
 }
 
-// enterBehind takes a slot that nobody else waits for: a channel hands a free place to those who are blocked on it first. After backgroundPatience it queues up
-// like them, so that a busy server still gets on with its background work.
+// acquireLowPriority takes a slot only when no other run is waiting for one. It relies on a channel
+// giving freed space to blocked senders first. After backgroundYieldMax it queues like any other
+// run, so that background work makes progress on a busy server.
 func (e *Engine) enterBehind(ctx context.Context) error {
 	var patience <-chan time.Time
 	for {
@@ -67,7 +68,7 @@ func (e *Engine) release(in *Input) {
 	if len(e.background) > 0 {
 		select {
 		case e.freed <- struct{}{}:
-		default: // each background run has a wake-up waiting already
+		default: // Every background run already has a pending wake-up.
 		}
 	}
 }

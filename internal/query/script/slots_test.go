@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// waiter asks for a slot; its channel tells when it has one.
+// acquireAsync requests a slot in a new goroutine. The returned channel receives the result of
+// acquire.
 func waiter(ctx context.Context, e *Engine, in *Input) chan error {
 	got := make(chan error, 1)
 	go func() { got <- e.acquire(ctx, in) }()

@@ -8,14 +8,16 @@ import (
 	lib "modernc.org/libquickjs"
 )
 
-// On 32-bit machines a value of the engine is one uint64: a float, or a tag in the upper half where no float has its bits.
+// On 32-bit systems, an engine value is a NaN-boxed uint64: either a float, or a payload with a tag
+// in the upper half, using bit patterns that no float has.
 
 const (
 	valueBytes = 8
 
-	// floatAddend shifts floats out of the way of the tags: JS_FLOAT64_TAG_ADDEND of QuickJS.
+	// floatAddend is QuickJS's JS_FLOAT64_TAG_ADDEND. It offsets floats so that they do not collide
+	// with the tags.
 	floatAddend = uint64(0x7ff80000-lib.EJS_TAG_FIRST+1) << 32
-	floatNaN    = uint64(0x7ff8000000000000) // before the shift
+	floatNaN    = uint64(0x7ff8000000000000) // before the offset is applied
 )
 
 func makeValue(tag int32, payload uint32) lib.TJSValue {
@@ -41,12 +43,13 @@ func jsFloat(f float64) lib.TJSValue {
 	return lib.TJSValue(shifted(math.Float64bits(f)))
 }
 
-// jsFloatFrom is jsFloat: there is no room for n.
+// jsFloatWithSource is the same as jsFloat, because a 32-bit value has no room for the source
+// index.
 func jsFloatFrom(f float64, _ uint32) lib.TJSValue { return jsFloat(f) }
 
 func sourceOf(lib.TJSValue) uint32 { return 0 }
 
-// shifted may wrap around; so does QuickJS.
+// boxFloat applies the offset to the bits of a float. It may wrap around, as it does in QuickJS.
 func shifted(bits uint64) uint64 { return bits - floatAddend }
 
 func tagOf(v lib.TJSValue) int32 {
@@ -60,5 +63,6 @@ func tagOf(v lib.TJSValue) int32 {
 func intOf(v lib.TJSValue) int32     { return int32(uint32(v)) }
 func floatOf(v lib.TJSValue) float64 { return math.Float64frombits(uint64(v) + floatAddend) }
 
-// pointerOf is where the object or string of v lies: the same for all references to it, as long as it lives.
+// pointerOf returns the address of the object or string v. It is the same for all references, as
+// long as the value is alive.
 func pointerOf(v lib.TJSValue) uintptr { return uintptr(uint32(v)) }

@@ -9,7 +9,7 @@ import (
 	lib "modernc.org/libquickjs"
 )
 
-// On 64-bit machines a value of the engine is a union of eight bytes and a tag beside it.
+// On 64-bit systems, an engine value is an eight-byte union and a separate tag.
 
 const valueBytes = int(unsafe.Sizeof(lib.TJSValue{}))
 
@@ -35,13 +35,14 @@ func jsBool(b bool) lib.TJSValue {
 
 func jsFloat(f float64) lib.TJSValue { return makeValue(lib.EJS_TAG_FLOAT64, math.Float64bits(f)) }
 
-// jsFloatFrom is jsFloat for a number that is found again by n. The engine looks at the lower half of tags only, and copies values whole; whatever it computes
-// has a tag of its own.
+// jsFloatWithSource is like jsFloat, but stores n, the number's index in run.numbers counted from
+// 1, in the upper half of the tag. The engine examines only the lower half of a tag and copies
+// values whole, so n survives copies, while computed values get a new tag without it.
 func jsFloatFrom(f float64, n uint32) lib.TJSValue {
 	return makeValue(int64(n)<<32|lib.EJS_TAG_FLOAT64, math.Float64bits(f))
 }
 
-// sourceOf returns the n that a float was made with, or 0.
+// sourceOf returns the n that was passed to jsFloatWithSource, or 0.
 func sourceOf(v lib.TJSValue) uint32 { return uint32(uint64(v.Ftag) >> 32) }
 
 func tagOf(v lib.TJSValue) int32     { return int32(v.Ftag) }
@@ -49,5 +50,6 @@ func payload(v lib.TJSValue) uint64  { return *(*uint64)(unsafe.Pointer(&v.Fu)) 
 func intOf(v lib.TJSValue) int32     { return int32(payload(v)) }
 func floatOf(v lib.TJSValue) float64 { return math.Float64frombits(payload(v)) }
 
-// pointerOf is where the object or string of v lies: the same for all references to it, as long as it lives.
+// pointerOf returns the address of the object or string v. It is the same for all references, as
+// long as the value is alive.
 func pointerOf(v lib.TJSValue) uintptr { return uintptr(payload(v)) }

@@ -10,18 +10,19 @@ import (
 	"pgregory.net/rapid"
 )
 
-// claim is a condition on something, and whether it holds.
+// condition is the RQL text of a condition, with a function that evaluates it.
 type claim[T any] struct {
 	text  string
 	holds func(T) bool
 }
 
-// field is what a condition looks at: its name in the query, the values that something has there, and those that it can be compared with.
+// field is a field that conditions can refer to: its name in the query, a function that returns its
+// values, and a pool of literals to compare it with.
 type field[T any] struct {
 	name   string
 	values func(T) []any
 	pool   []string
-	exists func(T) bool // nil: where there are values
+	exists func(T) bool // if nil, the field exists wherever it has values
 }
 
 func (f field[T]) isIn(x T) bool {
@@ -31,7 +32,7 @@ func (f field[T]) isIn(x T) bool {
 	return len(f.values(x)) > 0
 }
 
-// fieldsOfOrders are asked for, below the alias o.
+// orderFields returns the fields of orders that queries use, with the alias o.
 func fieldsOfOrders() []field[document] {
 	at := func(path string, pool []string) field[document] {
 		return field[document]{"o." + path, func(d document) []any { return valuesAt(d.body, path) }, pool, func(d document) bool { return existsAt(d.body, path) }}
@@ -41,7 +42,7 @@ func fieldsOfOrders() []field[document] {
 	}
 }
 
-// claimOf writes a condition of so many levels at most.
+// drawCondition draws a condition nested at most depth levels.
 func claimOf[T any](t *rapid.T, fields []field[T], deep int) claim[T] {
 	shape := 0
 	if deep > 0 {
@@ -62,7 +63,7 @@ func claimOf[T any](t *rapid.T, fields []field[T], deep int) claim[T] {
 }
 
 func comparison[T any](t *rapid.T, f field[T]) claim[T] {
-	// Arrays equal nothing; the empty text is a bound like any other.
+	// Arrays are equal to nothing, so skip them. The empty string is a bound like any other.
 	pool := slices.DeleteFunc(slices.Clone(f.pool), func(v string) bool { return v[0] == '[' })
 	a := oneOf(t, pool, "value")
 	some := func(holds func(v any) bool) func(T) bool {
@@ -70,7 +71,7 @@ func comparison[T any](t *rapid.T, f field[T]) claim[T] {
 	}
 	equal := some(func(v any) bool { return equals(v, decode(a)) })
 	operators := []string{"=", "=", "=", "!=", "in", "<", "<=", ">", ">=", "exists"}
-	if strings.HasSuffix(f.name, ")") { // exists is told of fields only
+	if strings.HasSuffix(f.name, ")") { // exists applies only to fields, not to function calls.
 		operators = operators[:9]
 	}
 	switch op := oneOf(t, operators, "operator"); op {
@@ -94,7 +95,7 @@ func comparison[T any](t *rapid.T, f field[T]) claim[T] {
 	}
 }
 
-// equals tells whether a value of a document equals one of a query.
+// equals reports whether the document value v equals the query value wanted.
 func equals(v, wanted any) bool {
 	if v == nil || wanted == nil {
 		return v == nil && wanted == nil
@@ -103,7 +104,8 @@ func equals(v, wanted any) bool {
 	return ok && c == 0
 }
 
-// compare compares as the value of the query wants it: with numbers only if it is one, else with the texts of all.
+// compare compares v according to the type of the query value wanted. If wanted is a number, v must
+// be a number too. Otherwise the string forms are compared.
 func compare(v, wanted any) (c int, ok bool) {
 	if n := numberOf(wanted); n != nil {
 		have := numberOf(v)
@@ -117,7 +119,7 @@ func compare(v, wanted any) (c int, ok bool) {
 	return strings.Compare(a, b), ok && ok2
 }
 
-// order is one of the orderings of a query.
+// ordering is one item of an order by clause, with a function that returns the sort key.
 type order[T any] struct {
 	text string
 	rank func(T) rank
@@ -135,13 +137,14 @@ func orderBy[T any](t *rapid.T, f field[T]) order[T] {
 		r := rankOf(f.values(x), byNumber, as == " as long")
 		if as == " as alphaNumeric" {
 			r.text = digits.ReplaceAllStringFunc(r.text, func(run string) string { return fmt.Sprintf("%40s", run) })
-			r.text = strings.ReplaceAll(r.text, " ", "0") // no text has blanks
+			r.text = strings.ReplaceAll(r.text, " ", "0") // No generated string contains spaces.
 		}
 		return r
 	}}
 }
 
-// ordered writes order by, and returns what each thing is ranked by.
+// orderByClause draws a direction for each ordering. It returns the order by clause and a function
+// that returns the sort keys of a value.
 func ordered[T any](t *rapid.T, orders []order[T]) (text string, ranks func(T) []rank) {
 	text = " order by "
 	desc := make([]bool, len(orders))
@@ -169,7 +172,7 @@ func ordered[T any](t *rapid.T, orders []order[T]) (text string, ranks func(T) [
 
 func whole(n int) rank { return rank{there: true, number: big.NewRat(int64(n), 1)} }
 
-// page draws which part of an answer is asked for, and whether the query or the request says so.
+// drawPage draws the page of results that the query requests, if any.
 func (q *Question) page(t *rapid.T) {
 	q.Size = -1
 	if chance(t, 3, "a page") {

@@ -9,26 +9,27 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Definition is an index that the shop has beside those that make themselves.
+// Definition is the definition of a static index over the shop's documents.
 type Definition struct {
 	Name   string
 	Maps   []string
-	Reduce string   // empty: there are no groups
-	Stored []string // fields that the index keeps as they are
+	Reduce string   // empty for a map index
+	Stored []string // the stored fields
 
 	items  []mapped
-	lines  bool // each line of an order has a row of its own
-	picky  bool // orders of no size have none
-	common bool // companies have rows as well
-	keys   int  // how many items the rows are grouped by; 0: there are no groups
+	lines  bool // one index entry for each line of an order
+	picky  bool // only orders with a positive Size are indexed
+	common bool // a second map indexes the companies
+	keys   int  // number of leading items that form the group key; 0 for a map index
 }
 
-// mapped is a field of an index: how definitions write it, and its value.
+// indexField is a field of an index: its expression in each language, and a function that computes
+// its value.
 type mapped struct {
-	name, sharp, script string // sharp is C# text
+	name, sharp, script string // the field's name, its C# expression and its JavaScript expression
 	pool                []string
 	of                  func(s *Shop, d document, line any) (v any, ok bool)
-	company             string // what a company has there: its member, or "id"
+	company             string // the company field that the second map puts here, or "id" for the company's ID
 }
 
 func ofOrder(value func(*Shop, document) (any, bool)) func(*Shop, document, any) (any, bool) {
@@ -42,7 +43,8 @@ func ofLine(name string) func(*Shop, document, any) (any, bool) {
 	}
 }
 
-// mappedOfOrders can be in any index, the first one looks at another document; keysOfIndexes and mappedOfLines as well, and come first where there are groups.
+// The fields that an index can have. The first of indexOrderFields loads another document. In a
+// map-reduce index, the group keys are taken from indexKeyFields and indexLineFields.
 var (
 	keysOfIndexes = []mapped{
 		{"Company", "o.Company", "o.Company", companies, ofOrder(member("Company")), "id"},
@@ -84,7 +86,7 @@ func numberOr0(v any) *big.Rat {
 	return new(big.Rat)
 }
 
-// Define draws an index, which the shop has from then on.
+// DrawDefinition draws an index definition and adds it to the shop.
 func (s *Shop) Define(t *rapid.T) Definition {
 	d := Definition{Name: fmt.Sprintf("Orders/%d", len(s.definitions)+1), lines: chance(t, 2, "a row for each line"), picky: chance(t, 3, "picky"), common: chance(t, 3, "companies")}
 	grouped, script := chance(t, 2, "groups"), chance(t, 2, "JavaScript")
@@ -97,7 +99,9 @@ func (s *Shop) Define(t *rapid.T) Definition {
 		d.items = d.items[:d.keys]
 	} else {
 		others := mappedOfOrders
-		if chance(t, 2, "with what is loaded") { // what changes with other documents is where an index can be wrong for long
+		// Favor the field that depends on another document: an index can stay wrong there for a
+		// long time.
+		if chance(t, 2, "with what is loaded") {
 			d.items, others = append(d.items, others[0]), others[1:]
 		}
 		d.items = append(d.items, rapid.Permutation(others).Draw(t, "fields")[:rapid.IntRange(0, 3).Draw(t, "how many")]...)
@@ -116,7 +120,7 @@ func (s *Shop) Define(t *rapid.T) Definition {
 	return d
 }
 
-// writeSharp writes the definition in C#.
+// writeCSharp generates Maps and Reduce in C#.
 func (d *Definition) writeSharp() {
 	var fields, ofCompany []string
 	for _, item := range d.items {
@@ -154,7 +158,7 @@ func (d *Definition) writeSharp() {
 	}
 }
 
-// writeScript writes the definition in JavaScript.
+// writeScript generates Maps and Reduce in JavaScript.
 func (d *Definition) writeScript() {
 	var fields, ofCompany []string
 	for _, item := range d.items {
@@ -193,7 +197,8 @@ func (d *Definition) writeScript() {
 	}
 }
 
-// rowsOf returns what an index has to have: for each row the id of its document, and its fields. Rows of groups have no id.
+// indexEntries returns the entries that the index must contain, each with the ID of its document
+// and its fields. Reduce results have no ID.
 func (s *Shop) rowsOf(d *Definition) []document {
 	var all []document
 	add := func(doc document, line any) {
@@ -232,11 +237,13 @@ func (s *Shop) rowsOf(d *Definition) []document {
 	if d.keys > 0 {
 		return reduced(all, d.items[:d.keys])
 	}
-	return slices.DeleteFunc(all, func(row document) bool { return len(row.body) == 0 }) // there is no row without a field
+	// An entry without fields is not indexed.
+	return slices.DeleteFunc(all, func(row document) bool { return len(row.body) == 0 })
 }
 
 func floor(r *big.Rat) *big.Rat {
-	n := new(big.Int).Div(r.Num(), r.Denom()) // towards less, as denominators are positive
+	// Div rounds toward negative infinity, because the denominator is positive.
+	n := new(big.Int).Div(r.Num(), r.Denom())
 	return new(big.Rat).SetInt(n)
 }
 
@@ -258,13 +265,13 @@ func (s *Shop) companyRows(d *Definition) (all []document) {
 	return all
 }
 
-// reduced makes one row of those that have the same keys.
+// reduce combines the entries that have the same keys into one result each.
 func reduced(rows []document, keys []mapped) (all []document) {
 	at := map[string]int{}
 	for _, row := range rows {
 		to := object{}
 		for _, k := range keys {
-			to[k.name] = row.body[k.name] // null where there is nothing
+			to[k.name] = row.body[k.name] // A missing key is null.
 		}
 		name := canonical(to)
 		i, ok := at[name]
@@ -289,7 +296,7 @@ func (s *Shop) definition(t *rapid.T) *Definition {
 	return &s.definitions[rapid.IntRange(0, len(s.definitions)-1).Draw(t, "index")]
 }
 
-// fields are what conditions on the rows of the index can look at.
+// fields returns the index fields that conditions can refer to.
 func (d *Definition) fields() (all []field[document]) {
 	at := func(name string, pool []string) {
 		all = append(all, field[document]{"o." + name, func(d document) []any { return valuesAt(d.body, name) }, pool, func(d document) bool { return existsAt(d.body, name) }})
@@ -305,10 +312,10 @@ func (d *Definition) fields() (all []field[document]) {
 	return all
 }
 
-// sumsOfIndexes are the fields of all groups that are no keys.
+// aggregateFields lists the fields of a reduce result other than its keys.
 var sumsOfIndexes = []string{"Sum", "Count", "Most"}
 
-// numbers are the fields that can be added up.
+// numericFields returns the fields that can be summed.
 func (d *Definition) numbers() (all []string) {
 	if d.keys > 0 {
 		return sumsOfIndexes
@@ -321,7 +328,7 @@ func (d *Definition) numbers() (all []string) {
 	return all
 }
 
-// defined draws a query for rows of an index of its own.
+// drawIndexQuery draws a query on one of the static indexes.
 func (s *Shop) defined(t *rapid.T) Question {
 	d := s.definition(t)
 	rows, fields := s.rowsOf(d), d.fields()
@@ -369,7 +376,8 @@ func (s *Shop) defined(t *rapid.T) Question {
 	return q
 }
 
-// storedOf returns columns as the index keeps them; where it has nothing, the document may.
+// storedValues returns the stored values of an entry for the given columns. A value that the entry
+// lacks is taken from the document.
 func (s *Shop) storedOf(r document, columns []string) object {
 	to := object{}
 	for _, name := range columns {
@@ -382,7 +390,7 @@ func (s *Shop) storedOf(r document, columns []string) object {
 	return to
 }
 
-// firstOfEach leaves of the rows of a document the one that comes first.
+// firstPerDocument keeps only the first row of each document, in sort order.
 func firstOfEach(rows []row) []row {
 	slices.SortStableFunc(rows, compareRows)
 	seen := map[string]bool{}
@@ -393,7 +401,8 @@ func firstOfEach(rows []row) []row {
 	})
 }
 
-// intersection holds for all rows of documents that have one for a and one for b.
+// intersection returns the condition intersect(a, b). It matches all entries of the documents that
+// have one entry matching a and one matching b.
 func intersection(rows []document, a, b claim[document]) claim[document] {
 	some := func(id string, c claim[document]) bool {
 		return slices.ContainsFunc(rows, func(d document) bool { return d.id == id && c.holds(d) })

@@ -1,9 +1,14 @@
-// Package shoptest draws the documents of a shop and questions about them, and works out the answers the slow, obvious way.
+// Package shoptest generates the documents of a shop and random queries over them, and computes the
+// expected results in the slow, obvious way.
 //
-// Start at Shop (shop.go): its documents, as decoded JSON. Shop.Question draws a query of some kind together with its answer: rows and what
-// select makes of them (rows.go), groups (groups.go), facets (facets.go), places (places.go), or rows of an index of a definition that was drawn
-// as well (definition.go). Question.Check holds an answer to that (want.go).
+// Start at Shop (shop.go), which holds the documents as decoded JSON. Shop.DrawQuery draws a query
+// together with its expected results. There are queries for documents and projections (rows.go),
+// groups (groups.go), facets (facets.go), spatial queries (spatial.go), and queries on a randomly
+// drawn static index (definition.go). Query.Check compares a database's results with the expected
+// ones (want.go).
 //
-// Each question is written and answered by the same few lines, from the same drawn parts: there is no parser, no plan and no index here, and nothing is imported
-// from the rest of the house. What values are and how they compare is told in docs/querying.md, and once more in value.go. Only tests import it.
+// The same few lines generate both the text of a query and its results, from the same drawn parts.
+// The package has no parser, planner or index, and imports nothing else from this module, so it is
+// an independent oracle. Values and their comparison are specified in docs/querying.md and
+// reimplemented in value.go. Only tests import this package.
 package shoptest

@@ -13,21 +13,22 @@ import (
 	"pgregory.net/rapid"
 )
 
-// bucket is one value of a facet, with the orders that have it.
+// bucket is one value or range of a facet, with the orders that fall into it.
 type bucket struct {
 	text   string
 	orders []document
 }
 
-// source is what facets are about: rows, whose fields stand behind the alias o.
+// facetSource is the input of a facet query: documents or index entries, whose fields have the
+// alias o.
 type source struct {
 	from    string
 	rows    []document
 	fields  []field[document]
-	numbers []string // fields that are added up, and cut into ranges
+	numbers []string // fields that can be aggregated and divided into ranges
 }
 
-// facets draws a query for one or two facets.
+// drawFacetQuery draws a query with one or two facets.
 func (s *Shop) facets(t *rapid.T) Question {
 	from := source{"from Orders as o", s.orders(), fieldsOfOrders(), []string{"Freight", "Size"}}
 	if len(s.definitions) > 0 && chance(t, 2, "defined") {
@@ -88,7 +89,9 @@ func (from *source) facet(t *rapid.T, found []document, i int) (text string, sho
 	return text, showFacet(name, buckets, sums, mode)
 }
 
-// rangesOf has a bucket for each of three ranges. What two conditions ask may hold for two values of one row, between wants one for both.
+// rangeBuckets returns a bucket for each of three ranges. Two conditions joined by "and" may be
+// satisfied by different values of one row, whereas between needs a single value that satisfies
+// both bounds.
 func rangesOf(found []document, path string) []bucket {
 	low, seven, ten := big.NewRat(1, 10), big.NewRat(7, 1), big.NewRat(10, 1)
 	some := func(d document, holds func(*big.Rat) bool) bool {
@@ -109,7 +112,8 @@ func rangesOf(found []document, path string) []bucket {
 	return ranges
 }
 
-// bucketsOf has a bucket for each text that orders have in a field, and one for null and nothing; by text.
+// termBuckets returns a bucket for each term that the orders have in field f, and one for null and
+// missing values, sorted by term.
 func bucketsOf(found []document, f field[document]) []bucket {
 	by := map[string][]document{}
 	for _, d := range found {
@@ -137,7 +141,8 @@ func bucketsOf(found []document, f field[document]) []bucket {
 	return all
 }
 
-// showFacet sorts and cuts as the options say, and adds up.
+// facetResult returns the expected result of a facet. It sorts and pages the buckets according to
+// the options named by mode, and computes the aggregations.
 func showFacet(name string, buckets []bucket, sums []string, mode string) object {
 	byCount := func(a, b bucket) int { return cmp.Compare(len(a.orders), len(b.orders)) }
 	var rest []bucket

@@ -10,16 +10,17 @@ import (
 	"pgregory.net/rapid"
 )
 
-// group is the row of those that have the same keys.
+// group is the aggregate of the rows that have the same keys.
 type group struct {
 	keys []any
 	rows int
 	sums []*big.Rat
 }
 
-// key is one of group by; of returns its values for a document, or for one of its lines where the key is about lines.
+// groupKey is a key of group by. path is relative to an order, or to one of its lines if perLine is
+// true.
 type key struct {
-	text  string // in group by
+	text  string // the key as written in group by
 	path  string
 	lines bool
 	whole bool
@@ -36,16 +37,17 @@ var keysOfOrders = []key{
 	{text: "o.At.Year", path: "At.Year"},
 }
 
-// groupings are those that are asked for: each has an index of its own.
+// groupings lists the key combinations that queries use, as indexes into groupKeys. Each
+// combination needs its own index.
 var groupings = [][]int{{0}, {1}, {3}, {6}, {7}, {3, 4}, {0, 2}, {5, 3}}
 
-// sumsOfOrders are added up.
+// summedFields lists the fields that group queries sum.
 var sumsOfOrders = []struct {
 	text, path string
 	lines      bool
 }{{"o.Freight", "Freight", false}, {"o.Lines[].N", "N", true}}
 
-// groups draws a query with group by.
+// drawGroupQuery draws a query with group by.
 func (s *Shop) groups(t *rapid.T) Question {
 	var keys []key
 	var names []string
@@ -74,7 +76,8 @@ func (s *Shop) groups(t *rapid.T) Question {
 	for range rapid.IntRange(0, 2).Draw(t, "orderings") {
 		i := rapid.IntRange(0, len(fields)-1).Draw(t, "by")
 		o := orderBy(t, fields[i])
-		if i < aggregates && !strings.Contains(o.text, " as ") { // numbers, unless the query says otherwise
+		// Aggregates sort as numbers unless the query specifies a type.
+		if i < aggregates && !strings.Contains(o.text, " as ") {
 			o.rank = func(g group) rank { return rankOf(fields[i].values(g), true, false) }
 		}
 		orders = append(orders, o)
@@ -96,7 +99,8 @@ func (s *Shop) groups(t *rapid.T) Question {
 	return q
 }
 
-// groupsOf puts each order, or each of its lines where a key is about them, into the groups of its keys.
+// groupsOf adds each order to the groups of its keys. If any key refers to lines, it adds each line
+// of the order separately.
 func groupsOf(orders []document, keys []key) (all []group) {
 	at := map[string]int{}
 	add := func(keys []any, d document, line any) {
@@ -122,7 +126,7 @@ func groupsOf(orders []document, keys []key) (all []group) {
 	}
 	byLine := slices.ContainsFunc(keys, func(k key) bool { return k.lines })
 	for _, d := range orders {
-		lines := []any{d.body["Lines"]} // all of them as one
+		lines := []any{d.body["Lines"]} // By default, all lines count as one row.
 		if list, ok := d.body["Lines"].([]any); ok && byLine && len(list) > 0 {
 			lines = list
 		}
@@ -135,7 +139,7 @@ func groupsOf(orders []document, keys []key) (all []group) {
 	return all
 }
 
-// combinations returns each way to take one value for each key.
+// combinations returns the Cartesian product of the values of the keys.
 func combinations(d document, line any, keys []key) [][]any {
 	if len(keys) == 0 {
 		return [][]any{nil}

@@ -10,22 +10,24 @@ import (
 	"pgregory.net/rapid"
 )
 
-// corner is a place on a map of whole degrees, or between them.
+// point is a location with exact coordinates in degrees.
 type corner struct{ x, y *big.Rat }
 
-// shape is the way around an area, a line, or one place. Ways around areas do not cross themselves, and end where they begin.
+// shape is a polygon, a line string or a single point. The path of a polygon is closed and does not
+// cross itself.
 type shape struct {
 	way  []corner
 	area bool
 }
 
-// areas are what orders have in Area. Some have dents, so that a straight way between two places of them leads outside.
+// areas lists the values of an order's Area. Some are concave, so a straight line between two of
+// their points can leave them.
 var areas = []string{
 	`"POINT(1 1)"`, `"POINT(3 2)"`, `"LINESTRING(0 0, 2 2)"`, `"LINESTRING(1 0, 1 4, 3 4)"`, `"POLYGON((0 0, 2 0, 2 2, 0 2, 0 0))"`, `"POLYGON((1 1, 4 1, 4 4, 1 4, 1 1))"`,
 	`"POLYGON((0 0, 4 0, 4 4, 3 4, 3 1, 1 1, 1 4, 0 4, 0 0))"`, `"POLYGON((0 0, 4 0, 2 1, 0 4, 0 0))"`, `"POLYGON((2 2, 3 2, 3 3, 2 3, 2 2))"`, `null`,
 }
 
-// shapeOf reads one of areas.
+// parseWKT parses the simple WKT used in areas.
 func shapeOf(text string) shape {
 	kind, list, _ := strings.Cut(strings.Trim(text, ")"), "(")
 	s := shape{area: kind == "POLYGON"}
@@ -41,14 +43,15 @@ func shapeOf(text string) shape {
 func minus(a, b *big.Rat) *big.Rat { return new(big.Rat).Sub(a, b) }
 func times(a, b *big.Rat) *big.Rat { return new(big.Rat).Mul(a, b) }
 
-// side tells on which side of the line from a to b p lies.
+// orientation returns 1 if p is to the left of the line from a to b, -1 if it is to the right, and
+// 0 if it is on the line.
 func side(a, b, p corner) int {
 	return times(minus(b.x, a.x), minus(p.y, a.y)).Cmp(times(minus(b.y, a.y), minus(p.x, a.x)))
 }
 
 func isBetween(a, b, p *big.Rat) bool { return a.Cmp(p)*p.Cmp(b) >= 0 }
 
-// has tells whether a place lies in the shape, borders included.
+// containsPoint reports whether p is inside s or on its boundary.
 func (s shape) has(p corner) bool {
 	inside := false
 	for i, a := range s.way {
@@ -66,7 +69,9 @@ func (s shape) has(p corner) bool {
 	return inside
 }
 
-// pieces cuts the way wherever it meets that of other, so that each piece lies in other, outside, or on its border; and returns the middle of each, and all its ends.
+// samplePoints splits the path of s wherever it meets the path of other, so that each segment is
+// entirely inside other, outside it, or on its boundary. It returns the midpoint and the endpoints
+// of every segment.
 func (s shape) pieces(other shape) (all []corner) {
 	for i, a := range s.way {
 		all = append(all, a)
@@ -89,7 +94,9 @@ func (s shape) pieces(other shape) (all []corner) {
 	return all
 }
 
-// meetings returns how far from a to b the ends of the way from c to d, and the place where the two lines meet, are; from 0 to 1.
+// crossings returns the positions, as fractions from 0 to 1, at which the segment from a to b must
+// be split for the segment from c to d: where the two lines intersect or, if they are parallel,
+// level with c and d.
 func meetings(a, b, c, d corner) (all []*big.Rat) {
 	along := func(p corner) {
 		t := new(big.Rat)
@@ -114,7 +121,8 @@ func meetings(a, b, c, d corner) (all []*big.Rat) {
 	return all
 }
 
-// isWithin tells whether all of s lies in other: none of them has a hole, so its way is enough.
+// isWithin reports whether s is entirely inside other. No shape has holes, so it is enough to test
+// the path of s.
 func (s shape) isWithin(other shape) bool {
 	return (other.area || !s.area) && !slices.ContainsFunc(s.pieces(other), func(p corner) bool { return !other.has(p) })
 }
@@ -123,14 +131,15 @@ func (s shape) meets(other shape) bool {
 	return slices.ContainsFunc(s.pieces(other), other.has) || slices.ContainsFunc(other.pieces(s), s.has)
 }
 
-// kilometres between two places on a globe, by the haversine.
+// distanceKm returns the great-circle distance between two points in kilometres, by the haversine
+// formula.
 func kilometres(a, b corner) float64 {
 	radians := func(r *big.Rat) float64 { f, _ := r.Float64(); return f * math.Pi / 180 }
 	up, right := math.Sin((radians(b.y)-radians(a.y))/2), math.Sin((radians(b.x)-radians(a.x))/2)
 	return 2 * 6371.0088 * math.Asin(math.Sqrt(up*up+math.Cos(radians(a.y))*math.Cos(radians(b.y))*right*right))
 }
 
-// placeOf returns where an order is, by Lat and Lng.
+// locationOf returns the location of an order, from its Lat and Lng.
 func placeOf(d document) (shape, bool) {
 	lat, lng := valuesAt(d.body, "Lat"), valuesAt(d.body, "Lng")
 	if len(lat) == 0 || len(lng) == 0 || numberOf(lat[0]) == nil || numberOf(lng[0]) == nil {
@@ -147,7 +156,7 @@ func areaOf(d document) (shape, bool) {
 	return shapeOf(text), true
 }
 
-// places draws a query for what lies somewhere, or for what is near.
+// drawSpatialQuery draws a query that filters by a spatial relation, orders by distance, or both.
 func (s *Shop) places(t *rapid.T) Question {
 	field, where := "spatial.point(o.Lat, o.Lng)", placeOf
 	if chance(t, 2, "areas") {
@@ -200,7 +209,8 @@ func (s *Shop) places(t *rapid.T) Question {
 	return q
 }
 
-// inCircle asks for what lies in a circle, or not. Places within half a percent of its border may be told either way.
+// drawCircleCondition adds a condition with a circle to q, and returns the documents that match.
+// Points within half a percent of the boundary may or may not match.
 func (q *Question) inCircle(t *rapid.T, found []document) []document {
 	radius, middle := oneOf(t, []int{0, 100, 112, 250, 400}, "radius"), shapeOf("POINT(2 1)").way[0]
 	relation := oneOf(t, []string{"within", "disjoint", "intersects"}, "relation")
@@ -232,7 +242,7 @@ func byDistance(t *rapid.T) order[document] {
 	return order[document]{text + ")", func(d document) rank {
 		at, ok := placeOf(d)
 		if !ok {
-			return rank{there: true, number: big.NewRat(1e9, 1)} // behind all that lie somewhere on earth
+			return rank{there: true, number: big.NewRat(1e9, 1)} // Orders without a location sort after all others.
 		}
 		far := kilometres(from, at.way[0])
 		if round > 0 {

@@ -10,7 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// column is one of select; value says what stands there, false: nothing.
+// column is an item of a select list. value returns its value for a document, or false if there is
+// none.
 type column struct {
 	text, name string
 	value      func(s *Shop, d document) (any, bool)
@@ -34,7 +35,8 @@ func columnsOfOrders() []column {
 	}
 }
 
-// member reads a member of objects only.
+// fieldAt returns a function that reads a nested field. The path passes only through objects, not
+// arrays.
 func member(names ...string) func(*Shop, document) (any, bool) {
 	return func(_ *Shop, d document) (any, bool) {
 		var v any = d.body
@@ -64,7 +66,8 @@ func productsOf(_ *Shop, d document) (any, bool) {
 	return all, true
 }
 
-// company is what load finds: the first document of those that Company names.
+// company returns the document that "load o.Company" finds: the first existing one that Company
+// refers to.
 func (s *Shop) company(d document) object {
 	for _, id := range valuesAt(d.body, "Company") {
 		if c := s.load(id); c != nil {
@@ -83,14 +86,14 @@ func about(d document) string {
 	return d.id
 }
 
-// rows draws a query for documents, or for what select makes of them.
+// drawDocumentQuery draws a query for documents or for projections of them.
 func (s *Shop) rows(t *rapid.T) Question {
 	fields := fieldsOfOrders()
 	text, found := "from Orders as o", s.orders()
 	keep := func(c claim[document]) {
 		found = slices.DeleteFunc(found, func(d document) bool { return !c.holds(d) })
 	}
-	inOrder := true // of the last writes, as long as no index answers
+	inOrder := true // Results are in the order of their last writes, unless an index serves the query.
 	if chance(t, 3, "where") {
 		c := claimOf(t, fields, 2)
 		keep(c)
@@ -143,7 +146,7 @@ func (s *Shop) rows(t *rapid.T) Question {
 	return q
 }
 
-// companiesOf returns the ids of all companies that orders name and that there are.
+// companiesOf returns the sorted IDs of the existing companies that the orders refer to.
 func (s *Shop) companiesOf(orders []document) []string {
 	ids := []string{}
 	for _, d := range orders {
@@ -157,7 +160,7 @@ func (s *Shop) companiesOf(orders []document) []string {
 	return slices.Compact(ids)
 }
 
-// selected is a select clause, and what it makes of a document.
+// projection is a select clause, with a function that applies it to a document.
 type selected struct {
 	text string
 	of   func(document) any

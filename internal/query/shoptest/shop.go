@@ -10,26 +10,27 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Shop has the orders and companies that a database should have.
+// Shop is the model of a database: the orders and companies that it should contain.
 type Shop struct {
-	docs        map[string]document // by id in lower case
-	written     int                 // how many writes there were
+	docs        map[string]document // by lower-case ID
+	written     int                 // number of writes so far
 	definitions []Definition
 }
 
 type document struct {
 	id   string
 	body object
-	at   int // the number of its last write
+	at   int // sequence number of its last write
 }
 
-// Write is one change of a document.
+// Write is a put or a delete of one document.
 type Write struct {
 	ID   string
-	Text string // the document; empty when it is deleted
+	Text string // the document as JSON; empty for a delete
 }
 
-// Values that documents have, as JSON. Many are nearly the same, for there the mistakes are.
+// The field values of generated documents, as JSON. Many are nearly equal, because such values
+// expose bugs.
 var (
 	companies = []string{`"companies/1"`, `"companies/1"`, `"companies/2"`, `"companies/2"`, `"Companies/3"`, `"companies/9"`, `null`, `7`, `["companies/1","companies/3"]`}
 	numbers   = []string{`1`, `0`, `7`, `7.0`, `-1`, `10`, `9`, `12.5`, `0.1`, `0.2`, `1e2`, `-0.5`, `"7"`, `null`, `[1,2.5]`}
@@ -44,12 +45,13 @@ func oneOf[T any](t *rapid.T, list []T, label string) T {
 	return rapid.SampledFrom(list).Draw(t, label)
 }
 
-// chance draws whether something is so; less likely the more of is. Shrinking makes it false.
+// chance draws a boolean that is true about one time in n. It shrinks to false.
 func chance(t *rapid.T, of int, label string) bool {
 	return rapid.IntRange(0, of-1).Draw(t, label) == of-1
 }
 
-// Change writes and deletes some documents, each once.
+// DrawWrites draws some puts and deletes, at most one for each document. It applies them to the
+// shop and returns them.
 func (s *Shop) Change(t *rapid.T) []Write {
 	if s.docs == nil {
 		s.docs = map[string]document{}
@@ -76,7 +78,8 @@ func (s *Shop) Change(t *rapid.T) []Write {
 	return writes
 }
 
-// members writes an object with those that are drawn; some are left out.
+// objectBuilder builds the fields of a JSON object from drawn values. It omits some fields at
+// random.
 type members struct {
 	t    *rapid.T
 	text strings.Builder
@@ -91,7 +94,8 @@ func (m *members) add(name string, values []string) {
 func drawOrder(t *rapid.T) string {
 	m := members{t: t}
 	cities := cities
-	if chance(t, 6, "mixed up") { // a key with one of two values is not that with the other
+	// Put a company's value into City. A group key must depend on which field a value is in.
+	if chance(t, 6, "mixed up") {
 		cities = companies[:3]
 	} else {
 		m.add("Company", companies)
@@ -127,7 +131,7 @@ func drawCompany(t *rapid.T) string {
 	return `{"@metadata":{"@collection":"Companies"}` + m.text.String() + `}`
 }
 
-// collection returns the documents of a collection, in the order of their last writes.
+// collection returns the documents whose IDs begin with prefix, in the order of their last writes.
 func (s *Shop) collection(prefix string) []document {
 	all := slices.DeleteFunc(slices.Collect(maps.Values(s.docs)), func(d document) bool { return !strings.HasPrefix(d.id, prefix) })
 	slices.SortFunc(all, func(a, b document) int { return a.at - b.at })
@@ -136,17 +140,18 @@ func (s *Shop) collection(prefix string) []document {
 
 func (s *Shop) orders() []document { return s.collection("orders/") }
 
-// load returns the document with an id, or nil.
+// load returns the document with the given ID, or nil.
 func (s *Shop) load(id any) object {
 	text, _ := id.(string)
 	return s.docs[strings.ToLower(text)].body
 }
 
-// Everything is a query that looks at all that conditions and orderings on orders look at. An automatic index that answers it answers most of the others.
+// AllFieldsQuery refers to every field that conditions and orderings on orders use. An auto-index
+// that serves it also serves most of the other queries.
 const Everything = "from Orders as o where exists(o.Company) or exists(o.Freight) or exists(o.Size) or exists(o.ShipTo.City) or exists(o.Lines[].P) or exists(o.Tags) or exists(o.At.Year)" +
 	" or spatial.within(spatial.point(o.Lat, o.Lng), spatial.circle(1, 1, 1)) or spatial.within(spatial.wkt(o.Area), spatial.circle(1, 1, 1))"
 
-// Question draws a query and its answer.
+// DrawQuery draws a query with its expected results.
 func (s *Shop) Question(t *rapid.T) Question {
 	kinds := []func(*rapid.T) Question{s.rows, s.rows, s.groups, s.groups, s.facets, s.places}
 	if len(s.definitions) > 0 {

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// object is a JSON object, with numbers as they were written.
+// object is a decoded JSON object. Its numbers are json.Number values, which keep their text.
 type object = map[string]any
 
-// decode reads JSON text. What does not parse is a mistake of this package.
+// decode parses JSON. It panics on invalid input, which is a bug in this package.
 func decode(text string) any {
 	d := json.NewDecoder(strings.NewReader(text))
 	d.UseNumber()
@@ -26,7 +26,7 @@ func decode(text string) any {
 	return v
 }
 
-// valuesAt returns the values at a path. Arrays on the way and at the end are gone through.
+// valuesAt returns the values at path. It flattens arrays along the path and at its end.
 func valuesAt(v any, path string) (all []any) {
 	if list, ok := v.([]any); ok {
 		for _, item := range list {
@@ -44,7 +44,7 @@ func valuesAt(v any, path string) (all []any) {
 	return nil
 }
 
-// memberOf returns a member of an object, or the year or month of a date.
+// fieldOf returns a field of an object, or the Year or Month of a date string.
 func memberOf(v any, name string) (any, bool) {
 	text, isText := v.(string)
 	if !isText {
@@ -65,7 +65,8 @@ func memberOf(v any, name string) (any, bool) {
 	return nil, false
 }
 
-// existsAt tells whether there is anything at a path: an empty array is something, but has nothing below it.
+// existsAt reports whether there is a value at path. An empty array counts as a value, but has no
+// fields.
 func existsAt(v any, path string) bool {
 	if path == "" {
 		return true
@@ -78,7 +79,7 @@ func existsAt(v any, path string) bool {
 	return ok && existsAt(member, rest)
 }
 
-// numberOf returns the value of a number, or nil.
+// numberOf returns the value of a JSON number, or nil if v is not a number.
 func numberOf(v any) *big.Rat {
 	n, ok := v.(json.Number)
 	if !ok {
@@ -88,7 +89,7 @@ func numberOf(v any) *big.Rat {
 	return r
 }
 
-// textOf returns the text that is compared.
+// textOf returns the string form in which v is compared. ok is false for null, arrays and objects.
 func textOf(v any) (text string, ok bool) {
 	switch v := v.(type) {
 	case string:
@@ -102,7 +103,8 @@ func textOf(v any) (text string, ok bool) {
 	return "", false
 }
 
-// canonical writes a value so that equal ones have one text: members by name, numbers as fractions.
+// canonical formats v so that equal values give the same text: fields are sorted by name, and
+// numbers are written as fractions.
 func canonical(v any) string {
 	switch v := v.(type) {
 	case object:
@@ -125,13 +127,13 @@ func canonical(v any) string {
 	return fmt.Sprint(v)
 }
 
-// number makes a JSON number of a fraction whose decimals end.
+// number converts r, which must have a finite decimal expansion, to a JSON number.
 func number(r *big.Rat) json.Number {
 	digits, _ := r.FloatPrec()
 	return json.Number(r.FloatString(digits))
 }
 
-// rank is what a row is ordered by: nothing, which comes first, a number or a text.
+// sortKey is the value that a row is sorted by: a number, a string, or none, which sorts first.
 type rank struct {
 	there  bool
 	number *big.Rat
@@ -163,7 +165,8 @@ func (a rank) compare(b rank) int {
 	return c
 }
 
-// rankByValue returns what the first value is ordered by that is not null: numbers come before texts.
+// defaultSortKey returns the key for an ordering without a type, from the first value that is not
+// null. Numbers sort before strings.
 func rankByValue(values []any) rank {
 	r := rankOf(values, false, false)
 	for _, v := range values {
@@ -175,7 +178,8 @@ func rankByValue(values []any) rank {
 	return r
 }
 
-// rankOf returns what the first value that has a number, or a text, is ordered by.
+// typedSortKey returns the key for the first value that is a number if byNumber is true, or that
+// has a string form otherwise.
 func rankOf(values []any, byNumber, whole bool) rank {
 	for _, v := range values {
 		if !byNumber {

@@ -10,40 +10,43 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Question is a query with its answer.
+// Query is a generated query with its expected results.
 type Question struct {
 	Text   string
 	Params string // a JSON object
-	Start  int    // of the page
-	Size   int    // of the page; less than 0: there is no bound
-	// Repeated asks for a document once for each of its rows in the index.
+	Start  int    // offset of the page
+	Size   int    // size of the page; negative for no limit
+	// KeepDuplicates requests a document once for each of its matching index entries.
 	Repeated bool
 	Want     Want
 }
 
-// Want is a right answer: all rows, whatever the page.
+// Want holds all expected results of a query, regardless of paging.
 type Want struct {
 	rows []row
-	// distinct rows are there once, and stand where the first of them is.
+	// distinct is true if equal rows appear only once, at the position of the first.
 	distinct bool
-	// included are the documents that come with the rows, where a page has all of these; nil says nothing of them.
+	// included lists the IDs of the included documents, for a query whose page contains all rows.
+	// If it is nil, includes are not checked.
 	included []string
-	// unsure are ids of rows that may be there or not: places so near a border that it depends on rounding.
+	// optional holds the IDs of rows that may be present or absent: points so close to a boundary
+	// that the result depends on rounding.
 	unsure map[string]bool
-	// matches is the total, where rows stand for several of them; 0 when each is one.
+	// total is the expected total if one row can represent several matches, and 0 otherwise.
 	matches int
-	// nearly has numbers compared by their first 11 digits, as their sums are rounded.
+	// approximate is true if numbers are compared by their first 11 digits only, because sums are
+	// rounded.
 	nearly bool
 }
 
-// row is one that is wanted.
+// row is one expected result.
 type row struct {
-	id    string // of its document, in lower case; empty when it has none
-	shown any    // what select makes of it; nil for the document itself
+	id    string // lower-case document ID; empty if the result has none
+	shown any    // the result of select; nil for the document itself
 	ranks []rank
 }
 
-// Got is the answer of a database.
+// Got is the response of the database under test.
 type Got struct {
 	Rows     []json.RawMessage
 	Total    int
@@ -52,7 +55,7 @@ type Got struct {
 
 func compareRows(a, b row) int { return slices.CompareFunc(a.ranks, b.ranks, rank.compare) }
 
-// text is how a row is compared.
+// rowText returns the string by which a row is compared.
 func (w *Want) text(id string, shown any) string {
 	text := canonical(shown)
 	if w.nearly {
@@ -64,7 +67,7 @@ func (w *Want) text(id string, shown any) string {
 	return id + " " + text
 }
 
-// rounded keeps 11 digits of each number.
+// rounded rounds every number in v to 11 digits.
 func rounded(v any) any {
 	switch v := v.(type) {
 	case object:
@@ -82,14 +85,17 @@ func rounded(v any) any {
 	case json.Number:
 		f, _ := numberOf(v).Float64()
 		if math.Abs(f) < 1e-12 {
-			f = 0 // left of a sum that comes to nothing; the least number of the shop is 0.1
+			// This is rounding error in a sum that should be 0. The smallest nonzero magnitude in
+			// the shop is 0.1.
+			f = 0
 		}
 		return json.Number(fmt.Sprintf("%.10e", f))
 	}
 	return v
 }
 
-// classes returns the wanted rows in their order; those of one class are equal in all orderings, and may stand in any order.
+// tieGroups returns the expected rows in order, in groups. The rows of a group are equal under all
+// orderings, and may appear in any order.
 func (w *Want) classes() (all [][]string) {
 	rows := slices.Clone(w.rows)
 	slices.SortStableFunc(rows, compareRows)
@@ -108,7 +114,8 @@ func (w *Want) classes() (all [][]string) {
 	return all
 }
 
-// Check reports an answer that has other rows than it should, or has them in a wrong order.
+// Check fails the test if got does not have exactly the expected rows, or has them in the wrong
+// order. It also checks the total and the includes.
 func (q *Question) Check(t rapid.TB, got Got) {
 	t.Helper()
 	w := &q.Want
@@ -133,7 +140,7 @@ func (q *Question) Check(t rapid.TB, got Got) {
 	}
 	total, at := 0, 0
 	for _, class := range w.classes() {
-		// The part of the class that is on the page.
+		// Find the part of the group that is on the page.
 		from, to := max(q.Start-total, 0), len(class)
 		if q.Size >= 0 {
 			to = min(to, q.Start+q.Size-total)

@@ -6,32 +6,36 @@ import (
 	"unicode/utf8"
 )
 
-// Term is what a text is found by.
+// Term is a searchable unit of a text.
 type Term struct {
-	Text       []byte // valid until the next term is asked for
-	Position   int    // which word of the text it is, from 0; words that are dropped count
-	Start, End int    // where the word stands in the text, in bytes
+	Text       []byte // valid until the next term is produced
+	Position   int    // index of its token in the text, from 0; dropped tokens are counted too
+	Start, End int    // byte offsets of the token in the text
 }
 
-// Analyzer cuts texts into terms. It never changes, and any number of goroutines may use it.
+// Analyzer splits text into terms. It is immutable and safe for concurrent use.
 type Analyzer struct {
 	name string
-	cuts string // the tokenizer of recipes that finds the same words
-	// next finds the first word that begins at from or later; one that ends at 0 is none.
+	cuts string // the name of the equivalent tokenizer in a Recipe
+	// nextToken returns the first token that begins at or after from. A token with end 0 means that
+	// there is none.
 	next  func(text []byte, from int) word
-	lower bool // terms are in lower case
-	whole bool // the text is one term, however long
-	stop  bool // words of stopWords are dropped
-	// Pieces of words are the terms, this many characters long; 0 leaves words whole.
+	lower bool // convert terms to lower case
+	whole bool // the whole text is one term, with no length limit
+	stop  bool // drop stopWords
+	// gramMin and gramMax are the lengths, in characters, of the n-grams that each token is split
+	// into. If they are 0, tokens are not split.
 	gramMin, gramMax int
-	edges            bool // only pieces that words begin with
+	edges            bool // produce only the n-grams at the start of a token
 
-	// Of composed analyzers: what becomes of the words, instead of lower, stop and pieces; and who does the same for words of searches, and for parts of them.
+	// The remaining fields are set for composed analyzers. filters replaces lower, stop and the
+	// n-gram settings. searchAnalyzer analyzes the words of a search, and wildcardAnalyzer the
+	// words that have a wildcard.
 	steps          []step
 	searcher, wild *Analyzer
 }
 
-// word is a word before it becomes a term.
+// token is a word of the text, before it is normalized to a term.
 type word struct {
 	start, end int
 	form       form
@@ -49,11 +53,13 @@ var analyzers = [...]Analyzer{
 	{name: "NGram", cuts: "Standard", next: standardWord, lower: true, stop: true, gramMin: 2, gramMax: 6},
 }
 
-// Default returns the analyzer of full-text fields that name none.
+// Default returns the analyzer for full-text fields that specify none.
 func Default() *Analyzer { return &analyzers[0] }
 
-// Find returns the analyzer called name, as definitions write it: "StandardAnalyzer", "Lucene.Net.Analysis.Standard.StandardAnalyzer",
-// or "Standard". Letters' case does not matter. The name of a composed analyzer is its recipe. ok is false if there is none of that name.
+// Find returns the analyzer with the given name, in any form that index definitions use:
+// "StandardAnalyzer", "Lucene.Net.Analysis.Standard.StandardAnalyzer" or "Standard". Names are
+// case-insensitive. The name of a composed analyzer is the JSON of its recipe. ok is false if there
+// is no such analyzer.
 func Find(name string) (a *Analyzer, ok bool) {
 	if strings.HasPrefix(name, "{") {
 		r, err := ParseRecipe([]byte(name))
@@ -62,7 +68,7 @@ func Find(name string) (a *Analyzer, ok bool) {
 		}
 		return a, err == nil
 	}
-	name, _, _ = strings.Cut(name, ",") // behind it, .NET names the file
+	name, _, _ = strings.Cut(name, ",") // In .NET, the assembly name follows the comma.
 	name = cutPrefixFold(name, "Lucene.Net.Analysis.")
 	if rest := cutPrefixFold(name, "Standard."); strings.EqualFold(rest, "StandardAnalyzer") {
 		name = rest
@@ -83,8 +89,9 @@ func cutPrefixFold(s, prefix string) string {
 	return s
 }
 
-// NGram returns an analyzer like that of the name, whose pieces have lowest to highest characters. Bounds outside of 1 to 32, or in the
-// wrong order, are moved to the nearest that make sense.
+// NGram returns an analyzer like the one named NGram, with n-grams of minChars to maxChars
+// characters. minChars is clamped to the range from 1 to 32, and maxChars to the range from
+// minChars to 32.
 func NGram(lowest, highest int) *Analyzer {
 	a, _ := Find("NGram")
 	own := *a
@@ -93,10 +100,11 @@ func NGram(lowest, highest int) *Analyzer {
 	return &own
 }
 
-// Name returns the name of the analyzer, without "Analyzer" behind it.
+// Name returns the name of the analyzer, without the suffix "Analyzer".
 func (a *Analyzer) Name() string { return a.name }
 
-// Terms yields the terms of text in their order. It allocates once, if at all; composed analyzers do so for words that they change.
+// Terms yields the terms of text in order. A built-in analyzer allocates at most one buffer. A
+// composed analyzer also allocates for each token that its filters change.
 func (a *Analyzer) Terms(text []byte) iter.Seq[Term] {
 	return func(yield func(Term) bool) {
 		if a.searcher != nil || a.steps != nil {
@@ -119,7 +127,8 @@ func (a *Analyzer) Terms(text []byte) iter.Seq[Term] {
 	}
 }
 
-// term returns the term that a word becomes: itself in place, or in buf, which it returns as it is now.
+// normalize converts the token w to a term. The term aliases w if nothing changes, and is built in
+// buf otherwise. newBuf is the buffer for the next call.
 func (a *Analyzer) term(buf, w []byte, f form) (term, rest []byte) {
 	if !a.whole {
 		w = cut(w, TermBytesMax)
@@ -132,12 +141,12 @@ func (a *Analyzer) term(buf, w []byte, f form) (term, rest []byte) {
 		buf = lowerInPlace(buf)
 	}
 	if !a.whole {
-		return cut(buf, TermBytesMax), buf // some small letters take more bytes than their capitals
+		return cut(buf, TermBytesMax), buf // Some lower-case letters take more bytes than their upper-case forms.
 	}
 	return buf, buf
 }
 
-// cut returns the beginning of s, at most n bytes, without half a character at its end.
+// truncate returns the longest prefix of s that has at most n bytes and does not split a character.
 func cut(s []byte, n int) []byte {
 	if len(s) <= n {
 		return s
@@ -148,7 +157,7 @@ func cut(s []byte, n int) []byte {
 	return s[:n]
 }
 
-// grams yields the pieces of the term t, all with its position, and reports whether to go on.
+// yieldGrams yields the n-grams of t, all with the position of t. It returns false if yield does.
 func (a *Analyzer) grams(t Term, yield func(Term) bool) bool {
 	whole := t.Text
 	for start := 0; start < len(whole) && (start == 0 || !a.edges); start += runeLen(whole[start:]) {

@@ -17,7 +17,7 @@ func find(t testing.TB, name string) *text.Analyzer {
 	return a
 }
 
-// terms returns the terms of s with bars between them.
+// terms returns the terms of s, joined by "|".
 func terms(a *text.Analyzer, s string) string {
 	var all []string
 	for t := range a.Terms([]byte(s)) {
@@ -62,7 +62,8 @@ func TestTerms_Standard(t *testing.T) {
 	f("www.Example.com/path end.Next one. Two", "www.example.com|path|end.next|one|two")
 	f("jo.do-re_mi@mail.co.example!", "jo.do-re_mi@mail.co.example")
 	f("x@y x@y.z", "x@y|x@y.z")
-	f("ÄRGER Straße İzmir ȺȾ", "ärger|straße|izmir|ⱥⱦ") // the last two grow from two bytes to three
+	// In lower case, the last two letters grow from two bytes to three.
+	f("ÄRGER Straße İzmir ȺȾ", "ärger|straße|izmir|ⱥⱦ")
 	f("cafe\u0301 東京タワー 서울 ไทย", "cafe\u0301|東|京|タ|ワ|ー|서울|ไทย")
 	f("bad\xffbytes", "bad|bytes")
 	f(strings.Repeat("ä", 200), strings.Repeat("ä", 127))
@@ -124,7 +125,7 @@ func TestTerms_AllocatesOnceAText(t *testing.T) {
 				n += len(t.Text)
 			}
 		})
-		if allocs > 4 { // the buffer, which grows
+		if allocs > 4 { // The buffer may grow a few times.
 			t.Errorf("%s: %v allocations", name, allocs)
 		}
 	}

@@ -1,12 +1,16 @@
-// Package text cuts texts into terms: the analyzers of full-text fields.
+// Package text implements the analyzers of full-text fields, which split text into terms.
 //
-// Start at Find (analyzer.go), which knows the analyzers by the names that definitions use, and at Analyzer.Terms. How the words of
-// search(…) are read is Analyzer.Search (search.go). The rules of Standard, the usual analyzer, are in standard.go.
+// Start at Find (analyzer.go), which looks up an analyzer by the name that index definitions use,
+// and at Analyzer.Terms. Analyzer.Search (search.go) parses the argument of search(…). The rules of
+// Standard, the usual analyzer, are in standard.go.
 //
-// Who needs another analyzer composes one: a Recipe (recipe.go) names a tokenizer and the filters behind it.
+// A custom analyzer is composed from a Recipe (recipe.go), which names a tokenizer and a list of
+// filters.
 //
-// Terms of a text and terms of a search come from the same code, so what is odd about a rule is odd on both sides and they still meet.
-// Changing what an analyzer gives means building the indexes that use it again.
+// Indexed text and search text are analyzed by the same code, so any quirk of a rule applies to
+// both sides and the terms still match. If the output of an analyzer changes, the indexes that use
+// it must be rebuilt.
 //
-// Everything is pure, and takes time in proportion to the text, whatever stands in it.
+// The package has no mutable state. Analysis takes time linear in the length of the text, whatever
+// its content.
 package text

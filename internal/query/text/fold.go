@@ -7,15 +7,16 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// unfoldable are letters that Unicode does not take for a plain letter with a mark, and what people write for them who have no others.
+// specialFoldings holds the usual ASCII replacements of characters that Unicode does not decompose
+// into a base letter and a mark.
 var unfoldable = map[rune]string{
 	'Æ': "AE", 'æ': "ae", 'Œ': "OE", 'œ': "oe", 'ß': "ss", 'ẞ': "SS", 'Ø': "O", 'ø': "o", 'Đ': "D", 'đ': "d", 'Ð': "D", 'ð': "d",
 	'Þ': "TH", 'þ': "th", 'Ł': "L", 'ł': "l", 'Ħ': "H", 'ħ': "h", 'ı': "i", 'Ŧ': "T", 'ŧ': "t", 'Ŋ': "N", 'ŋ': "n", 'ĸ': "q",
 	'‘': "'", '’': "'", '“': `"`, '”': `"`, '–': "-", '—': "-", '‐': "-",
 }
 
-// fold returns w without marks on its letters, as Lucene's ASCIIFoldingFilter does: Ärger is Arger, Straße is Strasse. Letters that are not of the
-// Latin script stay as they are.
+// fold removes the diacritics from w, like Lucene's ASCIIFoldingFilter: Ärger becomes Arger, and
+// Straße becomes Strasse. Letters of non-Latin scripts are unchanged.
 func fold(w []byte) []byte {
 	i := 0
 	for i < len(w) && w[i] < utf8.RuneSelf {
@@ -24,9 +25,9 @@ func fold(w []byte) []byte {
 	if i == len(w) {
 		return w
 	}
-	i = max(0, i-1) // what comes first may be a mark on the letter before
+	i = max(0, i-1) // The first non-ASCII character may be a combining mark on the preceding letter.
 	out := append(make([]byte, 0, len(w)+8), w[:i]...)
-	for _, r := range string(norm.NFC.Bytes(w[i:])) { // a letter and its marks are one character
+	for _, r := range string(norm.NFC.Bytes(w[i:])) { // NFC combines a letter and its marks into one character.
 		out = appendFolded(out, r)
 	}
 	return out
@@ -45,7 +46,7 @@ func appendFolded(dst []byte, r rune) []byte {
 		return utf8.AppendRune(dst, r)
 	}
 	dst = utf8.AppendRune(dst, first)
-	for _, more := range plain[size:] { // the marks, and the other letters of a ligature
+	for _, more := range plain[size:] { // the marks, or the remaining letters of a ligature
 		if !unicode.IsMark(more) {
 			dst = appendFolded(dst, more)
 		}

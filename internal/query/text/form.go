@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// appendForm appends the word w without what its form leaves out.
+// appendForm appends the token w, without the characters that its form f removes.
 func appendForm(dst, w []byte, f form) []byte {
 	switch f {
 	case acronymForm:
@@ -37,7 +37,8 @@ func appendForm(dst, w []byte, f form) []byte {
 	}
 }
 
-// isLower reports whether s is surely in lower case already.
+// isLower reports whether s is ASCII without upper-case letters. It returns false for any other
+// text, even if that is in lower case.
 func isLower(s []byte) bool {
 	for _, b := range s {
 		if b >= utf8.RuneSelf || 'A' <= b && b <= 'Z' {
@@ -47,7 +48,8 @@ func isLower(s []byte) bool {
 	return true
 }
 
-// lowerInPlace puts each letter of s in lower case by itself. It returns s, or memory of its own where a letter beyond ASCII changes.
+// lowerInPlace converts s to lower case, one character at a time. It overwrites s, and allocates a
+// new slice only if a non-ASCII letter grows.
 func lowerInPlace(s []byte) []byte {
 	for i, b := range s {
 		if b >= utf8.RuneSelf {
@@ -60,7 +62,8 @@ func lowerInPlace(s []byte) []byte {
 	return s
 }
 
-// lowerFrom does the same from i on. A small letter may be longer or shorter than its capital.
+// lowerFrom is the slow path of lowerInPlace, starting at offset i. A lower-case letter may take
+// more or fewer bytes than its upper-case form.
 func lowerFrom(s []byte, i int) []byte {
 	read, write := i, i
 	for read < len(s) {

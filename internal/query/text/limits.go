@@ -1,14 +1,17 @@
 package text
 
-// TermBytesMax bounds a term: 255 bytes, so that a tree can have it as a key. Of longer words the beginning counts, in texts and in
-// searches. Terms of Keyword and LowerCaseKeyword, which are whole values, have no bound.
+// TermBytesMax is the maximum length of a term, so that it fits in a tree key. Longer words are
+// truncated, both in indexed text and in searches. The limit does not apply to Keyword and
+// LowerCaseKeyword, whose terms are whole values.
 const TermBytesMax = 255
 
-// gramsMax bounds the longest piece that NGram makes, so that a word never gives more than some 8,000 of them.
+// gramCharsMax is the maximum length of an n-gram, so that a token never produces more than about
+// 8,000 of them.
 const gramsMax = 32
 
-// RecipeBytesMax bounds the recipe of a composed analyzer as JSON: 32 KiB, some thousand words to drop. Indexes keep it for each field that has it.
+// RecipeBytesMax is the maximum size of a recipe as JSON, enough for a few thousand stop words. An
+// index stores the recipe for each field that uses it.
 const RecipeBytesMax = 32 << 10
 
-// stepsMax bounds the filters of a recipe: each word goes through all.
+// filtersMax is the maximum number of filters in a recipe. Every token passes through all of them.
 const stepsMax = 16

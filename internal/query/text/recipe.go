@@ -9,27 +9,31 @@ import (
 	"strings"
 )
 
-// Recipe says how an analyzer is composed: what cuts texts into words, and what becomes of each word, one step after the other.
+// Recipe describes a composed analyzer: a tokenizer that splits text into tokens, and filters that
+// are applied to each token in order.
 //
-// Its JSON is what people write and what indexes keep: {"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["der","die","das"]}]}.
+// Users write its JSON form, and indexes store it:
+//
+//	{"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["der","die","das"]}]}
 type Recipe struct {
-	Tokenizer string // a name of tokenizers
+	Tokenizer string // a key of tokenizers
 	Filters   []Step `json:",omitempty"`
 }
 
-// Step is one filter of a Recipe: a name of filters, and what it works with. In JSON it is the name, or {"Name": [numbers or words]}.
+// Step is one filter of a Recipe: a key of filterKinds, with the filter's arguments. Its JSON form
+// is the name alone, or {"Name": [numbers or words]}.
 type Step struct {
 	Name    string
-	Words   []string // of Stop; nil: the English ones
-	Numbers []int    // of Length, NGram and EdgeNGram: the lowest and the highest, in characters
+	Words   []string // for Stop; nil means the English stop words
+	Numbers []int    // for Length, NGram and EdgeNGram: the minimum and the maximum, in characters
 }
 
-// RecipeError says what is wrong with a recipe, and what could stand there.
+// RecipeError reports an invalid recipe. Its message says what is allowed instead.
 type RecipeError struct{ Why string }
 
 func (e *RecipeError) Error() string { return e.Why }
 
-// UnmarshalJSON implements json.Unmarshaler. *RecipeError.
+// UnmarshalJSON parses either JSON form of a step. It returns a *RecipeError for anything else.
 func (s *Step) UnmarshalJSON(text []byte) error {
 	if json.Unmarshal(text, &s.Name) == nil {
 		return nil
@@ -51,7 +55,7 @@ func (s *Step) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// MarshalJSON implements json.Marshaler.
+// MarshalJSON returns the name alone if the step has no arguments, and an object otherwise.
 func (s Step) MarshalJSON() ([]byte, error) {
 	switch {
 	case s.Words != nil:
@@ -62,7 +66,7 @@ func (s Step) MarshalJSON() ([]byte, error) {
 	return json.Marshal(s.Name)
 }
 
-// ParseRecipe reads the JSON of a recipe. *RecipeError, and those of encoding/json.
+// ParseRecipe parses the JSON of a recipe. It returns a *RecipeError or an error of encoding/json.
 func ParseRecipe(text []byte) (Recipe, error) {
 	var r Recipe
 	in := json.NewDecoder(bytes.NewReader(text))
@@ -76,7 +80,7 @@ func ParseRecipe(text []byte) (Recipe, error) {
 	return r, nil
 }
 
-// String returns the recipe as one line of JSON, which Find takes for a name.
+// String returns the recipe as one line of JSON, which Find accepts as a name.
 func (r Recipe) String() string {
 	text, err := json.Marshal(r)
 	if err != nil {
@@ -85,7 +89,7 @@ func (r Recipe) String() string {
 	return string(text)
 }
 
-// Recipe returns what composes the same analyzer.
+// Recipe returns a recipe that composes an analyzer equivalent to a.
 func (a *Analyzer) Recipe() Recipe {
 	if a.searcher != nil {
 		r, err := ParseRecipe([]byte(a.name))
@@ -107,24 +111,29 @@ func (a *Analyzer) Recipe() Recipe {
 	return r
 }
 
-// tokenizers cut texts into words.
+// tokenizers holds the tokenizers that a recipe can name.
 var tokenizers = map[string]func(text []byte, from int) word{
 	"Standard":   standardWord, // see standard.go
 	"Letter":     letterWord,
 	"Whitespace": blankWord,
-	"Keyword":    wholeText, // the text is one word
+	"Keyword":    wholeText, // the whole text is one token
 }
 
-// step hands on what it makes of a term, and reports whether to go on. It never changes the term's text in place.
+// tokenFilter passes zero or more terms derived from t to next, and returns false if next does. It
+// never modifies t.Text in place.
 type step func(t Term, next func(Term) bool) bool
 
-// filterKind is a filter that recipes can name.
+// filterKind describes a filter that a recipe can name.
 type filterKind struct {
-	make  func(s Step) step
-	takes func(s Step) string // says what the filter works with, if it is not that; nil: nothing
-	// part says that the filter works on parts of words as on whole ones: then it is for words with * as well.
+	make func(s Step) step
+	// checkArgs returns "" if the arguments of s are valid, and otherwise describes the expected
+	// ones. It is nil for filters without arguments.
+	takes func(s Step) string
+	// forWildcards is true if the filter treats part of a word as it does a whole word, so that it
+	// also applies to search words with *.
 	part bool
-	// pieces says that it makes many terms of a word. Searches leave it out: their words would match everything that shares a piece.
+	// makesGrams is true if the filter splits a token into n-grams. Searches skip such a filter, or
+	// a search word would match everything that shares an n-gram with it.
 	pieces bool
 }
 
@@ -155,7 +164,8 @@ func twoNumbers(lowest, highest int) func(Step) string {
 	}
 }
 
-// Compose makes the analyzer that the recipe describes. Its name is the recipe. *RecipeError.
+// Compose returns the analyzer that r describes. Its name is r.String(). The error is a
+// *RecipeError.
 func Compose(r Recipe) (*Analyzer, error) {
 	cut := tokenizers[r.Tokenizer]
 	if cut == nil {
@@ -211,7 +221,7 @@ func namesOf[V any](table map[string]V) string {
 	return strings.Join(slices.Sorted(maps.Keys(table)), ", ")
 }
 
-// stepped yields what the steps make of the words of text.
+// filteredTerms yields the tokens of text after passing them through the filters.
 func (a *Analyzer) stepped(text []byte, yield func(Term) bool) {
 	emit := func(t Term) bool {
 		if !a.whole {
@@ -234,7 +244,7 @@ func (a *Analyzer) stepped(text []byte, yield func(Term) bool) {
 	}
 }
 
-// changed is the step that puts another word in the place of each.
+// mapFilter returns a filter that replaces the text of each term with change(text).
 func changed(change func([]byte) []byte) step {
 	return func(t Term, next func(Term) bool) bool {
 		t.Text = change(t.Text)
@@ -255,7 +265,7 @@ func reversed(w []byte) []byte {
 	return []byte(string(runes))
 }
 
-// stopStep drops words.
+// stopFilter returns a filter that drops stop words.
 func stopStep(s Step) step {
 	words := stopWords
 	if s.Words != nil {
@@ -267,7 +277,7 @@ func stopStep(s Step) step {
 	return func(t Term, next func(Term) bool) bool { return words[string(t.Text)] || next(t) }
 }
 
-// lengthStep drops words that are shorter or longer.
+// lengthFilter returns a filter that drops terms whose length is outside the range in s.Numbers.
 func lengthStep(s Step) step {
 	return func(t Term, next func(Term) bool) bool {
 		n := 0
@@ -278,7 +288,8 @@ func lengthStep(s Step) step {
 	}
 }
 
-// gramStep makes pieces of words; of edges, only those that words begin with.
+// gramFilter returns the constructor of a filter that splits terms into n-grams. If edges is true,
+// it produces only the n-grams at the start of a term.
 func gramStep(edges bool) func(Step) step {
 	return func(s Step) step {
 		pieces := &Analyzer{gramMin: s.Numbers[0], gramMax: s.Numbers[1], edges: edges}

@@ -48,7 +48,7 @@ func TestPorterStem(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	// The examples of the paper, step by step.
+	// The examples from Porter's paper, step by step.
 	f("caresses ponies ties caress cats", "caress poni ti caress cat")
 	f("feed agreed plastered bled motoring sing", "feed agre plaster bled motor sing") //nolint:misspell // stems, and words of the paper
 	f("conflated troubled sized hopping tanned falling hissing fizzed failing filing", "conflat troubl size hop tan fall hiss fizz fail file")
@@ -64,7 +64,7 @@ func TestPorterStem(t *testing.T) {
 	f("Owls öls is", "Owls öls is")
 }
 
-// Each analyzer that there is can be composed as well.
+// Every built-in analyzer has an equivalent recipe.
 func TestRecipe_ComposesTheSame(t *testing.T) {
 	for _, name := range []string{"Standard", "Simple", "Stop", "Whitespace", "LowerCaseWhitespace", "Keyword", "LowerCaseKeyword", "NGram"} {
 		a := find(t, name)
@@ -89,7 +89,8 @@ func TestComposed_IsFoundByItsRecipe(t *testing.T) {
 	}
 }
 
-// Words of searches go through the same steps, but are not cut into pieces; parts of words only through those that work on letters.
+// Search words pass through the same filters as indexed text, except for n-grams. Wildcard words
+// pass only through the filters that work on single characters.
 func TestComposed_Searches(t *testing.T) {
 	a := compose(t, `{"Tokenizer":"Letter","Filters":["LowerCase","AsciiFolding","PorterStem",{"EdgeNGram":[2,8]}]}`)
 	f := func(in, want string) {

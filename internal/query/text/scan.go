@@ -5,18 +5,19 @@ import (
 	"unicode/utf8"
 )
 
-// class says what a character is to those who look for words. Classes are bits, so that some can be asked for at once.
+// charClass classifies a character for the tokenizers. The values are bits, so that several classes
+// can be tested at once.
 type class uint8
 
 const (
 	other     class = 1 << iota
 	blank           // white space
-	letter          // and the marks above and below letters
-	digit           //
-	ideograph       // characters of scripts that put no blanks between words: each is a word to the standard analyzer
+	letter          // letters and combining marks
+	digit           // decimal digits
+	ideograph       // characters of scripts without spaces between words; the standard tokenizer makes each a token
 )
 
-// ascii has the classes of the first 128 characters.
+// asciiClasses holds the classes of the ASCII characters.
 var ascii = func() (table [utf8.RuneSelf]class) {
 	for c := range table {
 		table[c] = classOf(rune(c))
@@ -38,7 +39,8 @@ func classOf(r rune) class {
 	return other
 }
 
-// classAt returns the class of the character at i, and how many bytes it has. Behind the end there is other.
+// classAt returns the class and the size in bytes of the character at offset i. Past the end of
+// text, it returns other and 0.
 func classAt(text []byte, i int) (c class, size int) {
 	if i >= len(text) {
 		return other, 0
@@ -50,13 +52,13 @@ func classAt(text []byte, i int) (c class, size int) {
 	return classOf(r), size
 }
 
-// letterWord finds the next run of letters.
+// letterToken returns the next run of letters.
 func letterWord(text []byte, from int) word { return nextRun(text, from, letter|ideograph) }
 
-// blankWord finds what stands between white space.
+// whitespaceToken returns the next run of characters that are not white space.
 func blankWord(text []byte, from int) word { return nextRun(text, from, other|letter|digit|ideograph) }
 
-// wholeText takes all of text as a word.
+// keywordToken returns all of text as one token.
 func wholeText(text []byte, from int) word {
 	if from > 0 {
 		return word{}
@@ -64,7 +66,7 @@ func wholeText(text []byte, from int) word {
 	return word{end: len(text)}
 }
 
-// nextRun finds the first characters in a row that are of the classes.
+// nextRun returns the next run of characters that belong to classes.
 func nextRun(text []byte, from int, classes class) word {
 	start := skip(text, from, ^classes)
 	end := skip(text, start, classes)
@@ -74,7 +76,7 @@ func nextRun(text []byte, from int, classes class) word {
 	return word{start: start, end: end}
 }
 
-// skip returns where the characters from i on that are of the classes end.
+// skip returns the offset of the first character at or after i that does not belong to classes.
 func skip(text []byte, i int, classes class) int {
 	for i < len(text) {
 		if b := text[i]; b < utf8.RuneSelf {

@@ -5,17 +5,20 @@ import (
 	"unicode/utf8"
 )
 
-// Word is what search(…) looks for as one: a term, several that follow each other, or a part of a term.
+// Word is one clause of search(…): a term, a phrase of consecutive terms, or a wildcard pattern.
 type Word struct {
-	// Terms have memory of their own. Their positions count from the first one; between two of them may be room for words that were dropped.
+	// Terms own their memory. Positions are relative to the first term, and have gaps where tokens
+	// were dropped.
 	Terms []Term
-	// Begins and Ends tell what * left of a word: any term that begins or ends so, or with both any that has it inside. Then there is one
-	// term, which was not cut, and may be empty.
+	// Prefix and Suffix mark a wildcard pattern. With Prefix, as in her*, it matches any term that
+	// begins with the text. With Suffix, as in *on, it matches any term that ends with the text.
+	// With both, it matches any term that contains the text. A pattern has exactly one term, which
+	// is not tokenized and may be empty.
 	Begins, Ends bool
 }
 
-// Search returns the words of a search in their order. They stand between white space; what stands in double quotes is one. Words that the
-// analyzer drops are not there.
+// Search parses the text of a search into words, in order. Words are separated by white space, and
+// text in double quotes is a single word. Words that the analyzer drops are omitted.
 func (a *Analyzer) Search(query string) []Word {
 	var words []Word
 	for query != "" {
@@ -29,7 +32,8 @@ func (a *Analyzer) Search(query string) []Word {
 	return words
 }
 
-// cutWord takes the first word off query, which may be empty. A quote that is never closed is white space.
+// cutWord splits the first word, which may be empty, from query. An unmatched quote is treated as
+// white space.
 func cutWord(query string) (part, rest string, quoted bool) {
 	for i, r := range query {
 		if unicode.IsSpace(r) {
@@ -62,7 +66,7 @@ func (a *Analyzer) word(part string, quoted bool) Word {
 	case a.searcher != nil:
 		searcher = a.searcher
 	case a.gramMin > 0:
-		searcher = Default() // pieces of the searched word would match everything that shares one
+		searcher = Default() // N-grams of the search word would match everything that shares one of them.
 	}
 	var w Word
 	for t := range searcher.Terms([]byte(part)) {
@@ -75,7 +79,7 @@ func (a *Analyzer) word(part string, quoted bool) Word {
 	return w
 }
 
-// wildWord reads a word with * at an end.
+// wildcardWord parses a word that begins or ends with *. It returns false for any other word.
 func (a *Analyzer) wildWord(part string) (Word, bool) {
 	start, end := 0, len(part)
 	for start < end && part[start] == '*' {

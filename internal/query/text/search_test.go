@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// words prints the words of a search: phrases with +n between terms that are n apart, * where anything may stand.
+// words formats the words of a search. In a phrase, +n separates terms that are n positions apart,
+// and * marks a wildcard.
 func words(a *text.Analyzer, query string) string {
 	var all []string
 	for _, w := range a.Search(query) {
@@ -49,7 +50,7 @@ func TestSearch(t *testing.T) {
 	f("NGram", "The Herons", "herons")
 }
 
-// FuzzTerms holds the terms of any text against what is promised of them.
+// FuzzTerms checks the documented properties of terms for any text.
 func FuzzTerms(f *testing.F) {
 	for _, s := range []string{"The Herons, Ana@mail.example 40719.", "U.S.A. O’Neil's AT&T", "a-1-b.2_c@d-e.f", "東京 ȺȾ \xff\xe2\x80", `"a b" c* "`} {
 		f.Add(s)
@@ -78,7 +79,8 @@ func wantTerms(t *testing.T, a *text.Analyzer, s string) {
 		if len(term.Text) == 0 || len(term.Text) > text.TermBytesMax && !strings.Contains(a.Name(), "Keyword") {
 			t.Fatalf("%s, %q: a term of %d bytes", a.Name(), s, len(term.Text))
 		}
-		// What a term was made of gives the same term again, so that a search for it finds it.
+		// Analyzing a term's source text alone must give the same term, so that a search for it
+		// matches.
 		if own := terms(a, s[term.Start:term.End]); !strings.Contains("|"+own+"|", "|"+string(term.Text)+"|") {
 			t.Fatalf("%s, %q: %q gives %s by itself", a.Name(), s, s[term.Start:term.End], own)
 		}

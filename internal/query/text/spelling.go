@@ -1,9 +1,11 @@
 package text
 
-// Similarity tells how alike two texts are spelt: 1 for the same text, less for each character that must be put in, left out or replaced
-// to make one of the other, counted against the characters of the shorter one, down to 0.
+// Similarity returns 1 - d/n, where d is the Levenshtein distance between a and b, and n is the
+// number of characters in the shorter of them. The result is 1 for equal strings, and never less
+// than 0.
 //
-// It takes time in proportion to the product of their lengths, unless they differ by more than the shorter one has.
+// It takes time proportional to the product of the lengths, unless one string is at least twice as
+// long as the other.
 func Similarity(a, b []byte) float64 {
 	if string(a) == string(b) {
 		return 1
@@ -13,25 +15,27 @@ func Similarity(a, b []byte) float64 {
 		short, long = long, short
 	}
 	if len(short) == 0 || len(long) >= 2*len(short) {
-		return 0 // at least as many edits as the shorter one has characters
+		return 0 // The distance is at least the length of the shorter string.
 	}
 	return max(0, 1-float64(edits(short, long))/float64(len(short)))
 }
 
-// SpeltAlike reports whether the similarity of two texts is at least least. Of 10 characters, 0.9 lets one differ, however 0.9 is rounded.
+// IsSimilar reports whether Similarity(a, b) is at least threshold. It tolerates floating-point
+// error, so 0.9 always allows one of 10 characters to differ.
 func SpeltAlike(a, b []byte, least float64) bool {
 	const rounding = 1e-9
 	return Similarity(a, b) >= least-rounding
 }
 
-// edits returns the Levenshtein distance (Wagner and Fischer, "The String-to-String Correction Problem", 1974), a row at a time.
+// editDistance returns the Levenshtein distance, keeping one row of the table at a time (Wagner and
+// Fischer, "The String-to-String Correction Problem", 1974).
 func edits(a, b []rune) int {
-	row := make([]int, len(b)+1) // row[j] is the distance of what is read of a from b[:j]
+	row := make([]int, len(b)+1) // row[j] is the distance between the processed prefix of a and b[:j].
 	for j := range row {
 		row[j] = j
 	}
 	for i, have := range a {
-		corner := row[0] // the distance without both characters
+		corner := row[0] // the distance between a[:i] and b[:j]
 		row[0] = i + 1
 		for j, want := range b {
 			replaced := corner

@@ -17,9 +17,9 @@ func TestSpeltAlike(t *testing.T) {
 	f("tree", "three", 0.75, true)
 	f("tree", "three", 0.76, false)
 	f("tree", "free", 0.75, true)
-	f("tree", "tee", 0.6, true) // one of three
+	f("tree", "tee", 0.6, true) // one edit in three characters
 	f("tree", "rtee", 0.5, true)
-	f("tree", "rtee", 0.51, false) // two letters that change places are two edits
+	f("tree", "rtee", 0.51, false) // a transposition counts as two edits
 	f("öffnen", "offnen", 0.83, true)
 	f("abcdefghij", "abcdefghix", 0.9, true)
 	f("abcdefghij", "abcdefgxyz", 0.7, true)

@@ -2,35 +2,38 @@ package text
 
 import "unicode/utf8"
 
-// The standard analyzer finds words by the rules that Lucene's classic tokenizer made usual
-// (https://lucene.apache.org/core/9_0_0/analysis/common/org/apache/lucene/analysis/standard/ClassicTokenizer.html): a run of letters and
-// digits is a word, and runs stay together where the longest of these fits:
+// The standard tokenizer follows the rules of Lucene's ClassicTokenizer
+// (https://lucene.apache.org/core/9_0_0/analysis/common/org/apache/lucene/analysis/standard/ClassicTokenizer.html).
+// A run of letters and digits is a token. Several runs form one token if they match one of these
+// patterns, and the longest match wins:
 //
-//	o'neil, ana's        letters around apostrophes; a last 's is dropped
-//	u.s.a.               single letters with points between them; the points are dropped
+//	o'neil, ana's        letters around apostrophes; a final 's is dropped
+//	u.s.a.               single letters separated by dots; the dots are dropped
 //	at&t                 letters around one & or @
-//	ana@mail.example     an address: runs with . - _ between them, @, and two or more runs with . or -
-//	www.example.com      runs with points between them
-//	xy-42/7, 1,000.5     runs with _ - / . , between them of which every other one has a digit
+//	ana@mail.example     an email address: runs joined by . - _, then @, then two
+//	                     or more runs joined by . or -
+//	www.example.com      runs joined by dots
+//	xy-42/7, 1,000.5     runs joined by _ - / . , where every other run has a digit
 //
-// An ideograph is a word by itself.
+// Each ideograph is a token by itself.
 
-// form says what is left out of a word when it becomes a term.
+// tokenForm specifies which characters are removed when a token is converted to a term.
 type form uint8
 
 const (
 	plainForm      form = iota
-	apostropheForm      // a last 's; and apostrophes become '
-	acronymForm         // points
+	apostropheForm      // remove a final 's, and normalize apostrophes to '
+	acronymForm         // remove the dots
 )
 
-// run is a run of letters and digits.
+// run is a sequence of letters and digits.
 type run struct {
 	start, end int
-	classes    class // all that are in it
+	classes    class // union of the classes of its characters
 }
 
-// runAt returns the run that begins at i; it is empty where none does.
+// runAt returns the run that begins at offset i, which is empty if there is no letter or digit
+// there.
 func runAt(text []byte, i int) run {
 	r := run{start: i, end: i}
 	for r.end < len(text) {
@@ -47,15 +50,15 @@ func runAt(text []byte, i int) run {
 	return r
 }
 
-// letters reports whether the run has no digits.
+// onlyLetters reports whether the run consists of one or more letters and no digits.
 func (r run) letters() bool { return r.classes == letter }
 
-// digits reports whether it has any.
+// hasDigit reports whether the run contains a digit.
 func (r run) digits() bool { return r.classes&digit != 0 }
 
 func (r run) empty() bool { return r.start == r.end }
 
-// standardWord finds the next word as the rules above tell.
+// standardToken returns the next token according to the rules above.
 func standardWord(text []byte, from int) word {
 	start := skip(text, from, other|blank)
 	if first := runAt(text, start); !first.empty() {
@@ -67,7 +70,7 @@ func standardWord(text []byte, from int) word {
 	return word{}
 }
 
-// joined returns the longest word that begins with the run first.
+// longestToken returns the longest token that begins with the run first.
 func joined(text []byte, first run) word {
 	longest := word{start: first.start, end: first.end}
 	if first.end == len(text) || !joins(text[first.end]) {
@@ -88,8 +91,9 @@ func joined(text []byte, first run) word {
 	return longest
 }
 
-// reach returns how far the rules may look for a word that begins with first: to the end of the last run that a term has room for. Without a
-// bound, a text of a-a-a-… would be read to its end from every a.
+// lookaheadEnd returns the offset up to which the rules may scan for a token that begins with
+// first: the end of the last run that fits in TermBytesMax. Without this limit, a text such as
+// a-a-a-… would be scanned to its end from every a.
 func reach(text []byte, first run) int {
 	end := first.start + TermBytesMax
 	if end >= len(text) {
@@ -101,7 +105,8 @@ func reach(text []byte, first run) int {
 	return max(end, first.end)
 }
 
-// joins reports whether b may stand between two runs of a word. 0xE2 begins the typographic apostrophe.
+// isJoiner reports whether b can join two runs of a token. 0xE2 is the first byte of the
+// typographic apostrophe.
 func joins(b byte) bool {
 	switch b {
 	case '\'', '.', '&', '@', '-', '_', '/', ',', 0xE2:
@@ -110,7 +115,7 @@ func joins(b byte) bool {
 	return false
 }
 
-// apostropheAt returns how many bytes the apostrophe at i has, or 0.
+// apostropheAt returns the size in bytes of the apostrophe at offset i, or 0 if there is none.
 func apostropheAt(text []byte, i int) int {
 	switch {
 	case i < len(text) && text[i] == '\'':
@@ -121,7 +126,8 @@ func apostropheAt(text []byte, i int) int {
 	return 0
 }
 
-// follows returns the run behind the byte at i if that is one of joints; else an empty one.
+// runAfter returns the run after the byte at offset i if that byte is one of joiners, and an empty
+// run otherwise.
 func follows(text []byte, i int, joints string) run {
 	if i < len(text) {
 		for k := range len(joints) {
@@ -133,7 +139,8 @@ func follows(text []byte, i int, joints string) run {
 	return run{start: i, end: i}
 }
 
-// Each of the following returns where the word that its rule allows ends; first.end where it allows none.
+// Each of the following functions implements one rule. It returns the end offset of the match, or
+// first.end if the rule does not match.
 
 func apostrophes(text []byte, first run) int {
 	end := first.end
@@ -195,7 +202,8 @@ func host(text []byte, first run) int {
 
 func serial(text []byte, first run) int {
 	end := first.end
-	// every[0] says that the first, third … run has a digit, every[1] the same of the second, fourth …
+	// every[0] is true while all odd-numbered runs have a digit, and every[1] while all
+	// even-numbered runs do.
 	every := [2]bool{first.digits(), true}
 	for n, r := 1, follows(text, end, "_-/.,"); !r.empty(); n, r = n+1, follows(text, end, "_-/.,") {
 		every[n%2] = every[n%2] && r.digits()

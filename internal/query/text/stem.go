@@ -5,8 +5,10 @@ import (
 	"slices"
 )
 
-// stem returns the stem of an English word in small letters, by the rules of M. F. Porter, "An algorithm for suffix stripping", Program 14 (1980)
-// (https://tartarus.org/martin/PorterStemmer/def.txt), with the three departures that its author's own programs have. Words with anything but the letters a to z stay as they are.
+// stem returns the stem of a lower-case English word. It implements M. F. Porter, "An algorithm for
+// suffix stripping", Program 14 (1980) (https://tartarus.org/martin/PorterStemmer/def.txt), with
+// the three departures of the author's own implementations. A word that contains anything but the
+// letters a to z is returned unchanged.
 func stem(w []byte) []byte {
 	if len(w) <= 2 || slices.ContainsFunc(w, func(c byte) bool { return c < 'a' || c > 'z' }) {
 		return w
@@ -24,12 +26,13 @@ func stem(w []byte) []byte {
 	return s
 }
 
-// stemmer is a word on its way to its stem.
+// stemmer is a word that is being stemmed.
 type stemmer []byte
 
 func (s stemmer) ends(suffix string) bool { return bytes.HasSuffix(s, []byte(suffix)) }
 
-// vowel tells whether the letter at i is one; y is after a consonant.
+// isVowel reports whether the letter at i is a vowel. The letter y is a vowel if it follows a
+// consonant.
 func (s stemmer) vowel(i int) bool {
 	switch s[i] {
 	case 'a', 'e', 'i', 'o', 'u':
@@ -49,7 +52,7 @@ func (s stemmer) hasVowel() bool {
 	return false
 }
 
-// measure counts how often consonants follow vowels.
+// measure returns Porter's m: the number of times that a consonant follows a vowel.
 func (s stemmer) measure() (m int) {
 	before := false
 	for i := range s {
@@ -62,7 +65,8 @@ func (s stemmer) measure() (m int) {
 	return m
 }
 
-// short tells whether the word ends in consonant, vowel, consonant, and the last is none of w, x and y.
+// endsCVC reports whether the word ends in consonant, vowel, consonant, where the last letter is
+// not w, x or y.
 func (s stemmer) short() bool {
 	n := len(s)
 	return n >= 3 && !s.vowel(n-3) && s.vowel(n-2) && !s.vowel(n-1) && s[n-1] != 'w' && s[n-1] != 'x' && s[n-1] != 'y'
@@ -101,7 +105,8 @@ func (s *stemmer) past() {
 	}
 }
 
-// mendEnd gives a word back what it lost before ed or ing.
+// restoreEnding repairs a stem after "ed" or "ing" was removed: it restores a final e, or undoubles
+// a consonant.
 func (s *stemmer) mendEnd() {
 	switch {
 	case s.ends("at"), s.ends("bl"), s.ends("iz"):
@@ -113,10 +118,10 @@ func (s *stemmer) mendEnd() {
 	}
 }
 
-// ending is a suffix, and what takes its place.
+// suffixRule is a suffix and its replacement.
 type ending struct{ from, to string }
 
-// Of two endings that fit, the longer one stands first.
+// The rules of steps 2 to 4. Where two suffixes can both match, the longer one comes first.
 var (
 	secondEndings = []ending{
 		{"ational", "ate"},
@@ -168,7 +173,8 @@ var (
 	}
 )
 
-// swap replaces the first of the endings that fits, if what is before it has a larger measure.
+// replaceSuffix finds the first rule whose suffix matches, and applies it if the measure of the
+// remaining stem is greater than measure.
 func (s *stemmer) swap(measure int, endings []ending) {
 	for _, e := range endings {
 		if !s.ends(e.from) {
@@ -176,7 +182,7 @@ func (s *stemmer) swap(measure int, endings []ending) {
 		}
 		kept := (*s)[:len(*s)-len(e.from)]
 		before := kept
-		if e.from == "sion" || e.from == "tion" { // the letter before ion belongs to the stem
+		if e.from == "sion" || e.from == "tion" { // The letter before "ion" belongs to the stem.
 			before = (*s)[:len(kept)+1]
 		}
 		if before.measure() > measure {
@@ -186,7 +192,7 @@ func (s *stemmer) swap(measure int, endings []ending) {
 	}
 }
 
-// last drops a silent e, and one of two l.
+// tidyEnding is step 5: it removes a silent final e, and reduces a final ll to l.
 func (s *stemmer) last() {
 	if s.ends("e") {
 		rest := (*s)[:len(*s)-1]

@@ -1,6 +1,7 @@
 package text
 
-// stopWords are the words that Lucene's English analyzers drop, for they stand in nearly every text
+// stopWords holds the words that Lucene's English analyzers drop because they occur in nearly every
+// text
 // (https://lucene.apache.org/core/3_0_3/api/core/org/apache/lucene/analysis/StopAnalyzer.html).
 var stopWords = map[string]bool{
 	"a": true, "an": true, "and": true, "are": true, "as": true, "at": true, "be": true, "but": true, "by": true, "for": true, "if": true,
@@ -11,7 +12,8 @@ var stopWords = map[string]bool{
 
 const stopWordBytesMax = 5
 
-// stopLengths has for each first byte the lengths of stopWords, a bit for each. It tells most words that are none.
+// stopLengths holds, for each first byte, a bit set of the lengths of the stop words that begin
+// with it. It rules out most terms without a map lookup.
 var stopLengths = func() (lengths [256]uint8) {
 	for w := range stopWords {
 		lengths[w[0]] |= 1 << len(w)
@@ -19,7 +21,7 @@ var stopLengths = func() (lengths [256]uint8) {
 	return lengths
 }()
 
-// isStopWord says whether a term, which is not empty, is one of stopWords.
+// isStopWord reports whether term, which must not be empty, is in stopWords.
 func isStopWord(term []byte) bool {
 	return len(term) <= stopWordBytesMax && stopLengths[term[0]]>>len(term)&1 != 0 && stopWords[string(term)]
 }

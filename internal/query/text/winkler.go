@@ -1,7 +1,8 @@
 package text
 
-// JaroWinkler tells how alike two texts are spelt, from 1 for the same text to 0: by characters that both have near the same place, and by how many of
-// them stand in another order; a common beginning counts for more (Winkler, "String Comparator Metrics", 1990).
+// JaroWinkler returns the Jaro-Winkler similarity of a and b, from 0 to 1 for equal strings. It
+// counts the characters that both have at nearby positions and how many of them are transposed, and
+// adds a bonus for a common prefix (Winkler, "String Comparator Metrics", 1990).
 func JaroWinkler(a, b []byte) float64 {
 	x, y := []rune(string(a)), []rune(string(b))
 	if len(x) > len(y) {
@@ -14,7 +15,7 @@ func JaroWinkler(a, b []byte) float64 {
 	const (
 		prefixMax    = 4
 		prefixWeight = 0.1
-		jaroLeast    = 0.7 // below it a common beginning is taken for chance
+		jaroLeast    = 0.7 // below this, a common prefix is considered accidental
 	)
 	prefix := 0
 	for prefix < min(prefixMax, len(x)) && x[prefix] == y[prefix] {
@@ -26,7 +27,8 @@ func JaroWinkler(a, b []byte) float64 {
 	return jaro + float64(prefix)*prefixWeight*(1-jaro)
 }
 
-// jaroOf compares two texts, the shorter one first (Jaro, 1989).
+// jaroSimilarity returns the Jaro similarity of two strings, the shorter of which must be first
+// (Jaro, 1989).
 func jaroOf(short, long []rune) float64 {
 	reach := max(0, len(long)/2-1)
 	taken := make([]bool, len(long))
@@ -56,8 +58,9 @@ func jaroOf(short, long []rune) float64 {
 	return (n/float64(len(short)) + n/float64(len(long)) + (n-float64(moved)/2)/n) / 3
 }
 
-// SharedPairs tells how alike two texts are spelt, from 1 for the same text to 0: by how many pairs of neighbouring characters they share, the beginning
-// counted as a character (Dice's coefficient; Kondrak, "N-Gram Similarity and Distance", 2005).
+// BigramSimilarity returns Dice's coefficient of the character bigrams of a and b, from 0 to 1 for
+// equal strings. The start of a string counts as a character (Kondrak, "N-Gram Similarity and
+// Distance", 2005).
 func SharedPairs(a, b []byte) float64 {
 	x, y := pairsOf(a), pairsOf(b)
 	if len(x)+len(y) == 0 {

@@ -16,7 +16,7 @@ func TestJaroWinkler(t *testing.T) {
 			}
 		}
 	}
-	// The examples of Winkler's paper.
+	// The examples from Winkler's paper.
 	f("martha", "marhta", 0.961)
 	f("dixon", "dicksonx", 0.813)
 	f("dwayne", "duane", 0.840)
@@ -34,7 +34,7 @@ func TestSharedPairs(t *testing.T) {
 		}
 	}
 	f("night", "night", 1)
-	f("night", "nacht", 0.4) // the beginning with n, and ht
+	f("night", "nacht", 0.4) // shares the initial n, and ht
 	f("aaaa", "aa", 4.0/6)
 	f("", "", 1)
 	f("a", "b", 0)

@@ -6,29 +6,31 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// Via says how a caller has proved who it is.
+// Via is the method by which a caller was authenticated.
 type Via string
 
-// The ways.
+// The authentication methods.
 const (
 	ViaUnsecured   Via = "unsecured" // plain HTTP where the settings allow it, or the program that embeds the node
 	ViaCertificate Via = "certificate"
-	ViaKey         Via = "key"     // a bearer token from a login with an API key
-	ViaSession     Via = "session" // the cookie of a person who has signed in to the Studio with an API key
+	ViaKey         Via = "key"     // a bearer token obtained by logging in with an API key
+	ViaSession     Via = "session" // the session cookie of a user who signed in to the Studio with an API key
 )
 
-// Caller is who sends a request. The zero value is a stranger.
+// Caller identifies the sender of a request. The zero value is an unauthenticated caller.
 type Caller struct {
 	Grant
 	Via  Via
-	ID   string // of the credential, such as a certificate's thumbprint
-	Name string // that an administrator gave it
+	ID   string // ID of the credential, such as a certificate's thumbprint
+	Name string // name that an administrator gave the credential
 }
 
-// Unsecured returns the caller of a listener without authentication.
+// Unsecured returns the caller for requests on a listener without authentication. It has full
+// access.
 func Unsecured() Caller { return Caller{Grant: Grant{Clearance: ClusterAdmin}, Via: ViaUnsecured} }
 
-// Check is May with the reason of a refusal. That does not tell whether the database exists.
+// Check is like May, but returns an error that explains a denial. The error does not reveal whether
+// the database exists.
 func (c *Caller) Check(p Permission, database string) error {
 	if c.May(p, database) {
 		return nil

@@ -1,4 +1,6 @@
-// Package access has the rules of who may do what. Start at Grant.May.
+// Package access defines the authorization rules: which permissions a credential grants. Start at
+// Grant.May.
 //
-// It is pure: it knows neither certificates nor HTTP. Package security finds out who a caller is.
+// The package is pure logic, and knows nothing about certificates or HTTP. Package security
+// authenticates callers.
 package access

@@ -5,26 +5,26 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Permission is what a route or a stream asks of its caller. The zero value is none that anybody has.
+// Permission is what a route or a stream requires of its caller. The zero value is never granted.
 type Permission uint8
 
-// The permissions.
+// The permissions, in ascending order. Each includes the ones before it.
 const (
-	Anyone        Permission = iota + 1 // also callers without credentials
+	Anyone        Permission = iota + 1 // all callers, even without credentials
 	AnyUser                             // any valid credential
-	ReadDatabase                        // read the database that the request names
-	WriteDatabase                       // change its documents
-	AdminDatabase                       // change its settings
-	Operate                             // create, change and delete databases; see the state of the node
-	AdminCluster                        // change the members and the keys of the cluster
+	ReadDatabase                        // read the database named in the request
+	WriteDatabase                       // change that database's documents
+	AdminDatabase                       // change that database's settings
+	Operate                             // create, change and delete databases; view the node's state
+	AdminCluster                        // change the cluster's members and keys
 )
 
-// String returns the permission as the list of routes shows it.
+// String returns the name of the permission as shown in the list of routes.
 func (p Permission) String() string {
 	return [...]string{"undeclared", "anyone", "valid user", "database read", "database write", "database admin", "operator", "cluster admin"}[p]
 }
 
-// Clearance is a caller's role in the cluster, named as in the protocol.
+// Clearance is a caller's cluster-wide role. The values are the names used in the protocol.
 type Clearance string
 
 // The clearances.
@@ -36,7 +36,7 @@ const (
 	ClusterNode     Clearance = "ClusterNode"
 )
 
-// permission is the highest one that c gives by itself.
+// permission returns the highest permission that c grants without any per-database access.
 func (c Clearance) permission() Permission {
 	switch c {
 	case ClusterAdmin, ClusterNode:
@@ -50,7 +50,7 @@ func (c Clearance) permission() Permission {
 	}
 }
 
-// Level is a user's access to one database, named as in the protocol.
+// Level is a user's access level for one database. The values are the names used in the protocol.
 type Level string
 
 // The levels.
@@ -73,13 +73,15 @@ func (l Level) permission() Permission {
 	}
 }
 
-// Grant is what a credential allows. The zero value allows what Anyone may do.
+// Grant describes what a credential may do. The zero value has only the permission Anyone.
 type Grant struct {
 	Clearance Clearance
-	Databases map[string]Level `json:",omitempty"` // of a ValidUser, by name in any case
+	// access levels of a ValidUser, by case-insensitive database name
+	Databases map[string]Level `json:",omitempty"`
 }
 
-// May tells whether g gives a permission. database is the one that the request names, if any.
+// May reports whether g grants the permission p. The database argument is the database named in the
+// request, if any.
 func (g Grant) May(p Permission, database string) bool {
 	if p == 0 {
 		return false
@@ -87,12 +89,12 @@ func (g Grant) May(p Permission, database string) bool {
 	return p <= g.Clearance.permission() || g.Clearance == ValidUser && p <= g.Level(database).permission()
 }
 
-// Level returns what Databases says about a database; empty if nothing.
+// Level returns g's access level for a database, or "" if Databases has no entry for it.
 func (g Grant) Level(database string) Level {
 	if level, ok := g.Databases[database]; ok {
 		return level
 	}
-	key := state.Key(database) // names must be equal exactly when they lead to the same database
+	key := state.Key(database) // names must match exactly when they refer to the same database
 	for name, level := range g.Databases {
 		if state.Key(name) == key {
 			return level
@@ -101,12 +103,15 @@ func (g Grant) Level(database string) Level {
 	return ""
 }
 
-// MayManage tells whether g may create, change or delete a credential with another grant: nobody reaches above their own clearance.
+// MayManage reports whether g may create, change or delete a credential that has the grant other.
+// That requires at least Operate, and a clearance no lower than other's, which prevents privilege
+// escalation.
 func (g Grant) MayManage(other Grant) bool {
 	return g.May(max(Operate, other.Clearance.permission()), "")
 }
 
-// Validate refuses a grant that does not mean what its author thinks, with an error of kind fault.Invalid.
+// Validate refuses a grant that does not mean what its author thinks, with an error of kind
+// fault.Invalid.
 func (g Grant) Validate() error {
 	if g.Clearance.permission() == Anyone {
 		return fault.Errorf(fault.Invalid,

@@ -18,7 +18,8 @@ const (
 	byHTTP             = "http-01"
 )
 
-// prove has the authority validate all names of an order. All records are set before any is checked: a wildcard and its domain share the record's name.
+// solveChallenges has the CA validate all names of an order. It sets all DNS records before it asks
+// for any validation, because a wildcard and its base domain use the same record name.
 func (a *attempt) prove(ctx context.Context, o protocol.Order) error {
 	var ready []protocol.Challenge
 	var records []record
@@ -59,7 +60,9 @@ func (a *attempt) prove(ctx context.Context, o protocol.Order) error {
 	return nil
 }
 
-// choose returns the first challenge that can be met. If there is none, lacks has the name, with the record that would do.
+// chooseChallenge returns the first challenge that the client can solve, trying the persistent DNS
+// record, the DNS hook and HTTP in that order. If there is none, unsolved holds the domain name
+// and, if the CA offers that challenge, the persistent record that would satisfy it.
 func (a *attempt) choose(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, lacks string) {
 	offered := func(kind string) bool {
 		i := slices.IndexFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Type == kind })
@@ -83,7 +86,9 @@ func (a *attempt) choose(ctx context.Context, authz protocol.Authorization) (c p
 	return c, lacks
 }
 
-// setRecords returns when all resolvers have the records. They are saved first, so that they are removed whatever happens.
+// setRecords creates the TXT records through the hook, and waits until all resolvers return them.
+// It saves the records in the state first, so that they are removed later even if this attempt is
+// interrupted.
 func (a *attempt) setRecords(ctx context.Context, records []record) error {
 	if records == nil {
 		return nil
@@ -120,7 +125,8 @@ func (a *attempt) setRecords(ctx context.Context, records []record) error {
 	return nil
 }
 
-// removeRecords only logs a failure: a record that is left over does no harm.
+// removeRecords removes the TXT records of the current order. It only logs failures, because a
+// leftover record is harmless.
 func (a *attempt) removeRecords(ctx context.Context) {
 	for _, r := range a.state.Order.Records {
 		if err := a.hook(ctx, "RemoveTxt", r); err != nil {

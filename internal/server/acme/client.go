@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// Options says what to order, and how. All fields are required.
+// Options specifies which certificate to order, and how. All fields are required.
 type Options struct {
 	config.ACME
 	Transport http.RoundTripper // see NewTransport
@@ -30,7 +30,7 @@ type Options struct {
 	Logger    *slog.Logger
 }
 
-// Client orders the certificate for one set of names. It is immutable.
+// Client orders the certificate for one set of domain names. It is immutable.
 type Client struct {
 	o         Options
 	resolvers []resolver
@@ -38,7 +38,7 @@ type Client struct {
 
 var dnsName = regexp.MustCompile(`^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
-// New checks the options. It makes no request.
+// New validates the options and returns a client. It sends no request.
 func New(o Options) (*Client, error) {
 	if u, err := url.Parse(o.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
 		return nil, mistake.ACMEUnreachable.Errorf("the ACME URL %q is not an https URL", o.Directory)
@@ -70,10 +70,11 @@ func New(o Options) (*Client, error) {
 	return c, nil
 }
 
-// StatePrefix is how the names of states begin.
+// StatePrefix is the prefix of the names under which a Store holds State values.
 const StatePrefix = "order-"
 
-// StateName is the name of c's State in a Store. Other names, another profile or another authority have another.
+// StateName returns the name of c's State in a Store. It differs for each combination of CA,
+// profile and domain names.
 func (c *Client) StateName() string {
 	return StatePrefix + digest(c.o.Directory+" "+c.o.Profile+" "+strings.Join(c.o.Names, " "))
 }
@@ -82,8 +83,9 @@ func (c *Client) accountName() string { return "account-" + digest(c.o.Directory
 
 func digest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
 
-// Obtain returns a state with a certificate that is not due for renewal. It makes no request unless the saved state is Due.
-// Only one call at a time may use a store. After an error, the next call goes on from there.
+// Obtain returns a state with a certificate that is not due for renewal, and orders one if
+// necessary. It sends no request unless the saved state is due (see State.Due). After an error, the
+// next call resumes from the saved state. Calls that share a store must not run concurrently.
 func (c *Client) Obtain(ctx context.Context, store Store) (State, error) {
 	state, err := LoadState(store, c.StateName())
 	if err != nil {
@@ -100,7 +102,7 @@ func (c *Client) Obtain(ctx context.Context, store Store) (State, error) {
 	return a.state, nil
 }
 
-// attempt is one call of Obtain.
+// attempt holds the state of one call to Obtain.
 type attempt struct {
 	*Client
 	store   Store
@@ -134,7 +136,9 @@ func (a *attempt) run(ctx context.Context) error {
 
 func (a *attempt) save(ctx context.Context) error { return save(ctx, a.store, a.StateName(), a.state) }
 
-// signIn finds or creates the account. Its key is saved first: the same key always gives the same account (RFC 8555, 7.3.1), and so also repairs one that the authority has lost.
+// ensureAccount finds or creates the ACME account. It saves the account key before registering it.
+// The same key always yields the same account (RFC 8555, section 7.3.1), and registering it again
+// also recreates an account that the CA has lost.
 func (a *attempt) signIn(ctx context.Context) error {
 	var saved account
 	err := load(a.store, a.accountName(), &saved)
@@ -157,7 +161,8 @@ func (a *attempt) signIn(ctx context.Context) error {
 	return err
 }
 
-// explain names the mistake behind err, and remembers a rate limit.
+// classifyError converts err to a *mistake.Error if it recognizes the cause. If err is a rate
+// limit, it also saves the time at which the limit ends.
 func (a *attempt) explain(ctx context.Context, err error) error {
 	if _, named := errors.AsType[*mistake.Error](err); named || ctx.Err() != nil {
 		return err
@@ -194,7 +199,8 @@ func describe(p *protocol.Problem) string {
 	return fmt.Sprintf("%.500s", strings.Join(texts, "; "))
 }
 
-// poll calls done until it says so or fails.
+// poll calls done, with exponential backoff, until it returns true or an error, or until ctx is
+// canceled.
 func poll(ctx context.Context, done func() (bool, error)) error {
 	backoff := retry.Backoff{Min: pollFirst, Max: pollMax}
 	for pause := pollFirst; ; pause = backoff.Next(pause) {

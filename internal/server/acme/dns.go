@@ -10,23 +10,27 @@ import (
 )
 
 type resolver struct {
-	name string // for messages
+	name string // name of the resolver in error messages
 	*net.Resolver
 }
 
-// resolverAt asks one DNS server. The outgoing policy does not apply: resolvers are often on loopback or link-local addresses, and only the settings name them.
+// resolverAt returns a resolver that queries the DNS server at address. The egress policy does not
+// apply: resolvers often have loopback or link-local addresses, and they come only from the
+// server's settings.
 func resolverAt(address string) resolver {
 	return resolver{address, &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}}}
 }
 
-// lacking returns the first resolver that has no acceptable TXT record of this name; empty if all have one. A failed validation counts against rate limits, a lookup does not.
+// resolverMissingRecord returns the name of the first resolver that has no TXT record for name that
+// satisfies accepts, or "" if every resolver has one. Checking first is worthwhile because a failed
+// validation counts against the CA's rate limits, while a DNS lookup does not.
 func (c *Client) lacking(ctx context.Context, name string, accepts func(string) bool) string {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	for _, r := range c.resolvers {
-		texts, _ := r.LookupTXT(ctx, name+".") // a failure shows no record
+		texts, _ := r.LookupTXT(ctx, name+".") // a failed lookup counts as no record
 		if !slices.ContainsFunc(texts, accepts) {
 			return r.name
 		}
@@ -34,14 +38,15 @@ func (c *Client) lacking(ctx context.Context, name string, accepts func(string) 
 	return ""
 }
 
-// persistent is what a persistent record has to say.
+// persistentRecord describes the required content of a dns-persist-01 TXT record.
 type persistent struct {
-	issuers  []string // one of these
+	issuers  []string // the record must name one of these issuers
 	account  string
 	wildcard bool
 	now      time.Time
 }
 
+// text returns the value of a TXT record that meets the requirements.
 func (p persistent) text() string {
 	text := p.issuers[0] + "; accounturi=" + p.account
 	if p.wildcard {
@@ -50,7 +55,8 @@ func (p persistent) text() string {
 	return text
 }
 
-// accepts reads a record in the syntax of RFC 8659, 4.2.
+// accepts reports whether the TXT record text meets the requirements and has not expired. The
+// syntax is defined in RFC 8659, section 4.2.
 func (p persistent) accepts(text string) bool {
 	issuer, rest, _ := strings.Cut(text, ";")
 	params := map[string]string{}

@@ -1,7 +1,11 @@
-// Package acme orders and renews a certificate from a public authority (RFC 8555). See ADR 0069.
+// Package acme orders and renews a certificate from a public certificate authority (CA) with the
+// ACME protocol (RFC 8555). See ADR 0069.
 //
-// Start at Client.Obtain (client.go). An order's progress is a State (state.go), which is saved before each request that cannot be repeated for free. So whoever
-// has the Store resumes an order that was interrupted. order.go has the steps, challenge.go the proofs, and renewal.go the time of the next order.
+// Start at Client.Obtain (client.go). The progress of an order is a State (state.go), which is
+// saved before every request that cannot be repeated without cost. Any client with the same Store
+// can therefore resume an interrupted order. order.go has the steps of an order, challenge.go
+// solves the challenges, and renewal.go schedules the next order.
 //
-// It starts no goroutine but that of Listen, and knows nothing of the cluster. Its caller decides when to try again.
+// Only Client.Listen starts a goroutine. The package knows nothing about the cluster, and leaves it
+// to the caller to decide when to retry.
 package acme

@@ -14,10 +14,12 @@ import (
 
 var challengePath = regexp.MustCompile(`^/\.well-known/acme-challenge/([\w-]{1,256})$`)
 
-// Listen answers HTTP-01 challenges at Options.HTTPAddress until stop is called; without an address it does nothing.
+// Listen serves HTTP-01 challenges at Options.HTTPAddress until stop is called. It does nothing if
+// the address is empty.
 //
-// The answer is the token and the hash of the account's public key (RFC 8555, 8.3), which is of use to that account only. So it is given for any token, and every
-// node can answer for an order of another.
+// The response consists of the token and the hash of the account's public key (RFC 8555, section
+// 8.3), and is useless to any other account. The server therefore responds to any token, which lets
+// every node answer the challenges of an order that another node placed.
 func (c *Client) Listen(_ context.Context, store Store) (stop func(), err error) {
 	if c.o.HTTPAddress == "" {
 		return func() {}, nil
@@ -43,10 +45,10 @@ func (c *Client) Listen(_ context.Context, store Store) (stop func(), err error)
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = server.Serve(l) // it ends by stop
+		_ = server.Serve(l) // returns when stop closes the server
 	}()
 	return func() {
-		_ = server.Close() // nothing is lost with a listener
+		_ = server.Close() // failing to close a listener loses no data
 		<-ended
 	}, nil
 }

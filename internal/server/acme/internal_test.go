@@ -23,9 +23,9 @@ func TestRenewAt_StaysWithinTheLifetime(t *testing.T) {
 	f(45, none, none, 30*24, 30*24)
 	f(90, none, none, 60*24, 60*24)
 	f(90, hour(100), hour(110), 100, 110)
-	f(90, hour(110), hour(100), 60*24, 60*24)   // no window
-	f(90, hour(-20), hour(-10), 1, 1)           // not one order after the other
-	f(90, hour(9000), hour(9001), 81*24, 81*24) // not after the end
+	f(90, hour(110), hour(100), 60*24, 60*24)   // invalid window
+	f(90, hour(-20), hour(-10), 1, 1)           // no back-to-back orders
+	f(90, hour(9000), hour(9001), 81*24, 81*24) // not after expiration
 }
 
 func FuzzPersistentRecord(f *testing.F) {

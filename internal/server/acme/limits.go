@@ -3,21 +3,24 @@ package acme
 import "time"
 
 const (
-	// AttemptTimeout bounds one call of Obtain.
+	// AttemptTimeout limits the duration of one call to Obtain.
 	AttemptTimeout = 15 * time.Minute
-	// requestTimeout bounds one request to the authority, and one DNS lookup.
+	// requestTimeout limits one request to the CA, and one DNS lookup.
 	requestTimeout = 30 * time.Second
-	// responseBytesMax is far above a chain of certificates.
+	// responseBytesMax limits a response from the CA. It is far larger than any certificate chain.
 	responseBytesMax = 1 << 20
-	// namesMax is what Let's Encrypt allows in one certificate.
+	// namesMax is the number of names that Let's Encrypt allows in one certificate.
 	namesMax = 100
-	// searchedMax is how many pages of the account's orders, and how many of these, are read to find one whose response was lost.
+	// orderSearchMax limits the search for an order whose response was lost. It bounds both the
+	// pages of the account's order list and the orders that are fetched.
 	searchedMax = 20
 
-	// The pause between two looks at something in progress doubles from the first of these to the second.
+	// The interval between polls doubles from pollIntervalFirst up to pollIntervalMax.
 	pollFirst, pollMax = 100 * time.Millisecond, 5 * time.Second
-	// The authority is asked for the renewal window as often as it wants, within these bounds (RFC 9773, 4.3.2).
+	// The renewal window (ARI) is fetched as often as the CA requests, within these bounds (RFC
+	// 9773, section 4.3.2).
 	askShortest, askDefault, askMax = time.Minute, 6 * time.Hour, 24 * time.Hour
-	// A rate limit is obeyed as long as the authority says, within these bounds.
+	// After a rate limit error, the client waits as long as the CA requests, up to
+	// rateLimitWaitMax. It waits rateLimitWaitDefault if the CA gives no duration.
 	limitedDefault, limitedMax = time.Hour, 7 * 24 * time.Hour
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// order takes an order from wherever it is to a saved certificate.
+// order resumes or places an order, and drives it from its current status to a saved certificate.
 func (a *attempt) order(ctx context.Context) error {
 	o, err := a.resume(ctx)
 	if err == nil && o.Location == "" {
@@ -49,7 +49,8 @@ func (a *attempt) order(ctx context.Context) error {
 	return a.download(ctx, o)
 }
 
-// resume returns the order in progress; the zero value if there is none that can still succeed.
+// resumeOrder returns the order in progress, or the zero value if there is none that can still
+// succeed.
 func (a *attempt) resume(ctx context.Context) (none protocol.Order, err error) {
 	saved := a.state.Order
 	if saved == nil {
@@ -71,7 +72,8 @@ func (a *attempt) resume(ctx context.Context) (none protocol.Order, err error) {
 	return o, err
 }
 
-// isGone tells whether the authority will never show this account what it has asked for.
+// isGone reports whether err means that the requested resource is permanently unavailable to this
+// account.
 func isGone(err error) bool {
 	p, ok := errors.AsType[protocol.Problem](err)
 	return ok && (p.Status == http.StatusNotFound || p.Type == protocol.ProblemTypeUnauthorized)
@@ -83,16 +85,19 @@ func (a *attempt) getOrder(ctx context.Context, url string) (protocol.Order, err
 	return o, err
 }
 
-// findLost looks for an order that was placed, but whose URL was not saved (RFC 8555, 7.1.2.1). Let's Encrypt has no list, and returns the pending order when it is placed again.
+// findLostOrder searches the account's order list (RFC 8555, section 7.1.2.1) for an order that was
+// placed but whose URL was not saved. It returns "" if it finds none. Let's Encrypt has no such
+// list; it returns the pending order when the same order is placed again.
 func (a *attempt) findLost(ctx context.Context) (url string, err error) {
 	var all []string
 	for page, n := a.account.Orders, 0; page != "" && n < searchedMax; page, n = a.tap.nextPage(), n+1 {
 		var list struct{ Orders []string }
-		_, err := a.getOrder(ctx, page) // the request is the same, and the tap has the response
+		// a page is requested just like an order, and the recorder keeps the response
+		_, err := a.getOrder(ctx, page)
 		if _, refused := errors.AsType[protocol.Problem](err); err != nil && !refused {
 			return "", err
 		}
-		_ = json.Unmarshal(a.tap.body, &list) // no list is an empty one
+		_ = json.Unmarshal(a.tap.body, &list) // treat anything but a list as an empty list
 		all = append(all, list.Orders...)
 	}
 	for _, url := range all[max(0, len(all)-searchedMax):] {
@@ -112,7 +117,7 @@ func (a *attempt) findLost(ctx context.Context) (url string, err error) {
 	return "", nil
 }
 
-// place saves the intent, places the order, and saves its URL.
+// placeOrder saves the intent to order along with a new key, places the order, and saves its URL.
 func (a *attempt) place(ctx context.Context) (o protocol.Order, err error) {
 	key, err := newKey()
 	if err != nil {
@@ -130,7 +135,7 @@ func (a *attempt) place(ctx context.Context) (o protocol.Order, err error) {
 	defer func() { a.tap.once = false }()
 	o, err = a.ca.NewOrder(ctx, a.account, wanted)
 	if p, ok := errors.AsType[protocol.Problem](err); ok && wanted.Replaces != "" && p.Type != protocol.ProblemTypeRateLimited {
-		wanted.Replaces = "" // an abandoned order may have claimed the certificate
+		wanted.Replaces = "" // an abandoned order may already be registered as the certificate's replacement
 		o, err = a.ca.NewOrder(ctx, a.account, wanted)
 	}
 	if err != nil {
@@ -141,7 +146,7 @@ func (a *attempt) place(ctx context.Context) (o protocol.Order, err error) {
 	return o, a.save(ctx)
 }
 
-// awaitOrder returns the order when its status is another.
+// awaitOrder polls the order until its status changes, and returns the updated order.
 func (a *attempt) awaitOrder(ctx context.Context, o protocol.Order) (next protocol.Order, err error) {
 	err = poll(ctx, func() (bool, error) {
 		next, err = a.getOrder(ctx, o.Location)
@@ -160,7 +165,7 @@ func (a *attempt) finalize(ctx context.Context, o protocol.Order) (protocol.Orde
 		return o, err
 	}
 	if o, err = a.ca.FinalizeOrder(ctx, a.account, o, csr); o.Status == protocol.StatusInvalid {
-		return o, nil // it says why
+		return o, nil // o.Error holds the reason, which the caller reports
 	}
 	return o, err
 }
@@ -196,7 +201,8 @@ func (a *attempt) download(ctx context.Context, o protocol.Order) error {
 	return nil
 }
 
-// abandon forgets an order that cannot succeed, and returns why.
+// abandon discards an order that cannot succeed. It returns cause, joined with any error from
+// saving the state.
 func (a *attempt) abandon(ctx context.Context, why error) error {
 	a.removeRecords(ctx)
 	a.state.Order = nil

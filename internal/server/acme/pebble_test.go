@@ -23,17 +23,18 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// user orders certificates. It is also the client's store and transport, so that it can watch and disturb each step.
+// harness orders certificates from Pebble. It also acts as the client's store and transport, so
+// that a test can observe each step and inject faults.
 type user struct {
 	t        *testing.T
 	pebble   *acmetest.Pebble
 	settings config.ACME
-	ahead    time.Duration // of its clock
+	ahead    time.Duration // added to the client's clock
 
 	saved    map[string][]byte
 	next     http.RoundTripper
 	requests int
-	step     func(what string) error // is called before and after each request and save
+	step     func(what string) error // called before and after each request and each save
 	change   func(*http.Response)
 }
 
@@ -83,7 +84,7 @@ func (u *user) client() *acme.Client {
 	return c
 }
 
-// obtain returns a certificate that clients accept for all names.
+// obtain calls Obtain, and checks that the certificate verifies for all configured names.
 func (u *user) obtain() (acme.State, *x509.Certificate) {
 	u.t.Helper()
 	state, err := u.client().Obtain(u.t.Context(), u)
@@ -138,7 +139,7 @@ func TestPebble_HTTPChallenge(t *testing.T) {
 	if text := u.fails(mistake.ACMERejected); !strings.Contains(text, "connection refused") {
 		t.Errorf("with a closed port: %s", text)
 	}
-	store := acme.Dir{FS: vfs.OS(), Path: t.TempDir()} // as another node would have it
+	store := acme.Dir{FS: vfs.OS(), Path: t.TempDir()} // a copy of the store, as another node would have it
 	for name, data := range u.saved {
 		if err := store.Save(t.Context(), name, data); err != nil {
 			t.Fatal(err)
@@ -179,7 +180,8 @@ func TestPebble_DNSFailuresKeepTheOrder(t *testing.T) {
 	u.settings.Hook.Path = "false"
 	u.fails(mistake.ProgramFailed)
 	u.settings.Hook, u.settings.DNSTimeout = p.Hook, time.Second
-	u.settings.Resolvers = []string{p.Resolver, acmetest.Start(t).Resolver} // the second never gets the record
+	// the second resolver never gets the record
+	u.settings.Resolvers = []string{p.Resolver, acmetest.Start(t).Resolver}
 	u.fails(mistake.ACMERecordMissing)
 	u.settings = p.Settings("db.test")
 	u.obtain()
@@ -187,19 +189,20 @@ func TestPebble_DNSFailuresKeepTheOrder(t *testing.T) {
 	newUser(t, p, "blocked.test").fails(mistake.ACMERejected)
 }
 
-// The process dies before and after each request and each save. All runs share one account, so that its list of orders has several pages.
+// The test simulates a process crash before and after each request and each save. The runs share
+// one account, so that its order list spans several pages.
 func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 	p := acmetest.Start(t)
 	accounts, tried := map[string][]byte{}, map[string]bool{}
 	ids := regexp.MustCompile(`/[^/ ]{16,}|-[0-9a-f]{16}`)
 	for stop := 0; ; stop++ {
 		u := newUser(t, p, fmt.Sprintf("n%d.test", stop), fmt.Sprintf("*.n%d.test", stop))
-		if stop > 8 { // before, the account is what is interrupted
+		if stop > 8 { // earlier runs interrupt the creation of the account itself
 			u.saved = accounts
 		}
 		ctx, kill := context.WithCancel(t.Context())
 		seen, at := map[string]int{}, ""
-		u.step = func(what string) error { // steps go by their names: rejected nonces shift their numbers
+		u.step = func(what string) error { // identify steps by name, because rejected nonces shift their positions
 			what = ids.ReplaceAllString(what, "")
 			seen[what]++
 			if step := fmt.Sprint(what, " #", seen[what]); at == "" && !tried[step] {
@@ -273,7 +276,7 @@ func TestPebble_RenewsInTime(t *testing.T) {
 			if _, second := u.obtain(); cert.KeyHash(second) == cert.KeyHash(first) {
 				t.Errorf("%d days, ARI %v: not renewed with a new key", days, withARI)
 			}
-			u.obtain() // by this clock, the new one is old already
+			u.obtain() // by the shifted clock, the new certificate is already old
 			wantOrders(t, p, orders+1)
 		}
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
-// schedule asks the authority when to renew (ARI, RFC 9773). Without an answer, the time stays as it is.
+// scheduleRenewal asks the CA for the renewal window (ARI, RFC 9773), and saves the resulting
+// renewal time. If the CA does not provide a window, the renewal time is unchanged.
 func (a *attempt) schedule(ctx context.Context) error {
 	s := &a.state
 	pair, err := s.Pair()
@@ -35,29 +36,33 @@ func (a *attempt) schedule(ctx context.Context) error {
 	return a.save(ctx)
 }
 
-// renewAt returns a time in the window, or at two thirds of the lifetime if there is none. The certificate's hash picks it: it differs between
-// certificates, and stays the same for one however often it is asked.
+// renewAt picks a renewal time for c between start and end, or at two thirds of c's lifetime if
+// there is no valid window. The time is derived from the certificate's hash, so it differs between
+// certificates but is stable across calls for the same one.
 func (s *State) renewAt(c *x509.Certificate, start, end time.Time) time.Time {
 	at, life := cert.RenewAt(c), c.NotAfter.Sub(c.NotBefore)
 	if !start.IsZero() && end.After(start) {
 		sum := sha256.Sum256(c.Raw)
 		at = start.Add(time.Duration(binary.BigEndian.Uint64(sum[:]) % uint64(end.Sub(start))))
 	}
-	if last := c.NotAfter.Add(-life / 10); at.After(last) { // leave time for failures
+	if last := c.NotAfter.Add(-life / 10); at.After(last) { // leave time for retries
 		at = last
 	}
-	if first := s.IssuedAt.Add(min(life/100, time.Hour)); at.Before(first) { // a wrong clock or window must not cause one order after the other
+	// a wrong clock or window must not cause back-to-back orders
+	if first := s.IssuedAt.Add(min(life/100, time.Hour)); at.Before(first) {
 		at = first
 	}
 	return at
 }
 
-// replaces returns the ID of the certificate that an order renews, which frees it from rate limits; empty if there is none or the authority has no ARI.
+// replacedCertID returns the ARI identifier of the certificate that the next order renews, which
+// exempts the order from rate limits. It returns "" if there is no certificate or the CA does not
+// support ARI.
 func (a *attempt) replaces(ctx context.Context) string {
-	pair, _ := a.state.Pair() // a damaged one is replaced all the same
+	pair, _ := a.state.Pair() // a corrupt certificate is renewed anyway
 	if directory, err := a.ca.GetDirectory(ctx); pair == nil || err != nil || directory.RenewalInfo == "" {
 		return ""
 	}
-	id, _ := protocol.ARIUniqueIdentifier(pair.Leaf) // empty then
+	id, _ := protocol.ARIUniqueIdentifier(pair.Leaf) // id is empty on error
 	return id
 }

@@ -16,21 +16,22 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// Store keeps accounts and states by name. They have private keys.
+// Store persists accounts and states by name. Both contain private keys.
 type Store interface {
-	// Load returns nil if nothing was saved.
+	// Load returns the data saved under name, or nil if there is none.
 	Load(name string) ([]byte, error)
-	// Save returns when data is durable.
+	// Save stores data under name, and returns once it is durable.
 	Save(ctx context.Context, name string, data []byte) error
 }
 
-// Dir is a Store with a file for each name, in a directory that exists.
+// Dir is a Store that keeps one file per name. The directory must exist.
 type Dir struct {
 	FS   vfs.FS
 	Path string
 }
 
-// Load implements Store.
+// Load reads the file for name. It returns nil if the file does not exist, and an error if other
+// users can read it.
 func (d Dir) Load(name string) ([]byte, error) {
 	file := path.Join(d.Path, name+".json")
 	switch info, err := d.FS.Stat(file); {
@@ -42,43 +43,44 @@ func (d Dir) Load(name string) ([]byte, error) {
 	return vfs.ReadFile(d.FS, file)
 }
 
-// Save implements Store.
+// Save durably replaces the file for name.
 func (d Dir) Save(_ context.Context, name string, data []byte) error {
 	return vfs.WriteFileDurable(d.FS, path.Join(d.Path, name+".json"), data)
 }
 
-// account is what is saved of an account with one authority.
+// account is the persistent form of an account with one CA.
 type account struct {
-	Key []byte // PKCS #8
+	Key []byte // account key, PKCS #8
 }
 
-// State is what is saved about one set of names.
+// State is the persistent state of the certificate for one set of domain names.
 type State struct {
-	Certificate []byte    `json:",omitempty"` // chain and key as PEM
+	Certificate []byte    `json:",omitempty"` // certificate chain and private key, PEM-encoded
 	IssuedAt    time.Time `json:",omitzero"`
 	RenewAt     time.Time `json:",omitzero"`
-	AskAt       time.Time `json:",omitzero"` // when to ask for the renewal window again
-	NotBefore   time.Time `json:",omitzero"` // the end of a rate limit
+	AskAt       time.Time `json:",omitzero"` // when to fetch the renewal window again
+	NotBefore   time.Time `json:",omitzero"` // when the CA's rate limit ends
 	Order       *order    `json:",omitempty"`
 }
 
-// order is an order in progress. How far it is, the authority knows.
+// order is an order in progress. Its status is not saved, but fetched from the CA.
 type order struct {
-	Key     []byte   // of the next certificate, PKCS #8
-	URL     string   // empty: the request may or may not have arrived
-	Records []record // that the hook may have set
+	Key     []byte   // private key of the new certificate, PKCS #8
+	URL     string   // empty if it is unknown whether the CA received the order
+	Records []record // TXT records that the hook may have set
 }
 
 // record is a TXT record.
 type record struct{ Name, Value string }
 
-// LoadState returns the state of a name that Client.StateName gave; the zero value if there is none.
+// LoadState returns the state saved under name, which comes from Client.StateName. It returns the
+// zero value if there is none.
 func LoadState(store Store, name string) (s State, err error) {
 	err = load(store, name, &s)
 	return s, err
 }
 
-// Pair returns the certificate; nil if there is none yet.
+// Pair returns the certificate with its key, or nil if none has been issued yet.
 func (s *State) Pair() (*cert.Pair, error) {
 	if len(s.Certificate) == 0 {
 		return nil, nil
@@ -86,7 +88,7 @@ func (s *State) Pair() (*cert.Pair, error) {
 	return cert.ParsePair(s.Certificate, "", "the saved public certificate")
 }
 
-// Due tells whether Obtain has something to do.
+// Due reports whether Obtain has work to do at the time now.
 func (s *State) Due(now time.Time) bool {
 	return !now.Before(s.NotBefore) && (s.Order != nil || !now.Before(s.RenewAt) || !now.Before(s.AskAt))
 }
@@ -119,7 +121,7 @@ func newKey() ([]byte, error) {
 }
 
 func parseKey(der []byte) (crypto.Signer, error) {
-	key, _ := x509.ParsePKCS8PrivateKey(der) // nil then
+	key, _ := x509.ParsePKCS8PrivateKey(der) // key is nil on error
 	if signer, ok := key.(crypto.Signer); ok {
 		return signer, nil
 	}

@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// NewTransport returns the way to the authority. It trusts the certificates in the file caPath, or those of the system if that is empty.
+// NewTransport returns the HTTP transport for requests to the CA. It trusts the root certificates
+// in the file caPath, or the system roots if caPath is empty.
 func NewTransport(policy outgoing.Policy, disk vfs.FS, caPath string) (*http.Transport, error) {
 	settings := &tls.Config{}
 	if caPath != "" {
@@ -33,13 +34,15 @@ func NewTransport(policy outgoing.Policy, disk vfs.FS, caPath string) (*http.Tra
 	return policy.Transport(settings), nil
 }
 
-// tap limits the size of responses, and keeps the last one: the library tells neither Retry-After nor the list of an account's orders.
+// responseRecorder is an http.RoundTripper that limits the size of responses and keeps the last
+// one. The ACME library exposes neither the Retry-After header nor an account's order list.
 type tap struct {
 	next   http.RoundTripper
 	header http.Header
 	body   []byte
 
-	once bool // fail after a lost response: the library would send the request again
+	once bool // after a lost response, fail all further requests, because the library would resend the request
+	// stickyErr is the error of the request that failed while noRetry was set.
 	lost error
 }
 
@@ -65,7 +68,7 @@ func (t *tap) RoundTrip(req *http.Request) (*http.Response, error) {
 
 var nextLink = regexp.MustCompile(`<([^>]+)>;\s*rel="next"`)
 
-// nextPage returns where the last response goes on; empty if it is complete.
+// nextPage returns the URL of the page after the last response, or "" if there is none.
 func (t *tap) nextPage() string {
 	if found := nextLink.FindStringSubmatch(strings.Join(t.header.Values("Link"), ",")); found != nil {
 		return found[1]
@@ -73,12 +76,14 @@ func (t *tap) nextPage() string {
 	return ""
 }
 
-// understood is false if the last response was something like a web page.
+// looksLikeACME reports whether the last response could have come from an ACME server, as opposed
+// to, say, a web page.
 func (t *tap) understood() bool {
 	return len(t.body) == 0 || json.Valid(t.body) || bytes.HasPrefix(t.body, []byte("-----BEGIN"))
 }
 
-// retryAfter returns how long the last response asks to wait; 0 if it does not.
+// retryAfter returns the delay from the Retry-After header of the last response, or 0 if there is
+// none.
 func (t *tap) retryAfter(now time.Time) time.Duration {
 	text := t.header.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil {

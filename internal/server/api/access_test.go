@@ -24,7 +24,8 @@ func isBelow(permission, other string) bool {
 	return slices.Index(permissionOrder, permission) < slices.Index(permissionOrder, other)
 }
 
-// leastPermission does not come from the table of routes, so it catches a route that asks for too little.
+// minPermission returns the lowest permission that a route may require. It is independent of the
+// route table, so it catches a route that requires too little.
 func leastPermission(method, route string) string {
 	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session /replication/connect")
 	postedReads := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /analyzers/test /attachments /attachments/bulk /smuggler/export")

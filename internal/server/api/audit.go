@@ -13,9 +13,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// What the audit log gets of requests. Handlers have no part in it, so none can forget it.
+// Requests are audited by the middleware in this file, not by their handlers, so a handler cannot
+// forget to do it.
 
-// alsoAudited are the routes in the audit log that are no change by an administrator: they hand out data in bulk, a key or the server's insides, define indexes or subscriptions, end their workers, or decide about dead letters.
+// extraAuditedRoutes lists the routes that are audited although they are not administrative
+// changes. They expose data in bulk, a key or server internals, define indexes or subscriptions,
+// disconnect subscription workers, or retry or discard dead letters.
 var alsoAudited = []string{
 	"GET /databases/{db}/smuggler/export", "POST /databases/{db}/smuggler/export", "PUT /databases/{db}/indexes",
 	"PUT /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/update", "DELETE /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/drop",
@@ -23,7 +26,9 @@ var alsoAudited = []string{
 	"GET /admin/secrets/generate", "GET /admin/debug/info-package", "GET /databases/{db}/debug/info-package", "GET /admin/logs/download",
 }
 
-// beginAudit records what a request is about to do. Operators can delete whatever becomes of the log: that frees the disk, and locks callers out.
+// beginAudit records the start of an audited request. It fails if the audit log cannot be written
+// and its backlog is full, except for a DELETE on a route that requires at least operator
+// permission: such requests are needed to free disk space and to revoke access.
 func (h *Handler) beginAudit(r *web.Request) error {
 	log := h.server.AuditLog()
 	if log == nil || !isAudited(r.Route) {
@@ -37,7 +42,9 @@ func (h *Handler) beginAudit(r *web.Request) error {
 	return err
 }
 
-// endAudit records the outcome of a request that has begun, and any refusal. Other errors may quote the request, so only their status is recorded.
+// endAudit records the outcome of a request whose start was audited, and of any request that failed
+// authentication or authorization. Other errors may quote the request, so only their status is
+// recorded.
 func (h *Handler) endAudit(r *web.Request, err error) {
 	if r.Audit == nil && err == nil || h.server.AuditLog() == nil {
 		return
@@ -64,7 +71,8 @@ func (h *Handler) endAudit(r *web.Request, err error) {
 	h.server.Audit(e)
 }
 
-// refusalReason returns what happened, without the advice that follows it.
+// refusalReason returns the cause of a refusal, without the advice that follows it in the error
+// message.
 func refusalReason(err error) string {
 	if m, ok := errors.AsType[*mistake.Error](err); ok {
 		return m.Mistake.Code + ": " + m.What

@@ -7,7 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// authorize finds out who sends r, and refuses it unless they may use the route. Until done is called, the request loses its connection when they may not any more.
+// authorize authenticates the caller of r, and returns an error unless the caller may use the
+// route. Until done is called, the request's connection is closed if the caller loses that
+// permission.
 func (h *Handler) authorize(r *web.Request, rt *web.Route, database string) (done func(), err error) {
 	sec, asked := h.server.Security(), r.HTTP
 	if h.env.IsUnsecured(asked) {

@@ -25,7 +25,8 @@ func BenchmarkPutDocument(b *testing.B) {
 
 func orderAt(i int) string { return fmt.Sprintf("%s?id=orders/%d", apitest.DocsPath, i) }
 
-// BenchmarkQuery_GroupBy asks for all of 1,000 groups, as one does for a report: 100 KB of answer. How many documents they are of makes no difference.
+// BenchmarkQuery_GroupBy fetches all 1,000 groups, as a report would, in a response of 100 KB. The
+// number of documents in each group does not affect the result.
 func BenchmarkQuery_GroupBy(b *testing.B) {
 	n := apitest.Start(b)
 	for i := range 2000 {
@@ -39,7 +40,7 @@ func BenchmarkQuery_GroupBy(b *testing.B) {
 	}
 }
 
-// BenchmarkQuery_Page asks for the first 25 of the 44 orders that a company has.
+// BenchmarkQuery_Page fetches the first 25 of a company's 44 orders.
 func BenchmarkQuery_Page(b *testing.B) {
 	n := apitest.Start(b)
 	for i := range 4000 {
@@ -50,7 +51,8 @@ func BenchmarkQuery_Page(b *testing.B) {
 	benchRequests(b, n, "POST", query, func(int) string { return apitest.QueriesPath })
 }
 
-// benchRequests serves one request after the other. It uses the same one again, so that what is allocated is the handler's.
+// benchRequests serves requests sequentially. It reuses the request objects, so that only the
+// handler's allocations are counted.
 func benchRequests(b *testing.B, n *apitest.Node, method, body string, target func(i int) string) {
 	b.Helper()
 	w, text := &apitest.DiscardWriter{Headers: http.Header{}}, strings.NewReader(body)

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// Large bodies take many times their length in memory: who finds no room waits for it, and small ones do not.
+// Parsing a large body takes many times its length in memory, so the request waits while the budget
+// is exhausted. Small requests do not wait.
 func TestPutDocument_WaitsForRoomForALargeBody(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -30,5 +31,5 @@ func TestPutDocument_WaitsForRoomForALargeBody(t *testing.T) {
 	if a := <-large; a.Status != http.StatusCreated {
 		t.Errorf("got %d %s", a.Status, a.Body)
 	}
-	api.FillParseBudget(n.Handler)() // all of it was given back
+	api.FillParseBudget(n.Handler)() // blocks unless the whole budget was released
 }

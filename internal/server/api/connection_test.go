@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// After each of these the same connection serves the next request: bodies that nobody read are out of the way.
+// After each of these requests, the same connection must serve the next one, so unread bodies must
+// have been drained.
 func TestConnection_GoesOnAfterAnError(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -28,27 +29,27 @@ func TestConnection_GoesOnAfterAnError(t *testing.T) {
 	}
 	sized := fmt.Sprintf("Content-Length: %d\r\n", len(body))
 	chunked := fmt.Sprintf("%x\r\n%s\r\n0\r\n\r\n", len(body), body)
-	f(400, "PUT", apitest.DocsPath+"?id=b", sized, body)                               // no JSON
-	f(400, "PUT", apitest.DocsPath, sized, body)                                       // no id: the body is not read
-	f(503, "PUT", "/databases/nope/docs?id=b", sized, body)                            // no such database
-	f(400, "POST", "/databases/db1/nothing", sized, body)                              // no such route
-	f(405, "DELETE", "/databases/db1/stats", sized, body)                              // no such method
-	f(501, "PATCH", apitest.DocsPath+"?id=a", "Content-Encoding: br\r\n"+sized, body)  // refused, body unread
-	f(400, "PUT", apitest.DocsPath+"?id=b", "Transfer-Encoding: chunked\r\n", chunked) // no JSON, in chunks
+	f(400, "PUT", apitest.DocsPath+"?id=b", sized, body)                               // invalid JSON
+	f(400, "PUT", apitest.DocsPath, sized, body)                                       // no ID; body not read
+	f(503, "PUT", "/databases/nope/docs?id=b", sized, body)                            // unknown database
+	f(400, "POST", "/databases/db1/nothing", sized, body)                              // unknown route
+	f(405, "DELETE", "/databases/db1/stats", sized, body)                              // method not allowed
+	f(501, "PATCH", apitest.DocsPath+"?id=a", "Content-Encoding: br\r\n"+sized, body)  // rejected; body not read
+	f(400, "PUT", apitest.DocsPath+"?id=b", "Transfer-Encoding: chunked\r\n", chunked) // invalid JSON, chunked
 	f(201, "PUT", apitest.DocsPath+"?id=c", "Transfer-Encoding: chunked\r\n", "1\r\n{\r\n1\r\n}\r\n0\r\n\r\n")
 	f(201, "PUT", apitest.DocsPath+"?id=c", "Content-Length: 2\r\nExpect: 100-continue\r\n", "{}")
-	f(404, "GET", apitest.DocsPath+"?id=none", sized, body) // a body where none belongs
+	f(404, "GET", apitest.DocsPath+"?id=none", sized, body) // unexpected body
 	f(204, "DELETE", apitest.DocsPath+"?id=none", "Content-Type: application/json; charset=UTF-8\r\n", "")
 	f(404, "HEAD", apitest.DocsPath+"?id=none", "", "")
 	f(200, "HEAD", "/databases/db1/stats", "", "")
 	f(400, "HEAD", apitest.DocsPath, "", "")
 	f(405, "HEAD", apitest.BulkDocsPath, "", "")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=big", `{"s":"`+strings.Repeat("x", 600_000)+`"}`)
-	f(200, "HEAD", "/databases/db1/queries?query=from+@all_docs", "", "") // an answer that would have been sent in pieces
+	f(200, "HEAD", "/databases/db1/queries?query=from+@all_docs", "", "") // a response large enough to be streamed
 	f(200, "GET", apitest.DocsPath+"?pageSize=9", "", "")
 }
 
-// What is left of a broken body is never taken for a document.
+// A truncated or malformed body is never stored as a document.
 func TestConnection_BrokenBodies(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -63,12 +64,12 @@ func TestConnection_BrokenBodies(t *testing.T) {
 		n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=broken", "")
 	}
 	f(400, "Content-Length: 100\r\n", `{"v":1}`)                           // truncated
-	f(400, "Content-Length: 5000000\r\n", `{"v":1}`)                       // truncated, announced large
-	f(400, "Content-Length: 5\r\n", `{"v":1}`)                             // shorter than what comes
+	f(400, "Content-Length: 5000000\r\n", `{"v":1}`)                       // truncated, large Content-Length
+	f(400, "Content-Length: 5\r\n", `{"v":1}`)                             // Content-Length too small
 	f(400, "Transfer-Encoding: chunked\r\n", "7\r\n{\"v\":1}\r\n")         // no last chunk
-	f(400, "Transfer-Encoding: chunked\r\n", "zz\r\n{\"v\":1}\r\n")        // no number
-	f(400, "Content-Length: x\r\n", `{"v":1}`)                             // no number
-	f(400, "", `{"v":1}`)                                                  // no length: an empty body
+	f(400, "Transfer-Encoding: chunked\r\n", "zz\r\n{\"v\":1}\r\n")        // invalid chunk size
+	f(400, "Content-Length: x\r\n", `{"v":1}`)                             // invalid Content-Length
+	f(400, "", `{"v":1}`)                                                  // no length, so the body is empty
 	f(413, fmt.Sprintf("Content-Length: %d\r\n", web.BodyBytesMax+1), `{`) // too large
 }
 
@@ -99,7 +100,7 @@ func TestConnection_OddRequestLines(t *testing.T) {
 	f(503, "/databases/%00%0A%ff/docs")
 	f(400, "/databases/a%2Fb/docs")
 	f(200, "/databases/%64b1/docs")
-	f(400, apitest.DocsPath+"?id=a b") // a raw blank ends the target
+	f(400, apitest.DocsPath+"?id=a b") // an unescaped space ends the target
 }
 
 func TestAnswers_AllHaveTheVersion(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// A handler that panics is answered as any other error, and the log says where it was.
+// A panic in a handler produces a normal error response, and its stack trace is logged.
 func TestServeHTTP_AnswersAfterAPanic(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
@@ -34,7 +34,7 @@ func TestServeHTTP_AnswersAfterAPanic(t *testing.T) {
 	}
 }
 
-// One that panics inside multi_get does not take the others with it.
+// A panic in one inner request of a multi_get does not affect the others.
 func TestMultiGet_AnswersTheOthersAfterAPanic(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
-// Describe returns the OpenAPI description of list. Groups appear in the order of their first route.
+// Describe returns the OpenAPI description of routes. Groups appear in the order of their first
+// route.
 func Describe(list []web.Route, version string) *openapi.Surface {
 	s := &openapi.Surface{
 		Title:   "Rookery",
@@ -40,12 +41,13 @@ func Describe(list []web.Route, version string) *openapi.Surface {
 	return s
 }
 
-// contract is the OpenAPI document of a node, made when somebody asks for it.
+// openAPIDocument is the encoded OpenAPI document of a node, with its ETag.
 type contract struct {
 	text []byte
 	etag string
 }
 
+// lazyOpenAPIDocument returns a function that builds the document on its first call and caches it.
 func newContract(list []web.Route, version string) func() (contract, error) {
 	return sync.OnceValues(func() (contract, error) {
 		text, err := openapi.Document(Describe(list, version))
@@ -54,7 +56,7 @@ func newContract(list []web.Route, version string) func() (contract, error) {
 	})
 }
 
-// getOpenAPI answers with the OpenAPI document of all routes.
+// getOpenAPI responds with the OpenAPI document of all routes.
 func (h *Handler) getOpenAPI(r *web.Request) error {
 	c, err := h.contract()
 	if err != nil || r.NotModified(c.etag) {

@@ -17,7 +17,7 @@ func TestOpenAPI_IsServed(t *testing.T) {
 	n.Want(http.StatusNotModified, "GET", "/openapi.json", "", "If-None-Match", a.Header.Get("ETag"))
 }
 
-// What checks traffic must find what is wrong with it.
+// The contract checker must report requests and responses that deviate from the OpenAPI document.
 func TestContract_FindsWhatIsNotDescribed(t *testing.T) {
 	t.Parallel()
 	c, err := apitest.NewContract()

@@ -21,7 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// packed returns text as encoding has it.
+// compress returns text compressed with encoding.
 func packed(t *testing.T, encoding, text string) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -49,7 +49,8 @@ func packed(t *testing.T, encoding, text string) string {
 	return out.String()
 }
 
-// Every route reads compressed bodies: those that are parsed whole, forms, and streams.
+// Compressed bodies work on all kinds of routes: those that parse the whole body, forms and
+// streams.
 func TestBodies_MayBeCompressed(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -77,7 +78,8 @@ func TestBodies_MayBeCompressed(t *testing.T) {
 	n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a", `{}`, "Content-Encoding", "gzip, gzip, gzip")
 }
 
-// A small body that becomes large is refused when it has the part of the server's memory that one may have.
+// A small compressed body is rejected once it expands beyond the share of the server's memory that
+// one body may use.
 func TestBodies_RefusedBeyondTheirPartOfMemory(t *testing.T) {
 	t.Parallel()
 	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Memory.LimitInMb=256"}, nil, nil)

@@ -43,13 +43,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// Official clients choose their exception by the last segment of a type name with this prefix.
+// exceptionPrefix starts the exception type names in error responses. Official clients choose their
+// exception class by the last segment of a name with this prefix.
 const exceptions = "Raven.Client.Exceptions."
 
-// statuses turns the kind of an error into its answer. No other place chooses a status for an error.
+// statusByKind maps the kind of an error to its default HTTP status and exception type. statusFor
+// refines the default; handlers never choose the status of an error.
 //
-// 408, 502 and 504 are not used and 503 only for what another node could serve: a client takes them as a sign that the
-// node is down and sends the request to the next one. 404 means to a client "no such thing", never "failed".
+// Clients treat 408, 502, 503 and 504 as a sign that the node is down, and fail over to the next
+// node. Therefore 503 is used only for requests that another node could serve, and the other three
+// are never used. Clients treat 404 as "does not exist", never as a failure.
 var statuses = map[fault.Kind]web.ErrorStatus{
 	fault.Internal:        {Code: http.StatusInternalServerError, Type: exceptions + "RavenException"},
 	fault.Invalid:         {Code: http.StatusBadRequest, Type: exceptions + "BadRequestException"},
@@ -63,14 +66,15 @@ var statuses = map[fault.Kind]web.ErrorStatus{
 	fault.Corrupt:         {Code: http.StatusInternalServerError, Type: exceptions + "VoronUnrecoverableErrorException"},
 }
 
-// statusFor finds the answer to err: by its type where clients have a class for it, else by its kind.
+// statusFor returns the HTTP status and exception type for err. It goes by the error's type if
+// clients have an exception class for it, and otherwise by its kind.
 func statusFor(err error) web.ErrorStatus {
 	a, ofSubscription := subscriptionStatusFor(err)
 	switch {
 	case ofSubscription:
 	case web.IsError[*state.DatabaseMissingError](err):
 		a = web.ErrorStatus{Code: http.StatusServiceUnavailable, Type: exceptions + "Database.DatabaseDoesNotExistException"}
-	case web.IsError[*replica.ElsewhereError](err): // clients look for the nodes that have it
+	case web.IsError[*replica.ElsewhereError](err): // 410 makes clients look for the nodes that host the database.
 		a = web.ErrorStatus{Code: http.StatusGone, Type: exceptions + "Database.DatabaseNotRelevantException"}
 	case web.IsError[*raft.NoLeaderError](err):
 		a.Type = exceptions + "Cluster.NoLeaderException"
@@ -112,17 +116,20 @@ func statusFor(err error) web.ErrorStatus {
 		a.Type = exceptions + "Documents.Compilation.IndexCompilationException"
 	case web.IsError[*index.MissingError](err), web.IsError[*dbdef.MissingIndexError](err):
 		a.Type = exceptions + "Documents.Indexes.IndexDoesNotExistException"
-	case web.IsError[*index.FailingError](err), web.IsError[*index.FaultyError](err), web.IsError[*index.RemovedError](err): // not 503, after which a client takes the node for down
+	case web.IsError[*index.FailingError](err), web.IsError[*index.FaultyError](err), web.IsError[*index.RemovedError](err):
+		// Not 503, which would make clients treat the node as down.
 		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.Indexes.IndexInvalidException"}
 	case web.IsError[*web.UnsupportedError](err), web.IsError[*web.MissingFeatureError](err), web.IsError[*dbrecord.UnsupportedError](err):
 		a = web.ErrorStatus{Code: http.StatusNotImplemented, Type: exceptions + "NotSupportedException"}
 	case web.IsError[*values.CompareExchangeKeyTooLongError](err):
 		a.Type = exceptions + "CompareExchangeKeyTooBigException"
-	case web.IsError[*database.LeaseOverError](err), web.IsError[*index.PastError](err): // not 404, which means "no such document"
+	case web.IsError[*database.LeaseOverError](err), web.IsError[*index.PastError](err):
+		// Not 404, which means that the document does not exist.
 		a = web.ErrorStatus{Code: http.StatusPreconditionFailed, Type: exceptions + "SnapshotOverException"}
 	case web.IsError[*running.KilledError](err):
-		a.Type = exceptions + "RavenException" // not a time-out, after which clients may ask again
-	case web.IsError[*database.LeasesError](err), web.IsError[*web.BodyMemoryError](err), web.IsError[*operation.BusyError](err), web.IsError[*executor.OthersFoundError](err): // not 503, after which a client takes the node for down
+		a.Type = exceptions + "RavenException" // not a timeout, which clients may retry
+	case web.IsError[*database.LeasesError](err), web.IsError[*web.BodyMemoryError](err), web.IsError[*operation.BusyError](err), web.IsError[*executor.OthersFoundError](err):
+		// Not 503, which would make clients treat the node as down.
 		a = web.ErrorStatus{Code: http.StatusTooManyRequests, Type: exceptions + "RavenException"}
 	case web.IsError[*throttle.BusyError](err):
 		a.Code = http.StatusTooManyRequests
@@ -134,7 +141,8 @@ func statusFor(err error) web.ErrorStatus {
 		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "Documents.BulkInsert.BulkInsertAbortedException"}
 	case web.IsError[*routeError](err):
 		a.Type = exceptions + "Routing.RouteNotFoundException"
-	case web.IsError[*database.BehindError](err), web.IsError[*database.UnsafeRetryError](err): // the node is healthy, and another one may know more
+	case web.IsError[*database.BehindError](err), web.IsError[*database.UnsafeRetryError](err):
+		// The node is healthy, but another replica may be more up to date.
 		a = web.ErrorStatus{Code: http.StatusTooEarly, Type: exceptions + "ReplicaBehindException"}
 	case web.IsError[*docapi.RangeError](err):
 		a.Code = http.StatusRequestedRangeNotSatisfiable
@@ -142,8 +150,9 @@ func statusFor(err error) web.ErrorStatus {
 	return a
 }
 
-// isOfScript tells whether a script is at fault: it cannot be read, it threw, or it wanted too much. What the database refused it is answered as
-// if it had been asked without a script.
+// isScriptError reports whether a script itself caused err: it failed to parse, threw an exception,
+// exceeded a limit or returned an invalid result. If the database rejected an operation of the
+// script, the result is false, so that the error is reported as it would be without a script.
 func isOfScript(err error) bool {
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
 		return thrown.Cause == nil || web.IsError[*script.NotOfferedError](thrown.Cause) || web.IsError[*patch.ArgumentError](thrown.Cause)
@@ -151,7 +160,8 @@ func isOfScript(err error) bool {
 	return web.IsError[*script.ParseError](err) || web.IsError[*script.LimitError](err) || web.IsError[*script.ResultError](err)
 }
 
-// fail replaces the reply by the answer to err. What is inside an internal or corrupt error goes to the log.
+// fail replaces the buffered response with the error response for err. It also logs internal errors
+// and corruption, with the stack trace if err came from a panic.
 func (h *Handler) fail(r *web.Request, err error) {
 	a := statusFor(err)
 	header := r.Response.ExtraHeaders
@@ -185,7 +195,7 @@ func (h *Handler) fail(r *web.Request, err error) {
 	appendError(r, a.Type, message, err)
 }
 
-// stackOf is where a panic happened; empty for other errors.
+// panicStack returns the stack trace of a recovered panic, or "" for any other error.
 func stackOf(err error) string {
 	if p, ok := errors.AsType[*web.PanicError](err); ok {
 		return string(p.Stack)
@@ -196,7 +206,8 @@ func stackOf(err error) string {
 	return ""
 }
 
-// appendError writes the error body: the four members that clients read, and those of RFC 9457.
+// appendError writes the error body: the four properties that clients read (Url, Type, Message and
+// Error), details for some error types, and the properties of RFC 9457.
 func appendError(r *web.Request, typ, message string, err error) {
 	url := r.Path
 	if r.RawQuery != "" {
@@ -247,10 +258,11 @@ func appendError(r *web.Request, typ, message string, err error) {
 // routeError reports a method and path that no route matches.
 type routeError struct {
 	method, path string
-	allowed      string // the methods that the path has, with commas between them; empty when there is no such path
+	allowed      string // comma-separated methods that the path supports; empty if the path is unknown
 }
 
-// Kind is not NotFound: a client reads 404 as "there is no such thing", not as a failure.
+// Kind returns Invalid rather than NotFound, because clients treat 404 as an empty result and not
+// as a failure.
 func (e *routeError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *routeError) Error() string {
@@ -260,7 +272,9 @@ func (e *routeError) Error() string {
 	return fmt.Sprintf("RouteNotFoundException: no route for %s %s; GET /debug/routes lists all routes", e.method, e.path)
 }
 
-// maskSecrets keeps an error from quoting a body that may have a secret: that of a login, or that of administration if it mentions one. Clients log their errors.
+// maskSecrets redacts the part of the request body that err quotes if it may contain a secret,
+// because clients log their errors. That is always the case on public routes, such as login, and on
+// administrative routes if the text mentions a secret.
 func maskSecrets(r *web.Request, err error) {
 	invalid, ok := errors.AsType[*web.InvalidError](err)
 	if !ok || invalid.JSON == "" || r.Route == nil {

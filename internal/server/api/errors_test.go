@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// An error says what is wrong in the words of who sent it: the name of the member or parameter, its value, and what was expected.
+// An error describes the problem in terms of the request: the name of the property or parameter,
+// its value, and what was expected.
 func TestErrors_SayWhatIsWrong(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -39,7 +40,7 @@ func TestErrors_SayWhatIsWrong(t *testing.T) {
 	}
 }
 
-// Clients take another status for a node that is down, and go to the next one.
+// These errors must not get a status that makes clients treat the node as down and fail over.
 func TestStatusFor_ChangesByQuery(t *testing.T) {
 	t.Parallel()
 	for _, x := range []struct {

@@ -6,13 +6,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// checkExclusion refuses a request that should go to another node because the cluster refuses this
-// one. excluded is the result of Cluster.Excluded, and database is the name in the request's path.
+// checkExclusion rejects a request that should go to another node because the cluster has excluded
+// this one. excluded is the result of Cluster.Excluded, and database is the name in the request's
+// path.
 //
-// The database and the cluster refuse writes by themselves, but a stream or an operation would have
-// started with status 200 by then, and its client would not fail over. Client libraries are refused
-// reads too, because the replica gets no more updates. Other callers may read, so that an operator
-// can export the writes that only this node has.
+// The database and the cluster reject writes by themselves, but a stream or an operation would have
+// started with status 200 by then, and its client would not fail over. Reads from client libraries
+// are rejected too, because the replica gets no more updates. Other callers may read, so that an
+// operator can export the writes that only this node has.
 func checkExclusion(r *web.Request, excluded error, database string) error {
 	if excluded == nil {
 		return nil
@@ -29,7 +30,7 @@ func checkExclusion(r *web.Request, excluded error, database string) error {
 	return nil
 }
 
-// asksForHealth reports whether the request is a health check of the node or of a database.
+// isHealthCheck reports whether the request is a health check of the node or of a database.
 func asksForHealth(r *web.Request) bool {
 	switch r.Route.Path {
 	case "/databases/{db}/healthcheck":

@@ -19,17 +19,17 @@ func OwnRoutes() []web.Route {
 	return slices.Concat(h.documentRoutes(), h.nodeRoutes())
 }
 
-// NewWithoutEffects is like New, but every route responds with 204 and does nothing.
+// NewWithNoopHandlers is like New, but every route responds with 204 and does nothing.
 func NewWithoutEffects(o Options) *Handler {
 	h := New(o)
-	for i := range h.list { // the router points into the list
+	for i := range h.list { // the router points into this slice
 		h.list[i].Handler = func(r *web.Request) error { r.NoContent(); return nil }
 	}
 	return h
 }
 
-// NewWithDefect is like New, but adds GET /defect and GET /databases/{db}/defect. Their handler
-// writes part of a response and then calls fail.
+// NewWithFailingRoutes is like New, but adds GET /defect and GET /databases/{db}/defect. Their
+// handler writes part of a response and then calls fail.
 func NewWithDefect(o Options, fail func()) *Handler {
 	defect := func(r *web.Request) error {
 		r.SetHeader("X-Half", "done")
@@ -57,7 +57,7 @@ func FillParseBudget(h *Handler) (release func()) {
 	return func() { h.parseBudget.Release(n) }
 }
 
-// ParseBudgetWaiters returns the number of requests that wait for that budget.
+// ParseBudgetWaiters returns the number of requests that are waiting for the parse budget.
 func ParseBudgetWaiters(h *Handler) int { return h.parseBudget.Waiting() }
 
 // MissingFeaturePaths returns the paths of the features that this version does not have.

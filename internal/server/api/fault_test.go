@@ -32,18 +32,18 @@ func TestFault_FailedJournal(t *testing.T) {
 		n.Want(http.StatusInternalServerError, method, path, body).WantError(t, "VoronUnrecoverableErrorException", "no more writes")
 	}
 	f("PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
-	disk.Fail(nil) // the journal stays as it is: nobody knows what it holds
+	disk.Fail(nil) // The journal stays failed, because its contents are unknown.
 	f("PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
 	f("DELETE", apitest.DocsPath+"?id=a", "")
 	f("POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"b","Document":{}}]}`)
 	f("GET", "/databases/db1/hilo/next?tag=users", "")
 	f("GET", "/databases/db1/healthcheck", "")
-	// reads go on
+	// Reads still work.
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
 	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from @all_docs"}`).WantField(t, 1.0, "TotalResults")
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "LastDatabaseEtag")
-	// and so do other databases
+	// Other databases are not affected.
 	n.Want(http.StatusCreated, "PUT", "/databases/db2/docs?id=a", `{}`)
 	n.Want(http.StatusNoContent, "GET", "/databases/db2/healthcheck", "")
 }
@@ -70,7 +70,8 @@ func TestFault_FullDisk(t *testing.T) {
 		n.Want(http.StatusInternalServerError, "GET", "/databases/db1/healthcheck", "").WantError(t, "DiskFullException", "disk full")
 		disk.SetSizeBytesMax(0)
 		n.ClockOffset.Add(int64(time.Minute))
-		n.Want(http.StatusNoContent, "GET", "/databases/db1/healthcheck", "") // before anybody writes
+		// healthy again even before the next write
+		n.Want(http.StatusNoContent, "GET", "/databases/db1/healthcheck", "")
 		n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=doc/", stored), body)
 		stored++
 	}
@@ -78,7 +79,7 @@ func TestFault_FullDisk(t *testing.T) {
 	n.CheckStorage()
 }
 
-// noise is a text that does not compress.
+// incompressibleText returns n pseudo-random characters that need no escaping in a JSON string.
 func noise(n int) string {
 	b := make([]byte, n)
 	x := uint32(1)

@@ -14,8 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// FuzzHandler throws requests at a node in memory. Whatever comes, it does not panic, a bad request is not called the
-// server's fault, every answer is JSON, every error has the members that clients read, and what is stored stays sound.
+// FuzzHandler sends arbitrary requests to an in-memory node. It checks that the node never panics,
+// that a bad request is not reported as a server error, that every response is valid JSON, that
+// every error has the properties that clients read, and that the stored data stays consistent.
 func FuzzHandler(f *testing.F) {
 	for _, r := range api.Routes() {
 		f.Add(r.Method, strings.ReplaceAll(r.Path, "{db}", "db1"), "?&id=a&start=0&pageSize=3&name=db1&tag=users&query=from+X", "", `{"v":1}`)
@@ -69,7 +70,7 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 		return
 	}
 	if w.Header().Get("Attachment-Hash") != "" || !strings.HasPrefix(w.Header().Get("Content-Type"), "application/json") {
-		return // contents are whatever they are
+		return // attachments and other content can be anything
 	}
 	if !utf8.Valid(text) || !json.Valid(text) {
 		t.Fatalf("status %d: the answer is no JSON: %q", w.Code, text)
@@ -78,7 +79,7 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 		return
 	}
 	if w.Code == http.StatusNotFound && bytes.HasPrefix(text, []byte(`{"Results":`)) {
-		return // a document that is not there is no error
+		return // a missing document is not an error
 	}
 	var e struct{ URL, Type, Message, Error *string }
 	if err := json.Unmarshal(text, &e); err != nil || e.URL == nil || e.Type == nil || e.Message == nil || e.Error == nil {
@@ -86,14 +87,15 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 	}
 	switch {
 	case w.Code < 500, w.Code == http.StatusNotImplemented, w.Code == http.StatusServiceUnavailable:
-	case strings.HasSuffix(*e.Type, ".RavenTimeoutException"): // waiting for replicas that are not there
-	case strings.Contains(*e.Error, "DoesNotExistException: "): // 404 would be an answer, and not a failure
+	case strings.HasSuffix(*e.Type, ".RavenTimeoutException"): // waiting for replicas that do not exist
+	case strings.Contains(*e.Error, "DoesNotExistException: "):
+		// 500, because clients do not treat 404 as a failure
 	default:
 		t.Fatalf("status %d: %s", w.Code, text)
 	}
 }
 
-// readCloser is a body as net/http gives it.
+// readCloser adds a no-op Close to a reader, so that it can be a request body.
 type readCloser struct{ *strings.Reader }
 
 func (readCloser) Close() error { return nil }

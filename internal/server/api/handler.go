@@ -42,7 +42,7 @@ type Handler struct {
 	parseBudget    *web.RequestBudget
 	receiveBudget  *web.RequestBudget
 	responseBudget *web.ResponseBudget
-	idleTimeout    time.Duration // how long a client may read or send nothing
+	idleTimeout    time.Duration // how long a client may go without reading or sending
 }
 
 // New returns the HTTP API of o.Server.
@@ -120,14 +120,16 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	web.PutBuffer(buf, rep.Buf)
 }
 
-// serve runs the route of r and leaves the answer, good or bad, in its reply.
+// serve dispatches r and leaves the result or the error in r's response. It aborts the connection
+// if an error occurs after the response has started.
 func (h *Handler) serve(r *web.Request) {
 	err := web.CallWithRecover(r, h.dispatch)
 	if h.endAudit(r, err); err == nil {
 		return
 	}
 	if r.HeadersSent || r.Hijacked {
-		// Part of the answer has gone out with a good status: cutting the connection is the one honest sign left.
+		// Part of the response was already sent with a success status, so closing the connection is
+		// the only way left to signal the failure.
 		h.log.Error("response interrupted", "url", r.Path, "err", err)
 		panic(http.ErrAbortHandler)
 	}
@@ -135,6 +137,8 @@ func (h *Handler) serve(r *web.Request) {
 	h.fail(r, err)
 }
 
+// dispatch finds the route of r, runs the checks that all routes share, opens the database named in
+// the path, if any, and calls the route's handler.
 func (h *Handler) dispatch(r *web.Request) error {
 	if err := h.hosts.check(r.HTTP); err != nil {
 		return err
@@ -155,7 +159,7 @@ func (h *Handler) dispatch(r *web.Request) error {
 	if err := h.beginAudit(r); err != nil {
 		return err
 	}
-	if rt.Permission >= access.Operate && r.HTTP.TLS != nil { // others handle no keys
+	if rt.Permission >= access.Operate && r.HTTP.TLS != nil { // Only these routes handle encryption keys.
 		r.HTTP = r.HTTP.WithContext(server.OverTLS(r.HTTP.Context()))
 	}
 	if h.env.Silenced.Load() && rt.Path != clusterapi.ConsolePath {

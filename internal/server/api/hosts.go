@@ -13,11 +13,15 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// hostGuard knows by which names the node may be addressed. Nothing authenticates callers, so a browser on this machine, or in its network, must not
-// speak for a web page: the page of another origin is refused by crossOrigin, and here one whose own name was made to resolve to this node (DNS
-// rebinding), for which the browser sees a single origin. Such a request names the page's host.
+// hostGuard protects against DNS rebinding by checking the Host header against the names of this
+// node.
+//
+// An unsecured node does not authenticate callers, so a web page must not be able to use it through
+// a browser on the same machine or network. crossOrigin rejects pages of other origins. It cannot
+// detect a page whose own host name was made to resolve to this node, because the browser then sees
+// a single origin. Such a request still carries the page's name in its Host header.
 type hostGuard struct {
-	names    map[string]bool // in lower case
+	names    map[string]bool // allowed host names, in lower case
 	all      bool
 	embedded bool
 }
@@ -31,22 +35,24 @@ func newHostGuard(c config.Config) *hostGuard {
 	if name, err := os.Hostname(); err == nil {
 		name = canonicalHost(name)
 		short, _, _ := strings.Cut(name, ".")
-		g.names[name], g.names[short], g.names[short+".local"] = true, true, true // the last by multicast DNS (RFC 6762)
+		// ".local" is the multicast DNS name (RFC 6762)
+		g.names[name], g.names[short], g.names[short+".local"] = true, true, true
 	}
 	return g
 }
 
-// check refuses a request for a host that is not this node.
+// check returns a *hostError if the Host header of r does not name this node.
 func (g *hostGuard) check(r *http.Request) error {
-	if g.all || r.Host == "" || r.TLS != nil && !g.embedded { // no browser leaves it out, or takes the certificate for another name
+	// Browsers always send Host, and reject a certificate issued for another name.
+	if g.all || r.Host == "" || r.TLS != nil && !g.embedded {
 		return nil
 	}
 	host := web.HostOf(r.Host)
-	if g.names[host] { // as most write it
+	if g.names[host] { // fast path: already in canonical form
 		return nil
 	}
 	if _, err := netip.ParseAddr(host); err == nil {
-		return nil // no name, so nobody can have it resolve to something else
+		return nil // an IP address cannot be rebound
 	}
 	if name := canonicalHost(host); g.names[name] || strings.HasSuffix(name, ".localhost") || g.isElsewhere(r, name) {
 		return nil
@@ -54,9 +60,13 @@ func (g *hostGuard) check(r *http.Request) error {
 	return &hostError{host: host}
 }
 
-// isElsewhere tells of names that cannot be judged here, and need not be: a connection that came to another address than loopback may name a host
-// without a dot, such as a container's, as no page of the internet has such a name; and where the program around the node listens, only that program
-// knows its names. What came by no socket is from this process.
+// allowsUnlisted reports whether to accept a host name that is not in the list. It does so in three
+// cases:
+//   - The request did not arrive over TCP, so it comes from this process.
+//   - It arrived on a non-loopback address and the name has no dot, like a container name. No page
+//     on the internet has such a name.
+//   - It arrived on a non-loopback address of an embedded node. Only the embedding program knows
+//     the names under which it listens.
 func (g *hostGuard) isElsewhere(r *http.Request, name string) bool {
 	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	return !ok || !local.IP.IsLoopback() && (g.embedded || !strings.Contains(name, "."))
@@ -64,7 +74,7 @@ func (g *hostGuard) isElsewhere(r *http.Request, name string) bool {
 
 func canonicalHost(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
 
-// hostError reports a request that names a host by which this node is not known.
+// hostError reports a request whose Host header is not a known name of this node.
 type hostError struct{ host string }
 
 func (e *hostError) Kind() fault.Kind { return fault.Forbidden }

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// A web page whose own name was made to resolve to this node is of the same origin as the node, as far as its browser sees. What it sends names its host.
+// With DNS rebinding, the browser considers a web page and the node to have the same origin. The
+// page's requests still carry its own name in the Host header.
 func TestHosts_RefusesThoseThatAreNotThisNode(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--PublicServerUrl=http://public.example", "--Security.AllowedHosts=proxy.example; Other.Example.")
@@ -57,7 +58,8 @@ func TestHosts_StarAllowsAll(t *testing.T) {
 	c.Want(http.StatusOK, "GET")
 }
 
-// Where a container is reached by its name, and a program offers its node under names of its own, all goes on; unless a page could come by loopback.
+// A container can be reached by its name, and an embedded node under any name of its program,
+// except over loopback, where the request could come from a web page.
 func TestHosts_AllowsNamesThatOnlyOthersKnow(t *testing.T) {
 	t.Parallel()
 	inProgram, err := config.ParseSettings(map[string]string{"RunInMemory": "true"})

@@ -2,8 +2,10 @@ package api
 
 // Limits of requests and responses.
 const (
-	// multiGetCountMax bounds the requests inside one multi_get: a session sends at most a few dozen.
+	// multiGetCountMax is the maximum number of requests in one multi_get. A client session sends
+	// at most a few dozen.
 	multiGetCountMax = 1024
-	// retryAfterSeconds is when to come back to a database that is being compacted: small ones take less, large ones minutes.
+	// retryAfterSeconds is the Retry-After value for a database that is being compacted or
+	// restored. Compacting a small database takes less time; a large one takes minutes.
 	retryAfterSeconds = "5"
 )

@@ -24,7 +24,7 @@ import (
 
 const limitsPage = "../../../docs/limits.md"
 
-// limit is a bound that one request can pass.
+// limit is a documented limit, with a request that exceeds it.
 type limit struct {
 	what         string
 	bound        int
@@ -76,7 +76,8 @@ func limits() []limit {
 	}
 }
 
-// docs/limits.md tells of each limit what is answered beyond it: that is asked here.
+// docs/limits.md shows the error response for exceeding each limit. This test exceeds each one and
+// compares the response with the page.
 func TestLimits_AreToldAsTheyAre(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -110,7 +111,8 @@ func TestLimits_AreToldAsTheyAre(t *testing.T) {
 	}
 }
 
-// askHuge announces a body that is too long, and sends none of it.
+// sendOversizedRequest sends a request whose Content-Length exceeds the limit, without sending the
+// body.
 func askHuge(n *apitest.Node) apitest.Response {
 	r := httptest.NewRequestWithContext(n.T.Context(), "PUT", apitest.DocsPath+"?id=a", http.NoBody)
 	r.ContentLength = web.BodyBytesMax + 1
@@ -119,7 +121,8 @@ func askHuge(n *apitest.Node) apitest.Response {
 	return apitest.Response{Status: w.Code, Header: w.Header(), Body: w.Body.String()}
 }
 
-// refusal is status, class and text of an error, as cells of a table.
+// errorCells formats the status, exception class and message of an error response as Markdown table
+// cells.
 func refusal(t *testing.T, a apitest.Response) string {
 	t.Helper()
 	class, _ := a.Get(t, "Type").(string)

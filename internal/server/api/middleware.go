@@ -11,11 +11,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// crossOrigin refuses what a page of another origin has a browser send, unless it only reads: a browser adds certificates by itself, and a node on the same machine asks for
-// none.
+// crossOrigin protects against cross-site request forgery: it rejects browser requests from other
+// origins unless they only read. This is needed because a browser presents client certificates
+// automatically, and a node on the same machine may require none.
 var crossOrigin http.CrossOriginProtection
 
-// checkOrigin applies crossOrigin. A GET that writes, as that of a HiLo range does, is judged like a POST.
+// checkOrigin applies crossOrigin to r. A GET that writes, such as the request for a HiLo range, is
+// checked like a POST.
 func checkOrigin(r *web.Request) error {
 	asked := r.HTTP
 	if r.Route != nil && r.Route.Permission == access.WriteDatabase && r.Route.Method == http.MethodGet {
@@ -27,10 +29,13 @@ func checkOrigin(r *web.Request) error {
 	return nil
 }
 
-// awaitRaftIndex makes the node catch up to what the client has seen, when it says so, and returns that index.
+// awaitRaftIndex waits until this node has applied the Raft index in the Known-Raft-Index header,
+// and returns that index. It returns 0 without waiting if the header is absent or the caller is
+// anonymous.
 func (h *Handler) awaitRaftIndex(r *web.Request) (index uint64, err error) {
 	text := web.FirstValue(r.Header["Known-Raft-Index"])
-	if text == "" || text == "0" || r.IsAnonymous() { // a stranger could keep requests waiting, and learn how far the log is
+	// An anonymous caller could otherwise keep requests waiting and probe the length of the log.
+	if text == "" || text == "0" || r.IsAnonymous() {
 		return 0, nil
 	}
 	if index, err = strconv.ParseUint(web.Unquote(text), 10, 64); err != nil {
@@ -39,16 +44,20 @@ func (h *Handler) awaitRaftIndex(r *web.Request) (index uint64, err error) {
 	return index, h.env.WaitIndex(r, index)
 }
 
-// diskHeader is in each response while the disk hangs, so that clients can tell a write that is stuck from one that is slow.
+// diskHeader is set on every response while the disk is stalled, so that clients can distinguish a
+// stuck write from a slow one.
 const diskHeader = "Rookery-Disk"
 
-// Bounds of a request.
+// Request limits.
 const (
-	// positionWaitMax is how long a request waits for writes that its client made on another node. They mostly take milliseconds; after this, a third node is the better bet.
+	// positionWaitMax is how long a request waits for writes that its client made on another node.
+	// Replication usually takes milliseconds; after this long, the client is better off trying a
+	// third node.
 	positionWaitMax = 500 * time.Millisecond
 )
 
-// checkWriteID refuses a write ID where it would have no effect: the client would think that a retry is safe.
+// checkWriteID rejects a write ID on a route that would ignore it, because the client would wrongly
+// assume that a retry is safe.
 func checkWriteID(r *web.Request, rt *web.Route) error {
 	if r.Header[web.WriteIDHeader] == nil || rt.Path == "/databases/{db}/bulk_docs" || rt.Method == http.MethodPatch && rt.Path == "/databases/{db}/docs" {
 		return nil
@@ -56,7 +65,8 @@ func checkWriteID(r *web.Request, rt *web.Route) error {
 	return &web.UnsupportedError{What: "the header " + web.WriteIDHeader + " on this route", Hint: "send the write as a batch, to bulk_docs"}
 }
 
-// awaitPosition holds a request until this replica has the writes that the client has made on others.
+// awaitPosition provides read-your-writes consistency: it waits, for at most positionWaitMax, until
+// this replica has the writes that the client made on other replicas.
 func awaitPosition(r *web.Request) error {
 	text := web.FirstValue(r.Header[web.AfterHeader])
 	if text == "" {
@@ -71,8 +81,9 @@ func awaitPosition(r *web.Request) error {
 	return r.DB.AwaitKnown(ctx, position)
 }
 
-// readsSnapshot tells which routes can be asked with a snapshot. All others refuse the header: what they read is no part of it, and nobody
-// shall take the newest state for the one that they asked for.
+// supportsSnapshot reports whether a route accepts the snapshot header. The other routes read data
+// that is not part of a snapshot. They reject the header, so that a client cannot mistake the
+// latest state for the one it requested.
 func readsSnapshot(rt *web.Route) bool {
 	switch rt.Method + " " + rt.Path {
 	case "GET /databases/{db}/docs", "POST /databases/{db}/docs", "HEAD /databases/{db}/docs", "POST /databases/{db}/multi_get",
@@ -83,13 +94,13 @@ func readsSnapshot(rt *web.Route) bool {
 		"GET /databases/{db}/collections/stats", "GET /databases/{db}/collections/stats/detailed",
 		"GET /databases/{db}/studio/collections/preview", "GET /databases/{db}/studio/collections/fields",
 		"PUT /databases/{db}/snapshots", "DELETE /databases/{db}/snapshots",
-		"POST /databases/{db}/bulk_docs": // with a read set only: see postBulkDocs
+		"POST /databases/{db}/bulk_docs": // only with a read set; see postBulkDocs in package docapi
 		return true
 	}
 	return false
 }
 
-// chooseSnapshot notes which snapshot the request names.
+// parseSnapshotHeader validates the snapshot header, if there is one, and stores its token in r.
 func chooseSnapshot(r *web.Request, rt *web.Route) error {
 	token, named := r.Header[web.SnapshotHeader]
 	switch {
@@ -104,7 +115,8 @@ func chooseSnapshot(r *web.Request, rt *web.Route) error {
 	return nil
 }
 
-// addRefreshHeaders tells a client that what it knows of the topology or of its configuration is old.
+// addRefreshHeaders sets the response headers that make a client reload its topology or its client
+// configuration, if the etags in the request are out of date.
 func (h *Handler) addRefreshHeaders(r *web.Request) {
 	topology, client := r.Header["Topology-Etag"], r.Header["Client-Configuration-Etag"]
 	if topology == nil && client == nil {
@@ -123,7 +135,7 @@ func (h *Handler) addRefreshHeaders(r *web.Request) {
 	}
 }
 
-// older tells whether the etag in a header, with or without quotes, is below current.
+// isStaleEtag reports whether the etag in a header, which may be quoted, is less than current.
 func older(header []string, current uint64) bool {
 	if len(header) == 0 {
 		return false

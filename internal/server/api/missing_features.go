@@ -6,9 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// missingFeatures says of paths that clients know, and all below them, which feature of RavenDB this version does not have. "{db}" stands before paths of a database.
+// missingFeatures maps path prefixes that clients use to the RavenDB features that this version
+// does not have. "{db}" is a placeholder for "/databases/NAME".
 //
-// Without it, a client would be told only that there is no such route.
+// It lets the error name the feature, instead of only saying that there is no such route.
 var missingFeatures = map[string]string{
 	"{db}/admin/ai":                    "AI agents",
 	"{db}/ai":                          "AI agents",
@@ -50,7 +51,7 @@ var missingFeatures = map[string]string{
 	"/setup":                           "the setup wizard",
 }
 
-// missingFeature returns the feature that a path would belong to; empty when it is none that is known.
+// missingFeature returns the unsupported feature that path belongs to, or "" if there is none.
 func missingFeature(path string) string {
 	if _, rest, ok := web.SplitDatabase(path); ok {
 		path = "{db}" + rest
@@ -63,7 +64,8 @@ func missingFeature(path string) string {
 	return ""
 }
 
-// noRoute returns the error of a request that no route matches.
+// noRoute returns the error for a request that matches no route. allowed lists the methods that the
+// path supports, if any.
 func noRoute(method, path, allowed string) error {
 	if feature := missingFeature(path); feature != "" && allowed == "" {
 		return &web.MissingFeatureError{Feature: feature, Method: method, Path: path}

@@ -18,8 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// postMultiGet answers several reads in one request, on one snapshot. Each element is answered as if it had come alone; one that fails
-// does not stop the others.
+// postMultiGet runs several read requests on one snapshot. Each inner request gets the response
+// that it would get on its own, and one that fails does not affect the others.
 func (h *Handler) postMultiGet(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -49,14 +49,15 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 			if err := h.multiGetElement(r, list.At(i), opened[i]); err != nil {
 				return err
 			}
-			tx.Forget() // its answer is copied: the next one may hold as many pages again
+			tx.Forget() // The response has been copied, so the next inner request gets the full page budget.
 		}
 		r.Str(`]}`)
 		return nil
 	})
 }
 
-// openIndex opens the index that an inner request needs; nil for none. What is wrong with the request is told when it is answered.
+// openIndex opens the index that an inner request queries, and returns nil if it needs none. Errors
+// are ignored here; they are reported when the inner request runs.
 func (h *Handler) openIndex(outer *web.Request, indexes *executor.Bundle, v jsondoc.Value) (o *executor.Opened) {
 	inner, err := innerRequest(outer, v, &web.Response{})
 	rt, name, _ := h.router.Find(inner.Method, inner.Path)
@@ -82,7 +83,7 @@ func (h *Handler) openIndex(outer *web.Request, indexes *executor.Bundle, v json
 	return o
 }
 
-// multiGetElement runs one inner request and appends its answer.
+// appendInnerResponse runs one inner request and appends its response to the outer response.
 func (h *Handler) multiGetElement(outer *web.Request, v jsondoc.Value, opened *executor.Opened) error {
 	buf := web.GetBuffer()
 	rep := web.Response{Buf: *buf}
@@ -96,7 +97,8 @@ func (h *Handler) multiGetElement(outer *web.Request, v jsondoc.Value, opened *e
 		h.fail(inner, err)
 	}
 	outer.Str(`{"Result":`)
-	if rep.Status == http.StatusNotModified || len(rep.Buf) == 0 || web.IsError[*index.MissingError](err) { // which clients tell by an answer without a result
+	// Clients recognize a missing index by a null result.
+	if rep.Status == http.StatusNotModified || len(rep.Buf) == 0 || web.IsError[*index.MissingError](err) {
 		outer.Str(`null`)
 	} else {
 		outer.Raw(rep.Buf)
@@ -115,8 +117,8 @@ func (h *Handler) multiGetElement(outer *web.Request, v jsondoc.Value, opened *e
 	return outer.FlushIfFull()
 }
 
-// serveInner answers a request inside multi_get. Only reads of the same database are served: what lies inside shares the permission
-// of the outer request.
+// serveInner dispatches an inner request of a multi_get. It allows only reads of the same database,
+// because inner requests are covered by the authorization of the outer request.
 func (h *Handler) serveInner(r *web.Request) error {
 	rt, name, allowed := h.router.Find(r.Method, r.Path)
 	switch {
@@ -133,7 +135,8 @@ func (h *Handler) serveInner(r *web.Request) error {
 	return rt.Handler(r)
 }
 
-// innerRequest builds the request that one element stands for. It is there for the answer even when the element is broken.
+// innerRequest builds the request that v, an element of Requests, describes. It returns a request
+// even on error, so that the caller can write an error response to it.
 func innerRequest(outer *web.Request, v jsondoc.Value, rep *web.Response) (*web.Request, error) {
 	r := &web.Request{
 		Response: rep, Method: http.MethodGet, HTTP: outer.HTTP, DB: outer.DB, DBName: outer.DBName, Header: http.Header{},
@@ -156,7 +159,7 @@ func innerRequest(outer *web.Request, v jsondoc.Value, rep *web.Response) (*web.
 	}
 	url, inURL, _ := strings.Cut(url, "?")
 	r.Path, r.RawQuery = decodePath(url), cmp.Or(strings.TrimPrefix(query, "?"), inURL)
-	if !strings.HasPrefix(strings.ToLower(r.Path), "/databases/") { // the path may begin behind the database
+	if !strings.HasPrefix(strings.ToLower(r.Path), "/databases/") { // The path may be relative to the database.
 		r.Path = "/databases/" + outer.DBName + r.Path
 	}
 	r.Params = web.ParseParams(r.RawQuery)
@@ -177,7 +180,7 @@ func innerRequest(outer *web.Request, v jsondoc.Value, rep *web.Response) (*web.
 	return r, nil
 }
 
-// decodePath undoes percent escapes where they are valid.
+// decodePath decodes the percent escapes in s. It returns s unchanged if an escape is invalid.
 func decodePath(s string) string {
 	if decoded, err := url.PathUnescape(s); err == nil {
 		return decoded
@@ -185,7 +188,8 @@ func decodePath(s string) string {
 	return s
 }
 
-// clusterWideIDs returns the IDs that the requests of a multi_get load for a cluster-wide session. A broken request is reported when it is answered.
+// clusterWideIDs returns the document IDs that the inner requests load for a cluster-wide session.
+// Invalid requests are skipped; their errors are reported when they run.
 func clusterWideIDs(outer *web.Request, requests jsondoc.Value) (ids []string) {
 	for v := range requests.Items() {
 		inner, err := innerRequest(outer, v, &web.Response{})

@@ -75,7 +75,8 @@ func TestMultiGet_BrokenElementsFailAlone(t *testing.T) {
 	n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[]}`)
 }
 
-// What is bundled reads one state, also when somebody writes between two of the reads: here while the first answer goes out.
+// All inner requests read the same snapshot, even if a write commits between two of them. Here it
+// commits while the first response is being sent.
 func TestMultiGet_IsOneSnapshot(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -90,7 +91,8 @@ func TestMultiGet_IsOneSnapshot(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
 }
 
-// Queries among them read that state too, and one state of each index, which are older than it.
+// Inner queries read that snapshot too. They also share one snapshot of each index, which is opened
+// before the snapshot of the documents.
 func TestMultiGet_QueriesShareTheSnapshot(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -123,7 +125,8 @@ func TestMultiGet_QueriesShareTheSnapshot(t *testing.T) {
 	a.WantField(t, 200.0, "Results", 5, "StatusCode")
 }
 
-// meddler does something when the first part of an answer goes out.
+// hookRecorder is a ResponseRecorder that calls beforeWrite each time a part of the response is
+// sent.
 type meddler struct {
 	*httptest.ResponseRecorder
 

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// A browser sends what a page of somebody else tells it to, with the certificate of its user. Such a page may read nothing, by the browser's own rules, and write nothing, by ours.
+// A third-party page can make a browser send requests with the user's certificate. The browser
+// keeps the page from reading the responses; the server must keep it from writing.
 func TestHandler_RefusesWritesOfOtherOrigins(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -21,7 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
-// What the permission of a route does not settle. The cases share a node, as securing one takes long.
+// These cases test access rules that a route's permission alone does not cover. They share one
+// node, because starting a secured node is slow.
 func TestAccess_InsideRoutes(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -86,7 +87,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		as(t, "read", 200, "POST", "/databases/db1/indexes/test", `{"Definition":{"Name":"I","OutputReduceToCollection":"Totals","Maps":["map('Cats', c => ({k: 1, n: 1}))"],
 			"Reduce":"groupBy(x => x.k).aggregate(g => ({k: g.key, n: g.values.length}))"}}`)
 		for _, rt := range api.Routes() {
-			if isBelow("database read", rt.Permission.String()) && !strings.HasPrefix(rt.Path, "/debug/") { // a short path means the database's own
+			// Inside multi_get, /debug/... resolves to the database's own debug route.
+			if isBelow("database read", rt.Permission.String()) && !strings.HasPrefix(rt.Path, "/debug/") {
 				inner := fmt.Sprintf(`{"Requests":[{"Method":%q,"Url":%q,"Query":"?id=a&tag=cats&name=db1","Content":{}}]}`, rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1))
 				if status, _ := as(t, "read", 200, "POST", "/databases/db1/multi_get", inner).Get(t, "Results", 0, "StatusCode").(float64); status < 400 {
 					t.Errorf("%s %s inside multi_get: status %v", rt.Method, rt.Path, status)
@@ -215,7 +217,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		f(`user|certificate|192.0.2.1|PUT /databases/{db}/indexes|database=db1 Indexes=["I"]|Succeeded|201|`)
 		as(t, "operator", 403, "POST", apitest.CertificatesPath, `{"Name":"me","SecurityClearance":"ClusterAdmin"}`)
 		f(`user|certificate|192.0.2.1|POST /admin/certificates|Name="me" SecurityClearance="ClusterAdmin"|Refused|403|not-permitted: `)
-		as(t, "no database", 403, "GET", "/topology?name=db2", "") // by the handler
+		as(t, "no database", 403, "GET", "/topology?name=db2", "") // rejected by the handler, not the middleware
 		f(`user|certificate|192.0.2.1|GET /topology|name=db2|Refused|403|not-permitted: `)
 		n.DoTLS(n.Handler, func(r *http.Request) { callers["expired"](r); r.RemoteAddr = "[2001:db8::1]:5" }, "GET", apitest.DocsPath+"?id=private", "", "X-Forwarded-For", "10.0.0.1")
 		f(`||2001:db8::1|GET /databases/{db}/docs|database=db1|Refused|403|certificate-expired: `)
@@ -246,7 +248,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	})
 }
 
-// feedTells tells whether a caller who watches an operation on the changes feed hears of it.
+// feedReportsOperation reports whether a caller that watches an operation on the changes feed is
+// notified of its status.
 func feedTells(n *apitest.Node, sign func(*http.Request), id string) bool {
 	n.T.Helper()
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// TestTraffic reads what the recorder of test/e2e has written: "make e2e" runs it behind the official clients.
+// TestTraffic checks the traffic recorded by test/e2e against the OpenAPI document. "make e2e" runs
+// it after the tests with the official clients.
 func TestTraffic(t *testing.T) {
 	t.Parallel()
 	dir := os.Getenv("ROOKERY_TRAFFIC")

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// TestAnswers_HaveWhatClientsRead without looking whether it is there: empty or null where there is nothing to say.
+// Clients read these properties without checking that they exist, so they must be present even if
+// they are empty or null.
 func TestAnswers_HaveWhatClientsRead(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -10,13 +10,16 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// readsFromBackup tells whether a request to a database that is being restored can be answered from its backup: it asks for documents by ID, and nothing else.
+// canReadFromBackup reports whether a request to a database that is being restored can be served
+// from its backup. Only plain loads of documents by ID can.
 func readsFromBackup(r *web.Request) bool {
 	return r.Route.Method == http.MethodGet && r.Route.Path == "/databases/{db}/docs" && r.SnapshotToken == "" && r.Params.Has("id") &&
 		!slices.ContainsFunc(r.Params, func(p web.QueryParam) bool { return !web.ContainsFold([]string{"id", "metadataOnly"}, p.Name) })
 }
 
-// unlessRestoring returns err, the reason why the request has no database, unless it can be answered so.
+// serveFromBackup handles a request whose database failed to open with err. If the database is
+// being restored and the request qualifies, it reads the documents from the backup. Otherwise it
+// returns err.
 func (h *Handler) unlessRestoring(r *web.Request, err error) error {
 	if !web.IsError[*state.RestoringError](err) || !readsFromBackup(r) {
 		return err

@@ -28,14 +28,14 @@ func (h *Handler) routes(stop func(), monitor monitorapi.Options) []web.Route {
 	)
 }
 
-// Routes returns every route of the API, for inspection. The handlers belong to no node and must not
-// be called.
+// Routes returns every route of the API, for inspection. The handlers belong to no node and must
+// not be called.
 func Routes() []web.Route {
 	h := &Handler{env: new(web.Env)}
 	return h.routes(nil, monitorapi.Options{})
 }
 
-// getRoutes lists every route with what it asks of its caller.
+// getRoutes lists every route with the permission that it requires.
 func (h *Handler) getRoutes(r *web.Request) error {
 	r.Str(`{"Routes":[`)
 	for i, rt := range h.list {

@@ -17,7 +17,8 @@ var update = flag.Bool("update", false, "rewrite what docs/http.md and testdata 
 
 const httpPage = "../../../docs/http.md"
 
-// docs/http.md has a section for each route: what is generated from its description, between marks, and what people have written behind it.
+// docs/http.md has a section for each route. It starts with text generated from the route's
+// description, between markers, and continues with prose that is not generated.
 func TestDocument_TellsOfEveryRoute(t *testing.T) {
 	t.Parallel()
 	content, err := os.ReadFile(httpPage)
@@ -47,7 +48,7 @@ func TestDocument_TellsOfEveryRoute(t *testing.T) {
 	}
 }
 
-// between puts text between the marks of a name.
+// replaceBetweenMarkers returns page with text in place of the content between the named markers.
 func between(t *testing.T, page, name, text string) string {
 	t.Helper()
 	begins, ends := "<!-- "+name+": make golden -->\n", "<!-- end of "+name+" -->"
@@ -59,7 +60,8 @@ func between(t *testing.T, page, name, text string) string {
 	return before + begins + "\n" + text + "\n" + ends + after
 }
 
-// section puts what is generated at the beginning of a route's section.
+// updateSection returns page with the generated text at the start of r's section brought up to
+// date.
 func section(t *testing.T, page string, r *openapi.Route) string {
 	t.Helper()
 	const begins, ends = "<!-- described -->\n", "<!-- end -->\n"
@@ -79,7 +81,7 @@ func section(t *testing.T, page string, r *openapi.Route) string {
 	return before + heading + "\n" + begins + describe(r) + ends + "\n" + after
 }
 
-// describe is a route as the page shows it.
+// routeMarkdown renders the description of a route as Markdown.
 func describe(r *openapi.Route) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s Open to: %s.\n\n", r.Does, r.Needs)
@@ -115,10 +117,10 @@ func describe(r *openapi.Route) string {
 	return b.String()
 }
 
-// code is a type as one line of Markdown.
+// inlineCode formats a type as a Markdown code span on one line.
 func code(text string) string { return "`" + strings.Join(strings.Fields(text), " ") + "`" }
 
-// cell escapes what would end a cell of a table.
+// escapeCell escapes the pipe characters in text, which would end a Markdown table cell.
 func cell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 
 func routeList(s *openapi.Surface) string {

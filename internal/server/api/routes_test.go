@@ -34,7 +34,8 @@ func TestRoutes_UnknownOnesAreTold(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/", "")
 }
 
-// TestRoutes_MissingFeaturesAreNamed where clients ask for them: 404 would be "there is nothing" to them.
+// A request for an unsupported feature gets an error that names the feature. Clients would treat
+// 404 as an empty result.
 func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
-// types are those that several routes share, or that would make a long line.
+// sharedTypes returns the named schemas of the OpenAPI document: types that several routes use, or
+// that are too long to write inline.
 func types() []openapi.Type {
 	return append(slices.Concat(queryapi.IndexTypes(), taskapi.SubscriptionTypes(), taskapi.ConnectionTypes(), taskapi.RestoreTypes()), []openapi.Type{
 		{Name: "Failure", Means: "An error. The last segment of Type identifies the kind of error.", Is: `{Url: string, Type: string, Message: string, Error: string,
@@ -133,7 +134,7 @@ func types() []openapi.Type {
 	}...)
 }
 
-// requestHeaders are those that descriptions name.
+// requestHeaders describes the request headers that routes refer to by name.
 func requestHeaders() []openapi.Param {
 	return []openapi.Param{
 		{"If-Match", "string", "write only if the document still has this change vector; if *, only if it exists; if empty, only if it does not"},

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Handlers that read through the database would not know that a snapshot was asked for.
+// A handler that called DB.View directly would ignore the snapshot that the request selects.
 func TestHandlers_ReadThroughTheRequest(t *testing.T) {
 	t.Parallel()
 	subjects, _ := filepath.Glob("*/*.go") // the pattern is valid

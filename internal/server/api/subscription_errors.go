@@ -13,13 +13,16 @@ import (
 
 const subscriptionExceptions = exceptions + "Documents.Subscriptions."
 
-// subscriptionStatusFor is the part of statusFor for the errors of subscriptions.
+// subscriptionStatusFor is the part of statusFor that handles subscription errors. For any other
+// error, it returns the default status for the error's kind and false.
 func subscriptionStatusFor(err error) (a web.ErrorStatus, ok bool) {
 	a = statuses[fault.Of(err)]
 	switch {
-	case web.IsError[*state.SubscriptionMissingError](err), web.IsError[*subscription.MissingError](err): // not 404, of which clients make a null
+	case web.IsError[*state.SubscriptionMissingError](err), web.IsError[*subscription.MissingError](err):
+		// Not 404, which clients turn into null.
 		a = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptions + "SubscriptionDoesNotExistException"}
-	case web.IsError[*state.SubscriptionExistsError](err), web.IsError[*subscriptions.InvalidError](err): // not 409, whose type clients do not read
+	case web.IsError[*state.SubscriptionExistsError](err), web.IsError[*subscriptions.InvalidError](err):
+		// Not 409, for which clients ignore the exception type.
 		a = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptions + "SubscriptionException"}
 	case web.IsError[*subscription.InvalidError](err):
 		a.Type = subscriptionExceptions + "SubscriptionInvalidStateException"

@@ -7,9 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// handleWithWriteConcern runs the handler of a route. If the database requires a majority, it then
-// waits for whatever the handler has written with the context of the request, before the response
-// is sent. A route needs no code of its own for that, unless it starts an operation: see web.AsLoad.
+// handleWithWriteConcern runs the handler of a route. If the database's write concern is Majority,
+// it then waits, before the response is sent, until a majority of the replicas has everything that
+// the handler wrote with the request's context. A route needs no code of its own for this, unless
+// it starts an operation: see web.AsLoad.
 func (h *Handler) handleWithWriteConcern(r *web.Request, rt *web.Route) error {
 	if r.DB == nil || rt.Permission == access.ReadDatabase || !r.DB.RequiresMajority() {
 		return rt.Handler(r)

@@ -14,23 +14,24 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// file is a file of the log. All of its entries are of one day.
+// logFile identifies one file of the log. All entries in a file are from the same day.
 type file struct {
 	name  string
-	first uint64    // the number of its first entry
-	day   time.Time // midnight, UTC
+	first uint64    // number of the file's first entry
+	day   time.Time // midnight UTC of that day
 }
 
 const fileSuffix = ".ndjson"
 
-// fileFor returns the file that begins with e. The number comes first in its name, as clocks go back.
+// fileFor returns the file that starts with e. Its name starts with the entry number rather than
+// the date, because clocks can go backward.
 func fileFor(e Entry) file {
 	return file{name: fmt.Sprintf("%012d-%s%s", e.Number, e.Time.Format(time.DateOnly), fileSuffix), first: e.Number, day: dayOf(e.Time)}
 }
 
 func dayOf(t time.Time) time.Time { return t.Truncate(24 * time.Hour) }
 
-// listFiles returns the files of a log, oldest first. It ignores other names.
+// listFiles returns the log files in dir, oldest first. It ignores files with other names.
 func listFiles(disk vfs.FS, dir string) (files []file, err error) {
 	names, err := disk.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -49,7 +50,8 @@ func listFiles(disk vfs.FS, dir string) (files []file, err error) {
 	return files, nil
 }
 
-// read returns the content of f. Of a file that is larger than the log makes them, it returns enough to find that out.
+// read returns the content of f. It reads at most fileBytesMax+1 bytes, which is enough to detect
+// an oversized file.
 func (f file) read(disk vfs.FS, dir string) ([]byte, error) {
 	in, err := disk.Open(path.Join(dir, f.name), 0)
 	if err != nil {
@@ -66,7 +68,8 @@ func (f file) read(disk vfs.FS, dir string) ([]byte, error) {
 	return data, nil
 }
 
-// writeAt makes line the end of f, durably. It may be called again after it has failed, as it writes all that it syncs.
+// writeAt truncates f to off, writes line there and syncs. It is safe to retry after a failure,
+// because the retry rewrites all the data that it syncs.
 func (f file) writeAt(disk vfs.FS, dir string, line []byte, off int64) error {
 	if off == 0 {
 		if err := disk.MkdirAll(dir); err != nil {

@@ -11,44 +11,48 @@ import (
 	"unicode"
 )
 
-// Outcome says what became of an action.
+// Outcome is the result of an audited action.
 type Outcome string
 
 // The outcomes.
 const (
-	Started   Outcome = "Started" // another entry has the outcome, unless the action still runs or the node died
+	// a later entry has the result, unless the action is still running or the node crashed
+	Started   Outcome = "Started"
 	Succeeded Outcome = "Succeeded"
 	Failed    Outcome = "Failed"
-	Refused   Outcome = "Refused" // the caller is unknown, or lacks a permission
-	Damaged   Outcome = "Damaged" // of the log itself: entries were lost or changed
+	Refused   Outcome = "Refused" // the caller is unauthenticated or lacks a permission
+	Damaged   Outcome = "Damaged" // the log itself is damaged: entries were lost or changed
 )
 
-// Entry is one line of the log. The log sets Number, Time and Previous, and shortens long texts. No field may hold a secret.
+// Entry is one line of the log. The log sets Number, Time and Previous, and truncates long strings.
+// No field may contain a secret.
 type Entry struct {
-	Number     uint64
-	Time       time.Time
-	Caller     string `json:",omitempty"` // name; empty for a stranger
-	Credential string `json:",omitempty"` // such as a thumbprint: names can be changed, and need not be unique
-	Via        string `json:",omitempty"` // the kind of credential
-	From       string `json:",omitempty"` // IP address
+	Number uint64
+	Time   time.Time
+	Caller string `json:",omitempty"` // caller's name; empty if unauthenticated
+	// credential ID, such as a thumbprint, because names can change and need not be unique
+	Credential string `json:",omitempty"`
+	Via        string `json:",omitempty"` // kind of credential
+	From       string `json:",omitempty"` // client's IP address
 	Action     string
 	Target     string `json:",omitempty"`
 	Outcome    Outcome
-	Status     int    `json:",omitempty"` // of HTTP
-	Reason     string `json:",omitempty"` // of Refused and Damaged
-	Start      uint64 `json:",omitempty"` // the entry that says Started for this outcome
-	Count      uint64 `json:",omitempty"` // of a summary: the refusals that have no entry of their own
-	Previous   string // hash of the line before; empty in entry 1
+	Status     int    `json:",omitempty"` // HTTP status code
+	Reason     string `json:",omitempty"` // explanation for the outcomes Refused and Damaged
+	Start      uint64 `json:",omitempty"` // number of the Started entry that this outcome belongs to
+	Count      uint64 `json:",omitempty"` // in a summary, the number of refusals that have no entry of their own
+	Previous   string // hash of the previous line; empty in entry 1
 }
 
-// Anchor is what the log was at one moment. It is kept where whoever can change the files cannot change it.
+// Anchor records the extent of the log and the hash of its newest entry at one point in time. It is
+// stored where an attacker with write access to the log files cannot change it.
 type Anchor struct {
-	First  uint64 // the oldest entry that retention keeps
-	Number uint64 // the newest entry; 0: there is no anchor
-	Hash   string // of its line
+	First  uint64 // number of the oldest entry that retention keeps
+	Number uint64 // number of the newest entry; 0 if there is no anchor
+	Hash   string // hash of the newest entry's line
 }
 
-// encode returns the line of an entry, with its line end.
+// encode returns the line for e, including the trailing newline.
 func encode(e Entry) []byte {
 	var line bytes.Buffer
 	to := json.NewEncoder(&line)
@@ -59,22 +63,26 @@ func encode(e Entry) []byte {
 	return line.Bytes()
 }
 
-// decode reads a line with its line end.
+// decode parses a line, which must include its trailing newline. It returns false if the line is
+// not a valid entry.
 func decode(line []byte) (e Entry, ok bool) {
 	ok = len(line) <= lineBytesMax && bytes.HasSuffix(line, []byte("\n")) && json.Unmarshal(line, &e) == nil
 	return e, ok && e.Number > 0 && e.Number <= numberMax
 }
 
-// hashOf covers the line end too, so that sha256sum gives the same.
+// hashOf returns the hex SHA-256 hash of line. The hash covers the trailing newline, so that it
+// matches the output of sha256sum.
 func hashOf(line []byte) string {
 	sum := sha256.Sum256(line)
 	return hex.EncodeToString(sum[:])
 }
 
-// credentialText finds an API key, an access token or a join token that was sent in place of its ID.
+// credentialPattern matches an API key, access token or join token, which a client may have sent in
+// place of its ID.
 var credentialText = regexp.MustCompile(`rk[jt]?1[-.][\w.+/=-]{44,}`)
 
-// cleaned returns e with texts that are short, and safe to print on a terminal.
+// sanitized returns e with its strings truncated, stripped of credentials, and safe to print on a
+// terminal.
 func (e Entry) cleaned() Entry {
 	for _, text := range []*string{&e.Caller, &e.Credential, &e.Via, &e.From, &e.Action, &e.Reason} {
 		*text = clean(*text, textBytesMax)
@@ -102,5 +110,5 @@ func clean(text string, most int) string {
 	if len(text) > most {
 		return strings.ToValidUTF8(text[:most-len(more)], "") + more
 	}
-	return strings.Clone(text) // not a part of a large request
+	return strings.Clone(text) // do not retain the memory of a large request
 }

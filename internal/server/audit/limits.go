@@ -3,33 +3,41 @@ package audit
 import "time"
 
 const (
-	// textBytesMax bounds each text of an entry but its target, and that of a refusal, which a stranger chooses.
+	// textBytesMax limits every string of an entry except Target. It also limits the Target of a
+	// refusal, which an unauthenticated caller controls.
 	textBytesMax = 200
-	// TargetBytesMax leaves room for some dozens of names.
+	// TargetBytesMax limits Entry.Target. It is enough for a few dozen names.
 	TargetBytesMax = 2 << 10
-	// lineBytesMax is more than any entry takes when all of its texts are escaped.
+	// lineBytesMax exceeds the size of any encoded entry, even if all its strings need escaping.
 	lineBytesMax = 8 << 10
-	// fileBytesMax is where a new file begins. Files are read whole, and deleted whole.
+	// fileBytesMax is the size at which the log starts a new file. Files are always read and
+	// deleted as a whole.
 	fileBytesMax = 1 << 20
-	// numberMax is far from an overflow, whatever a damaged file says.
+	// numberMax limits entry numbers, so that a number from a damaged file cannot cause an
+	// overflow.
 	numberMax = 1<<60 - 1
 
-	// BacklogMax is how many entries wait in memory, while the disk takes none, before actions are refused.
+	// BacklogMax is the number of entries that may wait in memory while the disk is not writable.
+	// When it is reached, Log.Begin refuses new actions.
 	BacklogMax = 1000
-	// Refusals are dropped earlier, so that strangers cannot stall the log. What has happened or must happen is dropped later.
+	// Refusals are dropped at a smaller backlog, so that unauthenticated callers cannot stall the
+	// log. Entries for completed and critical actions are only dropped at a larger one.
 	refusalRoom, vitalRoom = BacklogMax / 2, 2 * BacklogMax
-	// PageSizeMax bounds the entries that one call of Log.List returns.
+	// PageSizeMax limits the number of entries that one call to Log.List returns.
 	PageSizeMax = 1000
-	// problemsMax bounds a report.
+	// problemsMax limits the number of problems in a Report.
 	problemsMax = 100
 
-	// maintainEvery is how long an entry may be without an anchor. Each anchor is a decision of the cluster; an idle log needs none.
+	// maintainInterval is how long an entry may remain unanchored. Each anchor costs a cluster
+	// command; an idle log stores none.
 	maintainEvery = 10 * time.Second
 
-	// sourcesMax is how many sources of refusals are told apart at a time, of known callers and of strangers each.
+	// sourcesMax is the number of refusal sources that are tracked at a time. Authenticated and
+	// unauthenticated callers each have this many.
 	sourcesMax = 100
-	// newSourceEvery is the rate at which sources are added once a burst of sourcesMax is used up.
+	// newSourceInterval is the time between new sources once a burst of sourcesMax is used up.
 	newSourceEvery = time.Minute
-	// A source that keeps being refused gets an entry after a minute, and then four times less often each time.
+	// A source that keeps being refused gets a summary entry after summaryIntervalFirst. The
+	// interval then quadruples each time, up to summaryIntervalMax.
 	summaryEveryFirst, summaryEveryMax = time.Minute, time.Hour
 )

@@ -8,15 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// List is the function List for this log.
+// List is like the package-level List, for the files of this log.
 func (l *Log) List(ctx context.Context, before uint64, most int) ([]Entry, error) {
 	l.deleting.RLock()
 	defer l.deleting.RUnlock()
 	return List(ctx, l.o.FS, l.o.Dir, before, most)
 }
 
-// List returns the newest entries with a number below before (0: any), newest first, and PageSizeMax at most. It leaves out lines that are no entries, and
-// the start of an action whose outcome is in the same file or the next. It verifies nothing.
+// List returns the newest entries numbered below before, newest first; a before of 0 means no
+// bound. It returns at most limit entries, and never more than PageSizeMax. It skips invalid lines,
+// and the Started entry of an action whose outcome is in the same file or the next. It does not
+// verify the hash chain.
 func List(ctx context.Context, disk vfs.FS, dir string, before uint64, most int) (list []Entry, err error) {
 	files, err := listFiles(disk, dir)
 	if err != nil {

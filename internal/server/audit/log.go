@@ -9,28 +9,31 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Log is the audit log of one node. Its methods may be called by any number of goroutines.
+// Log is the audit log of one node. It is safe for concurrent use.
 type Log struct {
 	o        Options
 	refusals refusals
 
-	maintaining sync.Mutex // guards the next two, and is held by Maintain
-	reported    Anchor     // the last one that did not match the files
-	announced   uint64     // entries before it were reported as deleted
+	maintaining sync.Mutex // held by Maintain; guards the next two fields
+	reported    Anchor     // last anchor that did not match the files
+	announced   uint64     // the deletion of entries before this number has been recorded
 
-	deleting sync.RWMutex // keeps the files for those who read them
+	deleting sync.RWMutex // read-locked by readers of the files, so that Maintain does not delete them
 
-	writing sync.Mutex // guards what follows. It is held while a line is written, as each line depends on the one before
-	lock    io.Closer  // nil when closed
-	head    Anchor     // the newest durable entry
-	file    file       // that has it
-	size    int64      // of file
-	backlog []Entry    // not written yet, oldest first
-	failure error      // why they are not
-	lost    uint64     // entries that the backlog had no room for
+	// Guards the fields below. It is held while a line is written, because each line depends on the
+	// previous one.
+	writing sync.Mutex
+	lock    io.Closer // lock on the directory; nil after Close
+	head    Anchor    // newest durable entry
+	file    file      // file that contains head
+	size    int64     // size of file
+	backlog []Entry   // entries not yet written, oldest first
+	failure error     // error that keeps the backlog from being written
+	lost    uint64    // number of entries dropped because the backlog was full
 }
 
-// Record writes an event. Refusals are counted, so that a flood of them takes little room. An entry that the disk does not take waits in memory.
+// Record appends an entry. Repeated refusals are only counted and later summarized, so that a flood
+// of them takes little space. An entry that cannot be written waits in the in-memory backlog.
 func (l *Log) Record(e Entry) {
 	e.Time = l.o.Now().UTC()
 	if e.Outcome == Refused && e.Start == 0 {
@@ -42,8 +45,12 @@ func (l *Log) Record(e Entry) {
 	l.add(e.cleaned(), vitalRoom)
 }
 
-// Begin writes that an action starts, and returns the Start for the entry with its outcome. If the disk has taken nothing for so long that the backlog is
-// full, the error is a *StalledError, and the action must not start. A vital action starts anyway: it may be the one that frees the disk.
+// Begin records that an action is starting, and returns the value for Entry.Start of the entry with
+// its outcome.
+//
+// If the disk has been unwritable for so long that the backlog is full, Begin returns a
+// *StalledError, and the action must not start. A critical action is allowed regardless, because it
+// may be the one that frees disk space.
 func (l *Log) Begin(e Entry, vital bool) (start uint64, err error) {
 	e.Time, e.Outcome = l.o.Now().UTC(), Started
 	l.writing.Lock()
@@ -54,7 +61,8 @@ func (l *Log) Begin(e Entry, vital bool) (start uint64, err error) {
 	return l.addLocked(e.cleaned(), vitalRoom), nil
 }
 
-// add writes e, or keeps it if fewer than room entries wait.
+// add writes e. If the disk is not writable, it queues e, unless the backlog already has backlogMax
+// entries.
 func (l *Log) add(e Entry, room int) {
 	l.writing.Lock()
 	defer l.writing.Unlock()
@@ -72,14 +80,14 @@ func (l *Log) addLocked(e Entry, room int) (number uint64) {
 	if l.failure == nil {
 		l.flushLocked()
 	}
-	if l.failure != nil { // memory is lost in a crash, and the server's log may be on another disk
+	if l.failure != nil { // a crash would lose the backlog, and the server log may be on another disk
 		l.o.Logger.Error("audit entry not written", "caller", e.Caller, "credential", e.Credential, "from", e.From, "action", e.Action, "target", e.Target,
 			"outcome", e.Outcome, "kept_in_memory", number != 0, "err", l.failure)
 	}
 	return number
 }
 
-// flushLocked writes the backlog, as far as the disk takes it.
+// flushLocked writes the backlog until it is empty or a write fails.
 func (l *Log) flushLocked() {
 	for len(l.backlog) > 0 {
 		if l.failure = l.writeLocked(l.backlog[0]); l.failure != nil {
@@ -96,14 +104,15 @@ func (l *Log) damage(reason string) Entry {
 	return Entry{Time: l.o.Now().UTC(), Action: "check audit log", Outcome: Damaged, Reason: reason}
 }
 
-// writeLocked appends one entry. It opens the file by name each time: if somebody has replaced it, entries must not go to a file without a name.
+// writeLocked appends one entry and syncs it. It opens the file by name every time, so that entries
+// never go to an unlinked file after the file has been replaced.
 func (l *Log) writeLocked(e Entry) error {
 	if l.lock == nil {
 		return fmt.Errorf("the audit log in %s is closed", l.o.Dir)
 	}
 	e.Number, e.Previous = l.head.Number+1, l.head.Hash
 	line := encode(e)
-	if l.failure == nil && !l.fitsLocked(e, len(line)) { // after a failure, the same line goes to the same place
+	if l.failure == nil && !l.fitsLocked(e, len(line)) { // a retry writes the same line at the same offset
 		l.file, l.size = fileFor(e), 0
 	}
 	if err := l.file.writeAt(l.o.FS, l.o.Dir, line, l.size); err != nil {
@@ -113,7 +122,8 @@ func (l *Log) writeLocked(e Entry) error {
 	return nil
 }
 
-// fitsLocked tells whether a line goes into the current file. One that somebody has changed is left as it is.
+// fitsLocked reports whether e, with a line of the given size, belongs in the current file. If the
+// file's size was changed externally, it reports false, which leaves that file untouched.
 func (l *Log) fitsLocked(e Entry, bytes int) bool {
 	if l.size == 0 || !l.file.day.Equal(dayOf(e.Time)) || l.size+int64(bytes) > min(fileBytesMax, l.o.KeepBytes/4) {
 		return false
@@ -122,14 +132,16 @@ func (l *Log) fitsLocked(e Entry, bytes int) bool {
 	return err == nil && info.SizeBytes == l.size
 }
 
-// state returns the newest durable entry, and how many wait and why.
+// state returns the newest durable entry, the length of the backlog, and the error that keeps the
+// backlog from being written.
 func (l *Log) state() (head Anchor, waiting int, failure error) {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	return l.head, len(l.backlog), l.failure
 }
 
-// Close writes the refusals that were only counted so far. Entries that the disk still does not take are lost; the server's log has them.
+// Close writes summaries for the refusals that have only been counted, and releases the directory.
+// Entries that still cannot be written are lost, but appear in the server log.
 func (l *Log) Close() error {
 	l.flush(true)
 	l.writing.Lock()
@@ -141,7 +153,8 @@ func (l *Log) Close() error {
 	return lock.Close()
 }
 
-// flush writes the backlog, and the summaries of refusals that are due, or all of them.
+// flush writes the backlog and the refusal summaries that are due. If all is set, it writes every
+// pending summary.
 func (l *Log) flush(all bool) {
 	for _, e := range l.refusals.summaries(l.o.Now().UTC(), all) {
 		l.add(e, refusalRoom)
@@ -151,10 +164,9 @@ func (l *Log) flush(all bool) {
 	l.flushLocked()
 }
 
-// StalledError reports an action that was not started, because the audit log cannot record it.
+// StalledError reports that an action was not started because the audit log cannot record it.
 type StalledError struct{ Cause error }
 
-// Kind implements the fault package's contract.
 func (*StalledError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *StalledError) Error() string {

@@ -21,7 +21,7 @@ import (
 
 const day = 24 * time.Hour
 
-// world is a log with its disk, its clock and a cluster that keeps its anchor.
+// fixture is a log with its disk, a fake clock, and a fake cluster that stores the anchor.
 type world struct {
 	*audit.Log
 	t         testing.TB
@@ -31,7 +31,7 @@ type world struct {
 
 	anchor  audit.Anchor
 	version uint64
-	away    error // of the cluster
+	away    error // returned by CatchUp, to simulate an unavailable cluster
 }
 
 func newWorld(t testing.TB, disk vfs.FS) *world {
@@ -48,7 +48,7 @@ func (w *world) options() audit.Options {
 func (w *world) reopen() {
 	w.t.Helper()
 	if w.Log != nil {
-		_ = w.Close() // its disk may be dead
+		_ = w.Close() // the old disk may have failed
 	}
 	var err error
 	w.Log, err = audit.Open(w.options())
@@ -84,7 +84,8 @@ func (w *world) maintain() {
 	w.must(w.Maintain(w.t.Context()))
 }
 
-// want fails unless a problem contains part, or there is none if part is empty.
+// wantProblem verifies the log, and fails the test unless some problem contains part. An empty part
+// means that there must be no problems.
 func (w *world) want(part string) audit.Report {
 	w.t.Helper()
 	r, err := w.Verify(w.t.Context())
@@ -120,7 +121,7 @@ func TestLog_ListsActionsOnceAndInPages(t *testing.T) {
 		var err error
 		e.Start, err = w.Begin(e, false)
 		w.must(err)
-		w.now = w.now.Add(day) // the outcome is in the next file
+		w.now = w.now.Add(day) // put the outcome in the next file
 		if e.Outcome = audit.Succeeded; i != 2 {
 			w.Record(e)
 		}
@@ -166,7 +167,7 @@ func TestLog_IsOneChainForManyWriters(t *testing.T) {
 
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
-	// run returns how many entries were confirmed.
+	// run writes entries, and returns the number of the last one that was confirmed as durable.
 	run := func(w *world) (confirmed uint64) {
 		w.keepBytes = 8 << 10
 		var err error
@@ -279,7 +280,7 @@ func TestRetention_KeepsTheChainValid(t *testing.T) {
 }
 
 func TestRefusals_AreCountedExactlyAndTakeLittleRoom(t *testing.T) {
-	// f sends refusals for a day, and tries once as a known user in the middle of them.
+	// f records refusals for a whole day, and one refusal of an authenticated user halfway through.
 	f := func(name string, from func(i int) string, most int) {
 		t.Helper()
 		w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
@@ -290,7 +291,7 @@ func TestRefusals_AreCountedExactlyAndTakeLittleRoom(t *testing.T) {
 				w.Record(audit.Entry{From: from(i), Credential: "ann", Outcome: audit.Refused})
 			}
 			if w.now = w.now.Add(3 * time.Second); i%20 == 0 {
-				w.anchor = audit.Anchor{} // which saves reading the file
+				w.anchor = audit.Anchor{} // without an anchor, Maintain need not read the file
 				w.maintain()
 			}
 		}

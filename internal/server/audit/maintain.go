@@ -9,17 +9,18 @@ import (
 	"time"
 )
 
-// Anchors keeps the anchor of one log outside of its node.
+// Anchors stores the anchor of one log outside the log's node.
 type Anchors interface {
-	// Load returns the anchor as far as this node knows it, and its version; zero values if there is none.
+	// Load returns the latest anchor known to this node and its version, or zero values if there is
+	// none.
 	Load() (a Anchor, version uint64)
-	// CatchUp returns when Load knows all that was stored before.
+	// CatchUp waits until Load reflects every Store that completed before the call.
 	CatchUp(ctx context.Context) error
-	// Store replaces the anchor if it still has that version.
+	// Store replaces the anchor if its version is still the given one.
 	Store(ctx context.Context, a Anchor, version uint64) error
 }
 
-// Run calls Maintain until ctx ends.
+// Run calls Maintain periodically until ctx is canceled.
 func (l *Log) Run(ctx context.Context) {
 	tick := time.NewTicker(maintainEvery)
 	defer tick.Stop()
@@ -37,8 +38,11 @@ func (l *Log) Run(ctx context.Context) {
 	}
 }
 
-// Maintain writes what waits, moves the anchor to the newest entry, and deletes the files that retention does not keep. The anchor comes first: it says
-// where the log begins, so that files which anybody else deletes are missed.
+// Maintain writes the backlog, advances the anchor to the newest entry, and deletes the files that
+// retention no longer keeps.
+//
+// The anchor is stored before any file is deleted. It records the first entry of the log, so that
+// verification can distinguish retention from any other deletion of files.
 func (l *Log) Maintain(ctx context.Context) error {
 	l.maintaining.Lock()
 	defer l.maintaining.Unlock()
@@ -68,14 +72,15 @@ func (l *Log) Maintain(ctx context.Context) error {
 		if err := l.o.FS.Remove(path.Join(l.o.Dir, f.name)); err != nil {
 			return fmt.Errorf("delete an old audit file: %w", err)
 		}
-		if err := l.o.FS.SyncDir(l.o.Dir); err != nil { // one by one: a crash must not leave a gap
+		if err := l.o.FS.SyncDir(l.o.Dir); err != nil { // sync after each file, so that a crash cannot leave a gap
 			return fmt.Errorf("delete an old audit file: %w", err)
 		}
 	}
 	return nil
 }
 
-// expired returns how many of the oldest files are to go. The file with the newest entry stays, as the chain continues from it.
+// countExpired returns how many of the oldest files retention should delete. The file with the
+// newest entry is always kept, because the chain continues from it.
 func (l *Log) expired(files []file) (count int, err error) {
 	head, _, _ := l.state()
 	sizes, total := make([]int64, len(files)), int64(0)
@@ -95,7 +100,9 @@ func (l *Log) expired(files []file) (count int, err error) {
 	return count, nil
 }
 
-// anchor stores a new anchor. If the files do not match the old one, the log gets an entry that says so first: otherwise a restart would hide a forgery.
+// updateAnchor stores a new anchor, with first as the oldest entry to keep. If the files do not
+// match the old anchor, it first appends a Damaged entry; otherwise a restart and the new anchor
+// would hide the tampering.
 func (l *Log) anchor(ctx context.Context, first uint64) error {
 	if l.o.Anchors == nil {
 		return nil
@@ -116,19 +123,20 @@ func (l *Log) anchor(ctx context.Context, first uint64) error {
 	if problem != "" && old != l.reported {
 		l.reported = old
 		l.o.Logger.Error("the audit log was changed", "dir", l.o.Dir, "problem", problem)
-		l.add(l.damage(problem), 2*vitalRoom) // also into a full backlog
+		l.add(l.damage(problem), 2*vitalRoom) // queued even if the backlog is full
 	}
 	next, waiting, failure := l.state()
 	if problem != "" && waiting > 0 {
 		return failure
 	}
-	if next.First = first; first == 0 { // there were no files
+	if next.First = first; first == 0 { // there were no files yet
 		next.First = next.Number
 	}
 	return l.o.Anchors.Store(ctx, next, version)
 }
 
-// compare says how the files differ from an anchor; empty if they do not. It only looks at both ends: what is between them is in the chain for good.
+// checkAnchor describes how the files differ from a, or returns "" if they match. It only checks
+// both ends of the log: a change in between breaks the hash chain permanently.
 func (l *Log) compare(a Anchor) (problem string, err error) {
 	files, err := listFiles(l.o.FS, l.o.Dir)
 	if err != nil || a.Number == 0 {

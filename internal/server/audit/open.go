@@ -12,18 +12,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Options says where a log is and how long it is kept. All fields but Anchors are required.
+// Options specifies the location and retention of a log. All fields except Anchors are required.
 type Options struct {
 	FS        vfs.FS
 	Dir       string
-	KeepFor   time.Duration // files whose entries are all older are deleted
-	KeepBytes int64         // the oldest files are deleted while all together are larger
-	Anchors   Anchors       // nil: only the chain protects the log
+	KeepFor   time.Duration // a file is deleted once all its entries are older than this
+	KeepBytes int64         // the oldest files are deleted while the total size exceeds this
+	Anchors   Anchors       // if nil, only the hash chain protects the log
 	Now       func() time.Time
 	Logger    *slog.Logger
 }
 
-// Open continues the log in a directory, or begins one. A damaged log opens too: the damage stays there for Verify to find.
+// Open opens the log in o.Dir, or creates one. It also opens a damaged log, and leaves the damage
+// in place for Verify to find.
 func Open(o Options) (*Log, error) {
 	if err := o.FS.MkdirAll(o.Dir); err != nil {
 		return nil, fmt.Errorf("create the directory of the audit log: %w", err)
@@ -39,7 +40,8 @@ func Open(o Options) (*Log, error) {
 	return l, nil
 }
 
-// findEnd finds the newest entry. It removes what a crash can leave after it: a part of one line, which nobody was told is written.
+// recoverHead finds the newest entry. It removes the partial line that a crash can leave after that
+// entry; such a line was never acknowledged as written.
 func (l *Log) findEnd() error {
 	files, err := listFiles(l.o.FS, l.o.Dir)
 	if err != nil {
@@ -54,12 +56,14 @@ func (l *Log) findEnd() error {
 		var last Anchor
 		for line := range bytes.Lines(data) {
 			size += len(line)
-			if e, ok := decode(line); ok && e.Number < f.first+fileBytesMax { // a forged number must not use up all numbers
+			// a forged number must not exhaust the number space
+			if e, ok := decode(line); ok && e.Number < f.first+fileBytesMax {
 				good, last = size, Anchor{Number: e.Number, Hash: hashOf(line)}
 			}
 		}
 		switch {
-		case size-good > lineBytesMax || size > fileBytesMax || good > 0 && last.Number < f.first: // no crash does this: keep it, and begin a new file
+		case size-good > lineBytesMax || size > fileBytesMax || good > 0 && last.Number < f.first:
+			// a crash cannot cause this, so preserve the file and start a new one
 			l.head = Anchor{Number: max(last.Number, f.first), Hash: last.Hash}
 			return nil
 		case good == 0:
@@ -70,7 +74,8 @@ func (l *Log) findEnd() error {
 		case good < size:
 			l.o.Logger.Warn("removed an incomplete entry from the end of the audit log", "file", f.name, "bytes", size-good)
 		}
-		// A process that died may have left its last entry unsynced, and nothing may be chained to an entry that can still get lost.
+		// A crashed process may have left its last entry unsynced. Sync it now, because new entries
+		// must not be chained to one that could still be lost.
 		if err := errors.Join(f.writeAt(l.o.FS, l.o.Dir, nil, int64(good)), l.o.FS.SyncDir(l.o.Dir)); err != nil {
 			return fmt.Errorf("open the audit log: %w", err)
 		}

@@ -8,22 +8,27 @@ import (
 	"time"
 )
 
-// refusals decides which refusals get an entry. The first of a source does; the next ones are counted. Known callers and strangers have separate
-// budgets, so that a flood from outside does not hide what a user tries.
+// refusalLimiter decides which refusals get their own entry. The first refusal from a source does;
+// later ones are counted and written as summaries. Authenticated and anonymous callers have
+// separate budgets, so that a flood of anonymous requests cannot hide a user's attempts.
 type refusals struct {
-	mu               sync.Mutex // guards both
+	mu               sync.Mutex // guards both budgets
 	known, strangers budget
 }
 
+// sourceBudget tracks the sources of refusals for one class of callers. It limits both the number
+// of sources and, like a token bucket, the rate at which new ones are added.
 type budget struct {
 	sources map[source]*tally
-	others  tally     // of sources beyond the budget
-	repaid  time.Time // when all sources that were added are paid for, at one per newSourceEvery
+	others  tally     // counts refusals from sources that exceed the budget
+	repaid  time.Time // when the token bucket is full again; each new source adds newSourceInterval
 }
 
-// source is what refusals have in common that share a tally.
+// source is the key under which refusals are counted together. Anonymous callers are identified by
+// network only.
 type source struct{ network, credential, action string }
 
+// refusalCounter counts the refusals from one source since its last entry.
 type tally struct {
 	last  Entry
 	count uint64
@@ -31,7 +36,7 @@ type tally struct {
 	due   time.Time
 }
 
-// admit tells whether e is to be written now. Otherwise it is counted.
+// admit reports whether e should be written now. If not, it counts e for a later summary.
 func (r *refusals) admit(e Entry) bool {
 	b, key := &r.strangers, source{network: networkOf(e.From)}
 	if e.Credential != "" {
@@ -62,7 +67,8 @@ func (r *refusals) admit(e Entry) bool {
 	return true
 }
 
-// summaries returns an entry for each tally that is due, or for all, and forgets sources that have been quiet.
+// summaries returns a summary entry for each counter that is due, or for every counter if all is
+// set. It forgets the sources that had no refusals since their last entry.
 func (r *refusals) summaries(now time.Time, all bool) (list []Entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -90,14 +96,15 @@ func (r *refusals) summaries(now time.Time, all bool) (list []Entry) {
 	return list
 }
 
-// take returns the last refusal with the count, which begins again.
+// take returns the last refusal with its Count set, and resets the count.
 func (t *tally) take() Entry {
 	e := t.last
 	e.Count, t.count = t.count, 0
 	return e
 }
 
-// networkOf returns an IPv4 address, or the /64 of an IPv6 address: one host usually has all of that.
+// networkOf returns an IPv4 address as is, and the /64 prefix of an IPv6 address, since a single
+// host usually controls a whole /64.
 func networkOf(from string) string {
 	addr, err := netip.ParseAddr(from)
 	if addr = addr.Unmap(); err != nil {

@@ -9,11 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Report is the result of a verification.
+// Report is the result of verifying a log.
 type Report struct {
 	Entries  uint64
-	Anchored uint64   // the newest entry that an anchor confirms; 0: none
-	Problems []string // none if the log is intact
+	Anchored uint64   // newest entry confirmed by an anchor; 0 if none
+	Problems []string // empty if the log is intact
 }
 
 func (r *Report) add(format string, args ...any) {
@@ -25,7 +25,8 @@ func (r *Report) add(format string, args ...any) {
 	}
 }
 
-// Verify checks the files against the chain, the anchor, and the newest entry that this process has written.
+// Verify checks the files against the hash chain, the anchor, and the newest entry that this
+// process has written.
 func (l *Log) Verify(ctx context.Context) (Report, error) {
 	l.deleting.RLock()
 	defer l.deleting.RUnlock()
@@ -41,7 +42,8 @@ func (l *Log) Verify(ctx context.Context) (Report, error) {
 	return report, err
 }
 
-// Verify checks the log in a directory, and changes nothing. With a zero anchor it cannot find cut ends, or a chain that was computed again.
+// Verify checks the log in dir without modifying it. With a zero anchor, it cannot detect
+// truncation at either end, or a rewritten log with a recomputed chain.
 func Verify(ctx context.Context, disk vfs.FS, dir string, anchor Anchor) (Report, error) {
 	return verify(ctx, disk, dir, anchor, Anchor{})
 }
@@ -80,7 +82,7 @@ type verifier struct {
 	Report
 	anchor, head Anchor
 	last         Anchor
-	linked       bool // last.Hash is known
+	linked       bool // whether last.Hash is known
 }
 
 func (v *verifier) file(f file, data []byte, newest bool) {
@@ -88,7 +90,7 @@ func (v *verifier) file(f file, data []byte, newest bool) {
 		v.add("%s is larger than the server makes its files", f.name)
 	}
 	if end := bytes.LastIndexByte(data, '\n') + 1; newest && len(data)-end <= lineBytesMax {
-		data = data[:end] // the rest is being written, or was when the node died
+		data = data[:end] // the partial last line is being written, or was cut short by a crash
 	}
 	n := 0
 	for line := range bytes.Lines(data) {

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/audit"
 )
 
-// threeDays returns an anchored log with three files of three entries. The first entry names who.
+// threeDayLog returns an anchored log with three files of three entries each. The first entry has
+// the given caller.
 func threeDays(t testing.TB, who string) *world {
 	t.Helper()
 	w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
@@ -35,7 +36,8 @@ func (w *world) edit(file int, change func(lines []string) []string) {
 	w.must(vfs.WriteFileDurable(w.disk, w.files()[file], []byte(strings.Join(change(slices.Collect(strings.Lines(string(data)))), ""))))
 }
 
-// Damage is found at once, and still after the log has gone on with new anchors, whether it was done to a running node or to a stopped one.
+// Verify detects damage immediately, and still does after more entries and anchors are written,
+// whether or not the node restarts in between.
 func TestVerify_FindsDamageForGood(t *testing.T) {
 	f := func(name, want string, byChain bool, damage func(w *world)) {
 		t.Helper()
@@ -136,7 +138,7 @@ func TestFormat_IsAsThePageSays(t *testing.T) {
 	}
 }
 
-// Whatever is in a file, the log opens, takes an entry, and lists it.
+// Whatever a file contains, the log opens, accepts an entry, and lists it.
 func FuzzOpen(f *testing.F) {
 	w := threeDays(f, "ann")
 	data, err := vfs.ReadFile(w.disk, w.files()[1])

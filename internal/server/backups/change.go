@@ -14,11 +14,12 @@ import (
 // ChangeOptions describes the request that changes a backup task.
 type ChangeOptions struct {
 	RequestID  string
-	ByOperator bool // else the caller administers only the database
-	CheckOnly  bool // nothing is proposed
+	ByOperator bool // false if the caller only administers the database
+	CheckOnly  bool // validate the change without proposing it
 }
 
-// findBackup returns a schedule with its database. Errors: *state.DatabaseMissingError, *state.BackupMissingError.
+// findBackup returns a backup task and the record of its database. It returns a
+// *state.DatabaseMissingError or a *state.BackupMissingError if either does not exist.
 func (s *Service) findBackup(ctx context.Context, database string, ref taskconfig.Ref) (*state.Database, state.Backup, error) {
 	d, err := s.taskConfig.SyncedState(ctx).Find(database)
 	if err != nil {
@@ -28,7 +29,7 @@ func (s *Service) findBackup(ctx context.Context, database string, ref taskconfi
 	return d, b, err
 }
 
-// Put creates a backup task of a database, or replaces the one with the TaskID.
+// Put creates a backup task for a database, or replaces the task with the ID task.TaskID.
 func (s *Service) Put(ctx context.Context, database string, task definition.Task, by ChangeOptions) (taskconfig.Result, error) {
 	d, err := s.taskConfig.SyncedState(ctx).Find(database)
 	if err != nil {
@@ -84,7 +85,8 @@ func (s *Service) proposeBackup(ctx context.Context, by ChangeOptions, id uint64
 	return taskconfig.NewResult(cmp.Or(id, result.Index), result.Index, result.Outcomes), nil
 }
 
-// prepareBackup checks a task that takes the place of old, which is zero for a new one, and returns it as the cluster keeps it. d is nil for a server-wide one.
+// prepareBackup validates task and returns it in the form that the cluster stores. old is the task
+// that it replaces, or zero for a new task. d is nil for a server-wide task.
 func (s *Service) prepareBackup(d *state.Database, old state.Backup, task definition.Task, byOperator bool) (state.Backup, error) {
 	def, oldSecrets, err := s.completeDefinition(d, old, task.Definition, byOperator)
 	if err != nil {
@@ -105,11 +107,12 @@ func (s *Service) prepareBackup(d *state.Database, old state.Backup, task defini
 	return b, err
 }
 
-// completeDefinition refuses a definition that the caller may not use, and gives it the secrets of old that it only has masks for.
+// completeDefinition replaces the masks in def with the secrets of old, which it also returns. It
+// fails if the caller lacks the privileges that def requires.
 func (s *Service) completeDefinition(
 	d *state.Database, old state.Backup, def definition.Definition, byOperator bool,
 ) (_ definition.Definition, oldSecrets definition.Secrets, err error) {
-	was, _ := definition.Parse(old.Definition) // a new one has none
+	was, _ := definition.Parse(old.Definition) // a new task has no old definition
 	oldSecrets, unread := s.backupSecrets(d, old)
 	if def, err = def.WithSecretsOf(was.Definition, oldSecrets); err != nil {
 		return def, nil, cmp.Or(unread, err)
@@ -122,12 +125,14 @@ func (s *Service) completeDefinition(
 	return def, oldSecrets, s.checkPrivileges(shown, approved, byOperator)
 }
 
-// checkPrivileges keeps the administrator of a database from using the node's files, programs and secrets, beyond what an operator has approved.
+// checkPrivileges prevents the administrator of a database from using the node's files, programs
+// and secrets, beyond what an operator has already allowed in the definition approved.
 func (s *Service) checkPrivileges(def, approved definition.Definition, byOperator bool) error {
 	return s.taskConfig.CheckPrivileges(def.Privileges(&approved), def.Settings, byOperator)
 }
 
-// checkApproved is checkPrivileges on the node that runs a task: its settings may differ, and a restore brings tasks that nobody has looked at.
+// checkApproved repeats checkPrivileges on the node that runs a task. That node may have different
+// settings, and a restore can bring in tasks that no operator has reviewed.
 func (s *Service) checkApproved(b state.Backup, def definition.Definition) error {
 	if err := s.checkPrivileges(def, definition.Definition{}, b.ByOperator || s.security == nil); err != nil {
 		return fmt.Errorf("an operator has to save or enable this task: %w", err)
@@ -152,6 +157,7 @@ func (s *Service) SetDisabled(ctx context.Context, database string, ref taskconf
 	return s.proposeBackup(ctx, by, b.ID, state.PutBackup{Name: d.Name, DatabaseID: d.ID, Backup: b, Paused: &disable})
 }
 
+// checkCanEnable returns an error if the task could not run once it is enabled.
 func (s *Service) checkEnabled(d *state.Database, b state.Backup) error {
 	def, err := s.wholeDefinition(d, b)
 	if err != nil {
@@ -160,14 +166,15 @@ func (s *Service) checkEnabled(d *state.Database, b state.Backup) error {
 	return cmp.Or(s.checkApproved(b, def), def.ValidateSchedule(), s.taskConfig.CheckTargets(def.Settings))
 }
 
-// Delete deletes a backup task of a database. Its backups stay.
+// Delete deletes a backup task of a database. The backups that the task has made are kept.
 func (s *Service) Delete(ctx context.Context, database string, ref taskconfig.Ref, by ChangeOptions) (taskconfig.Result, error) {
 	d, err := s.taskConfig.SyncedState(ctx).Find(database)
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
 	b, err := ref.FindBackup(d)
-	if err != nil && (ref.ID == 0 || s.cluster.State().ClusterVersion() < state.BackupsVersion) { // else the request may be a repeated one, which the cluster knows
+	// Otherwise this may be a retry of a successful request, which the cluster recognizes.
+	if err != nil && (ref.ID == 0 || s.cluster.State().ClusterVersion() < state.BackupsVersion) {
 		return taskconfig.Result{}, err
 	}
 	id := cmp.Or(b.ID, ref.ID)
@@ -186,8 +193,8 @@ func (s *Service) findServerWide(ctx context.Context, ref taskconfig.Ref) (state
 	return state.ServerWideBackup{}, &state.BackupMissingError{ID: ref.ID, Name: ref.Name}
 }
 
-// PutServerWide creates a backup task for all databases, or replaces the one with the TaskID, or
-// else the one with the name.
+// PutServerWide creates a backup task for all databases, or replaces the task with the ID
+// task.TaskID or, if that is zero, the task with the same name.
 func (s *Service) PutServerWide(ctx context.Context, task definition.Task, by ChangeOptions) (taskconfig.Result, error) {
 	old, err := s.findServerWide(ctx, taskconfig.Ref{ID: task.TaskID, Name: task.Name})
 	if err != nil && task.TaskID != 0 {
@@ -202,7 +209,7 @@ func (s *Service) PutServerWide(ctx context.Context, task definition.Task, by Ch
 	return s.proposeBackup(ctx, by, b.ID, state.PutServerWideBackup{Backup: wide})
 }
 
-// SetServerWideDisabled disables or enables a schedule for all databases.
+// SetServerWideDisabled disables or enables a server-wide backup task.
 func (s *Service) SetServerWideDisabled(ctx context.Context, name string, disable bool, by ChangeOptions) (taskconfig.Result, error) {
 	b, err := s.findServerWide(ctx, taskconfig.Ref{Name: name})
 	if err == nil && !disable {
@@ -215,7 +222,7 @@ func (s *Service) SetServerWideDisabled(ctx context.Context, name string, disabl
 	return s.proposeBackup(ctx, by, b.ID, state.PutServerWideBackup{Backup: b})
 }
 
-// DeleteServerWide deletes a schedule for all databases. Its backups stay.
+// DeleteServerWide deletes a server-wide backup task. The backups that the task has made are kept.
 func (s *Service) DeleteServerWide(ctx context.Context, name string, by ChangeOptions) (taskconfig.Result, error) {
 	b, err := s.findServerWide(ctx, taskconfig.Ref{Name: name})
 	if err != nil {
@@ -224,7 +231,8 @@ func (s *Service) DeleteServerWide(ctx context.Context, name string, by ChangeOp
 	return s.proposeBackup(ctx, by, b.ID, state.DeleteServerWideBackup{ID: b.ID})
 }
 
-// backupSecrets returns those of a schedule of d, which is nil for a server-wide one.
+// backupSecrets returns the decrypted secrets of a backup task of d. d may be nil for a server-wide
+// task.
 func (s *Service) backupSecrets(d *state.Database, b state.Backup) (definition.Secrets, error) {
 	if b.ServerWide {
 		d = nil
@@ -236,7 +244,7 @@ func (s *Service) backupSecrets(d *state.Database, b state.Backup) (definition.S
 	return secrets, nil
 }
 
-// wholeDefinition returns the definition of a schedule with its secrets.
+// definitionWithSecrets returns the definition of a backup task, including its secrets.
 func (s *Service) wholeDefinition(d *state.Database, b state.Backup) (definition.Definition, error) {
 	stored, err := definition.Parse(b.Definition)
 	if err != nil {

@@ -23,7 +23,7 @@ type TestResult struct {
 	Targets           []TargetTestResult
 }
 
-// ScheduleTestResult has the next times of a cron expression.
+// ScheduleTestResult lists the next times at which a cron expression is due.
 type ScheduleTestResult struct {
 	Next  []time.Time
 	Error *string
@@ -36,7 +36,8 @@ type TargetTestResult struct {
 }
 
 // Test tests a definition, which may be incomplete, without saving it. database is empty for a
-// server-wide task. The error is about the request; failures of targets are in the result.
+// server-wide task. It returns an error only if the request is invalid; failures of targets are in
+// the result.
 func (s *Service) Test(ctx context.Context, database string, task definition.Task, byOperator bool) (trial TestResult, err error) {
 	var d *state.Database
 	var old state.Backup
@@ -92,7 +93,9 @@ func (s *Service) tryTimes(property string, text *string, zone *time.Location) S
 	return trial
 }
 
-// tryTarget does all that a backup needs of a target. The right to delete is not among that.
+// testTarget performs each operation that a backup needs on a target: it writes a file, reads it
+// back and lists it. Backups do not need the permission to delete, so a failure to remove the file
+// is ignored.
 func (s *Service) tryTarget(ctx context.Context, to target.Destination) error {
 	if to.Local != nil {
 		if err := s.taskConfig.CheckTargets(target.Settings{Local: to.Local}); err != nil {
@@ -102,12 +105,12 @@ func (s *Service) tryTarget(ctx context.Context, to target.Destination) error {
 	ctx, cancel := context.WithTimeout(ctx, trialWait)
 	defer cancel()
 	o := s.targets
-	o.Backoff.Attempts = 1 // somebody waits
+	o.Backoff.Attempts = 1 // do not retry while a user is waiting
 	t, err := o.Open(ctx, to)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = t.Close() }() // all is durable when a call returns
+	defer func() { _ = t.Close() }() // each call is durable when it returns
 	name, content := "connection-test-"+rand.Text()+".txt", []byte("Rookery wrote this file to test a backup target. You can delete it.\n")
 	if err := t.Put(ctx, name, target.Bytes(content), time.Time{}); err != nil {
 		return err

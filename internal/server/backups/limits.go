@@ -3,32 +3,39 @@ package backups
 import "time"
 
 const (
-	// pinWait is how long retention waits for a restore that is still listing its target.
+	// pinWaitMax is how long retention waits for a restore that is still listing its target.
 	pinWait = 5 * time.Second
 
-	// pinAwayMax is how long a node that is away postpones retention. A lost node must not fill the targets.
+	// pinAwayMax is how long an unreachable node can postpone retention. Without this limit, a lost
+	// node would cause the targets to fill up.
 	pinAwayMax = time.Hour
 
-	// backupProblemStays is how long unprotected writes stay a problem after they are safe, so that a target which is just too slow does not flood the logs.
+	// unprotectedProblemLinger is how long the problem of unprotected writes is still reported
+	// after the writes are safe, so that a target that is slightly too slow does not flood the
+	// logs.
 	backupProblemStays = time.Minute
 
-	// unprovenLookEvery is how often, and how long after the start first, databases without a proven backup are looked for. The same ones are told of every unprovenTellEvery.
+	// unprovenCheckInterval is how often the watcher looks for databases without a proven backup,
+	// that is, one that has passed a restore drill. It is also the delay before the first check.
+	// The warning for the same databases is repeated every unprovenWarnInterval.
 	unprovenLookEvery = time.Hour
 	unprovenTellEvery = 24 * time.Hour
 
-	// unprovenNamesMax is how many of them one warning names.
+	// unprovenNamesMax is the maximum number of databases that one such warning names.
 	unprovenNamesMax = 5
 
-	// provingMax is how long a backup that runs, or waits for its turn, puts off the warning that the last proven one is too old.
+	// unprovenGraceMax is how long a running or queued backup postpones the warning that the last
+	// proven backup is too old.
 	provingMax = 24 * time.Hour
 
-	// trialWait is how long the test of a backup target may take, and trialTimes how many due times of a schedule it shows.
+	// targetTestTimeout is how long the test of a backup target may take. scheduleTestTimes is the
+	// number of upcoming times that the test of a schedule returns.
 	trialWait  = 20 * time.Second
 	trialTimes = 5
 
-	// retryEvery is how often a node retries to delete the database of an interrupted restore.
+	// retryInterval is how often a node retries deleting the database of an interrupted restore.
 	retryEvery = 2 * time.Second
 
-	// watchEvery is how often the backup tasks of this node are checked for problems.
+	// watchInterval is how often the backup tasks of this node are checked for problems.
 	watchEvery = time.Second
 )

@@ -24,16 +24,18 @@ import (
 // returns a backupResponse.
 const PeerService = "backup task"
 
-// What can be asked.
+// Request types, which are the values of backupRequest.Ask.
 const (
 	askStatus    = "Status"
 	askStart     = "Start"
 	askDelay     = "Delay"
 	askOperation = "Operation"
 	askCancel    = "Cancel"
-	askPins      = "Pins" // is put to every node, and names no database
+	askPins      = "Pins" // sent to every node; names no database
 )
 
+// backupRequest is a request to PeerService. Ask is the request type, which determines the other
+// fields that are used.
 type backupRequest struct {
 	Database, DatabaseID, Ask string
 	TaskID, Etag              uint64        `json:",omitempty"`
@@ -52,7 +54,7 @@ type backupResponse struct {
 	PinsPending bool         `json:",omitempty"` // a restore has not chosen its backup yet, so Pins is unknown
 }
 
-// remoteOperation is an operation of another node.
+// remoteOperation is the status of an operation on another node.
 type remoteOperation struct {
 	Kind             string
 	State            operation.State
@@ -60,7 +62,7 @@ type remoteOperation struct {
 	Error            *remoteError
 }
 
-// remoteError is an error of another node.
+// remoteError is an error that occurred on another node. Of is its kind.
 type remoteError struct {
 	Of   fault.Kind
 	Text string
@@ -91,6 +93,8 @@ func (s *Service) Start(ctx context.Context, database string, ref taskconfig.Ref
 	return owner, answer.OperationID, err
 }
 
+// taskOwner returns the tag of the node that runs a backup task. It returns a
+// *state.BackupConflictError if the task is disabled or has no owner.
 func (s *Service) ownerOfBackup(d *state.Database, b state.Backup) (string, error) {
 	t := d.Task(b.Task())
 	switch owner := s.cluster.State().TaskOwner(d, t); {
@@ -123,7 +127,7 @@ func (s *Service) Delay(ctx context.Context, database string, id uint64, by time
 }
 
 // Operation looks for an operation of a database's backup tasks on the other nodes of its group,
-// because clients may send their request to any node. If cancels is true it also cancels the
+// because clients may send their request to any node. If shouldCancel is true, it also cancels the
 // operation. The error is an *operation.MissingError, or reports that a node that may have the
 // operation does not respond.
 func (s *Service) Operation(ctx context.Context, database string, id operation.ID, cancels bool) (operation.Status, error) {
@@ -144,7 +148,7 @@ func (s *Service) Operation(ctx context.Context, database string, id operation.I
 	tags := append(
 		slices.Sorted(maps.Keys(owners)),
 		slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return owners[tag] })...,
-	) // a task may have moved
+	) // Try the other members after the owners, because a task may have moved.
 	for _, tag := range tags {
 		if node, ok := now.Node(tag); !ok || tag == s.cluster.Tag() || node.IsAway() {
 			continue
@@ -169,7 +173,8 @@ func (s *Service) Operation(ctx context.Context, database string, id operation.I
 	return operation.Status{}, failed
 }
 
-// askOfBackups puts a question to a node, which may be this one.
+// sendRequest sends a request about the database d to the node with the given tag, which may be
+// this node.
 func (s *Service) askOfBackups(ctx context.Context, tag string, d *state.Database, q backupRequest) (answer backupResponse, err error) {
 	q.Database, q.DatabaseID = d.Name, d.ID
 	if tag == s.cluster.Tag() {
@@ -209,7 +214,7 @@ func (s *Service) answerBackupQuestion(ctx context.Context, q backupRequest) (an
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	if q.Ask == askStart { // the database may be as new as the task
+	if q.Ask == askStart { // The database may be as new as the task, so wait until this node has opened it.
 		if _, err := s.node.DatabaseAt(ctx, q.Database, q.Etag); err != nil {
 			return answer, err
 		}
@@ -232,13 +237,15 @@ func (s *Service) answerBackupQuestion(ctx context.Context, q backupRequest) (an
 	return answer, nil
 }
 
-// tellOperation is nil for an operation that is none of a backup.
+// handleOperationRequest returns the status of the requested operation, and cancels the operation
+// if the request says so. It returns nil if the operation does not exist or does not belong to a
+// backup.
 func (s *Service) tellOperation(q backupRequest) *remoteOperation {
 	status, err := s.operations.Status(q.Database, q.OperationID)
 	if err != nil {
 		return nil
 	}
-	if status.Kind == "" { // it waits in line, or was canceled there
+	if status.Kind == "" { // the operation is queued, or was canceled while it was queued
 		status.Kind = backupOperationKinds[schedule.Full]
 		if rep := s.replicas.Find(q.Database, q.DatabaseID); status.State == operation.InProgress && (rep == nil || !rep.backups.IsInLine(int64(q.OperationID))) {
 			return nil

@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// pinnedBackups asks all nodes which backups their restores are reading. It fails if a node does not
-// respond, because that node may be in the middle of a restore, unless the node has been away for
-// longer than pinAwayMax. See ADR 0112.
+// pinnedBackups asks all nodes which backups their restores are reading. It fails if a node does
+// not respond, because that node may be in the middle of a restore, unless the node has been away
+// for longer than pinAwayMax. See ADR 0112.
 func (s *Service) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, pinWait+noderpc.StatusTimeout)
 	defer cancel()
@@ -27,7 +27,7 @@ func (s *Service) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
 		}
 		requests.Go(func() {
 			switch answer, err := s.askOfBackups(ctx, node.Tag, &state.Database{}, backupRequest{Ask: askPins}); {
-			case answer.Error != nil: // An older build does not know the question, and has no pins.
+			case answer.Error != nil: // An older build does not know this request, and has no pins.
 			case err != nil:
 				failures[i] = fmt.Errorf("node %s does not respond", node.Tag)
 			case answer.PinsPending:

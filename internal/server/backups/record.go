@@ -11,7 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 )
 
-// Clients read backup tasks in the member PeriodicBackups of a record. What they put there, now or with an earlier release, is kept beside those, and never runs.
+// Clients read backup tasks from the property PeriodicBackups of a database record. Entries that
+// clients have written to that property, with this or an earlier release, are inactive: they are
+// stored and listed next to the real tasks, but never run.
 
 // RedactedBackup returns a backup task of d as clients read it, with masks in place of secrets.
 func RedactedBackup(d *state.Database, b state.Backup) definition.Task {
@@ -31,7 +33,7 @@ func RedactedServerWideBackup(b state.ServerWideBackup) definition.Task {
 }
 
 func shownTask(b state.Backup, paused bool, to state.Assignment) definition.Task {
-	stored, _ := definition.Parse(b.Definition) // one that cannot be read says so when it runs
+	stored, _ := definition.Parse(b.Definition) // an invalid definition is reported when the task runs
 	t := definition.Task{
 		TaskID: b.ID, Name: b.Name, Disabled: paused, PinToMentorNode: to.Pinned,
 		CreatedAt: b.CreatedAt.UTC().Format("2006-01-02T15:04:05.0000000Z"),
@@ -52,7 +54,8 @@ func AddToRecord(d *state.Database) *state.Database {
 	for _, b := range d.Backups {
 		list = append(list, state.MustMarshal(RedactedBackup(d, b)))
 	}
-	_ = json.Unmarshal(d.Field(state.RecordBackups), &kept) // what is no list cannot stand beside them
+	// a value that is not an array cannot be merged with the tasks
+	_ = json.Unmarshal(d.Field(state.RecordBackups), &kept)
 	return d.WithField(state.RecordBackups, state.MustMarshal(append(list, kept...)))
 }
 
@@ -67,6 +70,8 @@ func RemoveFromRecord(d *state.Database, record json.RawMessage) (json.RawMessag
 	})
 }
 
+// filterInactiveTasks returns the JSON array tasks without the entries that AddToRecord has added.
+// It returns an error if one of these entries was modified.
 func onlyKeptBackups(d *state.Database, member jsondoc.Value) ([]byte, error) {
 	kept := []json.RawMessage{}
 	for item := range member.Items() {
@@ -86,7 +91,8 @@ func onlyKeptBackups(d *state.Database, member jsondoc.Value) ([]byte, error) {
 	return state.MustMarshal(kept), nil
 }
 
-// isSameTask compares only what every client sends back as it has read it: those with typed records drop the properties that they do not know.
+// isSameTask reports whether two tasks agree in the properties that every client sends back
+// unchanged. Clients with typed records drop the properties that they do not know.
 func isSameTask(a, b definition.Task) bool {
 	known := func(t definition.Task) []byte {
 		var places []string

@@ -36,7 +36,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 			if err != nil {
 				return nil, definition.Timetable{}, err
 			}
-			times, _ := def.Timetable() // it is valid
+			times, _ := def.Timetable() // the schedule was validated above
 			runner, err := rep.newRunner(s, b, def, backup.Options{Confirm: confirm, OnBackup: onBackup})
 			return runner, times, err
 		},
@@ -50,8 +50,8 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 // Close cancels one-time backups, and waits for them.
 func (rep *Replica) Close() { rep.backups.Close() }
 
-// Job returns the job that follows the schedule of each backup task in one long pass. r may be nil
-// if the job is only used to list tasks.
+// Job returns the job that runs the schedule of each backup task, as one long-running pass. r may
+// be nil if the job is only used to list tasks.
 func Job(r *Replica) job.Job {
 	return job.Job{
 		Name:   state.BackupKind,
@@ -74,7 +74,8 @@ func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 	return job.SortedByName(list)
 }
 
-// newRunner returns what makes the backups of a definition, with the options in o that depend on the task. b is zero for a one-time backup.
+// newRunner returns the runner that makes the backups of a definition. o holds the options that
+// depend on the task, and newRunner fills in the rest. b is zero for a one-time backup.
 func (rep *Replica) newRunner(s *Service, b state.Backup, def definition.Definition, o backup.Options) (schedule.Runner, error) {
 	key, err := s.backupKey(rep.Record, def)
 	if err != nil {
@@ -93,7 +94,8 @@ func (rep *Replica) newRunner(s *Service, b state.Backup, def definition.Definit
 	return schedule.NewRunner(o, c), nil
 }
 
-// backupTurn waits until this node has room for one more backup.
+// acquireBackupSlot waits until this node may run one more backup. The caller must call release
+// when the backup has ended.
 func (s *Service) backupTurn(ctx context.Context) (done func(), err error) {
 	select {
 	case s.backupTurns <- struct{}{}:
@@ -103,7 +105,8 @@ func (s *Service) backupTurn(ctx context.Context) (done func(), err error) {
 	}
 }
 
-// backupKey returns the key of the backups that a definition makes of a database; nil if they are not encrypted.
+// backupKey returns the key that encrypts the backups of d under the definition def, or nil if they
+// are not encrypted.
 func (s *Service) backupKey(d *state.Database, def definition.Definition) (*archive.Key, error) {
 	if def.EncryptionMode(d.Encrypted) == definition.UseDatabaseKey {
 		if !d.Encrypted {
@@ -128,8 +131,9 @@ var errNoDatabaseKey = &definition.InvalidError{
 	Why: "the EncryptionMode UseDatabaseKey needs one encrypted database. Use UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database uses its own key",
 }
 
-// StartOnce starts a full backup on this node that belongs to no task. id is a reserved operation
-// ID, or 0. Errors: those of replica.Source.Await, and those of an invalid definition.
+// StartOnce starts a one-time full backup on this node, which belongs to no task. id is a reserved
+// operation ID, or 0. StartOnce returns the errors of replica.Source.Await, or an error if the
+// definition is invalid.
 func (s *Service) StartOnce(ctx context.Context, database string, def definition.Definition, byOperator bool, id operation.ID) (operation.ID, error) {
 	rep, err := s.replicas.Await(ctx, database)
 	if err != nil {
@@ -160,13 +164,13 @@ func (s *Service) StartOnce(ctx context.Context, database string, def definition
 	return id, nil
 }
 
-// backupOperations are the operations of one database, as its backup tasks use them.
+// backupOperations gives the backup tasks of one database access to the operation registry.
 type backupOperations struct {
 	service  *Service
 	database string
 }
 
-// backupOperationKinds are the kinds of those.
+// backupOperationKinds maps each kind of run to the kind of its operation.
 var backupOperationKinds = map[schedule.Kind]string{
 	schedule.Full: "DatabaseBackup", schedule.Incremental: "DatabaseBackup", schedule.Drill: "RestoreDrill", schedule.Verify: "BackupVerification",
 }
@@ -180,7 +184,8 @@ func (o backupOperations) Run(ctx context.Context, id int64, kind schedule.Kind,
 }
 
 func (o backupOperations) Cancel(id int64) {
-	_ = o.service.operations.Kill(o.database, operation.ID(id)) // one that is forgotten is over
+	// an operation that the registry no longer knows has ended
+	_ = o.service.operations.Kill(o.database, operation.ID(id))
 }
 
 func (o backupOperations) IsClosing() bool { return o.service.node.Context().Err() != nil }

@@ -22,11 +22,11 @@ type RestoreRequest struct {
 	DatabaseName      string
 	ReplicationFactor int // 0 means 1
 	SkipIndexes       bool
-	EncryptionKey     string // of the new database, in base64
-	Encrypted         *bool  // nil: if the original was, or EncryptionKey is given
+	EncryptionKey     string // key of the new database, in base64
+	Encrypted         *bool  // nil means true if the original was encrypted or EncryptionKey is set
 
-	DisableOngoingTasks bool   // accepted: tasks are off in any case
-	DataDirectory       string // refused
+	DisableOngoingTasks bool   // accepted but ignored: tasks are always off after a restore
+	DataDirectory       string // not supported; must be empty
 }
 
 // RestoreProgress is the progress of a restore.
@@ -46,7 +46,7 @@ type RestoreResult struct {
 	SourceDatabaseID string `json:"SourceDatabaseId"`
 	Timeline         string
 	Transaction      uint64
-	Time             time.Time // of that transaction's commit; of a logical backup, when it was made
+	Time             time.Time // commit time of Transaction, or the creation time of a logical backup
 	LastFileName     string
 	Documents        int64
 	Files            int
@@ -60,7 +60,8 @@ func (s *Service) Open(ctx context.Context, source restore.Source) (*restore.Bac
 	return s.openBackup(ctx, source, nil)
 }
 
-// openBackup is Open. A caller that reads more than the listing passes s.pins.
+// openBackup implements Open. A caller that reads more than the listing passes s.pins, which
+// protects the backups that it reads from retention.
 func (s *Service) openBackup(ctx context.Context, source restore.Source, pins *restore.Pins) (*restore.Backup, error) {
 	task := func(ctx context.Context, from restore.TaskSource) (target.Destination, *archive.Key, string, error) {
 		d, key, err := s.taskSource(ctx, from.Database, from.TaskID, from.Target)
@@ -94,7 +95,7 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 	if err == nil {
 		id, err = s.operations.Start(operation.Spec{Kind: "DatabaseRestore", Description: r.name}, r.run)
 	}
-	if err != nil { // if the database was made all the same, WatchRestore deletes it
+	if err != nil { // If the database was created despite the error, WatchRestore deletes it.
 		r.release()
 		close(r.running.idle)
 		s.restores.end(r.id)
@@ -102,7 +103,8 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 	return id, err
 }
 
-// restoration is one restore, from its request to its end. It belongs to one goroutine at a time.
+// restoration holds the state of one restore, from its request to its end. Only one goroutine uses
+// it at a time.
 type restoration struct {
 	s        *Service
 	request  RestoreRequest
@@ -111,18 +113,20 @@ type restoration struct {
 	report   func(any)
 
 	backup  *restore.Backup
-	path    plan.Path        // without backups if there are exports
-	exports []restore.Export // files without a manifest
+	path    plan.Path        // the backups to restore; empty if there are exports
+	exports []restore.Export // dump files without a manifest
 
-	encrypted      bool
-	key, sourceKey *[archive.KeyBytes]byte // of the new database, unless it gets a random one; of a snapshot's pages, if they are encrypted
+	encrypted bool
+	// key is the key of the new database, or nil if that gets a random key or none. sourceKey is
+	// the key of a snapshot's pages, or nil if they are not encrypted.
+	key, sourceKey *[archive.KeyBytes]byte
 
 	from   state.Origin
 	copied restore.Progress
 	result RestoreResult
 }
 
-// release ends what the restore holds outside the database.
+// release clears the keys and closes the backup. It does not touch the database.
 func (r *restoration) release() {
 	for _, key := range []*[archive.KeyBytes]byte{r.key, r.sourceKey} {
 		if key != nil {
@@ -130,11 +134,11 @@ func (r *restoration) release() {
 		}
 	}
 	if r.backup != nil {
-		_ = r.backup.Close() // it was only read
+		_ = r.backup.Close() // the backup was only read
 	}
 }
 
-// run is the operation.
+// run performs the restore. It is the work function of the operation.
 func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	defer r.s.restores.end(r.id)
 	ctx, cancel := context.WithCancel(ctx)
@@ -145,7 +149,7 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	if err == nil {
 		err = r.finish(ctx)
 	}
-	if err != nil && ctx.Err() != nil { // asked here, as abandon ends ctx too
+	if err != nil && ctx.Err() != nil { // Check this before calling abandon, which also ends ctx.
 		err = ctx.Err()
 	}
 	if err != nil && !r.abandon() {
@@ -158,7 +162,8 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	return r.told(), nil
 }
 
-// finish opens the database for use. Its files are durable by now.
+// finish commits FinishRestore, which pauses the restored tasks and makes the database available.
+// The files must already be durable.
 func (r *restoration) finish(ctx context.Context) error {
 	now := r.s.cluster.State()
 	record, err := now.Find(r.name)
@@ -167,7 +172,9 @@ func (r *restoration) finish(ctx context.Context) error {
 	}
 	cmd := state.FinishRestore{Name: r.name, DatabaseID: r.id, From: r.from, ReplicationFactor: r.request.ReplicationFactor}
 	for _, t := range r.s.node.Tasks(now, record) {
-		if b, ok := record.Backup(t.Task.Name); ok && b.ServerWide && b.Task() == t.Task.TaskName { // this cluster's rule for all its databases, not a task of the original
+		// A server-wide task belongs to this cluster and not to the original database, so it keeps
+		// running.
+		if b, ok := record.Backup(t.Task.Name); ok && b.ServerWide && b.Task() == t.Task.TaskName {
 			continue
 		}
 		if o, _ := record.OngoingByName(t.Task.Name); o.ServerWide && o.Task() == t.Task.TaskName {
@@ -181,8 +188,11 @@ func (r *restoration) finish(ctx context.Context) error {
 	return err
 }
 
-// abandon deletes the database, and waits until its name is free. Where the cluster cannot decide that now, WatchRestore goes on trying.
-// finished says that it is whole after all: the answer to finish was lost.
+// abandon deletes the database, and waits until its name is free. If the cluster cannot commit the
+// deletion now, WatchRestore keeps trying.
+//
+// abandon returns true if the restore has finished after all, which happens if FinishRestore was
+// committed but its response was lost.
 func (r *restoration) abandon() (finished bool) {
 	ctx, cancel := context.WithTimeout(r.s.node.Context(), r.s.config.Cluster.OperationTimeout)
 	defer cancel()

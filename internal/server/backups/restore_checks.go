@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 
-// prepare finds the backup, and refuses what would fail later. It changes nothing.
+// prepare finds the backup, and rejects a request that would fail later. It changes neither the
+// cluster state nor any file.
 func (r *restoration) prepare(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{r.checkRequest, r.checkName, r.find, r.chooseKeys, r.checkRoom} {
 		if err := step(ctx); err != nil {
@@ -43,7 +44,8 @@ func (r *restoration) checkRequest(context.Context) error {
 	return restore.ParseKey(r.key, q.EncryptionKey, "EncryptionKey")
 }
 
-// checkName also looks at the directory: a failed restore erases that, so it must have nothing that anybody wants.
+// checkName checks that the name of the new database is valid and unused. The database's directory
+// must also be empty, because a failed restore erases it.
 func (r *restoration) checkName(context.Context) error {
 	if err := state.ValidateName(r.name); err != nil {
 		return err
@@ -72,7 +74,7 @@ func (r *restoration) checkName(context.Context) error {
 
 func (r *restoration) find(ctx context.Context) (err error) {
 	source := r.request.Source
-	if source.FromTask == nil { // official clients give one key for an encrypted database and its backup
+	if source.FromTask == nil { // Official clients send a single key for both an encrypted database and its backup.
 		source.BackupEncryptionSettings.Key = cmp.Or(source.BackupEncryptionSettings.Key, r.request.EncryptionKey)
 	}
 	if r.backup, err = r.s.openBackup(ctx, source, &r.s.pins); err != nil {
@@ -98,7 +100,8 @@ func (r *restoration) isSnapshot() bool {
 	return len(r.exports) == 0 && r.path.Last().Kind == archive.Snapshot
 }
 
-// chooseKeys decides whether the database is encrypted, and with which key. Data that was encrypted is never written in clear unless the request says so.
+// chooseKeys decides whether the new database is encrypted, and with which key. Data that was
+// encrypted is never written in plaintext unless the request explicitly asks for that.
 func (r *restoration) chooseKeys(ctx context.Context) error {
 	was := len(r.exports) == 0 && r.path.Last().DatabaseEncrypted
 	if r.isSnapshot() && r.path.Documents.Identity.Encrypted {
@@ -130,7 +133,8 @@ func (r *restoration) chooseKeys(ctx context.Context) error {
 	return err
 }
 
-// converts tells whether the pages of a snapshot are not encrypted as those of the new database are to be.
+// needsConversion reports whether the pages of a snapshot must be rewritten, because their
+// encryption differs from the new database's.
 func (r *restoration) converts() bool {
 	if r.sourceKey == nil {
 		return r.encrypted
@@ -146,7 +150,7 @@ func (r *restoration) checkRoom(context.Context) error {
 		}
 	}
 	if r.isSnapshot() && r.converts() {
-		r.path.Indexes = nil // they are built again
+		r.path.Indexes = nil // the indexes are rebuilt after a conversion
 		needed += r.path.Documents.DataBytes
 	}
 	needed += restore.Room(r.path)

@@ -28,9 +28,9 @@ type DocumentsRequest struct {
 	restore.Source
 	IDs         []string `json:"Ids"`
 	Collection  string
-	Into        string // a database of this node; a preview may have none
+	Into        string // destination database on this node; optional for a preview
 	Preview     bool
-	OnlyMissing bool // documents that exist stay as they are
+	OnlyMissing bool // leave existing documents unchanged
 }
 
 // DocumentsPoint identifies the restore point from which documents were read.
@@ -75,11 +75,12 @@ type documentsSource struct {
 	*DocumentsRequest
 	backup *restore.Backup
 	path   plan.Path
-	key    *[archive.KeyBytes]byte // of the pages of an encrypted snapshot
+	key    *[archive.KeyBytes]byte // key of the pages of an encrypted snapshot
 	into   *database.DB
 }
 
-// findDocuments refuses what can be known before a page is fetched. The caller closes the result.
+// findDocuments finds the restore point and the destination of a request. It returns the errors
+// that can be detected before any page is fetched. The caller closes the result.
 func (s *Service) findDocuments(ctx context.Context, q *DocumentsRequest) (d *documentsSource, err error) {
 	if err := q.check(); err != nil {
 		return nil, err
@@ -120,10 +121,10 @@ func (d *documentsSource) close() {
 	if d.key != nil {
 		clear(d.key[:])
 	}
-	_ = d.backup.Close() // it was only read
+	_ = d.backup.Close() // the backup was only read
 }
 
-// withDocuments opens the point for as long as fn runs.
+// withDocuments opens the restore point, calls fn with it, and closes it.
 func (s *Service) withDocuments(ctx context.Context, d *documentsSource, fn func(*browse.Backup, DocumentsPoint) error) error {
 	b, done, err := s.openPoint(ctx, d.backup.Target, d.backup.Key, d.path, d.key, d.selection())
 	if err != nil {
@@ -141,7 +142,8 @@ func (q *DocumentsRequest) selection() browse.Selection {
 	return browse.Selection{IDs: q.IDs, Collection: q.Collection}
 }
 
-// openPoint opens a restore point in a scratch directory, until done is called. pagesKey is nil unless the pages of a snapshot are encrypted.
+// openRestorePoint opens a restore point as a database in a scratch directory. The caller calls
+// done to close and remove it. pagesKey is nil unless the pages of a snapshot are encrypted.
 func (s *Service) openPoint(
 	ctx context.Context, t target.Target, key *archive.Key, p plan.Path, pagesKey *[archive.KeyBytes]byte, only browse.Selection,
 ) (b *browse.Backup, done func(), err error) {
@@ -173,7 +175,8 @@ func (s *Service) openPoint(
 	}, nil
 }
 
-// scratchEncryption encrypts with a copy of key; without one, with a key that is never stored.
+// scratchEncryption returns the encryption options for a scratch database. They use a copy of key
+// or, if key is nil, a random key that is never stored.
 func (s *Service) scratchEncryption(key *[archive.KeyBytes]byte) (*storage.Encryption, error) {
 	own := new([archive.KeyBytes]byte)
 	if key != nil {
@@ -185,8 +188,8 @@ func (s *Service) scratchEncryption(key *[archive.KeyBytes]byte) (*storage.Encry
 	return &storage.Encryption{Key: sealed, Memory: s.decrypted, Random: s.random}, err
 }
 
-// PreviewDocuments calls show with the restore point that q selects and with the database q.Into,
-// which is nil if q names none. It does not check the caller's permissions.
+// PreviewDocuments calls show with the restore point that req selects and with the database
+// req.Into, which is nil if req names none. It does not check the caller's permissions.
 func (s *Service) PreviewDocuments(ctx context.Context, q DocumentsRequest, show func(backup, current *database.DB, at DocumentsPoint) error) error {
 	d, err := s.findDocuments(ctx, &q)
 	if err != nil {
@@ -196,7 +199,8 @@ func (s *Service) PreviewDocuments(ctx context.Context, q DocumentsRequest, show
 	return s.withDocuments(ctx, d, func(b *browse.Backup, at DocumentsPoint) error { return show(b.DB, d.into, at) })
 }
 
-// StartDocumentsRestore begins an operation of the server that writes documents of a backup into a database, as new versions.
+// StartDocumentsRestore starts a server operation that writes documents from a backup into a
+// database, as new versions.
 func (s *Service) StartDocumentsRestore(ctx context.Context, q DocumentsRequest) (operation.ID, error) {
 	d, err := s.findDocuments(ctx, &q)
 	if err != nil {
@@ -223,7 +227,7 @@ func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, repo
 	dataErr := d.backup.ClusterData(ctx, d.path, data.Add)
 	err = s.withDocuments(ctx, d, func(b *browse.Backup, at DocumentsPoint) (err error) {
 		result.DocumentsPoint = at
-		if dataErr != nil { // the documents are of use without it
+		if dataErr != nil { // the documents are useful even without the cluster data
 			result.Notes = append(result.Notes, fmt.Sprintf("Some documents may lack their atomic guards: %v.", dataErr))
 		}
 		result.Result, err = browse.Recover(ctx, b.DB, d.into, browse.Recovery{

@@ -10,18 +10,21 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/browse"
 )
 
-// restoreReads answers reads of a database from its backup while that is being restored. The point is opened for the first reader: a
-// restore that nobody reads from pays nothing.
+// restoreReads serves reads of a database from its backup while the database is being restored. The
+// restore point is opened lazily for the first reader, so a restore without readers pays nothing.
 type restoreReads struct {
-	mu     sync.Mutex // guards what follows; held during a read, as requests to the target go one at a time anyway
+	// mu guards the fields below. It is held during a read, since requests to the target are sent
+	// one at a time anyway.
+	mu     sync.Mutex
 	open   func() (*browse.Backup, func(), error)
 	backup *browse.Backup
 	done   func()
 }
 
-// offerReads lets others read the documents of a snapshot until the result is called, which must be before the backup is released.
+// enableReads lets ViewRestoring read the documents of a snapshot until the returned function is
+// called. The caller must call it before the backup is released.
 func (r *restoration) offerReads(ctx context.Context) (end func()) {
-	if !r.isSnapshot() { // a logical backup has no index to find a document by
+	if !r.isSnapshot() { // a logical backup has no index to look up a document by ID
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -63,7 +66,7 @@ func (s *Service) ViewRestoring(name string, fn func(*database.DB) error) (err e
 	if err == nil {
 		err = fn(reads.backup.DB)
 	}
-	if errors.Is(err, context.Canceled) { // the restore has ended meanwhile
+	if errors.Is(err, context.Canceled) { // the restore has ended in the meantime
 		return &state.RestoringError{Name: name}
 	}
 	return err

@@ -24,16 +24,20 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// convertedName is the directory below a database's in which a snapshot lies while it is copied with another encryption.
+// convertDirName is the subdirectory of a database's directory that holds a snapshot while it is
+// converted to a different encryption.
 const convertedName = "restore"
 
-// write fills the database and its part of the cluster's state. Nobody else has it open meanwhile, and it is closed at the end.
+// write restores the files of the database and its part of the cluster state. The restore has
+// exclusive access to the database meanwhile, and write closes it before it returns.
 func (r *restoration) write(ctx context.Context) (err error) {
 	defer close(r.running.idle)
 	defer r.release()
 	defer r.offerReads(ctx)()
 	r.stage("Copying")
-	data, err := r.readClusterData(ctx) // first: it is small, and should not fail after hours
+	// Read the cluster data first: it is small, and an error in it should not surface only after
+	// hours of copying.
+	data, err := r.readClusterData(ctx)
 	if err != nil {
 		return err
 	}
@@ -68,7 +72,8 @@ func (r *restoration) write(ctx context.Context) (err error) {
 	return errors.Join(err, ctx.Err())
 }
 
-// readClusterData returns nil if the backup has none.
+// readClusterData reads the part of the cluster state that the backup contains. It returns nil if
+// there is none.
 func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Data, err error) {
 	if len(r.exports) > 0 {
 		return nil, nil
@@ -86,7 +91,8 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 	return data, err
 }
 
-// options stores the key of the database, and says how to open it.
+// databaseOptions stores the chosen key of the new database, if any, and returns the options to
+// open the database.
 func (r *restoration) options(ctx context.Context) (database.Options, error) {
 	record, err := r.s.cluster.State().Find(r.name)
 	if err != nil {
@@ -131,7 +137,8 @@ func (r *restoration) setOrigin() {
 	r.result.Kind, r.result.LastFileName = last.Kind, last.FileName()
 }
 
-// convert copies a snapshot into the new database, and removes it.
+// convert copies the snapshot at from into the new database at to, changing its encryption, and
+// then removes the snapshot.
 func (r *restoration) convert(ctx context.Context, from, to database.Options) error {
 	r.stage("Converting")
 	if r.sourceKey != nil {
@@ -154,7 +161,8 @@ func (r *restoration) convert(ctx context.Context, from, to database.Options) er
 	return to.FS.SyncDir(to.Dir)
 }
 
-// explainKey says which key was wrong: storage names only a directory.
+// explainKeyError replaces a *storage.KeyError, which names only a directory, with an error that
+// says which key was wrong. It returns other errors unchanged.
 func explainKey(err error) error {
 	if _, wrong := errors.AsType[*storage.KeyError](err); wrong {
 		return restore.Invalidf("wrong key: the snapshot can only be read with the key of the original database. Give that as BackupEncryptionSettings.Key")
@@ -162,7 +170,8 @@ func explainKey(err error) error {
 	return err
 }
 
-// adoptSnapshot checks what recovery has made of a snapshot, and makes it this replica's.
+// adoptSnapshot verifies a snapshot after recovery, and records that this replica has the writes of
+// the replica that the snapshot was taken from.
 func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error {
 	r.stage("Checking")
 	if err := db.Env().CheckAll(ctx.Err); err != nil {
@@ -178,11 +187,13 @@ func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error 
 	return db.Do(ctx, &inherit{tag: last.Node, replicaID: last.ReplicaID})
 }
 
-// inherit notes that a database has all writes of the replica whose files it has got. A replica stores how far it knows the others, but not itself: without this, it would
-// take its documents for writes that it has not seen, and so would the replicas that it fills.
+// inheritWrites is a database.Command that records that a database has all writes of the replica
+// whose files it was restored from. A replica stores how much it has received from other replicas,
+// but not from itself. Without this command, the restored replica would treat its own documents as
+// writes that it has not seen, and so would the replicas that it fills.
 type inherit struct{ tag, replicaID string }
 
-// Run implements database.Command.
+// Run adds the last etag of the original replica to the change vector of known writes.
 func (c *inherit) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	last, err := store.LastEtag(tx)
 	if err != nil || last == 0 {
@@ -196,10 +207,10 @@ func (c *inherit) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return store.Learn(tx, epochs.With(c.tag, last, epochs.Latest(c.tag, c.replicaID).DatabaseID))
 }
 
-// SizeBytes implements database.Command.
+// SizeBytes returns 0, because the command carries no data.
 func (c *inherit) SizeBytes() int { return 0 }
 
-// importFiles writes logical backups, or exports, into the empty database.
+// importFiles imports logical backups, or exports, into the empty database.
 func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *clusterdata.Data) error {
 	o := logical.RestoreOptions{SkipIndexes: r.request.SkipIndexes, Note: func(text string) { r.note(text) }}
 	if data == nil {
@@ -226,9 +237,10 @@ func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *cl
 		return err
 	}
 	f, err := files[failed.File], failed.Err
-	if again, unread := f.open(); unread == nil { // only the end of a file tells whether it is damaged
+	// Read the file again to its end, because only its hash shows whether it is damaged.
+	if again, unread := f.open(); unread == nil {
 		err = restore.Explain(again, err)
-		_ = again.Close() // there is an error already
+		_ = again.Close() // an error is already being returned
 	}
 	if _, named := errors.AsType[*archive.DamagedError](err); named {
 		return err
@@ -259,7 +271,8 @@ func (r *restoration) logicalFiles(ctx context.Context) (files []logicalFile) {
 	return files
 }
 
-// counted reports progress as a file of that size is read.
+// withProgress wraps a file of the given size so that reading it reports the progress of the
+// restore.
 func (r *restoration) counted(file io.ReadCloser, size int64) io.ReadCloser {
 	at := RestoreProgress{Stage: "Importing", Message: "Importing", Progress: r.copied}
 	r.copied.Files++
@@ -273,21 +286,25 @@ func (r *restoration) counted(file io.ReadCloser, size int64) io.ReadCloser {
 	}, file.Close)
 }
 
-// compress has documents compressed as they are written. A configuration that cannot be followed is logged when the database is loaded.
+// setCompression makes db compress documents as they are written. An invalid configuration is
+// ignored here, and logged when the database is loaded.
 func compress(db *database.DB, configuration []byte) {
 	if policy, err := docstore.ParseCompressionPolicy(configuration); err == nil {
 		db.Store().SetCompressionPolicy(policy)
 	}
 }
 
-// importingCluster takes what an export says of the record. It tells the database what the rest of the import needs of that, as no unit does.
+// importingCluster commits the changes to the database record that an export contains. It also
+// passes the settings that the rest of the import depends on to the database, because the server
+// does not apply the record to a database that is being restored.
 type importingCluster struct {
 	executor.InCluster
 	s  *Service
 	db *database.DB
 }
 
-// Propose implements transfer.Cluster.
+// Propose commits cmd, and then applies the record's compression configuration and analyzers to the
+// database.
 func (c importingCluster) Propose(ctx context.Context, cmd state.Command) error {
 	if err := c.InCluster.Propose(ctx, cmd); err != nil {
 		return err
@@ -297,7 +314,8 @@ func (c importingCluster) Propose(ctx context.Context, cmd state.Command) error 
 		return err
 	}
 	compress(c.db, record.Field("DocumentsCompression"))
-	_ = c.db.Indexes().TakeAnalyzers(c.s.cluster.State().Code(record, state.Analyzers)) // an index that needs a bad one is skipped with a note
+	// An index that needs an invalid analyzer is skipped with a note.
+	_ = c.db.Indexes().TakeAnalyzers(c.s.cluster.State().Code(record, state.Analyzers))
 	return nil
 }
 
@@ -309,7 +327,7 @@ func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, o d
 	into := clusterdata.Into{Cluster: r.s.executor.InCluster(db), DB: db, Random: r.s.random, State: r.s.cluster.State(), SkipIndexes: r.request.SkipIndexes}
 	into.OlderNodes = into.State.ClusterVersion() < state.DurabilityVersion && !r.s.cluster.IsAlone()
 	into.Point = clusterdata.Point{BeforeTx: r.path.Point.Tx + 1, Time: r.path.Want.Time}
-	if r.path.Want.Tx != 0 { // changes after that commit may be the mistake that the user wants to undo
+	if r.path.Want.Tx != 0 { // Changes after that commit may be the mistake that the user wants to undo.
 		into.Point.BeforeTx = r.path.Point.Tx
 	}
 	if o.Encryption != nil {

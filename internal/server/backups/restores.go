@@ -10,10 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// A restore lives only in the process that began it, as nothing else has its credentials. So a record that says "in progress" on a node that is not at work on it is what a
-// crash has left, and that node has the cluster delete the database. See ADR 0086.
+// A restore can only run in the process that started it, because its credentials exist nowhere
+// else. A record that is marked as being restored on a node that is not running that restore is
+// therefore left over from a crash, and the node proposes to delete the database. See ADR 0086.
 
-// restores are those that this node is at work on, by the IDs of their databases.
+// restoreRegistry holds the restores that are running on this node, by database ID.
 type restores struct {
 	mu      sync.Mutex // guards running
 	running map[string]*runningRestore
@@ -22,12 +23,13 @@ type restores struct {
 type runningRestore struct {
 	stopped context.Context //nolint:containedctx // ends when the database is deleted
 	stop    context.CancelFunc
-	idle    chan struct{} // closed when it has nothing open, and will write nothing more
-	ended   chan struct{} // closed when it will propose nothing more
+	idle    chan struct{} // closed when the restore has closed its files and stopped writing
+	ended   chan struct{} // closed when the restore will propose no more commands
 	reads   restoreReads
 }
 
-// begin must come before the cluster hears of the database.
+// begin registers a restore. It must be called before the database is proposed to the cluster, so
+// that WatchRestore does not mistake the restore for an interrupted one.
 func (l *restores) begin(id string) *runningRestore {
 	r := &runningRestore{idle: make(chan struct{}), ended: make(chan struct{})}
 	r.stopped, r.stop = context.WithCancel(context.Background())
@@ -55,8 +57,8 @@ func (l *restores) find(id string) *runningRestore {
 	return l.running[id]
 }
 
-// StopRestore cancels the restore of the database with this ID, if there is one, and returns when it
-// no longer writes to the database's files.
+// StopRestore cancels the restore of the database with this ID, if there is one, and returns when
+// it no longer writes to the database's files.
 func (s *Service) StopRestore(id string) {
 	if r := s.restores.find(id); r != nil {
 		r.stop()

@@ -29,7 +29,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// Node is what the service needs from the server.
+// Node is the part of the server that the service depends on.
 type Node interface {
 	// Propose commits a command, and returns when this node has begun to act on it.
 	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
@@ -55,7 +55,8 @@ type Node interface {
 	Context() context.Context
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+// Options holds the dependencies of a Service. All are required unless their comment says
+// otherwise.
 type Options struct {
 	Node         Node
 	Replicas     replica.Source[*Replica]
@@ -64,7 +65,7 @@ type Options struct {
 	Security     *security.Service // nil on a node without TLS
 	TaskConfig   *taskconfig.Service
 	Targets      target.Options // the targets that this node allows
-	FS           vfs.FS         // of the data directory
+	FS           vfs.FS         // file system of the data directory
 	DatabasesDir string         // contains the directories of all databases
 	Keyring      *keyring.Keyring
 	PageMemory   *secret.Arena  // holds decrypted pages
@@ -99,8 +100,8 @@ type Service struct {
 	now          func() time.Time
 	log          *slog.Logger
 
-	backupTurns chan struct{}                   // holds one element for each running backup or drill
-	problems    atomic.Pointer[[]peers.Problem] // of the backup tasks that this node holds
+	backupTurns chan struct{}                   // semaphore with one element for each running backup or drill
+	problems    atomic.Pointer[[]peers.Problem] // problems of the backup tasks that this node owns
 	restores    restores
 	pins        restore.Pins
 }
@@ -130,7 +131,7 @@ func New(o Options) *Service {
 	}
 }
 
-// databaseDir returns the directory of the database called name.
+// databaseDir returns the directory of the named database.
 func (s *Service) databaseDir(name string) string {
 	return path.Join(s.databasesDir, replica.DirName(name))
 }

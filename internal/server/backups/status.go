@@ -17,10 +17,11 @@ import (
 type Status struct {
 	Record      *state.Database
 	Tasks       []Task
-	HasSchedule bool               // one of them is enabled
+	HasSchedule bool               // whether at least one task is enabled
 	LastProven  time.Time          // when a restore drill last passed
-	Warnings    []schedule.Warning // the worst first
-	// Unknown says that this node cannot read the status: the database is encrypted, and not open here.
+	Warnings    []schedule.Warning // most severe first
+	// Unknown is true if this node cannot read the status, because the database is encrypted and
+	// not open on this node.
 	Unknown bool
 }
 
@@ -29,7 +30,7 @@ type Task struct {
 	state.Backup
 	Task   job.TaskStatus
 	Status schedule.Status
-	Live   bool // Status is what the owner says now, and not what it has saved last
+	Live   bool // Status is the owner's current status, not the last saved one
 }
 
 // SavedStatus returns the status of a database's backups from what this node knows. It never waits,
@@ -51,8 +52,8 @@ func (s *Service) SavedStatus(now *state.State, d *state.Database) Status {
 			if r := t.Status.Running; r != nil && (r.Node != t.Task.Owner.Tag || t.Task.Task.Paused) {
 				t.Status.Running = nil
 			}
-			if !d.Disabled { // which takes no writes
-				hasMoved := t.Status.Node != t.Task.Owner.Tag // and the new owner has saved nothing yet
+			if !d.Disabled { // a disabled database accepts no writes, so none are unprotected
+				hasMoved := t.Status.Node != t.Task.Owner.Tag // the new owner has not saved a status yet
 				t.Status = t.Status.Unattended(s.now(), hasMoved || t.Task.State == job.Stopped || t.Task.State == job.Paused)
 			}
 		}
@@ -99,12 +100,13 @@ func (b *Status) Find(ref taskconfig.Ref) (Task, error) {
 	return Task{}, &state.BackupMissingError{ID: ref.ID, Name: ref.Name}
 }
 
-// LastProven returns when a restore drill of a database last passed; zero if none has, as far as this node knows.
+// LastProven returns when a restore drill of a database last passed, or the zero time if this node
+// knows of none.
 func (s *Service) LastProven(d *state.Database) time.Time {
 	return s.SavedStatus(s.cluster.State(), d).LastProven
 }
 
-// judge sums up the tasks.
+// summarize computes HasSchedule, LastProven and Warnings from the tasks.
 func (s *Service) judge(all *Status) {
 	now, isBusy := s.now(), false
 	all.Warnings = []schedule.Warning{}
@@ -143,14 +145,16 @@ func (s *Service) judge(all *Status) {
 	case all.Unknown && all.LastProven.IsZero():
 	case all.LastProven.IsZero():
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill yet.")
-	case now.Sub(all.LastProven) > after && (!isBusy || now.Sub(all.LastProven)-after > provingMax): // a weekly backup has its drill when a week is just over
+	case now.Sub(all.LastProven) > after && (!isBusy || now.Sub(all.LastProven)-after > provingMax):
+		// A running backup postpones the warning, because the drill of a weekly backup takes place
+		// just after the week is over.
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.", all.LastProven.UTC().Format(time.DateOnly))
 	}
 	schedule.SortWarnings(all.Warnings)
 }
 
-// Unprotected returns for how long the database has had writes that are in no target of a
-// continuous task. ok is false if it has no such task.
+// Unprotected returns for how long the database has had writes that have not reached any target of
+// a continuous backup task. ok is false if the database has no such task.
 func (b *Status) Unprotected() (least time.Duration, ok bool) {
 	for _, t := range b.Tasks {
 		for _, to := range t.Status.Targets {

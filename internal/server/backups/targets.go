@@ -15,15 +15,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// backupTempName is the directory for restore drills and files on their way. Each start empties it.
+// backupTempName is the name of the directory for restore drills and for files in transit to a
+// target. It is emptied each time the server starts.
 const backupTempName = "BackupTemp"
 
-// openTarget opens a backup target within the limits of this node's settings. It does not ask who wants it.
+// openTarget opens a backup target within the limits of this node's settings. It does not check the
+// caller's permissions.
 func (s *Service) openTarget(ctx context.Context, d target.Destination) (target.Target, error) {
 	return s.targets.Open(ctx, d)
 }
 
-// backupTemp returns where backups and restores keep temporary files. The directory may not exist yet.
+// backupTemp returns where backups and restores keep temporary files. The directory may not exist
+// yet.
 func (s *Service) backupTemp() (fs vfs.FS, dir string) {
 	if dir := s.config.Backup.TempDir; dir != "" && s.targets.FS != nil {
 		return s.targets.FS, path.Join(filepath.ToSlash(dir), backupTempName)
@@ -43,7 +46,8 @@ func (s *Service) RemoveTempFiles() {
 	}
 }
 
-// taskSource returns a target of a backup task, and the key of its files, which may be nil. which is a kind of target; empty: the first.
+// taskSource returns a target of a backup task, and the key of its files, which is nil if they are
+// not encrypted. kind selects the target by its kind; the empty string selects the first target.
 func (s *Service) taskSource(ctx context.Context, database string, taskID uint64, which string) (target.Destination, *archive.Key, error) {
 	d, b, err := s.findBackup(ctx, database, taskconfig.Ref{ID: taskID})
 	if err != nil {
@@ -62,7 +66,8 @@ func (s *Service) taskSource(ctx context.Context, database string, taskID uint64
 	return target.Destination{}, nil, target.Invalidf("backup task %q has no enabled target %q: it has %q", b.Name, which, def.TargetKinds())
 }
 
-// destinationsOf gives each database its own folder in the targets of a server-wide schedule.
+// destinationsOf returns the enabled targets of a backup task. For a server-wide task, each
+// database gets its own folder in each target.
 func destinationsOf(d *state.Database, b state.Backup, def definition.Definition) []target.Destination {
 	list := def.Enabled()
 	for i := range list {

@@ -19,18 +19,19 @@ var backupProblemNames = map[peers.ProblemKind]string{
 	problemKindOf(schedule.Unprotected): "unprotected writes", problemKindOf(schedule.Gap): "a gap in the backup log",
 }
 
-// problemKindOf makes a warning a problem of the node. The watcher of each node turns those into events.
+// problemKindOf returns the kind of node problem that corresponds to a backup warning. The monitor
+// of each node turns these problems into events.
 func problemKindOf(kind schedule.WarningKind) peers.ProblemKind {
 	return peers.OfBackups + peers.ProblemKind(kind)
 }
 
-// backupWatcher tells what is wrong with the backups of this node's databases.
+// backupWatcher detects and reports problems with the backups of this node's databases.
 type backupWatcher struct {
 	service  *Service
 	problems map[problemKey]seenProblem
-	lookedAt time.Time // for databases without a proven backup
+	lookedAt time.Time // last check for databases without a proven backup
 	toldAt   time.Time
-	unproven []string // that were told of then
+	unproven []string // sorted names of the databases in the warning at warnedAt
 }
 
 type problemKey struct {
@@ -40,7 +41,7 @@ type problemKey struct {
 
 type seenProblem struct {
 	text string
-	at   time.Time // last
+	at   time.Time
 }
 
 // RunWatcher checks the backup tasks of this node for problems once a second, until ctx ends.
@@ -58,7 +59,7 @@ func (s *Service) RunWatcher(ctx context.Context) {
 	}
 }
 
-// Problems returns the problems of the backup tasks that this node holds, as RunWatcher last saw
+// Problems returns the problems of the backup tasks that this node owns, as RunWatcher last saw
 // them. The caller must not modify the result.
 func (s *Service) Problems() []peers.Problem {
 	if list := s.problems.Load(); list != nil {
@@ -74,7 +75,7 @@ func (s *Service) ProblemName(kind peers.ProblemKind) string { return backupProb
 func (w *backupWatcher) look() {
 	s := w.service
 	decided, now := s.cluster.State(), s.now()
-	if decided.ClusterVersion() >= state.BackupsVersion { // else there never was a task
+	if decided.ClusterVersion() >= state.BackupsVersion { // an older cluster cannot have backup tasks
 		for rep := range s.replicas.All() {
 			if d, ok := decided.Database(rep.Record.Name); ok && d.ID == rep.Record.ID {
 				w.lookAt(decided, d, rep, now)
@@ -88,12 +89,14 @@ func (w *backupWatcher) look() {
 	}
 }
 
-// lookAt releases what is held for tasks that are gone from this node, and notes the warnings of the others.
+// checkDatabase releases the journals and tombstones that are retained for tasks that no longer run
+// on this node, and records the warnings of the tasks that do.
 func (w *backupWatcher) lookAt(decided *state.State, d *state.Database, rep *Replica, now time.Time) {
 	s := w.service
 	var keep []uint64
 	for _, b := range d.Backups {
-		if t := d.Task(b.Task()); !t.Paused && cmp.Or(decided.TaskOwner(d, t).Tag, s.cluster.Tag()) == s.cluster.Tag() { // one without an owner may come back here
+		// A task without an owner may return to this node.
+		if t := d.Task(b.Task()); !t.Paused && cmp.Or(decided.TaskOwner(d, t).Tag, s.cluster.Tag()) == s.cluster.Tag() {
 			keep = append(keep, b.ID)
 		}
 		status, isHeld := rep.backups.Status(b.ID)
@@ -111,6 +114,7 @@ func (w *backupWatcher) lookAt(decided *state.State, d *state.Database, rep *Rep
 	rep.backups.Keep(keep)
 }
 
+// publish drops the problems that have ended, and stores the others for Service.Problems.
 func (w *backupWatcher) publish(now time.Time) {
 	var list []peers.Problem
 	for key, p := range w.problems {
@@ -127,7 +131,8 @@ func (w *backupWatcher) publish(now time.Time) {
 	w.service.problems.Store(&list)
 }
 
-// tellUnproven warns of all databases without a recent proven backup in one line: when there is a new one, and else once a day.
+// warnUnproven logs a single warning, and records an event, for all databases without a recent
+// proven backup. It does so when a new database is among them, and otherwise once a day.
 func (w *backupWatcher) tellUnproven(decided *state.State, now time.Time) {
 	s := w.service
 	if s.config.Backup.WarnAfter == 0 || s.config.RunInMemory {
@@ -158,7 +163,8 @@ func (w *backupWatcher) tellUnproven(decided *state.State, now time.Time) {
 	w.toldAt, w.unproven = now, slices.Sorted(slices.Values(names))
 }
 
-// isUnproven gives a new task time for its first backup.
+// isUnproven reports whether a database should be named in the warning about unproven backups. A
+// new task is given time to make its first backup.
 func (s *Service) isUnproven(all Status, now time.Time) bool {
 	isNew := func(t Task) bool {
 		return !t.Task.Task.Paused && now.Sub(t.CreatedAt) < s.config.Backup.WarnAfter

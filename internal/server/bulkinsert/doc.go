@@ -1,8 +1,10 @@
-// Package bulkinsert splits the body of a bulk insert into its commands, as the bytes come.
+// Package bulkinsert splits the streamed body of a bulk insert into commands.
 //
-// Start at Reader.Next (reader.go). The body looks like a JSON array of objects and is none: some objects are followed by raw bytes, commas
-// may be missing, and it may be endless. So the reader holds one command at a time and finds where it ends by its brackets and
-// quotes alone (scan.go); whether it is JSON, and what it means, is for others to say.
+// Start at Reader.Next (reader.go). The body resembles a JSON array of objects, but is not valid
+// JSON: some objects are followed by raw bytes, commas may be missing, and the stream may never
+// end. The reader therefore buffers one command at a time, and finds its end only by matching
+// brackets and quotes (scanner.go). Validating and interpreting the command's JSON is left to the
+// caller.
 //
-// Everything here is pure: no locks, no goroutines.
+// The package uses no locks and starts no goroutines.
 package bulkinsert

@@ -6,16 +6,16 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// SyntaxError says where the stream stops to be one of commands.
+// SyntaxError reports where the stream is malformed.
 type SyntaxError struct {
-	No  int   // of the command that was expected or is broken, from 1
-	Off int64 // of the byte that is wrong, from the beginning of the stream
+	No  int   // number of the expected or malformed command, starting at 1
+	Off int64 // offset of the offending byte in the stream
 	Msg string
 
 	tooLarge bool
 }
 
-// Kind is Invalid, or TooLarge where a bound on bytes was passed.
+// Kind returns fault.TooLarge if a command exceeded the size limit, and fault.Invalid otherwise.
 func (e *SyntaxError) Kind() fault.Kind {
 	if e.tooLarge {
 		return fault.TooLarge

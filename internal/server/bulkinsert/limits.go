@@ -1,15 +1,19 @@
 package bulkinsert
 
 const (
-	// CommandBytesMax bounds one command: the largest document, which may come with much white space, and what is around it.
+	// CommandBytesMax limits one command. It allows for the largest document, which may contain a
+	// lot of white space, and the rest of the command.
 	CommandBytesMax = 257 << 20
 
-	// bufferBytes is what is read at once. A command that is longer takes a buffer of its own size, for as long as it is there.
+	// bufferBytes is the initial size of the read buffer. The buffer grows to hold a larger
+	// command.
 	bufferBytes = 128 << 10
 
-	// keepBytesMax is how large a buffer may stay when its long command has gone.
+	// retainedBufferBytesMax is the largest buffer that is kept after the large command that needed
+	// it has been consumed.
 	keepBytesMax = 4 << 20
 
-	// emptyReadsMax is how often a reader may give nothing and no error before it is taken for broken.
+	// emptyReadsMax is the number of consecutive reads without data or error after which the
+	// underlying reader is considered broken.
 	emptyReadsMax = 100
 )

@@ -8,39 +8,41 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Command is one command as it was sent.
+// Command is one unparsed command from the stream.
 type Command struct {
-	No   int    // from 1
-	Off  int64  // of its first byte, from the beginning of the stream
-	Text []byte // a pair of braces and what is between them; valid until the next use of the Reader
+	No   int    // position in the stream, starting at 1
+	Off  int64  // offset of the command's first byte in the stream
+	Text []byte // the object, including its braces; valid until the Reader is used again
 }
 
 // Reader reads the commands of one stream.
 type Reader struct {
 	in   io.Reader
-	buf  []byte // buf[next:] was read, and not used yet
+	buf  []byte // buf[next:] has been read but not yet consumed
 	next int
-	off  int64 // of buf[next] in the stream
-	no   int   // of the last command
-	raw  int64 // bytes behind it that are no command, and not read yet
+	off  int64 // offset of buf[next] in the stream
+	no   int   // number of the last command returned
+	raw  int64 // unread raw bytes that follow the last command
 
 	begun, ended bool
 
 	commandBytesMax int
 }
 
-// NewReader returns a reader of in, from which it reads ahead.
+// NewReader returns a Reader for in. It is buffered, and may read past the current command.
 func NewReader(in io.Reader) *Reader {
 	return &Reader{in: in, buf: make([]byte, 0, bufferBytes), commandBytesMax: CommandBytesMax}
 }
 
-// Bound refuses commands of more than n bytes, if that is less than CommandBytesMax.
+// SetCommandBytesMax limits commands to n bytes, or to CommandBytesMax if that is less.
 func (r *Reader) Bound(n int64) { r.commandBytesMax = int(min(n, CommandBytesMax)) }
 
-// Next returns the next command, and io.EOF once it has seen the bracket that ends the stream: what may come behind it is neither
-// waited for nor looked at. Before a command there may be one comma or none.
+// Next returns the next command. The comma between commands is optional. Next returns io.EOF as
+// soon as it sees the closing bracket of the stream; it neither waits for nor examines anything
+// after that.
 //
-// *SyntaxError, and those of the underlying reader. After an error there is nothing more to read.
+// Any other error is a *SyntaxError or comes from the underlying reader. After an error, the Reader
+// must not be read further.
 func (r *Reader) Next() (Command, error) {
 	if err := r.dropRaw(); err != nil {
 		return Command{}, err
@@ -75,7 +77,7 @@ func (r *Reader) Next() (Command, error) {
 	return r.command()
 }
 
-// command reads the command that begins at the next byte.
+// readCommand reads the command that starts at the next byte.
 func (r *Reader) command() (Command, error) {
 	var s scan
 	n := s.end(r.buf[r.next:])
@@ -96,14 +98,15 @@ func (r *Reader) command() (Command, error) {
 	return c, nil
 }
 
-// Raw returns a reader of the next n bytes, which are no command: the content of an attachment stands so behind the command that
-// tells of it. It is for use before Next, which passes over what was not read.
+// Raw returns a reader for the next n bytes, which are not a command. The content of an attachment
+// follows its command in this way. The reader is valid until the next call to Next, which skips any
+// bytes that were not read.
 func (r *Reader) Raw(n int64) io.Reader {
 	r.raw = n
 	return (*rawReader)(r)
 }
 
-// rawReader is a Reader that reads raw bytes.
+// rawReader is a view of a Reader that reads the raw bytes after a command.
 type rawReader Reader
 
 func (r *rawReader) Read(p []byte) (int, error) {
@@ -138,7 +141,7 @@ func (r *Reader) dropRaw() error {
 	return err
 }
 
-// peek returns the next byte that is no white space, without using it.
+// peek skips white space, and returns the next byte without consuming it.
 func (r *Reader) peek() (byte, error) {
 	for {
 		for r.next < len(r.buf) {
@@ -160,14 +163,15 @@ func (r *Reader) use(n int) {
 	r.off += int64(n)
 }
 
-// fill reads more behind what was not used yet. An empty read is tried again a few times, as io.Reader allows it.
+// fill appends more input to the buffer. It retries reads that return neither data nor an error,
+// which io.Reader permits.
 func (r *Reader) fill() error {
 	r.makeRoom()
 	for range emptyReadsMax {
 		n, err := r.in.Read(r.buf[len(r.buf):cap(r.buf)])
 		r.buf = r.buf[:len(r.buf)+n]
 		switch {
-		case n > 0: // an error comes again
+		case n > 0: // the next Read returns the error again, if there was one
 			return nil
 		case errors.Is(err, io.EOF):
 			return r.wrong("the stream ends before its closing bracket: ]")
@@ -178,12 +182,13 @@ func (r *Reader) fill() error {
 	return io.ErrNoProgress
 }
 
-// makeRoom sees to it that there is room for a good read. What was not used yet moves only when that costs less than what was
-// used before it, or what can be read behind it, so that each byte of a long command is copied a few times at most.
+// prepareBuffer makes enough space in the buffer for a large read, by compacting or growing it. It
+// moves the unconsumed bytes only when the cost is amortized by the bytes consumed before them or
+// by the space gained after them, so each byte of a long command is copied only a few times.
 func (r *Reader) makeRoom() {
 	rest := r.buf[r.next:]
 	switch {
-	case len(rest) <= bufferBytes/2 && cap(r.buf) > keepBytesMax: // of one long command
+	case len(rest) <= bufferBytes/2 && cap(r.buf) > keepBytesMax: // release the buffer of a very large command
 		r.buf = append(make([]byte, 0, bufferBytes), rest...)
 	case len(rest) == 0 || cap(r.buf)-len(r.buf) < bufferBytes/4 && len(rest) <= cap(r.buf)/2:
 		r.buf = r.buf[:copy(r.buf[:cap(r.buf)], rest)]

@@ -15,14 +15,16 @@ import (
 	"github.com/rookerydb/rookery/internal/server/bulkinsert"
 )
 
-// pieces is what came out of a stream: its commands, behind each the raw bytes that belong to it, and how it ended.
+// splitResult is the result of reading a stream: each command followed by its raw bytes, the
+// commands' offsets, and how the stream ended.
 type pieces struct {
 	Texts []string
 	Offs  []int64
-	Whole bool // the closing bracket was seen
+	Whole bool // whether the closing bracket was seen
 }
 
-// rawBytes says how many raw bytes follow a command, for tests: as many as stand behind "raw":, if below a hundred.
+// rawBytes returns how many raw bytes follow a command in these tests: the number after "raw":, of
+// which it reads at most two digits.
 func rawBytes(text string) int {
 	_, n, ok := strings.Cut(text, `"raw":`)
 	count := 0
@@ -34,7 +36,8 @@ func rawBytes(text string) int {
 	return count
 }
 
-// split reads a whole stream. It fails the test on an error that is none of the stream's own.
+// split reads a whole stream. It fails the test if Next returns an error other than io.EOF or a
+// *SyntaxError.
 func split(t *testing.T, in io.Reader) pieces {
 	t.Helper()
 	var p pieces
@@ -64,7 +67,8 @@ func split(t *testing.T, in io.Reader) pieces {
 	}
 }
 
-// naive does the same with the whole stream in memory, one byte after the other.
+// naiveSplit is the reference implementation of split. It has the whole stream in memory, and scans
+// it byte by byte.
 func naive(stream string) (p pieces) {
 	i := 0
 	space := func() {
@@ -124,7 +128,7 @@ var streams = []string{
 	`[]`,
 	` [ ] tail`,
 	`[{"Id":"a","Type":"PUT","Document":{"x":[1,{"y":"}]"}]}},{"Type":"HeartBeat"}]`,
-	`[{"raw":5}{}],{{"raw":2}XY{"Id":"b"}]`, // raw bytes that look like commands, and no commas
+	`[{"raw":5}{}],{{"raw":2}XY{"Id":"b"}]`, // raw bytes that look like commands, and missing commas
 	`[{"a":"\\"},{"b":"\""}, {"c":"\\\"}"}]`,
 	"[{\"id\":\"a\tb\nc\"}\n,\n{}]",
 	`[{},]`, `[,{}]`, `[{},,{}]`, `[1]`, `{}`, ``, `[`, `[{}`, `[{"raw":9}abc]`, `[{"a":"]`, `[{]`, `[{"raw":0}]`,
@@ -163,7 +167,8 @@ func TestReader_ErrorsTellWhere(t *testing.T) {
 	f(`[{}{"a":`, "command 2 of the stream, byte 3: the stream ends before its closing bracket: ]")
 }
 
-// The end of the array is the end: a client may wait for the answer before it ends its request.
+// The reader must not read past the closing bracket, because a client may wait for the response
+// before it ends its request.
 func TestReader_DoesNotWaitBehindTheEnd(t *testing.T) {
 	in := io.MultiReader(strings.NewReader(`[{}]`), iotest.ErrReader(errors.New("read on")))
 	if p := split(t, in); !p.Whole {
@@ -171,7 +176,7 @@ func TestReader_DoesNotWaitBehindTheEnd(t *testing.T) {
 	}
 }
 
-// Errors of what is read come through as they are.
+// Errors of the underlying reader are returned unchanged.
 func TestReader_PassesErrorsOn(t *testing.T) {
 	broken := errors.New("broken")
 	r := bulkinsert.NewReader(io.MultiReader(strings.NewReader(`[{}`), iotest.ErrReader(broken)))
@@ -183,7 +188,8 @@ func TestReader_PassesErrorsOn(t *testing.T) {
 	}
 }
 
-// Long commands come whole, however the bytes come, and their buffers are not kept.
+// Long commands are returned intact, even if they arrive in small reads and the buffer grows and
+// shrinks between them.
 func TestReader_LongCommands(t *testing.T) {
 	long := func(n int) string { return fmt.Sprintf(`{"text":%q}`, strings.Repeat("x", n)) }
 	var stream bytes.Buffer
@@ -202,7 +208,7 @@ func TestReader_LongCommands(t *testing.T) {
 	}
 }
 
-// slowReader gives 4 KB at a time.
+// slowReader returns at most 4 KiB per read.
 type slowReader struct{ in io.Reader }
 
 func (s *slowReader) Read(p []byte) (int, error) { return s.in.Read(p[:min(len(p), 4096)]) }

@@ -5,15 +5,17 @@ import (
 	"math/bits"
 )
 
-// scan finds the end of a JSON object. It goes on where it stopped when more of the text is there, so that each byte is looked at once.
+// scanner finds the end of a JSON object. It resumes where it stopped when more input arrives, so
+// it scans each byte only once.
 type scan struct {
-	i       int  // the next byte to look at
-	depth   int  // brackets that are open
-	quoted  bool // a string is open
-	escaped bool // and the last byte began an escape in it
+	i       int  // index of the next byte to scan
+	depth   int  // number of open brackets and braces
+	quoted  bool // whether the scanner is inside a string
+	escaped bool // whether the previous byte started an escape sequence in that string
 }
 
-// end returns the length of the object at the beginning of text; 0 when text ends before it does.
+// findEnd returns the length of the object at the start of text, or 0 if text ends before the
+// object does.
 func (s *scan) end(text []byte) int {
 	for s.i < len(text) {
 		if !s.escaped && s.words(text) {
@@ -28,7 +30,7 @@ func (s *scan) end(text []byte) int {
 	return 0
 }
 
-// take takes in one byte, and says whether the object ends with it.
+// scanByte processes one byte, and reports whether it ends the object.
 func (s *scan) take(c byte) bool {
 	switch {
 	case s.escaped:
@@ -46,13 +48,17 @@ func (s *scan) take(c byte) bool {
 	return false
 }
 
-// ones has the lowest bit of each byte.
+// ones has the lowest bit of each byte set.
 const ones = 0x0101_0101_0101_0101
 
-// words is take for eight bytes at a time, up to a backslash. A byte lies in a string if an odd number of quotes has come (Langdale and Lemire, "Parsing Gigabytes of JSON
-// per Second", 2019), and a multiplication counts them for all eight.
+// scanWords is like scanByte, but processes eight bytes at a time (SWAR). It stops at the first
+// word that contains a backslash, or when fewer than eight bytes remain.
+//
+// A byte is inside a string if an odd number of quotes precedes it (Langdale and Lemire, "Parsing
+// Gigabytes of JSON per Second", 2019). Multiplying the quote mask by ones computes that prefix
+// count for all eight bytes at once.
 func (s *scan) words(text []byte) (ended bool) {
-	i, before := s.i, uint64(0) // before is ones in a string
+	i, before := s.i, uint64(0) // carry equals ones if the word starts inside a string
 	if s.quoted {
 		before = ones
 	}
@@ -62,7 +68,7 @@ func (s *scan) words(text []byte) (ended bool) {
 			break
 		}
 		inside := bytesOf(word, '"')*ones&ones ^ before
-		word |= ('{' - '[') * ones // both kinds of brackets are braces now
+		word |= ('{' - '[') * ones // map square brackets to braces
 		opening := bytesOf(word, '{')
 		for brackets := (opening | bytesOf(word, '}')) &^ inside; brackets != 0; brackets &= brackets - 1 {
 			if brackets&-brackets&opening != 0 {
@@ -78,7 +84,7 @@ func (s *scan) words(text []byte) (ended bool) {
 	return false
 }
 
-// bytesOf has the lowest bit of each byte of word that is c.
+// matchBytes returns a mask in which the lowest bit of a byte is set if that byte of word equals c.
 func bytesOf(word uint64, c byte) uint64 {
 	const low = 0x7f * ones
 	x := word ^ uint64(c)*ones

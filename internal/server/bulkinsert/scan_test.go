@@ -6,7 +6,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Eight bytes at a time give what one at a time gives, wherever the text is cut.
+// Scanning eight bytes at a time gives the same result as scanning byte by byte, wherever the input
+// is split.
 func TestScan_WordsAgreeWithBytes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := append([]byte("{[{"), rapid.SliceOfN(rapid.SampledFrom([]byte("\"\"\"{}[]]\\aaaaaa#|;\x02\xa2\xfb\xfd")), 20, 200).Draw(t, "text")...)

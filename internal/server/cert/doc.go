@@ -1,4 +1,6 @@
-// Package cert issues X.509 certificates, and reads and writes them as PEM and PFX. Start at NewAuthority.
+// Package cert issues X.509 certificates, and encodes and decodes them as PEM and PFX. Start at
+// NewAuthority.
 //
-// It touches neither files nor the network, and gets the time from its caller. It does not decide whom to trust.
+// The package uses neither files nor the network, and takes the current time from the caller. It
+// makes no trust decisions.
 package cert

@@ -14,26 +14,28 @@ import (
 	"time"
 )
 
-// How long certificates are valid.
+// The validity periods of certificates.
 const (
 	AuthorityLifetime = 10 * 365 * 24 * time.Hour
 	NodeLifetime      = 90 * 24 * time.Hour
 	ClientLifetime    = 5 * 365 * 24 * time.Hour
 
-	// backdating lets a machine whose clock is a little behind accept a new certificate.
+	// backdating lets a machine whose clock is slightly behind accept a new certificate.
 	backdating = 10 * time.Minute
 )
 
-// clientKeyBits is the size that NIST SP 800-57 asks for beyond 2030.
+// clientKeyBits is the RSA key size that NIST SP 800-57 requires after 2030.
 const clientKeyBits = 3072
 
-// NewKey returns a key for an authority or a node.
+// NewKey generates an ECDSA P-256 key for a CA or a node.
 func NewKey() (crypto.Signer, error) { return ecdsa.GenerateKey(elliptic.P256(), rand.Reader) }
 
-// NewClientKey returns a key for a user. It is RSA, the only kind that the official Node.js clients read from PEM, and takes about half a second.
+// NewClientKey generates a key for a user, which takes about half a second. It is an RSA key, the
+// only kind that the official Node.js clients can read from PEM.
 func NewClientKey() (crypto.Signer, error) { return rsa.GenerateKey(rand.Reader, clientKeyBits) }
 
-// NewAuthority creates a certificate authority. Its name has a part of its key's hash: verifiers find issuers by name.
+// NewAuthority creates a self-signed certificate authority (CA). Its name includes part of its
+// key's hash to make it unique, because verifiers look up issuers by name.
 func NewAuthority(now time.Time) (*Pair, error) {
 	key, err := NewKey()
 	if err != nil {
@@ -47,7 +49,7 @@ func NewAuthority(now time.Time) (*Pair, error) {
 		Subject:   pkix.Name{CommonName: "Rookery cluster CA " + hash(public)[:12]},
 		NotBefore: now.Add(-backdating), NotAfter: now.Add(AuthorityLifetime),
 		KeyUsage: x509.KeyUsageCertSign, IsCA: true, BasicConstraintsValid: true,
-		MaxPathLen: -1, // it signs its successor, and that the next
+		MaxPathLen: -1, // a CA signs its successor, which signs the next one, and so on
 	}
 	self, err := (&Pair{Key: key, Leaf: template}).Sign(template, key.Public())
 	if err != nil {
@@ -56,19 +58,21 @@ func NewAuthority(now time.Time) (*Pair, error) {
 	return &Pair{Key: key, Leaf: self}, nil
 }
 
-// SignSuccessor has the authority p vouch for the next one. With the result in a chain, who trusts only p accepts what next signs.
+// SignSuccessor cross-signs the next CA's certificate with the CA p. With the result in the chain,
+// a peer that trusts only p accepts certificates issued by next.
 func (p *Pair) SignSuccessor(next *x509.Certificate) (*x509.Certificate, error) {
 	template := *next
 	template.SerialNumber, template.AuthorityKeyId = nil, nil
 	return p.Sign(&template, next.PublicKey)
 }
 
-// NewStranger returns what a node shows before it has joined a cluster: a new key, in a certificate that it has signed itself.
+// NewForJoin returns a new key with a self-signed certificate, which a node presents until it has
+// joined a cluster.
 func NewStranger(now time.Time) (*Pair, error) {
 	return NewSelfSigned("Rookery node that is joining", now, now.Add(NodeLifetime))
 }
 
-// NewSelfSigned returns a new key in a certificate that no authority vouches for.
+// NewSelfSigned returns a new key with a self-signed certificate.
 func NewSelfSigned(name string, now, until time.Time) (*Pair, error) {
 	key, err := NewKey()
 	if err != nil {
@@ -79,14 +83,15 @@ func NewSelfSigned(name string, now, until time.Time) (*Pair, error) {
 	return &Pair{Key: key, Leaf: leaf}, err
 }
 
-// Node says whose a node certificate is.
+// Node is the identity in a node certificate.
 type Node struct {
 	ClusterID, Instance string
-	Admission           string   // new each time that the node joins; empty for the first node
+	Admission           string   // unique for each time that the node joins; empty for the cluster's first node
 	Hosts               []string // DNS names and IP addresses
 }
 
-// URI is the name of the node in its certificate. No other certificate of a cluster's authority has a URI.
+// URI returns the URI that identifies the node in its certificate. Of the certificates that a
+// cluster's CA issues, only node certificates have a URI.
 func (n Node) URI() *url.URL {
 	u := &url.URL{Scheme: "rookery", Host: n.ClusterID, Path: "/node/" + n.Instance}
 	if n.Admission != "" {
@@ -95,7 +100,8 @@ func (n Node) URI() *url.URL {
 	return u
 }
 
-// NodeOf returns the node that a certificate names, without its hosts. It verifies nothing.
+// NodeOf returns the node identity in c, without Hosts, and whether c is a node certificate. It
+// does not verify c.
 func NodeOf(c *x509.Certificate) (n Node, ok bool) {
 	if len(c.URIs) != 1 || c.URIs[0].Scheme != "rookery" {
 		return n, false
@@ -106,7 +112,7 @@ func NodeOf(c *x509.Certificate) (n Node, ok bool) {
 	return n, ok
 }
 
-// IssueNode has the authority p sign the key of a node.
+// IssueNode issues a certificate for a node's public key, signed by the CA p.
 func (p *Pair) IssueNode(n Node, key crypto.PublicKey, now time.Time) (*x509.Certificate, error) {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: "Rookery node " + n.Instance}, URIs: []*url.URL{n.URI()},
@@ -123,7 +129,8 @@ func (p *Pair) IssueNode(n Node, key crypto.PublicKey, now time.Time) (*x509.Cer
 	return p.Sign(template, key)
 }
 
-// IssueClient has the authority p sign the key of a user. The pair includes the authority, so that its holder can verify the nodes.
+// IssueClient issues a certificate for a user's key, signed by the CA p. The returned pair includes
+// the CA certificate, so that the user can verify the nodes.
 func (p *Pair) IssueClient(name string, key crypto.Signer, now, until time.Time) (*Pair, error) {
 	leaf, err := p.Sign(&x509.Certificate{
 		Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdating), NotAfter: until, BasicConstraintsValid: true,
@@ -135,7 +142,7 @@ func (p *Pair) IssueClient(name string, key crypto.Signer, now, until time.Time)
 	return &Pair{Key: key, Leaf: leaf, Issuers: []*x509.Certificate{p.Leaf}}, nil
 }
 
-// Sign issues a certificate with a random serial number.
+// Sign issues a certificate from template, with a random serial number, signed by p.
 func (p *Pair) Sign(template *x509.Certificate, key crypto.PublicKey) (*x509.Certificate, error) {
 	der, err := x509.CreateCertificate(rand.Reader, template, p.Leaf, key, p.Key)
 	if err != nil {
@@ -144,7 +151,7 @@ func (p *Pair) Sign(template *x509.Certificate, key crypto.PublicKey) (*x509.Cer
 	return x509.ParseCertificate(der)
 }
 
-// RenewAt returns when two thirds of c's lifetime are over.
+// RenewAt returns the time at which two thirds of c's lifetime have passed.
 func RenewAt(c *x509.Certificate) time.Time {
 	return c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) / 3 * 2)
 }

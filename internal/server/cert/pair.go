@@ -20,14 +20,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// Pair is a certificate with its private key. It is not changed after it was made.
+// Pair is a certificate with its private key. It is immutable once created.
 type Pair struct {
 	Key     crypto.Signer
 	Leaf    *x509.Certificate
-	Issuers []*x509.Certificate // the rest of its chain
+	Issuers []*x509.Certificate // the rest of the certificate chain
 }
 
-// TLS returns p as crypto/tls presents it.
+// TLS converts p for use with crypto/tls.
 func (p *Pair) TLS() *tls.Certificate {
 	c := &tls.Certificate{Certificate: [][]byte{p.Leaf.Raw}, PrivateKey: p.Key, Leaf: p.Leaf}
 	for _, issuer := range p.Issuers {
@@ -36,18 +36,18 @@ func (p *Pair) TLS() *tls.Certificate {
 	return c
 }
 
-// PEM returns the chain, then the key.
+// PEM returns the certificate chain followed by the private key, PEM-encoded.
 func (p *Pair) PEM() ([]byte, error) {
 	key, err := KeyPEM(p.Key)
 	return slices.Concat(PEM(p.Leaf), PEM(p.Issuers...), key), err
 }
 
-// PFX returns p as PKCS #12, in the newest form that OpenSSL 3.0 reads.
+// PFX encodes p as PKCS #12, in the newest format that OpenSSL 3.0 can read.
 func (p *Pair) PFX(password string) ([]byte, error) {
 	return pkcs12.Modern2023.Encode(p.Key, p.Leaf, p.Issuers, password)
 }
 
-// PEM returns certificates as text.
+// PEM returns the PEM encoding of the certificates.
 func PEM(list ...*x509.Certificate) (text []byte) {
 	for _, c := range list {
 		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
@@ -55,7 +55,8 @@ func PEM(list ...*x509.Certificate) (text []byte) {
 	return text
 }
 
-// KeyPEM returns a private key as text. RSA keys are PKCS #1, for the official Node.js clients.
+// KeyPEM returns the PEM encoding of a private key. RSA keys use PKCS #1, for the official Node.js
+// clients, and other keys use PKCS #8.
 func KeyPEM(key crypto.Signer) ([]byte, error) {
 	if key, ok := key.(*rsa.PrivateKey); ok {
 		return pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}), nil
@@ -64,7 +65,8 @@ func KeyPEM(key crypto.Signer) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 
-// ParsePair reads a PEM or PFX file whose parts may be in any order. source names it in errors, which are *mistake.Error.
+// ParsePair parses a certificate chain and its private key from PEM or PFX data, in which they may
+// be in any order. Errors are of type *mistake.Error, and refer to the data as source.
 func ParsePair(data []byte, password, source string) (*Pair, error) {
 	key, all, err := decode(data, password)
 	signer, hasKey := key.(crypto.Signer)
@@ -86,7 +88,8 @@ func ParsePair(data []byte, password, source string) (*Pair, error) {
 	return &Pair{Key: signer, Leaf: all[i], Issuers: slices.Concat(all[:i], all[i+1:])}, nil
 }
 
-// Parse reads a certificate from DER, PEM or PFX, with or without its key. Of a chain it is the first that is no authority.
+// Parse parses a certificate from DER, PEM or PFX data, which may also contain a key. If the data
+// holds a chain, Parse returns the first certificate that is not a CA, or else the first one.
 func Parse(data []byte, password, source string) (*x509.Certificate, error) {
 	if c, err := x509.ParseCertificate(data); err == nil {
 		return c, nil
@@ -102,7 +105,7 @@ func Parse(data []byte, password, source string) (*x509.Certificate, error) {
 }
 
 func decode(data []byte, password string) (key any, all []*x509.Certificate, err error) {
-	start := bytes.Index(data, []byte("-----BEGIN ")) // also behind a byte order mark
+	start := bytes.Index(data, []byte("-----BEGIN ")) // PEM may be preceded by a byte order mark
 	if start < 0 {
 		key, leaf, issuers, err := pkcs12.DecodeChain(data, password)
 		return key, append([]*x509.Certificate{leaf}, issuers...), err
@@ -126,13 +129,14 @@ func decode(data []byte, password string) (key any, all []*x509.Certificate, err
 	return key, all, err
 }
 
-// Fingerprint identifies a certificate: its SHA-256 hash in hexadecimal.
+// Fingerprint returns the hex SHA-256 hash of a certificate, which identifies it.
 func Fingerprint(c *x509.Certificate) string { return hash(c.Raw) }
 
-// KeyHash identifies the key of a certificate: the SHA-256 hash of its public part in hexadecimal.
+// KeyHash returns the hex SHA-256 hash of a certificate's public key, which identifies the key.
 func KeyHash(c *x509.Certificate) string { return hash(c.RawSubjectPublicKeyInfo) }
 
-// Thumbprint is the name of a certificate in the protocol and in Windows: its SHA-1 hash.
+// Thumbprint returns the SHA-1 hash of a certificate in upper-case hex. The protocol and Windows
+// identify certificates by it.
 func Thumbprint(c *x509.Certificate) string { return fmt.Sprintf("%X", sha1.Sum(c.Raw)) }
 
 func hash(data []byte) string {

@@ -34,7 +34,8 @@ func TestParsePair_FilesAsPeopleHaveThem(t *testing.T) {
 	}
 	text := must(ada.PEM())
 	f(text, "", nil)
-	f(append([]byte("\xef\xbb\xbf"), bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))...), "", nil) // saved by Notepad
+	// as saved by Notepad
+	f(append([]byte("\xef\xbb\xbf"), bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))...), "", nil)
 	f(slices.Concat(must(cert.KeyPEM(ada.Key)), cert.PEM(ca.Leaf, ada.Leaf)), "", nil)
 	f(must(ada.PFX("")), "", nil)
 	f(must(ada.PFX("sésame")), "sésame", nil)

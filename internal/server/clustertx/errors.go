@@ -10,10 +10,9 @@ import (
 // write changed a document after the caller read it.
 type StaleDocumentError struct {
 	ID           string
-	Seen, Actual string // change vectors
+	Seen, Actual string // expected and current change vectors
 }
 
-// Kind implements the fault package's contract.
 func (e *StaleDocumentError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *StaleDocumentError) Error() string {
@@ -24,15 +23,14 @@ func (e *StaleDocumentError) Error() string {
 // PendingError reports a cluster-wide transaction that is committed, but whose documents this node
 // has not applied yet. It will apply them; repeating the request only waits for that.
 type PendingError struct {
-	Name  string // of the database
+	Name  string // name of the database
 	Index uint64
 	Cause error
 }
 
-// Kind is that of what stands in the way.
+// Kind returns the kind of Cause.
 func (e *PendingError) Kind() fault.Kind { return fault.Of(e.Cause) }
 
-// Unwrap returns what stands in the way.
 func (e *PendingError) Unwrap() error { return e.Cause }
 
 func (e *PendingError) Error() string {
@@ -46,7 +44,6 @@ type LogBehindError struct {
 	DatabaseIndex, LogIndex uint64
 }
 
-// Kind implements the fault package's contract.
 func (e *LogBehindError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *LogBehindError) Error() string {
@@ -55,10 +52,10 @@ func (e *LogBehindError) Error() string {
 		e.Name, e.DatabaseIndex, e.LogIndex)
 }
 
-// IncompleteReplicaError reports a cluster-wide session on a node whose replica is still being filled.
+// IncompleteReplicaError reports a cluster-wide session on a node whose replica is still being
+// filled.
 type IncompleteReplicaError struct{ Name, Tag string }
 
-// Kind implements the fault package's contract.
 func (e *IncompleteReplicaError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *IncompleteReplicaError) Error() string {

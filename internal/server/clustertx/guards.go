@@ -11,16 +11,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Guards holds the atomic guards of some documents at one index of the cluster's log.
+// Guards holds the atomic guards of a set of documents, as of one index of the Raft log.
 //
-// Clients see a guard as the entry RAFT of a change vector. They send it back with a write, to say
-// which version of the document they have read. Read the guards first and the documents afterwards,
-// from DatabaseAt(Index), so that no document is older than its guard.
+// Clients see a guard as the RAFT entry of a change vector. They send it back with a write, to
+// state which version of the document they have read. Callers must read the guards first and the
+// documents afterwards, from DatabaseAt(Index), so that no document is older than its guard.
 type Guards struct {
-	Index uint64 // at which all of them were so
+	Index uint64 // Raft index at which the guards were read
 
-	id string            // of the database's decisions in change vectors
-	of map[string]uint64 // index of each guard, by its key; those that are missing are not there
+	id string            // ID of the database's cluster-wide transactions in change vectors
+	of map[string]uint64 // Raft index of each existing guard, by the guard's key
 
 	restored   map[string]bool // keys of the guards that values.RestoreGuards has written
 	epochStart uint64          // entries before this index may have been lost in a recovery of the cluster
@@ -61,14 +61,15 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 	return g, err
 }
 
-// Vector returns the change vector of a document with its guard. That is normally changeVector
-// itself, because ordinary writes keep the entry of the last cluster-wide transaction. It differs
-// if the guard was restored, or was changed or removed by hand.
+// Vector returns the change vector of a document, including its guard. That is normally
+// changeVector itself, because ordinary writes keep the entry of the last cluster-wide transaction.
+// It differs if the guard was restored, or if a user has changed or removed it directly.
 func (g *Guards) Vector(id, changeVector string) string {
 	v, err := changevector.Parse(changeVector)
 	guard := int64(g.of[values.GuardKey(id)])
 	written := v.Etag(docstore.DecisionTag, g.id)
-	if err != nil || written == guard || written > int64(g.Index) { // the last: written after the guard was read
+	// In the last case, the document was written after the guard was read.
+	if err != nil || written == guard || written > int64(g.Index) {
 		return changeVector
 	}
 	if g.isOutdated(id, v) {
@@ -80,7 +81,7 @@ func (g *Guards) Vector(id, changeVector string) string {
 	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Tag == docstore.DecisionTag && e.DatabaseID == g.id }).String()
 }
 
-// OfMissing returns the guard that remains of a missing document, and a change vector with which
+// ForMissing returns the guard that remains for a missing document, and a change vector with which
 // the document can be created again. ok is false if there is no guard.
 func (g *Guards) OfMissing(id string) (index uint64, changeVector string, ok bool) {
 	index, ok = g.of[values.GuardKey(id)]
@@ -90,8 +91,12 @@ func (g *Guards) OfMissing(id string) (index uint64, changeVector string, ok boo
 	return index, changevector.Vector{}.With(docstore.DecisionTag, int64(index), g.id).String(), true
 }
 
-// guard says of each document in cmd which guard its caller has seen, and refuses what an ordinary write has changed since. That is looked at
-// before the decision, on this node: what is written in the moment between the two is overwritten.
+// setGuards sets the guard that each document write in cmd expects, based on the change vectors in
+// seen. It returns a *StaleDocumentError if an ordinary write has changed a document since the
+// caller read it.
+//
+// This check runs on this node before the transaction is committed. An ordinary write that happens
+// between the check and the commit is overwritten.
 func (s *Service) guard(ctx context.Context, cmd *values.Transaction, seen []string) error {
 	if cmd.Unguarded || len(cmd.Documents) == 0 {
 		return nil
@@ -169,7 +174,8 @@ func (g *Guards) setConditions(
 				return nil, err
 			}
 		case !stored.exists && g.indexIn(stored.vector) <= g.Index:
-			// An ordinary delete leaves the guard behind. A transaction after g.Index has removed it.
+			// An ordinary delete leaves the guard behind, so expect it. If a transaction after
+			// g.Index deleted the document, that transaction has removed the guard.
 			w.Guard = guard
 		}
 	}
@@ -192,15 +198,17 @@ func (g *Guards) indexIn(v changevector.Vector) uint64 {
 	return uint64(v.Etag(docstore.DecisionTag, g.id))
 }
 
-// isInherited reports whether v has a transaction of a database that this one was restored from.
+// isInherited reports whether v has an entry for a cluster-wide transaction of a database that this
+// one was restored from.
 func (g *Guards) isInherited(v changevector.Vector) bool {
 	return slices.ContainsFunc(v, func(e changevector.Entry) bool {
 		return e.Tag == docstore.DecisionTag && e.DatabaseID != g.id
 	})
 }
 
-// expected returns the guard that belongs to seen, the change vector with which the caller loaded
-// a document. It returns a *StaleDocumentError for a change that the guard would not reveal.
+// expectedGuard returns the guard that corresponds to seen, the change vector with which the caller
+// loaded a document. It returns a *StaleDocumentError if the document has changed in a way that the
+// guard would not reveal.
 func (g *Guards) expected(id, seen string, stored storedVersion) (uint64, error) {
 	stale := &StaleDocumentError{ID: id, Seen: seen}
 	known, err := changevector.Parse(seen)
@@ -208,20 +216,22 @@ func (g *Guards) expected(id, seen string, stored storedVersion) (uint64, error)
 		stale.Actual = stored.vector.String()
 	}
 	if err != nil {
-		return 0, stale // any text may come; what is no change vector is none that a document has
+		return 0, stale // Clients can send any string, and an invalid change vector matches no document.
 	}
 	index := g.indexIn(known)
 	order := changevector.Compare(g.ordinary(stored.vector), g.ordinary(known))
 	if !stored.exists {
-		// A transaction that deletes a document removes its guard. If the caller names no guard
-		// either, only the tombstone shows the delete, or the absence of a restored document.
+		// A transaction that deletes a document also removes its guard. If the caller expects no
+		// guard either, comparing guards cannot detect the delete. Only the tombstone reveals it
+		// or, for a restored document, the fact that it is missing.
 		deleted := g.indexIn(stored.vector) != 0 && (order == changevector.Equal || order == changevector.After)
 		if index == 0 && (deleted || len(stored.vector) == 0 && g.isInherited(known)) {
 			return 0, stale
 		}
 		return index, nil
 	}
-	if order == changevector.After || order == changevector.Conflict { // if Before, another node was quicker
+	// Before is accepted: the caller has read from a node that is ahead of this one.
+	if order == changevector.After || order == changevector.Conflict {
 		return 0, stale
 	}
 	// Queries and ordinary loads return the stored change vector, which lacks a restored guard.
@@ -232,7 +242,8 @@ func (g *Guards) expected(id, seen string, stored storedVersion) (uint64, error)
 	return index, nil
 }
 
-// ordinary returns v without the entries of cluster-wide transactions.
+// withoutClusterTx returns a copy of v without the entries of this database's cluster-wide
+// transactions.
 func (g *Guards) ordinary(v changevector.Vector) changevector.Vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool {
 		return e.DatabaseID == g.id && (e.Tag == docstore.DecisionTag || e.Tag == docstore.OrderTag)

@@ -3,11 +3,13 @@ package clustertx
 import "time"
 
 const (
-	// transactionsLookEvery is how often rows of cluster-wide transactions are looked for: those that no request waits for are written then, and
-	// those that were written go.
+	// applyInterval is how often the node checks for stored cluster-wide transactions. It applies
+	// the ones that no request is waiting for, and confirms the applied ones, so that the cluster
+	// can delete them.
 	transactionsLookEvery = 2 * time.Second
 
-	// transactionsBytes and transactionsMax bound the cluster-wide transactions that are written together.
+	// applyBatchBytesMax and applyBatchTransactionsMax limit the total size and the number of
+	// cluster-wide transactions that are applied in one batch.
 	transactionsBytes = 8 << 20
 	transactionsMax   = 1024
 )

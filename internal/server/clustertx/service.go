@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// Node is what the service needs from the server.
+// Node is the part of the server that the service depends on.
 type Node interface {
 	// Database returns an open database, and waits while it is being opened.
 	Database(ctx context.Context, name string) (*database.DB, error)
@@ -23,7 +23,8 @@ type Node interface {
 	ProposeValues(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+// Options holds the dependencies of a Service. All are required unless their comment says
+// otherwise.
 type Options struct {
 	Node     Node
 	Replicas replica.Source[*Replica]
@@ -64,7 +65,7 @@ type Replica struct {
 	service *Service
 
 	writing chan struct{} // holds an element while transactions are being applied
-	written atomic.Uint64 // the database has all transactions up to this log index, and perhaps more
+	written atomic.Uint64 // the database has at least all transactions up to this Raft index
 }
 
 // NewReplica returns the service's state for a replica that was just opened.

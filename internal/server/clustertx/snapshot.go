@@ -22,17 +22,20 @@ type Snapshot struct {
 	Guards Guards
 }
 
-// View is a linearizable read of the documents with these IDs. It calls read once, with a snapshot
-// that has every cluster-wide transaction committed before the call, and in which these documents
-// show each transaction completely or not at all. holding is as in database.DB.ViewBy.
+// View performs a linearizable read of the documents with the given IDs. It calls read once, with a
+// snapshot that has every cluster-wide transaction committed before the call, and in which these
+// documents show each transaction either completely or not at all. holding has the same meaning as
+// in database.DB.ViewBy.
 //
-// Errors: those of cluster.Cluster.Barrier and Node.Database, *IncompleteReplicaError, and that of
-// read.
+// View returns the errors of cluster.Cluster.Barrier, Node.Database and read, or an
+// *IncompleteReplicaError.
 func (s *Service) View(ctx context.Context, name string, ids []string, holding *database.Holding, read func(Snapshot) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	// Replication can bring a document ahead of the log, without the rest of its transaction. The next round applies the log that far. An index
-	// that is still ahead then is none of this log (the cluster was recovered), and must not be waited for again.
+	// Replication can deliver a document ahead of the Raft log, without the rest of its
+	// transaction. In that case the loop runs again, which applies the log up to that transaction.
+	// If the index is still ahead then, it does not belong to this log, because the cluster was
+	// recovered, and must not be waited for again.
 	var awaited uint64
 	for {
 		if !planted.Is(planted.StaleLoad) {
@@ -63,7 +66,8 @@ func (s *Service) View(ctx context.Context, name string, ids []string, holding *
 	}
 }
 
-// aheadOfLog returns the newest transaction that has written one of the documents, and that the snapshot may have only a part of; 0 if there is none.
+// aheadOfLog returns the index of the newest transaction that has written one of the documents and
+// that the snapshot may contain only in part. It returns 0 if there is none.
 func (v *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
 	if len(ids) < 2 {
 		return 0, nil
@@ -86,7 +90,8 @@ func (v *Snapshot) aheadOfLog(ids []string) (ahead uint64, err error) {
 	return ahead, nil
 }
 
-// writtenAt returns the index of the last cluster-wide transaction that has put or deleted a document; 0 if none has.
+// writtenAt returns the index of the last cluster-wide transaction that has put or deleted a
+// document, or 0 if there is none.
 func (g *Guards) writtenAt(tx *storage.ReadTx, store *docstore.Store, id string) (uint64, error) {
 	if id == "" {
 		return 0, nil
@@ -100,7 +105,7 @@ func (g *Guards) writtenAt(tx *storage.ReadTx, store *docstore.Store, id string)
 	}
 	if err != nil {
 		if fault.Of(err) == fault.Conflict {
-			return 0, nil // the load reports it
+			return 0, nil // the conflict is reported when the document is loaded
 		}
 		return 0, err
 	}
@@ -108,12 +113,15 @@ func (g *Guards) writtenAt(tx *storage.ReadTx, store *docstore.Store, id string)
 	return uint64(v.Etag(docstore.DecisionTag, g.id)), err
 }
 
-// checkComplete refuses a replica that is being filled. It may lack documents whose guards it knows, and a session would overwrite them unseen.
+// checkComplete returns an error if this node's replica is still being filled, or is leaving. Such
+// a replica may lack documents whose guards it knows, and a session would overwrite them without
+// having read them.
 func (s *Service) checkComplete(d *state.Database) error {
 	if tag := s.cluster.Tag(); slices.Contains(d.Topology.Promotables, tag) {
 		return &IncompleteReplicaError{Name: d.Name, Tag: tag}
 	}
-	if _, leaves := d.Topology.Leaves(s.cluster.Tag()); leaves { // it may never have been filled, and stays open for a moment
+	// A leaving replica stays open briefly, and may never have been filled completely.
+	if _, leaves := d.Topology.Leaves(s.cluster.Tag()); leaves {
 		return &replica.ElsewhereError{Name: d.Name, Nodes: d.Topology.Members}
 	}
 	return nil

@@ -18,9 +18,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The documents of cluster-wide transactions come from rows in the cluster's environment. Whoever needs them in the database writes them: the
-// request that had them decided, one that knows of them, a unit that opens the database, and, for those that nobody asked for again,
-// RunApplier. They take turns, and the database remembers how far it is.
+// A committed cluster-wide transaction is stored as a row in the cluster's storage environment. Its
+// documents are written to the database by the first goroutine that needs them: the request that
+// proposed the transaction, a request that knows its index, or the replica when it opens the
+// database. RunApplier writes the transactions that no request has needed. These goroutines run one
+// at a time, and the database records the last transaction that it has applied.
 
 // Transact commits a cluster-wide transaction, waits until this node has applied its documents, and
 // returns the database. If seen[i] is not empty, it is the change vector with which the caller
@@ -43,7 +45,7 @@ func (s *Service) Transact(
 		}
 	}
 	if s.cluster.State().ClusterVersion() >= state.DurabilityVersion && len(cmd.Documents) > 0 {
-		// A database that is not available here is reported after the decision.
+		// If the database is unavailable on this node, that is reported after the commit.
 		if db, err := s.node.Database(ctx, cmd.Name); err == nil {
 			if err := recordBases(db, cmd.Documents, seen); err != nil {
 				return cluster.Result{}, nil, err
@@ -67,9 +69,9 @@ func (s *Service) Transact(
 	return result, db, err
 }
 
-// checkLogIsCurrent refuses a transaction if the database has seen higher indexes than the log has,
-// as after the System directory was replaced by an older copy. The database would take the
-// transaction for one that it has applied already, and skip it.
+// checkLogIsCurrent rejects a transaction if the database has seen higher indexes than the Raft log
+// contains, as happens when the System directory is replaced by an older copy. The database would
+// mistake the transaction for one that it has applied already, and skip it.
 func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction) error {
 	d, ok := s.cluster.State().Database(cmd.Name)
 	if !ok || len(cmd.Documents) == 0 {
@@ -95,7 +97,7 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	if err != nil || newest <= s.cluster.State().Index {
 		return err
 	}
-	if err := s.cluster.Barrier(ctx); err != nil { // documents can arrive before the log does
+	if err := s.cluster.Barrier(ctx); err != nil { // replicated documents can arrive before their log entry
 		return err
 	}
 	if index := s.cluster.State().Index; newest > index {
@@ -104,7 +106,8 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	return nil
 }
 
-// recordBases sets the Base of each write: the versions that this node or the caller has seen.
+// recordBases sets the Base of each write to the merged change vector of the versions that this
+// node and the caller have seen.
 func recordBases(db *database.DB, writes []values.DocumentWrite, seen []string) error {
 	return db.View(func(tx *storage.ReadTx) error {
 		for i := range writes {
@@ -113,7 +116,7 @@ func recordBases(db *database.DB, writes []values.DocumentWrite, seen []string) 
 				return err
 			}
 			if i < len(seen) {
-				known, _ := changevector.Parse(seen[i]) // a text that is not a change vector adds nothing
+				known, _ := changevector.Parse(seen[i]) // an invalid change vector adds nothing
 				base = changevector.Merge(base, known)
 			}
 			writes[i].Base = new(base.String())
@@ -122,11 +125,12 @@ func recordBases(db *database.DB, writes []values.DocumentWrite, seen []string) 
 	})
 }
 
-// unlessRepeated returns refusal, this node's reason not to propose a transaction, unless the cluster has decided on that request before: then the first
-// outcome counts, whatever has happened to the documents since.
+// rejectUnlessRetry returns rejection, this node's reason not to propose a transaction. It returns
+// nil if the cluster already has a result for requestID: a retry gets the original result, whatever
+// has happened to the documents since.
 func (s *Service) unlessRepeated(ctx context.Context, requestID string, refusal error) error {
 	if _, stale := errors.AsType[*StaleDocumentError](refusal); stale && requestID != "" && !s.cluster.KnowsRequest(requestID) {
-		if err := s.cluster.Barrier(ctx); err != nil { // documents can arrive before the log does
+		if err := s.cluster.Barrier(ctx); err != nil { // replicated documents can arrive before their log entry
 			return err
 		}
 	}
@@ -171,7 +175,7 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 		return err
 	}
 	for rep.written.Load() < index {
-		now := s.cluster.State().Index // what was decided up to it can be read
+		now := s.cluster.State().Index // all transactions up to this index are readable
 		batch, more, err := rep.nextTransactions(s.cluster)
 		if err == nil && len(batch.Commands) > 0 {
 			err = rep.DB.Do(ctx, batch)
@@ -186,7 +190,8 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// nextTransactions returns the first transactions that the database lacks, and whether there may be more.
+// nextTransactions returns the next batch of transactions that the database has not applied, and
+// reports whether more may follow.
 func (rep *Replica) nextTransactions(c *cluster.Cluster) (batch *database.Batch, more bool, err error) {
 	last, err := rep.DB.LastDecision(rep.Record.Topology.ClusterTransactionID)
 	if err != nil {
@@ -214,7 +219,7 @@ func (rep *Replica) nextTransactions(c *cluster.Cluster) (batch *database.Batch,
 	return batch, more, err
 }
 
-// decided returns the command that writes the documents of t.
+// newApplyCommand returns the database command that writes the documents of t.
 func decided(t values.PendingTransaction, id string) (*database.Decided, error) {
 	cmd := &database.Decided{
 		Decision: docstore.Decision{Index: int64(t.Index), ID: id, At: t.At},
@@ -270,13 +275,16 @@ func (s *Service) ApplyPending(ctx context.Context) {
 	}
 }
 
-// settle has the database of d written, if it is open, and confirms that when first, the oldest transaction in a row, is among what it has.
+// applyAndConfirm applies the pending transactions of d if its database is open, and confirms them
+// to the cluster. oldest is the index of the oldest transaction that still has a row. Nothing is
+// confirmed until the database has applied that transaction, or while this node holds the rows for
+// a backup.
 func (s *Service) settle(ctx context.Context, d *state.Database, first uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	db, err := s.DatabaseAt(ctx, d.Name, s.cluster.State().Index)
 	if errors.As(err, new(*replica.DisabledError)) || errors.As(err, new(*replica.CompactingError)) || errors.As(err, new(*replica.LoadError)) {
-		return nil // they wait until it is open; why it is not was said before
+		return nil // the transactions wait until the database opens; the cause was reported earlier
 	}
 	if err != nil {
 		return err
@@ -289,8 +297,9 @@ func (s *Service) settle(ctx context.Context, d *state.Database, first uint64) e
 	return err
 }
 
-// announceAppliedTransactions passes to the replication of each open database which transactions
-// all its replicas have applied. Their tombstones are removed only after that.
+// announceAppliedTransactions passes the index of the last transaction that all replicas have
+// applied to the replication of each open database. The tombstones of a transaction are purged only
+// after that.
 func (s *Service) announceAppliedTransactions() {
 	now := s.cluster.State()
 	if now.ClusterVersion() < state.DurabilityVersion {

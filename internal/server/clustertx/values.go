@@ -20,7 +20,8 @@ func (s *Service) RunExpiration(ctx context.Context) {
 	for {
 		select {
 		case <-clock.C:
-			if s.cluster.Leadership().Role == raft.Leader { // one clock is enough, and several would not agree
+			// one node is enough, and the clocks of several would disagree
+			if s.cluster.Leadership().Role == raft.Leader {
 				s.ExpireValues(ctx)
 			}
 		case <-ctx.Done():
@@ -42,7 +43,8 @@ func (s *Service) ExpireValues(ctx context.Context) {
 	}
 }
 
-// expireValues proposes until nothing is due: one command removes a bounded number.
+// expireValues proposes deletions until the database has no expired values left, because one
+// command deletes only a limited number.
 func (s *Service) expireValues(ctx context.Context, name string) error {
 	for {
 		var due bool

@@ -9,15 +9,19 @@ func apiKeySettings() []Setting {
 	}}
 }
 
-// PlainIsOpen tells whether the node's http addresses give full access without authentication. On a secured node that takes an explicit setting.
+// PlainHTTPIsOpen reports whether the node's http addresses grant full access without
+// authentication. On a secured node, that requires Security.UnsecuredAccessAllowed to be set
+// explicitly.
 func (c Config) PlainIsOpen() bool {
 	return !c.Secured() || c.UnsecuredAccess != AccessNone && c.Origin("Security.UnsecuredAccessAllowed").Source != Default
 }
 
-// plainNeedsKey tells whether the node's http addresses only serve callers with an API key. Then they may listen anywhere.
+// plainHTTPNeedsKey reports whether the node's http addresses only serve callers with an API key.
+// If so, they may listen on any network.
 func (c Config) plainNeedsKey() bool { return c.Security.KeysOverHTTP && !c.PlainIsOpen() }
 
-// checkKeysOverHTTP refuses the setting where it would suggest a protection that is not there.
+// checkKeysOverHTTP rejects Security.ApiKeys.AllowHttp on an unsecured node, where it would suggest
+// a protection that does not exist.
 func (c Config) checkKeysOverHTTP() error {
 	if !c.Security.KeysOverHTTP || c.Secured() {
 		return nil

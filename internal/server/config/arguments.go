@@ -2,8 +2,9 @@ package config
 
 import "strings"
 
-// readArguments splits command-line arguments into settings and the path of the settings file. Forms: --Key=Value (the
-// first "=" splits), --Key Value, --Key alone for a Bool, --config-path FILE or -c FILE.
+// readArguments parses command-line arguments into settings and the path of the settings file. It
+// accepts --Key=Value (split at the first "="), --Key Value, a bare --Key for a Bool, and
+// --config-path FILE or -c FILE.
 func readArguments(args []string, t *table) (list []given, path string, err error) {
 	other := flags()
 	for len(args) > 0 {
@@ -36,7 +37,8 @@ func readArguments(args []string, t *table) (list []given, path string, err erro
 	return list, path, nil
 }
 
-// argumentValue returns the value of a flag: what stood behind "=", or the next argument. An empty one is refused.
+// argumentValue returns the value of a flag, which is the text after "=" or else the next argument,
+// and the remaining arguments. An empty value is an error.
 func argumentValue(name, text string, hasText bool, args []string) (string, []string, error) {
 	if !hasText && len(args) > 0 {
 		text, args = args[0], args[1:]
@@ -47,8 +49,9 @@ func argumentValue(name, text string, hasText bool, args []string) (string, []st
 	return text, args, nil
 }
 
-// settingValue returns the value of a key written without "=": the next argument, unless the key is a Bool that stands
-// alone. An unknown key takes what looks like a value, so that the error is about the key.
+// settingValue returns the value of a key written without "=", and the remaining arguments. The
+// value is the next argument, except that a Bool not followed by true or false is true. An unknown
+// key consumes anything that looks like a value, so that the resulting error is about the key.
 func settingValue(key string, args []string, t *table) (string, []string, error) {
 	s := t.byKey[strings.ToLower(key)]
 	next := ""

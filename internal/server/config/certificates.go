@@ -16,31 +16,31 @@ import (
 // LetsEncryptURL is the default ACME directory.
 const LetsEncryptURL = "https://acme-v02.api.letsencrypt.org/directory"
 
-// Certificates are the settings of certificates that are not from the cluster's own authority.
+// Certificates holds the settings for certificates that are not issued by the cluster's own CA.
 type Certificates struct {
 	Path, Password string
-	// Programs; the path of one that is not set is empty.
+	// External programs. The Path of a program that is not configured is empty.
 	AskPassword, Load, Renew, Change program.Program
 
-	AdminThumbprints []string // SHA-1 or SHA-256, in upper case
-	AdminIssuers     []string // file names, or DER in base64
-	CipherSuites     []uint16 // of TLS 1.2; nil: the default
+	AdminThumbprints []string // SHA-1 or SHA-256 thumbprints, in upper-case hex
+	AdminIssuers     []string // file names, or base64-encoded DER certificates
+	CipherSuites     []uint16 // TLS 1.2 cipher suites; nil means the default
 	NoHSTS           bool
 	ACME             ACME
 }
 
-// Configured tells whether the node has a certificate from a file or a program.
+// Configured reports whether the node gets a certificate from a file or a program.
 func (c Certificates) Configured() bool { return c.Path != "" || c.Load.Path != "" }
 
-// ACME are the settings for ordering a public certificate.
+// ACME holds the settings for ordering a public certificate.
 type ACME struct {
 	Enabled                           bool
 	Directory, CAPath, Email, Profile string
 	Names                             []string
 	Hook                              program.Program
-	Resolvers                         []string // empty: that of the system
+	Resolvers                         []string // DNS servers; empty means the system's resolver
 	DNSTimeout                        time.Duration
-	HTTPAddress                       string // empty: no HTTP-01
+	HTTPAddress                       string // empty disables HTTP-01 challenges
 }
 
 func certificateSettings() []Setting {
@@ -122,7 +122,9 @@ func certificateSettings() []Setting {
 	)
 }
 
-// completeCertificates runs before completeSecurity. Most values are only checked on a secured node: earlier releases accepted any.
+// completeCertificates derives and validates the settings for certificates and outgoing
+// connections. It must run before completeSecurity. Most values are only validated on a secured
+// node, because earlier releases accepted any value.
 func (c *Config) completeCertificates() error {
 	for _, text := range splitList(c.text("Outgoing.AllowedHosts")) {
 		rule, ok := outgoing.ParseRule(text)
@@ -176,7 +178,8 @@ func (c *Config) completeCipherSuites() error {
 			}
 			return c.invalid(key, "some of "+strings.Join(names, ";"))
 		}
-		c.Certificates.CipherSuites = append(c.Certificates.CipherSuites, known[i].ID) // crypto/tls skips those of TLS 1.3
+		// crypto/tls ignores TLS 1.3 suites here
+		c.Certificates.CipherSuites = append(c.Certificates.CipherSuites, known[i].ID)
 	}
 	return nil
 }

@@ -5,20 +5,23 @@ import (
 	"strings"
 )
 
-// Class says what happens when a setting is wrong on one node of a cluster.
+// Class describes what happens when a setting is wrong on one node of a cluster.
 type Class uint8
 
-// The classes. A setting that acts must name one: the zero value fails a test.
+// The classes. Every Active setting must have one; a test rejects the zero value.
 const (
-	Local  Class = iota + 1 // it concerns that node alone
-	Loud                    // other nodes or clients get errors that show the mistake
-	Silent                  // nothing fails at once, so nodes compare it. Its value travels: it must not be text, which may hold a secret
+	Local Class = iota + 1 // affects only that node
+	Loud                   // other nodes or clients get errors that reveal the problem
+	// Nothing fails immediately, so nodes compare their values. Because the value is sent to other
+	// nodes, it must not be free text, which could hold a secret.
+	Silent
 )
 
-// String returns the class as the API tells it.
+// String returns the name of the class in the API.
 func (c Class) String() string { return [...]string{"", "Local", "Loud", "Silent"}[c] }
 
-// class returns the class of s. A setting without effect cannot be wrong.
+// class returns the class of s. A setting that has no effect cannot be wrong, so it counts as
+// Local.
 func (s *Setting) class() Class {
 	if s.Effect != Acts {
 		return Local
@@ -26,14 +29,15 @@ func (s *Setting) class() Class {
 	return s.Class
 }
 
-// Compared returns the values of the Silent settings by key, spelled so that equal values are equal strings, and the keys that must be equal for a node to join.
+// ComparedSettings returns the values of the Silent settings by key, and the keys whose values must
+// match for a node to join. The values are normalized, so that equal values are equal strings.
 func (c Config) Compared() (values map[string]string, equalAtJoin []string) {
 	values = map[string]string{}
 	for _, s := range settings() {
 		if s.class() != Silent {
 			continue
 		}
-		v, _ := s.read(c.byKey[strings.ToLower(s.Key)].Value) // Parse has checked it
+		v, _ := s.read(c.byKey[strings.ToLower(s.Key)].Value) // Parse has validated the value
 		switch {
 		case v.text == "":
 			values[s.Key] = "unset"

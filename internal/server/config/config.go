@@ -8,23 +8,24 @@ import (
 	"github.com/rookerydb/rookery/internal/base/outgoing"
 )
 
-// Config is the outcome of Parse. It is a plain value: nobody changes it, and its slices are shared.
+// Config is the result of Parse. It must not be modified, because copies share its slices.
 type Config struct {
-	ServerURLs           []Endpoint // at least one
-	TCPURLs              []Endpoint // at least one
-	PublicURL            string     // empty: the address really bound
-	PublicTCPURL         string     // empty: the address really bound
-	DataDir              string     // not empty
-	RunInMemory          bool
-	UnsecuredAccess      Access
-	AllowedHosts         []string      // names of the server beside those in its URLs; "*" allows every name
-	Embedded             bool          // in a program, which alone knows on which addresses it offers the server
-	ConcurrentLoads      int           // 1 and up
-	CleanTombstonesEvery time.Duration // above 0
-	HeldTombstonesMax    int64         // for a replica that is away; 0 and up
-	ParentProcessID      int           // 0: watch nobody
-	WorkersMax           int           // of the subscriptions of one database
-	StalledClientAfter   time.Duration // above 0
+	ServerURLs      []Endpoint // never empty
+	TCPURLs         []Endpoint // never empty
+	PublicURL       string     // if empty, the bound address is used
+	PublicTCPURL    string     // if empty, the bound address is used
+	DataDir         string     // never empty
+	RunInMemory     bool
+	UnsecuredAccess Access
+	AllowedHosts    []string // host names of the server besides the ones in its URLs; "*" allows any name
+	// the node is embedded in a program, and only that program knows its addresses
+	Embedded             bool
+	ConcurrentLoads      int           // at least 1
+	CleanTombstonesEvery time.Duration // positive
+	HeldTombstonesMax    int64         // tombstones kept for a disconnected replica; at least 0
+	ParentProcessID      int           // 0 means that no parent process is watched
+	WorkersMax           int           // subscription workers per database
+	StalledClientAfter   time.Duration // positive
 	Storage              Storage
 	Encryption           Encryption
 	Security             Security
@@ -33,7 +34,7 @@ type Config struct {
 	Backup               Backup
 	ETL                  ETL
 	Certificates         Certificates
-	SecretsDir           string // empty: secrets are only in the cluster's store
+	SecretsDir           string // if empty, secrets come only from the cluster's store
 	Outgoing             outgoing.Policy
 	Memory               Memory
 	Cluster              Cluster
@@ -41,27 +42,28 @@ type Config struct {
 	Patching             Patching
 	Logs                 Logs
 
-	given []Entry          // every setting of the table, then accepted keys of groups, in a stable order
-	byKey map[string]Entry // by lower-case key
+	given []Entry          // every setting of the table, then the keys with an accepted prefix, in a stable order
+	byKey map[string]Entry // the same entries, by lower-case key
 }
 
-// Entry is one setting with the value in force.
+// Entry is one setting with its effective value.
 type Entry struct {
 	Key     string
-	Value   string // as text; secrets are masked
+	Value   string // the value as text; secrets are masked
 	Default string
 	Origin  Origin
-	Doc     string // one line; empty for a key of an accepted group
+	Doc     string // one-line description; empty for a key that only has an accepted prefix
 	Effect  Effect
 	Class   Class
 
-	OfDatabases bool // a database may have its own value
+	OfDatabases bool // whether a database may override the value
 }
 
-// Origin returns where the value of key came from. Unknown keys have the origin Default.
+// Origin returns where the value of key came from. For an unknown key, the source is Default.
 func (c Config) Origin(key string) Origin { return c.byKey[strings.ToLower(key)].Origin }
 
-// Entries yields every known setting with its value, in the order of the table; keys of accepted groups follow.
+// Entries yields every known setting with its value, in table order, followed by the keys that were
+// given with an accepted prefix.
 func (c Config) Entries() iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for _, e := range c.given {
@@ -72,7 +74,7 @@ func (c Config) Entries() iter.Seq[Entry] {
 	}
 }
 
-// Source is the kind of place a value came from. A later one wins.
+// Source is the kind of place that a value came from. Later sources override earlier ones.
 type Source uint8
 
 // The sources.
@@ -81,17 +83,17 @@ const (
 	Environment
 	File
 	CommandLine
-	Record  // of a database
-	Program // that has the node inside
+	Record  // the settings in a database's record
+	Program // the program that embeds the node
 )
 
-// Origin is the place a value came from.
+// Origin identifies where a value came from.
 type Origin struct {
 	Source Source
-	Name   string // of the variable or the file; empty otherwise
+	Name   string // name of the variable or the file; empty for other sources
 }
 
-// String returns the origin as messages show it: "environment ROOKERY_DataDir", "command line", …
+// String formats the origin for messages, such as "environment ROOKERY_DataDir" or "command line".
 func (o Origin) String() string {
 	s := [...]string{"default", "environment", "settings file", "command line", "database record", "settings of the program"}[o.Source]
 	if o.Name != "" {
@@ -100,17 +102,17 @@ func (o Origin) String() string {
 	return s
 }
 
-// Warning is something an operator should know that does not keep the server from starting.
+// Warning reports a problem with a setting that does not prevent the server from starting.
 type Warning struct {
 	Key    string
 	Origin Origin
 	Text   string
 }
 
-// String returns the warning as one line.
+// String formats the warning as one line.
 func (w Warning) String() string { return w.Key + " (" + w.Origin.String() + ") " + w.Text }
 
-// Defaults returns the Config of a server that was given no setting at all.
+// Defaults returns the Config in which every setting has its default value.
 func Defaults() Config {
 	c, _, err := Parse(nil, nil, nil)
 	if err != nil {

@@ -8,10 +8,11 @@ import (
 	"strings"
 )
 
-// OfDatabase returns the settings that a database obeys: c, with its own values where it may have some. Other keys are not looked at: its record may hold what only
-// other versions know.
+// ForDatabase returns the effective settings of a database: a copy of c with the database's
+// overrides applied to the settings that allow them. It ignores other keys, because a database
+// record may hold keys that only other versions know.
 //
-// Values that cannot be read are left out, and reported as *InvalidSettingError, joined.
+// Invalid values are skipped. The returned error joins one *InvalidSettingError for each.
 func (c Config) OfDatabase(own map[string]string) (Config, error) {
 	t := newTable()
 	c.given, c.byKey = slices.Clone(c.given), maps.Clone(c.byKey)

@@ -28,7 +28,8 @@ func TestEncryption_Settings(t *testing.T) {
 	f(config.Encryption{MasterKeyTimeout: 30 * time.Second, MasterKeyText: "c2VjcmV0", MustLock: true}, []string{"ROOKERY_MASTER_KEY=c2VjcmV0"})
 }
 
-// TestEncryption_OneMasterKey: two sources are refused, and a key where others see it; no message shows a key.
+// Parse rejects two sources of the master key, and a key given where other users can read it. No
+// message reveals the key.
 func TestEncryption_OneMasterKey(t *testing.T) {
 	f := func(want string, env []string, args ...string) {
 		t.Helper()

@@ -7,21 +7,21 @@ import (
 	"strings"
 )
 
-// Endpoint is an address of ours: where to listen, or what to tell others.
+// Endpoint is an address of this server, either to listen on or to advertise.
 type Endpoint struct {
 	Scheme string // http, https or tcp
-	Host   string // a name or an address, without brackets; empty only before Parse has completed it
-	Port   int    // 0: a free one
+	Host   string // host name or IP address, without brackets; empty only until Parse fills it in
+	Port   int    // 0 means any free port
 }
 
-// Address returns host and port as net.Listen takes them.
+// Address returns the host and port in the form that net.Listen takes.
 func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Itoa(e.Port)) }
 
-// String returns the endpoint as a URL without a slash at its end.
+// String returns the endpoint as a URL without a trailing slash.
 func (e Endpoint) String() string { return e.Scheme + "://" + e.Address() }
 
-// parseEndpoint reads scheme://host[:port][/]. A TCP endpoint may be a bare port. Nothing else is accepted: a path, a
-// user or a query in an address to listen on is a misunderstanding.
+// parseEndpoint parses scheme://host[:port][/]. A TCP endpoint may also be a bare port. It rejects
+// a path, user or query, which make no sense in a listen address.
 func parseEndpoint(text string, isTCP bool) (Endpoint, bool) {
 	scheme, defaultPort := "http", 80
 	if isTCP {
@@ -54,9 +54,10 @@ func parsePort(text string) (int, bool) {
 	return int(n), err == nil
 }
 
-// completeTCP gives TCP endpoints without a host that of the first HTTP endpoint, and makes one when there is none.
+// completeTCP adds a default TCP endpoint if there is none. TCP endpoints without a host get the
+// host of the first HTTP endpoint.
 func (c *Config) completeTCP() error {
-	if len(c.ServerURLs) == 0 { // only separators were given
+	if len(c.ServerURLs) == 0 { // the value consisted only of separators
 		return &InvalidSettingError{Key: "ServerUrl", Value: ";", Origin: c.Origin("ServerUrl"), Want: "at least one URL"}
 	}
 	host := c.ServerURLs[0].Host
@@ -71,7 +72,8 @@ func (c *Config) completeTCP() error {
 	return nil
 }
 
-// SharesTLSPort tells whether the node serves other nodes and TCP workers on its https port, and has no port for them alone.
+// SharesTLSPort reports whether the node serves other nodes and TCP workers on its https port
+// instead of a dedicated port.
 func (c Config) SharesTLSPort() bool {
 	return c.Secured() && c.Origin("ServerUrl.Tcp").Source == Default
 }

@@ -5,11 +5,14 @@ import (
 	"strings"
 )
 
-// ofCommands are variables of the commands that talk to a server. They are no settings.
+// cliVariables lists the environment variables of the client commands. They have the ROOKERY_
+// prefix, but are not settings.
 var ofCommands = []string{"ROOKERY_CERT", "ROOKERY_CERT_PASSWORD", "ROOKERY_CA", "ROOKERY_API_KEY"}
 
-// readEnvironment picks the settings out of env (lines NAME=value). Our own prefix ROOKERY_ wins over RAVEN_, which is
-// read so that existing deployments work. Dots may be written as underscores: no key has an underscore of its own.
+// readEnvironment extracts the settings from env, whose elements have the form NAME=value. The
+// prefix RAVEN_ is supported for existing deployments, and ROOKERY_ takes precedence over it. Dots
+// in a key may be written as underscores, which is unambiguous because no key contains an
+// underscore.
 func readEnvironment(env []string) []given {
 	var list []given
 	for _, prefix := range []string{"RAVEN_", "ROOKERY_"} {

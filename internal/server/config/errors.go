@@ -7,14 +7,13 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// UnknownSettingError reports a key, given in the file or on the command line, that no setting has.
+// UnknownSettingError reports an unknown key in the settings file or on the command line.
 type UnknownSettingError struct {
 	Key        string
 	Origin     Origin
-	Suggestion string // the nearest known key; empty when none is near
+	Suggestion string // closest known key; empty if none is close
 }
 
-// Kind implements the fault package's contract.
 func (e *UnknownSettingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *UnknownSettingError) Error() string {
@@ -25,43 +24,39 @@ func (e *UnknownSettingError) Error() string {
 	return msg
 }
 
-// InvalidSettingError reports a value that its setting cannot take.
+// InvalidSettingError reports a value that is not valid for its setting.
 type InvalidSettingError struct {
 	Key    string
-	Value  string // as given; secrets are masked
+	Value  string // the value as given; secrets are masked
 	Origin Origin
-	Want   string // what would be accepted
+	Want   string // description of the valid values
 }
 
-// Kind implements the fault package's contract.
 func (e *InvalidSettingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidSettingError) Error() string {
 	return fmt.Sprintf("setting %s: value %q (%s) is not %s", e.Key, e.Value, e.Origin, e.Want)
 }
 
-// ArgumentError reports a command-line argument that is no setting at all, or one without its value.
+// ArgumentError reports a command-line argument that is not a setting, or that lacks its value.
 type ArgumentError struct {
 	Arg  string
 	Want string
 }
 
-// Kind implements the fault package's contract.
 func (e *ArgumentError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ArgumentError) Error() string { return fmt.Sprintf("argument %q: %s", e.Arg, e.Want) }
 
-// FileError reports a settings file that cannot be read as one.
+// FileError reports a settings file that cannot be read or parsed.
 type FileError struct {
 	Path  string
-	Off   int64 // byte position of the mistake; 0 when the file could not be read at all
+	Off   int64 // byte offset of the error; 0 if the file could not be read at all
 	Cause error
 }
 
-// Kind implements the fault package's contract.
 func (e *FileError) Kind() fault.Kind { return fault.Invalid }
 
-// Unwrap returns what went wrong.
 func (e *FileError) Unwrap() error { return e.Cause }
 
 func (e *FileError) Error() string {
@@ -71,17 +66,17 @@ func (e *FileError) Error() string {
 	return fmt.Sprintf("settings file %s: %v", e.Path, e.Cause)
 }
 
-// ExposureError reports an address that strangers could reach without authentication.
+// ExposureError reports an address that would be reachable without authentication from a wider
+// network than the settings allow.
 type ExposureError struct {
-	Key     string // of the setting that holds the address
+	Key     string // key of the setting that holds the address
 	URL     string
 	Origin  Origin
-	Reason  string // what the address is: "reaches every network of this machine", …
-	Allowed Access // what Security.UnsecuredAccessAllowed says now
-	Needed  Access // what it would have to say
+	Reason  string // how the address is exposed, such as "reaches every network of this machine"
+	Allowed Access // current value of Security.UnsecuredAccessAllowed
+	Needed  Access // value that would allow the address
 }
 
-// Kind implements the fault package's contract.
 func (e *ExposureError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *ExposureError) Error() string {

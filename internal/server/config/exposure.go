@@ -6,18 +6,19 @@ import (
 	"slices"
 )
 
-// Access says who may reach the server without authentication. A larger one includes the smaller.
+// Access specifies from where the server may be reached without authentication. Each level includes
+// the lower ones.
 type Access uint8
 
 // The levels.
 const (
-	AccessNone           Access = iota // nobody
-	AccessLocal                        // this machine: loopback addresses
-	AccessPrivateNetwork               // also private and link-local ranges
-	AccessPublicNetwork                // everybody
+	AccessNone           Access = iota // nowhere
+	AccessLocal                        // this machine, through loopback addresses
+	AccessPrivateNetwork               // also private and link-local networks
+	AccessPublicNetwork                // anywhere
 )
 
-// String returns the level as Security.UnsecuredAccessAllowed spells it.
+// String returns the level as a value of Security.UnsecuredAccessAllowed.
 func (a Access) String() string {
 	return [...]string{"None", "Local", "PrivateNetwork", "PublicNetwork"}[a]
 }
@@ -31,14 +32,16 @@ func accessOf(name string) Access {
 	panic("BUG: the table has an access level that Access lacks: " + name)
 }
 
-// Permits reports whether listening on addr without authentication is allowed. An unspecified address (0.0.0.0, ::)
-// takes in every network the machine has now or later, so only AccessPublicNetwork permits it.
+// Permits reports whether a allows listening on addr without authentication. An unspecified address
+// (0.0.0.0 or ::) covers every present and future network of the machine, so only
+// AccessPublicNetwork permits it.
 func (a Access) Permits(addr netip.Addr) bool { return neededFor(addr) <= a }
 
-// neededFor returns the smallest level that permits addr. Ranges: RFC 1122 3.2.1.3 and RFC 4291 2.5.3 (loopback),
-// RFC 1918 and RFC 4193 (private), RFC 3927 and RFC 4291 2.5.6 (link-local).
+// requiredAccess returns the lowest level that permits addr. The ranges are defined in RFC 1122
+// 3.2.1.3 and RFC 4291 2.5.3 (loopback), RFC 1918 and RFC 4193 (private), and RFC 3927 and RFC 4291
+// 2.5.6 (link-local).
 func neededFor(addr netip.Addr) Access {
-	addr = addr.Unmap() // ::ffff:127.0.0.1 is 127.0.0.1 in other clothes
+	addr = addr.Unmap() // treat ::ffff:127.0.0.1 as 127.0.0.1
 	switch {
 	case addr.IsLoopback():
 		return AccessLocal
@@ -48,12 +51,13 @@ func neededFor(addr netip.Addr) Access {
 	return AccessPublicNetwork
 }
 
-// CheckExposure refuses to listen on addresses that strangers could reach, unless Security.UnsecuredAccessAllowed says
-// that it is meant: *ExposureError. Addresses with TLS do not count.
+// CheckExposure returns an *ExposureError if the server would listen without authentication on an
+// address that Security.UnsecuredAccessAllowed does not permit. Addresses with TLS are exempt.
 //
-// lookup resolves host names. All addresses of a name must be permitted; a name that cannot be resolved is refused like
-// a public one, since nobody knows what it will be later. Check the address really bound with CheckBound as well:
-// a name may have moved in between.
+// The lookup function resolves host names. Every address of a name must be permitted. A name that
+// cannot be resolved is treated as public, since it could later resolve to anything. The caller
+// must also check each bound address with CheckBound, because a name may resolve differently by
+// then.
 func CheckExposure(c Config, lookup func(host string) ([]netip.Addr, error)) error {
 	check := func(key string, list []Endpoint) error {
 		for _, e := range list {
@@ -82,7 +86,8 @@ func (c *Config) checkEndpoint(key string, e Endpoint, lookup func(host string) 
 	}
 }
 
-// exposureOf returns the level that host needs, and what it is in words.
+// hostExposure returns the level that host requires, and a description of its exposure for error
+// messages.
 func exposureOf(host string, lookup func(host string) ([]netip.Addr, error)) (Access, string) {
 	if addr, err := netip.ParseAddr(host); err == nil {
 		return neededFor(addr), reasonOf(addr)

@@ -2,19 +2,20 @@ package config
 
 import "net/netip"
 
-// Bound is an address on which a node listens without TLS and authentication.
+// BoundAddress is an address on which a node listens without TLS and authentication.
 type Bound struct {
-	Key    string // of its setting
+	Key    string // key of the setting that the address came from
 	Scheme string
 	Addr   netip.AddrPort
 }
 
 func (b Bound) String() string { return b.Scheme + "://" + b.Addr.String() }
 
-// Reach says from where b can be reached.
+// Exposure returns the lowest level that permits b, which describes from where b is reachable.
 func (b Bound) Reach() Access { return neededFor(b.Addr.Addr()) }
 
-// CheckBound is CheckExposure for an address that is bound: a host name may have resolved to something else when it was checked.
+// CheckBound is like CheckExposure, for an address that has been bound. The host name may have
+// resolved to a different address during the earlier check.
 func (c Config) CheckBound(b Bound) error {
 	if c.UnsecuredAccess.Permits(b.Addr.Addr()) {
 		return nil

@@ -2,7 +2,8 @@ package config
 
 import "strings"
 
-// developmentOnly are the settings that Security.Production refuses unless they are false, with the reason. A key that ends with a dot stands for all below it.
+// developmentOnly lists the settings that must be unset or false under Security.Production, each
+// with the reason. A key that ends with a dot matches all keys with that prefix.
 var developmentOnly = []struct{ key, why string }{
 	{"RunInMemory", "all data would be lost when the process exits"},
 	{"Security.ApiKeys.AllowHttp", "tokens would cross the network unencrypted"},
@@ -17,7 +18,8 @@ func productionSettings() []Setting {
 	}}
 }
 
-// checkProduction refuses what only development should have. An embedded node does not listen, whatever ServerUrl says.
+// checkProduction rejects development-only settings if Security.Production is set. It ignores
+// ServerUrl for an embedded node, which does not listen.
 func (c Config) checkProduction() error {
 	if !c.Production {
 		return nil

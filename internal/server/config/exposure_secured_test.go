@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// refusal returns why a server with these arguments would not start; empty if it would.
+// startupError returns the error that prevents a server with these arguments from starting, or ""
+// if there is none.
 func refusal(args string) string {
 	c, _, err := config.Parse(strings.Fields(args), nil, nil)
 	if err == nil {
@@ -26,13 +27,14 @@ func TestStart_WithTLSAndProductionMode(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", args, got, want)
 		}
 	}
-	// TLS needs no allowance, nor does the port for other nodes beside it.
+	// An address with TLS needs no permission, and neither does the TCP port of a secured node.
 	for _, host := range []string{"0.0.0.0", "[::]", "[::ffff:203.0.113.9]", "[2001:db8::1]", "example.test", "unknown.test"} {
 		f("--ServerUrl=https://"+host+" --allow=None", "")
 		f("--ServerUrl=https://localhost --ServerUrl.Tcp=tcp://"+host+":2", "")
 		f("--ServerUrl=http://localhost --ServerUrl.Tcp=tcp://"+host+":2", "UnsecuredAccessAllowed=PublicNetwork")
 	}
-	// A plain address beside TLS is judged as if it were alone, and needs the setting even on loopback.
+	// An http address next to an https one is checked as if it were alone, and needs the setting
+	// even on loopback.
 	const both = "--ServerUrl=https://0.0.0.0;http://"
 	f(both+"127.0.0.1", "UnsecuredAccessAllowed=Local if you mean it")
 	f(both+"127.0.0.2 --allow=Local", "")

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// names is the resolver of these tests.
+// fakeLookup resolves host names for these tests.
 func names(host string) ([]netip.Addr, error) {
 	known := map[string][]string{
 		"localhost":    {"127.0.0.1", "::1"},
@@ -32,7 +32,8 @@ func names(host string) ([]netip.Addr, error) {
 
 func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 	levels := []string{"None", "Local", "PrivateNetwork", "PublicNetwork"}
-	// The first level that permits the host; every lower one refuses it and names that level.
+	// In f, first is the lowest level that permits host. Every lower level must reject host and
+	// name that level.
 	f := func(host string, first int) {
 		t.Helper()
 		for i, level := range levels {
@@ -88,10 +89,10 @@ func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 	f("[::]", public)
 	f("[::ffff:0.0.0.0]", public)
 	f("example.test", public)
-	f("two-faced", public) // the widest of its addresses counts
+	f("two-faced", public) // the most exposed address counts
 	f("empty", public)
 	f("unknown.test", public)
-	f("0", public) // a number is no address here, and no name either
+	f("0", public) // a bare number is neither an address nor a known name
 	f("*", public)
 }
 

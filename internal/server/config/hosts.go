@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// HostNames returns the names that the settings give the server, as they are written there. "*" among them stands for every name.
+// HostNames returns the server's host names from the settings, exactly as written. The name "*"
+// matches every name.
 func (c Config) HostNames() []string {
 	names := slices.Clone(c.AllowedHosts)
 	for _, e := range slices.Concat(c.ServerURLs, c.TCPURLs) {

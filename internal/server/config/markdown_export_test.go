@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Markdown renders the table as docs/settings.md.
+// Markdown renders the settings table as the content of docs/settings.md.
 func Markdown() string {
 	var b strings.Builder
 	b.WriteString(markdownHead)
@@ -34,7 +34,7 @@ func Markdown() string {
 	return b.String()
 }
 
-// markdownTitles are the headings of the three parts, by effect.
+// markdownTitles holds the section heading for each Effect.
 var markdownTitles = [...]string{
 	Acts:     "Active settings",
 	Harmless: "Accepted: not needed",

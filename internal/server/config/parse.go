@@ -8,19 +8,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// given is one key and value as a source gave it.
+// rawSetting is an unparsed key and value from one source.
 type given struct {
-	key    string // as written
+	key    string // the key as written
 	text   string
 	origin Origin
 }
 
-// Parse reads the settings from the environment (lines NAME=value), the file that args name with --config-path, and
-// args themselves (without the program's name); the later source wins, and so does the later mention in one source.
-// An empty value means "as if it were not set".
+// Parse reads the settings from the environment (lines NAME=value), the file that args name with
+// --config-path, and args themselves (without the program's name); the later source wins, and so
+// does the later mention in one source. An empty value means "as if it were not set".
 //
-// readFile is called only when args name a file. Errors: *UnknownSettingError, *InvalidSettingError,
-// fault.Invalid, *ArgumentError, *FileError.
+// readFile is called only when args name a file. Errors: *UnknownSettingError,
+// *InvalidSettingError, fault.Invalid, *ArgumentError, *FileError.
 func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, []Warning, error) {
 	t := newTable()
 	p := parser{table: t, chosen: map[string]given{}}
@@ -47,7 +47,8 @@ func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, [
 	return p.finish()
 }
 
-// ParseSettings reads what a program gives a node that it has inside: values by key, and nothing else. Errors are as of Parse.
+// ParseSettings builds the Config of an embedded node from a map of values by key, and uses no
+// other source. It returns the same errors as Parse.
 func ParseSettings(settings map[string]string) (Config, error) {
 	p := parser{table: newTable(), chosen: map[string]given{}}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
@@ -62,11 +63,11 @@ func ParseSettings(settings map[string]string) (Config, error) {
 	return c, err
 }
 
-// parser gathers the winning value of each key; the first error sticks.
+// parser collects the effective value of each key. It keeps the first error.
 type parser struct {
 	table    *table
 	chosen   map[string]given // by lower-case key
-	extra    []string         // lower-case keys of accepted groups, in the order of their first mention
+	extra    []string         // lower-case keys with an accepted prefix, in order of first occurrence
 	warnings []Warning
 	err      error
 }
@@ -79,7 +80,7 @@ func (p *parser) takeAll(list []given) {
 	}
 }
 
-// takeEnvironment is take for variables, of which unknown ones are only worth a warning.
+// addEnvironment is like add, for an environment variable. An unknown key only causes a warning.
 func (p *parser) takeEnvironment(g given) {
 	if p.take(g) == nil {
 		return
@@ -105,7 +106,8 @@ func (p *parser) take(g given) error {
 	return nil
 }
 
-// finish reads the texts by type and puts them where they act.
+// finish parses the collected values according to their types, stores them in a Config, and
+// validates the result.
 func (p *parser) finish() (Config, []Warning, error) {
 	c := Config{byKey: make(map[string]Entry, len(p.table.list)+len(p.extra))}
 	for i := range p.table.list {
@@ -136,7 +138,7 @@ func (p *parser) finish() (Config, []Warning, error) {
 func (p *parser) set(c *Config, s *Setting) error {
 	g, isGiven := p.chosen[strings.ToLower(s.Key)]
 	if !isGiven || g.text == "" {
-		g = given{text: s.Default} // its zero origin is Default
+		g = given{text: s.Default} // the zero origin has the source Default
 	}
 	if why := s.whyRefused(c, g); why != "" {
 		return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s", s.Key, s.shown(g.text), g.origin, why)
@@ -144,7 +146,7 @@ func (p *parser) set(c *Config, s *Setting) error {
 	v, want := s.read(g.text)
 	if want != "" && s.onceText {
 		p.warnings = append(p.warnings, Warning{Key: s.Key, Origin: g.origin, Text: "is ignored, because it is not " + want})
-		v, want = s.read(s.Default) // the list of settings still shows what was given, as it did
+		v, want = s.read(s.Default) // the entry still lists the value as given, as in earlier releases
 	}
 	if want != "" {
 		return &InvalidSettingError{Key: s.Key, Value: s.shown(g.text), Origin: g.origin, Want: want}
@@ -163,7 +165,7 @@ func (s *Setting) entry(g given) Entry {
 	return Entry{Key: s.Key, Value: s.shown(g.text), Default: s.Default, Origin: g.origin, Doc: s.Doc, Effect: s.Effect, Class: s.class(), OfDatabases: s.OfDatabases}
 }
 
-// whyRefused says why this version does not take what was given; empty when it does.
+// unsupportedReason returns why this version rejects g, or "" if it accepts g.
 func (s *Setting) whyRefused(c *Config, g given) string {
 	if s.environmentOnly && g.text != "" && (g.origin.Source == File || g.origin.Source == CommandLine) {
 		return "other users could read it there: set it in the environment only"
@@ -183,7 +185,7 @@ func (p *parser) keep(c *Config, e Entry) {
 	c.byKey[strings.ToLower(e.Key)] = e
 }
 
-// shown is the text as messages and listings may show it.
+// redact returns text in a form that is safe for messages and listings: masked if s is a Secret.
 func (s *Setting) shown(text string) string {
 	if s.Type == Secret && text != "" {
 		return "***"
@@ -191,9 +193,10 @@ func (s *Setting) shown(text string) string {
 	return text
 }
 
-// Shown is the value of any key, of which this package may know nothing, as listings may show it: what is a secret by its name is masked.
+// Redact returns value in a form that is safe for listings: masked if the name of key suggests a
+// secret. The key need not be a known setting.
 func Shown(key, value string) string {
-	if key = strings.ToLower(key); key == "security.apikeys.allowhttp" { // a switch, in spite of its name
+	if key = strings.ToLower(key); key == "security.apikeys.allowhttp" { // a boolean, despite its name
 		return value
 	}
 	for _, secret := range [...]string{"password", "passphrase", "credential", "privatekey", "accountkey", "encryptionkey", "secret", "token", "apikey", "accesskey", "connectionstring", "master.key"} {

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// oneFile serves text as the file "s.json" and nothing else.
+// oneFile returns a readFile function for which only "s.json" exists, with the content text.
 func oneFile(text string) func(string) ([]byte, error) {
 	return func(name string) ([]byte, error) {
 		if name != "s.json" {
@@ -47,7 +47,7 @@ func TestParse_DefaultsAreSafeAndLocal(t *testing.T) {
 	if c.Storage != want {
 		t.Errorf("Storage = %+v, want %+v", c.Storage, want)
 	}
-	c.Cluster.Observer = config.Observer{} // docs/settings.md holds its defaults
+	c.Cluster.Observer = config.Observer{} // docs/settings.md pins these defaults
 	if want := (config.Cluster{ElectionTimeout: 300 * time.Millisecond, OperationTimeout: 15 * time.Second, CommandBytesMax: 128 << 20, ExpireValuesEvery: time.Minute}); c.Cluster != want {
 		t.Errorf("Cluster = %+v, want %+v", c.Cluster, want)
 	}
@@ -69,12 +69,15 @@ func TestParse_LaterSourceWins(t *testing.T) {
 	fromFile := config.Origin{Source: config.File, Name: "s.json"}
 	f(nil, nil, "", "rookery-data", config.Origin{})
 	f(nil, env[1:], "", "from-raven", config.Origin{Source: config.Environment, Name: "RAVEN_DataDir"})
-	f(nil, env, "", "from-env", config.Origin{Source: config.Environment, Name: "ROOKERY_DataDir"}) // ours before theirs
+	// ROOKERY_ overrides RAVEN_
+	f(nil, env, "", "from-env", config.Origin{Source: config.Environment, Name: "ROOKERY_DataDir"})
 	f([]string{"--config-path", "s.json"}, env, file, "from-file", fromFile)
 	f([]string{"-c", "s.json"}, env, `{}`, "from-env", config.Origin{Source: config.Environment, Name: "ROOKERY_DataDir"})
 	f([]string{"-c=s.json", "--DataDir=from-args"}, env, file, "from-args", config.Origin{Source: config.CommandLine})
-	f([]string{"--DataDir=a", "--datadir", "b"}, nil, "", "b", config.Origin{Source: config.CommandLine}) // the later mention
-	f([]string{"--config-path=s.json", "--DataDir="}, nil, file, "rookery-data", config.Origin{})         // empty: as if not set
+	// the last occurrence wins
+	f([]string{"--DataDir=a", "--datadir", "b"}, nil, "", "b", config.Origin{Source: config.CommandLine})
+	// an empty value selects the default
+	f([]string{"--config-path=s.json", "--DataDir="}, nil, file, "rookery-data", config.Origin{})
 }
 
 func TestParse_Spellings(t *testing.T) {
@@ -88,7 +91,7 @@ func TestParse_Spellings(t *testing.T) {
 	c := []string{"-c", "s.json"}
 	f([]string{"--ServerUrl.Tcp=tcp://127.0.0.1:9"}, nil, "")
 	f([]string{"--serverurl.TCP", "tcp://127.0.0.1:9/"}, nil, "")
-	f([]string{"--ServerUrl.Tcp", "9"}, nil, "") // a bare port: the host of ServerUrl
+	f([]string{"--ServerUrl.Tcp", "9"}, nil, "") // a bare port uses the host of ServerUrl
 	f(nil, []string{"ROOKERY_ServerUrl_Tcp=9"}, "")
 	f(nil, []string{"ROOKERY_SERVERURL.TCP=9"}, "")
 	f(nil, []string{"RAVEN_ServerUrl_Tcp=9"}, "")
@@ -161,13 +164,14 @@ func TestParse_Refuses(t *testing.T) {
 			t.Errorf("Parse(%q): kind %v, want invalid", args, fault.Of(err))
 		}
 	}
-	// Unknown keys come with the nearest known one.
+	// The error for an unknown key suggests the closest known key.
 	f(`unknown setting "DataDri" (command line): did you mean DataDir?`, "", "--DataDri=x")
 	f(`did you mean ServerUrl.Tcp?`, "", "--ServerURL.Tpc", "x")
 	f(`unknown setting "Zzzzzzzzzz" (command line)`, "", "--Zzzzzzzzzz")
-	f(`did you mean Storage.TimeToSyncAfterFlushInSec?`, "", "--Storage.TimeToSyncAfterFlushInSecs=1") // not swallowed by its group
+	// an accepted prefix does not hide a typo
+	f(`did you mean Storage.TimeToSyncAfterFlushInSec?`, "", "--Storage.TimeToSyncAfterFlushInSecs=1")
 	f(`unknown setting "datadirr" (settings file s.json): did you mean DataDir?`, `{"datadirr":"x"}`, "-c", "s.json")
-	// Values.
+	// Invalid values.
 	f(`setting RunInMemory: value "yes" (command line) is not true or false`, "", "--RunInMemory=yes")
 	f(`is not an integer from 10 to 600000 milliseconds`, "", "--Cluster.ElectionTimeoutInMs=0")
 	f(`is not an integer`, "", "--Cluster.ElectionTimeoutInMs=99999999999999999999")
@@ -179,21 +183,21 @@ func TestParse_Refuses(t *testing.T) {
 	}
 	f("is not a URL such as tcp://127.0.0.1:38888, or a port", "", "--ServerUrl.Tcp=http://h:1")
 	f("is not at least one URL", "", "--ServerUrl=;")
-	// TLS is never silently left out.
+	// TLS is never silently disabled.
 	f("a secured server needs an https address", "", "--Setup.Mode=secured", "--ServerUrl=http://127.0.0.1:1")
 	f("full access without authentication", "", "--ServerUrl=http://127.0.0.1:1; HTTPS://127.0.0.1:2")
 	f("it must be https if ServerUrl is", "", "--PublicServerUrl=https://x")
 	f("needs an https address", "", "--Security.Certificate.Path=x.pfx", "--ServerUrl=http://127.0.0.1:1")
 	f("needs an https address", "", "--Security.Certificate.Load.Exec=x", "--ServerUrl=http://127.0.0.1:1")
 	f("is refused", "", "--Setup.Mode=letsencrypt")
-	// Arguments.
+	// Malformed arguments.
 	f(`argument "serve": settings are written --Key=Value`, "", "serve")
 	f(`argument "-x": settings`, "", "-x")
 	f(`argument "--": settings`, "", "--")
 	f(`argument "--DataDir": needs a value`, "", "--DataDir")
 	f(`argument "--DataDir": needs a value`, "", "--DataDir", "--RunInMemory")
 	f(`argument "--config-path": needs a value`, "", "--config-path")
-	// Files.
+	// Missing and malformed files.
 	f(`settings file other.json: file does not exist`, "", "-c", "other.json")
 	for file, want := range map[string]string{
 		``: "unexpected EOF", `[]`: "expected a JSON object", `{"DataDir":"a","datadir":"b"}`: "is listed twice",

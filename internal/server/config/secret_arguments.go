@@ -2,7 +2,8 @@ package config
 
 import "strings"
 
-// warnSecretArguments warns of secrets among the arguments of the process, which every user of the machine can list. A join token is short-lived, and made to be pasted there.
+// warnSecretArguments warns about secrets in the command-line arguments, which every user of the
+// machine can read. A join token is exempt, because it is short-lived and meant to be pasted there.
 func (p *parser) warnSecretArguments(arguments []given) {
 	for _, g := range arguments {
 		s, known := p.table.byKey[strings.ToLower(g.key)]
@@ -18,7 +19,8 @@ func (p *parser) warnSecretArguments(arguments []given) {
 	}
 }
 
-// shownArgument is an argument as a message may show it, even if it is no proper setting.
+// redactArgument returns arg in a form that is safe for messages, even if it is not a valid
+// setting.
 func shownArgument(arg string) string {
 	if key, value, ok := strings.Cut(arg, "="); ok {
 		return key + "=" + Shown(key, value)

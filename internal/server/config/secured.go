@@ -7,30 +7,32 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Security are the settings of TLS and authentication.
+// Security holds the settings for TLS and authentication.
 type Security struct {
-	Required   bool // Setup.Mode asks for TLS
+	Required   bool // TLS is required, by Setup.Mode or by a setting that implies it
 	NoRedirect bool
 
-	KeysOverHTTP bool // API keys are accepted without TLS
+	KeysOverHTTP bool // accept API keys without TLS
 }
 
-// IsTLS tells whether an endpoint is served with TLS and authentication.
+// IsTLS reports whether e is served with TLS and authentication.
 func (e Endpoint) IsTLS() bool { return e.Scheme == "https" }
 
-// Secured tells whether the node has an address with TLS.
+// Secured reports whether the node has an address with TLS.
 func (c Config) Secured() bool { return slices.ContainsFunc(c.ServerURLs, Endpoint.IsTLS) }
 
-// HasPlainURL tells whether the node has an address without TLS.
+// HasPlainURL reports whether the node has an address without TLS.
 func (c Config) HasPlainURL() bool {
 	return slices.ContainsFunc(c.ServerURLs, func(e Endpoint) bool { return !e.IsTLS() })
 }
 
-// completeSecurity gives a secured node its default address, puts TLS addresses first, and refuses settings that would leave TLS out silently.
+// completeSecurity sets the default address of a secured node, sorts TLS addresses first, and
+// rejects settings that would silently disable TLS.
 func (c *Config) completeSecurity() error {
 	joinsSecured := strings.HasPrefix(c.Cluster.Join, "https:")
 	if c.Security.Required = c.Security.Required || joinsSecured; c.Security.Required && c.Origin("ServerUrl").Source == Default {
-		c.ServerURLs = []Endpoint{{Scheme: "https", Host: "0.0.0.0", Port: 8080}} // other machines are to connect
+		// a secured node is meant to be reached from other machines
+		c.ServerURLs = []Endpoint{{Scheme: "https", Host: "0.0.0.0", Port: 8080}}
 	}
 	slices.SortStableFunc(c.ServerURLs, func(a, b Endpoint) int { return strings.Compare(b.Scheme, a.Scheme) })
 	switch {
@@ -48,8 +50,10 @@ func (c *Config) completeSecurity() error {
 	return c.checkKeysOverHTTP()
 }
 
-// CheckPlainIsMeant refuses an http address on a secured node, unless Security.UnsecuredAccessAllowed was set: it gives full access without authentication.
-// A program that embeds the node has its files anyway.
+// CheckPlainHTTPAllowed is for secured nodes. It rejects an http address, which grants full access
+// without authentication, unless Security.UnsecuredAccessAllowed is set explicitly or the address
+// requires API keys. An embedded node is exempt, because the embedding program can read its files
+// anyway.
 func (c Config) CheckPlainIsMeant() error {
 	if !c.HasPlainURL() || c.Embedded || c.plainNeedsKey() || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
 		return nil

@@ -2,21 +2,21 @@ package config
 
 import "time"
 
-// Type says how the text of a setting is read.
+// Type determines how the text of a setting is parsed.
 type Type uint8
 
 // The types.
 const (
-	Text      Type = iota // taken as it is
-	Secret                // taken as it is, shown masked
+	Text      Type = iota // used as is
+	Secret                // used as is, but masked when displayed
 	Bool                  // true or false
 	Int                   // an integer between Min and Max
-	Choice                // one of Choices, in any case
+	Choice                // one of Choices, case-insensitive
 	Endpoints             // URLs, separated by ";"
-	Hosts                 // host names, separated by ";"; "*" stands for all
+	Hosts                 // host names, separated by ";"; "*" matches all
 )
 
-// Unit says what a whole number counts.
+// Unit is the unit of an integer setting.
 type Unit uint8
 
 // The units.
@@ -32,7 +32,7 @@ const (
 	Gibibytes
 )
 
-// String returns the unit as it stands in the documentation.
+// String returns the name of the unit in the documentation.
 func (u Unit) String() string {
 	return [...]string{"", "milliseconds", "seconds", "minutes", "hours", "bytes", "KiB", "MiB", "GiB"}[u]
 }
@@ -40,7 +40,7 @@ func (u Unit) String() string {
 // isTime reports whether u is a unit of time.
 func (u Unit) isTime() bool { return u >= Milliseconds && u <= Hours }
 
-// scale is what one unit is in nanoseconds or bytes.
+// scale returns the size of one unit in nanoseconds or bytes.
 func (u Unit) scale() int64 {
 	return [...]int64{
 		1, int64(time.Millisecond), int64(time.Second), int64(time.Minute), int64(time.Hour),
@@ -48,52 +48,56 @@ func (u Unit) scale() int64 {
 	}[u]
 }
 
-// Effect says what becomes of a setting's value.
+// Effect describes whether the server uses a setting's value.
 type Effect uint8
 
 // The effects.
 const (
-	Acts     Effect = iota // the server behaves accordingly
-	Harmless               // accepted so that existing start scripts work; there is nothing for it to do
-	Inactive               // accepted and kept, without effect: a warning says so
+	Acts     Effect = iota // the server uses the value
+	Harmless               // accepted so that existing start scripts work; the server has no need for it
+	Inactive               // accepted and listed, but has no effect, which causes a warning
 )
 
-// String returns the effect as it stands in the documentation.
+// String returns the description of the effect in the documentation.
 func (e Effect) String() string {
 	return [...]string{"acts", "accepted, nothing to do", "accepted, no effect"}[e]
 }
 
-// Setting is one line of the table.
+// Setting is one row of the settings table.
 type Setting struct {
-	Key     string // dotted, in its usual spelling; matched without regard to case
+	Key     string // dotted name in its canonical spelling; matched case-insensitively
 	Type    Type
 	Unit    Unit
-	Default string // as it would be written in a file; empty when there is none
-	Doc     string // one line
+	Default string // as it would be written in a file; empty if there is none
+	Doc     string // one-line description
 	Effect  Effect
-	Class   Class // required if it acts
+	Class   Class // required if Effect is Active
 
-	Choices  []string // of Choice
-	Min, Max int64    // of Int, in its unit
+	Choices  []string // valid values of a Choice
+	Min, Max int64    // range of an Int, in Unit
 
-	// OfDatabases says that a database may have its own value, in its record.
+	// PerDatabase means that a database may override the value in its record.
 	OfDatabases bool
 
-	// equalAtJoin says that a difference is so dangerous that a node with another value cannot join. Its class is Silent.
+	// mustMatchOnJoin means that differing values are so dangerous that a node with another value
+	// cannot join the cluster. The class must be Silent.
 	equalAtJoin bool
 
-	// onceText says that earlier releases accepted any text, so one that cannot be read is a warning, not an error.
+	// lenient means that an invalid value causes a warning instead of an error, because earlier
+	// releases accepted any text.
 	onceText bool
 
-	// environmentOnly says that the value must not come from the command line, which every process of the machine may read,
-	// nor from the file, which is copied and shown.
+	// environmentOnly means that the value must not come from the command line, which every process
+	// on the machine can read, or from the settings file, which tends to be copied and shared.
 	environmentOnly bool
 
-	store  func(c *Config, v value)                  // puts the value where it acts; nil when it does not
-	refuse func(c *Config, text string) (why string) // why this well-formed text is not served by this version, or ""
+	// stores the value in the Config; nil if no field takes it directly
+	store func(c *Config, v value)
+	// returns why this version does not support a well-formed text, or ""
+	refuse func(c *Config, text string) (why string)
 }
 
-// value is a setting's text, read according to its type.
+// value is a setting's text, parsed according to its type.
 type value struct {
 	text      string
 	flag      bool
@@ -103,5 +107,5 @@ type value struct {
 	hosts     []string
 }
 
-// duration returns the value of a setting whose unit is a time.
+// duration returns the value of a setting that has a unit of time.
 func (v value) duration() time.Duration { return time.Duration(v.scaled) }

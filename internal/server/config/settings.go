@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// settings is the table: every setting this server knows. Start reading here. Those that act come first.
+// settings returns the table of all settings that this server knows. Start reading here. Active
+// settings come first.
 func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(), observerSettings(), consistencySettings(), logSettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(), auditSettings(), backupSettings(), etlSettings(), licenceSettings(), acceptedSettings())
@@ -220,7 +221,8 @@ func firstURL(list []Endpoint) string {
 	return list[0].String()
 }
 
-// Storage are the settings of every environment. Zero values never occur: the table has a default for each.
+// Storage holds the settings that apply to every storage environment. The table has a default for
+// each, so the numbers are never zero.
 type Storage struct {
 	CompressAboveBytes   int
 	SyncEvery            time.Duration
@@ -230,20 +232,21 @@ type Storage struct {
 	HeldBackBytesMax     int64
 }
 
-// Cluster are the settings of the consensus between nodes.
+// Cluster holds the settings for consensus between nodes.
 type Cluster struct {
-	Join             string // URL of a node of the cluster to join; empty: none
-	Token            string // that lets the node into a secured one
+	Join             string // URL of a node of the cluster to join; empty if none
+	Token            string // join token for a secured cluster
 	ElectionTimeout  time.Duration
-	OperationTimeout time.Duration // bound of one command
+	OperationTimeout time.Duration // timeout of one cluster command
 	CommandBytesMax  int
-	VersionMax       int // highest cluster version that this node agrees to; 0: any
-	// ExpireValuesEvery is the pause between two looks for expired compare-exchange values; 0 never looks.
+	VersionMax       int // highest cluster version that this node agrees to; 0 means no limit
+	// ValueExpirationInterval is the time between scans for expired compare-exchange values; 0
+	// disables them.
 	ExpireValuesEvery time.Duration
 	Observer          Observer
 }
 
-// LogMode says how much is logged.
+// LogMode is the verbosity of the log.
 type LogMode string
 
 // The modes.
@@ -253,8 +256,8 @@ const (
 	LogInformation LogMode = "Information"
 )
 
-// String returns the mode as Logs.Mode spells it.
+// String returns the mode as a value of Logs.Mode.
 func (m LogMode) String() string { return string(m) }
 
-// Logs are the settings of the log.
+// Logs holds the logging settings.
 type Logs struct{ Mode LogMode }

@@ -41,7 +41,8 @@ func licenceSettings() []Setting {
 	}
 }
 
-// acceptedSettings are single keys of other groups. Whole groups stand in groups.
+// acceptedSettings returns individual settings that are accepted but have no effect. Whole groups
+// of such keys are listed in acceptedPrefixes.
 func acceptedSettings() []Setting {
 	engines := []string{"Lucene", "Corax"}
 	text := func(key, doc string) Setting { return Setting{Key: key, Type: Text, Doc: doc, Effect: Inactive} }
@@ -78,8 +79,8 @@ func acceptedSettings() []Setting {
 	}
 }
 
-// groups are prefixes under which any key is accepted without effect: settings of parts that read theirs from a
-// database's record, or that have none yet.
+// acceptedPrefixes returns the prefixes under which any key is accepted and has no effect. They
+// belong to components that take their settings from the database record, or that have none yet.
 func groups() []string {
 	return []string{
 		"Indexing.", "Query.", "Patching.", "Databases.", "Memory.", "Storage.", "Http.", "Tombstones.", "Replication.",
@@ -88,7 +89,8 @@ func groups() []string {
 	}
 }
 
-// flags are arguments of other products' start scripts that are no settings, and whether each takes a value.
+// ignoredFlags returns the flags in other products' start scripts that are not settings, each with
+// whether it takes a value.
 func flags() map[string]bool {
 	return map[string]bool{
 		"-n": false, "--non-interactive": false, "--browser": false, "--run-as-service": false, "--print-id": false,

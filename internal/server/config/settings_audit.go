@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Audit are the settings of the audit log.
+// Audit holds the settings of the audit log.
 type Audit struct {
-	Dir       string // empty: in the data directory if the node is secured, and no log otherwise
+	Dir       string // if empty, a secured node logs in the data directory, and any other node has no audit log
 	KeepFor   time.Duration
 	KeepBytes int64
 }

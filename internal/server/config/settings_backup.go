@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Backup are the settings of backups and restores.
+// Backup holds the settings for backups and restores.
 type Backup struct {
-	TempDir         string   // empty: in the data directory
-	LocalRoot       string   // empty: operators choose any folder, and nobody else one
-	Programs        []string // that definitions may run
-	BytesPerSecond  int64    // of each task; 0: no limit
-	HeldLogBytesMax int64    // of each database
-	ConcurrentMax   int      // 1 and up
+	TempDir         string   // if empty, inside the data directory
+	LocalRoot       string   // if empty, operators may choose any local folder, and other users none
+	Programs        []string // programs that backup definitions may run
+	BytesPerSecond  int64    // upload rate of each task; 0 means no limit
+	HeldLogBytesMax int64    // per database
+	ConcurrentMax   int      // at least 1
 	WarnAfter       time.Duration
 }
 

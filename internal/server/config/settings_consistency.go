@@ -2,10 +2,10 @@ package config
 
 import "time"
 
-// Consistency says when a write is acknowledged.
+// Consistency holds the settings that determine when a write is acknowledged.
 type Consistency struct {
-	Majority     bool          // a write waits for a majority of the replicas
-	WriteTimeout time.Duration // how long it waits; above 0
+	Majority     bool          // whether a write waits for a majority of the replicas
+	WriteTimeout time.Duration // how long a write waits for that majority; positive
 }
 
 func consistencySettings() []Setting {

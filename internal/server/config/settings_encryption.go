@@ -66,7 +66,8 @@ func encryptionSettings() []Setting {
 	}
 }
 
-// twoMasterKeys refuses a second source of the master key: which one counts would be a guess.
+// masterKeyConflict returns the reason to reject a second source of the master key, or "" if text
+// or other is empty. With two sources, it would be ambiguous which one applies.
 func twoMasterKeys(text, otherKey, other string) string {
 	if text == "" || other == "" {
 		return ""
@@ -74,13 +75,14 @@ func twoMasterKeys(text, otherKey, other string) string {
 	return otherKey + " is set too, and there is one master key; remove one of the two"
 }
 
-// Encryption are the settings of encrypted databases. At most one of path, program and text is set.
+// Encryption holds the settings for encrypted databases. At most one of MasterKeyPath,
+// MasterKeyProgram and MasterKeyText is set.
 type Encryption struct {
 	MasterKeyPath      string
 	MasterKeyProgram   string
 	MasterKeyArguments string
 	MasterKeyTimeout   time.Duration
-	MasterKeyText      string // a secret: base64
-	Unsecured          bool   // make them without TLS too
-	MustLock           bool   // refuse memory that cannot be locked
+	MasterKeyText      string // the master key in base64; a secret
+	Unsecured          bool   // allow creating encrypted databases without TLS
+	MustLock           bool   // fail if keys cannot be locked in memory
 }

@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// ETL are the settings of ETL tasks.
+// ETL holds the settings for ETL tasks.
 type ETL struct {
-	DocumentsMax, FileDocumentsMax int // in a batch; 1 and up
+	DocumentsMax, FileDocumentsMax int // per batch; at least 1
 	BatchBytesMax                  int
 	TransformTimeMax, BackoffMax   time.Duration
-	FailedThreshold                float64 // above 0, up to 1
-	LoadTimeoutSeconds             int     // of requests to other databases
-	CommandTimeoutSeconds          int     // of SQL statements; 0: the driver's
+	FailedThreshold                float64 // a fraction in (0, 1]
+	LoadTimeoutSeconds             int     // timeout of requests to other databases
+	CommandTimeoutSeconds          int     // timeout of SQL statements; 0 leaves it to the driver
 }
 
 func etlSettings() []Setting {
@@ -62,7 +62,8 @@ func etlSettings() []Setting {
 	}
 }
 
-// share never refuses a text, as earlier releases accepted any.
+// parseFraction parses a number in (0, 1], and returns fallback for any other text. It never fails,
+// because earlier releases accepted any text.
 func share(text string, otherwise float64) float64 {
 	if x, err := strconv.ParseFloat(text, 64); err == nil && x > 0 && x <= 1 {
 		return x

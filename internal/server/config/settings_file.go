@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// readSettingsFile reads path: a JSON object whose keys are dotted, or nested, or both.
+// readSettingsFile reads the file at path, which holds a JSON object with dotted keys, nested
+// objects, or both.
 func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]given, error) {
 	text, err := readFile(path)
 	if err != nil {
@@ -25,9 +26,10 @@ func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]giv
 	return list, nil
 }
 
-// decodeSettings returns the settings in text in the order in which they stand there. off is the place of an error.
+// decodeSettings returns the settings in text, in order of appearance. On error, off is the byte
+// offset of the error.
 func decodeSettings(text []byte, origin Origin) (list []given, off int64, err error) {
-	text = bytes.TrimPrefix(text, []byte("\uFEFF")) // some editors begin every file with a byte order mark
+	text = bytes.TrimPrefix(text, []byte("\uFEFF")) // some editors start every file with a byte order mark
 	dec := json.NewDecoder(bytes.NewReader(text))
 	dec.UseNumber()
 	d := fileDecoder{dec: dec, origin: origin, seen: map[string]bool{}}
@@ -37,7 +39,8 @@ func decodeSettings(text []byte, origin Origin) (list []given, off int64, err er
 	return d.list, 0, nil
 }
 
-// fileDecoder walks the tokens, so that duplicate keys are found and the order is kept.
+// fileDecoder decodes a settings file token by token, in order to detect duplicate keys and
+// preserve their order.
 type fileDecoder struct {
 	dec    *json.Decoder
 	origin Origin
@@ -62,7 +65,8 @@ func (d *fileDecoder) file() error {
 	return nil
 }
 
-// object reads the members of an object whose opening brace was read; prefix ends with a dot or is empty.
+// object reads the properties of an object whose opening brace has been consumed. The prefix is
+// empty or ends with a dot.
 func (d *fileDecoder) object(prefix string, depth int) error {
 	if depth > nestingMax {
 		return fmt.Errorf("objects are nested more than %d deep", nestingMax)
@@ -104,7 +108,7 @@ func (d *fileDecoder) member(key string, depth int) error {
 	}
 }
 
-// array reads a list of plain values as one text with ";" between them.
+// array reads an array of scalars, and joins them with ";".
 func (d *fileDecoder) array() (string, error) {
 	var parts []string
 	for {
@@ -140,7 +144,8 @@ func (d *fileDecoder) token() (json.Token, error) {
 	return token, err
 }
 
-// scalarText is a plain JSON value as it would be written on the command line; null is "not set".
+// scalarText returns a JSON scalar as it would be written on the command line. For null it returns
+// "", which means unset.
 func scalarText(token json.Token) string {
 	switch v := token.(type) {
 	case string:

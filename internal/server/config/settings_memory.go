@@ -2,11 +2,12 @@ package config
 
 import "time"
 
-// Memory are the settings of the process's memory. LimitBytes and LowBytes are zero when they are to be found out.
+// Memory holds the settings for the memory of the process. If LimitBytes or LowBytes is zero, the
+// server determines it automatically.
 type Memory struct {
 	LimitBytes int64
 	LowBytes   int64
-	IdleFor    time.Duration // before memory is given back
+	IdleFor    time.Duration // idle time before unused memory is returned to the operating system
 }
 
 func memorySettings() []Setting {

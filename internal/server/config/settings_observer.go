@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// Observer has the times and limits of the cluster observer.
+// Observer holds the intervals, timeouts and limits of the cluster observer. See observerSettings
+// for their meanings.
 type Observer struct {
 	CheckEvery, DecideEvery               time.Duration
 	SuspectAfter, Stabilization           time.Duration

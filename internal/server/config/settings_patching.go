@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// Patching are the bounds of scripts that change documents.
+// Patching holds the limits for scripts that change documents.
 type Patching struct {
 	StepsMax       int
 	TimeMax        time.Duration
 	MemoryBytesMax int
-	ProgramsMax    int // kept compiled
+	ProgramsMax    int // number of compiled scripts to cache
 }
 
 func patchingSettings() []Setting {

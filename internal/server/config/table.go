@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
 
-// table is the settings, found by key.
+// table holds all settings, indexed by key.
 type table struct {
 	list  []Setting
 	byKey map[string]*Setting // by lower-case key
@@ -21,8 +21,9 @@ func newTable() *table {
 	return t
 }
 
-// accepted reports whether key, in lower case and not in the table, belongs to a group of which any key is accepted.
-// What is nearly the key of a setting that acts is taken for a misspelling: ignoring it would hide the mistake.
+// hasAcceptedPrefix reports whether key, which is in lower case and not in the table, is accepted
+// because of its prefix. It reports false for a key that is very close to the key of an Active
+// setting, because ignoring that key would hide a typo.
 func (t *table) accepted(key string) bool {
 	for _, prefix := range groups() {
 		prefix = strings.ToLower(prefix)
@@ -43,13 +44,14 @@ func (t *table) misspelt(key string) bool {
 	return false
 }
 
-// suggest returns the known key nearest to the unknown one, or "" when none is near. Of equally near ones, the first.
+// suggest returns the known key closest to unknown, or "" if none is close. In a tie, the first in
+// table order wins.
 func (t *table) suggest(unknown string) string {
 	nearest, best := suggestDistanceMax+1, ""
 	for i := range t.list {
 		key := t.list[i].Key
 		d := spelling.Distance(unknown, key)
-		if d < nearest && d <= len(key)/2 { // more edits than half the key is another word
+		if d < nearest && d <= len(key)/2 { // editing more than half of the key makes it a different word
 			nearest, best = d, key
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
-// read turns text into a value of the setting's type. want says what would be accepted when text is not; it is empty
-// when all is well. Empty text is the zero value of every type.
+// parse converts text to a value of the setting's type. If text is invalid, want describes the
+// valid values; otherwise want is empty. Empty text yields the zero value for every type.
 func (s *Setting) read(text string) (v value, want string) {
 	v.text = text
 	if text == "" {

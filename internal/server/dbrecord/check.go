@@ -13,20 +13,20 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// Request is a record to check, with what it is checked against.
+// Request holds a record to check, and the state to check it against.
 type Request struct {
-	Name   string          // of the database
+	Name   string          // name of the database
 	Record json.RawMessage // a JSON object, or empty
-	// ReplicationFactor is the request's parameter of that name; 0 if it has none.
+	// ReplicationFactor is the HTTP request's parameter of that name, or 0 if it is absent.
 	ReplicationFactor int
-	// Stored is the database whose record is replaced, and Shown is the same with its tasks in the
-	// record, as clients read it. Both are nil for a new database.
+	// Stored is the database whose record is being replaced. ClientView is the same database as
+	// clients read it, with its tasks included in the record. Both are nil for a new database.
 	Stored, Shown *state.Database
-	// ShownIndexes is the stored property Indexes as clients read it, with the defaults filled in.
+	// ClientIndexes is the stored property Indexes as clients read it, with the defaults filled in.
 	ShownIndexes []byte
 	Config       config.Config
-	// CheckPolicy validates a property that this version implements, such as Revisions. It returns nil
-	// for a property that it does not know.
+	// CheckPolicy validates a property that this version implements, such as Revisions. It returns
+	// nil for a property that it does not know.
 	CheckPolicy func(property string, value []byte) error
 	// CheckDefinition validates the entry with the given name in Indexes, AutoIndexes, Analyzers or
 	// Sorters.
@@ -35,9 +35,10 @@ type Request struct {
 
 // Result describes a record that may be stored.
 type Result struct {
-	// Warnings name the parts that have no effect, but are no reason to refuse the record.
+	// Warnings describe the parts that have no effect, but are no reason to reject the record.
 	Warnings []string
-	// ReplicationFactor is that of the request, or else that of the record's topology.
+	// ReplicationFactor comes from the request if it has one, and otherwise from the record's
+	// topology.
 	ReplicationFactor int
 }
 
@@ -48,7 +49,6 @@ type UnsupportedError struct {
 	Remedy   string // empty: remove the property
 }
 
-// Kind returns fault.Invalid.
 func (e *UnsupportedError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *UnsupportedError) Error() string {
@@ -56,15 +56,15 @@ func (e *UnsupportedError) Error() string {
 	return fmt.Sprintf("this version does not support %s (property %s of the database record): %s", e.Feature, e.Property, remedy)
 }
 
-// Check refuses a record with a new part that would be ignored. Parts that are empty or disabled
-// pass, since client libraries send them by default, and so do those that are already stored.
+// Check rejects a record that has a new part that would be ignored. It accepts parts that are empty
+// or disabled, since client libraries send them by default, and parts that are already stored.
 //
-// Errors: *UnsupportedError, *state.InvalidCommandError, *config.InvalidSettingError, and those of
-// CheckPolicy. Check leaves it to the cluster to refuse a record that is malformed.
+// The error is an *UnsupportedError, a *state.InvalidCommandError, a *config.InvalidSettingError,
+// or comes from CheckPolicy. Check leaves it to the cluster to reject a malformed record.
 func Check(r Request) (Result, error) {
 	c := checker{Request: r, result: Result{ReplicationFactor: r.ReplicationFactor}}
 	var properties map[string]json.RawMessage
-	_ = json.Unmarshal(r.Record, &properties) // an empty record has none
+	_ = json.Unmarshal(r.Record, &properties) // an empty record has no properties
 	if r.Shown != nil {
 		c.shown, _ = decode(r.Shown.AppendRecord(nil, r.ShownIndexes)).(map[string]any)
 	}
@@ -79,7 +79,7 @@ func Check(r Request) (Result, error) {
 // checker holds the state of one call of Check.
 type checker struct {
 	Request
-	shown  map[string]any // the properties of the stored record
+	shown  map[string]any // properties of the stored record, as clients read it
 	result Result
 }
 
@@ -92,7 +92,7 @@ func (c *checker) property(name string, text json.RawMessage) error {
 	if value == nil {
 		return nil
 	}
-	// Node.js clients change the case of the first letter on the way in and out.
+	// Node.js clients change the case of the first letter when they send and receive a record.
 	stored := lookup(c.shown, name)
 	canonical, known := canonicalName(name)
 	if feature, ok := unsupportedFeatures[canonical]; ok {
@@ -139,7 +139,7 @@ func (c *checker) property(name string, text json.RawMessage) error {
 	return nil
 }
 
-// definitions refuses new and changed definitions that are invalid.
+// checkDefinitions rejects new or changed definitions that are invalid.
 func (c *checker) definitions(property string, text json.RawMessage, stored any) error {
 	var entries map[string]json.RawMessage
 	if json.Unmarshal(text, &entries) != nil && !addsNothing(decode(text), stored) {
@@ -154,7 +154,7 @@ func (c *checker) definitions(property string, text json.RawMessage, stored any)
 		err := c.CheckDefinition(property, name, entries[name])
 		switch {
 		case err == nil:
-		case property == "AutoIndexes": // queries create these again, so losing one is harmless
+		case property == "AutoIndexes": // queries recreate auto-indexes, so losing one is harmless
 			c.warnf("AutoIndexes.%s is ignored: %v", name, err)
 		case old != nil && addsNothing(value, old) && c.CheckDefinition(property, name, state.MustMarshal(old)) != nil:
 			// The stored definition is invalid too, and the client has only encoded it differently.
@@ -165,7 +165,7 @@ func (c *checker) definitions(property string, text json.RawMessage, stored any)
 	return nil
 }
 
-// separator warns about an IdentityPartsSeparator that the server would not use.
+// checkSeparator warns about an IdentityPartsSeparator that the server would not use.
 func (c *checker) separator(text json.RawMessage) {
 	client, _ := decode(text).(map[string]any)
 	wanted, _ := lookup(client, "IdentityPartsSeparator").(string)
@@ -186,8 +186,8 @@ func (c *checker) unsupported(name, feature string, value, stored any) error {
 	return &UnsupportedError{Property: name, Feature: feature}
 }
 
-// tasks refuses new tasks, which only run if they are created with their own routes. The server
-// compares the tasks that run with their entries in the record.
+// checkTasks rejects new tasks, because a task only runs if it is created through its own route.
+// For tasks that already run, the server compares them with their entries in the record.
 func (c *checker) tasks(name string, value any) error {
 	tasks, isList := value.([]any)
 	if !isList {
@@ -216,9 +216,9 @@ func (c *checker) tasks(name string, value any) error {
 	return nil
 }
 
-// settings refuses new invalid values, and warns about keys that have no effect.
+// checkSettings rejects new invalid values, and warns about keys that have no effect.
 func (c *checker) settings(text json.RawMessage) error {
-	settings, _ := state.ParseSettings(text) // the cluster refuses what is not an object of strings
+	settings, _ := state.ParseSettings(text) // the cluster rejects anything but an object of strings
 	c.result.Warnings = append(c.result.Warnings, config.IgnoredInDatabase(settings)...)
 	if c.Stored != nil {
 		maps.DeleteFunc(settings, func(key, value string) bool {
@@ -234,7 +234,8 @@ func (c *checker) settings(text json.RawMessage) error {
 	return err
 }
 
-// topology applies the replication factor of a new record, and warns about what a record cannot set.
+// checkTopology applies the replication factor of a new record, and warns about the parts of a
+// topology that a record cannot set.
 func (c *checker) topology(text json.RawMessage) {
 	var t struct {
 		Members, Promotables, Rehabs, PriorityOrder []string

@@ -1,7 +1,7 @@
-// Package dbrecord checks a database record that a client puts, so that no part of it is accepted
-// and then ignored. Start at Check.
+// Package dbrecord validates a database record that a client submits, so that no part of it is
+// accepted and then silently ignored. Start at Check.
 //
-// The cluster stores any record, and must go on doing so: all builds have to apply a log entry in
-// the same way, and records from earlier releases and backups have to load. The check therefore runs
+// The cluster stores any record, and that cannot change: all builds must apply a log entry in the
+// same way, and records from earlier releases and backups must load. The check therefore runs
 // before the record is proposed, and only on the parts that differ from the stored record.
 package dbrecord

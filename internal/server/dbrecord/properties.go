@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// unsupportedFeatures names the feature behind each property that clients know and this version
-// does not implement.
+// unsupportedFeatures maps each property that clients know but this version does not implement to
+// the name of its feature.
 var unsupportedFeatures = map[string]string{
 	"Sharding":                   "sharding",
 	"SchemaValidation":           "schema validation",
@@ -25,7 +25,7 @@ var unsupportedFeatures = map[string]string{
 	"SnowflakeEtls":              "Snowflake ETL",
 }
 
-// taskRoutes has the route that creates a task, for each property that lists tasks.
+// taskRoutes maps each property that lists tasks to the route that creates such a task.
 var taskRoutes = map[string]string{
 	"PeriodicBackups":      "POST /databases/{db}/admin/periodic-backup",
 	"RavenEtls":            "PUT /databases/{db}/admin/etl",
@@ -62,7 +62,8 @@ func knownProperties() []string {
 	return slices.Concat(otherProperties, definitionProperties, statusProperties, features, tasks)
 }
 
-// canonicalName returns the usual spelling of a property's name, and whether the property is known.
+// canonicalName returns the canonical spelling of a property name, and whether the property is
+// known.
 func canonicalName(name string) (string, bool) {
 	for _, candidate := range knownProperties() {
 		if strings.EqualFold(name, candidate) {
@@ -72,7 +73,7 @@ func canonicalName(name string) (string, bool) {
 	return name, false
 }
 
-// isActive reports whether the value of an unsupported property asks for the feature.
+// isActive reports whether the value of an unsupported property enables its feature.
 func isActive(name string, value any) bool {
 	object, _ := value.(map[string]any)
 	switch name {
@@ -80,7 +81,7 @@ func isActive(name string, value any) bool {
 		if shards, _ := lookup(object, "Shards").(map[string]any); len(shards) > 0 {
 			return true
 		}
-	case "DataArchival": // it needs no other property
+	case "DataArchival": // archival is enabled without any other property
 		if lookup(object, "Disabled") == false {
 			return true
 		}
@@ -92,7 +93,8 @@ func isActive(name string, value any) bool {
 	return !isEmpty(value)
 }
 
-// isDefaultStatus reports whether the value of a status property describes a database in normal use.
+// isDefaultStatus reports whether the value of a status property describes a database in normal
+// use.
 func isDefaultStatus(value any) bool {
 	if byNode, ok := value.(map[string]any); ok {
 		for _, status := range byNode {

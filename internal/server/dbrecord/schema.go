@@ -16,7 +16,7 @@ type schema map[string]schema
 const anyName = "*"
 
 // policySchemas returns the schema of each policy in a record. A schema has the properties that the
-// server reads, and those that the official clients add by themselves, such as LastModifiedTime.
+// server reads, and the ones that the official clients add automatically, such as LastModifiedTime.
 func policySchemas() map[string]schema {
 	revisions := schema{
 		"Disabled": nil, "PurgeOnDelete": nil, "MinimumRevisionsToKeep": nil, "MinimumRevisionAgeToKeep": nil,
@@ -45,8 +45,8 @@ func policySchemas() map[string]schema {
 	}
 }
 
-// nested warns about the properties below path that are not in s. Like the parsers of the policies,
-// it ignores the case of names.
+// checkNested warns about the properties below path that are not in s. Like the parsers of the
+// policies, it matches names case-insensitively.
 func (c *checker) nested(path string, value any, s schema) {
 	if s == nil {
 		return
@@ -67,8 +67,9 @@ func (c *checker) nested(path string, value any, s schema) {
 	}
 }
 
-// unknown warns about a property that is not among the known ones. An empty value may be the default
-// of a newer client, so it is only reported if the name looks misspelled: "Default":{} has an effect.
+// warnUnknown warns about a property that is not in known. An empty value may be the default of a
+// newer client, so it is only reported if the name looks misspelled; even an empty value can
+// matter, as in "Default":{}.
 func (c *checker) unknown(prefix, name string, value any, known []string) {
 	const editsMax = 2
 	const message = "property %s%s of the database record is unknown to this version: it is stored, and has no effect"

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// decode returns the value of a JSON text, or nil if it has none.
+// decode returns the value of a JSON text, or nil if the text is not valid JSON.
 func decode(text []byte) (value any) {
 	if json.Unmarshal(text, &value) != nil {
 		return nil
@@ -14,7 +14,7 @@ func decode(text []byte) (value any) {
 	return value
 }
 
-// lookup returns the property of an object, whatever the case of its name.
+// lookup returns the value of an object's property, matching its name case-insensitively.
 func lookup(object map[string]any, name string) any {
 	if value := object[name]; value != nil {
 		return value

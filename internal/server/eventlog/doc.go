@@ -1,5 +1,10 @@
-// Package eventlog keeps what a node has seen happen in its cluster, across restarts and in a file of a fixed size.
+// Package eventlog records the cluster events that a node has observed, in a fixed-size file that
+// survives restarts.
 //
-// Start at Log. Add puts an event into memory and never waits; one goroutine (writer.go) takes it to the file, which is a ring of slots (format.go). The log matters most when the
-// disk is full or hangs, so it reserves its space at the start, and no error of the disk reaches a caller: Status tells of it. Events that repeat are folded (fold.go).
+// Start at Log. Log.Add stores an event in memory and never waits for the disk. A single goroutine
+// (writer.go) writes new events to the file, which is a ring buffer of fixed-size slots
+// (format.go). Repeated events are coalesced (repeats.go).
+//
+// The log matters most when the disk is full or stalled. It therefore preallocates its file, and
+// never returns disk errors to the code that adds events; Log.Status reports them instead.
 package eventlog

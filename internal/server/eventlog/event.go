@@ -7,26 +7,28 @@ import (
 	"unicode/utf8"
 )
 
-// Event is something that happened in the cluster, as one node has seen it.
+// Event is something that happened in the cluster, as observed by one node.
 type Event struct {
-	Number   uint64 // from 1 on, in this node's log
+	Number   uint64 // sequence number in this node's log, starting at 1
 	At       time.Time
 	Kind     Kind
 	Severity Severity
-	Node     string `json:",omitempty"` // tag of the node that it is about
+	Node     string `json:",omitempty"` // tag of the node that the event is about
 	Database string `json:",omitempty"`
-	Term     uint64 `json:",omitempty"` // of an election
-	Count    uint32 `json:",omitempty"` // of the repeats that it stands for; 0: it is one event
+	Term     uint64 `json:",omitempty"` // Raft term of an election
+	Count    uint32 `json:",omitempty"` // number of repeats that the event summarizes; 0 for a single event
 	Text     string
 }
 
-// Kind says what an event is about.
+// Kind is the category of an event.
 type Kind string
 
-// Severity says how much attention an event asks for.
+// Severity is how much attention an event needs.
 type Severity string
 
-// fitted returns e as a slot holds it. Its texts may come from other nodes and from users: nothing is left in them that a terminal would obey.
+// sanitized returns e exactly as it would be read back from a slot, with its strings truncated to
+// fit. It also replaces terminal control characters, because the strings may come from other nodes
+// and from users.
 func (e Event) fitted() Event {
 	e.At = time.Unix(0, e.At.UnixNano()).UTC()
 	e.Kind, e.Severity = Kind(fit(string(e.Kind), wordBytesMax)), Severity(fit(string(e.Severity), wordBytesMax))
@@ -39,7 +41,7 @@ func fit(text string, bytesMax int) string {
 	const more = "…"
 	text = Printable(text[:min(len(text), utf8.UTFMax*slotBytes)])
 	if len(text) <= bytesMax {
-		return strings.Clone(text) // or it would keep a long one alive
+		return strings.Clone(text) // do not retain the memory of a longer string
 	}
 	end := bytesMax - len(more)
 	for !utf8.RuneStart(text[end]) {
@@ -48,7 +50,8 @@ func fit(text string, bytesMax int) string {
 	return text[:end] + more
 }
 
-// Printable returns text as one line of valid UTF-8, with a space for each character that controls a terminal or the direction of writing.
+// Printable returns text as one line of valid UTF-8. It replaces control characters, including
+// bidirectional text controls, with spaces.
 func Printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) {
@@ -58,14 +61,14 @@ func Printable(text string) string {
 	}, text)
 }
 
-// Query chooses events. Members that are zero choose all.
+// Query selects events. A field with the zero value does not filter.
 type Query struct {
-	After, Before  uint64 // numbers, themselves left out
+	After, Before  uint64 // exclusive bounds on the event number
 	Since          time.Time
 	Kinds          []Kind
 	Severity       Severity
 	Node, Database string // case-insensitive
-	Text           string // that the event's text contains, case-insensitive
+	Text           string // case-insensitive substring of the event's text
 	OldestFirst    bool
 	Limit          int
 }

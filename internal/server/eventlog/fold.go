@@ -5,15 +5,16 @@ import (
 	"time"
 )
 
-// fold counts the repeats of an event.
+// repeatCounter counts the repeats of an event.
 type fold struct {
-	event  Event // without time and count
+	event  Event // the event, without its time and count
 	count  uint32
 	period time.Duration
 	until  time.Time
 }
 
-// AddRepeated is Add for what may happen again and again. The first one is logged at once; equal ones are counted, and Tick logs their number.
+// AddRepeated is like Add, for events that may recur frequently. It logs the first occurrence
+// immediately, and only counts identical ones. Tick later logs their count as one event.
 func (l *Log) AddRepeated(e Event) {
 	now := l.o.Now()
 	e = e.fitted()
@@ -33,10 +34,11 @@ func (l *Log) AddRepeated(e Event) {
 	l.add(e.fitted())
 }
 
-// Tick logs the repeats that were counted long enough. Call it every second or so.
+// Tick logs a summary for each repeated event whose counting period has ended. Call it about once
+// per second.
 func (l *Log) Tick() { l.unfold(false) }
 
-// Unfold logs all repeats that were counted, before the node stops.
+// FlushRepeats logs summaries for all repeats counted so far. Call it before the node stops.
 func (l *Log) Unfold() { l.unfold(true) }
 
 func (l *Log) unfold(all bool) {

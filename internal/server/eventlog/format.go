@@ -6,31 +6,32 @@ import (
 	"time"
 )
 
-// The layout of a slot; docs/format/events.md says the same. Integers are little-endian.
+// The layout of a slot, which is also documented in docs/format/events.md. Integers are
+// little-endian.
 const (
-	slotBytes = 512 // a sector: a write that is torn damages no other event
+	slotBytes = 512 // one sector, so that a torn write cannot damage another event
 	format    = 1
 
 	checksumAt = 0  // 4 bytes: CRC-32C of the rest of the slot
-	formatAt   = 4  // 1
-	numberAt   = 5  // 8
-	timeAt     = 13 // 8: nanoseconds since 1970
-	termAt     = 21 // 8
-	countAt    = 29 // 4
-	textsAt    = 33 // kind, severity, node, database and text, each behind 2 bytes with its length
+	formatAt   = 4  // 1 byte
+	numberAt   = 5  // 8 bytes
+	timeAt     = 13 // 8 bytes: Unix time in nanoseconds
+	termAt     = 21 // 8 bytes
+	countAt    = 29 // 4 bytes
+	textsAt    = 33 // kind, severity, node, database and text, each with a 2-byte length prefix
 
 	textCount     = 5
 	textsBytesMax = slotBytes - textsAt - 2*textCount
-	// numberMax keeps numbers exact in JavaScript, and far from overflowing.
+	// numberMax keeps event numbers exactly representable in JavaScript, and far from overflow.
 	numberMax = 1 << 52
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// slotOf returns where the event with a number lies.
+// slotOf returns the index of the slot for the event with the given number.
 func slotOf(number uint64) int { return int((number - 1) % EventsMax) }
 
-// appendSlot appends the slot of an event that was fitted.
+// appendSlot appends the encoded slot for e, which must have been sanitized.
 func appendSlot(dst []byte, e *Event) []byte {
 	dst = append(dst, make([]byte, slotBytes)...)
 	slot := dst[len(dst)-slotBytes:]
@@ -48,7 +49,8 @@ func appendSlot(dst []byte, e *Event) []byte {
 	return dst
 }
 
-// decodeSlot reads slotBytes bytes. It is false for a slot that is empty, torn, damaged or of another format.
+// decodeSlot decodes a slot of slotBytes bytes. It returns false if the slot is empty, torn,
+// corrupt or has another format version.
 func decodeSlot(slot []byte) (Event, bool) {
 	if slot[formatAt] != format || binary.LittleEndian.Uint32(slot[checksumAt:]) != crc32.Checksum(slot[formatAt:], castagnoli) {
 		return Event{}, false
@@ -73,7 +75,7 @@ func decodeSlot(slot []byte) (Event, bool) {
 	return e.fitted(), e.Number > 0 && e.Number <= numberMax
 }
 
-// decodeFile returns the events of a file by their slots, and the number of the newest one.
+// decodeFile returns the events of a file indexed by slot, and the number of the newest event.
 func decodeFile(file []byte) (ring []Event, last uint64) {
 	for i := range min(len(file)/slotBytes, EventsMax) {
 		if e, ok := decodeSlot(file[i*slotBytes:][:slotBytes]); ok && slotOf(e.Number) == i {
@@ -83,7 +85,7 @@ func decodeFile(file []byte) (ring []Event, last uint64) {
 	return ring, last
 }
 
-// put puts an event in its place. The ring grows only as far as it is used.
+// put stores e in its slot and returns the ring, which grows on demand.
 func put(ring []Event, e Event) []Event {
 	i := slotOf(e.Number)
 	if i >= len(ring) {

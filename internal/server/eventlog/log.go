@@ -14,36 +14,38 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Options says where the log is. All are required.
+// Options configures a Log. All fields are required.
 type Options struct {
 	FS     vfs.FS
-	Path   string // of the file, in a directory that exists and that no other process uses
+	Path   string // path of the file, in an existing directory that no other process uses
 	Now    func() time.Time
 	Logger *slog.Logger
 }
 
-// Log is the events of one node. Its methods may be called by any number of goroutines, and only Open and Close wait for the disk.
+// Log is the event log of one node. It is safe for concurrent use. Only Open and Close wait for the
+// disk.
 type Log struct {
 	o       Options
-	added   chan struct{} // capacity 1: there is something to write
+	added   chan struct{} // wakes the writer; capacity 1
 	closing chan struct{}
-	done    chan struct{} // closed when the writer has ended
+	done    chan struct{} // closed when the writer has exited
 	close   func()
 
-	mu     sync.Mutex // guards what follows
-	ring   []Event    // by slot
+	mu     sync.Mutex // guards the fields below
+	ring   []Event    // indexed by slot
 	status Status
 	folds  []*fold
 }
 
-// Status says how far the log reaches.
+// Status describes the progress of the log.
 type Status struct {
 	Last  uint64 // number of the newest event
-	Saved uint64 // number of the newest one that survives a crash
-	Err   error  // why events are only in memory; nil while the file is written
+	Saved uint64 // number of the newest durable event
+	Err   error  // why events are only kept in memory; nil while writes succeed
 }
 
-// Open reads the log, or begins one. If the file is there but cannot be read, it is left alone, and new events stay in memory.
+// Open loads the log from its file, or starts a new one. If the file exists but cannot be read, the
+// log leaves it untouched and keeps new events only in memory.
 func Open(o Options) *Log {
 	l := &Log{o: o, added: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{})}
 	l.close = sync.OnceFunc(l.shutDown)
@@ -67,7 +69,7 @@ func read(fsys vfs.FS, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // it was only read
+	defer func() { _ = f.Close() }() // the file was only read
 	file := make([]byte, FileBytes)
 	n, err := f.ReadAt(file, 0)
 	if errors.Is(err, io.EOF) {
@@ -76,7 +78,8 @@ func read(fsys vfs.FS, name string) ([]byte, error) {
 	return file[:n], err
 }
 
-// Close writes what is left, and gives up on that after closePatience. The log can still be read afterwards.
+// Close writes the remaining events, waiting at most closeTimeout. The log can still be read
+// afterward.
 func (l *Log) Close() { l.close() }
 
 func (l *Log) shutDown() {
@@ -89,7 +92,7 @@ func (l *Log) shutDown() {
 	}
 }
 
-// Add logs an event. It gets its number here, and the time unless it has one.
+// Add logs an event. It assigns the event's number, and sets its time if that is zero.
 func (l *Log) Add(e Event) {
 	if e.At.IsZero() {
 		e.At = l.o.Now()
@@ -110,14 +113,15 @@ func (l *Log) add(e Event) {
 	}
 }
 
-// Status says how far the log reaches now.
+// Status returns the current status of the log.
 func (l *Log) Status() Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.status
 }
 
-// List returns the events that q chooses, newest first unless it says otherwise, and the status at that moment.
+// List returns the events that match q, and the status of the log at that moment. The newest event
+// comes first unless q.OldestFirst is set.
 func (l *Log) List(q Query) ([]Event, Status) {
 	q.Text = strings.ToLower(q.Text)
 	l.mu.Lock()
@@ -132,7 +136,8 @@ func (l *Log) List(q Query) ([]Event, Status) {
 		if q.OldestFirst {
 			number = after + i + 1
 		}
-		if e := &l.ring[min(slotOf(number), len(l.ring)-1)]; e.Number == number && q.chooses(e) { // else it was lost in a crash
+		// an event with a different number means that this one was lost in a crash
+		if e := &l.ring[min(slotOf(number), len(l.ring)-1)]; e.Number == number && q.chooses(e) {
 			list = append(list, *e)
 		}
 	}

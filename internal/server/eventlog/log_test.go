@@ -27,7 +27,8 @@ func open(t *testing.T, disk vfs.FS) *Log {
 	return l
 }
 
-// add logs events whose texts are their numbers, and lets the writer do what it can.
+// add logs n events, each with its number as its text, and waits until the writer is idle or
+// blocked.
 func add(l *Log, n int) {
 	for range n {
 		l.Add(Event{Kind: "Node", Severity: "Info", Text: fmt.Sprint(l.Status().Last + 1)})
@@ -66,7 +67,7 @@ func TestLog_KeepsTheNewestInAFixedSize(t *testing.T) {
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
-		for _, before := range []int{0, EventsMax - 3} { // a new file, and the end of the ring
+		for _, before := range []int{0, EventsMax - 3} { // start with a new file, and near the end of the ring
 			base := memfs.New()
 			l := open(t, base)
 			add(l, before)
@@ -129,7 +130,7 @@ func TestLog_GoesOnWhenTheDiskDoesNot(t *testing.T) {
 		disk.SetSizeBytesMax(FileBytes)
 		<-time.After(retryEvery + time.Second)
 		want(t, l, 3, 3, false)
-		add(l, 100) // the disk is full, and the space was reserved
+		add(l, 100) // the disk is full, but the file is preallocated
 		want(t, l, 103, 103, false)
 
 		faulty := errorfs.New(disk)

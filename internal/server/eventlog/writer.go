@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// write takes events to the file until the log is closed.
+// writeLoop writes new events to the file until the log is closed.
 func (l *Log) write() {
 	defer close(l.done)
 	w := writer{fs: l.o.FS, path: l.o.Path}
@@ -28,7 +28,8 @@ func (l *Log) write() {
 			continue
 		}
 		if err := w.save(list); err != nil {
-			// What a failed sync leaves is unknown, so the next try opens the file and writes these events again.
+			// The file's content is unknown after a failed sync, so the next attempt reopens the
+			// file and rewrites these events.
 			w.close()
 			l.fail(fmt.Errorf("write the event log: %w", err))
 			added, retry = nil, time.After(retryEvery)
@@ -50,19 +51,19 @@ func (l *Log) fail(err error) {
 	}
 }
 
-// writer has the file, from the first event on.
+// writer owns the file, which it opens when it saves the first event.
 type writer struct {
 	fs   vfs.FS
 	path string
 	file vfs.File
 }
 
-// save makes events with consecutive numbers durable.
+// save writes and syncs a list of events with consecutive numbers.
 func (w *writer) save(list []Event) error {
 	if err := w.open(); err != nil {
 		return err
 	}
-	for len(list) > 0 { // twice at the end of the ring
+	for len(list) > 0 { // runs twice if the list wraps around the ring
 		first := slotOf(list[0].Number)
 		n := min(len(list), EventsMax-first)
 		slots := make([]byte, 0, n*slotBytes)
@@ -94,7 +95,7 @@ func (w *writer) open() error {
 
 func (w *writer) close() {
 	if w.file != nil {
-		_ = w.file.Close() // Sync has told what there is to tell
+		_ = w.file.Close() // Sync has already reported any write error
 		w.file = nil
 	}
 }

@@ -1,4 +1,5 @@
-// Package join has the token and the messages by which a node enters a secured cluster. See ADR 0067 and docs/format/join.md.
+// Package join defines the join token and the messages with which a node joins a secured cluster.
+// See ADR 0067 and docs/format/join.md.
 //
-// It decides nothing: both sides of the exchange are in package security.
+// It contains only the formats. Both sides of the exchange are implemented in package security.
 package join

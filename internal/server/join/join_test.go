@@ -13,7 +13,7 @@ import (
 
 var authority = &x509.Certificate{RawSubjectPublicKeyInfo: []byte("key")}
 
-// known is a token of that authority.
+// validToken is a valid token for authority.
 const known = "rkj1-fryock32azdpsitz6qt4pm4oom2nrzjy-aaaqeayeaudaocajbifqydiob4ibdqbd"
 
 func TestToken_SurvivesCopying(t *testing.T) {

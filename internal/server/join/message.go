@@ -11,42 +11,46 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// Protocol is the ALPN name of the exchange.
+// Protocol is the ALPN protocol name of the join exchange.
 const Protocol = "rookery-join/1"
 
 const (
-	// messageBytesMax bounds what a stranger may send.
+	// messageBytesMax limits the size of a message, which may come from an unauthenticated peer.
 	messageBytesMax = 64 << 10
-	// refusalRunesMax bounds what a stranger gets into the log.
+	// refusalRunesMax limits how much of an unauthenticated peer's refusal message can end up in
+	// the log.
 	refusalRunesMax = 500
 )
 
-// Hello is what a member says first. Certificates are DER.
+// Hello is the first message, sent by the cluster member. Certificates in all messages are
+// DER-encoded.
 type Hello struct {
-	Authorities [][]byte // also retired ones, which tokens may name
+	Authorities [][]byte // the cluster's CAs, including retired ones that a token may refer to
 	Now         time.Time
 }
 
-// Request asks to be let in. The key of the node is that of its TLS certificate.
+// Request is the joining node's request for admission. The node's public key is taken from its TLS
+// certificate.
 type Request struct {
 	Token    string
 	Instance string
-	URL      string   // of its HTTP API
-	Address  string   // where other nodes connect to it
-	Hosts    []string // for its certificate
+	URL      string   // URL of the node's HTTP API
+	Address  string   // address at which other nodes connect to the node
+	Hosts    []string // hosts to include in the node's certificate
 }
 
-// Admitted has what a node needs to talk to the others.
+// Admitted is the response to an accepted Request. It holds the credentials that the node needs to
+// communicate with the other nodes.
 type Admitted struct {
-	Chain       [][]byte // its own certificate first
-	Authorities [][]byte // that it is to trust
+	Chain       [][]byte // certificate chain, starting with the node's own certificate
+	Authorities [][]byte // CAs that the node must trust
 	ClusterKey  []byte
 }
 
-// Ready says that the node has stored what it got.
+// Ready confirms that the joining node has stored its credentials.
 type Ready struct{}
 
-// Joined ends the exchange.
+// Joined is the last message of the exchange.
 type Joined struct{ Tag string }
 
 type envelope struct {
@@ -56,16 +60,16 @@ type envelope struct {
 
 type refusal struct{ Code, Message string }
 
-// Send writes a message.
+// Send writes a message as JSON with a 4-byte big-endian length prefix.
 func Send(w io.Writer, message any) error { return write(w, envelope{Body: message}) }
 
-// Refuse tells the other side why the exchange ends, if it still listens.
+// Refuse sends the peer the reason why the exchange is being aborted. It ignores write errors.
 func Refuse(w io.Writer, why error) {
 	r := &refusal{Message: why.Error()}
 	if e, ok := errors.AsType[*mistake.Error](why); ok {
 		r.Code, r.Message = e.Mistake.Code, e.What
 	}
-	_ = write(w, envelope{Refused: r}) // the caller has the reason
+	_ = write(w, envelope{Refused: r}) // the caller already has the more important error
 }
 
 func write(w io.Writer, e envelope) error {
@@ -77,7 +81,8 @@ func write(w io.Writer, e envelope) error {
 	return err
 }
 
-// Receive reads the next message into what message points to. A refusal is returned as the error that it was, as far as that is a mistake.
+// Receive reads the next message into the value that message points to. If the peer sent a refusal,
+// Receive returns it as an error, which is a *mistake.Error if the refusal has a known code.
 func Receive(r io.Reader, message any) error {
 	var head [4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {

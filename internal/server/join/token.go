@@ -22,20 +22,21 @@ const (
 
 var alphabet = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
-// Token lets a node into one cluster, and tells the node which cluster that is.
+// Token authorizes a node to join one cluster. It also identifies that cluster's CA to the node.
 type Token struct {
 	authority [authorityBytes]byte
 	secret    [secretBytes]byte
 }
 
-// NewToken returns a token for the cluster of an authority.
+// NewToken returns a random token for the cluster with the given CA.
 func NewToken(authority *x509.Certificate) Token {
 	t := Token{authority: hashOf(authority)}
-	_, _ = rand.Read(t.secret[:]) // never fails: it ends the process instead
+	_, _ = rand.Read(t.secret[:]) // rand.Read crashes the process instead of returning an error
 	return t
 }
 
-// ParseToken reads what Text wrote. The error, a *mistake.Error, does not repeat the text.
+// ParseToken parses the output of Text. The error is a *mistake.Error, and does not contain the
+// text.
 func ParseToken(text string) (t Token, err error) {
 	rest, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), tokenPrefix)
 	raw, err := alphabet.DecodeString(strings.Replace(rest, "-", "", 1))
@@ -50,18 +51,19 @@ func ParseToken(text string) (t Token, err error) {
 	return t, nil
 }
 
-// Text returns the token for its holder.
+// Text returns the token as the secret string that is given to the user.
 func (t Token) Text() string {
 	return tokenPrefix + alphabet.EncodeToString(t.authority[:]) + "-" + alphabet.EncodeToString(slices.Concat(t.secret[:], t.sum()[:checksumBytes]))
 }
 
-// String keeps the token out of logs.
+// String returns a masked form, which keeps the token out of logs.
 func (Token) String() string { return tokenPrefix + "***" }
 
-// Hash is what a cluster stores. It leaves out the bytes that are the checksum.
+// Hash returns the hash of the token that the cluster stores. It omits the bytes that Text uses as
+// the checksum.
 func (t Token) Hash() string { return hex.EncodeToString(t.sum()[checksumBytes:]) }
 
-// Names tells whether the token is for the cluster of an authority.
+// MatchesAuthority reports whether the token belongs to the cluster with the given CA.
 func (t Token) Names(authority *x509.Certificate) bool { return t.authority == hashOf(authority) }
 
 func (t Token) sum() []byte {

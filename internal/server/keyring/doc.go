@@ -1,16 +1,18 @@
-// Package keyring keeps the keys of encrypted databases, wrapped under one master key.
+// Package keyring stores the keys of encrypted databases, each wrapped (encrypted) under one master
+// key.
 //
-// Start at Keyring (keyring.go): Create, Load and Store. Where the master key comes from is in master.go: a file, a program,
-// or a text that the settings hold. How keys change hands is in rotate.go.
+// Start at Keyring (keyring.go) and its methods Create, Load and Store. master.go obtains the
+// master key from a file, a program or a setting. rotate.go rotates it.
 //
-// Each encrypted database has a file "key" in its directory (format.go, docs/format/key.md) with its key sealed under the
-// master key, bound to the name of the directory and the id of the database. While the master key is being changed the file
-// has the key twice, under the old and under the new one, so that a stop in between harms nothing.
+// Each encrypted database has a file named "key" in its directory (format.go, docs/format/key.md).
+// The file holds the wrapped database key, which is cryptographically bound to the directory name
+// and the database ID. During a rotation the file holds the key twice, under the old and the new
+// master key, so an interruption at any point is harmless.
 //
-// The master key is fetched when it is first needed and then kept sealed in locked memory. A master key that cannot be had, or
-// is another one than the keys were wrapped with, keeps encrypted databases from opening and nothing else. Keys in clear
-// are never logged, and are in no error.
+// The master key is fetched on first use, and then kept sealed in locked memory. If it is
+// unavailable, or is not the key that the database keys were wrapped with, encrypted databases fail
+// to open, but nothing else is affected. Plaintext keys never appear in logs or errors.
 //
-// One caller at a time fetches the master key or changes files; the others wait with their context. There are no goroutines but
-// those of os/exec.
+// Only one caller at a time fetches the master key or changes key files. Other callers wait, until
+// their context is canceled. The package starts no goroutines except through os/exec.
 package keyring

@@ -14,13 +14,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// Ids of databases.
+// Database IDs.
 var (
 	idA = base64.RawStdEncoding.EncodeToString(numbered(1)[:16])
 	idB = base64.RawStdEncoding.EncodeToString(numbered(2)[:16])
 )
 
-// numbered returns a key that counts up from first.
+// sequentialKey returns a key whose bytes count up from first.
 func numbered(first byte) *[32]byte {
 	var key [32]byte
 	for i := range key {
@@ -35,12 +35,12 @@ func database(name, id string) keyring.Database {
 	return keyring.Database{Name: name, ID: id, Dir: "data/Databases/" + name}
 }
 
-// clock is a time that stands still unless it is moved.
+// clock is a fake clock that only advances when a test sets it.
 type clock struct{ now time.Time }
 
 func newClock() *clock { return &clock{now: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)} }
 
-// options are those of a server with its master key in the data directory.
+// options returns the options of a server whose master key is in its data directory.
 func options(fsys vfs.FS) keyring.Options {
 	return keyring.Options{
 		FS: fsys, Databases: "data/Databases", Random: rand.NewChaCha8([32]byte{1}), Now: func() time.Time { return newClock().now },
@@ -64,14 +64,14 @@ func open(t *testing.T, o keyring.Options) *keyring.Keyring {
 	return k
 }
 
-// withText is options with a master key of its own.
+// withText is like options, but passes the given master key as text.
 func withText(fsys vfs.FS, master *[32]byte) keyring.Options {
 	o := options(fsys)
 	o.Master = keyring.Master{Text: encoded(master)}
 	return o
 }
 
-// create makes a key and returns it in clear.
+// create creates a key and returns it in plaintext.
 func create(t *testing.T, k *keyring.Keyring, db keyring.Database) [32]byte {
 	t.Helper()
 	sealed, err := k.Create(t.Context(), db)
@@ -83,7 +83,7 @@ func create(t *testing.T, k *keyring.Keyring, db keyring.Database) [32]byte {
 	return *sealed.Open()
 }
 
-// load returns the key in clear, or the error.
+// load loads a key and returns it in plaintext.
 func load(t *testing.T, k *keyring.Keyring, db keyring.Database) ([32]byte, error) {
 	t.Helper()
 	sealed, err := k.Load(t.Context(), db)
@@ -103,7 +103,7 @@ func wantKey(t *testing.T, k *keyring.Keyring, db keyring.Database, want [32]byt
 	}
 }
 
-// wantError fails unless err is an E of kind.
+// wantError fails the test unless err is an E with the given kind.
 func wantError[E error](t *testing.T, err error, kind fault.Kind) {
 	t.Helper()
 	if want, ok := errors.AsType[E](err); !ok || fault.Of(err) != kind {
@@ -127,7 +127,7 @@ func writeFile(t *testing.T, fsys vfs.FS, name string, b []byte) {
 	}
 }
 
-// holds says whether b has the key in it, in any of the forms in which somebody may have written it.
+// containsKey reports whether b contains key, either raw or in base64.
 func holds(b []byte, key [32]byte) bool {
 	return bytes.Contains(b, key[:]) || bytes.Contains(b, []byte(encoded(&key)))
 }

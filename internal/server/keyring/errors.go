@@ -9,33 +9,34 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Reason says what is wrong with a source of a key.
+// Reason classifies why a source did not provide a usable key.
 type Reason uint8
 
 // The reasons.
 const (
-	Missing     Reason = iota + 1 // there is no such file
-	Unreadable                    // it cannot be read
-	Shared                        // others may read the file
-	TooShort                      // fewer bytes than a key has
-	TooLong                       // more bytes than a key has in base64
-	WrongLength                   // something between the two
-	NotBase64                     // as many characters as a key has in base64, which they are not
+	Missing     Reason = iota + 1 // the file does not exist
+	Unreadable                    // the file cannot be read
+	Shared                        // other users can read the file
+	TooShort                      // too short for a raw key
+	TooLong                       // too long for a base64 key
+	WrongLength                   // longer than a raw key, but shorter than a base64 key
+	NotBase64                     // the length of a base64 key, but not valid base64
 	CannotStart                   // the program cannot be started
-	TimedOut                      // the program did not end in time
-	Failed                        // the program ended with a failure
+	TimedOut                      // the program did not exit in time
+	Failed                        // the program exited with an error
 )
 
-// SourceError reports a key that could not be had from where it should be: a master key, mostly.
+// SourceError reports that a key, usually the master key, could not be obtained from its source.
 type SourceError struct {
-	Source string // such as: master key file "/etc/rookery/master.key"
+	Source string // description of the source, such as: master key file "/etc/rookery/master.key"
 	Reason Reason
-	Bytes  int    // for TooShort, TooLong and WrongLength: how many came
-	Said   string // the end of what the program said on standard error
-	Err    error  // what the system said; may be nil
+	Bytes  int    // number of bytes received, for TooShort, TooLong and WrongLength
+	Said   string // the end of the program's standard error output
+	Err    error  // the underlying error; may be nil
 }
 
-// Kind is Invalid when the source gave something that is no key or must not be used; else Unavailable.
+// Kind returns fault.Invalid if the source provided something that is not a key or must not be
+// used, and fault.Unavailable otherwise.
 func (e *SourceError) Kind() fault.Kind {
 	switch e.Reason {
 	case Shared, TooShort, TooLong, WrongLength, NotBase64:
@@ -87,32 +88,31 @@ func (e *SourceError) what() string {
 	}
 }
 
-// KeyMissingError reports a database without a key file.
+// KeyMissingError reports that a database has no key file.
 type KeyMissingError struct{ Name string }
 
-// Kind is Unavailable: the file may be put back.
+// Kind returns fault.Unavailable, because the file may be restored.
 func (*KeyMissingError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *KeyMissingError) Error() string {
 	return fmt.Sprintf("the key of database %q is missing: restore its key file, or store the key with rookery key store", e.Name)
 }
 
-// KeyExistsError reports a key that would have been overwritten, and with it the only way to read a database.
+// KeyExistsError reports that a database already has a key. Overwriting it would destroy the only
+// way to read the database.
 type KeyExistsError struct{ Name string }
 
-// Kind is Conflict.
 func (*KeyExistsError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *KeyExistsError) Error() string { return fmt.Sprintf("database %q already has a key", e.Name) }
 
-// WrongMasterError reports a key that was wrapped under another master key.
+// WrongMasterError reports that a key was wrapped under a different master key.
 type WrongMasterError struct {
 	Name string
-	Have [crypt.MasterIDBytes]byte   // the master key that we have
-	Want [][crypt.MasterIDBytes]byte // those that would do
+	Have [crypt.MasterIDBytes]byte   // ID of the configured master key
+	Want [][crypt.MasterIDBytes]byte // IDs of the master keys that can unwrap the key
 }
 
-// Kind is Forbidden.
 func (*WrongMasterError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *WrongMasterError) Error() string {
@@ -124,13 +124,13 @@ func (e *WrongMasterError) Error() string {
 		e.Name, strings.Join(want, " and "), hex.EncodeToString(e.Have[:]))
 }
 
-// OtherDatabaseError reports a key file of another database: of one that had this name before, or copied here.
+// OtherDatabaseError reports a key file that belongs to a different database: an earlier one with
+// the same name, or one whose file was copied here.
 type OtherDatabaseError struct {
 	Name        string
-	Found, Want string // ids
+	Found, Want string // database IDs
 }
 
-// Kind is Conflict.
 func (*OtherDatabaseError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *OtherDatabaseError) Error() string {
@@ -138,33 +138,32 @@ func (e *OtherDatabaseError) Error() string {
 		"(rookery key print) and store it anew (rookery key store --replace); if not, remove the directory", e.Name, e.Found, e.Want)
 }
 
-// KeyFileError reports a key file that is damaged, or was copied from another directory.
+// KeyFileError reports a key file that is corrupt, or was copied from another directory.
 type KeyFileError struct{ Name, What string }
 
-// Kind is Corrupt.
 func (*KeyFileError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *KeyFileError) Error() string {
 	return fmt.Sprintf("the key file of database %q: %s", e.Name, e.What)
 }
 
-// NewerFormatError reports a key file of a later version. Nothing was changed.
+// NewerFormatError reports a key file in a newer format than this version can read. Nothing was
+// changed.
 type NewerFormatError struct {
 	Name  string
-	Found uint16 // version
+	Found uint16 // format version of the file
 }
 
-// Kind is Invalid.
 func (*NewerFormatError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NewerFormatError) Error() string {
 	return fmt.Sprintf("the key file of database %q has format %d, this version reads up to %d", e.Name, e.Found, formatVersion)
 }
 
-// ReadOnlySourceError reports a master key that only its keeper can change.
+// ReadOnlySourceError reports that the keyring cannot rotate the master key, because the key is
+// managed externally.
 type ReadOnlySourceError struct{ Source string }
 
-// Kind is Invalid.
 func (*ReadOnlySourceError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ReadOnlySourceError) Error() string {

@@ -1,6 +1,6 @@
 package keyring
 
-// DecodeKeyFile says whether b is a key file, and what is left of it when written anew.
+// DecodeKeyFile decodes b as a key file, and returns it encoded again.
 func DecodeKeyFile(b []byte) ([]byte, error) {
 	f, err := decodeKeyFile(b, "db")
 	if err != nil {
@@ -9,7 +9,8 @@ func DecodeKeyFile(b []byte) ([]byte, error) {
 	return appendKeyFile(nil, f), nil
 }
 
-// Layout is the table of docs/format/key.md as the code has it.
+// Layout holds the offset and size of each field according to the code, for comparison with the
+// tables in docs/format/key.md.
 var Layout = struct{ Head, Slot map[string][2]int }{
 	Head: map[string][2]int{
 		"magic": {magicOff, versionOff - magicOff}, "version": {versionOff, slotsOff - versionOff}, "slots": {slotsOff, 1},

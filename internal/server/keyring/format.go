@@ -11,24 +11,25 @@ import (
 // FileName is the name of the key file in a database's directory.
 const FileName = "key"
 
-// formatVersion is the format of key files that this code writes, and the only one it reads.
+// formatVersion is the version of the key files that this code writes, and the only one that it
+// reads.
 const formatVersion = 1
 
-// magic begins each key file.
+// magic is the first bytes of every key file.
 const magic = "rookkey1"
 
 // Offsets in a key file. All numbers are little-endian.
 const (
 	magicOff    = 0  // 8 bytes
 	versionOff  = 8  // u16
-	slotsOff    = 10 // u8, how many slots follow the head: 1, or 2 while the master key is being changed
-	databaseOff = 16 // 16 bytes, the id of the database; zero until it is known
+	slotsOff    = 10 // u8: number of slots after the header; 1, or 2 during a master key rotation
+	databaseOff = 16 // 16 bytes: the database ID; zero until it is known
 	headBytes   = 32
 
-	// Of each slot, from its start.
-	masterOff  = 0  // 8 bytes, the id of the master key
+	// Offsets within a slot.
+	masterOff  = 0  // 8 bytes: the ID of the master key
 	nonceOff   = 8  // 24 bytes
-	wrappedOff = 32 // the key, then the tag
+	wrappedOff = 32 // the encrypted key, followed by the authentication tag
 	slotBytes  = wrappedOff + crypt.WrappedBytes
 
 	slotsMax = 2
@@ -38,18 +39,18 @@ const idBytes = 16
 
 // keyFile is a decoded key file.
 type keyFile struct {
-	database [idBytes]byte // zero: bound to no id yet
+	database [idBytes]byte // database ID; zero if the key is not bound to one yet
 	slots    []slot        // at least one
 }
 
-// slot is the key under one master key.
+// slot holds the database key, wrapped under one master key.
 type slot struct {
 	master  [crypt.MasterIDBytes]byte
 	nonce   [crypt.WrapNonceBytes]byte
 	wrapped [crypt.WrappedBytes]byte
 }
 
-// appendKeyFile appends f as it is in the file.
+// appendKeyFile appends the encoding of f to dst.
 func appendKeyFile(dst []byte, f *keyFile) []byte {
 	head := make([]byte, headBytes)
 	copy(head[magicOff:], magic)
@@ -64,7 +65,8 @@ func appendKeyFile(dst []byte, f *keyFile) []byte {
 	return dst
 }
 
-// decodeKeyFile reads what appendKeyFile wrote. Errors: *KeyFileError, *NewerFormatError.
+// decodeKeyFile decodes the output of appendKeyFile. The error is a *KeyFileError or a
+// *NewerFormatError.
 func decodeKeyFile(b []byte, name string) (*keyFile, error) {
 	if len(b) < headBytes || string(b[magicOff:versionOff]) != magic {
 		return nil, &KeyFileError{Name: name, What: "it is none, or damaged"}
@@ -88,14 +90,16 @@ func decodeKeyFile(b []byte, name string) (*keyFile, error) {
 	return f, nil
 }
 
-// associated is what a wrapped key is bound to: the format, the id of the database and the name of its directory.
+// associatedData returns the AEAD associated data, which binds a wrapped key to the format version,
+// the database ID and the name of the database's directory.
 func (f *keyFile) associated(dirName string) []byte {
 	b := append([]byte(magic), formatVersion, 0)
 	b = append(b, f.database[:]...)
 	return append(b, dirName...)
 }
 
-// parseID reads the id of a database; empty text is zero. Ids are checked where databases are made.
+// parseID decodes a database ID. Empty or invalid text yields zero; IDs are validated when a
+// database is created.
 func parseID(text string) (id [idBytes]byte) {
 	b, err := base64.RawStdEncoding.DecodeString(text)
 	if err == nil && len(b) == idBytes {

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// TestFormat_AgreesWithTheDocument: the offsets in docs/format/key.md are those in the code.
+// The offsets in docs/format/key.md match the code.
 func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/format/key.md")
 	if err != nil {
@@ -39,7 +39,8 @@ func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	}
 }
 
-// TestFormat_StaysTheSame: a file of this format, master key and key counting up from 9 and 7, opens for ever.
+// A key file of format version 1 must remain readable forever. Its master key is sequentialKey(9),
+// and its database key is sequentialKey(7).
 func TestFormat_StaysTheSame(t *testing.T) {
 	disk := newDisk(t)
 	if err := disk.MkdirAll("data/Databases/shop"); err != nil {
@@ -53,7 +54,7 @@ func TestFormat_StaysTheSame(t *testing.T) {
 	wantKey(t, open(t, withText(disk, numbered(9))), database("shop", idA), *numbered(7))
 }
 
-// FuzzDecodeKeyFile: no bytes make it panic, and what it takes is written as it was.
+// Decoding never panics, and every accepted input encodes back to the same bytes.
 func FuzzDecodeKeyFile(f *testing.F) {
 	file, err := os.ReadFile("testdata/key.v1")
 	if err != nil {
@@ -67,7 +68,7 @@ func FuzzDecodeKeyFile(f *testing.F) {
 		if err != nil {
 			return
 		}
-		clear(b[11:16]) // has no meaning yet
+		clear(b[11:16]) // reserved bytes
 		if !bytes.Equal(again, b) {
 			t.Fatalf("got %x, want %x", again, b)
 		}

@@ -15,20 +15,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// Keyring keeps the keys of one data directory. Its methods may be called by any number of goroutines.
+// Keyring manages the keys of one data directory. It is safe for concurrent use.
 type Keyring struct {
 	options Options
 
-	// turn holds one element when nobody uses the master key. Whoever takes it does, and puts it back; so a caller can stop
-	// waiting when its context ends.
+	// sem is a lock on the master key. It holds one element while it is unlocked: receive to lock,
+	// send to unlock. Unlike with a mutex, a caller can stop waiting when its context is canceled.
 	turn chan struct{}
-	// Guarded by turn:
-	master      *master   // nil until it was needed
-	failed      error     // the last failure to fetch it
-	failedUntil time.Time // until then, failed is the answer
+	// The following fields are guarded by sem.
+	master      *master   // nil until first use
+	failed      error     // error of the last attempt to fetch the master key
+	failedUntil time.Time // until this time, fetchErr is returned without a new attempt
 }
 
-// New returns the keyring; nothing is read until it is needed. End with Close.
+// New returns a keyring, which reads nothing until a key is needed. The caller must call Close.
 func New(o Options) *Keyring {
 	o.check()
 	k := &Keyring{options: o, turn: make(chan struct{}, 1)}
@@ -36,16 +36,16 @@ func New(o Options) *Keyring {
 	return k
 }
 
-// Close forgets the master key. Keys that were handed out stay valid.
+// Close erases the master key from memory. Keys that were already returned remain valid.
 func (k *Keyring) Close() {
 	<-k.turn
 	k.use(nil)
 	k.turn <- struct{}{}
 }
 
-// Create makes a new random key for db and returns it; the caller destroys it, or leaves that to the collector. The key file is durable
-// then. Errors:
-// *KeyExistsError, *SourceError, and those of the disk.
+// Create generates a random key for db, and returns it once the key file is durable. The caller
+// should destroy the key, or leave that to the garbage collector. The error is a *KeyExistsError, a
+// *SourceError or an I/O error.
 func (k *Keyring) Create(ctx context.Context, db Database) (*secret.Sealed, error) {
 	key := new([crypt.KeyBytes]byte)
 	defer clear(key[:])
@@ -58,20 +58,23 @@ func (k *Keyring) Create(ctx context.Context, db Database) (*secret.Sealed, erro
 	return secret.Seal(key, k.options.Random, k.options.Memory)
 }
 
-// Store keeps a key that was made elsewhere. Without an ID it waits for the database that will be created in db.Dir. Errors
-// are those of Create.
+// Store saves a key that was generated elsewhere. If db.ID is empty, the key is bound later to the
+// database that is created in db.Dir. Store returns the same errors as Create.
 func (k *Keyring) Store(ctx context.Context, db Database, key *[crypt.KeyBytes]byte) error {
 	return k.store(ctx, db, key, false)
 }
 
-// Replace is Store that overwrites the key that is there. What was encrypted with that one cannot be read any more.
+// Replace is like Store, but overwrites an existing key. Data that was encrypted with the old key
+// becomes unreadable.
 func (k *Keyring) Replace(ctx context.Context, db Database, key *[crypt.KeyBytes]byte) error {
 	return k.store(ctx, db, key, true)
 }
 
-// Load returns the key of db, as Create does. A key that was stored before the database was made is bound to db.ID
-// now. Errors: *KeyMissingError, *SourceError, *WrongMasterError, *OtherDatabaseError, *KeyFileError, *NewerFormatError, and
-// those of the disk.
+// Load returns the key of db, which the caller owns as with Create. If the key was stored before
+// the database existed, Load binds it to db.ID.
+//
+// The error is a *KeyMissingError, *SourceError, *WrongMasterError, *OtherDatabaseError,
+// *KeyFileError, *NewerFormatError or an I/O error.
 func (k *Keyring) Load(ctx context.Context, db Database) (*secret.Sealed, error) {
 	key := new([crypt.KeyBytes]byte)
 	defer clear(key[:])
@@ -84,7 +87,7 @@ func (k *Keyring) Load(ctx context.Context, db Database) (*secret.Sealed, error)
 	return secret.Seal(key, k.options.Random, k.options.Memory)
 }
 
-// Has says whether db has a key file.
+// Has reports whether db has a key file.
 func (k *Keyring) Has(db Database) (bool, error) {
 	_, err := k.options.FS.Stat(keyPath(db))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -93,8 +96,8 @@ func (k *Keyring) Has(db Database) (bool, error) {
 	return err == nil, err
 }
 
-// Ready fetches the master key if that was not done yet: what would keep a new database from being encrypted is told before it
-// is made. Errors are *SourceError and those of the disk.
+// Ready fetches the master key unless it is already in memory, so that the caller can detect
+// problems before it creates an encrypted database. The error is a *SourceError or an I/O error.
 func (k *Keyring) Ready(ctx context.Context) error {
 	return k.withMaster(ctx, func(*master) error { return nil })
 }
@@ -115,7 +118,8 @@ func (k *Keyring) store(ctx context.Context, db Database, key *[crypt.KeyBytes]b
 	})
 }
 
-// bind looks whether file is that of db, and makes it so when it was stored before db was made.
+// bind checks that file belongs to db. If the key was stored before db was created, bind rewrites
+// the file with db's ID.
 func (k *Keyring) bind(db Database, file *keyFile, key *[crypt.KeyBytes]byte, m *master) error {
 	id := parseID(db.ID)
 	switch {
@@ -128,7 +132,7 @@ func (k *Keyring) bind(db Database, file *keyFile, key *[crypt.KeyBytes]byte, m 
 	}
 }
 
-// write puts the key file in place, durably, with a slot for each master key.
+// write durably replaces the key file of db, with one slot for each of masters.
 func (k *Keyring) write(db Database, id [idBytes]byte, key *[crypt.KeyBytes]byte, masters ...*master) error {
 	file := &keyFile{database: id}
 	for _, m := range masters {
@@ -146,7 +150,7 @@ func (k *Keyring) write(db Database, id [idBytes]byte, key *[crypt.KeyBytes]byte
 	return nil
 }
 
-// read returns the key file of db. *KeyMissingError when there is none.
+// read returns the key file of db, or a *KeyMissingError if there is none.
 func (k *Keyring) read(db Database) (*keyFile, error) {
 	b, err := vfs.ReadFile(k.options.FS, keyPath(db))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -158,7 +162,7 @@ func (k *Keyring) read(db Database) (*keyFile, error) {
 	return decodeKeyFile(b, db.Name)
 }
 
-// open puts the key that f has under m into key.
+// unwrap decrypts the slot of f that is wrapped under m into key.
 func (f *keyFile) open(key *[crypt.KeyBytes]byte, m *master, db Database) error {
 	i := slices.IndexFunc(f.slots, func(s slot) bool { return s.master == m.id })
 	if i < 0 {
@@ -176,7 +180,7 @@ func (f *keyFile) open(key *[crypt.KeyBytes]byte, m *master, db Database) error 
 	return nil
 }
 
-// withKey puts the key of db into key, which the caller wipes, and calls fn.
+// withKey unwraps the key of db into key, and calls fn. The caller must zero key afterward.
 func (k *Keyring) withKey(db Database, m *master, key *[crypt.KeyBytes]byte, fn func(file *keyFile) error) error {
 	file, err := k.read(db)
 	if err != nil {

@@ -48,9 +48,9 @@ func TestStore_WaitsForItsDatabase(t *testing.T) {
 	if err := k.Store(t.Context(), database("a", ""), numbered(7)); err != nil {
 		t.Fatal(err)
 	}
-	wantKey(t, k, database("a", ""), *numbered(7)) // looking does not bind it
+	wantKey(t, k, database("a", ""), *numbered(7)) // loading without an ID does not bind the key
 	wantKey(t, k, database("a", idA), *numbered(7))
-	// from then on it is that database's
+	// From now on, the key is bound to that database.
 	_, err := load(t, k, database("a", idB))
 	wantError[*keyring.OtherDatabaseError](t, err, fault.Conflict)
 	other, _ := errors.AsType[*keyring.OtherDatabaseError](err)
@@ -58,7 +58,7 @@ func TestStore_WaitsForItsDatabase(t *testing.T) {
 		t.Errorf("%+v", other)
 	}
 	wantKey(t, k, database("a", idA), *numbered(7))
-	// and an operator has a way out
+	// An operator can unbind the key by replacing it.
 	if err := k.Replace(t.Context(), database("a", ""), numbered(7)); err != nil {
 		t.Fatal(err)
 	}
@@ -91,14 +91,14 @@ func TestLoad_WithTheWrongMasterKey(t *testing.T) {
 	if len(refused.Want) != 1 || refused.Have == refused.Want[0] || !strings.Contains(err.Error(), `"a"`) {
 		t.Errorf("%v", err)
 	}
-	create(t, k, database("b", idB)) // others are not concerned
+	create(t, k, database("b", idB)) // other databases are not affected
 	if after := readFile(t, disk, "data/Databases/a/key"); string(before) != string(after) {
 		t.Error("a refused key file was changed")
 	}
 	wantKey(t, open(t, withText(disk, right)), database("a", idA), key)
 }
 
-// TestLoad_FindsEveryFlippedBit: a changed key file is refused; it never gives another key.
+// A modified key file is rejected. It never yields a different key.
 func TestLoad_FindsEveryFlippedBit(t *testing.T) {
 	disk := newDisk(t)
 	k := open(t, options(disk))
@@ -111,7 +111,7 @@ func TestLoad_FindsEveryFlippedBit(t *testing.T) {
 	for bit := range len(whole) * 8 {
 		disk.Corrupt(name, func(b []byte) []byte { b[bit/8] ^= 1 << (bit % 8); return b })
 		got, err := load(t, k, database("a", idA))
-		if bit/8 >= 11 && bit/8 < 16 { // the five bytes that have no meaning yet
+		if bit/8 >= 11 && bit/8 < 16 { // the five reserved bytes
 			if err != nil || got != key {
 				t.Errorf("bit %d: %v", bit, err)
 			}
@@ -134,11 +134,11 @@ func TestLoad_RefusesWhatIsNotItsKey(t *testing.T) {
 	k := open(t, options(disk))
 	create(t, k, database("a", idA))
 	create(t, k, database("b", idA))
-	// a key file copied from another directory, even of a database with the same id
+	// A key file copied from another directory is rejected, even if the database ID is the same.
 	writeFile(t, disk, "data/Databases/b/key", readFile(t, disk, "data/Databases/a/key"))
 	_, err := load(t, k, database("b", idA))
 	wantError[*keyring.KeyFileError](t, err, fault.Corrupt)
-	// a later format
+	// So is a newer format version.
 	disk.Corrupt("data/Databases/a/key", func(b []byte) []byte { b[8] = 2; return b })
 	_, err = load(t, k, database("a", idA))
 	wantError[*keyring.NewerFormatError](t, err, fault.Invalid)
@@ -147,7 +147,8 @@ func TestLoad_RefusesWhatIsNotItsKey(t *testing.T) {
 	}
 }
 
-// TestCreate_AnyStepMayFail: the disk's error comes back, nothing half is left, and once the disk works again so does Create.
+// If any disk operation fails, Create returns its error and leaves no partial state. It succeeds
+// once the disk works again.
 func TestCreate_AnyStepMayFail(t *testing.T) {
 	for n := 0; ; n++ {
 		disk := errorfs.New(newDisk(t))
@@ -166,7 +167,7 @@ func TestCreate_AnyStepMayFail(t *testing.T) {
 			t.Fatalf("operation %d: got %v, want EIO", n, err)
 		}
 		k := open(t, options(disk))
-		if has, _ := k.Has(database("a", idA)); has { // it took effect, and only the news of it failed
+		if has, _ := k.Has(database("a", idA)); has { // the write took effect even though it reported an error
 			if _, err := load(t, k, database("a", idA)); err != nil {
 				t.Fatalf("operation %d: %v", n, err)
 			}
@@ -176,7 +177,7 @@ func TestCreate_AnyStepMayFail(t *testing.T) {
 	}
 }
 
-// TestCreate_SurvivesPowerCut: a key that was handed out is there afterwards, and opens.
+// A key that Create has returned can be loaded after a power cut.
 func TestCreate_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	for op := 0; ; op++ {
@@ -195,7 +196,7 @@ func TestCreate_SurvivesPowerCut(t *testing.T) {
 			switch {
 			case err == nil && (loadErr != nil || got != key):
 				t.Fatalf("op %d, %v: got %x, %v, want %x", op, mode, got, loadErr, key)
-			case loadErr != nil: // it was not acknowledged, so it may be missing, and can be made
+			case loadErr != nil: // Create did not succeed, so the key may be missing and can be created again
 				wantError[*keyring.KeyMissingError](t, loadErr, fault.Unavailable)
 				create(t, k, database("a", idA))
 			}
@@ -232,7 +233,8 @@ func TestKeyring_WaitsNoLongerThanItsCaller(t *testing.T) {
 	k := open(t, options(newDisk(t)))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	// either is picked by chance when both are ready, so the answer is no, or a key that is good
+	// select chooses randomly between the free lock and the canceled context. Either way, Load must
+	// return an ordinary error.
 	for range 20 {
 		if _, err := k.Load(ctx, database("a", idA)); err == nil || fault.Of(err) == fault.Internal {
 			t.Errorf("got %v", err)

@@ -14,13 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// master is the master key in memory.
+// masterKey is the master key in memory.
 type master struct {
 	id  [crypt.MasterIDBytes]byte
 	key *secret.Sealed
 }
 
-// withMaster calls fn with the master key, from its source when it is not in memory yet, while nobody else does.
+// withMaster calls fn with the master key while holding k.sem. It first fetches the key from its
+// source if necessary.
 func (k *Keyring) withMaster(ctx context.Context, fn func(m *master) error) error {
 	select {
 	case <-k.turn:
@@ -36,7 +37,8 @@ func (k *Keyring) withMaster(ctx context.Context, fn func(m *master) error) erro
 	return fn(k.master)
 }
 
-// fetch asks the source, unless it failed a moment ago.
+// fetchMaster reads the master key from its source. If the last attempt failed less than retryAfter
+// ago, it returns that error instead.
 func (k *Keyring) fetch(ctx context.Context) error {
 	if k.failed != nil && k.options.Now().Before(k.failedUntil) {
 		return k.failed
@@ -46,7 +48,8 @@ func (k *Keyring) fetch(ctx context.Context) error {
 	k.failed = k.readMaster(ctx, key)
 	if k.failed != nil {
 		err := k.failed
-		if k.failedUntil = k.options.Now().Add(retryAfter); ctx.Err() != nil { // the caller went away: that says nothing of the source
+		// do not cache a cancellation, which says nothing about the source
+		if k.failedUntil = k.options.Now().Add(retryAfter); ctx.Err() != nil {
 			k.failed = nil
 		}
 		return err
@@ -59,7 +62,7 @@ func (k *Keyring) fetch(ctx context.Context) error {
 	return nil
 }
 
-// use puts m in the place of the master key so far. nil is none.
+// setMaster destroys the current master key and replaces it with m, which may be nil.
 func (k *Keyring) use(m *master) {
 	if k.master != nil {
 		k.master.key.Destroy()
@@ -67,7 +70,7 @@ func (k *Keyring) use(m *master) {
 	k.master = m
 }
 
-// newMaster takes over key.
+// newMaster seals key in a masterKey, and takes ownership of key.
 func (k *Keyring) newMaster(key *[crypt.KeyBytes]byte) (*master, error) {
 	m := &master{id: crypt.MasterID(key)}
 	var err error
@@ -78,7 +81,7 @@ func (k *Keyring) newMaster(key *[crypt.KeyBytes]byte) (*master, error) {
 	return m, nil
 }
 
-// readMaster puts the master key into key.
+// readMaster reads the master key from the configured source into key.
 func (k *Keyring) readMaster(ctx context.Context, key *[crypt.KeyBytes]byte) error {
 	switch from := &k.options.Master; {
 	case from.Program != "":
@@ -112,8 +115,9 @@ func (k *Keyring) readMasterFile(key *[crypt.KeyBytes]byte) error {
 	return readKey(key, text, source)
 }
 
-// makeMasterFile makes a new master key if it may, and if no key was ever wrapped: a lost master key is a loss that is told, not
-// covered up. Nobody else has the new one: it goes with the disk unless somebody copies it.
+// createMasterFile generates a new master key, but only if the options allow it and no wrapped key
+// exists: the loss of a master key must be reported, not hidden by a new one. The file is the only
+// copy of the new key, so the key is lost with the disk unless an operator backs it up.
 func (k *Keyring) makeMasterFile(key *[crypt.KeyBytes]byte) error {
 	wrapped, err := k.databases()
 	if err != nil {
@@ -139,8 +143,9 @@ func (k *Keyring) writeMasterFile(key *[crypt.KeyBytes]byte) error {
 
 func fileSource(name string) string { return fmt.Sprintf("master key file %q", name) }
 
-// ReadKey puts the key that text holds into key: 32 bytes, or 44 characters of base64, perhaps with a line end. source says
-// where text is from. *SourceError says what else it is.
+// ReadKey parses text into key. The text must be 32 raw bytes, or 44 characters of base64 with an
+// optional line ending. Otherwise ReadKey returns a *SourceError, in which source describes where
+// text came from.
 func ReadKey(key *[crypt.KeyBytes]byte, text []byte, source string) error {
 	return readKey(key, text, source)
 }

@@ -33,7 +33,7 @@ func TestMasterFile_IsMadeOnce(t *testing.T) {
 	}
 }
 
-// TestMasterFile_ThatIsLostIsNotMadeAnew: a new one would open nothing, and look as if the old one had not mattered.
+// A new master key would unwrap none of the existing keys, and would hide the loss of the old one.
 func TestMasterFile_ThatIsLostIsNotMadeAnew(t *testing.T) {
 	disk := newDisk(t)
 	create(t, open(t, options(disk)), database("a", idA))
@@ -92,7 +92,7 @@ func TestMasterFile_ThatIsNoKey(t *testing.T) {
 	f(whole+"\n\n", keyring.TooLong)
 	f(strings.Repeat("x", 5000), keyring.TooLong)
 	f(strings.Repeat("!", 44), keyring.NotBase64, "base64")
-	f(whole[:42]+"h=", keyring.NotBase64) // bits that belong to no byte
+	f(whole[:42]+"h=", keyring.NotBase64) // nonzero padding bits
 	f(strings.Repeat("x", 44), keyring.NotBase64)
 }
 
@@ -113,7 +113,7 @@ func TestMasterFile_ErrorsOfTheDiskComeBack(t *testing.T) {
 		disk.Fail(errorfs.Nth(n, syscall.EIO))
 		err := open(t, options(disk)).Ready(t.Context())
 		if err == nil {
-			continue // reading needs fewer operations that can fail
+			continue // reading has fewer operations that can fail
 		}
 		wantReason(t, err, keyring.Unreadable, fault.Unavailable)
 		if !errors.Is(err, syscall.EIO) {

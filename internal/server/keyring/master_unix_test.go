@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// TestMasterFile_MustBeItsOwnersAlone: one that others may read is refused, with what to do about it.
+// A master key file that other users can read is rejected, with an error that explains the fix.
 func TestMasterFile_MustBeItsOwnersAlone(t *testing.T) {
 	dir := filepath.ToSlash(t.TempDir())
 	o := options(vfs.OS())

@@ -9,39 +9,43 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// Options say where keys are. FS, Databases, Random and Now are required.
+// Options configures a Keyring. FS, Databases, Random and Now are required.
 type Options struct {
 	FS        vfs.FS
-	Databases string     // the directory with one directory for each database
-	Others    []Database // keys outside of it that the master key wraps, where they exist
-	Random    io.Reader  // fit for keys: crypto/rand.Reader
+	Databases string     // directory that has one subdirectory per database
+	Others    []Database // keys outside that directory that are also wrapped under the master key, if they exist
+	Random    io.Reader  // must be cryptographically secure, such as crypto/rand.Reader
 	Now       func() time.Time
 	Master    Master
-	Memory    secret.Options // for keys
+	Memory    secret.Options // how keys are protected in memory
 }
 
-// Master says where the master key comes from: Program when it is set, else Text, else the file.
+// MasterSource specifies where the master key comes from: Program if it is set, otherwise Text if
+// it is set, otherwise the file at Path.
 type Master struct {
-	// FS holds Path. Nil means that of Options: a server in memory reads a key from the disk all the same.
+	// FS is the file system of Path; nil means Options.FS. It is separate so that an in-memory
+	// server can still read its master key from disk.
 	FS vfs.FS
-	// Path is a file that only its owner may read, with 32 bytes, or 44 characters of base64.
+	// Path is a file with 32 bytes, or 44 characters of base64. Only its owner may have read
+	// access.
 	Path string
-	// MakeFile makes a new key when the file is missing. Only for a place where nobody is meant to have put one.
+	// CreateIfMissing generates a new key if the file does not exist. Set it only for a path at
+	// which the user is not expected to provide a key.
 	MakeFile bool
 
-	Program   string        // prints the key, in either form, and ends with 0
-	Arguments string        // blanks separate them; quotes keep blanks
-	Timeout   time.Duration // of the program; 0 means 30 s
+	Program   string        // prints the key in either form, and exits with status 0
+	Arguments string        // separated by spaces; quotes preserve spaces
+	Timeout   time.Duration // timeout of Program; 0 means 30 seconds
 
-	Text string // 44 characters of base64
+	Text string // the key as 44 characters of base64
 }
 
-// Database says whose key is meant.
+// Database identifies the database that a key belongs to.
 type Database struct {
-	Name string // for messages
-	// ID is its id, 22 characters of base64. Empty: whichever it is.
+	Name string // used in error messages
+	// ID is the database ID, 22 characters of base64. An empty ID matches any database.
 	ID  string
-	Dir string // its directory; the last part of it is what the key is bound to
+	Dir string // the database's directory; the key is bound to its last path element
 }
 
 func (o *Options) check() {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// run starts the program and reads the key that it prints.
+// run runs the master key program, and parses its output into key.
 func (m *Master) run(ctx context.Context, key *[crypt.KeyBytes]byte) error {
 	keeper := program.Program{Path: m.Program, Arguments: m.Arguments, Timeout: m.Timeout}
 	out, err := keeper.Ask(ctx, program.Request{Operation: "LoadMasterKey"}, masterTextBytesMax)

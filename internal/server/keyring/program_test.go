@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// TestMain lets the test binary be the program that keeps the master key: the first argument says how it behaves.
+// TestMain lets the test binary act as the master key program, if ROOKERY_TEST_KEEPER is set. The
+// first argument selects its behavior.
 func TestMain(m *testing.M) {
 	if os.Getenv("ROOKERY_TEST_KEEPER") == "" {
 		os.Exit(m.Run())
@@ -20,11 +21,13 @@ func TestMain(m *testing.M) {
 	os.Exit(keeper(os.Args[1:]))
 }
 
-// keeper prints a master key, or does one of the things that programs do instead.
+// fakeKeyProgram prints a master key, or misbehaves in the way that args[0] selects. It returns the
+// exit status.
 func keeper(args []string) int {
 	asked, _ := io.ReadAll(os.Stdin)
 	key := numbered(9)
-	if file := os.Getenv("ROOKERY_TEST_KEEPER"); file != "yes" { // somebody counts how often we run
+	// any other value names a file in which the test counts the runs
+	if file := os.Getenv("ROOKERY_TEST_KEEPER"); file != "yes" {
 		f, _ := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 		fmt.Fprintln(f, "ran")
 		f.Close()
@@ -34,7 +37,7 @@ func keeper(args []string) int {
 		fmt.Fprintf(os.Stdout, "%s", key[:])
 	case "text":
 		fmt.Fprintln(os.Stdout, encoded(key))
-	case "asked": // good only for the right question
+	case "asked": // succeeds only for the expected request and arguments
 		if string(asked) != `{"Version":1,"Operation":"LoadMasterKey"}`+"\n" || strings.Join(args, "|") != "asked|two words|three" {
 			fmt.Fprintf(os.Stderr, "asked %q with %q", asked, args)
 			return 1
@@ -42,10 +45,10 @@ func keeper(args []string) int {
 		fmt.Fprintf(os.Stdout, "%s", key[:])
 	case "failing":
 		fmt.Fprint(os.Stderr, strings.Repeat("noise ", 500), "\n\x1b[31mvault\tis sealed\n")
-		fmt.Fprintln(os.Stdout, encoded(key)) // not taken from a program that failed
+		fmt.Fprintln(os.Stdout, encoded(key)) // must be ignored, because the program fails
 		return 3
 	case "slow":
-		fmt.Fprintf(os.Stdout, "%s", key[:]) // not taken from one that does not end
+		fmt.Fprintf(os.Stdout, "%s", key[:]) // must be ignored, because the program does not exit
 		<-time.After(time.Hour)
 	case "garbage":
 		fmt.Fprint(os.Stdout, strings.Repeat("?", 44))
@@ -63,7 +66,8 @@ func keeper(args []string) int {
 	return 0
 }
 
-// withProgram is options with a program that behaves as arguments say.
+// withProgram is like options, but gets the master key from fakeKeyProgram with the given
+// arguments.
 func withProgram(t *testing.T, arguments string) keyring.Options {
 	t.Helper()
 	t.Setenv("ROOKERY_TEST_KEEPER", "yes")
@@ -117,7 +121,7 @@ func TestProgram_ThatIsNotThere(t *testing.T) {
 	wantReason(t, open(t, o).Ready(t.Context()), keyring.CannotStart, fault.Unavailable, "/no/such/program", "no such file")
 }
 
-// TestProgram_RunsOnce: not for each database, and after a failure not again at once.
+// The program runs once, not once per database, and is not restarted immediately after a failure.
 func TestProgram_RunsOnce(t *testing.T) {
 	runs := func(file string) int {
 		text, err := os.ReadFile(file)

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// TestProgram_IsStoppedWithItsChildren: a script that waits for another program leaves nothing running.
+// When a script that waits for a child process times out, the child is killed too.
 func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 	dir := t.TempDir()
 	script := "#!/bin/sh\nsleep 600 &\necho $! > " + dir + "/child\nwait\n"
@@ -32,7 +32,7 @@ func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	patience := time.After(10 * time.Second) // being killed takes a moment
+	patience := time.After(10 * time.Second) // killing a process takes a moment
 	for look := time.NewTicker(5 * time.Millisecond); !isDead(child); {
 		select {
 		case <-look.C:
@@ -42,14 +42,14 @@ func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 	}
 }
 
-// isDead says whether the process has ended and only waits to be asked for its status.
+// isDead reports whether the process has exited, even if it is still a zombie.
 func isDead(pid int) bool {
 	if syscall.Kill(pid, 0) != nil {
 		return true
 	}
 	stat, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
-		return false // not here any more, or a system without /proc
+		return false // the process has just disappeared, or the system has no /proc
 	}
 	_, rest, _ := strings.Cut(string(stat), ") ")
 	return strings.HasPrefix(rest, "Z") || strings.HasPrefix(rest, "X")

@@ -11,12 +11,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Rotate changes the master key in its file to a new random one, and wraps all keys under it. It may be stopped anywhere and
-// called again: at each moment the key in the file opens every database. Errors: *ReadOnlySourceError when the master key is
-// not in a file, and those of Load; nothing is changed then.
+// Rotate replaces the master key in its file with a new random one, and rewraps all keys under it.
+// It works in three passes:
+//   - Add a slot for the new master key to every key file.
+//   - Replace the master key file.
+//   - Remove the slot of the old master key from every key file.
 //
-// Three passes: every key file gets the key under the new master key too; the master key's file is replaced; the keys under
-// the old master key are dropped.
+// At every moment, the key in the master key file can unwrap the key of every database. Rotate may
+// therefore be interrupted at any point and called again.
+//
+// It returns a *ReadOnlySourceError if the master key is not in a file, or an error of Load if a
+// key cannot be unwrapped. Nothing has been changed in those cases.
 func (k *Keyring) Rotate(ctx context.Context) error {
 	if from := &k.options.Master; from.Program != "" || from.Text != "" {
 		return &ReadOnlySourceError{Source: from.describe()}
@@ -26,7 +31,9 @@ func (k *Keyring) Rotate(ctx context.Context) error {
 	if _, err := io.ReadFull(k.options.Random, next[:]); err != nil {
 		return fmt.Errorf("draw a master key: %w", err)
 	}
-	return k.withMaster(ctx, func(now *master) error { // all passes in one turn: a key that is made between them would get the old one only
+	// hold the lock for all passes, or a key created in between would only be wrapped under the old
+	// master key
+	return k.withMaster(ctx, func(now *master) error {
 		if _, err := k.admit(ctx, now, next); err != nil {
 			return err
 		}
@@ -38,9 +45,10 @@ func (k *Keyring) Rotate(ctx context.Context) error {
 	})
 }
 
-// Admit wraps every key under the master key next too, so that both open them, and returns how many keys there are. When it is
-// done, next may take the place of the old one at its source; then Settle. When it was stopped, all keys still open under the
-// old one.
+// AddMasterKey wraps every key under next in addition to the current master key, so that either can
+// unwrap it, and returns the number of keys. Afterward the operator can replace the old master key
+// with next at its source, and call DropOtherMasterKeys. If AddMasterKey is interrupted, the old
+// master key still unwraps all keys.
 func (k *Keyring) Admit(ctx context.Context, next *[crypt.KeyBytes]byte) (count int, err error) {
 	err = k.withMaster(ctx, func(now *master) (err error) {
 		count, err = k.admit(ctx, now, next)
@@ -62,8 +70,8 @@ func (k *Keyring) admit(ctx context.Context, now *master, next *[crypt.KeyBytes]
 	return k.rewrap(ctx, now, now, admitted)
 }
 
-// Settle drops what is wrapped under other master keys than the one that the settings give, and returns how many keys there
-// are. Nothing is dropped unless every key opens under that one.
+// DropOtherMasterKeys removes the slots of all master keys except the configured one, and returns
+// the number of keys. It removes nothing unless the configured master key can unwrap every key.
 func (k *Keyring) Settle(ctx context.Context) (count int, err error) {
 	err = k.withMaster(ctx, func(now *master) (err error) {
 		count, err = k.settle(ctx, now)
@@ -76,8 +84,8 @@ func (k *Keyring) settle(ctx context.Context, now *master) (count int, err error
 	return k.rewrap(ctx, now, now)
 }
 
-// rewrap writes every key file anew, with the key that opens under now under the masters given. First it looks whether all of them
-// open.
+// rewrap unwraps every key with current, and rewrites its file with one slot for each of masters.
+// It checks that all keys can be unwrapped before it changes any file.
 func (k *Keyring) rewrap(ctx context.Context, now *master, masters ...*master) (count int, err error) {
 	key := new([crypt.KeyBytes]byte)
 	defer clear(key[:])
@@ -105,7 +113,8 @@ func (k *Keyring) rewrap(ctx context.Context, now *master, masters ...*master) (
 	return count, nil
 }
 
-// databases lists what has a key file. Names are those of the directories.
+// databases lists the databases, and the entries of Options.Others, that have a key file. A
+// database is named after its directory.
 func (k *Keyring) databases() ([]Database, error) {
 	names, err := k.options.FS.List(k.options.Databases)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -130,7 +139,7 @@ func (k *Keyring) databases() ([]Database, error) {
 	return list, nil
 }
 
-// adopt puts next into the master key's file and uses it from here on.
+// switchMaster writes next to the master key file, and makes it the current master key.
 func (k *Keyring) adopt(next *[crypt.KeyBytes]byte) error {
 	if err := k.writeMasterFile(next); err != nil {
 		return err

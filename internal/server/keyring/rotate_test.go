@@ -17,7 +17,7 @@ import (
 
 var names = []string{"a", "b", "c"}
 
-// createAll makes three databases' keys.
+// createAll creates the keys of three databases.
 func createAll(t *testing.T, k *keyring.Keyring) map[string][32]byte {
 	t.Helper()
 	keys := map[string][32]byte{}
@@ -48,11 +48,11 @@ func TestRotate_ChangesTheMasterKeyAndNoOther(t *testing.T) {
 	if string(readFile(t, disk, "data/master.key")) == string(old) {
 		t.Error("the master key is the old one")
 	}
-	wantKeys(t, k, keys) // goes on
+	wantKeys(t, k, keys) // the open keyring still works
 	again := open(t, options(disk))
-	wantKeys(t, again, keys) // and after a restart
+	wantKeys(t, again, keys) // and so does a reopened one
 	wantKey(t, again, database("waiting", idB), *numbered(7))
-	// the old one opens nothing any more
+	// The old master key no longer unwraps anything.
 	o := options(disk)
 	o.Master = keyring.Master{Text: strings.TrimSpace(string(old))}
 	_, err := load(t, open(t, o), database("a", idA))
@@ -62,8 +62,8 @@ func TestRotate_ChangesTheMasterKeyAndNoOther(t *testing.T) {
 	}
 }
 
-// TestRotate_SurvivesPowerCut: whenever power is cut, the master key that is in the file afterwards opens every database, and
-// rotating once more succeeds.
+// After a power cut at any point, the key in the master key file unwraps every database key, and
+// another rotation succeeds.
 func TestRotate_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	build := func(opts ...memfs.Option) (*memfs.FS, map[string][32]byte, int) {
@@ -119,7 +119,8 @@ func TestRotate_AnyStepMayFail(t *testing.T) {
 	}
 }
 
-// TestAdmitAndSettle is the change of a master key that others keep: both open everything in between.
+// This test rotates an externally managed master key. Between the two steps, both master keys
+// unwrap all keys.
 func TestAdmitAndSettle(t *testing.T) {
 	disk := newDisk(t)
 	old, next, third := numbered(1), numbered(2), numbered(3)
@@ -130,14 +131,14 @@ func TestAdmitAndSettle(t *testing.T) {
 	} else {
 		wantError[*keyring.ReadOnlySourceError](t, err, fault.Invalid)
 	}
-	for range 2 { // again does no harm
+	for range 2 { // AddMasterKey is idempotent
 		if n, err := k.Admit(t.Context(), next); n != 3 || err != nil {
 			t.Fatalf("%d, %v", n, err)
 		}
 		wantKeys(t, open(t, withText(disk, old)), keys)
 		wantKeys(t, open(t, withText(disk, next)), keys)
 	}
-	// settling before the change is made takes the new one out again
+	// Calling DropOtherMasterKeys before the source has changed removes the new master key again.
 	if n, err := k.Settle(t.Context()); n != 3 || err != nil {
 		t.Fatalf("%d, %v", n, err)
 	}
@@ -158,7 +159,7 @@ func TestAdmitAndSettle(t *testing.T) {
 	}
 }
 
-// TestSettle_DropsNothingUnlessAllOpens: a database that was forgotten on the way keeps all others from losing the old key.
+// If one key file lacks the new master key, all other key files keep the old one.
 func TestSettle_DropsNothingUnlessAllOpens(t *testing.T) {
 	disk := newDisk(t)
 	old, next := numbered(1), numbered(2)
@@ -168,7 +169,7 @@ func TestSettle_DropsNothingUnlessAllOpens(t *testing.T) {
 	if _, err := k.Admit(t.Context(), next); err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, disk, "data/Databases/b/key", backup) // put back from a backup of before
+	writeFile(t, disk, "data/Databases/b/key", backup) // restored from an earlier backup
 	_, err := open(t, withText(disk, next)).Settle(t.Context())
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 	if wrong, _ := errors.AsType[*keyring.WrongMasterError](err); wrong.Name != "b" {

@@ -2,5 +2,5 @@ package listen
 
 import "golang.org/x/sys/windows"
 
-// Package syscall has the POSIX names here too, but no call ever returns them.
+// Package syscall defines the POSIX error names on Windows too, but no system call returns them.
 const errTaken, errNoSuchAddress, errNoSuchFamily = windows.WSAEADDRINUSE, windows.WSAEADDRNOTAVAIL, windows.WSAEAFNOSUPPORT

@@ -6,10 +6,12 @@ import (
 	"sync"
 )
 
-// merged accepts the connections of several listeners. It hands them on unwrapped, because callers set socket options.
+// multiListener accepts connections from several listeners. It returns them unwrapped, because
+// callers set socket options on them.
 type merged struct {
-	parts    []net.Listener
-	accepted chan acceptance // unbuffered: a part accepts no faster than the caller, also when it fails
+	parts []net.Listener
+	// unbuffered, so that no listener accepts faster than the caller, even if it keeps failing
+	accepted chan acceptance
 	closed   chan struct{}
 	running  sync.WaitGroup
 	once     sync.Once
@@ -29,7 +31,8 @@ func merge(parts ...net.Listener) *merged {
 	return m
 }
 
-// forward passes errors on as well: the caller knows which are temporary.
+// forward passes the results of l.Accept to Accept. That includes errors, because the caller knows
+// which ones are temporary.
 func (m *merged) forward(l net.Listener) {
 	for {
 		conn, err := l.Accept()
@@ -37,14 +40,14 @@ func (m *merged) forward(l net.Listener) {
 		case m.accepted <- acceptance{conn, err}:
 		case <-m.closed:
 			if conn != nil {
-				_ = conn.Close() // as the system does with those that still wait
+				_ = conn.Close() // as the kernel does with connections still in the backlog
 			}
 			return
 		}
 	}
 }
 
-// Accept implements net.Listener.
+// Accept returns the next connection or error from any of the listeners.
 func (m *merged) Accept() (net.Conn, error) {
 	select {
 	case a := <-m.accepted:
@@ -65,5 +68,5 @@ func (m *merged) Close() error {
 	return m.closeErr
 }
 
-// Addr returns the address of the first part.
+// Addr returns the address of the first listener.
 func (m *merged) Addr() net.Addr { return m.parts[0].Addr() }

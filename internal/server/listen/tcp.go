@@ -9,21 +9,25 @@ import (
 
 const loopback4, loopback6 = "127.0.0.1", "::1"
 
-// freePortAttemptsMax bounds the search for a port that is free on both addresses. One attempt nearly always finds it.
+// freePortAttemptsMax limits the search for a port that is free on both addresses. The first
+// attempt almost always succeeds.
 const freePortAttemptsMax = 16
 
-// binder is net.Listen for TCP.
+// binder binds a TCP address, like net.Listen. Tests use binders that fail.
 type binder func(address string) (net.Listener, error)
 
 func system(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 
-// IsLocalhost tells whether host is the name of both loopback addresses, whatever a resolver says (RFC 6761, section 6.3).
+// IsLocalhost reports whether host is the name "localhost", which refers to both loopback addresses
+// regardless of the resolver (RFC 6761, section 6.3).
 func IsLocalhost(host string) bool {
 	return strings.EqualFold(strings.TrimSuffix(host, "."), "localhost")
 }
 
-// TCP binds "host:port"; port 0 takes a free one. For localhost, it binds the same port on 127.0.0.1 and ::1, or on the one that the machine has.
-// The port must be free on both: else some clients would reach another program.
+// TCP listens on address, which has the form "host:port"; port 0 selects a free port. For
+// localhost, it binds the same port on 127.0.0.1 and ::1, or on the only one of them that the
+// machine has. The port must be free on both, because otherwise some clients would reach another
+// program.
 func TCP(address string) (net.Listener, error) { return binder(system).tcp(address) }
 
 func (bind binder) tcp(address string) (net.Listener, error) {
@@ -43,14 +47,15 @@ func (bind binder) tcp(address string) (net.Listener, error) {
 		if err == nil {
 			return both, nil
 		}
-		_ = v4.Close() // it has served nobody
+		_ = v4.Close() // it has not accepted any connection
 		if port != "0" || attempt == freePortAttemptsMax {
 			return nil, err
 		}
 	}
 }
 
-// WithIPv6 extends a listener on 127.0.0.1 to the same port of ::1, if the machine has IPv6. If that port is taken, it returns l and the error.
+// WithIPv6 extends a listener on 127.0.0.1 to the same port on ::1, if the machine has IPv6. If
+// that port is in use, it returns l along with the error.
 func WithIPv6(l net.Listener) (net.Listener, error) { return binder(system).withIPv6(l) }
 
 func (bind binder) withIPv6(v4 net.Listener) (net.Listener, error) {
@@ -61,8 +66,8 @@ func (bind binder) withIPv6(v4 net.Listener) (net.Listener, error) {
 	case IsTaken(err):
 		return v4, err
 	}
-	return v4, nil // systems and sandboxes have many ways to say that there is no IPv6
+	return v4, nil // systems and sandboxes report missing IPv6 with many different errors
 }
 
-// IsTaken tells whether binding failed because another socket has the port.
+// IsAddrInUse reports whether err means that another socket has the port.
 func IsTaken(err error) bool { return errors.Is(err, errTaken) }

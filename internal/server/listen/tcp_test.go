@@ -51,7 +51,7 @@ func wantAnswers(t *testing.T, l net.Listener, hosts ...string) {
 	}
 }
 
-// failing is a system on which the first binds of host fail.
+// failingBinder returns a binder whose first times attempts to bind host fail with err.
 func failing(host string, times int, err error) binder {
 	return func(address string) (net.Listener, error) {
 		if strings.Contains(address, host) && times > 0 {

@@ -1,7 +1,10 @@
-// Package logbook is the log of a node: a slog.Handler whose level can be changed while it runs, and which remembers the newest lines.
+// Package logbuffer provides a node's slog.Handler. Its level can be changed at run time, and it
+// retains the most recent lines in memory.
 //
-// Start at New. What another handler writes down, to standard error as a rule, follows the level; what is remembered does not, so that somebody who looks for
-// trouble sees what has led to it.
+// Start at New. The level only filters what is forwarded to the next handler, which usually writes
+// to standard error. Lines are retained in memory regardless of that level, so that an operator who
+// investigates a problem can see what led up to it. Repeated warnings are rate-limited
+// (repeats.go).
 package logbook
 
 import (
@@ -16,23 +19,25 @@ import (
 )
 
 const (
-	// linesMax is how many lines are remembered, and lineBytesMax how much of each: 8 MiB at worst, half a megabyte as a rule.
+	// linesMax is the number of retained lines, and lineBytesMax limits the size of each. That is
+	// at most 8 MiB, and typically half a megabyte.
 	linesMax     = 4096
 	lineBytesMax = 2048
 )
 
-// Line is one that was logged.
+// Line is a retained log line.
 type Line struct {
 	At    time.Time // UTC
 	Level slog.Level
-	Text  string // time=… level=… msg=… and what belongs to it, without a line end
+	Text  string // the line in slog's text format (time=… level=… msg=… and the attributes), without a newline
 }
 
-// Book is a slog.Handler. Books made from one by WithAttrs and WithGroup share its level and its lines.
+// Handler is the slog.Handler of a node. Handlers derived from it with WithAttrs and WithGroup
+// share its level and its retained lines.
 type Book struct {
 	*shared
-	next slog.Handler // writes down
-	text slog.Handler // writes to shared.line
+	next slog.Handler // writes the actual log
+	text slog.Handler // formats records into sharedState.line
 }
 
 type shared struct {
@@ -44,23 +49,25 @@ type shared struct {
 	repeats *repeats
 }
 
-// New returns a book that passes on to next what has at least that level, and remembers what has at least LevelInfo.
+// New returns a handler that forwards records at or above level to next, and retains records at or
+// above slog.LevelInfo.
 func New(next slog.Handler, level slog.Level) *Book {
 	s := &shared{lines: tail.New[Line](linesMax), repeats: newRepeats()}
 	s.level.Set(level)
 	return &Book{shared: s, next: next, text: slog.NewTextHandler(&s.line, nil)}
 }
 
-// Level returns the level from which on lines are passed on.
+// Level returns the minimum level of the records that are forwarded.
 func (b *Book) Level() slog.Level { return b.level.Level() }
 
-// SetLevel changes it, for all who log to the book.
+// SetLevel sets the minimum level of forwarded records, for all handlers that share state with this
+// one.
 func (b *Book) SetLevel(level slog.Level) { b.level.Set(level) }
 
-// Lines returns what is remembered.
+// Lines returns the retained lines.
 func (b *Book) Lines() *tail.Log[Line] { return b.lines }
 
-// Enabled implements slog.Handler.
+// Enabled reports whether a record at level would be retained or forwarded.
 func (b *Book) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelInfo || b.passes(ctx, level)
 }
@@ -69,7 +76,8 @@ func (b *Book) passes(ctx context.Context, level slog.Level) bool {
 	return level >= b.level.Level() && b.next.Enabled(ctx, level)
 }
 
-// Handle implements slog.Handler. Warnings that repeat themselves are counted instead.
+// Handle retains and forwards r according to its level. Frequently repeated warnings and errors are
+// counted instead.
 func (b *Book) Handle(ctx context.Context, r slog.Record) error {
 	if b.isRepeated(ctx, r) {
 		return nil
@@ -94,35 +102,36 @@ func (b *Book) remember(ctx context.Context, r slog.Record) {
 	b.lines.Add(Line{At: r.Time.UTC(), Level: r.Level, Text: strings.ToValidUTF8(string(text[:min(len(text), lineBytesMax)]), "")})
 }
 
-// render returns r as a line, valid until the next one. The caller holds mu.
+// render formats r as a line, which is valid until the next call. The caller must hold mu.
 func (b *Book) render(ctx context.Context, r slog.Record) []byte {
 	b.line.Reset()
-	_ = b.text.Handle(ctx, r) // a buffer takes everything
+	_ = b.text.Handle(ctx, r) // writing to a buffer cannot fail
 	return bytes.TrimSuffix(b.line.Bytes(), []byte("\n"))
 }
 
-// WithAttrs implements slog.Handler.
+// WithAttrs returns a handler that adds attrs to both forwarded and retained records.
 func (b *Book) WithAttrs(attrs []slog.Attr) slog.Handler {
 	return &Book{shared: b.shared, next: b.next.WithAttrs(attrs), text: b.text.WithAttrs(attrs)}
 }
 
-// WithGroup implements slog.Handler.
+// WithGroup returns a handler that applies the group to both forwarded and retained records.
 func (b *Book) WithGroup(name string) slog.Handler {
 	return &Book{shared: b.shared, next: b.next.WithGroup(name), text: b.text.WithGroup(name)}
 }
 
-// Mode is a level by the name that settings and clients have for it.
+// Mode is a log level with the name that settings and clients use for it.
 type Mode struct {
 	Name  string
 	Level slog.Level
 }
 
-// Modes returns them, the quietest first.
+// Modes returns all modes, from the least to the most verbose.
 func Modes() [3]Mode {
 	return [...]Mode{{"None", slog.LevelError}, {"Operations", slog.LevelWarn}, {"Information", slog.LevelInfo}}
 }
 
-// LevelOf returns the level of a mode, in any casing; LevelWarn and false when there is no such mode.
+// LevelOf returns the level of a mode, matching its name case-insensitively. For an unknown mode it
+// returns slog.LevelWarn and false.
 func LevelOf(mode string) (slog.Level, bool) {
 	for _, m := range Modes() {
 		if strings.EqualFold(m.Name, mode) {

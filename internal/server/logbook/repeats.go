@@ -9,27 +9,30 @@ import (
 )
 
 const (
-	// repeatsFree is how many warnings of one kind are logged in each repeatsWindow. What else comes is counted: a full disk would fill the log with the same line.
+	// repeatsLoggedMax is the number of similar warnings that are logged in each repeatsWindow.
+	// Further ones are only counted; otherwise a full disk would flood the log with the same line.
 	repeatsFree   = 3
 	repeatsWindow = 30 * time.Second
 )
 
-// repeats holds back warnings that repeat themselves. Two are of one kind when they differ in numbers only.
+// repeatLimiter suppresses repeated warnings. Two warnings count as repeats if their text differs
+// only in digits.
 type repeats struct {
 	seed maphash.Seed
-	mu   sync.Mutex // guards kinds
+	mu   sync.Mutex // guards windows
 	kind map[uint64]*kind
 }
 
-// kind is a kind of warnings that was logged within the window.
+// repeatWindow counts the repeats of one warning within the current window.
 type kind struct {
 	count int
-	tell  func(held int) // logs the last one that was held back
+	tell  func(held int) // logs the last suppressed line with the count; nil if none was suppressed
 }
 
 func newRepeats() *repeats { return &repeats{seed: maphash.MakeSeed(), kind: map[uint64]*kind{}} }
 
-// admit reports whether a line with text is logged now. Otherwise tell is called at the end of the window, with the number of lines that were held back.
+// admit reports whether a line with this text should be logged now. If not, the logSummary of the
+// last suppressed line is called at the end of the window, with the number of suppressed lines.
 func (r *repeats) admit(text []byte, tell func(held int)) bool {
 	key := r.keyOf(text)
 	r.mu.Lock()
@@ -48,7 +51,7 @@ func (r *repeats) admit(text []byte, tell func(held int)) bool {
 	return false
 }
 
-// end ends the window of a kind.
+// endWindow ends the window for key, and logs its summary if any lines were suppressed.
 func (r *repeats) end(key uint64) {
 	r.mu.Lock()
 	k := r.kind[key]
@@ -59,7 +62,7 @@ func (r *repeats) end(key uint64) {
 	}
 }
 
-// keyOf is the hash of text without its digits.
+// keyOf returns the hash of text without its digits.
 func (r *repeats) keyOf(text []byte) uint64 {
 	var h maphash.Hash
 	h.SetSeed(r.seed)
@@ -74,7 +77,7 @@ func (r *repeats) keyOf(text []byte) uint64 {
 	return h.Sum64()
 }
 
-// isRepeated reports whether rec is held back for now.
+// isSuppressed counts rec, and reports whether it is a repeat that should not be logged now.
 func (b *Book) isRepeated(ctx context.Context, rec slog.Record) bool {
 	if rec.Level < slog.LevelWarn {
 		return false
@@ -85,6 +88,6 @@ func (b *Book) isRepeated(ctx context.Context, rec slog.Record) bool {
 	return !b.repeats.admit(text, func(held int) {
 		last := rec.Clone()
 		last.AddAttrs(slog.Int("repeated", held))
-		_ = b.log(context.WithoutCancel(ctx), last) // as for any other line, there is nobody to tell
+		_ = b.log(context.WithoutCancel(ctx), last) // as with any log line, there is nowhere to report the error
 	})
 }

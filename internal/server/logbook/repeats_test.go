@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/logbook"
 )
 
-// A warning that comes again and again, with other numbers, is told a few times, and then how often it came.
+// A warning that repeats with different numbers is logged a few times, followed by one line with
+// the count.
 func TestBook_CountsRepeatedWarnings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder

@@ -9,34 +9,36 @@ import (
 	"strings"
 )
 
-// KeyPrefix begins every key, so that secret scanners can find one.
+// KeyPrefix is the prefix of every API key. It lets secret scanners recognize keys.
 const KeyPrefix = "rk1-"
 
-// ID names a key. It is not secret.
+// ID identifies an API key. It is not secret.
 type ID [16]byte
 
 func (id ID) String() string { return hex.EncodeToString(id[:]) }
 
-// ParseID reads what String returns, in either case.
+// ParseID parses the output of ID.String, in upper or lower case.
 func ParseID(text string) (id ID, ok bool) {
 	ok = decodeHex(id[:], text)
 	return id, ok
 }
 
-// Key is an API key. The server has it only while it creates it, or while a person signs in with it.
+// Key is an API key, including its secret. The server holds a Key only while it creates it, or
+// while a user signs in with it.
 type Key struct {
 	ID   ID
 	seed [32]byte
 }
 
-// NewKey returns a key from the system's random generator. There is no other way to choose one.
+// NewKey generates a key with crypto/rand. Keys cannot be chosen in any other way.
 func NewKey() (k Key) {
 	_, _ = rand.Read(k.ID[:]) // never fails
 	_, _ = rand.Read(k.seed[:])
 	return k
 }
 
-// ParseKey reads what Text returns. ok is false for anything else, such as a key with a typo.
+// ParseKey parses the output of Key.Text. It returns false for anything else, such as a key with a
+// typo.
 func ParseKey(text string) (k Key, ok bool) {
 	parts := strings.SplitN(text, "-", 4)
 	if len(parts) != 4 || !decodeHex(k.ID[:], parts[1]) || !decodeHex(k.seed[:], parts[2]) || !hmac.Equal([]byte(k.Text()), []byte(text)) {
@@ -45,22 +47,23 @@ func ParseKey(text string) (k Key, ok bool) {
 	return k, true
 }
 
-// Text returns the key with its secret: prefix, ID, seed and checksum.
+// Text returns the full secret form of the key: prefix, ID, seed and checksum.
 func (k Key) Text() string {
 	text := KeyPrefix + k.ID.String() + "-" + hex.EncodeToString(k.seed[:])
 	sum := sha256.Sum256([]byte(text))
 	return text + "-" + hex.EncodeToString(sum[:4])
 }
 
-// String hides the secret, in case a key is ever printed.
+// String masks the secret, in case a key is ever printed.
 func (k Key) String() string { return KeyPrefix + k.ID.String() + "-***" }
 
-// Public returns what verifies the holder's signatures. It cannot be used to log in.
+// Public returns the public key that verifies the key holder's signatures. It cannot be used to log
+// in.
 func (k Key) Public() ed25519.PublicKey {
 	return ed25519.NewKeyFromSeed(mac(k.seed[:], []byte("rookery key 1 sign"))).Public().(ed25519.PublicKey)
 }
 
-// Proof returns the secret with which a server proves itself to the holder.
+// Proof returns the secret with which a server authenticates itself to the key's holder.
 func (k Key) Proof() []byte { return mac(k.seed[:], []byte("rookery key 1 proof")) }
 
 func mac(key []byte, parts ...[]byte) []byte {

@@ -13,27 +13,29 @@ import (
 	"time"
 )
 
-// Sizes of the two messages, whatever the key and the account.
+// The sizes of the two messages. They do not depend on the key or the account.
 const (
 	RequestBytes  = hintBytes + shareBytes + len(ID{}) + shareBytes + ed25519.SignatureSize + tagBytes
 	ResponseBytes = shareBytes + tokenBytes + 8 + sha256.Size + tagBytes
 )
 
 const (
-	hintBytes  = 8  // of the SHA-256 of the server's public key
+	hintBytes  = 8  // prefix of the SHA-256 hash of the server's public key
 	shareBytes = 32 // an X25519 public key
-	tagBytes   = 16 // of AES-GCM
+	tagBytes   = 16 // an AES-GCM authentication tag
 
 	requestLabel  = "rookery login 1 request"
 	responseLabel = "rookery login 1 response"
 
-	// A server replaces its key pair after a day, or when it remembers this many logins (about 2 MiB). Requests for the old pair cannot be opened
-	// any more, so it can forget them: that is why the protocol needs no clock on the client.
+	// The server replaces its key pair after keyPairLifetime, or when it has recorded loginsMax
+	// logins (about 2 MiB) for replay detection. Requests for the old pair can then no longer be
+	// decrypted, so the server can forget those logins. This is why replay protection needs no
+	// clock on the client.
 	pairLifetime = 24 * time.Hour
 	loginsMax    = 1 << 16
 )
 
-// Errors of Server.Open.
+// Errors returned by Server.Open.
 var (
 	ErrStale     = errors.New("the login request is encrypted to another key than this node has now")
 	ErrMalformed = errors.New("the login request cannot be decrypted")
@@ -41,9 +43,10 @@ var (
 
 var kem = hpke.DHKEM(ecdh.X25519())
 
-// Server is the key pair of one node, which exists only in memory. The zero value is ready, and safe for concurrent use.
+// Server holds the key pair to which clients encrypt their logins at one node. The key pair exists
+// only in memory. The zero value is ready to use, and safe for concurrent use.
 type Server struct {
-	mu   sync.Mutex // guards pair, and the logins of every pair
+	mu   sync.Mutex // guards pair, and the logins of every keyPair
 	pair *pair
 }
 
@@ -51,7 +54,7 @@ type pair struct {
 	private hpke.PrivateKey
 	public  []byte
 	made    time.Time
-	logins  map[[16]byte]struct{} // the start of each client's one-time key
+	logins  map[[16]byte]struct{} // accepted logins, by the first 16 bytes of the client's ephemeral public key
 }
 
 func newPair(private hpke.PrivateKey, now time.Time) *pair {
@@ -71,7 +74,7 @@ func (s *Server) current(now time.Time) (*pair, error) {
 	return s.pair, nil
 }
 
-// PublicKey returns what clients encrypt their requests to.
+// PublicKey returns the key to which clients encrypt their requests.
 func (s *Server) PublicKey(now time.Time) ([]byte, error) {
 	p, err := s.current(now)
 	if err != nil {
@@ -80,7 +83,8 @@ func (s *Server) PublicKey(now time.Time) ([]byte, error) {
 	return bytes.Clone(p.public), nil
 }
 
-// Request is a decrypted login request. Anybody can make one for any key: see Accept.
+// Request is a decrypted login request. It is not authenticated until Accept succeeds, because any
+// client can build a request for any key ID.
 type Request struct {
 	Key ID
 
@@ -91,7 +95,8 @@ type Request struct {
 	signed, signature []byte
 }
 
-// Open decrypts a request. origin is the scheme and host that the client says it has connected to; the signature covers it.
+// Open decrypts a login request. The origin is the scheme and host that the client claims to have
+// connected to; the signature covers it.
 func (s *Server) Open(now time.Time, message []byte, origin string) (*Request, error) {
 	if len(message) != RequestBytes {
 		return nil, ErrMalformed
@@ -118,7 +123,8 @@ func (s *Server) Open(now time.Time, message []byte, origin string) (*Request, e
 	}, nil
 }
 
-// Accept tells whether the holder of a key has signed the request for this server, and this is the first time that it is accepted.
+// Accept reports whether the request was signed for this server with the private key for public,
+// and has not been accepted before.
 func (r *Request) Accept(public ed25519.PublicKey) bool {
 	if len(public) != ed25519.PublicKeySize || !ed25519.Verify(public, r.signed, r.signature) {
 		return false
@@ -131,13 +137,14 @@ func (r *Request) Accept(public ed25519.PublicKey) bool {
 	return !replayed
 }
 
-// Respond returns the response to an accepted request, which only its sender can decrypt. proof is Key.Proof.
+// Respond returns the response to an accepted request, which only the request's sender can decrypt.
+// The proof is the result of Key.Proof.
 func (r *Request) Respond(t Token, lifetime time.Duration, proof []byte) ([]byte, error) {
 	plain := binary.BigEndian.AppendUint64(t[:], uint64(lifetime/time.Second))
 	plain = append(plain, mac(proof, r.message, plain)...)
 	response, err := hpke.Seal(r.client, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), plain)
 	if err != nil {
-		return nil, ErrMalformed // the client's key is a point of low order
+		return nil, ErrMalformed // the client's public key is a low-order point
 	}
 	return response, nil
 }

@@ -9,29 +9,30 @@ import (
 	"time"
 )
 
-// Use is what a token is for. A token of one use is invalid for the other.
+// Use is the purpose of a token. A token issued for one use is invalid for the other.
 type Use string
 
 // The uses.
 const (
-	Bearer  Use = "bearer"  // in the header Authorization
+	Bearer  Use = "bearer"  // in the Authorization header
 	Session Use = "session" // in the Studio's cookie
 )
 
 const tokenPrefix = "rkt1."
 
-// Offsets in a token, which begins with the ID of its key.
+// Offsets in a token, which starts with the ID of its API key.
 const (
-	tokenExpiresAt = 16 // seconds since 1970, big-endian
+	tokenExpiresAt = 16 // Unix time in seconds, big-endian
 	tokenNonceAt   = 24
-	tokenMACAt     = 40 // HMAC-SHA256 of the use and all before it
+	tokenMACAt     = 40 // HMAC-SHA256 of the use and all preceding bytes
 	tokenBytes     = 72
 )
 
-// Token shows that its bearer has logged in with a key. What it says counts only after Verify.
+// Token proves that its bearer has logged in with an API key. Its fields must not be trusted until
+// Verify succeeds.
 type Token [tokenBytes]byte
 
-// NewToken returns a token that every holder of secret can verify.
+// NewToken returns a token that can be verified with secret.
 func NewToken(use Use, key ID, expires time.Time, secret []byte) (t Token) {
 	copy(t[:], key[:])
 	binary.BigEndian.PutUint64(t[tokenExpiresAt:], uint64(expires.Unix()))
@@ -40,20 +41,20 @@ func NewToken(use Use, key ID, expires time.Time, secret []byte) (t Token) {
 	return t
 }
 
-// ParseToken reads what Text returns.
+// ParseToken parses the output of Token.Text. It does not verify the token.
 func ParseToken(text string) (t Token, ok bool) {
 	text, ok = strings.CutPrefix(text, tokenPrefix)
 	if !ok || len(text) != base64.RawURLEncoding.EncodedLen(tokenBytes) {
 		return t, false
 	}
 	n, err := base64.RawURLEncoding.Decode(t[:], []byte(text))
-	return t, err == nil && n == tokenBytes // the decoder skips line breaks
+	return t, err == nil && n == tokenBytes // check n because the decoder skips line breaks
 }
 
-// Text returns the token as it is sent.
+// Text returns the token in the form that clients send.
 func (t Token) Text() string { return tokenPrefix + base64.RawURLEncoding.EncodeToString(t[:]) }
 
-// Key returns the key that the token was issued for.
+// Key returns the ID of the API key that the token was issued for.
 func (t Token) Key() ID { return ID(t[:tokenExpiresAt]) }
 
 // Expires returns the first moment at which the token is invalid.
@@ -61,10 +62,10 @@ func (t Token) Expires() time.Time {
 	return time.Unix(int64(binary.BigEndian.Uint64(t[tokenExpiresAt:])), 0).UTC()
 }
 
-// Nonce tells the token from all others. It is not secret.
+// Nonce returns the random bytes that make the token unique. They are not secret.
 func (t Token) Nonce() []byte { return t[tokenNonceAt:tokenMACAt] }
 
-// Verify tells whether the token was made with secret, and for this use.
+// Verify reports whether the token was created with secret for the given use.
 func (t Token) Verify(use Use, secret []byte) bool {
 	return hmac.Equal(t[tokenMACAt:], mac(secret, []byte(use), t[:tokenMACAt]))
 }

@@ -8,10 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Announce stores this node's addresses in the cluster's state if they have changed. url is that of
-// the HTTP API. address is where other nodes connect; empty keeps the current one.
+// Announce stores this node's addresses in the cluster's state if they have changed. url is the URL
+// of the HTTP API. address is where other nodes connect; an empty address keeps the current one.
 //
-// It retries in the background until the change is committed, because the nodes may need each
+// Announce retries in the background until the change is committed, because the nodes may need each
 // other's new addresses to elect a leader. On a single node, which commits at once, it waits for
 // the first attempt.
 func (s *Service) Announce(url, address string) {

@@ -20,8 +20,8 @@ func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
 }
 
 // AwaitMembers waits until this replica and n other members or rehabs have durably stored the
-// writes up to a position. The zero position means all writes to this replica before the call. If
-// ctx ends first, have is the number of other replicas that have them.
+// writes up to the position at. The zero position means all writes to this replica before the call.
+// If ctx ends first, have is the number of other replicas that have stored the writes.
 func (s *Service) AwaitMembers(ctx context.Context, name string, at changevector.Entry, n int) (have int, err error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {

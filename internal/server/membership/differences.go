@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// RunComparison logs and records an event whenever the settings or builds of the nodes begin or
-// cease to differ, until ctx ends.
+// RunComparison compares the settings and builds of the nodes until ctx ends. It logs and records
+// an event when they begin to differ, and reports when they agree again.
 func (s *Service) RunComparison(ctx context.Context) {
 	if allowed, version := s.config.Cluster.VersionMax, s.cluster.State().ClusterVersion(); allowed > 0 && allowed < version {
 		s.log.Warn("the cluster version is above Cluster.MaximalAllowedClusterVersion already, and cannot be lowered", "version", version, "allowed", allowed)
@@ -22,7 +22,8 @@ func (s *Service) RunComparison(ctx context.Context) {
 	}
 }
 
-// reportDifferences returns the differences, and reports how they have changed.
+// reportDifferences returns the settings that currently differ between nodes. It reports the
+// differences that have appeared or disappeared since the previous result, before.
 func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Difference {
 	now := s.cluster.Differences()
 	for _, d := range now {
@@ -44,7 +45,9 @@ func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Diffe
 	return now
 }
 
-// reportUpgrade returns what an unfinished upgrade waits for, and reports it if that is new.
+// reportUpgrade returns a description of what an unfinished upgrade is waiting for, or the empty
+// string if the upgrade is finished. It reports the description if it differs from the previous
+// result, before.
 func (s *Service) reportUpgrade(before string) string {
 	u := s.cluster.Upgrade()
 	if u.State == cluster.UpgradeDone {
@@ -53,7 +56,8 @@ func (s *Service) reportUpgrade(before string) string {
 		}
 		return ""
 	}
-	if u.Text == before || slices.ContainsFunc(u.Nodes, func(b cluster.NodeBuild) bool { return b.NewestVersion == 0 }) { // after a start, the others take a moment to connect
+	// after a start, the other nodes take a moment to connect
+	if u.Text == before || slices.ContainsFunc(u.Nodes, func(b cluster.NodeBuild) bool { return b.NewestVersion == 0 }) {
 		return before
 	}
 	s.log.Warn("the upgrade of the cluster is not finished", "version", u.ClusterVersion, "state", u.Text)

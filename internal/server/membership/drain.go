@@ -11,8 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// To drain a node, the cluster only marks it. That moves its tasks and mentoring, and puts it last for clients. The node does the rest itself (RunDrain), so a drain
-// outlasts the request that began it; and it says how far it is (drain_progress.go).
+// To drain a node, the cluster only marks it as draining. The mark moves the node's tasks and its
+// mentoring of other replicas to other nodes, and puts the node last in the topology that clients
+// see. The node does the rest itself in RunDrain, so a drain outlives the request that started it.
+// The node also reports its own progress; see drain_progress.go.
 
 // Drain takes a node out of service, and with moveReplicas also moves its replicas to other nodes.
 // It returns when the drain has begun. Errors: *state.NodeMissingError, *state.VersionError,
@@ -26,7 +28,8 @@ func (s *Service) Drain(ctx context.Context, requestID, tag string, moveReplicas
 	return err
 }
 
-// Resume puts a drained node back into service. Replicas that were added or moved stay where they are. Errors: *state.NodeMissingError, *state.VersionError, and those of Propose.
+// Resume puts a drained node back into service. Replicas that were added or moved stay where they
+// are. Errors: *state.NodeMissingError, *state.VersionError, and those of Node.Propose.
 func (s *Service) Resume(ctx context.Context, requestID, tag string) error {
 	_, err := s.node.Propose(ctx, requestID, state.SetDraining{Tag: tag})
 	return err
@@ -48,7 +51,8 @@ func (s *Service) RunDrain(ctx context.Context) {
 		staying := s.stayingNodes(ctx, now)
 		if s.cluster.Leadership().Role == raft.Leader && s.now().Sub(offered) >= offerLeadAfter*s.config.Cluster.ElectionTimeout {
 			offered = s.now()
-			_ = s.cluster.OfferLead(ctx, func(tag string) bool { return staying[tag] }) // fails only when the node stops
+			// fails only when the node is stopping
+			_ = s.cluster.OfferLead(ctx, func(tag string) bool { return staying[tag] })
 		}
 		if own.MovesReplicas {
 			s.moveReplicas(ctx, staying)
@@ -57,7 +61,7 @@ func (s *Service) RunDrain(ctx context.Context) {
 	}
 }
 
-// pause waits, and is false when ctx ends before.
+// sleep waits for d. It returns false if ctx ends first.
 func pause(ctx context.Context, length time.Duration) bool {
 	timer := time.NewTimer(length)
 	defer timer.Stop()
@@ -69,7 +73,8 @@ func pause(ctx context.Context, length time.Duration) bool {
 	}
 }
 
-// stayingNodes returns the tags of the other nodes that can take over from this one.
+// availableNodes returns the tags of the other nodes that can take over from this one: they are
+// reachable, and neither away nor draining.
 func (s *Service) stayingNodes(ctx context.Context, now *state.State) map[string]bool {
 	away, staying := s.Unreachable(ctx), map[string]bool{}
 	for _, n := range now.Nodes {
@@ -80,11 +85,12 @@ func (s *Service) stayingNodes(ctx context.Context, now *state.State) map[string
 	return staying
 }
 
-// moveReplicas takes the next step for each replica of this node.
+// moveReplicas takes the next step in moving each replica off this node. It stops at the first
+// error, and the next call tries again.
 func (s *Service) moveReplicas(ctx context.Context, staying map[string]bool) {
 	tag := s.cluster.Tag()
 	for listed := range s.cluster.State().Databases() {
-		now := s.cluster.State() // with the steps before, so that replicas spread
+		now := s.cluster.State() // includes the earlier steps, so that replicas spread over the nodes
 		d, ok := now.Database(listed.Name)
 		if own, _ := now.Node(tag); !ok || !own.MovesReplicas || !d.Topology.Has(tag) {
 			continue
@@ -103,15 +109,18 @@ func (s *Service) moveReplicas(ctx context.Context, staying map[string]bool) {
 	}
 }
 
-// moveStep is what comes next for a replica that moves.
+// moveStep is the next step in moving a replica off a draining node. If neither target nor drop is
+// set, the replica has to wait.
 type moveStep struct {
-	addOn string // the node that gets a new replica
-	drops bool   // the replica here can go
-	lost  bool   // and no node is left to get another
-	why   string // it is still here, for people
+	addOn string // the node that gets a new replica, if any
+	drops bool   // the replica on the draining node can be deleted
+	lost  bool   // with drop: no node is left to hold a replacement
+	why   string // why the replica is still on the node; shown to users
 }
 
-// planMove decides about the replica of d on the node called tag: add another, wait until that is a member, drop this one.
+// planMove returns the next step for the replica of d on the node with this tag. A move adds a
+// replica on the available node with the fewest replicas, waits until the new replica is a member,
+// and then drops the old one.
 func planMove(now *state.State, d *state.Database, tag string, staying map[string]bool) moveStep {
 	t := &d.Topology
 	to, isMoving := t.MovesTo(tag)
@@ -164,7 +173,6 @@ func replicasOn(now *state.State, tag string) (n int) {
 // state.
 type MaintenanceError struct{ Tag, Act, Reason, Remedy string }
 
-// Kind implements the fault package's contract.
 func (e *MaintenanceError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *MaintenanceError) Error() string {

@@ -19,13 +19,13 @@ import (
 // is a log index, which the node applies before it responds.
 const DrainService = "drain"
 
-// DrainProgress describes how far a node is drained.
+// DrainProgress describes the progress of a node's drain.
 type DrainProgress struct {
 	NodeTag                string
 	Draining, MoveReplicas bool
 	SafeToStop             bool
-	Waiting                []string // why it is not
-	Warnings               []string // what stopping it costs all the same
+	Waiting                []string // the reasons why the node is not yet safe to stop
+	Warnings               []string // the consequences of stopping the node even when that is safe
 	Databases              []DrainedDatabase
 }
 
@@ -46,8 +46,8 @@ const (
 	drainHandingOver = "HandingOver"
 )
 
-// DrainProgress returns the progress of a node's drain. It takes up to drainLookFor while replicas
-// lag. The error is a *state.NodeMissingError.
+// DrainProgress returns the progress of a node's drain. It takes up to drainCheckTimeout while
+// replicas lag. The error is a *state.NodeMissingError.
 func (s *Service) DrainProgress(ctx context.Context, tag string) (DrainProgress, error) {
 	now := s.cluster.State()
 	node, ok := now.Node(tag)
@@ -125,7 +125,7 @@ func (s *Service) ownDrainProgress(ctx context.Context) DrainProgress {
 	return p
 }
 
-// judgeVotes says whether the cluster keeps its majority without a node.
+// checkQuorum records in p whether the cluster keeps its majority without the node self.
 func (p *DrainProgress) judgeVotes(now *state.State, own state.Node, staying map[string]bool) {
 	var missing []string
 	for _, n := range now.Nodes {
@@ -142,7 +142,8 @@ func (p *DrainProgress) judgeVotes(now *state.State, own state.Node, staying map
 	}
 }
 
-// judgeReplica says whether the members that stay have all that was written to this node's replica of d.
+// checkReplica records in p whether the available members have all writes to this node's replica of
+// d, and whether tasks still have to move. It waits for lagging members until ctx ends.
 func (s *Service) judgeReplica(ctx context.Context, p *DrainProgress, d *state.Database, staying map[string]bool) {
 	others := slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return tag == p.NodeTag })
 	switch {
@@ -172,7 +173,8 @@ func (s *Service) judgeReplica(ctx context.Context, p *DrainProgress, d *state.D
 	}
 	now, jobs := s.cluster.State(), rep.Jobs.States()
 	for _, t := range d.Tasks {
-		runs := t.Kind == state.SubscriptionKind || slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled }) // one that was switched off keeps its holder
+		// a disabled task keeps its holder
+		runs := t.Kind == state.SubscriptionKind || slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled })
 		if next := now.TaskOwner(d, *t).Tag; runs && t.Holder == p.NodeTag && next != p.NodeTag && next != "" {
 			p.Waiting = append(p.Waiting, fmt.Sprintf("database %q: task %s is moving to node %s", d.Name, t.Name, next))
 		}
@@ -199,10 +201,12 @@ func (s *Service) judgeReplica(ctx context.Context, p *DrainProgress, d *state.D
 	}
 }
 
+// addWaiting lists d with a status, and adds a reason why the node is not safe to stop.
 func (p *DrainProgress) wait(d *state.Database, as, why string) {
 	p.Databases, p.Waiting = append(p.Databases, DrainedDatabase{Name: d.Name, State: as}), append(p.Waiting, fmt.Sprintf("database %q: %s", d.Name, why))
 }
 
+// addWarning lists d with a status, and adds a warning, which does not affect SafeToStop.
 func (p *DrainProgress) warn(d *state.Database, as, what string) {
 	p.Databases, p.Warnings = append(p.Databases, DrainedDatabase{Name: d.Name, State: as}), append(p.Warnings, fmt.Sprintf("database %q %s", d.Name, what))
 }

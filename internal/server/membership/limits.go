@@ -3,30 +3,36 @@ package membership
 import "time"
 
 const (
-	// offerLeadAfter is after how many election timeouts a draining leader tries again to hand over: during each try the cluster decides nothing.
+	// offerRetryElectionTimeouts is the number of election timeouts between two attempts of a
+	// draining leader to transfer leadership. The cluster commits nothing during an attempt.
 	offerLeadAfter = 3
 
-	// drainLookFor is how long a draining node waits for its members before it says that they lag.
+	// drainCheckTimeout is how long a draining node waits for the other members to catch up before
+	// it reports that they lag.
 	drainLookFor = 2 * time.Second
 
-	// drainQuietFor is how long no client must have written to a draining node.
+	// drainQuietPeriod is how long a draining node must have received no writes from clients before
+	// it is safe to stop.
 	drainQuietFor = 2 * time.Second
 
-	// downNoticedAfter is how long it takes, besides the silence of its connections, until a node that has stopped counts as unreachable.
+	// downDetectionDelay is the time, in addition to the idle timeout of its connections, until a
+	// stopped node counts as unreachable.
 	downNoticedAfter = 3 * time.Second
 
-	// infoBytesMax bounds what another node says of itself.
+	// nodeInfoBytesMax bounds the NodeInfo that is read from another node.
 	infoBytesMax = 64 << 10
 
-	// retryEvery is how often a node retries to announce its address.
+	// announceRetryInterval is how often a node retries to announce its address.
 	retryEvery = 2 * time.Second
 
-	// peersLookEvery is how often a caller that waits for other nodes checks whether they are reachable.
+	// peerPollInterval is how often a caller that waits for other nodes checks whether they are
+	// reachable.
 	peersLookEvery = 200 * time.Millisecond
 
-	// replicaPollEvery is how often a draining node checks whether other replicas have its last writes.
+	// replicaPollInterval is how often a draining node checks whether other replicas have its last
+	// writes.
 	replicaPollEvery = 20 * time.Millisecond
 
-	// compareEvery is how often the settings and builds of the nodes are compared.
+	// compareInterval is how often the settings and builds of the nodes are compared.
 	compareEvery = time.Second
 )

@@ -31,9 +31,10 @@ func (s *Service) PublishAddress(url, address string) {
 	s.Announce(url, address)
 }
 
-// NodeInfo is what a node publishes about itself for nodes that want to connect to it.
+// NodeInfo holds the identity and the address that a node publishes for other nodes that want to
+// connect to it.
 type NodeInfo struct {
-	NodeAddress string // for other nodes, as host and port
+	NodeAddress string // host and port to which other nodes connect
 	NodeTag     string
 	ServerID    string `json:"ServerId"`
 }
@@ -74,7 +75,8 @@ func (s *Service) ServeJoins(l net.Listener) {
 }
 
 func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNode) (cluster.MemberResult, error) {
-	if tag := strings.ToUpper(n.Tag); changevector.IsCrossedTag(tag) || tag == changevector.DecisionTag || tag == changevector.OrderTag { // not in Apply: older builds would decide otherwise
+	// not checked in state.Apply, because older builds would reach a different result
+	if tag := strings.ToUpper(n.Tag); changevector.IsCrossedTag(tag) || tag == changevector.DecisionTag || tag == changevector.OrderTag {
 		return cluster.MemberResult{}, &state.InvalidCommandError{Field: "Tag", Why: tag + " has a meaning of its own in change vectors: choose another"}
 	}
 	if err := s.reachableFrom(n.Address); err != nil {
@@ -106,7 +108,7 @@ func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) 
 // again.
 func (s *Service) Discover(ctx context.Context, nodeURL string) (isBehind bool, err error) {
 	info, err := s.nodeInfoOf(ctx, strings.TrimRight(nodeURL, "/"))
-	if err == nil && s.security == nil { // else they have met already
+	if err == nil && s.security == nil { // on a secured node, fetchNodeInfo has done the handshake already
 		_, err = s.cluster.Meet(ctx, info.NodeAddress)
 	}
 	refused, ok := errors.AsType[*transport.RefusedError](err)
@@ -120,7 +122,8 @@ func (s *Service) ChangeMembers(ctx context.Context, change cluster.MemberChange
 	return s.cluster.ChangeMembers(ctx, change)
 }
 
-// Reelect makes the leader hand over to another voter, if there is one. Errors are those of ChangeMembers.
+// Reelect makes the leader hand over to another voter, if there is one. Errors are those of
+// ChangeMembers.
 func (s *Service) Reelect(ctx context.Context) error {
 	if s.cluster.State().Voters() == 1 {
 		return nil
@@ -129,7 +132,8 @@ func (s *Service) Reelect(ctx context.Context) error {
 	return err
 }
 
-// reachableFrom refuses a node on another machine as long as this one tells addresses that mean something on its own machine only.
+// checkReachableFrom rejects a node on another machine while this node advertises a loopback URL,
+// which the other node could not reach.
 func (s *Service) reachableFrom(address string) error {
 	own, _ := s.cluster.State().Node(s.cluster.Tag())
 	here, err := url.Parse(own.URL)
@@ -145,7 +149,8 @@ func (s *Service) reachableFrom(address string) error {
 	return nil
 }
 
-// nodeInfoOf asks the node at a URL who it is, and where it listens for others.
+// fetchNodeInfo returns the identity of the node at nodeURL, and the address at which it listens
+// for other nodes.
 func (s *Service) nodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	if s.security == nil {
 		return plainNodeInfoOf(ctx, nodeURL)
@@ -158,7 +163,8 @@ func (s *Service) nodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, err
 	return NodeInfo{NodeAddress: address, NodeTag: peer.Tag, ServerID: peer.Instance}, err
 }
 
-// TLSAddressOf returns host and port of a secured node, which serves other nodes on its https port. The error is an *AddressError.
+// TLSAddressOf returns the host and port of a secured node, which serves other nodes on its https
+// port. The error is an *AddressError.
 func TLSAddressOf(nodeURL string) (string, error) {
 	u, err := url.Parse(nodeURL)
 	if err != nil || u.Host == "" || u.Scheme != "https" {
@@ -167,6 +173,7 @@ func TLSAddressOf(nodeURL string) (string, error) {
 	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443")), nil
 }
 
+// fetchNodeInfoHTTP reads the NodeInfo of an unsecured node from its HTTP API.
 func plainNodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	fail := func(reason, remedy string) (NodeInfo, error) {
 		return NodeInfo{}, &cluster.JoinError{Node: nodeURL, Reason: reason, Remedy: remedy}
@@ -197,7 +204,7 @@ func plainNodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
 		return fail("it does not listen for other nodes", "set ServerUrl.Tcp there")
 	}
 	if addr, err := netip.ParseAddr(host); security.IsLoopback(host) && !security.IsLoopback(u.Hostname()) || err == nil && addr.IsUnspecified() {
-		host = u.Hostname() // it is reached by that name
+		host = u.Hostname() // the advertised host is of no use here, but the host of the URL works
 	}
 	info.NodeAddress = net.JoinHostPort(host, port)
 	return info, nil
@@ -209,7 +216,6 @@ type AddressError struct {
 	TLS bool // the cluster is secured
 }
 
-// Kind implements the fault package's contract.
 func (e *AddressError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *AddressError) Error() string {
@@ -244,7 +250,7 @@ func (s *Service) noteRefusedJoin(from, why string) {
 	})
 }
 
-// withoutPassword returns a text that quotes a URL without the password in that.
+// redactPassword returns text with the password masked wherever text contains the URL address.
 func withoutPassword(address, text string) string {
 	if u, err := url.Parse(address); err == nil && u.User != nil {
 		return strings.ReplaceAll(text, address, u.Redacted())

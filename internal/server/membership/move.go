@@ -8,12 +8,12 @@ import (
 )
 
 // MoveDatabase places the replicas of a database on exactly these nodes, and returns the log index
-// of its last command. It does not wait until new replicas are filled, or until old ones have
+// of its last command. It does not wait until new replicas have caught up, or until old ones have
 // handed over their writes and are deleted.
 //
-// Calling it again with the same nodes does what remains. A *LastMemberError means that the new
-// replicas were added, and that the old ones can be removed once a new one is a member. Other
-// errors are those of state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
+// Calling it again with the same nodes performs the remaining steps. A *LastMemberError means that
+// the new replicas were added, and that the old ones can be removed once a new one is a member.
+// Other errors are those of state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
 func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, nodes []string) (index uint64, err error) {
 	step := func(what string, cmd state.Command) error {
 		if requestID != "" {

@@ -12,21 +12,23 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// looksPerElection is how often the leader looks for silent nodes in one election timeout.
+// checksPerElectionTimeout is how many times per election timeout the leader checks for
+// unresponsive nodes.
 const looksPerElection = 5
 
-// observing runs the cluster observer while this node leads.
+// observerLoop holds the state of RunObserver, which runs the cluster observer while this node is
+// the leader.
 type observing struct {
 	service *Service
-	leader  string          // the last one that was known
-	term    uint64          // of watch
-	watch   *observer.Watch // nil while another node leads
-	judged  time.Time       // when the groups were looked at last
-	hurry   bool            // a group is changing: look at the next tick
+	leader  string          // tag of the last known leader
+	term    uint64          // the Raft term for which detector was created
+	watch   *observer.Watch // nil unless this node is the leader
+	judged  time.Time       // when decideGroups last ran
+	hurry   bool            // a database group is changing, so decideGroups runs at the next tick
 	reports map[string]report
 }
 
-// report is what a node has said of itself, read once.
+// cachedReport is the decoded health report of a node. The cache avoids decoding a report twice.
 type report struct {
 	at     time.Time
 	record *peers.Record
@@ -65,6 +67,9 @@ func (s *Service) ObserverOptions() observer.Options {
 	}
 }
 
+// step runs one iteration of the observer, and does nothing on a follower. It first proposes the
+// commands of the failure detector, which mark nodes as away or back. If there are none, it calls
+// decideGroups when that is due.
 func (o *observing) look(ctx context.Context, decided *state.State) {
 	s := o.service
 	lead, now := s.cluster.Leadership(), s.now()
@@ -96,7 +101,7 @@ func (o *observing) look(ctx context.Context, decided *state.State) {
 	}
 }
 
-// judge takes the next step for each database group.
+// decideGroups proposes the next change for each database group that needs one.
 func (o *observing) judge(ctx context.Context, decided *state.State, now time.Time) {
 	reports := o.recentReports(now)
 	changes := observer.Decide(o.watch.View(decided, reports), o.service.ObserverOptions())
@@ -106,7 +111,8 @@ func (o *observing) judge(ctx context.Context, decided *state.State, now time.Ti
 	}
 }
 
-// recentReports returns what the nodes have said of themselves lately, by tag.
+// recentReports returns the health reports that are recent enough for the observer to use, by node
+// tag.
 func (o *observing) recentReports(now time.Time) map[string]*peers.Record {
 	recent, read := map[string]*peers.Record{}, map[string]report{}
 	for _, told := range o.service.cluster.Told() {
@@ -117,7 +123,7 @@ func (o *observing) recentReports(now time.Time) map[string]*peers.Record {
 		if !r.at.Equal(told.At) {
 			record, err := peers.DecodeRecord(told.Text)
 			if err != nil {
-				continue // the status of the cluster shows that
+				continue // the cluster status shows the error
 			}
 			r = report{at: told.At, record: &record}
 		}
@@ -127,7 +133,8 @@ func (o *observing) recentReports(now time.Time) map[string]*peers.Record {
 	return recent
 }
 
-// propose has a decision made, and logs it. It does not wait for the next leader, who has a view of its own.
+// propose proposes a decision of the observer, logs it, and reports whether it was committed. It
+// does not wait for a new leader, which makes its own observations.
 func (o *observing) propose(ctx context.Context, cmd state.Command) bool {
 	s := o.service
 	bounded, cancel := context.WithTimeout(ctx, 2*s.config.Cluster.ElectionTimeout)

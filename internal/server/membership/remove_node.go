@@ -19,8 +19,11 @@ type Removal struct {
 	Force     bool   // remove the node even if the cluster loses its majority
 }
 
-// RemoveNode removes a node from the cluster. A reachable node first hands over the writes that only it has. An unreachable one is removed at once, and
-// warnings says what may be lost. A place that ReplaceNode keeps is given up. Errors: *DrainError, *LastMemberError, and those of ChangeMembers.
+// RemoveNode removes a node from the cluster. A reachable node first hands over the writes that
+// only it has. An unreachable node is removed at once, and warnings describes what may be lost. If
+// ReplaceNode has reserved the tag, the reservation is canceled.
+//
+// Errors: *DrainError, *LastMemberError, and those of ChangeMembers.
 func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	if err := s.checkRemoval(ctx, removal); err != nil {
@@ -35,8 +38,8 @@ func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result clust
 	return s.removeNode(ctx, removal)
 }
 
-// checkRemoval refuses a removal that would cost the majority. The leader checks that again when it
-// removes the node, but by then the node has given up its replicas.
+// checkRemoval rejects a removal after which the cluster would have no majority. The leader checks
+// that again when it removes the node, but by then the node has given up its replicas.
 func (s *Service) checkRemoval(ctx context.Context, removal Removal) error {
 	if removal.Force {
 		return nil
@@ -61,8 +64,9 @@ func (s *Service) removeNode(ctx context.Context, removal Removal) (result clust
 		"They are still in its data directory, where 'rookery salvage' can read them", tag, strings.Join(left, ", "))}, nil
 }
 
-// vacate takes a node out of the database groups that go on without it, and waits until it has handed over its writes (server/handover.go).
-// It returns the databases for which that did not happen because the node is unreachable.
+// leaveDatabaseGroups removes a node from the database groups that have other replicas, and waits
+// until the node has handed over its writes (see server/handover.go). It returns the databases that
+// were not handed over because the node is unreachable.
 func (s *Service) vacate(ctx context.Context, tag string) (left []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
@@ -74,7 +78,7 @@ func (s *Service) vacate(ctx context.Context, tag string) (left []string, err er
 	for {
 		now, changed := s.cluster.Changed()
 		if node, ok := now.Node(tag); !ok || node.Role == state.Member && now.Voters() == 1 {
-			return nil, nil // the removal will be refused, and must not cost the node its replicas
+			return nil, nil // the removal will be rejected, so the node must keep its replicas
 		}
 		held, leaving := sharedDatabases(now, tag)
 		away := s.Unreachable(ctx)
@@ -93,7 +97,9 @@ func (s *Service) vacate(ctx context.Context, tag string) (left []string, err er
 	}
 }
 
-// sharedDatabases returns the databases with a replica on a node and on others: those that it serves, and those that it is handing over.
+// sharedDatabases returns the databases that have a replica both on the node with this tag and on
+// other nodes. serving lists the databases that the node still serves, and leaving lists the ones
+// that it is handing over.
 func sharedDatabases(now *state.State, tag string) (held, leaving []string) {
 	for d := range now.Databases() {
 		switch _, leaves := d.Topology.Leaves(tag); {
@@ -107,7 +113,7 @@ func sharedDatabases(now *state.State, tag string) (held, leaving []string) {
 	return held, leaving
 }
 
-// Unreachable returns the tags of the nodes to which the last connection has failed.
+// Unreachable maps the tags of the other nodes to whether the last connection to them has failed.
 func (s *Service) Unreachable(ctx context.Context) map[string]bool {
 	away := map[string]bool{}
 	for _, p := range s.cluster.Peers(ctx) {
@@ -116,7 +122,8 @@ func (s *Service) Unreachable(ctx context.Context) map[string]bool {
 	return away
 }
 
-// dropReplicas has a node give up its replicas of databases: all of them, or none if one has nobody to take its writes.
+// dropReplicas proposes to delete a node's replicas of the named databases. It deletes none of them
+// if any database has no other member that can receive the node's writes.
 func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, away map[string]bool, erase bool) error {
 	if len(names) == 0 {
 		return nil
@@ -138,10 +145,10 @@ func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, 
 	return err
 }
 
-// DrainError reports a node that stays in the cluster because it may have writes that no other node has.
+// DrainError reports a node that stays in the cluster because it may have writes that no other node
+// has.
 type DrainError struct{ Tag, Reason, Remedy string }
 
-// Kind implements the fault package's contract.
 func (e *DrainError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *DrainError) Error() string {
@@ -153,7 +160,7 @@ func (e *DrainError) Error() string {
 func (s *Service) CheckLastMember(name string, from []string) error {
 	d, ok := s.cluster.State().Database(name)
 	if !ok {
-		return nil // the cluster will say so
+		return nil // the cluster reports the missing database
 	}
 	goes := func(tag string) bool { return slices.Contains(from, tag) }
 	filling := slices.DeleteFunc(slices.Concat(d.Topology.Promotables, d.Topology.Rehabs), goes)
@@ -163,13 +170,13 @@ func (s *Service) CheckLastMember(name string, from []string) error {
 	return nil
 }
 
-// LastMemberError reports that a database would be left with replicas that are still being filled.
+// LastMemberError reports that a database would be left only with replicas that are still catching
+// up.
 type LastMemberError struct {
 	Name    string
-	Filling []string // nodes
+	Filling []string // tags of the nodes whose replicas are catching up
 }
 
-// Kind implements the fault package's contract.
 func (e *LastMemberError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *LastMemberError) Error() string {

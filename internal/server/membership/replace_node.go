@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// ReplaceNode removes a node that is down, and reserves its place for an empty node that joins from
+// ReplaceNode removes a node that is down, and reserves its tag for an empty node that joins from
 // nodeURL, or from the old URL if nodeURL is empty. The new node gets new Raft and replica IDs,
 // because it knows neither the votes nor the writes of the old one. The call is idempotent.
 //
@@ -52,7 +52,9 @@ func (s *Service) scheme() string {
 	return "http"
 }
 
-// awaitDown refuses a node that responds. One that was stopped a moment ago may still look as if it did.
+// awaitDown waits until a node is unreachable or no longer in the cluster, and returns a
+// *MaintenanceError if it keeps responding. It waits because a node that has just stopped may still
+// appear to be reachable.
 func (s *Service) awaitDown(ctx context.Context, tag string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.pulseSilence+2*s.config.Cluster.ElectionTimeout+downNoticedAfter)
 	defer cancel()

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// Node is what the service needs from the server.
+// Node is the part of the server that the service depends on.
 type Node interface {
 	// Propose commits a command, and returns when this node has begun to act on it.
 	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
@@ -26,7 +26,8 @@ type Node interface {
 	Go(work func(ctx context.Context))
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+// Options holds the dependencies of a Service. All are required unless their comment says
+// otherwise.
 type Options struct {
 	Node         Node
 	Replicas     replica.Source[*replica.Replica]
@@ -34,7 +35,7 @@ type Options struct {
 	Cluster      *cluster.Cluster
 	Security     *security.Service // nil on a node without TLS
 	Events       *eventlog.Log
-	PulseSilence time.Duration // after which the connection to a silent node is opened again
+	PulseSilence time.Duration // time after which the connection to a silent node is reopened
 	Now          func() time.Time
 	Logger       *slog.Logger
 }

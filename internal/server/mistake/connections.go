@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Mistakes that end a connection before its first request.
+// Errors that end a connection before its first request.
 var (
 	Unreachable = &Mistake{"unreachable", fault.Unavailable, "The server is not running, or a firewall closes its port.", "check that the server runs and that the port is open"}
 	PlainOnTLS  = &Mistake{"http-on-tls-port", fault.Invalid, "The URL begins with http://, and the port uses TLS.", "use https:// in the URL"}
@@ -34,7 +34,8 @@ var (
 
 var ofConnections = []*Mistake{Unreachable, PlainOnTLS, TLSOnPlain, UnknownCA, WrongName, ServerExpired, ServerRejected, OldTLS}
 
-// OfDial explains why a connection to address failed. Errors that are no known mistake are returned as they are.
+// FromDialError converts an error from connecting to address into an *Error that explains it. It
+// returns err unchanged if it does not recognize the cause.
 func OfDial(address string, err error) error {
 	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" {
 		return Unreachable.Errorf("cannot connect to %s: %v", address, e.Err)
@@ -54,7 +55,8 @@ func OfDial(address string, err error) error {
 	return err
 }
 
-// OfHandshake is OfDial for the server's side. crypto/tls reports alerts of the other side as text only.
+// FromHandshakeError is like FromDialError, for the server side of a TLS handshake. It has to match
+// error text, because crypto/tls reports the peer's alerts only as text.
 func OfHandshake(err error) error {
 	says := func(text string) bool { return strings.Contains(err.Error(), text) }
 	switch {
@@ -62,7 +64,8 @@ func OfHandshake(err error) error {
 		return UnknownCA.Errorf("the client does not trust this server's authority")
 	case says("expired certificate"):
 		return ServerExpired.Errorf("the client takes this server's certificate for expired")
-	case says("bad certificate"), says("unknown certificate"), says("bad record MAC"): // the last: OpenSSL sends its alert unencrypted
+	case says("bad certificate"), says("unknown certificate"), says("bad record MAC"):
+		// "bad record MAC" occurs because OpenSSL sends its alert unencrypted
 		return ServerRejected.Errorf("the client rejected this server's certificate")
 	case says("unsupported versions"), says("no cipher suite"):
 		return OldTLS.Errorf("%v", err)

@@ -2,7 +2,7 @@ package mistake
 
 import "github.com/rookerydb/rookery/internal/base/fault"
 
-// Mistakes with client certificates and their files.
+// Errors with client certificates and their files.
 var (
 	NoCredentials = &Mistake{
 		"no-credentials", fault.Forbidden, "The client has no certificate. The Node.js clients also send none if its PEM file has an EC key.",

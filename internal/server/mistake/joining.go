@@ -4,7 +4,7 @@ import "github.com/rookerydb/rookery/internal/base/fault"
 
 const newToken = "create a new token with rookery cluster token create"
 
-// Mistakes of a node that wants to join a secured cluster.
+// Errors of a node that tries to join a secured cluster.
 var (
 	PortTaken    = &Mistake{"port-in-use", fault.Unavailable, "Another program, or another node, listens on the port.", "stop it, or choose another port with --ServerUrl"}
 	TokenMissing = &Mistake{
@@ -29,7 +29,7 @@ var ofJoining = []*Mistake{PortTaken, TokenMissing, TokenTypo, TokenUnknown, Tok
 
 const joinAgain = "restart that node with --join and a new token"
 
-// Mistakes on a connection between two nodes.
+// Errors on a connection between two nodes.
 var (
 	NotANode = &Mistake{
 		"not-a-node-certificate", fault.Forbidden, "A public, user or copied certificate was put in place of certificates/node.pem.", "delete certificates/node.pem on that node and restart it",

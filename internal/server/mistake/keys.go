@@ -2,7 +2,7 @@ package mistake
 
 import "github.com/rookerydb/rookery/internal/base/fault"
 
-// Mistakes with API keys, their tokens and the Studio's sessions.
+// Errors with API keys, their tokens, and Studio sessions.
 var (
 	KeyFormat  = &Mistake{"api-key-format", fault.Unauthenticated, "The API key is incomplete or has a typo.", "copy the whole key, which begins with rk1-"}
 	KeyRefused = &Mistake{"api-key-refused", fault.Unauthenticated, "The API key was revoked, or belongs to another cluster.", "check the URL, or ask an operator for a new key"}

@@ -8,19 +8,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Mistake is one row of the table.
+// Descriptor describes one error code. It is a row of the table in docs/security.md.
 type Mistake struct {
-	Code       string // never changes: people search for it
+	Code       string // must never change, because users search for it
 	Kind       fault.Kind
 	Cause, Fix string
 }
 
-// All returns the table.
+// All returns the descriptors of all error codes.
 func All() []*Mistake {
 	return slices.Concat(ofConnections, ofCredentials, ofPublic, ofKeys, ofSecrets, ofJoining, ofNodes)
 }
 
-// ByCode returns the mistake with a code; nil if there is none.
+// ByCode returns the descriptor with the given code, or nil if there is none.
 func ByCode(code string) *Mistake {
 	for _, m := range All() {
 		if m.Code == code {
@@ -30,7 +30,7 @@ func ByCode(code string) *Mistake {
 	return nil
 }
 
-// Of returns the mistake that err is an occurrence of; nil if it is none.
+// Of returns the descriptor of the *Error in err's chain, or nil if there is none.
 func Of(err error) *Mistake {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Mistake
@@ -38,18 +38,18 @@ func Of(err error) *Mistake {
 	return nil
 }
 
-// Errorf returns an occurrence of m. The text says what happened; the fix and the code are added.
+// Errorf returns an *Error with m's code. The formatted text should say what happened; the error's
+// message appends the fix and the code.
 func (m *Mistake) Errorf(format string, args ...any) error {
 	return &Error{Mistake: m, What: fmt.Sprintf(format, args...)}
 }
 
-// Error is an occurrence of a mistake.
+// Error is an error with a code from the catalog.
 type Error struct {
 	Mistake *Mistake
 	What    string
 }
 
-// Kind implements the fault package's contract.
 func (e *Error) Kind() fault.Kind { return e.Mistake.Kind }
 
 func (e *Error) Error() string { return e.What + ": " + e.Mistake.Fix + " [" + e.Mistake.Code + "]" }

@@ -12,7 +12,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the table in docs/security.md")
 
-// The page ends with the table.
+// The table of error codes must be the last thing in docs/security.md.
 func TestPage_ListsAllMistakes(t *testing.T) {
 	const page, head = "../../../docs/security.md", "| code | cause | fix |\n|---|---|---|\n"
 	text, err := os.ReadFile(page)

@@ -2,7 +2,7 @@ package mistake
 
 import "github.com/rookerydb/rookery/internal/base/fault"
 
-// Mistakes with server certificates from files, programs and public authorities.
+// Errors with server certificates from files, programs and public certificate authorities.
 var (
 	NoCertificateFile = &Mistake{"certificate-file", fault.Invalid, "The certificate file is missing, or the server cannot read it.", "check the path and the owner of the file"}
 	ProgramFailed     = &Mistake{

@@ -2,7 +2,7 @@ package mistake
 
 import "github.com/rookerydb/rookery/internal/base/fault"
 
-// Mistakes with secrets and encryption keys.
+// Errors with secrets and encryption keys.
 var (
 	NoSecretStore = &Mistake{"no-secret-store", fault.Invalid, "Only a secured server has the cluster key, which encrypts the secret store.", "start the server with --secure"}
 	UnknownSecret = &Mistake{"unknown-secret", fault.NotFound, "No secret has this name. Names are case-sensitive.", "check the name with rookery secret list"}

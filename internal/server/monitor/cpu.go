@@ -11,8 +11,8 @@ import (
 // CPUTimes holds CPU times, summed over all CPUs since an arbitrary start. Only differences are
 // meaningful.
 type CPUTimes struct {
-	Process       time.Duration // of this process
-	Machine, Idle time.Duration // of the machine, idle time among it
+	Process       time.Duration // time used by this process
+	Machine, Idle time.Duration // total time of the machine, and the idle part of that time
 }
 
 // CPUTimes returns the current CPU times. ok is false on systems that do not provide them.
@@ -32,7 +32,8 @@ func (t CPUTimes) SharesSince(was CPUTimes) (process, machine *float64) {
 	return &own, &every
 }
 
-// readCPUTimes reads /proc as Linux has it: proc(5), stat and pid/stat. Their unit is 10 ms on every Linux that Go runs on.
+// readCPUTimes parses /proc/stat and /proc/self/stat in the Linux format; see proc(5). Their times
+// are in ticks of 10 ms on every Linux platform that Go supports.
 func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 	const tick = 10 * time.Millisecond
 	machine, err1 := fs.ReadFile(root, "proc/stat")
@@ -43,7 +44,8 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 	first, _, _ := strings.Cut(string(machine), "\n")
 	fields := strings.Fields(first)
 	const user, idle, waiting, stolen = 1, 4, 5, 8
-	own := strings.Fields(string(process[strings.LastIndexByte(string(process), ')')+1:])) // the name before may hold anything
+	// the command name may contain any character, even ')'
+	own := strings.Fields(string(process[strings.LastIndexByte(string(process), ')')+1:]))
 	const userTime, systemTime = 11, 12
 	if len(fields) <= stolen || fields[0] != "cpu" || len(own) <= systemTime {
 		return t, false

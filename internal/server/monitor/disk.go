@@ -12,17 +12,18 @@ import (
 )
 
 const (
-	// diskPatienceMin is how long a durable write may take at least until the disk is said to hang. With a probe every half of it, and an election of up to
-	// 0.6 s, a leader is replaced within 2 s.
+	// stallTimeoutMin is the lower bound for the time after which a durable write counts as
+	// stalled. With a probe at half this interval and an election of up to 0.6 s, a leader with a
+	// stalled disk is replaced within 2 s.
 	diskPatienceMin = 900 * time.Millisecond
-	// diskSickFor is how long a disk counts as sick after it has hung: one that is slow does so again with the next write.
+	// stallCooldown is how long a disk is still treated as stalled after a stall has ended, because
+	// a slow disk stalls again on the next write.
 	diskSickFor = 5 * time.Second
 )
 
 // DiskStalledError reports that a durable write of this node is overdue, or was a moment ago.
 type DiskStalledError struct{ After time.Duration }
 
-// Kind implements the fault package's contract.
 func (e *DiskStalledError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *DiskStalledError) Error() string {
@@ -37,8 +38,8 @@ type Disk struct {
 }
 
 // NewDisk returns a Disk that watches fs. probePath is a file that RunDiskProbe may overwrite. The
-// time that a write may take grows with electionTimeout, because an operator who allows more time
-// for elections has slower machines.
+// time that a write may take grows with electionTimeout, because a longer election timeout
+// indicates slower machines.
 func NewDisk(fs vfs.FS, probePath string, electionTimeout time.Duration) *Disk {
 	stallAfter := max(diskPatienceMin, 3*electionTimeout)
 	return &Disk{fs: watchfs.New(fs, stallAfter), probePath: probePath, stallAfter: stallAfter}
@@ -65,9 +66,9 @@ func (s *Service) DiskProblem() error {
 	return &DiskStalledError{After: s.disk.stallAfter}
 }
 
-// RunDiskProbe periodically writes a block until ctx ends. A leader does so because it would not
-// notice a stalled disk while it is idle. A node with a stalled disk does so because it receives no
-// other writes that would show its recovery.
+// RunDiskProbe periodically writes a block to the probe file until ctx ends, if the cluster has
+// several voters. A leader probes because it would not notice a stalled disk while it is idle. A
+// node with a stalled disk probes because it receives no other writes that would show its recovery.
 func (s *Service) RunDiskProbe(ctx context.Context) {
 	clock := time.NewTicker(s.disk.stallAfter / 2)
 	defer clock.Stop()
@@ -78,7 +79,7 @@ func (s *Service) RunDiskProbe(ctx context.Context) {
 		case <-clock.C:
 		case <-ctx.Done():
 			if file != nil {
-				_ = file.Close() // it holds nothing
+				_ = file.Close() // the file holds no data worth keeping
 			}
 			return
 		}
@@ -95,7 +96,7 @@ func (s *Service) RunDiskProbe(ctx context.Context) {
 		} else {
 			_, err = file.WriteAt(block, 0)
 		}
-		if err != nil { // such a disk responds, and those who have data for it report its errors
+		if err != nil { // a disk that fails is not stalled, and the writers of real data report its errors
 			s.log.Debug("the probe of the disk failed", "err", err)
 		}
 	}

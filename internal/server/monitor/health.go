@@ -60,7 +60,8 @@ func (s *Service) ReportNow() {
 	}
 }
 
-// everySecond waits for the time to tell, or for news. It is false when ctx ends.
+// waitForNextReport waits for reportInterval or for a signal on wake, which may be nil. It returns
+// false if ctx ends first.
 func everySecond(ctx context.Context, news <-chan struct{}) bool {
 	timer := time.NewTimer(tellEvery)
 	defer timer.Stop()
@@ -74,30 +75,33 @@ func everySecond(ctx context.Context, news <-chan struct{}) bool {
 	}
 }
 
-// healthSample is how this node was at a time.
+// healthSample is the health of this node at one point in time.
 type healthSample struct {
 	at     time.Time
 	record peers.Record
 }
 
-// healthSampler finds out how this node is.
+// healthSampler measures the health of this node. It keeps the counters of the previous sample,
+// from which it computes rates. Only the sampling goroutine uses it.
 type healthSampler struct {
 	service   *Service
-	at        time.Time // of the last look
+	at        time.Time // time of the previous sample
 	requests  uint64
 	times     CPUTimes
-	databases map[string]seen // those that were open, by name
-	slow      uint64          // disk operations that took too long, since they began to
-	slowAt    time.Time       // of the last one
+	databases map[string]seen // the databases that were open at the previous sample, by name
+	slow      uint64          // number of slow disk operations since the current problem began
+	slowAt    time.Time       // when the last slow disk operation was noticed
 }
 
-// seen is what is known of an open database. It is read again when there was a commit.
+// databaseSample caches the statistics of an open database. They are read again only after a
+// commit.
 type seen struct {
 	tx     storage.TxID
 	slowIO uint64
 	peers.Database
 }
 
+// sample returns the current problems, load and databases of this node.
 func (l *healthSampler) record() peers.Record {
 	s, now := l.service, l.service.now()
 	r := peers.Record{Started: s.startedAt.UTC(), Version: s.version}
@@ -130,7 +134,7 @@ func (l *healthSampler) record() peers.Record {
 	return r
 }
 
-// readDatabases looks at the databases of this node, in the order of their names.
+// readDatabases adds the databases of this node and their problems to r, sorted by database name.
 func (l *healthSampler) readDatabases(r *peers.Record) {
 	open := map[string]seen{}
 	r.Problems = append(r.Problems, l.service.node.LoadFailures()...)
@@ -141,7 +145,7 @@ func (l *healthSampler) readDatabases(r *peers.Record) {
 		}
 		d, err := l.read(rep, r)
 		if err != nil {
-			continue // it is being closed, or has failed, which is a problem already
+			continue // the database is closing, or has failed, which is reported as a problem already
 		}
 		open[name] = d
 		r.Databases = append(r.Databases, d.Database)
@@ -151,11 +155,12 @@ func (l *healthSampler) readDatabases(r *peers.Record) {
 	slices.SortFunc(r.Problems, func(a, b peers.Problem) int { return cmp.Compare(a.Database, b.Database) })
 }
 
-// problemOf says why an open database takes no writes.
+// writeProblem returns the problem that keeps an open database from accepting writes, and reports
+// whether there is one.
 func problemOf(rep *Replica) (peers.Problem, bool) {
 	err := rep.DB.Failed()
 	if err == nil && rep.DB.Refused() != nil {
-		err = rep.DB.CanWrite() // finds out whether there is room again
+		err = rep.DB.CanWrite() // checks whether disk space is available again
 	}
 	if err == nil {
 		return peers.Problem{}, false
@@ -167,7 +172,8 @@ func problemOf(rep *Replica) (peers.Problem, bool) {
 	return p, true
 }
 
-// read returns what is told of an open database, and adds to the load of the node.
+// readDatabase returns the sample of an open database, and adds its pending writes to the load in
+// r.
 func (l *healthSampler) read(rep *Replica, r *peers.Record) (d seen, err error) {
 	stats := rep.DB.StorageStats()
 	d, known := l.databases[rep.Record.Name]

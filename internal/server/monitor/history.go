@@ -13,7 +13,7 @@ import (
 // Activity is a sample of a database's counters. Rates are differences between two samples.
 type Activity struct {
 	LastEtag  int64
-	Indexed   int64 // documents that its indexes have mapped since it was loaded
+	Indexed   int64 // documents that the indexes have mapped since the database was loaded
 	DiskBytes int64
 }
 
@@ -54,7 +54,8 @@ func (s *Service) SampleHistory() {
 	}
 }
 
-// sample adds to the history. A database that has failed or is closing gets a gap; its error is reported elsewhere.
+// sample adds one sample to the history. If the database has failed or is closing, the history gets
+// a gap; the error is reported elsewhere.
 func (r *Replica) sample(now time.Time) {
 	a := Activity{Indexed: r.DB.Indexes().Mapped()}
 	err := r.DB.View(func(tx *storage.ReadTx) (err error) {

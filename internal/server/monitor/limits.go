@@ -3,29 +3,37 @@ package monitor
 import "time"
 
 const (
-	// memoryLookEvery is how often memory is looked at: a second is quick for a machine that fills up, and costs some
-	// hundredths of a thousandth of a processor.
+	// memoryCheckInterval is how often memory is checked. One second is fast enough for a machine
+	// that is running out of memory, and costs a few thousandths of a percent of a CPU.
 	memoryLookEvery = time.Second
 
-	// tellEvery is how often a node tells the others how it is.
+	// reportInterval is how often a node publishes its health to the other nodes.
 	tellEvery = time.Second
 
-	// stuckAfter is how long a look at the databases may take until the disk is said to hang.
+	// sampleAgeMax is the age of the latest health sample beyond which the disk is reported as
+	// stalled, because sampling the databases has blocked.
 	stuckAfter = 5 * time.Second
 
-	// slowShownFor is how long a slow disk operation stays a problem.
+	// slowIOReportPeriod is how long a slow disk operation is reported as a problem.
 	slowShownFor = 5 * time.Minute
 
-	// silentRounds is how many rounds a node of a small cluster may stay unheard of; where there are twice as many, one more.
+	// missedReportsBase is the base number of report intervals without a report after which a node
+	// counts as unresponsive. The bit length of the number of nodes is added to it, so each
+	// doubling of the cluster allows one more interval.
 	silentRounds = 3
 
-	// watchPause is how long after a decision of the cluster it is looked at for events: thousands a second cost ten looks.
+	// watchDebounce is how long the watcher waits after a change of the cluster's state before it
+	// checks for events, so that thousands of changes per second cause only ten checks.
 	watchPause = 100 * time.Millisecond
 
-	// cutRounds is for how many rounds a node that is up must be out of reach until the link counts as cut. One that has just restarted is reached before.
+	// partitionRounds is the number of rounds for which a running node must be unreachable before
+	// it counts as partitioned from this one. A node that has just restarted becomes reachable
+	// sooner.
 	cutRounds = 3
 
-	// taskEventsMax is of how many tasks the same is told one by one: thousands of subscriptions would push all else out of the event log.
+	// taskEventsMax is the largest number of tasks for which the same change is recorded in
+	// separate events. Thousands of subscriptions would otherwise push everything else out of the
+	// event log.
 	taskEventsMax = 8
 
 	// processSamplesMax is the number of process samples that are kept: half an hour, in 40 KB.

@@ -11,29 +11,31 @@ import (
 	"github.com/rookerydb/rookery/internal/server/samples"
 )
 
-// memoryMonitor looks at memory again and again: it publishes how things stand, logs what changes, and gives memory back. What leased snapshots
-// hold goes when they expire.
+// memoryMonitor checks memory periodically. It publishes the status, logs changes, and returns
+// unused memory to the operating system. The memory that leased snapshots retain is freed when they
+// expire.
 type memoryMonitor struct {
 	service   *Service
 	watch     *memory.Watch
 	giveBack  *memory.GiveBack
 	addresses memory.AddressWatch
 	givenBack uint64
-	noted     time.Time // when the last Moment was kept
+	noted     time.Time // when the last ProcessSample was taken
 }
 
-// MemoryLoop takes a first reading of memory, so that MemoryStatus is valid from now on, and returns
-// the loop that monitors memory until its context ends. The service must have a Machine.
+// MemoryLoop takes a first reading of memory, so that MemoryStatus is valid from now on, and
+// returns the loop that monitors memory until its context ends. The service must have a Machine.
 func (s *Service) MemoryLoop() func(context.Context) { return newMemoryMonitor(s).run }
 
-// newMemoryMonitor returns one that has looked once, so that the first who ask are told.
+// newMemoryMonitor returns a monitor that has run its first check, so that a status is available at
+// once.
 func newMemoryMonitor(s *Service) *memoryMonitor {
 	k := &memoryMonitor{service: s, watch: memory.NewWatch(s.profile.LowBytes), giveBack: memory.NewGiveBack(s.config.Memory.IdleFor)}
 	k.look(s.now())
 	return k
 }
 
-// run looks until ctx ends.
+// run checks memory and expires snapshots periodically until ctx ends.
 func (k *memoryMonitor) run(ctx context.Context) {
 	clock := time.NewTicker(min(memoryLookEvery, k.service.config.Memory.IdleFor/4))
 	defer clock.Stop()
@@ -50,7 +52,8 @@ func (k *memoryMonitor) run(ctx context.Context) {
 	}
 }
 
-// look takes one reading of everything and acts on it.
+// check reads the heap size, the available memory and the address space, reacts to them, and
+// publishes the status. It also takes a ProcessSample if one is due.
 func (k *memoryMonitor) look(now time.Time) {
 	if k.giveBack.Step(memory.AllocatedBytes(), now) {
 		k.give()
@@ -71,7 +74,8 @@ func (k *memoryMonitor) look(now time.Time) {
 	}
 }
 
-// changed says how severe the lack of memory is now, and gives up what can be given up when it is worse than before.
+// onSeverityChange logs the new severity of memory pressure, and releases memory if the severity
+// has increased.
 func (k *memoryMonitor) changed(before memory.Severity, s memory.Status) {
 	if s.Severity == memory.Normal {
 		k.service.log.Warn("memory is no longer low", "available_bytes", s.AvailableBytes)
@@ -84,7 +88,8 @@ func (k *memoryMonitor) changed(before memory.Severity, s memory.Status) {
 	}
 }
 
-// give returns to the system what databases keep for later and what the heap does not use.
+// releaseMemory drops the memory that databases keep for reuse, and returns the unused heap to the
+// operating system.
 func (k *memoryMonitor) give() {
 	for rep := range k.service.replicas.All() {
 		rep.DB.Trim()
@@ -96,7 +101,8 @@ func (k *memoryMonitor) give() {
 // MemoryStatus returns the result of the last check of memory.
 func (s *Service) MemoryStatus() memory.Status { return s.memory.Status() }
 
-// MemoryLimit returns how much memory the server plans with.
+// MemoryLimit returns the memory limit from which the server derives its budgets. It is zero if
+// memory is not monitored.
 func (s *Service) MemoryLimit() memory.Limit {
 	if s.machine == nil {
 		return memory.Limit{}
@@ -104,7 +110,7 @@ func (s *Service) MemoryLimit() memory.Limit {
 	return s.machine.Limit()
 }
 
-// InstalledMemory returns the bytes that the machine has; 0 when that is not known.
+// InstalledMemory returns the physical memory of the machine in bytes, or 0 if it is unknown.
 func (s *Service) InstalledMemory() int64 {
 	if s.machine == nil {
 		return 0
@@ -112,7 +118,7 @@ func (s *Service) InstalledMemory() int64 {
 	return s.machine.InstalledBytes()
 }
 
-// MemoryProfile returns the sizes that follow from the limit.
+// MemoryProfile returns the sizes of caches and budgets, which are derived from the memory limit.
 func (s *Service) MemoryProfile() memory.Profile { return s.profile }
 
 // MemoryReport returns a breakdown of this process's memory. It takes a few milliseconds.
@@ -120,14 +126,14 @@ func (s *Service) MemoryReport() memory.Report {
 	return memory.ReportNow(os.DirFS("/"), absolute(s.config.DataDir), s.decrypted.Stats().Bytes)
 }
 
-// DatabaseMemory is what one open database holds in memory.
+// DatabaseMemory is the memory that the pages of one open database use.
 type DatabaseMemory struct {
 	Name           string
-	HeldBytes      int64 // all page versions
-	UnflushedBytes int64 // those that the data file does not have
+	HeldBytes      int64 // all page versions in memory
+	UnflushedBytes int64 // the newest page versions that are not yet flushed to the data file
 }
 
-// DatabaseMemory returns what each open database holds, in no order.
+// DatabaseMemory returns the memory usage of each open database, in no particular order.
 func (s *Service) DatabaseMemory() []DatabaseMemory {
 	var list []DatabaseMemory
 	for rep := range s.replicas.All() {
@@ -137,7 +143,8 @@ func (s *Service) DatabaseMemory() []DatabaseMemory {
 	return list
 }
 
-// absolute returns dir as the system's list of mappings shows files in it.
+// resolvePath returns dir as an absolute path without symbolic links, which is how the operating
+// system lists memory-mapped files.
 func absolute(dir string) string {
 	if full, err := filepath.Abs(dir); err == nil {
 		dir = full

@@ -21,11 +21,11 @@ type ClusterOverview struct {
 // NodeOverview is one node of the cluster.
 type NodeOverview struct {
 	Tag      string
-	Heard    time.Time // when it last said something, by the clock here; zero: never since this node started
-	Responds bool      // that was not long ago
+	Heard    time.Time // when the last report arrived, by the local clock; zero if none has since this node started
+	Responds bool      // the last report is recent
 	Record   peers.Record
-	Err      error  // why the record cannot be read; nil when it can
-	life     uint64 // another one after each start
+	Err      error  // the error from decoding Record, if any
+	life     uint64 // changes each time the node starts
 }
 
 // ClusterOverview returns the cluster as this node knows it at the moment.
@@ -41,7 +41,8 @@ func (s *Service) ClusterOverview() ClusterOverview {
 	return o
 }
 
-// heard returns the overview without records, and the texts that have them: reading those of many nodes takes a while.
+// overviewWithoutRecords returns the overview without the Record of each node, together with the
+// encoded reports. Decoding the reports of many nodes is slow, so it is left to the caller.
 func (s *Service) heard() (ClusterOverview, []cluster.Told) {
 	o := ClusterOverview{State: s.cluster.State(), Leadership: s.cluster.Leadership()}
 	told := s.cluster.Told()
@@ -57,7 +58,7 @@ func (s *Service) heard() (ClusterOverview, []cluster.Told) {
 	return o, told
 }
 
-// Node returns what is known of the node with a tag.
+// Node returns the overview of the node with this tag, and reports whether there is one.
 func (o *ClusterOverview) Node(tag string) (NodeOverview, bool) {
 	i := slices.IndexFunc(o.Nodes, func(n NodeOverview) bool { return n.Tag == tag })
 	if i < 0 {
@@ -66,7 +67,8 @@ func (o *ClusterOverview) Node(tag string) (NodeOverview, bool) {
 	return o.Nodes[i], true
 }
 
-// addDifferences gives each node a problem for each setting in which it differs from most others. No node says so of itself: an older build would not know.
+// addDifferences adds a problem to each node for every setting in which it differs from most other
+// nodes. Nodes do not report this problem themselves, because an older build would not detect it.
 func (s *Service) addDifferences(o *ClusterOverview) {
 	for _, d := range s.cluster.Differences() {
 		if i := slices.IndexFunc(o.Nodes, func(n NodeOverview) bool { return n.Tag == d.Node }); i >= 0 {

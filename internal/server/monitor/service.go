@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// Node is what the service needs from the server.
+// Node is the part of the server that the service depends on.
 type Node interface {
 	// CatchUps returns the progress of this node's promotables and rehabs.
 	CatchUps() []peers.CatchUp
@@ -25,11 +25,12 @@ type Node interface {
 	Requests() uint64
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+// Options holds the dependencies of a Service. All are required unless their comment says
+// otherwise.
 type Options struct {
 	Node         Node
 	Replicas     replica.Source[*Replica]
-	Problems     ProblemSource // of backup tasks
+	Problems     ProblemSource // the problems of backup tasks
 	Config       config.Config
 	Cluster      *cluster.Cluster
 	Events       *eventlog.Log
@@ -37,8 +38,8 @@ type Options struct {
 	Machine      *memory.Machine // nil means that memory is not monitored
 	Profile      memory.Profile  // sizes of caches and budgets
 	PageMemory   *secret.Arena   // holds decrypted pages
-	ReportAgeMax time.Duration   // after which the observer ignores the report of a node
-	Version      string          // of the product
+	ReportAgeMax time.Duration   // age beyond which the observer ignores the report of a node
+	Version      string          // the product version
 	StartedAt    time.Time
 	Now          func() time.Time
 	Logger       *slog.Logger
@@ -64,7 +65,7 @@ type Service struct {
 
 	memory         memory.Board
 	processSamples *tail.Log[ProcessSample]
-	cut            atomic.Pointer[[]string] // see cutNodes
+	cut            atomic.Pointer[[]string] // see partitionedNodes
 	reportNow      chan struct{}            // capacity 1; see ReportNow
 }
 
@@ -93,7 +94,8 @@ func New(o Options) *Service {
 
 // ProblemSource is another part of the node whose problems appear in the node's health reports.
 type ProblemSource interface {
-	// Problems returns the current problems. It must not block, and the caller must not modify the result.
+	// Problems returns the current problems. It must not block, and the caller must not modify the
+	// result.
 	Problems() []peers.Problem
 	// ProblemName returns a phrase such as "a failed backup" for one of the source's kinds of
 	// problems, and the empty string for any other kind.

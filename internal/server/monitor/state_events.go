@@ -8,12 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// decidedEvents returns what the cluster has decided between two of its states. Every node derives the same.
+// stateEvents returns the events for the changes between two states of the cluster. Every node
+// derives the same events.
 func decidedEvents(before, now *state.State) (list []eventlog.Event) {
 	if before == now {
 		return nil
 	}
-	if version := now.ClusterVersion(); version != before.ClusterVersion() && len(before.Nodes) > 1 { // a node that is alone switches by itself
+	// a single node raises its version automatically
+	if version := now.ClusterVersion(); version != before.ClusterVersion() && len(before.Nodes) > 1 {
 		list = append(
 			list,
 			eventlog.Event{
@@ -28,7 +30,8 @@ func decidedEvents(before, now *state.State) (list []eventlog.Event) {
 	sameNodes := slices.Equal(before.Nodes, now.Nodes)
 	for d := range now.Databases() {
 		if was, ok := before.Database(d.Name); ok && was.ID == d.ID && (was != d || !sameNodes) {
-			list = append(list, slices.DeleteFunc(replicaEvents(before, now, was, d), func(e eventlog.Event) bool { // a decision says the same, and why
+			// the event of an observer decision reports the same change, with the reason
+			list = append(list, slices.DeleteFunc(replicaEvents(before, now, was, d), func(e eventlog.Event) bool {
 				return slices.ContainsFunc(decided, func(told eventlog.Event) bool { return told.Database == e.Database && told.Node == e.Node })
 			})...)
 			list = append(list, taskEvents(before, now, was, d)...)
@@ -37,6 +40,8 @@ func decidedEvents(before, now *state.State) (list []eventlog.Event) {
 	return list
 }
 
+// nodeEvents returns events for the nodes that have joined, left, changed their role, or started or
+// stopped draining.
 func nodeEvents(before, now *state.State) (list []eventlog.Event) {
 	about := func(kind eventlog.Kind, severity eventlog.Severity, tag, what string) {
 		list = append(list, eventlog.Event{Kind: kind, Severity: severity, Node: tag, Text: "Node " + tag + " " + what})
@@ -68,7 +73,8 @@ func nodeEvents(before, now *state.State) (list []eventlog.Event) {
 	return list
 }
 
-// replicaEvents tells which replicas have come, are complete, have fallen behind, have another mentor, and have gone.
+// replicaEvents returns events for the replicas of d that were added, became members, entered
+// rehab, changed their mentor, or were removed. prev is the record of d in before.
 func replicaEvents(before, now *state.State, was, d *state.Database) (list []eventlog.Event) {
 	about := func(severity eventlog.Severity, tag, format string, more ...any) {
 		list = append(
@@ -103,7 +109,8 @@ func replicaEvents(before, now *state.State, was, d *state.Database) (list []eve
 	return list
 }
 
-// decisionEvents returns what the observer has decided, at the times when it did: this node may have been down then.
+// decisionEvents returns events for the new decisions of the observer. Each event carries the time
+// of its decision, because this node may have been down then.
 func decisionEvents(before, now *state.State) (list []eventlog.Event) {
 	for _, d := range now.Decisions() {
 		if d.Index <= before.Index {
@@ -122,9 +129,11 @@ func decisionEvents(before, now *state.State) (list []eventlog.Event) {
 	return list
 }
 
-// taskEvents tells which tasks a node has taken over, which have lost their owner, and which were paused or resumed. Where the same happens to many, it is one event.
+// taskEvents returns events for the tasks of d that a node has taken over, that have lost their
+// owner, or that were paused or resumed. If more than taskEventsMax tasks have the same change,
+// they share one event.
 func taskEvents(before, now *state.State, was, d *state.Database) (list []eventlog.Event) {
-	var kinds []eventlog.Event // with what has happened as their text
+	var kinds []eventlog.Event // the distinct results of taskChanges, in order
 	names := map[eventlog.Event][]string{}
 	for _, t := range d.Tasks {
 		old := was.Task(t.TaskName)
@@ -150,7 +159,8 @@ func taskEvents(before, now *state.State, was, d *state.Database) (list []eventl
 	return list
 }
 
-// changesOfTask returns events whose texts lack their subject.
+// taskChanges returns events for the changes from old to t. Their texts do not name the task ("was
+// paused"), so that taskEvents can group equal changes.
 func changesOfTask(before, now *state.State, was, d *state.Database, old, t state.Task) (list []eventlog.Event) {
 	about := func(severity eventlog.Severity, tag, what string) {
 		list = append(list, eventlog.Event{Kind: eventlog.TaskEvent, Severity: severity, Node: tag, Database: d.Name, Text: what})
@@ -168,7 +178,7 @@ func changesOfTask(before, now *state.State, was, d *state.Database, old, t stat
 		if old.Holder != "" {
 			what = fmt.Sprintf("moved from node %s to node %s", old.Holder, t.Holder)
 		}
-		if owner.Tag == t.Holder { // else it is about to move again
+		if owner.Tag == t.Holder { // otherwise the task is about to move again
 			what += " (" + owner.Why + ")"
 		}
 		about(eventlog.Info, t.Holder, what)

@@ -14,15 +14,17 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// watcher notes events: it compares the cluster with what it was at the last look. It waits for no disk and no other node.
+// watcher records events by comparing the cluster with its previous observation. It never waits for
+// the disk or for another node.
 type watcher struct {
 	service  *Service
-	before   ClusterOverview         // without nodes at the first look
-	troubles map[string]peers.Record // of each node, by tag
-	joined   time.Time               // what was heard before that, this node said itself under its former tag
+	before   ClusterOverview         // the previous overview; empty at the first check
+	troubles map[string]peers.Record // the last reported problems and unreachable peers of each node, by tag
+	// when this node changed clusters; earlier reports are its own, under its former tag
+	joined   time.Time
 	failing  map[string]failingLink
-	refusal  uint64 // number of the last one that was noted
-	election uint64 // the same
+	refusal  uint64 // number of the last refused connection that was recorded
+	election uint64 // sequence number of the last leader change that was recorded
 }
 
 // RunWatcher records events until ctx ends. It checks the cluster shortly after each change of its
@@ -43,12 +45,14 @@ func (s *Service) RunWatcher(ctx context.Context) {
 		case <-rounds.C:
 			w.round()
 		case <-ctx.Done():
-			w.look() // a leader has handed over just now
+			w.look() // a leader that is shutting down has just transferred leadership
 			return
 		}
 	}
 }
 
+// checkState records elections, changes of the cluster's state, and changes in the liveness of
+// nodes.
 func (w *watcher) look() {
 	w.noteElections()
 	now, _ := w.service.heard()
@@ -69,14 +73,16 @@ func (w *watcher) look() {
 	w.before = now
 }
 
-// round notes what is looked at once a second.
+// checkReports runs one round of the checks that are due once a second: the problems that nodes
+// report, failing connections, and refused connections.
 func (w *watcher) round() {
 	now, told := w.service.heard()
 	troubles := map[string]peers.Record{}
 	for _, t := range told {
 		was, is := w.troubles[t.Tag], peers.DecodeTrouble(t.Text)
 		w.compareProblems(t.Tag, was.Problems, is.Problems)
-		if troubles[t.Tag] = is; t.Tag != w.service.cluster.Tag() { // of its own links this node knows more
+		// checkConnections has more detail about this node's own connections
+		if troubles[t.Tag] = is; t.Tag != w.service.cluster.Tag() {
 			w.compareCuts(now, t.Tag, was.Unreached, is.Unreached)
 		}
 	}
@@ -97,7 +103,7 @@ func (w *watcher) noteElections() {
 	for i, c := range changes {
 		w.election = c.Seq
 		if c.Leader == "" && c.Reason == raft.HandOver && i+1 < len(changes) {
-			continue // the moment between two leaders is no cause for a warning
+			continue // the gap during a leadership transfer needs no warning
 		}
 		e := eventlog.Event{At: c.At, Kind: eventlog.ElectionEvent, Node: c.Leader, Term: c.Term, Text: c.String()}
 		if c.Leader == "" {
@@ -107,10 +113,12 @@ func (w *watcher) noteElections() {
 	}
 }
 
+// compareLiveness records the nodes that have stopped responding, have restarted, or respond again.
 func (w *watcher) compareSignsOfLife(now ClusterOverview) {
 	for _, n := range now.Nodes {
 		switch was, _ := w.before.Node(n.Tag); {
-		case !was.Heard.After(w.joined) || n.Heard.IsZero() || n.Tag == w.service.cluster.Tag(): // this node has just started or joined, or was paused
+		case !was.Heard.After(w.joined) || n.Heard.IsZero() || n.Tag == w.service.cluster.Tag():
+			// this node has just started or joined, or was paused
 		case was.Responds && !n.Responds:
 			w.note(eventlog.Event{Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s does not respond", n.Tag)})
 		case was.life != n.life:
@@ -121,7 +129,8 @@ func (w *watcher) compareSignsOfLife(now ClusterOverview) {
 	}
 }
 
-// compareProblems notes when a problem of a node begins and ends; its text changes in between.
+// compareProblems records when a problem of a node begins and when it ends. It identifies a problem
+// by its kind and database, because the text changes while the problem lasts.
 func (w *watcher) compareProblems(tag string, before, now []peers.Problem) {
 	has := func(list []peers.Problem, p peers.Problem) bool {
 		return slices.ContainsFunc(list, func(q peers.Problem) bool { return q.Kind == p.Kind && q.Database == p.Database })
@@ -163,7 +172,8 @@ func (w *watcher) problemName(p peers.Problem) string {
 	return name
 }
 
-// compareCuts notes the links of another node that were cut or have healed.
+// comparePartitions records the peers that another node, from, can no longer connect to, or can
+// connect to again. prev and next are the unreachable peers in its last two reports.
 func (w *watcher) compareCuts(now ClusterOverview, from string, was, is []string) {
 	for _, n := range now.Nodes {
 		switch wasCut, isCut := slices.Contains(was, n.Tag), slices.Contains(is, n.Tag); {
@@ -175,7 +185,10 @@ func (w *watcher) compareCuts(now ClusterOverview, from string, was, is []string
 	}
 }
 
-// noteConnections finds the nodes that refuse this one, and those that it cannot reach although it still hears of them: one that has stopped is no cut link.
+// checkConnections finds the nodes that are partitioned from this one, and records when a partition
+// begins and ends. A node is partitioned if, for partitionRounds rounds, it refuses this node's
+// connections, or is unreachable although its reports still arrive. A node that has stopped sends
+// no reports, and so does not count.
 func (w *watcher) noteConnections(now ClusterOverview) {
 	own, unreached, links := w.service.cluster.Tag(), w.service.cluster.Unreached(), map[string]failingLink{}
 	var cut []string
@@ -209,13 +222,14 @@ func (w *watcher) noteConnections(now ClusterOverview) {
 	w.service.cut.Store(&cut)
 }
 
-// failingLink is the way to a node that this one cannot connect to.
+// failingLink tracks a node that this node cannot connect to.
 type failingLink struct {
-	heard  time.Time // when that had last said something, as of the round before
-	rounds int       // in which it has shown that it is up
+	heard  time.Time // time of the node's last report, as of the previous round
+	rounds int       // number of rounds in which the node has shown that it is running
 }
 
-// cutNodes returns the tags of the nodes that are up, and that this one cannot connect to.
+// partitionedNodes returns the tags of the nodes that are running, but that this node cannot
+// connect to.
 func (s *Service) cutNodes() []string {
 	if cut := s.cut.Load(); cut != nil {
 		return *cut
@@ -223,7 +237,8 @@ func (s *Service) cutNodes() []string {
 	return nil
 }
 
-// note records an event. The default kind is eventlog.NodeEvent, and the default severity is Info.
+// record adds an event to the event log. The default kind is eventlog.NodeEvent, and the default
+// severity is Info.
 func (w *watcher) note(e eventlog.Event) {
 	e.Kind = cmp.Or(e.Kind, eventlog.NodeEvent)
 	e.Severity = cmp.Or(e.Severity, eventlog.Info)

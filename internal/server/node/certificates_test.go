@@ -28,7 +28,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
-// site is a company with an authority of its own, and a node that uses its certificates.
+// certFixture is an organization's own CA, and a node that uses certificates from it.
 type site struct {
 	*node.Node
 	t            *testing.T
@@ -58,7 +58,8 @@ func (s *site) authority() *cert.Pair {
 	return ca
 }
 
-// issue returns a certificate for db.test, for servers and clients, that lasts some days. key and change may be nil.
+// issue returns a server and client certificate for db.test that expires in the given number of
+// days. Both key and change may be nil.
 func (s *site) issue(ca *cert.Pair, days int, key crypto.Signer, change func(*x509.Certificate)) *cert.Pair {
 	var err error
 	if key == nil {
@@ -96,12 +97,14 @@ func (s *site) write(name string, data []byte) string {
 	return file
 }
 
-// path writes the server's file, and returns the setting for it.
+// writeServerCert writes pair to the server's certificate file, and returns the setting that refers
+// to the file.
 func (s *site) path(pair *cert.Pair) string {
 	return "--Security.Certificate.Path=" + s.write("server.pfx", s.pfx(pair, ""))
 }
 
-// script returns the settings for a program that runs in the site's directory.
+// script writes a shell script that runs in the fixture's directory, and returns the settings that
+// make it the certificate program with the given name.
 func (s *site) script(name, text string) []string {
 	if runtime.GOOS == "windows" {
 		s.t.Skip("needs a shell")
@@ -110,7 +113,7 @@ func (s *site) script(name, text string) []string {
 	return []string{key + "=sh", fmt.Sprintf("%s.Arguments=%q", key, s.write(name+".sh", []byte("cd \"$(dirname \"$0\")\"\n"+text)))}
 }
 
-// try starts the node, in memory unless the settings say otherwise.
+// tryStart starts the node, in memory unless settings override that.
 func (s *site) try(settings ...string) error {
 	cfg, _, err := config.Parse(append([]string{"--DataDir=" + filepath.Join(s.dir, "data"), "--RunInMemory=true", "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
 	if err != nil {
@@ -126,19 +129,22 @@ func (s *site) try(settings ...string) error {
 	return err
 }
 
-// transport verifies the server as db.test. Like a browser, it only sends a certificate whose issuer the server names.
+// transport returns a transport that verifies the server as db.test. Like a browser, it only sends
+// a client certificate whose issuer the server lists.
 func (s *site) transport(who *cert.Pair) *http.Transport {
 	c := &tls.Config{ServerName: "db.test", RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{*who.TLS()}}
 	c.RootCAs.AddCert(s.ca.Leaf)
 	return &http.Transport{TLSClientConfig: c, DisableKeepAlives: true}
 }
 
-// send returns the status, the headers and the body, or the error.
+// send sends a request, and returns the status, headers and body as one string, or the text of the
+// error.
 func (s *site) send(via *http.Transport, method, path string, body any) string {
 	text, _ := json.Marshal(body)
 	req, _ := http.NewRequestWithContext(s.t.Context(), method, "https://"+s.address+path, strings.NewReader(string(text)))
 	if body == nil {
-		req.Body, req.ContentLength, req.GetBody = io.NopCloser(strings.NewReader("")), -1, nil // so that net/http hides no broken connection by a retry
+		// keep net/http from hiding a broken connection by retrying
+		req.Body, req.ContentLength, req.GetBody = io.NopCloser(strings.NewReader("")), -1, nil
 	}
 	resp, err := via.RoundTrip(req)
 	if err == nil {
@@ -159,7 +165,8 @@ func (s *site) want(who *cert.Pair, method, path string, body any, want string) 
 func (s *site) wantCaller(who *cert.Pair, want string) {
 	s.t.Helper()
 	via := s.transport(who)
-	if !strings.HasPrefix(want, "Cluster") { // a refusal should be about the certificate
+	// always send the certificate, so that a rejection is about that certificate
+	if !strings.HasPrefix(want, "Cluster") {
 		via.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return who.TLS(), nil }
 	}
 	wantText(s.t, s.send(via, "GET", "/certificates/whoami", nil), want)
@@ -315,7 +322,7 @@ func TestWellKnown_AreAdministrators(t *testing.T) {
 	}
 }
 
-// namesake returns an authority with the name of ca and another key.
+// lookalikeCA returns a CA with the same name as ca but a different key.
 func (s *site) namesake(ca *cert.Pair) *cert.Pair {
 	return s.issue(s.authority(), 1, nil, func(c *x509.Certificate) {
 		c.IsCA, c.BasicConstraintsValid, c.RawSubject = true, true, ca.Leaf.RawSubject
@@ -345,13 +352,13 @@ func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 	s.want(admin, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(renewed.Leaf), nil, "status 204")
 	s.wantCaller(renewed, "status 403")
 
-	own := s.authority() // its holder signs
+	own := s.authority() // the certificate's holder is also its issuer
 	self := s.issue(own, 1, own.Key, nil)
 	register(self.Leaf, own.Leaf)
 	s.wantCaller(s.issue(own, 30, own.Key, nil), mistake.UnknownIssuer.Code)
 }
 
-// Half of the clients keep their connection, the others make one for each request.
+// Half of the clients reuse their connection, and the others open a new one for each request.
 func TestReload_FailsNoRequest(t *testing.T) {
 	s := newSite(t)
 	reloads, between := 50, 200

@@ -9,11 +9,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// warnEvery repeats the warning, so that it is in whatever part of the log somebody reads.
+// exposureWarnInterval is how often the warning is repeated, so that it appears in whichever part
+// of the log an operator reads.
 const warnEvery = time.Hour
 
-// guardExposure refuses listeners without authentication that reach further than the settings allow. Of those that reach beyond this machine, and of
-// all on a secured node, it warns now and until the server closes.
+// checkExposure rejects unauthenticated listeners that are reachable from a wider network than the
+// settings allow. It warns about the allowed ones that are reachable from other machines, and about
+// all of them on a secured node, immediately and then periodically until the server closes.
 func (n *Node) guardExposure(o Options) error {
 	var open []config.Bound
 	for _, b := range plainAddresses(o, n.nodes) {
@@ -43,7 +45,8 @@ func (n *Node) guardExposure(o Options) error {
 	return nil
 }
 
-// plainAddresses returns where the node listens without TLS. nodes may be nil; on a secured node it has TLS.
+// plainAddresses returns the addresses on which the node listens without TLS and authentication.
+// The listener nodes may be nil, and is ignored on a secured node, where it uses TLS.
 func plainAddresses(o Options, nodes net.Listener) (list []config.Bound) {
 	add := func(key, scheme string, l net.Listener) {
 		if at, ok := l.Addr().(*net.TCPAddr); ok {
@@ -52,7 +55,7 @@ func plainAddresses(o Options, nodes net.Listener) (list []config.Bound) {
 		}
 	}
 	for i, l := range o.Listeners {
-		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainIsOpen() { // else it asks for a key
+		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainIsOpen() { // otherwise the address requires an API key
 			add("ServerUrl", "http", l)
 		}
 	}

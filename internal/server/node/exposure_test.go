@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
-// boundTo is a listener in memory that claims an address.
+// fakeAddrListener is an in-memory listener that reports a TCP address.
 type boundTo struct {
 	*node.Pipe
 	addr string
@@ -21,7 +21,8 @@ type boundTo struct {
 
 func (b boundTo) Addr() net.Addr { return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(b.addr)) }
 
-// warnings counts those of open addresses.
+// exposureWarnings is a log writer that sends one element for each warning about an unauthenticated
+// address.
 type warnings chan struct{}
 
 func (w warnings) Write(line []byte) (int, error) {
@@ -63,7 +64,8 @@ func TestStart_JudgesTheAddressesThatAreBound(t *testing.T) {
 	const allow = " --Security.UnsecuredAccessAllowed="
 	f("--ServerUrl=http://localhost"+allow+"PublicNetwork", []string{"[::ffff:127.0.0.1]:80"}, 0, "")
 	f("--ServerUrl=http://intranet"+allow+"PrivateNetwork", []string{"10.0.0.1:80"}, 1, "")
-	f("--ServerUrl=http://localhost", []string{"203.0.113.9:80"}, 0, "UnsecuredAccessAllowed=PublicNetwork") // the name has moved
+	// the name now resolves to another address
+	f("--ServerUrl=http://localhost", []string{"203.0.113.9:80"}, 0, "UnsecuredAccessAllowed=PublicNetwork")
 	if !testing.Short() {
 		f("--ServerUrl=https://0.0.0.0;http://localhost"+allow+"Local", []string{"[::]:443", "127.0.0.1:80"}, 1, "")
 	}

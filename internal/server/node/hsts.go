@@ -7,8 +7,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// withHSTS tells browsers to use only TLS with this host name for 30 days (RFC 6797). That holds for all its ports: so localhost is left out,
-// and so is a node that still has an http address. Browsers ignore the header for IP addresses, for which they send no server name.
+// withHSTS adds the Strict-Transport-Security header (RFC 6797), which makes browsers use only TLS
+// with this host name for 30 days.
+//
+// The header applies to all ports of the host, so it is omitted for localhost and on a node that
+// still has an http address. It is also omitted if the client sent no server name: such a client
+// has connected to an IP address, for which browsers ignore the header.
 func withHSTS(c config.Config, next http.Handler) http.Handler {
 	if c.Certificates.NoHSTS || c.HasPlainURL() {
 		return next

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// The worker's own socket drops all that arrives, as a host does that has lost power.
+// A filter on the worker's own socket drops all incoming packets, which simulates a host that has
+// lost power.
 func TestStream_NoticesAVanishedHost(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the kernel's time is real")
@@ -41,7 +42,7 @@ func TestStream_NoticesAVanishedHost(t *testing.T) {
 		t.Skipf("this kernel filters no sockets: %v", err)
 	}
 	begun := time.Now()
-	standby.http.Timeout = time.Minute // TCP alone takes a quarter of an hour
+	standby.http.Timeout = time.Minute // TCP alone would take 15 minutes to notice
 	standby.stream("&strategy=WaitForFree").want(`"@id":"a"`)
 	t.Logf("the standby has the batch after %v", time.Since(begun))
 }

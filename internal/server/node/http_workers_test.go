@@ -22,15 +22,17 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// shop is a database with the subscription s, as an HTTP client sees it.
+// shopClient is an HTTP client for the database Shop, which has a subscription named "s".
 type shop struct {
 	t    *testing.T
-	url  string // of the node
+	url  string // URL of the node
 	http *http.Client
 	stop func() error
 }
 
-// inBubble runs a test with a node in memory, whose time only passes when everybody waits. options are members of the subscription.
+// withSynctestNode runs test against an in-memory node in a synctest bubble, where time only
+// advances when all goroutines are blocked. The string options holds additional JSON properties of
+// the subscription.
 func inBubble(t *testing.T, options string, test func(*shop)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -56,7 +58,7 @@ func (s *shop) create(replicas int, options string) {
 	s.want(http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"s","Query":"from Orders include Company"`+options+`}`)
 }
 
-// send takes a path, or one that is relative to the routes of subscriptions.
+// send sends a request. A path without a leading slash is relative to the subscription routes.
 func (s *shop) send(method, path, body string) *http.Response {
 	s.t.Helper()
 	if !strings.HasPrefix(path, "/") {
@@ -115,7 +117,8 @@ func (s *shop) stream(query string) *lines {
 	return &lines{s.t, bufio.NewReader(response.Body), response.Body}
 }
 
-// want reads up to the end of a batch or of the stream, and returns the ID of the batch.
+// want reads to the end of a batch or of the stream, checks that the text contains all parts, and
+// returns the ID of the batch.
 func (l *lines) want(parts ...string) (batch string) {
 	l.t.Helper()
 	text := ""
@@ -201,7 +204,7 @@ func TestStream_WaitsForAcknowledgements(t *testing.T) {
 func TestStop_EndsWorkersAtOnce(t *testing.T) {
 	inBubble(t, "", func(s *shop) {
 		s.put("large", `"Text":"`+strings.Repeat("x", 100_000)+`",`)
-		s.stream("&strategy=Concurrent") // it reads nothing, so the write hangs
+		s.stream("&strategy=Concurrent") // this worker reads nothing, so the server's write blocks
 		synctest.Wait()
 		idle := s.stream("&strategy=Concurrent")
 		var workers sync.WaitGroup
@@ -263,7 +266,8 @@ func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
 	user := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(who)})
 	w := user.stream("")
 	n.Register(who, grant(access.Read))
-	if rest, err := io.ReadAll(io.LimitReader(w, 30)); err == nil { // a heartbeat for each second
+	// the server sends one heartbeat byte per second
+	if rest, err := io.ReadAll(io.LimitReader(w, 30)); err == nil {
 		t.Errorf("the stream went on with %q", rest)
 	}
 	user.want(http.StatusForbidden, "POST", "stream?name=s", "")

@@ -17,16 +17,18 @@ import (
 )
 
 const (
-	// joinEvery is the pause between two requests to join; the other node may not be running yet.
+	// joinRetryInterval is the time between attempts to join. The seed node may not be running yet.
 	joinEvery = 500 * time.Millisecond
-	// joinTimeout is how long a node may take to let this one in.
+	// joinTimeout is how long the seed node may take to add this node.
 	joinTimeout = 20 * time.Second
-	// joinAnswerBytes is how much of its answer is read.
+	// joinResponseBytesMax limits how much of the seed node's response is read.
 	joinAnswerBytes = 64 << 10
 )
 
-// join asks the node at seed to take this one, at own, into its cluster, until it has or ctx ends. A node that is in a cluster with others finds them by way of seed, and joins
-// again only if they have gone on without it.
+// join asks the node at seed to add this node, reachable at ownURL, to its cluster. It retries
+// until it succeeds, fails permanently, or ctx is canceled. A node that is already in a cluster
+// with other nodes uses seed to find them, and only joins again if the cluster has recovered
+// without it.
 func (n *Node) join(ctx context.Context, seed, own string) {
 	said := ""
 	for {
@@ -53,16 +55,18 @@ func (n *Node) join(ctx context.Context, seed, own string) {
 	}
 }
 
-// tryJoin reports whether there is nothing more to do.
+// tryJoin makes one attempt to join, and reports whether there is nothing more to do.
 func (n *Node) tryJoin(ctx context.Context, seed, own string) (isDone bool, err error) {
 	c := n.Server.Cluster()
 	switch {
 	case n.Server.Security() != nil:
 		return n.tryJoinSecured(ctx, seed, own)
 	case len(c.State().Nodes) == 1:
-		return false, requestJoin(ctx, seed, own) // done when the log has come: who took this node in may join another cluster before
+		// not done until the Raft log arrives, because the seed may itself join another cluster
+		// first
+		return false, requestJoin(ctx, seed, own)
 	case c.IsForming():
-		return false, nil // another node wants to join this one, which may be about to join a third
+		return false, nil // another node is joining this one, which may still join a third
 	}
 	isBehind, err := n.Server.Membership().Discover(ctx, seed)
 	if isBehind {
@@ -71,7 +75,8 @@ func (n *Node) tryJoin(ctx context.Context, seed, own string) (isDone bool, err 
 	return err == nil || c.Leadership().Leader != "", err
 }
 
-// tryJoinSecured is tryJoin with a token. A member uses that only if the others refuse its certificate, or have gone on without it.
+// tryJoinSecured is like tryJoin, but joins with a token. A node that is already a member only uses
+// the token if the other nodes reject its certificate, or have recovered without it.
 func (n *Node) tryJoinSecured(ctx context.Context, seed, own string) (isDone bool, err error) {
 	c, sec := n.Server.Cluster(), n.Server.Security()
 	if !sec.NeedsToJoin() {
@@ -79,8 +84,9 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, own string) (isDone boo
 			return true, nil
 		}
 		isBehind, err := n.Server.Membership().Discover(ctx, seed)
-		if !isBehind && (err == nil || !strings.Contains(err.Error(), mistake.NodeRetired.Code)) { // the other node's refusal comes as text
-			return false, err // it may yet hear that it was removed
+		// the other node's refusal arrives as plain text
+		if !isBehind && (err == nil || !strings.Contains(err.Error(), mistake.NodeRetired.Code)) {
+			return false, err // this node may still learn that it was removed
 		}
 	}
 	address, err := membership.TLSAddressOf(seed)
@@ -90,13 +96,14 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, own string) (isDone boo
 	return false, err
 }
 
-// isFinal tells whether asking again with the same token is of no use.
+// isPermanent reports whether err means that retrying with the same token cannot succeed.
 func isFinal(err error) bool {
 	m := mistake.Of(err)
 	return m != nil && slices.Contains([]*mistake.Mistake{mistake.TokenMissing, mistake.TokenTypo, mistake.TokenUnknown, mistake.TokenExpired, mistake.TokenUsedUp, mistake.TokenForeign}, m)
 }
 
-// giveUp ends a node that has nothing to serve. One that has data goes on.
+// abortJoin reports a permanent failure to join. A node that has nothing to serve also signals
+// Failed, whereas a node that has data keeps running.
 func (n *Node) giveUp(seed string, why error) {
 	n.log.Error("cannot join the cluster", "seed", seed, "err", why)
 	n.Server.Membership().RecordFailedJoin(seed, why)
@@ -128,7 +135,7 @@ func requestJoin(ctx context.Context, seed, own string) error {
 	return errors.New(failure.Message)
 }
 
-// startJoin begins to join the cluster that the settings name, if they do.
+// startJoin starts joining the cluster at seed in the background. It does nothing if seed is empty.
 func (n *Node) startJoin(seed, own string) {
 	if seed == "" {
 		return

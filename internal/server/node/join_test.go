@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// wantLogged waits until all nodes have logged a mistake.
+// wantLogged waits until every node has logged the error code of m.
 func wantLogged(t *testing.T, m *mistake.Mistake, nodes ...*nodetest.Node) {
 	t.Helper()
 	for _, n := range nodes {
@@ -91,7 +91,7 @@ func TestJoin_BothEndsNameARefusal(t *testing.T) {
 	wantLogged(t, mistake.NotAMember, hidden.Invite(t.TempDir(), once, nil))
 	hidden.Close()
 
-	a.Invite(t.TempDir(), once, nil) // none of the above has cost its use
+	a.Invite(t.TempDir(), once, nil) // none of the failures above used up the token
 	a.Log.Await(t, "a node has joined")
 	refused(mistake.TokenUsedUp, once, nil)
 	for _, part := range []string{"receive node credentials", "node B at https://", mistake.TokenExpired.Code} {
@@ -116,7 +116,8 @@ func TestJoin_BothEndsNameARefusal(t *testing.T) {
 	fails(mistake.HasDatabases, other.Dir, once)
 }
 
-// Six nodes ask at once with a token for six. Each is killed at some step, and started again on another port.
+// Six nodes join concurrently with a token that allows six uses. Each is killed at a random step,
+// and restarted on another port.
 func TestJoin_KilledNodesJoinWithTheSameCommand(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts twelve nodes")
@@ -130,7 +131,7 @@ func TestJoin_KilledNodesJoinWithTheSameCommand(t *testing.T) {
 	var nodes []*nodetest.Node
 	for range 6 {
 		nodes = append(nodes, a.Invite(t.TempDir(), token, nil))
-		<-time.After(time.Duration(random.IntN(15_000)) * time.Microsecond) // any moment will do
+		<-time.After(time.Duration(random.IntN(15_000)) * time.Microsecond) // kill the node at an arbitrary moment
 		nodes[len(nodes)-1].Close()
 	}
 	for i, n := range nodes {
@@ -149,7 +150,8 @@ func TestNodes_BothEndsNameARefusedCertificate(t *testing.T) {
 	file := filepath.Join(c.Dir, "certificates", "node.pem")
 	c.Close()
 
-	// Its clock is so far ahead that it renews, and others get a certificate from the future.
+	// The node's clock is so far ahead that it renews its certificate, which is then not yet valid
+	// for the other nodes.
 	c = a.Invite(c.Dir, "", ahead(100*24*time.Hour), "--ServerUrl="+c.URL)
 	wantLogged(t, mistake.NodeExpired, c, a)
 	c.Close()
@@ -158,7 +160,7 @@ func TestNodes_BothEndsNameARefusedCertificate(t *testing.T) {
 	wantLogged(t, mistake.OtherCluster, a, other)
 	other.Close()
 
-	// A certificate that is not its own is replaced at the start.
+	// A node replaces another node's certificate at startup.
 	borrowed, err := os.ReadFile(filepath.Join(b.Dir, "certificates", "node.pem"))
 	if err != nil {
 		t.Fatal(err)
@@ -185,12 +187,12 @@ func TestRotation_WaitsForANodeThatIsAway(t *testing.T) {
 		all := c.Server.Security().Authorities()
 		return len(all) == 2 && all[1].State == "Retired"
 	})
-	c.Want(a.Admin, 200, "POST", rotate, "") // by a client that knows only the first authority
+	c.Want(a.Admin, 200, "POST", rotate, "") // the client trusts only the first CA
 	c.Await("the second authority is retired", func() bool {
 		all := c.Server.Security().Authorities()
 		return len(all) == 3 && all[1].State == "Retired"
 	})
-	b.Invite(t.TempDir(), token, nil).AwaitVoters(4) // with a token of the first one
+	b.Invite(t.TempDir(), token, nil).AwaitVoters(4) // the token refers to the first CA
 }
 
 func TestRotation_NowLocksOutWhoIsAway(t *testing.T) {

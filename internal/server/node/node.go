@@ -31,52 +31,57 @@ import (
 )
 
 const (
-	// headerTimeout is how long a client may take to send the head of a request; without it, idle half-open requests pile up.
+	// headerTimeout is how long a client may take to send the request headers. Without it, idle
+	// half-open requests would accumulate.
 	headerTimeout = 30 * time.Second
-	// stopTimeout is how long running requests may take to finish when the node stops.
+	// stopTimeout is how long in-flight requests may take to finish when the node stops.
 	stopTimeout = 10 * time.Second
 )
 
-// Options says what to start. All fields but Machine, Studio and Now are required.
+// Options configures a node. All fields are required, except for Machine and the fields whose
+// comments give a meaning to nil.
 type Options struct {
 	Config    config.Config
 	Logger    *slog.Logger
-	Logs      *logbook.Book // what Logger writes to; nil when a program keeps its log by itself
+	Logs      *logbook.Book // the handler behind Logger; nil if an embedding program manages the log itself
 	Version   string
-	URL       string         // by which clients reach the node; the cluster learns it
-	Listeners []net.Listener // one for each of Config.ServerURLs; owned by the node from here on, also when Start fails
-	Hosts     []string       // for the certificate of a secured node
+	URL       string         // URL at which clients reach the node, which is published to the cluster
+	Listeners []net.Listener // one for each of Config.ServerURLs; Start takes ownership of them, even if it fails
+	Hosts     []string       // hosts to include in a secured node's certificate
 	Machine   *memory.Machine
-	Studio    http.Handler // serves /studio and below it; nil: the node has no user interface
-	// ListenNodes binds where other nodes and TCP workers connect, and returns the address that they are told. last is where that was before, if anywhere: others may
-	// look there. Nil: the node stays alone, and serves workers over HTTP only.
+	Studio    http.Handler // serves /studio and the paths below it; if nil, the node has no user interface
+	// ListenNodes binds the port for other nodes and TCP workers, and returns the address to
+	// advertise to them. The argument last is the previously advertised address, if any, at which
+	// other nodes may still expect this one. If ListenNodes is nil, the node cannot be in a cluster
+	// with others, and serves workers over HTTP only.
 	ListenNodes func(last string) (l net.Listener, address string, err error)
-	Network     transport.Network // by which it connects to others; nil: TCP
-	FS          vfs.FS            // nil: the real one
-	OpenTarget  target.Connector  // leads to backup targets on other machines; nil: only folders can be used
-	Drivers     load.Drivers      // lead to the systems that connection strings name
-	Consumers   consume.Drivers   // lead to the brokers of queue sinks
-	// Stop has the process call Node.Stop and end, when a client asks for that. Nil: it goes on.
+	Network     transport.Network // used to connect to other nodes; nil means TCP
+	FS          vfs.FS            // nil means the operating system's file system
+	OpenTarget  target.Connector  // connects to remote backup targets; if nil, only local folders can be used
+	Drivers     load.Drivers      // connect to the systems that connection strings refer to
+	Consumers   consume.Drivers   // connect to the message brokers of queue sinks
+	// Stop is called when a client requests a shutdown. It should make the process call Node.Stop
+	// and exit. If Stop is nil, the node keeps running.
 	Stop func()
-	Now  func() time.Time // nil: time.Now
+	Now  func() time.Time // nil means time.Now
 }
 
-// Node is a running server.
+// Node is a running server with its listeners.
 type Node struct {
 	Server  *server.Server
 	http    *http.Server
-	served  chan error     // capacity: one for each listener, so that none of them waits when it ends
+	served  chan error     // results of http.Server.Serve; buffered for all listeners, so that none blocks on exit
 	failed  chan error     // capacity 1
-	nodes   net.Listener   // the TCP port, if it has no TLS; one of ports owns it
-	joins   sync.WaitGroup // that serve workers, and the nodes that come with a token
+	nodes   net.Listener   // the TCP port if it has no TLS; owned by an element of ports
+	joins   sync.WaitGroup // goroutines that accept TCP workers, and nodes that join with a token
 	ports   []*tlsport.Port
 	workers *tcpapi.Server
-	// stopJoin ends the attempts to join a cluster.
+	// stopJoin stops the attempts to join a cluster, and waits for them to end.
 	stopJoin func()
 	log      *slog.Logger
 }
 
-// Start opens the data and serves. The caller must call Stop.
+// Start opens the data directory and starts serving. The caller must call Stop.
 func Start(o Options) (*Node, error) {
 	if o.ListenNodes == nil {
 		o.Network = nil
@@ -119,10 +124,12 @@ func Start(o Options) (*Node, error) {
 	return n, nil
 }
 
-// serveNodes lets other nodes and TCP workers in. A secured node serves them on its https port, and on a port of their own only if the settings name one.
+// serveNodes starts accepting connections from other nodes and TCP workers. A secured node serves
+// them on its https port, and on a dedicated port only if the settings specify one.
 func (n *Node) serveNodes(o Options) error {
 	switch secured := o.Config.Secured(); {
-	case o.ListenNodes == nil || !secured && security.HasAuthority(n.Server.Cluster().State()): // it is opened for repairs
+	case o.ListenNodes == nil || !secured && security.HasAuthority(n.Server.Cluster().State()):
+		// a secured node's data was opened without TLS, for repairs
 		return nil
 	case o.Config.SharesTLSPort():
 		address, err := membership.TLSAddressOf(o.URL)
@@ -141,7 +148,8 @@ func (n *Node) serveNodes(o Options) error {
 	}
 	n.Server.Membership().PublishAddress(o.URL, address)
 	if o.Config.Secured() {
-		return n.openPort(l, o, n.Server.Subscriptions().WorkerCertificate).Close() // no HTTP here
+		// close the HTTP listener, since this port serves no HTTP
+		return n.openPort(l, o, n.Server.Subscriptions().WorkerCertificate).Close()
 	}
 	port := tlsport.WithoutTLS(l, o.Logger)
 	n.nodes, n.ports = l, append(n.ports, port)
@@ -157,7 +165,8 @@ func (n *Node) acceptNodes(l net.Listener) {
 	}
 }
 
-// withStudio leads people with a browser to the Studio, and everybody else to the API.
+// withStudio serves the Studio under /studio, and redirects browsers there from the root. All other
+// requests go to the API.
 func withStudio(api, studio http.Handler) http.Handler {
 	if studio == nil {
 		return api
@@ -167,7 +176,8 @@ func withStudio(api, studio http.Handler) http.Handler {
 		case r.URL.Path == "/studio" || strings.HasPrefix(r.URL.Path, "/studio/"):
 			studio.ServeHTTP(w, r)
 		case r.URL.Path == "/" && strings.Contains(r.Header.Get("Accept"), "text/html"):
-			w.Header().Set("Location", "studio/") // http.Redirect would forget what a proxy puts before it
+			// http.Redirect would make the path absolute, which drops a reverse proxy's prefix
+			w.Header().Set("Location", "studio/")
 			w.WriteHeader(http.StatusFound)
 		default:
 			api.ServeHTTP(w, r)
@@ -175,16 +185,19 @@ func withStudio(api, studio http.Handler) http.Handler {
 	})
 }
 
-// Handler returns the whole HTTP surface of the node.
+// Handler returns the handler for all HTTP requests to the node.
 func (n *Node) Handler() http.Handler { return n.http.Handler }
 
-// Served gives an error for each listener that has ended; before Stop that is a failure.
+// Served returns a channel that receives an error for each listener that stops serving. Before Stop
+// is called, that is a failure.
 func (n *Node) Served() <-chan error { return n.served }
 
-// Failed gives the reason why the node will never get into the cluster that it is to join. The caller should stop it then.
+// Failed returns a channel that receives an error if the node can never join the cluster that it is
+// configured to join. The caller should then stop the node.
 func (n *Node) Failed() <-chan error { return n.failed }
 
-// Stop lets running requests finish, then closes the data. It is called once.
+// Stop shuts the node down gracefully: it lets in-flight requests finish, and then closes the data.
+// It must be called only once.
 func (n *Node) Stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
@@ -204,7 +217,8 @@ func (n *Node) Stop() error {
 	return errors.Join(err, n.closePorts(), n.Server.Close())
 }
 
-// Kill ends the node as if its process had died, as far as others can see: connections break, and nobody takes over before. The data is closed.
+// Kill stops the node so that, to other nodes and clients, it looks like a crash: connections
+// break, and the node hands nothing over first. The data is still closed.
 func (n *Node) Kill() error {
 	n.stopJoin()
 	err := n.http.Close()
@@ -216,7 +230,7 @@ func (n *Node) Kill() error {
 	return errors.Join(err, n.closePorts(), n.Server.Close())
 }
 
-// CloseAll closes listeners that no node has taken.
+// CloseAll closes listeners that no node has taken ownership of.
 func CloseAll(listeners []net.Listener) error {
 	var err error
 	for _, l := range listeners {
@@ -225,9 +239,10 @@ func CloseAll(listeners []net.Listener) error {
 	return err
 }
 
-// NewRand returns a generator seeded by the operating system: ids of databases and nodes must not repeat.
+// NewRand returns a generator seeded by the operating system, so that the IDs of databases and
+// nodes do not repeat.
 func NewRand() *mathrand.Rand {
 	var seed [16]byte
-	_, _ = rand.Read(seed[:]) // never fails: it ends the process instead
+	_, _ = rand.Read(seed[:]) // rand.Read crashes the process instead of returning an error
 	return mathrand.New(mathrand.NewPCG(binary.LittleEndian.Uint64(seed[:8]), binary.LittleEndian.Uint64(seed[8:])))
 }

@@ -24,7 +24,7 @@ type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 
 func (f dialFunc) Dial(ctx context.Context, address string) (net.Conn, error) { return f(ctx, address) }
 
-// callAs opens a connection to n as a node would, with any certificate and under any name.
+// dialAs connects to n with the node protocol, using an arbitrary certificate and instance ID.
 func callAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service string) (*transport.Conn, error) {
 	t.Helper()
 	settings := n.TLS(pair)
@@ -80,7 +80,7 @@ func TestPeers_OnlyMembersGetIn(t *testing.T) {
 	refused(mistake.NotANode, foreign(self), self.Instance)
 	refused(mistake.NotANode, copied, "somebody else")
 	refused(mistake.OtherCluster, foreign(cert.Node{ClusterID: "other", Instance: self.Instance}), self.Instance)
-	a.Want(copied, 403, "GET", "/databases", "") // a node is no user
+	a.Want(copied, 403, "GET", "/databases", "") // a node certificate is not a user credential
 
 	conn, err := callAs(t, a, copied, self.Instance, "members")
 	if err != nil {

@@ -7,22 +7,22 @@ import (
 	"sync"
 )
 
-// Pipe is a listener without an address: connections to it are made by Dial, in memory. Its methods may be called by any number of
-// goroutines.
+// Pipe is an in-memory net.Listener without a network address. Connections to it are made with
+// Dial. It is safe for concurrent use.
 type Pipe struct {
-	conns  chan net.Conn // without capacity: a connection is there when the server has it
+	conns  chan net.Conn // unbuffered, so that Dial returns only when the server has accepted the connection
 	closed chan struct{}
 	close  func()
 }
 
-// NewPipe returns a pipe, open until Close.
+// NewPipe returns a pipe that accepts connections until it is closed.
 func NewPipe() *Pipe {
 	p := &Pipe{conns: make(chan net.Conn), closed: make(chan struct{})}
 	p.close = sync.OnceFunc(func() { close(p.closed) })
 	return p
 }
 
-// Accept implements net.Listener.
+// Accept waits for the next call to Dial, and returns the server's end of the connection.
 func (p *Pipe) Accept() (net.Conn, error) {
 	select {
 	case c := <-p.conns:
@@ -32,13 +32,13 @@ func (p *Pipe) Accept() (net.Conn, error) {
 	}
 }
 
-// Close implements net.Listener. Connections that were made stay.
+// Close stops accepting connections. Established connections stay open.
 func (p *Pipe) Close() error {
 	p.close()
 	return nil
 }
 
-// Addr implements net.Listener.
+// Addr returns a placeholder address.
 func (p *Pipe) Addr() net.Addr { return pipeAddr{} }
 
 type pipeAddr struct{}
@@ -46,7 +46,7 @@ type pipeAddr struct{}
 func (pipeAddr) Network() string { return "pipe" }
 func (pipeAddr) String() string  { return "in this process" }
 
-// Dial makes a connection. After Close the error is net.ErrClosed.
+// Dial opens a connection to the pipe. After Close, it returns an error that wraps net.ErrClosed.
 func (p *Pipe) Dial(ctx context.Context) (net.Conn, error) {
 	ours, theirs := net.Pipe()
 	select {
@@ -59,18 +59,19 @@ func (p *Pipe) Dial(ctx context.Context) (net.Conn, error) {
 	}
 }
 
-// HTTPClient returns a client whose requests all go through the pipe, whatever host they name. It follows no redirects, as a node
-// sends none.
+// HTTPClient returns a client that sends all requests through the pipe, regardless of their host.
+// It does not follow redirects, since the node sends none.
 func (p *Pipe) HTTPClient() *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{
 			DialContext:         func(ctx context.Context, _, _ string) (net.Conn, error) { return p.Dial(ctx) },
 			MaxIdleConnsPerHost: idleConnsMax,
-			DisableCompression:  true, // there is no wire to save
+			DisableCompression:  true, // there is no network bandwidth to save
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
 
-// idleConnsMax is how many connections are kept for later. Each is two goroutines and some buffers.
+// idleConnsMax is the number of idle connections that the client keeps for reuse. Each costs two
+// goroutines and some buffers.
 const idleConnsMax = 64

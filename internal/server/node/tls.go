@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/tlsport"
 )
 
-// openPorts puts TLS on the listeners of https addresses, and returns all listeners for HTTP.
+// openPorts wraps the listeners of https addresses in TLS, and returns the listeners on which to
+// serve HTTP, one for each address.
 func (n *Node) openPorts(o Options) []net.Listener {
 	listeners := make([]net.Listener, len(o.Listeners))
 	for i, l := range o.Listeners {
@@ -21,7 +22,8 @@ func (n *Node) openPorts(o Options) []net.Listener {
 	return listeners
 }
 
-// openPort puts TLS on l, serves other nodes and TCP workers there, and returns the listener for HTTP.
+// openPort wraps l in TLS, starts serving other nodes and TCP workers on it, and returns the
+// listener for its HTTP connections.
 func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) net.Listener {
 	sec := n.Server.Security()
 	options := tlsport.Options{

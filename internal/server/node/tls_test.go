@@ -54,7 +54,8 @@ func TestSecured_OnlyRegisteredCertificatesGetIn(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	settings := n.TLS(nil)
-	settings.Certificates = []tls.Certificate{*reader.TLS()}                                     // only sent if the server names its issuer
+	// only sent if the server lists its issuer
+	settings.Certificates = []tls.Certificate{*reader.TLS()}
 	feed, _, err := websocket.Dial(ctx, n.URL+"/databases/Shop/changes", &websocket.DialOptions{ //nolint:bodyclose // the socket has it
 		HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: settings}},
 	})

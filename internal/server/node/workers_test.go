@@ -27,14 +27,15 @@ const (
 	ownerPath    = "/info/remote-task/tcp?database=Shop&remote-task=feed"
 )
 
-// tcpWorker speaks the protocol by hand.
+// tcpWorker is a minimal client for the TCP subscription protocol.
 type tcpWorker struct {
 	net.Conn
 	t  *testing.T
 	in *json.Decoder
 }
 
-// dialWorker connects to the Url of a response of /info/tcp, and sends text. secured may be nil.
+// dialWorker connects to the Url in info, a response of /info/tcp, and sends text. It uses TLS
+// unless tlsConfig is nil.
 func dialWorker(t *testing.T, info string, secured *tls.Config, text string) *tcpWorker {
 	t.Helper()
 	var told struct{ URL, Certificate string }
@@ -46,10 +47,11 @@ func dialWorker(t *testing.T, info string, secured *tls.Config, text string) *tc
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { conn.Close() })
-	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // else a missing message hangs the test
+	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // so that a missing message does not hang the test
 	w := &tcpWorker{Conn: conn, t: t}
 	if secured != nil {
-		secured.ServerName, secured.MaxVersion = "127.0.0.1", tls.VersionTLS12 // the official Go client insists on that version
+		// the official Go client requires this version
+		secured.ServerName, secured.MaxVersion = "127.0.0.1", tls.VersionTLS12
 		secured.VerifyConnection = func(s tls.ConnectionState) error {
 			if base64.StdEncoding.EncodeToString(s.PeerCertificates[0].Raw) != told.Certificate {
 				t.Error("the node shows another certificate than it has told")
@@ -59,7 +61,7 @@ func dialWorker(t *testing.T, info string, secured *tls.Config, text string) *tc
 		w.Conn = tls.Client(conn, secured)
 	}
 	w.in = json.NewDecoder(w)
-	_, _ = io.WriteString(w, text) // want notices
+	_, _ = io.WriteString(w, text) // a failure shows up in want
 	return w
 }
 
@@ -76,7 +78,8 @@ func (w *tcpWorker) want(parts ...string) {
 
 func TestSecured_WorkersFollowTheRulesOfHTTP(t *testing.T) {
 	t.Parallel()
-	n := nodetest.Start(t, t.TempDir(), "--Security.UnsecuredAccessAllowed=Local") // which opens http addresses only
+	// this setting only opens http addresses
+	n := nodetest.Start(t, t.TempDir(), "--Security.UnsecuredAccessAllowed=Local")
 	n.Want(n.Admin, http.StatusCreated, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"feed","Query":"from Users"}`)
 	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/docs?id=users/1", `{"@metadata":{"@collection":"Users"}}`)
@@ -118,13 +121,14 @@ func TestSecured_WorkersFollowTheRulesOfHTTP(t *testing.T) {
 	writer := user("Shop", access.ReadWrite)
 	w := dialWorker(t, info, n.TLS(writer), opening)
 	w.want(`"Ok"`, "Accepted", "users/1", "EndOfBatch")
-	if !testing.Short() { // rights are checked once a second
+	if !testing.Short() { // permissions are rechecked once per second
 		n.Register(writer, access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Shop": access.Read}})
 		w.want("lost its access")
 	}
 }
 
-// startPlain starts an unsecured node in memory, and returns a way to ask it under a host name.
+// startPlain starts an unsecured in-memory node. It also returns a function that sends the node a
+// request with the given host name.
 func startPlain(t *testing.T, withPort bool, settings ...string) (n *node.Node, ask func(host, method, path, body string) string) {
 	t.Helper()
 	cfg, _, err := config.Parse(append(settings, "--RunInMemory=true", "--Security.AllowedHosts=*"), nil, nil)
@@ -192,5 +196,5 @@ func TestUnsecured_TellsWorkersWhereToGo(t *testing.T) {
 		}
 	}
 	f(`"Url":"tcp://localhost:7"`, true, "--PublicServerUrl.Tcp=tcp://localhost:7")
-	f("use HTTP streaming", false) // as an embedded node
+	f("use HTTP streaming", false) // like an embedded node
 }

@@ -21,7 +21,7 @@ type Dialer interface {
 
 // Endpoint identifies a service on one node.
 type Endpoint struct {
-	Tag     string // of the node
+	Tag     string // the tag of the node
 	Service string
 }
 

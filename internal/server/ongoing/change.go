@@ -18,15 +18,17 @@ import (
 // Change is a request to create or replace an ongoing task. Parse reads one from JSON.
 type Change struct {
 	Kind string
-	ID   uint64 // of the task that it replaces; 0: it is new
-	Name string // empty: it stays, or one is made up
-	// Replace says that without an ID it replaces the task with its name, if there is one. A hub always does.
+	ID   uint64 // the ID of the task to replace, or 0 for a new task
+	Name string // if empty, the task keeps its name, or gets a generated one
+	// Replace makes a change without an ID replace the task with the same name, if there is one. A
+	// change of a hub always does so.
 	Replace bool
-	// Etag, unless it is 0, is that of the task from which Definition was made. If that has changed since, the error is a *state.OngoingConflictError.
+	// Etag, unless it is 0, is the etag of the task on which Definition is based. If the task has
+	// changed since, the error is a *state.OngoingConflictError.
 	Etag uint64
 
 	Definition       json.RawMessage   // see state.OngoingTask
-	Secrets          map[string]string // by the names of their members; hidden.Mask keeps the stored one
+	Secrets          map[string]string // by property name; the value hidden.Mask keeps the stored secret
 	ConnectionString string
 	Disabled         bool
 	Mentor           string
@@ -35,7 +37,8 @@ type Change struct {
 	RequestID string
 }
 
-// unknownTaskError reports a change of a task that does not exist. It is not NotFound, which official clients take for an empty result.
+// unknownTaskError reports a change of a task that does not exist. Its kind is not NotFound, which
+// official clients treat as an empty result.
 type unknownTaskError struct{ error }
 
 func (e unknownTaskError) Kind() fault.Kind { return fault.Invalid }
@@ -49,7 +52,8 @@ func asUnknown(err error) error {
 	return err
 }
 
-// Find returns a task with its database. Errors: *state.DatabaseMissingError, *state.OngoingMissingError.
+// Find returns a task with its database. Errors: *state.DatabaseMissingError,
+// *state.OngoingMissingError.
 func (s *Service) Find(ctx context.Context, database string, ref taskconfig.Ref) (*state.Database, state.OngoingTask, error) {
 	d, err := s.taskConfig.Record(ctx, database)
 	if err != nil {
@@ -59,7 +63,8 @@ func (s *Service) Find(ctx context.Context, database string, ref taskconfig.Ref)
 	return d, t, err
 }
 
-// Put creates or replaces an ongoing task of any kind. It connects to nothing.
+// Put creates or replaces an ongoing task of any kind. It does not connect to the task's
+// destination or source.
 func (s *Service) Put(ctx context.Context, database string, c Change) (taskconfig.Result, error) {
 	now := s.taskConfig.SyncedState(ctx)
 	d, err := now.Find(database)
@@ -95,7 +100,9 @@ func (s *Service) Check(d *state.Database, c Change) error {
 	return err
 }
 
-// prepareOngoing checks all that it can, before a mistake raises the version of a node that is alone.
+// preparePut validates c and returns the command that stores the task. It checks as much as it can,
+// because proposing the command may raise the cluster version of a single node, which an invalid
+// request must not do.
 func (s *Service) prepareOngoing(d *state.Database, c Change) (cmd state.PutOngoingTask, err error) {
 	kind, _ := state.FindOngoingKind(c.Kind)
 	old, err := c.replaced(d, kind)
@@ -133,13 +140,13 @@ func (s *Service) prepareOngoing(d *state.Database, c Change) (cmd state.PutOngo
 	return cmd, err
 }
 
-// replaced returns the task whose place c takes; zero for a new one.
+// findReplaced returns the task that c replaces, or the zero task if c creates a new one.
 func (c *Change) replaced(d *state.Database, kind state.OngoingKind) (old state.OngoingTask, err error) {
 	switch {
 	case c.ID != 0:
 		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil &&
 			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.Member), func(k taskconfig.InactiveTask) bool { return k.TaskID == c.ID }) {
-			err = nil // it takes the place of one that the record only keeps
+			err = nil // the new task replaces an inactive task in the database record
 		}
 	case c.Replace || c.Kind == state.HubKind:
 		old, _ = taskconfig.Ref{Kind: c.Kind, Name: c.Name}.FindOngoing(d)
@@ -154,7 +161,8 @@ func (c *Change) assignment() state.Assignment {
 	return taskconfig.NewAssignment(c.Mentor, c.Pinned)
 }
 
-// freeName is empty for a hub, which sinks know by its name.
+// defaultName returns an unused name for a task that was put without one. It returns the empty
+// string for a hub, because sinks identify a hub by its name.
 func (c *Change) freeName(d *state.Database, kind state.OngoingKind) string {
 	var name string
 	switch {
@@ -175,6 +183,8 @@ func (c *Change) freeName(d *state.Database, kind state.OngoingKind) string {
 	})
 }
 
+// withStoredSecrets returns sent with each mask replaced by the stored secret. A mask without a
+// stored secret is an error.
 func withStoredSecrets(sent, stored map[string]string) (map[string]string, error) {
 	whole := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(sent)) {
@@ -188,7 +198,7 @@ func withStoredSecrets(sent, stored map[string]string) (map[string]string, error
 	return whole, nil
 }
 
-// secretsOf returns those of a task of d, by the names of their members.
+// taskSecrets returns the decrypted secrets of a task of d, by property name.
 func (s *Service) secretsOf(d *state.Database, t state.OngoingTask) (map[string]string, error) {
 	secrets, err := s.taskConfig.OpenSecrets(d, t.Secrets)
 	if err != nil {
@@ -197,7 +207,7 @@ func (s *Service) secretsOf(d *state.Database, t state.OngoingTask) (map[string]
 	return secrets, nil
 }
 
-// SetDisabled disables or enables an ongoing task. Its ID stays.
+// SetDisabled disables or enables an ongoing task. The task keeps its ID.
 func (s *Service) SetDisabled(ctx context.Context, requestID, database string, ref taskconfig.Ref, disable bool) (taskconfig.Result, error) {
 	d, t, err := s.Find(ctx, database, ref)
 	if err != nil {

@@ -13,7 +13,8 @@ func nameOfConnection(c connection.String) state.ConnectionName {
 	return state.ConnectionName{Type: string(c.Type), Name: c.Name}
 }
 
-// PutConnectionString creates or replaces a connection string of a database. Its tasks start again with it. It connects to nothing.
+// PutConnectionString creates or replaces a connection string of a database, which restarts the
+// tasks that use it. It does not test the connection.
 func (s *Service) PutConnectionString(ctx context.Context, requestID, database string, c connection.String, byOperator bool) (cluster.Result, error) {
 	d, err := s.taskConfig.Record(ctx, database)
 	if err != nil {
@@ -27,7 +28,9 @@ func (s *Service) PutConnectionString(ctx context.Context, requestID, database s
 	return s.node.Propose(ctx, requestID, state.PutConnectionString{Name: d.Name, DatabaseID: d.ID, String: stored})
 }
 
-// prepareConnection checks a string that takes the place of old, which is zero for a new one, and returns it as the cluster keeps it. d is nil for a server-wide one.
+// prepareConnection validates c and returns it in the form in which the cluster stores it. old is
+// the connection string that c replaces, or zero if c is new. d is nil for a server-wide connection
+// string.
 func (s *Service) prepareConnection(
 	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
 ) (stored state.ConnectionString, err error) {
@@ -39,13 +42,16 @@ func (s *Service) prepareConnection(
 		return stored, err
 	}
 	shown, secrets := c.Split()
-	oldSecrets, _ := s.connectionSecrets(d, old) // none are kept of those that cannot be read
+	oldSecrets, _ := s.connectionSecrets(d, old) // old secrets that cannot be decrypted are not kept
 	stored.Definition = shown.JSON()
 	stored.Secrets, err = s.taskConfig.SealSecrets(d, secrets, oldSecrets, old.Secrets)
 	return stored, cmp.Or(err, stored.Check())
 }
 
-// completeConnection refuses a string that the caller may not use, and gives it the secrets of old that it only has masks for.
+// completeConnection returns c with its masks replaced by the secrets of old. It rejects a
+// connection string that is invalid or that the caller may not use. approved reports whether an
+// operator has approved c: either the caller is an operator, or an operator has saved old and c
+// differs from it only in secrets.
 func (s *Service) completeConnection(
 	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
 ) (_ connection.String, approved bool, err error) {
@@ -60,12 +66,13 @@ func (s *Service) completeConnection(
 	if c, err = c.WithSecretsOf(was, secrets); err != nil {
 		return c, false, cmp.Or(unread, err)
 	}
-	was, _ = was.Join(secrets) // one that lacks some is not the same
+	was, _ = was.Join(secrets) // if secrets are missing, prev does not compare equal to c
 	approved = byOperator || old.ByOperator && c.IsSame(was)
 	return c, approved, cmp.Or(c.Validate(), s.checkConnection(c, approved), s.taskConfig.CheckTargets(c.Settings))
 }
 
-// checkConnection keeps the administrator of a database from using the node's files, programs, secrets and certificate, beyond what an operator has approved.
+// checkPrivileges prevents the administrator of a database from using the node's files, programs,
+// secrets and certificate beyond what an operator has approved.
 func (s *Service) checkConnection(c connection.String, approved bool) error {
 	return s.taskConfig.CheckPrivileges(c.Privileges(), c.Settings, approved)
 }
@@ -77,7 +84,8 @@ func (s *Service) DeleteConnectionString(ctx context.Context, requestID, databas
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	if missing := d.MissingConnection(name); now.ClusterVersion() < state.OngoingVersion && !missing.IsKept { // a mistake must not raise the version of a node that is alone
+	// an invalid request must not raise the cluster version of a single node
+	if missing := d.MissingConnection(name); now.ClusterVersion() < state.OngoingVersion && !missing.IsKept {
 		return cluster.Result{}, missing
 	}
 	return s.node.Propose(ctx, requestID, state.DeleteConnectionString{Name: d.Name, DatabaseID: d.ID, String: name})

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Connection returns a connection string of d with its secrets, if this node may use it. Errors: *state.ConnectionMissingError, fault.Invalid, *taskconfig.PrivilegeError.
+// Connection returns a connection string of d with its secrets, if this node may use it. Errors:
+// *state.ConnectionMissingError, fault.Invalid, *taskconfig.PrivilegeError.
 func (s *Service) Connection(d *state.Database, name state.ConnectionName) (connection.String, error) {
 	stored, ok := d.ConnectionString(name)
 	if !ok {
@@ -27,7 +28,8 @@ func (s *Service) Connection(d *state.Database, name state.ConnectionName) (conn
 	if err != nil {
 		return connection.String{}, err
 	}
-	if err := s.checkConnection(c, stored.ByOperator || s.security == nil); err != nil { // the settings of this node may differ
+	// this node's settings may differ from those of the node that accepted the connection string
+	if err := s.checkConnection(c, stored.ByOperator || s.security == nil); err != nil {
 		return connection.String{}, fmt.Errorf("an operator has to save the connection string %q: %w", c.Name, err)
 	}
 	return c, nil
@@ -44,7 +46,8 @@ func (s *Service) connectionSecrets(d *state.Database, stored state.ConnectionSt
 	return secrets, nil
 }
 
-// lacksConnection says why a task that comes from a backup or an export cannot connect yet.
+// checkCredentials returns an error if a task lacks its connection string, or a sink its
+// certificate. That happens to tasks that come from a backup or an export.
 func lacksConnection(d *state.Database, t state.OngoingTask) error {
 	if _, ok := d.ConnectionString(t.ConnectionString); !ok {
 		return d.MissingConnection(t.ConnectionString)
@@ -55,12 +58,15 @@ func lacksConnection(d *state.Database, t state.OngoingTask) error {
 	return nil
 }
 
-// nodeFor returns what this node gives to a string that Connection has returned.
+// loadNode returns the resources of this node that c may use. c is a stored connection string, as
+// Connection returns it.
 func (s *Service) nodeFor(d *state.Database, c connection.String) connection.Node {
 	stored, _ := d.ConnectionString(nameOfConnection(c))
 	return s.nodeWith(d, c, stored.ByOperator)
 }
 
+// newLoadNode is like loadNode for a connection string that need not be stored. The node's
+// certificate is included only if an operator has approved c.
 func (s *Service) nodeWith(d *state.Database, c connection.String, approved bool) connection.Node {
 	node := connection.Node{Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name)}
 	if s.security != nil {
@@ -74,7 +80,9 @@ func (s *Service) nodeWith(d *state.Database, c connection.String, approved bool
 	return node
 }
 
-// nodesOnLoopback lets tasks reach the other databases of a cluster on one machine. They get no more there than their author: either it asks who connects, or it asks nobody.
+// loopbackNodes returns the loopback addresses of the cluster's nodes, so that tasks can reach the
+// other databases of a cluster that runs on one machine. This gives a task no more access than its
+// author has, because a cluster authenticates either all callers or none.
 func (s *Service) nodesOnLoopback() (list []netip.AddrPort) {
 	for _, n := range s.cluster.State().Nodes {
 		u, err := url.Parse(n.URL)
@@ -99,11 +107,11 @@ func (s *Service) driverFor(c connection.String) (load.Driver, error) {
 
 // ConnectionTest selects the connection string to test, and the kind of task to test it for.
 type ConnectionTest struct {
-	Stored     state.ConnectionName // or else:
-	Sent       *connection.String   // whose masks stand for the stored secrets
+	Stored     state.ConnectionName // the stored connection string to test if Sent is nil
+	Sent       *connection.String   // a connection string from the caller; its masks refer to the stored secrets
 	ByOperator bool
-	Kind       string // of the tasks that it is for; may be empty
-	AllowPlain bool   // as AllowEtlOnNonEncryptedChannel
+	Kind       string // the kind of task that will use the connection string; may be empty
+	AllowPlain bool   // has the effect of AllowEtlOnNonEncryptedChannel
 }
 
 // TestConnection connects to another system from this node, and changes nothing there. The error is

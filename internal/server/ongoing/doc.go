@@ -1,10 +1,10 @@
 // Package ongoing defines and runs ongoing tasks: ETL, queue sinks and replication with other
 // clusters. It also manages the connection strings that they use.
 //
-// Start at kindOf (kinds.go), the table of what each kind of task does in its own way, and at
-// Service.Put (change.go). Replica (replica.go) connects the tasks of an open database with its
-// jobs. etl.go, queue_sinks.go and the files external_*.go implement the kinds. Service.Admit
-// (external_admit.go) accepts connections from other clusters.
+// Start at kindOf (kinds.go), which returns the hooks of each kind of task, and at Service.Put
+// (change.go). Replica (replica.go) connects the tasks of an open database with its jobs. etl.go,
+// queue_sinks.go and the files external_*.go implement the kinds. Service.Admit (external_admit.go)
+// accepts connections from other clusters.
 //
 // Tasks run in the goroutines of their jobs. A replication session adds one goroutine that checks
 // its credentials, and an outgoing session one more that runs the exchange. The sessions of a

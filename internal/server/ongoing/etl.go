@@ -18,12 +18,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// etlKind is the row of all five kinds of ETL.
+// etlKind returns the hooks that all five kinds of ETL share.
 func etlKind() ongoingKind {
 	return ongoingKind{Check: checkETL, Run: runETL, Lag: lagOfETL, Position: positionOfETL, Seek: seekETL, Details: detailsOfETL, Members: membersOfETL}
 }
 
-// newETL returns what runs the ETL tasks of the database that the unit has opened.
+// newETLRunner returns the runner for the ETL tasks of an open replica.
 func (s *Service) newETL(rep *replica.Replica) *etl.Runner {
 	c := s.config.ETL
 	return etl.New(etl.Options{
@@ -42,7 +42,8 @@ func (s *Service) newETL(rep *replica.Replica) *etl.Runner {
 	})
 }
 
-// etlTask returns a task with the way to its destination. If only that cannot be found, the error comes with the definition.
+// etlTask returns the ETL task with the connection string and the driver of its destination. If
+// only those are unavailable, the task that is returned with the error still has its definition.
 func (o boundTask) etlTask() (task etl.Task, err error) {
 	task.Key = o.def.Key
 	if task.Definition, err = etl.DefinitionOf(o.def); err != nil {
@@ -74,15 +75,17 @@ func checkETL(o boundTask, _ state.OngoingTask, change *Change) error {
 		return err
 	}
 	o.def.Definition = change.Definition
-	task, _ := o.etlTask() // a string that this node cannot use is for the task to tell of
+	task, _ := o.etlTask() // if this node cannot use the connection string, the task reports that when it runs
 	err = etl.Validate(o.s.scripts, o.d.Name, task)
-	if _, ok := errors.AsType[*script.ParseError](err); ok { // which clients of patches expect as a failure of the server
+	// a ParseError would become a server error, as clients expect for patches
+	if _, ok := errors.AsType[*script.ParseError](err); ok {
 		return &definition.Error{Why: err.Error()}
 	}
 	return err
 }
 
-// withBroker returns the text of a definition with the broker of its connection string, on which the meaning of scripts depends.
+// withBroker returns the JSON of a definition with BrokerType set from its connection string,
+// because the meaning of the scripts depends on the broker.
 func (o boundTask) withBroker(d definition.Definition) ([]byte, error) {
 	stored, ok := o.d.ConnectionString(o.def.ConnectionString)
 	broker := RedactedConnection(o.d, stored).BrokerType
@@ -109,7 +112,8 @@ func seekETL(o boundTask, position, from string) (string, error) {
 	return o.restartETL(position, "", from)
 }
 
-// restartETL returns a position with one transform at a point, or with all.
+// resetPosition returns position with one transform reset to the point from. The empty transform
+// name means all transforms.
 func (o boundTask) restartETL(position, transform, from string) (string, error) {
 	d, err := etl.DefinitionOf(o.def)
 	if err != nil {
@@ -196,6 +200,7 @@ func (s *Service) FindETL(ctx context.Context, database, name string) (state.Ong
 	return o.def, err
 }
 
+// bindETL is like bindDatabase, and sets def to the ETL task with this name.
 func (s *Service) openETL(ctx context.Context, database, name string) (o boundTask, err error) {
 	if o, err = s.openOngoing(ctx, database); err != nil {
 		return o, err
@@ -207,7 +212,8 @@ func (s *Service) openETL(ctx context.Context, database, name string) (o boundTa
 	return o, nil
 }
 
-// openOngoing returns an ongoing without a task, once its database is open on this node.
+// bindDatabase waits until a database is open on this node, and returns a boundTask for it whose
+// def is not set.
 func (s *Service) openOngoing(ctx context.Context, database string) (boundTask, error) {
 	d, err := s.taskConfig.Record(ctx, database)
 	if err != nil {
@@ -231,7 +237,7 @@ func (s *Service) ETLTask(ctx context.Context, database, name string, text []byt
 	return o.replica.etl, task, err
 }
 
-// withDraft returns o with the task that a put of text would make.
+// withDraft returns o bound to the task that would result from putting the definition in text.
 func (o boundTask) withDraft(ctx context.Context, text []byte) (boundTask, error) {
 	d, c, err := o.s.parseETL(ctx, o.d.Name, text)
 	if err != nil {

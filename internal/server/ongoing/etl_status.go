@@ -49,7 +49,8 @@ func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list 
 	return list, nil
 }
 
-// etlStatus returns how each transform stands. What keeps the whole pass from running is the reason of all.
+// etlStatus returns the status of each transform. If the task as a whole cannot run, the cause
+// becomes the reason of every transform that is not paused.
 func (o boundTask) etlStatus(status job.TaskStatus) ([]etl.Status, error) {
 	var list []etl.Status
 	var err error
@@ -94,7 +95,8 @@ func lagOfETL(o boundTask, position string) (job.Lag, error) {
 	return job.Lag{Items: lag.Documents, More: lag.AtLeast, Since: lag.Oldest}, err
 }
 
-// positionOfETL shows none for several transforms: no one vector tells where they are.
+// etlPosition returns the change vector of a task with one transform. It returns the empty string
+// for several transforms, because no single vector describes their positions.
 func positionOfETL(_ boundTask, position string) string {
 	if progress := etl.ReadProgress(position); len(progress) == 1 {
 		return feed.ChangeVector(progress[0].Position)
@@ -102,7 +104,8 @@ func positionOfETL(_ boundTask, position string) string {
 	return ""
 }
 
-// membersOfETL names the first URL of a Raven destination, which is where the task begins to look for it.
+// addETLProperties adds the first URL of a Raven destination, which is the URL that the task tries
+// first.
 func membersOfETL(o boundTask, _ job.TaskStatus, members map[string]any) {
 	stored, _ := o.d.ConnectionString(o.def.ConnectionString)
 	if to := RedactedConnection(o.d, stored); o.def.Kind == state.RavenEtlKind && len(to.URLs) > 0 {

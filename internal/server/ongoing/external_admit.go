@@ -25,22 +25,23 @@ import (
 // InboundPeer is another cluster that has connected to replicate with a database.
 type InboundPeer struct {
 	Database   string
-	DatabaseID string          // that it expects; empty: any
-	Hub        string          // empty: it is an external replication, and only sends
-	Mode       definition.Mode // that a sink asks for
-	Here       bool            // it cannot reach the node that the hub prefers
+	DatabaseID string          // the database ID that the peer expects; empty matches any
+	Hub        string          // empty for an external replication, in which the peer only sends
+	Mode       definition.Mode // the mode that a sink requests
+	Here       bool            // set if the peer cannot reach the hub's preferred node
 
 	Address string
 	TLS     bool
-	Chain   []*x509.Certificate // of its handshake
-	// Caller returns who it is by the usual credentials, as these stand at that moment. It never waits.
+	Chain   []*x509.Certificate // the certificates that the peer presented in the TLS handshake
+	// Caller identifies the peer by its regular credentials, according to their status at the time
+	// of the call. It never blocks.
 	Caller func() (access.Caller, error)
 }
 
 // Admission holds the response to an InboundPeer and the terms on which it may replicate.
 type Admission struct {
-	Answer dial.Answer   // with a Why, this node does not serve
-	Caller access.Caller // for the audit log; that of a sink's certificate has no grant
+	Answer dial.Answer   // if Why is set, this node does not serve the peer
+	Caller access.Caller // for the audit log; has no grant if the peer uses a sink's certificate
 
 	service   *Service
 	replica   *Replica
@@ -48,11 +49,12 @@ type Admission struct {
 	terms     terms
 }
 
-// terms are all that decides how an applicant is served.
+// sessionTerms holds everything that determines how an inbound peer is served. A session ends when
+// its terms change.
 type terms struct {
 	record *state.Database
 	caller access.Caller
-	task   state.OngoingTask // of the hub
+	task   state.OngoingTask // the hub's task; zero for an external replication
 	hub    definition.Hub
 	mentor string
 	rights definition.Rights
@@ -79,7 +81,8 @@ func (s *Service) Admit(ctx context.Context, a InboundPeer) (*Admission, error) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	if now.ClusterVersion() < state.OngoingVersion { // the first connection; see state.StartsReplication
+	// the first replication with another cluster; see state.StartsReplication
+	if now.ClusterVersion() < state.OngoingVersion {
 		if err := s.cluster.PreferVersion(ctx, state.DurabilityVersion); err != nil {
 			return nil, err
 		}
@@ -96,6 +99,8 @@ func (s *Service) Admit(ctx context.Context, a InboundPeer) (*Admission, error) 
 	return admission, admission.replica.external.hasRoom()
 }
 
+// termsFor authenticates and authorizes a peer, and returns the terms on which it may replicate in
+// the state st.
 func (s *Service) termsFor(now *state.State, a InboundPeer) (t terms, err error) {
 	t.record, _ = now.Database(a.Database)
 	if t.record != nil && a.Hub != "" {
@@ -136,7 +141,8 @@ func (s *Service) termsFor(now *state.State, a InboundPeer) (t terms, err error)
 	return t, err
 }
 
-// identifyApplicant sets t.caller. A certificate that is registered for the hub goes by that, whatever else it may do.
+// identifyPeer sets t.caller and checks its permission. A certificate that is registered for the
+// hub gets the rights of that registration, whatever other permissions it has.
 func (s *Service) identifyApplicant(t *terms, a InboundPeer) (paths definition.Paths, isRegistered bool, err error) {
 	if t.task.Key != 0 && s.security != nil {
 		if found, ok, err := s.security.IdentifySink(hubOf(t.record, t.task), a.Chain); ok {
@@ -177,10 +183,12 @@ func missingHub(d *state.Database, name string) error {
 	if i := slices.IndexFunc(d.Ongoing, func(def state.OngoingTask) bool { return def.Kind == state.HubKind }); i >= 0 {
 		text += fmt.Sprintf("; there is %q", d.Ongoing[i].Name)
 	}
-	return &kindError{Of: fault.Invalid, Text: text} // some clients take a 404 for success, even that of a revocation
+	return &kindError{Of: fault.Invalid, Text: text} // some clients treat a 404 as success, even for a revocation
 }
 
-// answerFor says which nodes serve an applicant. Any member does, since a tunnel leads to one node only.
+// responseFor returns the nodes that can serve a peer, and the reason if this node will not. Any
+// member can serve it, unless the hub is pinned, because a peer behind a tunnel can reach only one
+// node.
 func (s *Service) answerFor(now *state.State, t terms, here bool) dial.Answer {
 	own := s.cluster.Tag()
 	answer, tags, hub := dial.Answer{DatabaseID: t.record.ID, NodeTag: own, Mode: t.mode}, slices.Clone(t.record.Topology.Members), t.record.Task(t.task.Task())
@@ -206,9 +214,9 @@ func (s *Service) answerFor(now *state.State, t terms, here bool) dial.Answer {
 	return answer
 }
 
-// Serve replicates on conn until that fails or the terms change, and closes it.
+// Serve replicates on conn until replication fails or the terms change. It closes conn.
 func (a *Admission) Serve(ctx context.Context, conn net.Conn) {
-	defer func() { _ = conn.Close() }() // if the session does not begin
+	defer func() { _ = conn.Close() }() // in case the session does not start
 	s, rep := a.service, a.replica
 	session, err := a.session()
 	if err == nil {
@@ -237,7 +245,7 @@ func (a *Admission) session() (replication.Session, error) {
 	return session, cmp.Or(err1, err2)
 }
 
-// check fails unless the applicant would be admitted now, and on the same terms.
+// check returns an error unless the peer would be admitted in the state st, and on the same terms.
 func (a *Admission) check(now *state.State) error {
 	t, err := a.service.termsFor(now, a.applicant)
 	if err == nil && (!t.equal(a.terms) || a.service.answerFor(now, t, true).Why != "") {

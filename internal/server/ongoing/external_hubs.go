@@ -81,7 +81,8 @@ func (s *Service) DeleteHubAccess(ctx context.Context, requestID, database, hub,
 	return s.afterAccessChange(ctx, s.security.DeleteHubAccess(ctx, requestID, hubOf(d, def), thumbprint))
 }
 
-// afterAccessChange returns when the sessions on this node that a change affects have been told to end.
+// awaitAccessChange returns err, the result of a change of hub access, if it is not nil. Otherwise
+// it waits until this node has canceled the sessions that the change affects.
 func (s *Service) afterAccessChange(ctx context.Context, err error) error {
 	if err != nil {
 		return err
@@ -101,13 +102,14 @@ func (s *Service) NewSinkCertificate(name string, lifetime time.Duration) (*cert
 
 // ConnectedSink is a database that is connected to a hub.
 type ConnectedSink struct {
-	Node                      string // of the hub's cluster
+	Node                      string // tag of the node in the hub's cluster to which the sink is connected
 	Access, Address, Database string
 	Mode                      definition.Mode
 	Since                     time.Time
 	Lag, HeldTombstones       int64
 }
 
+// sinksRequest is the request of SinksService. Link is the linkName of the hub.
 type sinksQuestion struct{ Database, DatabaseID, Link string }
 
 // ConnectedSinks returns the sinks that are connected to a hub on any member of the database group.

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
-// The members of a sink that are its secrets.
+// The properties of a sink's definition that hold secrets.
 const (
 	SinkCertificateProperty = "CertificateWithPrivateKey"
 	sinkPasswordMember      = "CertificatePassword"
@@ -48,7 +48,8 @@ func checkHub(o boundTask, _ state.OngoingTask, change *Change) error {
 	return err
 }
 
-// checkSink keeps the stored certificate unless the change has one, which is empty to remove it.
+// checkSink validates a sink. It keeps the stored certificate unless the change includes one; an
+// empty certificate removes the stored one.
 func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
 	_, err := definition.ParseSink(change.Definition)
 	if err := cmp.Or(err, o.checkTLS()); err != nil {
@@ -73,7 +74,8 @@ func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
 	return err
 }
 
-// checkTLS tells at once what the dialer would refuse.
+// checkTLS rejects a destination without TLS for an encrypted database. The dialer would reject it
+// too, but only when the task runs.
 func (o boundTask) checkTLS() error {
 	urls := o.shownTarget().URLs
 	if i := slices.IndexFunc(urls, func(u string) bool { return !strings.HasPrefix(strings.ToLower(u), "https://") }); i >= 0 && o.d.Encrypted {
@@ -87,7 +89,7 @@ func (o boundTask) sinkCertificate() (*cert.Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	if secrets[SinkCertificateProperty] == "" { // as after a restore
+	if secrets[SinkCertificateProperty] == "" { // for example after a restore
 		return nil, &kindError{Of: fault.Invalid, Text: "the sink's certificate is not stored here: put the task again with " + SinkCertificateProperty}
 	}
 	return parseSinkCertificate(secrets)
@@ -106,7 +108,7 @@ func parseSinkCertificate(secrets map[string]string) (*cert.Pair, error) {
 // omits.
 func HubJSON(d *state.Database, def state.OngoingTask) []byte {
 	m := membersOf(TaskJSON(d, def))
-	hub, _ := definition.ParseHub(def.Definition) // it was checked
+	hub, _ := definition.ParseHub(def.Definition) // validated when the task was put
 	m.set("Mode", hub.Mode)
 	m.set("WithFiltering", hub.WithFiltering)
 	m.set("PreventDeletionsMode", cmp.Or(hub.PreventDeletionsMode, "None"))

@@ -22,22 +22,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
 )
 
-// linkDetails is what a task that connects to another cluster keeps in its progress, for all nodes to tell and for its next owner.
+// linkDetails is stored as JSON in the progress of a task that connects to another cluster, so that
+// every node can report the task's status, and its next owner can reuse the known addresses.
 type linkDetails struct {
-	Of    string     // a hash of the addresses and the database that Known was learned from
+	Of    string     // a hash of the URLs and the database from which Known was learned
 	Known dial.Known `json:",omitzero"`
 
-	// While it is connected to Known.Last:
-	From, To string          `json:",omitempty"` // the tags of both nodes
-	Mode     definition.Mode `json:",omitzero"`  // that a hub has granted
+	// The remaining fields are set only while the task is connected to Known.Last.
+	From, To string          `json:",omitempty"` // the tags of the local and the remote node
+	Mode     definition.Mode `json:",omitzero"`  // the mode that the hub has granted
 }
 
 func parseLinkDetails(text string) (details linkDetails) {
-	_ = json.Unmarshal([]byte(text), &details) // without them, the task learns it all again
+	_ = json.Unmarshal([]byte(text), &details) // without the details, the task discovers the addresses again
 	return details
 }
 
-// outgoingLink is the pass of an external replication or a sink.
+// outgoingLink holds the state of one pass of an external replication or a sink.
 type outgoingLink struct {
 	boundTask
 	hold    *job.Task
@@ -84,7 +85,8 @@ func runSink(ctx context.Context, o boundTask, hold *job.Task) error {
 	return l.keepUp(ctx, string(own))
 }
 
-// keepUp connects again and again until ctx ends. certificate, if there is one, takes the place of the connection string's credentials.
+// reconnectLoop runs sessions until ctx ends, and reconnects with a backoff after each.
+// certificate, if not empty, replaces the credentials of the connection string.
 func (l *outgoingLink) keepUp(ctx context.Context, certificate string) error {
 	if err := l.prepare(certificate); err != nil {
 		return err
@@ -100,7 +102,8 @@ func (l *outgoingLink) keepUp(ctx context.Context, certificate string) error {
 		if lasted >= linkSettledAfter {
 			failingSince, told = time.Now(), ""
 		}
-		if err = l.to.Redact(err); !errors.Is(err, errTermsChanged) { // the pass is about to end
+		// after errTermsChanged, the pass is about to end
+		if err = l.to.Redact(err); !errors.Is(err, errTermsChanged) {
 			if l.hold.Report(err); err.Error() != told {
 				told = err.Error()
 				l.s.log.Warn("replication with another cluster failed, and is retried", "db", l.d.Name, "task", l.def.Name, "err", err)
@@ -117,7 +120,9 @@ func (l *outgoingLink) keepUp(ctx context.Context, certificate string) error {
 	}
 }
 
-// linkPause is about a tenth of the time for which a task has been failing, so an outage lasts little longer than its cause. chance, from 0 to 1, spreads the sinks of one hub.
+// reconnectBackoff returns about a tenth of the time for which a task has been failing, so that an
+// outage lasts only a little longer than its cause. jitter, from 0 to 1, shortens the result by up
+// to a quarter, so that the sinks of one hub do not reconnect at the same time.
 func linkPause(failingFor time.Duration, chance float64) time.Duration {
 	pause := min(max(failingFor/10, linkPauseMin), linkPauseMax)
 	return pause - time.Duration(chance*float64(pause)/4)
@@ -129,7 +134,8 @@ func (l *outgoingLink) prepare(certificate string) error {
 		return err
 	}
 	settings := to.RavenSettings
-	if node.RequireTLS = l.d.Encrypted; certificate != "" { // the exception that ETL has is none here
+	// AllowEtlOnNonEncryptedChannel does not apply to replication
+	if node.RequireTLS = l.d.Encrypted; certificate != "" {
 		settings.APIKey, settings.Certificate = "", certificate
 	}
 	if l.dialer, err = dial.New(settings, node); err != nil {
@@ -137,14 +143,16 @@ func (l *outgoingLink) prepare(certificate string) error {
 	}
 	sum := sha256.Sum256(state.MustMarshal([]any{to.Database, to.URLs}))
 	l.to, l.of = to, hex.EncodeToString(sum[:8])
-	if saved := parseLinkDetails(l.hold.Details()); saved.Of == l.of { // else the addresses are those of another destination
+	// otherwise the saved addresses belong to another destination
+	if saved := parseLinkDetails(l.hold.Details()); saved.Of == l.of {
 		l.dialer.Known = saved.Known
 	}
 	l.note(linkDetails{})
 	return nil
 }
 
-// once makes one connection, and returns when that ends. The error is never nil.
+// runSession connects once, and returns when the connection ends. lasted is how long the session
+// was established. The error is never nil.
 func (l *outgoingLink) once(ctx context.Context) (lasted time.Duration, err error) {
 	if err := l.hold.Confirm(ctx); err != nil {
 		return 0, err
@@ -153,7 +161,7 @@ func (l *outgoingLink) once(ctx context.Context) (lasted time.Duration, err erro
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = conn.Close() }() // if the session does not begin
+	defer func() { _ = conn.Close() }() // in case the session does not start
 	session, err := l.session(conn.Mode)
 	if err != nil {
 		return 0, err
@@ -174,7 +182,7 @@ func (l *outgoingLink) once(ctx context.Context) (lasted time.Duration, err erro
 		lasted = time.Since(since)
 	case err = <-ended:
 	}
-	if op, ok := errors.AsType[*net.OpError](err); ok { // without the local port, which differs each time
+	if op, ok := errors.AsType[*net.OpError](err); ok { // drop the local port, which differs for each connection
 		err = op.Err
 	} else if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errors.New("the other side has closed it")
@@ -182,7 +190,8 @@ func (l *outgoingLink) once(ctx context.Context) (lasted time.Duration, err erro
 	return lasted, fmt.Errorf("the connection to %s has ended: %w", conn.URL, err)
 }
 
-// check ends a session at once, where the end of the pass comes a moment later.
+// check returns errTermsChanged if the task was changed, paused or deleted. That ends the session
+// at once, whereas the pass is canceled a moment later.
 func (l *outgoingLink) check(now *state.State) error {
 	if d, ok := now.Database(l.d.Name); ok {
 		if def, ok := d.OngoingByKey(l.def.Key); ok && def.Etag == l.def.Etag && !d.Task(def.Task()).Paused {
@@ -197,9 +206,10 @@ func (l *outgoingLink) note(details linkDetails) {
 	l.hold.SetDetails(string(state.MustMarshal(details)))
 }
 
-// publish lets all nodes tell the status now, and not in some seconds.
+// publish saves the task's progress, so that all nodes report the new status at once and not after
+// a few seconds.
 func (l *outgoingLink) publish(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
 	defer cancel()
-	_ = l.hold.Save(ctx) // it is saved later then
+	_ = l.hold.Save(ctx) // on failure, a later save includes the status
 }

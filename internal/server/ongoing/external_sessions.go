@@ -18,13 +18,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 )
 
-// externalSessions are the connections of one open database with other clusters. Each goes on only while what allowed it stays the same.
+// externalSessions tracks the connections of one open database with other clusters. A session
+// continues only while the definition and the rights that allowed it stay the same.
 type externalSessions struct {
-	nextTry sync.Map // time.Time by the key of a task that waits to connect
+	nextTry sync.Map // maps the key of a task that waits to reconnect to the time.Time of its next attempt
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	all     map[*externalSession]struct{}
-	basis   sessionsBasis // of the last check
+	basis   sessionsBasis // the inputs at the last call of revalidate
 	closed  bool
 	running sync.WaitGroup
 }
@@ -34,7 +35,8 @@ type externalSession struct {
 	end   context.CancelCauseFunc
 }
 
-// sessionsBasis is what sessions depend on, of all that the cluster decides.
+// sessionInputs is the part of the cluster's state on which sessions depend. Sessions are
+// revalidated only when it changes.
 type sessionsBasis struct {
 	tasks    string
 	accesses *state.SecurityTable
@@ -45,7 +47,8 @@ var (
 	errUnitClosed   = &kindError{Of: fault.Unavailable, Text: "the database is being closed"}
 )
 
-// run calls exchange with a context that ends when check fails. The error is never nil.
+// run registers a session and calls exchange with a context that is canceled when check fails. The
+// error is never nil.
 func (x *externalSessions) run(ctx context.Context, s *Service, check func(*state.State) error, exchange func(context.Context) error) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
@@ -54,7 +57,8 @@ func (x *externalSessions) run(ctx context.Context, s *Service, check func(*stat
 		return err
 	}
 	defer x.remove(one)
-	if err := check(s.cluster.State()); err != nil { // follow has missed what was decided since the caller looked
+	// revalidate has missed the changes between the caller's check and add
+	if err := check(s.cluster.State()); err != nil {
 		return err
 	}
 	var watching sync.WaitGroup
@@ -64,7 +68,8 @@ func (x *externalSessions) run(ctx context.Context, s *Service, check func(*stat
 	return context.Cause(ctx)
 }
 
-// watch is for what follow does not see: certificates that expire, and the rights of users.
+// watch calls check periodically, and returns when it fails, the server stops or ctx ends. It
+// detects the changes that revalidate does not: expired certificates, and the rights of users.
 func (one *externalSession) watch(ctx context.Context, s *Service) error {
 	ticker := time.NewTicker(sessionCheckEvery)
 	defer ticker.Stop()
@@ -96,7 +101,7 @@ func (x *externalSessions) add(one *externalSession) error {
 	return nil
 }
 
-// hasRoom returns why add would fail now.
+// checkCapacity returns the error that add would return now, if any.
 func (x *externalSessions) hasRoom() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -123,7 +128,8 @@ func (x *externalSessions) remove(one *externalSession) {
 	x.running.Done()
 }
 
-// follow ends the sessions that a decision affects, before whoever asked for it is answered.
+// revalidate cancels the sessions that the new state st no longer allows. It runs before the
+// request that changed the state gets its response.
 func (x *externalSessions) follow(now *state.State, d *state.Database, tag string) {
 	var due []*externalSession
 	x.mu.Lock()
@@ -183,7 +189,9 @@ func ExternalLinks(d *state.Database) (links []replication.Link) {
 	return links
 }
 
-// externalLink returns that of a task. A definition that cannot be read counts as one that sends, so that no tombstone goes by mistake.
+// externalLink returns the replication link of a task; ok is false for a kind of task that has
+// none. A definition that cannot be parsed is assumed to send, so that no tombstone is purged by
+// mistake.
 func externalLink(def state.OngoingTask) (link replication.Link, ok bool) {
 	link = replication.Link{Name: linkName(def), Sends: true}
 	switch def.Kind {
@@ -197,7 +205,8 @@ func externalLink(def state.OngoingTask) (link replication.Link, ok bool) {
 	return link, isExternalKind(def.Kind)
 }
 
-// flowOf returns what a side allows in a direction; nil if the mode lacks it. No paths means all documents.
+// flowOf returns the flow that one side allows in a direction, or nil if mode does not include the
+// direction. Empty paths mean all documents.
 func flowOf(mode, direction definition.Mode, paths []string) (*replication.Flow, error) {
 	if !mode.Has(direction) {
 		return nil, nil

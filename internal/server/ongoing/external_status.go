@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 )
 
-// peers returns the databases that the task has met, as this node knows them.
+// peers returns this node's status of the remote databases with which the task has replicated.
 func (o boundTask) peers() []replication.PeerStatus {
 	if o.replica == nil {
 		return nil
@@ -21,7 +21,7 @@ func (o boundTask) peers() []replication.PeerStatus {
 	return o.replica.Links.Peers(linkName(o.def))
 }
 
-// sends tells whether changes leave by the task.
+// sends reports whether the task sends changes to another cluster.
 func (o boundTask) sends() bool {
 	link, _ := externalLink(o.def)
 	return link.Sends
@@ -35,7 +35,8 @@ func (o boundTask) shownTarget() connection.RavenSettings {
 	return RedactedConnection(o.d, stored).RavenSettings
 }
 
-// lagOfLink is that of the database which is furthest behind. A sink that only receives cannot know its own.
+// linkLag returns the lag of the remote database that is furthest behind. A sink that only receives
+// cannot know its own lag.
 func lagOfLink(o boundTask, _ string) (job.Lag, error) {
 	if !o.sends() {
 		return job.Lag{}, errNoLag
@@ -51,7 +52,8 @@ func lagOfLink(o boundTask, _ string) (job.Lag, error) {
 	return lag, nil
 }
 
-// connected returns how a task is connected; ok is false if it is not. What an earlier owner has saved does not count.
+// activeLink returns the details of a task's connection; ok is false if the task is not connected.
+// Details that a previous owner has saved do not count.
 func connected(status job.TaskStatus) (link linkDetails, ok bool) {
 	link = parseLinkDetails(status.Progress.Details)
 	return link, status.State == job.Active && link.From != "" && link.From == status.Owner.Tag
@@ -68,7 +70,8 @@ func tellLink(o boundTask, status job.TaskStatus, details *Details) {
 	case details.Status == Running:
 		details.Status = Idle
 	case details.Status == Retrying && o.replica != nil:
-		if at, ok := o.replica.external.nextTry.Load(o.def.Key); ok { // only the owner knows
+		// only the owner knows the time of the next attempt
+		if at, ok := o.replica.external.nextTry.Load(o.def.Key); ok {
 			details.NextTry, _ = at.(time.Time)
 		}
 	}
@@ -106,7 +109,7 @@ func (o boundTask) tellPeers(peers []replication.PeerStatus, notes []string, det
 	details.Note = strings.Join(notes, " ")
 }
 
-// addLinkMembers adds what GET /task tells of both kinds that connect.
+// addLinkProperties adds the properties of GET /task that external replications and sinks share.
 func addLinkMembers(status job.TaskStatus, members map[string]any) {
 	switch link, ok := connected(status); {
 	case ok:
@@ -121,13 +124,13 @@ func addLinkMembers(status job.TaskStatus, members map[string]any) {
 
 func addExternalMembers(o boundTask, status job.TaskStatus, members map[string]any) {
 	addLinkMembers(status, members)
-	def, _ := definition.ParseExternal(o.def.Definition) // it was checked
+	def, _ := definition.ParseExternal(o.def.Definition) // validated when the task was put
 	members["DelayReplicationFor"] = spanOf(def.Delay.Duration())
 }
 
 func addSinkMembers(o boundTask, status job.TaskStatus, members map[string]any) {
 	addLinkMembers(status, members)
-	def, _ := definition.ParseSink(o.def.Definition) // it was checked
+	def, _ := definition.ParseSink(o.def.Definition) // validated when the task was put
 	members["HubName"], members["HubDefinitionName"], members["Mode"], members["AccessName"] = def.HubName, def.HubName, def.Mode, def.AccessName
 	members["AllowedHubToSinkPaths"], members["AllowedSinkToHubPaths"], members["CertificatePublicKey"] = def.HubToSink, def.SinkToHub, nil
 	if pair, err := o.sinkCertificate(); err == nil {
@@ -136,6 +139,6 @@ func addSinkMembers(o boundTask, status job.TaskStatus, members map[string]any) 
 }
 
 func addHubMembers(o boundTask, _ job.TaskStatus, members map[string]any) {
-	def, _ := definition.ParseHub(o.def.Definition) // it was checked
+	def, _ := definition.ParseHub(o.def.Definition) // validated when the task was put
 	members["Mode"], members["DelayReplicationFor"], members["DestinationUrl"], members["DestinationDatabase"] = def.Mode, spanOf(def.Delay.Duration()), nil, nil
 }

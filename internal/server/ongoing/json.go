@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
-// members are those of a definition.
+// propertyMap holds the JSON properties of a definition, by name.
 type members taskdef.Members
 
 func membersOf(text []byte) members { return members(taskdef.MembersOf(text)) }
@@ -28,7 +28,7 @@ func Parse(kind string, text []byte) (Change, error) {
 	}, err
 }
 
-// TaskJSON returns a task as clients read it in the record, with masks for its secrets.
+// TaskJSON returns a task as clients see it in the database record, with masks in place of secrets.
 func TaskJSON(d *state.Database, t state.OngoingTask) json.RawMessage { return taskdef.JSON(d, t) }
 
 // ETLKind returns the kind of the ETL task in text, from its EtlType or else from the type of its
@@ -52,7 +52,7 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 		return "", d.MissingConnection(state.ConnectionName{Name: name})
 	}
 	if etlType == "" {
-		return state.RavenEtlKind, nil // the only one that older clients leave it out for
+		return state.RavenEtlKind, nil // older clients omit EtlType only for this kind
 	}
 	return "", &state.InvalidCommandError{Field: "EtlType", Why: fmt.Sprintf("is %q: use Raven, Sql, Olap, ElasticSearch or Queue", etlType)}
 }
@@ -74,7 +74,7 @@ func (s *Service) StoredJSON(d *state.Database, c Change) json.RawMessage {
 // RedactedConnection returns a connection string of d as clients read it, with masks in place of
 // secrets.
 func RedactedConnection(d *state.Database, stored state.ConnectionString) connection.String {
-	c, _ := connection.Parse(stored.Definition) // one that cannot be read says so when it is used
+	c, _ := connection.Parse(stored.Definition) // an invalid connection string is reported when it is used
 	if c.Name = stored.Name; stored.ServerWide && d != nil {
 		c.Database = d.Name
 	}

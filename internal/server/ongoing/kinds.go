@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// kindOf is the table of the kinds of ongoing tasks.
+// kindOf returns the hooks of a kind of ongoing task. All hooks are nil for an unknown kind.
 func kindOf(kind string) ongoingKind {
 	switch kind {
 	case state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind:
@@ -30,36 +30,45 @@ func kindOf(kind string) ongoingKind {
 	return ongoingKind{}
 }
 
-// ongoingKind is what a kind of ongoing task does in its own way. Each function may be nil.
+// kindHooks holds the behavior that is specific to one kind of ongoing task. Each function may be
+// nil.
 type ongoingKind struct {
-	// Check refuses a definition that is put, without connecting. o.def is the task as it will be, with a Key only if it replaces old, and without its sealed secrets.
-	// Check may change Definition and Secrets of the change, whose masks are replaced already.
+	// Check validates a definition that is being put, without connecting. o.def is the task as it
+	// will be stored, but without its sealed secrets; it has a Key only if it replaces old. The
+	// masks in change.Secrets have been replaced already. Check may modify change.Definition and
+	// change.Secrets.
 	Check func(o boundTask, old state.OngoingTask, change *Change) error
-	// Run moves data until ctx ends. After an error it is called again. Its error is redacted. Nil: there is nothing to do.
+	// Run transfers data until ctx ends. After an error it is called again. The caller redacts
+	// secrets from the error. If Run is nil, the task has no work of its own.
 	Run func(ctx context.Context, o boundTask, hold *job.Task) error
-	// Lag tells what a task at a position has yet to do, by this node's replica.
+	// Lag returns the work that remains for a task at position, according to this node's replica.
 	Lag func(o boundTask, position string) (job.Lag, error)
-	// Position returns one as operators read it. Nil: none is shown.
+	// Position formats a position for operators. If it is nil, no position is shown.
 	Position func(o boundTask, position string) string
-	// Seek returns the position for job.Beginning or another point, or a *job.PointError. Nil: the task restarts only from the beginning, with an empty position.
+	// Seek returns the position for the point from, such as job.Beginning, or a *job.PointError. If
+	// Seek is nil, the task can only restart from the beginning, with an empty position.
 	Seek func(o boundTask, position, from string) (string, error)
-	// Details corrects and adds to what is told of each task. It never waits.
+	// Details corrects and extends the details that are reported for every kind of task. It never
+	// blocks.
 	Details func(o boundTask, status job.TaskStatus, details *Details)
-	// Members adds to what GET /task tells, or replaces some of it.
+	// AddProperties adds or replaces properties in the response of GET /task.
 	Members func(o boundTask, status job.TaskStatus, members map[string]any)
-	// Test tries a connection string for this kind of task, in the place of its driver's Check.
+	// Test tests a connection string for this kind of task, instead of the Check method of its
+	// driver.
 	Test func(ctx context.Context, s *Service, d *state.Database, to connection.String, node connection.Node) load.Report
 }
 
-// boundTask is an ongoing task on this node.
+// boundTask is the definition of an ongoing task, bound to its database record and to this node's
+// replica.
 type boundTask struct {
 	s       *Service
-	replica *Replica // nil without an open replica, but never for Run, Lag and Seek
+	replica *Replica // nil if the replica is not open; never nil in Run, Lag and Seek
 	d       *state.Database
 	def     state.OngoingTask
 }
 
-// connect returns the task's connection string with its secrets, and what it may use of the node. It makes no connection.
+// resolveConnection returns the task's connection string with its secrets, and the resources of the
+// node that it may use. It does not connect.
 func (o boundTask) connect() (connection.String, connection.Node, error) {
 	to, err := o.s.Connection(o.d, o.def.ConnectionString)
 	if err != nil {

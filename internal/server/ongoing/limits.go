@@ -3,17 +3,20 @@ package ongoing
 import "time"
 
 const (
-	// externalSessionsMax bounds the connections of one database on one node with other clusters.
+	// externalSessionsMax bounds the number of connections with other clusters, per database and
+	// node.
 	externalSessionsMax = 2000
 
-	// sessionCheckEvery is how long such a connection may outlive the credentials that it came with.
+	// sessionCheckInterval is how often the credentials of such a connection are checked, and thus
+	// how long the connection may outlive them.
 	sessionCheckEvery = time.Second
 
-	// linkPauseMin and linkPauseMax bound the pause between two attempts to connect. It starts small again after a connection that has lasted linkSettledAfter.
+	// reconnectBackoffMin and reconnectBackoffMax bound the delay between two attempts to connect.
+	// The delay is reset after a connection that has lasted backoffResetAfter.
 	linkPauseMin     = 200 * time.Millisecond
 	linkPauseMax     = 30 * time.Second
 	linkSettledAfter = 5 * time.Second
 
-	// connectionTestTimeout bounds the test of a connection string.
+	// connectionTestTimeout bounds the duration of the test of a connection string.
 	connectionTestTimeout = 20 * time.Second
 )

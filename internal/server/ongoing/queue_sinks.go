@@ -17,14 +17,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// queueSinkKind is the row of queue sinks in the table of ongoing tasks.
+// queueSinkKind returns the hooks of queue sinks.
 func queueSinkKind() ongoingKind {
 	return ongoingKind{Check: checkQueueSink, Run: runQueueSink, Lag: queueSinkLag, Seek: seekQueueSink, Details: queueSinkDetails, Members: queueSinkMembers}
 }
 
 func checkQueueSink(o boundTask, _ state.OngoingTask, change *Change) error {
 	m, mentor := membersOf(change.Definition), ""
-	if err := m.take("MentorName", &mentor); err != nil { // as the Node client spells it
+	if err := m.take("MentorName", &mentor); err != nil { // the Node.js client uses this property name
 		return err
 	}
 	change.Mentor = cmp.Or(change.Mentor, mentor)
@@ -39,7 +39,7 @@ func checkQueueSink(o boundTask, _ state.OngoingTask, change *Change) error {
 	if def.BrokerType != "" && def.BrokerType != "None" && !strings.EqualFold(string(def.BrokerType), string(broker)) {
 		return &queuesink.DefinitionError{Member: "BrokerType", Why: "the connection string is for " + string(broker)}
 	}
-	_ = m.take("BrokerType", &def.BrokerType) // Parse has read it
+	_ = m.take("BrokerType", &def.BrokerType) // cannot fail, because Parse has read the property
 	m.set("BrokerType", broker)
 	change.Definition = state.MustMarshal(m)
 	to, node, err := o.connect()
@@ -57,16 +57,17 @@ func checkQueueSink(o boundTask, _ state.OngoingTask, change *Change) error {
 	return nil
 }
 
-// queueSink returns the definition, with the broker that its connection string has now.
+// queueSink returns the definition of a queue sink, with the current broker type of its connection
+// string.
 func (o boundTask) queueSink() queuesink.Definition {
-	def, _ := queuesink.Parse(o.def.Definition) // the pass reports one that cannot be read
+	def, _ := queuesink.Parse(o.def.Definition) // an invalid definition is reported when the task runs
 	if stored, ok := o.d.ConnectionString(o.def.ConnectionString); ok {
 		def.BrokerType = RedactedConnection(o.d, stored).BrokerType
 	}
 	return def
 }
 
-// consumer makes one for the queues of a script, without connecting.
+// newConsumer returns a consumer for the queues of a script. It does not connect.
 func (o boundTask) consumer(to connection.String, node connection.Node, queues []string) (consume.Consumer, error) {
 	name, err := to.Driver()
 	if err != nil {
@@ -87,7 +88,7 @@ func runQueueSink(ctx context.Context, o boundTask, hold *job.Task) error {
 	if err != nil {
 		return err
 	}
-	if err := def.Check(o.s.scripts); err != nil { // a restore or an import has not
+	if err := def.Check(o.s.scripts); err != nil { // a restore or an import stores the definition unchecked
 		return err
 	}
 	node.Logger = o.s.log.With("db", o.d.Name, "task", o.def.Name)
@@ -97,10 +98,10 @@ func runQueueSink(ctx context.Context, o boundTask, hold *job.Task) error {
 	})
 }
 
-// queueSinkLag is what the owner last saw waiting at the broker.
+// queueSinkLag returns the backlog that the task's owner last saw at the broker.
 func queueSinkLag(_ boundTask, position string) (job.Lag, error) {
 	told := queuesink.StatusOf(position)
-	if told.Reason != "" { // the lag is not known
+	if told.Reason != "" { // the lag is unknown
 		return job.Lag{}, errors.New(told.Reason)
 	}
 	return job.Lag{Items: told.Backlog}, nil

@@ -15,8 +15,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// Clients read ongoing tasks and connection strings in the lists and maps of a record. Tasks that they put there are kept beside those, and never run. Connection strings
-// that they put there are taken out and stored as such, so that their secrets are sealed; those that earlier releases have kept stay as they are.
+// Clients read ongoing tasks and connection strings from the lists and maps of the database record.
+// If a client adds a task to such a list, the task is stored in the record and listed next to the
+// real tasks, but never runs. If a client adds a connection string, it is removed from the record
+// and stored as a real connection string, so that its secrets are sealed. Connection strings that
+// earlier releases have stored in the record stay there unchanged.
 
 // AddToRecord returns a copy of d whose record lists its ongoing tasks and connection strings, with
 // masks in place of secrets. It returns d itself if there are none.
@@ -30,7 +33,8 @@ func AddToRecord(d *state.Database) *state.Database {
 			}
 		}
 		if list != nil {
-			_ = json.Unmarshal(d.Field(kind.Member), &kept) // what is no list cannot stand beside them
+			// a value that is not a list cannot be merged, and is left out
+			_ = json.Unmarshal(d.Field(kind.Member), &kept)
 			shown = shown.WithField(kind.Member, state.MustMarshal(append(list, kept...)))
 		}
 	}
@@ -44,7 +48,8 @@ func AddToRecord(d *state.Database) *state.Database {
 	return shown
 }
 
-// RedactedConnections returns the connection strings of a type by their names, with masks for secrets.
+// RedactedConnections returns the connection strings of a type by name, with masks in place of
+// secrets.
 func RedactedConnections(d *state.Database, connectionType string) map[string]json.RawMessage {
 	named := map[string]json.RawMessage{}
 	for _, c := range d.ConnectionStrings {
@@ -77,7 +82,8 @@ func (s *Service) PutRecord(
 	}
 	for i := 0; err == nil && i < len(brought); i++ {
 		var put cluster.Result
-		if put, err = s.PutConnectionString(ctx, "", d.Name, brought[i], true); err != nil { // only operators put records
+		// only operators may put records
+		if put, err = s.PutConnectionString(ctx, "", d.Name, brought[i], true); err != nil {
 			err = fmt.Errorf("the record of database %q is stored, but its connection string %q is not: %w", d.Name, brought[i].Name, err)
 		}
 		result.Index = put.Index
@@ -85,12 +91,14 @@ func (s *Service) PutRecord(
 	return result, err
 }
 
-// withoutShownOngoing refuses a task that was changed in the record: ignoring that would look like a success.
+// stripOngoingTasks returns list without the tasks that AddToRecord has added. It returns an error
+// if the client has modified one of them, because ignoring the modification would look like a
+// success.
 func withoutShownOngoing(d *state.Database, kind state.OngoingKind, list jsondoc.Value) ([]byte, error) {
 	kept, before := []json.RawMessage{}, taskconfig.InactiveTasks(d, kind.Member)
 	for item := range list.Items() {
 		var sent taskconfig.InactiveTask
-		_ = json.Unmarshal(item.Raw(), &sent) // it may be anything
+		_ = json.Unmarshal(item.Raw(), &sent) // the item may be any JSON value
 		t, missing := taskconfig.Ref{Kind: kind.Name, Name: sent.Name}.FindOngoing(d)
 		if missing != nil && sent.TaskID != 0 {
 			t, missing = taskconfig.Ref{Kind: kind.Name, ID: sent.TaskID}.FindOngoing(d)
@@ -108,7 +116,9 @@ func withoutShownOngoing(d *state.Database, kind state.OngoingKind, list jsondoc
 	return state.MustMarshal(kept), nil
 }
 
-// withoutConnections leaves what was kept before, and what cannot be stored as a connection string. It adds those that are new or changed to brought.
+// stripConnections returns the connection strings in named that stay in the record: the ones that
+// the record already contained, and the ones that cannot be stored as real connection strings. It
+// appends new and changed connection strings to toStore, and omits unchanged ones.
 func (s *Service) withoutConnections(d *state.Database, of connection.Type, named jsondoc.Value, brought *[]connection.String) ([]byte, error) {
 	kept, before := members{}, membersOf(d.Field(state.RecordConnections(string(of))))
 	for name, value := range named.Fields() {
@@ -129,7 +139,7 @@ func (s *Service) withoutConnections(d *state.Database, of connection.Type, name
 		switch wasKept := before[name] != nil && agrees(value.Raw(), before[name]); {
 		case exists && err != nil:
 			return nil, err
-		case err != nil && !wasKept && value.Kind() != jsondoc.Null: // no task could use it
+		case err != nil && !wasKept && value.Kind() != jsondoc.Null: // no task could use this connection string
 			return nil, fmt.Errorf("connection string %q in the database record: %w", name, err)
 		case !exists && (err != nil || wasKept || !s.node.HasVersion(state.OngoingVersion)):
 			kept[name] = value.Raw()
@@ -143,7 +153,9 @@ func (s *Service) withoutConnections(d *state.Database, of connection.Type, name
 	return state.MustMarshal(kept), nil
 }
 
-// agrees tells whether JSON that was sent back says nothing else than what was shown. Clients with typed records drop the members that they do not know, and add their defaults.
+// equivalentJSON reports whether the JSON that a client has sent back is equivalent to the JSON
+// that it was shown. The comparison is lenient, because clients with typed records drop the
+// properties that they do not know, and add their own defaults.
 func agrees(sent, shown []byte) bool {
 	var a, b any
 	return json.Unmarshal(sent, &a) == nil && json.Unmarshal(shown, &b) == nil && valuesAgree("", a, b)
@@ -166,7 +178,7 @@ func valuesAgree(member string, sent, shown any) bool {
 		return slices.EqualFunc(sent, known, func(a, b any) bool { return valuesAgree(member, a, b) })
 	case string:
 		known, _ := shown.(string)
-		isFlags := strings.HasSuffix(member, "Mode") // "HubToSink, SinkToHub"
+		isFlags := strings.HasSuffix(member, "Mode") // a list of flags, such as "HubToSink, SinkToHub"
 		return sent == known || shown == nil && sent == "00:00:00" || isFlags && strings.ReplaceAll(sent, " ", "") == strings.ReplaceAll(known, " ", "")
 	}
 	return sent == shown || shown == nil && (sent == false || sent == 0.0)

@@ -24,7 +24,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 	return &Replica{Replica: r, service: s, etl: s.newETL(r)}
 }
 
-// Follow ends the sessions with other clusters that the new state no longer allows. d is the
+// Reconcile ends the sessions with other clusters that the new state st no longer allows. d is the
 // replica's record in that state.
 func (rep *Replica) Follow(now *state.State, d *state.Database) {
 	rep.external.follow(now, d, rep.service.cluster.Tag())

@@ -7,6 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
+// run runs one pass of the task with the Run hook of its kind, and redacts the secrets of the
+// connection string from the error.
 func (o boundTask) run(ctx context.Context, hold *job.Task) error {
 	run := kindOf(o.def.Kind).Run
 	if run == nil {
@@ -16,7 +18,8 @@ func (o boundTask) run(ctx context.Context, hold *job.Task) error {
 	if o.def.ConnectionString.Type == "" {
 		return run(ctx, o, hold)
 	}
-	if err := lacksConnection(o.d, o.def); err != nil { // only a decision mends that, and it ends this pass
+	// only a change of the cluster's state can fix this, and that change ends the pass
+	if err := lacksConnection(o.d, o.def); err != nil {
 		o.s.log.Warn("a task waits for its credentials", "db", o.d.Name, "task", o.def.Name, "err", err)
 		hold.Report(err)
 		<-ctx.Done()

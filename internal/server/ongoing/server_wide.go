@@ -38,8 +38,9 @@ func findReplication(now *state.State, ref taskconfig.Ref) (state.ServerWideRepl
 	})
 }
 
-// PutServerWide creates an external replication for all databases, or replaces the one with the TaskId, or else with the name. text is as official clients send it,
-// and may have the credentials of a connection string. The caller is an operator.
+// PutServerWide creates an external replication for all databases, or replaces an existing one,
+// which it finds by TaskId or else by name. text is JSON as official clients send it, and may
+// include the credentials of a connection string. The caller must be an operator.
 func (s *Service) PutServerWide(ctx context.Context, requestID string, text []byte) (taskconfig.Result, error) {
 	c, err := Parse(state.ReplicationKind, text)
 	if err != nil {
@@ -57,7 +58,7 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 	if err != nil {
 		return taskconfig.Result{}, err
 	}
-	to.Database = "*" // each database has its own name there
+	to.Database = "*" // each database replicates to the database of the same name
 	to.Name = cmp.Or(c.Name, old.Task.Name, taskconfig.FreeName("External Replication", taskconfig.ServerWideReplications(now).HasName))
 	if r.To, err = s.prepareConnection(nil, old.To, to, true); err != nil {
 		return taskconfig.Result{}, err
@@ -67,7 +68,7 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 		Key: old.Task.Key, ID: old.Task.ID, Etag: old.Task.Etag, Kind: c.Kind, Name: to.Name,
 		ConnectionString: r.To.ConnectionName, Definition: c.Definition,
 	}
-	if check := kindOf(c.Kind).Check; check != nil { // as in a database that has nothing else
+	if check := kindOf(c.Kind).Check; check != nil { // check the task as if it were in an otherwise empty database
 		d := &state.Database{Name: to.Database, ConnectionStrings: []state.ConnectionString{r.To}}
 		d.ConnectionStrings[0].ServerWide = true
 		if err := check(boundTask{s: s, d: d, def: r.Task}, old.Task, &c); err != nil {

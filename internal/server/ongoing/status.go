@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// What an ongoing task is doing.
+// The values of Details.Status.
 const (
 	Running  = "Running"
 	Idle     = "Idle"
@@ -20,7 +20,7 @@ const (
 // not apply.
 type Details struct {
 	Status         string
-	Reason         string // why it is retrying or paused
+	Reason         string // why the task is retrying or paused
 	NextTry        time.Time
 	Guarantee      load.Guarantee
 	Note           string
@@ -32,8 +32,8 @@ type Details struct {
 type Status struct {
 	state.OngoingTask
 	Status           job.TaskStatus
-	Position         string // as operators read it
-	Driver, Location string // of its connection string; empty without one
+	Position         string // formatted for operators
+	Driver, Location string // from the connection string; empty if the task has none
 	Details          Details
 }
 
@@ -71,14 +71,16 @@ func (s *Service) Describe(d *state.Database, def state.OngoingTask, status job.
 	if stored, ok := d.ConnectionString(def.ConnectionString); ok {
 		to := RedactedConnection(d, stored)
 		told.Location = to.Location()
-		told.Driver, _ = to.Driver() // the pass reports one that there is none for
+		told.Driver, _ = to.Driver() // a connection string without a driver is reported when the task runs
 	}
-	if err := lacksConnection(d, def); err != nil { // also while it is paused, as after a restore
+	// reported even while the task is paused, for example after a restore
+	if err := lacksConnection(d, def); err != nil {
 		told.Details.Reason = err.Error()
 	}
 	return told
 }
 
+// baseDetails returns the details that follow from the job's status alone, for any kind of task.
 func detailsOf(status job.TaskStatus) Details {
 	details := Details{Status: Running}
 	switch {

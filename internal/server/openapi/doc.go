@@ -1,11 +1,14 @@
-// Package openapi makes an OpenAPI 3.1 document of small descriptions, one for each route of an HTTP surface.
+// Package openapi generates an OpenAPI 3.1 document from short descriptions of the routes of an
+// HTTP API.
 //
-// Types are written as in TypeScript, which fits a line and can be read by everybody; the same text stands in the documentation:
+// Types are written in a TypeScript-like notation, which is compact and widely understood. The same
+// text appears in the documentation:
 //
 //	{Id: string, ChangeVector?: string, Tags: string[], Counts: {[name]: int}, Status: 'Open' | 'Closed' | null, ...}
 //
-// There are string, int, number, bool, null, time (of RFC 3339), span ("1.02:03:04"), object (any), any, and the names that Surface.Types
-// gives. A question mark marks a member that may be missing, "..." an object that may have others.
+// The built-in types are string, int, number, bool, null, time (RFC 3339), span (a time span such
+// as "1.02:03:04"), object (any object) and any. Spec.Types defines further names. A question mark
+// marks an optional property, and "..." marks an object that may have additional properties.
 //
-// Start at Surface (surface.go); notation.go reads types, document.go writes the document.
+// Start at Spec (spec.go). notation.go parses types, and document.go writes the document.
 package openapi

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Document writes the surface as an OpenAPI 3.1 document.
+// Document returns the OpenAPI 3.1 document for s, as JSON.
 func Document(s *Surface) ([]byte, error) {
 	w := writer{surface: s}
 	doc := schema{
@@ -27,7 +27,8 @@ func Document(s *Surface) ([]byte, error) {
 	return json.Marshal(doc)
 }
 
-// writer collects what is wrong in the descriptions, so that all of it is told at once.
+// writer builds the document. It collects all errors in the descriptions, so that they are reported
+// together.
 type writer struct {
 	surface *Surface
 	err     error
@@ -55,7 +56,7 @@ func (w *writer) types() schema {
 		s := w.typed(t.Name, t.Is)
 		if t.Means != "" {
 			described := schema{"description": t.Means}
-			maps.Copy(described, s) // s may be shared
+			maps.Copy(described, s) // copy s, because it may be shared
 			s = described
 		}
 		out[t.Name] = s
@@ -92,7 +93,9 @@ func (w *writer) paths() schema {
 	return out
 }
 
-// MethodMember is the member of a path that describes a method: its name in lower case. OpenAPI knows a fixed list; others stand among the extensions.
+// OperationKey returns the key under which an OpenAPI path item describes an HTTP method: the
+// method's name in lower case. OpenAPI supports a fixed list of methods, so any other becomes an
+// "x-" extension.
 func MethodMember(method string) string {
 	method = strings.ToLower(method)
 	if slices.Contains([]string{"get", "put", "post", "delete", "options", "head", "patch", "trace"}, method) {
@@ -124,7 +127,7 @@ func (w *writer) operation(group string, r *Route) schema {
 	return op
 }
 
-// parameter writes p, which stands in a query string or a header.
+// parameter returns the OpenAPI object for p, which is in the query string or a header.
 func (w *writer) parameter(where, in string, p Param) schema {
 	name, required := strings.CutSuffix(p[0], "!")
 	text, fallback, hasDefault := strings.Cut(p[1], " = ")
@@ -144,7 +147,7 @@ func (w *writer) parameter(where, in string, p Param) schema {
 	return out
 }
 
-// answers writes what r gives, and the failure that stands for all others.
+// responses returns the responses of r, plus a default response for all other errors.
 func (w *writer) answers(r *Route) schema {
 	out := schema{}
 	for _, text := range r.Gives {
@@ -171,7 +174,7 @@ func (w *writer) answers(r *Route) schema {
 	return out
 }
 
-// content adds a body to those of a request or an answer.
+// addContent adds a body to the content map of a request or response.
 func (w *writer) content(where, text string, to schema) {
 	media, is := "application/json", text
 	if first, rest, _ := strings.Cut(text, " "); strings.Contains(first, "/") {
@@ -184,7 +187,8 @@ func (w *writer) content(where, text string, to schema) {
 	to[media] = schema{"schema": w.typed(where, is)}
 }
 
-// operationID makes a name for generated clients: "GET /databases/{db}/docs" is getDatabaseDocs.
+// operationID returns the operation's name for generated clients. For example, "GET
+// /databases/{db}/docs" becomes getDatabaseDocs.
 func operationID(at string) string {
 	method, path, _ := strings.Cut(at, " ")
 	path = strings.Replace(path, "/databases/{db}/", "/database/", 1)

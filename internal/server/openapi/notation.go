@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// schema is a JSON Schema of the draft that OpenAPI 3.1 takes, 2020-12.
+// schema is a JSON Schema of draft 2020-12, the version that OpenAPI 3.1 uses.
 type schema = map[string]any
 
-// plain are the types that have a name of their own.
+// builtinTypes maps the names of the built-in types to their schemas.
 var plain = map[string]schema{
 	"string": {"type": "string"},
 	"int":    {"type": "integer"},
@@ -21,7 +21,7 @@ var plain = map[string]schema{
 	"span":   {"type": "string", "pattern": `^-?(\d+\.)?\d{2}:\d{2}:\d{2}(\.\d{1,7})?$`},
 }
 
-// typeError reports a type that cannot be read: a slip in a description.
+// typeError reports a syntax error in the type of a description.
 type typeError struct {
 	text, want string
 	at         int
@@ -31,7 +31,7 @@ func (e *typeError) Error() string {
 	return fmt.Sprintf("type %q: expected %s at byte %d", e.text, e.want, e.at)
 }
 
-// parseType reads a type as the package's documentation shows them.
+// parseType parses a type in the notation described in the package comment.
 func parseType(text string) (schema, error) {
 	p := typeParser{text: text}
 	s := p.union()
@@ -41,7 +41,7 @@ func parseType(text string) (schema, error) {
 	return s, p.err
 }
 
-// typeParser goes through the text once. After an error it goes no further.
+// typeParser is a single-pass recursive descent parser. It stops at the first error.
 type typeParser struct {
 	text string
 	at   int
@@ -61,7 +61,7 @@ func (p *typeParser) skip() {
 	}
 }
 
-// take passes over token if it comes next.
+// accept consumes token if it comes next, and reports whether it did.
 func (p *typeParser) take(token string) bool {
 	p.skip()
 	if !strings.HasPrefix(p.text[p.at:], token) {
@@ -77,7 +77,8 @@ func (p *typeParser) need(token string) {
 	}
 }
 
-// word takes all up to one of the characters that have a meaning.
+// word consumes and returns the text up to the next white space or punctuation character of the
+// notation.
 func (p *typeParser) word() string {
 	p.skip()
 	end := strings.IndexAny(p.text[p.at:], " \t\n{}[]()|,:?'")
@@ -92,7 +93,7 @@ func (p *typeParser) word() string {
 	return p.text[p.at-end : p.at]
 }
 
-// union reads one type, or several with | between them.
+// union parses one or more types separated by "|".
 func (p *typeParser) union() schema {
 	all := []schema{p.postfix()}
 	for p.take("|") {
@@ -104,7 +105,8 @@ func (p *typeParser) union() schema {
 	return oneOf(all)
 }
 
-// oneOf joins types in the shortest way that says the same: a list of values, a list of types, or alternatives.
+// oneOf returns the most compact schema for a union: a list of values, a list of types, or a list
+// of alternatives.
 func oneOf(all []schema) schema {
 	var values, types []any
 	var others []schema
@@ -132,7 +134,7 @@ func oneOf(all []schema) schema {
 	return schema{"anyOf": others}
 }
 
-// postfix reads a type and the brackets behind it that make it an array.
+// postfix parses a type followed by any number of "[]", each of which makes an array.
 func (p *typeParser) postfix() schema {
 	s := p.single()
 	for p.take("[]") {
@@ -164,7 +166,7 @@ func (p *typeParser) single() schema {
 	return schema{"$ref": "#/components/schemas/" + name}
 }
 
-// object reads members up to the closing brace.
+// object parses properties up to the closing brace.
 func (p *typeParser) object() schema {
 	s, members, required := schema{"type": "object"}, schema{}, []string{}
 	for !p.take("}") && p.err == nil {

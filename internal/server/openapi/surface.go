@@ -1,37 +1,40 @@
 package openapi
 
-// Surface is all that is told of an HTTP interface.
+// Spec is the complete description of an HTTP API.
 type Surface struct {
 	Title, Version, Summary string
 
 	Types   []Type
-	Headers []Param // what Route.Headers names
+	Headers []Param // the request headers that Route.Headers can refer to
 	Groups  []Group
-	Failure string // the type of every answer from 400 up that a route does not list
+	Failure string // type of every response with status 400 or above that a route does not list
 }
 
-// Type gives a name to a type.
+// Type defines a named type.
 type Type struct {
 	Name, Is string
 	Means    string // one sentence; may be empty
 }
 
-// Group is a chapter: routes about one thing.
+// Group is a set of routes about one topic, which forms a chapter of the documentation.
 type Group struct {
 	Name   string
 	Routes []Route
 }
 
-// Route tells of one method on one path.
+// Route describes one method on one path.
 type Route struct {
-	At      string   // "GET /databases/{db}/docs"
+	At      string   // method and path, such as "GET /databases/{db}/docs"
 	Does    string   // one sentence
-	Needs   string   // whom it is open to
-	Query   []Param  // of the query string
-	Headers []string // of the request, beyond those that every route takes; by the names in Surface.Headers
-	Takes   []string // bodies of the request: "Type" as JSON, "text/plain string", or a media type alone
-	Gives   []string // answers: a status, then what a body has in Takes: "200 Results", "204"
+	Needs   string   // permission that the caller needs
+	Query   []Param  // query string parameters
+	Headers []string // request headers besides the ones that every route accepts, by their names in Spec.Headers
+	// request bodies: a type for JSON, a media type and a type ("text/plain string"), or only a
+	// media type
+	Takes []string
+	Gives []string // a status, optionally followed by a body as in Bodies: "200 Results", "204"
 }
 
-// Param is a parameter: its name, its type, what it means. A name that ends with "!" must be given; a type may end with a default, "int = 25".
+// Param describes a parameter by its name, type and description. A name that ends with "!" marks a
+// required parameter. The type may end with a default, as in "int = 25".
 type Param [3]string

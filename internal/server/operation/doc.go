@@ -1,13 +1,18 @@
-// Package operation keeps track of long work that one request starts and other requests ask about.
+// Package operation tracks long-running operations, which one request starts and later requests
+// poll.
 //
-// Start at Registry.Start (registry.go). An operation has an id, runs in a goroutine of its own (or, by Run, in that of a request), reports how far it is, and ends
-// with a result or an error; what is told of it is a Status (status.go). Those that have ended are remembered for a while.
+// Start at Registry.Start (registry.go). An operation has an ID and runs in its own goroutine, or
+// with Registry.Run in the goroutine of a request. It reports its progress, and ends with a result
+// or an error. Callers observe it as a Status (status.go). Finished operations are retained for a
+// limited time.
 //
-// An id may be given out before its operation begins (Reserve, StartAs): clients ask for one, and then send the work with it. Ids
-// begin at the time of the start in milliseconds, so that an id of before a restart names nothing afterwards.
+// An ID can be issued before its operation starts (Reserve, StartAs), because clients first request
+// an ID and then send it with the work. IDs start at the registry's creation time in milliseconds,
+// so an ID from before a restart does not match any later operation.
 //
-// Whoever wants to hear of the operations of a database joins them (watch.go).
+// Registry.Join (watch.go) subscribes to notifications about the operations of a database.
 //
-// The package knows nothing of what the work is, and nothing of HTTP: progress and results are values that whoever started the
-// operation understands, and that are never changed once they were given.
+// The package knows nothing about the work itself or about HTTP. Progress and results are opaque
+// values that only the code that started the operation interprets, and they must not be modified
+// once they are reported.
 package operation

@@ -6,41 +6,38 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// MissingError reports an id that names no operation, or none that is remembered.
+// MissingError reports an ID that matches no operation, or one that is no longer retained.
 type MissingError struct{ ID ID }
 
-// Kind implements the fault package's contract.
 func (*MissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *MissingError) Error() string { return fmt.Sprintf("operation %d does not exist", e.ID) }
 
-// IDTakenError reports an operation that was to begin with an id that was not reserved, or is used already.
+// IDTakenError reports an attempt to start an operation with an ID that was not reserved or is
+// already used.
 type IDTakenError struct{ ID ID }
 
-// Kind implements the fault package's contract.
 func (*IDTakenError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *IDTakenError) Error() string {
 	return fmt.Sprintf("operation ID %d is already in use, or was not issued for this request", e.ID)
 }
 
-// BusyError reports that too many operations run; nothing was started.
+// BusyError reports that an operation was not started because too many are running.
 type BusyError struct{ Running int }
 
-// Kind implements the fault package's contract.
 func (*BusyError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *BusyError) Error() string {
 	return fmt.Sprintf("%d operations are running, which is the limit: try again later", e.Running)
 }
 
-// PanicError reports work that panicked: a defect of ours.
+// PanicError reports that an operation panicked, which indicates a bug in the server.
 type PanicError struct {
 	Value any
 	Stack []byte
 }
 
-// Kind implements the fault package's contract.
 func (*PanicError) Kind() fault.Kind { return fault.Internal }
 
 func (e *PanicError) Error() string {

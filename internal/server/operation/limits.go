@@ -3,12 +3,16 @@ package operation
 import "time"
 
 const (
-	// keptFor is how long the status of an operation that has ended can be asked for. Clients ask every half second.
+	// finishedRetention is how long the status of a finished operation remains available. Clients
+	// poll every half second.
 	keptFor = time.Hour
-	// endedMax bounds how many of them are kept (a count); the oldest go first.
+	// finishedMax limits the number of finished operations that are retained. The oldest are
+	// dropped first.
 	endedMax = 1000
-	// runningMax bounds the operations that run at a time: each has a goroutine, and most have much work to do.
+	// runningMax limits the number of concurrent operations. Each has a goroutine, and most are
+	// expensive.
 	runningMax = 1000
-	// reservedMax bounds the ids that were given out and not used; the oldest are forgotten.
+	// reservedMax limits the number of IDs that are reserved but unused. The oldest are dropped
+	// first.
 	reservedMax = 10_000
 )

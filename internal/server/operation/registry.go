@@ -14,49 +14,50 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// Work does an operation. It ends soon after ctx, with an error that wraps that of ctx. What it reports and returns must not be
-// changed afterwards. report may be called often: only the last value is kept.
+// Work performs an operation. When ctx is canceled, it must return promptly with an error that
+// wraps ctx.Err(). Values that it reports or returns must not be modified afterward. It may call
+// report frequently, since only the last value is kept.
 type Work func(ctx context.Context, report func(progress any)) (result any, err error)
 
-// Options says what New needs; all fields are required.
+// Options configures a Registry. All fields are required.
 type Options struct {
 	Now    func() time.Time
 	Logger *slog.Logger
 }
 
-// Registry knows the operations of one node. Its methods may be called by any number of goroutines.
+// Registry tracks the operations of one node. It is safe for concurrent use.
 type Registry struct {
 	now     func() time.Time
 	log     *slog.Logger
 	running sync.WaitGroup
 
-	mu       sync.Mutex // guards all below; never held while work runs
+	mu       sync.Mutex // guards the fields below; never held while a Work runs
 	last     ID
-	reserved []reservation           // in the order of their ids
-	active   map[ID]*active          // that run
-	ended    []Status                // in the order of their ends
-	watched  map[string]*changes.Hub // of those databases whose operations somebody watches
+	reserved []reservation           // ordered by ID
+	active   map[ID]*active          // running operations
+	ended    []Status                // ordered by end time
+	watched  map[string]*changes.Hub // by database, for the databases that have subscribers
 	closed   bool
 }
 
-// reservation is an id that was given out, and the database that it is for.
+// reservation is an ID that was issued for a future operation of a database.
 type reservation struct {
 	id       ID
 	database string
 }
 
-// active is an operation that runs.
+// activeOperation is a running operation.
 type active struct {
 	status Status
 	cancel context.CancelFunc
 }
 
-// New returns a registry without operations.
+// New returns an empty registry.
 func New(o Options) *Registry {
 	return &Registry{now: o.Now, log: o.Logger, last: ID(max(0, o.Now().UnixMilli())), active: map[ID]*active{}, watched: map[string]*changes.Hub{}}
 }
 
-// Reserve gives out an id for an operation of that database that will begin later, by StartAs.
+// Reserve issues an ID for an operation of database that will be started later with StartAs or Run.
 func (r *Registry) Reserve(database string) ID {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -68,7 +69,8 @@ func (r *Registry) Reserve(database string) ID {
 	return r.last
 }
 
-// Start begins an operation in a goroutine of its own. It does not end with the request that asked for it, but by Kill and Close.
+// Start begins an operation in a goroutine of its own. It does not end with the request that asked
+// for it, but by Kill and Close.
 //
 // *BusyError, fault.Unavailable.
 func (r *Registry) Start(spec Spec, work Work) (ID, error) {
@@ -90,8 +92,8 @@ func (r *Registry) start(spec Spec, work Work) (ID, error) {
 	return r.last, nil
 }
 
-// StartAs is Start with an id that Reserve gave out for the same database. *IDTakenError when it did not, or when the id was
-// used.
+// StartAs is like Start, but uses an ID that Reserve issued for the same database. It returns an
+// *IDTakenError if the ID was not reserved or is already used.
 func (r *Registry) StartAs(id ID, spec Spec, work Work) error {
 	err := r.startAs(id, spec, work)
 	if err == nil {
@@ -110,7 +112,7 @@ func (r *Registry) startAs(id ID, spec Spec, work Work) error {
 	return nil
 }
 
-// takeLocked takes an id that was reserved for an operation that begins now.
+// claimLocked consumes the reservation of id for an operation that is about to start.
 func (r *Registry) takeLocked(id ID, database string) error {
 	if err := r.mayStartLocked(); err != nil {
 		return err
@@ -123,8 +125,8 @@ func (r *Registry) takeLocked(id ID, database string) error {
 	return nil
 }
 
-// Run is StartAs for work that a request does itself: in the goroutine of the caller, who has the outcome when all who ask for the
-// operation are told the same. It ends with ctx as well.
+// Run is like StartAs, but runs work in the caller's goroutine, and also cancels it when ctx is
+// canceled. By the time Run returns the outcome, Status reports the same outcome.
 func (r *Registry) Run(ctx context.Context, id ID, spec Spec, work Work) (result any, err error) {
 	ctx, a, err := r.beginHere(ctx, id, spec)
 	if err != nil {
@@ -161,7 +163,7 @@ func (r *Registry) startLocked(id ID, spec Spec, work Work) {
 	r.running.Go(func() { _, _ = r.run(ctx, a, work) })
 }
 
-// beginLocked adds an operation to those that run, and returns the context that ends it.
+// beginLocked registers a running operation, and returns its cancelable context.
 func (r *Registry) beginLocked(ctx context.Context, id ID, spec Spec) (context.Context, *active) {
 	ctx, cancel := context.WithCancel(ctx)
 	a := &active{status: Status{ID: id, Spec: spec, StartedAt: r.now()}, cancel: cancel}
@@ -169,7 +171,7 @@ func (r *Registry) beginLocked(ctx context.Context, id ID, spec Spec) (context.C
 	return ctx, a
 }
 
-// run does the work of an operation, and notes and tells how it ended.
+// run calls work, records the outcome, and notifies subscribers.
 func (r *Registry) run(ctx context.Context, a *active, work Work) (result any, err error) {
 	defer a.cancel()
 	result, err = guarded(ctx, work, func(progress any) { r.report(a, progress) })
@@ -178,7 +180,7 @@ func (r *Registry) run(ctx context.Context, a *active, work Work) (result any, e
 	return result, err
 }
 
-// guarded turns a panic, a defect of ours, into an error.
+// runRecovering calls work, and converts a panic into a *PanicError.
 func guarded(ctx context.Context, work Work, report func(any)) (result any, err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -194,7 +196,7 @@ func (r *Registry) report(a *active, progress any) {
 	a.status.Progress = progress
 }
 
-// end moves an operation to those that have ended.
+// finish records the outcome of an operation, and moves it to the finished ones.
 func (r *Registry) end(a *active, result any, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -214,7 +216,7 @@ func (r *Registry) end(a *active, result any, err error) {
 	r.forgetLocked()
 }
 
-// logLocked tells an operator of a failure that nobody may ask about.
+// logFailureLocked logs a failed operation, because its status may never be requested.
 func (r *Registry) logLocked(s *Status) {
 	level := slog.LevelWarn
 	if kind := fault.Of(s.Err); kind == fault.Internal || kind == fault.Corrupt {
@@ -227,7 +229,7 @@ func (r *Registry) logLocked(s *Status) {
 	log.Log(context.Background(), level, "operation failed", "operation", int64(s.ID), "operation_kind", s.Kind, "db", s.Database, "err", s.Err)
 }
 
-// forgetLocked drops what ended long ago, and what is too much.
+// pruneLocked drops the finished operations that exceed finishedRetention or finishedMax.
 func (r *Registry) forgetLocked() {
 	old := max(0, len(r.ended)-endedMax)
 	now := r.now()
@@ -237,8 +239,8 @@ func (r *Registry) forgetLocked() {
 	r.ended = slices.Delete(r.ended, 0, old)
 }
 
-// Status returns an operation of that database, or of the server when database is empty. *MissingError when there is none, or it
-// ended too long ago.
+// Status returns the status of an operation of database, or of the server if database is empty. It
+// returns a *MissingError if there is no such operation, or it finished too long ago.
 func (r *Registry) Status(database string, id ID) (Status, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -255,7 +257,7 @@ func (r *Registry) Status(database string, id ID) (Status, error) {
 	return Status{}, &MissingError{ID: id}
 }
 
-// List returns the operations of that database that run or are remembered, by id.
+// List returns the running and retained operations of database, ordered by ID.
 func (r *Registry) List(database string) []Status {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -275,8 +277,10 @@ func (r *Registry) List(database string) []Status {
 	return list
 }
 
-// Kill ends the context of an operation; it is Canceled when its work has noticed, unless it completed before. One that has ended
-// stays as it is. An id that is only reserved becomes Canceled, and nothing begins with it. *MissingError as with Status.
+// Kill cancels the context of an operation. Its state becomes Canceled once the work notices,
+// unless it completes first. Kill has no effect on a finished operation. An ID that is only
+// reserved becomes Canceled, and can no longer be used. Like Status, Kill returns a *MissingError
+// for an unknown ID.
 func (r *Registry) Kill(database string, id ID) error {
 	ended, err := r.kill(database, id)
 	if ended {
@@ -285,7 +289,8 @@ func (r *Registry) Kill(database string, id ID) error {
 	return err
 }
 
-// kill is Kill. ended says that the operation has ended by it.
+// kill implements Kill. It reports whether the call itself ended the operation, which is the case
+// for a reserved ID.
 func (r *Registry) kill(database string, id ID) (ended bool, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -308,7 +313,8 @@ func (r *Registry) kill(database string, id ID) (ended bool, err error) {
 	return false, &MissingError{ID: id}
 }
 
-// Close ends the contexts of all operations and waits for them. What they were can still be asked for. Idempotent.
+// Close cancels all operations and waits for them. Their statuses remain available. Close is
+// idempotent.
 func (r *Registry) Close() {
 	r.mu.Lock()
 	r.closed = true

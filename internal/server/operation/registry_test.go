@@ -49,7 +49,7 @@ func wantKind(t *testing.T, err error, want fault.Kind) {
 	}
 }
 
-// untilEnd is work that ends with its context.
+// waitForCancel is a Work that blocks until its context is canceled.
 func untilEnd(ctx context.Context, _ func(any)) (any, error) {
 	<-ctx.Done()
 	return nil, fmt.Errorf("work: %w", ctx.Err())
@@ -108,7 +108,7 @@ func TestKill_EndsTheWork(t *testing.T) {
 	})
 }
 
-// Work that completes in spite of Kill is Completed: the truth counts, not the wish.
+// Work that completes despite Kill is Completed: the state reflects what actually happened.
 func TestKill_TooLate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t)
@@ -231,7 +231,8 @@ func TestStart_IsBounded(t *testing.T) {
 	wantKind(t, err, fault.Unavailable)
 }
 
-// The caller of Run has the outcome no earlier than those who ask, because clients ask for the reason of an answer that they get.
+// Status must report the outcome by the time Run returns, because clients that get an error
+// response ask the operation for the reason.
 func TestRun_InTheCallersGoroutine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t)

@@ -6,13 +6,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// ID names an operation of one node.
+// ID identifies an operation on one node.
 type ID int64
 
-// State is where an operation stands.
+// State is the life cycle state of an operation.
 type State uint8
 
-// The states. An id that was given out and not used yet is InProgress, because its work is on the way.
+// The states. An ID that is reserved but not used yet is InProgress, because its work is about to
+// arrive.
 const (
 	InProgress State = iota
 	Completed
@@ -20,29 +21,30 @@ const (
 	Faulted
 )
 
-// String returns the state as clients know it.
+// String returns the name of the state in the client protocol.
 func (s State) String() string {
 	return [...]string{"InProgress", "Completed", "Canceled", "Faulted"}[s]
 }
 
-// Spec says what an operation is.
+// Spec describes an operation.
 type Spec struct {
-	Database    string // whose operation it is, in the spelling of its record; empty: the server's
-	Kind        string // one word for the sort of work, such as Compact
-	Description string // for a reader
-	// Needs is the permission that it takes to begin such an operation, and so to see or kill this one. Zero: only operators may.
+	Database    string // name of the database as spelled in its record; empty for an operation of the server
+	Kind        string // one word for the kind of work, such as "Compact"
+	Description string // human-readable description
+	// Permission is required to start such an operation, and therefore also to see or kill this
+	// one. Zero restricts that to operators.
 	Needs access.Permission
 }
 
-// Status is an operation at one moment.
+// Status is a snapshot of an operation.
 type Status struct {
 	ID ID
 	Spec
 	State      State
-	StartedAt  time.Time // zero while the id is only reserved
-	EndedAt    time.Time // zero until then
-	Progress   any       // as last reported; nil: nothing yet
-	Result     any       // when Completed
-	Err        error     // when Faulted or Canceled
-	Cancelling bool      // Kill was called, and the work has not ended yet
+	StartedAt  time.Time // zero while the ID is only reserved
+	EndedAt    time.Time // zero until the operation ends
+	Progress   any       // last reported value; nil if there is none yet
+	Result     any       // set if State is Completed
+	Err        error     // set if State is Faulted or Canceled
+	Cancelling bool      // Kill was called, but the work has not returned yet
 }

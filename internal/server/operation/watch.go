@@ -2,8 +2,9 @@ package operation
 
 import "github.com/rookerydb/rookery/internal/documents/changes"
 
-// Join lets s hear of each operation of that database that begins or ends, until leave is called. Of progress it hears nothing, as
-// work may report a thousand times a second: whoever is interested asks for the status now and then.
+// Join notifies s whenever an operation of database starts or ends, until leave is called. It sends
+// no notifications for progress, which may be reported a thousand times per second; an interested
+// subscriber should poll Status instead.
 func (r *Registry) Join(database string, s *changes.Subscription) (leave func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -16,7 +17,7 @@ func (r *Registry) Join(database string, s *changes.Subscription) (leave func())
 	return func() { r.leave(database, s) }
 }
 
-// leave forgets the hub of a database with the last who watches.
+// leave unsubscribes s, and removes the database's hub if s was its last subscriber.
 func (r *Registry) leave(database string, s *changes.Subscription) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -30,8 +31,9 @@ func (r *Registry) leave(database string, s *changes.Subscription) {
 	}
 }
 
-// tell publishes that an operation began or ended. The registry is not locked then, so two calls may overtake each other: a
-// reader is told which operation, and asks how it stands.
+// notify publishes that an operation has started or ended. It does so without holding r.mu, so
+// notifications may be reordered. They therefore carry only the ID, and the subscriber fetches the
+// current status.
 func (r *Registry) tell(database string, id ID) {
 	r.mu.Lock()
 	hub := r.watched[database]

@@ -8,10 +8,13 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// DirName returns the name of the directory that holds the database called name. Names that differ only in case have
-// the same one. It consists of lower-case letters, digits, "_", "-", "." (not in front), and "%" with two hexadecimal
-// digits for each other byte, so it is the same file on every file system and leads nowhere else. A long one is cut
-// and ends in "~" and a part of the name's SHA-256.
+// DirName returns the name of the directory that holds the database called name. Names that differ
+// only in case map to the same directory.
+//
+// The result consists of lower-case letters, digits, "_", "-" and "." (except as the first
+// character). Every other byte is escaped as "%" with two hexadecimal digits, so the result means
+// the same on every file system and cannot escape its parent directory. A long result is truncated,
+// and ends in "~" and a prefix of the name's SHA-256 hash.
 func DirName(name string) string {
 	const hexDigits = "0123456789abcdef"
 	key := state.Key(name)

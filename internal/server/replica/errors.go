@@ -11,7 +11,6 @@ import (
 // DisabledError reports a database that an operator has disabled.
 type DisabledError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *DisabledError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *DisabledError) Error() string {
@@ -24,7 +23,8 @@ type LoadError struct {
 	Cause error
 }
 
-// Kind is Corrupt when the cause is; otherwise Unavailable: it may open at the next start.
+// Kind returns Corrupt if the cause is corruption. Otherwise it returns Unavailable, because the
+// database may open at the next start.
 func (e *LoadError) Kind() fault.Kind {
 	if fault.Of(e.Cause) == fault.Corrupt {
 		return fault.Corrupt
@@ -32,7 +32,6 @@ func (e *LoadError) Kind() fault.Kind {
 	return fault.Unavailable
 }
 
-// Unwrap returns what stood in the way.
 func (e *LoadError) Unwrap() error { return e.Cause }
 
 func (e *LoadError) Error() string {
@@ -48,10 +47,10 @@ func RecoveryHint(err error) string {
 	return "; set Storage.Dangerous.IgnoreInvalidJournalErrors=true to open it with the data before the damage and lose the rest"
 }
 
-// CompactingError reports a database that cannot be used for a while, because its files are being rewritten.
+// CompactingError reports a database that is temporarily unavailable because its files are being
+// compacted.
 type CompactingError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *CompactingError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *CompactingError) Error() string {
@@ -61,7 +60,6 @@ func (e *CompactingError) Error() string {
 // ServerClosedError reports a call on a server that is closed or closing.
 type ServerClosedError struct{}
 
-// Kind implements the fault package's contract.
 func (e *ServerClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ServerClosedError) Error() string { return "the server is closed" }
@@ -69,10 +67,9 @@ func (e *ServerClosedError) Error() string { return "the server is closed" }
 // ElsewhereError reports a database that has no replica on this node.
 type ElsewhereError struct {
 	Name  string
-	Nodes []string // that have one
+	Nodes []string // tags of the nodes that have a replica
 }
 
-// Kind implements the fault package's contract.
 func (e *ElsewhereError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *ElsewhereError) Error() string {

@@ -23,7 +23,7 @@ func (f *FailureCounters) For(d *state.Database, id uint64) *deadletter.Counter 
 	if f.byID == nil {
 		f.byID = map[uint64]*deadletter.Counter{}
 	}
-	if len(f.byID) > 2*(len(d.Subscriptions)+len(d.Ongoing)) { // most are of deleted ones
+	if len(f.byID) > 2*(len(d.Subscriptions)+len(d.Ongoing)) { // most counters belong to deleted tasks
 		maps.DeleteFunc(f.byID, func(id uint64, _ *deadletter.Counter) bool {
 			_, ok := d.SubscriptionByID(id)
 			return !ok && !slices.ContainsFunc(d.Ongoing, func(t state.OngoingTask) bool { return t.Key == id })

@@ -34,7 +34,8 @@ type Replica struct {
 // Latest returns the newest version of the database record that this node has applied.
 func (r *Replica) Latest() *state.Database { return r.latest.Load() }
 
-// SwapLatest stores a newer version of the record and returns the previous one. Only the server calls it.
+// SwapLatest stores a newer version of the record and returns the previous one. Only the server
+// calls it.
 func (r *Replica) SwapLatest(record *state.Database) *state.Database { return r.latest.Swap(record) }
 
 // ExternalKeys returns a function that derives the keys for data that leaves the database's files,
@@ -65,11 +66,12 @@ func (r *Replica) LagCounter(now func() time.Time) func(job.TaskStatus) job.Task
 // service keeps its state for one replica. The server may close a replica at any time after it was
 // returned; calls on its database then fail.
 type Source[T any] interface {
-	// Await returns the replica of the database called name, and waits while it is being opened. Its
-	// errors are *state.DatabaseMissingError, *state.RestoringError, those of this package, and
-	// that of ctx.
+	// Await returns the replica of the database called name, and waits while it is being opened.
+	// Its errors are *state.DatabaseMissingError, *state.RestoringError, the errors of this
+	// package, and the error of ctx.
 	Await(ctx context.Context, name string) (T, error)
-	// Find returns the replica of the database with this name and ID, or nil if it is not open. It never waits.
+	// Find returns the replica of the database with this name and ID, or nil if it is not open. It
+	// never waits.
 	Find(name, id string) T
 	// All yields the replicas that are open, in no particular order.
 	All() iter.Seq[T]

@@ -5,14 +5,14 @@ import (
 	"iter"
 )
 
-// category is a kind of goods.
+// category is a document in the collection Categories.
 type category struct {
 	Name        string
 	Description string
 	Metadata    metadata `json:"@metadata"`
 }
 
-// product is one thing on the price list.
+// product is a document in the collection Products.
 type product struct {
 	Name            string
 	Supplier        string
@@ -26,14 +26,14 @@ type product struct {
 	Metadata        metadata `json:"@metadata"`
 }
 
-// shipper is a carrier.
+// shipper is a document in the collection Shippers.
 type shipper struct {
 	Name     string
 	Phone    string
 	Metadata metadata `json:"@metadata"`
 }
 
-// categories yields the shelves, in the order of their ids.
+// categories yields the categories in ID order.
 func (g *generator) categories() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		for i, s := range shelves {
@@ -44,7 +44,8 @@ func (g *generator) categories() iter.Seq2[string, any] {
 	}
 }
 
-// products yields the price list. Each shelf's goods are spread over the list, as if bought in over the years.
+// products generates and yields the products. It shuffles them, so that each category's products
+// are spread over the list as if they had been added over the years.
 func (g *generator) products() iter.Seq2[string, any] {
 	for i, s := range shelves {
 		for _, noun := range s.goods {
@@ -80,7 +81,7 @@ func (g *generator) newProduct(shelf int, noun string) product {
 	return p
 }
 
-// shippers yields the carriers.
+// shippers yields the shippers.
 func (g *generator) shippers() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		for i, name := range carriers {

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// date prints as clients write dates: seven digits of a second and no zone.
+// date is a time in the format that clients use: seven fractional digits and no time zone.
 type date time.Time
 
-// MarshalJSON prints the date as a JSON string.
+// MarshalJSON encodes the date as a JSON string.
 func (d date) MarshalJSON() ([]byte, error) {
 	return []byte(time.Time(d).Format(`"2006-01-02T15:04:05.0000000"`)), nil
 }
@@ -16,7 +16,7 @@ func (d date) MarshalJSON() ([]byte, error) {
 // degrees is an angle in ten-thousandths of a degree.
 type degrees int
 
-// MarshalJSON prints the angle as a JSON number of degrees with four decimals.
+// MarshalJSON encodes the angle as a number of degrees with four decimals.
 func (d degrees) MarshalJSON() ([]byte, error) {
 	sign, n := "", int(d)
 	if n < 0 {

@@ -1,11 +1,15 @@
-// Package sampledata makes the set of documents one plays with first: a small trading house with its orders.
+// Package sampledata generates the sample documents for new users: a small trading company and its
+// orders.
 //
-// Start at Documents (documents.go); Pictures (pictures.go) are what some of them have attached.
+// Start at Documents (documents.go). Pictures (pictures.go) returns the attachments of some of the
+// documents.
 //
-// The collections and the shape of their documents are the well-known Northwind ones, because documentation, courses and
-// client libraries speak of them; every name, text and figure in them is ours, put together from the word lists in
-// words.go and places.go by a generator with a fixed seed. The same version of this package always yields the same bytes.
+// The collections and document shapes match the well-known Northwind database, because
+// documentation, courses and client libraries refer to them. All names, texts and numbers are
+// original: a generator with a fixed seed builds them from the lists in words.go and places.go. A
+// given version of this package always yields the same bytes.
 //
-// It knows nothing of databases: the caller writes the documents wherever it likes, in the order they come, which is
-// such that a document refers only to documents before it.
+// The package knows nothing about databases. The caller stores the documents in the order in which
+// they are yielded, so that a document only refers to earlier ones, except for employees, who refer
+// to their managers.
 package sampledata

@@ -9,7 +9,8 @@ import (
 	"strings"
 )
 
-// How many documents of each collection there are. Client libraries expect 1,059 in all, counters of id ranges included.
+// The number of documents in each collection. Client libraries expect 1,059 in total, including the
+// HiLo documents.
 const (
 	categoryCount = 8
 	companyCount  = 91
@@ -27,14 +28,16 @@ const (
 		supplierCount + collectionCount
 )
 
-// seed is fixed: the bytes are part of what users see in guides, and of a golden hash.
+// seed is fixed because the generated data appears in user guides, and a test checks its hash.
 const seed = 0x526f6f6b657279
 
-// Documents yields the id and the JSON text of every document, Count in all, always the same bytes in the same order.
+// Documents yields the ID and JSON text of all Count documents. It always yields the same bytes in
+// the same order.
 //
-// The text is one line with @metadata.@collection set, and belongs to the caller. The last documents, one for each
-// collection, are the counters from which clients reserve ranges of ids ("Raven/Hilo/orders"): they stand above every
-// number used here, so that an id reserved later never meets one of these.
+// Each text is a single line with @metadata.@collection set, and belongs to the caller. The last
+// documents, one per collection, are the HiLo documents from which clients reserve ID ranges, such
+// as "Raven/Hilo/orders". They cover every number used here, so an ID that is reserved later never
+// collides with a sample document.
 func Documents() iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
 		g := newGenerator()
@@ -50,10 +53,10 @@ func Documents() iter.Seq2[string, []byte] {
 	}
 }
 
-// generator holds what later documents refer to.
+// generator holds the random source, and the generated data that later documents refer to.
 type generator struct {
 	rand      *rand.Rand
-	surnames  []string // shuffled; each is used for one firm at most
+	surnames  []string // unused surnames, shuffled; each names at most one company or supplier
 	priceList []product
 	customers []company
 }
@@ -65,37 +68,40 @@ func newGenerator() *generator {
 	return g
 }
 
-// between returns a number from lo to hi, both included.
+// between returns a random number from lo to hi, inclusive.
 func (g *generator) between(lo, hi int) int { return lo + g.rand.IntN(hi-lo+1) }
 
-// pick returns one of words.
+// pick returns a random element of words.
 func pick[T any](g *generator, words []T) T { return words[g.rand.IntN(len(words))] }
 
-// takeSurname returns a family name that no other firm has.
+// takeSurname returns a surname that no other company or supplier uses.
 func (g *generator) takeSurname() string {
 	name := g.surnames[len(g.surnames)-1]
 	g.surnames = g.surnames[:len(g.surnames)-1]
 	return name
 }
 
-// cents is an amount of money that prints as a JSON number with at most two decimals: 1850 is 18.5.
+// cents is an amount of money. It is encoded as a JSON number with at most two decimals, so 1850
+// becomes 18.5.
 type cents int
 
-// MarshalJSON prints without going through a float, so that the bytes never depend on rounding.
+// MarshalJSON encodes c without converting it to a float, so that the output never depends on
+// rounding.
 func (c cents) MarshalJSON() ([]byte, error) {
 	text := fmt.Sprintf("%d.%02d", int(c)/100, int(c)%100)
 	return []byte(strings.TrimSuffix(strings.TrimRight(text, "0"), ".")), nil
 }
 
-// metadata is the part of a document that says which collection it is in.
+// metadata is the @metadata of a document, which names its collection.
 type metadata struct {
 	Collection string `json:"@collection"`
 }
 
-// id returns the id of the n-th document with this prefix, as a client of node A would have made it.
+// id returns the ID of the nth document with the given prefix, as a client of node A would generate
+// it.
 func id(prefix string, n int) string { return fmt.Sprintf("%s/%d-A", prefix, n) }
 
-// encode prints doc on one line, leaving &, < and > as they are.
+// encode returns doc as one line of JSON, without escaping &, < and >.
 func encode(doc any) []byte {
 	var out bytes.Buffer
 	e := json.NewEncoder(&out)

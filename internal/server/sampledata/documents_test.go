@@ -17,8 +17,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/sampledata"
 )
 
-// goldenHash is over every id and text, each followed by a newline. It changes only when somebody means to change the
-// sample: then put the new value here and say so in a change fragment, for guides quote these documents.
+// goldenHash is the hash of every ID and text, each followed by a newline. It should only change
+// when the sample data is changed on purpose. In that case, update it and mention the change in a
+// change fragment, because guides quote these documents.
 const goldenHash = "fd6d2c05ea63fbd0d7ff236a56b166dbe15be370a8d8df6c9b5965728e3aef3a"
 
 func all(t *testing.T) map[string]map[string]any {
@@ -81,7 +82,8 @@ func TestDocuments_IsTheSameEveryTime(t *testing.T) {
 	}
 }
 
-// Every string in a document that looks like the id of a sample document is one, and came before.
+// Every string that looks like the ID of a sample document refers to a document that was yielded
+// earlier.
 func TestDocuments_ReferToEarlierDocuments(t *testing.T) {
 	seen := map[string]bool{}
 	references := 0
@@ -95,7 +97,7 @@ func TestDocuments_ReferToEarlierDocuments(t *testing.T) {
 				continue
 			}
 			references++
-			forward := collection(doc.(map[string]any)) == "Employees" // who report to each other
+			forward := collection(doc.(map[string]any)) == "Employees" // employees may report to a later employee
 			if !seen[s] && !forward {
 				t.Errorf("%s refers to %s, which did not come before", id, s)
 			}
@@ -132,7 +134,7 @@ func TestDocuments_KeepCountersOfIdsAboveEveryId(t *testing.T) {
 	}
 }
 
-// The names of the properties are what documentation and courses use; a rename breaks them silently.
+// Documentation and courses rely on these property names, and a rename would break them silently.
 func TestDocuments_HaveTheKnownShapes(t *testing.T) {
 	docs := all(t)
 	f := func(id, want string) {
@@ -212,7 +214,7 @@ func TestDocuments_StopsWhenAskedTo(t *testing.T) {
 	}
 }
 
-// stringsIn returns every string value below v.
+// stringsIn returns all string values in v, recursively.
 func stringsIn(v any) []string {
 	switch v := v.(type) {
 	case string:
@@ -233,7 +235,7 @@ func stringsIn(v any) []string {
 	return nil
 }
 
-// Clients count 17 contents, and each belongs to a document of the set.
+// Clients expect 17 distinct attachment contents, and each must belong to a sample document.
 func TestPictures_BelongToDocuments(t *testing.T) {
 	docs, contents := all(t), map[string]bool{}
 	for p := range sampledata.Pictures() {

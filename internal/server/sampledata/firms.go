@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// contact is who answers the telephone.
+// contact is the contact person of a company or supplier.
 type contact struct {
 	Name  string
 	Title string
 }
 
-// address is where a firm, a person or a delivery is to be found.
+// address is the postal address of a company, a person or a delivery.
 type address struct {
 	Line1      string
 	Line2      *string
@@ -23,15 +23,15 @@ type address struct {
 	Location   location
 }
 
-// location is a point in degrees, north and east positive.
+// location is a point in degrees. North and east are positive.
 type location struct {
 	Latitude  degrees
 	Longitude degrees
 }
 
-// company is a customer.
+// company is a document in the collection Companies, which holds the customers.
 type company struct {
-	ExternalID string `json:"ExternalId"` // five capitals that people know the customer by
+	ExternalID string `json:"ExternalId"` // five-letter customer code
 	Name       string
 	Contact    contact
 	Address    address
@@ -40,7 +40,7 @@ type company struct {
 	Metadata   metadata `json:"@metadata"`
 }
 
-// supplier sells to us.
+// supplier is a document in the collection Suppliers.
 type supplier struct {
 	Name     string
 	Contact  contact
@@ -51,7 +51,7 @@ type supplier struct {
 	Metadata metadata `json:"@metadata"`
 }
 
-// companies yields the customers, and keeps them for the orders.
+// companies generates and yields the customers, and keeps them in g for the orders.
 func (g *generator) companies() iter.Seq2[string, any] {
 	taken := map[string]bool{}
 	for range companyCount {
@@ -77,7 +77,7 @@ func (g *generator) companies() iter.Seq2[string, any] {
 	}
 }
 
-// suppliers yields those we buy from.
+// suppliers yields the suppliers.
 func (g *generator) suppliers() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		for i := range supplierCount {
@@ -102,7 +102,8 @@ func (g *generator) suppliers() iter.Seq2[string, any] {
 	}
 }
 
-// externalID makes five capitals from name: its first letters, the last one moved on while another firm has the same.
+// externalID returns a unique code of five capital letters. It takes the first letters of name, and
+// increments the last one until the code is not in taken.
 func externalID(name string, taken map[string]bool) string {
 	letters := make([]byte, 0, 5)
 	for _, r := range strings.ToUpper(name) {
@@ -139,7 +140,8 @@ func (g *generator) newAddress(p place) address {
 	return a
 }
 
-// postalCode fills a pattern: 9 becomes a digit, A a capital, and the rest stays.
+// postalCode fills in a pattern: each 9 becomes a random digit, each A a random capital letter, and
+// other characters are kept.
 func postalCode(g *generator, pattern string) string {
 	code := []byte(pattern)
 	for i, c := range code {
@@ -157,7 +159,7 @@ func (g *generator) newPhone(p place) string {
 	return fmt.Sprintf("(%s) 555-01%02d", p.dial, g.rand.IntN(100))
 }
 
-// newFax returns a number, or nil for the third that has none.
+// newFax returns a fax number, or nil in one third of the cases.
 func (g *generator) newFax(p place) *string {
 	if g.rand.IntN(3) == 0 {
 		return nil

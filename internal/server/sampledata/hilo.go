@@ -2,16 +2,18 @@ package sampledata
 
 import "iter"
 
-// rangeSize is the smallest range of ids that clients reserve; counters stand at a multiple of it.
+// rangeSize is the smallest HiLo range that clients reserve. The Max of every HiLo document is a
+// multiple of it.
 const rangeSize = 32
 
-// idCounter is the document from which clients reserve ranges of ids for one collection.
+// hiloDocument is the document from which clients reserve ID ranges for one collection.
 type idCounter struct {
-	Max      int      // the highest number given out
+	Max      int      // the highest number reserved so far
 	Metadata metadata `json:"@metadata"`
 }
 
-// idCounters yields one counter for each collection, above every number that the collection uses.
+// hiloDocuments yields one HiLo document for each collection. Its Max covers every number that the
+// collection uses.
 func idCounters() iter.Seq2[string, any] {
 	counts := []struct {
 		prefix string

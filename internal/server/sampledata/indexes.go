@@ -1,6 +1,7 @@
 package sampledata
 
-// Indexes returns definitions of indexes on the documents, as PUT indexes takes them: one for texts, one over two collections, one that groups.
+// Indexes returns index definitions for the sample documents, as a request body for PUT indexes: a
+// full-text index, an index that spans two collections, and a map-reduce index.
 func Indexes() []byte {
 	return []byte(`{"Indexes":[
 {"Name":"Products/Search","Maps":["map('Products', p => ({ Name: p.Name, Category: p.Category, Supplier: p.Supplier, PricePerUnit: p.PricePerUnit }))"],

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// order is what a company bought at one time.
+// order is a document in the collection Orders.
 type order struct {
 	Company   string
 	Employee  string
@@ -19,19 +19,19 @@ type order struct {
 	Metadata  metadata `json:"@metadata"`
 }
 
-// line is one product of an order.
+// orderLine is one product in an order.
 type line struct {
 	Product      string
 	ProductName  string
 	PricePerUnit cents
 	Quantity     int
-	Discount     cents // share of the price, 0.05 = 5 %
+	Discount     cents // fraction of the price; 0.05 in JSON means 5%
 }
 
-// orderDays is the number of days over which the orders are spread, beginning with firstOrder.
+// orderDays is the number of days over which the orders are spread, starting at firstOrder.
 const orderDays = 672
 
-// notYetShipped is how many of the newest orders still wait.
+// notYetShipped is the number of the newest orders that have not been shipped.
 const notYetShipped = 21
 
 func firstOrder() time.Time { return time.Date(1996, time.July, 4, 0, 0, 0, 0, time.UTC) }
@@ -68,9 +68,11 @@ func (g *generator) newOrder(n int) order {
 	return o
 }
 
-// newLines makes one to six lines. Order n begins with product n in turn, so that everything is bought.
+// newLines generates one to six lines for order n. The first line has product n modulo
+// productCount, so that every product is ordered at least once.
 //
-// The products of an order differ: 77 has no divisor in common with 1 to 5, so up to five equal steps never come round.
+// The other lines follow at a fixed step. Their products are distinct, because 77 is coprime to 1
+// through 5, so up to five equal steps never return to an earlier product.
 func (g *generator) newLines(n int) []line {
 	step := g.between(1, productCount-1)
 	var lines []line
@@ -84,7 +86,7 @@ func (g *generator) newLine(n, at int) line {
 	p := g.priceList[at]
 	price := p.PricePerUnit
 	if n < orderCount/3 {
-		price -= price / 5 // the first year's price list was a fifth lower
+		price -= price / 5 // the earliest orders had 20% lower prices
 	}
 	return line{
 		Product:      id("products", at+1),

@@ -5,20 +5,22 @@ import (
 	"iter"
 )
 
-// Picture is a file that belongs to a document.
+// Picture is an attachment of a sample document.
 type Picture struct {
 	DocumentID string
 	Name       string
-	Content    []byte // an image/svg+xml
+	Content    []byte // an SVG image
 }
 
 // PictureType is the content type of all pictures.
 const PictureType = "image/svg+xml"
 
-// colours are those of the pictures, in turn: dark enough for white letters.
+// colors are the background colors, which the pictures use in turn. All are dark enough for white
+// letters.
 var colours = []string{"#7a3e9d", "#2f6f4f", "#a3402f", "#2b5f9e", "#8a6414", "#9c2f5c", "#4b6b1f", "#2c7580", "#5b4bb0"}
 
-// Pictures yields a label for each category and a portrait, of initials, for each employee: 17 in all, no two alike, always the same bytes.
+// Pictures yields an icon for each category and an avatar with initials for each employee. There
+// are 17 distinct pictures, and their bytes are always the same.
 func Pictures() iter.Seq[Picture] {
 	return func(yield func(Picture) bool) {
 		for i, s := range shelves {

@@ -1,13 +1,14 @@
 package sampledata
 
-// place is a city where firms have their address.
+// place is a city that addresses are generated in.
 type place struct {
-	city, region, postal, country string // postal is a pattern, see postalCode
+	city, region, postal, country string // postal is a pattern for postalCode
 	dial                          string
-	latitude, longitude           degrees // of the middle of the city, rounded to a hundredth of a degree
+	latitude, longitude           degrees // the city center, rounded to a hundredth of a degree
 }
 
-// places are real cities, so that maps and distances make sense. The first and the eighth are where the staff live.
+// places are real cities, so that maps and distances make sense. The employees live in the first
+// and the eighth.
 var places = []place{
 	{"Portland", "OR", "97299", "USA", "503", 455200, -1226800},
 	{"London", "", "EC9 9AA", "UK", "020", 515100, -1300},

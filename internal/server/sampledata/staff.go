@@ -6,21 +6,21 @@ import (
 	"time"
 )
 
-// territory is a part of a region that somebody looks after.
+// territory is a part of a region that an employee is responsible for.
 type territory struct {
 	Code string
 	Name string
 	Area string
 }
 
-// region is a part of the country.
+// region is a document in the collection Regions.
 type region struct {
 	Name        string
 	Territories []territory
 	Metadata    metadata `json:"@metadata"`
 }
 
-// employee works here.
+// employee is a document in the collection Employees.
 type employee struct {
 	LastName    string
 	FirstName   string
@@ -32,16 +32,17 @@ type employee struct {
 	Extension   string
 	ReportsTo   *string
 	Notes       []string
-	Territories []string // codes of territories, ascending
+	Territories []string // territory codes, in ascending order
 	Metadata    metadata `json:"@metadata"`
 }
 
-// territoriesPerRegion is the number of territories in each region; their codes are region*1000 + 10, 20, …
+// territoriesPerRegion is the number of territories in each region. Their codes are region*1000
+// plus 10, 20, and so on.
 const territoriesPerRegion = 13
 
 func territoryCode(region, i int) string { return fmt.Sprintf("%d%03d", region, 10*(i+1)) }
 
-// regions yields the four quarters of the compass with their territories.
+// regions yields the four regions, named after compass directions, with their territories.
 func (g *generator) regions() iter.Seq2[string, any] {
 	return func(yield func(string, any) bool) {
 		for i, name := range quarters {
@@ -57,13 +58,14 @@ func (g *generator) regions() iter.Seq2[string, any] {
 	}
 }
 
-// employees yields the nine who work here. The second leads, the fifth runs the sales office, the others report to them.
+// employees yields the nine employees. The second leads the company, the fifth manages the sales
+// office, and all others report to one of these two.
 func (g *generator) employees() iter.Seq2[string, any] {
 	boss := id("employees", 2)
 	office := id("employees", 5)
 	return func(yield func(string, any) bool) {
 		for i, s := range staff {
-			p := places[i%2*7] // two offices
+			p := places[i%2*7] // employees alternate between two offices
 			doc := employee{
 				LastName:    s.last,
 				FirstName:   s.first,
@@ -78,7 +80,7 @@ func (g *generator) employees() iter.Seq2[string, any] {
 				Metadata:    metadata{"Employees"},
 			}
 			switch {
-			case i == 1: // nobody above
+			case i == 1: // reports to no other employee
 			case i < 5 || i == 7:
 				doc.ReportsTo = &boss
 			default:
@@ -91,7 +93,7 @@ func (g *generator) employees() iter.Seq2[string, any] {
 	}
 }
 
-// newTerritories gives employee i a run of territories of one region.
+// newTerritories returns the codes of consecutive territories of one region for employee i.
 func (g *generator) newTerritories(i int) []string {
 	first := g.between(0, territoriesPerRegion-8)
 	codes := []string{}

@@ -1,14 +1,15 @@
 package sampledata
 
-// shelf is a category: what it is called, what stands on it, how that is packed, and its prices in steps of 5 cents.
+// categorySpec describes a category and its products: their names, their packaging, and their price
+// range in units of 5 cents.
 type shelf struct {
 	name, description   string
 	goods               []string
-	packs               []string // with %d for the number of pieces
+	packs               []string // format strings, with %d for the number of pieces
 	priceLow, priceHigh int
 }
 
-// shelves hold 77 kinds of goods together.
+// categorySpecs has 77 products in total.
 var shelves = []shelf{
 	{
 		"Beverages", "What one drinks, hot or cold: coffee, tea, juice, beer and wine",
@@ -94,7 +95,8 @@ var firstNames = []string{
 	"Freya", "Goran", "Hana", "Ivo", "Jarek", "Keiko", "Leila", "Mateo", "Noor",
 }
 
-// surnames outnumber the firms: each firm is called after another family.
+// surnames has more entries than there are companies and suppliers, so that each is named after a
+// different family.
 var surnames = []string{
 	"Abbott", "Adeyemi", "Ahlgren", "Albrecht", "Almeida", "Andrade", "Archer", "Aubert", "Baldwin", "Barros", "Becker", "Bellini", "Bergman",
 	"Bianchi", "Blanchard", "Bogdan", "Borges", "Brandt", "Brennan", "Brunner", "Caldwell", "Cardoso", "Castellan", "Chandler", "Chevalier",
@@ -109,7 +111,7 @@ var surnames = []string{
 	"Zanetti", "Ziegler",
 }
 
-// staff are the nine who work here.
+// staff lists the nine employees.
 var staff = []struct{ last, first, title, note string }{
 	{"Okonjo", "Tessa", "Sales Representative", "Began in the packing room and still checks every first order of a new customer."},
 	{"Varga", "Leon", "Vice President, Sales", "Was a ship's purser for ten years. Knows what a crate weighs by looking at it."},

@@ -17,6 +17,7 @@ type Window[T comparable] struct {
 	runs []sampleRun[T] // oldest first
 }
 
+// sampleRun is a run of consecutive samples with the same value, taken from first to last.
 type sampleRun[T comparable] struct {
 	first, last time.Time
 	value       T
@@ -24,7 +25,7 @@ type sampleRun[T comparable] struct {
 
 // Add records a sample, and drops the samples that have become too old.
 func (r *Window[T]) Add(at time.Time, value T) {
-	// Where a sample was missed nobody knows the value, so the run ends.
+	// The value of a missed sample is unknown, so a gap ends the run.
 	if n := len(r.runs); n > 0 && r.runs[n-1].value == value && at.Sub(r.runs[n-1].last).Abs() < Interval*3/2 {
 		r.runs[n-1].last = at
 	} else {

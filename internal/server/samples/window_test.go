@@ -28,6 +28,6 @@ func TestWindow_StaysSmall(t *testing.T) {
 	f(Interval, idle, 1, 61)
 	f(Interval, busy, 61, 61)
 	f(Interval, func(i int) int { return i / 50 }, 2, 61)
-	f(time.Minute, idle, 6, 6) // samples that were missed are not made up
-	f(0, busy, 61, 61)         // a clock that stands
+	f(time.Minute, idle, 6, 6) // missed samples are not interpolated
+	f(0, busy, 61, 61)         // a stopped clock
 }

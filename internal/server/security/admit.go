@@ -19,13 +19,15 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// Joins is what the server does for nodes that join.
+// JoinHooks holds the server functions that ServeJoins calls for a joining node.
 type Joins struct {
-	Add   func(context.Context, cluster.NewNode) (cluster.MemberResult, error) // has the cluster take in a node that has its credentials
+	// adds a node that has received its credentials to the cluster
+	Add   func(context.Context, cluster.NewNode) (cluster.MemberResult, error)
 	Audit func(audit.Entry)
 }
 
-// ServeJoins lets in the nodes that come with a token, until l, which yields *tls.Conn, is closed.
+// ServeJoins admits nodes that present a valid join token, until l is closed. The listener must
+// return *tls.Conn values.
 func (s *Service) ServeJoins(l net.Listener, server Joins) {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -44,7 +46,7 @@ func (s *Service) ServeJoins(l net.Listener, server Joins) {
 				<-turns
 			})
 		default:
-			_ = conn.Close() // it tries again
+			_ = conn.Close() // the joining node will retry
 		}
 	}
 }
@@ -54,7 +56,7 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, server Joins) {
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	if !s.canSign() {
-		join.Refuse(conn, errNoAuthority()) // also the answer to a member that calls back
+		join.Refuse(conn, errNoAuthority()) // also the response when a member dials back to check reachability
 		return
 	}
 	entry := audit.Entry{Action: "join the cluster", Via: "join token", From: hostOf(conn.RemoteAddr().String()), Outcome: audit.Succeeded}
@@ -71,13 +73,14 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, server Joins) {
 	}
 }
 
-// admitNode is the member's side of the exchange. It notes the token in entry.
+// admitNode runs the member's side of the join exchange. It records the token's name and ID in
+// entry.
 func (s *Service) admitNode(ctx context.Context, conn net.Conn, server Joins, entry *audit.Entry) (node cluster.NewNode, err error) {
 	request, j, err := s.hearRequest(conn)
 	if err != nil {
 		return node, err
 	}
-	if err := s.barrier(ctx); err != nil { // the token may be new, or just revoked
+	if err := s.barrier(ctx); err != nil { // the token may have just been created or revoked
 		return node, err
 	}
 	if _, _, err := s.checkToken(j); err != nil {
@@ -91,7 +94,9 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, server Joins, en
 		return node, err
 	}
 	entry.Caller, entry.Credential = token.Name, token.ID
-	handedOver := *entry // a node that hangs up now has the keys without being a member
+	// audited separately, because a node that disconnects now has the keys without becoming a
+	// member
+	handedOver := *entry
 	handedOver.Action, handedOver.Target = "receive node credentials", request.URL
 	server.Audit(handedOver)
 	if err := s.sendCredentials(conn, request); err != nil {
@@ -130,7 +135,8 @@ func (s *Service) hearRequest(conn net.Conn) (request join.Request, j joiner, er
 	return request, j, conn.SetReadDeadline(time.Time{})
 }
 
-// callBack checks that the new node is reached where it says, before that costs a use of the token.
+// checkReachable dials back to the address that the new node advertises, and checks that the same
+// key answers there. It runs before the join consumes a use of the token.
 func (s *Service) callBack(ctx context.Context, from net.Conn, address, keyHash string) error {
 	if IsLoopback(hostOf(address)) && !IsLoopback(hostOf(from.RemoteAddr().String())) {
 		return mistake.NoWayBack.Errorf("the new node is on another machine, and announces %.100s", address)
@@ -164,11 +170,11 @@ func (s *Service) sendCredentials(conn net.Conn, request join.Request) error {
 }
 
 func hostOf(address string) string {
-	host, _, _ := net.SplitHostPort(address) // none if it is no address
+	host, _, _ := net.SplitHostPort(address) // empty if address is malformed
 	return host
 }
 
-// IsLoopback tells whether a host name or address leads to the machine that uses it.
+// IsLoopback reports whether a host name or IP address refers to the local machine.
 func IsLoopback(host string) bool {
 	addr, err := netip.ParseAddr(host)
 	return strings.EqualFold(host, "localhost") || err == nil && addr.Unmap().IsLoopback()

@@ -6,19 +6,21 @@ import (
 	"github.com/rookerydb/rookery/internal/server/audit"
 )
 
-// AuditAnchors keeps the anchors of the nodes' audit logs in the cluster's state. It implements audit.Anchors for this node.
+// AuditAnchors stores the anchors of all nodes' audit logs in the cluster state. It implements
+// audit.Anchors for the local node.
 type AuditAnchors struct {
 	s     *Service
-	table table[NodeAnchor] // by the node's ID: a tag is given to another node after a removal
+	table table[NodeAnchor] // by node ID, because the tag of a removed node may be reused
 }
 
-// NodeAnchor is the anchor of one node's audit log. It outlives the node, so that the files of a removed node can be verified.
+// NodeAnchor is the anchor of one node's audit log. It is kept after the node is removed, so that
+// the node's files can still be verified.
 type NodeAnchor struct {
 	audit.Anchor
 	NodeTag string
 }
 
-// AuditAnchors returns the anchors of the audit logs.
+// AuditAnchors returns the store for audit log anchors.
 func (s *Service) AuditAnchors() *AuditAnchors {
 	return &AuditAnchors{s: s, table: table[NodeAnchor]{kind: "audit anchor"}}
 }
@@ -32,13 +34,14 @@ func (a *AuditAnchors) All() map[string]NodeAnchor {
 	return all
 }
 
-// Load implements audit.Anchors.
+// Load returns the local node's anchor and its version, or zero values if there is none.
 func (a *AuditAnchors) Load() (anchor audit.Anchor, version uint64) {
 	r := a.table.in(a.s.state())[a.s.o.Cluster.NodeID()]
 	return r.value.Anchor, r.etag
 }
 
-// CatchUp implements audit.Anchors.
+// CatchUp waits until this node has applied all committed changes. It fails if the node is not in a
+// secured cluster.
 func (a *AuditAnchors) CatchUp(ctx context.Context) error {
 	if !a.s.canSign() {
 		return errNoAuthority()
@@ -46,7 +49,7 @@ func (a *AuditAnchors) CatchUp(ctx context.Context) error {
 	return a.s.barrier(ctx)
 }
 
-// Store implements audit.Anchors.
+// Store replaces the local node's anchor if its version is still the given one.
 func (a *AuditAnchors) Store(ctx context.Context, anchor audit.Anchor, version uint64) error {
 	c := a.s.o.Cluster
 	return a.s.change(ctx, "", a.table.put(c.NodeID(), NodeAnchor{anchor, c.Tag()}).If(version))

@@ -14,15 +14,20 @@ import (
 
 const authorityKind = "authority"
 
-// authority is a certificate authority of the cluster. One signs; the one before it is trusted until it is retired.
+// authority is the stored record of one of the cluster's certificate authorities (CAs). Exactly one
+// CA signs certificates. Its predecessor remains trusted until it is retired.
 type authority struct {
-	Certificate []byte   // DER
-	Sealed      []byte   `json:",omitempty"` // certificate and key as PEM; only of the one that signs
-	Chain       [][]byte `json:",omitempty"` // its key signed by its predecessor, that one's by the one before, and so on
-	Retired     bool     `json:",omitempty"`
+	Certificate []byte // DER
+	// encrypted PEM of the certificate and key; set only for the signing CA
+	Sealed []byte `json:",omitempty"`
+	// cross-signed certificates: this CA signed by its predecessor, that CA by its own predecessor,
+	// and so on
+	Chain   [][]byte `json:",omitempty"`
+	Retired bool     `json:",omitempty"`
 }
 
-// signing returns the record of the authority that issues certificates. There is none on a node that is joining, or was removed.
+// signingRecord returns the record of the CA that issues certificates. There is none on a node that
+// is joining or was removed.
 func (s *Service) signing(now *state.State) (name string, r row[authority], ok bool) {
 	for name, r := range s.authorities.in(now) {
 		if r.value.Sealed != nil {
@@ -32,10 +37,11 @@ func (s *Service) signing(now *state.State) (name string, r row[authority], ok b
 	return "", r, false
 }
 
-// HasAuthority tells whether the nodes of a cluster identify each other by certificates.
+// HasAuthority reports whether the cluster has a CA, which means that its nodes authenticate each
+// other with certificates.
 func HasAuthority(now *state.State) bool { return now.Security(authorityKind) != nil }
 
-// canSign tells whether one of the cluster's authorities issues certificates.
+// canSign reports whether the cluster has a CA that issues certificates.
 func (s *Service) canSign() bool {
 	_, _, ok := s.signing(s.state())
 	return ok
@@ -45,7 +51,8 @@ func errNoAuthority() error {
 	return mistake.NotAMember.Errorf("the node is not in a secured cluster")
 }
 
-// signer returns the authority that issues certificates. Its Issuers are the chain that leads to its predecessors.
+// signer returns the certificate and key of the signing CA. Its Issuers are the cross-signed chain
+// to its predecessors.
 func (s *Service) signer() (*cert.Pair, error) {
 	name, r, ok := s.signing(s.state())
 	if !ok {
@@ -63,7 +70,7 @@ func (s *Service) signer() (*cert.Pair, error) {
 	return ca, err
 }
 
-// putSigner returns the change that makes ca the authority that signs.
+// putSigner returns the change that stores ca as the signing CA.
 func (s *Service) putSigner(ca *cert.Pair, chain [][]byte) (state.SecurityChange, error) {
 	text, err := ca.PEM()
 	if err != nil {
@@ -75,7 +82,9 @@ func (s *Service) putSigner(ca *cert.Pair, chain [][]byte) (state.SecurityChange
 	return s.authorities.put(name, authority{Certificate: ca.Leaf.Raw, Sealed: sealed, Chain: chain}), err
 }
 
-// bootstrap creates the cluster key, the authority and the first administrator. The files come first: after a crash before the decision, the next start replaces them.
+// bootstrap creates the cluster key, the CA and the first administrator. It writes the files before
+// it proposes the change to the cluster state. If the node crashes in between, the next start
+// replaces the files.
 func (s *Service) bootstrap(ctx context.Context) error {
 	if _, err := s.o.Disk.Stat(s.File(nodeFile)); err == nil && s.o.Config.RunInMemory {
 		return errors.New("it runs in memory, and would overwrite the certificates of another node: choose another DataDir")
@@ -102,7 +111,8 @@ func (s *Service) bootstrap(ctx context.Context) error {
 	return s.propose(ctx, "", signs, s.clients.put(cert.Fingerprint(admin.Leaf), newClient("admin", admin.Leaf, access.Grant{Clearance: access.ClusterAdmin})))
 }
 
-// writeAdmin issues a certificate for an administrator, and writes it where a person can pick it up.
+// writeAdmin issues an administrator certificate, and writes it to files for the operator to
+// collect.
 func (s *Service) writeAdmin(ca *cert.Pair) (*cert.Pair, error) {
 	key, err := cert.NewClientKey()
 	if err != nil {

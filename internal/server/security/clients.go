@@ -16,9 +16,10 @@ type Client struct {
 	Name        string
 	Thumbprint  string
 	Certificate []byte // DER
-	Issuer      []byte // its name, as DER
+	Issuer      []byte // the issuer's distinguished name, DER-encoded
 
-	// What a renewal is compared with. Without the issuer's certificate, there is none.
+	// These fields are used to recognize a renewal of the certificate. Without IssuerCertificate,
+	// no renewal is accepted.
 	KeyHash           string
 	NotAfter          time.Time
 	IssuerCertificate []byte `json:",omitempty"` // DER
@@ -28,8 +29,11 @@ func newClient(name string, c *x509.Certificate, g access.Grant) Client {
 	return Client{Grant: g, Name: name, Thumbprint: cert.Thumbprint(c), Certificate: c.Raw, Issuer: c.RawIssuer, KeyHash: cert.KeyHash(c), NotAfter: c.NotAfter}
 }
 
-// Identify returns who has presented a chain in a TLS handshake, which proves that they have the key of its first certificate. Errors are *mistake.Error.
-// It is for the HTTP API only: the clearance ClusterNode does not make its holder a node.
+// Identify authenticates a client by the chain that it presented in a TLS handshake, which proved
+// that it has the key of the first certificate. Errors are of type *mistake.Error.
+//
+// Identify is only for the HTTP API: the clearance ClusterNode does not make its holder a node of
+// the cluster.
 func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	if len(chain) == 0 {
 		return access.Caller{}, mistake.NoCredentials.Errorf("this server requires authentication")
@@ -58,15 +62,18 @@ func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
 	return s.findRenewed(leaf)
 }
 
-// issuerHints is the result of Issuers for one state of the certificates.
+// issuerHints caches the result of Issuers for one version of the registered certificates.
 type issuerHints struct {
 	from *state.SecurityTable
 	own  *x509.Certificate
 	pool *x509.CertPool
 }
 
-// Issuers names the issuers of all certificates that get in; nil if they are too many or unknown. Browsers and Go clients only offer certificates of these. The pool
-// has names and no keys: nothing can be verified with it.
+// Issuers returns the names of the issuers of all accepted client certificates, for the TLS
+// certificate request. Browsers and Go clients only offer certificates from these issuers. It
+// returns nil if there are too many issuers, or some are unknown.
+//
+// The pool contains only names and no keys, so it cannot verify anything.
 func (s *Service) Issuers() *x509.CertPool {
 	if len(s.o.Config.Certificates.AdminThumbprints) > 0 {
 		return nil

@@ -19,20 +19,23 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// passwordBytesMax bounds the output of Password.Exec.
+// passwordBytesMax limits the output of Password.Exec.
 const passwordBytesMax = 4096
 
-// configured is the certificate of Security.Certificate.Path or Load.Exec.
+// configuredCert holds the server certificate from Security.Certificate.Path or Load.Exec.
 type configured struct {
-	pair     atomic.Pointer[cert.Pair] // nil without these settings
-	password atomic.Pointer[string]    // the last answer of Password.Exec
+	pair     atomic.Pointer[cert.Pair] // nil if neither setting is used
+	password atomic.Pointer[string]    // the last output of Password.Exec
 
-	loading sync.Mutex        // held while one is loaded, so that an older one cannot win; guards what follows
-	seen    [sha256.Size]byte // of the file when it was last read
-	retryAt time.Time         // zero unless that has failed
+	// held during a load, so that an older certificate cannot overwrite a newer one; guards the
+	// fields below
+	loading sync.Mutex
+	seen    [sha256.Size]byte // hash of the content when it was last read
+	retryAt time.Time         // when to retry the same content; zero unless the last load failed
 }
 
-// Refresh loads the certificate of the settings now. After an error, the one before stays in use.
+// Refresh reloads the configured server certificate immediately. On error, the previous certificate
+// stays in use.
 func (s *Service) Refresh(ctx context.Context) error {
 	if err := s.reload(ctx, true); err != nil {
 		return err
@@ -40,10 +43,13 @@ func (s *Service) Refresh(ctx context.Context) error {
 	return s.updateShown(ctx)
 }
 
-// reloadIfChanged leaves it to the next updateShown to use the certificate.
+// reloadIfChanged reloads the configured certificate if its content has changed. The next
+// updateServingCerts puts it into use.
 func (s *Service) reloadIfChanged(ctx context.Context) error { return s.reload(ctx, false) }
 
-// reload compares the content of the file, not its time: that also works where a link is switched, as with Kubernetes secrets.
+// reload loads the configured certificate. Unless force is set, it skips content that has not
+// changed. It compares content rather than modification times, which also works when a symlink is
+// swapped, as with Kubernetes secrets.
 func (s *Service) reload(ctx context.Context, always bool) error {
 	c, settings := &s.serving.configured, &s.o.Config.Certificates
 	if !settings.Configured() {
@@ -68,14 +74,15 @@ func (s *Service) reload(ctx context.Context, always bool) error {
 	old := c.pair.Load()
 	if err := checkCurrent(pair.Leaf, now, source); err != nil && old != nil {
 		return err
-	} else if err != nil { // the node starts all the same: its own certificate works, and this one may have been replaced
+	} else if err != nil {
+		// start anyway: the node's own certificate works, and an upload may have replaced this one
 		s.o.Logger.Warn("server certificate not in use", "err", err)
 	}
 	c.pair.Store(pair)
 	if c.retryAt = (time.Time{}); old != nil && old.Leaf.Equal(pair.Leaf) {
 		return nil
 	}
-	if shared { // not refused: test drivers and container platforms provide such files
+	if shared { // only a warning, because test drivers and container platforms provide such files
 		s.o.Logger.Warn("server certificate not protected", "err", mistake.SharedFile.Errorf("other users can read %s", source))
 	}
 	s.o.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf), "expires", pair.Leaf.NotAfter, "admin", isCredential(pair.Leaf))
@@ -101,7 +108,8 @@ func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source stri
 	return data, settings.Path, info.Shared, err
 }
 
-// openWithPassword runs Password.Exec only when the last password does not do: the program may ask a person.
+// parseWithPassword parses a server certificate. It runs Password.Exec only if the last password
+// does not work, because the program may prompt a user.
 func (s *Service) openWithPassword(ctx context.Context, data []byte, source string) (*cert.Pair, error) {
 	pair, err := parseServerPair(data, s.password(), source)
 	keeper := s.o.Config.Certificates.AskPassword
@@ -124,7 +132,8 @@ func (s *Service) password() string {
 	return s.o.Config.Certificates.Password
 }
 
-// parseServerPair reads PEM, PFX, or one of them in base64, as vaults print it.
+// parseServerPair parses PEM or PFX, either of which may be base64-encoded, as secret vaults print
+// it.
 func parseServerPair(data []byte, password, source string) (*cert.Pair, error) {
 	if decoded, err := base64.StdEncoding.AppendDecode(nil, bytes.TrimSpace(data)); err == nil {
 		data = decoded

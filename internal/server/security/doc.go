@@ -1,10 +1,17 @@
-// Package security keeps the credentials of a secured node and of its cluster, and finds out who a caller is. See ADR 0066.
+// Package security manages the credentials of a secured node and its cluster, and authenticates
+// callers. See ADR 0066.
 //
-// Start at Open (service.go) and Service.Identify (clients.go). What all nodes share is in tables of the cluster's state (table.go), with secrets encrypted
-// by the cluster key (sealing.go). What belongs to one node is in its directory "certificates".
+// Start at Open (service.go) and Service.Identify (clients.go). Data that all nodes share is stored
+// in tables in the cluster state (table.go), with secrets encrypted under the cluster key
+// (sealing.go). Data that belongs to one node is stored in its "certificates" directory.
 //
-// Certificates of other authorities begin at Service.ServerCertificate (serving.go); see ADR 0069.
-// Nodes talk by Peers (peers.go) and verify each other by trust.go. A new one asks with Service.Join (enroll.go), a member answers with Service.ServeJoins (admit.go). See ADR 0067.
+// For server certificates from other CAs, start at Service.ServerCertificate (serving.go); see ADR 0069.
+// For API keys, start at Service.Login (keys_login.go); see ADR 0068.
 //
-// It knows nothing of HTTP. Its goroutines belong to Service.Run and Service.ServeJoins.
+// Nodes connect to each other through Peers (peers.go), and verify each other's certificates in
+// trust.go. A new node joins with Service.Join (join_client.go), and a member handles the request
+// in Service.ServeJoins (join_server.go). See ADR 0067.
+//
+// The package knows nothing about HTTP. Its goroutines are owned by Service.Run and
+// Service.ServeJoins. None of its mutexes is acquired while another one of them is held.
 package security

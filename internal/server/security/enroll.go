@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// checkJoin refuses to start a node that is told to join a cluster and never can. A member ignores Cluster.Token, also when it is the last one left.
+// checkJoin returns an error if the node is configured to join a cluster but never can. A node that
+// is already a member ignores Cluster.Token, even if it is the last member left.
 func (s *Service) checkJoin() error {
 	c := s.o.Config.Cluster
 	if c.Join == "" || !s.o.Cluster.IsAlone() || c.Token == "" && s.canSign() {
@@ -45,7 +46,8 @@ func (s *Service) token() (join.Token, error) {
 	return join.ParseToken(s.o.Config.Cluster.Token)
 }
 
-// isCatchingUp tells whether the node was taken into the cluster that issued its certificate, which may not have sent its state yet.
+// isCatchingUp reports whether the node has been added to the cluster that issued its certificate,
+// even if that cluster has not sent its state yet.
 func (s *Service) isCatchingUp() bool {
 	pair := s.node.Load()
 	if pair == nil || s.o.Cluster.IsAlone() {
@@ -55,7 +57,9 @@ func (s *Service) isCatchingUp() bool {
 	return self.ClusterID == s.state().ClusterID
 }
 
-// becomeStranger gives a node that is to join a key. It is durable before the node asks, so that a second attempt is recognized.
+// ensureJoinKey creates a key and a self-signed certificate for a node that is about to join,
+// unless it has one. The key is durable before the first attempt, so that the cluster recognizes a
+// retry.
 func (s *Service) becomeStranger() error {
 	if s.node.Load() != nil {
 		return nil
@@ -67,10 +71,11 @@ func (s *Service) becomeStranger() error {
 	return s.useNode(pair)
 }
 
-// NeedsToJoin tells whether the node is in no secured cluster.
+// NeedsToJoin reports whether the node is not yet part of any secured cluster.
 func (s *Service) NeedsToJoin() bool { return s.o.Cluster.IsAlone() && !s.canSign() }
 
-// Join asks the member at an address to let this node in with the token of the settings. url is that of this node. A member that asks gets a new certificate.
+// Join asks the member at address to admit this node, using the token from the settings. The url is
+// this node's own URL. If the node is already a member, it receives a new certificate.
 func (s *Service) Join(ctx context.Context, address, url string) error {
 	token, err := s.token()
 	if err != nil {
@@ -84,7 +89,7 @@ func (s *Service) Join(ctx context.Context, address, url string) error {
 	}
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	if err := s.verifyMember(conn, address, token); err != nil {
-		join.Refuse(conn, err) // for its log
+		join.Refuse(conn, err) // so that the member logs the reason too
 		return err
 	}
 	request := join.Request{Token: token.Text(), Instance: s.o.Cluster.NodeID(), URL: url, Address: s.o.Cluster.NodeAddress(), Hosts: s.o.Hosts}
@@ -105,7 +110,8 @@ func exchange(conn net.Conn, send, receive any) error {
 	return join.Receive(conn, receive)
 }
 
-// verifyMember checks that the other side is a node of the cluster that the token names. Until then it learns nothing of the token.
+// verifyMember checks that the peer is a node of the cluster that the token belongs to. The token
+// is not sent until this check has passed.
 func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) error {
 	var hello join.Hello
 	if err := join.Receive(conn, &hello); err != nil {
@@ -130,7 +136,8 @@ func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) 
 	return nil
 }
 
-// useCredentials stores the certificate last: a node that has it has the rest.
+// installCredentials stores the credentials from an admission. It stores the node certificate last,
+// so that a node that has the certificate also has everything else.
 func (s *Service) useCredentials(ctx context.Context, a join.Admitted) error {
 	defer clear(a.ClusterKey)
 	chain, err1 := parseAll(a.Chain)

@@ -14,30 +14,31 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// The certificates of sinks have a table of their own, which Identify never reads. So they open no route, and whoever registers one changes no other right.
+// The certificates of replication sinks have their own table, which Identify never reads. They
+// therefore grant access to no route, and registering one cannot change any other permission.
 
-// HubAccessKind names that table in the cluster's state.
+// HubAccessKind is the name of the table of sink certificates in the cluster state.
 const HubAccessKind = "hub access"
 
-// Hub names a replication hub for good: a later one with its name has another key.
+// Hub permanently identifies a replication hub. A later hub with the same name has a different Key.
 type Hub struct {
 	DatabaseID string
 	Key        uint64
 }
 
-// HubAccess lets the holder of a certificate connect to one hub.
+// HubAccess allows the holder of a certificate to connect to one hub.
 type HubAccess struct {
 	Hub                  Hub
 	Name, Thumbprint     string
 	Certificate          []byte   // DER
-	HubToSink, SinkToHub []string `json:",omitempty"` // paths
+	HubToSink, SinkToHub []string `json:",omitempty"` // allowed document paths for each direction
 }
 
 func (h Hub) recordOf(c *x509.Certificate) string {
 	return fmt.Sprintf("%s/%d/%s", h.DatabaseID, h.Key, cert.Fingerprint(c))
 }
 
-// HubAccesses returns those of a hub, by name.
+// HubAccesses returns the accesses of a hub, sorted by name.
 func (s *Service) HubAccesses(h Hub) (list []HubAccess) {
 	for _, one := range s.sinks.in(s.state()) {
 		if one.value.Hub == h {
@@ -50,7 +51,8 @@ func (s *Service) HubAccesses(h Hub) (list []HubAccess) {
 	return list
 }
 
-// PutHubAccess registers c for a.Hub, in place of what it was allowed there before. It also removes the accesses of hubs that are gone.
+// PutHubAccess registers c for a.Hub, replacing any earlier access of c to that hub. It also
+// removes the accesses of hubs that no longer exist.
 func (s *Service) PutHubAccess(ctx context.Context, requestID string, a HubAccess, c *x509.Certificate) error {
 	if err := checkName(a.Name); err != nil {
 		return err
@@ -89,7 +91,8 @@ func hubsOf(now *state.State) map[Hub]bool {
 	return hubs
 }
 
-// DeleteHubAccess locks the holder of a certificate out of a hub. An unknown thumbprint is an error: a typo must not look like a revocation.
+// DeleteHubAccess revokes a certificate's access to a hub. An unknown thumbprint is an error, so
+// that a typo does not look like a successful revocation.
 func (s *Service) DeleteHubAccess(ctx context.Context, requestID string, h Hub, thumbprint string) error {
 	for name, one := range s.sinks.in(s.state()) {
 		if one.value.Hub == h && strings.EqualFold(one.value.Thumbprint, thumbprint) {
@@ -99,7 +102,8 @@ func (s *Service) DeleteHubAccess(ctx context.Context, requestID string, h Hub, 
 	return &RequestError{fmt.Sprintf("no access of the hub has the thumbprint %.64q", thumbprint)}
 }
 
-// IdentifySink returns the access of who has presented a chain in a TLS handshake; found is false if the hub has none for it. Errors are *mistake.Error.
+// IdentifySink returns the access to h for the chain that a sink presented in a TLS handshake. If
+// the hub has no access for that certificate, found is false. Errors are of type *mistake.Error.
 func (s *Service) IdentifySink(h Hub, chain []*x509.Certificate) (a HubAccess, found bool, err error) {
 	if len(chain) == 0 {
 		return a, false, nil
@@ -116,8 +120,12 @@ func (s *Service) IdentifySink(h Hub, chain []*x509.Certificate) (a HubAccess, f
 	return one.value, found, err
 }
 
-// IssueSink creates a certificate with a new key that is registered nowhere. It signs itself: administrators of a database must not get names of their choice signed
-// by the cluster. The cluster's authority comes with it, so that its holder can verify the nodes. A zero lifetime means cert.ClientLifetime.
+// IssueSink creates a certificate with a new key, without registering it. A zero lifetime means
+// cert.ClientLifetime.
+//
+// The certificate is self-signed, because database administrators must not be able to have the
+// cluster's CA sign names of their choice. The pair includes the cluster's CAs, so that its holder
+// can verify the nodes.
 func (s *Service) IssueSink(name string, lifetime time.Duration) (*cert.Pair, error) {
 	if err := checkName(name); err != nil {
 		return nil, err

@@ -18,49 +18,52 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// apiKeys is what a node knows of API keys. All tables are by the ID of a key. See ADR 0068.
+// apiKeys holds a node's state for API keys. All tables are indexed by key ID. See ADR 0068.
 type apiKeys struct {
-	records  table[keyRecord]
-	uses     table[time.Time] // apart from the records, so that noting a use never conflicts with an edit
+	records table[keyRecord]
+	// times of last use; separate from records, so that recording a use never conflicts with an
+	// edit
+	uses     table[time.Time]
 	signOuts table[signOuts]
 
 	server login.Server
-	opened sync.Map // ID to *openKey, for the keys that were presented to this node
+	opened sync.Map // maps IDs to *unsealedKey, for the keys that were presented to this node
 }
 
 func (k *apiKeys) init() {
 	k.records.kind, k.uses.kind, k.signOuts.kind = "api-key", "api-key-use", "api-key-sign-outs"
 }
 
-// APIKey describes an API key. It has no secret.
+// APIKey describes an API key. It contains no secret.
 type APIKey struct {
 	access.Grant
 	ID            string
 	Account, Name string
 	CreatedAt     time.Time
-	NotAfter      time.Time `json:",omitzero"` // zero: never
-	LastUsed      time.Time `json:"-"`         // zero: never
+	NotAfter      time.Time `json:",omitzero"` // zero if the key never expires
+	LastUsed      time.Time `json:"-"`         // zero if the key was never used
 }
 
 type keyRecord struct {
 	APIKey
 	Public ed25519.PublicKey
-	Sealed []byte // the secret of its tokens, then the server's proof
+	Sealed []byte // encrypted: the secret that signs the key's tokens, followed by the server's proof
 }
 
 const tokenSecretBytes = 32
 
-// Keys is the API keys, as one caller may manage them. Nobody creates, changes or revokes one above their own clearance.
+// Keys manages API keys on behalf of one caller, which cannot create, change or revoke a key with a
+// higher clearance than its own.
 type Keys struct {
 	s         *Service
 	by        access.Caller
 	requestID string
 }
 
-// Keys returns the API keys for one request of a caller. requestID may be empty.
+// Keys returns the API key manager for one request of caller. The requestID may be empty.
 func (s *Service) Keys(by access.Caller, requestID string) *Keys { return &Keys{s, by, requestID} }
 
-// List returns all keys, by account and age.
+// List returns all keys, sorted by account and then by creation time.
 func (k *Keys) List() (list []APIKey) {
 	for id, r := range k.s.keys.records.in(k.s.state()) {
 		r.value.LastUsed = k.s.lastUse(id)
@@ -72,7 +75,8 @@ func (k *Keys) List() (list []APIKey) {
 	return list
 }
 
-// Create adds a key with the account, name, grant and expiry of want. Its text is returned here and stored nowhere. An empty name means that of the account.
+// Create adds a key with the account, name, grant and expiration of want. An empty name defaults to
+// the account's name. The key's secret text is only returned here, and never stored.
 func (k *Keys) Create(ctx context.Context, want APIKey) (created APIKey, text string, err error) {
 	key := login.NewKey()
 	want.ID, want.Name, want.CreatedAt = key.ID.String(), cmp.Or(want.Name, want.Account), k.s.o.Now().UTC()
@@ -89,14 +93,16 @@ func (k *Keys) Create(ctx context.Context, want APIKey) (created APIKey, text st
 	if err != nil {
 		return created, "", err
 	}
-	// Without the request's ID: a repeated request gets another key, which has to be stored as well.
+	// Do not pass the request ID: a retried request generates a different key, which must be stored
+	// too.
 	if err := k.s.change(ctx, "", k.s.keys.records.put(want.ID, keyRecord{APIKey: want, Public: key.Public(), Sealed: sealed}).If(0)); err != nil {
 		return created, "", err
 	}
 	return want, key.Text(), nil
 }
 
-// Edit replaces the name and the grant of a key. The change also applies to the tokens that it already has.
+// Edit replaces the name and grant of a key. The change also applies to tokens that were already
+// issued.
 func (k *Keys) Edit(ctx context.Context, id, name string, g access.Grant) error {
 	old, err := k.find(ctx, id)
 	if err != nil {
@@ -109,7 +115,7 @@ func (k *Keys) Edit(ctx context.Context, id, name string, g access.Grant) error 
 	return k.s.change(ctx, k.requestID, k.s.keys.records.put(old.value.ID, old.value).If(old.etag))
 }
 
-// Revoke deletes a key, and so ends its tokens, sessions and streams.
+// Revoke deletes a key, which invalidates its tokens and ends its sessions and streams.
 func (k *Keys) Revoke(ctx context.Context, id string) error {
 	old, err := k.find(ctx, id)
 	if err != nil {
@@ -122,10 +128,10 @@ func (k *Keys) Revoke(ctx context.Context, id string) error {
 	return k.s.change(ctx, k.requestID, all.records.remove(id).If(old.etag), all.uses.remove(id), all.signOuts.remove(id))
 }
 
-// find returns a key that the caller may manage.
+// find returns the key with the given ID, if the caller may manage it.
 func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
 	id, ok := login.ParseID(text)
-	if !ok { // the message does not repeat it: it may be a whole key
+	if !ok { // do not quote text in the error, since it may be a whole key
 		return row[keyRecord]{}, &RequestError{"the ID of an API key has 32 hexadecimal digits: see rookery api-key list"}
 	}
 	if _, ok := k.s.keys.records.in(k.s.state())[id.String()]; !ok {
@@ -161,7 +167,7 @@ func (k *Keys) mayManage(g access.Grant) error {
 
 func (k *APIKey) expired(now time.Time) bool { return !k.NotAfter.IsZero() && now.After(k.NotAfter) }
 
-// fullName is the name in messages and logs.
+// fullName returns the name of the key in messages and logs.
 func (k *APIKey) fullName() string {
 	if k.Name == k.Account {
 		return k.Account

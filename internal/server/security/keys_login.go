@@ -16,22 +16,26 @@ import (
 )
 
 const (
-	// tokenLifetime bounds what a stolen token is worth.
+	// tokenLifetime limits how long a stolen bearer token is useful.
 	tokenLifetime = 30 * time.Minute
-	// catchUpMax is how long a refusal waits for the decisions that this node has missed.
+	// catchUpTimeout is how long the node waits to catch up with the cluster before it rejects a
+	// key.
 	catchUpMax = 2 * time.Second
 )
 
-// decoy stands in for the keys that do not exist, so that refusing them takes the same work.
+// dummyKey is verified in place of a key that does not exist, so that the time to reject it reveals
+// nothing.
 var decoy = sync.OnceValue(func() *keyRecord { return &keyRecord{Public: login.NewKey().Public()} })
 
-// errKeyRefused is the one answer for all that have not proved a key, whether its ID exists or not.
+// errKeyRefused is the single error for all callers that fail to prove possession of a key, so that
+// it does not reveal whether the key ID exists.
 var errKeyRefused = mistake.KeyRefused.Errorf("the API key is not valid")
 
 // LoginKey returns the public key to which clients encrypt their logins at this node.
 func (s *Service) LoginKey() ([]byte, error) { return s.keys.server.PublicKey(s.o.Now()) }
 
-// Login answers a login request from the peer address source. origin is the URL that the client has connected to. The error may be login.ErrStale.
+// Login handles a login request from the peer address source. The origin is the URL that the client
+// connected to. The error may be login.ErrStale.
 func (s *Service) Login(ctx context.Context, source, origin string, message []byte) (response []byte, caller access.Caller, err error) {
 	request, err := s.keys.server.Open(s.o.Now(), message, origin)
 	if errors.Is(err, login.ErrMalformed) {
@@ -54,7 +58,8 @@ func (s *Service) Login(ctx context.Context, source, origin string, message []by
 	return response, caller, nil
 }
 
-// checkOrigin refuses a login that a client has sent to somebody else, who has passed it on: the client would show them the token with its next request.
+// checkOrigin rejects a login that the client sent to another server, which relayed it here. The
+// client would reveal the token to that server with its next request.
 func (s *Service) checkOrigin(origin string) error {
 	u, err := url.Parse(origin)
 	switch {
@@ -77,7 +82,8 @@ func (s *Service) hasName(host string) bool {
 	return err == nil && shown != nil && shown.Leaf != nil && shown.Leaf.VerifyHostname(host) == nil
 }
 
-// logIn lets in the holder of a key, which proves recognizes.
+// completeLogin authenticates a caller as the holder of the key id, and records the successful
+// login. The function verify checks the caller's proof against the key's record.
 func (s *Service) logIn(ctx context.Context, source string, id login.ID, via access.Via, proves func(*keyRecord) bool) (*openKey, access.Caller, error) {
 	r, err := s.prove(ctx, source, id, proves)
 	if err != nil {
@@ -87,8 +93,9 @@ func (s *Service) logIn(ctx context.Context, source string, id login.ID, via acc
 	return s.admit(r, via)
 }
 
-// prove returns the record of a key, if the caller has it. Only failures are delayed: nobody can guess 256 bits, and a flood of wrong keys must not lock out
-// the right ones that come from the same address.
+// authenticateKey returns the record of the key id if verify accepts it. Only failed attempts are
+// throttled: a 256-bit key cannot be guessed, and a flood of wrong keys must not lock out valid
+// ones from the same address.
 func (s *Service) prove(ctx context.Context, source string, id login.ID, proves func(*keyRecord) bool) (*keyRecord, error) {
 	name := id.String()
 	try := func() *keyRecord {
@@ -115,7 +122,8 @@ func (s *Service) prove(ctx context.Context, source string, id login.ID, proves 
 	return nil, errKeyRefused
 }
 
-// catchUp is for a key that this node does not know: another node may have created it a moment ago.
+// catchUp waits until this node has applied all committed changes. It is used for an unknown key,
+// which another node may have just created.
 func (s *Service) catchUp(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, catchUpMax)
 	defer cancel()
@@ -125,7 +133,8 @@ func (s *Service) catchUp(ctx context.Context) error {
 	return nil
 }
 
-// admit returns the holder of a key that was proved, and notes its use.
+// acceptKey checks that an authenticated key has not expired, and records its use. It returns the
+// key's secrets and the caller.
 func (s *Service) admit(r *keyRecord, via access.Via) (*openKey, access.Caller, error) {
 	now := s.o.Now()
 	if r.expired(now) {
@@ -135,7 +144,7 @@ func (s *Service) admit(r *keyRecord, via access.Via) (*openKey, access.Caller, 
 	if err != nil {
 		return nil, access.Caller{}, err
 	}
-	if second := now.Unix(); key.lastUse.Load() < second { // most requests only read it
+	if second := now.Unix(); key.lastUse.Load() < second { // most requests only read the shared value
 		key.lastUse.Store(second)
 	}
 	return key, access.Caller{Grant: r.Grant, Via: via, ID: r.ID, Name: r.fullName()}, nil

@@ -17,20 +17,21 @@ import (
 )
 
 const (
-	// sessionLifetime is a long working day.
+	// sessionLifetime is the duration of a Studio session: one long working day.
 	sessionLifetime = 12 * time.Hour
-	// signOutsMax bounds the ended sessions that are listed for one key. One more also ends the key's sessions that are older than those.
+	// signOutsMax limits the signed-out sessions that are listed for one key. Beyond that, the
+	// oldest is folded into signOuts.Until, which also ends all older sessions of the key.
 	signOutsMax = 64
-	// signOutAttempts is for sign-outs with the same key that meet.
+	// signOutAttempts limits the attempts when concurrent sign-outs for the same key conflict.
 	signOutAttempts = 5
 )
 
 var errSessionOver = mistake.SessionOver.Errorf("the Studio session has ended")
 
-// signOuts is the sessions of one key that have ended before their time.
+// signOuts records the sessions of one key that were ended before they expired.
 type signOuts struct {
-	Until    time.Time      // all that expire up to here
-	Sessions []endedSession // and these, by expiry
+	Until    time.Time      // all sessions that expire at or before this time have ended
+	Sessions []endedSession // further ended sessions, sorted by expiration
 }
 
 type endedSession struct {
@@ -51,13 +52,15 @@ func (o signOuts) with(t login.Token, now time.Time) signOuts {
 	return o
 }
 
-// SessionCookie returns the name of the Studio's cookie. Cookies ignore ports, so the name keeps the clusters of one host apart.
+// SessionCookie returns the name of the Studio's session cookie. Cookies are not scoped by port, so
+// the name includes a hash of the cluster ID to separate clusters on the same host.
 func (s *Service) SessionCookie() string {
 	sum := sha256.Sum256([]byte(s.state().ClusterID))
 	return "__Host-rookery-" + hex.EncodeToString(sum[:4])
 }
 
-// SignIn returns the cookie value of a new session for a person who has sent their key from the peer address source.
+// SignIn starts a session for a user who sent the API key text from the peer address source. It
+// returns the value of the session cookie.
 func (s *Service) SignIn(ctx context.Context, source, text string) (cookie string, caller access.Caller, err error) {
 	key, ok := login.ParseKey(strings.TrimSpace(text))
 	if !ok {
@@ -71,7 +74,8 @@ func (s *Service) SignIn(ctx context.Context, source, text string) (cookie strin
 	return login.NewToken(login.Session, key.ID, s.o.Now().Add(sessionLifetime), secrets.tokenSecret).Text(), caller, nil
 }
 
-// IdentifySession returns who has sent a cookie from the peer address source. A refusal may be delayed.
+// IdentifySession authenticates a session cookie that was sent from the peer address source. A
+// rejection may be delayed by throttling.
 func (s *Service) IdentifySession(ctx context.Context, source, cookie string) (access.Caller, error) {
 	token, r, err := s.proveToken(ctx, source, cookie, login.Session, errSessionOver)
 	if err != nil {
@@ -80,7 +84,7 @@ func (s *Service) IdentifySession(ctx context.Context, source, cookie string) (a
 	return s.admitSession(token, r)
 }
 
-// RecheckSession is IdentifySession that never waits and counts no failure.
+// RecheckSession is like IdentifySession, but never waits and does not count failures.
 func (s *Service) RecheckSession(cookie string) (access.Caller, error) {
 	token, ok := login.ParseToken(cookie)
 	r, exists := s.keys.records.in(s.state())[token.Key().String()]
@@ -98,7 +102,8 @@ func (s *Service) admitSession(token login.Token, r *keyRecord) (access.Caller, 
 	return caller, err
 }
 
-// SignOut ends a session on all nodes, so that a copy of its cookie is useless. One that is not valid is no error.
+// SignOut ends a session on all nodes, so that any copy of its cookie becomes useless. An invalid
+// cookie is not an error.
 func (s *Service) SignOut(ctx context.Context, cookie string) (err error) {
 	token, _ := login.ParseToken(cookie)
 	for range signOutAttempts {

@@ -13,7 +13,8 @@ import (
 
 var errBearerRefused = mistake.BearerRefused.Errorf("the bearer token is not valid")
 
-// IdentifyBearer returns who has sent a bearer token from the peer address source. A refusal may be delayed.
+// IdentifyBearer authenticates a bearer token that was sent from the peer address source. A
+// rejection may be delayed by throttling.
 func (s *Service) IdentifyBearer(ctx context.Context, source, text string) (access.Caller, error) {
 	if strings.HasPrefix(text, login.KeyPrefix) {
 		return access.Caller{}, mistake.KeyAsToken.Errorf("an API key is not a bearer token")
@@ -29,7 +30,8 @@ func (s *Service) IdentifyBearer(ctx context.Context, source, text string) (acce
 	return caller, err
 }
 
-// RecheckKey returns the holder of a key as they are now. It is for requests that began with a valid bearer token, and may outlive it.
+// RecheckKey returns the caller for the key id with its current grant. It is for requests that
+// started with a valid bearer token, and may outlive that token.
 func (s *Service) RecheckKey(id string) (access.Caller, error) {
 	r, ok := s.keys.records.in(s.state())[id]
 	if !ok {
@@ -39,7 +41,8 @@ func (s *Service) RecheckKey(id string) (access.Caller, error) {
 	return caller, err
 }
 
-// proveToken returns an authentic token, which may have expired, and its key. Tokens that are not get the error refusal.
+// authenticateToken verifies a token, and returns it with the record of its key. It does not check
+// whether the token has expired. For an invalid token, it returns refusal.
 func (s *Service) proveToken(ctx context.Context, source, text string, use login.Use, refusal error) (login.Token, *keyRecord, error) {
 	token, ok := login.ParseToken(text)
 	if !ok {
@@ -48,7 +51,7 @@ func (s *Service) proveToken(ctx context.Context, source, text string, use login
 	}
 	r, err := s.prove(ctx, source, token.Key(), func(r *keyRecord) bool { return s.verifies(r, token, use) })
 	if err != nil && fault.Of(err) != fault.Unavailable {
-		err = refusal // also instead of "busy": by it, clients know that they have to log in again
+		err = refusal // even instead of a *throttle.BusyError, because this error makes clients log in again
 	}
 	return token, r, err
 }

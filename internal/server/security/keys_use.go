@@ -11,16 +11,19 @@ import (
 )
 
 const (
-	// keyUseEvery is how often a node tells the cluster which keys it has seen. Each time costs one log entry, if there were any.
+	// keyUseInterval is how often a node publishes which keys it has seen. That costs one Raft log
+	// entry, unless no key was used.
 	keyUseEvery = time.Minute
-	// keyUsesMax bounds that entry. The others follow a minute later.
+	// keyUsesMax limits the number of keys in that entry. The remaining keys are published in the
+	// next interval.
 	keyUsesMax = 2000
 )
 
-// openKey is the decrypted secrets of a key, so that a request costs one HMAC and no decryption.
+// unsealedKey caches the decrypted secrets of a key, so that a request costs one HMAC and no
+// decryption.
 type openKey struct {
 	tokenSecret, proof []byte
-	lastUse            atomic.Int64 // on this node, in seconds since 1970
+	lastUse            atomic.Int64 // last use on this node, as Unix time in seconds
 }
 
 func (s *Service) open(r *keyRecord) (*openKey, error) {
@@ -35,7 +38,8 @@ func (s *Service) open(r *keyRecord) (*openKey, error) {
 	return known.(*openKey), nil
 }
 
-// lastUse is exact for this node, and up to keyUseEvery behind for the others.
+// lastUse returns when the key id was last used. That is exact for uses on this node, and lags by
+// up to keyUseInterval for uses on other nodes.
 func (s *Service) lastUse(id string) time.Time {
 	last := s.keys.uses.in(s.state())[id].value
 	if known, ok := s.keys.opened.Load(id); ok {
@@ -46,7 +50,8 @@ func (s *Service) lastUse(id string) time.Time {
 	return last
 }
 
-// RunKeyUse calls ShareKeyUse regularly, until ctx ends. It is apart from Run, which must not wait for a majority.
+// RunKeyUse calls PublishKeyUse periodically until ctx is canceled. It is separate from Run, which
+// must not wait for a quorum.
 func (s *Service) RunKeyUse(ctx context.Context) {
 	tick := time.NewTicker(keyUseEvery)
 	defer tick.Stop()
@@ -54,7 +59,7 @@ func (s *Service) RunKeyUse(ctx context.Context) {
 		select {
 		case <-tick.C:
 			if err := s.ShareKeyUse(ctx); err != nil {
-				s.o.Logger.Debug("last use of API keys not stored", "err", err) // the next tick tries again
+				s.o.Logger.Debug("last use of API keys not stored", "err", err) // retried at the next tick
 			}
 		case <-ctx.Done():
 			return
@@ -62,13 +67,14 @@ func (s *Service) RunKeyUse(ctx context.Context) {
 	}
 }
 
-// ShareKeyUse stores when this node has last seen each key, and forgets the keys that were revoked.
+// PublishKeyUse stores in the cluster state when this node last saw each key, and discards the
+// state of revoked keys.
 func (s *Service) ShareKeyUse(ctx context.Context) error {
 	now := s.state()
 	records, uses := s.keys.records.in(now), s.keys.uses.in(now)
 	var changes []state.SecurityChange
 	for id := range uses {
-		if _, ok := records[id]; !ok { // it was revoked while its first use was on the way
+		if _, ok := records[id]; !ok { // the key was revoked while its first use was being published
 			changes = append(changes, s.keys.uses.remove(id))
 		}
 	}
@@ -86,7 +92,8 @@ func (s *Service) ShareKeyUse(ctx context.Context) error {
 	return s.change(ctx, "", changes[:min(len(changes), keyUsesMax)]...)
 }
 
-// keysUnavailableError reports a node that cannot tell whether a key is valid. Clients ask another one.
+// keysUnavailableError reports that this node cannot determine whether a key is valid. Clients then
+// try another node.
 type keysUnavailableError struct{ cause error }
 
 func (e *keysUnavailableError) Kind() fault.Kind { return fault.Unavailable }

@@ -5,39 +5,51 @@ import "time"
 const (
 	// nameLengthMax is the longest common name that X.509 allows (RFC 5280, appendix A.1).
 	nameLengthMax = 64
-	// recheckEvery is how long a stream may outlive the permission of its caller.
+	// recheckInterval is how often the permissions of running requests are rechecked, which limits
+	// how long a stream can outlive its caller's permission.
 	recheckEvery = time.Second
-	// renewCheckEvery is how often a node looks at the age of its certificate.
+	// renewCheckInterval is how often a node checks whether its certificate is due for renewal.
 	renewCheckEvery = time.Minute
-	// TokenLifetime is how long a join token lasts by default, and tokenLifetimeMax at most.
+	// TokenLifetime is the default lifetime of a join token, and tokenLifetimeMax is the longest.
 	TokenLifetime    = time.Hour
 	tokenLifetimeMax = 365 * 24 * time.Hour
-	// tokenKeptFor is how long an expired join token is remembered, so that a refusal can say that it has expired.
+	// expiredTokenRetention is how long an expired join token is kept, so that it is rejected as
+	// expired rather than unknown.
 	tokenKeptFor = 7 * 24 * time.Hour
-	// tokenUsesMax bounds the nodes that join with one token, as it remembers their keys.
+	// tokenUsesMax limits the number of nodes that can join with one token, because the token's
+	// record lists their keys.
 	tokenUsesMax = 1000
-	// clockSkewMax is how far the clock of a new node may be off. New certificates are backdated by twice as much.
+	// clockSkewMax is the largest accepted clock difference for a joining node. New certificates
+	// are backdated by twice this amount.
 	clockSkewMax = 5 * time.Minute
-	// joinTimeout bounds one attempt to join, and strangerTimeout its steps before the token is checked.
+	// joinTimeout limits one attempt to join, and preAuthTimeout limits its steps before the token
+	// has been checked.
 	joinTimeout     = 40 * time.Second
 	strangerTimeout = 10 * time.Second
-	// joinsMax bounds the attempts to join that a node serves at a time.
+	// joinsMax limits the number of join attempts that a node serves concurrently.
 	joinsMax = 256
-	// callBackTimeout is how long a new node may take to answer at its own address.
+	// dialBackTimeout is how long a joining node may take to respond at its advertised address.
 	callBackTimeout = 3 * time.Second
-	// chainMax is through how many rotations a client that knows only an old authority can still verify the nodes.
+	// chainMax is the number of CA rotations after which a client that only trusts an old CA can
+	// still verify the nodes.
 	chainMax = 4
-	// authorityWarnBefore is how long before its end nodes warn of the authority, each authorityWarnEvery.
+	// Nodes start to warn authorityWarnBefore ahead of the CA's expiration, and repeat the warning
+	// every authorityWarnInterval.
 	authorityWarnBefore = 365 * 24 * time.Hour
 	authorityWarnEvery  = 24 * time.Hour
-	// retiredMax is how many retired authorities are remembered. A new node is sent them all.
+	// retiredMax is the number of retired CAs that are kept. All of them are sent to a joining
+	// node.
 	retiredMax = 32
-	// renewAllTimeout is how long an immediate rotation waits for nodes that do not answer.
+	// renewAllTimeout is how long a rotation waits for unresponsive nodes to renew their
+	// certificates.
 	renewAllTimeout = 5 * time.Second
-	// hubAccessesMax bounds the certificates of sinks in one database, so that its administrator cannot use up those of the cluster.
+	// hubAccessesMax limits the sink certificates of one database, so that its administrator cannot
+	// exhaust the limit of the whole cluster.
 	hubAccessesMax = 5000
-	// hubAccessBytesMax bounds one of them with its paths: each snapshot of the cluster's state has them all.
+	// hubAccessBytesMax limits the size of one hub access, including its paths, because every
+	// snapshot of the cluster state contains all of them.
 	hubAccessBytesMax = 16 << 10
-	// issuerHintBytesMax bounds the names of issuers in a handshake. With more, none are sent: TLS allows 64 KiB, and some clients take less.
+	// issuerHintBytesMax limits the total size of the issuer names in a handshake. If they are
+	// larger, none are sent. TLS allows 64 KiB, but some clients accept less.
 	issuerHintBytesMax = 12 << 10
 )

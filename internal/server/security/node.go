@@ -24,7 +24,8 @@ func (s *Service) loadNode() error {
 	return err
 }
 
-// readPair reads a file with a private key, which only its owner may be able to read.
+// readPair reads a certificate and its private key from a file. It rejects a file that other users
+// can read.
 func readPair(disk vfs.FS, name, password string) (*cert.Pair, error) {
 	info, err := disk.Stat(name)
 	if err != nil {
@@ -40,7 +41,8 @@ func readPair(disk vfs.FS, name, password string) (*cert.Pair, error) {
 	return cert.ParsePair(data, password, name)
 }
 
-// admission is what a node records of its certificate. The record outlives the node's membership, and then revokes the certificate.
+// admission is the record that a node publishes about its certificate. The record is kept after the
+// node is removed from the cluster, and then serves to revoke the certificate.
 type admission struct {
 	RaftID    uint64
 	Authority string
@@ -49,7 +51,8 @@ type admission struct {
 
 func admissionName(n cert.Node) string { return n.Instance + "/" + n.Admission }
 
-// tendNode renews the node's certificate when that is due, and does its part of a rotation, until ctx ends.
+// maintainNodeCert renews the node's certificate when it is due, and performs this node's part of a
+// CA rotation, until ctx is canceled.
 func (s *Service) tendNode(ctx context.Context) {
 	clock := time.NewTicker(renewCheckEvery)
 	defer clock.Stop()
@@ -68,7 +71,8 @@ func (s *Service) tendNode(ctx context.Context) {
 			s.o.Logger.Info("the cluster does not know the node's certificate yet", "err", err)
 		}
 		wait := clock.C
-		if err != nil || s.isRotating() { // who leads may change without a change of the state
+		// poll, because leadership can change without a change of the cluster state
+		if err != nil || s.isRotating() {
 			wait = time.After(recheckEvery)
 		}
 		if !s.awaitNews(ctx, seen, wait) {
@@ -77,7 +81,8 @@ func (s *Service) tendNode(ctx context.Context) {
 	}
 }
 
-// awaitNews waits until members, authorities or admissions are not as in seen, or for a time. It is false when ctx has ended.
+// waitForChange waits until the members, CAs or admissions differ from seen, or until timeout
+// fires. It returns false if ctx is canceled.
 func (s *Service) awaitNews(ctx context.Context, seen *state.State, until <-chan time.Time) bool {
 	for {
 		now, changed := s.o.Cluster.Changed()
@@ -95,7 +100,8 @@ func (s *Service) awaitNews(ctx context.Context, seen *state.State, until <-chan
 	}
 }
 
-// renewNode gives the node a new key and certificate, unless it has one that will do. New connections use it at once.
+// renewNodeCert gives the node a new key and certificate, unless its current certificate is still
+// adequate. New connections use the new certificate immediately.
 func (s *Service) renewNode() error {
 	s.filesMu.Lock()
 	defer s.filesMu.Unlock()
@@ -125,7 +131,8 @@ func (s *Service) renewNode() error {
 	return s.keepTold(s.trusted().authorities)
 }
 
-// isDue tells whether the node's certificate has to be replaced. One of an authority that the state does not know yet stays, while it is valid.
+// needsRenewal reports whether the node's certificate must be replaced. A certificate from a CA
+// that is not yet in the local state is kept as long as it is valid.
 func (s *Service) isDue(pair *cert.Pair) bool {
 	now, decided, leaf := s.o.Now(), s.state(), pair.Leaf
 	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
@@ -134,13 +141,13 @@ func (s *Service) isDue(pair *cert.Pair) bool {
 	signer, _, _ := s.signing(decided)
 	issuer, known := s.issuerOf(decided, leaf)
 	if !known {
-		return s.o.Cluster.IsAlone() // then no news can come
+		return s.o.Cluster.IsAlone() // a node that is alone will never learn of that CA
 	}
 	lacks := func(host string) bool { return leaf.VerifyHostname(host) != nil }
 	return issuer != signer || now.After(cert.RenewAt(leaf)) || slices.ContainsFunc(s.o.Hosts, lacks)
 }
 
-// issueNode returns a certificate for a node, followed by its chain.
+// issueNode issues a node certificate, and returns it followed by its chain.
 func (s *Service) issueNode(n cert.Node, key crypto.PublicKey) ([]*x509.Certificate, error) {
 	ca, err := s.signer()
 	if err != nil {
@@ -150,7 +157,7 @@ func (s *Service) issueNode(n cert.Node, key crypto.PublicKey) ([]*x509.Certific
 	return append([]*x509.Certificate{leaf}, ca.Issuers...), err
 }
 
-// useNode makes pair the node's own, durably.
+// installNodeCert durably saves pair as the node's certificate, and starts using it.
 func (s *Service) useNode(pair *cert.Pair) error {
 	text, err := pair.PEM()
 	if err != nil {
@@ -166,7 +173,8 @@ func (s *Service) useNode(pair *cert.Pair) error {
 	return nil
 }
 
-// recordAdmission tells the cluster which certificate this member has.
+// recordAdmission publishes this member's current certificate in the cluster state, unless it is
+// already recorded.
 func (s *Service) recordAdmission(ctx context.Context) error {
 	now, leaf := s.state(), s.node.Load().Leaf
 	self, _ := cert.NodeOf(leaf)

@@ -5,7 +5,9 @@ import (
 	"crypto/x509"
 )
 
-// OwnCertificate is for a task that an operator has allowed to connect as this node: the configured server certificate if that is a credential, or else the node's own.
+// OwnCertificate returns the client certificate for a task that an operator has allowed to connect
+// as this node. That is the configured server certificate if it is also valid for client
+// authentication, and otherwise the node certificate.
 func (s *Service) OwnCertificate() *tls.Certificate {
 	if shown := s.shown(); shown.admin != nil {
 		return shown.list[0].tls
@@ -13,10 +15,11 @@ func (s *Service) OwnCertificate() *tls.Certificate {
 	return s.node.Load().TLS()
 }
 
-// RootCAs returns the authorities that tasks trust in other systems: those of the system, and those of this cluster with its server certificates.
+// RootCAs returns the certificates that tasks trust when they connect to other systems: the system
+// roots, this cluster's CAs, and its server certificates.
 func (s *Service) RootCAs() *x509.CertPool {
 	pool, err := x509.SystemCertPool()
-	if err != nil { // the system has none
+	if err != nil { // the system has no root certificates
 		pool = x509.NewCertPool()
 	}
 	for _, ca := range s.trusted().authorities {

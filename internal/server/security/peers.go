@@ -11,17 +11,22 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// NodeProtocol is the ALPN name of connections between nodes.
+// NodeProtocol is the ALPN protocol name for connections between nodes.
 const NodeProtocol = "rookery-node/1"
 
-// Peers puts mutual TLS on the connections between nodes. It is there before the Service, which needs the cluster that needs Peers: connections wait for Open.
+// Peers secures the connections between nodes with mutual TLS. It is a transport.Network and a
+// transport.Guard.
+//
+// Peers is created before the Service, because the Service needs the cluster, which in turn needs
+// Peers. Dial therefore blocks until Open has attached the Service.
 type Peers struct {
 	network transport.Network
 	ready   chan struct{} // closed when s is set
 	s       *Service
 }
 
-// NewPeers returns what connects over network, which is nil for a node that stays alone.
+// NewPeers returns a Peers that connects over network. The network is nil for a node that never
+// connects to others.
 func NewPeers(network transport.Network) *Peers {
 	return &Peers{network: network, ready: make(chan struct{})}
 }
@@ -31,7 +36,7 @@ func (p *Peers) attach(s *Service) {
 	close(p.ready)
 }
 
-// Dial implements transport.Network.
+// Dial opens a TLS connection to the node at address. It does not verify the peer; see Verify.
 func (p *Peers) Dial(ctx context.Context, address string) (net.Conn, error) {
 	select {
 	case <-p.ready:
@@ -41,13 +46,14 @@ func (p *Peers) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return p.s.dial(ctx, address, NodeProtocol)
 }
 
-// Verify implements transport.Guard.
+// Verify returns an error unless the peer of conn has a valid node certificate of this cluster.
 func (p *Peers) Verify(conn net.Conn) error {
 	_, err := p.s.verifyNode(chainOf(conn))
 	return err
 }
 
-// Identify implements transport.Guard.
+// Identify is like Verify, and also checks that the certificate belongs to the node that the peer
+// claims to be.
 func (p *Peers) Identify(conn net.Conn, who transport.Identity) error {
 	n, err := p.s.verifyNode(chainOf(conn))
 	if err == nil && n.Instance != who.Instance {
@@ -56,9 +62,10 @@ func (p *Peers) Identify(conn net.Conn, who transport.Identity) error {
 	return err
 }
 
-// CheckRevoked implements transport.Guard. A node that this one has never heard of passes: it may have joined while this one was away.
+// CheckRevoked returns an error if the peer's certificate belongs to a node that was removed. An
+// unknown node passes, because it may have joined while this node was offline.
 func (p *Peers) CheckRevoked(conn net.Conn) error {
-	n, _ := cert.NodeOf(chainOf(conn)[0]) // Identify has passed
+	n, _ := cert.NodeOf(chainOf(conn)[0]) // Identify has already validated the chain
 	now := p.s.state()
 	if r, known := p.s.admissions.in(now)[admissionName(n)]; known {
 		if _, isMember := now.NodeByID(r.value.RaftID); !isMember {
@@ -68,7 +75,8 @@ func (p *Peers) CheckRevoked(conn net.Conn) error {
 	return nil
 }
 
-// dial shows the node's certificate to whoever is at an address. The caller verifies theirs before it sends anything.
+// dial opens a TLS connection to address and presents the node's certificate. It does not verify
+// the peer's certificate; the caller must do that before it sends anything.
 func (s *Service) dial(ctx context.Context, address, protocol string) (net.Conn, error) {
 	raw, err := s.o.Peers.network.Dial(ctx, address)
 	if err != nil {
@@ -84,13 +92,14 @@ func (s *Service) dial(ctx context.Context, address, protocol string) (net.Conn,
 		err = mistake.NotAMember.Errorf("%s is not a node, or a proxy ends its TLS connections", address)
 	}
 	if err != nil {
-		_ = raw.Close() // the reason is in err
+		_ = raw.Close() // err already has the cause
 		return nil, err
 	}
 	return nodeConn{conn}, nil
 }
 
-// NodeListener returns the connections of l, which yields *tls.Conn, as the cluster is to get them.
+// NodeListener adapts l, which must return *tls.Conn values, so that its connections can be passed
+// to the cluster.
 func NodeListener(l net.Listener) net.Listener { return nodeListener{l} }
 
 type nodeListener struct{ net.Listener }
@@ -103,7 +112,8 @@ func (l nodeListener) Accept() (net.Conn, error) {
 	return nodeConn{conn.(*tls.Conn)}, nil
 }
 
-// nodeConn closes without a last TLS record, which would wait for a frozen peer. The protocols on it notice when a message is cut off.
+// nodeConn is a TLS connection that closes without sending a close_notify alert, which could block
+// on a frozen peer. The protocols on top of it detect truncated messages themselves.
 type nodeConn struct{ *tls.Conn }
 
 func (c nodeConn) Close() error { return c.NetConn().Close() }

@@ -14,28 +14,32 @@ import (
 )
 
 const (
-	// After a failed order, the pause doubles from the first of these to the second. Let's Encrypt allows five failed validations per hour.
+	// After a failed order, the retry delay doubles from orderRetryFirst up to orderRetryMax. Let's
+	// Encrypt allows five failed validations per hour.
 	orderRetryFirst, orderRetryMax = 2 * time.Minute, time.Hour
-	// forgetAfter is how long the state of an expired certificate is kept, for names that nobody orders any more.
+	// expiredStateRetention is how long the state of an expired certificate is kept if no node
+	// orders its names anymore.
 	forgetAfter = 30 * 24 * time.Hour
 )
 
-// public is the certificates from ACME. Accounts, orders and certificates are sealed records of the cluster, so every node shows them, and any node with the
-// same settings can go on with an order.
+// acmeState manages the public certificates from ACME. Accounts, orders and certificates are
+// encrypted records in the cluster state, so every node can serve the certificates, and any node
+// with the same settings can resume an order.
 type public struct {
 	records table[sealedValue]
-	leases  table[lease] // by the name of the state
+	leases  table[lease] // by acme.Client.StateName
 
-	client    *acme.Client // nil unless this node orders
+	client    *acme.Client // nil unless ACME is enabled on this node
 	transport *http.Transport
-	failure   atomic.Pointer[string] // of this node's last attempt
+	failure   atomic.Pointer[string] // error of this node's last attempt
 }
 
 type sealedValue struct{ Sealed []byte }
 
-// lease says which node works on an order. It saves duplicate work; what keeps the state right is the etag of each change.
+// orderLease records which node is working on an order. It only avoids duplicate work. Correctness
+// relies on the etag condition of each change.
 type lease struct {
-	Node  string // its tag
+	Node  string // tag of the node
 	Until time.Time
 }
 
@@ -52,7 +56,8 @@ func (s *Service) openPublic() (err error) {
 	return err
 }
 
-// OrderFailure returns why this node's last attempt to get a public certificate has failed; empty if it has not.
+// OrderFailure returns the error of this node's last attempt to obtain a public certificate, or ""
+// if that attempt did not fail.
 func (s *Service) OrderFailure() string {
 	if text := s.serving.public.failure.Load(); text != nil {
 		return *text
@@ -60,7 +65,7 @@ func (s *Service) OrderFailure() string {
 	return ""
 }
 
-// runPublic orders and renews until ctx ends.
+// runACME orders and renews the public certificate until ctx is canceled.
 func (s *Service) runPublic(ctx context.Context) {
 	p := &s.serving.public
 	defer p.transport.CloseIdleConnections()
@@ -96,11 +101,12 @@ func (s *Service) runPublic(ctx context.Context) {
 	}
 }
 
-// orderIfDue does what is to be done, unless another node does.
+// orderIfDue takes the lease and calls acme.Client.Obtain if the saved state is due, unless another
+// node holds the lease.
 func (s *Service) orderIfDue(ctx context.Context) error {
 	p, now, at := &s.serving.public, s.o.Now(), s.state()
 	if _, noKey := s.cipher(); noKey != nil || !s.canSign() {
-		return nil // the node is joining
+		return nil // the node is still joining
 	}
 	name, self := p.client.StateName(), s.o.Cluster.Tag()
 	saved, err := acme.LoadState(&sealedStore{s: s, at: at}, name)
@@ -110,18 +116,20 @@ func (s *Service) orderIfDue(ctx context.Context) error {
 	}
 	mine := lease{self, now.Add(acme.AttemptTimeout)}
 	if s.change(ctx, "", p.leases.put(name, mine).If(held.etag)) != nil {
-		return nil // another node was faster, or there is no majority, which the cluster reports
+		return nil // another node took the lease first, or there is no quorum, which the cluster reports itself
 	}
 	at = s.state()
 	if held = p.leases.in(at)[name]; held.value.Node != self {
 		return nil
 	}
 	_, err = p.client.Obtain(ctx, &sealedStore{s: s, at: at})
-	_ = s.change(ctx, "", append(s.forgotten(name), p.leases.remove(name).If(held.etag))...) // else the lease ends by itself
+	// if this fails, the lease expires on its own
+	_ = s.change(ctx, "", append(s.forgotten(name), p.leases.remove(name).If(held.etag))...)
 	return errors.Join(err, s.updateShown(ctx))
 }
 
-// forgotten returns the removal of the states, other than one, whose certificates have expired long ago.
+// expiredStateRemovals returns the changes that remove the states whose certificates expired long
+// ago, other than the state named except.
 func (s *Service) forgotten(except string) (changes []state.SecurityChange) {
 	at, records := s.state(), &s.serving.public.records
 	for name, r := range records.in(at) {
@@ -132,7 +140,8 @@ func (s *Service) forgotten(except string) (changes []state.SecurityChange) {
 	return changes
 }
 
-// publicCertificates returns that of this node's settings first, then the others from the newest.
+// publicCertificates returns the ACME certificates: first the one for this node's settings, and
+// then the others, newest first.
 func (s *Service) publicCertificates(at *state.State) (list []Served, err error) {
 	p := &s.serving.public
 	var own []Served
@@ -150,7 +159,8 @@ func (s *Service) publicCertificates(at *state.State) (list []Served, err error)
 	return append(own, list...), err
 }
 
-// publicCertificate returns the zero value for a record without a certificate.
+// publicCertificate returns the certificate in the record name, or the zero value if the record has
+// none.
 func (s *Service) publicCertificate(at *state.State, name string) (Served, error) {
 	if !strings.HasPrefix(name, acme.StatePrefix) {
 		return Served{}, nil
@@ -166,10 +176,14 @@ func (s *Service) publicCertificate(at *state.State, name string) (Served, error
 	return Served{Source: FromACME, Leaf: pair.Leaf, RenewAt: saved.RenewAt, tls: pair.TLS()}, nil
 }
 
-// sealedStore is an acme.Store in the cluster's state. It saves only over what it has seen: a node that was paused cannot undo the work of the one that took over.
+// sealedStore is an acme.Store that keeps encrypted records in the cluster state. Save only
+// overwrites the version of a record that the store has seen, so a node that was paused cannot undo
+// the work of the node that took over.
 type sealedStore struct {
-	s  *Service
-	at *state.State // as of its last change; nil: it only reads, and always the newest
+	s *Service
+	// state as of the store's last change; if nil, the store is read-only and reads the latest
+	// state
+	at *state.State
 }
 
 func (st *sealedStore) Load(name string) ([]byte, error) {

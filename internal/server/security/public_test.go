@@ -27,7 +27,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// trio is three nodes that share a cluster key and a clock, and of whose services only the part for server certificates is open.
+// testCluster is three nodes that share a cluster key and a clock. Only the server certificate part
+// of their services is open.
 type trio struct {
 	t     *testing.T
 	nodes []*Service
@@ -77,7 +78,7 @@ func (c *trio) must(err error) {
 	}
 }
 
-// run starts the loops of a node, and returns what ends the node.
+// run starts the background loops of node i, and returns a function that kills the node.
 func (c *trio) run(i int) (kill func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var work sync.WaitGroup
@@ -87,7 +88,8 @@ func (c *trio) run(i int) (kill func()) {
 	return kill
 }
 
-// awaitShown returns what nodes show for a name, when that is a certificate with the name, and not old.
+// awaitPresented waits until each of nodes presents a certificate that is valid for name and
+// differs from old, and returns that certificate.
 func (c *trio) awaitShown(name string, old *x509.Certificate, nodes ...int) (leaf *x509.Certificate) {
 	c.t.Helper()
 	for _, i := range nodes {
@@ -124,7 +126,7 @@ func TestPebble_AnotherNodeResumesTheOrder(t *testing.T) {
 	p := acmetest.Start(t)
 	c := newTrio(t, p.Arguments("db.test")...)
 	stuck := p.Settings("db.test")
-	stuck.Hook.Path = "true" // the record never appears
+	stuck.Hook.Path = "true" // the TXT record never appears
 	a := c.nodes[0]
 	var err error
 	a.serving.public.client, err = acme.New(acme.Options{ACME: stuck, Transport: a.serving.public.transport, Now: a.o.Now, Logger: a.o.Logger})
@@ -167,7 +169,7 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 	text, err := pair.PEM()
 	c.must(err)
 	c.run(1)
-	key := c.nodes[2].clusterKey.Swap(nil) // it is joining
+	key := c.nodes[2].clusterKey.Swap(nil) // simulate a node that is still joining
 	c.must(c.nodes[0].Replace(t.Context(), "", text, ""))
 	c.must(c.nodes[2].o.Cluster.WaitIndex(t.Context(), c.nodes[0].state().Index))
 	c.must(c.nodes[2].startServing(t.Context()))
@@ -186,7 +188,7 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 	newer := &cert.Pair{Key: pair.Key}
 	newer.Leaf, err = c.nodes[0].node.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), c.nodes[0].o.Now())
 	c.must(err)
-	late := &Service{o: c.nodes[0].o} // it has never seen the upload
+	late := &Service{o: c.nodes[0].o} // a node that has never seen the upload
 	late.o.FS = memfs.New()
 	c.must(late.openServing(t.Context()))
 	if got, err := late.chooseOwn(late.state(), newer); got != newer {

@@ -9,14 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/server/throttle"
 )
 
-// refuse counts a failed login, and returns its error after the delay that earlier failures have earned.
+// failLogin counts a failed login, and returns refusal after the throttling delay for earlier
+// failures. If too many attempts are already waiting, it returns a *throttle.BusyError instead.
 func (s *Service) refuse(ctx context.Context, source, name string, refusal error) error {
 	err := s.logins.Wait(ctx, source, name)
 	s.logins.Failed(source, name)
 	return busyOr(err, refusal)
 }
 
-// busyOr returns the error of a wait if it is a *throttle.BusyError. A caller who hangs up while waiting has still been refused.
+// busyOr returns waitErr if it is a *throttle.BusyError, and refusal otherwise. A caller that
+// disconnects during the delay thus still counts as refused.
 func busyOr(waited, refusal error) error {
 	if _, busy := errors.AsType[*throttle.BusyError](waited); busy {
 		return waited
@@ -24,7 +26,9 @@ func busyOr(waited, refusal error) error {
 	return refusal
 }
 
-// DelayUnknown counts a request with a certificate that is not registered as a failed login, and waits accordingly.
+// DelayUnknown counts a request with an unregistered certificate as a failed login, and waits for
+// the throttling delay.
 func (s *Service) DelayUnknown(ctx context.Context, source string, leaf *x509.Certificate) {
-	_ = s.refuse(ctx, source, cert.Fingerprint(leaf), nil) // the caller's own error says more than "busy"
+	// the caller's own error is more informative than a *throttle.BusyError
+	_ = s.refuse(ctx, source, cert.Fingerprint(leaf), nil)
 }

@@ -17,19 +17,20 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// Registry is the client certificates, as one caller may manage them. Nobody creates, changes or deletes one above their own clearance.
+// Registry manages client certificates on behalf of one caller, which cannot create, change or
+// delete a certificate with a higher clearance than its own.
 type Registry struct {
 	s         *Service
 	by        access.Caller
 	requestID string
 }
 
-// Registry returns the certificates for one request of a caller. requestID may be empty.
+// Registry returns the certificate registry for one request of caller. The requestID may be empty.
 func (s *Service) Registry(by access.Caller, requestID string) *Registry {
 	return &Registry{s, by, requestID}
 }
 
-// List returns all certificates, by name.
+// List returns all registered certificates, sorted by name.
 func (r *Registry) List() (list []Client) {
 	for _, one := range r.s.clients.in(r.s.state()) {
 		list = append(list, one.value)
@@ -40,7 +41,9 @@ func (r *Registry) List() (list []Client) {
 	return list
 }
 
-// Issue creates a certificate with a new key, which only the caller gets. It is not registered yet. A zero until means cert.ClientLifetime.
+// Issue creates a certificate with a new key, which is returned to the caller and not stored. It
+// does not register the certificate. If until is zero, the certificate is valid for
+// cert.ClientLifetime.
 func (r *Registry) Issue(name string, g access.Grant, until time.Time) (*cert.Pair, error) {
 	now := r.s.o.Now()
 	if until = cmp.Or(until, now.Add(cert.ClientLifetime)); until.Before(now) {
@@ -60,7 +63,8 @@ func (r *Registry) Issue(name string, g access.Grant, until time.Time) (*cert.Pa
 	return ca.IssueClient(name, key, now, until)
 }
 
-// Put lets the holder of a certificate in, in place of what it was allowed before. If its issuer is among issuers, renewals get in as well.
+// Put registers a certificate with the grant g, replacing any earlier registration. If the
+// certificate's issuer is among issuers, renewals of the certificate are accepted too.
 func (r *Registry) Put(ctx context.Context, name string, c *x509.Certificate, g access.Grant, issuers ...*x509.Certificate) error {
 	key := cert.Fingerprint(c)
 	old := r.s.clients.in(r.s.state())[key]
@@ -80,7 +84,8 @@ func (r *Registry) Edit(ctx context.Context, thumbprint, name string, g access.G
 	return r.s.change(ctx, r.requestID, r.s.clients.put(key, old.value).If(old.etag))
 }
 
-// Delete locks the holder of a certificate out. An unknown thumbprint is an error: a typo must not look like a revocation.
+// Delete revokes a certificate. An unknown thumbprint is an error, so that a typo does not look
+// like a successful revocation.
 func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
 	key, old, err := r.find(thumbprint)
 	if err != nil {
@@ -92,7 +97,7 @@ func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
 	return r.s.change(ctx, r.requestID, r.s.removeClient(key, old)...)
 }
 
-// find returns a certificate that the caller may manage.
+// find returns the certificate with the given thumbprint, if the caller may manage it.
 func (r *Registry) find(thumbprint string) (key string, found row[Client], err error) {
 	for key, one := range r.s.clients.in(r.s.state()) {
 		if strings.EqualFold(one.value.Thumbprint, thumbprint) {
@@ -120,10 +125,9 @@ func (r *Registry) mayManage(g access.Grant) error {
 	return mistake.NotPermitted.Errorf("the clearance %s cannot manage certificates with the clearance %s", r.by.Clearance, g.Clearance)
 }
 
-// RequestError reports a change of credentials that makes no sense.
+// RequestError reports an invalid request to change credentials.
 type RequestError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (e *RequestError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RequestError) Error() string { return e.Why }

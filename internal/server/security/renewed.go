@@ -9,7 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// withIssuer lets c be renewed by the one of the candidates that has signed it. An issuer with the holder's own key does not count: holders could extend their own certificates.
+// withIssuer records which of the candidates signed leaf, so that renewals by that issuer are
+// accepted. An issuer with the holder's own key is ignored, because holders could otherwise extend
+// their own certificates.
 func (c Client) withIssuer(leaf *x509.Certificate, candidates []*x509.Certificate) Client {
 	for _, issuer := range candidates {
 		if cert.KeyHash(issuer) != c.KeyHash && leaf.CheckSignatureFrom(issuer) == nil {
@@ -19,7 +21,8 @@ func (c Client) withIssuer(leaf *x509.Certificate, candidates []*x509.Certificat
 	return c
 }
 
-// keyIndex is the registered certificate that lasts longest for each key, in one state of the certificates.
+// keyIndex maps each key hash to the registered certificate with that key that expires last. It is
+// valid for one version of the certificate table.
 type keyIndex struct {
 	from   *state.SecurityTable
 	latest map[string]Client
@@ -42,8 +45,9 @@ func (s *Service) latestWithKey(keyHash string) (Client, bool) {
 	return c, ok
 }
 
-// findRenewed returns the registered certificate that leaf renews: one with the same key, subject and issuer that ends earlier. The issuer's certificate is the
-// one from the registration, never one that the client presents.
+// findRenewed returns the registered certificate that leaf renews, which has the same key, subject
+// and issuer, but expires earlier. It verifies leaf against the issuer certificate from the
+// registration, never against one that the client presents.
 func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 	old, ok := s.latestWithKey(cert.KeyHash(leaf))
 	if !ok || !leaf.NotAfter.After(old.NotAfter) {
@@ -60,7 +64,8 @@ func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 	return old, nil
 }
 
-// removeClient returns the changes that revoke a certificate. It must not come back as the renewal of an older one.
+// removeClient returns the changes that revoke a certificate. They also disable renewal for older
+// certificates with the same key, so that the revoked one is not accepted as their renewal.
 func (s *Service) removeClient(key string, gone row[Client]) []state.SecurityChange {
 	changes := []state.SecurityChange{s.clients.remove(key).If(gone.etag)}
 	for name, r := range s.clients.in(s.state()) {

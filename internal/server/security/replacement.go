@@ -21,27 +21,30 @@ const (
 	marksFile     = "replaced.json"
 )
 
-// replacement is the server certificate that was uploaded for all nodes.
+// replacementState manages the server certificate that was uploaded for all nodes.
 type replacement struct {
 	records table[upload]
-	marks   *marks // nil until they are read; guarded by serving.mu
+	marks   *marks // nil until loaded; guarded by servingState.mu
 
-	renewAt, announceAt time.Time // each belongs to the goroutine that runs its program
+	// earliest next runs of Renew.Exec and Change.Exec; each is only used by the goroutine that
+	// runs the program
+	renewAt, announceAt time.Time
 }
 
 type upload struct {
-	Sealed []byte // chain and key as PEM
+	Sealed []byte // encrypted PEM of the chain and key
 	At     time.Time
 }
 
-// marks are what a node remembers of the last upload.
+// uploadMarker is a node's durable record of how it has handled the latest upload.
 type marks struct {
-	Upload    uint64 // its etag
-	Replaced  string // the fingerprint of the configured certificate that it has replaced here
-	Announced string // that of the last one that Change.Exec has accepted
+	Upload    uint64 // etag of the upload
+	Replaced  string // fingerprint of the configured certificate that the upload replaced on this node
+	Announced string // fingerprint of the last certificate that Change.Exec accepted
 }
 
-// Replace gives all nodes a server certificate, which is PEM or PFX. This node shows it when Replace returns, the others within a second of hearing of it.
+// Replace installs a server certificate, in PEM or PFX format, on all nodes. This node serves it by
+// the time Replace returns, and every other node within a second of applying the change.
 func (s *Service) Replace(ctx context.Context, requestID string, data []byte, password string) error {
 	const source = "the request"
 	pair, err := parseServerPair(data, password, source)
@@ -49,7 +52,8 @@ func (s *Service) Replace(ctx context.Context, requestID string, data []byte, pa
 		err = checkCurrent(pair.Leaf, s.o.Now(), source)
 	}
 	if err != nil {
-		return &RequestError{"Unable to load the provided certificate: " + err.Error()} // applications look for these words
+		// applications match this text
+		return &RequestError{"Unable to load the provided certificate: " + err.Error()}
 	}
 	return s.upload(ctx, requestID, pair)
 }
@@ -71,10 +75,12 @@ func (s *Service) upload(ctx context.Context, requestID string, pair *cert.Pair)
 	return s.updateShown(ctx)
 }
 
-// chooseOwn returns the uploaded or the configured certificate, whichever this node has got last; nil if there is neither. The caller holds serving.mu.
+// chooseServerCert returns the uploaded or the configured certificate, whichever this node received
+// last, or nil if there is neither. The caller must hold s.serving.mu.
 func (s *Service) chooseOwn(now *state.State, configured *cert.Pair) (*cert.Pair, error) {
 	record, ok := s.serving.replacement.records.in(now)[uploadedName]
-	if !ok || configured != nil && configured.Leaf.NotBefore.After(record.value.At) { // for a node that has joined or returned long after
+	// the file is newer than the upload, as on a node that joined or returned much later
+	if !ok || configured != nil && configured.Leaf.NotBefore.After(record.value.At) {
 		return configured, nil
 	}
 	fingerprint := ""
@@ -98,7 +104,8 @@ func (s *Service) chooseOwn(now *state.State, configured *cert.Pair) (*cert.Pair
 	return pair, errors.Join(err, err2)
 }
 
-// changeMarks returns the marks when the change is durable. The caller holds serving.mu.
+// updateMarker applies change to the upload marker, and returns the result once it is durable. The
+// caller must hold s.serving.mu.
 func (s *Service) changeMarks(change func(*marks)) (m marks, err error) {
 	r := &s.serving.replacement
 	if r.marks == nil {
@@ -122,11 +129,12 @@ func (s *Service) changeMarks(change func(*marks)) (m marks, err error) {
 	return m, nil
 }
 
-// renewIfDue runs Renew.Exec on the leader. Its certificate replaces the present one if it lasts longer, so that a vault that lags behind cannot undo a replacement.
+// renewIfDue runs Renew.Exec if this node is the leader. The result only replaces the current
+// certificate if it expires later, so that an outdated vault cannot undo a replacement.
 func (s *Service) renewIfDue(ctx context.Context) error {
 	r, renewer, now := &s.serving.replacement, s.o.Config.Certificates.Renew, s.o.Now()
 	if _, noKey := s.cipher(); noKey != nil || now.Before(r.renewAt) || s.o.Cluster.Leadership().Leader != s.o.Cluster.Tag() {
-		return nil // a node that is joining has nothing to renew
+		return nil // a joining node has no cluster key, and nothing to renew
 	}
 	r.renewAt = now.Add(programsEvery)
 	data, err := ask(ctx, renewer, "RenewCertificate", certificateBytesMax)
@@ -147,7 +155,8 @@ func (s *Service) renewIfDue(ctx context.Context) error {
 	return s.upload(ctx, "", pair)
 }
 
-// announceReplacement gives an uploaded certificate to Change.Exec, until that succeeds.
+// announceReplacement passes an uploaded certificate to Change.Exec. Later calls retry until the
+// program succeeds.
 func (s *Service) announceReplacement(ctx context.Context) error {
 	r, pair := &s.serving.replacement, s.shown().uploaded
 	if pair == nil || s.o.Now().Before(r.announceAt) {

@@ -15,13 +15,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
-// AuthorityState says what an authority is used for.
+// AuthorityState is the role of a CA in its life cycle.
 type AuthorityState string
 
-// The states, in the order in which an authority passes them.
+// The states, in the order in which a CA goes through them.
 const (
 	Signing AuthorityState = "Signing"
-	Trusted AuthorityState = "Trusted" // some nodes still have its certificates
+	Trusted AuthorityState = "Trusted" // no longer signs, but some nodes still have its certificates
 	Retired AuthorityState = "Retired"
 )
 
@@ -32,19 +32,20 @@ type AuthorityStatus struct {
 	Certificate *x509.Certificate
 }
 
-// NodeStatus describes the certificate of a node, as it last told the cluster.
+// NodeStatus describes the certificate that a node last published in the cluster state.
 type NodeStatus struct {
 	Tag       string
-	Authority string // its ID; empty if the node has not told yet
+	Authority string // ID of the issuing CA; empty if the node has not published its certificate yet
 	NotAfter  time.Time
-	Current   bool // of the authority that signs
+	Current   bool // whether the certificate is from the signing CA
 	votes     bool
 }
 
-// authorityIDLength is how much of its key's hash names an authority, here and in its certificate.
+// authorityIDLength is the length of the prefix of its key hash that identifies a CA, both here and
+// in the name in its certificate.
 const authorityIDLength = 12
 
-// Authorities returns the cluster's authorities, newest first.
+// Authorities returns the cluster's CAs, newest first.
 func (s *Service) Authorities() (list []AuthorityStatus) {
 	for name, r := range s.authorities.in(s.state()) {
 		a := AuthorityStatus{ID: name[:authorityIDLength], State: Trusted}
@@ -65,7 +66,7 @@ func (s *Service) Authorities() (list []AuthorityStatus) {
 	return list
 }
 
-// Nodes returns the certificates of the members, by tag.
+// Nodes returns the certificate status of the members, ordered by tag.
 func (s *Service) Nodes() []NodeStatus { return s.nodesIn(s.state()) }
 
 func (s *Service) nodesIn(now *state.State) (list []NodeStatus) {
@@ -85,7 +86,8 @@ func (s *Service) nodesIn(now *state.State) (list []NodeStatus) {
 	return list
 }
 
-// waitingFor returns the nodes that have no certificate of the authority that signs, and how many of them vote.
+// nodesNotRenewed returns the tags of the nodes that have no certificate from the signing CA yet,
+// and how many of them are voters.
 func (s *Service) waitingFor(now *state.State) (tags []string, voters int) {
 	for _, n := range s.nodesIn(now) {
 		if !n.Current {
@@ -97,7 +99,8 @@ func (s *Service) waitingFor(now *state.State) (tags []string, voters int) {
 	return tags, voters
 }
 
-// Rotate replaces the authority, and waits a moment for the nodes to renew their certificates. The old one is retired when all have, however long a node stays away.
+// Rotate replaces the signing CA, and waits briefly for the nodes to renew their certificates. The
+// old CA is only retired once all nodes have done so, however long a node stays offline.
 func (s *Service) Rotate(ctx context.Context) error {
 	if err := s.barrier(ctx); err != nil {
 		return err
@@ -116,7 +119,8 @@ func (s *Service) Rotate(ctx context.Context) error {
 	return nil
 }
 
-// RotateNow is Rotate after a theft: it revokes all join tokens, and retires the old authority without the nodes that are away. These have to join again.
+// RotateNow is like Rotate, for use after a compromise. It revokes all join tokens, and retires the
+// old CA without waiting for offline nodes, which then have to join again.
 func (s *Service) RotateNow(ctx context.Context) error {
 	if err := s.barrier(ctx); err != nil {
 		return err
@@ -131,10 +135,11 @@ func (s *Service) RotateNow(ctx context.Context) error {
 	return s.retire(ctx, now)
 }
 
-// replaceSigner creates the next authority, and deletes the key of the last.
+// replaceSigner creates the next CA and deletes the private key of the current one, atomically with
+// the changes in extra.
 func (s *Service) replaceSigner(ctx context.Context, also ...state.SecurityChange) error {
 	name, old, _ := s.signing(s.state())
-	ca, err := s.signer() // if that is another one by now, the etag refuses the change
+	ca, err := s.signer() // if the signing CA has changed since, the etag condition rejects the change
 	if err != nil {
 		return err
 	}
@@ -154,7 +159,8 @@ func (s *Service) replaceSigner(ctx context.Context, also ...state.SecurityChang
 	return s.change(ctx, "", append(also, signs, s.authorities.put(name, authority{Certificate: old.value.Certificate}).If(old.etag))...)
 }
 
-// awaitRenewals returns the state in which all nodes that this one reaches have renewed, or the newest one after renewAllTimeout.
+// awaitRenewals waits until all nodes that this node can reach have renewed their certificates, or
+// for renewAllTimeout, and returns the cluster state at that point.
 func (s *Service) awaitRenewals(ctx context.Context) *state.State {
 	ctx, cancel := context.WithTimeout(ctx, renewAllTimeout)
 	defer cancel()
@@ -170,7 +176,9 @@ func (s *Service) awaitRenewals(ctx context.Context) *state.State {
 	}
 }
 
-// warnOfOldAuthority reports whether it has. The rotation is left to a person: clients need the new authority before the old one expires.
+// warnIfAuthorityExpiring logs a warning if the signing CA expires soon, and reports whether it
+// did. Rotation is left to an operator, because clients must get the new CA before the old one
+// expires.
 func (s *Service) warnOfOldAuthority() bool {
 	all := s.Authorities()
 	if len(all) == 0 || all[0].Certificate.NotAfter.Sub(s.o.Now()) > authorityWarnBefore {
@@ -189,7 +197,7 @@ func (s *Service) isRotating() bool {
 	return false
 }
 
-// finishRotation has the leader retire the old authority when no node needs it any more.
+// finishRotation retires the old CA once no node needs it anymore. Only the leader does this.
 func (s *Service) finishRotation(ctx context.Context) error {
 	now := s.state()
 	if tags, _ := s.waitingFor(now); len(tags) > 0 || s.o.Cluster.Leadership().Role != raft.Leader {
@@ -198,7 +206,8 @@ func (s *Service) finishRotation(ctx context.Context) error {
 	return s.retire(ctx, now)
 }
 
-// retire ends the trust in the authorities that do not sign in a state, and forgets the oldest retired ones.
+// retire marks the CAs that do not sign in st as retired, so that they are no longer trusted, and
+// removes the oldest retired ones.
 func (s *Service) retire(ctx context.Context, now *state.State) error {
 	var changes []state.SecurityChange
 	var retired []uint64
@@ -221,7 +230,7 @@ func (s *Service) retire(ctx context.Context, now *state.State) error {
 	}
 	err := s.change(ctx, "", changes...)
 	if _, lost := errors.AsType[*state.SecurityConflictError](err); lost {
-		return s.barrier(ctx) // another node has retired them
+		return s.barrier(ctx) // another node has retired them first
 	}
 	return err
 }

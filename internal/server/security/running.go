@@ -5,19 +5,20 @@ import (
 	"sync"
 )
 
-// running is the requests and streams in progress.
+// watchSet tracks the requests and streams in progress, so that their permissions can be rechecked.
 type running struct {
-	mu  sync.Mutex // guards all
+	mu  sync.Mutex // guards watches
 	all map[*watch]struct{}
 }
 
 type watch struct {
 	conn  io.Closer
 	check func() error
-	old   bool // it was there at the last recheck; guarded by running.mu
+	old   bool // whether the watch existed at the previous recheck; guarded by watchSet.mu
 }
 
-// Watch closes conn within two seconds when check fails, until done is called. So a stream ends with its caller's permission.
+// Watch calls check periodically until done is called, and closes conn within two seconds of check
+// starting to fail. This ends a stream when its caller loses permission.
 func (s *Service) Watch(conn io.Closer, check func() error) (done func()) {
 	r, w := &s.running, &watch{conn: conn, check: check}
 	r.mu.Lock()
@@ -33,7 +34,8 @@ func (s *Service) Watch(conn io.Closer, check func() error) (done func()) {
 	}
 }
 
-// recheck leaves new requests alone: one that revokes its own certificate still gets its response.
+// recheck closes the connections whose check fails. It skips watches that were added since the
+// previous call, so that a request that revokes its own certificate still gets its response.
 func (r *running) recheck() {
 	var due []*watch
 	r.mu.Lock()
@@ -46,7 +48,7 @@ func (r *running) recheck() {
 	r.mu.Unlock()
 	for _, w := range due {
 		if w.check() != nil {
-			_ = w.conn.Close() // its handler ends by it
+			_ = w.conn.Close() // closing the connection ends its handler
 		}
 	}
 }

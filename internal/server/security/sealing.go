@@ -13,7 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// ClusterKey says where a data directory keeps the key that encrypts the secrets in the cluster's state. Like the key of a database, it is wrapped by the master key.
+// ClusterKey returns the keyring entry of the cluster key in a data directory. The cluster key
+// encrypts the secrets in the cluster state. Like a database key, it is wrapped under the master
+// key.
 func ClusterKey(dataDir string) keyring.Database {
 	return keyring.Database{Name: "(cluster secrets)", Dir: path.Join(dataDir, DirName)}
 }
@@ -24,11 +26,12 @@ func (s *Service) loadClusterKey(ctx context.Context) error {
 	return err
 }
 
-// newClusterKey begins a cluster. A key that is there belongs to one that this node has left.
+// newClusterKey generates the key for a new cluster. It overwrites any existing key, which belongs
+// to a cluster that this node has left.
 func (s *Service) newClusterKey(ctx context.Context) error {
 	key := new([secret.KeyBytes]byte)
 	defer clear(key[:])
-	_, _ = rand.Read(key[:]) // never fails: it ends the process instead
+	_, _ = rand.Read(key[:]) // rand.Read crashes the process instead of returning an error
 	return s.useClusterKey(ctx, key)
 }
 
@@ -39,7 +42,8 @@ func (s *Service) useClusterKey(ctx context.Context, key *[secret.KeyBytes]byte)
 	return s.loadClusterKey(ctx)
 }
 
-// seal encrypts a secret for the cluster's state. It only opens under the same label, so that it cannot be moved to another record.
+// seal encrypts a secret for storage in the cluster state. Decryption requires the same label, so
+// that the ciphertext cannot be moved to another record.
 func (s *Service) seal(label string, plain []byte) ([]byte, error) {
 	aead, err := s.cipher()
 	if err != nil {
@@ -48,12 +52,13 @@ func (s *Service) seal(label string, plain []byte) ([]byte, error) {
 	return aead.Seal(nil, nil, plain, []byte(label)), nil
 }
 
-// SealBackup encrypts the credentials and the key of a backup task. They open only for the same owner.
+// SealBackup encrypts the credentials and key of a backup task. They can only be decrypted with the
+// same owner.
 func (s *Service) SealBackup(owner string, plain []byte) ([]byte, error) {
 	return s.seal("backup task of "+owner, plain)
 }
 
-// UnsealBackup undoes SealBackup.
+// UnsealBackup decrypts the result of SealBackup.
 func (s *Service) UnsealBackup(owner string, sealed []byte) ([]byte, error) {
 	return s.unseal("backup task of "+owner, sealed)
 }

@@ -13,13 +13,15 @@ import (
 )
 
 const (
-	// SecretBytesMax is room for a key file with a chain of certificates. Every snapshot of the cluster's state has all secrets.
+	// SecretBytesMax limits the size of a secret. It is enough for a key file with a certificate
+	// chain. Every snapshot of the cluster state contains all secrets.
 	SecretBytesMax = 64 << 10
-	// secretNameBytesMax is room for a name with some levels, such as backup/shop/s3.
+	// secretNameBytesMax is enough for a name with a few levels, such as backup/shop/s3.
 	secretNameBytesMax = 128
 )
 
-// Secrets is the cluster's store for cloud credentials, connection strings and passphrases. It implements hidden.Source.
+// Secrets is the cluster's store for cloud credentials, connection strings and passphrases. It
+// implements hidden.Source.
 type Secrets struct {
 	s     *Service
 	table table[storedSecret] // by name
@@ -31,7 +33,7 @@ type storedSecret struct {
 	UpdatedBy string
 }
 
-// SecretInfo is all that a person can learn of a secret.
+// SecretInfo is the metadata of a secret, which is all that users can read of it.
 type SecretInfo struct {
 	Name      string
 	UpdatedAt time.Time
@@ -43,10 +45,12 @@ func (s *Service) Secrets() *Secrets {
 	return &Secrets{s: s, table: table[storedSecret]{kind: "secret"}}
 }
 
-// secretLabel keeps a sealed value from opening under another name, and other sealed records from opening as a secret.
+// secretLabel returns the label for sealing a secret. It prevents a value from being decrypted
+// under another name, and other sealed records from being decrypted as secrets.
 func secretLabel(name string) string { return "secret " + name }
 
-// Put creates or replaces a secret. by is the name of who does it; requestID may be empty.
+// Put creates or replaces a secret. The argument updatedBy is the caller's name, and requestID may
+// be empty.
 func (x *Secrets) Put(ctx context.Context, requestID, by, name string, value hidden.Value) error {
 	if err := CheckSecretName(name); err != nil {
 		return err
@@ -63,7 +67,7 @@ func (x *Secrets) Put(ctx context.Context, requestID, by, name string, value hid
 	return x.s.change(ctx, requestID, x.table.put(name, storedSecret{Sealed: sealed, UpdatedAt: x.s.o.Now().UTC(), UpdatedBy: by}))
 }
 
-// Secret implements hidden.Source.
+// Secret returns the decrypted value of the named secret.
 func (x *Secrets) Secret(name string) (hidden.Value, error) {
 	r, err := x.find(name)
 	if err != nil {
@@ -74,7 +78,8 @@ func (x *Secrets) Secret(name string) (hidden.Value, error) {
 	return hidden.New(string(plain)), err
 }
 
-// Delete deletes a secret. An unknown name is an error: a typo must not look like a deletion.
+// Delete deletes a secret. An unknown name is an error, so that a typo does not look like a
+// successful deletion.
 func (x *Secrets) Delete(ctx context.Context, requestID, name string) error {
 	if _, err := x.find(name); err != nil {
 		return err
@@ -82,7 +87,7 @@ func (x *Secrets) Delete(ctx context.Context, requestID, name string) error {
 	return x.s.change(ctx, requestID, x.table.remove(name))
 }
 
-// List returns all secrets without their values, by name.
+// List returns the metadata of all secrets, sorted by name.
 func (x *Secrets) List() (list []SecretInfo) {
 	for name, r := range x.table.in(x.s.state()) {
 		list = append(list, SecretInfo{Name: name, UpdatedAt: r.value.UpdatedAt, UpdatedBy: r.value.UpdatedBy})
@@ -99,7 +104,8 @@ func (x *Secrets) find(name string) (row[storedSecret], error) {
 	return r, nil
 }
 
-// CheckSecretName refuses what no secret can be called. It does not quote a bad name, which may be the value in the wrong place.
+// CheckSecretName returns an error if name is not a valid secret name. The error does not quote the
+// name, which may be a secret value passed by accident.
 func CheckSecretName(name string) error {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
 	if name == "" || len(name) > secretNameBytesMax || strings.Trim(name, allowed) != "" {

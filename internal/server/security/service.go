@@ -22,46 +22,47 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// Names in the data directory.
+// The names of the certificate directory in the data directory, and of its files.
 const (
 	DirName = "certificates"
 
-	AuthoritiesFile = "ca.pem" // all that clients should trust
+	AuthoritiesFile = "ca.pem" // all CAs that clients should trust
 	AdminPFXFile    = "admin.pfx"
 	AdminPEMFile    = "admin.pem"
-	nodeFile        = "node.pem" // key and certificate in one file, so that they are replaced together
+	nodeFile        = "node.pem" // key and certificate in one file, so that they are replaced atomically
 )
 
-// Options says what a service works with. All fields are required.
+// Options configures a Service. All fields are required.
 type Options struct {
 	Config  config.Config
-	FS      vfs.FS // of the data directory
-	Disk    vfs.FS // for files that people need, also when the data is in memory
+	FS      vfs.FS // file system of the data directory
+	Disk    vfs.FS // file system for files that users read or provide, even if the data is in memory
 	Cluster *cluster.Cluster
-	Peers   *Peers // that Cluster was opened with
+	Peers   *Peers // the Peers that Cluster was opened with
 	Keys    *keyring.Keyring
-	Hosts   []string // names and addresses by which the node is reached
+	Hosts   []string // host names and IP addresses at which the node is reached
 	Now     func() time.Time
 	Logger  *slog.Logger
 }
 
-// Service is the security of one node. Its methods may be called by any number of goroutines.
+// Service manages the credentials of one node, and authenticates its callers. It is safe for
+// concurrent use.
 type Service struct {
 	o Options
 
-	authorities table[authority] // by the hash of their keys
+	authorities table[authority] // by key hash
 	admissions  table[admission] // by admissionName
-	tokens      table[JoinToken] // by hash
-	founded     bool             // Open has created the cluster's authority
+	tokens      table[JoinToken] // by token hash
+	founded     bool             // whether Open created the cluster's CA
 
 	filesMu    sync.Mutex // held while the node's credentials are replaced
 	node       atomic.Pointer[cert.Pair]
-	told       atomic.Pointer[[]*x509.Certificate] // what AuthoritiesFile has
+	told       atomic.Pointer[[]*x509.Certificate] // the content of AuthoritiesFile
 	trust      atomic.Pointer[trust]
 	clusterKey atomic.Pointer[secret.Sealed]
 
 	clients table[Client]    // by fingerprint
-	sinks   table[HubAccess] // by Hub.recordOf
+	sinks   table[HubAccess] // by Hub.recordName
 	issuers atomic.Pointer[issuerHints]
 	running running
 	serving serving
@@ -70,7 +71,8 @@ type Service struct {
 	logins throttle.Throttle
 }
 
-// Open reads the node's credentials. A node that is alone and is not to join a cluster creates the authority and the first administrator, once.
+// Open loads the node's credentials. On the first start of a node that is alone and not configured
+// to join a cluster, it creates the CA and the first administrator.
 func Open(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{o: o}
 	s.authorities.kind, s.admissions.kind, s.tokens.kind = authorityKind, "admission", "join token"
@@ -85,7 +87,8 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 	return s, nil
 }
 
-// openNode gives the node a certificate, in the way that fits where it stands.
+// openNode ensures that the node has a certificate. How depends on whether the node is a member, is
+// about to join, or starts a new cluster.
 func (s *Service) openNode(ctx context.Context) error {
 	err := cmp.Or(s.loadNode(), s.loadTold(), s.checkJoin())
 	switch {
@@ -105,10 +108,11 @@ func (s *Service) openNode(ctx context.Context) error {
 	return s.renewNode()
 }
 
-// Founded tells whether this start has created the cluster's authority.
+// CreatedAuthority reports whether Open created the cluster's CA during this start.
 func (s *Service) Founded() bool { return s.founded }
 
-// Run keeps the node's credentials current and ends requests that have lost their permission, until ctx ends.
+// Run keeps the node's credentials up to date, and ends requests whose callers have lost their
+// permission, until ctx is canceled.
 func (s *Service) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -126,16 +130,16 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// File returns the path of one of the node's certificate files.
+// File returns the path of a file in the node's certificate directory.
 func (s *Service) File(name string) string { return path.Join(s.o.Config.DataDir, DirName, name) }
 
-// state is what the cluster has decided, as far as this node knows.
+// state returns the latest cluster state that this node has applied.
 func (s *Service) state() *state.State { return s.o.Cluster.State() }
 
-// change has the cluster make all changes or none, and returns when this node has applied them.
+// change proposes changes as one atomic command, and waits until this node has applied it.
 func (s *Service) change(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
 	if !s.canSign() {
-		return errNoAuthority() // the state of a node that waits to join is thrown away
+		return errNoAuthority() // the state of a node that is waiting to join will be discarded
 	}
 	return s.propose(ctx, requestID, changes...)
 }

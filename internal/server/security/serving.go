@@ -17,40 +17,45 @@ import (
 )
 
 const (
-	// nodeProtocolPrefix is how the ALPN names of connections between nodes begin.
+	// nodeProtocolPrefix is the common prefix of the ALPN protocol names used between nodes.
 	nodeProtocolPrefix = "rookery-"
-	// lookEvery is how often a node looks at the certificate file and at what the cluster has decided.
+	// pollInterval is how often a node checks the certificate file and the cluster state for
+	// changes.
 	lookEvery = time.Second
-	// retryEvery is the pause after a file or a program has failed.
+	// retryInterval is the delay after a certificate file or program has failed.
 	retryEvery = time.Minute
-	// programsEvery is how often Load.Exec and Renew.Exec run, and a certificate that ends soon is logged.
+	// programInterval is how often Load.Exec and Renew.Exec run, and how often an expiring
+	// certificate is logged.
 	programsEvery = time.Hour
-	// warnBeforeMax is how early that begins for a certificate that lasts for years.
+	// warnBeforeMax limits how long before its expiration the warnings start for a long-lived
+	// certificate.
 	warnBeforeMax = 30 * 24 * time.Hour
-	// certificateBytesMax bounds a certificate with chain and key. Sealed and in base64, it fits a record of the cluster.
+	// certificateBytesMax limits the size of a certificate with its chain and key, so that it fits
+	// in a record of the cluster state after encryption and base64 encoding.
 	certificateBytesMax = 100 << 10
 )
 
-// Source says where a server certificate is from.
+// Source is where a server certificate comes from.
 type Source string
 
 // The sources.
 const (
-	FromSettings Source = "Settings" // a file or a program of this node
-	FromUpload   Source = "Upload"   // an administrator, or Renew.Exec
+	FromSettings Source = "Settings" // a file or program configured on this node
+	FromUpload   Source = "Upload"   // uploaded by an administrator or by Renew.Exec
 	FromACME     Source = "Acme"
-	FromCluster  Source = "Cluster" // the node's own
+	FromCluster  Source = "Cluster" // the node certificate, issued by the cluster's CA
 )
 
-// Served is a certificate that clients are shown.
+// ServedCertificate is a server certificate that the node presents to clients.
 type Served struct {
 	Source  Source
 	Leaf    *x509.Certificate
-	RenewAt time.Time // zero if that is not up to the server
+	RenewAt time.Time // zero if the server does not renew the certificate itself
 	tls     *tls.Certificate
 }
 
-// serving is what has to do with certificates of other authorities than the cluster's. See ADR 0069.
+// servingState holds the state for certificates that are not issued by the cluster's own CA. See
+// ADR 0069.
 type serving struct {
 	configured  configured
 	replacement replacement
@@ -60,24 +65,26 @@ type serving struct {
 	verdicts  verdicts
 	byKey     atomic.Pointer[keyIndex]
 
-	mu    sync.Mutex // held while shown is computed, and guards what follows and replacement.marks
+	mu    sync.Mutex // held while current is recomputed; guards inputs and replacement.marker
 	basis basis
 	shown atomic.Pointer[shown]
 }
 
-// shown is immutable.
+// servingCerts is an immutable snapshot of the server certificates in use.
 type shown struct {
-	list     []Served          // the first that fits is taken
-	admin    *x509.Certificate // the server certificate that is also a credential; may be nil
-	uploaded *cert.Pair        // if it is in the list
+	list     []Served          // in order of preference; the first match is presented
+	admin    *x509.Certificate // the server certificate that is also accepted as a client certificate; may be nil
+	uploaded *cert.Pair        // the uploaded certificate, if it is in list
 }
 
-// ServerCertificate returns the certificate that a client is shown. Other nodes always get the node's own.
+// ServerCertificate selects the certificate to present to a client. Other nodes always get the node
+// certificate.
 func (s *Service) ServerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return s.CertificateFor(hello, ""), nil
 }
 
-// CertificateFor is ServerCertificate that takes a client that names no host to mean host, if there is a certificate for that.
+// CertificateFor is like ServerCertificate, but if the client sends no server name, it also accepts
+// a certificate that is valid for host.
 func (s *Service) CertificateFor(hello *tls.ClientHelloInfo, host string) *tls.Certificate {
 	if hello != nil && !slices.ContainsFunc(hello.SupportedProtos, func(p string) bool { return strings.HasPrefix(p, nodeProtocolPrefix) }) {
 		for _, c := range s.shown().list {
@@ -90,7 +97,7 @@ func (s *Service) CertificateFor(hello *tls.ClientHelloInfo, host string) *tls.C
 	return s.node.Load().TLS()
 }
 
-// Served lists the server certificates in the order of preference.
+// Served returns the server certificates in order of preference.
 func (s *Service) Served() []Served {
 	own := s.node.Load().Leaf
 	return append(slices.Clone(s.shown().list), Served{Source: FromCluster, Leaf: own, RenewAt: cert.RenewAt(own)})
@@ -103,19 +110,22 @@ func (s *Service) shown() *shown {
 	return &shown{}
 }
 
-// covers tells whether c is for the name in a hello. A client that connects to an IP address sends none.
+// matchesHello reports whether c is valid for the server name in hello. A client that connects to
+// an IP address sends no name, so the connection's local address is used instead.
 func covers(c *x509.Certificate, hello *tls.ClientHelloInfo) bool {
 	name := hello.ServerName
-	if len(c.DNSNames)+len(c.IPAddresses) == 0 { // as the test drivers of the official clients have it
+	// only a common name, as in the certificates of the official clients' test drivers
+	if len(c.DNSNames)+len(c.IPAddresses) == 0 {
 		return name == "" || (&x509.Certificate{DNSNames: []string{c.Subject.CommonName}}).VerifyHostname(name) == nil
 	}
 	if name == "" && hello.Conn != nil {
-		name, _, _ = net.SplitHostPort(hello.Conn.LocalAddr().String()) // nothing is for an empty name
+		// on error, name is empty and matches no certificate
+		name, _, _ = net.SplitHostPort(hello.Conn.LocalAddr().String())
 	}
 	return c.VerifyHostname(name) == nil
 }
 
-// hasUsage is true also for a certificate that does not limit its use.
+// hasUsage reports whether c permits usage. A certificate without extended key usages permits all.
 func hasUsage(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
 	return len(c.ExtKeyUsage)+len(c.UnknownExtKeyUsage) == 0 || slices.Contains(c.ExtKeyUsage, usage) || slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
@@ -127,7 +137,8 @@ func checkCurrent(c *x509.Certificate, now time.Time, source string) error {
 	return nil
 }
 
-// openServing reads what the settings name. It needs neither the cluster key nor a secured cluster, and writes nothing.
+// openServing loads the certificates that the settings refer to. It needs neither the cluster key
+// nor a secured cluster, and writes nothing.
 func (s *Service) openServing(ctx context.Context) error {
 	s.serving.replacement.records.kind = "server certificate"
 	if err := s.openPublic(); err != nil {
@@ -139,7 +150,8 @@ func (s *Service) openServing(ctx context.Context) error {
 	return s.reload(ctx, true)
 }
 
-// runServing keeps the certificates current until ctx ends. Programs and authorities may be slow, so each has a goroutine, and none delays a replacement.
+// runServing keeps the server certificates up to date until ctx is canceled. External programs and
+// CAs may be slow, so each task has its own goroutine, and none can delay a replacement.
 func (s *Service) runServing(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -166,7 +178,8 @@ func (s *Service) runServing(ctx context.Context) {
 	}
 }
 
-// repeat calls step after each pause. It logs a failure that stays the same about twice an hour.
+// runPeriodically calls step at every interval until ctx is canceled. It logs a persistent error
+// about twice an hour.
 func (s *Service) repeat(ctx context.Context, pause time.Duration, doing string, step func(context.Context) error) {
 	ticker := time.NewTicker(pause)
 	defer ticker.Stop()
@@ -185,7 +198,9 @@ func (s *Service) repeat(ctx context.Context, pause time.Duration, doing string,
 	}
 }
 
-// checkExpiry reports certificates in the last ninth of their lives: they should have been renewed long before. A public one that has expired may be for names that are no longer in use.
+// checkExpiry returns an error for each certificate in the last ninth of its lifetime, which should
+// have been renewed long before. It ignores ACME certificates that have already expired, because
+// their names may no longer be in use.
 func (s *Service) checkExpiry(context.Context) (err error) {
 	for _, c := range s.shown().list {
 		left := c.Leaf.NotAfter.Sub(s.o.Now())

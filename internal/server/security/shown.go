@@ -9,19 +9,23 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
-// basis is what shown is computed from.
+// servingInputs holds the inputs from which servingCerts is computed, so that changes can be
+// detected.
 type basis struct {
 	configured       *cert.Pair
 	uploaded, public *state.SecurityTable
 }
 
-// startServing is updateShown for Open. A node that is joining cannot read the cluster's certificates yet, and runServing tries again.
+// startServing calls updateServingCerts for Open, and ignores errors. A joining node cannot read
+// the cluster's certificates yet, and runServing retries.
 func (s *Service) startServing(ctx context.Context) error {
-	_ = s.updateShown(ctx) // runServing logs it if it lasts
+	_ = s.updateShown(ctx) // runServing logs the error if it persists
 	return nil
 }
 
-// updateShown decides which certificates clients get. After an error, it shows those that it could read, except one that may have been replaced.
+// updateServingCerts recomputes the certificates that are presented to clients, if their inputs
+// have changed. On error, it serves the certificates that it could read, except for one that may
+// have been replaced.
 func (s *Service) updateShown(context.Context) error {
 	v := &s.serving
 	v.mu.Lock()
@@ -53,12 +57,14 @@ func (s *Service) updateShown(context.Context) error {
 	return err
 }
 
-// isCredential tells whether a server certificate from the settings also lets its holder in. Public authorities leave out the usage for clients,
-// so that a file from ACME, which web servers may share, is no credential.
+// allowsClientAuth reports whether a configured server certificate also authenticates its holder as
+// a client. Public CAs omit the client authentication usage, so a certificate file from ACME, which
+// may be shared with web servers, grants no access.
 func isCredential(c *x509.Certificate) bool { return hasUsage(c, x509.ExtKeyUsageClientAuth) }
 
-// needsNoAdmin tells whether a new cluster can do without a first administrator. Test drivers start many servers in memory, side by side in one directory,
-// and use the server's certificate: an RSA key and its files would only slow them down.
+// needsNoAdmin reports whether a new cluster can skip creating the first administrator. Test
+// drivers start many in-memory servers concurrently in one directory, and authenticate with the
+// server certificate, so an RSA key and its files would only slow them down.
 func (s *Service) needsNoAdmin() bool {
 	pair := s.serving.configured.pair.Load()
 	return s.o.Config.RunInMemory && pair != nil && isCredential(pair.Leaf)

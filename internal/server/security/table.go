@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// table reads and changes the records of one kind. It decodes them once for each change, so that a lookup costs one map access.
+// table provides typed access to the security records of one kind in the cluster state. It caches
+// the decoded records until they change, so that a lookup costs one map access.
 type table[T any] struct {
 	kind string
 	last atomic.Pointer[decoded[T]]
@@ -18,13 +19,14 @@ type decoded[T any] struct {
 	rows map[string]row[T]
 }
 
-// row is a record. What it refers to is shared, and must not be changed.
+// row is a decoded record. Any data that its value refers to is shared, and must not be modified.
 type row[T any] struct {
 	value T
 	etag  uint64
 }
 
-// in returns the records by name. One that cannot be decoded is left out, and so grants nothing.
+// rows returns the records in s by name. A record that cannot be decoded is omitted, and therefore
+// grants nothing.
 func (t *table[T]) in(s *state.State) map[string]row[T] {
 	from := s.Security(t.kind)
 	if from == nil {

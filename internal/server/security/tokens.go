@@ -17,19 +17,20 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// tokenIDLength is how much of its hash names a token.
+// tokenIDLength is the length of the hash prefix that serves as a token's ID.
 const tokenIDLength = 12
 
-// JoinToken is what the cluster keeps of a token.
+// JoinToken is the cluster's record of a join token. It does not contain the secret.
 type JoinToken struct {
 	ID, Name, CreatedBy string
 	Watcher             bool `json:",omitempty"`
 	NotAfter            time.Time
-	MaxUses             int      `json:",omitempty"` // 0: any number
-	UsedBy              []string `json:",omitempty"` // hashes of the nodes' keys
+	MaxUses             int      `json:",omitempty"` // 0 means no limit other than tokenUsesMax
+	UsedBy              []string `json:",omitempty"` // key hashes of the nodes that have used the token
 }
 
-// NewJoinToken creates a token with the name, role and limit of t. Only the caller gets its text.
+// NewJoinToken creates a token with the name, role and use limit of t. The token's secret text is
+// only returned here, and never stored.
 func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.Duration) (JoinToken, string, error) {
 	switch {
 	case utf8.RuneCountInString(t.Name) > nameLengthMax || strings.ContainsFunc(t.Name, unicode.IsControl):
@@ -53,15 +54,15 @@ func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.D
 	return t, token.Text(), s.change(ctx, "", append(changes, s.tokens.put(token.Hash(), t))...)
 }
 
-// JoinCommand returns the command that starts a node and lets it join the one at url.
+// JoinCommand returns the shell command that starts a node and joins it to the node at url.
 func JoinCommand(url, token string) string {
-	if strings.Contains(url, "[") { // shells would take an IPv6 address for a pattern
+	if strings.Contains(url, "[") { // shells would treat the brackets of an IPv6 address as a glob pattern
 		url = "'" + url + "'"
 	}
 	return "rookery serve --join " + url + " --token " + token
 }
 
-// JoinTokens returns the tokens that have not expired, the one that lasts longest first.
+// JoinTokens returns the tokens that have not expired, latest expiration first.
 func (s *Service) JoinTokens() (list []JoinToken) {
 	for _, r := range s.tokens.in(s.state()) {
 		if s.o.Now().Before(r.value.NotAfter) {
@@ -72,7 +73,7 @@ func (s *Service) JoinTokens() (list []JoinToken) {
 	return list
 }
 
-// RevokeJoinToken deletes a token. Nodes that have joined with it stay.
+// RevokeJoinToken deletes a token. Nodes that have already joined with it remain members.
 func (s *Service) RevokeJoinToken(ctx context.Context, id string) error {
 	if err := s.barrier(ctx); err != nil {
 		return err
@@ -93,13 +94,15 @@ func (s *Service) removeTokens(match func(JoinToken) bool) (changes []state.Secu
 	return changes
 }
 
-// joiner is who wants to use a token.
+// joinCandidate is a node that presents a join token.
 type joiner struct {
 	token             join.Token
 	instance, keyHash string
 }
 
-// checkToken returns the record of a token that lets a node in. isRepeat says that its use is counted already: the node has asked before, and was not removed since.
+// checkToken returns the record of j's token, or an error if the token does not admit j. The result
+// isRetry reports that the use is already counted, because the node has used the token before and
+// has not been removed since.
 func (s *Service) checkToken(j joiner) (r row[JoinToken], isRepeat bool, err error) {
 	now := s.state()
 	r, ok := s.tokens.in(now)[j.token.Hash()]
@@ -116,7 +119,8 @@ func (s *Service) checkToken(j joiner) (r row[JoinToken], isRepeat bool, err err
 	return r, isRepeat, err
 }
 
-// useToken counts a use. The cluster decides between nodes that want the last one.
+// useToken records a use of j's token. The change is conditional on the record's etag, so only one
+// of several competing nodes gets the last use.
 func (s *Service) useToken(ctx context.Context, j joiner) (JoinToken, error) {
 	for {
 		r, isRepeat, err := s.checkToken(j)
@@ -134,7 +138,7 @@ func (s *Service) useToken(ctx context.Context, j joiner) (JoinToken, error) {
 	}
 }
 
-// barrier returns when this node knows all that was decided before.
+// barrier waits until this node has applied all changes that were committed before the call.
 func (s *Service) barrier(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Config.Cluster.OperationTimeout)
 	defer cancel()

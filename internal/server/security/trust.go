@@ -17,15 +17,19 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// trust is whose certificates identify a node, for one state of the authorities and one certificate of this node.
+// trustStore holds the CAs that are trusted for node certificates. It is valid for one version of
+// the table of CAs and one certificate of this node.
 type trust struct {
 	from        *state.SecurityTable
 	own         *cert.Pair
 	authorities []*x509.Certificate
-	verified    sync.Map // fingerprints of certificates that have passed; connections are checked every second
+	// fingerprints of verified certificates; cached because connections are rechecked every second
+	verified sync.Map
 }
 
-// trusted returns the authorities that are not retired. A node whose certificate is newer than its state, as it has just joined, goes by what it was told then.
+// trusted returns the CAs that are not retired. A node that has just joined may have a certificate
+// from a CA that its state does not contain yet. Such a node trusts the CAs that it received when
+// it joined.
 func (s *Service) trusted() *trust {
 	now := s.state()
 	t := &trust{from: now.Security(s.authorities.kind), own: s.node.Load()}
@@ -46,7 +50,8 @@ func (s *Service) trusted() *trust {
 	return t
 }
 
-// issuerOf returns the name of the authority that has signed a certificate, retired or not.
+// issuerOf returns the record name of the cluster's CA that signed leaf, whether or not that CA is
+// retired.
 func (s *Service) issuerOf(now *state.State, leaf *x509.Certificate) (name string, known bool) {
 	for name, r := range s.authorities.in(now) {
 		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil && bytes.Equal(ca.RawSubject, leaf.RawIssuer) && leaf.CheckSignatureFrom(ca) == nil {
@@ -56,7 +61,8 @@ func (s *Service) issuerOf(now *state.State, leaf *x509.Certificate) (name strin
 	return "", false
 }
 
-// verifyNode returns which node of this cluster has presented a chain. Errors are *mistake.Error.
+// verifyNode verifies that chain belongs to a node of this cluster, and returns that node. Errors
+// are of type *mistake.Error.
 func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	if len(chain) == 0 {
 		return cert.Node{}, mistake.NotANode.Errorf("the other node has no certificate")
@@ -88,7 +94,8 @@ func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
 	return n, nil
 }
 
-// verifyChain checks that one of roots has signed a certificate for servers. Host names do not matter: nodes change their addresses.
+// verifyChain checks that chain is a server certificate that chains to one of roots. It ignores
+// host names, because the addresses of nodes change.
 func verifyChain(chain, roots []*x509.Certificate, now time.Time) error {
 	_, err := chain[0].Verify(x509.VerifyOptions{Roots: poolOf(roots), Intermediates: poolOf(chain[1:]), CurrentTime: now})
 	return err
@@ -102,7 +109,7 @@ func poolOf(list []*x509.Certificate) *x509.CertPool {
 	return pool
 }
 
-// loadTold reads the authorities that this node knew last.
+// loadSavedAuthorities reads the CAs that this node last trusted from AuthoritiesFile.
 func (s *Service) loadTold() error {
 	text, err := vfs.ReadFile(s.o.FS, s.File(AuthoritiesFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -118,7 +125,7 @@ func (s *Service) loadTold() error {
 	return nil
 }
 
-// keepTold brings the file of the authorities up to date.
+// saveAuthorities writes authorities to AuthoritiesFile, unless the file is up to date.
 func (s *Service) keepTold(authorities []*x509.Certificate) error {
 	if slices.EqualFunc(*s.told.Load(), authorities, (*x509.Certificate).Equal) {
 		return nil

@@ -15,13 +15,14 @@ import (
 )
 
 const (
-	// chainLengthMax bounds the certificates of a client that are looked at.
+	// chainLengthMax limits how many certificates of a client's chain are examined.
 	chainLengthMax = 5
-	// A verified signature is remembered for verdictsLast, so that it is not checked for each request.
+	// The result of a signature verification is cached for verifyCacheTTL, so that it is not
+	// repeated for every request.
 	verdictsLast, verdictsMax = time.Minute, 1024
 )
 
-// wellKnown is the issuers of Security.WellKnownIssuers.Admin. It is immutable after Open.
+// wellKnownIssuers holds the CAs from Security.WellKnownIssuers.Admin. It is immutable after Open.
 type wellKnown struct {
 	issuers []*x509.Certificate
 	roots   *x509.CertPool
@@ -31,7 +32,8 @@ func (s *Service) loadWellKnown() error {
 	w := &s.serving.wellKnown
 	w.roots = x509.NewCertPool()
 	for _, entry := range s.o.Config.Certificates.AdminIssuers {
-		data, _ := base64.StdEncoding.DecodeString(entry) // else it names a file
+		// if the entry is not a base64 certificate, it is a file name
+		data, _ := base64.StdEncoding.DecodeString(entry)
 		issuer, err := x509.ParseCertificate(data)
 		if err != nil {
 			if data, err = vfs.ReadFile(s.o.Disk, entry); err != nil {
@@ -53,7 +55,9 @@ func (s *Service) loadWellKnown() error {
 	return nil
 }
 
-// clearanceBySettings returns what the settings of this node give to a chain; empty if nothing. They come before the registry, where an operator could lower it.
+// clearanceBySettings returns the clearance that this node's settings grant to chain, or "" if
+// there is none. The settings take precedence over the registry, where an operator could lower the
+// clearance.
 func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearance {
 	leaf, thumbprints := chain[0], s.o.Config.Certificates.AdminThumbprints
 	switch own := s.shown().admin; {
@@ -77,19 +81,21 @@ func (s *Service) hasWellKnownIssuer(chain []*x509.Certificate) bool {
 		for _, c := range chain[1:] {
 			between.AddCert(c)
 		}
-		paths, _ := chain[0].Verify(x509.VerifyOptions{ // there are none after an error
+		paths, _ := chain[0].Verify(x509.VerifyOptions{ // paths is empty on error
 			Roots: s.serving.wellKnown.roots, Intermediates: between, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 		})
 		return slices.ContainsFunc(paths, func(path []*x509.Certificate) bool {
-			_, own := s.authorities.in(s.state())[cert.KeyHash(path[len(path)-1])] // a node that joins learns of them after Open
+			// a joining node only learns the cluster's CAs after Open has checked the issuers
+			_, own := s.authorities.in(s.state())[cert.KeyHash(path[len(path)-1])]
 			return !own
 		})
 	})
 }
 
-// verdicts remembers the results of verifying signatures.
+// verifyCache caches the results of signature verifications. It is cleared when it is full or older
+// than verifyCacheTTL.
 type verdicts struct {
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	since time.Time
 	known map[string]bool
 }

@@ -1,9 +1,10 @@
-// Package silence tells that the host at the other end of a connection has vanished, minutes before the operating system gives up on it. Start at Is.
+// Package deadpeer detects that the host at the other end of a TCP connection has vanished, minutes
+// before the operating system gives up on it. Start at Detect.
 //
-// It only knows of packets that are not answered, so whoever asks sends something every second.
+// Detection relies on unacknowledged packets, so the caller must send something every second.
 package silence
 
 import "time"
 
-// Max is how long a host may leave packets unanswered.
+// Timeout is how long a host may leave packets unacknowledged before it is considered dead.
 const Max = 3500 * time.Millisecond

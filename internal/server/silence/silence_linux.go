@@ -7,9 +7,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Is tells whether the host at the other end has not answered for Max, although packets were sent again.
+// Detect reports whether the peer's host has acknowledged nothing for Timeout, despite
+// retransmissions.
 //
-// TCP_USER_TIMEOUT would also end a connection whose process only reads nothing for some seconds, as a busy one of Node.js does.
+// TCP_USER_TIMEOUT is not an alternative: it would also close a connection whose peer process
+// merely stops reading for a few seconds, as a busy Node.js process does.
 func Is(socket net.Conn) (silent bool) {
 	tcp, ok := socket.(*net.TCPConn)
 	if !ok {
@@ -19,9 +21,9 @@ func Is(socket net.Conn) (silent bool) {
 	if err != nil {
 		return false
 	}
-	_ = raw.Control(func(fd uintptr) { // it only fails for a closed socket
+	_ = raw.Control(func(fd uintptr) { // fails only for a closed socket
 		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-		// One probe of a full window may be on its way.
+		// A single zero-window probe may be in flight to a healthy peer.
 		silent = err == nil && (info.Retransmits > 0 || info.Probes > 1) && time.Duration(info.Last_ack_recv)*time.Millisecond >= Max
 	})
 	return silent

@@ -4,5 +4,6 @@ package silence
 
 import "net"
 
-// Is cannot ask the kernel on this system: a vanished host is noticed when TCP gives up.
+// Detect always reports false, because it cannot query the kernel on this system. A dead host is
+// only noticed when TCP gives up.
 func Is(net.Conn) bool { return false }

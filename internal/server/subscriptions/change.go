@@ -22,11 +22,12 @@ import (
 // Change is a request to create or update a subscription. A nil field keeps its value, or gets its
 // default in a new subscription.
 type Change struct {
-	taskconfig.Ref // with an ID, Name is the new name
+	taskconfig.Ref // if ID is set, Name is the new name
 
-	// Define returns the definition that is wanted in the place of old, or refuses the change. It is called again when old was changed meanwhile.
+	// Define returns the definition that replaces old, or an error to reject the change. It is
+	// called again if another request has changed the subscription in the meantime.
 	Define           func(old state.Subscription) (state.Subscription, error)
-	From             *string // where it starts, as feed.Start takes it
+	From             *string // the starting point, in the form that feed.Start accepts
 	Disabled, Pinned *bool
 	Mentor           *string
 }
@@ -34,14 +35,13 @@ type Change struct {
 // Result is the outcome of a Change.
 type Result struct {
 	taskconfig.Ref
-	Index    uint64 // of the log: a node that has come so far has the subscription as it was asked for
+	Index    uint64 // a node that has applied the log up to this index has the subscription as requested
 	Modified bool
 }
 
 // InvalidError reports an invalid query, ordering key or starting point of a subscription.
 type InvalidError struct{ Cause error }
 
-// Kind implements the fault package's contract.
 func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string { return e.Cause.Error() }
@@ -93,13 +93,14 @@ func (s *Service) Delete(ctx context.Context, requestID, dbName string, ref task
 	})
 }
 
-// subscriptionEdit is one try to change a subscription, on one State.
+// editAttempt is one attempt to change a subscription, based on one state of the cluster.
 type subscriptionEdit struct {
 	subscriptionView
 	requestID string
 }
 
-// decideSubscription makes tries until one is not overtaken by another request.
+// retryEdit calls attempt with the current state, and retries if a concurrent request has changed
+// or created the subscription. It makes at most editAttemptsMax attempts.
 func (s *Service) decideSubscription(
 	ctx context.Context, requestID, dbName string, try func(*subscriptionEdit) (Result, error),
 ) (done Result, err error) {
@@ -182,7 +183,8 @@ func (e *subscriptionEdit) update(ctx context.Context, old state.Subscription, c
 	return e.propose(ctx, old.ID, cmd)
 }
 
-// check refuses a definition that cannot run. Like all checks here, it comes before the proposal, which may raise the version of a node that is alone.
+// check rejects a definition that cannot run. Like all checks in this file, it precedes the
+// proposal, because a proposal may raise the cluster version of a single node.
 func (e *subscriptionEdit) check(def state.Subscription) error {
 	return Check(e.replica.DB, def)
 }
@@ -197,6 +199,7 @@ func Check(db *database.DB, def state.Subscription) error {
 	return blameSubscription(err)
 }
 
+// progressAt returns p, encoded, with its position set to the starting point from.
 func (e *subscriptionEdit) start(p job.Progress, from string) ([]byte, error) {
 	position, err := feed.Start(e.replica.DB, job.FeedPoint(from))
 	if err != nil {
@@ -207,6 +210,7 @@ func (e *subscriptionEdit) start(p job.Progress, from string) ([]byte, error) {
 	return progress, blameSubscription(err)
 }
 
+// asInvalidError wraps err in an *InvalidError if its kind is Invalid or TooLarge.
 func blameSubscription(err error) error {
 	if kind := fault.Of(err); err != nil && (kind == fault.Invalid || kind == fault.TooLarge) {
 		return &InvalidError{Cause: err}
@@ -214,7 +218,7 @@ func blameSubscription(err error) error {
 	return err
 }
 
-// assignment returns where a subscription is to run after a change.
+// assignment returns the mentor and the pinning of a subscription after the change c.
 func (e *subscriptionEdit) assignment(was state.Assignment, c Change) (state.Assignment, error) {
 	to := was
 	if c.Mentor != nil {
@@ -236,7 +240,8 @@ func (e *subscriptionEdit) unchanged(def state.Subscription) Result {
 	return Result{Ref: taskconfig.Ref{ID: def.ID, Name: def.Name}, Index: e.now.Index}
 }
 
-// propose has cmd decided, which is about the subscription with an ID; 0 for a new one.
+// propose commits cmd, which changes the subscription with this ID. id is 0 for a new subscription,
+// whose ID is the log index of cmd.
 func (e *subscriptionEdit) propose(ctx context.Context, id uint64, cmd state.Command) (Result, error) {
 	result, err := e.service.node.Propose(ctx, e.requestID, cmd)
 	switch {
@@ -259,7 +264,7 @@ func HasWritesOf(db *database.DB, text string) bool {
 	}
 	var known changevector.Vector
 	if db.View(func(tx *storage.ReadTx) (err error) { known, err = db.Store().Known(tx); return err }) != nil {
-		return false // the caller finds that out with its next write
+		return false // the caller's next write reports the error
 	}
 	order := changevector.Compare(position.Local(), known)
 	return order == changevector.Equal || order == changevector.Before

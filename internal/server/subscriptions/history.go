@@ -17,7 +17,7 @@ type Delivery struct {
 	Lag       job.Lag
 	LagKnown  bool
 
-	// What Lag was counted for.
+	// The database's last etag and the subscription's position when Lag was computed.
 	etag     int64
 	position string
 }
@@ -25,7 +25,7 @@ type Delivery struct {
 // history holds the recent samples of the subscriptions of one database.
 type history struct {
 	mu         sync.Mutex                           // guards deliveries
-	deliveries map[uint64]*samples.Window[Delivery] // by the IDs of the subscriptions that this node owns
+	deliveries map[uint64]*samples.Window[Delivery] // by subscription ID, for the subscriptions that this node owns
 }
 
 // Sample adds a sample to the history of each subscription that this node owns. lastEtag is the
@@ -38,7 +38,8 @@ func (rep *Replica) Sample(now time.Time, lastEtag int64) {
 	rep.history.add(now, v.deliveries(lastEtag, now.Add(historyLagTimeMax)))
 }
 
-// deliveries reads those of the subscriptions that this node owns. After until it counts no more lag.
+// sampleDeliveries returns a sample of each subscription that this node owns, by ID. It computes no
+// more lag after deadline.
 func (v *subscriptionView) deliveries(etag int64, until time.Time) map[uint64]Delivery {
 	all := map[uint64]Delivery{}
 	for _, def := range v.record.Subscriptions {
@@ -59,7 +60,9 @@ func (v *subscriptionView) deliveries(etag int64, until time.Time) map[uint64]De
 	return all
 }
 
-// hasLagOf says whether counting again would give the same: nothing has moved, or only beyond where counting stops.
+// lagStillValid reports whether the lag of d also holds for next. That is the case if the
+// subscription has not advanced, and either the database has no new writes or the lag had already
+// reached the limit at which counting stops.
 func (d Delivery) hasLagOf(next Delivery) bool {
 	return d.LagKnown && d.Delivered == next.Delivered && d.position == next.position && (d.etag == next.etag || d.Lag.More)
 }
@@ -73,7 +76,8 @@ func (h *history) lastDelivery(id uint64) (d Delivery) {
 	return d
 }
 
-// add notes one round of samples. Subscriptions that are not among them were deleted or have moved, and are forgotten.
+// add records one round of samples. It drops the history of subscriptions that are not in
+// deliveries, because they were deleted or have moved to another node.
 func (h *history) add(at time.Time, deliveries map[uint64]Delivery) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -96,9 +100,9 @@ func (h *history) of(def state.Subscription) []samples.Sample[Delivery] {
 	return nil
 }
 
-// DeliveryHistory returns the samples that the owner of a subscription has of the last five
-// minutes, oldest first, and the owner's tag. Both are empty if it has no owner. Errors: those of
-// Find, and *OwnerUnreachableError.
+// DeliveryHistory returns a subscription's samples of the last five minutes, oldest first, and the
+// tag of the owner that has taken them. Both are empty if the subscription has no owner. Errors:
+// those of Find, and *OwnerUnreachableError.
 func (s *Service) DeliveryHistory(ctx context.Context, database string, ref taskconfig.Ref) (list []samples.Sample[Delivery], owner string, err error) {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {

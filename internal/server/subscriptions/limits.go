@@ -3,9 +3,11 @@ package subscriptions
 import "time"
 
 const (
-	// historyLagTimeMax is how long one round of samples counts the lag of subscriptions: 2% of a core. Those that come later have a gap.
+	// historyLagTimeMax bounds the time that one round of samples spends computing the lag of
+	// subscriptions, to 2% of a CPU. The remaining subscriptions get a gap in their lag history.
 	historyLagTimeMax = 100 * time.Millisecond
 
-	// subscriptionTriesMax is how often a change of a subscription is tried while others change it too.
+	// editAttemptsMax bounds the attempts to change a subscription that other requests change
+	// concurrently.
 	subscriptionTriesMax = 8
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// Node is what the service needs from the server.
+// Node is the part of the server that the service depends on.
 type Node interface {
 	// Propose commits a command, and returns when this node has begun to act on it.
 	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
@@ -27,7 +27,8 @@ type Node interface {
 	Secret(name string) (hidden.Value, error)
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+// Options holds the dependencies of a Service. All are required unless their comment says
+// otherwise.
 type Options struct {
 	Node       Node
 	Replicas   replica.Source[*Replica]

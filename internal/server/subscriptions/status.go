@@ -20,18 +20,21 @@ import (
 // reports their live status or drops their workers.
 const WorkersService = "subscription workers"
 
+// workersRequest is the request of WorkersService. By default it asks for the status of the named
+// subscriptions; with Drop it disconnects their workers instead.
 type workersQuestion struct {
 	Database, DatabaseID string
 	Names                []string
 	Drop                 bool   `json:",omitempty"`
-	WorkerID             string `json:",omitempty"` // to drop; empty: all
-	History              bool   `json:",omitempty"` // asks for that alone
+	WorkerID             string `json:",omitempty"` // the worker to drop; empty means all
+	History              bool   `json:",omitempty"` // requests only the history
 }
 
-// served is what the owner of a subscription tells.
+// workersResponse is the owner's response for one subscription.
 type served struct {
 	subscription.Status
-	Lag     *job.Lag                   `json:",omitempty"` // from its position, which may be ahead of the saved one
+	// computed from the owner's position, which may be ahead of the saved one
+	Lag     *job.Lag                   `json:",omitempty"`
 	History []samples.Sample[Delivery] `json:",omitempty"`
 }
 
@@ -39,9 +42,9 @@ type served struct {
 // if that is known.
 type LiveStatus struct {
 	Subscription
-	Served    subscription.Status // zero if it has no owner, or that does not answer
-	Unreached error               // why the owner does not
-	Failed    deadletter.Counts   // by this node's replica
+	Served    subscription.Status // zero if the subscription has no owner, or the owner does not respond
+	Unreached error               // why the owner did not respond, or nil
+	Failed    deadletter.Counts   // retries and dead letters, according to this node's replica
 }
 
 // Status is like Find, but adds the live status from the owner of each subscription.
@@ -83,9 +86,10 @@ func (s *Service) DropWorkers(ctx context.Context, database string, ref taskconf
 	return errs[0]
 }
 
-// askOwners puts a question to the owners of subscriptions, once to each, and all at the same time. Both results have an element for each subscription.
+// callOwners sends req to the owners of the subscriptions in list, concurrently and once per owner.
+// Both results are parallel to list. The elements for a subscription without an owner are zero.
 func (v *subscriptionView) askOwners(ctx context.Context, list []Subscription, q workersQuestion) ([]served, []error) {
-	places := map[string][]int{} // in list, by owner
+	places := map[string][]int{} // indexes into list, by owner tag
 	for i, one := range list {
 		if tag := one.Status.Owner.Tag; tag != "" {
 			places[tag] = append(places[tag], i)
@@ -127,7 +131,8 @@ func (v *subscriptionView) askOwner(ctx context.Context, tag string, q workersQu
 	return told, err
 }
 
-// ServeWorkers handles a connection to WorkersService. It does not respond if the database is not open.
+// ServeWorkers handles a connection to WorkersService. It does not respond if the database is not
+// open.
 func (s *Service) ServeWorkers(conn *transport.Conn) {
 	noderpc.Serve(conn, func(q workersQuestion) ([]served, bool) {
 		rep := s.replicas.Find(q.Database, q.DatabaseID)
@@ -142,11 +147,12 @@ func (s *Service) ServeWorkers(conn *transport.Conn) {
 	})
 }
 
+// handleRequest executes req on this node, and returns one response for each of req.Names.
 func (v *subscriptionView) answer(q workersQuestion) []served {
 	told, withLag := make([]served, len(q.Names)), v.replica.LagCounter(v.service.now)
 	for i, name := range q.Names {
 		switch def, ok := v.record.Subscription(name); {
-		case !ok: // the node that asks is ahead, or behind
+		case !ok: // the requesting node has a newer or an older state
 		case q.History:
 			told[i].History = v.replica.history.of(def)
 		case q.Drop:
@@ -164,7 +170,6 @@ type OwnerUnreachableError struct {
 	Cause error
 }
 
-// Kind implements the fault package's contract.
 func (e *OwnerUnreachableError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *OwnerUnreachableError) Error() string {

@@ -36,7 +36,8 @@ func (s *Service) Find(ctx context.Context, database string, ref taskconfig.Ref)
 	return v.find(ref)
 }
 
-// subscriptionView is the subscriptions of a database that is open on this node, at one State.
+// subscriptionView is a view of the subscriptions of a database that is open on this node, in one
+// state of the cluster.
 type subscriptionView struct {
 	service *Service
 	replica *Replica
@@ -44,7 +45,9 @@ type subscriptionView struct {
 	record  *state.Database
 }
 
-// viewSubscriptions first catches up with the leader, if there is one: a worker may have been confirmed, or a subscription created, on another node a moment ago.
+// viewSubscriptions returns a view of the subscriptions of a database. It first catches up with the
+// leader, if there is one, because another node may have just confirmed a worker's batch or created
+// a subscription.
 func (s *Service) viewSubscriptions(ctx context.Context, database string) (subscriptionView, error) {
 	s.taskConfig.SyncedState(ctx) // The view reads the state again once the database is open.
 	rep, err := s.replicas.Await(ctx, database)

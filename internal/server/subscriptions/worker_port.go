@@ -14,15 +14,17 @@ const (
 	// WorkerPortService is the name of the service between nodes that returns a node's WorkerPort.
 	// It is needed because the cluster's state does not contain the certificates of nodes.
 	WorkerPortService = "worker-port"
-	// workerPortTimeout is how long a worker waits for that, before it is sent to the node that it has asked.
+	// workerPortTimeout is how long a worker waits for a response from WorkerPortService. After
+	// that, the worker is directed to the node that it has contacted.
 	workerPortTimeout = 2 * time.Second
 )
 
 // WorkerPort describes where the TCP workers of subscriptions connect to a node.
 type WorkerPort struct {
 	NodeTag, ServerID string
-	Address           string // a host with a port; empty: nowhere
-	// Certificate is the DER form of the one that a client is shown that names no host in its handshake, as those of Node.js do. Nil without TLS.
+	Address           string // host and port; empty if the node does not listen for workers
+	// Certificate is the certificate, in DER form, that the node presents to a client that sends no
+	// host name in its handshake, as Node.js clients do. It is nil without TLS.
 	Certificate []byte
 }
 
@@ -37,12 +39,13 @@ func (s *Service) OwnWorkerPort(local net.Addr) WorkerPort {
 	if local != nil {
 		hello.Conn = arrivingAt{local: local}
 	}
-	shown, _ := s.WorkerCertificate(hello) // it never fails
+	shown, _ := s.WorkerCertificate(hello) // never fails
 	p.Certificate = shown.Certificate[0]
 	return p
 }
 
-// arrivingAt stands for a connection in a handshake that is only imagined. The choice of a certificate asks for nothing but its local address.
+// localAddrConn is a stub connection for a simulated TLS handshake. Selecting a certificate needs
+// only the local address.
 type arrivingAt struct {
 	net.Conn
 	local net.Addr
@@ -86,7 +89,8 @@ func (s *Service) askWorkerPort(ctx context.Context, tag string) (p WorkerPort, 
 	return p, err
 }
 
-// ServeWorkerPort handles a connection to WorkerPortService. Nodes connect to the same address as workers.
+// ServeWorkerPort handles a connection to WorkerPortService. Nodes connect to the same address as
+// workers.
 func (s *Service) ServeWorkerPort(conn *transport.Conn) {
 	noderpc.Serve(conn, func(struct{}) (WorkerPort, bool) { return s.OwnWorkerPort(conn.LocalAddr()), true })
 }
@@ -107,7 +111,9 @@ func (s *Service) Owner(ctx context.Context, database, name string) (string, err
 			return "", err
 		}
 		bounded, cancel := context.WithTimeout(ctx, workerPortTimeout)
-		_ = s.cluster.Barrier(bounded) // it may have been created on another node a moment ago; without a leader, what this node knows has to do
+		// the subscription may have just been created on another node; without a leader, use the
+		// local state
+		_ = s.cluster.Barrier(bounded)
 		cancel()
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 // Ref selects a task by its ID, or by its name if ID is 0. Names are case-insensitive.
 type Ref struct {
-	Kind string // of an ongoing task; empty matches all kinds
+	Kind string // the kind of an ongoing task; empty matches all kinds
 	ID   uint64
 	Name string
 }
@@ -41,7 +41,8 @@ func (ref Ref) FindOngoing(d *state.Database) (state.OngoingTask, error) {
 	return state.OngoingTask{}, &state.OngoingMissingError{TaskName: name, ID: ref.ID}
 }
 
-// FindSubscription returns the subscription of d that ref selects, or a *state.SubscriptionMissingError.
+// FindSubscription returns the subscription of d that ref selects, or a
+// *state.SubscriptionMissingError.
 func (ref Ref) FindSubscription(d *state.Database) (state.Subscription, error) {
 	def, ok := d.Subscription(ref.Name)
 	if ref.ID != 0 {
@@ -100,8 +101,8 @@ func (w ServerWide[T]) HasName(name string) bool {
 
 // Result describes a committed change of a task.
 type Result struct {
-	ID    uint64 // of the task
-	Index uint64 // of the change in the cluster's log
+	ID    uint64 // the ID of the task
+	Index uint64 // the index of the change in the Raft log
 	Name  string
 }
 
@@ -125,13 +126,15 @@ func FreeName(name string, isTaken func(string) bool) string {
 	return free
 }
 
-// NewAssignment returns the assignment that a client asks for. A task without a mentor is never pinned.
+// NewAssignment returns the assignment that a client asks for. A task without a mentor is never
+// pinned.
 func NewAssignment(mentor string, pinned bool) state.Assignment {
 	return state.Assignment{Mentor: strings.ToUpper(mentor), Pinned: pinned && mentor != ""}
 }
 
-// Reassign returns the Assign field of a command that gives a task of d the assignment to. It is
-// nil if the task has that assignment already, which stays valid even if the mentor has left.
+// Reassign returns the Assign field of a command that changes the assignment of a task of d. It
+// returns nil if the task already has the assignment to, which then stays valid even if the mentor
+// has left.
 //
 // A new mentor without a replica is a *state.NodeMissingError. The cluster checks that too, but
 // proposing the command may raise the cluster version of a single node, which an invalid request

@@ -1,5 +1,5 @@
-// Package taskconfig has what backup tasks, ongoing tasks and connection strings share when they
-// are defined or changed.
+// Package taskconfig holds the code that backup tasks, ongoing tasks and connection strings share
+// for creating and changing their definitions.
 //
 // Start at Ref and Result (change.go), which select a task and describe a change; the same file
 // chooses names and checks assignments. Service reads an up-to-date cluster state (service.go),

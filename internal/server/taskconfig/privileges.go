@@ -22,13 +22,14 @@ func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets tar
 	return nil
 }
 
-// isInDataDir matters where Backup.LocalRootPath contains the data directory.
+// isInDataDir reports whether folder is in the data directory, and that directory is below
+// Backup.LocalRootPath. Only in that case could the root path give access to the data directory.
 func (s *Service) isInDataDir(folder string) bool {
 	if !filepath.IsAbs(folder) {
 		folder = filepath.Join(s.config.Backup.LocalRoot, folder)
 	}
 	isIn := func(dir, path string) bool {
-		dir, _ = filepath.Abs(dir) // without a working directory both stay empty, and are equal
+		dir, _ = filepath.Abs(dir) // without a working directory, both paths become empty and compare equal
 		path, _ = filepath.Abs(path)
 		below, err := filepath.Rel(strings.ToLower(dir), strings.ToLower(path))
 		return err == nil && filepath.IsLocal(below)
@@ -52,7 +53,6 @@ func (s *Service) CheckTargets(targets target.Settings) error {
 // PrivilegeError reports a backup definition or a connection string that only an operator may use.
 type PrivilegeError struct{ connection.Privilege }
 
-// Kind implements the fault package's contract.
 func (e *PrivilegeError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *PrivilegeError) Error() string {

@@ -17,7 +17,8 @@ type InactiveTask struct {
 // InactiveTasks returns the tasks in a property of the record of d. It returns none if the property
 // is not a list.
 func InactiveTasks(d *state.Database, member string) (list []InactiveTask) {
-	_ = json.Unmarshal(d.Field(member), &list) // it may be anything, and then has none
+	// the property may be any JSON value; one that is not a list has no tasks
+	_ = json.Unmarshal(d.Field(member), &list)
 	return list
 }
 

@@ -10,14 +10,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// The secrets of backup tasks, ongoing tasks and connection strings are sealed alike, under the labels that backups have. The first byte says with which key. See ADR 0088.
+// The secrets of backup tasks, ongoing tasks and connection strings are all sealed in the same way,
+// under the labels of backup tasks. The first byte of the stored form identifies the key. See ADR 0088.
 const (
 	byClusterKey  = 'c' // in a secured cluster
-	byDatabaseKey = 'd' // else, for a task of an encrypted database
-	byNoKey       = 'p' // else: such a server has no key that all its nodes share
+	byDatabaseKey = 'd' // in an unsecured cluster, for a task of an encrypted database
+	byNoKey       = 'p' // otherwise, because there is no key that all nodes share
 )
 
-// secretsOwner keeps the secrets of one database's tasks from opening as another's. d is nil for a server-wide schedule.
+// secretsOwner returns the label that binds sealed secrets to one database, so that they cannot be
+// opened as the secrets of another. d is nil for a server-wide task.
 func secretsOwner(d *state.Database) string {
 	if d == nil {
 		return "all databases"
@@ -77,7 +79,8 @@ func (s *Service) OpenSecrets(d *state.Database, stored []byte) (secrets map[str
 		err = errors.New("this node runs without the cluster key")
 	}
 	defer clear(plain)
-	if err == nil && json.Unmarshal(plain, &secrets) != nil { // its error could quote them
+	// the JSON error is dropped, because it could quote the secrets
+	if err == nil && json.Unmarshal(plain, &secrets) != nil {
 		return nil, errors.New("they are damaged")
 	}
 	return secrets, err

@@ -12,13 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Node is what the service needs from the server.
+// Node is the part of the server that the service depends on.
 type Node interface {
 	// DatabaseKey returns the key of an encrypted database. The caller must not destroy it.
 	DatabaseKey(d *state.Database) (*secret.Sealed, error)
 }
 
-// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+// Options holds the dependencies of a Service. All are required unless their comment says
+// otherwise.
 type Options struct {
 	Node     Node
 	Config   config.Config

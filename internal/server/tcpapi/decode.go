@@ -10,14 +10,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// header is what a client begins with. Names match in any case, and members that are not here are ignored.
+// header is the first message from a client. Property names match case-insensitively, and unknown
+// properties are ignored.
 type header struct {
 	DatabaseName     string
 	Operation        string
 	OperationVersion int
 }
 
-// workerOptions follow the header that was accepted.
+// workerOptions is the client's message after its header has been accepted.
 type workerOptions struct {
 	SubscriptionName    string
 	WorkerID            string
@@ -26,18 +27,20 @@ type workerOptions struct {
 	CloseWhenNoDocsLeft bool
 }
 
-// workerMessage is all that comes later. An acknowledgement also has a change vector, which says nothing new: only one batch is out at a time.
+// workerMessage is any later message from the client. An acknowledgment also has a change vector,
+// which is redundant because only one batch is in flight at a time.
 type workerMessage struct{ Type string }
 
-// decoder reads JSON objects that follow each other, with or without white space between them.
+// decoder reads consecutive JSON objects, with or without white space between them.
 type decoder struct {
 	in   *bufio.Reader
-	text []byte // of the last object
+	text []byte // text of the last object
 }
 
 func newDecoder(r io.Reader) *decoder { return &decoder{in: bufio.NewReader(r)} }
 
-// decode reads the next object into v. Errors: *protocolError, io.EOF between objects, and those of the connection.
+// decode reads the next object into v. The error is a *protocolError, io.EOF if the input ends
+// between objects, or an error from the connection.
 func (d *decoder) decode(v any) error {
 	if err := d.readObject(); err != nil {
 		return err
@@ -52,7 +55,8 @@ func (d *decoder) decode(v any) error {
 	return err
 }
 
-// readObject finds the end of an object, and waits for no byte beyond it. It leaves the syntax to decode.
+// readObject reads up to the end of the next object, without waiting for any byte after it. It only
+// matches braces, and leaves validation to decode.
 func (d *decoder) readObject() error {
 	d.text = d.text[:0]
 	depth, quoted, escaped := 0, false, false
@@ -85,7 +89,7 @@ func (d *decoder) readObject() error {
 	return &protocolError{fmt.Sprintf("it is longer than %d bytes", messageBytesMax)}
 }
 
-// protocolError reports a message that no client should send.
+// protocolError reports a message that violates the protocol.
 type protocolError struct{ why string }
 
 func (e *protocolError) Kind() fault.Kind { return fault.Invalid }

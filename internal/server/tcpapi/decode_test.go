@@ -7,7 +7,7 @@ import (
 	"testing/iotest"
 )
 
-// The decoder finds the same objects as encoding/json, however they are cut into packets.
+// The decoder finds the same objects as encoding/json, however the input is split into packets.
 func FuzzDecoder(f *testing.F) {
 	f.Add([]byte(headerOf(53_000) + "\r\n" + `{"SubscriptionName":"a}\"{\\"}{"Type":"Acknowledge"}`))
 	f.Add([]byte(` {"a":[{}]} [1]`))

@@ -1,9 +1,16 @@
-// Package tcpapi speaks the TCP protocol of the official clients' subscription workers: it decodes, permits, calls the subscription.Hub, and encodes. See ADR 0080.
+// Package tcpapi implements the TCP protocol that the subscription workers of the official clients
+// use. It decodes messages, authorizes the worker, calls the subscription.Hub, and encodes the
+// results. See ADR 0080.
 //
-// Start at Server.Serve (server.go) and session.run (session.go). Both directions are JSON objects without any framing: a header and its reply (handshake.go), the
-// worker's options, then batches, each of which the worker acknowledges and the server confirms. status.go says how each error looks to a client.
+// Start at Server.Serve (server.go) and session.run (session.go). Both sides send JSON objects
+// without any framing. The client sends a header, and the server replies (handshake.go). The client
+// then sends the worker's options, and the server sends batches. The worker acknowledges each
+// batch, and the server confirms the acknowledgment. status.go maps errors to the messages that
+// clients see.
 //
-// It opens no port and knows nothing of positions or strategies. permit.go alone decides who gets in, by the rules of the HTTP API.
+// The package opens no port, and knows nothing about subscription positions or strategies. All
+// authorization is in authorize.go, which follows the rules of the HTTP API.
 //
-// Goroutines, for each connection: one delivers, one reads, one sends heartbeats, and one watches for the end. Server.Close waits for all.
+// Each connection has four goroutines: one delivers batches, one reads, one sends heartbeats, and
+// one watches for the end of the connection. Server.Close waits for all of them.
 package tcpapi

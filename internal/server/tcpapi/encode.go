@@ -16,23 +16,24 @@ import (
 
 var errStalled = errors.New("the worker has stopped reading")
 
-// buffers are shared, so that an idle worker has none.
+// bufferPool holds the write buffers, so that an idle worker does not need one.
 var buffers = sync.Pool{New: func() any { return new(make([]byte, 0, writeBytes)) }}
 
-// encoder writes the messages of the server. Its methods may be called by any number of goroutines.
+// encoder writes the server's messages. It is safe for concurrent use.
 type encoder struct {
 	conn  net.Conn
-	stall time.Duration // how long one write may take
+	stall time.Duration // timeout of one write
 
-	mu  sync.Mutex // held while a message or a batch is written; guards what follows
+	mu  sync.Mutex // held while a message or batch is written; guards the fields below
 	buf []byte
-	err error // after it, a message may be cut off, and nothing more is written
+	err error // first write error; nothing is written after it, because a message may be truncated
 }
 
 // send writes one message.
 func (e *encoder) send(m any) error { return e.sendUnless(nil, m) }
 
-// sendUnless is send, except right after a batch that has set unacknowledged.
+// sendUnless is like send, but writes nothing if unacknowledged is set, which means that a batch
+// has just been sent. A nil unacknowledged always sends.
 func (e *encoder) sendUnless(unacknowledged *atomic.Bool, m any) error {
 	text, err := json.Marshal(m)
 	if err != nil {
@@ -52,7 +53,7 @@ func (e *encoder) failed() bool {
 	return e.err != nil
 }
 
-// heartbeat writes a line end, unless something else is on its way.
+// heartbeat writes a line ending, unless another write is in progress.
 func (e *encoder) heartbeat() error {
 	if !e.mu.TryLock() {
 		return nil
@@ -62,7 +63,8 @@ func (e *encoder) heartbeat() error {
 	return e.err
 }
 
-// sendBatch writes the messages of a batch that a version knows, and sets unacknowledged before.
+// sendBatch sets unacknowledged, and then writes the messages of b that the protocol version
+// supports.
 func (e *encoder) sendBatch(b *subscription.Batch, version int, unacknowledged *atomic.Bool) error {
 	buf := buffers.Get().(*[]byte)
 	defer buffers.Put(buf)
@@ -98,10 +100,11 @@ func (e *encoder) sendBatch(b *subscription.Batch, version int, unacknowledged *
 	return e.err
 }
 
-// hasMembers keeps empty includes back, which applications would count.
+// hasProperties reports whether a JSON object is not empty. Empty includes are not sent, because
+// applications would count them.
 func hasMembers(object []byte) bool { return len(object) > len("{}") }
 
-// add appends a text and a value to the buffer, and writes that whenever it is full.
+// add appends text and value to the buffer, and flushes the buffer whenever it is full.
 func (e *encoder) add(text string, value []byte) {
 	if len(e.buf)+len(text) > cap(e.buf) {
 		e.flush()
@@ -124,7 +127,7 @@ func (e *encoder) write(b []byte) {
 	if e.err != nil {
 		return
 	}
-	_ = e.conn.SetWriteDeadline(time.Now().Add(e.stall)) // the write tells if it is broken
+	_ = e.conn.SetWriteDeadline(time.Now().Add(e.stall)) // the write reports a broken connection
 	switch _, err := e.conn.Write(b); {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		e.err = fmt.Errorf("%w for %v (Http.StalledClientTimeoutInSec)", errStalled, e.stall)

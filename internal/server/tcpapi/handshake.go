@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// The versions of the protocol, by what each has added.
+// The protocol versions, named after the feature that each one added.
 const (
 	versionBase        = 40
 	versionIncludes    = 41_400
@@ -17,10 +17,10 @@ const (
 	versionNone        = -1
 )
 
-// versions has the newest first.
+// versions lists the supported versions, newest first.
 var versions = []int{versionCompression, versionTimeSeries, versionCounters, versionIncludes, versionBase}
 
-// headerReply always declines compression.
+// headerReply is the response to a header. It always declines compression.
 type headerReply struct {
 	Status           string
 	Message          *string
@@ -28,12 +28,13 @@ type headerReply struct {
 	LicensedFeatures struct{ DataCompression bool }
 }
 
-// errToldAlready ends a connection to which there is nothing more to say.
+// errHandshakeFailed ends a connection whose client needs no further message.
 var errToldAlready = errors.New("the handshake has failed")
 
-// negotiate agrees on a version with a client that may use its database, and returns its last header. Until done is called, the session ends when it may not any more.
+// negotiate authorizes the client for its database, agrees on a protocol version, and returns the
+// client's last header. Until done is called, the session ends if the client loses its permission.
 func (s *session) negotiate(ctx context.Context) (h header, done func(), err error) {
-	for range versions { // a client goes down by at least one each time
+	for range versions { // a client falls back by at least one version per round
 		h = header{}
 		if err := s.read(&h); err != nil {
 			if _, invalid := errors.AsType[*protocolError](err); invalid {
@@ -65,7 +66,7 @@ func (s *session) refuse(status, why string) error {
 	return errors.Join(errToldAlready, s.out.send(headerReply{Status: status, Message: &why, Version: versionNone}))
 }
 
-// replyTo accepts the version of a header, or offers the newest one below it.
+// replyTo accepts the version in h, or offers the newest supported version below it.
 func replyTo(h header) headerReply {
 	mismatch := func(offer int, why string) headerReply {
 		return headerReply{Status: "TcpVersionMismatch", Message: &why, Version: offer}

@@ -3,22 +3,30 @@ package tcpapi
 import "time"
 
 const (
-	// messageBytesMax bounds a message of a client. The longest real one has some hundred bytes.
+	// messageBytesMax limits the size of a client's message. The longest real one has a few hundred
+	// bytes.
 	messageBytesMax = 64 << 10
 	// handshakeTimeout is how long a client may take to send its header and its options.
 	handshakeTimeout = 10 * time.Second
-	// handshakesMax bounds the connections that have not sent their options. One more ends the oldest, so that idle connections cannot lock workers out.
+	// handshakesMax limits the connections that have not sent their options yet. Beyond it, the
+	// oldest is closed, so that idle connections cannot lock workers out.
 	handshakesMax = 1000
-	// heartbeatEvery is the pause between two line ends, which keep proxies open and give a vanished host something to miss.
+	// heartbeatInterval is the time between heartbeats. They keep proxies from closing the
+	// connection, and provide the packets by which a dead host is detected.
 	heartbeatEvery = time.Second
-	// writeBytes is where a batch is cut into several writes. Each has the whole of Http.StalledClientTimeoutInSec, and no worker needs a second copy of a large batch.
+	// writeBytes is the largest single write of a batch. Each write gets the full
+	// Http.StalledClientTimeoutInSec, and no worker needs a second copy of a large batch.
 	writeBytes = 256 << 10
-	// closeTimeout is how long a connection that ends may take to finish a write, to have an acknowledgement saved, and to tell why.
+	// closeTimeout is how long a closing connection has to finish a write, save an acknowledgment,
+	// and send the reason for closing.
 	closeTimeout = 2 * time.Second
-	// stopGrace is the part of closeTimeout that a handler has to finish its batch when the node stops.
+	// stopGrace is the part of closeTimeout in which the worker's handler may finish its batch when
+	// the node stops.
 	stopGrace = time.Second
-	// handlerTimeout is how long the reason of an end is held back for a handler that is still at work.
+	// handlerTimeout is how long the final message is delayed while the worker's handler is still
+	// processing a batch.
 	handlerTimeout = 10 * time.Minute
-	// inUseGrace is how long a worker has to leave before the next one is refused. An application that replaces its worker does not wait for the server to notice.
+	// inUseGrace is how long the previous worker has to disconnect before a new one is rejected. An
+	// application that replaces its worker does not wait until the server notices.
 	inUseGrace = 250 * time.Millisecond
 )

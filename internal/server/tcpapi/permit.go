@@ -12,10 +12,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// permit refuses a connection that may not write to a database: acknowledgements change a subscription for all of its workers. Until done is called, revoke is
-// called when it may not any more.
+// authorize rejects a connection that lacks write permission for database, which is required
+// because acknowledgments change a subscription for all its workers. Until done is called, it calls
+// revoke if the connection loses that permission.
 //
-// An unsecured node asks nobody for credentials. A secured one always wants a certificate, also if it has an http address that is open to all.
+// An unsecured node requires no credentials. A secured node always requires a client certificate,
+// even if it also has an http address without authentication.
 func (n serving) permit(ctx context.Context, conn net.Conn, database string, revoke func()) (done func(), err error) {
 	sec := n.Security()
 	if sec == nil {
@@ -53,7 +55,7 @@ func refusalEntry(caller access.Caller, conn net.Conn, database string, refusal 
 		Action: "TCP Subscription", Target: "database=" + database, Outcome: audit.Refused, Status: http.StatusForbidden, Reason: refusal.Error(),
 	}
 	if host, _, err := net.SplitHostPort(e.From); err == nil {
-		e.From = host // the log counts refusals by it
+		e.From = host // the audit log groups refusals by host
 	}
 	if m, ok := errors.AsType[*mistake.Error](refusal); ok {
 		e.Reason = m.Mistake.Code + ": " + m.What

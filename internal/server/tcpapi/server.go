@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// node is what sessions need of the server. Tests of the protocol have another one.
+// node is the part of the server that sessions use. The protocol tests provide a fake.
 type node interface {
 	NodeTag() string
 	permit(ctx context.Context, conn net.Conn, database string, revoke func()) (done func(), err error)
@@ -24,7 +24,7 @@ type node interface {
 	isOfRevisions(database, name string) bool
 }
 
-// worker is a *subscription.Worker.
+// worker is the part of *subscription.Worker that sessions use.
 type worker interface {
 	Next(context.Context) (*subscription.Batch, error)
 	Ack(ctx context.Context, batchID string, failed []subscription.Failure) error
@@ -34,7 +34,7 @@ type worker interface {
 	Close()
 }
 
-// serving is the node of a running server.
+// serverNode implements node for a running server.
 type serving struct{ *server.Server }
 
 func (n serving) connect(ctx context.Context, database, name string, o subscription.WorkerOptions) (worker, error) {
@@ -63,20 +63,20 @@ func (n serving) isOfRevisions(database, name string) bool {
 	return err == nil && q.Revisions
 }
 
-// Server serves the TCP workers of one node. Its methods may be called by any number of goroutines.
+// Server serves the TCP workers of one node. It is safe for concurrent use.
 type Server struct {
 	node  node
 	stall time.Duration
 	log   *slog.Logger
 	work  sync.WaitGroup
 
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	sessions map[*session]struct{}
-	shaking  []*session // those without a worker's options yet, oldest first
+	shaking  []*session // sessions that have not received the worker's options yet, oldest first
 	stopped  bool
 }
 
-// New returns a server without connections. The caller calls Close before it closes s.
+// New returns a server without connections. The caller must call Close before it closes s.
 func New(s *server.Server, log *slog.Logger) *Server {
 	return newServer(serving{s}, s.Config().StalledClientAfter, log)
 }
@@ -85,7 +85,8 @@ func newServer(n node, stall time.Duration, log *slog.Logger) *Server {
 	return &Server{node: n, stall: stall, log: log, sessions: map[*session]struct{}{}}
 }
 
-// Serve serves the connections of l until that fails or is closed. One with TLS has finished its handshake, and has the method ConnectionState.
+// Serve accepts connections from l until l fails or is closed. A TLS connection must have completed
+// its handshake, and must have a ConnectionState method.
 func (s *Server) Serve(l net.Listener) {
 	for {
 		conn, err := l.Accept()
@@ -116,7 +117,7 @@ func (s *Server) start(conn net.Conn) {
 	})
 }
 
-// admit notes that c has finished its handshake.
+// finishHandshake removes c from the sessions that are still in their handshake.
 func (s *Server) admit(c *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,10 +131,11 @@ func (s *Server) forget(c *session) {
 	delete(s.sessions, c)
 }
 
-// Shutdown tells all workers to connect again, and returns within two seconds, when they are gone. New connections are closed at once.
+// Shutdown asks all workers to reconnect, and waits until they have disconnected, which takes at
+// most two seconds. New connections are closed immediately.
 func (s *Server) Shutdown() { s.stop(func(c *session) { c.end(errStopping) }) }
 
-// Close is Shutdown without a word to anybody.
+// Close is like Shutdown, but closes the connections without notifying the workers.
 func (s *Server) Close() { s.stop(func(c *session) { c.abort(errStopping) }) }
 
 func (s *Server) stop(end func(*session)) {

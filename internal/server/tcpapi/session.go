@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// Why a session ends, if its subscription does not end it.
+// The reasons why a session ends, other than errors of its subscription.
 var (
 	errGone     = errors.New("the worker has disconnected")
 	errSilent   = errors.New("the host of the worker does not respond")
@@ -27,21 +27,21 @@ var (
 	errRevoked  = errors.New("the client certificate has lost its access to the database")
 )
 
-// session is one connection.
+// session serves one worker connection.
 type session struct {
 	server *Server
 	conn   net.Conn
-	socket net.Conn // below TLS: closing it never waits
+	socket net.Conn // the connection underneath TLS, which can be closed without blocking
 	in     *decoder
 	out    *encoder
-	end    context.CancelCauseFunc // the socket stays open for closeTimeout after it
+	end    context.CancelCauseFunc // ends the session; the socket stays open for up to closeTimeout afterward
 	work   sync.WaitGroup
 
-	database, name string // known after the handshake
+	database, name string // set after the handshake
 
-	unacknowledged atomic.Bool   // a batch is out
-	acks           chan struct{} // capacity 1: only the first acknowledgement of a batch is sent
-	drained        chan struct{} // closed when there is nothing more to read; nil until listen runs
+	unacknowledged atomic.Bool   // whether a batch is awaiting acknowledgment
+	acks           chan struct{} // capacity 1, because only the first acknowledgment of a batch is sent
+	drained        chan struct{} // closed when all input has been read; nil until readLoop starts
 }
 
 func newSession(s *Server, conn net.Conn, end context.CancelCauseFunc) *session {
@@ -56,15 +56,15 @@ func newSession(s *Server, conn net.Conn, end context.CancelCauseFunc) *session 
 	return &session{server: s, conn: conn, socket: socket, in: newDecoder(conn), out: &encoder{conn: conn, stall: s.stall}, end: end, acks: make(chan struct{}, 1)}
 }
 
-// abort ends the session and breaks its connection. It does not wait.
+// abort ends the session and closes its socket. It does not block.
 func (s *session) abort(why error) {
 	s.end(why)
-	_ = s.socket.Close() // it may be closed already
+	_ = s.socket.Close() // the socket may already be closed
 }
 
 func (s *session) revoke() { s.end(errRevoked) }
 
-// run is the whole life of a connection. ctx ends with s.end.
+// run serves the connection from start to finish. Calling s.end cancels ctx.
 func (s *session) run(ctx context.Context) {
 	open, closed := context.WithCancel(context.WithoutCancel(ctx))
 	s.work.Go(func() { s.watch(ctx, open, closed) })
@@ -85,7 +85,8 @@ func (s *session) run(ctx context.Context) {
 	s.work.Wait()
 }
 
-// watch closes the socket when open ends, which is closeTimeout after ctx at the latest, and when the host of the worker is gone.
+// watch closes the socket when connCtx is canceled, or closeTimeout after ctx is canceled at the
+// latest. It also closes the socket if the worker's host is dead.
 func (s *session) watch(ctx, open context.Context, closed func()) {
 	defer s.abort(errGone)
 	defer closed()
@@ -106,10 +107,12 @@ func (s *session) watch(ctx, open context.Context, closed func()) {
 	}
 }
 
-// serve returns why the connection is to end. open outlasts ctx for a moment, so that an acknowledgement counts although the worker has left right after it.
+// serve runs the protocol, and returns the reason why the connection must end. The context connCtx
+// briefly outlives ctx, so that an acknowledgment is saved even if the worker disconnects right
+// after sending it.
 func (s *session) serve(ctx, open context.Context) (err error) {
 	defer func() {
-		if v := recover(); v != nil { // as net/http does: a defect ends one connection, not the node
+		if v := recover(); v != nil { // as in net/http, a bug ends one connection rather than the whole node
 			s.server.log.Error("panic while serving a worker", "panic", v, "stack", string(debug.Stack()))
 			err = fmt.Errorf("internal server error: %v", v)
 		}
@@ -159,7 +162,7 @@ func (s *session) connect(ctx context.Context, o workerOptions) (worker, error) 
 	return w, nil
 }
 
-// deliver sends batches until the worker or its subscription ends, and closes w.
+// deliver sends batches until the worker disconnects or its subscription ends, and then closes w.
 func (s *session) deliver(ctx, open context.Context, w worker, version int) error {
 	defer w.Close()
 	if err := s.out.send(message{Type: "ConnectionStatus", Status: "Accepted"}); err != nil {
@@ -175,12 +178,13 @@ func (s *session) deliver(ctx, open context.Context, w worker, version int) erro
 		}
 		if err != nil {
 			if why := context.Cause(ctx); errors.Is(why, errStopping) || errors.Is(why, errRevoked) {
-				w.Release(b.ID) // Close would count it as a failed delivery
+				w.Release(b.ID) // otherwise Close would count the batch as a failed delivery
 			}
 			return err
 		}
 		if err := w.Ack(open, b.ID, nil); err != nil {
-			return cmp.Or(w.Err(), err) // a worker that was replaced must hear that, not only that its batch has expired
+			// a replaced worker must learn that it was replaced, not just that its batch expired
+			return cmp.Or(w.Err(), err)
 		}
 		if err := s.out.send(message{Type: "Confirm"}); err != nil {
 			return err
@@ -205,15 +209,17 @@ func (s *session) awaitAck(ctx context.Context, w worker) error {
 		case <-time.After(stopGrace):
 		}
 	}
-	if len(s.acks) > 0 && !errors.Is(context.Cause(ctx), errRevoked) { // it came right before the end
+	// the acknowledgment arrived just before the session ended
+	if len(s.acks) > 0 && !errors.Is(context.Cause(ctx), errRevoked) {
 		<-s.acks
 		return nil
 	}
 	return ctx.Err()
 }
 
-// awaitHandler holds back the end of the connection while the worker handles a batch. The Node.js client cannot react before that anyway, and an end that comes earlier
-// is an unhandled rejection there, which ends its process.
+// awaitHandler delays the end of the connection while the worker is handling a batch. The Node.js
+// client cannot react any earlier, and an earlier end causes an unhandled promise rejection that
+// terminates its process.
 func (s *session) awaitHandler(ctx context.Context) {
 	if !s.unacknowledged.Load() || s.out.failed() {
 		return
@@ -225,7 +231,7 @@ func (s *session) awaitHandler(ctx context.Context) {
 	}
 }
 
-// read decodes the next message. What is wrong with the connection is errGone.
+// read decodes the next message. It wraps connection errors in errDisconnected.
 func (s *session) read(v any) error {
 	err := s.in.decode(v)
 	if _, invalid := errors.AsType[*protocolError](err); err == nil || invalid {
@@ -234,7 +240,7 @@ func (s *session) read(v any) error {
 	return fmt.Errorf("%w: %w", errGone, err)
 }
 
-// listen reads what the worker sends after its options.
+// readLoop handles the messages that the worker sends after its options.
 func (s *session) listen() {
 	defer close(s.drained)
 	var err error
@@ -248,7 +254,7 @@ func (s *session) listen() {
 			err = &protocolError{fmt.Sprintf("Type is %.40q: expected Acknowledge", m.Type)}
 		case s.unacknowledged.CompareAndSwap(true, false):
 			s.acks <- struct{}{}
-		default: // of a batch that the client has taken for empty
+		default: // acknowledges a batch that the client regarded as empty
 			err = s.out.sendUnless(&s.unacknowledged, message{Type: "Confirm"})
 		}
 	}
@@ -256,7 +262,7 @@ func (s *session) listen() {
 	s.drain()
 }
 
-func (s *session) drain() { _, _ = io.Copy(io.Discard, s.in.in) } // it ends with the connection
+func (s *session) drain() { _, _ = io.Copy(io.Discard, s.in.in) } // returns when the connection is closed
 
 func (s *session) beat(ctx context.Context) {
 	tick := time.NewTicker(heartbeatEvery)
@@ -273,18 +279,21 @@ func (s *session) beat(ctx context.Context) {
 	}
 }
 
-// sayWhy sends the last message, and waits until the client closes. Closing with unread data would reset the connection, and the message might be lost.
+// sendFinalMessage sends the reason for closing, and waits for the client to close the connection.
+// Closing with unread data would reset the connection, and the message might be lost.
 func (s *session) sayWhy(why error) {
 	m, ok := lastMessage(why, s.server.node.NodeTag())
 	if again, _ := m.Data["CanReconnect"].(bool); again && s.server.node.isOfRevisions(s.database, s.name) {
-		m.Status = "ConcurrencyReconnect" // a Node.js worker for revisions takes every Data for a pair of them, misses CanReconnect, and would end for good
+		// a Node.js worker for revisions treats every Data as a pair of revisions, so it would miss
+		// CanReconnect and stop permanently
+		m.Status = "ConcurrencyReconnect"
 	}
 	if ok && s.out.send(m) != nil || s.out.failed() {
 		return
 	}
 	for _, conn := range []net.Conn{s.conn, s.socket} {
 		if half, ok := conn.(interface{ CloseWrite() error }); ok {
-			_ = half.CloseWrite() // then the client notices the end later
+			_ = half.CloseWrite() // if this fails, the client only notices the end later
 			break
 		}
 	}

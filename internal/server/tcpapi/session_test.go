@@ -21,7 +21,7 @@ import (
 
 const testStall = time.Minute
 
-// stage is a node with one worker, whose batches and end a test decides.
+// fakeNode is a node with a single worker, whose batches and end are controlled by the test.
 type stage struct {
 	t      *testing.T
 	server *Server
@@ -33,7 +33,7 @@ type stage struct {
 	closed, released atomic.Bool
 
 	mu       sync.Mutex
-	refusals []error // of the next connections
+	refusals []error // errors to return from the next calls to connect
 	options  subscription.WorkerOptions
 	revoke   func()
 }
@@ -120,7 +120,7 @@ func headerOf(version int) string {
 	return fmt.Sprintf(`{"DatabaseName":"Shop","Operation":"Subscription","SourceNodeTag":null,"OperationVersion":%d,"AuthorizeInfo":null,"LicensedFeatures":{"dataCompression":true}}`, version)
 }
 
-// open sends the header and the options.
+// open connects a client, and sends the header and the options.
 func (s *stage) open(version int) *client {
 	s.t.Helper()
 	c := s.dial()
@@ -130,7 +130,7 @@ func (s *stage) open(version int) *client {
 	return c
 }
 
-// busy returns a client that has read a batch.
+// openWithBatch returns a client that has read a batch and not yet acknowledged it.
 func (s *stage) busy() *client {
 	s.t.Helper()
 	c := s.open(versionBase)
@@ -151,7 +151,8 @@ func (c *client) ack() {
 	c.say(`{"ChangeVector":"A:9-kR0","Type":"Acknowledge"}`)
 }
 
-// want reads a message for each part, which it must contain.
+// want reads one message for each of parts, checks that the message contains that part, and returns
+// the last message.
 func (c *client) want(parts ...string) (last string) {
 	c.t.Helper()
 	for _, part := range parts {
@@ -172,7 +173,7 @@ func (c *client) wantEnd() {
 	}
 }
 
-// each runs a case in virtual time.
+// runCase runs a subtest with a new fakeNode in virtual time.
 func each(t *testing.T, name string, run func(*stage)) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { run(newStage(t)) }) })
@@ -277,7 +278,7 @@ func TestSession_TellsWhyItEnds(t *testing.T) {
 
 func TestSession_Ends(t *testing.T) {
 	each(t, "an acknowledgement right before the end counts", func(s *stage) {
-		for range 20 { // select chooses at random
+		for range 20 { // repeat, because select chooses at random
 			s = newStage(s.t)
 			c := s.busy()
 			c.ack()

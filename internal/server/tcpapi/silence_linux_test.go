@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// connectBySocket returns an accepted worker on a loopback socket.
+// connectBySocket returns a fake node, and a client whose worker it has accepted over a loopback
+// socket.
 func connectBySocket(t *testing.T) (*stage, *client) {
 	t.Helper()
 	s := newStage(t)
@@ -38,14 +39,16 @@ func TestSession_TellsAVanishedHostFromABusyOne(t *testing.T) {
 		t.Skip("waits for the kernel")
 	}
 	busy, reading := connectBySocket(t)
-	busy.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`"` + strings.Repeat("x", 32<<20) + `"`)}}} // more than the buffers of both sides
+	// larger than the socket buffers of both sides
+	busy.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`"` + strings.Repeat("x", 32<<20) + `"`)}}}
 
 	vanished, c := connectBySocket(t)
 	raw, err := c.Conn.(*net.TCPConn).SyscallConn()
 	if err != nil {
 		t.Fatal(err)
 	}
-	dropAll := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}} // the test's own socket sees no more packets, and so answers none
+	// the test's own socket drops all incoming packets, and so acknowledges none
+	dropAll := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
 	if failed := raw.Control(func(fd uintptr) {
 		err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &dropAll)
 	}); failed != nil || err != nil {

@@ -10,10 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// exceptions is how the names begin by which clients tell errors apart.
+// exceptionPrefix is the common prefix of the exception names by which clients distinguish errors.
 const exceptions = "Raven.Client.Exceptions."
 
-// message is any that the server sends after the handshake, except those of a batch.
+// message is any message that the server sends after the handshake, except for the messages of a
+// batch.
 type message struct {
 	Type      string
 	Status    string         `json:",omitempty"`
@@ -22,7 +23,7 @@ type message struct {
 	Data      map[string]any `json:",omitempty"`
 }
 
-// waitedError is a refusal, with the time that the worker has waited for it.
+// waitedError wraps a failure to connect a worker, with the time that the worker waited for it.
 type waitedError struct {
 	error
 	waited time.Duration
@@ -30,7 +31,8 @@ type waitedError struct {
 
 func (e *waitedError) Unwrap() error { return e.error }
 
-// lastMessage returns what a client is told about the end of its connection, if anything.
+// finalMessage returns the message that explains to the client why its connection ends. It returns
+// false if no message should be sent.
 func lastMessage(err error, tag string) (m message, ok bool) {
 	status := func(name string, data map[string]any) (message, bool) {
 		return message{Type: "ConnectionStatus", Status: name, Message: err.Error(), Exception: err.Error(), Data: data}, true
@@ -47,9 +49,11 @@ func lastMessage(err error, tag string) (m message, ok bool) {
 	switch {
 	case isOfConnection(err):
 		return message{}, false
-	case errors.Is(err, errStopping), is[*replica.ServerClosedError](err): // not Closed, after which some clients never come back
+	case errors.Is(err, errStopping), is[*replica.ServerClosedError](err):
+		// not the status Closed, after which some clients never reconnect
 		return status("Redirect", redirect(tag, "", err))
-	case errors.Is(err, errRevoked): // the next attempt is refused with the type and the reason that clients know
+	case errors.Is(err, errRevoked):
+		// the next attempt is then rejected with the error type and reason that clients recognize
 		return status("Closed", map[string]any{"CanReconnect": true})
 	case is[*subscription.InUseError](err):
 		return status("InUse", nil)
@@ -67,7 +71,9 @@ func lastMessage(err error, tag string) (m message, ok bool) {
 	return failure("RavenException")
 }
 
-// redirect has its members in both spellings: the Node.js client reads them in camel case, and only prints the reasons. to is empty if it is not known.
+// redirectData returns the Data of a Redirect status. Its properties appear in both spellings,
+// because the Node.js client reads them in camel case, and only prints the reasons. The tag to is
+// empty if the target node is unknown.
 func redirect(from, to string, why error) map[string]any {
 	var target any
 	if to != "" {
@@ -84,7 +90,8 @@ func redirect(from, to string, why error) map[string]any {
 	}
 }
 
-// isOfConnection tells whether nobody is left to hear of err.
+// isConnectionError reports whether err means that the connection can no longer deliver a final
+// message, or needs none.
 func isOfConnection(err error) bool {
 	for _, other := range []error{errToldAlready, errGone, errSilent, errStalled, errSlow, errCrowded} {
 		if errors.Is(err, other) {
@@ -94,7 +101,8 @@ func isOfConnection(err error) bool {
 	return false
 }
 
-// isDefect tells whether err is for the operator to look at.
+// isInternalError reports whether err indicates a bug or corruption that an operator should
+// investigate.
 func isDefect(err error) bool {
 	m, told := lastMessage(err, "")
 	kind := fault.Of(err)

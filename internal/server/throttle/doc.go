@@ -1,4 +1,6 @@
-// Package throttle slows down callers whose logins keep failing, by their address and by the name that they try.
+// Package throttle delays callers whose logins keep failing. It counts failures both by source
+// address and by the name that a caller tries.
 //
-// It does not know which names exist, so its delays cannot reveal that. Its memory is bounded, it starts no goroutine, and each node counts for itself.
+// The package does not know which names exist, so its delays cannot reveal that. It uses bounded
+// memory, and starts no goroutines. Each node counts failures independently.
 package throttle

@@ -11,19 +11,21 @@ import (
 	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
-// Throttle counts failed logins. The zero value is ready, and safe for concurrent use.
+// Throttle counts failed logins. The zero value is ready to use, and safe for concurrent use.
 //
-// A source is the peer address of a connection, with or without its port; never a header, which the caller could forge. A name is what the caller claims
-// to be, such as the ID of a key; empty if there is none.
+// A source is the peer address of a connection, with or without its port. It must never come from a
+// header, which the caller could forge. A name is the identity that the caller claims, such as the
+// ID of a key, or empty if there is none.
 type Throttle struct {
-	mu             sync.Mutex // guards what follows
-	sources, names table      // failures
-	trusted        table      // successes, by source and name
+	mu             sync.Mutex // guards the fields below
+	sources, names table      // recent failures
+	trusted        table      // recent successes, by source and name
 	waiting        map[string]int
 	waitingAll     int
 }
 
-// Wait delays an attempt according to the recent failures of its source and its name. Errors: *BusyError, that of ctx.
+// Wait delays an attempt according to the recent failures of its source and name. It returns a
+// *BusyError if too many attempts are already waiting, or ctx.Err() if ctx is canceled.
 func (t *Throttle) Wait(ctx context.Context, source, name string) error {
 	source = network(source)
 	delay, err := t.enter(source, name)
@@ -34,7 +36,7 @@ func (t *Throttle) Wait(ctx context.Context, source, name string) error {
 	return retry.Sleep(ctx, delay)
 }
 
-// Failed counts a failed attempt.
+// Failed records a failed attempt.
 func (t *Throttle) Failed(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -44,14 +46,17 @@ func (t *Throttle) Failed(source, name string) {
 	}
 }
 
-// Succeeded exempts a source from the failures that others have with this name. Its own stay: one valid login must not buy further guesses.
+// Succeeded records a successful login, which exempts source from the failures that other sources
+// have with this name. The source's own failures still count, so that one valid login does not buy
+// further guesses.
 func (t *Throttle) Succeeded(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.trusted.add(network(source)+" "+name, trustFor)
 }
 
-// enter returns the delay of an attempt. If there is one, the attempt has a place among those that wait.
+// acquireSlot returns the delay for an attempt. If the delay is not zero, the attempt holds a
+// waiting slot, which the caller must free with releaseSlot.
 func (t *Throttle) enter(source, name string) (time.Duration, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -82,7 +87,8 @@ func (t *Throttle) leave(source string) {
 	}
 }
 
-// network returns what counts as one source: an IPv4 address, or the /64 that a single IPv6 host can choose its addresses from.
+// sourceKey returns the key under which a source is counted: its IPv4 address, or its IPv6 /64
+// prefix, because a single host can choose any address in that range.
 func network(source string) string {
 	addr, err := netip.ParseAddr(source)
 	if err != nil {
@@ -98,7 +104,8 @@ func network(source string) string {
 	return netip.PrefixFrom(addr, 64).Masked().String()
 }
 
-// table counts events by the hash of a text, so that long names take no more room.
+// counterTable holds expiring counters. They are keyed by the hash of a string, so that long names
+// take no extra memory.
 type table map[[sha256.Size]byte]entry
 
 type entry struct {
@@ -124,7 +131,8 @@ func (t *table) add(text string, keep time.Duration) {
 	(*t)[key] = entry{count: t.count(text) + 1, until: time.Now().Add(keep)}
 }
 
-// evict relies on the random order of a map for its sample.
+// evict removes the oldest entry of a sample. It relies on the random iteration order of maps for
+// the sample.
 func (t *table) evict() {
 	var oldest [sha256.Size]byte
 	seen := 0
@@ -139,10 +147,9 @@ func (t *table) evict() {
 	delete(*t, oldest)
 }
 
-// BusyError reports an attempt that should have waited, while too many others already do.
+// BusyError reports that an attempt had to be delayed, but too many others were already waiting.
 type BusyError struct{}
 
-// Kind implements the fault package's contract.
 func (e *BusyError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *BusyError) Error() string {

@@ -15,7 +15,7 @@ func (t *Throttle) fail(n int, source, name string) {
 	}
 }
 
-// wantDelay measures the virtual time of synctest.
+// wantDelay checks how long Wait takes, in the virtual time of synctest.
 func wantDelay(t *testing.T, th *Throttle, source, name string, want time.Duration) {
 	t.Helper()
 	begun := time.Now()
@@ -47,7 +47,8 @@ func TestThrottle_CountsSourcesAndNames(t *testing.T) {
 		th.fail(5, "192.0.2.1:1", "ann")
 		th.fail(5, "[2001:db8::1%eth0]:1", "bob")
 		th.Succeeded("192.0.2.1:1", "eve")
-		wantDelay(t, &th, "[::ffff:192.0.2.1]:7", "eve", delayFirst) // a success does not clear the source
+		// a success does not reset the source's own failures
+		wantDelay(t, &th, "[::ffff:192.0.2.1]:7", "eve", delayFirst)
 		wantDelay(t, &th, "192.0.2.2:1", "ann", delayFirst)
 		wantDelay(t, &th, "192.0.2.9:2", "ann", 0)
 		wantDelay(t, &th, "192.0.2.9:2", "bob", delayFirst)

@@ -1,7 +1,9 @@
-// Package tlsport serves several protocols on one TLS port. It does the handshakes, explains those that fail, and sorts connections by ALPN, or by their first
-// byte if they name no protocol. Start at New. WithoutTLS does the same sorting for an unsecured node.
+// Package tlsport multiplexes several protocols on one TLS port. It performs the handshakes, logs
+// an explanation for the ones that fail, and routes each connection by its ALPN protocol, or by its
+// first byte if it has none. Start at New. WithoutTLS does the same routing for an unsecured node.
 //
-// It asks every client for a certificate and verifies none: whoever accepts a connection decides about its peer, and can tell it why.
+// The port requests a certificate from every client, but verifies none. The code that accepts a
+// connection authenticates the peer, and can thus send it the reason for a rejection.
 //
-// Goroutines: one accepts, and one runs for each handshake. Port.Close ends them.
+// One goroutine accepts connections, and another runs for each handshake. Port.Close stops them.
 package tlsport

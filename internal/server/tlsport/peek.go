@@ -6,7 +6,7 @@ import (
 	"net"
 )
 
-// peeked is a connection whose first byte was read already.
+// peekedConn is a connection whose first byte has already been read. Read returns that byte again.
 type peeked struct {
 	net.Conn
 	first []byte
@@ -29,10 +29,11 @@ func (c *peeked) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// NetConn returns the connection below, as tls.Conn does.
+// NetConn returns the underlying connection, like tls.Conn.NetConn.
 func (c *peeked) NetConn() net.Conn { return c.Conn }
 
-// peekedTLS has the methods that net/http looks for in a connection that is no *tls.Conn.
+// peekedTLSConn is a peekedConn on top of TLS. It adds the methods that net/http looks for on a
+// connection that is not a *tls.Conn.
 type peekedTLS struct {
 	*peeked
 	secured *tls.Conn

@@ -12,10 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// plainBytesMax is how much is read of a request without TLS.
+// plainBytesMax limits how much of a request without TLS is read.
 const plainBytesMax = 64 << 10
 
-// answerPlain redirects a browser that came without TLS, and tells other clients what is wrong. It returns what to log.
+// respondPlainHTTP responds to a client that sent plain HTTP to the TLS port. Browsers are
+// redirected to https, and other clients get an error response. It returns the error to log.
 func (p *Port) answerPlain(conn net.Conn) error {
 	why := mistake.PlainOnTLS.Errorf("this port only accepts TLS")
 	in := bufio.NewReader(io.LimitReader(conn, plainBytesMax))
@@ -23,7 +24,7 @@ func (p *Port) answerPlain(conn net.Conn) error {
 	if err != nil {
 		return why
 	}
-	body, _ := json.Marshal(map[string]string{ // strings always have a text
+	body, _ := json.Marshal(map[string]string{ // encoding a map of strings cannot fail
 		"Url": req.URL.Path, "Type": "Raven.Client.Exceptions.BadRequestException", "Message": why.Error(), "Error": why.Error(),
 	})
 	resp := http.Response{
@@ -31,11 +32,13 @@ func (p *Port) answerPlain(conn net.Conn) error {
 		Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(bytes.NewReader(body)), ContentLength: int64(len(body)),
 	}
 	if !p.o.NoRedirect && req.Method == http.MethodGet && strings.Contains(req.Header.Get("Accept"), "text/html") {
-		resp.StatusCode = http.StatusTemporaryRedirect // browsers would remember a permanent one for the next program on this port
+		// browsers would cache a permanent redirect, and apply it to the next program on this port
+		resp.StatusCode = http.StatusTemporaryRedirect
 		resp.Header.Set("Location", "https://"+req.Host+req.URL.RequestURI())
 	}
 	if resp.Write(conn) == nil {
-		_, _ = io.Copy(io.Discard, req.Body) // closing with unread data would reset the connection before the response is read
+		// closing with unread data would reset the connection before the client reads the response
+		_, _ = io.Copy(io.Discard, req.Body)
 	}
 	return why
 }

@@ -14,37 +14,42 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// The protocols that a client need not name.
+// The protocols that a client does not have to select with ALPN.
 const (
 	HTTP = "http/1.1"
-	// Workers is that of clients whose first byte begins a JSON object, which no HTTP request does. They come with or without TLS: whoever accepts them has to check.
+	// Workers is the protocol of clients whose first byte starts a JSON object, which no HTTP
+	// request does. Such connections may or may not use TLS, so the code that accepts them must
+	// check.
 	Workers = "workers"
-	// Nodes is that of all others on a port without TLS.
+	// Nodes is the protocol of all other clients on a port without TLS.
 	Nodes = "nodes"
 )
 
 const (
 	handshakeTimeout = 10 * time.Second
-	// handshakesMax bounds the handshakes in progress. One more ends the oldest, so that idle connections cannot lock clients out.
+	// handshakesMax limits the handshakes in progress. Beyond it, the oldest is aborted, so that
+	// idle connections cannot lock clients out.
 	handshakesMax = 1000
-	// acceptPause is the wait after an error of the listener, such as too many open files.
+	// acceptRetryDelay is the delay after Accept fails, for example with too many open files.
 	acceptPause = 50 * time.Millisecond
 	// recordHandshake is the first byte of every TLS connection (RFC 8446, 5.1).
 	recordHandshake = 0x16
 )
 
-// Options says what a port serves. Certificate, Issuers and Logger are required.
+// Options configures a Port. Certificate, Issuers and Logger are required.
 type Options struct {
-	Certificate  func(*tls.ClientHelloInfo) (*tls.Certificate, error)
-	Issuers      func() *x509.CertPool // that clients are told, to choose their certificate; nil from it: any
-	Protocols    []string              // ALPN names besides HTTP
-	CipherSuites []uint16              // of TLS 1.2; nil: all with forward secrecy and AEAD
-	Workers      bool                  // somebody accepts the connections of Workers
-	NoRedirect   bool                  // browsers that come without TLS get an error, like other clients
-	Logger       *slog.Logger
+	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
+	// returns the issuers that clients should choose their certificate by, or nil for any issuer
+	Issuers      func() *x509.CertPool
+	Protocols    []string // ALPN protocol names besides HTTP
+	CipherSuites []uint16 // TLS 1.2 cipher suites; nil means all with forward secrecy and AEAD
+	Workers      bool     // whether the caller accepts connections for the protocol Workers
+	// send browsers that use plain HTTP an error like other clients, instead of a redirect
+	NoRedirect bool
+	Logger     *slog.Logger
 }
 
-// Port is a TLS listener.
+// Port accepts connections on one listener, and distributes them to one listener per protocol.
 type Port struct {
 	o      Options
 	inner  net.Listener
@@ -53,17 +58,18 @@ type Port struct {
 	stop   context.CancelFunc
 	work   sync.WaitGroup
 
-	mu      sync.Mutex // guards shaking
-	shaking []net.Conn // oldest first
+	mu      sync.Mutex // guards handshaking
+	shaking []net.Conn // connections with a handshake in progress, oldest first
 }
 
-// New begins to accept connections of l, which it owns from here on.
+// New starts accepting TLS connections from l, and takes ownership of l.
 func New(l net.Listener, o Options) *Port {
 	config := newConfig(o)
 	return start(l, o, config, config.NextProtos...)
 }
 
-// WithoutTLS is New for the TCP port of an unsecured node. It has the listeners Nodes and Workers.
+// WithoutTLS is like New, for the TCP port of an unsecured node. Its protocols are Nodes and
+// Workers.
 func WithoutTLS(l net.Listener, log *slog.Logger) *Port {
 	return start(l, Options{Workers: true, Logger: log}, nil, Nodes)
 }
@@ -83,7 +89,8 @@ func newConfig(o Options) *tls.Config {
 	c := &tls.Config{
 		MinVersion: tls.VersionTLS12, ClientAuth: tls.RequestClientCert, GetCertificate: o.Certificate,
 		NextProtos: append(slices.Clone(o.Protocols), HTTP), CipherSuites: o.CipherSuites,
-		DynamicRecordSizingDisabled: true, // small first records help pages to render, and cost a database system calls
+		// small initial records help web pages render, but only cost a database more system calls
+		DynamicRecordSizingDisabled: true,
 	}
 	if c.CipherSuites == nil {
 		c.CipherSuites = []uint16{
@@ -99,11 +106,12 @@ func newConfig(o Options) *tls.Config {
 	return c
 }
 
-// Listener yields the connections of a protocol after their handshake. Those of Options.Protocols are *tls.Conn, and the others have its method ConnectionState if
-// they have TLS. Closing it leaves the others open.
+// Listener returns the listener for the connections of protocol, which have completed their
+// handshake. For Options.Protocols, the connections are of type *tls.Conn. Other connections have a
+// ConnectionState method if they use TLS. Closing the listener leaves the other listeners open.
 func (p *Port) Listener(protocol string) net.Listener { return p.queues[protocol] }
 
-// Close closes the port and its listeners. Connections that were accepted stay open.
+// Close closes the port and its listeners. Connections that were already accepted stay open.
 func (p *Port) Close() error {
 	p.stop()
 	err := p.inner.Close()
@@ -126,7 +134,7 @@ func (p *Port) accept(ctx context.Context) {
 		p.enter(conn)
 		p.work.Go(func() {
 			if !p.serve(ctx, conn) {
-				_ = conn.Close() // nobody else has it
+				_ = conn.Close() // no listener has taken the connection
 			}
 		})
 	}
@@ -135,9 +143,10 @@ func (p *Port) accept(ctx context.Context) {
 func (p *Port) enter(conn net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout)) // the first read tells if it is broken
+	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout)) // the first read reports a broken connection
 	if p.shaking = append(p.shaking, conn); len(p.shaking) > handshakesMax {
-		_ = p.shaking[0].SetDeadline(time.Unix(1, 0)) // its goroutine closes it
+		// fails its handshake, whose goroutine then closes the connection
+		_ = p.shaking[0].SetDeadline(time.Unix(1, 0))
 		p.shaking = p.shaking[1:]
 	}
 }
@@ -146,18 +155,20 @@ func (p *Port) leave(conn net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.shaking = slices.DeleteFunc(p.shaking, func(other net.Conn) bool { return other == conn })
-	_ = conn.SetDeadline(time.Time{}) // as in enter
+	_ = conn.SetDeadline(time.Time{}) // the next read reports a broken connection
 }
 
-// serve tells whether somebody has taken conn.
+// dispatch performs the handshake, and passes conn to the listener of its protocol. It reports
+// whether that listener accepted it.
 func (p *Port) serve(ctx context.Context, conn net.Conn) bool {
 	ready, protocol, err := p.handshake(ctx, conn)
 	if err != nil {
-		level := slog.LevelDebug // port scans and health checks of load balancers
+		level := slog.LevelDebug // usually port scans and health checks of load balancers
 		if _, known := errors.AsType[*mistake.Error](err); known {
 			level = slog.LevelWarn
 		}
-		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()) // without the port, so that the log can count repeats
+		// omit the port, so that the log can coalesce repeats
+		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
 		p.o.Logger.Log(ctx, level, "handshake failed", "from", host, "err", err)
 		return false
 	}
@@ -170,7 +181,8 @@ func (p *Port) serve(ctx context.Context, conn net.Conn) bool {
 	}
 }
 
-// handshake finds out which protocol conn speaks, and returns it as the listener of that one is to get it.
+// handshake determines which protocol conn speaks, and returns the connection to pass to that
+// protocol's listener.
 func (p *Port) handshake(ctx context.Context, conn net.Conn) (ready net.Conn, protocol string, err error) {
 	defer p.leave(conn)
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
@@ -195,7 +207,9 @@ func (p *Port) handshake(ctx context.Context, conn net.Conn) (ready net.Conn, pr
 	if !p.o.Workers {
 		return secured, HTTP, nil
 	}
-	// A client that says nothing in time has opened a connection for later. HTTP has its own limit for that, and meets other errors again.
+	// A client that sends nothing in time has opened the connection for later use, so treat it as
+	// HTTP. The HTTP server has its own timeout for that, and encounters any other error again when
+	// it reads.
 	if in, err = peek(secured); err != nil {
 		return secured, HTTP, nil
 	}
@@ -205,7 +219,7 @@ func (p *Port) handshake(ctx context.Context, conn net.Conn) (ready net.Conn, pr
 	return peekedTLS{in, secured}, HTTP, nil
 }
 
-// queue is the listener of one protocol.
+// protocolListener is the net.Listener for one protocol.
 type queue struct {
 	addr   net.Addr
 	conns  chan net.Conn

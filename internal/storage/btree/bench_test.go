@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// slicePages is the fastest Pages there can be, so that benchmarks measure the tree: all pages in one slice, nothing copied.
+// slicePages is a minimal Pages that keeps all pages in a slice and never copies them, so that
+// benchmarks measure only the tree.
 type slicePages struct{ pages [][]byte }
 
 func (s *slicePages) Page(no page.No) ([]byte, error) { return s.pages[no], nil }
@@ -64,7 +65,7 @@ func BenchmarkGet_RandomKeysOfAMillion(b *testing.B) {
 	}
 }
 
-// The keys begin alike for longer than the bytes that are compared first, as ids of one collection do.
+// The keys share a prefix that is longer than a key head, as the IDs of one collection do.
 func BenchmarkGet_IDsOfAMillion(b *testing.B) {
 	tree := btree.New(&slicePages{pages: make([][]byte, 3)}, btree.State{})
 	id := func(i int) []byte { return fmt.Appendf(nil, "customer-orders/%07d-a", i*7919%benchKeys) }
@@ -145,7 +146,7 @@ func BenchmarkDeleteAndPut_RandomKeysOfAMillion(b *testing.B) {
 	}
 }
 
-// BenchmarkScan counts one entry per operation.
+// BenchmarkScan_AMillion reads one entry per operation.
 func BenchmarkScan_AMillion(b *testing.B) {
 	tree, _ := benchTree(b)
 	c := tree.View().Cursor()

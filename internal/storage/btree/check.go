@@ -8,10 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Check walks the whole tree and yields every problem as a *CorruptError, or the error of a page that cannot be read.
+// Check walks the whole tree and yields each problem as a *CorruptError, or as the error from
+// reading a page. It checks the header, key order and key range of each page, and the counts in the
+// State.
 //
-// It calls visit (if not nil) once for each page or run that it reaches: number and length in pages. What lies below a
-// page with a problem is not visited. Order, bounds and header of each page, and the counts of the state are checked.
+// If visit is not nil, Check calls it once for each page or overflow run that it reaches, with its
+// number and its length in pages. The pages below a corrupt page are not visited.
 func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{view: v, visit: visit, yield: yield}
@@ -26,14 +28,14 @@ func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 	}
 }
 
-// checker is one run of Check.
+// checker holds the state of one run of Check.
 type checker struct {
 	view    View
 	visit   func(no page.No, pages int)
 	yield   func(error) bool
-	stopped bool  // the consumer wants no more
-	damaged bool  // something was not walked, so counts say nothing
-	found   State // counts of what was reached
+	stopped bool  // the caller has stopped iterating
+	damaged bool  // part of the tree was skipped, so the counts are meaningless
+	found   State // counts of the pages and entries reached
 }
 
 func (c *checker) problem(err error) {
@@ -51,11 +53,12 @@ func (c *checker) reached(no page.No, pages int) {
 	}
 }
 
-// walk checks page no, which stands height levels above the leaves, and all below it. Its keys must not be below low (nil
-// stands below all keys) and must be below high (nil stands above all).
+// walk checks the subtree at page no, which is height levels above the leaves. Its keys must be in
+// [low, high), where nil means unbounded.
 //
-// Ranges of pages on one level do not overlap, and below a page whose keys are outside its range nothing is walked: so
-// even a tree that leads to the same page twice is walked in bounded time.
+// The key ranges of the pages on one level do not overlap, and walk does not descend below a page
+// whose keys are out of range. It therefore finishes in bounded time even if a corrupt tree refers
+// to the same page twice.
 func (c *checker) walk(no page.No, height int, low, high []byte) {
 	if c.stopped {
 		return
@@ -78,7 +81,7 @@ func (c *checker) walk(no page.No, height int, low, high []byte) {
 	}
 	c.found.BranchPages++
 	for i := range n.count() {
-		e, _ := n.entry(i) // checked by fault
+		e, _ := n.entry(i) // checked by validate
 		child, ok := n.child(i)
 		if !ok || child == 0 {
 			c.report(no, "an entry has no child number")
@@ -115,7 +118,7 @@ func (c *checker) walkRuns(leaf node) {
 	}
 }
 
-// compareCounts compares the state with what was reached, if all was.
+// compareCounts compares the State with the counts found, unless the walk was incomplete.
 func (c *checker) compareCounts() {
 	if c.damaged {
 		return
@@ -136,7 +139,7 @@ func (c *checker) compareCounts() {
 	}
 }
 
-// fault says what is wrong with the entries of n; empty if nothing is.
+// validate describes the first problem with the entries of n, or returns "" if there is none.
 func (n node) fault(low, high []byte) string {
 	bytesUsed, last := 0, low
 	for i := range n.count() {

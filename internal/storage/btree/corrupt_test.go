@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// useAll calls everything there is on a tree that may be damaged; nothing may panic or go on for ever.
+// exerciseTree calls every operation on a tree that may be corrupt. None of them may panic or hang.
 func useAll(t testing.TB, pages *memPages, state btree.State, key []byte) {
 	t.Helper()
 	view := btree.NewView(pages, state)
@@ -78,7 +78,8 @@ func useAllFixed(t testing.TB, pages *memPages, state btree.FixedState, key uint
 	_ = btree.DropFixed(pages, tree.State())
 }
 
-// pagesOf cuts data into pages 3, 4, 5… that have their right numbers and, by a byte of theirs, a kind that trees use.
+// pagesOf splits data into pages numbered from 3. It sets each page's number, and maps its kind
+// byte to one of kinds.
 func pagesOf(data []byte, kinds ...page.Kind) *memPages {
 	pages := newMemPages()
 	for len(data) > 0 && pages.next < 11 {
@@ -92,7 +93,8 @@ func pagesOf(data []byte, kinds ...page.Kind) *memPages {
 	return pages
 }
 
-// fuzzSeed returns the pages of a small tree in a row, numbered as pagesOf does; the last one is the root.
+// fuzzSeed returns the concatenated pages of a small tree, numbered as in pagesOf. The last page is
+// the root.
 func fuzzSeed(f *testing.F) []byte {
 	f.Helper()
 	pages := newMemPages()
@@ -105,7 +107,7 @@ func fuzzSeed(f *testing.F) []byte {
 	return rowOf(pages)
 }
 
-// rowOf returns the pages in the order of their numbers.
+// concatPages concatenates the pages in page number order.
 func rowOf(pages *memPages) []byte {
 	var row []byte
 	for no := page.No(3); no < pages.next; no++ {
@@ -114,7 +116,8 @@ func rowOf(pages *memPages) []byte {
 	return row
 }
 
-// FuzzTree: whatever the pages of a tree hold, no operation panics, hangs, or reads outside of them.
+// FuzzTree checks that no operation panics, hangs or reads out of bounds, whatever the pages
+// contain.
 func FuzzTree(f *testing.F) {
 	f.Add([]byte{}, uint8(1), uint8(3), []byte("k"))
 	f.Add(fuzzSeed(f), uint8(2), uint8(5), []byte("key/0100"))
@@ -144,7 +147,7 @@ func FuzzFixedTree(f *testing.F) {
 	})
 }
 
-// FuzzState: decoding never panics, and what is decoded is what encoding writes.
+// FuzzState checks that decoding never panics, and that a decoded state encodes to the same bytes.
 func FuzzState(f *testing.F) {
 	f.Add(btree.AppendFixedState(nil, btree.FixedState{
 		State:      btree.State{Root: 0x0102030405060708, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7},
@@ -164,7 +167,8 @@ func FuzzState(f *testing.F) {
 	})
 }
 
-// TestTree_SurvivesDamage flips bytes of a real tree of three levels, far more than fuzzing can in a unit test.
+// TestTree_SurvivesDamage corrupts random bytes of a real three-level tree, which covers far more
+// than the fuzz seeds do in a unit test run.
 func TestTree_SurvivesDamage(t *testing.T) {
 	const seed = 7
 	random := rand.New(rand.NewPCG(seed, seed))
@@ -195,7 +199,8 @@ func TestTree_SurvivesDamage(t *testing.T) {
 	}
 }
 
-// TestCheck_FindsDamage plants one fault in a sound tree and wants it named.
+// TestCheck_FindsDamage injects one fault at a time into a valid tree, and expects Check to
+// describe it.
 func TestCheck_FindsDamage(t *testing.T) {
 	f := func(want string, damage func(pages *memPages, state *btree.State)) {
 		t.Helper()
@@ -218,7 +223,7 @@ func TestCheck_FindsDamage(t *testing.T) {
 			t.Errorf("got %q, want one with %q", got, want)
 		}
 	}
-	leaf := func(pages *memPages) []byte { // the first one
+	leaf := func(pages *memPages) []byte { // returns the first leaf
 		return pages.runs[3]
 	}
 	swap := func(p []byte, i, j int) {
@@ -243,7 +248,7 @@ func TestCheck_FindsDamage(t *testing.T) {
 		}
 	})
 	f("above the range", func(p *memPages, s *btree.State) {
-		root := p.runs[s.Root] // its second child takes the first one's place
+		root := p.runs[s.Root] // make the first child pointer equal to the second
 		off := func(i int) int { return int(binary.LittleEndian.Uint16(root[64+2*i:])) }
 		child := func(i int) []byte {
 			at := off(i) + 4 + int(binary.LittleEndian.Uint16(root[off(i):]))
@@ -257,11 +262,12 @@ func TestCheck_FindsAKeyOfTheNextLeaf(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	for key := 'a'; key <= 'z'; key++ {
-		mustPut(t, tree, string(key), strings.Repeat("v", 2000)) // four in a leaf; branch keys are whole keys
+		// four entries per leaf, and separators are full keys
+		mustPut(t, tree, string(key), strings.Repeat("v", 2000))
 	}
 	leaf := pages.runs[3]
 	last := page.Lower(leaf) - 2
-	leaf[int(binary.LittleEndian.Uint16(leaf[last:]))+4]++ // now the first key of the next leaf
+	leaf[int(binary.LittleEndian.Uint16(leaf[last:]))+4]++ // the last key now equals the first key of the next leaf
 	var got []error
 	for err := range btree.Check(tree.View(), nil) {
 		got = append(got, err)
@@ -271,7 +277,8 @@ func TestCheck_FindsAKeyOfTheNextLeaf(t *testing.T) {
 	}
 }
 
-// TestCheckFixed_FindsDamage plants one fault in a sound fixed-size tree and wants it named.
+// TestCheckFixed_FindsDamage injects one fault at a time into a valid fixed-size tree, and expects
+// CheckFixed to describe it.
 func TestCheckFixed_FindsDamage(t *testing.T) {
 	f := func(want string, damage func(pages *memPages, state *btree.FixedState)) {
 		t.Helper()
@@ -295,7 +302,7 @@ func TestCheckFixed_FindsDamage(t *testing.T) {
 	}
 	keyOf := func(p []byte, i int) []byte { return p[64+8*i : 72+8*i] }
 	f("out of order", func(p *memPages, _ *btree.FixedState) { copy(keyOf(p.runs[3], 7), keyOf(p.runs[3], 6)) })
-	f("out of order", func(p *memPages, s *btree.FixedState) { // the first leaf's range begins too late
+	f("out of order", func(p *memPages, s *btree.FixedState) { // the first leaf's range starts after its first key
 		copy(keyOf(p.runs[s.Root], 0), keyOf(p.runs[3], 1))
 	})
 	f("above the range", func(p *memPages, s *btree.FixedState) { // the first leaf's range ends before its last key

@@ -6,30 +6,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Cursor walks over the entries of a View in the order of the keys.
+// A Cursor iterates over the entries of a View in key order.
 //
-// A new cursor stands nowhere; Seek, First or Last places it. In a write transaction any change of the tree makes it
-// stale: place it again. A cursor is a large value (about 500 bytes): keep one, do not copy it in loops. After an error
-// it stands nowhere and Err tells.
+// A new cursor is unpositioned; Seek, First or Last positions it. In a write transaction, any
+// change to the tree invalidates the cursor until it is positioned again. After an error, the
+// cursor is unpositioned and Err returns the error. A Cursor is large (about 500 bytes), so avoid
+// copying it in loops.
 type Cursor struct {
 	view  View
 	steps [depthMax]step // from the root to the parent of leaf
 	leaf  node
-	no    page.No // of leaf
-	i, n  int     // a slot of entry in leaf, and its count
-	entry entry   // at i
+	no    page.No // page number of leaf
+	i, n  int     // a slot of entry in leaf, and the number of slots in leaf
+	entry entry   // the entry at slot i
 	at    place
 	err   error
-	seen  uint64 // what was touched: kept, or the loads would be optimised away
+	seen  uint64 // result of prefetch loads, stored so that they are not optimized away
 }
 
-// step is one branch page on the way down, and the position of the child that was taken.
+// A step is one page on the path from the root, with the index of the child that was followed.
 type step struct {
 	no page.No
 	i  int
 }
 
-// place says where a cursor stands.
+// cursorPos describes where a cursor is positioned.
 type place uint8
 
 const (
@@ -42,17 +43,18 @@ const (
 // Cursor returns a new cursor on the view.
 func (v View) Cursor() Cursor { return Cursor{view: v} }
 
-// Valid reports whether the cursor stands on an entry.
+// Valid reports whether the cursor is positioned on an entry.
 func (c *Cursor) Valid() bool { return c.at == onEntry }
 
 // Err returns the error that stopped the cursor, or nil.
 func (c *Cursor) Err() error { return c.err }
 
-// Key returns the key of the entry. Valid as long as View.Get's bytes. The cursor must be Valid.
+// Key returns the current key, which has the same lifetime as a result of View.Get. The cursor must
+// be Valid.
 func (c *Cursor) Key() []byte { return c.entry.key }
 
-// Value returns the value of the entry. Valid as long as View.Get's bytes. The cursor must be Valid; reading a long value
-// can fail, which returns nil and shows in Err.
+// Value returns the current value, which has the same lifetime as a result of View.Get. The cursor
+// must be Valid. If reading an overflow value fails, Value returns nil and sets Err.
 func (c *Cursor) Value() []byte {
 	if !c.entry.overflow {
 		return c.entry.value
@@ -65,14 +67,14 @@ func (c *Cursor) Value() []byte {
 	return value
 }
 
-// First moves to the first entry; false when the tree is empty.
+// First moves to the first entry. It returns false if the tree is empty.
 func (c *Cursor) First() bool { return c.descendEdge(afterLast, 0, c.view.state.Root, false) }
 
-// Last moves to the last entry; false when the tree is empty.
+// Last moves to the last entry. It returns false if the tree is empty.
 func (c *Cursor) Last() bool { return c.descendEdge(beforeFirst, 0, c.view.state.Root, true) }
 
-// Seek moves to the first entry whose key is not below key. If all are below it, it returns false and the cursor stands
-// after the last entry: Prev moves there.
+// Seek moves to the first entry whose key is greater than or equal to key. If there is none, it
+// returns false and positions the cursor after the last entry, from where Prev moves to that entry.
 func (c *Cursor) Seek(key []byte) bool {
 	c.at, c.err = afterLast, nil
 	no := c.view.state.Root
@@ -100,14 +102,14 @@ func (c *Cursor) Seek(key []byte) bool {
 	if !ok {
 		return c.fail(corrupt(no, entryReason))
 	}
-	if i == c.n { // the next leaf begins above key
+	if i == c.n { // the next leaf starts above key
 		return c.hop(1)
 	}
 	return c.stand(i)
 }
 
-// Next moves to the entry after this one; false at the end, where Prev moves back to the last entry. From before the
-// first entry it moves to the first.
+// Next moves to the next entry. At the end it returns false, and Prev then moves back to the last
+// entry. From before the first entry, Next moves to the first.
 func (c *Cursor) Next() bool {
 	switch {
 	case c.at == beforeFirst:
@@ -122,16 +124,18 @@ func (c *Cursor) Next() bool {
 	}
 }
 
-// Pair is one entry of a Group.
+// A Pair is one entry returned by Cursor.NextBatch.
 type Pair struct {
-	Key, Value []byte // Value is nil when it is too long to stand in the leaf
+	Key, Value []byte // Value is nil if it is stored in an overflow run
 }
 
-// Group sets group to the entries from the cursor's own on, in the direction of by, 1 or -1, and moves to the last of them. It
-// returns how many: at least one, at most those of one leaf. It is the fast way to walk over many. The cursor must be Valid;
-// 0 means that it is not any more, and Err tells.
+// NextBatch fills batch with the current entry and the following ones in direction dir, which is 1
+// or -1, and moves to the last of them. It returns their number, which is at least one and never
+// goes beyond the current leaf. It is the fast way to iterate over many entries.
+//
+// The cursor must be Valid. A result of 0 means that an error occurred; see Err.
 func (c *Cursor) Group(group []Pair, by int) int {
-	n, last, at := 0, 0, c.i // last is the offset of the entry before; 0 is none
+	n, last, at := 0, 0, c.i // last is the offset of the previous entry, or 0
 	for i := c.i; n < len(group) && i >= 0 && i < c.n; i += by {
 		off := c.leaf.off(i)
 		if off == last {
@@ -149,8 +153,8 @@ func (c *Cursor) Group(group []Pair, by int) int {
 	return n
 }
 
-// Prev moves to the entry before this one; false at the start, where Next moves back to the first entry. From after the
-// last entry it moves to the last.
+// Prev moves to the previous entry. At the start it returns false, and Next then moves back to the
+// first entry. From after the last entry, Prev moves to the last.
 func (c *Cursor) Prev() bool {
 	switch {
 	case c.at == afterLast:
@@ -165,11 +169,11 @@ func (c *Cursor) Prev() bool {
 	}
 }
 
-// branchLevels returns how many branch pages stand on the way to a leaf; zero for an empty tree.
+// branchLevels returns the number of branch pages on the path to a leaf, or zero for an empty tree.
 func (c *Cursor) branchLevels() int { return max(0, min(int(c.view.state.Depth), depthMax)-1) }
 
-// Skip moves over n entries in the direction of by, 1 or -1, where n calls of Next or Prev would lead. It costs one look at each leaf between. The cursor must be
-// Valid, and n not below zero.
+// Skip is equivalent to n calls of Next if dir is 1, or of Prev if dir is -1, but only counts the
+// entries of the leaves in between. The cursor must be Valid, and n must not be negative.
 func (c *Cursor) Skip(n, by int) bool {
 	for left := c.left(by); n > left; left = c.left(by) {
 		if !c.leap(by) {
@@ -189,7 +193,7 @@ func (c *Cursor) Skip(n, by int) bool {
 	return true
 }
 
-// left returns how many entries of the leaf lie behind the cursor's own, in the direction of by.
+// remaining returns the number of entries in the leaf that follow the current one in direction dir.
 func (c *Cursor) left(by int) int {
 	n, last := 0, c.leaf.off(c.i)
 	for i := c.i; i >= 0 && i < c.n; i += by {
@@ -200,7 +204,8 @@ func (c *Cursor) left(by int) int {
 	return n
 }
 
-// hop moves to the nearest entry of the next leaf (by is 1) or the one before (by is -1), which is about to be walked over.
+// nextLeaf moves to the nearest entry of the next leaf if dir is 1, or of the previous leaf if dir
+// is -1. It prefetches that leaf, which is about to be scanned.
 func (c *Cursor) hop(by int) bool {
 	if !c.leap(by) {
 		return false
@@ -209,9 +214,10 @@ func (c *Cursor) hop(by int) bool {
 	return true
 }
 
-// leap is hop to a leaf of which one entry may be all that is wanted.
+// nextLeafNoPrefetch is like nextLeaf, for callers that may need only one entry of the leaf.
 //
-// A damaged tree may lead to the same page twice. So each leaf must begin above the one before it: the walk ends.
+// A corrupt tree may refer to the same page twice. Requiring the first keys of successive leaves to
+// be strictly ordered guarantees that a scan terminates.
 func (c *Cursor) leap(by int) bool {
 	old, ok := c.leaf.entry(0)
 	if !ok {
@@ -246,18 +252,18 @@ func (c *Cursor) leap(by int) bool {
 	return false
 }
 
-// touch asks memory for the whole of a leaf that is about to be walked over, in the order in which it lies: the entries
-// lie in none, and each would be waited for on its own. What it returns says nothing.
+// prefetchLeaf loads a whole leaf into the CPU cache in address order. Entries are not stored in
+// key order, so a scan would otherwise wait for each one separately. The result is meaningless.
 func touch(n node) (seen uint64) {
-	const lineBytes = 64 // what memory gives at once on the processors of today
+	const lineBytes = 64 // cache line size of current CPUs
 	for off := 0; off < page.SizeBytes; off += lineBytes {
 		seen += uint64(n[off])
 	}
 	return seen
 }
 
-// descendEdge goes from page no, which stands at that level, to the first entry below it, or the last one. In an empty tree
-// the cursor stands at the place empty.
+// descendEdge descends from page no, at the given level, to the first or last entry of its subtree.
+// If the tree is empty, it sets the cursor's position to empty.
 func (c *Cursor) descendEdge(empty place, level int, no page.No, last bool) bool {
 	c.at, c.err = empty, nil
 	if no == 0 && level == 0 {
@@ -298,7 +304,7 @@ func (c *Cursor) enterLeaf(no page.No) bool {
 	return true
 }
 
-// stand places the cursor on entry i of its leaf.
+// setEntry positions the cursor on slot i of its leaf.
 func (c *Cursor) stand(i int) bool {
 	e, ok := c.leaf.entry(i)
 	if !ok {

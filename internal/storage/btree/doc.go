@@ -1,14 +1,18 @@
-// Package btree keeps sorted keys in trees of pages: Tree with keys and values of any length, FixedTree with uint64 keys
-// and values of one fixed length.
+// Package btree implements B+trees on top of a page store. Tree has variable-length keys and
+// values; FixedTree has uint64 keys and values of one fixed size.
 //
-// Start at View.Get (view.go) and Tree.Put (tree.go); then split.go and join.go for how pages come and go. FixedTree has
-// the same parts in the files called fixed_*.go. The bytes of a page are described in format.go and docs/format/btree.md.
+// Start at View.Get (view.go) and Tree.Put (tree.go). Page splits are in split.go, and deletion and
+// merging in delete.go. The files fixed_*.go have the same parts for FixedTree. The page layout is
+// described in format.go and docs/format/btree.md.
 //
-// A tree is a State (a few numbers that the caller keeps with its transaction) and pages that it reaches through four
-// verbs: Page, Alloc, Copy, Free. A page keeps its number when it is changed, so a changed leaf touches the leaf only, and
-// no page knows its siblings or parent. Changes are as few bytes as can be, because the caller writes differences.
+// A tree consists of a State, which the caller stores with its transaction, and of pages, which the
+// tree accesses through the four operations of Pages: Page, Alloc, Copy and Free. A page keeps its
+// number when it is modified, so changing a leaf does not touch its ancestors. Pages have no
+// sibling or parent pointers. Modifications change as few bytes as possible, because the caller
+// journals byte differences.
 //
-// The package does no I/O, takes no locks and starts no goroutine. It trusts no byte of a page: nonsense is a
-// *CorruptError, never a panic or an endless loop. After an error of Put or Delete the tree may be half changed, and the
-// transaction must be dropped. It knows nothing of transactions, checksums or names of trees.
+// The package does no I/O, takes no locks and starts no goroutines. It does not trust page
+// contents: a malformed page causes a *CorruptError, never a panic or an infinite loop. After Put
+// or Delete fails, the tree may be partially modified, and the transaction must be rolled back. The
+// package knows nothing about transactions, checksums or tree names.
 package btree

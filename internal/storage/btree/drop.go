@@ -2,9 +2,10 @@ package btree
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// Drop frees all pages of the tree with that state. The state must not be used again.
+// Drop frees all pages of the tree with the given state. The state must not be used afterwards.
 //
-// Errors: *CorruptError, with some pages freed; those of the verbs. Drop the transaction then.
+// It may return a *CorruptError or an error from pages. Some pages may have been freed by then, so
+// the transaction must be rolled back.
 func Drop(pages Pages, state State) error {
 	if state.Root == 0 {
 		return nil
@@ -12,8 +13,9 @@ func Drop(pages Pages, state State) error {
 	return dropBelow(&Tree{pages: pages, state: state}, state.Root, int(state.Depth)-1)
 }
 
-// dropBelow frees page no, which stands height levels above the leaves, after all below it. A freed page reached again
-// fails in the verbs, so that a damaged tree ends too.
+// dropSubtree frees the descendants of page no, which is height levels above the leaves, and then
+// the page itself. It terminates on a corrupt tree too, because Pages fails when a freed page is
+// reached again.
 func dropBelow(t *Tree, no page.No, height int) error {
 	n, err := load(t.pages, no, kindAt(height))
 	if err != nil {
@@ -30,7 +32,7 @@ func dropBelow(t *Tree, no page.No, height int) error {
 	return t.freePage(no, kindAt(height))
 }
 
-// dropEntry frees what entry i of n refers to.
+// dropEntry frees the subtree or overflow run that entry i of n refers to.
 func dropEntry(t *Tree, n node, i, height int) error {
 	if height > 0 {
 		child, ok := n.child(i)

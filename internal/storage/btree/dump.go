@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Dump writes the tree as text, one line for each page and entry, in the order of the keys. What is damaged is written as
-// a line that says so. The error is that of w.
+// Dump writes the tree to w as text in key order, with one line for each page and entry. Corruption
+// is reported as a line of the output. Dump only returns errors from w.
 func Dump(w io.Writer, v View) error {
 	d := dumper{w: w, seen: map[page.No]bool{}}
 	s := v.state
@@ -37,10 +37,11 @@ func DumpFixed(w io.Writer, v FixedView) error {
 type dumper struct {
 	w    io.Writer
 	err  error
-	seen map[page.No]bool // a damaged tree may lead to the same page twice
+	seen map[page.No]bool // a corrupt tree may refer to the same page twice
 }
 
-// enter reports whether the page is to be shown: not yet shown, loaded without error, and somebody still reads.
+// enter reports whether page no should be dumped: it was loaded without error, has not been dumped
+// before, and no write has failed.
 func (d *dumper) enter(no page.No, indent int, err error) bool {
 	switch {
 	case d.err != nil:

@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// insert puts e at position i. The caller has made sure that gap is at least e.room().
+// insert inserts e at position i. The caller must ensure that n.contiguousFree() is at least
+// e.sizeWithSlot().
 func (n node) insert(i int, e entry) {
 	off := page.Upper(n) - e.size()
 	i = n.makeSlot(i)
@@ -15,8 +16,8 @@ func (n node) insert(i int, e entry) {
 	page.SetUpper(n, off)
 }
 
-// makeSlot makes room for a slot before slot i, and returns where it is: in a leaf from a gap that is near, else from the gap
-// between slots and entries.
+// makeSlot opens a slot before slot i and returns its index. In a leaf it uses a nearby gap if
+// there is one; otherwise it extends the slot array.
 func (n node) makeSlot(i int) int {
 	if !n.isBranch() && i < n.count() {
 		if at, ok := n.openSlot(i); ok {
@@ -29,7 +30,7 @@ func (n node) makeSlot(i int) int {
 	return i
 }
 
-// write puts the bytes of e at off.
+// write encodes e at offset off.
 func (n node) write(off int, e entry) {
 	word := uint16(len(e.value))
 	if e.overflow {
@@ -41,8 +42,8 @@ func (n node) write(off int, e entry) {
 	copy(n[off+keyOff+len(e.key):], e.value)
 }
 
-// remove takes entry i out; false when the page is nonsense. In a leaf its slots become gaps, unless they are the last; i is
-// the first of them.
+// remove removes entry i, and returns false if the page is malformed. In a leaf, i must be the
+// entry's first slot, and its slots become gaps unless they are at the end.
 func (n node) remove(i int) bool {
 	if !n.bury(i) {
 		return false
@@ -63,14 +64,15 @@ func (n node) remove(i int) bool {
 	return true
 }
 
-// fillSlots makes the slots from i to end repeat an offset.
+// fillSlots sets the slots in [i, end) to off.
 func (n node) fillSlots(i, end, off int) {
 	for ; i < end; i++ {
 		n.setOff(i, off)
 	}
 }
 
-// bury counts the bytes of entry i as dead, or gives them back to the gap if they border on it. The slot stays.
+// releaseEntry marks the bytes of entry i as dead, or adds them to the contiguous free space if
+// they are adjacent to it. It does not change the slot.
 func (n node) bury(i int) bool {
 	e, ok := n.entry(i)
 	if !ok {
@@ -85,8 +87,8 @@ func (n node) bury(i int) bool {
 	return dead <= page.SizeBytes-page.Upper(n)
 }
 
-// replace writes e, which has the same key, over entry i of a leaf, i being its first slot. It reports whether there was room; ok is false when the page
-// is nonsense.
+// replace overwrites a leaf's entry, whose first slot is i, with e, which has the same key. fits
+// reports whether there was enough space. ok is false if the page is malformed.
 func (n node) replace(i int, old, e entry) (fits, ok bool) {
 	if spare := len(old.value) - len(e.value); spare >= 0 {
 		n.write(n.off(i), e)
@@ -107,7 +109,8 @@ func (n node) replace(i int, old, e entry) (fits, ok bool) {
 	return true, true
 }
 
-// cut drops all entries from position from on, which is at least 1, of a page without gaps; false when one of them is nonsense.
+// truncate removes all entries from position from on, which must be at least 1. The page must have
+// no gaps. It returns false if one of these entries is malformed.
 func (n node) cut(from int) bool {
 	for i := from; i < n.count(); i++ {
 		if !n.bury(i) {
@@ -118,11 +121,12 @@ func (n node) cut(from int) bool {
 	return true
 }
 
-// rebuild writes all entries anew, without dead bytes between them, in the order of the keys from the end of the page
-// downwards: the bytes that ascending inserts would leave. scratch has a page's length. False when the page is nonsense.
+// defragment rewrites all entries without dead bytes between them, in key order from the end of the
+// page downward. That is the layout that ascending inserts produce. scratch must be one page long.
+// It returns false if the page is malformed.
 func (n node) rebuild(scratch []byte) bool {
 	old := node(scratch[:page.SizeBytes])
-	defer clear(old) // pages may be secret, and scratch memory outlives the transaction
+	defer clear(old) // the page may hold decrypted data, and scratch outlives the transaction
 	copy(old, n)
 	off, lower := page.SizeBytes, page.Lower(n)
 	for i := range old.count() {
@@ -143,9 +147,9 @@ func (n node) rebuild(scratch []byte) bool {
 	return true
 }
 
-// separator returns the shortest key s with left < s <= right: a prefix of right (Bayer and Unterauer, "Prefix
-// B-Trees", 1977). It shares the bytes of right. left must be below right; if not, the page is
-// damaged, and so is what comes out.
+// separator returns the shortest key s with left < s <= right, which is a prefix of right (Bayer
+// and Unterauer, "Prefix B-Trees", 1977). The result aliases right. left must be less than right;
+// otherwise the page is corrupt and the result is meaningless.
 func separator(left, right []byte) []byte {
 	if len(right) == 0 {
 		return right

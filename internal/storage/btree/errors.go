@@ -10,7 +10,7 @@ import (
 // KeySizeError reports a key that is empty or longer than KeyBytesMax.
 type KeySizeError struct{ Bytes int }
 
-// Kind is TooLarge for a long key, Invalid for an empty one.
+// Kind returns fault.TooLarge for a key that is too long, and fault.Invalid for an empty one.
 func (e *KeySizeError) Kind() fault.Kind {
 	if e.Bytes == 0 {
 		return fault.Invalid
@@ -22,13 +22,15 @@ func (e *KeySizeError) Error() string {
 	return fmt.Sprintf("key of %d bytes: must have 1 to %d", e.Bytes, KeyBytesMax)
 }
 
-// ValueSizeError reports a value longer than a run of pages, or of another length than the FixedTree's.
+// ValueSizeError reports a value that is too long for an overflow run, or whose length differs from
+// a FixedTree's value size.
 type ValueSizeError struct {
 	Bytes int // the value's length
-	Want  int // the most for a Tree, the only one for a FixedTree
+	Want  int // the maximum length for a Tree, or the required length for a FixedTree
 }
 
-// Kind is TooLarge for a long value, Invalid for a short one.
+// Kind returns fault.TooLarge for a value that is too long, and fault.Invalid for one that is too
+// short.
 func (e *ValueSizeError) Kind() fault.Kind {
 	if e.Bytes > e.Want {
 		return fault.TooLarge
@@ -40,23 +42,21 @@ func (e *ValueSizeError) Error() string {
 	return fmt.Sprintf("value of %d bytes: the tree takes %d", e.Bytes, e.Want)
 }
 
-// DepthError reports a tree that has reached its greatest depth and takes no new keys.
+// DepthError reports that a tree has reached its maximum depth and accepts no more keys.
 type DepthError struct{ Depth int }
 
-// Kind is TooLarge.
 func (e *DepthError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *DepthError) Error() string {
 	return fmt.Sprintf("tree has %d levels and cannot grow", e.Depth)
 }
 
-// CorruptError reports a page whose bytes make no sense in the tree, or a State that does not fit its pages.
+// CorruptError reports a malformed tree page, or a State that does not match the tree's pages.
 type CorruptError struct {
-	Page   page.No // zero when no single page is to blame
+	Page   page.No // zero if the error is not about one page
 	Reason string
 }
 
-// Kind is Corrupt.
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {

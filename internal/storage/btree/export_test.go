@@ -2,14 +2,15 @@ package btree
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// The ways to search a page, for BenchmarkLookups.
+// The page search algorithms that BenchmarkLookups compares.
 var (
 	ByWholeKeys = func(n node, from int, key []byte) (int, bool, bool) { return n.bisect(from, n.count(), key) }
 	ByProbes    = node.search
 	ByHalving   = node.halve
 )
 
-// Has is Get with one way for branches and one for leaves, in a sound tree.
+// Has reports whether key exists, using the given search algorithms for branches and leaves. The
+// tree must be valid.
 func (v View) Has(key []byte, inBranch, inLeaf func(node, int, []byte) (int, bool, bool)) bool {
 	no := v.state.Root
 	for range v.state.Depth - 1 {
@@ -22,7 +23,7 @@ func (v View) Has(key []byte, inBranch, inLeaf func(node, int, []byte) (int, boo
 	return found
 }
 
-// halve is one halving by itself.
+// searchBranchless runs a single branchlessSearch.
 func (n node) halve(from int, key []byte) (i int, found, ok bool) {
 	var h halving
 	if !h.begin(n, from, key) {

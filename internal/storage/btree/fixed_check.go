@@ -25,13 +25,14 @@ func CheckFixed(v FixedView, visit func(no page.No, pages int)) iter.Seq[error] 
 	}
 }
 
-// fixedChecker is one run of CheckFixed.
+// fixedChecker holds the state of one run of CheckFixed.
 type fixedChecker struct {
 	checker
 	fixed FixedView
 }
 
-// walk checks page no and all below it; see checker.walk. Its keys must be from low on, and below high if there is one.
+// walk checks the subtree at page no; see checker.walk. Its keys must be at least low, and less
+// than *high unless high is nil.
 func (c *fixedChecker) walk(no page.No, height int, low uint64, high *uint64) {
 	if c.stopped {
 		return
@@ -62,7 +63,7 @@ func (c *fixedChecker) walk(no page.No, height int, low uint64, high *uint64) {
 	}
 }
 
-// fault says what is wrong with the keys of n; empty if nothing is.
+// validate describes the first problem with the keys of n, or returns "" if there is none.
 func (n fixedNode) fault(low uint64, high *uint64) string {
 	for i := range n.count() {
 		switch key := n.key(i); {
@@ -75,7 +76,7 @@ func (n fixedNode) fault(low uint64, high *uint64) string {
 	return ""
 }
 
-// DropFixed frees all pages of the tree with that state; see Drop.
+// DropFixed frees all pages of the fixed-size tree with the given state; see Drop.
 func DropFixed(pages Pages, state FixedState) error {
 	if state.Root == 0 {
 		return nil
@@ -83,7 +84,8 @@ func DropFixed(pages Pages, state FixedState) error {
 	return dropFixedBelow(&FixedTree{pages: pages, state: state}, state.Root, int(state.Depth)-1)
 }
 
-// dropFixedBelow frees page no, which stands height levels above the leaves, after all below it.
+// dropFixedSubtree frees the descendants of page no, which is height levels above the leaves, and
+// then the page itself.
 func dropFixedBelow(t *FixedTree, no page.No, height int) error {
 	n, err := t.load(no, fixedKindAt(height))
 	if err != nil {

@@ -2,15 +2,17 @@ package btree
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// FixedCursor walks over the entries of a FixedView in the order of the keys. All that is said of Cursor holds for it.
+// A FixedCursor iterates over the entries of a FixedView in key order. It follows the same rules as
+// Cursor.
 //
-// The two walk alike and are apart all the same: entries of a fixed size are read by their position and cannot be malformed, which Cursor looks for at each step.
+// It is a separate type because fixed-size entries are addressed by index and cannot be malformed,
+// whereas Cursor has to validate every entry.
 type FixedCursor struct {
 	view  FixedView
 	steps [depthMax]step // from the root to the parent of leaf
 	leaf  fixedNode
-	no    page.No // of leaf
-	i, n  int     // position in leaf, and its count
+	no    page.No // page number of leaf
+	i, n  int     // index in leaf, and the number of entries in leaf
 	at    place
 	err   error
 }
@@ -18,32 +20,33 @@ type FixedCursor struct {
 // Cursor returns a new cursor on the view.
 func (v FixedView) Cursor() FixedCursor { return FixedCursor{view: v} }
 
-// Valid reports whether the cursor stands on an entry.
+// Valid reports whether the cursor is positioned on an entry.
 func (c *FixedCursor) Valid() bool { return c.at == onEntry }
 
 // Err returns the error that stopped the cursor, or nil.
 func (c *FixedCursor) Err() error { return c.err }
 
-// Key returns the key of the entry. The cursor must be Valid.
+// Key returns the current key. The cursor must be Valid.
 func (c *FixedCursor) Key() uint64 { return c.leaf.key(c.i) }
 
-// Value returns the value of the entry. Valid as long as View.Get's bytes. The cursor must be Valid.
+// Value returns the current value, which has the same lifetime as a result of View.Get. The cursor
+// must be Valid.
 func (c *FixedCursor) Value() []byte { return c.leaf.value(c.i) }
 
-// First moves to the first entry; false when the tree is empty.
+// First moves to the first entry. It returns false if the tree is empty.
 func (c *FixedCursor) First() bool {
 	c.at, c.err = afterLast, nil
 	return c.view.state.Root != 0 && c.descendEdge(0, c.view.state.Root, false)
 }
 
-// Last moves to the last entry; false when the tree is empty.
+// Last moves to the last entry. It returns false if the tree is empty.
 func (c *FixedCursor) Last() bool {
 	c.at, c.err = beforeFirst, nil
 	return c.view.state.Root != 0 && c.descendEdge(0, c.view.state.Root, true)
 }
 
-// Seek moves to the first entry whose key is not below key. If all are below it, it returns false and the cursor stands
-// after the last entry: Prev moves there.
+// Seek moves to the first entry whose key is greater than or equal to key. If there is none, it
+// returns false and positions the cursor after the last entry, from where Prev moves to that entry.
 func (c *FixedCursor) Seek(key uint64) bool {
 	c.at, c.err = afterLast, nil
 	no := c.view.state.Root
@@ -62,15 +65,15 @@ func (c *FixedCursor) Seek(key uint64) bool {
 		return false
 	}
 	i, _ := c.leaf.search(0, key)
-	if i == c.n { // the next leaf begins above key
+	if i == c.n { // the next leaf starts above key
 		return c.hop(1)
 	}
 	c.i, c.at = i, onEntry
 	return true
 }
 
-// Next moves to the entry after this one; false at the end, where Prev moves back to the last entry. From before the
-// first entry it moves to the first.
+// Next moves to the next entry. At the end it returns false, and Prev then moves back to the last
+// entry. From before the first entry, Next moves to the first.
 func (c *FixedCursor) Next() bool {
 	switch {
 	case c.at == beforeFirst:
@@ -85,8 +88,8 @@ func (c *FixedCursor) Next() bool {
 	}
 }
 
-// Prev moves to the entry before this one; false at the start, where Next moves back to the first entry. From after the
-// last entry it moves to the last.
+// Prev moves to the previous entry. At the start it returns false, and Next then moves back to the
+// first entry. From after the last entry, Prev moves to the last.
 func (c *FixedCursor) Prev() bool {
 	switch {
 	case c.at == afterLast:
@@ -101,7 +104,7 @@ func (c *FixedCursor) Prev() bool {
 	}
 }
 
-// Skip is Cursor.Skip.
+// Skip is like Cursor.Skip.
 func (c *FixedCursor) Skip(n, by int) bool {
 	for left := c.left(by); n > left; left = c.left(by) {
 		if !c.hop(by) {
@@ -113,7 +116,8 @@ func (c *FixedCursor) Skip(n, by int) bool {
 	return true
 }
 
-// CountOn moves to the end and returns how many entries there were from the cursor's own on. It costs one look at each leaf between.
+// CountRemaining moves to the end and returns the number of entries from the current one on. It
+// reads only the entry count of each leaf.
 func (c *FixedCursor) CountOn() (n int) {
 	for c.Valid() {
 		n += c.n - c.i
@@ -122,7 +126,7 @@ func (c *FixedCursor) CountOn() (n int) {
 	return n
 }
 
-// left returns how many entries of the leaf lie behind the cursor's own, in the direction of by.
+// remaining returns the number of entries in the leaf that follow the current one in direction dir.
 func (c *FixedCursor) left(by int) int {
 	if by < 0 {
 		return c.i
@@ -130,11 +134,12 @@ func (c *FixedCursor) left(by int) int {
 	return c.n - 1 - c.i
 }
 
-// branchLevels returns how many branch pages stand on the way to a leaf; zero for an empty tree.
+// branchLevels returns the number of branch pages on the path to a leaf, or zero for an empty tree.
 func (c *FixedCursor) branchLevels() int { return max(0, min(int(c.view.state.Depth), depthMax)-1) }
 
-// hop moves to the nearest entry of the next leaf (by is 1) or the one before (by is -1). As with Cursor, each leaf must
-// begin above the one before it, so that the walk ends in a damaged tree too.
+// nextLeaf moves to the nearest entry of the next leaf if dir is 1, or of the previous leaf if dir
+// is -1. As in Cursor, the first keys of successive leaves must be strictly ordered, so that a scan
+// of a corrupt tree terminates.
 func (c *FixedCursor) hop(by int) bool {
 	old := c.leaf.key(0)
 	for level := c.branchLevels() - 1; level >= 0; level-- {
@@ -161,7 +166,7 @@ func (c *FixedCursor) hop(by int) bool {
 	return false
 }
 
-// descendEdge goes from page no, which stands at that level, to the first entry below it, or the last one.
+// descendEdge descends from page no, at the given level, to the first or last entry of its subtree.
 func (c *FixedCursor) descendEdge(level int, no page.No, last bool) bool {
 	for ; level < c.branchLevels(); level++ {
 		n, err := c.view.load(no, page.FixedBranch)

@@ -2,7 +2,8 @@ package btree
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// Delete removes key and reports whether it was there. Errors: *CorruptError; those of the verbs.
+// Delete removes key and reports whether it existed. It may return a *CorruptError or an error from
+// Pages.
 func (t *FixedTree) Delete(key uint64) (bool, error) {
 	if t.state.Root == 0 {
 		return false, nil
@@ -15,7 +16,8 @@ func (t *FixedTree) Delete(key uint64) (bool, error) {
 	return true, t.take(leaf, int(t.state.Depth)-1, i)
 }
 
-// take removes entry i of n, the page at that level of path; a page never stays without entries.
+// removeEntry removes entry i from n, the page at the given level of t.path. A page that would
+// become empty is freed.
 func (t *FixedTree) take(n fixedNode, level, i int) error {
 	if n.count() == 1 {
 		return t.unlink(level)
@@ -24,7 +26,7 @@ func (t *FixedTree) take(n fixedNode, level, i int) error {
 	if err != nil {
 		return err
 	}
-	if n.isBranch() && i == 0 { // its neighbour becomes the first, whose key is not compared
+	if n.isBranch() && i == 0 { // the second child becomes the first, whose key is never compared
 		n.setChild(0, n.child(1))
 		i = 1
 	}
@@ -39,7 +41,8 @@ func (t *FixedTree) take(n fixedNode, level, i int) error {
 	}
 }
 
-// unlink frees the page at that level of path, whose last entry is gone, and takes it from its parent.
+// unlink frees the page at the given level of t.path, whose last entry is being removed, and
+// removes it from its parent.
 func (t *FixedTree) unlink(level int) error {
 	if err := t.freePage(t.path[level].no, fixedKindAt(int(t.state.Depth)-1-level)); err != nil {
 		return err
@@ -55,7 +58,7 @@ func (t *FixedTree) unlink(level int) error {
 	return t.take(parent, level-1, t.path[level-1].i)
 }
 
-// lowerRoot frees roots that have one child only.
+// collapseRoot replaces the root with its child for as long as it has only one.
 func (t *FixedTree) lowerRoot(root fixedNode) error {
 	for root.isBranch() && root.count() == 1 {
 		child := root.child(0)
@@ -72,8 +75,9 @@ func (t *FixedTree) lowerRoot(root fixedNode) error {
 	return nil
 }
 
-// join merges the page at that level of path with a neighbour, if both fit in one with an eighth to spare. If not, a leaf
-// borrows entries; a branch stays as it is: it costs a page, and no reader notices.
+// rebalance merges the page at the given level of t.path with a sibling, if both fit into one page
+// with an eighth to spare. Otherwise a leaf borrows entries from a sibling. An underfull branch is
+// left alone, which wastes a page but does not affect readers.
 func (t *FixedTree) join(level int) error {
 	parent, err := t.load(t.path[level-1].no, page.FixedBranch)
 	if err != nil {
@@ -82,7 +86,7 @@ func (t *FixedTree) join(level int) error {
 	kind := fixedKindAt(int(t.state.Depth) - 1 - level)
 	borrowAt := 0
 	at := t.path[level-1].i
-	for _, i := range [...]int{at, at + 1} { // with the left neighbour, else with the right one
+	for _, i := range [...]int{at, at + 1} { // try the left sibling first, then the right one
 		if i < 1 || i >= parent.count() {
 			continue
 		}
@@ -103,7 +107,7 @@ func (t *FixedTree) join(level int) error {
 	return t.borrow(parent, borrowAt)
 }
 
-// pair returns children i-1 and i of parent, which are pages of that kind.
+// loadSiblings returns children i-1 and i of parent, which must be pages of the given kind.
 func (t *FixedTree) pair(parent fixedNode, i int, kind page.Kind) (left, right fixedNode, err error) {
 	if parent.child(i-1) == parent.child(i) {
 		return left, right, corrupt(page.Number(parent.page), "two entries have the same child")
@@ -115,8 +119,9 @@ func (t *FixedTree) pair(parent fixedNode, i int, kind page.Kind) (left, right f
 	return left, right, err
 }
 
-// merge moves all of child i of parent, which stands above that level, to the end of child i-1, and frees it. The first key of
-// a branch has been its divider in the parent since the split, so it divides among its new neighbours as well.
+// merge appends all entries of parent's child i to child i-1, and frees child i. Both are at the
+// given level. A branch's first key has been equal to its separator in the parent since the split,
+// so it is a valid separator in the merged page too.
 func (t *FixedTree) merge(parent fixedNode, level, i int) error {
 	leftNo, rightNo := parent.child(i-1), parent.child(i)
 	left, right, err := t.pair(parent, i, fixedKindAt(int(t.state.Depth)-1-level))
@@ -133,7 +138,7 @@ func (t *FixedTree) merge(parent fixedNode, level, i int) error {
 	return t.take(parent, level-1, i)
 }
 
-// borrow moves entries between leaves i-1 and i of parent until they hold the same, and divides them anew.
+// borrow evens out the entries of parent's leaves i-1 and i, and updates their separator.
 func (t *FixedTree) borrow(parent fixedNode, i int) error {
 	leftNo, rightNo := parent.child(i-1), parent.child(i)
 	left, err := t.copyNode(leftNo, page.FixedLeaf)

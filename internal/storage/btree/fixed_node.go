@@ -6,21 +6,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Layout of the pages of a fixed-size tree. After the header come the keys, u64 in ascending order, up to page.Lower; from
-// page.Upper on come the values in the same order. Upper is where the keys of a full page end, so an entry added at the
-// end touches one key and one value. In a branch page the value is a child's number, and the first key is not compared.
+// A page of a fixed-size tree stores its keys, as u64 in ascending order, between the header and
+// page.Lower. The values follow in the same order from page.Upper on. Upper is where the keys of a
+// full page would end, so appending an entry writes only one key and one value. In a branch page,
+// each value is a child's page number, and the first key is never compared.
 const fixedKeyBytes = 8
 
 // fixedCapacity returns how many entries fit in a page.
 func fixedCapacity(valueBytes int) int { return page.PayloadBytes / (fixedKeyBytes + valueBytes) }
 
-// fixedNode is a page of a fixed-size tree whose header has passed asFixedNode: all its entries lie in the page.
+// A fixedNode is a page of a fixed-size tree whose header has passed asFixedNode, which guarantees
+// that all entries are in bounds.
 type fixedNode struct {
 	page       []byte
 	valueBytes int
 }
 
-// loadFixed returns page no if it is a page of that kind with at least one entry. *CorruptError if not.
+// loadFixed returns page no. It returns a *CorruptError unless that is a non-empty page of the
+// given kind.
 func loadFixed(r Reader, no page.No, kind page.Kind, valueBytes int) (fixedNode, error) {
 	p, err := r.Page(no)
 	if err != nil {
@@ -29,7 +32,7 @@ func loadFixed(r Reader, no page.No, kind page.Kind, valueBytes int) (fixedNode,
 	return asFixedNode(p, no, kind, valueBytes)
 }
 
-// asFixedNode checks the header of p. valueBytes is that of the leaves.
+// asFixedNode validates the header of p. valueBytes is the value size of the tree's leaves.
 func asFixedNode(p []byte, no page.No, kind page.Kind, valueBytes int) (fixedNode, error) {
 	if len(p) < page.SizeBytes || page.Number(p) != no || page.KindOf(p) != kind {
 		return fixedNode{}, headerError(p, no, kind)
@@ -44,7 +47,7 @@ func asFixedNode(p []byte, no page.No, kind page.Kind, valueBytes int) (fixedNod
 	return fixedNode{page: p[:page.SizeBytes], valueBytes: valueBytes}, nil
 }
 
-// fixedKindAt returns the kind of page that stands height levels above the leaves.
+// fixedKindAt returns the kind of the pages that are height levels above the leaves.
 func fixedKindAt(height int) page.Kind {
 	if height == 0 {
 		return page.FixedLeaf
@@ -82,8 +85,8 @@ func (n fixedNode) setChild(i int, no page.No) {
 	binary.LittleEndian.PutUint64(n.value(i), uint64(no))
 }
 
-// search returns the position of the first entry from position from on whose key is not below key, and whether it is
-// equal. Keys above all others are found at once.
+// search returns the index of the first entry at or after from whose key is at least key, and
+// whether it equals key. It has a fast path for keys greater than all others.
 func (n fixedNode) search(from int, key uint64) (i int, found bool) {
 	lo, hi := from, n.count()
 	if hi > lo && n.key(hi-1) < key {
@@ -100,16 +103,16 @@ func (n fixedNode) search(from int, key uint64) (i int, found bool) {
 	return lo, lo < n.count() && n.key(lo) == key
 }
 
-// childFor returns the position of the child in whose range key lies.
+// childFor returns the index of the child whose range contains key.
 func (n fixedNode) childFor(key uint64) int {
-	i, found := n.search(1, key) // the first entry stands below all keys
+	i, found := n.search(1, key) // the first entry counts as less than all keys
 	if !found {
 		i--
 	}
 	return i
 }
 
-// insert puts an entry at position i. The page must not be full.
+// insert inserts an entry at index i. The page must not be full.
 func (n fixedNode) insert(i int, key uint64, value []byte) {
 	count := n.count()
 	copy(n.page[fixedKeyOff(i+1):fixedKeyOff(count+1)], n.page[fixedKeyOff(i):])
@@ -119,7 +122,7 @@ func (n fixedNode) insert(i int, key uint64, value []byte) {
 	n.setCount(count + 1)
 }
 
-// remove takes entry i out.
+// remove removes entry i.
 func (n fixedNode) remove(i int) {
 	count := n.count()
 	copy(n.page[fixedKeyOff(i):fixedKeyOff(count)], n.page[fixedKeyOff(i+1):fixedKeyOff(count)])
@@ -127,7 +130,8 @@ func (n fixedNode) remove(i int) {
 	n.setCount(count - 1)
 }
 
-// moveTail moves the entries of n from position from on to the front of the entries of to, which has room for them.
+// moveTail moves the entries of n from index from on to the front of to, which must have space for
+// them.
 func (n fixedNode) moveTail(from int, to fixedNode) {
 	count, moved, had := n.count(), n.count()-from, to.count()
 	copy(to.page[fixedKeyOff(moved):fixedKeyOff(had+moved)], to.page[fixedKeyOff(0):])
@@ -138,7 +142,7 @@ func (n fixedNode) moveTail(from int, to fixedNode) {
 	to.setCount(had + moved)
 }
 
-// moveHead moves the first moved entries of n to the end of to, which has room for them.
+// moveHead moves the first moved entries of n to the end of to, which must have space for them.
 func (n fixedNode) moveHead(moved int, to fixedNode) {
 	count := n.count()
 	n.copyHead(moved, to)
@@ -147,7 +151,8 @@ func (n fixedNode) moveHead(moved int, to fixedNode) {
 	n.setCount(count - moved)
 }
 
-// copyHead writes the first copied entries of n to the end of to, which has room for them. n is only read.
+// copyHead appends the first copied entries of n to to, which must have space for them. It does not
+// modify n.
 func (n fixedNode) copyHead(copied int, to fixedNode) {
 	had := to.count()
 	copy(to.page[fixedKeyOff(had):], n.page[fixedKeyOff(0):fixedKeyOff(copied)])

@@ -184,7 +184,8 @@ func TestFixedTree_LeavesFullPagesBehind(t *testing.T) {
 	f("descending", func(i int) uint64 { return uint64(count - i) })
 }
 
-// TestFixedDelete_FreesLeavesWithOneEntry empties the first leaf, which descending keys left with one entry.
+// TestFixedDelete_FreesLeavesWithOneEntry empties the first leaf, which descending inserts have
+// left with one entry.
 func TestFixedDelete_FreesLeavesWithOneEntry(t *testing.T) {
 	const perPage, valueBytes = page.PayloadBytes / 72, 64
 	pages, model := newMemPages(), map[uint64]string{}
@@ -253,7 +254,7 @@ func TestFixedPut_RefusesValuesOfAnotherLength(t *testing.T) {
 	f(9, fault.TooLarge)
 }
 
-// TestFixedTree_PassesErrorsOfTheVerbsOn fails each verb call of a workload in turn.
+// TestFixedTree_PropagatesPageErrors fails the page operations of a workload one at a time.
 func TestFixedTree_PassesErrorsOfTheVerbsOn(t *testing.T) {
 	workload := func(pages *memPages) error {
 		tree := btree.NewFixed(pages, btree.FixedState{ValueBytes: 64})

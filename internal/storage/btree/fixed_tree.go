@@ -8,17 +8,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// FixedTree changes a fixed-size tree within one write transaction. All that is said of Tree holds for it.
+// A FixedTree modifies a fixed-size tree within a write transaction. It follows the same rules as
+// Tree.
 //
-// Putting keys in ascending order is the fast path: it leaves full pages behind and touches few bytes.
+// Inserting keys in ascending order is the fast path: it produces full pages and changes few bytes.
 type FixedTree struct {
 	pages Pages
 	state FixedState
-	path  [depthMax]step // of the last descend: the page at each level from the root, and the position in it
+	path  [depthMax]step // path of the last descend: the page and the index in it for each level, from the root
 }
 
-// NewFixed returns the tree with that state, changed through pages. Panics if state.ValueBytes is above
-// FixedValueBytesMax.
+// NewFixed returns the tree with the given state, which it modifies through pages. It panics if
+// state.ValueBytes exceeds FixedValueBytesMax.
 func NewFixed(pages Pages, state FixedState) *FixedTree {
 	invariant.Assert(state.ValueBytes <= FixedValueBytesMax, "fixed-size tree with values of %d bytes", state.ValueBytes)
 	return &FixedTree{pages: pages, state: state}
@@ -27,16 +28,17 @@ func NewFixed(pages Pages, state FixedState) *FixedTree {
 // State returns the state after the changes so far.
 func (t *FixedTree) State() FixedState { return t.state }
 
-// View returns the tree as it is now. It is stale after the next change.
+// View returns a read-only view of the tree, which is valid until the next change.
 func (t *FixedTree) View() FixedView { return FixedView{pages: t.pages, state: t.state} }
 
-// Get is FixedView.Get on the tree as it is now.
+// Get is like FixedView.Get, on the current state of the tree.
 func (t *FixedTree) Get(key uint64) (value []byte, ok bool, err error) { return t.View().Get(key) }
 
-// Put sets the value of key, whether it has one or not. It does not keep value, which must have the length of the tree's
-// values and must not lie in its pages.
+// Put inserts or replaces the value of key. It copies value, which must have the tree's value size
+// and must not point into the tree's pages.
 //
-// Errors: *ValueSizeError and *DepthError before anything is changed; *CorruptError; those of the verbs.
+// It returns a *ValueSizeError or *DepthError before anything is changed. It may also return a
+// *CorruptError or an error from Pages.
 func (t *FixedTree) Put(key uint64, value []byte) error {
 	if want := int(t.state.ValueBytes); len(value) != want {
 		return &ValueSizeError{Bytes: len(value), Want: want}
@@ -58,7 +60,7 @@ func (t *FixedTree) Put(key uint64, value []byte) error {
 	return t.insert(leaf, i, key, value)
 }
 
-// plant makes the first leaf.
+// createRoot creates the first leaf of an empty tree.
 func (t *FixedTree) plant(key uint64, value []byte) error {
 	no, n, err := t.newPage(page.FixedLeaf)
 	if err != nil {
@@ -69,7 +71,8 @@ func (t *FixedTree) plant(key uint64, value []byte) error {
 	return nil
 }
 
-// descend finds the leaf in whose range key lies, and the position there; path tells the way.
+// descend finds the leaf whose range contains key, and the index of key in it. It records the path
+// in t.path.
 func (t *FixedTree) descend(key uint64) (leaf fixedNode, i int, found bool, err error) {
 	no := t.state.Root
 	last := int(t.state.Depth) - 1
@@ -93,7 +96,7 @@ func (t *FixedTree) descend(key uint64) (leaf fixedNode, i int, found bool, err 
 	return leaf, i, found, nil
 }
 
-// replace sets the value of entry i of leaf, the end of path.
+// replace sets the value of entry i in leaf, the last page of t.path.
 func (t *FixedTree) replace(leaf fixedNode, i int, value []byte) error {
 	if bytes.Equal(leaf.value(i), value) {
 		return nil
@@ -106,7 +109,8 @@ func (t *FixedTree) replace(leaf fixedNode, i int, value []byte) error {
 	return nil
 }
 
-// insert puts an entry at position i of n, the leaf at the end of path. Full pages are split, up to the root.
+// insert inserts an entry at index i of n, the leaf at the end of t.path. It splits full pages, up
+// to the root if necessary.
 func (t *FixedTree) insert(n fixedNode, i int, key uint64, value []byte) error {
 	var child [childBytes]byte
 	for level := int(t.state.Depth) - 1; ; level-- {
@@ -134,11 +138,11 @@ func (t *FixedTree) insert(n fixedNode, i int, key uint64, value []byte) error {
 	}
 }
 
-// split divides the entries of n, page no, and a new one, which belongs at position i, between n and a new page to its
-// right, which it returns with its first key.
+// split distributes the entries of n, which is page no, and a new entry for index i between n and a
+// new right sibling. It returns the sibling and its first key.
 //
-// A new entry at the end goes alone to the right, one at the start stays alone on the left: ascending and descending keys
-// leave full pages behind. Else both sides get half.
+// A new last entry goes to the right alone, and a new first entry stays on the left alone, so that
+// ascending and descending inserts produce full pages. Otherwise each side gets half.
 func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []byte) (page.No, uint64, error) {
 	rightNo, right, err := t.newPage(page.KindOf(n.page))
 	if err != nil {
@@ -146,9 +150,9 @@ func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []by
 	}
 	count, first := n.count(), 0
 	if n.isBranch() {
-		first = 1 // new children always come after an old one
+		first = 1 // a new child always follows an existing one
 	}
-	if i == count { // n stays as it is
+	if i == count { // n is unchanged
 		right.insert(0, key, value)
 		return rightNo, key, nil
 	}
@@ -168,7 +172,7 @@ func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []by
 	return rightNo, right.key(0), nil
 }
 
-// growRoot puts a new root above the old one, whose right part was split off as page right.
+// growRoot creates a new root above the old root and right, the page that was split off from it.
 func (t *FixedTree) growRoot(divider uint64, right page.No) error {
 	no, n, err := t.newPage(page.FixedBranch)
 	if err != nil {
@@ -184,7 +188,7 @@ func (t *FixedTree) growRoot(divider uint64, right page.No) error {
 	return nil
 }
 
-// newPage allocates a page without entries.
+// newPage allocates an empty page.
 func (t *FixedTree) newPage(kind page.Kind) (page.No, fixedNode, error) {
 	no, p, err := t.pages.Alloc(1)
 	if err != nil {
@@ -202,7 +206,7 @@ func (t *FixedTree) newPage(kind page.Kind) (page.No, fixedNode, error) {
 	return no, n, nil
 }
 
-// freePage gives back page no of that kind.
+// freePage frees page no, which has the given kind.
 func (t *FixedTree) freePage(no page.No, kind page.Kind) error {
 	if kind == page.FixedLeaf {
 		t.state.LeafPages--
@@ -216,7 +220,7 @@ func (t *FixedTree) load(no page.No, kind page.Kind) (fixedNode, error) {
 	return loadFixed(t.pages, no, kind, int(t.state.ValueBytes))
 }
 
-// copyNode returns page no for writing.
+// copyNode returns a writable version of page no.
 func (t *FixedTree) copyNode(no page.No, kind page.Kind) (fixedNode, error) {
 	p, err := t.pages.Copy(no)
 	if err != nil {

@@ -5,19 +5,21 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 // FixedStateBytes is the length of an encoded FixedState.
 const FixedStateBytes = StateBytes + 1
 
-// FixedState is all there is of a fixed-size tree beside its pages. With Root zero it is an empty tree.
+// FixedState holds everything about a fixed-size tree that is not stored in its pages. A zero Root
+// means an empty tree.
 type FixedState struct {
 	State            // OverflowPages is always zero
-	ValueBytes uint8 // length of each value, 0..FixedValueBytesMax; never changes
+	ValueBytes uint8 // size of each value, from 0 to FixedValueBytesMax; never changes
 }
 
-// AppendFixedState appends the FixedStateBytes bytes of s: those of AppendState, then the length of values.
+// AppendFixedState appends the encoding of s, which is FixedStateBytes long: the output of
+// AppendState, then the value size.
 func AppendFixedState(dst []byte, s FixedState) []byte {
 	return append(AppendState(dst, s.State), s.ValueBytes)
 }
 
-// DecodeFixedState reads what AppendFixedState wrote and returns the bytes after it. *CorruptError (with page zero) when
-// src is too short or its numbers cannot belong together.
+// DecodeFixedState is the inverse of AppendFixedState, and also returns the rest of src. It returns
+// a *CorruptError if src is too short or the fields are inconsistent.
 func DecodeFixedState(src []byte) (FixedState, []byte, error) {
 	s, rest, err := DecodeState(src)
 	if err != nil {
@@ -29,25 +31,25 @@ func DecodeFixedState(src []byte) (FixedState, []byte, error) {
 	return FixedState{State: s, ValueBytes: rest[0]}, rest[1:], nil
 }
 
-// FixedView reads a fixed-size tree as it was in one snapshot. It is a small value; copy it freely.
+// A FixedView reads a fixed-size tree as of one snapshot. It is small and may be copied.
 type FixedView struct {
 	pages Reader
 	state FixedState
 }
 
-// NewFixedView returns the tree with that state, read from pages.
+// NewFixedView returns a view of the tree with the given state, which reads from pages.
 func NewFixedView(pages Reader, state FixedState) FixedView {
 	return FixedView{pages: pages, state: state}
 }
 
-// State returns what the view was made with.
+// State returns the state that the view was created with.
 func (v FixedView) State() FixedState { return v.state }
 
-// Entries returns the number of entries, as counted by the state.
+// Entries returns the number of entries recorded in the state.
 func (v FixedView) Entries() uint64 { return v.state.Entries }
 
-// Get returns the value of key; ok is false when there is none. It does not allocate. Validity of the bytes and errors
-// are as with View.Get.
+// Get returns the value of key, or ok == false if key does not exist. It does not allocate. The
+// lifetime of the value and the errors are the same as for View.Get.
 func (v FixedView) Get(key uint64) (value []byte, ok bool, err error) {
 	no := v.state.Root
 	if no == 0 {

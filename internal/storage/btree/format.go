@@ -6,11 +6,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Layout of branch and leaf pages. After the header come slots, one for each entry in the order of the keys, growing
-// upwards to page.Lower: the entry's offset in the page, u16. Entries grow downwards from the end of the page to page.Upper.
+// Branch and leaf pages are slotted pages. The slot array follows the header and grows upward to
+// page.Lower. Each slot is the u16 offset of an entry, in key order. Entries grow downward from the
+// end of the page to page.Upper.
 //
-// Both kinds have the same entries; in a branch page the value is the child's number, 8 bytes, and the first entry has an
-// empty key that stands below all others. Numbers are little-endian.
+// Both kinds of pages use the same entry format. In a branch page, the value is the child's 8-byte
+// page number, and the first entry has an empty key that counts as less than all others. Integers
+// are little-endian.
 const (
 	slotBytes = 2
 
@@ -23,26 +25,26 @@ const (
 	childBytes       = 8
 )
 
-// A reference to an overflow run stands in the entry in place of a long value.
+// Field offsets in a reference to an overflow run, which an entry stores in place of a long value.
 const (
 	refNoOff    = 0 // u64, first page of the run
 	refBytesOff = 8 // u32, length of the value
 	refBytes    = 12
 )
 
-// ref is a reference to an overflow run.
+// An overflowRef refers to an overflow run.
 type ref struct {
 	no    page.No
 	bytes int
 }
 
-// put writes r to dst, which has refBytes bytes.
+// put encodes r into dst, which must be refBytes long.
 func (r ref) put(dst []byte) {
 	binary.LittleEndian.PutUint64(dst[refNoOff:], uint64(r.no))
 	binary.LittleEndian.PutUint32(dst[refBytesOff:], uint32(r.bytes))
 }
 
-// decodeRef reads what put wrote; src has refBytes bytes.
+// decodeRef is the inverse of overflowRef.put. src must be refBytes long.
 func decodeRef(src []byte) ref {
 	return ref{
 		no:    page.No(binary.LittleEndian.Uint64(src[refNoOff:])),

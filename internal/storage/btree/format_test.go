@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// documentTable returns offset and length of the rows of the table whose first column is called first, as the document says.
+// documentTable returns the offset and length columns of the table in docs/format/btree.md whose
+// first column has the heading first.
 func documentTable(t *testing.T, first string) [][2]string {
 	t.Helper()
 	file, err := os.Open("../../../docs/format/btree.md")
@@ -71,8 +72,8 @@ func TestEntry_IsWhereTheDocumentSays(t *testing.T) {
 	}
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
-	mustPut(t, tree, "abc", "value")                  // 12 bytes at the end
-	mustPut(t, tree, "b", strings.Repeat("x", 9_000)) // 17 bytes before it: a reference
+	mustPut(t, tree, "abc", "value")                  // 12 bytes at the end of the page
+	mustPut(t, tree, "b", strings.Repeat("x", 9_000)) // 17 bytes before that, with an overflow reference
 	p := pages.runs[tree.State().Root]
 	wantBytes := []byte{
 		1, 0, 12, 0x80, 'b', 4, 0, 0, 0, 0, 0, 0, 0, 0x28, 0x23, 0, 0,

@@ -6,18 +6,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Slots of leaves may repeat: slots side by side with the same offset are one entry. All but the first of them are gaps, in
-// the way of packed-memory arrays (Itai, Konheim and Rodeh, "A Sparse Table Implementation of Priority Queues", 1981). A new
-// entry moves the slots between its place and the nearest gap, a few bytes, instead of all behind it, hundreds: differences
-// are what the journal pays for. A search needs to know nothing of it. Branch pages, which change seldom, have no gaps.
+// A leaf's slot array may contain duplicates: adjacent slots with the same offset denote one entry.
+// All but the first of them are gaps, as in a packed-memory array (Itai, Konheim and Rodeh, "A
+// Sparse Table Implementation of Priority Queues", 1981).
+//
+// An insert then shifts only the slots between its position and the nearest gap. That changes a few
+// bytes instead of hundreds, which matters because the journal stores byte differences. Searches
+// need not know about gaps, since the slots remain sorted. Branch pages change rarely and have no
+// gaps.
 
-// gapReach is how many slots away a gap is looked for; moving more is no dearer than looking further.
+// gapDistanceMax is how many slots away an insert looks for a gap. Beyond that, shifting all slots
+// costs no more than searching further.
 const gapReach = 64
 
-// isGap says whether slot i repeats the one before it.
+// isGap reports whether slot i duplicates the previous slot.
 func (n node) isGap(i int) bool { return i > 0 && n.off(i) == n.off(i-1) }
 
-// first returns the first slot of the entry that slot i belongs to.
+// firstSlot returns the first slot of the entry that slot i belongs to.
 func (n node) first(i int) int {
 	for n.isGap(i) {
 		i--
@@ -25,7 +30,8 @@ func (n node) first(i int) int {
 	return i
 }
 
-// behind returns the first slot of the entry after that of slot i; count() when there is none.
+// nextEntrySlot returns the first slot of the entry after the one at slot i, or count() if there is
+// none.
 func (n node) behind(i int) int {
 	off := n.off(i)
 	for i++; i < n.count() && n.off(i) == off; {
@@ -34,7 +40,7 @@ func (n node) behind(i int) int {
 	return i
 }
 
-// entries returns the number of entries, at the cost of a look at each slot.
+// entries returns the number of entries. It has to scan all slots.
 func (n node) entries() int {
 	entries := 0
 	for i := range n.count() {
@@ -45,14 +51,15 @@ func (n node) entries() int {
 	return entries
 }
 
-// isSingle says whether there is one entry only.
+// hasOneEntry reports whether n has exactly one entry.
 func (n node) isSingle() bool { return n.off(0) == n.off(n.count()-1) }
 
-// openSlot makes room for the slot of a new entry before slot i of a leaf by moving the slots up to the nearest gap, and
-// returns where it is. ok is false when there is no gap near, and nothing was moved.
+// openSlot opens a slot for a new entry before slot i of a leaf, by shifting slots toward the
+// nearest gap, and returns its index. If there is no gap nearby, it changes nothing and returns
+// false.
 func (n node) openSlot(i int) (at int, ok bool) {
 	count := n.count()
-	if n.isGap(i) { // of an entry below: the new one comes behind all its slots
+	if n.isGap(i) { // a gap of the preceding entry, so take that entry's last slot
 		return n.behind(i) - 1, true
 	}
 	if !n.hasGap(max(1, i-gapReach), min(count, i+gapReach+1)) {
@@ -71,7 +78,8 @@ func (n node) openSlot(i int) (at int, ok bool) {
 	return 0, false
 }
 
-// hasGap says whether one of the slots from from to to is a gap. It looks at four at once: leaves whose keys came in order have none.
+// hasGap reports whether any slot in [from, to) is a gap. It compares four slots at a time, because
+// leaves that were filled in key order have no gaps and must be scanned in full.
 func (n node) hasGap(from, to int) bool {
 	const lows, highs = 0x0001_0001_0001_0001, 0x8000_8000_8000_8000
 	for ; from+4 <= to; from += 4 {
@@ -88,7 +96,7 @@ func (n node) hasGap(from, to int) bool {
 	return false
 }
 
-// tidy drops all gaps, and returns where the entry of slot i stands then; i may be count().
+// removeGaps removes all gaps, and returns the new index of slot i, which may be count().
 func (n node) tidy(i int) int {
 	count, kept, at := n.count(), 0, 0
 	last := 0
@@ -108,8 +116,9 @@ func (n node) tidy(i int) int {
 	return at
 }
 
-// spread writes the leaf n anew with gaps between the slots, as many as entries of its kind will still fit. scratch has a
-// page's length. False when the page is nonsense.
+// addGaps defragments the leaf n and spreads gaps evenly between its slots, one for each further
+// entry of average size that fits. scratch must be one page long. It returns false if the page is
+// malformed.
 func (n node) spread(scratch []byte) bool {
 	n.tidy(0)
 	if !n.rebuild(scratch) {
@@ -118,7 +127,7 @@ func (n node) spread(scratch []byte) bool {
 	count := n.count()
 	gaps := min(n.free()*count/n.used(), n.gap()/slotBytes)
 	if count+gaps > page.PayloadBytes/slotBytes {
-		return false // no entries are that small
+		return false // valid entries cannot be this small
 	}
 	slots := node(scratch[:page.SizeBytes])
 	copy(slots, n[:slotOff(count)])

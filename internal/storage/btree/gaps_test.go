@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Small entries of like size, so that leaves are halved, filled from gaps, emptied and joined; puts follow gets of the
-// same key or of another one, as they come.
+// The entries are small and similar in size, so that leaves are split in half, filled through gaps,
+// emptied and merged. Puts randomly follow a Get of the same key or of another one.
 func TestTree_MatchesMapWithManyEntriesOnAPage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pages := newMemPages()
@@ -62,7 +62,7 @@ func wantValue(t *rapid.T, tree *btree.Tree, model map[string]string, key string
 	}
 }
 
-// wantBothWays compares walks from both ends with the model.
+// wantBothWays compares a forward and a backward scan with the model.
 func wantBothWays(t *rapid.T, view btree.View, model map[string]string) {
 	var want, up, down []string
 	for k, v := range model {
@@ -82,7 +82,8 @@ func wantBothWays(t *rapid.T, view btree.View, model map[string]string) {
 	}
 }
 
-// Keys in no order move few slots: what the journal gets for a put is near the entry itself. Without gaps it is four times as much.
+// Random inserts shift few slots, so the journaled difference is close to the size of the entry.
+// Without gaps, it would be four times as large.
 func TestPut_RandomKeysChangeFewBytes(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
@@ -104,7 +105,7 @@ func TestPut_RandomKeysChangeFewBytes(t *testing.T) {
 			total += changedBytes(before[no], pages.runs[no])
 			before[no] = bytes.Clone(pages.runs[no])
 		}
-		if len(before) < len(pages.runs) { // the first time
+		if len(before) < len(pages.runs) { // first iteration only
 			for no, run := range pages.runs {
 				before[no] = bytes.Clone(run)
 			}
@@ -115,7 +116,8 @@ func TestPut_RandomKeysChangeFewBytes(t *testing.T) {
 	}
 }
 
-// changedBytes counts the bytes in which two pages differ; a new page has none before.
+// changedBytes counts the bytes in which two versions of a page differ. before is nil for a new
+// page.
 func changedBytes(before, after []byte) (n int) {
 	for i, b := range after {
 		if before == nil && b != 0 || before != nil && b != before[i] {
@@ -125,14 +127,14 @@ func changedBytes(before, after []byte) (n int) {
 	return n
 }
 
-// A Put or Delete may go on from what the Get before it found, and from nothing older.
+// A Put or Delete may reuse the result of the immediately preceding Get, but of no earlier one.
 func TestPut_GoesOnFromTheLastGetOnly(t *testing.T) {
 	do := map[string]func(tree *btree.Tree, pages *memPages, key string){
 		"get":    func(tree *btree.Tree, _ *memPages, key string) { _, _, _ = tree.Get([]byte(key)) },
 		"put":    func(tree *btree.Tree, _ *memPages, key string) { mustPut(t, tree, key, "new") },
 		"delete": func(tree *btree.Tree, _ *memPages, key string) { _, _ = tree.Delete([]byte(key)) },
 		"failing get": func(tree *btree.Tree, pages *memPages, _ string) {
-			pages.failAt = 2 // below the root
+			pages.failAt = 2 // fail on the page below the root
 			if _, _, err := tree.Get([]byte("key/0001")); err == nil {
 				t.Fatal("the injected error is missing")
 			}
@@ -166,12 +168,14 @@ func TestPut_GoesOnFromTheLastGetOnly(t *testing.T) {
 	f("key/3000", 1999, "get", "failing get", "delete")
 }
 
-// A gap may repeat the slot of an entry with an overflow run: the run is one all the same, for Check, Drop and whoever walks.
+// A gap may duplicate the slot of an entry that has an overflow run. Check, Drop and every other
+// walk must count that run only once.
 func TestDrop_FreesARunBehindAGapOnce(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	for i := range 300 {
-		mustPut(t, tree, fmt.Sprintf("key/%04d", i), strings.Repeat("v", 40*(i%100))) // the longest in runs
+		// the longest values need overflow runs
+		mustPut(t, tree, fmt.Sprintf("key/%04d", i), strings.Repeat("v", 40*(i%100)))
 	}
 	for i := range 300 {
 		if i%100 != 99 && i%3 > 0 {

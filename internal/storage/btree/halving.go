@@ -6,17 +6,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// halving is a search by heads that looks at as few entries as there can be, and has no branch that depends on a key: the processor guesses nothing wrong, and can
-// work on many of them at once. Alone it is slower than bisect, whose guesses load the next entry early; see BenchmarkLookups.
+// branchlessSearch is a binary search over key heads (see node.search) that probes as few entries
+// as possible and has no branch that depends on a key. The CPU never mispredicts, and can overlap
+// many such searches. A single one is slower than bisect, where speculation loads the next entry
+// early; see BenchmarkLookups.
 type halving struct {
 	p    *[page.SizeBytes]byte
-	want uint64 // the head of the key, behind skip
-	skip int    // bytes that all keys of the page have in common
-	// Entries before lo have lower heads; the first one that has not is one of the next left, or behind them.
+	want uint64 // the head of the search key, after skip bytes
+	skip int    // length of the prefix shared by all keys of the page
+	// All entries before lo have smaller heads. The first entry that does not is in [lo,
+	// lo+remaining].
 	lo, left int
 }
 
-// begin readies h for key, among the entries of n from position from on. It is false when an entry is nonsense.
+// begin starts a search for key among the entries of n from index from on. It returns false if an
+// entry is malformed.
 func (h *halving) begin(n node, from int, key []byte) (ok bool) {
 	count := n.count()
 	h.p, h.lo, h.left = (*[page.SizeBytes]byte)(n), from, 0
@@ -33,17 +37,19 @@ func (h *halving) begin(n node, from int, key []byte) (ok bool) {
 	return ok
 }
 
-// middle is the entry whose head step wants to see. Some must be left.
+// middle returns the index of the entry whose head the next step needs. remaining must be positive.
 func (h *halving) middle() int { return h.lo + h.left>>1 }
 
-// step halves what is left; with one entry left it changes nothing.
+// step halves the remaining range, given the head of the middle entry. It does nothing if one entry
+// remains.
 func (h *halving) step(middle uint64) {
 	half := h.left >> 1
 	h.lo += half & -one(middle < h.want)
 	h.left -= half
 }
 
-// end returns what search does, after the last step. Whole keys decide among those with equal heads.
+// finish returns the same results as node.search, after the last step. It compares full keys to
+// decide between equal heads.
 func (h *halving) end(key []byte) (i int, found, ok bool) {
 	n, lo := node(h.p[:]), h.lo
 	if h.left == 0 {

@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Delete removes key and reports whether it was there. Errors: *CorruptError; those of the verbs.
+// Delete removes key and reports whether it existed. It may return a *CorruptError or an error from
+// Pages.
 func (t *Tree) Delete(key []byte) (bool, error) {
 	if t.state.Root == 0 {
 		return false, nil
@@ -28,7 +29,8 @@ func (t *Tree) Delete(key []byte) (bool, error) {
 	return true, t.take(leaf, level, i)
 }
 
-// take removes entry i of n, the page at that level of path; a page never stays without entries.
+// removeEntry removes entry i from n, the page at the given level of t.path. A page that would
+// become empty is freed.
 func (t *Tree) take(n node, level, i int) error {
 	no := t.path[level].no
 	if n.isSingle() {
@@ -38,7 +40,7 @@ func (t *Tree) take(n node, level, i int) error {
 	if err != nil {
 		return err
 	}
-	if n.isBranch() && i == 0 { // its neighbour becomes the first, whose key stays empty
+	if n.isBranch() && i == 0 { // the second child becomes the first, whose key must stay empty
 		return t.takeFirstChild(n, level)
 	}
 	if !n.remove(i) {
@@ -47,7 +49,7 @@ func (t *Tree) take(n node, level, i int) error {
 	return t.shrink(n, level)
 }
 
-// takeFirstChild removes the first child of n.
+// removeFirstChild removes the first child of n.
 func (t *Tree) takeFirstChild(n node, level int) error {
 	second, ok := n.child(1)
 	if !ok || !n.remove(1) || !n.setChild(0, second) {
@@ -56,7 +58,7 @@ func (t *Tree) takeFirstChild(n node, level int) error {
 	return t.shrink(n, level)
 }
 
-// setChild writes the number of child i; false when the entry is nonsense.
+// setChild sets the page number of child i. It returns false if the entry is malformed.
 func (n node) setChild(i int, no page.No) bool {
 	e, ok := n.entry(i)
 	if !ok || len(e.value) != childBytes {
@@ -66,7 +68,8 @@ func (n node) setChild(i int, no page.No) bool {
 	return true
 }
 
-// unlink frees the page at that level of path, whose last entry is gone, and takes it from its parent.
+// unlink frees the page at the given level of t.path, whose last entry is being removed, and
+// removes it from its parent.
 func (t *Tree) unlink(level int) error {
 	t.near = false
 	height := int(t.state.Depth) - 1 - level
@@ -84,7 +87,8 @@ func (t *Tree) unlink(level int) error {
 	return t.take(parent, level-1, t.path[level-1].i)
 }
 
-// shrink mends n, the page at that level of path, after an entry was removed from it.
+// afterRemove rebalances n, the page at the given level of t.path, if removing an entry has left it
+// underfull.
 func (t *Tree) shrink(n node, level int) error {
 	switch {
 	case level == 0:
@@ -96,7 +100,7 @@ func (t *Tree) shrink(n node, level int) error {
 	}
 }
 
-// lowerRoot frees roots that have one child only.
+// collapseRoot replaces the root with its child for as long as it has only one.
 func (t *Tree) lowerRoot(root node) error {
 	for root.isBranch() && root.count() == 1 {
 		child, ok := root.child(0)
@@ -116,17 +120,18 @@ func (t *Tree) lowerRoot(root node) error {
 	return nil
 }
 
-// pair is two neighbours below one parent.
+// siblings describes two adjacent children of one parent.
 type pair struct {
 	parent          node
-	i               int // position of right in parent
+	i               int // index of right in parent
 	leftNo, rightNo page.No
 	left, right     node
-	divider         []byte // right's key in parent
+	divider         []byte // the key of right in parent
 }
 
-// join merges the page at that level of path with a neighbour, if both fit in one. If not, a leaf borrows entries; a branch
-// stays as it is: it costs a page, and no reader notices.
+// rebalance merges the page at the given level of t.path with a sibling, if both fit into one page.
+// Otherwise a leaf borrows entries from a sibling. An underfull branch is left alone, which wastes
+// a page but does not affect readers.
 func (t *Tree) join(level int) error {
 	t.near = false
 	parent, err := load(t.pages, t.path[level-1].no, page.Branch)
@@ -135,7 +140,7 @@ func (t *Tree) join(level int) error {
 	}
 	var borrow *pair
 	at := t.path[level-1].i
-	for _, i := range [...]int{at, at + 1} { // with the left neighbour, else with the right one
+	for _, i := range [...]int{at, at + 1} { // try the left sibling first, then the right one
 		if i < 1 || i >= parent.count() {
 			continue
 		}
@@ -156,7 +161,7 @@ func (t *Tree) join(level int) error {
 	return t.borrow(*borrow)
 }
 
-// pair returns children i-1 and i of parent, which stands above that level.
+// loadSiblings returns children i-1 and i of parent. The children are at the given level.
 func (t *Tree) pair(parent node, level, i int) (pair, error) {
 	p := pair{parent: parent, i: i}
 	e, ok := parent.entry(i)
@@ -175,16 +180,16 @@ func (t *Tree) pair(parent node, level, i int) (pair, error) {
 	return p, err
 }
 
-// mergedBytes returns the bytes that the entries of both take in one page.
+// mergedBytes returns the space that the entries of both pages would take in one.
 func (p *pair) mergedBytes() int {
 	n := p.left.used() + p.right.used()
 	if p.left.isBranch() {
-		n += len(p.divider) // comes down as the key of right's first child
+		n += len(p.divider) // the separator moves down as the key of right's first child
 	}
 	return n
 }
 
-// merge moves all of right to the end of left and frees right.
+// merge appends all entries of p.right to p.left, and frees p.right.
 func (t *Tree) merge(p pair, level int) error {
 	left, err := t.copyAny(p.leftNo)
 	if err != nil {
@@ -211,8 +216,8 @@ func (t *Tree) merge(p pair, level int) error {
 	return t.take(p.parent, level-1, p.i)
 }
 
-// borrow moves entries between two leaves until they hold about the same, and divides them anew in the parent. If the
-// parent has no room for the new divider, all stays as it is.
+// borrow moves entries between two leaves until they are about equally full, and updates their
+// separator. It moves nothing if the parent has no space for the new separator.
 func (t *Tree) borrow(p pair) (err error) {
 	if p.left, _, err = t.withoutGaps(p.left, 0); err != nil {
 		return err
@@ -249,7 +254,7 @@ func (t *Tree) borrow(p pair) (err error) {
 	return t.fit(parent, p.i, entry{key: divider, value: child})
 }
 
-// evening is the entries of two neighbours, seen as one sequence.
+// rebalancer presents the entries of two siblings as one sequence.
 type evening struct{ left, right node }
 
 func (s *evening) entry(j int) (entry, bool) {
@@ -259,7 +264,7 @@ func (s *evening) entry(j int) (entry, bool) {
 	return s.left.entry(j)
 }
 
-// moveBetween moves entries over the border of two leaves, so that the first at of them stand on the left.
+// moveBetween moves entries between two sibling leaves until the left one has at entries.
 func (t *Tree) moveBetween(p pair, at int) error {
 	left, err := t.copyAny(p.leftNo)
 	if err != nil {
@@ -282,7 +287,7 @@ func (t *Tree) moveBetween(p pair, at int) error {
 	return nil
 }
 
-// move takes entry j out of from and puts it at position i of to.
+// move removes entry j from from and inserts it at index i of to.
 func (t *Tree) move(to node, i int, from node, j int) error {
 	e, ok := from.entry(j)
 	if !ok {

@@ -4,23 +4,27 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// LookupsMax is how many keys GetMany takes at most: a page of query results, and about as many waits for memory as a processor has under way at once.
+// LookupsMax is the maximum number of keys for GetMany. It is about one page of query results, and
+// about the number of cache misses that a CPU can have in flight.
 const LookupsMax = 32
 
-// Lookups is what GetMany works with; the zero value is ready. It is large: keep one for many calls.
+// Lookups holds the keys, results and working memory of GetMany. The zero value is ready for use.
+// It is large, so reuse it across calls.
 type Lookups struct {
 	Keys   [LookupsMax][]byte
-	Values [LookupsMax][]byte // lie in pages; see View.Get
+	Values [LookupsMax][]byte // these point into pages; see View.Get
 
 	spots    [LookupsMax]page.Spot
 	searches [LookupsMax]halving
-	seen     uint64 // of what was touched: kept, or the loads would be optimised away
+	seen     uint64 // result of prefetch loads, stored so that they are not optimized away
 }
 
-// GetMany is a shortcut for Get of l.Keys[:n]. Where it leaves a value nil, ask Get: the key is missing, its value is long, a page makes no sense, or pages do not lie in memory.
-// It does not allocate.
+// GetMany is a fast path that looks up l.Keys[:n] and stores the results in l.Values. It does not
+// allocate. If it leaves a value nil, the caller must fall back to Get: the key is missing, its
+// value is in an overflow run, a page is malformed, or the pages are not in memory.
 //
-// A search in a leaf that is not in the processor's cache waits for memory at each step. Here each step is taken for all keys before the next one, so that they wait together.
+// A search in a leaf that is not in the CPU cache stalls on memory at every step. GetMany performs
+// each step for all keys before the next one, so that their cache misses overlap.
 func (v View) GetMany(l *Lookups, n int) {
 	clear(l.Values[:n])
 	pages, ok := v.pages.(page.Toucher)
@@ -39,7 +43,8 @@ func (v View) GetMany(l *Lookups, n int) {
 	}
 }
 
-// begin begins the search of each key in the page that it has come to, and returns the most entries that one of them has left. A search that goes no further has no page.
+// begin starts the search for each key in the page that it has reached, and returns the largest
+// number of entries that any search has to consider. An abandoned search has a nil page.
 func (l *Lookups) begin(pages Reader, n int, kind page.Kind) (most int) {
 	for k := range n {
 		h := &l.searches[k]
@@ -63,7 +68,7 @@ func (l *Lookups) begin(pages Reader, n int, kind page.Kind) (most int) {
 	return most
 }
 
-// touchEnds asks memory for the first and the last entry of each page.
+// prefetchEnds prefetches the first and last entry of each page.
 func (l *Lookups) touchEnds(n int) {
 	var seen uint64
 	for k := range n {
@@ -75,7 +80,7 @@ func (l *Lookups) touchEnds(n int) {
 	l.seen += seen
 }
 
-// halve takes the steps of all searches in turn.
+// runSteps runs all searches to completion, interleaving their steps.
 func (l *Lookups) halve(most, n int) {
 	for ; most > 1; most -= most >> 1 {
 		for k := range l.searches[:n] {
@@ -86,7 +91,7 @@ func (l *Lookups) halve(most, n int) {
 	}
 }
 
-// end leads each search to its child, or in a leaf to its value.
+// finish resolves each search to a child page or, in a leaf, to its value.
 func (l *Lookups) end(n int, leaves bool) {
 	for k := range n {
 		h := &l.searches[k]
@@ -98,7 +103,7 @@ func (l *Lookups) end(n int, leaves bool) {
 		var pair Pair
 		switch {
 		case ok && !leaves:
-			l.spots[k].Page, _ = p.child(i - one(!found)) // 0 when it is nonsense
+			l.spots[k].Page, _ = p.child(i - one(!found)) // 0 if the entry is malformed
 		case ok && found && p.pair(p.off(i), &pair):
 			l.Values[k] = pair.Value
 		}

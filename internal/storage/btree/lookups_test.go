@@ -22,7 +22,8 @@ func (s *slicePages) Touch(at []page.Spot) (seen uint64) {
 	return seen
 }
 
-// wantManyAsOne asks for keys together: each gets what Get gives, and only a missing or a long one gets nothing.
+// wantGetManyMatchesGet checks that GetMany returns the same values as Get, and nil only for
+// missing keys and long values.
 func wantManyAsOne(t fatalHelper, view btree.View, keys []string) {
 	t.Helper()
 	const shortBytes = 2000
@@ -42,7 +43,9 @@ func wantManyAsOne(t fatalHelper, view btree.View, keys []string) {
 	}
 }
 
-// BenchmarkLookups is the worked exercise of docs/engine-speed.md: finding the 25 IDs of a page of results in four steps, in a tree that fits into the processor's cache and in one that does not.
+// BenchmarkLookups is the worked example in docs/engine-speed.md. It looks up the 25 IDs of a
+// result page with four successively optimized algorithms, in a tree that fits into the CPU cache
+// and in one that does not.
 func BenchmarkLookups(b *testing.B) {
 	for _, all := range []int{20_000, 5_000_000} {
 		b.Run(fmt.Sprint("ids=", all), func(b *testing.B) { benchLookups(b, all) })

@@ -4,10 +4,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Measure returns how many bytes of a tree's pages are in use: headers, slots and entries of branch and leaf pages; headers and
-// values of overflow runs, whose lengths stand in the entries, so that runs are not read.
+// Measure returns the number of bytes in use in a tree's pages: the headers, slots and entries of
+// branch and leaf pages, and the headers and values of overflow runs. It does not read overflow
+// runs, because the entries record their lengths.
 //
-// *CorruptError, or the error of a page that cannot be read.
+// It may return a *CorruptError or an error from reading a page.
 func Measure(v View) (usedBytes uint64, err error) {
 	m := measuring{left: v.state.BranchPages + v.state.LeafPages}
 	err = m.walk(v.state, func(no page.No, height int) error { return m.node(v, no, height) })
@@ -21,10 +22,10 @@ func MeasureFixed(v FixedView) (usedBytes uint64, err error) {
 	return m.used, err
 }
 
-// measuring is one run of Measure.
+// measurer holds the state of one run of Measure.
 type measuring struct {
 	used uint64
-	left uint64 // pages that the state has beyond those met: a damaged tree may lead to one page again and again
+	left uint64 // pages in the State not yet visited; bounds the walk if a corrupt tree repeats a page
 }
 
 func (m *measuring) walk(s State, root func(no page.No, height int) error) error {
@@ -37,7 +38,7 @@ func (m *measuring) walk(s State, root func(no page.No, height int) error) error
 	return root(s.Root, int(s.Depth)-1)
 }
 
-// meet counts page no, whose entries take so many bytes.
+// addPage counts page no, whose entries take the given number of bytes.
 func (m *measuring) meet(no page.No, bytes int) error {
 	if m.left == 0 {
 		return corrupt(no, "the tree has more pages than its state says")

@@ -6,22 +6,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// node is the bytes of a branch or leaf page whose header has passed load. Slots and entries are still untrusted.
+// A node is a branch or leaf page whose header has been validated by load. Its slots and entries
+// are still untrusted.
 type node []byte
 
-// entry is one entry of a node; key and value lie in the page.
+// An entry is one entry of a node. key and value point into the page.
 type entry struct {
-	key, value []byte // value is a child number in a branch, a reference if overflow is set
+	key, value []byte // value is a child's page number in a branch, and an overflowRef if overflow is set
 	overflow   bool
 }
 
-// size returns the bytes that the entry takes, its slot not among them.
+// size returns the encoded size of the entry, without its slot.
 func (e entry) size() int { return entryHeaderBytes + len(e.key) + len(e.value) }
 
-// room returns the bytes that the entry takes in a page, its slot among them.
+// sizeWithSlot returns the space that the entry takes in a page, including its slot.
 func (e entry) room() int { return slotBytes + e.size() }
 
-// load returns page no if it is a page of that kind with at least one entry. *CorruptError if not.
+// load returns page no. It returns a *CorruptError unless that is a non-empty page of the given
+// kind.
 func load(r Reader, no page.No, kind page.Kind) (node, error) {
 	p, err := r.Page(no)
 	if err != nil {
@@ -30,7 +32,7 @@ func load(r Reader, no page.No, kind page.Kind) (node, error) {
 	return asNode(p, no, kind)
 }
 
-// asNode checks the header of p.
+// asNode validates the header of p.
 func asNode(p []byte, no page.No, kind page.Kind) (node, error) {
 	if len(p) < page.SizeBytes || page.Number(p) != no || page.KindOf(p) != kind {
 		return nil, headerError(p, no, kind)
@@ -42,7 +44,7 @@ func asNode(p []byte, no page.No, kind page.Kind) (node, error) {
 	return node(p[:page.SizeBytes]), nil
 }
 
-// headerError says why p is not page no of that kind.
+// headerError explains why p is not page no of the given kind.
 func headerError(p []byte, no page.No, kind page.Kind) error {
 	switch {
 	case len(p) < page.SizeBytes:
@@ -54,7 +56,7 @@ func headerError(p []byte, no page.No, kind page.Kind) error {
 	}
 }
 
-// kindAt returns the kind of page that stands height levels above the leaves.
+// kindAt returns the kind of the pages that are height levels above the leaves.
 func kindAt(height int) page.Kind {
 	if height == 0 {
 		return page.Leaf
@@ -64,26 +66,28 @@ func kindAt(height int) page.Kind {
 
 func (n node) isBranch() bool { return page.KindOf(n) == page.Branch }
 
-// count returns the number of slots: of entries, and in a leaf of gaps; see gaps.go.
+// count returns the number of slots, which in a leaf includes gaps; see gaps.go.
 func (n node) count() int { return (page.Lower(n) - page.HeaderBytes) / slotBytes }
 
-// gap returns the bytes between slots and entries.
+// contiguousFree returns the number of bytes between the slot array and the entries.
 func (n node) gap() int { return page.Upper(n) - page.Lower(n) }
 
-// free returns the bytes that new slots and entries can take, if need be after rebuild.
+// free returns the space available for new slots and entries, which may require defragment.
 func (n node) free() int { return n.gap() + page.Dead(n) }
 
-// used returns the bytes that slots and entries take.
+// used returns the space taken by slots and entries.
 func (n node) used() int { return page.PayloadBytes - n.free() }
 
 func slotOff(i int) int { return page.HeaderBytes + slotBytes*i }
 
-// off returns what slot i says: the offset of its entry, unchecked. i is below count.
+// off returns the entry offset stored in slot i, without validating it. i must be less than
+// count().
 func (n node) off(i int) int { return int(binary.LittleEndian.Uint16(n[slotOff(i):])) }
 
 func (n node) setOff(i, off int) { binary.LittleEndian.PutUint16(n[slotOff(i):], uint16(off)) }
 
-// entry returns entry i; false when it does not lie wholly in the page, or its value has not the length it must have.
+// entry returns the entry at slot i. It returns false if the entry extends beyond the page, or its
+// overflow reference has the wrong length.
 func (n node) entry(i int) (entry, bool) {
 	off := n.off(i)
 	if off < page.Upper(n) || off > page.SizeBytes-entryHeaderBytes {
@@ -107,8 +111,8 @@ func (n node) entry(i int) (entry, bool) {
 	return e, true
 }
 
-// pair is entry, by its offset, for many in a row: it sets the fields of pair one by one, as a struct that is returned and copied would make the
-// processor wait until what was just written can be read.
+// readPair is like entry, but takes an offset and is meant for tight loops. It sets the fields of
+// pair individually, because returning and copying a struct would cause a store-forwarding stall.
 func (n node) pair(off int, pair *Pair) bool {
 	if off < page.Upper(n) || off > page.SizeBytes-entryHeaderBytes {
 		return false
@@ -127,7 +131,7 @@ func (n node) pair(off int, pair *Pair) bool {
 	return true
 }
 
-// child returns the number of child i of a branch; false when the entry is nonsense.
+// child returns the page number of a branch's child i. It returns false if the entry is malformed.
 func (n node) child(i int) (page.No, bool) {
 	e, ok := n.entry(i)
 	if !ok || len(e.value) != childBytes || e.overflow {
@@ -136,9 +140,11 @@ func (n node) child(i int) (page.No, bool) {
 	return page.No(binary.LittleEndian.Uint64(e.value)), true
 }
 
-// childFor returns the position of the child in whose range key lies.
+// childFor returns the index of the child whose range contains key.
 func (n node) childFor(key []byte) (i int, ok bool) {
-	i, found, ok := n.bisect(1, n.count(), key) // the first entry stands below all keys; branches are few, and as a rule in the cache
+	// the first entry counts as less than all keys; bisect suffices, as branches are few and
+	// usually cached
+	i, found, ok := n.bisect(1, n.count(), key)
 	if !found {
 		i--
 	}

@@ -4,7 +4,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// readValue returns the value of a leaf's entry, from its overflow run if it has one.
+// readValue returns the value of a leaf entry, reading its overflow run if it has one.
 func readValue(r Reader, e entry) ([]byte, error) {
 	if !e.overflow {
 		return e.value, nil
@@ -17,7 +17,7 @@ func readValue(r Reader, e entry) ([]byte, error) {
 	return run[page.HeaderBytes : page.HeaderBytes+ref.bytes : page.HeaderBytes+ref.bytes], nil
 }
 
-// loadRun returns the overflow run that r refers to, if it is one and has the length that r says.
+// loadRun returns the overflow run that r refers to, after checking its kind and length.
 func loadRun(pages Reader, r ref) ([]byte, error) {
 	run, err := pages.Page(r.no)
 	if err != nil {
@@ -46,8 +46,8 @@ func (t *Tree) makeRun(value []byte) (ref, error) {
 	return ref{no: no, bytes: len(value)}, nil
 }
 
-// rewriteRun writes value over the overflow run of r, which has as many pages as value needs: fewer bytes differ than
-// in a new run, and no page changes hands.
+// rewriteRun overwrites the overflow run r, which must have exactly as many pages as value needs.
+// Compared with a new run, fewer bytes change and no pages are allocated or freed.
 func (t *Tree) rewriteRun(r ref, value []byte) (ref, error) {
 	if _, err := loadRun(t.pages, r); err != nil {
 		return ref{}, err
@@ -61,13 +61,13 @@ func (t *Tree) rewriteRun(r ref, value []byte) (ref, error) {
 	return ref{no: r.no, bytes: len(value)}, nil
 }
 
-// freeRun gives back the overflow run of e, if it has one.
+// freeRun frees the overflow run of e, if it has one.
 func (t *Tree) freeRun(e entry) error {
 	if !e.overflow {
 		return nil
 	}
 	r := decodeRef(e.value)
-	if _, err := loadRun(t.pages, r); err != nil { // what is not the run must not be freed
+	if _, err := loadRun(t.pages, r); err != nil { // never free pages through a corrupt reference
 		return err
 	}
 	t.state.OverflowPages -= uint64(page.RunPages(r.bytes))

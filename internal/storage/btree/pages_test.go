@@ -9,15 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// memPages is a Pages in memory that finds out whoever breaks the rules of the verbs: writing to a page that was not
-// copied, keeping bytes of a page over its Copy or Free, freeing twice, using freed pages.
+// memPages is an in-memory Pages that detects violations of its contract: writing to a page that
+// was not copied, using a page's old bytes after Copy or Free, freeing twice, and accessing freed
+// pages.
 type memPages struct {
 	runs   map[page.No][]byte
-	copied map[page.No]bool // writable in this transaction
+	copied map[page.No]bool // pages that are writable in this transaction
 	sums   map[page.No]uint64
-	free   map[int][]page.No // freed runs by length, to be used again
+	free   map[int][]page.No // freed runs by length, for reuse
 	next   page.No
-	failAt int // fail the verb that many calls from now; never when zero
+	failAt int // countdown to the page operation that fails; zero means never
 	copies int
 }
 
@@ -34,7 +35,7 @@ func newMemPages() *memPages {
 	}
 }
 
-// fail counts a call of a verb and reports whether it is the one that must fail.
+// fail counts a page operation and reports whether it should fail.
 func (m *memPages) fail() bool {
 	m.failAt--
 	return m.failAt == 0
@@ -106,7 +107,8 @@ func spoil(b []byte) {
 	}
 }
 
-// commit ends a transaction: pages that were not copied must be as they were, and none is writable any more.
+// commit ends a transaction. It checks that pages that were not copied are unchanged, and makes all
+// pages read-only.
 func (m *memPages) commit(t testing.TB) {
 	t.Helper()
 	for no, run := range m.runs {
@@ -122,7 +124,7 @@ func (m *memPages) commit(t testing.TB) {
 	clear(m.copied)
 }
 
-// fatalHelper is what both *testing.T and *rapid.T offer.
+// fatalHelper is implemented by both *testing.T and *rapid.T.
 type fatalHelper interface {
 	Helper()
 	Fatalf(format string, args ...any)

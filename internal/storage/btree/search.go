@@ -8,12 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// search returns the position of the first entry from position from on whose key is not below key, and whether it is
-// equal. ok is false when an entry is nonsense. In a leaf it is the first slot of its entry.
+// search returns the index of the first entry at or after from whose key is at least key, and
+// whether it equals key. In a leaf, the index is the entry's first slot. ok is false if an entry is
+// malformed.
 //
-// Keys are compared by their heads: eight bytes as one big-endian number. Most of the time goes into waiting for the bytes of
-// slots and entries, which lie in no order; so narrow asks for several at once, and waits once for all. Keys that begin
-// alike are compared by the eight bytes behind what they have in common.
+// Keys are first compared by their heads, which are eight bytes of the key read as a big-endian
+// integer. Most of the time is spent on cache misses for slots and entries, which are not stored in
+// key order, so narrow loads several at once and overlaps the misses. If the remaining keys share a
+// prefix, the search repeats with the eight bytes after that prefix.
 func (n node) search(from int, key []byte) (i int, found, ok bool) {
 	if n.count()-from <= fewEntries {
 		return n.bisect(from, n.count(), key)
@@ -28,7 +30,7 @@ func (n node) search(from int, key []byte) (i int, found, ok bool) {
 			return hi, false, true
 		case order > 0:
 			return lo, false, true
-		case more == skip: // nothing gained: equal as far as heads tell
+		case more == skip: // no progress: heads cannot distinguish these keys
 			return n.bisect(lo, hi, key)
 		}
 		skip = more
@@ -37,22 +39,23 @@ func (n node) search(from int, key []byte) (i int, found, ok bool) {
 	return n.bisect(lo, hi, key)
 }
 
-// fewEntries are compared whole at once.
+// smallSearchMax is the number of entries up to which a search compares full keys right away.
 const fewEntries = 8
 
-// lineSlots is how many slots come from memory at once.
+// slotsPerCacheLine is the number of slots in one cache line.
 const lineSlots = 64 / slotBytes
 
-// narrow returns where among the entries from lo to hi those lie whose heads, skip bytes into their keys, may be want.
-// Entries before them have lower heads, those behind them higher ones.
+// narrow returns the subrange of [lo, hi) whose heads, taken skip bytes into the keys, may equal
+// want. Earlier entries have smaller heads, and later entries have greater ones.
 func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 	p := (*[page.SizeBytes]byte)(n)
 	var heads [16]uint64
 	if lines := hi / lineSlots; lo <= 1 && lines >= 2 && lines <= len(heads) {
-		// The last slot of each line: the processor may ask for them before it knows how many there are.
+		// Probe the last slot of each cache line. These positions are fixed, so the CPU can load
+		// them before it knows the slot count.
 		below, above := compareHeads(p, probes{-1, lineSlots, 0, skip}, heads[:lines], want)
 		if below+above == 0 {
-			return lo, hi // keys that begin alike, as far as one can see
+			return lo, hi // all probes are equal, so the keys share a prefix
 		}
 		if above > 0 {
 			hi = (lines-above+1)*lineSlots - 1
@@ -60,14 +63,14 @@ func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 		lo = max(lo, below*lineSlots)
 	}
 	for hi-lo > 4 {
-		count, shift := hi-lo, 2 // probes at each fourth part, or at each eighth
+		count, shift := hi-lo, 2 // divide the range into quarters or eighths
 		if count >= 8 {
 			shift = 3
 		}
 		parts := 1 << shift
 		below, above := compareHeads(p, probes{lo, count, shift, skip}, heads[:parts-1], want)
 		if below+above == 0 {
-			return lo, hi // keys that begin alike
+			return lo, hi // the keys share a prefix
 		}
 		if above > 0 {
 			hi = lo + (parts-above)*count>>shift
@@ -80,10 +83,11 @@ func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 	return lo + below, hi - above
 }
 
-// probes are the entries at base + k*step>>shift, for k from 1 on.
+// probes selects the entries at base + k*step>>shift, for k = 1, 2, and so on.
 type probes struct{ base, step, shift, skip int }
 
-// compareHeads counts the probes with heads below and above want, as many as there is room for in heads.
+// compareHeads loads the heads of the first len(heads) probes, and counts how many are below and
+// above want.
 func compareHeads(p *[page.SizeBytes]byte, at probes, heads []uint64, want uint64) (below, above int) {
 	if at.skip == 0 {
 		for k := range heads {
@@ -101,7 +105,7 @@ func compareHeads(p *[page.SizeBytes]byte, at probes, heads []uint64, want uint6
 	return below, above
 }
 
-// bisect is search by whole keys, among the entries from lo to hi.
+// bisect is like search, but is a plain binary search that compares full keys in [lo, hi).
 func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
@@ -120,8 +124,9 @@ func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 	return lo, false, true
 }
 
-// alike returns how many bytes the keys from lo to hi, at least two, have in common at the beginning. order says how all of them compare
-// with key if these bytes tell: then it is not 0.
+// commonPrefix returns the length of the prefix shared by the keys in [lo, hi), which must contain
+// at least two entries. If the prefix alone determines how all of them compare with key, order is
+// that nonzero result.
 func (n node) alike(lo, hi int, key []byte) (common, order int, ok bool) {
 	first, ok1 := n.keyAt(n.off(lo))
 	last, ok2 := n.keyAt(n.off(hi - 1))
@@ -138,7 +143,7 @@ func (n node) alike(lo, hi int, key []byte) (common, order int, ok bool) {
 	return common, bytes.Compare(first[:common], key[:min(common, len(key))]), true
 }
 
-// one returns 1 for true; the compiler makes it an instruction without a branch.
+// boolToInt returns 1 for true and 0 for false. It compiles to branch-free code.
 func one(is bool) int {
 	if is {
 		return 1
@@ -146,16 +151,17 @@ func one(is bool) int {
 	return 0
 }
 
-// headAt returns the head of the key of entry i. For a nonsense entry it is any number. It is small enough to be inlined.
+// headAt returns the head of the key of entry i. The result is arbitrary for a malformed entry.
+// headAt is small enough to be inlined.
 func headAt(p *[page.SizeBytes]byte, i int) uint64 {
 	off := min(int(binary.LittleEndian.Uint16(p[slotOff(i):])), page.SizeBytes-entryHeaderBytes)
-	at := min(off+keyOff, page.SizeBytes-8) // near the end of the page the eight bytes begin before the key
+	at := min(off+keyOff, page.SizeBytes-8) // near the end of the page, the 8-byte load starts before the key
 	h := binary.BigEndian.Uint64(p[at:]) << (8 * uint(off+keyOff-at))
-	unused := 64 - 8*min(uint(binary.LittleEndian.Uint16(p[off+keyBytesOff:])), 8) // bits that are not the key's
+	unused := 64 - 8*min(uint(binary.LittleEndian.Uint16(p[off+keyBytesOff:])), 8) // bits beyond the end of the key
 	return h >> unused << unused
 }
 
-// headBehind is headAt behind the first skip bytes of the key.
+// headAfter is like headAt, but skips the first skip bytes of the key.
 func headBehind(p *[page.SizeBytes]byte, i, skip int) uint64 {
 	off := min(int(binary.LittleEndian.Uint16(p[page.HeaderBytes+slotBytes*i:])), page.SizeBytes-entryHeaderBytes)
 	at := min(off+keyOff+skip, page.SizeBytes-8)
@@ -169,7 +175,8 @@ func (n node) compareAt(i int, key []byte) (order int, ok bool) {
 	return bytes.Compare(at, key), ok
 }
 
-// keyAt returns the key of the entry at an offset; false when it does not lie in the page. It is small enough to be inlined.
+// keyAt returns the key of the entry at offset off, or false if it extends beyond the page. keyAt
+// is small enough to be inlined.
 func (n node) keyAt(off int) ([]byte, bool) {
 	if off < page.Upper(n) || off > page.SizeBytes-entryHeaderBytes {
 		return nil, false
@@ -178,8 +185,8 @@ func (n node) keyAt(off int) ([]byte, bool) {
 	return n[off+keyOff : min(end, page.SizeBytes)], end <= page.SizeBytes
 }
 
-// head returns the first eight bytes of key as a big-endian number, zero bytes after a shorter one. Different heads are
-// in the order of their keys; equal ones say nothing.
+// keyHead returns the first eight bytes of key, padded with zeros, as a big-endian integer.
+// Different heads are ordered like their keys; equal heads imply nothing.
 func head(key []byte) uint64 {
 	if len(key) >= 8 {
 		return binary.BigEndian.Uint64(key)

@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// Keys of every shape that the search tells apart: with equal and with different heads, shorter than a head, one the beginning
-// of the other, with zero bytes at the end; few and many on a page.
+// The keys cover every case that the search distinguishes: equal and different heads, keys shorter
+// than a head, keys that are prefixes of others, trailing zero bytes, and both few and many keys
+// per page.
 func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		alike := rapid.SliceOfN(rapid.SampledFrom([]byte{0, 'a'}), 0, 20).Draw(t, "beginning")
@@ -48,7 +49,8 @@ func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 	})
 }
 
-// A walk by groups meets what a walk entry by entry meets, in both directions, whatever the size of the groups.
+// A scan in batches of any size returns the same entries as a scan entry by entry, in both
+// directions.
 func TestCursorGroup_WalksLikeNextAndPrev(t *testing.T) {
 	tree := btree.New(newMemPages(), btree.State{})
 	var want []string
@@ -56,7 +58,7 @@ func TestCursorGroup_WalksLikeNextAndPrev(t *testing.T) {
 		key := fmt.Sprintf("key-%05d", i)
 		value := key
 		if i%500 == 7 {
-			value = string(bytes.Repeat([]byte{'v'}, 9000)) // in a run of its own
+			value = string(bytes.Repeat([]byte{'v'}, 9000)) // stored in an overflow run
 		}
 		mustPut(t, tree, key, value)
 		if len(value) > 100 {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// steps is what both kinds of cursors have.
+// anyCursor is implemented by both Cursor and FixedCursor.
 type steps interface {
 	First() bool
 	Last() bool
@@ -20,12 +20,12 @@ type steps interface {
 	Err() error
 }
 
-// Skip leads where single steps lead, in both directions, in trees with gaps and of several levels.
+// Skip ends where repeated single steps would, in both directions, in multi-level trees with gaps.
 func TestSkip_IsManySteps(t *testing.T) {
 	tree, fixed := btree.New(newMemPages(), btree.State{}), btree.NewFixed(newMemPages(), btree.FixedState{ValueBytes: 64})
 	const entries = 20_000
 	for i := range entries {
-		i = i * 7919 % entries // not in order: leaves get gaps
+		i = i * 7919 % entries // insert out of order, so that leaves get gaps
 		mustPut(t, tree, fmt.Sprintf("key-%06d", i), "value")
 		if err := fixed.Put(uint64(i), make([]byte, 64)); err != nil {
 			t.Fatal(err)

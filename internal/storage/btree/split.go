@@ -7,8 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// split divides the entries of n, the page at that level of path, and e, which belongs at position i, between n and a new
-// page to its right. It returns the entry that the parent gets for the new page; its bytes hold until the next but one split.
+// split distributes the entries of n, the page at the given level of t.path, and the new entry e
+// for index i between n and a new right sibling. It returns the parent's entry for the new page.
+// The bytes of that entry survive the next split, but not the one after it.
 func (t *Tree) split(n node, level, i int, e entry) (up entry, err error) {
 	t.near = false
 	no := t.path[level].no
@@ -28,7 +29,8 @@ func (t *Tree) split(n node, level, i int, e entry) (up entry, err error) {
 	return up, t.spreadBoth(no, right)
 }
 
-// spreadBoth makes gaps in two leaves of which one was halved: keys that came to its middle will go on to come there.
+// addGapsToBoth adds gaps to both halves of a leaf that was split in the middle, because it is
+// likely to receive more inserts in the middle.
 func (t *Tree) spreadBoth(no page.No, right node) error {
 	left, err := t.copyAny(no)
 	if err != nil {
@@ -40,12 +42,12 @@ func (t *Tree) spreadBoth(no page.No, right node) error {
 	return nil
 }
 
-// splitting is a page without gaps and a new entry, seen as one sequence of n.count()+1 entries.
+// splitter presents a page without gaps and a new entry as one sequence of n.count()+1 entries.
 type splitting struct {
 	n      node
-	i      int // position of e in the sequence
+	i      int // index of e in the sequence
 	e      entry
-	halved bool // a leaf, cut in the middle
+	halved bool // the page is a leaf and is split in the middle
 }
 
 // entry returns entry j of the sequence.
@@ -60,16 +62,18 @@ func (s *splitting) entry(j int) (entry, bool) {
 	}
 }
 
-// point returns how many entries of the sequence stay on the left, at least one and not all; false for a damaged page.
+// splitPoint returns how many entries of the sequence stay on the left: at least one, and not all.
+// It returns false if the page is malformed.
 //
-//   - An entry at the end goes alone to the right, one at the start stays alone on the left: ascending and descending keys
-//     leave full pages behind.
-//   - A run of ascending keys in the middle is cut behind the new entry: what follows moves out of its way once.
-//   - Else both sides get half of the bytes.
+//   - A new last entry goes to the right alone, and a new first entry stays on the left alone, so
+//     that ascending and descending inserts produce full pages.
+//   - If ascending keys are being inserted in the middle of the page, the split comes after the new
+//     entry, which moves the later entries out of the way once.
+//   - Otherwise each side gets half of the bytes.
 func (s *splitting) point() (at int, ok bool) {
 	count, first := s.n.count(), 0
 	if s.n.isBranch() {
-		first = 1 // new children always come after an old one
+		first = 1 // a new child always follows an existing one
 	}
 	switch {
 	case s.i == count:
@@ -84,11 +88,12 @@ func (s *splitting) point() (at int, ok bool) {
 	}
 }
 
-// inRun reports whether the entry before the new one is the last that came to the page: it lies lowest. So the page itself
-// remembers runs of ascending keys, however many grow by turns.
+// isSequential reports whether the entry before the new one was the page's most recent insert, in
+// which case it has the lowest offset. Each page thus detects ascending inserts by itself, however
+// many such sequences are interleaved in the tree.
 func (s *splitting) inRun() bool { return s.i > 0 && s.n.off(s.i-1) == page.Upper(s.n) }
 
-// afterRun cuts behind the new entry, or before it if it does not fit on the left.
+// afterNewEntry splits after the new entry, or before it if it does not fit on the left.
 func (s *splitting) afterRun() (at int, ok bool) {
 	left := s.e.room()
 	for j := range s.i {
@@ -104,14 +109,17 @@ func (s *splitting) afterRun() (at int, ok bool) {
 	return s.i, true
 }
 
-// half cuts where the two sides differ least.
+// half splits where the sizes of the two sides differ least.
 func (s *splitting) half() (at int, ok bool) { return halve(s.n.count()+1, s.entry) }
 
-// halve returns how many of count entries, at least two, to cut off so that both sides have nearly the same bytes; at least one
-// and not all. False for damaged pages.
+// midpoint returns how many of count entries to put on the left so that both sides have nearly the
+// same size: at least one, and not all. count must be at least 2. It returns false if an entry is
+// malformed.
 //
-// Both sides fit in a page: the entries are those of one page and one more, or of a page and a third, at most 12,190 bytes.
-// None takes more than 4062 (see inlineBytesMax), so the larger side has at most half of all and half an entry, 8126 bytes.
+// Both sides always fit into a page. The entries come from one page plus one entry, or from a page
+// and a third, so they total at most 12,190 bytes. No entry exceeds 4062 bytes (see
+// inlineBytesMax), so the larger side has at most half the total plus half an entry, which is 8126
+// bytes.
 func halve(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
 	total := 0
 	for j := range count {
@@ -129,7 +137,7 @@ func halve(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
 		switch {
 		case left*2 < total:
 			continue
-		case total-2*before < 2*left-total: // cutting before j is nearer to the middle
+		case total-2*before < 2*left-total: // splitting before j is closer to the middle
 			return j, true
 		default:
 			return j + 1, true
@@ -138,7 +146,7 @@ func halve(count int, entry func(j int) (entry, bool)) (at int, ok bool) {
 	return count - 1, true
 }
 
-// splitOff writes the entries from at on to a new page.
+// splitOff copies the entries from index at on to a new page.
 func (t *Tree) splitOff(s splitting, at int) (node, error) {
 	_, right, err := t.newPage(page.KindOf(s.n))
 	if err != nil {
@@ -150,7 +158,7 @@ func (t *Tree) splitOff(s splitting, at int) (node, error) {
 		}
 		e, ok := s.entry(j)
 		if j == at && s.n.isBranch() {
-			e.key = nil // it moves up, and stands below all others here
+			e.key = nil // the key moves up to the parent; a branch's first key is empty
 		}
 		if !ok || right.gap() < e.room() {
 			return nil, corrupt(page.Number(s.n), entryReason)
@@ -160,10 +168,11 @@ func (t *Tree) splitOff(s splitting, at int) (node, error) {
 	return right, nil
 }
 
-// separate returns the entry for the parent: the key that divides the sequence at that position, and the new page.
+// parentEntry returns the parent's entry for the new page right: the separator key at index at, and
+// the page number.
 func (t *Tree) separate(s splitting, at int, right page.No) entry {
 	t.turn = 1 - t.turn
-	last, _ := s.entry(at - 1) // both were checked by splitOff and point
+	last, _ := s.entry(at - 1) // both were validated by splitOff and splitPoint
 	first, _ := s.entry(at)
 	key := first.key
 	if !s.n.isBranch() {
@@ -175,10 +184,10 @@ func (t *Tree) separate(s splitting, at int, right page.No) entry {
 	return entry{key: key, value: child}
 }
 
-// keepLeft drops from page no what went to the right, and puts the new entry in if it stays. A page that keeps all it had
-// is not touched.
+// keepLeft removes the entries that moved right from page no, and inserts the new entry if it
+// belongs on the left. It does not touch a page whose entries are unchanged.
 func (t *Tree) keepLeft(s splitting, at int, no page.No) error {
-	old := at // how many of the old entries stay
+	old := at // number of existing entries that stay
 	if s.i < at {
 		old--
 	}

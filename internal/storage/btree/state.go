@@ -9,20 +9,22 @@ import (
 // StateBytes is the length of an encoded State.
 const StateBytes = 41
 
-// State is all there is of a tree beside its pages. The zero State is an empty tree.
+// State holds everything about a tree that is not stored in its pages. The zero State is an empty
+// tree.
 type State struct {
 	Root          page.No // zero when the tree is empty
-	Depth         uint8   // levels: 0 for an empty tree, 1 when the root is a leaf
+	Depth         uint8   // number of levels: 0 for an empty tree, 1 if the root is a leaf
 	Entries       uint64
 	LeafPages     uint64
 	BranchPages   uint64
-	OverflowPages uint64 // pages, not runs
+	OverflowPages uint64 // counts pages, not runs
 }
 
-// depthReason is the reason of the errors about states whose depth does not fit their root.
+// depthReason is the CorruptError.Reason for a State whose depth is inconsistent with its root.
 const depthReason = "tree state has an impossible depth"
 
-// AppendState appends the StateBytes bytes of s: six little-endian numbers in the order of the fields, depth one byte.
+// AppendState appends the encoding of s, which is StateBytes long. The six fields are stored in
+// order as little-endian u64, except for Depth, which is one byte.
 func AppendState(dst []byte, s State) []byte {
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(s.Root))
 	dst = append(dst, s.Depth)
@@ -32,8 +34,8 @@ func AppendState(dst []byte, s State) []byte {
 	return dst
 }
 
-// DecodeState reads what AppendState wrote and returns the bytes after it. *CorruptError (with page zero) when src is too
-// short or its numbers cannot belong together.
+// DecodeState is the inverse of AppendState, and also returns the rest of src. It returns a
+// *CorruptError if src is too short or the fields are inconsistent.
 func DecodeState(src []byte) (State, []byte, error) {
 	if len(src) < StateBytes {
 		return State{}, nil, corrupt(0, "tree state is cut short")

@@ -7,44 +7,47 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Tree changes a tree within one write transaction. Its methods must not be called by two goroutines at once.
+// A Tree modifies a tree within a write transaction. It is not safe for concurrent use.
 //
-// After each change the caller keeps State with the transaction. After an error the transaction must be dropped.
+// After making changes, the caller must store State with the transaction. After an error, the
+// transaction must be rolled back.
 type Tree struct {
 	pages Pages
 	state State
-	path  [depthMax]step // of the last descend: the page at each level from the root, and the position in it
+	path  [depthMax]step // path of the last descend: the page and the index in it for each level, from the root
 	last  lookup
-	near  bool // the last two keys were in one leaf, and path leads there still: the next one may be, too
-	// cached are the last leaves that were entered, and so are in the processor's cache. They are two, as an update takes from one end of an index and adds to the other.
+	near  bool // the last two keys were in the same leaf and path still leads there, so try that leaf first
+	// recentLeaves are the last leaves searched, which are probably in the CPU cache. There are two
+	// because an update deletes at one end of an index and inserts at the other.
 	cached [2]page.No
 
-	// Entries on their way to the parent while a page above the leaves is split; used in turn, since the separator of one
-	// level is still being written when that of the next one is made.
+	// Buffers for the entry that a split passes up to the parent. They are used alternately,
+	// selected by sepIndex, because one level's separator is still needed while the next level's is
+	// built.
 	separators [2][KeyBytesMax]byte
 	children   [2][childBytes]byte
 	turn       int
 
-	scratch []byte // a page, for rebuild; made when first needed
+	scratch []byte // one page for defragment, allocated on first use
 }
 
-// New returns the tree with that state, changed through pages.
+// New returns the tree with the given state, which it modifies through pages.
 func New(pages Pages, state State) *Tree { return &Tree{pages: pages, state: state} }
 
 // State returns the state after the changes so far.
 func (t *Tree) State() State { return t.state }
 
-// View returns the tree as it is now. It is stale after the next change.
+// View returns a read-only view of the tree, which is valid until the next change.
 func (t *Tree) View() View { return View{pages: t.pages, state: t.state} }
 
-// lookup is what the last Get found. A Get or Put of the same key, if it comes next, need not go down the tree again: path is still
-// the way, as only changes of the tree move entries.
+// lookup caches the result of the last Get. If the next operation is for the same key, it need not
+// descend again: Tree.path is still valid, because only modifications move entries.
 type lookup struct {
-	key   []byte // empty when the tree was changed since
+	key   []byte // empty if the tree has been modified since
 	found bool
 }
 
-// Get is View.Get on the tree as it is now.
+// Get is like View.Get, on the current state of the tree.
 func (t *Tree) Get(key []byte) (value []byte, ok bool, err error) {
 	if t.state.Root == 0 || len(key) == 0 {
 		return nil, false, nil
@@ -65,7 +68,7 @@ func (t *Tree) Get(key []byte) (value []byte, ok bool, err error) {
 	return value, err == nil, err
 }
 
-// find is descend, or nothing when the last Get was for key.
+// find is like descend, but reuses the result of the last Get if that was for the same key.
 func (t *Tree) find(key []byte) (leaf node, i int, found bool, err error) {
 	if len(t.last.key) == 0 || !bytes.Equal(t.last.key, key) {
 		return t.descend(key)
@@ -75,9 +78,11 @@ func (t *Tree) find(key []byte) (leaf node, i int, found bool, err error) {
 	return leaf, at.i, t.last.found, err
 }
 
-// Put sets the value of key, whether it has one or not. It keeps neither slice; they must not lie in pages of this tree.
+// Put inserts or replaces the value of key. It copies both slices, which must not point into this
+// tree's pages.
 //
-// Errors: *KeySizeError, *ValueSizeError and *DepthError before anything is changed; *CorruptError; those of the verbs.
+// It returns a *KeySizeError, *ValueSizeError or *DepthError before anything is changed. It may
+// also return a *CorruptError or an error from Pages.
 func (t *Tree) Put(key, value []byte) error {
 	if len(key) == 0 || len(key) > KeyBytesMax {
 		return &KeySizeError{Bytes: len(key)}
@@ -107,7 +112,7 @@ func (t *Tree) Put(key, value []byte) error {
 	return t.insert(leaf, i, e)
 }
 
-// plant makes the first leaf.
+// createRoot creates the first leaf of an empty tree.
 func (t *Tree) plant(key, value []byte) error {
 	e, err := t.newEntry(key, value)
 	if err != nil {
@@ -122,9 +127,10 @@ func (t *Tree) plant(key, value []byte) error {
 	return nil
 }
 
-// descend finds the leaf in whose range key lies, and the position there; path tells the way.
+// descend finds the leaf whose range contains key, and the index of key in it. It records the path
+// in t.path.
 func (t *Tree) descend(key []byte) (leaf node, i int, found bool, err error) {
-	t.last.key = t.last.key[:0] // it was about the path that is overwritten now
+	t.last.key = t.last.key[:0] // the cached lookup depends on the path, which is about to change
 	no := t.state.Root
 	last := int(t.state.Depth) - 1
 	if last < 0 || last >= depthMax {
@@ -156,7 +162,7 @@ func (t *Tree) descend(key []byte) (leaf node, i int, found bool, err error) {
 	return t.enter(no, key)
 }
 
-// enter finds the position of key in a leaf, the end of path.
+// searchLeaf finds the index of key in leaf no, and records it as the last step of t.path.
 func (t *Tree) enter(no page.No, key []byte) (leaf node, i int, found bool, err error) {
 	leaf, err = load(t.pages, no, page.Leaf)
 	if err != nil {
@@ -173,8 +179,9 @@ func (t *Tree) enter(no page.No, key []byte) (leaf node, i int, found bool, err 
 	return leaf, i, found, entryErrorUnless(ok, no)
 }
 
-// isNear says whether key lies in the range of the leaf at the end of path, as far as its parent knows: the borders of its first and last child
-// stand above it. Keys that come in order need no other way down.
+// inCurrentLeaf reports whether key is in the range of the leaf at the end of t.path, which lets
+// sequential keys skip the descent. It consults only the leaf's parent, so it reports false for a
+// first or last child, whose bounds are stored higher up.
 func (t *Tree) isNear(key []byte) (bool, error) {
 	if !t.near || t.state.Depth < 2 {
 		return false, nil
@@ -189,7 +196,7 @@ func (t *Tree) isNear(key []byte) (bool, error) {
 	return ok && ok2 && low <= 0 && high > 0, nil
 }
 
-// newEntry returns what stands in the leaf for key and value, with a new overflow run if value is long.
+// newEntry returns the leaf entry for key and value. It writes a long value to a new overflow run.
 func (t *Tree) newEntry(key, value []byte) (entry, error) {
 	if len(value) <= inlineBytesMax {
 		return entry{key: key, value: value}, nil
@@ -208,7 +215,7 @@ func refEntry(key []byte, r ref) entry {
 	return entry{key: key, value: value, overflow: true}
 }
 
-// replace sets the value of entry i of leaf, the end of path.
+// replace sets the value of entry i in leaf, the last page of t.path.
 func (t *Tree) replace(leaf node, i int, value []byte) error {
 	no := t.path[t.state.Depth-1].no
 	old, ok := leaf.entry(i)
@@ -223,18 +230,18 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 		return err
 	}
 	if e.overflow && old.overflow && bytes.Equal(old.value, e.value) {
-		return nil // the same run
+		return nil // the run was rewritten in place, so the entry is unchanged
 	}
 	leaf, err = t.copyNode(no, page.Leaf)
 	if err != nil {
 		return err
 	}
-	old, _ = leaf.entry(i) // now in the copy
+	old, _ = leaf.entry(i) // reload it from the copy
 	fits, ok := leaf.replace(i, old, e)
 	if fits || !ok {
 		return entryErrorUnless(ok, no)
 	}
-	if leaf.isSingle() { // alone on its page, it has room enough once its old bytes are gone
+	if leaf.isSingle() { // the only entry always fits once its old bytes are dropped
 		page.SetLower(leaf, page.HeaderBytes)
 		page.SetUpper(leaf, page.SizeBytes)
 		page.SetDead(leaf, 0)
@@ -247,8 +254,8 @@ func (t *Tree) replace(leaf node, i int, value []byte) error {
 	return t.insert(leaf, i, e)
 }
 
-// succeed returns the entry with value that takes the place of old, whose overflow run is written over or freed. The key
-// is safe from changes of the page.
+// replacementEntry returns the entry that replaces old with the new value. It overwrites or frees
+// old's overflow run. The returned key is a copy, so changes to the page do not affect it.
 func (t *Tree) succeed(old entry, value []byte) (entry, error) {
 	key := append(t.separators[t.turn][:0], old.key...)
 	if old.overflow && len(value) > inlineBytesMax {
@@ -265,7 +272,8 @@ func (t *Tree) succeed(old entry, value []byte) (entry, error) {
 	return e, t.freeRun(old)
 }
 
-// insert puts e at position i of n, the leaf at the end of path. Pages that have no room are split, up to the root.
+// insert inserts e at index i of n, the leaf at the end of t.path. It splits full pages, up to the
+// root if necessary.
 func (t *Tree) insert(n node, i int, e entry) error {
 	for level := int(t.state.Depth) - 1; ; level-- {
 		no := t.path[level].no
@@ -276,7 +284,7 @@ func (t *Tree) insert(n node, i int, e entry) error {
 		if n, i, err = t.withoutGaps(n, i); err != nil {
 			return err
 		}
-		if n.free() >= e.room() { // without the gaps
+		if n.free() >= e.room() { // removing the gaps has freed enough space
 			return t.insertCopied(no, i, e)
 		}
 		up, err := t.split(n, level, i, e)
@@ -293,7 +301,8 @@ func (t *Tree) insert(n node, i int, e entry) error {
 	}
 }
 
-// withoutGaps returns n without gaps, to be written if it had some, and where the entry of slot i stands there.
+// withoutGaps returns n without gaps, and the new index of slot i. If n had gaps, the result is a
+// writable copy.
 func (t *Tree) withoutGaps(n node, i int) (node, int, error) {
 	if n.isBranch() || n.entries() == n.count() {
 		return n, i, nil
@@ -306,7 +315,8 @@ func (t *Tree) withoutGaps(n node, i int) (node, int, error) {
 	return n, i, nil
 }
 
-// insertCopied puts e at position i of page no, which has room for it, at the latest after rebuild.
+// insertCopied copies page no and inserts e at index i. The page must have enough free space,
+// though it may be fragmented.
 func (t *Tree) insertCopied(no page.No, i int, e entry) error {
 	n, err := t.copyAny(no)
 	if err != nil {
@@ -315,7 +325,8 @@ func (t *Tree) insertCopied(no page.No, i int, e entry) error {
 	return t.fit(n, i, e)
 }
 
-// fit puts e at position i of n, which is writable, and rebuilds the page first if that is needed.
+// insertDefragmenting inserts e at index i of the writable node n, defragmenting it first if
+// necessary.
 func (t *Tree) fit(n node, i int, e entry) error {
 	if n.gap() < e.room() {
 		if !n.rebuild(t.scratchPage()) || n.gap() < e.room() {
@@ -326,7 +337,8 @@ func (t *Tree) fit(n node, i int, e entry) error {
 	return nil
 }
 
-// growRoot puts a new root above the old one, whose right part was split off as up.
+// growRoot creates a new root above the old root and up, the entry for the page that was split off
+// from it.
 func (t *Tree) growRoot(up entry) error {
 	no, n, err := t.newPage(page.Branch)
 	if err != nil {
@@ -356,7 +368,7 @@ func (t *Tree) newPage(kind page.Kind) (page.No, node, error) {
 	return no, node(p[:page.SizeBytes]), nil
 }
 
-// freePage gives back page no of that kind.
+// freePage frees page no, which has the given kind.
 func (t *Tree) freePage(no page.No, kind page.Kind) error {
 	if kind == page.Leaf {
 		t.state.LeafPages--
@@ -366,7 +378,7 @@ func (t *Tree) freePage(no page.No, kind page.Kind) error {
 	return t.pages.Free(no)
 }
 
-// copyNode returns page no for writing.
+// copyNode returns a writable version of page no.
 func (t *Tree) copyNode(no page.No, kind page.Kind) (node, error) {
 	p, err := t.pages.Copy(no)
 	if err != nil {
@@ -375,7 +387,7 @@ func (t *Tree) copyNode(no page.No, kind page.Kind) (node, error) {
 	return asNode(p, no, kind)
 }
 
-// copyAny returns page no for writing, whose kind was checked before.
+// copyAny is like copyNode, for a page whose header was already validated.
 func (t *Tree) copyAny(no page.No) (node, error) {
 	p, err := t.pages.Copy(no)
 	if err != nil {

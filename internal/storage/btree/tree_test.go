@@ -33,7 +33,8 @@ func mustDelete(t testing.TB, tree *btree.Tree, key string) {
 	}
 }
 
-// wantSound fails when Check finds a problem, or when the pages in use are not those that the tree reaches.
+// wantValid fails the test if Check finds a problem, or if the allocated pages differ from the
+// reachable ones.
 func wantSound(t testing.TB, pages *memPages, state btree.State) {
 	t.Helper()
 	reached := map[page.No]int{}
@@ -49,7 +50,7 @@ func wantSound(t testing.TB, pages *memPages, state btree.State) {
 	}
 }
 
-// wantSame fails when the tree does not hold exactly the model, seen forwards, backwards and by Get.
+// wantContents fails the test unless forward scans, backward scans and Get all match the model.
 func wantSame(t testing.TB, view btree.View, model map[string]string) {
 	t.Helper()
 	keys := slices.Sorted(maps.Keys(model))
@@ -85,7 +86,8 @@ func wantSame(t testing.TB, view btree.View, model map[string]string) {
 	}
 }
 
-// drawKey draws keys that collide often, share long prefixes, and now and then are as long as can be.
+// drawKey generates keys that often collide, share long prefixes, and sometimes have the maximum
+// length.
 func drawKey(t *rapid.T) string {
 	switch rapid.IntRange(0, 9).Draw(t, "key kind") {
 	case 0:
@@ -103,7 +105,7 @@ func drawValue(t *rapid.T) string {
 	size := 0
 	switch rapid.IntRange(0, 9).Draw(t, "value kind") {
 	case 0:
-		size = rapid.IntRange(2000, 2100).Draw(t, "near the bound") // 2032 is the longest that stands in the leaf
+		size = rapid.IntRange(2000, 2100).Draw(t, "near the bound") // 2032 is the longest inline value
 	case 1:
 		size = rapid.IntRange(8000, 40_000).Draw(t, "large")
 	case 2, 3, 4:
@@ -415,7 +417,8 @@ func TestDelete_JoinsPages(t *testing.T) {
 	}
 }
 
-// TestDelete_FreesLeavesWithOneEntry empties leaves that no neighbour could take in before, at all positions in the branch.
+// TestDelete_FreesLeavesWithOneEntry empties leaves that were too full to merge with a sibling, at
+// every position in the branch.
 func TestDelete_FreesLeavesWithOneEntry(t *testing.T) {
 	for first := range 12 {
 		pages, model := newMemPages(), map[string]string{}
@@ -436,7 +439,7 @@ func TestDelete_FreesLeavesWithOneEntry(t *testing.T) {
 	}
 }
 
-// TestDelete_BorrowsNothingWhenTheBranchIsFull: borrowing would put a long key in the branch in place of a short one.
+// Borrowing would replace a short separator with a long one that does not fit into the branch.
 func TestDelete_BorrowsNothingWhenTheBranchIsFull(t *testing.T) {
 	pages, model := newMemPages(), map[string]string{}
 	tree := btree.New(pages, btree.State{})
@@ -445,7 +448,8 @@ func TestDelete_BorrowsNothingWhenTheBranchIsFull(t *testing.T) {
 		model[key] = value
 	}
 	for i := range 8 {
-		put(fmt.Sprintf("%s%d", strings.Repeat("a", btree.KeyBytesMax-1), i), strings.Repeat("v", 2032)) // two in a leaf
+		// two entries per leaf
+		put(fmt.Sprintf("%s%d", strings.Repeat("a", btree.KeyBytesMax-1), i), strings.Repeat("v", 2032))
 	}
 	for i := range 5 {
 		put(fmt.Sprintf("b%d", i), "v")
@@ -459,7 +463,8 @@ func TestDelete_BorrowsNothingWhenTheBranchIsFull(t *testing.T) {
 	wantSame(t, tree.View(), model)
 }
 
-// TestDelete_BorrowsAmongEntriesOfHalfAPage lets small leaves borrow from neighbours whose entries are as long as can be.
+// TestDelete_BorrowsAmongEntriesOfHalfAPage makes underfull leaves borrow from siblings whose
+// entries have the maximum size.
 func TestDelete_BorrowsAmongEntriesOfHalfAPage(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		pages, model := newMemPages(), map[string]string{}
@@ -468,7 +473,7 @@ func TestDelete_BorrowsAmongEntriesOfHalfAPage(t *testing.T) {
 			padding := strings.Repeat("k", rapid.SampledFrom([]int{0, 500, 1000, btree.KeyBytesMax - 2}).Draw(rt, "padding"))
 			size := rapid.SampledFrom([]int{0, 500, 1000, 2032}).Draw(rt, "value")
 			key := fmt.Sprintf("%02d%s", i, padding)
-			if rapid.Bool().Draw(rt, "begins alike") { // then the keys of branches are long too
+			if rapid.Bool().Draw(rt, "begins alike") { // a shared prefix makes the separators long too
 				key = fmt.Sprintf("%s%02d", padding, i)
 			}
 			model[key] = strings.Repeat("v", size)
@@ -500,7 +505,7 @@ func TestDrop_FreesAllPages(t *testing.T) {
 	}
 }
 
-// TestTree_PassesErrorsOfTheVerbsOn fails each verb call of a workload in turn.
+// TestTree_PropagatesPageErrors fails the page operations of a workload one at a time.
 func TestTree_PassesErrorsOfTheVerbsOn(t *testing.T) {
 	workload := func(pages *memPages) error {
 		tree := btree.New(pages, btree.State{})

@@ -2,26 +2,27 @@ package btree
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// View reads a tree as it was in one snapshot. It is a small value; copy it freely. Views of one snapshot may be used by
-// several goroutines if its Reader may.
+// A View reads a tree as of one snapshot. It is small and may be copied. It is safe for concurrent
+// use if its Reader is.
 type View struct {
 	pages Reader
 	state State
 }
 
-// NewView returns the tree with that state, read from pages.
+// NewView returns a view of the tree with the given state, which reads from pages.
 func NewView(pages Reader, state State) View { return View{pages: pages, state: state} }
 
-// State returns what the view was made with.
+// State returns the state that the view was created with.
 func (v View) State() State { return v.state }
 
-// Entries returns the number of entries, as counted by the state.
+// Entries returns the number of entries recorded in the state.
 func (v View) Entries() uint64 { return v.state.Entries }
 
-// Get returns the value of key; ok is false when there is none. It does not allocate.
+// Get returns the value of key, or ok == false if key does not exist. It does not allocate.
 //
-// The bytes lie in a page: valid until the snapshot closes, in a write transaction until the next change of the tree. An
-// empty value is an empty slice. *CorruptError when a page on the way makes no sense.
+// The value points into a page. It is valid until the snapshot is closed or, in a write
+// transaction, until the next change to the tree. An empty value is returned as an empty slice. Get
+// returns a *CorruptError if a page on the path is malformed.
 func (v View) Get(key []byte) (value []byte, ok bool, err error) {
 	no := v.state.Root
 	if no == 0 {
@@ -58,7 +59,7 @@ func (v View) Get(key []byte) (value []byte, ok bool, err error) {
 	return value, err == nil, err
 }
 
-// entryReason is the reason of the errors about entries that do not lie in their page.
+// entryReason is the CorruptError.Reason for an entry that is out of its page's bounds.
 const entryReason = "an entry does not lie in the page as it must"
 
 func entryErrorUnless(ok bool, no page.No) error {

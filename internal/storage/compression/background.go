@@ -2,17 +2,17 @@ package compression
 
 import "sync"
 
-// background is the goroutine that trains. There is one only while there is something to train: most databases have no use for it
-// for most of their time.
+// background manages the training goroutine. The goroutine exists only while there is something to
+// train, because most databases rarely need it.
 type background struct {
-	mu      sync.Mutex // guards all below but done
+	mu      sync.Mutex // guards the fields below, except done
 	stopped bool
 	running bool
-	again   bool // something became due while it was running
+	again   bool // training was requested since the goroutine last checked
 	done    sync.WaitGroup
 }
 
-// trainSoon has the goroutine look for names that are due.
+// trainSoon makes the goroutine train all names that are due, starting it if necessary.
 func (s *Service) trainSoon() {
 	b := &s.background
 	b.mu.Lock()
@@ -27,7 +27,8 @@ func (s *Service) trainSoon() {
 	}
 }
 
-// goesOn says whether the goroutine is to look once more; if not, it has ended.
+// shouldContinue reports whether the goroutine should run another round. If not, it marks the
+// goroutine as exited.
 func (b *background) goesOn() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -42,7 +43,7 @@ func (b *background) isStopped() bool {
 	return b.stopped
 }
 
-// stop waits for the goroutine, and lets no other one start.
+// stop waits for the goroutine, and prevents new ones from starting.
 func (b *background) stop() {
 	b.mu.Lock()
 	b.stopped = true

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// BenchmarkCompress is what a write pays: the lookup, the encoder and the count, 64 values in a transaction. Commits are not in
-// the time.
+// BenchmarkCompress measures the cost of a write: the lookup, the encoding and the reference count,
+// with 64 values per transaction. Commits are not timed.
 func BenchmarkCompress(b *testing.B) {
 	for _, trained := range []bool{false, true} {
 		name := "value=order/dictionary=none"
@@ -52,7 +52,7 @@ func BenchmarkCompress(b *testing.B) {
 	}
 }
 
-// BenchmarkDecompress is what a read pays, without finding the value.
+// BenchmarkDecompress measures the cost of a read, excluding the lookup of the value.
 func BenchmarkDecompress(b *testing.B) {
 	s := openStore(b, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 512})
 	defer s.close(b)

@@ -9,10 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// decoderCache keeps decoders of committed dictionaries by id. Readers take no lock: the map is replaced as a whole.
+// decoderCache caches the decoders of committed dictionaries by ID. The map is copied on write, so
+// readers take no lock.
 //
-// When it is full one goes that was not used since the last time round (the clock of Corbató: A Paging Experiment with the
-// Multics System, 1968). Whoever has it in hand keeps it.
+// When the cache is full, it evicts with the clock algorithm (Corbató, "A Paging Experiment with
+// the Multics System", 1968). An evicted decoder remains usable by callers that already have it.
 type decoderCache struct {
 	current atomic.Pointer[map[uint32]*cachedDecoder]
 	mu      sync.Mutex // held to replace the map
@@ -20,25 +21,26 @@ type decoderCache struct {
 
 type cachedDecoder struct {
 	decoder *zdict.Decoder
-	since   storage.TxID // that registered the dictionary; 0 when a damaged registry could not tell
+	since   storage.TxID // transaction that registered the dictionary; 0 if the registry is corrupt
 	used    atomic.Bool
 }
 
-// start makes a cache with the decoder of values without dictionary, which never goes.
+// init initializes the cache with the decoder for values without a dictionary, which is never
+// evicted.
 func (c *decoderCache) start(plain *zdict.Decoder) {
 	c.current.Store(&map[uint32]*cachedDecoder{0: {decoder: plain}})
 }
 
-// get returns nil when there is no decoder for id.
+// get returns the decoder for id, or nil if it is not cached.
 func (c *decoderCache) get(id uint32) *cachedDecoder {
 	found := (*c.current.Load())[id]
-	if found != nil && !found.used.Load() { // looked at first: a line that all write to is slow
+	if found != nil && !found.used.Load() { // load first, to avoid contended writes to the cache line
 		found.used.Store(true)
 	}
 	return found
 }
 
-// add puts a decoder in, unless one is there meanwhile.
+// add caches a decoder, unless another goroutine has already added one for id.
 func (c *decoderCache) add(id uint32, d *cachedDecoder) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -54,7 +56,8 @@ func (c *decoderCache) add(id uint32, d *cachedDecoder) {
 	c.current.Store(&next)
 }
 
-// evict removes one decoder that was not used of late; all others must be used again to stay next time.
+// evict removes one decoder that has not been used recently, if it finds one. It clears the used
+// flag of the decoders that it passes.
 func evict(decoders map[uint32]*cachedDecoder) {
 	for id, d := range decoders {
 		if id != 0 && !d.used.Swap(false) {

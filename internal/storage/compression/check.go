@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// Check walks over the registry and yields everything that is wrong with it. Whether the counts are true only the owner of the
-// values can tell: see CheckCounts.
+// Check yields every inconsistency in the registry. Only the owner of the values can verify the
+// reference counts; see CheckCounts.
 func Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{tx: tx, yield: yield, names: map[uint32]string{}}
@@ -21,7 +21,8 @@ func Check(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// CheckCounts compares the counts of the registry with what the owner of all values counted: values by dictionary.
+// CheckCounts compares the registry's reference counts with counted, which maps each dictionary ID
+// to the number of values that the caller found for it.
 func CheckCounts(tx storage.Tx, counted map[uint32]uint64) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{tx: tx, yield: yield}
@@ -46,12 +47,12 @@ func CheckCounts(tx storage.Tx, counted map[uint32]uint64) iter.Seq[error] {
 	}
 }
 
-// checker is one check on its way.
+// checker holds the state of one check.
 type checker struct {
 	tx      storage.Tx
 	yield   func(error) bool
 	stopped bool
-	names   map[uint32]string // of the dictionaries that are whole
+	names   map[uint32]string // names of the dictionaries that were decoded successfully
 }
 
 func (c *checker) report(err error) {
@@ -84,7 +85,7 @@ func (c *checker) dictionaries() {
 	}
 }
 
-// current looks at what each name uses.
+// checkCurrent checks that the current dictionary of each name exists and belongs to that name.
 func (c *checker) current() {
 	tree, found := c.tx.Tree(registryTree)
 	if !found {
@@ -102,7 +103,7 @@ func (c *checker) current() {
 	c.report(cursor.Err())
 }
 
-// usages looks for counts of dictionaries that are not there.
+// checkUsages looks for reference counts of missing dictionaries.
 func (c *checker) usages() {
 	tree, found := c.tx.FixedTree(valuesTree)
 	if !found {
@@ -117,7 +118,7 @@ func (c *checker) usages() {
 	c.report(cursor.Err())
 }
 
-// Dump writes the registry as text, in the order of the ids.
+// Dump writes the registry to w as text, in ID order.
 func Dump(w io.Writer, tx storage.Tx) error {
 	for d, err := range dictionariesIn(tx) {
 		if err != nil {

@@ -6,14 +6,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// samples is a reservoir: of all values that were offered, each is kept with the same chance (Vitter: Random Sampling with a
-// Reservoir, ACM TOMS 1985, algorithm R). At most samplesMax values of zdict.SampleBytesMax each.
+// A reservoir holds a uniform random sample of the values offered to it (Vitter, "Random Sampling
+// with a Reservoir", ACM TOMS 1985, algorithm R). It keeps at most samplesMax values of up to
+// zdict.SampleBytesMax each.
 type samples struct {
 	seen uint64
 	kept [][]byte
 }
 
-// offer keeps a copy of value, perhaps. Of a long value a part anywhere in it is kept.
+// offer may add a copy of value to the sample. For a long value, it keeps a randomly placed part.
 func (s *samples) offer(value []byte, chance rand.Source) {
 	s.seen++
 	place := uint64(len(s.kept))
@@ -32,8 +33,8 @@ func (s *samples) offer(value []byte, chance rand.Source) {
 	s.kept[place] = append(s.kept[place][:0], value...)
 }
 
-// merge takes all of t, which is empty then. A place of a full reservoir goes to one of t's with the chance that t's part of
-// all values is.
+// merge moves the samples of t into s, and leaves t empty. Once s is full, each of its slots is
+// replaced with a probability equal to t's share of all values seen.
 func (s *samples) merge(t *samples, chance rand.Source) {
 	seen := s.seen + t.seen
 	for len(s.kept) < samplesMax && len(t.kept) > 0 {
@@ -51,7 +52,7 @@ func (s *samples) merge(t *samples, chance rand.Source) {
 	t.kept, t.seen = nil, 0
 }
 
-// take removes a sample by chance.
+// popRandom removes and returns a random sample.
 func (s *samples) take(chance rand.Source) []byte {
 	i, last := int(chance.Uint64()%uint64(len(s.kept))), len(s.kept)-1
 	taken := s.kept[i]
@@ -60,7 +61,8 @@ func (s *samples) take(chance rand.Source) []byte {
 	return taken
 }
 
-// shuffled returns the samples in an order by chance: those that came first stand first in the reservoir.
+// shuffled shuffles the samples and returns them. Without that, the earliest values would come
+// first.
 func (s *samples) shuffled(chance rand.Source) [][]byte {
 	rand.New(chance).Shuffle(len(s.kept), func(i, j int) { s.kept[i], s.kept[j] = s.kept[j], s.kept[i] })
 	return s.kept

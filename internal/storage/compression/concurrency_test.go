@@ -21,7 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// Readers go on while values are written, dictionaries trained in the background and registered; nothing outlives Close.
+// Readers run while values are written and dictionaries are trained in the background and
+// registered. No goroutine may outlive Close.
 func TestService_ReadersBesideTraining(t *testing.T) {
 	defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -55,7 +56,7 @@ func TestService_ReadersBesideTraining(t *testing.T) {
 		})
 	}
 	orders := compressiontest.NewOrders(1)
-	for era := range 2 { // until the background has trained for each era
+	for era := range 2 { // write until the background has trained a dictionary for each era
 		orders.Era = era
 		for n := 0; s.dictionaries() <= era; n++ {
 			if n == 50_000 {
@@ -78,7 +79,7 @@ func TestService_ReadersBesideTraining(t *testing.T) {
 	}
 }
 
-// dictionaries is the highest number of a dictionary in use.
+// highestDictionary returns the highest ID of any current dictionary.
 func (s *store) dictionaries() int {
 	highest := 0
 	for _, n := range s.svc.Stats().Names {
@@ -105,7 +106,8 @@ func (s *store) readSome(n int) error {
 	})
 }
 
-// The next transaction may begin before the one before is durable, and uses what that one registered.
+// A transaction may begin before the previous one is durable, and then uses the dictionary that the
+// previous one registered.
 func TestSession_NextBeginsBeforeCommitted(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
@@ -143,8 +145,8 @@ func TestSession_NextBeginsBeforeCommitted(t *testing.T) {
 	s.wantAll(t, all)
 }
 
-// When a commit fails on which another transaction builds already, both are gone, and so is the dictionary that the first
-// registered and the second used.
+// If a commit fails while another transaction already builds on it, both are lost. So is the
+// registration of the dictionary that the first one added and the second one used.
 func TestSession_FailsWithTheCommitItBuildsOn(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	s := openStore(t, disk, compression.Options{})
@@ -154,7 +156,7 @@ func TestSession_FailsWithTheCommitItBuildsOn(t *testing.T) {
 	s.train(t, 1)
 
 	first := s.begin(t)
-	for i := range 500 { // more than the journal at hand
+	for i := range 500 { // more than fits into the current journal
 		first.put(t, "Orders", fmt.Sprintf("big/%d", i), orders.Noise(4000))
 	}
 	first.put(t, "Orders", "first", orders.Next())
@@ -192,7 +194,8 @@ func TestSession_FailsWithTheCommitItBuildsOn(t *testing.T) {
 	s.check(t)
 }
 
-// More names than encoders and decoders are kept: each has its dictionary all the same, and memory is bounded.
+// With more names than cached encoders and decoders, each name still gets its dictionary, and
+// memory stays bounded.
 func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
 	tiertest.Medium(t)
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})

@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// ReadCopies returns all that the two files in the directory of an environment know. The error says what is wrong with either
-// of them: missing, damaged, *zdict.SealedError. What can be read is returned beside it.
+// ReadCopies returns the union of the two files of dictionary copies in an environment's directory.
+// The error describes any file that is missing or corrupt, or is a *zdict.SealedError. Whatever
+// could be read is returned even if there is an error.
 func ReadCopies(fsys vfs.FS, dir string, sealer zdict.Sealer) (zdict.Copies, error) {
 	var all zdict.Copies
 	var problems error
@@ -42,7 +43,8 @@ func readCopy(fsys vfs.FS, name string, sealer zdict.Sealer) (zdict.Copies, erro
 	return zdict.DecodeCopies(file, sealer)
 }
 
-// holdsAll says whether c has all that is registered in tx, and no id is to be given again. A damaged registry cannot tell.
+// coversRegistry reports whether c contains every dictionary that is registered in tx. It reports
+// false if the registry is corrupt.
 func holdsAll(c zdict.Copies, tx storage.Tx) bool {
 	known := map[uint32]bool{}
 	for _, d := range c.Dictionaries {
@@ -56,11 +58,12 @@ func holdsAll(c zdict.Copies, tx storage.Tx) bool {
 	return true
 }
 
-// writeCopies writes both files anew: all that is committed, all that waits to be registered, and added unless it is nil. It
-// returns when they are durable. trainTurn is held, or nobody knows the service yet.
+// writeCopies durably rewrites both files with all committed dictionaries, all candidates, and
+// added unless it is nil. The caller must hold trainMu, unless the service is still being opened.
 //
-// What a transaction in progress has registered waits still, and what one has dropped is committed still: so whichever
-// transaction is the last to survive a crash, the files have what its values need.
+// A dictionary that an uncommitted transaction has registered is still a candidate, and one that it
+// has dropped is still committed. The files therefore contain every dictionary that values need,
+// whichever transaction is the last to survive a crash.
 func (s *Service) writeCopies(added *zdict.Dictionary) error {
 	c, err := s.copies(added)
 	if err != nil {
@@ -70,7 +73,7 @@ func (s *Service) writeCopies(added *zdict.Dictionary) error {
 	if err != nil {
 		return fmt.Errorf("seal copies of dictionaries: %w", err)
 	}
-	for _, name := range zdict.CopyNames() { // the second only when the first is whole again
+	for _, name := range zdict.CopyNames() { // one after the other, so that one file is always intact
 		if err := vfs.WriteFileDurable(s.opts.FS, path.Join(s.opts.Dir, name), file); err != nil {
 			return fmt.Errorf("write copies of dictionaries: %w", err)
 		}
@@ -78,7 +81,7 @@ func (s *Service) writeCopies(added *zdict.Dictionary) error {
 	return nil
 }
 
-// copies collects what the files shall have.
+// collectCopies gathers the dictionaries that the files must contain.
 func (s *Service) copies(added *zdict.Dictionary) (zdict.Copies, error) {
 	s.mu.Lock()
 	c := zdict.Copies{Next: s.nextID}

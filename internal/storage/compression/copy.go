@@ -2,25 +2,25 @@ package compression
 
 import "github.com/rookerydb/rookery/internal/storage"
 
-// CopyParts says how the registry is copied into another environment; see storage.Copy. Values are copied as they are.
+// CopyParts returns the parts that copy the registry into another environment; see storage.Copy.
+// Compressed values are copied unchanged.
 func CopyParts() []storage.Part {
 	return []storage.Part{storage.TreePart(registryTree), usagePart{}}
 }
 
-// usagePart copies the counts. The copy counts its transactions anew, and no dictionary may be younger than a value that needs it: so all are
-// of the transaction that copies them, and nobody reads the copy before it is complete. There are dictionariesMax at most, which is one batch.
+// usagePart copies the reference counts. Transaction IDs start over in the copy, and a dictionary
+// must not be newer than a value that needs it. Every dictionary is therefore marked as registered
+// by the copying transaction, which is safe because the copy is not read until it is complete.
+// There are at most dictionariesMax entries, which fit into one batch.
 type usagePart struct{}
 
-// Names implements storage.Part.
 func (usagePart) Names() []string { return []string{valuesTree} }
 
-// Entries implements storage.Part.
 func (usagePart) Entries(from storage.Tx) uint64 {
 	tree, _ := from.FixedTree(valuesTree)
 	return tree.Entries()
 }
 
-// Copy implements storage.Part.
 func (usagePart) Copy(b *storage.Batch) (done bool, err error) {
 	from, _ := b.From.FixedTree(valuesTree)
 	to, err := b.To.WriteFixedTree(valuesTree, usageBytes)

@@ -14,15 +14,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// history is a run on a recorded disk: what was committed, and when.
+// history is a run on a disk that records its operations.
 type history struct {
 	disk   *memfs.FS
-	states []map[string][]byte // after so many commits
-	began  []int               // operation at which each commit began, from the first on
-	acked  []int               // operation before which it was confirmed
+	states []map[string][]byte // states[n] is the contents after n commits
+	began  []int               // for each commit, the disk operation at which it began
+	acked  []int               // for each commit, the disk operation before which it was confirmed
 }
 
-// record writes two eras of orders under a few keys, with trainings, dropped transactions and dropped dictionaries between.
+// recordHistory writes two eras of orders under a few keys, with trainings, rollbacks and dropped
+// dictionaries in between.
 func record(t *testing.T) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record()), states: []map[string][]byte{{}}}
@@ -67,7 +68,8 @@ func record(t *testing.T) *history {
 	return h
 }
 
-// allowed are the numbers of commits that may be found after a power cut at operation op.
+// allowed returns the range of commit counts that recovery may find after a power cut at operation
+// op.
 func (h *history) allowed(op int) (from, to int) {
 	for from < len(h.acked) && h.acked[from] <= op {
 		from++
@@ -79,8 +81,8 @@ func (h *history) allowed(op int) (from, to int) {
 	return from, to
 }
 
-// TestCommit_DictionariesSurvivePowerCut: whatever commit is found after a power cut, every value in it can be read, with the
-// registry, and with either file of copies as it stands beside the environment.
+// Whichever commit survives a power cut, all its values must be readable with the registry, and
+// also with either file of copies as the crash left it.
 func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	h := record(t)
@@ -101,7 +103,7 @@ func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 	t.Logf("%d crash images over %d operations", images, h.disk.OpCount())
 }
 
-// wantOneOf recovers a disk and returns which of the states it found.
+// wantOneOf recovers a disk and returns the index of the state that it holds.
 func wantOneOf(t *testing.T, image string, disk *memfs.FS, states []map[string][]byte) int {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(disk))
@@ -121,7 +123,7 @@ func wantOneOf(t *testing.T, image string, disk *memfs.FS, states []map[string][
 	return found
 }
 
-// beforeMending looks at the copies as the crash left them.
+// checkCopiesBeforeRepair checks the copies as the crash left them, before Open can repair them.
 func beforeMending(t *testing.T, disk *memfs.FS, env *storage.Env) {
 	t.Helper()
 	s := &store{disk: disk, env: env}
@@ -139,7 +141,7 @@ func beforeMending(t *testing.T, disk *memfs.FS, env *storage.Env) {
 	})
 }
 
-// whichState returns the first of the states whose first value differs from those of the others and is there.
+// whichState returns the index of the first state whose values all match tx.
 func whichState(t *testing.T, s *store, tx storage.Tx, states []map[string][]byte) int {
 	t.Helper()
 	for i, state := range states {

@@ -25,9 +25,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-const pageBytes = 8192 // of the data file
+const pageBytes = 8192 // page size of the data file
 
-// rescues counts how often the service says that it read a dictionary from a copy.
+// fallbackCounter is a slog.Handler that counts how often the service reads a dictionary from a
+// copy.
 type rescues struct{ count int }
 
 func (r *rescues) Enabled(context.Context, slog.Level) bool { return true }
@@ -40,7 +41,8 @@ func (r *rescues) Handle(_ context.Context, record slog.Record) error {
 	return nil
 }
 
-// onDisk returns a disk whose data file has all: values without dictionary, and with each of two.
+// flushedDisk returns a disk whose data file holds values without a dictionary and values for each
+// of two dictionaries.
 func onDisk(t *testing.T) (*memfs.FS, map[string][]byte) {
 	t.Helper()
 	disk := memfs.New()
@@ -54,7 +56,8 @@ func onDisk(t *testing.T) (*memfs.FS, map[string][]byte) {
 	return disk, all
 }
 
-// Any page may be destroyed. A value whose own bytes can still be had is read: with the registry, or with the copies.
+// The test destroys each page in turn. Every value whose own pages survive must be readable,
+// through the registry or the copies.
 func TestDamage_CopiesStandInForTheRegistry(t *testing.T) {
 	disk, all := onDisk(t)
 	const data = storagetest.Dir + "/data"
@@ -77,7 +80,7 @@ func TestDamage_CopiesStandInForTheRegistry(t *testing.T) {
 		})
 		env, err := storage.Open(storagetest.Options(left))
 		if err != nil {
-			continue // the free space or the last pages: storage's own tests speak of it
+			continue // a free space page or a recently written one; the tests of package storage cover these
 		}
 		svc, err := compression.Open(compression.Options{
 			Env: env, FS: left, Dir: storagetest.Dir, Logger: slog.New(log), ManualTraining: true,
@@ -91,7 +94,7 @@ func TestDamage_CopiesStandInForTheRegistry(t *testing.T) {
 		if err := svc.Close(); err != nil {
 			t.Fatal(err)
 		}
-		_ = env.Close() // it may have failed by what was read
+		_ = env.Close() // reading corrupt pages may have failed the environment
 	}
 	t.Logf("%d values read, %d lost with their own pages, %d dictionaries read from a copy", readable, lost, log.count)
 	if log.count == 0 || readable == 0 {
@@ -126,7 +129,8 @@ func readAllPossible(t *testing.T, svc *compression.Service, env *storage.Env, a
 	return readable, lost
 }
 
-// A tool that has no environment reads with one file of copies, and with what is left of the registry.
+// A tool without an open environment can read all values with either file of copies, and both files
+// match the registry.
 func TestDamage_EachCopyIsEnough(t *testing.T) {
 	disk, all := onDisk(t)
 	s := openStore(t, disk, compression.Options{})
@@ -167,7 +171,7 @@ func TestDamage_EachCopyIsEnough(t *testing.T) {
 	}
 }
 
-// Copies that are missing, damaged or behind are written anew when the environment is opened, and are not needed until then.
+// Open rewrites copies that are missing, corrupt or outdated. They are not needed until then.
 func TestOpen_MendsCopies(t *testing.T) {
 	disk, all := onDisk(t)
 	one, two := storagetest.Dir+"/"+zdict.CopyNames()[0], storagetest.Dir+"/"+zdict.CopyNames()[1]
@@ -211,7 +215,8 @@ func TestOpen_MendsCopies(t *testing.T) {
 	f("both damaged", flip(one, two))
 }
 
-// Dictionaries of a later version are not damage to be mended: its copies would be lost.
+// Copies in a newer format must not be repaired as if they were corrupt, because that would destroy
+// them.
 func TestOpen_LeavesNewerCopiesAlone(t *testing.T) {
 	disk, _ := onDisk(t)
 	name := storagetest.Dir + "/" + zdict.CopyNames()[0]

@@ -8,10 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// Decompress appends the value of stored, which was found in tx, to dst. Whether names are still compressed does not matter.
-// Nothing is allocated when dst is long enough and the dictionary has been used before.
+// Decompress decompresses stored, which must have been read from tx, and appends the value to dst.
+// It works whether or not new values are still being compressed. It does not allocate if dst is
+// large enough and the dictionary's decoder is cached.
 //
-// *zdict.CorruptError, *zdict.UnknownDictionaryError, *CorruptError, errors of storage; dst is returned as it was then.
+// On error it returns dst unchanged, with a *zdict.CorruptError, a *zdict.UnknownDictionaryError, a
+// *CorruptError or a storage error.
 func (s *Service) Decompress(tx storage.Tx, dst, stored []byte) ([]byte, error) {
 	h, body, err := zdict.DecodeHeader(stored)
 	if err != nil {
@@ -27,32 +29,34 @@ func (s *Service) Decompress(tx storage.Tx, dst, stored []byte) ([]byte, error) 
 	return dec.Append(dst, stored)
 }
 
-// decoder returns the decoder of dictionary id, which a value of tx needs.
+// decoder returns the decoder for dictionary id, which a value in tx refers to.
 func (s *Service) decoder(tx storage.Tx, id uint32) (*zdict.Decoder, error) {
 	c := s.decoders.get(id)
 	if c == nil {
 		return s.loadDecoder(tx, id)
 	}
-	if c.since > tx.ID() { // not our mistake but bytes that changed: values come after their dictionaries
+	if c.since > tx.ID() { // a value is never older than its dictionary, so the stored bytes are corrupt
 		return nil, &CorruptError{Dictionary: id, Why: "a value needs it that is older than it is"}
 	}
 	return c.decoder, nil
 }
 
-// loadDecoder makes the decoder of a dictionary that was not used lately.
+// loadDecoder creates the decoder for a dictionary that is not in the cache.
 func (s *Service) loadDecoder(tx storage.Tx, id uint32) (*zdict.Decoder, error) {
 	d, since, found, err := registered(tx, id)
 	switch {
 	case fault.Of(err) == fault.Corrupt:
 		d, since, err = s.rescue(id, err)
-	case err == nil && !found: // not for the copies: they may have dictionaries that were never registered
+	case err == nil && !found:
+		// do not fall back to the copies, which may contain dictionaries that were never registered
 		err = &zdict.UnknownDictionaryError{ID: id}
 	}
 	if err != nil {
 		return nil, err
 	}
 	if since >= tx.ID() {
-		if _, own := tx.(*storage.WriteTx); own { // registered here, and may be dropped yet
+		// registered by this transaction, which may still roll back, so do not cache it
+		if _, own := tx.(*storage.WriteTx); own {
 			return s.ownDecoder(d)
 		}
 	}
@@ -64,7 +68,7 @@ func (s *Service) loadDecoder(tx storage.Tx, id uint32) (*zdict.Decoder, error) 
 	return dec, nil
 }
 
-// registered returns a dictionary of the registry and the transaction that put it there.
+// lookupRegistered returns a dictionary from the registry, and the transaction that registered it.
 func registered(tx storage.Tx, id uint32) (d zdict.Dictionary, since storage.TxID, found bool, err error) {
 	d, found, err = dictionaryIn(tx, id)
 	if err != nil || !found {
@@ -74,7 +78,8 @@ func registered(tx storage.Tx, id uint32) (d zdict.Dictionary, since storage.TxI
 	return d, u.since, true, err
 }
 
-// rescue looks for a dictionary in the copies, because the registry is damaged as cause says.
+// loadFromCopies looks for a dictionary in the copies, after reading the registry has failed with
+// cause.
 func (s *Service) rescue(id uint32, cause error) (zdict.Dictionary, storage.TxID, error) {
 	copies, err := ReadCopies(s.opts.FS, s.opts.Dir, s.opts.Sealer)
 	for _, d := range copies.Dictionaries {
@@ -86,7 +91,8 @@ func (s *Service) rescue(id uint32, cause error) (zdict.Dictionary, storage.TxID
 	return zdict.Dictionary{}, 0, errors.Join(cause, err)
 }
 
-// ownDecoder returns the decoder of a dictionary that the asking transaction registered itself.
+// uncommittedDecoder returns the decoder for a dictionary that the calling transaction has
+// registered itself.
 func (s *Service) ownDecoder(d zdict.Dictionary) (*zdict.Decoder, error) {
 	s.mu.Lock()
 	c := s.ready[d.Name]

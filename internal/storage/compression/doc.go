@@ -1,25 +1,36 @@
-// Package compression compresses values of an environment with dictionaries that it trains on them.
+// Package compression compresses the values of an environment with zstd dictionaries that it trains
+// on those values.
 //
-// Start at Open (service.go). A write is Service.Begin to Session.Compress (session.go); a read is Service.Decompress
-// (decompress.go). What is stored, and how, stands in package zdict below; the page docs/format/compression.md has the bytes.
+// Start at Open (service.go). The write path leads from Service.Begin to Session.Compress
+// (session.go); reads use Service.Decompress (decompress.go). Package zdict implements the stored
+// formats, which docs/format/compression.md describes.
 //
-// It decides which dictionary a value is compressed with, when a new one is trained and when an old one may go. It knows
-// nothing of documents: a name is whatever the caller groups values by.
+// This package decides which dictionary compresses a value, when to train a new dictionary, and
+// when to drop an old one. It knows nothing about documents: a name is any label by which the
+// caller groups similar values.
 //
-// The life of a dictionary:
+// A dictionary goes through these steps:
 //
-//   - While values of a name are written, some are kept as samples (collect.go), once the transaction that wrote them has committed.
-//   - When there are enough, a dictionary is trained (train.go) and tried on samples that were held out. If it is better than what
-//     is in use it gets an id, and both files beside the environment are rewritten with it (copies.go).
-//   - The next write transaction that touches the name registers it (registry.go) and uses it. If that transaction is dropped, so is
-//     the registration; a later one registers the same dictionary under the same id.
-//   - The service watches how well it does (watch.go). When it falls behind what it promised, all begins anew.
-//   - Each value counts for its dictionary, in the transaction that writes or releases it. At zero, a dictionary that is no
-//     longer used for new values may be dropped.
+//   - As values are written under a name, some are kept as samples (reservoir.go), provided that
+//     their transaction commits.
+//   - Once there are enough samples, a dictionary is trained (train.go) and evaluated on held-out
+//     samples. If it beats the current one, it gets an ID and is added to the two files in the
+//     environment's directory that hold copies of all dictionaries (copies.go).
+//   - The next write transaction that uses the name registers the dictionary (registry.go) and
+//     compresses with it. If that transaction is rolled back, so is the registration, and a later
+//     transaction registers the same dictionary under the same ID.
+//   - The service monitors the compression ratio (monitor.go). If it falls too far below the
+//     expected ratio, sampling starts again.
+//   - Dictionaries are reference counted, in the transaction that writes or releases each value. A
+//     dictionary without references that is no longer current may be dropped.
 //
-// What is current is read from the transaction in hand, never remembered: so a transaction cannot use what another one
-// registered and did not commit. Memory only holds what cannot become false: an id stands for the same bytes for ever, because
-// it is given when the dictionary is made, not when it is registered, and is never given again.
+// The current dictionary of a name is always read from the caller's transaction and never cached,
+// so a transaction cannot use a dictionary that another one registered but did not commit. Memory
+// holds only facts that cannot become false. In particular, an ID always denotes the same
+// dictionary, because it is assigned at training rather than at registration, and is never reused.
 //
-// Locks, in the order in which they are taken: trainTurn, which is held across I/O; then mu or decoders.mu; then background.mu.
+// Training runs in one background goroutine, which exists only while there is work (background.go).
+//
+// Locks are acquired in this order: Service.trainMu, which is held across I/O; then Service.mu or
+// decoderCache.mu; then background.mu.
 package compression

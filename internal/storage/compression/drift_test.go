@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// Data that changes makes the dictionary a poor one; after training anew the ratio is what it was. Everything is seeded, so
-// the figures are the same each time: the bounds leave room for other versions of zstd only.
+// When the data drifts, the dictionary's ratio drops, and retraining restores it. Everything is
+// seeded, so the ratios are reproducible; the margins only allow for other zstd versions.
 func TestDrift_RatioRecoversAfterRetraining(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
@@ -24,7 +24,7 @@ func TestDrift_RatioRecoversAfterRetraining(t *testing.T) {
 		return s.statsOf(t, "Orders").Ratio
 	}
 	fitting := write("fitting")
-	s.train(t, 0) // it does well, so there is nothing to do
+	s.train(t, 0) // the dictionary fits, so nothing is trained
 	orders.Era = 1
 	drifted := fitting
 	for n := 0; s.statsOf(t, "Orders").Dictionary == 1; n++ {
@@ -51,7 +51,7 @@ func TestDrift_RatioRecoversAfterRetraining(t *testing.T) {
 	s.wantAll(t, all)
 }
 
-// Data that nothing fits is trained on in vain, and not again and again.
+// Training on incompressible data gains nothing, and must not be repeated constantly.
 func TestDrift_TrainingInVainWaits(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	for n := range 30 {
@@ -71,7 +71,7 @@ func TestDrift_TrainingInVainWaits(t *testing.T) {
 	s.wantAll(t, all)
 }
 
-// What was rolled back is no part of what is learned.
+// Values of transactions that were rolled back are not sampled.
 func TestDrift_LearnsFromCommittedValuesOnly(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
@@ -84,7 +84,7 @@ func TestDrift_LearnsFromCommittedValuesOnly(t *testing.T) {
 		}
 		w.rollback()
 	}
-	// A session that claims a commit that was none teaches nothing either.
+	// The same holds if the caller wrongly reports a rolled back transaction as committed.
 	w := s.begin(t)
 	for range 300 {
 		if _, err := w.session.Compress(nil, "Orders", orders.Next()); err != nil {
@@ -99,13 +99,14 @@ func TestDrift_LearnsFromCommittedValuesOnly(t *testing.T) {
 	}
 }
 
-// A name has a bounded number of dictionaries, as long as values need them.
+// The number of dictionaries per name is limited, even if values still need all of them.
 func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)
 	orders := compressiontest.NewOrders(1)
 	all := map[string][]byte{}
-	// learn writes orders of an era until something came of it, and says whether that was a dictionary.
+	// learn writes orders of the given era for up to rounds rounds, and reports whether a
+	// dictionary was trained.
 	learn := func(era, rounds int) bool {
 		t.Helper()
 		orders.Era = era
@@ -131,7 +132,7 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 		t.Errorf("a ninth dictionary, though values need all eight: %+v", s.svc.Stats())
 	}
 	s.wantAll(t, all)
-	// When values of the first are gone there is room for another.
+	// Deleting the values of the early dictionaries makes space for another one.
 	s.update(t, func(w *write) {
 		for key := range all {
 			if key[3] < 'h' {
@@ -147,7 +148,7 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 	s.check(t)
 }
 
-// Many names share the memory for samples; none of them keeps the others from their dictionary for ever.
+// Many names share the memory for samples, and none of them is starved.
 func TestDrift_NamesTakeTurnsToCollect(t *testing.T) {
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)

@@ -18,10 +18,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// valuesTree has what the tests store: keys to stored values.
+// valuesTree is the tree in which the tests map keys to stored values.
 const valuesTree = "test.values"
 
-// tester is the part of testing.TB that rapid has too.
+// tester is the subset of testing.TB that *rapid.T implements too.
 type tester interface {
 	Helper()
 	Fatal(args ...any)
@@ -30,14 +30,14 @@ type tester interface {
 	Logf(format string, args ...any)
 }
 
-// store is an environment whose values are compressed, as the owner of documents would do it.
+// store is an environment that compresses its values the way a document store would.
 type store struct {
 	disk vfs.FS
 	env  *storage.Env
 	svc  *compression.Service
-	opts compression.Options // what a test wants different
+	opts compression.Options // options that the test overrides
 
-	writing *write // the transaction that a test which fails leaves open; Close would wait for it
+	writing *write // the open transaction, if any; a failed test must roll it back, or Close would block
 }
 
 func openStore(t tester, disk vfs.FS, opts compression.Options) *store {
@@ -91,7 +91,7 @@ func (s *store) reopen(t tester) {
 	s.open(t)
 }
 
-// write is one write transaction of a store.
+// writeTx is a write transaction of a store.
 type write struct {
 	*store
 	tx      *storage.WriteTx
@@ -123,7 +123,7 @@ func (w *write) rollback() {
 	w.tx.Rollback()
 }
 
-// put stores value under key, compressed as those of name are.
+// put compresses value under name and stores it under key.
 func (w *write) put(t tester, name, key string, value []byte) {
 	t.Helper()
 	w.release(t, key)
@@ -145,7 +145,7 @@ func (w *write) place(t tester, key string, stored []byte) {
 	}
 }
 
-// remove takes key out without releasing its value.
+// remove deletes key without releasing its dictionary.
 func (w *write) remove(t tester, key string) {
 	t.Helper()
 	tree, err := w.tx.WriteTree(valuesTree)
@@ -176,7 +176,7 @@ func (w *write) release(t tester, key string) {
 	}
 }
 
-// storedIn returns a copy of what is stored under key; nil when nothing is.
+// storedIn returns a copy of the stored value of key, or nil if there is none.
 func storedIn(t tester, tx storage.Tx, key string) []byte {
 	t.Helper()
 	tree, found := tx.Tree(valuesTree)
@@ -193,7 +193,7 @@ func storedIn(t tester, tx storage.Tx, key string) []byte {
 	return bytes.Clone(value)
 }
 
-// update runs fn in a transaction that is committed.
+// update runs fn in a transaction and commits it.
 func (s *store) update(t tester, fn func(w *write)) {
 	t.Helper()
 	w := s.begin(t)
@@ -209,7 +209,7 @@ func (s *store) view(t tester, fn func(tx *storage.ReadTx)) {
 	}
 }
 
-// putMany commits n orders under keys that begin with prefix, 64 in a transaction.
+// putMany commits n orders under keys that start with prefix, 64 per transaction.
 func (s *store) putMany(t tester, name, prefix string, orders *compressiontest.Orders, n int) map[string][]byte {
 	t.Helper()
 	put := map[string][]byte{}
@@ -225,7 +225,7 @@ func (s *store) putMany(t tester, name, prefix string, orders *compressiontest.O
 	return put
 }
 
-// train trains what is due and fails when it is not as many as wanted.
+// train runs the trainings that are due, and fails the test unless they produce want dictionaries.
 func (s *store) train(t tester, want int) {
 	t.Helper()
 	got, err := s.svc.Train()
@@ -234,7 +234,7 @@ func (s *store) train(t tester, want int) {
 	}
 }
 
-// wantAll reads everything back and compares.
+// wantAll checks that the store holds exactly the values in want.
 func (s *store) wantAll(t tester, want map[string][]byte) {
 	t.Helper()
 	s.view(t, func(tx *storage.ReadTx) { s.wantAllIn(t, tx, want) })
@@ -262,7 +262,7 @@ func (s *store) wantAllIn(t tester, tx storage.Tx, want map[string][]byte) {
 	}
 }
 
-// check reports everything that is wrong with registry, counts and copies.
+// check reports all problems with the registry, the reference counts and the copies.
 func (s *store) check(t tester) {
 	t.Helper()
 	s.view(t, func(tx *storage.ReadTx) {
@@ -292,7 +292,7 @@ func (s *store) check(t tester) {
 	})
 }
 
-// checkCopies compares each file by itself with what values need.
+// checkCopies checks that each file of copies contains all needed dictionaries.
 func (s *store) checkCopies(t tester, needed map[uint32]uint64) {
 	t.Helper()
 	if len(needed) == 0 {
@@ -320,7 +320,7 @@ func (s *store) checkCopies(t tester, needed map[uint32]uint64) {
 	}
 }
 
-// dictionaryOf returns the id that the value of key was compressed with.
+// dictionaryOf returns the ID of the dictionary that the value of key was compressed with.
 func (s *store) dictionaryOf(t tester, key string) (id uint32) {
 	t.Helper()
 	s.view(t, func(tx *storage.ReadTx) {
@@ -333,7 +333,7 @@ func (s *store) dictionaryOf(t tester, key string) (id uint32) {
 	return id
 }
 
-// statsOf returns what the service knows of name.
+// statsOf returns the service's statistics for name.
 func (s *store) statsOf(t tester, name string) compression.NameStats {
 	t.Helper()
 	for _, n := range s.svc.Stats().Names {

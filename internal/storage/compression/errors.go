@@ -6,13 +6,13 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CorruptError reports a registry that contradicts itself, or a value that cannot be of the state in which it was found.
+// CorruptError reports an inconsistent registry, or a value that cannot belong to the snapshot in
+// which it was found.
 type CorruptError struct {
-	Dictionary uint32 // 0 when none is meant
+	Dictionary uint32 // 0 if the error is not about one dictionary
 	Why        string
 }
 
-// Kind is Corrupt.
 func (*CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {
@@ -25,7 +25,6 @@ func (e *CorruptError) Error() string {
 // NameError reports a name that is empty or too long.
 type NameError struct{ Bytes int }
 
-// Kind is Invalid.
 func (*NameError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NameError) Error() string {

@@ -10,13 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// Bounds that tests go to.
+// Limits that the tests exercise.
 const (
 	DecodersCachedMax = decodersCachedMax
 	EncodersMax       = encodersMax
 )
 
-// Kept returns how many coders the service keeps.
+// CachedCoders returns the number of decoders and encoders that the service has cached.
 func (s *Service) Kept() (decoders, encoders int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -26,8 +26,9 @@ func (s *Service) Kept() (decoders, encoders int) {
 // Encoders returns how many encoders the session holds.
 func (s *Session) Encoders() int { return len(s.encoders) }
 
-// Dictionaries returns every dictionary that can still be read, by id: from the registry in tx and, where that is damaged, from
-// the copies. The error says what was damaged or missing; the result is as good as it can be.
+// Dictionaries returns all readable dictionaries in ID order: from the registry in tx, supplemented
+// by the copies in case the registry is corrupt. The error describes what was corrupt or missing,
+// and the result is a best effort even then.
 func Dictionaries(tx storage.Tx, fsys vfs.FS, dir string, sealer zdict.Sealer) ([]zdict.Dictionary, error) {
 	var registered zdict.Copies
 	var problems error

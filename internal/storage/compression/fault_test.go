@@ -20,7 +20,7 @@ import (
 
 func seeded() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 
-// When the copies cannot be written there is no new dictionary, and nothing else is lost.
+// If the copies cannot be written, the new dictionary is not used, and nothing else is affected.
 func TestTrain_FailsWithTheDiskAndTriesAgain(t *testing.T) {
 	errDisk := errors.New("disk says no")
 	failed := 0
@@ -53,7 +53,7 @@ func TestTrain_FailsWithTheDiskAndTriesAgain(t *testing.T) {
 		if s.dictionaryOf(t, "morea0") != 0 {
 			t.Fatalf("operation %d failed: the dictionary is used though no copy of it is durable", i)
 		}
-		for n := 0; s.statsOf(t, "Orders").Dictionary == 0; n++ { // the name tries again, after a while
+		for n := 0; s.statsOf(t, "Orders").Dictionary == 0; n++ { // the name retries after a backoff
 			if n == 40 {
 				t.Fatalf("operation %d failed: no dictionary ever after", i)
 			}
@@ -71,7 +71,7 @@ func TestTrain_FailsWithTheDiskAndTriesAgain(t *testing.T) {
 	}
 }
 
-// When the transaction that registers a dictionary fails to commit, the next one registers it.
+// If the transaction that registers a dictionary fails to commit, the next one registers it.
 func TestCommit_FullDiskLosesNoDictionary(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	s := openStore(t, disk, compression.Options{})
@@ -80,7 +80,7 @@ func TestCommit_FullDiskLosesNoDictionary(t *testing.T) {
 	all := s.putMany(t, "Orders", "old", orders, 300)
 	s.train(t, 1)
 	w := s.begin(t)
-	for i := range 500 { // more than the journal at hand
+	for i := range 500 { // more than fits into the current journal
 		w.put(t, "Orders", "big"+string(rune(i)), orders.Noise(4000))
 	}
 	w.put(t, "Orders", "lost", orders.Next())
@@ -99,7 +99,7 @@ func TestCommit_FullDiskLosesNoDictionary(t *testing.T) {
 	s.check(t)
 }
 
-// xorSealer stands for the environment's encryption.
+// xorSealer is a fake for the environment's encryption.
 type xorSealer struct{ refuse error }
 
 func (s *xorSealer) Seal(dst, plain, _ []byte) ([]byte, error) {
@@ -145,7 +145,8 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 	s.wantAll(t, all)
 	s.close(t)
 
-	// Without the key the service is not opened: it would write dictionaries in clear.
+	// Without the key, Open must fail, because the service would write the dictionaries
+	// unencrypted.
 	env, err := storage.Open(storagetest.Options(disk))
 	if err != nil {
 		t.Fatal(err)
@@ -157,7 +158,8 @@ func TestSealer_CopiesAreEncrypted(t *testing.T) {
 	}
 }
 
-// A value cannot need a dictionary that was registered after the snapshot it is found in; bytes that say so have changed.
+// A value cannot need a dictionary that was registered after the value's snapshot. If it claims to,
+// it is corrupt.
 func TestDecompress_NoDictionaryIsNewerThanTheSnapshot(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	before, err := s.env.Read()
@@ -173,7 +175,7 @@ func TestDecompress_NoDictionaryIsNewerThanTheSnapshot(t *testing.T) {
 	if _, err := s.svc.Decompress(before, nil, later); !errors.As(err, &unknown) || unknown.ID != 2 {
 		t.Errorf("an older snapshot, dictionary not in memory: got %v", err)
 	}
-	s.wantAll(t, all) // now it is
+	s.wantAll(t, all) // loads the dictionary into the cache
 	var corrupt *compression.CorruptError
 	if _, err := s.svc.Decompress(before, nil, later); !errors.As(err, &corrupt) || corrupt.Dictionary != 2 {
 		t.Errorf("an older snapshot, dictionary in memory: got %v", err)

@@ -7,14 +7,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// The registry is a tree and a fixed-size tree of the environment; all numbers are big-endian. The page
-// docs/format/compression.md says the same.
+// The registry consists of a tree and a fixed-size tree in the environment, as documented in
+// docs/format/compression.md. All integers are big-endian, and sizes in parentheses are bytes.
 //
-//	tree             key                     value
-//	registry         "d", id (4 bytes)       record of the dictionary, see package zdict
-//	                 "n", name               id of the dictionary that new values of the name are compressed with (4)
-//	                 "s"                     version, 1 (1); lowest id that no registered dictionary had (4)
-//	values           id                      values that need the dictionary (8); transaction that registered it (8)
+//	tree      key          value
+//	registry  "d", ID (4)  dictionary record; see package zdict
+//	          "n", name    ID of the dictionary for new values of that name (4)
+//	          "s"          version, 1 (1); lowest ID above all IDs ever registered (4)
+//	values    ID           reference count (8); transaction that registered the dictionary (8)
 const (
 	registryTree = "compression.registry"
 	valuesTree   = "compression.values"
@@ -34,10 +34,10 @@ const (
 	usageBytes     = 16
 )
 
-// usage is what the registry knows of a dictionary beside its record.
+// usage is the registry's bookkeeping for one dictionary.
 type usage struct {
-	values uint64       // that need it
-	since  storage.TxID // that registered it
+	values uint64       // number of values that need the dictionary
+	since  storage.TxID // transaction that registered it
 }
 
 func appendUsage(dst []byte, u usage) []byte {
@@ -45,7 +45,7 @@ func appendUsage(dst []byte, u usage) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(u.since))
 }
 
-// decodeUsage reads a value of the fixed-size tree, whose length the tree vouches for.
+// decodeUsage decodes a value of the fixed-size tree, which guarantees its length.
 func decodeUsage(b []byte) usage {
 	return usage{
 		values: binary.BigEndian.Uint64(b[usageValuesOff:]),

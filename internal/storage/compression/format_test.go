@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// The bytes of the registry are a format: this is how they look, and what the document calls them.
+// TestFormat_Bytes pins the encoding of the registry, and checks that the documentation describes
+// it.
 func TestFormat_Bytes(t *testing.T) {
 	f := func(what string, got []byte, want string) {
 		t.Helper()

@@ -4,9 +4,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// candidateFor returns the dictionary that waits to take the place of current, if there is one.
+// candidateFor returns the trained dictionary that is waiting to replace current, or nil.
 //
-// It stays until it is known to be committed: a transaction that registers it may be dropped.
+// A candidate is kept until it is known to be committed, because the transaction that registers it
+// may be rolled back.
 func (s *Service) candidateFor(name string, current uint32) *candidate {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -16,7 +17,8 @@ func (s *Service) candidateFor(name string, current uint32) *candidate {
 	return nil
 }
 
-// ratioOf returns what the current dictionary of name promised when it was trained; 1 when there is none.
+// expectedRatio returns the compression ratio expected of name's current dictionary, or 1 if there
+// is none.
 func (s *Service) ratioOf(tx storage.Tx, name string, current uint32) (float64, error) {
 	if current == 0 {
 		return 1, nil
@@ -31,19 +33,20 @@ func (s *Service) ratioOf(tx storage.Tx, name string, current uint32) (float64, 
 	return d.Ratio, err
 }
 
-// wantsSamples says whether a session shall collect values of name.
+// wantsSamples reports whether a session should collect samples for name.
 func (s *Service) wantsSamples(name string, current uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	w := s.watchLocked(name)
 	if w == nil || w.current != current {
-		return false // after the commit
+		return false // the monitor switches dictionaries only after a commit
 	}
 	s.startCollectingLocked(w)
 	return w.collecting
 }
 
-// watchLocked returns what is known of name; nil when there are too many names.
+// monitorLocked returns the monitor for name, creating it if necessary. It returns nil if there are
+// too many names or the service is closed.
 func (s *Service) watchLocked(name string) *watch {
 	w := s.names[name]
 	if w == nil && len(s.names) < namesMax && !s.background.isStopped() {
@@ -53,7 +56,8 @@ func (s *Service) watchLocked(name string) *watch {
 	return w
 }
 
-// startCollectingLocked begins to collect for w if that is wanted and there is a place.
+// startCollectingLocked starts collecting samples for m, if m needs them and a collector slot is
+// free. It takes the slots of idle collectors away.
 func (s *Service) startCollectingLocked(w *watch) {
 	if w.collecting || !w.wantsSamples(s.opts.RetrainBelow) {
 		return
@@ -73,15 +77,15 @@ func (s *Service) startCollectingLocked(w *watch) {
 	}
 }
 
-// learn takes what a session learned, whose transaction has been committed.
+// learn merges the statistics and samples of a session whose transaction has committed.
 func (s *Service) learn(session *Session) {
 	tx, err := s.opts.Env.Read()
 	if err != nil {
-		return // closed meanwhile
+		return // the environment was closed in the meantime
 	}
 	defer tx.Close()
 	if tx.ID() < session.id {
-		return // not committed, or nothing was changed: no matter what the caller says
+		return // despite the caller's claim, the transaction was rolled back or empty
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -110,7 +114,8 @@ func (s *Service) learn(session *Session) {
 	}
 }
 
-// forgetCommittedLocked lets go of the candidate of name once the committed state has it, or something else in its place.
+// dropStaleCandidateLocked drops name's candidate once the committed state has a different current
+// dictionary than the one it was meant to replace.
 func (s *Service) forgetCommittedLocked(tx storage.Tx, name string) {
 	c := s.ready[name]
 	if c == nil {

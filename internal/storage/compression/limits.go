@@ -1,34 +1,44 @@
 package compression
 
-// Bounds of the service.
+// Limits of the service.
 const (
-	// dictionariesPerNameMax is how many dictionaries one name may have in the registry: values of older ones keep them there.
-	// At the bound the name keeps its current one until some become unused.
+	// dictionariesPerNameMax limits the registered dictionaries of one name. Old ones stay
+	// registered while values need them. At the limit, the name keeps its current dictionary until
+	// an old one becomes unused.
 	dictionariesPerNameMax = 8
-	// dictionariesMax bounds all of them: each training writes them all, twice, beside the environment.
+	// dictionariesMax limits the total number of dictionaries, because each training rewrites all
+	// of them in both files of copies.
 	dictionariesMax = 1024
-	// namesMax is how many names are watched. Further ones are compressed, but not trained for.
+	// namesMax limits the number of monitored names. Values of further names are compressed, but no
+	// dictionaries are trained for them.
 	namesMax = 4096
-	// collectorsMax is how many names may collect samples at once, each up to 1 MiB.
+	// collectorsMax limits the names that collect samples at the same time, each of which uses up
+	// to 1 MiB.
 	collectorsMax = 16
-	// collectorIdleValues is after how many values of other names a collector gives up its place to another name.
+	// collectorIdleValues is the number of values written under other names after which an idle
+	// collector loses its slot.
 	collectorIdleValues = 1 << 16
-	// samplesMax is how many samples one collector keeps.
+	// samplesMax is the capacity of one reservoir.
 	samplesMax = 512
-	// decodersCachedMax is how many dictionaries are kept ready for reading, each about 0.14 MiB.
+	// decodersCachedMax limits the cached decoders, each of which takes about 0.14 MiB.
 	decodersCachedMax = 64
-	// encodersMax is how many encoders a session holds, and how many wait for the next session; each about 0.9 MiB.
+	// encodersMax limits both the encoders of one session and the idle encoders of the service.
+	// Each takes about 0.9 MiB.
 	encodersMax = 8
 
-	// averageValues is over how many values the ratio is averaged.
+	// averageValues is the window, in values, of the moving average of the compression ratio.
 	averageValues = 256
-	// watchValuesMin is how many values a dictionary must have made before it is judged.
+	// monitorValuesMin is the number of values that a dictionary must compress before its ratio is
+	// evaluated.
 	watchValuesMin = 2 * averageValues
-	// betterPercent is what a new dictionary must make of the bytes that the current one makes of samples held out, at most.
-	// The samples are few: a smaller gain may be chance, and each dictionary costs 32 KiB three times.
+	// acceptPercentMax is the largest size, as a percentage of the current dictionary's result, to
+	// which a new dictionary may compress the held-out samples and still be accepted. With so few
+	// samples a smaller gain may be noise, and each dictionary is stored three times at 32 KiB
+	// each.
 	betterPercent = 95
-	// waitFactor times Options.TrainAfterValues is how long a name waits after a training that gave nothing; twice as long
-	// each time that there is nothing to gain, up to 2^failuresMax times.
+	// After a training without result, a name waits for backoffFactor times
+	// Options.TrainAfterValues values. The wait doubles each time that there is nothing to gain, up
+	// to a factor of 2^failuresMax.
 	waitFactor  = 4
 	failuresMax = 10
 )

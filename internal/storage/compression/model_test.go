@@ -16,8 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// TestService_MatchesMap runs histories of puts, moves, deletes, rollbacks, restarts, trainings and drift, against a map. All that
-// was committed is readable, counts and copies are right, and older snapshots read what they read before.
+// TestService_MatchesMap runs random histories of puts, moves, deletes, rollbacks, restarts,
+// trainings and drift against a map. All committed values must be readable, the reference counts
+// and copies must be correct, and old snapshots must not change.
 func TestService_MatchesMap(t *testing.T) {
 	tiertest.Medium(t)
 	var seen struct{ trained, registered, rolledBack, dropped, old int }
@@ -93,9 +94,9 @@ func TestService_MatchesMap(t *testing.T) {
 type model struct {
 	store     *store
 	orders    *compressiontest.Orders
-	write     *write // nil when there is none
+	write     *write // nil if no transaction is open
 	committed map[string][]byte
-	pending   map[string][]byte // with the changes of write
+	pending   map[string][]byte // committed plus the changes of write
 	snapshots []snapshot
 }
 
@@ -117,7 +118,8 @@ func newModel(t *rapid.T) *model {
 	return m
 }
 
-// learn writes and trains for so many rounds of 90 orders, and returns how many dictionaries came of it.
+// learn runs the given number of rounds, each of which writes 90 orders and trains. It returns the
+// number of dictionaries trained.
 func (m *model) learn(t *rapid.T, rounds int) (trained int) {
 	t.Helper()
 	for range rounds {
@@ -146,7 +148,8 @@ func (m *model) end(t *rapid.T) {
 	m.store.close(t)
 }
 
-// closeAll ends what would keep the environment from closing. The transaction is dropped, as by a crash.
+// closeAll closes the snapshots and rolls back the open transaction, as a crash would, so that the
+// environment can close.
 func (m *model) closeAll(t *rapid.T) {
 	t.Helper()
 	m.rollback()
@@ -156,7 +159,7 @@ func (m *model) closeAll(t *rapid.T) {
 	m.snapshots = nil
 }
 
-// begin returns the transaction, begun when there is none.
+// begin returns the open transaction, starting one if necessary.
 func (m *model) begin(t *rapid.T) *write {
 	t.Helper()
 	if m.write == nil {
@@ -178,7 +181,7 @@ func (m *model) rollback() {
 	}
 }
 
-// put writes up to 150 values: enough to make training due.
+// put writes up to 150 values, which is enough to trigger training.
 func (m *model) put(t *rapid.T) {
 	name := rapid.SampledFrom([]string{"Orders", "Users"}).Draw(t, "name")
 	n, first := rapid.IntRange(1, 150).Draw(t, "count"), rapid.IntRange(0, 60).Draw(t, "first")

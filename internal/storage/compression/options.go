@@ -11,33 +11,35 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// Options says how values of one environment are compressed. Env, FS, Dir, Now and Rand are required. The zero value of all
-// others means the default.
+// Options configures the compression of one environment. Env, FS, Dir, Now and Rand are required.
+// In all other fields, zero selects the default.
 type Options struct {
 	Env *storage.Env
-	FS  vfs.FS // where the environment is
-	Dir string // the environment's directory: copies of the dictionaries stand there as well
+	FS  vfs.FS // the environment's file system
+	Dir string // the environment's directory, where the dictionary copies are stored too
 
-	Now    func() time.Time // for the time of training, which is for people to read
-	Rand   *rand.Rand       // chooses samples; the service alone uses it from then on
+	Now    func() time.Time // for the training time, which is only informational
+	Rand   *rand.Rand       // selects samples; the service takes ownership of it
 	Logger *slog.Logger
 
-	// Sealer encrypts the copies, which hold pieces of values. Required when the environment is encrypted; nil otherwise.
+	// Sealer encrypts the dictionary copies, which contain fragments of values. It is required if
+	// the environment is encrypted, and must be nil otherwise.
 	Sealer zdict.Sealer
-	// Wipe overwrites memory that held values, as soon as it is no longer needed, as encrypted environments do. A read costs more
-	// than twice as much.
+	// Wipe overwrites memory that held values as soon as it is no longer needed, as encrypted
+	// environments do. It more than doubles the cost of a read.
 	Wipe bool
 
-	// TrainAfterValues is how many values of a name are seen before a dictionary is trained. Few make a poor dictionary, many
-	// a late one. Default 1024; at least 64.
+	// TrainAfterValues is the number of values of a name after which a dictionary is trained. Small
+	// values give a poor dictionary, and large values a late one. The default is 1024, and the
+	// minimum is 64.
 	TrainAfterValues int
-	// RetrainBelow is the part of its best ratio below which a dictionary is considered not to fit any more. Close to one
-	// trains in vain, close to zero never. Default 0.85.
+	// RetrainBelow is the fraction of a dictionary's best ratio below which it is retrained. Values
+	// near 1 cause useless trainings, and values near 0 prevent retraining. The default is 0.85.
 	RetrainBelow float64
 
-	// ReadOnly writes no copies and takes no sessions.
+	// ReadOnly disables writing the copies, and forbids sessions.
 	ReadOnly bool
-	// ManualTraining leaves training to calls of Train: no goroutine.
+	// ManualTraining disables the training goroutine, which leaves training to calls of Train.
 	ManualTraining bool
 }
 

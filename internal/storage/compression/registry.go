@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// keyBytesMax is the longest key of the registry.
+// keyBytesMax is the length of the longest registry key.
 const keyBytesMax = 1 + zdict.NameBytesMax
 
-// dictionaryIn returns a registered dictionary. Its Bytes lie in a page of tx.
+// dictionaryIn returns a registered dictionary. Its Bytes point into a page of tx.
 func dictionaryIn(tx storage.Tx, id uint32) (d zdict.Dictionary, found bool, err error) {
 	var key [1 + idBytes]byte
 	record, found, err := registryValue(tx, appendDictionaryKey(key[:0], id))
@@ -26,7 +26,7 @@ func dictionaryIn(tx storage.Tx, id uint32) (d zdict.Dictionary, found bool, err
 	return d, true, nil
 }
 
-// currentIn returns the id of the dictionary for new values of name; 0 when there is none.
+// currentIn returns the ID of the dictionary for new values of name, or 0 if there is none.
 func currentIn(tx storage.Tx, name string) (uint32, error) {
 	var key [keyBytesMax]byte
 	value, found, err := registryValue(tx, appendNameKey(key[:0], name))
@@ -36,7 +36,7 @@ func currentIn(tx storage.Tx, name string) (uint32, error) {
 	return decodeID(value)
 }
 
-// nextIn returns the lowest id that no registered dictionary had.
+// nextIDIn returns the lowest ID that is above all IDs ever registered.
 func nextIn(tx storage.Tx) (uint32, error) {
 	value, found, err := registryValue(tx, []byte(stateKey))
 	if err != nil || !found {
@@ -45,7 +45,7 @@ func nextIn(tx storage.Tx) (uint32, error) {
 	return decodeState(value)
 }
 
-// usageIn returns what is known of a dictionary; found is false when it is not registered.
+// usageIn returns the usage of a dictionary. found is false if it is not registered.
 func usageIn(tx storage.Tx, id uint32) (u usage, found bool, err error) {
 	tree, found := tx.FixedTree(valuesTree)
 	if !found {
@@ -69,8 +69,9 @@ func registryValue(tx storage.Tx, key []byte) (value []byte, found bool, err err
 	return tree.Get(key)
 }
 
-// dictionariesIn yields the registered dictionaries by id; their Bytes lie in pages of tx. A damaged one is an error, after
-// which it goes on; damage of the tree is an error, after which it ends.
+// dictionariesIn yields the registered dictionaries in ID order. Their Bytes point into pages of
+// tx. It yields an error for a corrupt dictionary and continues; after an error from the tree
+// itself, it stops.
 func dictionariesIn(tx storage.Tx) iter.Seq2[zdict.Dictionary, error] {
 	return func(yield func(zdict.Dictionary, error) bool) {
 		tree, found := tx.Tree(registryTree)
@@ -120,7 +121,7 @@ func register(tx *storage.WriteTx, d zdict.Dictionary) error {
 	return values.Put(uint64(d.ID), appendUsage(nil, usage{since: tx.ID()}))
 }
 
-// countValue notes that one value more, or less, needs dictionary id.
+// adjustRefCount increments or decrements the reference count of dictionary id.
 func countValue(tx *storage.WriteTx, id uint32, more bool) error {
 	values, err := tx.WriteFixedTree(valuesTree, usageBytes)
 	if err != nil {
@@ -146,7 +147,8 @@ func countValue(tx *storage.WriteTx, id uint32, more bool) error {
 	return values.Put(uint64(id), appendUsage(room[:0], u))
 }
 
-// dropUnused removes the dictionaries that no value needs and that no name uses for new ones. It returns how many.
+// dropUnused removes the dictionaries that have no references and are not current, and returns
+// their number.
 func dropUnused(tx *storage.WriteTx) (int, error) {
 	unused, err := unusedIn(tx)
 	if err != nil || len(unused) == 0 {
@@ -171,7 +173,7 @@ func dropUnused(tx *storage.WriteTx) (int, error) {
 	return len(unused), nil
 }
 
-// unusedIn returns the ids of the dictionaries that may be dropped.
+// unusedIn returns the IDs of the dictionaries that dropUnused would remove.
 func unusedIn(tx storage.Tx) ([]uint32, error) {
 	var unused []uint32
 	for d, err := range dictionariesIn(tx) {

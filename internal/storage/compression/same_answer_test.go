@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// TestOptions_GiveTheSameAnswer writes the same orders with dictionaries, without, and with wiped memory: after each
-// transaction the same values are read.
+// TestOptions_GiveTheSameAnswer writes the same orders with dictionaries, without them, and with
+// memory wiping. After each transaction, all variants must read the same values.
 func TestOptions_GiveTheSameAnswer(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -36,7 +36,7 @@ func TestOptions_GiveTheSameAnswer(t *testing.T) {
 	}
 }
 
-// playOrders plays the history of this seed, and returns how many dictionaries came of it.
+// playOrders runs the history for seed, and returns the number of dictionaries trained.
 func playOrders(t *testing.T, opts compression.Options, seed uint64) (trained int) {
 	t.Helper()
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), opts)

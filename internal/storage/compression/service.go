@@ -11,36 +11,36 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// Service compresses values of one environment. All methods may be called by several goroutines at once.
+// A Service compresses the values of one environment. It is safe for concurrent use.
 type Service struct {
 	opts       Options
 	decoders   decoderCache
 	background background
 
-	trainTurn sync.Mutex // held while a dictionary is trained and written beside the environment
+	trainTurn sync.Mutex // held while a dictionary is trained and the copies are written
 
-	mu       sync.Mutex // guards all below
+	mu       sync.Mutex // guards the fields below
 	names    map[string]*watch
-	ready    map[string]*candidate // trained and in the copies, and not yet known to be committed
-	nextID   uint32                // no dictionary from this id on was ever made
-	encoders []*zdict.Encoder      // idle; the one used last at the end
-	offered  uint64                // values that were committed, of all names
+	ready    map[string]*candidate // by name: trained and saved in the copies, but not yet known to be committed
+	nextID   uint32                // no dictionary with this or a higher ID has ever been created
+	encoders []*zdict.Encoder      // idle encoders, most recently used last
+	offered  uint64                // number of values committed under all names
 	counts   counts
 }
 
-// candidate is a dictionary that waits to be registered by a write transaction.
+// A candidate is a trained dictionary that is waiting for a write transaction to register it.
 type candidate struct {
 	dictionary zdict.Dictionary
-	replaces   uint32 // what was current when it was trained; it is registered in its place only
+	replaces   uint32 // the current dictionary at training time, and the only one that it may replace
 	decoder    *zdict.Decoder
-	registered bool // a transaction had it in its registry; it may have been rolled back
+	registered bool // a transaction has registered it, but may have been rolled back
 }
 
-// Open returns the service of an open environment, and mends the copies beside it if they are not what they must be. It is
-// to be closed before the environment is.
+// Open returns the service for an open environment, and repairs the dictionary copies if they are
+// corrupt or incomplete. The service must be closed before the environment.
 //
-// A damaged registry is no error here: what was compressed is read with the copies. *zdict.NewerFormatError when a later version
-// wrote either of them.
+// A corrupt registry is not an error, because values can still be read with the copies. Open
+// returns a *zdict.NewerFormatError if a newer release wrote the registry or the copies.
 func Open(opts Options) (*Service, error) {
 	opts = opts.withDefaults()
 	s := &Service{opts: opts, names: map[string]*watch{}, ready: map[string]*candidate{}}
@@ -55,7 +55,7 @@ func Open(opts Options) (*Service, error) {
 	return s, nil
 }
 
-// openCopies learns which ids were given, and rewrites copies that lack something.
+// openCopies determines the next unused ID, and rewrites the copies if they are incomplete.
 func (s *Service) openCopies() error {
 	copies, copiesErr := ReadCopies(s.opts.FS, s.opts.Dir, s.opts.Sealer)
 	s.nextID = max(1, copies.Next)
@@ -65,7 +65,8 @@ func (s *Service) openCopies() error {
 	}
 	defer tx.Close()
 	next, err := nextIn(tx)
-	if newer := errors.Join(copiesErr, err); isNewer(newer) { // writing anything here would damage it
+	// writing anything would destroy data in the newer format
+	if newer := errors.Join(copiesErr, err); isNewer(newer) {
 		return newer
 	}
 	if err != nil {
@@ -77,11 +78,11 @@ func (s *Service) openCopies() error {
 		return nil
 	}
 	if _, ok := errors.AsType[*zdict.SealedError](copiesErr); ok {
-		return copiesErr // the key is missing, or somebody put files there: nothing to mend
+		return copiesErr // the key is missing or the files were planted, so there is nothing to repair
 	}
 	if err := s.writeCopies(nil); isNewer(err) {
 		return err
-	} else if err != nil { // the registry has them; the next training tries again
+	} else if err != nil { // the registry has the dictionaries, and the next training tries again
 		s.opts.Logger.Warn("copies of dictionaries cannot be mended", "dir", s.opts.Dir, "err", err)
 	}
 	return nil
@@ -92,7 +93,8 @@ func isNewer(err error) bool {
 	return newer
 }
 
-// Close stops training. Sessions and reads may go on; nothing is trained for them. Idempotent.
+// Close stops training. Sessions and reads keep working, but no longer lead to new dictionaries.
+// Close is idempotent.
 func (s *Service) Close() error {
 	s.background.stop()
 	s.mu.Lock()
@@ -105,7 +107,8 @@ func (s *Service) Close() error {
 	return nil
 }
 
-// Begin returns a session that compresses in tx. It ends with Committed after tx was committed, else with Drop.
+// Begin starts a session that compresses values within tx. The caller must end it with Committed if
+// tx commits, and with Drop otherwise.
 func (s *Service) Begin(tx *storage.WriteTx) *Session {
 	invariant.Assert(!s.opts.ReadOnly, "session on a service that is open to read only")
 	s.mu.Lock()
@@ -119,14 +122,15 @@ func (s *Service) decoderOptions() zdict.DecoderOptions {
 	return zdict.DecoderOptions{Wipe: s.opts.Wipe}
 }
 
-// Trim gives away memory that is kept for the next sessions.
+// Trim releases the idle encoders that are kept for future sessions.
 func (s *Service) Trim() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.encoders = nil
 }
 
-// takeEncoder returns an encoder of dictionary id for one session: an idle one, else a new one.
+// takeEncoder returns an encoder for dictionary id, for the exclusive use of one session. It reuses
+// an idle one if possible.
 func (s *Service) takeEncoder(tx storage.Tx, id uint32) (*zdict.Encoder, error) {
 	s.mu.Lock()
 	for i, e := range s.encoders {
@@ -150,7 +154,7 @@ func (s *Service) takeEncoder(tx storage.Tx, id uint32) (*zdict.Encoder, error) 
 	return zdict.NewEncoder(&d)
 }
 
-// putEncoder takes an encoder back.
+// putEncoder returns an encoder to the idle list.
 func (s *Service) putEncoder(e *zdict.Encoder) {
 	if s.opts.Wipe {
 		e.Scrub()

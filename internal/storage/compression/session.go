@@ -9,37 +9,39 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Session compresses in one write transaction. One goroutine at a time.
+// A Session compresses values within one write transaction. It is not safe for concurrent use.
 //
-// Whatever it does to the environment is part of the transaction. What it learned for later, samples and ratios, is kept
-// when Committed is called, and forgotten otherwise.
+// All its changes to the environment are part of the transaction. The samples and ratios that it
+// gathers are kept if Committed is called, and discarded otherwise.
 type Session struct {
 	service  *Service
 	tx       *storage.WriteTx
 	id       storage.TxID
-	lanes    []*lane // in the order of their first use
+	lanes    []*lane // in order of first use
 	byName   map[string]*lane
-	encoders []*zdict.Encoder // the one used last at the end
+	encoders []*zdict.Encoder // most recently used last
 	chance   rand.PCG
 	ended    bool
 }
 
-// lane is one name in a session.
+// nameState is a session's state for one name.
 type lane struct {
 	name       string
-	current    uint32  // dictionary for new values, 0 for none
-	ratio      float64 // that current promised
-	values     int     // that a dictionary is for, in this session
-	raw        int     // their bytes
-	stored     int     // and what became of them
+	current    uint32  // dictionary for new values, or 0 for none
+	ratio      float64 // the ratio expected of current
+	values     int     // values in this session whose length is suitable for a dictionary
+	raw        int     // their total size before compression
+	stored     int     // their total size after compression
 	collecting bool
 	samples    samples
 }
 
-// Compress appends the stored form of value to dst, compressed as values of name are if that is worth it. It may be
-// stored, moved and copied as it is; when it is replaced or deleted, it must be released.
+// Compress appends the stored form of value to dst. It compresses the value with name's dictionary
+// if that saves enough space. The result may be stored, moved and copied as it is. When it is
+// replaced or deleted, the caller must call Release.
 //
-// *NameError; errors of storage, after which the transaction can only be rolled back. dst is returned as it was with any error.
+// On error, Compress returns dst unchanged, with a *NameError or a storage error. After a storage
+// error, the transaction can only be rolled back.
 func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error) {
 	l, err := s.lane(name)
 	if err != nil {
@@ -64,12 +66,15 @@ func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error
 	return dst, nil
 }
 
-// Copied notes that a stored value with this dictionary was stored once more as it is. 0 is none, and nothing to note.
+// Copied adds a reference to dictionary, because a value compressed with it was stored a second
+// time. It does nothing if dictionary is 0.
 func (s *Session) Copied(dictionary uint32) error { return s.count(dictionary, true) }
 
-// Release notes that a stored value with this dictionary is gone: replaced or deleted. 0 is none, and nothing to note.
+// Release removes a reference to dictionary, because a value compressed with it was replaced or
+// deleted. It does nothing if dictionary is 0.
 //
-// *CorruptError when there is no value left that could go, *zdict.UnknownDictionaryError; errors of storage.
+// It returns a *CorruptError if the reference count is already zero. It may also return a
+// *zdict.UnknownDictionaryError or a storage error.
 func (s *Session) Release(dictionary uint32) error { return s.count(dictionary, false) }
 
 func (s *Session) count(dictionary uint32, more bool) error {
@@ -80,21 +85,22 @@ func (s *Session) count(dictionary uint32, more bool) error {
 	return countValue(s.tx, dictionary, more)
 }
 
-// DropUnused removes the dictionaries that no value needs any more, and returns how many. The copies lose them when
-// they are next written.
+// DropUnused removes the dictionaries that no value needs any more, and returns their number. They
+// remain in the copies until these are next rewritten.
 func (s *Session) DropUnused() (int, error) {
 	invariant.Assert(!s.ended, "drop in a session that has ended")
 	return dropUnused(s.tx)
 }
 
-// Committed ends the session, once its transaction has been committed.
+// Committed ends the session after its transaction has committed.
 func (s *Session) Committed() {
 	invariant.Assert(!s.ended, "session ended twice")
 	s.service.learn(s)
 	s.end()
 }
 
-// Drop ends the session and forgets what it learned. After Committed or Drop it does nothing.
+// Drop ends the session and discards its samples and ratios. It does nothing after Committed or
+// Drop.
 func (s *Session) Drop() {
 	if !s.ended {
 		s.end()
@@ -114,7 +120,8 @@ func (s *Session) end() {
 	s.tx, s.lanes, s.byName, s.encoders = nil, nil, nil, nil
 }
 
-// lane returns what is known of name, looked up in the transaction when this is the first time.
+// stateFor returns the session's state for name. On first use, it looks up the current dictionary
+// in the transaction, and registers a waiting candidate.
 func (s *Session) lane(name string) (*lane, error) {
 	invariant.Assert(!s.ended, "compress in a session that has ended")
 	if l := s.byName[name]; l != nil {
@@ -142,7 +149,7 @@ func (s *Session) lane(name string) (*lane, error) {
 	return l, nil
 }
 
-// register makes a trained dictionary part of the transaction; what is unused goes.
+// register registers a trained dictionary in the transaction, and drops unused ones.
 func (s *Session) register(c *candidate) error {
 	if planted.Is(planted.KeepLostDictionary) && c.registered {
 		return nil
@@ -155,7 +162,7 @@ func (s *Session) register(c *candidate) error {
 	return err
 }
 
-// encoder returns the encoder of dictionary id.
+// encoder returns the encoder for dictionary id.
 func (s *Session) encoder(id uint32) (*zdict.Encoder, error) {
 	last := len(s.encoders) - 1
 	for i := last; i >= 0; i-- {
@@ -177,7 +184,7 @@ func (s *Session) encoder(id uint32) (*zdict.Encoder, error) {
 	return e, nil
 }
 
-// note learns from a value that was stored.
+// record adds a stored value to the statistics and the samples.
 func (l *lane) note(value []byte, stored int, chance rand.Source) {
 	if len(value) < zdict.WorthBytesMin || len(value) > zdict.DictionaryValueBytesMax {
 		return

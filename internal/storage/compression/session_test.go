@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// trainedStore has a dictionary for "Orders", number 1, which the values under "new" need.
+// trainedStore returns a store with dictionary 1 for "Orders". The values whose keys start with
+// "new" use it.
 func trainedStore(t testing.TB) (*store, *compressiontest.Orders, map[string][]byte) {
 	t.Helper()
 	s := newStore(t)
@@ -50,8 +51,8 @@ func TestCompress_UsesADictionaryOnceThereIsOne(t *testing.T) {
 	})
 }
 
-// The fault that others have had: a dictionary of a transaction that was rolled back stayed in memory, and what was written later
-// could not be read.
+// This guards against a bug known from other databases: the dictionary of a rolled back transaction
+// stays in memory, and values written later become unreadable.
 func TestCompress_ForgetsWhatWasRolledBack(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
@@ -66,7 +67,7 @@ func TestCompress_ForgetsWhatWasRolledBack(t *testing.T) {
 	s.wantAllIn(t, w.tx, merged(all, "dropped", s.read(t, w.tx, "dropped")))
 	w.rollback()
 
-	s.check(t) // nothing of it may be left
+	s.check(t) // no trace of the registration may remain
 	maps.Copy(all, s.putMany(t, "Orders", "later", orders, 20))
 	s.wantAll(t, all)
 	s.reopen(t)
@@ -77,7 +78,8 @@ func TestCompress_ForgetsWhatWasRolledBack(t *testing.T) {
 	}
 }
 
-// The same when the process ends between: ids that the copies know are not given to other dictionaries.
+// This is the same scenario with a restart in between. IDs that appear in the copies must not be
+// assigned to other dictionaries.
 func TestCompress_GivesNoIDTwice(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
@@ -87,7 +89,7 @@ func TestCompress_GivesNoIDTwice(t *testing.T) {
 	w.put(t, "Orders", "dropped", orders.Next())
 	w.rollback()
 	s.reopen(t)
-	orders.Era = 1 // the next dictionary is another one
+	orders.Era = 1 // so that the next dictionary differs
 	maps.Copy(all, s.putMany(t, "Orders", "more", orders, 300))
 	s.train(t, 1)
 	maps.Copy(all, s.putMany(t, "Orders", "new", orders, 20))
@@ -113,7 +115,7 @@ func merged(all map[string][]byte, key string, value []byte) map[string][]byte {
 	return all
 }
 
-// A value is compressed once: to move it is to copy its bytes.
+// A value is compressed only once; moving it just copies its bytes.
 func TestCompress_MovedValuesKeepTheirBytes(t *testing.T) {
 	s, _, all := trainedStore(t)
 	moved := map[string][]byte{}
@@ -153,7 +155,8 @@ func TestCompress_TakesValuesOfAnyLength(t *testing.T) {
 	s.wantAll(t, all)
 }
 
-// Turning compression off is not calling Compress: what is there stays readable, and is released like any other value.
+// Compression is turned off by not calling Compress. Existing values stay readable and are released
+// as usual.
 func TestCompress_OldValuesAreReadableWhenOff(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	s.reopen(t)
@@ -211,7 +214,7 @@ func TestRelease_CountsDown(t *testing.T) {
 	}
 }
 
-// A value that is stored twice needs its dictionary twice.
+// A value that is stored twice holds two references to its dictionary.
 func TestCopied_CountsUp(t *testing.T) {
 	s, _, all := trainedStore(t)
 	s.update(t, func(w *write) {
@@ -230,7 +233,7 @@ func TestCopied_CountsUp(t *testing.T) {
 	s.check(t)
 }
 
-// A dictionary goes when no value needs it and another one is in use, and not before.
+// A dictionary is dropped only when no value needs it and it is no longer current.
 func TestDropUnused_KeepsWhatValuesNeed(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	drop := func(want int) {
@@ -246,7 +249,7 @@ func TestDropUnused_KeepsWhatValuesNeed(t *testing.T) {
 	drop(0)
 	orders.Era = 1
 	s.retrain(t, orders, all)
-	drop(0) // 20 values need the first one
+	drop(0) // 20 values still need the first dictionary
 	before, err := s.env.Read()
 	if err != nil {
 		t.Fatal(err)
@@ -262,13 +265,14 @@ func TestDropUnused_KeepsWhatValuesNeed(t *testing.T) {
 	})
 	drop(1)
 	drop(0)
-	s.wantAllIn(t, before, then) // an older snapshot has it still
+	s.wantAllIn(t, before, then) // an older snapshot still contains it
 	before.Close()
 	s.reopen(t)
 	s.wantAll(t, all)
 }
 
-// retrain writes orders that do not fit until there is a new dictionary, and some with it.
+// retrain writes drifted orders until a new dictionary is trained, and then some orders that use
+// it.
 func (s *store) retrain(t tester, orders *compressiontest.Orders, all map[string][]byte) {
 	t.Helper()
 	trained := 0

@@ -5,31 +5,31 @@ import (
 	"slices"
 )
 
-// Stats is what the service has done since it was opened, and what it knows of each name.
+// Stats describes the service's activity since Open, and the state of each name.
 type Stats struct {
-	Values                uint64 // committed, of a length that dictionaries are for
-	RawBytes, StoredBytes uint64 // theirs
+	Values                uint64 // committed values whose length is suitable for a dictionary
+	RawBytes, StoredBytes uint64 // their total size before and after compression
 	Trainings             uint64
-	InVain, Postponed     uint64 // of these: no better than what was there; refused by a full registry, or failed
+	InVain, Postponed     uint64 // trainings that gave no gain; trainings that failed or found the registry full
 	Names                 []NameStats
 }
 
-// NameStats is what is known of one name.
+// NameStats describes the state of one name.
 type NameStats struct {
 	Name          string
-	Dictionary    uint32  // for new values; 0 for none
-	Ratio         float64 // raw bytes by stored bytes, averaged over the last values
-	PromisedRatio float64 // that the dictionary must hold
-	Values        uint64  // since the dictionary is in use
+	Dictionary    uint32  // dictionary for new values, or 0 for none
+	Ratio         float64 // moving average of raw size divided by stored size
+	PromisedRatio float64 // the ratio that the dictionary is expected to maintain
+	Values        uint64  // values written since the dictionary became current
 	Collecting    bool
 }
 
-// counts are the sums in Stats.
+// counters holds the running totals behind Stats.
 type counts struct {
 	values, rawBytes, storedBytes, trainings, inVain, postponed uint64
 }
 
-// Stats returns the figures, names sorted.
+// Stats returns the service's statistics, with the names sorted.
 func (s *Service) Stats() Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()

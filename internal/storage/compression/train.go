@@ -12,11 +12,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// Train trains a dictionary for each name that has samples enough, and returns how many are better than what was there.
-// The next session that touches such a name uses it. With Options.ManualTraining this is the only way; else it is done in
-// the background.
+// Train trains a dictionary for each name that has enough samples, and returns how many of them
+// beat the current dictionary. The next session that uses such a name registers the new one. Train
+// is called in the background, unless Options.ManualTraining is set.
 //
-// Errors of storage, of the disk that the copies are on, and of the Sealer. The name keeps what it had, and tries again later.
+// It returns errors from storage, from writing the copies, and from the Sealer. The affected name
+// keeps its dictionary and is retried later.
 func (s *Service) Train() (int, error) {
 	s.trainTurn.Lock()
 	defer s.trainTurn.Unlock()
@@ -39,16 +40,16 @@ func (s *Service) Train() (int, error) {
 	return made, failures
 }
 
-// outcome is what came of a training.
+// trainOutcome is the result of one training.
 type outcome uint8
 
 const (
-	postponed outcome = iota // the registry is full, or something failed
-	inVain                   // no better than what there is
+	postponed outcome = iota // the registry is full, or an error occurred
+	inVain                   // no better than the current dictionary
 	better                   // ready to be registered
 )
 
-// dueNames are the names with samples enough, sorted.
+// dueNames returns the sorted names that have enough samples.
 func (s *Service) dueNames() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -62,7 +63,8 @@ func (s *Service) dueNames() []string {
 	return due
 }
 
-// trainFor is one training, from the samples to a candidate.
+// trainFor trains a dictionary for name on the samples, and makes it a candidate if it is good
+// enough.
 func (s *Service) trainFor(name string, kept samples) (outcome, error) {
 	current, room, err := s.currentOf(name)
 	if err != nil || !room {
@@ -71,7 +73,7 @@ func (s *Service) trainFor(name string, kept samples) (outcome, error) {
 	id := s.giveID()
 	t, err := zdict.Train(id, kept.kept, current)
 	if _, untrainable := errors.AsType[*zdict.UntrainableError](err); untrainable {
-		return inVain, nil // there is nothing to gain, which is no failure
+		return inVain, nil // nothing to gain, which is not a failure
 	}
 	if err != nil {
 		return postponed, err
@@ -91,7 +93,7 @@ func (s *Service) trainFor(name string, kept samples) (outcome, error) {
 	return better, nil
 }
 
-// takeSamples takes the samples of name from its watch.
+// takeSamples takes the samples from name's monitor, and shuffles them.
 func (s *Service) takeSamples(name string) samples {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,14 +104,14 @@ func (s *Service) takeSamples(name string) samples {
 	return kept
 }
 
-// trainingEnded lets name collect again, after a while if nothing came of it.
+// trainingEnded lets name collect samples again, after a backoff if the training had no result.
 func (s *Service) trainingEnded(name string, came outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.trainings++
 	w := s.names[name]
 	if w == nil {
-		return // closed meanwhile
+		return // the service was closed in the meantime
 	}
 	w.training = false
 	switch came {
@@ -123,7 +125,8 @@ func (s *Service) trainingEnded(name string, came outcome) {
 	}
 }
 
-// currentOf returns the committed dictionary of name, nil when there is none, and whether the registry has room for another.
+// currentOf returns name's committed dictionary, or nil if it has none, and whether the registry
+// has capacity for another.
 func (s *Service) currentOf(name string) (current *zdict.Dictionary, room bool, err error) {
 	err = s.opts.Env.View(func(tx *storage.ReadTx) error {
 		id, err := currentIn(tx, name)
@@ -139,7 +142,7 @@ func (s *Service) currentOf(name string) (current *zdict.Dictionary, room bool, 
 			if err != nil {
 				return err
 			}
-			if slices.Contains(unused, d.ID) { // goes when the new one is registered
+			if slices.Contains(unused, d.ID) { // it will be dropped when the new one is registered
 				continue
 			}
 			all++
@@ -157,7 +160,7 @@ func (s *Service) currentOf(name string) (current *zdict.Dictionary, room bool, 
 	return current, room, err
 }
 
-// giveID returns an id that no dictionary ever had.
+// allocateID returns a dictionary ID that has never been used.
 func (s *Service) giveID() uint32 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -167,7 +170,7 @@ func (s *Service) giveID() uint32 {
 	return id
 }
 
-// prepare makes c known beside the environment, durably, and then ready to be registered.
+// saveCandidate durably adds c to the copies, and only then offers it for registration.
 func (s *Service) prepare(c *candidate) error {
 	var err error
 	if c.decoder, err = zdict.NewDecoder(&c.dictionary, s.decoderOptions()); err != nil {

@@ -2,24 +2,25 @@ package compression
 
 import "math"
 
-// watch is what the service knows of one name: how well its dictionary does, and the samples for the next one.
+// A monitor tracks how well the dictionary of one name compresses, and holds the samples for the
+// next one.
 type watch struct {
-	current  uint32  // the dictionary that all of this speaks of, 0 for none
-	promised float64 // the ratio that current must hold: measured at training, or better
-	values   uint64  // that current was used for
-	raw      float64 // moving averages of bytes a value, over averageValues
+	current  uint32  // the dictionary being monitored, or 0 for none
+	promised float64 // the ratio that current should maintain: measured at training, or the best since
+	values   uint64  // number of values compressed with current
+	raw      float64 // raw and stored are moving averages of the value size, over averageValues values
 	stored   float64
 
 	collecting bool
 	samples    samples
-	fed        uint64 // Service.offered when samples came last
+	fed        uint64 // Service.committedValues when samples last arrived
 
-	training bool   // the samples are being trained on
-	wait     uint64 // values until samples are wanted again
-	failures int    // trainings in vain since the last good one
+	training bool   // a dictionary is being trained on the samples
+	wait     uint64 // number of values to wait before sampling again
+	failures int    // trainings without gain since the last successful one
 }
 
-// use makes current the dictionary that is watched.
+// setDictionary starts monitoring the dictionary current, unless it is already being monitored.
 func (w *watch) use(current uint32, promised float64) {
 	if w.current == current {
 		return
@@ -28,7 +29,7 @@ func (w *watch) use(current uint32, promised float64) {
 	*w = watch{current: current, promised: promised, training: w.training}
 }
 
-// see takes values of one session into the averages.
+// observe adds one session's values to the averages.
 func (w *watch) see(l *lane) {
 	if l.values == 0 {
 		return
@@ -42,11 +43,12 @@ func (w *watch) see(l *lane) {
 	w.values += uint64(l.values)
 	w.wait -= min(w.wait, uint64(l.values))
 	if w.values >= watchValuesMin {
-		w.promised = max(w.promised, w.ratio()) // samples may be parts of values, and do worse than these
+		// training may underestimate the ratio, because samples can be parts of values
+		w.promised = max(w.promised, w.ratio())
 	}
 }
 
-// ratio is what values become smaller by, on average.
+// ratio returns the average compression ratio.
 func (w *watch) ratio() float64 {
 	if w.stored == 0 {
 		return 1
@@ -54,7 +56,8 @@ func (w *watch) ratio() float64 {
 	return w.raw / w.stored
 }
 
-// wantsSamples says whether a dictionary is missing, or the one there does not fit any more.
+// wantsSamples reports whether there is no dictionary yet, or the current one no longer fits the
+// data.
 func (w *watch) wantsSamples(retrainBelow float64) bool {
 	if w.training || w.wait > 0 {
 		return false
@@ -62,12 +65,13 @@ func (w *watch) wantsSamples(retrainBelow float64) bool {
 	return w.current == 0 || w.values >= watchValuesMin && w.ratio() < w.promised*retrainBelow
 }
 
-// due says whether there are samples enough to train on.
+// due reports whether there are enough samples to train on.
 func (w *watch) due(trainAfter int) bool {
 	return w.collecting && w.samples.seen >= uint64(trainAfter)
 }
 
-// inVain notes that training made nothing better: what there is does as well as can be had, and must hold that from now on.
+// recordNoGain backs off after a training that brought no gain. The current ratio is evidently the
+// best available, so it becomes the expected one.
 func (w *watch) inVain(trainAfter int) {
 	w.wait = uint64(trainAfter) * waitFactor << w.failures
 	w.failures = min(w.failures+1, failuresMax)
@@ -76,7 +80,8 @@ func (w *watch) inVain(trainAfter int) {
 	}
 }
 
-// postpone notes that there was no training, which says nothing of the data.
+// postpone backs off after a training that could not be completed, which implies nothing about the
+// data.
 func (w *watch) postpone(trainAfter int) { w.wait = uint64(trainAfter) * waitFactor }
 
 func (w *watch) stopCollecting() {

@@ -6,17 +6,18 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// Algorithm is an authenticated cipher. Its number is stored in files; zero is none.
+// An Algorithm is an authenticated cipher. Its number is stored in files; zero means no encryption.
 type Algorithm uint8
 
-// The algorithms.
+// The supported algorithms.
 const (
 	AESGCM           Algorithm = 1 // AES-256-GCM (NIST SP 800-38D)
 	ChaCha20Poly1305 Algorithm = 2 // RFC 8439
 )
 
-// Preferred returns the faster one on this machine: AES where the processor has instructions for it and for GCM's
-// multiplication. Without these AES would also be open to who can measure the cache.
+// Preferred returns the faster algorithm for this machine: AES-GCM if the CPU has instructions for
+// both AES and GCM's multiplication, and ChaCha20-Poly1305 otherwise. Without these instructions,
+// AES would also be vulnerable to cache-timing attacks.
 func Preferred() Algorithm {
 	x86 := cpu.X86.HasAES && cpu.X86.HasPCLMULQDQ && cpu.X86.HasSSE41
 	arm := cpu.ARM64.HasAES && cpu.ARM64.HasPMULL
@@ -27,10 +28,10 @@ func Preferred() Algorithm {
 	return ChaCha20Poly1305
 }
 
-// Known says whether a is an algorithm that this code can use.
+// Known reports whether a is a supported algorithm.
 func (a Algorithm) Known() bool { return a == AESGCM || a == ChaCha20Poly1305 }
 
-// String returns the usual name.
+// String returns the algorithm's standard name.
 func (a Algorithm) String() string {
 	switch a {
 	case AESGCM:

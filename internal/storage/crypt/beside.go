@@ -1,13 +1,15 @@
 package crypt
 
-// What other parts keep in files of their own beside an environment is sealed as a record of a transaction that never is: a nonce, the tag, and
-// as many bytes as are sealed.
+// Sidecar data, which other packages store in their own files next to an environment, is sealed
+// like the journal record of a transaction ID that never occurs. The result is the nonce, the tag,
+// and a ciphertext as long as the plaintext.
 const (
 	besideTx        = ^uint64(0)
 	besideHeadBytes = NonceBytes + TagBytes
 )
 
-// SealBeside appends plain to dst, encrypted. bound must be the same for OpenBeside. nonce must be random.
+// SealSidecar encrypts plain and appends the result to dst. nonce must be random, and OpenSidecar
+// must be given the same associated data.
 func (k *Keys) SealBeside(dst, plain, bound []byte, nonce [NonceBytes]byte) []byte {
 	head := len(dst) + NonceBytes
 	dst = append(append(dst, nonce[:]...), make([]byte, TagBytes)...)
@@ -17,7 +19,8 @@ func (k *Keys) SealBeside(dst, plain, bound []byte, nonce [NonceBytes]byte) []by
 	return dst
 }
 
-// OpenBeside appends what SealBeside was given to dst. *TamperError when sealed or bound are not what they were; dst is returned as it was then.
+// OpenSidecar decrypts the output of SealSidecar and appends the plaintext to dst. If sealed or
+// associated has changed, it returns dst unchanged and a *TamperError.
 func (k *Keys) OpenBeside(dst, sealed, bound []byte) ([]byte, error) {
 	if len(sealed) < besideHeadBytes {
 		return dst, &TamperError{Part: RecordPart, Number: besideTx, Reason: BadSize}

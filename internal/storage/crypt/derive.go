@@ -10,11 +10,13 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// deriver makes the key of one page or record from the key of all pages or all records.
+// A deriver derives the key for one page or record from the environment's page key or journal key.
 //
-// AES: as RFC 8452, section 4, derives its encryption key, with the number in the place of the nonce. Four blocks, of
-// each of which half is used: so the result cannot be told from random, where a block cipher alone never repeats itself.
-// ChaCha20: HChaCha20 with the number, as XChaCha20 derives its key.
+// For AES, it follows the derivation of the encryption key in RFC 8452, section 4, with the page or
+// transaction number as the nonce. It encrypts four blocks and uses half of each. Full blocks would
+// be distinguishable from random, because a block cipher never repeats an output.
+//
+// For ChaCha20, it applies HChaCha20 to the number, as XChaCha20 does to derive its key.
 type deriver struct {
 	algorithm Algorithm
 	secret    [KeyBytes]byte // for ChaCha20
@@ -31,7 +33,7 @@ func newDeriver(a Algorithm, secret *[KeyBytes]byte) deriver {
 	return d
 }
 
-// derive leaves the key of number in s.key.
+// derive stores the key for number in s.key.
 func (d *deriver) derive(s *scratch, number uint64) {
 	clear(s.in[:])
 	if d.algorithm == ChaCha20Poly1305 {
@@ -44,7 +46,8 @@ func (d *deriver) derive(s *scratch, number uint64) {
 	}
 	binary.LittleEndian.PutUint64(s.in[4:], number)
 	for i := range uint32(4) {
-		binary.LittleEndian.PutUint32(s.in[:], i+2) // 0 and 1 make the authentication key of RFC 8452, which GCM does without
+		// counters 0 and 1 yield RFC 8452's authentication key, which GCM does not need
+		binary.LittleEndian.PutUint32(s.in[:], i+2)
 		d.block.Encrypt(s.out[:], s.in[:])
 		copy(s.key[8*i:], s.out[:8])
 	}
@@ -60,7 +63,7 @@ func (k *Keys) newAEAD(s *scratch) cipher.AEAD {
 		return aead
 	}
 	block := mustAES(s.key[:])
-	aead, err := cipher.NewGCM(block) // takes a copy of the block
+	aead, err := cipher.NewGCM(block) // copies the block cipher
 	invariant.Assert(err == nil, "GCM: %v", err)
 	k.blocks.erase(block)
 	return aead

@@ -1,19 +1,25 @@
-// Package crypt seals and opens what an encrypted environment keeps on disk: pages, journal records, headers.
+// Package crypt encrypts and authenticates the on-disk data of an encrypted environment: pages,
+// journal records and headers. As in crypto/cipher, to seal is to encrypt and authenticate, and to
+// open is to verify and decrypt.
 //
-// Start at Keys in keys.go, then SealPage and OpenPage in page.go. Which bytes lie where is in format.go and, for readers
-// of files, in docs/format/encryption.md; a test holds the two together.
+// Start at Keys in keys.go, then SealPage and OpenPage in page.go. The byte layout is in format.go
+// and docs/format/encryption.md, which a test keeps in agreement.
 //
-// A database has one key of 32 random bytes. It never encrypts anything: each environment derives three keys from it (for
-// pages, journal records, headers), and each page and each record is sealed with a key of its own, derived from the page's
-// number or the record's transaction. So a nonce has to be unique only among the versions of one page, and a page that is
-// copied to another place does not open there. What the keys do not tell is age: an old version of a page in its own place
-// opens. Who keeps pages finds it by the transaction in the page's header, which is authenticated.
+// A database has one random 32-byte key, which never encrypts anything directly. Each environment
+// derives three keys from it, for pages, journal records and headers. Each page and record is then
+// sealed with its own key, derived from the page number or the transaction ID. A nonce therefore
+// only has to be unique among the versions of one page, and a page that is copied to another
+// location fails to open. The keys do not protect against rollback: an old version of a page opens
+// at its own location. The storage layer can detect that by the transaction ID in the page header,
+// which is authenticated.
 //
-// What is kept of an encrypted database outside of its files, in the log of the cluster, is sealed with Outside (outside.go).
+// Data of an encrypted database that is stored outside its files, in the cluster's log, is sealed
+// with ExternalKeys (external_keys.go).
 //
-// The ciphers of the standard library leave their key schedules in memory that the collector frees and does not clear.
-// This package clears it (erase.go). Keys are in memory from NewKeys to Wipe, and nowhere else afterwards.
+// The standard library's ciphers leave their key schedules in memory that the garbage collector
+// frees without clearing. This package clears them (erase.go), so keys are in memory only between
+// NewKeys and Wipe.
 //
-// The package is pure: no I/O, no clock, and chance comes from the reader that the caller gives. Keys may be used by many
-// goroutines at once; Wipe must be the last call.
+// The package is pure: it does no I/O, reads no clock, and takes its randomness from the caller.
+// Keys is safe for concurrent use, except that Wipe must be the last call.
 package crypt

@@ -10,7 +10,7 @@ import (
 
 var algorithms = []crypt.Algorithm{crypt.AESGCM, crypt.ChaCha20Poly1305}
 
-// eachAlgorithm runs f with keys for each of them.
+// eachAlgorithm runs f as a subtest for each algorithm.
 func eachAlgorithm(t *testing.T, f func(t *testing.T, k *crypt.Keys)) {
 	t.Helper()
 	for _, a := range algorithms {
@@ -32,10 +32,11 @@ func numbered(n int, first byte) []byte {
 	return b
 }
 
-// newRandom is a stream of chance that is the same for the same seed.
+// newRandom returns a deterministic random stream for seed.
 func newRandom(seed byte) *rand.ChaCha8 { return rand.NewChaCha8([32]byte{seed}) }
 
-// plainRun returns page or overflow run no as a writer leaves it.
+// plainRun returns the plaintext of a page or overflow run with number no, as a write transaction
+// would produce it.
 func plainRun(no page.No, pages int) []byte {
 	run := make([]byte, pages*page.SizeBytes)
 	_, _ = newRandom(byte(no)).Read(run)
@@ -54,7 +55,7 @@ func plainRun(no page.No, pages int) []byte {
 	return run
 }
 
-// sealedRun returns plainRun(no, pages) as it is in a file.
+// sealedRun returns plainRun(no, pages) as it would be stored in a file.
 func sealedRun(k *crypt.Keys, no page.No, pages int) []byte {
 	run := plainRun(no, pages)
 	k.SealPage(run, nonce(1))

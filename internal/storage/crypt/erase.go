@@ -6,12 +6,13 @@ import (
 	"unsafe"
 )
 
-// eraser clears the memory of ciphers that others made, and that no method of theirs clears: key schedules.
+// An eraser clears the key schedule of a library cipher, which has no method for that.
 //
-// It works on pointers to structs without pointers inside, as the ciphers of crypto/aes, crypto/cipher and
-// chacha20poly1305 are. Anything else it leaves alone: a test fails then, not the program.
+// It works on pointers to structs that contain no pointers, such as the ciphers of crypto/aes,
+// crypto/cipher and chacha20poly1305. It ignores any other type; a test then fails, but the program
+// keeps working.
 type eraser struct {
-	shape reflect.Type // nil when there is nothing that can be cleared
+	shape reflect.Type // nil if the type cannot be cleared
 	bytes uintptr
 }
 
@@ -24,7 +25,7 @@ func eraserFor(example any) eraser {
 	return eraser{shape: shape, bytes: shape.Elem().Size()}
 }
 
-// erase clears what cipher points to. The cipher must not be used again.
+// erase zeroes the struct that cipher points to. The cipher must not be used afterwards.
 func (e eraser) erase(cipher any) {
 	if reflect.TypeOf(cipher) != e.shape || e.shape == nil {
 		return
@@ -32,7 +33,8 @@ func (e eraser) erase(cipher any) {
 	wipe(unsafe.Slice((*byte)(reflect.ValueOf(cipher).UnsafePointer()), e.bytes))
 }
 
-// erasers returns those for an algorithm's ciphers: blocks is nothing but for AES.
+// erasers returns the erasers for an algorithm's ciphers. blocks does nothing unless the algorithm
+// is AES.
 func erasers(a Algorithm) (blocks, aeads eraser) {
 	if a == AESGCM {
 		return aesErasers()
@@ -40,7 +42,7 @@ func erasers(a Algorithm) (blocks, aeads eraser) {
 	return eraser{}, chachaEraser()
 }
 
-// What the ciphers look like is found out once: it takes longer than opening a page.
+// The cipher types are inspected only once, because that takes longer than opening a page.
 var (
 	aesErasers = sync.OnceValues(func() (blocks, aeads eraser) {
 		return eraserFor(mustAES(make([]byte, KeyBytes))), exampleEraser(AESGCM)
@@ -48,13 +50,14 @@ var (
 	chachaEraser = sync.OnceValue(func() eraser { return exampleEraser(ChaCha20Poly1305) })
 )
 
-// exampleEraser is made for the cipher of a key of zeros.
+// exampleEraser returns the eraser for a's AEAD type, by inspecting a cipher with an all-zero key.
 func exampleEraser(a Algorithm) eraser {
 	k := &Keys{algorithm: a}
 	return eraserFor(k.newAEAD(new(scratch)))
 }
 
-// isFlat says whether values of the type are plain bytes: clearing them needs no word with the collector.
+// isFlat reports whether t contains no pointers, so that it can be zeroed without involving the
+// garbage collector.
 func isFlat(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Bool, reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64,

@@ -14,8 +14,9 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// TestErase_KnowsTheCiphersOfThisGo fails when a new version of Go or x/crypto gives its ciphers a shape that cannot be
-// cleared. Then erase.go has to learn it; until then keys of pages would stay in memory for the collector.
+// TestErase_SupportsCurrentCipherTypes fails if a new version of Go or x/crypto changes its cipher
+// types so that they cannot be cleared. erase.go must then be updated; until it is, page keys would
+// remain in garbage memory.
 func TestErase_KnowsTheCiphersOfThisGo(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
@@ -36,7 +37,8 @@ func TestErase_KnowsTheCiphersOfThisGo(t *testing.T) {
 	})
 }
 
-// swapped returns b with the bytes of each 32-bit word in the other order, as some processors' key schedules have them.
+// swapped returns b with the bytes of each 32-bit word reversed, as key schedules store them on
+// some CPUs.
 func swapped(b []byte) []byte {
 	var s []byte
 	for i := 0; i < len(b); i += 4 {
@@ -74,13 +76,15 @@ func TestWipe_LeavesNoKey(t *testing.T) {
 	})
 }
 
-// TestKeys_StayOutOfTheHeap writes the heap to a file, garbage included, and searches it: for the key of a page that was
-// sealed and opened, for the database key, and after Wipe for the keys of the environment.
+// TestKeys_StayOutOfTheHeap dumps the heap, including garbage, and searches it for the database key
+// and the key of a page that was sealed and opened. After Wipe, it also searches for the
+// environment's keys.
 func TestKeys_StayOutOfTheHeap(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
-		defer debug.SetGCPercent(debug.SetGCPercent(-1)) // garbage stays where the dump finds it
-		const mask = 0x5A                                // what we search for must not be in the heap because we search for it
+		defer debug.SetGCPercent(debug.SetGCPercent(-1)) // keep garbage in the heap, so that the dump includes it
+		// the search patterns are masked, so that they do not put the keys in the heap themselves
+		const mask = 0x5A
 		random := rand.New(rand.NewPCG(1, uint64(k.Algorithm())))
 		databaseKey := make([]byte, 32)
 		for i := range databaseKey {
@@ -115,7 +119,7 @@ func TestKeys_StayOutOfTheHeap(t *testing.T) {
 	})
 }
 
-// addPageKey adds the key of page 7, as the cipher holds it in memory.
+// addPageKey adds the key of page 7 to secrets, in the form in which the cipher stores it.
 func addPageKey(secrets map[string][]byte, k *crypt.Keys, mask byte) {
 	memory, erase := k.SealingCipher(7)
 	for off := 0; off+32 <= min(len(memory), 64); off += 8 { // the cipher may have a few fields before the key
@@ -136,7 +140,7 @@ func maskedCopy(b []byte, mask byte) []byte {
 	return masked
 }
 
-// inHeap says which of the secrets are in the heap.
+// inHeap returns the names of the secrets that occur in the heap.
 func inHeap(t *testing.T, secrets map[string][]byte, mask byte) (found []string) {
 	t.Helper()
 	file, err := os.Create(filepath.Join(t.TempDir(), "heap"))
@@ -149,7 +153,7 @@ func inHeap(t *testing.T, secrets map[string][]byte, mask byte) (found []string)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer clear(dump) // the next dump must not find this one
+	defer clear(dump) // the next dump must not contain this one
 	for i := range dump {
 		dump[i] ^= mask
 	}
@@ -161,7 +165,7 @@ func inHeap(t *testing.T, secrets map[string][]byte, mask byte) (found []string)
 	return found
 }
 
-// Sizes of the library's own keys, which ours must be.
+// The size constants must match the cipher libraries.
 func TestKeyBytes_IsWhatTheCiphersTake(t *testing.T) {
 	if _, err := aes.NewCipher(make([]byte, crypt.KeyBytes)); err != nil {
 		t.Error(err)

@@ -6,23 +6,23 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Part says what of an environment does not open.
+// Part identifies the kind of data that failed to open.
 type Part uint8
 
-// The parts.
+// The kinds of sealed data.
 const (
 	PagePart   Part = iota + 1 // a page or an overflow run
-	RecordPart                 // a record of a journal
+	RecordPart                 // a journal record
 )
 
-// Reason says in which way it is not what was sealed.
+// Reason describes why sealed data failed to open.
 type Reason uint8
 
-// The reasons.
+// The reasons for a TamperError.
 const (
-	BadTag      Reason = iota + 1 // bytes changed since, or it was sealed with another key
-	WrongNumber                   // a page, but another one
-	BadSize                       // fewer bytes than the page or run says it has
+	BadTag      Reason = iota + 1 // the bytes were modified, or sealed with another key
+	WrongNumber                   // the header names a different page
+	BadSize                       // the data is shorter than its header declares
 )
 
 // String returns the reason in lower-case words.
@@ -39,15 +39,15 @@ func (r Reason) String() string {
 	}
 }
 
-// TamperError reports stored bytes that are not what was sealed with this key. Nothing of them was handed out.
+// TamperError reports stored bytes that were not sealed with this key, or were modified since. None
+// of them were returned to the caller.
 type TamperError struct {
 	Part   Part
-	Number uint64 // of the page, or the transaction of the record
-	Found  uint64 // for WrongNumber, the page that lies there
+	Number uint64 // the page number, or the record's transaction ID
+	Found  uint64 // for WrongNumber: the number of the page that was found
 	Reason Reason
 }
 
-// Kind is Corrupt.
 func (*TamperError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *TamperError) Error() string {
@@ -61,11 +61,10 @@ func (e *TamperError) Error() string {
 	return fmt.Sprintf("%s %d: %v", what, e.Number, e.Reason)
 }
 
-// NonceExhaustedError reports that the environment was flushed so often since it was opened that a nonce would come
-// again. Opening it anew helps.
+// NonceExhaustedError reports that the environment has been flushed so often since it was opened
+// that the nonce counter would wrap. Reopening the environment resets the counter.
 type NonceExhaustedError struct{ Flushes uint32 }
 
-// Kind is Unavailable.
 func (*NonceExhaustedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NonceExhaustedError) Error() string {

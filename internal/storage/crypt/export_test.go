@@ -9,7 +9,7 @@ import (
 	"golang.org/x/crypto/chacha20"
 )
 
-// HKDF is both steps, as NewKeys takes them.
+// HKDF runs both steps of HKDF, as NewKeys does.
 func HKDF(secret, salt []byte, info string) [KeyBytes]byte {
 	var extracted, key [KeyBytes]byte
 	hkdfExtract(&extracted, salt, secret)
@@ -17,7 +17,7 @@ func HKDF(secret, salt []byte, info string) [KeyBytes]byte {
 	return key
 }
 
-// Passing puts what is in memory for a moment only while keys are derived through mask, and into secrets.
+// AddIntermediateSecrets adds masked copies of the temporary values of key derivation to secrets.
 func Passing(secrets map[string][]byte, databaseKey, envID []byte, mask func(b []byte) []byte) {
 	var extracted [KeyBytes]byte
 	hkdfExtract(&extracted, envID, databaseKey)
@@ -29,7 +29,7 @@ func Passing(secrets map[string][]byte, databaseKey, envID []byte, mask func(b [
 	wipe(extracted[:])
 }
 
-// PassingWrap is the same for keys under a master key.
+// AddIntermediateWrapSecrets does the same for key wrapping.
 func PassingWrap(secrets map[string][]byte, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, mask func(b []byte) []byte) {
 	var wrapping [KeyBytes]byte
 	fromMaster(&wrapping, master, wrapInfo)
@@ -53,15 +53,15 @@ func NewAEAD(a Algorithm, key [KeyBytes]byte) cipher.AEAD {
 	return k.newAEAD(&scratch{key: key})
 }
 
-// NewNoncesUpTo are nonces for limit flushes.
+// NewNoncesUpTo returns a generator that is exhausted after limit flushes.
 func NewNoncesUpTo(limit uint32, random io.Reader) *Nonces {
 	return &Nonces{random: random, limit: limit}
 }
 
-// Associated is how much of a page's header is authenticated though in clear.
+// AssociatedBytes is the length of the authenticated but unencrypted part of a page header.
 const Associated = associatedBytes
 
-// Secrets returns the memory in which the keys of k are, as it is now and as it will be after Wipe.
+// Secrets returns slices that alias the memory of k's keys, so they also show the effect of Wipe.
 func (k *Keys) Secrets() map[string][]byte {
 	secrets := map[string][]byte{"header key": k.header[:]}
 	for name, d := range map[string]*deriver{"pages key": &k.pages, "journal key": &k.journal} {
@@ -73,23 +73,25 @@ func (k *Keys) Secrets() map[string][]byte {
 	return secrets
 }
 
-// SealingCipher returns a cipher as SealPage uses it, with the memory it is in, and what SealPage calls to erase it.
+// SealingCipher creates a cipher as SealPage does. It returns the cipher's memory, and the function
+// that SealPage would call to erase it.
 func (k *Keys) SealingCipher(number uint64) (memory []byte, erase func()) {
 	aead := k.cipherOf(new(scratch), &k.pages, number)
 	return memoryOf(k.aeads, aead), func() { k.aeads.erase(aead) }
 }
 
-// DerivingBlock is the same for the block cipher from which GCM is made.
+// DerivingBlock does the same for the block cipher from which GCM is created.
 func (k *Keys) DerivingBlock(key [KeyBytes]byte) (memory []byte, erase func()) {
 	block := mustAES(key[:])
 	return memoryOf(k.blocks, block), func() { k.blocks.erase(block) }
 }
 
-// memoryOf returns what e would clear; nil when e does not know the shape of cipher.
+// memoryOf returns the memory that e would clear, or nil if e does not support the cipher's type.
 func memoryOf(e eraser, cipher any) []byte {
 	if e.shape == nil {
 		return nil
 	}
-	word := (*[2]unsafe.Pointer)(unsafe.Pointer(&cipher)) // of an interface: the type, then the pointer
+	// an interface value is a type word followed by a data pointer
+	word := (*[2]unsafe.Pointer)(unsafe.Pointer(&cipher))
 	return unsafe.Slice((*byte)(word[1]), e.bytes)
 }

@@ -21,7 +21,8 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// obviousKey is the key of one page or record, written down a second time straight from the document.
+// referenceKey is an independent implementation of the key derivation for one page or record,
+// written from the format documentation.
 func obviousKey(t *testing.T, a crypt.Algorithm, purpose string, number uint64) []byte {
 	t.Helper()
 	secret, err := hkdf.Key(sha256.New, numbered(32, 0), numbered(16, 100), purpose, 32)
@@ -112,7 +113,7 @@ func TestHeaderMAC_IsTheFormatOfTheDocument(t *testing.T) {
 	})
 }
 
-// TestFormat_StaysTheSame: files that exist must open for ever. These are hashes of what this format writes.
+// Existing files must remain readable forever, so this test pins hashes of the sealed output.
 func TestFormat_StaysTheSame(t *testing.T) {
 	f := func(k *crypt.Keys, wantPage, wantRun, wantRecord, wantHeader string) {
 		t.Helper()
@@ -137,7 +138,7 @@ func digest(b []byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// TestFormat_AgreesWithTheDocument: the table in docs/format/encryption.md is what SealPage does.
+// The table in docs/format/encryption.md must match the layout that SealPage produces.
 func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/format/encryption.md")
 	if err != nil {

@@ -7,16 +7,18 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// hkdfExtract and hkdfExpand are the two steps of HKDF-SHA256 (RFC 5869), for keys of one hash. The standard library's
-// leave the key between the two steps, and the hashes' keyed states, on the heap.
+// hkdfExtract and hkdfExpand are the two steps of HKDF-SHA256 (RFC 5869), for keys as long as one
+// hash. The standard library's implementation is avoided because it leaves the intermediate key and
+// the keyed hash states on the heap.
 func hkdfExtract(extracted *[KeyBytes]byte, salt, secret []byte) { hmacSHA256(extracted, salt, secret) }
 
 func hkdfExpand(key, extracted *[KeyBytes]byte, info string) {
 	hmacSHA256(key, extracted[:], []byte(info), []byte{1})
 }
 
-// hmacSHA256 is HMAC (RFC 2104) of the parts one after the other, under a key of at most one block of the hash. Results
-// go where the caller says and not through return values: what escapes to the heap is then one copy, which its owner wipes.
+// hmacSHA256 computes the HMAC (RFC 2104) of the concatenated parts. key must be at most one hash
+// block long. The result is written through a pointer rather than returned, so that at most one
+// copy escapes to the heap, which its owner wipes.
 func hmacSHA256(sum *[sha256.Size]byte, key []byte, parts ...[]byte) {
 	invariant.Assert(len(key) <= sha256.BlockSize, "HMAC with a key of %d bytes", len(key))
 	h := sha256.New()
@@ -25,11 +27,11 @@ func hmacSHA256(sum *[sha256.Size]byte, key []byte, parts ...[]byte) {
 	keyedHash(h, sum, key, 0x5c, [][]byte{inner[:]})
 	wipe(inner[:])
 	h.Reset()
-	_, _ = h.Write(make([]byte, sha256.BlockSize-1)) // stays in the hash's buffer, over what was there
+	_, _ = h.Write(make([]byte, sha256.BlockSize-1)) // overwrites the hash's internal buffer
 	h.Reset()
 }
 
-// keyedHash hashes a block of key, padded with zeros and combined with around, and then the parts.
+// keyedHash hashes key, zero-padded to one block and XORed with pad, followed by the parts.
 func keyedHash(h hash.Hash, sum *[sha256.Size]byte, key []byte, around byte, parts [][]byte) {
 	var block [sha256.BlockSize]byte
 	copy(block[:], key)
@@ -45,7 +47,7 @@ func keyedHash(h hash.Hash, sum *[sha256.Size]byte, key []byte, around byte, par
 	wipe(block[:])
 }
 
-// wipe clears b. It is a call, so that the compiler does not leave it out because nobody reads b again.
+// wipe zeroes b. It is never inlined, so that the compiler cannot remove it as a dead store.
 //
 //go:noinline
 func wipe(b []byte) { clear(b) }

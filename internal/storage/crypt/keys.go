@@ -7,22 +7,25 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Keys are the keys of one environment, ready for use.
+// Keys holds the derived keys of one environment.
 type Keys struct {
 	algorithm Algorithm
 	pages     deriver
 	journal   deriver
 	header    [KeyBytes]byte
 
-	blocks, aeads eraser // of AES blocks, and of what seals and opens one message
+	blocks, aeads eraser // for AES block ciphers, and for the per-message AEADs
 }
 
-// scratches are *scratch for whoever needs one next: keys come and go with transactions.
+// scratchPool holds idle *scratch values. It is global because Keys live only as long as the
+// transactions that use them.
 var scratches sync.Pool
 
-// NewKeys derives the keys of the environment envID from the key of its database, of KeyBytes bytes: HKDF-SHA256, with
-// the environment as salt and what a key is for as info. The algorithm must be known. Nothing of databaseKey is kept but
-// what is derived from it. End with Wipe.
+// NewKeys derives the keys of environment envID from databaseKey, which must be KeyBytes long. It
+// uses HKDF-SHA256 with the environment ID as the salt and each key's purpose as the info. The
+// algorithm must be known.
+//
+// NewKeys does not retain databaseKey. The caller must call Wipe when it is done.
 func NewKeys(a Algorithm, databaseKey, envID []byte) *Keys {
 	invariant.Assert(a.Known(), "%v", a)
 	invariant.Assert(len(databaseKey) == KeyBytes, "a database key of %d bytes", len(databaseKey))
@@ -42,7 +45,7 @@ func NewKeys(a Algorithm, databaseKey, envID []byte) *Keys {
 // Algorithm returns the cipher that the keys are for.
 func (k *Keys) Algorithm() Algorithm { return k.algorithm }
 
-// Wipe clears the keys. They must not be in use, nor be used again.
+// Wipe erases the keys. They must not be in use, and must not be used afterwards.
 func (k *Keys) Wipe() {
 	for _, d := range []*deriver{&k.pages, &k.journal} {
 		wipe(d.secret[:])
@@ -51,20 +54,21 @@ func (k *Keys) Wipe() {
 	wipe(k.header[:])
 }
 
-// HeaderMAC authenticates a header file of the environment: HMAC-SHA256 of b under the header key, cut to TagBytes. When
-// it does not agree, b was changed, or the database key is another one.
+// HeaderMAC returns the MAC of a header file: the HMAC-SHA256 of b under the header key, truncated
+// to TagBytes. A mismatch means that b was modified or the database key is wrong.
 func (k *Keys) HeaderMAC(b []byte) [TagBytes]byte {
 	var sum [KeyBytes]byte
 	hmacSHA256(&sum, k.header[:], b)
 	return [TagBytes]byte(sum[:TagBytes])
 }
 
-// scratch is the memory for sealing or opening one message. Only sealed bytes stay in it.
+// scratch is the working memory for sealing or opening one message. After use, it holds only
+// ciphertext.
 type scratch struct {
 	key     [KeyBytes]byte
-	in, out [16]byte // blocks of AES
+	in, out [16]byte // AES input and output blocks
 	nonce   [NonceBytes]byte
-	sealed  []byte // ciphertext, then the tag, which the ciphers want there
+	sealed  []byte // the ciphertext followed by the tag, as cipher.AEAD requires
 }
 
 func takeScratch(plainBytes int) *scratch {
@@ -85,7 +89,7 @@ func giveScratch(s *scratch) {
 	scratches.Put(s)
 }
 
-// seal encrypts plain in place, and writes the tag. The key is that of number.
+// seal encrypts plain in place with the key for number, and writes the tag.
 func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []byte) {
 	sweepStack()
 	defer sweepStack()
@@ -99,7 +103,8 @@ func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []b
 	copy(tag, s.sealed[len(plain):])
 }
 
-// open decrypts sealed into dst, of the same length; they may be the same memory. When it returns false, dst is wiped.
+// open decrypts sealed into dst, which has the same length and may be the same memory. If
+// authentication fails, it zeroes dst and returns false.
 func (k *Keys) open(d *deriver, number uint64, dst, sealed, tag, nonce, associated []byte) bool {
 	sweepStack()
 	defer sweepStack()

@@ -23,7 +23,7 @@ func TestAlgorithm_RecognizesKnownCiphers(t *testing.T) {
 	}
 }
 
-// TestKeys_ServeManyAtOnce: one goroutine's pages never end up with another's.
+// Concurrent goroutines must never see each other's pages.
 func TestKeys_ServeManyAtOnce(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
@@ -59,7 +59,8 @@ func TestKeys_RefuseMistakes(t *testing.T) {
 	f("more than a page", func() { newKeys(crypt.AESGCM).SealPage(make([]byte, 2*page.SizeBytes), nonce(1)) })
 }
 
-// FuzzOpenPage: no bytes make OpenPage panic, and what SealPage made opens until any one bit changes.
+// FuzzOpenPage checks that OpenPage never panics, and that a sealed page opens until any one bit is
+// flipped.
 func FuzzOpenPage(f *testing.F) {
 	f.Add([]byte{}, uint64(0), uint32(0))
 	f.Add(plainRun(7, 1), uint64(7), uint32(288))
@@ -95,7 +96,7 @@ func FuzzOpenPage(f *testing.F) {
 	})
 }
 
-// FuzzOpenRecord: the same for records of any length.
+// FuzzOpenRecord checks the same for records of any length.
 func FuzzOpenRecord(f *testing.F) {
 	f.Add([]byte{}, []byte{}, uint64(0), uint32(0))
 	f.Add([]byte("payload"), []byte("header"), uint64(7), uint32(3))

@@ -2,10 +2,12 @@ package crypt
 
 import "math"
 
-// Bounds.
+// Limits of the package.
 const (
-	// flushesMax is how many flushes one opening of an environment may do: the count in the nonce must not wrap.
+	// flushesMax limits the flushes after one Open of an environment, so that the counter in the
+	// nonce cannot wrap.
 	flushesMax = math.MaxUint32
-	// scratchBytesMax is the longest scratch memory that is kept for the next use. Longer runs and records are rare.
+	// scratchBytesMax is the largest scratch buffer that is kept for reuse. Longer overflow runs
+	// and records are rare.
 	scratchBytesMax = 1 << 20
 )

@@ -9,14 +9,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Nonces gives each flush of an environment a nonce that no flush before had, whether this process did it or another
-// one, and whatever was restored in between.
+// Nonces generates a unique nonce for each flush of an environment, even across processes and
+// restores.
 //
-// Nothing is remembered on disk, so nothing can be set back: eight bytes are drawn anew for each flush, the other four
-// count flushes since the environment was opened. All pages of a flush share the nonce, for each has a key of its own.
-// Two flushes of one page collide when their counts and their random bytes agree: after r openings with f flushes each,
-// with a chance below f*r*r/2^65. A million openings with a million flushes each leave one in 32; a thousand openings with
-// a million flushes, one in 33 million.
+// No state is stored on disk, so a restore cannot rewind it. Eight bytes of the nonce are random
+// for each flush, and the other four count the flushes since the environment was opened. All pages
+// of a flush share the nonce, because each page has its own key.
+//
+// Two writes of one page collide only if both their counters and their random bytes match. After r
+// opens with f flushes each, that probability is below f*r*r/2^65. It is 1 in 32 for a million
+// opens with a million flushes each, and 1 in 33 million for a thousand opens with a million
+// flushes each.
 type Nonces struct {
 	random io.Reader
 	limit  uint32
@@ -25,10 +28,12 @@ type Nonces struct {
 	count   uint32
 }
 
-// NewNonces draws from random, which must be fit for keys: crypto/rand.Reader in a running server.
+// NewNonces returns a generator that reads from random, which must be cryptographically secure:
+// crypto/rand.Reader in a running server.
 func NewNonces(random io.Reader) *Nonces { return &Nonces{random: random, limit: flushesMax} }
 
-// Flush returns the nonce of the next flush. *NonceExhaustedError when there is none left; other errors are the reader's.
+// Next returns the nonce for the next flush. It returns a *NonceExhaustedError if the counter is
+// exhausted, or an error from the random source.
 func (n *Nonces) Flush() (nonce [NonceBytes]byte, err error) {
 	count, err := n.next()
 	if err != nil {

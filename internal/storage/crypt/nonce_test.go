@@ -39,7 +39,7 @@ func TestNonces_EndBeforeTheyRepeat(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for range 2 { // and stay ended
+	for range 2 { // the error is permanent
 		_, err := n.Flush()
 		var exhausted *crypt.NonceExhaustedError
 		if !errors.As(err, &exhausted) || exhausted.Flushes != 2 || fault.Of(err) != fault.Unavailable {
@@ -48,7 +48,7 @@ func TestNonces_EndBeforeTheyRepeat(t *testing.T) {
 	}
 }
 
-// A reader that fails in the middle of a nonce gives no half one.
+// If the random source fails partway, no partial nonce is returned.
 func TestNonces_GiveNoneWhenChanceFails(t *testing.T) {
 	broken := errors.New("no entropy")
 	n := crypt.NewNonces(io.MultiReader(bytes.NewReader(numbered(3, 1)), iotest.ErrReader(broken)))
@@ -57,8 +57,9 @@ func TestNonces_GiveNoneWhenChanceFails(t *testing.T) {
 	}
 }
 
-// TestNonces_NeverRepeatForAPage writes pages through openings, power cuts and restored snapshots, and looks whether any
-// page was ever sealed twice with one nonce. What is restored has no say in the nonces: that is what the model shows.
+// TestNonces_NeverRepeatForAPage simulates page writes across reopens, power cuts and restored
+// backups, and checks that no page is ever sealed twice with the same nonce. It shows that restored
+// state has no influence on the nonces.
 func TestNonces_NeverRepeatForAPage(t *testing.T) {
 	writes, opens := 10_000_000, 1_000_000
 	if testing.Short() {
@@ -67,14 +68,15 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 	const seed = 7
 	t.Logf("seed %d", seed)
 	world, chance := rand.New(rand.NewPCG(seed, 0)), newRandom(seed)
-	seals := make([]uint64, 0, writes) // hashes of page and nonce: with 64 bits, 10 million agree by chance once in 370,000 runs
+	// hashes of page and nonce; 10 million 64-bit hashes collide by accident once in 370,000 runs
+	seals := make([]uint64, 0, writes)
 	nextPage, kept := uint64(1), uint64(1)
 	nonces, opened := crypt.NewNonces(chance), 1
 	for len(seals) < writes {
 		if opened < opens && world.IntN(writes/opens) < 4 {
 			nonces, opened = crypt.NewNonces(chance), opened+1
 			switch world.IntN(10) {
-			case 0: // a backup is put back
+			case 0: // restore a backup
 				nextPage = kept
 			case 1:
 				kept = nextPage
@@ -84,7 +86,8 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for range min(1+world.IntN(6), writes-len(seals)) { // a hot page, then others that are written more than once
+		// a hot page, then other pages that are written more than once
+		for range min(1+world.IntN(6), writes-len(seals)) {
 			var seal [20]byte
 			binary.LittleEndian.PutUint64(seal[:], nextPage/4)
 			copy(seal[8:], nonce[:])

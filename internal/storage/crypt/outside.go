@@ -7,19 +7,22 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// OutsideNonceBytes is the length of the nonce of a value: long enough to be random every time.
+// ExternalNonceBytes is the length of a sealed value's nonce, which is long enough to be chosen at
+// random.
 const OutsideNonceBytes = 24
 
-// NameTagBytes is how much longer a sealed name is than the name.
+// NameTagBytes is the number of bytes that sealing adds to a name.
 const NameTagBytes = 16
 
-// Outside has the keys for what is kept of an encrypted database outside of its files, such as in the log of the cluster. They depend on the
-// database alone, so that all its copies can read it. Its methods are for one goroutine.
+// ExternalKeys holds the keys for data of an encrypted database that is stored outside its files,
+// such as in the cluster's log. They depend only on the database, so all its replicas can read that
+// data. ExternalKeys is not safe for concurrent use.
 type Outside struct {
 	nameTag, nameText, value [KeyBytes]byte
 }
 
-// NewOutside derives the keys from the key of the database with the id. End with Wipe.
+// NewExternalKeys derives the keys from a database's key and ID. The caller must call Wipe when it
+// is done.
 func NewOutside(databaseKey *[KeyBytes]byte, databaseID string) *Outside {
 	var extracted [KeyBytes]byte
 	defer wipe(extracted[:])
@@ -31,21 +34,23 @@ func NewOutside(databaseKey *[KeyBytes]byte, databaseID string) *Outside {
 	return o
 }
 
-// Wipe clears the keys. They must not be used again.
+// Wipe erases the keys. They must not be used afterwards.
 func (o *Outside) Wipe() {
 	wipe(o.nameTag[:])
 	wipe(o.nameText[:])
 	wipe(o.value[:])
 }
 
-// AppendName appends name, sealed so that the same name always gives the same bytes, NameTagBytes more than it has: a synthetic IV after
-// Rogaway and Shrimpton, "Deterministic Authenticated-Encryption" (2006), with HMAC-SHA256 and ChaCha20.
+// AppendName encrypts name deterministically and appends the result, which is NameTagBytes longer
+// than name, to dst. It uses a synthetic IV (Rogaway and Shrimpton, "Deterministic
+// Authenticated-Encryption", 2006) with HMAC-SHA256 and ChaCha20.
 func (o *Outside) AppendName(dst, name []byte) []byte {
 	tag := o.tagOf(name)
 	return o.appendCombined(append(dst, tag[:]...), name, &tag)
 }
 
-// OpenName appends the name that AppendName sealed. ok is false, and nothing appended, when it did not, or had another key.
+// OpenName decrypts the output of AppendName and appends the name to dst. If sealed was modified or
+// sealed with another key, it returns dst unchanged and false.
 func (o *Outside) OpenName(dst, sealed []byte) (name []byte, ok bool) {
 	if len(sealed) < NameTagBytes {
 		return dst, false
@@ -65,8 +70,8 @@ func (o *Outside) tagOf(name []byte) [NameTagBytes]byte {
 	return [NameTagBytes]byte(sum[:])
 }
 
-// appendCombined appends text combined with the keystream of a tag, which takes it there and back. The cipher's own tag is left out: that of the
-// name says more.
+// appendXORKeyStream appends text XORed with the key stream for tag, which both encrypts and
+// decrypts. It discards the AEAD's own tag, because the name's tag already authenticates the text.
 func (o *Outside) appendCombined(dst, text []byte, tag *[NameTagBytes]byte) []byte {
 	aead, erase := newXChaCha(&o.nameText, tag[:])
 	defer erase()
@@ -74,15 +79,16 @@ func (o *Outside) appendCombined(dst, text []byte, tag *[NameTagBytes]byte) []by
 	return aead.Seal(dst, make([]byte, NonceBytes), text, nil)[:n]
 }
 
-// AppendValue appends value, sealed with XChaCha20-Poly1305: the nonce, which must be random, and TagBytes more than value has.
+// AppendValue seals value with XChaCha20-Poly1305. It appends the nonce, which must be random, and
+// len(value)+TagBytes further bytes to dst.
 func (o *Outside) AppendValue(dst, value []byte, nonce *[OutsideNonceBytes]byte, associated []byte) []byte {
 	aead, erase := newXChaCha(&o.value, nonce[:16])
 	defer erase()
 	return aead.Seal(append(dst, nonce[:]...), shortNonce(nonce), value, associated)
 }
 
-// OpenValue appends the value that AppendValue sealed. ok is false, and nothing appended, when sealed or associated are not those of then, or the
-// key is another one.
+// OpenValue decrypts the output of AppendValue and appends the value to dst. If sealed or
+// associated has changed, or the key is wrong, it returns dst unchanged and false.
 func (o *Outside) OpenValue(dst, sealed, associated []byte) (value []byte, ok bool) {
 	if len(sealed) < OutsideNonceBytes+chacha20poly1305.Overhead {
 		return dst, false

@@ -20,7 +20,7 @@ func outside(t *testing.T, databaseKey [32]byte, id string) *crypt.Outside {
 	return o
 }
 
-// What others make of the construction, with the ciphers of the libraries, is the same bytes.
+// An independent implementation with the library ciphers must produce the same bytes.
 func TestOutside_IsMadeOfKnownParts(t *testing.T) {
 	key, nonce := [32]byte(numbered(32, 1)), [24]byte(numbered(24, 50))
 	derived := func(info string) []byte {

@@ -5,22 +5,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// SealPage encrypts run in place, and puts tag and nonce into its header. The rest of the header stays in clear, but is
-// authenticated. nonce comes from Nonces.Flush; a page must never be sealed twice with the same one.
+// SealPage encrypts run in place, and stores the tag and nonce in its header. The rest of the
+// header is authenticated but not encrypted. nonce comes from Nonces.Next; a page must never be
+// sealed twice with the same nonce.
 //
-// run is a whole page, or the whole overflow run: RunLen(run) pages.
+// run must be a whole page or a whole overflow run, that is, page.RunLen(run) pages.
 func (k *Keys) SealPage(run []byte, nonce [NonceBytes]byte) {
 	invariant.Assert(len(run) >= page.SizeBytes && len(run) == page.RunLen(run)*page.SizeBytes, "seal %d bytes", len(run))
 	copy(page.Nonce(run), nonce[:])
 	k.seal(&k.pages, uint64(page.Number(run)), page.Payload(run), page.MAC(run), page.Nonce(run), run[:associatedBytes])
 }
 
-// OpenPage decrypts page no, or the overflow run that begins with it, from src, as it is in the file, to dst. There MAC
-// and nonce are zero, as in a page that was never sealed. dst may be src, else they must not overlap; it needs the length
-// of the page or run, and bytes after that are left alone in both.
+// OpenPage decrypts page no, or the overflow run that starts there, from src into dst. In dst, the
+// MAC and nonce fields are zero, as in a page that was never sealed. dst may be src, but must not
+// overlap it otherwise. It must be at least as long as the page or run; further bytes of either
+// slice are not touched.
 //
-// *TamperError when src is not what SealPage made with these keys, or another page. Then the payload of dst is wiped or
-// as it was, and dst must not be used.
+// OpenPage returns a *TamperError if src is not page no as sealed with these keys. The payload of
+// dst is then zeroed or unchanged, and must not be used.
 func (k *Keys) OpenPage(dst, src []byte, no page.No) error {
 	pages, err := checkPage(src, no)
 	if err != nil {
@@ -35,7 +37,8 @@ func (k *Keys) OpenPage(dst, src []byte, no page.No) error {
 	return nil
 }
 
-// checkPage returns how many pages src says that it has. Nothing of that is proved before the tag is.
+// checkPage validates src's header and returns the length in pages that it declares. The header is
+// not authenticated yet at this point.
 func checkPage(src []byte, no page.No) (pages int, err error) {
 	refuse := func(r Reason, found page.No) (int, error) {
 		return 0, &TamperError{Part: PagePart, Number: uint64(no), Found: uint64(found), Reason: r}

@@ -1,10 +1,11 @@
 package crypt
 
-// stackBytes is more than the frames below seal and open take.
+// stackBytes exceeds the stack space used by the callees of seal and open.
 const stackBytes = 2048
 
-// sweepStack overwrites the stack below its caller: the ciphers keep blocks of the plaintext in frames there. Called before as
-// well, it makes the stack grow first if it must: a stack that grows leaves its old memory behind as it is.
+// wipeStack overwrites the stack below its caller's frame, where the ciphers leave blocks of
+// plaintext. It is also called before the cipher runs, to force any stack growth to happen first,
+// because growing a stack leaves the old copy unwiped.
 //
 //go:noinline
 func sweepStack() {

@@ -15,7 +15,7 @@ import (
 func TestOpenPage_GivesWhatWasSealed(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
-		for _, pages := range []int{1, 2, 5, 200} { // 200 pages are more than the scratch memory that is kept
+		for _, pages := range []int{1, 2, 5, 200} { // 200 pages exceed the pooled scratch buffer
 			plain, sealed := plainRun(7, pages), sealedRun(k, 7, pages)
 			if bytes.Contains(sealed, plain[64:96]) {
 				t.Errorf("%d pages: sealed bytes hold plain ones", pages)
@@ -41,7 +41,7 @@ func TestOpenPage_FindsEveryFlippedBit(t *testing.T) {
 			run, dst := sealedRun(k, 7, pages), make([]byte, pages*page.SizeBytes)
 			step := 1
 			if pages > 1 || testing.Short() {
-				step = 13 // coprime to 8: all bit positions are met
+				step = 13 // coprime to 8, so all bit positions are covered
 			}
 			for bit := 0; bit < len(run)*8; bit += step {
 				run[bit/8] ^= 1 << (bit % 8)
@@ -74,16 +74,16 @@ func TestOpenPage_SaysWhatIsWrong(t *testing.T) {
 				t.Error(diff)
 			}
 		}
-		// another page in this place, and the same with its number changed to look right
+		// A page at the wrong location, first unchanged and then with its number adjusted.
 		f(sealedRun(k, 7, 1), 8, crypt.TamperError{Found: 7, Reason: crypt.WrongNumber}, "encrypted page 8: found page 7 in its place")
 		moved := sealedRun(k, 7, 1)
 		moved[0] = 8
 		f(moved, 8, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 8: the tag does not agree")
-		// a version that says it is a later one, and a page that says it belongs to another structure
+		// A page whose header claims a later transaction.
 		newer := sealedRun(k, 7, 1)
 		page.SetTx(newer, page.Tx(newer)+1)
 		f(newer, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
-		// a run cut short, by the file and by its own header
+		// A run that is truncated in the file, or by its own header.
 		f(sealedRun(k, 7, 3)[:2*page.SizeBytes], 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
 		cut := sealedRun(k, 7, 3)
 		page.SetOverflowBytes(cut, 2*page.SizeBytes-page.HeaderBytes)
@@ -92,19 +92,19 @@ func TestOpenPage_SaysWhatIsWrong(t *testing.T) {
 		page.SetOverflowBytes(huge, page.OverflowBytesMax+1)
 		f(huge, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
 		f(nil, 7, crypt.TamperError{Reason: crypt.BadSize}, "encrypted page 7: bad size")
-		// never sealed, or as a plain file has it
+		// A page that was never sealed, or has only a plain checksum.
 		f(make([]byte, page.SizeBytes), 0, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 0: the tag does not agree")
 		plain := plainRun(7, 1)
 		page.Seal(plain)
 		f(plain, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
-		// sealed in another environment of the same database, or with the other algorithm
+		// A page sealed in another environment of the same database, or with the other algorithm.
 		f(sealedRun(crypt.NewKeys(k.Algorithm(), numbered(32, 0), numbered(16, 101)), 7, 1), 7,
 			crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
 		f(sealedRun(newKeys(3-k.Algorithm()), 7, 1), 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
 	})
 }
 
-// TestOpenPage_LeavesNothingOfATamperedPage: whoever overlooks the error still reads nothing.
+// A caller that ignores the error must still get no plaintext.
 func TestOpenPage_LeavesNothingOfATamperedPage(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
@@ -173,8 +173,9 @@ func TestSealPage_EqualPagesDiffer(t *testing.T) {
 	})
 }
 
-// TestSealPage_BytesAreFlat: pages of zeros, sealed, look like chance. Chi-square over 256 values has a mean of 255 and a
-// deviation of 22.6; the bound lies five of these above and below, and the keys are always the same.
+// Sealed pages of zeros must look random. The chi-square statistic over 256 byte values has a mean
+// of 255 and a standard deviation of 22.6, and the bounds are five deviations away. The keys are
+// fixed, so the test is deterministic.
 func TestSealPage_BytesAreFlat(t *testing.T) {
 	eachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()

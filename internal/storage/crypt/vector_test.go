@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// fromHex reads hexadecimal text with spaces in it.
+// fromHex decodes hexadecimal text that may contain white space.
 func fromHex(t *testing.T, text string) []byte {
 	t.Helper()
 	b, err := hex.DecodeString(strings.Join(strings.Fields(text), ""))
@@ -23,7 +23,7 @@ func fromHex(t *testing.T, text string) []byte {
 	return b
 }
 
-// TestAEAD_PublishedVectors: the ciphers that we are given are those that we think they are.
+// The library ciphers must reproduce the published test vectors.
 func TestAEAD_PublishedVectors(t *testing.T) {
 	f := func(a crypt.Algorithm, key, nonce, associated, plain, sealed string) {
 		t.Helper()
@@ -51,7 +51,8 @@ func TestAEAD_PublishedVectors(t *testing.T) {
 }
 
 func TestDerive_PublishedVectors(t *testing.T) {
-	// RFC 8452, appendix C.2: the record encryption key for this key and nonce 03 00 …, which is the number 3
+	// RFC 8452, appendix C.2: the record encryption key for this key and nonce 03 00 …, which is
+	// the number 3
 	got := crypt.Derive(crypt.AESGCM, [32]byte{1}, 3)
 	want := fromHex(t, "b914f4742be9e1d7a2f84addbf96dec3 456e3c6c05ecc157cdbf0700fedad222")
 	if !bytes.Equal(got[:], want) {
@@ -63,7 +64,7 @@ func TestDerive_PublishedVectors(t *testing.T) {
 	if err != nil || !bytes.Equal(key, want) {
 		t.Errorf("HChaCha20: got %x, %v, want %x", key, err, want)
 	}
-	// and ours is that of the number, little-endian, then zeros
+	// Derive passes the number, little-endian and padded with zeros, to HChaCha20.
 	got = crypt.Derive(crypt.ChaCha20Poly1305, [32]byte(numbered(32, 0)), 0x0807060504030201)
 	want, _ = chacha20.HChaCha20(numbered(32, 0), fromHex(t, "0102030405060708 0000000000000000"))
 	if !bytes.Equal(got[:], want) {

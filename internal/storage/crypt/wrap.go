@@ -8,35 +8,37 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// Lengths of a wrapped key.
+// Sizes used in key wrapping.
 const (
-	WrapNonceBytes = 24                  // long enough to be random every time
-	WrappedBytes   = KeyBytes + TagBytes // a key under a master key
+	WrapNonceBytes = 24                  // long enough to be chosen at random
+	WrappedBytes   = KeyBytes + TagBytes // a key encrypted under a master key
 	MasterIDBytes  = 8
 )
 
-// What is derived from a master key, which encrypts nothing itself: the info of HKDF.
+// HKDF info strings for the values derived from a master key, which never encrypts anything
+// directly.
 const (
 	wrapInfo     = "rookery wrap 1"
 	masterIDInfo = "rookery master id 1"
 )
 
-// MasterID returns by which a master key is known. It tells nothing of the key.
+// MasterID returns an identifier for a master key, which reveals nothing about the key.
 func MasterID(master *[KeyBytes]byte) [MasterIDBytes]byte {
 	var id [KeyBytes]byte
 	fromMaster(&id, master, masterIDInfo)
 	return [MasterIDBytes]byte(id[:])
 }
 
-// AppendWrapped appends key, sealed under master with XChaCha20-Poly1305: WrappedBytes bytes. nonce must be random.
+// AppendWrapped seals key under master with XChaCha20-Poly1305, and appends the resulting
+// WrappedBytes bytes to dst. nonce must be random.
 func AppendWrapped(dst []byte, master, key *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, associated []byte) []byte {
 	aead, erase := newWrapper(master, nonce)
 	defer erase()
 	return aead.Seal(dst, shortNonce(nonce), key[:], associated)
 }
 
-// Unwrap puts the key that AppendWrapped sealed into key. It is false, and key wiped, when wrapped, nonce or associated are not
-// those of then, or master is another one. wrapped has WrappedBytes.
+// Unwrap decrypts wrapped, which must be WrappedBytes long, into key. If master, nonce, wrapped or
+// associated differs from the call to AppendWrapped, it zeroes key and returns false.
 func Unwrap(key, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, wrapped, associated []byte) bool {
 	invariant.Assert(len(wrapped) == WrappedBytes, "a wrapped key of %d bytes", len(wrapped))
 	aead, erase := newWrapper(master, nonce)
@@ -48,7 +50,7 @@ func Unwrap(key, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, wrapped, a
 	return err == nil
 }
 
-// newWrapper returns the cipher for one nonce, as XChaCha20 derives it, and what erases it.
+// newWrapper returns the key-wrapping cipher for one nonce, and a function that erases it.
 func newWrapper(master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte) (cipher.AEAD, func()) {
 	var wrapping [KeyBytes]byte
 	defer wipe(wrapping[:])
@@ -56,7 +58,8 @@ func newWrapper(master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte) (cipher.AEA
 	return newXChaCha(&wrapping, nonce[:16])
 }
 
-// newXChaCha returns the cipher that XChaCha20-Poly1305 derives from a key and the first 16 bytes of a nonce, and what erases it.
+// newXChaCha returns the cipher that XChaCha20-Poly1305 derives from a key and the first 16 bytes
+// of a nonce, and a function that erases it.
 func newXChaCha(from *[KeyBytes]byte, nonce []byte) (cipher.AEAD, func()) {
 	key, err := chacha20.HChaCha20(from[:], nonce)
 	invariant.Assert(err == nil, "HChaCha20: %v", err)
@@ -66,7 +69,8 @@ func newXChaCha(from *[KeyBytes]byte, nonce []byte) (cipher.AEAD, func()) {
 	return aead, func() { chachaEraser().erase(aead) }
 }
 
-// shortNonce is what XChaCha20 leaves of the nonce for ChaCha20: four zero bytes, then the last eight.
+// shortNonce returns the ChaCha20 nonce that XChaCha20 derives from nonce: four zero bytes, then
+// its last eight bytes.
 func shortNonce(nonce *[WrapNonceBytes]byte) []byte { return append(make([]byte, 4), nonce[16:]...) }
 
 func fromMaster(dst, master *[KeyBytes]byte, info string) {

@@ -1,10 +1,15 @@
-// Package freespace knows which pages of a data file are free, as a bitmap kept in pages of the file itself.
+// Package freespace tracks which pages of a data file are free, using a bitmap that is stored in
+// pages of the same file.
 //
-// Start at Space.Alloc and Space.Free (space.go). How runs of clear bits are found is in finder.go (all of them, in order),
-// finder_back.go (the same from the end) and fit.go (the best one near a wanted place). The bytes are described in format.go and docs/format/freespace.md.
+// Start at Space.Alloc and Space.Free (space.go). The searches for runs of clear bits are in
+// finder.go (all runs, in ascending order), finder_back.go (all runs, in descending order) and
+// fit.go (the best run near a preferred position). format.go and docs/format/freespace.md describe
+// the on-disk layout.
 //
-// Bitmap pages stand at fixed numbers and are changed like any page inside the write transaction, so taking or giving back
-// a page never takes or gives back a page for the bitmap; only when the file grows into a new span does one come into use.
+// Bitmap pages have fixed page numbers and are modified inside the write transaction like any other
+// page. Allocating or freeing a page therefore never has to allocate or free a page for the bitmap
+// itself. A new bitmap page comes into use only when the file grows into a new span.
 //
-// The package does no I/O, takes no locks and starts no goroutine. It knows nothing of what pages hold.
+// The package does no I/O, takes no locks and starts no goroutines. It knows nothing about the
+// contents of the pages that it manages.
 package freespace

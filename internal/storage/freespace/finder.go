@@ -2,30 +2,33 @@ package freespace
 
 import "math/bits"
 
-// Run is neighbouring free cells: Start and the Count-1 cells after it.
+// Run is a range of consecutive free cells: Start and the Count-1 cells after it.
 type Run struct{ Start, Count int }
 
-// end returns the cell after the run.
+// end returns the first cell after the run.
 func (r Run) end() int { return r.Start + r.Count }
 
-// none stands for a cell when no run is open.
+// noRun is the value of an "open run" position while no run extends into the next word.
 const none = -1
 
-// Runs walks over the free runs in a row of cells, word by word, lowest first. It is plain state: a copy of it goes on from
-// the same place. RunsBack is its mirror.
+// Runs iterates over the free runs of a bitmap in ascending order, reading one word at a time. It
+// is a plain value: a copy continues from the same position. RunsBack iterates in the opposite
+// direction.
 type Runs struct {
 	Cells Cells
-	At    int // the next cell to look at
-	Total int // cells in the row, at most those of Cells; 0 when Cells is the start of a row whose end is not known
-	Looks int // words looked at so far: what the walk has cost
+	At    int // next cell to examine
+	// number of cells in the bitmap, at most those in Cells; 0 if Cells is a prefix of a bitmap of
+	// unknown length
+	Total int
+	Looks int // words read so far, a measure of the cost of the search
 }
 
-// Next returns the next run, as long as it is. Where the end of the row is not known, a run that is open at the end of Cells
-// is not returned: it might go on.
+// Next returns the next maximal run. If the length of the bitmap is unknown (Total is 0), a run
+// that reaches the end of Cells is not returned, because it might continue.
 func (r *Runs) Next() (Run, bool) { return r.next(1, r.end()) }
 
-// next returns the next run of at least n cells that begins in a word below cell limit. It looks at each word once, and
-// once more when a run ends in it.
+// next returns the next run of at least n cells that begins in a word below cell limit. It reads
+// each word once, and a second time if a returned run ends in that word.
 func (r *Runs) next(n, limit int) (Run, bool) {
 	end, open := r.end(), none
 	i := r.At / wordBits
@@ -42,7 +45,7 @@ func (r *Runs) next(n, limit int) (Run, bool) {
 				r.At = run.end()
 				return run, true
 			}
-			if open = none; first >= limit { // only the end of the run was wanted of this word
+			if open = none; first >= limit { // this word was read only to find the end of the run
 				break
 			}
 		}
@@ -65,7 +68,7 @@ func (r *Runs) next(n, limit int) (Run, bool) {
 	return Run{open, end - open}, true
 }
 
-// end returns how many cells there are to look at.
+// end returns the number of cells to examine.
 func (r *Runs) end() int {
 	if all := r.Cells.words() * wordBits; r.Total == 0 || r.Total > all {
 		return all
@@ -73,7 +76,8 @@ func (r *Runs) end() int {
 	return r.Total
 }
 
-// look returns the free cells of word i, as set bits, without those before At and those from end on.
+// freeBits returns word i with a bit set for each free cell, excluding the cells before At and
+// those at or after end.
 func (r *Runs) look(i, end int) uint64 {
 	r.Looks++
 	free, first := ^r.Cells.word(i), i*wordBits
@@ -86,11 +90,14 @@ func (r *Runs) look(i, end int) uint64 {
 	return free
 }
 
-// allFree is a word of free cells, when set bits are free.
+// allFree is the result of freeBits for a word whose cells are all free.
 const allFree = ^uint64(0)
 
-// startsOf returns the bits at which n free cells begin within one word; free has a bit set for each free cell. A cell is
-// kept when as many neighbours as are known to be free, and as many again, are free: the length doubles with each step.
+// runStarts returns the bits at which n consecutive free cells begin within one word. free has a
+// bit set for each free cell.
+//
+// After each step, a bit is still set only if it starts a run of at least have free cells. ANDing
+// the word with itself shifted by have doubles that length, so the loop takes about log2(n) steps.
 func startsOf(n int, free uint64) uint64 {
 	if n > wordBits {
 		return 0
@@ -103,15 +110,16 @@ func startsOf(n int, free uint64) uint64 {
 	return free
 }
 
-// Finder cuts the free runs of a row into pieces of N cells that do not overlap, lowest first; what is left of a run is
-// passed over. It is plain state: a copy of it goes on from the same place. FinderBack is its mirror.
+// Finder splits the free runs of a bitmap into non-overlapping pieces of N cells, in ascending
+// order, and skips the remainder of each run. It is a plain value: a copy continues from the same
+// position. FinderBack works in the opposite direction.
 type Finder struct {
 	Runs Runs
-	N    int // cells in a piece, at least 1
-	rest Run // of the run that is being cut
+	N    int // cells per piece, at least 1
+	rest Run // remainder of the run being split
 }
 
-// Next returns the first cell of the next piece; false when there are no more.
+// Next returns the first cell of the next piece, or false if there are no more pieces.
 func (f *Finder) Next() (cell int, ok bool) {
 	if f.rest.Count < f.N {
 		if f.rest, ok = f.Runs.next(f.N, f.Runs.end()); !ok {

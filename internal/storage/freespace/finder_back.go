@@ -2,23 +2,24 @@ package freespace
 
 import "math/bits"
 
-// RunsBack walks over the free runs in a row of cells, word by word, highest first. It is plain state: a copy of it goes
-// on from the same place. Runs is its mirror.
+// RunsBack iterates over the free runs of a bitmap in descending order, reading one word at a time.
+// It is a plain value: a copy continues from the same position. Runs iterates in the opposite
+// direction.
 type RunsBack struct {
 	Cells Cells
-	At    int  // the cells before this one are to be looked at; more than there are means all
-	Open  bool // Cells is the end of a row whose start is not known
-	Looks int  // words looked at so far: what the walk has cost
+	At    int  // the cells before this one remain to be examined; a value past the end means all cells
+	Open  bool // Cells is a suffix of a bitmap whose start is unknown
+	Looks int  // words read so far, a measure of the cost of the search
 }
 
-// Next returns the next run, as long as it is. Where the start of the row is not known, a run that is open at the start of
-// Cells is not returned: it might go on.
+// Next returns the next maximal run. If the start of the bitmap is unknown (Open is set), a run
+// that reaches the start of Cells is not returned, because it might continue.
 func (r *RunsBack) Next() (Run, bool) { return r.next(1, 0) }
 
-// next returns the next run of at least n cells that ends in a word above cell limit. It looks at each word once, and once
-// more when a run begins in it.
+// next returns the next run of at least n cells that ends in a word above cell limit. It reads each
+// word once, and a second time if a returned run begins in that word.
 func (r *RunsBack) next(n, limit int) (Run, bool) {
-	open := none // the cell after the run that goes on into the next word
+	open := none // end (exclusive) of the run that extends into the next lower word
 	r.At = min(r.At, r.Cells.words()*wordBits)
 	i := (r.At+wordBits-1)/wordBits - 1
 	for ; i >= 0 && (open != none || (i+1)*wordBits > limit); i-- {
@@ -35,7 +36,7 @@ func (r *RunsBack) next(n, limit int) (Run, bool) {
 				r.At = start
 				return run, true
 			}
-			if open = none; first+wordBits <= limit { // only the start of the run was wanted of this word
+			if open = none; first+wordBits <= limit { // this word was read only to find the start of the run
 				break
 			}
 		}
@@ -58,7 +59,7 @@ func (r *RunsBack) next(n, limit int) (Run, bool) {
 	return Run{0, open}, true
 }
 
-// look returns the free cells of word i, as set bits, without those from At on.
+// freeBits returns word i with a bit set for each free cell, excluding the cells at or after At.
 func (r *RunsBack) look(i int) uint64 {
 	r.Looks++
 	free := ^r.Cells.word(i)
@@ -68,16 +69,16 @@ func (r *RunsBack) look(i int) uint64 {
 	return free
 }
 
-// FinderBack cuts the free runs of a row into pieces of N cells that do not overlap, from the end of each run, highest
-// first; what is left of a run is passed over. It is plain state: a copy of it goes on from the same place. Finder is its
-// mirror.
+// FinderBack splits the free runs of a bitmap into non-overlapping pieces of N cells, in descending
+// order. It starts at the end of each run and skips the remainder. It is a plain value: a copy
+// continues from the same position. Finder works in the opposite direction.
 type FinderBack struct {
 	Runs RunsBack
-	N    int // cells in a piece, at least 1
-	rest Run // of the run that is being cut
+	N    int // cells per piece, at least 1
+	rest Run // remainder of the run being split
 }
 
-// Next returns the first cell of the next piece; false when there are no more.
+// Next returns the first cell of the next piece, or false if there are no more pieces.
 func (f *FinderBack) Next() (cell int, ok bool) {
 	if f.rest.Count < f.N {
 		if f.rest, ok = f.Runs.next(f.N, 0); !ok {

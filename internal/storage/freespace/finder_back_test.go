@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// piecesBack returns all that the backward finder yields.
+// piecesBack returns every piece that a FinderBack yields.
 func piecesBack(runs freespace.RunsBack, n int) []int {
 	var found []int
 	finder := freespace.FinderBack{Runs: runs, N: n}
@@ -71,7 +71,7 @@ func TestFinderBack_GoesOnFromACopy(t *testing.T) {
 	}
 }
 
-// naiveRunsBack looks at cell by cell below cell at, downwards.
+// naiveRunsBack finds the runs below cell at by scanning downward one cell at a time.
 func naiveRunsBack(cells freespace.Cells, at int, open bool) []freespace.Run {
 	var runs []freespace.Run
 	within := false

@@ -19,7 +19,7 @@ func cellsOf(words ...uint64) freespace.Cells {
 	return cells
 }
 
-// pieces returns all that the finder yields.
+// pieces returns every piece that a Finder yields.
 func pieces(cells freespace.Cells, total, n int) []int {
 	found := []int{}
 	finder := freespace.Finder{Runs: freespace.Runs{Cells: cells, Total: total}, N: n}
@@ -29,8 +29,8 @@ func pieces(cells freespace.Cells, total, n int) []int {
 	return found
 }
 
-// exampleWord has the clear runs 1+4, 6+3, 12+1, 14+6, 21+3, 27+2, 30+3, 34+1, 36+5, 42+2, 45+1, 47+8 (start and count), and
-// one from 56 on that is open at the end.
+// exampleWord has the free runs 1+4, 6+3, 12+1, 14+6, 21+3, 27+2, 30+3, 34+1, 36+5, 42+2, 45+1 and
+// 47+8 (start+count), and a run from 56 that reaches the end of the word.
 const exampleWord = 0x80520A27102E21
 
 func TestFinder_CutsClosedRunsOfAWord(t *testing.T) {
@@ -60,7 +60,7 @@ func TestFinder_ReportsTheOpenRunOnceTheEndIsKnown(t *testing.T) {
 	}
 	f(64, 8, 47, 56)
 	f(63, 7, 47, 56)
-	f(62, 7, 47) // the open run has six cells then
+	f(62, 7, 47) // the trailing run now has only six cells
 	f(50, 3, 1, 6, 14, 17, 21, 30, 36, 47)
 }
 
@@ -108,7 +108,7 @@ func TestFit_ChoosesTheExampleRuns(t *testing.T) {
 	}
 }
 
-// drawCells draws up to eight words with long and short runs.
+// drawCells generates up to eight words with a mix of long and short runs.
 func drawCells(t *rapid.T) freespace.Cells {
 	words := rapid.SliceOfN(rapid.OneOf(
 		rapid.Uint64(),
@@ -117,7 +117,7 @@ func drawCells(t *rapid.T) freespace.Cells {
 	return cellsOf(words...)
 }
 
-// naiveRuns looks at cell by cell.
+// naiveRuns finds the runs by scanning one cell at a time.
 func naiveRuns(cells freespace.Cells, total int) []freespace.Run {
 	var runs []freespace.Run
 	open := false

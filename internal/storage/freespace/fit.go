@@ -2,22 +2,24 @@ package freespace
 
 import "github.com/rookerydb/rookery/internal/storage/planted"
 
-// Fit returns the first cell of the free run that suits n cells near cell near best, among the first total cells; false
-// when no run is long enough.
+// Fit searches the first total cells for the best free run of at least n cells close to cell near,
+// and returns the run's first cell. It returns false if no run is long enough.
 //
-// It looks upwards from the start of near's word, for locality; only if there is nothing above, downwards. Among the runs
-// that are long enough it prefers the one that leaves least over, against fragmentation, but not at any distance: a run
-// that leaves w cells over is taken unless a tighter one is reached at most w words away from the start. An exact fit is taken at once.
+// For locality, Fit searches upward from the start of the word that contains near, and searches
+// downward only if that finds nothing. To limit fragmentation it prefers the run that leaves the
+// fewest cells unused, but not at any distance: a run that leaves w cells unused is chosen unless a
+// tighter run is found at most w words from the starting point. An exact fit is chosen immediately.
 //
-// The rule bounds the search. Every run that is looked at leaves more over than the words passed, else it would have ended
-// the search; so there are at most 64/(n+d) of them in the d-th word, which is a few hundred in a span, and words without
-// such a run are passed after one look each.
+// This rule bounds the cost of the search. Each candidate run must waste more cells than the number
+// of words passed so far, or it would have ended the search. The d-th word therefore holds at most
+// 64/(n+d) candidates, which adds up to a few hundred per span. Words without a candidate are read
+// only once.
 func Fit(cells Cells, total, n, near int) (cell int, ok bool) {
 	best, _, ok := fit(cells, total, n, near)
 	return best.Start, ok
 }
 
-// fit is Fit; it returns the whole run, and how many words it looked at.
+// fit implements Fit. It returns the whole run and the number of words that it read.
 func fit(cells Cells, total, n, near int) (best Run, looks int, ok bool) {
 	if n > total {
 		return Run{}, 0, false
@@ -28,13 +30,14 @@ func fit(cells Cells, total, n, near int) (best Run, looks int, ok bool) {
 	if ok {
 		return best, above.Looks, true
 	}
-	// A run that begins below from and goes on above it has less than n cells there, or it would have been found.
+	// A run that straddles from has fewer than n cells at or above from; otherwise the upward
+	// search would have found it.
 	below := RunsBack{Cells: cells, At: min(total, from+n)}
 	best, ok = tightestBelow(&below, n, from)
 	return best, above.Looks + below.Looks, ok
 }
 
-// tightestAbove returns the best run of at least n cells from runs.At on.
+// tightestAbove returns the best run of at least n cells at or after runs.At.
 func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	from, limit := runs.At, runs.end()
 	for {
@@ -57,7 +60,8 @@ func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	}
 }
 
-// tightestBelow returns the best run of at least n cells, where distance counts downwards from cell from.
+// tightestBelow returns the best run of at least n cells, measuring distance downward from cell
+// from.
 func tightestBelow(runs *RunsBack, n, from int) (best Run, found bool) {
 	limit := 0
 	for {

@@ -8,8 +8,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// naiveFit is the rule of Fit applied to a list of all runs: those of at least n cells, in the order of the search, with
-// their distances in words; a tighter one replaces the best while it is not further away than the best wastes.
+// naiveFit applies the rule of Fit to a list of all runs. It considers the runs of at least n cells
+// in search order. A tighter run replaces the best one so far if its distance in words does not
+// exceed the number of cells that the best one wastes.
 func naiveFit(cells freespace.Cells, total, n, near int) (int, bool) {
 	type candidate struct{ start, waste, distance int }
 	from := min(near, total) / 64 * 64
@@ -62,15 +63,16 @@ func TestFit_PrefersTheNearestBelow(t *testing.T) {
 	}
 	f(10, 65_000, 60_000)
 	f(8, 65_000, 60_000)
-	f(8, 20_000, 60_000) // above goes first
+	f(8, 20_000, 60_000) // the upward search comes first
 	clearCells(cells, 59_900, 8)
-	f(8, 60_100, 59_900) // tighter, and not much further away
-	f(8, 65_000, 60_000) // here it is
+	f(8, 60_100, 59_900) // tighter, and not much farther away
+	f(8, 65_000, 60_000) // from here, the tighter run is too far away
 	clearCells(cells, 50_000, 7)
 	f(7, 60_100, 59_900)
 }
 
-// A run that is too short may lead the search into a word that is too far away: what begins there is no candidate.
+// A run that turns out to be too short can lead the search into a word beyond the distance limit.
+// Runs that begin in that word must not become candidates.
 func TestFit_StopsWhereItShould(t *testing.T) {
 	cells := filled(384)
 	clearCells(cells, 129, 63)
@@ -96,8 +98,8 @@ func TestFit_FindsRunsAcrossTheStart(t *testing.T) {
 	}
 }
 
-// looksMax is the most words that one search in a span may look at: all of them once, the run at the wanted place twice
-// at most, and once more for each run that is long enough (see Fit).
+// wordsReadMax bounds the words that one search reads in a span: every word once, the run at the
+// preferred position at most twice, and one more read for each run that is long enough (see Fit).
 const looksMax = 2*freespace.SpanPages/64 + 1 + 450
 
 func TestFit_LooksAtABoundedNumberOfWords(t *testing.T) {
@@ -138,7 +140,7 @@ func TestFit_LooksAtABoundedNumberOfWords(t *testing.T) {
 	}
 }
 
-// filled returns n busy cells.
+// allBusyCells returns n busy cells.
 func filled(n int) freespace.Cells {
 	cells := make(freespace.Cells, n/8)
 	for i := range cells {
@@ -161,8 +163,9 @@ func clearCells(cells freespace.Cells, cell, n int) {
 	}
 }
 
-// tooLong returns a span against which Fit fares worst: going in one direction from near, each run wastes just more than
-// its distance allows, so that the search goes on, with as many runs as that leaves room for.
+// worstCaseCells returns a span on which Fit performs worst. In the given direction from near, each
+// run wastes just enough cells for the search to continue, and the runs are packed as densely as
+// that allows.
 func tooLong(n, near, direction int) freespace.Cells {
 	cells := filled(freespace.SpanPages)
 	from := near / 64 * 64

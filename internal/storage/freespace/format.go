@@ -7,35 +7,39 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// A span is the pages that one bitmap page describes; the bitmap page is the first of them. Its payload holds one cell (a
-// bit) for each page of the span: bit i%8 of byte i/8 is the page i places after the bitmap page; set = busy. The cell of
-// the bitmap page itself is always set. Pages 0 and 1 lie before the first span and are never given out.
+// A span is the range of pages that one bitmap page describes; the bitmap page is the first page of
+// its span. Its payload holds one cell (a bit) per page of the span: bit i%8 of byte i/8 describes
+// the page i positions after the bitmap page, and is set if that page is busy (allocated). The cell
+// of the bitmap page itself is always set. Pages 0 and 1 precede the first span and are never
+// allocated.
 const (
-	// FirstPage is the number of the first bitmap page; the others follow every SpanPages.
+	// FirstPage is the number of the first bitmap page. Further bitmap pages follow at intervals of
+	// SpanPages.
 	FirstPage page.No = 2
-	// SpanPages is the number of pages in a span: the bits in the payload of a page.
+	// SpanPages is the number of pages in a span, which is the number of bits in a page's payload.
 	SpanPages = page.PayloadBytes * 8 // 65,024
 
 	wordBits  = 64
 	wordBytes = 8
 )
 
-// spanOf returns which span page no belongs to. no must not be below FirstPage.
+// spanOf returns the index of the span that contains page no, which must not be below FirstPage.
 func spanOf(no page.No) int { return int((no - FirstPage) / SpanPages) }
 
-// cellOf returns the place of page no in its span.
+// cellOf returns the index of page no within its span.
 func cellOf(no page.No) int { return int((no - FirstPage) % SpanPages) }
 
-// bitmapOf returns the number of the bitmap page of a span.
+// bitmapOf returns the page number of a span's bitmap page.
 func bitmapOf(span int) page.No { return FirstPage + page.No(span)*SpanPages }
 
-// Cells is a row of cells, such as the payload of a bitmap page. Its length is a multiple of eight bytes.
+// Cells is a bitmap with one bit (cell) per page, such as the payload of a bitmap page. Its length
+// is a multiple of eight bytes.
 type Cells []byte
 
-// words returns the number of words, of 64 cells each.
+// words returns the number of 64-cell words in c.
 func (c Cells) words() int { return len(c) / wordBytes }
 
-// word returns cells i*64 to i*64+63, the first in the lowest bit.
+// word returns cells i*64 to i*64+63, with the first cell in the least significant bit.
 func (c Cells) word(i int) uint64 { return binary.LittleEndian.Uint64(c[i*wordBytes:]) }
 
 func (c Cells) setWord(i int, w uint64) { binary.LittleEndian.PutUint64(c[i*wordBytes:], w) }
@@ -43,7 +47,7 @@ func (c Cells) setWord(i int, w uint64) { binary.LittleEndian.PutUint64(c[i*word
 // busy reports whether a cell is set.
 func (c Cells) busy(cell int) bool { return c[cell/8]&(1<<(cell%8)) != 0 }
 
-// nextBusy returns the first busy cell from cell at on; the number of cells if there is none.
+// nextBusy returns the first busy cell at or after at, or the number of cells if there is none.
 func (c Cells) nextBusy(at int) int {
 	for i := at / wordBits; i < c.words(); i++ {
 		wanted := c.word(i)
@@ -57,7 +61,7 @@ func (c Cells) nextBusy(at int) int {
 	return c.words() * wordBits
 }
 
-// lastBusy returns the last busy cell below cell end; -1 if there is none.
+// lastBusy returns the last busy cell below end, or -1 if there is none.
 func (c Cells) lastBusy(end int) int {
 	for i := (end - 1) / wordBits; i >= 0 && end > 0; i-- {
 		w := c.word(i)
@@ -71,8 +75,8 @@ func (c Cells) lastBusy(end int) int {
 	return -1
 }
 
-// each calls do for every word that holds some of the n cells from cell on, with a mask of them, until do returns false.
-// It returns false when do did.
+// forEachWord calls fn for every word that overlaps the n cells starting at cell, passing a mask of
+// those cells. If fn returns false, forEachWord stops and returns false.
 func each(cell, n int, do func(i int, mask uint64) bool) bool {
 	for n > 0 {
 		from := cell % wordBits
@@ -85,17 +89,17 @@ func each(cell, n int, do func(i int, mask uint64) bool) bool {
 	return true
 }
 
-// allBusy reports whether n cells from cell on are all busy.
+// allBusy reports whether the n cells starting at cell are all busy.
 func (c Cells) allBusy(cell, n int) bool {
 	return each(cell, n, func(i int, mask uint64) bool { return c.word(i)&mask == mask })
 }
 
-// set marks n cells from cell on as busy.
+// set marks the n cells starting at cell as busy.
 func (c Cells) set(cell, n int) {
 	each(cell, n, func(i int, mask uint64) bool { c.setWord(i, c.word(i)|mask); return true })
 }
 
-// clear marks n cells from cell on as free.
+// clear marks the n cells starting at cell as free.
 func (c Cells) clear(cell, n int) {
 	each(cell, n, func(i int, mask uint64) bool { c.setWord(i, c.word(i)&^mask); return true })
 }

@@ -1,22 +1,23 @@
 package freespace
 
-// Hints remembers what searches learned about the spans, so that a file without free pages is not searched again for each
-// page. The zero Hints knows nothing, which is always right.
+// Hints caches what earlier searches learned about each span, so that a file without free pages is
+// not scanned again on every allocation. The zero value holds no information and is always valid.
 //
-// It belongs to the one writer of an environment, across its transactions. What it says may be too hopeful, never too
-// gloomy: a run that it denies would be lost. So Drop it when a transaction that used it is rolled back.
+// Hints belongs to an environment's single writer and outlives its transactions. It may
+// overestimate the free space but must never underestimate it, because a run that it rules out
+// would never be reused. Call Drop when a transaction that used the hints is rolled back.
 type Hints struct{ spans []hint }
 
-// hint is what is known of one span.
+// hint holds what is known about one span.
 type hint struct {
-	fullWords int // so many words from the start have no free cell
-	noRunOver int // no run is longer than this
+	fullWords int // number of leading words that have no free cell
+	noRunOver int // upper bound on the length of a free run
 }
 
-// Drop forgets everything.
+// Drop discards all hints.
 func (h *Hints) Drop() { h.spans = h.spans[:0] }
 
-// of returns the hint for a span. The pointer holds until the next call.
+// forSpan returns the hint for a span. The pointer is valid until the next call.
 func (h *Hints) of(span int) *hint {
 	for len(h.spans) <= span {
 		h.spans = append(h.spans, hint{noRunOver: SpanPages})
@@ -24,17 +25,18 @@ func (h *Hints) of(span int) *hint {
 	return &h.spans[span]
 }
 
-// missed notes that the whole span has no run of n cells.
+// recordMiss records that the span has no free run of n cells.
 func (h *hint) missed(n int) { h.noRunOver = min(h.noRunOver, n-1) }
 
-// taken notes that cells were marked as busy.
+// recordAlloc advances fullWords after some of cells were marked busy.
 func (h *hint) taken(cells Cells) {
 	for h.fullWords < cells.words() && cells.word(h.fullWords) == ^uint64(0) {
 		h.fullWords++
 	}
 }
 
-// freed notes that n cells from cell on are free, perhaps between two of the longest runs.
+// recordFree records that the n cells starting at cell are now free. They may join two runs of the
+// maximum length.
 func (h *hint) freed(cell, n int) {
 	h.fullWords = min(h.fullWords, cell/wordBits)
 	h.noRunOver = min(2*h.noRunOver+n, SpanPages)

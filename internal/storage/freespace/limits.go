@@ -2,5 +2,6 @@ package freespace
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// RunPagesMax is the longest run that can be given out: a span without its bitmap page.
+// RunPagesMax is the length of the longest run that can be allocated: a whole span except its
+// bitmap page.
 const RunPagesMax = page.RunPagesMax

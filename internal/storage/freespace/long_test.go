@@ -12,12 +12,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// ledger is what a long history must hold to: one bool for each page, and the runs given out.
+// ledger is the reference model for a long history: a busy flag per page, and the list of allocated
+// runs.
 type ledger struct {
 	space *freespace.Space
 	pages *flatPages
 	busy  []bool
-	count int // pages given out, without bitmap pages
+	count int // allocated pages, excluding bitmap pages
 	runs  []freespace.FreeRun
 }
 
@@ -31,12 +32,12 @@ func newLedger(t *testing.T) *ledger {
 	return &ledger{space: space, pages: pages, busy: make([]bool, 16*freespace.SpanPages)}
 }
 
-// free returns how many pages below the end of the file are free.
+// freeCount returns the number of free pages below the end of the file.
 func (l *ledger) free() int {
 	return int(l.space.NextPage()) - int(freespace.FirstPage) - l.pages.created - l.count
 }
 
-// fits reports whether n free pages lie in a row below the end of the file, within a span.
+// fits reports whether some span has n consecutive free pages below page next.
 func (l *ledger) fits(n int, next page.No) bool {
 	count := 0
 	for no := freespace.FirstPage; no < next; no++ {
@@ -50,8 +51,9 @@ func (l *ledger) fits(n int, next page.No) bool {
 	return false
 }
 
-// alloc takes n pages: none of them given out already, in a new place only when no old one would do, and without a bitmap
-// page of its own, but for the one of a span into which the file grows.
+// alloc allocates n pages and checks that none of them was already allocated, that the file grew
+// only if no free run was long enough, and that a bitmap page was created only if the file grew
+// into a new span.
 func (l *ledger) alloc(t *testing.T, n int, near page.No) {
 	t.Helper()
 	next, bitmaps, free := l.space.NextPage(), l.pages.created, l.free()
@@ -77,7 +79,7 @@ func (l *ledger) alloc(t *testing.T, n int, near page.No) {
 	}
 }
 
-// freeOne gives back the i-th run, whole.
+// freeOne frees the whole i-th run.
 func (l *ledger) freeOne(t *testing.T, i int) {
 	t.Helper()
 	run, next, bitmaps := l.runs[i], l.space.NextPage(), l.pages.created
@@ -93,7 +95,7 @@ func (l *ledger) freeOne(t *testing.T, i int) {
 	}
 }
 
-// check compares every page.
+// check compares the state of every page with the model.
 func (l *ledger) check(t *testing.T) {
 	t.Helper()
 	got := make([]bool, len(l.busy))
@@ -113,7 +115,8 @@ func (l *ledger) check(t *testing.T) {
 	}
 }
 
-// historyLength returns how many operations the long history has: 10 million, 100,000 in short mode, or ROOKERY_FREESPACE_OPS.
+// historyLength returns the number of operations in the long history: ROOKERY_FREESPACE_OPS if set,
+// 100,000 in short mode, and otherwise 10 million.
 func historyLength(t *testing.T) int {
 	t.Helper()
 	if text := os.Getenv("ROOKERY_FREESPACE_OPS"); text != "" {
@@ -129,8 +132,8 @@ func historyLength(t *testing.T) int {
 	return 10_000_000
 }
 
-// The history goes up and down between an empty file and one in which the last page of the last span is given out. At the
-// top, single pages are taken until not one is left.
+// The history oscillates between a nearly empty file and one in which the last page of the last
+// span is allocated. Near the top, it allocates single pages until none is left.
 func TestSpace_LosesNothingInALongHistory(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
@@ -165,12 +168,13 @@ func TestSpace_LosesNothingInALongHistory(t *testing.T) {
 		l.freeOne(t, len(l.runs)-1)
 	}
 	l.check(t)
-	for range l.pages.created { // nothing is lost: every span is whole again
+	for range l.pages.created { // nothing leaked: every span can be allocated as one run
 		l.alloc(t, freespace.RunPagesMax, 0)
 	}
 }
 
-// wish draws how many pages to take: mostly few, sometimes many, but not so many that the file outgrows its spans.
+// drawRunLen picks the number of pages to allocate: usually few, sometimes many, but never so many
+// that the file outgrows the given number of spans.
 func (l *ledger) wish(random *rand.Rand, spans int) int {
 	n := 1 + random.IntN(4)
 	if random.IntN(256) == 0 {

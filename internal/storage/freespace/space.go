@@ -5,52 +5,56 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Pages gives the bitmap pages of a write transaction. All errors of the verbs come back unchanged.
+// Pages provides the bitmap pages of a write transaction. Space returns errors from these methods
+// unchanged.
 type Pages interface {
 	Reader
-	// Copy returns the bytes of page no for writing; see btree.Pages.
+	// Copy returns a writable version of page no. See btree.Pages.
 	Copy(no page.No) ([]byte, error)
-	// Create returns the bytes of page no for writing. The page was never in use; its bytes are zero, but for header
-	// fields that others own (transaction, owner).
+	// Create returns the writable bytes of page no, which has never been in use. The bytes are
+	// zero, except for the header fields that other packages manage (transaction and owner).
 	Create(no page.No) ([]byte, error)
 }
 
-// Space takes and gives back pages within one write transaction. Its methods must not be called by two goroutines at
-// once. After an error the transaction must be dropped.
+// Space allocates and frees pages within one write transaction. It is not safe for concurrent use.
+// After an error, the caller must roll back the transaction.
 //
-// A freed page can be given out again at once: what older snapshots see of it is the business of the page table.
+// A freed page can be allocated again immediately. Preserving its old contents for older snapshots
+// is the page table's responsibility.
 //
-// The verbs of Pages must not come back here: keeping the free space takes and gives back no page. That is asserted.
+// The methods of Pages must not call back into Space, because maintaining the bitmap never
+// allocates or frees a page. Space asserts this.
 type Space struct {
 	pages    Pages
 	view     View
 	hints    *Hints
-	changing bool // within Alloc or Free
+	changing bool // Alloc or Free is running
 }
 
-// Create makes the first bitmap page of a new file; all pages after it are free.
+// Create initializes the first bitmap page of a new file. All pages after it are free.
 func Create(pages Pages) (*Space, error) {
 	s := New(pages, FirstPage, &Hints{})
 	return s, s.openSpan(0)
 }
 
-// New returns the free space as the pages say, where next is the lowest number that no page ever had. hints belongs to
-// the writer and outlives the transaction.
+// New returns the Space described by the bitmap in pages. next is the lowest page number that has
+// never been used. hints belongs to the writer and outlives the transaction.
 func New(pages Pages, next page.No, hints *Hints) *Space {
 	return &Space{pages: pages, view: View{Pages: pages, Next: next}, hints: hints}
 }
 
-// NextPage returns the lowest number that no page ever had: the length of the file in pages. It belongs to the state of
-// the transaction.
+// NextPage returns the lowest page number that has never been used, which is the length of the file
+// in pages. The value is part of the transaction's state.
 func (s *Space) NextPage() page.No { return s.view.Next }
 
-// View returns the free space as it is now. It is stale after the next change.
+// View returns a read-only view of the current free space. The next change makes it stale.
 func (s *Space) View() View { return s.view }
 
-// Alloc takes a run of n free pages and returns the first number; n is 1..RunPagesMax, else *RunSizeError.
+// Alloc allocates a run of n pages and returns the number of its first page. It returns a
+// *RunSizeError unless n is between 1 and RunPagesMax.
 //
-// It is near the page called near (0 for no wish) if there is such a run that wastes little, else elsewhere below
-// NextPage, else at the end, which grows the file. No run crosses the border of a span.
+// Alloc prefers a tightly fitting run close to page near (0 for no preference), then any free run
+// below NextPage, and otherwise grows the file. A run never crosses a span boundary.
 func (s *Space) Alloc(n int, near page.No) (page.No, error) {
 	if n < 1 || n > RunPagesMax {
 		return 0, &RunSizeError{Pages: n}
@@ -72,7 +76,7 @@ func (s *Space) Alloc(n int, near page.No) (page.No, error) {
 	return s.grow(n)
 }
 
-// begin notes that a change is under way, and asserts that it is the only one.
+// beginChange marks the start of Alloc or Free, and asserts that neither is already running.
 func (s *Space) begin() {
 	invariant.Assert(!s.changing, "the free space changes because the free space changes")
 	s.changing = true
@@ -80,7 +84,8 @@ func (s *Space) begin() {
 
 func (s *Space) end() { s.changing = false }
 
-// reuse takes n cells of a span near one of its cells, if there is a run below NextPage.
+// allocInSpan allocates n cells of a span close to cell near. It returns false if the span has no
+// such run below NextPage.
 func (s *Space) reuse(span, n, near int) (page.No, bool, error) {
 	h := s.hints.of(span)
 	if h.noRunOver < n {
@@ -99,8 +104,9 @@ func (s *Space) reuse(span, n, near int) (page.No, bool, error) {
 	return no, err == nil, err
 }
 
-// grow takes n pages at the end of the file, beginning with free ones that lie there already; in a new span if the last one
-// has no room, whose remaining pages are free then.
+// grow allocates n pages at the end of the file, starting with any free pages that are already
+// there. If the last span is too short, grow starts a new span, and the remaining pages of the
+// previous span become free.
 func (s *Space) grow(n int) (page.No, error) {
 	span := s.view.spans() - 1
 	cells, err := s.view.cells(span)
@@ -119,7 +125,7 @@ func (s *Space) grow(n int) (page.No, error) {
 	return s.take(span+1, 1, n)
 }
 
-// openSpan makes the bitmap page of a span into which the file grows.
+// createSpan creates the bitmap page of a span that the file is growing into.
 func (s *Space) openSpan(span int) error {
 	no := bitmapOf(span)
 	p, err := s.pages.Create(no)
@@ -132,7 +138,9 @@ func (s *Space) openSpan(span int) error {
 	return nil
 }
 
-// take marks n free cells of a span as busy. *BitmapError when they are not free: cells from NextPage on must be clear.
+// markBusy marks n free cells of a span as busy and returns the first page number. It returns a
+// *BitmapError if they are not free, which can happen only if the bitmap is corrupt: cells at or
+// after NextPage must be clear.
 func (s *Space) take(span, cell, n int) (page.No, error) {
 	cells, err := s.copyCells(span)
 	if err != nil {
@@ -148,7 +156,8 @@ func (s *Space) take(span, cell, n int) (page.No, error) {
 	return no, nil
 }
 
-// Free gives back the n pages from no on. *NotBusyError when they are not all in use, or could not be one run.
+// Free frees the n pages starting at no. It returns a *NotAllocatedError if they are not all
+// allocated or cannot form a single run.
 func (s *Space) Free(no page.No, n int) error {
 	if no < FirstPage || n < 1 || n > RunPagesMax || no >= s.view.Next || page.No(n) > s.view.Next-no ||
 		cellOf(no) == 0 || cellOf(no)+n > SpanPages {
@@ -172,7 +181,7 @@ func (s *Space) Free(no page.No, n int) error {
 	return nil
 }
 
-// IsFree reports whether page no may be given out; see View.IsFree.
+// IsFree reports whether page no is available for allocation. See View.IsFree.
 func (s *Space) IsFree(no page.No) (bool, error) { return s.view.IsFree(no) }
 
 // copyCells returns the cells of a span for writing.

@@ -9,11 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// flatPages is a Pages in memory without transactions, so that hardly anything but the free space is measured.
+// flatPages is an in-memory Pages without transactions, so that benchmarks measure little besides
+// the allocator.
 type flatPages struct {
 	bitmaps map[page.No][]byte
 	created int
-	inside  func() // called by each verb that gives a page for writing, when set
+	inside  func() // if not nil, called by Copy and Create
 }
 
 func (m *flatPages) Page(no page.No) ([]byte, error) { return m.bitmaps[no], nil }
@@ -34,7 +35,7 @@ func (m *flatPages) Create(no page.No) ([]byte, error) {
 	return m.bitmaps[no], nil
 }
 
-// fragmented returns the space of a file of four spans in which every gap-th page is free, and nothing else.
+// fragmented returns the Space of a four-span file in which only every gap-th page is free.
 func fragmented(b *testing.B, gap int) *freespace.Space {
 	b.Helper()
 	s, err := freespace.Create(&flatPages{bitmaps: map[page.No][]byte{}})
@@ -53,7 +54,8 @@ func fragmented(b *testing.B, gap int) *freespace.Space {
 	return s
 }
 
-// BenchmarkAlloc_Fragmented takes a page near a random place of a fragmented file and gives it back.
+// BenchmarkAlloc_Fragmented allocates a page near a random position of a fragmented file, and frees
+// it again.
 func BenchmarkAlloc_Fragmented(b *testing.B) {
 	for _, gap := range []int{2, 64, 4096} {
 		b.Run(fmt.Sprintf("gap=%d", gap), func(b *testing.B) {
@@ -67,8 +69,8 @@ func BenchmarkAlloc_Fragmented(b *testing.B) {
 	}
 }
 
-// BenchmarkAlloc_Miss wants two neighbouring pages where there are only single ones; a page that is given back each time
-// makes the free space look again.
+// BenchmarkAlloc_Miss requests two consecutive pages from a file that has only isolated free pages.
+// Each iteration also frees a page, which invalidates the hint and forces a new search.
 func BenchmarkAlloc_Miss(b *testing.B) {
 	for _, gap := range []int{2, 64} {
 		b.Run(fmt.Sprintf("gap=%d", gap), func(b *testing.B) {
@@ -83,7 +85,8 @@ func BenchmarkAlloc_Miss(b *testing.B) {
 	}
 }
 
-// BenchmarkAlloc_LastRun wants a run that only the end of a span of single pages holds.
+// BenchmarkAlloc_LastRun requests a run that exists only at the end of a span whose other free
+// pages are isolated.
 func BenchmarkAlloc_LastRun(b *testing.B) {
 	cells := make(freespace.Cells, freespace.SpanPages/8)
 	for i := range cells {

@@ -17,12 +17,12 @@ import (
 
 var errInjected = errors.New("injected")
 
-// memPages is a Pages in memory with transactions: rollback brings back the bytes of the last commit.
+// memPages is an in-memory Pages with transactions: rollback restores the bytes of the last commit.
 type memPages struct {
 	now, committed map[page.No][]byte
 	copied         map[page.No]bool
 	created        []page.No
-	failAt         int // fail the verb that many calls from now; never when zero
+	failAt         int // fail the failAt-th page operation from now; 0 means never
 }
 
 func newMemPages() *memPages {
@@ -119,7 +119,7 @@ func TestAlloc_UsesFreedPagesFirst(t *testing.T) {
 	f(5, 0, 200)
 	f(1, 0, 100)
 	f(2, 890, 900)
-	f(1, 5_000_000, 902) // behind the end of the file
+	f(1, 5_000_000, 902) // past the end of the file
 	f(17, 0, 903)
 	f(3, 0, 1003)
 	if got, want := s.NextPage(), page.No(1006); got != want {
@@ -156,13 +156,13 @@ func TestAlloc_GrowsFromFreePagesAtTheEnd(t *testing.T) {
 func TestAlloc_NeverCrossesABitmapPage(t *testing.T) {
 	s, pages := newSpace(t)
 	const second = freespace.FirstPage + freespace.SpanPages
-	if got := alloc(t, s, 1, 0); got != 3 { // now it is known that no page is free below the end
+	if got := alloc(t, s, 1, 0); got != 3 { // the hint now records that no page is free below the end
 		t.Fatalf("got page %d, want 3", got)
 	}
 	if got := alloc(t, s, freespace.RunPagesMax-11, 0); got != 4 {
 		t.Fatalf("got page %d, want 4", got)
 	}
-	if got, want := alloc(t, s, 11, 0), second+1; got != want { // ten pages are left
+	if got, want := alloc(t, s, 11, 0), second+1; got != want { // only ten pages remain in the first span
 		t.Errorf("got page %d, want %d", got, want)
 	}
 	for i := range page.No(10) {
@@ -214,8 +214,8 @@ func TestFree_RefusesPagesNotInUse(t *testing.T) {
 	f(1, 1)
 	f(freespace.FirstPage, 1)
 	f(second, 1)
-	f(second-1, 2) // over a border
-	f(50, 1)       // twice
+	f(second-1, 2) // across a span boundary
+	f(50, 1)       // double free
 	f(49, 2)
 	f(51, 2)
 	f(100, 0)
@@ -245,7 +245,7 @@ func TestSpace_TellsDamagedBitmaps(t *testing.T) {
 }
 
 func TestAlloc_TellsBusyCellsBehindTheEnd(t *testing.T) {
-	for _, cell := range []int{2, 5, 64, 100} { // cell 2 is the first that no page ever had
+	for _, cell := range []int{2, 5, 64, 100} { // cell 2 is the first page that was never used
 		s, pages := newSpace(t)
 		alloc(t, s, 1, 0)
 		page.Payload(pages.now[freespace.FirstPage])[cell/8] |= 1 << (cell % 8)
@@ -290,18 +290,19 @@ func TestSpace_PassesErrorsOfTheVerbsOn(t *testing.T) {
 	}
 }
 
-// model is the naive free space: one bool for each page.
+// model is a naive allocator with a busy flag per page.
 type model struct {
 	busy map[page.No]bool
 	next page.No
-	runs map[page.No]int // what was given out, by first page
+	runs map[page.No]int // lengths of the allocated runs, by first page
 }
 
 func (m *model) clone() *model {
 	return &model{busy: maps.Clone(m.busy), next: m.next, runs: maps.Clone(m.runs)}
 }
 
-// fits reports whether n free pages below next lie in a row within a span, looking at page by page.
+// fits reports whether some span has n consecutive free pages below next. It scans one page at a
+// time.
 func (m *model) fits(n int) bool {
 	count := 0
 	for no := freespace.FirstPage; no < m.next; no++ {

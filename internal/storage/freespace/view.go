@@ -6,20 +6,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Reader gives the pages of one snapshot.
+// Reader provides the pages of one snapshot.
 type Reader interface {
-	// Page returns the bytes of page no, for reading only.
+	// Page returns the bytes of page no. The caller must not modify them.
 	Page(no page.No) ([]byte, error)
 }
 
-// View reads which pages were free in one snapshot. Next is the snapshot's next page number: pages from there on were
-// never in use.
+// View is a read-only view of the free pages in one snapshot. Next is the snapshot's next page
+// number: pages at or after it have never been used.
 type View struct {
 	Pages Reader
 	Next  page.No
 }
 
-// IsFree reports whether page no may be given out. Pages before the first span never are; pages from Next on always.
+// IsFree reports whether page no is available for allocation. Pages before the first span never
+// are, and pages at or after Next always are.
 func (v View) IsFree(no page.No) (bool, error) {
 	if no < FirstPage || no >= v.Next {
 		return no >= v.Next, nil
@@ -31,8 +32,8 @@ func (v View) IsFree(no page.No) (bool, error) {
 	return !cells.busy(cellOf(no)), nil
 }
 
-// FreeRuns yields the runs of free pages below Next, lowest first: number of the first page, and count. Runs end where
-// spans do. It ends at the first error.
+// FreeRuns yields the runs of free pages below Next in ascending order. A run ends at a span
+// boundary. The sequence stops at the first error.
 func (v View) FreeRuns() iter.Seq2[FreeRun, error] {
 	return func(yield func(FreeRun, error) bool) {
 		for span := range v.spans() {
@@ -51,7 +52,7 @@ func (v View) FreeRuns() iter.Seq2[FreeRun, error] {
 	}
 }
 
-// FreeRun is neighbouring free pages.
+// FreeRun is a range of consecutive free pages, starting at No.
 type FreeRun struct {
 	No    page.No
 	Pages int
@@ -80,7 +81,7 @@ func (v View) BitmapPages() iter.Seq[page.No] {
 	}
 }
 
-// spans returns how many spans have a bitmap page: those that begin below Next.
+// spans returns the number of spans that begin below Next. Each of them has a bitmap page.
 func (v View) spans() int {
 	if v.Next <= FirstPage {
 		return 0
@@ -88,10 +89,10 @@ func (v View) spans() int {
 	return spanOf(v.Next-1) + 1
 }
 
-// total returns how many cells of a span lie below Next.
+// total returns the number of a span's cells that are below Next.
 func (v View) total(span int) int { return int(min(v.Next-bitmapOf(span), SpanPages)) }
 
-// cells returns the cells of a span, for reading only. *BitmapError when its page is none.
+// cells returns the read-only cells of a span, or a *BitmapError if its bitmap page is invalid.
 func (v View) cells(span int) (Cells, error) {
 	no := bitmapOf(span)
 	p, err := v.Pages.Page(no)
@@ -101,7 +102,7 @@ func (v View) cells(span int) (Cells, error) {
 	return cellsIn(p, no)
 }
 
-// cellsIn returns the cells in p, which should be bitmap page no.
+// cellsIn verifies that p is bitmap page no, and returns its cells.
 func cellsIn(p []byte, no page.No) (Cells, error) {
 	if len(p) != page.SizeBytes || page.Number(p) != no || page.KindOf(p) != page.Bitmap {
 		return nil, &BitmapError{No: no}

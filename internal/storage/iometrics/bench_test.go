@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// BenchmarkRecord is what a write pays: Begin and Done.
+// BenchmarkRecord measures the overhead that Begin and Done add to a write.
 func BenchmarkRecord(b *testing.B) {
 	stopped := time.Unix(1_700_000_000, 0)
 	for name, now := range map[string]func() time.Time{
@@ -16,7 +16,7 @@ func BenchmarkRecord(b *testing.B) {
 	} {
 		b.Run(name, func(b *testing.B) {
 			r := iometrics.New(iometrics.Options{Now: now})
-			for range iometrics.EventsMax { // to the size at which it stays
+			for range iometrics.EventsMax { // grow the ring to its final size
 				r.Begin(iometrics.JournalWrite, "journals/1", 4096).Done(nil)
 			}
 			b.ReportAllocs()
@@ -27,7 +27,8 @@ func BenchmarkRecord(b *testing.B) {
 	}
 }
 
-// BenchmarkRecord_WhileRead is the same beside somebody who copies the whole ring again and again.
+// BenchmarkRecord_WhileRead is like BenchmarkRecord, with a concurrent reader that copies the whole
+// ring in a loop.
 func BenchmarkRecord_WhileRead(b *testing.B) {
 	r := iometrics.New(iometrics.Options{Now: time.Now})
 	for range iometrics.EventsMax {

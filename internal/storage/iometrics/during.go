@@ -2,15 +2,17 @@ package iometrics
 
 import "time"
 
-// Spent is for how long operations of each kind were under way.
+// BusyTime holds, for each Kind, the time that operations of that kind were running.
 type Spent [kindEnd]time.Duration
 
-// During returns how much of the time between from and to each kind of operation took, ended or not, as far as events are still there.
+// During returns how much of the interval between from and to was spent in each kind of operation.
+// It includes operations that are still running, but not events that have already left the ring
+// buffer.
 func (r *Recorder) During(from, to time.Time) (spent Spent) {
 	add := func(kind Kind, start, end time.Time) {
 		spent[kind] += max(0, min(end.Sub(from), to.Sub(from))-max(0, start.Sub(from)))
 	}
-	running := r.Running() // first: what ends meanwhile counts twice, and is not missed
+	running := r.Running() // read first: an operation that ends in between is counted twice rather than missed
 	for _, op := range running {
 		add(op.Kind, op.Start, to)
 	}

@@ -11,7 +11,7 @@ func TestDuring_CountsWhatLiesBetween(t *testing.T) {
 	clock := newClock()
 	r, start := iometrics.New(iometrics.Options{Now: clock.read}), clock.now
 	at := func(ms time.Duration) time.Time { return start.Add(ms * time.Millisecond) }
-	for i := range 200 { // a write in each second millisecond
+	for i := range 200 { // a 1 ms write every 2 ms
 		if i == 150 {
 			r.Begin(iometrics.Sync, "data", 0) // never ends
 		}

@@ -6,13 +6,13 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// FormatError reports a file that is not a recording of this format, or not a whole one.
+// FormatError reports a file that is not a recording in this format, or is incomplete.
 type FormatError struct {
-	Line   int // from 1
+	Line   int // 1-based
 	Reason string
 }
 
-// Kind is Invalid: whoever gave the file gave the wrong one.
+// Kind returns fault.Invalid, because the caller supplied the wrong file.
 func (*FormatError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *FormatError) Error() string {

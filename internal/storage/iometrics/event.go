@@ -2,25 +2,25 @@ package iometrics
 
 import "time"
 
-// Event is one operation that has ended.
+// Event describes a completed operation.
 type Event struct {
-	Sequence uint64 // from 1, without gaps, in the order in which operations ended
+	Sequence uint64 // starts at 1 and has no gaps; in order of completion
 	Kind     Kind
-	File     string        // path within the environment, such as "data"; "." is the directory itself
-	Start    time.Time     // by the wall clock, UTC
-	Duration time.Duration // by the monotonic clock; from 0 to DurationMax
-	Bytes    int64         // written; 0 for a sync
-	Failed   bool          // it returned an error; how much of Bytes was done is unknown
+	File     string        // path relative to the environment, such as "data"; "." is the directory itself
+	Start    time.Time     // wall-clock time, UTC
+	Duration time.Duration // measured by the monotonic clock; between 0 and DurationMax
+	Bytes    int64         // bytes written; 0 for a sync
+	Failed   bool          // the operation returned an error; how many of Bytes were written is unknown
 }
 
-// End is when the operation ended.
+// End returns the time at which the operation ended.
 func (e Event) End() time.Time { return e.Start.Add(e.Duration) }
 
-// Running is an operation that has begun and not ended.
+// Running describes an operation that is in progress.
 type Running struct {
 	Kind  Kind
 	File  string
 	Start time.Time
 	Bytes int64
-	Slow  bool // it takes too long already
+	Slow  bool // the operation has already been reported as slow
 }

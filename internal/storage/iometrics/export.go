@@ -10,26 +10,26 @@ import (
 	"time"
 )
 
-// Export is a recording of one database's environments at one moment.
+// Export is a recording of the I/O of one database's environments, taken at one point in time.
 type Export struct {
 	Database string
-	Node     string    // tag of the node
+	Node     string    // node tag
 	Taken    time.Time // UTC
 
 	Environments []Environment
 }
 
-// Environment is the part of one environment in an Export.
+// Environment holds the events of one storage environment in an Export.
 type Environment struct {
-	Name string // unique in the database
-	Type string // what it holds, such as "Documents"
-	Path string // its directory on the node
-	Lost uint64 // events before the first that were not kept any more
+	Name string // unique within the database
+	Type string // what the environment stores, such as "Documents"
+	Path string // directory on the node
+	Lost uint64 // number of earlier events that had already been overwritten
 
 	Events []Event // oldest first
 }
 
-// AppendHead appends the first line of a file.
+// AppendHead appends the first line of an export file.
 func AppendHead(dst []byte, x Export) []byte {
 	dst = append(dst, `{"Format":"`+FormatName+`","Version":`...)
 	dst = strconv.AppendInt(dst, FormatVersion, 10)
@@ -42,8 +42,8 @@ func AppendHead(dst []byte, x Export) []byte {
 	return append(dst, "}\n"...)
 }
 
-// AppendEnvironment appends the line before the events of env; its Events are appended by the caller, one AppendEvent and
-// line end each.
+// AppendEnvironment appends the line that precedes the events of env. The caller appends the
+// events, each with AppendEvent and a newline.
 func AppendEnvironment(dst []byte, env Environment) []byte {
 	dst = append(dst, `{"Environment":`...)
 	dst = appendText(dst, env.Name)
@@ -56,14 +56,16 @@ func AppendEnvironment(dst []byte, env Environment) []byte {
 	return append(dst, "}\n"...)
 }
 
-// AppendEnd appends the last line of a file with so many events: without it, the file was cut off.
+// AppendEnd appends the last line of a file, which holds the total number of events. A file without
+// this line is truncated.
 func AppendEnd(dst []byte, events int) []byte {
 	dst = append(dst, `{"Events":`...)
 	dst = strconv.AppendInt(dst, int64(events), 10)
 	return append(dst, "}\n"...)
 }
 
-// ReadExport reads a file. *FormatError when it is none, a newer one, or cut off; errors of r are passed on.
+// ReadExport reads an export file. It returns a *FormatError if the input is not an export file,
+// has a newer version or is truncated. Errors from r are wrapped and returned.
 func ReadExport(r io.Reader) (Export, error) {
 	lines := bufio.NewScanner(r)
 	lines.Buffer(make([]byte, 0, 4096), lineBytesMax)
@@ -85,7 +87,7 @@ func ReadExport(r io.Reader) (Export, error) {
 	return d.export, nil
 }
 
-// decoder reads a file line by line.
+// decoder decodes an export file line by line.
 type decoder struct {
 	export Export
 	line   int
@@ -93,7 +95,7 @@ type decoder struct {
 	ended  bool
 }
 
-// decode takes the next line, and says what is wrong with it.
+// decode consumes the next line. It returns the reason if the line is invalid, and "" otherwise.
 func (d *decoder) decode(text []byte) (reason string) {
 	if d.line == 1 {
 		return d.head(text)

@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// sample has no member that is zero.
+// sample returns an Export that uses every field.
 func sample() iometrics.Export {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 123456789, time.UTC)
 	return iometrics.Export{
@@ -31,7 +31,7 @@ func sample() iometrics.Export {
 	}
 }
 
-// TestExport_TextIsThatOfTheDocument: docs/format/iometrics.md shows the sample as it is written.
+// The example in docs/format/iometrics.md must be exactly the encoding of sample.
 func TestExport_TextIsThatOfTheDocument(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/iometrics.md")
 	if err != nil {
@@ -90,7 +90,6 @@ func drawExport(t *rapid.T) iometrics.Export {
 	return x
 }
 
-// TestReadExport_TellsWhatIsWrong: with the line where it is.
 func TestReadExport_TellsWhatIsWrong(t *testing.T) {
 	whole := string(appendExport(nil, sample()))
 	f := func(line int, reason, text string) {
@@ -130,7 +129,8 @@ func TestReadExport_TellsWhatIsWrong(t *testing.T) {
 	f(2, "longer than", change(`"Type":"Documents"`, `"Type":"`+strings.Repeat("D", 100_000)+`"`))
 }
 
-// FuzzReadExport: no bytes make it panic, and what it accepts is written as it was.
+// FuzzReadExport checks that ReadExport never panics, and that every export it accepts survives a
+// round trip.
 func FuzzReadExport(f *testing.F) {
 	f.Add(appendExport(nil, sample()))
 	f.Add(appendExport(nil, iometrics.Export{}))

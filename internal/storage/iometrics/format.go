@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// The file format: docs/format/iometrics.md says the same.
+// Constants of the file format, which docs/format/iometrics.md describes.
 const (
-	// FormatName stands in the first line of a file.
+	// FormatName identifies the format in the first line of a file.
 	FormatName = "rookery-io-metrics"
-	// FormatVersion is what this version writes, and the newest that it reads.
+	// FormatVersion is the version that this package writes, and the newest that it reads.
 	FormatVersion = 1
 )
 
-// headLine is the first line.
+// headLine is the first line of a file.
 type headLine struct {
 	Format   string
 	Version  int
@@ -24,13 +24,14 @@ type headLine struct {
 	Taken    time.Time
 }
 
-// anyLine is a line after the first: which of its members are there tells which kind it is of.
+// bodyLine is any line after the first. The properties that are present determine whether it
+// describes an environment, an event or the end of the file.
 type anyLine struct {
 	Environment *string
 	Path        string
 	Lost        uint64
 
-	Type string // of an environment, or the kind of an event
+	Type string // type of an environment, or kind of an event
 
 	Sequence *uint64
 	File     string
@@ -39,10 +40,11 @@ type anyLine struct {
 	Size     int64
 	Failed   bool
 
-	Events *int // of the last line: how many there are
+	Events *int // total number of events; only in the last line
 }
 
-// AppendEvent appends e as a JSON object: the line of a file, and an element of answers and messages.
+// AppendEvent appends e as a JSON object. Export files, responses and messages all use this
+// encoding.
 func AppendEvent(dst []byte, e Event) []byte {
 	dst = append(dst, `{"Sequence":`...)
 	dst = strconv.AppendUint(dst, e.Sequence, 10)
@@ -62,21 +64,23 @@ func AppendEvent(dst []byte, e Event) []byte {
 	return append(dst, '}')
 }
 
-// AppendTime appends an instant in quotes, to the nanosecond.
+// AppendTime appends t as a quoted RFC 3339 timestamp in UTC, with nanosecond precision.
 func AppendTime(dst []byte, t time.Time) []byte {
 	dst = append(dst, '"')
 	dst = t.UTC().AppendFormat(dst, time.RFC3339Nano)
 	return append(dst, '"')
 }
 
-// AppendMilliseconds appends d, which is not negative, as a decimal number of milliseconds, to the nanosecond.
+// AppendMilliseconds appends d as a decimal number of milliseconds, with nanosecond precision. d
+// must not be negative.
 func AppendMilliseconds(dst []byte, d time.Duration) []byte {
 	dst = strconv.AppendInt(dst, int64(d/time.Millisecond), 10)
 	rest := int64(d % time.Millisecond)
 	if rest == 0 {
 		return dst
 	}
-	digits := strconv.AppendInt(nil, int64(time.Millisecond)+rest, 10) // a 1 in front keeps the zeros
+	// the leading 1 preserves the fraction's leading zeros
+	digits := strconv.AppendInt(nil, int64(time.Millisecond)+rest, 10)
 	end := len(digits)
 	for digits[end-1] == '0' {
 		end--
@@ -84,13 +88,13 @@ func AppendMilliseconds(dst []byte, d time.Duration) []byte {
 	return append(append(dst, '.'), digits[1:end]...)
 }
 
-// appendText appends s as a JSON string.
+// appendString appends s as a JSON string.
 func appendText(dst []byte, s string) []byte {
-	quoted, _ := json.Marshal(s) // a string never fails
+	quoted, _ := json.Marshal(s) // marshaling a string never fails
 	return append(dst, quoted...)
 }
 
-// event returns the event that the line stands for; reason says why it stands for none.
+// event converts the line to an Event. If the line is invalid, it returns the reason instead.
 func (l *anyLine) event() (e Event, reason string) {
 	kind, ok := parseKind(l.Type)
 	took := math.Round(l.Duration * float64(time.Millisecond))
@@ -112,7 +116,8 @@ func (l *anyLine) event() (e Event, reason string) {
 	}, ""
 }
 
-// validTime says whether nanoseconds since 1970 express t, and any event's end after it.
+// validTime reports whether t, and the end of any event that starts at t, can be represented as
+// nanoseconds since 1970.
 func validTime(t time.Time) bool {
 	const yearMin, yearMax = 1970, 2200
 	return t.UTC().Year() >= yearMin && t.UTC().Year() <= yearMax

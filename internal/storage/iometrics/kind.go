@@ -2,25 +2,26 @@ package iometrics
 
 import "fmt"
 
-// Kind says what an operation is for.
+// Kind identifies the purpose of an operation.
 type Kind uint8
 
-// The kinds. Those of one call to the file system come first; a Flush and a Recovery consist of such.
+// The kinds of operations. Those made of a single file system call come first. Flush and Recovery
+// each consist of several such calls.
 const (
-	JournalWrite Kind = iota + 1 // a commit's record; durable when it returns
-	JournalFill                  // zeros into a journal file that is being made
-	DataWrite                    // a run of pages into the data file
-	DataGrow                     // blocks for the data file, or a journal that is being made
-	HeaderWrite                  // a header file
-	OtherWrite                   // any other file
-	Sync                         // a file or directory made durable
-	Flush                        // committed pages to the data file, from choosing them to the last one written
-	Recovery                     // journals applied when the environment was opened
+	JournalWrite Kind = iota + 1 // writing a commit's record, which is durable when the write returns
+	JournalFill                  // filling a new journal file with zeros
+	DataWrite                    // writing a run of pages to the data file
+	DataGrow                     // preallocating blocks for the data file or a new journal
+	HeaderWrite                  // writing a header file
+	OtherWrite                   // writing any other file
+	Sync                         // syncing a file or directory
+	Flush                        // copying committed pages to the data file, from selecting them to the last write
+	Recovery                     // replaying the journals when the environment is opened
 
 	kindEnd
 )
 
-// Kinds returns all kinds in their order.
+// Kinds returns all kinds in ascending order.
 func Kinds() []Kind {
 	kinds := make([]Kind, 0, kindEnd-1)
 	for k := JournalWrite; k < kindEnd; k++ {
@@ -34,7 +35,7 @@ var kindNames = [kindEnd]string{
 	"", "JournalWrite", "JournalFill", "DataWrite", "DataGrow", "HeaderWrite", "OtherWrite", "Sync", "Flush", "Recovery",
 }
 
-// String returns the name that answers and files use.
+// String returns the name used in responses and export files.
 func (k Kind) String() string {
 	if k == 0 || k >= kindEnd {
 		return fmt.Sprintf("Kind(%d)", uint8(k))
@@ -42,7 +43,7 @@ func (k Kind) String() string {
 	return kindNames[k]
 }
 
-// parseKind is the reverse of String; false for other texts.
+// parseKind is the inverse of String. It returns false for an unknown name.
 func parseKind(name string) (Kind, bool) {
 	for k := JournalWrite; k < kindEnd; k++ {
 		if kindNames[k] == name {
@@ -52,14 +53,14 @@ func parseKind(name string) (Kind, bool) {
 	return 0, false
 }
 
-// Single says whether the kind is one call to the file system. Only such can be slow or hang: how long a flush takes says
-// more of how much there was to do.
+// IsSingleCall reports whether operations of this kind are a single file system call. Only these
+// can count as slow or hanging, because the duration of a flush mostly reflects the amount of work.
 func (k Kind) Single() bool { return k < Flush }
 
-// Track is the line of a timeline on which a kind is drawn.
+// Track identifies the row of a timeline on which a kind is drawn.
 type Track uint8
 
-// The tracks.
+// The tracks of a timeline, from top to bottom.
 const (
 	JournalTrack Track = iota
 	FlushTrack
@@ -71,7 +72,7 @@ const (
 
 var trackNames = [trackEnd]string{"journal", "flush", "sync", "other"}
 
-// String returns the name in lower case.
+// String returns the track's name in lower case.
 func (t Track) String() string { return trackNames[t] }
 
 // Track returns the track that k belongs to.

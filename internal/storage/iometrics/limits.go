@@ -2,32 +2,38 @@ package iometrics
 
 import "time"
 
-// Bounds of a recorder and of a file of events.
+// Limits of a Recorder and of an export file.
 const (
-	// EventsMax is how many events are kept: about a second of the quickest commits that a disk makes durable one by one,
-	// so that a reader who comes twice a second misses none. 48 bytes each.
+	// EventsMax is the number of events that a Recorder keeps, at 48 bytes each. It covers about
+	// one second of the fastest commits that a disk can make durable one at a time, so a reader
+	// that polls twice a second misses none.
 	EventsMax = 8192
-	// eventsMin is how many a new recorder has room for: a node with hundreds of idle databases pays 12 KiB for each.
+	// eventsMin is the initial capacity of the ring buffer. It keeps the cost at 12 KiB per
+	// database on a node with hundreds of idle databases.
 	eventsMin = 256
-	// copyEventsMax is how many events are copied under the lock at once.
+	// copyEventsMax is the maximum number of events copied while holding the lock once.
 	copyEventsMax = 32
-	// MinutesMax is for how many minutes figures are kept.
+	// MinutesMax is the number of minutes for which per-minute statistics are kept.
 	MinutesMax = 60
-	// runningMax is how many operations can be watched at once. An environment has its writer and three goroutines.
+	// runningMax is the number of concurrent operations that can be tracked. An environment has
+	// only its writer and three background goroutines.
 	runningMax = 16
-	// SlowMax is how many slow operations are listed; they are counted beyond that.
+	// SlowMax is the number of slow operations that are listed. Older ones are only counted.
 	SlowMax = 32
-	// histogramBuckets are enough for 2^31 µs, 35 minutes.
+	// histogramBuckets covers durations up to 2^31 µs, about 35 minutes.
 	histogramBuckets = 32
-	// DurationMax bounds the duration of an event, six days: up to it a duration in milliseconds is exact as a double.
+	// DurationMax limits the duration of an event to about six days. Up to this limit, a duration
+	// survives conversion to milliseconds as a float64 exactly.
 	DurationMax = 1 << 49 * time.Nanosecond
 
-	// lineBytesMax bounds a line of a file.
+	// lineBytesMax limits the length of a line in an export file.
 	lineBytesMax = 64 << 10
-	// environmentsMax bounds the environments of a file: a database and its indexes.
+	// environmentsMax limits the number of environments in an export file, which covers a database
+	// and its indexes.
 	environmentsMax = 1024
-	// importEventsMax bounds the events of a file: a million take 100 MB when they are read.
+	// importEventsMax limits the number of events in an export file. A million events take 100 MB
+	// of memory to read.
 	importEventsMax = 1 << 20
-	// timelineWidthMax bounds the columns of a timeline.
+	// timelineWidthMax limits the number of columns in a timeline.
 	timelineWidthMax = 1000
 )

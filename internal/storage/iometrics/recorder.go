@@ -7,30 +7,31 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// DefaultSlowAfter is how long an operation may take before it counts as slow: ten thousand times a small durable write
-// on a usual disk and fifty times a sync on a memory card, so that it speaks of a disk in trouble and not of a cheap one; and
-// short enough that whoever waits for the write has not given up.
+// DefaultSlowAfter is the default duration at which an operation counts as slow. It is ten thousand
+// times a small durable write on a typical disk and fifty times a sync on a memory card, so it
+// indicates a failing disk rather than a cheap one. It is also short enough that a caller waiting
+// for the write has not yet given up.
 const DefaultSlowAfter = time.Second
 
-// Options says how a Recorder works. Now is required.
+// Options configures a Recorder. Now is required.
 type Options struct {
-	Now       func() time.Time // with a monotonic reading, or durations follow the wall clock
-	SlowAfter time.Duration    // from which duration on an operation is slow; 0 means DefaultSlowAfter
+	Now       func() time.Time // should include a monotonic reading; otherwise durations follow the wall clock
+	SlowAfter time.Duration    // duration at which an operation counts as slow; 0 means DefaultSlowAfter
 }
 
-// Recorder remembers the operations of one environment. Its methods may be called by any number of goroutines.
+// Recorder records the I/O operations of one environment. It is safe for concurrent use.
 type Recorder struct {
 	now       func() time.Time
 	slowAfter time.Duration
 
-	mu      sync.Mutex // guards what follows; never held for longer than it takes to copy copyEventsMax events
+	mu      sync.Mutex // guards the fields below; never held longer than it takes to copy copyEventsMax events
 	ring    ring
 	figures [kindEnd]figures
 	running runningOps
 	slow    slowList
 }
 
-// New returns a recorder that has seen nothing.
+// New returns an empty Recorder.
 func New(o Options) *Recorder {
 	invariant.Assert(o.Now != nil, "iometrics.Options needs Now")
 	if o.SlowAfter == 0 {
@@ -39,19 +40,21 @@ func New(o Options) *Recorder {
 	return &Recorder{now: o.Now, slowAfter: o.SlowAfter}
 }
 
-// Op is an operation that is going on.
+// Op is the handle of an operation in progress.
 type Op struct {
 	recorder *Recorder
 	start    time.Time
 	bytes    int64
 	file     string
 	kind     Kind
-	slot     int8 // in runningOps; none when there was no room
+	slot     int8 // index in runningOps, or noSlot if all slots were in use
 }
 
-// Begin notes that an operation on file begins, of so many bytes as far as is known. Done must follow.
+// Begin records the start of an operation on file. bytes is its size, as far as the caller knows
+// it. The caller must call Done or DoneBytes on the result.
 //
-// file is kept: a name that stays the same should be the same string.
+// The Recorder retains file, so callers should pass the same string for the same name instead of
+// building a new one.
 func (r *Recorder) Begin(kind Kind, file string, bytes int64) Op {
 	op := Op{recorder: r, start: r.now(), bytes: bytes, file: file, kind: kind}
 	r.mu.Lock()
@@ -60,10 +63,10 @@ func (r *Recorder) Begin(kind Kind, file string, bytes int64) Op {
 	return op
 }
 
-// Done notes that the operation has ended, with err if it failed.
+// Done records the end of the operation. err is nil if it succeeded.
 func (op Op) Done(err error) { op.DoneBytes(op.bytes, err) }
 
-// DoneBytes is Done for an operation that learned only on its way how many bytes it writes.
+// DoneBytes is like Done, for an operation whose size was not known when it began.
 func (op Op) DoneBytes(bytes int64, err error) {
 	r := op.recorder
 	took := max(0, min(r.now().Sub(op.start), DurationMax))
@@ -84,15 +87,16 @@ func (op Op) DoneBytes(bytes int64, err error) {
 	}
 }
 
-// Last is the sequence of the newest event; 0 when there is none.
+// Last returns the sequence number of the newest event, or 0 if there is none.
 func (r *Recorder) Last() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.ring.last
 }
 
-// Since appends to dst the events after a sequence that are still there, oldest first, at most limit of them, and says how
-// many before them are not there any more. What ends while it copies may be among them.
+// Since appends to dst at most limit events with a sequence number greater than sequence, oldest
+// first. lost is the number of such events that had already been overwritten. The result may
+// include operations that end while Since is copying.
 func (r *Recorder) Since(sequence uint64, limit int, dst []Event) (events []Event, lost uint64) {
 	for limit > 0 {
 		var missing uint64
@@ -108,7 +112,7 @@ func (r *Recorder) Since(sequence uint64, limit int, dst []Event) (events []Even
 	return dst, lost
 }
 
-// copySome is Since for as many events as may be copied at once.
+// copyBatch implements Since for one batch of events, which it copies while holding the lock.
 func (r *Recorder) copySome(sequence uint64, limit int, dst []Event) (events []Event, lost uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

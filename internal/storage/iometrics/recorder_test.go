@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// clock is a clock that tests turn by hand.
+// clock is a fake clock that tests advance manually.
 type clock struct{ now time.Time }
 
 func newClock() *clock { return &clock{time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)} }
@@ -20,7 +20,8 @@ func (c *clock) read() time.Time { return c.now }
 
 func (c *clock) pass(d time.Duration) { c.now = c.now.Add(d) }
 
-// TestRecorder_MatchesAList: whatever runs side by side, the recorder knows the newest events and the figures of all.
+// However operations overlap, the recorder retains the newest events and has correct statistics for
+// all of them.
 func TestRecorder_MatchesAList(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		clock := newClock()
@@ -41,7 +42,7 @@ type model struct {
 type runningOp struct {
 	op      iometrics.Op
 	event   iometrics.Event
-	watched bool // not too many ran when it began
+	watched bool // a slot was free when the operation began
 }
 
 func (m *model) begin(t *rapid.T) {
@@ -69,7 +70,7 @@ func (m *model) end(t *rapid.T) {
 	m.ended(r.event)
 }
 
-// burst is more than the ring takes.
+// burst records up to a full ring of events, so that older events are overwritten.
 func (m *model) burst(t *rapid.T) {
 	e := iometrics.Event{Kind: iometrics.JournalWrite, File: "journals/1", Bytes: 4096}
 	for range rapid.IntRange(1, iometrics.EventsMax).Draw(t, "events") {
@@ -143,7 +144,8 @@ func (m *model) check(t *rapid.T) {
 	}
 }
 
-// TestRecorder_MinutesCountByTheEnd: a minute's figures stay for an hour, and those of an hour before are not taken for them.
+// A minute's statistics are kept for an hour, and are not confused with those of the minute an hour
+// later, which reuses the slot.
 func TestRecorder_MinutesCountByTheEnd(t *testing.T) {
 	clock := newClock()
 	r := iometrics.New(iometrics.Options{Now: clock.read})
@@ -154,7 +156,7 @@ func TestRecorder_MinutesCountByTheEnd(t *testing.T) {
 	}
 	record(time.Second, 10)
 	record(2*time.Second, 20)
-	record(time.Minute, 30) // ends in the next one
+	record(time.Minute, 30) // ends in the next minute
 	begin := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	want := []iometrics.Minute{
 		{Kind: iometrics.DataWrite, Start: begin, Count: 2, Bytes: 30, Time: 3 * time.Second, Longest: 2 * time.Second},
@@ -174,9 +176,9 @@ func TestRecorder_MinutesCountByTheEnd(t *testing.T) {
 	}
 }
 
-// TestRecorder_ManyAtOnce: events of many writers are each there once, while others read.
+// Concurrent readers see every event of many concurrent writers exactly once.
 func TestRecorder_ManyAtOnce(t *testing.T) {
-	const writers, each = 20, 300 // more than can be watched, fewer events than the ring keeps
+	const writers, each = 20, 300 // more writers than can be tracked, but fewer events than the ring holds
 	r := iometrics.New(iometrics.Options{Now: time.Now})
 	var writing, reading sync.WaitGroup
 	stop := make(chan struct{})
@@ -221,7 +223,7 @@ func TestRecorder_ManyAtOnce(t *testing.T) {
 	}
 }
 
-// TestRecorder_DoesNotAllocate: a commit must not pay for being watched with memory.
+// Recording must not add allocations to a commit.
 func TestRecorder_DoesNotAllocate(t *testing.T) {
 	r := iometrics.New(iometrics.Options{Now: time.Now})
 	record := func() { r.Begin(iometrics.JournalWrite, "journals/1", 4096).Done(nil) }
@@ -233,7 +235,7 @@ func TestRecorder_DoesNotAllocate(t *testing.T) {
 	}
 }
 
-// TestWatch_TellsOfEachOnce: of what hangs while it hangs, of what was slow when it has ended, and of both only once.
+// A Watch reports an operation once while it hangs, and once when it completes after being slow.
 func TestWatch_TellsOfEachOnce(t *testing.T) {
 	clock := newClock()
 	r := iometrics.New(iometrics.Options{Now: clock.read, SlowAfter: 5 * time.Second})
@@ -258,7 +260,7 @@ func TestWatch_TellsOfEachOnce(t *testing.T) {
 		t.Errorf("%d slow operations, one hangs", r.SlowCount())
 	}
 	hangs.Done(nil)
-	flush.Done(nil) // a flush is as long as there is to do
+	flush.Done(nil) // a flush never counts as slow: its duration depends on the amount of work
 	look(0, 1)
 	look(0, 0)
 	for range iometrics.SlowMax + 5 {

@@ -2,23 +2,24 @@ package iometrics
 
 import "time"
 
-// ring keeps the newest events. It grows by doubling until it holds EventsMax, then the newest takes the place of the
-// oldest. Guarded by Recorder.mu.
+// ring is a ring buffer of the newest events. It doubles in size until it holds EventsMax events;
+// after that, each new event overwrites the oldest. It is guarded by Recorder.mu.
 type ring struct {
 	slots []slot
-	last  uint64 // sequence of the newest event; 0 when there is none
+	last  uint64 // sequence number of the newest event; 0 if there is none
 }
 
-// slot is an Event in less space: its sequence follows from its place.
+// slot is a compact form of Event. The sequence number is implied by the slot's position.
 type slot struct {
-	start, duration, bytes int64 // nanoseconds since 1970, nanoseconds, bytes
+	start, duration, bytes int64 // in nanoseconds since 1970, nanoseconds and bytes
 	file                   string
 	kind                   Kind
 	failed                 bool
 }
 
 func (r *ring) add(s slot) {
-	if int(r.last) == len(r.slots) && len(r.slots) < EventsMax { // never wrapped yet, so places do not move
+	// the ring has not wrapped yet, so slots keep their indexes
+	if int(r.last) == len(r.slots) && len(r.slots) < EventsMax {
 		grown := make([]slot, min(EventsMax, max(eventsMin, 2*len(r.slots))))
 		copy(grown, r.slots)
 		r.slots = grown
@@ -27,7 +28,7 @@ func (r *ring) add(s slot) {
 	r.last++
 }
 
-// oldest is the sequence of the oldest event that is there; last+1 when there is none.
+// oldest returns the sequence number of the oldest retained event, or last+1 if there is none.
 func (r *ring) oldest() uint64 {
 	if r.last > uint64(len(r.slots)) {
 		return r.last - uint64(len(r.slots)) + 1
@@ -35,7 +36,7 @@ func (r *ring) oldest() uint64 {
 	return 1
 }
 
-// at returns the event with a sequence from oldest to last.
+// at returns the event with the given sequence number, which must be between oldest and last.
 func (r *ring) at(sequence uint64) Event {
 	s := r.slots[(sequence-1)%uint64(len(r.slots))]
 	return Event{

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// runningOps are the operations that have begun and not ended. Guarded by Recorder.mu.
+// runningOps is the set of operations in progress. It is guarded by Recorder.mu.
 type runningOps struct {
-	used uint16 // a bit for each place
+	used uint16 // bit i is set if ops[i] is in use
 	ops  [runningMax]runningOp
 }
 
@@ -19,9 +19,10 @@ type runningOp struct {
 	slow  bool
 }
 
-// noSlot is the place of an operation that is not watched, because too many run at once.
+// noSlot is the slot of an operation that is not tracked because too many are running at once.
 const noSlot = -1
 
+// add stores op in a free slot and returns the slot's index, or noSlot if all are in use.
 func (r *runningOps) add(op *Op) int8 {
 	i := bits.TrailingZeros16(^r.used)
 	if i == runningMax {
@@ -32,7 +33,8 @@ func (r *runningOps) add(op *Op) int8 {
 	return int8(i)
 }
 
-// remove says whether the operation was known to be slow before it ended.
+// remove frees a slot, and reports whether its operation was already counted as slow while it was
+// running.
 func (r *runningOps) remove(slot int8) (slow bool) {
 	if slot == noSlot {
 		return false
@@ -41,7 +43,7 @@ func (r *runningOps) remove(slot int8) (slow bool) {
 	return r.ops[slot].slow
 }
 
-// Running returns the operations that have not ended, in no order.
+// Running returns the operations in progress, in no particular order.
 func (r *Recorder) Running() []Running {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -54,10 +56,11 @@ func (r *Recorder) Running() []Running {
 	return list
 }
 
-// slowList keeps the newest slow operations that have ended. Guarded by Recorder.mu.
+// slowList is a ring buffer of the most recent slow operations that have completed. It is guarded
+// by Recorder.mu.
 type slowList struct {
 	events [SlowMax]Event
-	count  uint64 // of all that ended
+	count  uint64 // total number of events ever added
 }
 
 func (l *slowList) add(e Event) {
@@ -65,7 +68,8 @@ func (l *slowList) add(e Event) {
 	l.count++
 }
 
-// since returns those after the first seen ones that are still there, oldest first.
+// since skips the first seen events ever added, and returns the rest that are still retained,
+// oldest first.
 func (l *slowList) since(seen uint64) []Event {
 	if l.count > SlowMax {
 		seen = max(seen, l.count-SlowMax)
@@ -77,14 +81,15 @@ func (l *slowList) since(seen uint64) []Event {
 	return list
 }
 
-// Slow returns the newest slow operations that have ended, oldest first, at most SlowMax.
+// Slow returns up to SlowMax of the most recent slow operations that have completed, oldest first.
 func (r *Recorder) Slow() []Event {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.slow.since(0)
 }
 
-// SlowCount is how many operations took too long, or take too long by the last Look of a Watch.
+// SlowCount returns the number of slow operations so far. It includes operations that are still
+// running if a Watch.Poll has found them to be slow.
 func (r *Recorder) SlowCount() (n uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -94,20 +99,22 @@ func (r *Recorder) SlowCount() (n uint64) {
 	return n
 }
 
-// SlowAfter is from which duration on an operation counts as slow.
+// SlowAfter returns the duration at which an operation counts as slow.
 func (r *Recorder) SlowAfter() time.Duration { return r.slowAfter }
 
-// Watch remembers what of a recorder was told already.
+// Watch reports the slow operations of a Recorder incrementally, remembering which ones it has
+// already returned.
 type Watch struct {
 	recorder *Recorder
-	seen     uint64 // slow operations that had ended
+	seen     uint64 // number of completed slow operations as of the last Poll
 }
 
-// Watch returns a watch that has told nothing yet.
+// Watch returns a new Watch that has not reported anything yet.
 func (r *Recorder) Watch() *Watch { return &Watch{recorder: r} }
 
-// Look tells what has become slow since the Look before: operations that hang, told of once each, and those that have
-// ended. One call at a time.
+// Poll returns the operations that have become slow since the previous call: those still running
+// (each is reported as hanging only once), and those that have completed. Calls must not be
+// concurrent.
 func (w *Watch) Look() (hanging []Running, ended []Event) {
 	r := w.recorder
 	now := r.now()

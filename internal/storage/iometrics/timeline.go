@@ -11,17 +11,20 @@ import (
 	"unicode"
 )
 
-// Picture says what part of a recording is drawn, and how wide.
+// Timeline renders a recording as text. Its fields select the part of the recording and the width
+// of the output.
 type Picture struct {
-	Width int           // columns of time, from 10 to 1000; 0 means 100
-	Last  time.Duration // only the last part of the recording, from the end of its last event back; 0 means all of it
+	Width int           // number of time columns, from 10 to 1000; 0 means 100
+	Last  time.Duration // draw only this much time before the end of the last event; 0 means the whole recording
 }
 
-// shades are how much of a column's time an operation was going on: nothing, then eighths.
+// shades shows the fraction of a column's time during which an operation was running: none, then in
+// eighths.
 var shades = []rune(" ▁▂▃▄▅▆▇█")
 
-// Draw writes x as text: for each environment a line for each track with a column for each piece of time, as dark as the disk was
-// busy with it, then figures for each kind of operation, then what failed or took longest.
+// Draw writes x to w as text. For each environment it writes one row per track, in which each
+// column covers an equal time slice and shows how busy the disk was. The rows are followed by
+// statistics per kind of operation, and by the longest and the failed operations.
 func (p Picture) Draw(w io.Writer, x Export) error {
 	if p.Width == 0 {
 		p.Width = 100
@@ -52,7 +55,7 @@ func (p Picture) environment(b *strings.Builder, env Environment) {
 	writeLongest(b, events)
 }
 
-// chosen returns the events that end in the part of time that is drawn.
+// visibleEvents returns the events that end within the time range being drawn.
 func (p Picture) chosen(events []Event) []Event {
 	if p.Last == 0 || len(events) == 0 {
 		return events
@@ -61,7 +64,7 @@ func (p Picture) chosen(events []Event) []Event {
 	return slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.End().Before(to.Add(-p.Last)) })
 }
 
-// span is from the first start to the last end.
+// timeRange returns the earliest start and the latest end of events, which must not be empty.
 func span(events []Event) (from, to time.Time) {
 	from, to = events[0].Start, events[0].End()
 	for _, e := range events {
@@ -75,12 +78,12 @@ func span(events []Event) (from, to time.Time) {
 	return from, to
 }
 
-// tracks draws the lines, with a ruler above them.
+// drawTracks draws the time axis and, below it, one row per track.
 func (p Picture) tracks(b *strings.Builder, events []Event, from, to time.Time) {
 	width := time.Duration(p.Width)
 	column := max(to.Sub(from)/width, 1)
 	if column*width < to.Sub(from) {
-		column++ // the last event belongs to the last column
+		column++ // round up, so that the last event falls into the last column
 	}
 	left, right := clock(from), "+"+brief(to.Sub(from))
 	fmt.Fprintf(b, "  %s%s%s, %s a column\n", left, strings.Repeat(" ", max(1, p.Width+10-len(left)-len(right))), right, brief(column))
@@ -92,10 +95,11 @@ func (p Picture) tracks(b *strings.Builder, events []Event, from, to time.Time) 
 	}
 }
 
-// drawTrack returns a track's line; busy is false when nothing happened on it.
+// drawTrack returns the row for one track. busy is false if the track has no events.
 func drawTrack(events []Event, track Track, from time.Time, column time.Duration, width int) (line string, busy bool) {
 	used := make([]time.Duration, width)
-	var covered time.Duration // from `from`, what earlier events of the track take: time that overlaps counts once
+	// offset up to which earlier events cover the track, so that overlapping time counts once
+	var covered time.Duration
 	sorted := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.Kind.Track() != track })
 	slices.SortStableFunc(sorted, func(a, b Event) int { return a.Start.Compare(b.Start) })
 	touched := make([]bool, width)
@@ -115,14 +119,14 @@ func drawTrack(events []Event, track Track, from time.Time, column time.Duration
 	for i := range runes {
 		shade := int(math.Ceil(8 * float64(used[i]) / float64(column)))
 		if touched[i] {
-			shade = max(shade, 1) // something happened, however short
+			shade = max(shade, 1) // even the shortest event is visible
 		}
 		runes[i] = shades[min(shade, len(shades)-1)]
 	}
 	return string(runes), len(sorted) > 0
 }
 
-// writeFigures writes a table with a line for each kind.
+// writeStats writes a table with one row per kind of operation.
 func writeFigures(b *strings.Builder, events []Event) {
 	fmt.Fprintf(b, "  %-13s %8s %10s %10s %10s %10s %10s\n", "", "count", "bytes", "time", "half below", "99% below", "longest")
 	for _, kind := range Kinds() {
@@ -141,10 +145,10 @@ func writeFigures(b *strings.Builder, events []Event) {
 	}
 }
 
-// longestShown is how many of the longest operations are listed.
+// longestShown is the number of operations that writeLongest lists as the longest.
 const longestShown = 5
 
-// writeLongest lists the longest single operations, and all that failed.
+// writeLongest lists the longest single-call operations, and then all failed operations.
 func writeLongest(b *strings.Builder, events []Event) {
 	single := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return !e.Kind.Single() })
 	slices.SortStableFunc(single, func(a, b Event) int { return cmp.Compare(b.Duration, a.Duration) })
@@ -168,10 +172,10 @@ func writeEvent(b *strings.Builder, e Event) {
 	fmt.Fprintf(b, "    %s %10s %10s  %-13s %s\n", clock(e.Start), brief(e.Duration), size(e.Bytes), e.Kind, plain(e.File))
 }
 
-// clock is an instant to the millisecond.
+// formatTime formats t in UTC with millisecond precision.
 func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05.000Z") }
 
-// brief is a duration with three digits.
+// formatDuration formats d with three significant digits.
 func brief(d time.Duration) string {
 	for _, unit := range []time.Duration{time.Second, time.Millisecond, time.Microsecond} {
 		if d >= unit {
@@ -181,7 +185,7 @@ func brief(d time.Duration) string {
 	return fmt.Sprintf("%d ns", int64(d))
 }
 
-// size is a number of bytes with three digits.
+// formatBytes formats a size in bytes with three significant digits.
 func size(n int64) string {
 	units := []string{" GiB", " MiB", " KiB"}
 	for i, unit := range []int64{1 << 30, 1 << 20, 1 << 10} {
@@ -203,7 +207,8 @@ func trimmed(x float64) string {
 	}
 }
 
-// plain keeps a foreign file's texts from steering the terminal.
+// printable replaces unprintable characters, so that strings from an untrusted file cannot send
+// escape sequences to the terminal.
 func plain(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// TestPicture_OfAKnownLoad: a second of commits, a flush while they go on, the sync after it.
+// The workload is one second of commits, a concurrent flush, and the sync that follows the flush.
 func TestPicture_OfAKnownLoad(t *testing.T) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	const ms = time.Millisecond
@@ -24,7 +24,8 @@ func TestPicture_OfAKnownLoad(t *testing.T) {
 	}
 	add(iometrics.DataWrite, "data", 295*ms, 105*ms, 1<<20)
 	add(iometrics.DataWrite, "data", 400*ms, 150*ms, 1<<20)
-	add(iometrics.Flush, "data", 290*ms, 270*ms, 2<<20) // of which the two are parts: counts once, as the first 10 ms show
+	// contains the two writes; the overlap counts once, and the first 10 ms are visible
+	add(iometrics.Flush, "data", 290*ms, 270*ms, 2<<20)
 	add(iometrics.Sync, "data", 560*ms, 440*ms, 0)
 	events[len(events)-1].Failed = true
 	x := iometrics.Export{Database: "Northwind", Node: "A", Taken: at.Add(time.Minute), Environments: []iometrics.Environment{

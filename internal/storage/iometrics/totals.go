@@ -5,20 +5,21 @@ import (
 	"time"
 )
 
-// Totals are the figures of one kind since the environment was opened.
+// Totals holds the statistics of one kind of operation since the environment was opened.
 type Totals struct {
 	Kind          Kind
 	Count, Failed uint64
-	Slow          uint64 // took too long, or take too long by now
+	Slow          uint64 // slow operations, including those that are still running
 	Bytes         int64
 	Time, Longest time.Duration
 	Histogram     Histogram
 }
 
-// Histogram counts durations: place i has those below 2^i µs that the place before has not. The last one has all longer ones too.
+// Histogram counts durations in exponential buckets. Bucket i counts the durations below 2^i µs
+// that do not fall into an earlier bucket. The last bucket also counts all longer durations.
 type Histogram [histogramBuckets]uint64
 
-// UpTo is the bound of place i, which durations counted there do not reach.
+// BucketBound returns the exclusive upper bound of histogram bucket i.
 func UpTo(i int) time.Duration { return time.Microsecond << i }
 
 // Add counts one duration.
@@ -26,7 +27,8 @@ func (h *Histogram) Add(d time.Duration) {
 	h[min(bits.Len64(uint64(d/time.Microsecond)), histogramBuckets-1)]++
 }
 
-// Below returns the bound that a share of the durations, from 0 to 1, does not reach; 0 when there are none.
+// Quantile returns an upper bound for the q-quantile of the durations, where q is between 0 and 1:
+// the BucketBound of the bucket that contains it. It returns 0 if the histogram is empty.
 func (h *Histogram) Below(share float64) time.Duration {
 	var all, seen uint64
 	for _, n := range h {
@@ -41,22 +43,22 @@ func (h *Histogram) Below(share float64) time.Duration {
 	return 0
 }
 
-// Minute are the figures of one kind in one minute, by the end of the operations.
+// Minute holds the statistics of the operations of one kind that ended during one minute.
 type Minute struct {
 	Kind          Kind
-	Start         time.Time // UTC, a whole minute
+	Start         time.Time // start of the minute, UTC
 	Count         uint64
 	Bytes         int64
 	Time, Longest time.Duration
 }
 
-// figures are what is kept of one kind. Guarded by Recorder.mu.
+// kindStats holds the statistics of one kind of operation. It is guarded by Recorder.mu.
 type figures struct {
 	totals  Totals
-	minutes *[MinutesMax]minute // nil until the first event: most kinds are rare
+	minutes *[MinutesMax]minute // allocated on the first event, because most kinds are rare
 }
 
-// minute is a Minute in less space; number counts minutes since 1970.
+// minute is a compact form of Minute. number is in minutes since 1970.
 type minute struct {
 	number        int64
 	count         uint64
@@ -88,7 +90,9 @@ func (f *figures) add(s *slot) {
 	m.longest = max(m.longest, s.duration)
 }
 
-// Totals returns the figures of each kind that occurred, or is running too slowly, in the order of the kinds. Each kind is of one moment, all are not.
+// Totals returns the statistics of every kind that has a completed or a hanging operation, in the
+// order of Kinds. Each element is consistent in itself, but different elements may be read at
+// different times.
 func (r *Recorder) Totals() []Totals {
 	list := make([]Totals, 0, kindEnd)
 	for _, kind := range Kinds() {
@@ -103,7 +107,8 @@ func (r *Recorder) Totals() []Totals {
 	return list
 }
 
-// Minutes returns the figures of the last MinutesMax minutes, kind by kind, oldest first. Minutes without events are left out.
+// Minutes returns the statistics of the last MinutesMax minutes, ordered by kind and then by time.
+// Minutes without events are omitted.
 func (r *Recorder) Minutes() []Minute {
 	last := r.now().UnixNano() / int64(time.Minute)
 	var list []Minute
@@ -120,7 +125,7 @@ func (r *Recorder) Minutes() []Minute {
 	return list
 }
 
-// minute copies one minute's figures; false when there were no events in it.
+// minute returns a copy of one minute's statistics, or false if that minute had no events.
 func (r *Recorder) minute(kind Kind, number int64) (minute, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

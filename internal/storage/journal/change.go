@@ -2,34 +2,35 @@ package journal
 
 import "encoding/binary"
 
-// ChangeKind says what happened to a page.
+// ChangeKind identifies what a transaction did to a page.
 type ChangeKind uint8
 
-// The kinds of a change.
+// The kinds of changes.
 const (
-	Diff ChangeKind = iota // ranges against the version before
-	New                    // ranges against zeros; whatever had the number before is gone
-	Free                   // the page or run is free; no ranges, no hash
+	Diff ChangeKind = iota // the ranges apply to the previous version of the page
+	New                    // the ranges apply to zeros; any previous page with this number is gone
+	Free                   // the page or run was freed; the change has no ranges and no hash
 )
 
-// Change is what one transaction did to one page or run of pages.
+// Change describes what one transaction did to one page or run of pages.
 type Change struct {
 	Page   uint64
-	Pages  int // pages in the run, 1 for a plain page
+	Pages  int // number of pages in the run; 1 for a single page
 	Kind   ChangeKind
-	Hash   uint64 // of the page afterwards, as storage computes it; zero for Free
-	Ranges []byte // for Apply; lies in the record
+	Hash   uint64 // hash of the page after the change, as computed by package storage; zero for Free
+	Ranges []byte // input for Apply; points into the record
 }
 
-// changeHashBytes is the width of Change.Hash in a payload.
+// changeHashBytes is the encoded size of Change.Hash.
 const changeHashBytes = 8
 
-// AppendFree appends the change that page is free.
+// AppendFree appends a change that frees the run of pages starting at page.
 func AppendFree(dst []byte, page uint64, pages int) []byte {
 	return appendChange(dst, page, pages, Free)
 }
 
-// AppendPage appends the change of page to after, whose hash is given; before is nil for a new page.
+// AppendPage appends a change that turns the contents of page from before into after. hash is the
+// hash of after, and before is nil for a new page.
 func AppendPage(dst []byte, page, hash uint64, before, after []byte) []byte {
 	kind := Diff
 	if before == nil {
@@ -48,7 +49,8 @@ func appendChange(dst []byte, page uint64, pages int, kind ChangeKind) []byte {
 	return binary.AppendUvarint(dst, uint64(pages)<<2|uint64(kind))
 }
 
-// DecodeChange takes the first change from src. *DecodeError when there is none that is well formed.
+// DecodeChange decodes the first change in src and returns the remaining bytes. It returns a
+// *DecodeError if the change is malformed.
 func DecodeChange(src []byte) (c Change, rest []byte, err error) {
 	page, n := binary.Uvarint(src)
 	if n <= 0 {
@@ -84,6 +86,7 @@ func DecodeChange(src []byte) (c Change, rest []byte, err error) {
 	return c, rest, nil
 }
 
-// PageChangeBytesMax bounds what AppendPage appends for a page or run of so many bytes: between two ranges lie more equal
-// bytes than the second one's numbers take.
+// PageChangeBytesMax returns an upper bound on the bytes that AppendPage appends for a page or run
+// of pageBytes bytes. The overhead is constant, because the unchanged bytes between two ranges
+// always outnumber the bytes of the second range's length and distance.
 func PageChangeBytesMax(pageBytes int) int { return pageBytes + 64 }

@@ -6,25 +6,26 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Sizes of what an encrypted record has besides.
+// Sizes of the additional header fields of an encrypted record.
 const (
 	TagBytes   = 16
 	NonceBytes = 12
 )
 
-// Cipher encrypts and decrypts the payloads of records, each with the key of its transaction.
+// Cipher encrypts and decrypts record payloads, each with the key of its transaction.
 type Cipher interface {
-	// Algorithm is what records say of their encryption; not zero.
+	// Algorithm returns the nonzero algorithm identifier that is stored in each record.
 	Algorithm() uint8
-	// Nonce returns one that was never used before, as far as chance can tell.
+	// Nonce returns a nonce that, with overwhelming probability, has never been used before.
 	Nonce() ([NonceBytes]byte, error)
-	// SealRecord encrypts payload in place and sets tag, which also covers associated.
+	// SealRecord encrypts payload in place and sets tag, which also authenticates associated.
 	SealRecord(payload []byte, tag *[TagBytes]byte, nonce [NonceBytes]byte, tx uint64, associated []byte)
-	// OpenRecord decrypts payload in place; an error when anything is not as it was sealed.
+	// OpenRecord decrypts payload in place. It returns an error if authentication fails.
 	OpenRecord(payload []byte, tag [TagBytes]byte, nonce [NonceBytes]byte, tx uint64, associated []byte) error
 }
 
-// encrypt encrypts the payload behind a header that is complete but for hash, tag, nonce and algorithm, and writes the last three.
+// encrypt encrypts payload in place and stores the tag, nonce and algorithm in head. All other
+// header fields except the hash must already be set.
 func encrypt(head, payload []byte, tx uint64, c Cipher) error {
 	nonce, err := c.Nonce()
 	if err != nil {
@@ -33,12 +34,13 @@ func encrypt(head, payload []byte, tx uint64, c Cipher) error {
 	copy(head[nonceOff:], nonce[:])
 	head[cipherOff] = c.Algorithm()
 	var tag [TagBytes]byte
-	c.SealRecord(payload, &tag, nonce, tx, head) // hash and tag are zero in it still
+	c.SealRecord(payload, &tag, nonce, tx, head) // the hash and tag in head are still zero
 	copy(head[tagOff:], tag[:])
 	return nil
 }
 
-// decrypt returns the payload in clear, as it lies in the file or in memory of d.
+// decrypt returns the plaintext of payload: payload itself if the record is not encrypted, and
+// otherwise a buffer owned by d.
 func (d *Decoder) decrypt(head, payload []byte) ([]byte, error) {
 	algorithm := head[cipherOff]
 	switch {

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
-// xorCipher stands for a real one: it changes every byte, and its tag is the nonce.
+// xorCipher is a fake cipher. It changes every byte, and uses the nonce as its tag.
 type xorCipher struct{}
 
 func (xorCipher) Algorithm() uint8 { return 1 }
@@ -27,7 +27,8 @@ func (c xorCipher) OpenRecord(payload []byte, tag [journal.TagBytes]byte, nonce 
 	return nil
 }
 
-// TestDecoder_TakesWhatItsCipherSealedOnly: a record in clear is none of an encrypted log, nor the other way round.
+// A decoder with a cipher rejects plaintext records, and a decoder without one rejects encrypted
+// records.
 func TestDecoder_TakesWhatItsCipherSealedOnly(t *testing.T) {
 	payload := []byte("a payload")
 	plain, _, _ := journal.AppendRecord(nil, sampleHeader, payload, never, nil)

@@ -9,29 +9,35 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// mergeGapBytes is how many equal bytes between two differences are written rather than ended: a new range costs about
-// 3 bytes, and many small ones cost time when they are applied.
+// mergeGapBytes is the number of equal bytes that ends a range. Shorter gaps between two
+// differences are included in the range, because a new range costs about 3 bytes and many small
+// ranges are slow to apply.
 const mergeGapBytes = 16
 
-// A difference of longBytes is a row, as a rule, and goes on. From there on only one word in strideBytes is compared until one is equal: what lies between is written
-// whether it has changed or not.
+// A difference that has reached longDiffBytes is usually a row, and is likely to continue. From
+// there on, only one word every strideBytes is compared, until one is equal. The bytes in between
+// are written whether or not they changed.
 const (
 	longBytes   = 128
 	strideBytes = 64
 )
 
-// compareBytes is how much is compared at once while nothing differs: bytes.Equal is several times as fast as words.
+// compareBytes is the number of bytes compared at once while searching for a difference.
+// bytes.Equal is several times faster than comparing word by word.
 const compareBytes = 256
 
-// zeros is what a new page is compared with. It is never written.
+// zeros is the base that new pages are compared with. It is never modified.
 var zeros [PageBytes]byte
 
-// AppendDiff appends the ranges that turn before into after, which have the same length, a multiple of 8.
+// AppendDiff appends the ranges that turn before into after. Both must have the same length, which
+// must be a multiple of 8.
 //
-// A range is: length (uvarint, never 0), distance from the end of the range before it (uvarint), bytes. A length of 0
-// ends them. Offsets are absolute in effect and bytes are contents, so applying twice is the same as once.
+// Each range consists of its length (uvarint, never 0), its distance from the end of the previous
+// range (uvarint), and its bytes. A length of 0 terminates the list. Ranges resolve to absolute
+// offsets and contain the new bytes themselves, so applying them is idempotent.
 func AppendDiff(dst, before, after []byte) []byte {
-	if len(before) != len(after) || len(after)%8 != 0 { // Assert would allocate its arguments, twice for each page
+	// an unconditional Assert would allocate for its two arguments on every page
+	if len(before) != len(after) || len(after)%8 != 0 {
 		invariant.Assert(false, "diff of %d bytes against %d", len(after), len(before))
 	}
 	end := 0
@@ -54,16 +60,17 @@ func AppendNew(dst, after []byte) []byte {
 	if len(after) == PageBytes {
 		return AppendDiff(dst, zeros[:], after)
 	}
-	// A run holds one large value: no holes worth looking for.
+	// An overflow run holds one large value, so it is not worth searching for gaps of zeros.
 	if content := bytes.TrimRight(after, "\x00"); len(content) > 0 {
 		dst = appendRange(dst, 0, content)
 	}
 	return append(dst, 0)
 }
 
-// Apply writes the ranges at the start of src into dst and returns what follows them.
+// Apply applies the ranges at the start of src to dst, and returns the rest of src.
 //
-// *DecodeError when they are malformed or reach beyond dst; dst may then be changed in part.
+// It returns a *DecodeError if the ranges are malformed or extend past dst. In that case dst may be
+// partially modified.
 func Apply(dst, src []byte) (rest []byte, err error) {
 	off := 0
 	for {
@@ -76,7 +83,7 @@ func Apply(dst, src []byte) (rest []byte, err error) {
 	}
 }
 
-// skipRanges returns src behind its ranges, which must fit size bytes.
+// skipRanges returns the part of src that follows its ranges, which must fit in size bytes.
 func skipRanges(src []byte, size int) (rest []byte, err error) {
 	off := 0
 	for {
@@ -94,7 +101,8 @@ func appendRange(dst []byte, distance int, content []byte) []byte {
 	return append(dst, content...)
 }
 
-// decodeRange takes one range that begins at or after off; content is nil at the end of the ranges.
+// decodeRange decodes one range, whose distance is relative to off. content is nil at the end of
+// the list.
 func decodeRange(src []byte, off, size int) (content []byte, start int, rest []byte, err error) {
 	length, n := binary.Uvarint(src)
 	if n <= 0 {
@@ -140,7 +148,8 @@ func nextDifference(a, b []byte, off int) int {
 	return len(b)
 }
 
-// differenceEnd returns the end of the difference that begins at off: behind it mergeGapBytes bytes or more are equal.
+// differenceEnd returns the end of the difference that begins at off. It is followed by at least
+// mergeGapBytes equal bytes, or by the end of the page.
 func differenceEnd(a, b []byte, off int) int {
 	end := off + 1
 	for i := off &^ 7; i+8 <= len(b); i += 8 {

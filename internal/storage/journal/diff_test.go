@@ -26,7 +26,8 @@ func TestDiff_TurnsBeforeIntoAfter(t *testing.T) {
 	}
 }
 
-// wantSame applies ranges to a copy of before, twice, as recovery may.
+// wantApplies checks that applying ranges to a copy of before produces after. It applies them
+// twice, as recovery may.
 func wantSame(t *testing.T, ranges, before, after []byte) {
 	t.Helper()
 	got := bytes.Clone(before)
@@ -61,11 +62,11 @@ func TestDiff_IsSmallForSmallChanges(t *testing.T) {
 			t.Errorf("%d bytes, want %d", got, want)
 		}
 	}
-	f(1, func([]byte) {})                             // nothing but the end
+	f(1, func([]byte) {})                             // only the terminator
 	f(1+2+1, func(p []byte) { p[0] = 1 })             // length, distance, byte
-	f(1+3+1, func(p []byte) { p[8191] = 1 })          // a distance of two bytes
-	f(1+2+9, func(p []byte) { p[3], p[11] = 1, 1 })   // a small gap is written
-	f(1+2*2+2, func(p []byte) { p[0], p[64] = 1, 1 }) // a large one is not
+	f(1+3+1, func(p []byte) { p[8191] = 1 })          // the distance takes two bytes
+	f(1+2+9, func(p []byte) { p[3], p[11] = 1, 1 })   // a small gap is included in the range
+	f(1+2*2+2, func(p []byte) { p[0], p[64] = 1, 1 }) // a large gap starts a new range
 	f(1+3+300, func(p []byte) { copy(p, bytes.Repeat([]byte{1}, 300)) })
 }
 
@@ -93,12 +94,13 @@ func TestApply_RefusesRangesOutsideOfThePage(t *testing.T) {
 	f([]byte{1, 0})
 	f([]byte{1, 16, 'x', 0})
 	f([]byte{2, 15, 'x', 'x', 0})
-	f([]byte{1, 0, 'x'}) // no end
+	f([]byte{1, 0, 'x'}) // no terminator
 	f([]byte{0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 1})
 	f([]byte{1, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 1, 'x'})
 }
 
-// FuzzApplyDiff: no bytes make Apply write outside of the page, and a diff of any two pages leads from one to the other.
+// FuzzApplyDiff checks that Apply never writes outside the page, and that applying the diff of any
+// two pages turns the first into the second.
 func FuzzApplyDiff(f *testing.F) {
 	f.Add([]byte{1, 0, 'x', 0}, []byte("before.."), []byte("after..."))
 	f.Fuzz(func(t *testing.T, ranges, before, after []byte) {

@@ -6,50 +6,49 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CorruptError reports a log that ends although valid records follow, or bytes that are no record.
+// CorruptError reports a gap in the log: a record is missing or invalid although valid records
+// follow it, or the file at which replay starts is missing.
 //
-// Opening with Storage.Dangerous.IgnoreInvalidJournalErrors (Options.IgnoreInvalid) takes what is before it.
+// Opening with Storage.Dangerous.IgnoreInvalidJournalErrors (Options.IgnoreInvalid) recovers the
+// records before the gap.
 type CorruptError struct {
-	At     Position // where the record that should follow is not valid
-	Reason string   // what was found, lower case
+	At     Position // position at which the next valid record was expected
+	Reason string   // what was found, in lower case
 }
 
-// Kind is Corrupt.
 func (*CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {
 	return fmt.Sprintf("journal %d at byte %d: %s", e.At.Journal, e.At.Off, e.Reason)
 }
 
-// DecodeError reports bytes that are no record, or no change.
+// DecodeError reports a malformed record or change.
 type DecodeError struct {
-	Reason string // lower case
+	Reason string // in lower case
 }
 
-// Kind is Corrupt.
 func (*DecodeError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *DecodeError) Error() string { return "decode journal record: " + e.Reason }
 
-// NewerVersionError reports a record that a later version of the program wrote. The log does not end there.
+// NewerVersionError reports a record written by a newer version of the program. Such a record must
+// not be treated as the end of the log.
 type NewerVersionError struct {
 	At    Position
-	Found uint16 // version of the record; Version is the newest that this code reads
+	Found uint16 // the record's version; Version is the newest that this code reads
 }
 
-// Kind is Invalid.
 func (*NewerVersionError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NewerVersionError) Error() string {
 	return fmt.Sprintf("journal %d at byte %d: a record of version %d, this program reads up to %d", e.At.Journal, e.At.Off, e.Found, Version)
 }
 
-// TooLargeError reports a transaction whose changes are more than one record holds.
+// TooLargeError reports a transaction whose changes do not fit in one record.
 type TooLargeError struct {
-	Bytes int // of the changes
+	Bytes int // encoded size of the changes
 }
 
-// Kind is TooLarge.
 func (*TooLargeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *TooLargeError) Error() string {

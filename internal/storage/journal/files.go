@@ -9,31 +9,31 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Names of files in a journal directory.
+// Names of the files in a journal directory.
 const (
 	suffix      = ".journal"
 	sparePrefix = "spare-"
-	makingName  = "making.new" // being filled; worthless after a crash
-	nameDigits  = 19           // of the largest int64, so that names sort as numbers do
+	makingName  = "making.new" // a file that is being filled with zeros; discarded after a crash
+	nameDigits  = 19           // digits of the largest int64, so that names sort numerically
 )
 
-// file is one journal file, in use or spare.
+// file describes one journal file, either in use or spare.
 type file struct {
 	Number    uint64
 	SizeBytes int64
 }
 
-// listing is what lies in a journal directory.
+// listing describes the contents of a journal directory.
 type listing struct {
-	journals []file // by number
-	spares   []file // by number
+	journals []file // sorted by number
+	spares   []file // in the order of their names
 	rest     []string
 }
 
 func fileName(number uint64) string  { return fmt.Sprintf("%0*d%s", nameDigits, number, suffix) }
 func spareName(number uint64) string { return sparePrefix + strconv.FormatUint(number, 10) + suffix }
 
-// list reads the directory. Names that are not ours are left alone.
+// listFiles reads a journal directory. It ignores files with names that this package does not use.
 func list(fsys vfs.FS, dir string) (listing, error) {
 	names, err := fsys.List(dir)
 	if err != nil {
@@ -63,5 +63,5 @@ func list(fsys vfs.FS, dir string) (listing, error) {
 			l.journals = append(l.journals, file{Number: number, SizeBytes: info.SizeBytes})
 		}
 	}
-	return l, nil // List sorts, and our names sort as their numbers; spares need no order
+	return l, nil // List sorts by name, which is numeric order for journals; the order of spares does not matter
 }

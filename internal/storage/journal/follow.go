@@ -13,31 +13,34 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// ErrNoSuccessor says that the files do not have the record that a Follower needs next.
+// ErrNoSuccessor reports that the journals do not contain the next record that a Follower needs.
 var ErrNoSuccessor = errors.New("the next record is not in the journals")
 
-// Follower reads records behind the writer, as they are stored: it needs no cipher. Somebody else must keep the files from being
-// retired. It never reads beyond the end that it is given, where a write may be under way.
+// Follower reads committed records while the writer keeps appending. It returns them in their
+// stored form, so it needs no cipher. The caller must prevent the files from being retired. A
+// Follower never reads past the end position that it was given, because a write may be in progress
+// there.
 type Follower struct {
 	opts    Options
-	at      Start // its position may be before the next record, in a file that is gone
+	at      Start // the position may precede the next record, and may be in a file that no longer exists
 	end     Position
 	window  window
-	numbers []uint64 // of the files up to end; nil until they are needed
+	numbers []uint64 // numbers of the files up to end; loaded on first use
 }
 
-// Follow reads the records between from and end. It must be closed.
+// Follow returns a Follower for the records between from and end. The caller must close it.
 func Follow(opts Options, from Start, end Position) *Follower {
 	return &Follower{opts: opts, at: from, end: end, window: window{mode: vfs.ReadOnce}}
 }
 
-// At is behind the last record that was read.
+// At returns the point just after the last record read.
 func (f *Follower) At() Start { return f.at }
 
-// Close closes the file that is open.
+// Close closes the Follower's open file, if any.
 func (f *Follower) Close() { f.window.close() }
 
-// Next returns the next record without its padding; it is valid until the next call. ErrNoSuccessor.
+// Next returns the next record without its padding. The bytes are valid until the next call. Next
+// returns ErrNoSuccessor if there is no such record.
 func (f *Follower) Next() (Header, []byte, error) {
 	for p := f.at.Position; ; {
 		h, record, err := f.read(p)
@@ -53,14 +56,17 @@ func (f *Follower) Next() (Header, []byte, error) {
 			return Header{}, nil, err
 		}
 		i, _ := slices.BinarySearch(f.numbers, p.Journal+1)
-		if i == len(f.numbers) || record != nil { // a file that never held a record is passed over; another record ends the search
+		// skip files that never held a record, but stop at any other record
+		if i == len(f.numbers) || record != nil {
 			return Header{}, nil, ErrNoSuccessor
 		}
 		p = Position{Journal: f.numbers[i]}
 	}
 }
 
-// Seek moves behind the record of transaction tx, which itself may be gone if the next one begins a file. ErrNoSuccessor.
+// Seek positions f just after the record of transaction tx. That record itself need not exist any
+// more if its successor is the first record of a file. Seek returns ErrNoSuccessor if the position
+// is not in the journals.
 func (f *Follower) Seek(tx uint64) error {
 	if err := f.list(); err != nil {
 		return err
@@ -79,7 +85,8 @@ func (f *Follower) Seek(tx uint64) error {
 	return ErrNoSuccessor
 }
 
-// Skip reads on until it is behind the record of transaction tx. ErrNoSuccessor.
+// Skip reads forward until it has passed the record of transaction tx. It returns ErrNoSuccessor if
+// the records end before that.
 func (f *Follower) Skip(tx uint64) error {
 	for f.at.Tx < tx {
 		if _, _, err := f.Next(); err != nil {
@@ -89,7 +96,7 @@ func (f *Follower) Skip(tx uint64) error {
 	return nil
 }
 
-// read returns the record at p, nil when no valid one of this environment and file is there.
+// read returns the record at p, or nil if there is no valid record for this environment and file.
 func (f *Follower) read(p Position) (Header, []byte, error) {
 	if err := f.window.open(&f.opts, p.Journal); errors.Is(err, fs.ErrNotExist) {
 		return Header{}, nil, nil
@@ -118,7 +125,8 @@ func (f *Follower) read(p Position) (Header, []byte, error) {
 	return h, record, nil
 }
 
-// list finds the numbers of the files. It goes by names alone: files are made and renamed meanwhile.
+// loadFileNumbers loads f.numbers on first use. It looks only at file names, because files may be
+// created and renamed concurrently.
 func (f *Follower) list() error {
 	if f.numbers != nil {
 		return nil
@@ -137,7 +145,8 @@ func (f *Follower) list() error {
 	return nil
 }
 
-// ReadUnpadded is ReadHeader for exactly one record without its padding, as a Follower returns it. *NewerVersionError too.
+// ReadUnpadded is like ReadHeader for exactly one record without padding, as returned by a
+// Follower. It may also return a *NewerVersionError.
 func ReadUnpadded(record []byte) (Header, error) {
 	if found, _ := NewerVersion(record, func(n int) ([]byte, error) { return record[:min(n, len(record))], nil }); found > 0 {
 		return Header{}, &NewerVersionError{Found: found}

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestFormat_AgreesWithTheDocument: the offsets in docs/format/journal.md are those in the code.
+// The offsets in docs/format/journal.md must match those in the code.
 func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/format/journal.md")
 	if err != nil {

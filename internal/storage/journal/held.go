@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// BytesBetween is how much of the files in use lies between two positions.
+// BytesBetween returns the number of bytes between two positions, counting only files that are in
+// use.
 func (l *Log) BytesBetween(from, to Position) (total int64) {
 	l.pool.mu.Lock()
 	defer l.pool.mu.Unlock()
@@ -27,7 +28,8 @@ func (l *Log) BytesBetween(from, to Position) (total int64) {
 	return total
 }
 
-// Remove is Retire that keeps no spares, for a full disk.
+// Remove is like Retire, but deletes the files instead of keeping spares. It is meant for a full
+// disk.
 func (l *Log) Remove(before uint64) error {
 	for {
 		used, _, ok := l.pool.takeUsed(before)
@@ -40,7 +42,8 @@ func (l *Log) Remove(before uint64) error {
 	}
 }
 
-// RemoveBefore removes the files in dir with numbers below before, and says how many it were. No log may be open there.
+// RemoveBefore deletes the journals in dir whose numbers are below before, and returns how many it
+// deleted. No Log may be open on dir.
 func RemoveBefore(fsys vfs.FS, dir string, before uint64) (removed int, err error) {
 	found, err := list(fsys, dir)
 	if err != nil {

@@ -1,19 +1,20 @@
 package journal
 
-// Bounds of records and files.
+// Limits of records and files.
 const (
-	// StateBytesMax is how many bytes of the caller's state fit a record header.
+	// StateBytesMax is the space for the caller's state in a record header.
 	StateBytesMax = 128
-	// PayloadBytesMax bounds one transaction's changes before compression; above it S2's block format, and one write to a
-	// file, would end.
+	// PayloadBytesMax limits the uncompressed size of one transaction's changes. Larger payloads
+	// would run into the limits of S2's block format and of a single file write.
 	PayloadBytesMax = 1 << 30
-	// SparesMax is how many used files are kept for reuse: what is written between two syncs with the usual sizes. Fewer, and
-	// files are removed only to be made again; more only hold disk space.
+	// SparesMax is the number of retired files kept for reuse. With typical sizes, it covers what
+	// is written between two syncs. With fewer, files would be deleted only to be created again;
+	// more would only waste disk space.
 	SparesMax = 8
-	// bufferKeepBytesMax is how large an encoding buffer may stay between appends; one huge transaction must not hold
-	// memory for good.
+	// bufferKeepBytesMax limits the size of the encoding buffer that is kept between appends, so
+	// that one huge transaction does not hold on to memory forever.
 	bufferKeepBytesMax = 16 << 20
-	// fillBytes is written at once when a file is made: large enough for speed, small enough that a commit waits little
-	// behind it.
+	// fillBytes is the size of each write when a new file is filled with zeros. It is large enough
+	// to be fast, and small enough not to delay a concurrent commit for long.
 	fillBytes = 256 << 10
 )

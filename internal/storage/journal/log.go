@@ -9,50 +9,55 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Position is a place in the journals of one environment.
+// Position is a location in the journals of one environment.
 type Position struct {
-	Journal uint64 // number of the file, from 1
-	Off     int64  // bytes from its start
+	Journal uint64 // file number, starting at 1
+	Off     int64  // byte offset in the file
 }
 
-// Options says how a log is kept.
+// Options configures a Log, Replay or Follower.
 type Options struct {
 	FS  vfs.FS
-	Dir string // exists
+	Dir string // must exist
 	Env EnvID
 
-	BytesMin, BytesMax int64  // size of the first file; largest size that doubling reaches. Multiples of BlockBytes.
-	CompressAbove      int    // bytes of payload from which on it is compressed
-	IgnoreInvalid      bool   // Replay ends at the first invalid record whatever follows it
-	Cipher             Cipher // nil for records in clear
-	// Replayed is the number of the last file that Replay has found records in: Create may use those above it at once. 0: not known.
+	// size of the first file, and the limit up to which file sizes double; multiples of BlockBytes
+	BytesMin, BytesMax int64
+	CompressAbove      int    // payloads longer than this many bytes are compressed
+	IgnoreInvalid      bool   // Replay stops at the first invalid record, even if valid records follow
+	Cipher             Cipher // nil for plaintext records
+	// Replayed is the number of the last file in which Replay found records, or 0 if that is
+	// unknown. Create may immediately reuse files with higher numbers.
 	Replayed uint64
 }
 
-// Log appends records. Append belongs to the writer; Prepare, Retire and Stats may be called beside it.
+// Log appends records to the journals. Only the writer may call Append. Prepare, Retire and Stats
+// may be called concurrently with it.
 type Log struct {
 	opts Options
 	pool *pool
 
-	// Only Append uses these.
+	// The following fields are used only by Append.
 	current vfs.File
 	number  uint64
-	size    int64 // of current
-	off     int64 // where the next record goes
+	size    int64 // size of current
+	off     int64 // offset of the next record in current
 	prev    uint64
-	buf     []byte // aligned
+	buf     []byte // encoding buffer, aligned for write-through
 }
 
-// Appended says where a record went.
+// AppendResult describes a record that Append has written.
 type Appended struct {
-	End   Position // behind it
+	End   Position // position just after the record
 	Hash  uint64
-	Bytes int // written, with padding
+	Bytes int // bytes written, including padding
 }
 
-// Create begins a log in a new file with a number above all files there; prev is the hash that its first record names.
+// Create starts a log in a new file, whose number is above those of all existing files. prev is the
+// hash that the first record stores as its predecessor's.
 //
-// Files that are there stay for Retire; spares are taken over. What vfs.Passes is passed on, and may be tried again.
+// Existing journals remain until they are retired, and existing spares are reused. If the returned
+// error is transient according to vfs.Passes, Create may be called again.
 func Create(opts Options, prev uint64) (*Log, error) {
 	p, err := newPool(opts)
 	if err != nil {
@@ -65,13 +70,16 @@ func Create(opts Options, prev uint64) (*Log, error) {
 	return l, nil
 }
 
-// End is where the next record goes, as far as is known before its size is.
+// End returns the position of the next record. A record that does not fit in the current file goes
+// to the start of the next file instead.
 func (l *Log) End() Position { return Position{Journal: l.number, Off: l.off} }
 
-// Append writes one record with the changes in payload and returns when it is durable. It sets Journal, Prev and Hash.
+// Append writes one record with the changes in payload, and returns once it is durable. It fills in
+// the header's Env, Journal, Prev and Hash.
 //
-// On an error that vfs.Passes, and is no *WriteError, nothing was written, and Append may be called again. After any other error
-// it is unknown what the disk holds: *WriteError; the log must not be used again.
+// If the error is transient according to vfs.Passes and is not a *WriteError, nothing was written
+// and Append may be called again. After a *WriteError the contents of the disk are unknown. The log
+// must not be used after any error that is not transient.
 func (l *Log) Append(h Header, payload []byte) (Appended, error) {
 	if len(payload) > PayloadBytesMax {
 		return Appended{}, &TooLargeError{Bytes: len(payload)}
@@ -99,7 +107,7 @@ func (l *Log) Append(h Header, payload []byte) (Appended, error) {
 	l.off += int64(len(record))
 	l.prev = hash
 	if l.opts.Cipher != nil {
-		clear(l.buf[len(record):cap(l.buf)]) // what compressing left there
+		clear(l.buf[len(record):cap(l.buf)]) // wipe any plaintext that compression left in the buffer
 	}
 	if cap(l.buf) > bufferKeepBytesMax {
 		l.buf = nil
@@ -107,7 +115,8 @@ func (l *Log) Append(h Header, payload []byte) (Appended, error) {
 	return Appended{End: l.End(), Hash: hash, Bytes: len(record)}, nil
 }
 
-// rotate moves to the next file, which must hold need bytes at least. On error the current file stays.
+// rotate switches to the next file, which must hold at least need bytes. If no such file can be
+// obtained, the current file stays in use.
 func (l *Log) rotate(need int64) error {
 	next, err := l.pool.take(need)
 	if err != nil {
@@ -123,18 +132,21 @@ func (l *Log) rotate(need int64) error {
 	return nil
 }
 
-// Prepare makes the next file when there is none. Call it beside the writer after an Append; cheap when nothing is to do.
+// Prepare creates the next file if it does not exist yet. Call it after an Append, from a goroutine
+// other than the writer. It is cheap when there is nothing to do.
 func (l *Log) Prepare() error { return l.pool.prepare() }
 
-// Retire turns files with numbers below before into spares, or removes them. One call at a time.
+// Retire turns the files whose numbers are below before into spares, or deletes them. Calls must
+// not be concurrent with each other.
 func (l *Log) Retire(before uint64) error { return l.pool.retire(before) }
 
-// Close closes the files. Nothing else may run.
+// Close closes the log's files. No other method may be running.
 func (l *Log) Close() error {
 	return errors.Join(l.current.Close(), l.pool.close())
 }
 
-// WriteError reports that a record could not be written; it is unknown what of it the disk holds.
+// WriteError reports that a record could not be written. How much of it reached the disk is
+// unknown.
 type WriteError struct {
 	At  Position
 	Err error
@@ -148,5 +160,5 @@ func (e *WriteError) Unwrap() error { return e.Err }
 
 func (o *Options) path(name string) string { return path.Join(o.Dir, name) }
 
-// WantsNext says whether Prepare has something to do.
+// NeedsPrepare reports whether Prepare has work to do.
 func (l *Log) WantsNext() bool { return l.pool.wantsNext.Load() }

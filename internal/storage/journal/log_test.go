@@ -53,7 +53,7 @@ func payload(tx, size int) []byte {
 	return []byte(strings.Repeat(fmt.Sprint("tx ", tx, ";"), size)[:size])
 }
 
-// replay returns what is found of the records, one line for each.
+// replay replays the log and returns one line of text per record.
 func replay(opts journal.Options, from journal.Start) (lines []string, end journal.End, err error) {
 	end, err = journal.Replay(opts, from, func(r journal.Record) error {
 		lines = append(lines, fmt.Sprintf("%d %s %d", r.Tx, r.State, len(r.Payload)))
@@ -69,7 +69,7 @@ func TestReplay_FindsWhatWasAppended(t *testing.T) {
 	var want []string
 	var last journal.Appended
 	for tx := 1; tx <= 30; tx++ {
-		size := tx * 997 // up to 30 KB: larger than the first files
+		size := tx * 997 // up to 30 KB, which is larger than the first files
 		last = write(t, log, tx, size)
 		want = append(want, fmt.Sprintf("%d state %d %d", tx, tx, size))
 		if err := log.Prepare(); err != nil {
@@ -139,7 +139,7 @@ func TestReplay_RefusesAHoleInTheMiddle(t *testing.T) {
 		t.Helper()
 		disk := newDisk(t)
 		log := create(t, options(disk))
-		for tx := 1; tx <= 9; tx++ { // 2 in the first file, 4 in the second, 3 in the third
+		for tx := 1; tx <= 9; tx++ { // 2 records in the first file, 4 in the second, 3 in the third
 			write(t, log, tx, 3000)
 		}
 		damage(disk)
@@ -195,7 +195,7 @@ func TestRetire_RecyclesUsedFiles(t *testing.T) {
 	if used := disk.UsedBytes(); used > 8*32<<10 {
 		t.Errorf("%d bytes on disk", used)
 	}
-	// What a recycled file holds of its former life is no record.
+	// Stale records in a recycled file must not be replayed.
 	got, _, err := replay(options(disk), journal.Start{Position: journal.Position{Journal: s.FirstNumber}, Tx: firstTx(t, disk, s.FirstNumber) - 1, Hash: prevHash(t, disk, s.FirstNumber)})
 	if err != nil {
 		t.Fatal(err)
@@ -247,7 +247,8 @@ func TestAppend_GoesOnAfterAFullDisk(t *testing.T) {
 	}
 }
 
-// A record that there is no file for leaves the next file to smaller ones.
+// If no file can be created for a large record, the prepared file remains available for smaller
+// ones.
 func TestAppend_KeepsTheNextFileForSmallerRecords(t *testing.T) {
 	disk := newDisk(t)
 	log := create(t, options(disk))
@@ -278,7 +279,8 @@ func TestAppend_RefusesWhatNoRecordHolds(t *testing.T) {
 	}
 }
 
-// TestReplay_AfterPowerCut: whatever a power cut leaves, the confirmed records are found, and at most the one in flight.
+// After a power cut at any point, replay finds all acknowledged records, plus at most the one that
+// was being written.
 func TestReplay_AfterPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	workload := func(disk *memfs.FS) (acked int) {
@@ -311,7 +313,7 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 			got, _, err := replay(options(left), journal.Start{Position: journal.Position{Journal: 1}})
 			if err != nil {
 				if acked == 0 {
-					continue // the first file had no name yet
+					continue // the first file did not have its name yet
 				}
 				t.Fatalf("op %d, %v, %d acknowledged: %v", i, mode, acked, err)
 			}
@@ -322,7 +324,7 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 	}
 }
 
-// TestRetire_KeepsNoFileOfAHugeRecord: eight of them would hold gigabytes for good.
+// Keeping the files of huge records as spares could waste gigabytes forever.
 func TestRetire_KeepsNoFileOfAHugeRecord(t *testing.T) {
 	disk := newDisk(t)
 	opts := options(disk)
@@ -339,8 +341,8 @@ func TestRetire_KeepsNoFileOfAHugeRecord(t *testing.T) {
 	}
 }
 
-// TestReplay_TakesNoRecordOfAnotherChain: a valid record of the next transaction that does not name the hash of the one before
-// it belongs to a log that was begun anew elsewhere, after a header that is not this one.
+// A valid record of the next transaction that does not store its predecessor's hash belongs to a
+// different log, one that was restarted from a different header.
 func TestReplay_TakesNoRecordOfAnotherChain(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)

@@ -10,35 +10,37 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// pool owns the files of a log: those in use, the next one, and spares.
+// pool owns the files of a log: those in use, the next file, and the spares.
 //
-// The next file is made while commits still go to the current one. Whoever makes it has making set; others wait on
-// changed. No file operation runs under mu.
+// The next file is created while commits still go to the current one. The goroutine that creates it
+// sets creating, and others wait on changed. File operations that touch the disk run without mu.
 type pool struct {
 	opts Options
 
-	wantsNext atomic.Bool // for a look without mu after each commit
+	wantsNext atomic.Bool // can be checked after each commit without taking mu
 
 	mu        sync.Mutex
-	changed   *sync.Cond // next or making changed
-	files     []file     // in use, by number; the last is the current one
+	changed   *sync.Cond // signaled when next or creating changes
+	files     []file     // files in use, sorted by number; the last is the current one
 	spares    []file
 	next      *ready
 	making    bool
-	lastName  uint64 // the highest number that a file has or had
-	madeBytes int64  // of zeros written to new files
-	recycled  uint64 // files taken from spares
+	lastName  uint64 // highest number that any file has had
+	madeBytes int64  // bytes of zeros written to new files
+	recycled  uint64 // number of spares reused
 	rotations uint64
 }
 
-// ready is a file that can take records: all its blocks were written, and its name is durable.
+// preparedFile is a file that is ready for records: all its blocks have been written, and its name
+// is durable.
 type ready struct {
 	file
 	handle vfs.File
 }
 
-// newPool takes over what lies in the directory: files up to Options.Replayed may be retired later, those above are spares. It removes
-// what a crash left half made.
+// newPool takes over the files in the directory. Files up to Options.Replayed count as in use and
+// may be retired later; those above it become spares. It deletes any temporary file left by a
+// crash.
 func newPool(opts Options) (*pool, error) {
 	found, err := list(opts.FS, opts.Dir)
 	if err != nil {
@@ -57,8 +59,8 @@ func newPool(opts Options) (*pool, error) {
 	return p, p.takeUnused()
 }
 
-// takeUnused makes spares of the files that were made ahead and never came into use: a log may have to begin where there is no
-// room for another one.
+// recycleUnused turns the files that were prepared but never used into spares. This lets a log
+// start even if the disk has no space for another file.
 func (p *pool) takeUnused() error {
 	if p.opts.Replayed == 0 {
 		return nil
@@ -73,7 +75,7 @@ func (p *pool) takeUnused() error {
 	return nil
 }
 
-// take returns the next file, made now when there is none with room for need bytes.
+// takeNext returns the next file. If no prepared file can hold need bytes, it creates one now.
 func (p *pool) take(need int64) (*ready, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -96,7 +98,7 @@ func (p *pool) take(need int64) (*ready, error) {
 	return taken, nil
 }
 
-// prepare makes the next file unless there is one, or somebody is at it.
+// prepare creates the next file, unless it exists or another goroutine is creating it.
 func (p *pool) prepare() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -112,8 +114,9 @@ func (p *pool) waitMakingLocked() {
 	}
 }
 
-// replaceNextLocked makes a next file for a large record, in place of one that is too small. That never held a record, and is retired like others. When there is no
-// room for the large one, the small one stays, for smaller records.
+// replaceNextLocked replaces a next file that is too small for a large record. The small file never
+// holds a record, and is retired like any other. If the large file cannot be created, the small one
+// remains the next file, for smaller records.
 func (p *pool) replaceNextLocked(need int64) error {
 	small := p.next
 	p.next = nil
@@ -126,7 +129,8 @@ func (p *pool) replaceNextLocked(need int64) error {
 	return small.handle.Close()
 }
 
-// makeLocked makes the next file with room for need bytes, from a spare when one is large enough. It unlocks mu meanwhile.
+// createNextLocked creates the next file with space for at least need bytes, reusing a spare if one
+// is large enough. It releases mu while it works.
 func (p *pool) makeLocked(need int64) error {
 	size := p.nextSizeLocked(need)
 	p.lastName++
@@ -154,7 +158,8 @@ func (p *pool) makeLocked(need int64) error {
 	return nil
 }
 
-// nextSizeLocked doubles the size of the current file, within the bounds; a record larger than BytesMax gets its own size.
+// nextSizeLocked returns the size of the next file: twice that of the current file, up to BytesMax.
+// A record that needs more gets a file that is large enough for it.
 func (p *pool) nextSizeLocked(need int64) int64 {
 	size := p.opts.BytesMin
 	if n := len(p.files); n > 0 && p.rotations > 0 {
@@ -163,7 +168,8 @@ func (p *pool) nextSizeLocked(need int64) int64 {
 	return max(size, p.leastSize(need))
 }
 
-// leastSize is the smallest file for a record of need bytes.
+// minFileSize returns the smallest file size, BytesMin times a power of two, that holds a record of
+// need bytes.
 func (p *pool) leastSize(need int64) int64 {
 	size := p.opts.BytesMin
 	for size < need {
@@ -172,8 +178,9 @@ func (p *pool) leastSize(need int64) int64 {
 	return size
 }
 
-// takeSpareLocked takes the largest spare with room for need bytes, unless it is far from the wanted size: files stop
-// growing while spares serve, because filling a file with zeros costs as much as the records that will go there.
+// takeSpareLocked removes and returns the largest spare that holds need bytes and is at least a
+// quarter of the wanted size. Files therefore stop growing while spares are available. That is
+// intended: filling a new file with zeros costs as much as writing the records that it will hold.
 func (p *pool) takeSpareLocked(size, need int64) (file, bool) {
 	best := -1
 	for i, s := range p.spares {
@@ -203,11 +210,12 @@ func (p *pool) makeFile(number uint64, size int64, spare file, recycle bool) (*r
 		}
 		return nil, fmt.Errorf("name journal %d: %w", number, err)
 	}
-	if err := p.opts.FS.SyncDir(p.opts.Dir); errors.Is(err, vfs.ErrExhausted) { // and nothing was tried
+	if err := p.opts.FS.SyncDir(p.opts.Dir); errors.Is(err, vfs.ErrExhausted) { // the sync was not attempted
 		p.unname(file{Number: number, SizeBytes: size})
 		return nil, fmt.Errorf("sync the journal directory: %w", err)
 	} else if err != nil {
-		err = fmt.Errorf("sync the journal directory: %w", err) // for good, even when the disk is full: the name may be lost
+		// fatal even if the disk is merely full, because the name may be lost
+		err = fmt.Errorf("sync the journal directory: %w", err)
 		return nil, &WriteError{At: Position{Journal: number}, Err: err}
 	}
 	handle, err := p.opts.FS.Open(name, vfs.Write|vfs.WriteThrough)
@@ -218,7 +226,8 @@ func (p *pool) makeFile(number uint64, size int64, spare file, recycle bool) (*r
 	return &ready{file: file{Number: number, SizeBytes: size}, handle: handle}, nil
 }
 
-// unname makes a spare of a file that was named and cannot be used now. Where that fails it waits to be retired, as it holds nothing.
+// revertToSpare turns a file that already has its journal name, but cannot be used now, into a
+// spare. If the rename fails, the file is left to be retired; it holds no records.
 func (p *pool) unname(f file) {
 	if p.opts.FS.Rename(p.opts.path(fileName(f.Number)), p.opts.path(spareName(f.Number))) == nil {
 		p.putBack(&p.spares, f)
@@ -229,7 +238,8 @@ func (p *pool) unname(f file) {
 	p.files = append(p.files, f)
 }
 
-// fill makes a file of zeros whose blocks have all been written: a write into merely reserved blocks costs twice as much.
+// fill creates a file and writes zeros to all its blocks, because a write to blocks that are only
+// preallocated costs twice as much.
 func (p *pool) fill(name string, size int64) (err error) {
 	f, err := p.opts.FS.Open(name, vfs.Write|vfs.Create)
 	if err != nil {
@@ -255,7 +265,8 @@ func (p *pool) removeIfThere(name string) error {
 	return p.opts.FS.Remove(name)
 }
 
-// retire turns the files below before into spares: the largest that there is room for; others are removed.
+// retire turns the files whose numbers are below before into spares. It keeps the largest SparesMax
+// of them and deletes the others.
 func (p *pool) retire(before uint64) error {
 	for {
 		used, keep, ok := p.takeUsed(before)
@@ -268,7 +279,8 @@ func (p *pool) retire(before uint64) error {
 	}
 }
 
-// takeUsed takes the first file below before out of the list, and says whether it is worth keeping.
+// popRetirable removes the first file from the list if its number is below before. keep reports
+// whether the file is worth keeping as a spare.
 func (p *pool) takeUsed(before uint64) (used file, keep, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -278,7 +290,8 @@ func (p *pool) takeUsed(before uint64) (used file, keep, ok bool) {
 	used = p.files[0]
 	p.files = slices.Delete(p.files, 0, 1)
 	keep = len(p.spares) < SparesMax || p.smallestSpareLocked() < used.SizeBytes
-	return used, keep && used.SizeBytes <= p.opts.BytesMax, true // a huge record's file would hold disk space for good
+	// keeping the file of a huge record would waste disk space forever
+	return used, keep && used.SizeBytes <= p.opts.BytesMax, true
 }
 
 func (p *pool) smallestSpareLocked() int64 {
@@ -289,7 +302,8 @@ func (p *pool) smallestSpareLocked() int64 {
 	return smallest
 }
 
-// putAway renames used to a spare, in place of the smallest one when there are enough, or removes it.
+// retireFile deletes used or, if keep is set, renames it to a spare. If that makes too many spares,
+// it deletes the smallest.
 func (p *pool) putAway(used file, keep bool) error {
 	name := p.opts.path(fileName(used.Number))
 	if !keep {
@@ -316,14 +330,15 @@ func (p *pool) putAway(used file, keep bool) error {
 	return nil
 }
 
-// putBack makes f the first of files again, after an operation that did nothing: it may be tried again.
+// putBack reinserts f at the front of files after a file operation failed without effect, so that
+// the operation can be retried.
 func (p *pool) putBack(files *[]file, f file) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	*files = slices.Insert(*files, 0, f)
 }
 
-// takeSurplusLocked takes the smallest spare when there are more than SparesMax.
+// takeSurplusLocked removes and returns the smallest spare if there are more than SparesMax.
 func (p *pool) takeSurplusLocked() (file, bool) {
 	if len(p.spares) <= SparesMax {
 		return file{}, false
@@ -339,7 +354,7 @@ func (p *pool) takeSurplusLocked() (file, bool) {
 	return dropped, true
 }
 
-// close closes the next file; it stays in the directory and is found at the next open.
+// close closes the next file. The file stays in the directory, where the next open finds it.
 func (p *pool) close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

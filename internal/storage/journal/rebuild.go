@@ -10,24 +10,25 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Rebuilder writes the files of a log again, from records that a Follower has read. Each goes into the file that it names: its
-// hash covers that.
+// Rebuilder recreates journal files from records read by a Follower. Each record must go into the
+// file that its header names, because its hash covers the file number.
 type Rebuilder struct {
 	fs          vfs.FS
 	dir         string
-	first, last Header // without State; Tx is 0 before the first record
+	first, last Header // without State; Tx is 0 until the first record is added
 	file        vfs.File
 	out         *bufio.Writer
 }
 
-// NewRebuilder writes into dir, which exists and is empty.
+// NewRebuilder returns a Rebuilder that writes into dir, which must exist and be empty.
 func NewRebuilder(fsys vfs.FS, dir string) *Rebuilder {
 	return &Rebuilder{fs: fsys, dir: dir, out: bufio.NewWriterSize(nil, fillBytes)}
 }
 
 var padding [BlockBytes]byte
 
-// Add appends a record without padding. *DecodeError when it is none, or does not follow the one before; *NewerVersionError.
+// Add appends a record, given without padding. It returns a *DecodeError if the record is malformed
+// or is not the successor of the previous one, and a *NewerVersionError if it has a newer version.
 func (r *Rebuilder) Add(record []byte) error {
 	h, err := ReadUnpadded(record)
 	if err != nil {
@@ -63,7 +64,7 @@ func checkFollows(h Header, env EnvID, before Start) error {
 	return nil
 }
 
-// begin ends the current file and begins another.
+// startFile finishes the current file and creates another.
 func (r *Rebuilder) begin(name string) (err error) {
 	if err := r.end(); err != nil {
 		return err
@@ -76,7 +77,7 @@ func (r *Rebuilder) begin(name string) (err error) {
 	return nil
 }
 
-// end makes the current file durable.
+// finishFile flushes, syncs and closes the current file, if any.
 func (r *Rebuilder) end() error {
 	if r.file == nil {
 		return nil
@@ -88,7 +89,8 @@ func (r *Rebuilder) end() error {
 	return errors.Join(err, r.Close())
 }
 
-// Finish makes the log one that Replay reads from from on, durably. *DecodeError when its first record is not the one after from.
+// Finish makes the log durable, and arranges it so that Replay can start at from. It returns a
+// *DecodeError if the first record is not the successor of from.
 func (r *Rebuilder) Finish(env EnvID, from Start) error {
 	if r.first.Tx != 0 {
 		if err := checkFollows(r.first, env, from); err != nil {
@@ -98,7 +100,7 @@ func (r *Rebuilder) Finish(env EnvID, from Start) error {
 	err := r.end()
 	switch {
 	case err != nil:
-	case r.first.Journal != from.Journal: // Replay wants the file to be there
+	case r.first.Journal != from.Journal: // Replay requires the starting file to exist
 		if err = r.begin(fileName(from.Journal)); err == nil {
 			err = r.end()
 		}
@@ -111,7 +113,8 @@ func (r *Rebuilder) Finish(env EnvID, from Start) error {
 	return r.fs.SyncDir(r.dir)
 }
 
-// shift moves the records of a file to where Replay looks for them. Zeros are written before them, not a hole: the file will be a spare.
+// shiftRecords moves the records of a file to the offset at which Replay expects them. It writes
+// zeros before them instead of leaving a hole, because the file will later be reused as a spare.
 func (r *Rebuilder) shift(to Position) error {
 	name := path.Join(r.dir, fileName(to.Journal))
 	records, err := r.fs.Open(name, 0)
@@ -134,7 +137,7 @@ func (r *Rebuilder) shift(to Position) error {
 	return r.fs.Rename(path.Join(r.dir, makingName), name)
 }
 
-// Close closes the file that is open. Idempotent.
+// Close closes the open file, if any. It is idempotent.
 func (r *Rebuilder) Close() error {
 	file := r.file
 	if r.file = nil; file == nil {

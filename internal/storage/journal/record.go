@@ -11,31 +11,33 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// EnvID tells the records of one environment from those of all others, such as files copied into the wrong directory.
+// EnvID identifies an environment. It distinguishes the environment's records from foreign ones,
+// such as those in files copied into the wrong directory.
 type EnvID [16]byte
 
-// Header is what a record says besides its changes.
+// Header holds the fields of a record other than its changes.
 type Header struct {
 	Env      EnvID
-	Journal  uint64 // number of the file it lies in
+	Journal  uint64 // number of the file that contains the record
 	Tx       uint64
-	Prev     uint64 // hash of the record before it
-	NextPage uint64 // pages the data file needs afterwards
-	State    []byte // the caller's state afterwards, at most StateBytesMax
-	Hash     uint64 // of the record; set by AppendRecord and DecodeRecord
+	Prev     uint64 // hash of the previous record
+	NextPage uint64 // number of pages that the data file needs after the transaction
+	State    []byte // the caller's state after the transaction, at most StateBytesMax bytes
+	Hash     uint64 // hash of the record; computed when encoding, and set when decoding
 }
 
 // Record is a decoded record.
 type Record struct {
 	Header
-	Payload []byte // changes, see DecodeChange
+	Payload []byte // encoded changes; see DecodeChange
 	Bytes   int    // length in the file, a multiple of BlockBytes
 }
 
-// AppendRecord appends a record, padded to BlockBytes, and returns its hash too. Payloads longer than compressAbove
-// bytes are compressed, when that saves a block. The memory of dst should be aligned for vfs.WriteThrough.
+// AppendRecord appends a record, padded to a multiple of BlockBytes, and also returns its hash. A
+// payload longer than compressAbove bytes is compressed if that saves at least one block. dst
+// should be aligned for vfs.WriteThrough.
 //
-// With a cipher the record is encrypted; the error is then of its nonce.
+// If c is not nil, the record is encrypted. The only possible error is a failure to obtain a nonce.
 func AppendRecord(dst []byte, h Header, payload []byte, compressAbove int, c Cipher) (record []byte, hash uint64, err error) {
 	base := len(dst)
 	dst = growAligned(dst, recordBytesMax(len(payload), compressAbove))
@@ -46,28 +48,30 @@ func AppendRecord(dst []byte, h Header, payload []byte, compressAbove int, c Cip
 	return dst[:base+len(record)], hash, err
 }
 
-// Decoder reads records. With a cipher all of them must be encrypted, without one none.
+// Decoder decodes records. If Cipher is set, every record must be encrypted; otherwise none may be.
 type Decoder struct {
 	Cipher Cipher
 
-	plain, raw []byte // memory for payloads that do not lie in the file as they are
-	state      []byte // see keep
+	plain, raw []byte // buffers for decrypted and for decompressed payloads
+	state      []byte // copy of the last State; see detach
 }
 
-// DecodeRecord takes a record in clear; see Decoder.Decode.
+// DecodeRecord decodes a plaintext record. See Decoder.Decode.
 func DecodeRecord(src []byte) (Record, error) { return new(Decoder).Decode(src) }
 
-// Decode takes the record that src begins with; src may be longer and is not changed. State lies in src, Payload too, or in
-// memory of the decoder: it is valid until the next call.
+// Decode decodes the record at the start of src, which may be longer than the record and is not
+// modified. State points into src. Payload points either into src or into a buffer of the decoder,
+// and is valid until the next call.
 //
-// *DecodeError when the bytes are no record, or its hash or tag does not agree. Whether it is the right one (environment,
-// journal, order) is for the caller to say.
+// Decode returns a *DecodeError if the record is malformed, or if its hash or tag does not match.
+// The caller must check that the record has the expected environment, journal and place in the
+// sequence.
 func (d *Decoder) Decode(src []byte) (Record, error) {
 	h, size, err := ReadHeader(src)
 	if err != nil {
 		return Record{}, err
 	}
-	stored, _ := storedBytes(src) // as ReadHeader has found it
+	stored, _ := storedBytes(src) // ReadHeader has already validated it
 	r := Record{Header: h, Bytes: size}
 	payload, err := d.decrypt(src[:HeaderBytes], src[HeaderBytes:HeaderBytes+stored:HeaderBytes+stored])
 	if err != nil {
@@ -77,7 +81,8 @@ func (d *Decoder) Decode(src []byte) (Record, error) {
 	return r, err
 }
 
-// keep makes r, which Decode returned, valid until the next call of Decode, whatever becomes of the bytes that it lay in.
+// detach copies the parts of r, a result of Decode, that point into the source bytes. r then stays
+// valid until the next call of Decode, even if the source is overwritten.
 func (d *Decoder) keep(r *Record) {
 	d.state = append(d.state[:0], r.State...)
 	r.State = d.state
@@ -87,8 +92,9 @@ func (d *Decoder) keep(r *Record) {
 	}
 }
 
-// ReadHeader returns the header of the record that src begins with, and the record's length in the file, once the hash over all of
-// it agrees. The payload is not looked at, so no cipher is needed. State lies in src. *DecodeError as from Decode.
+// ReadHeader verifies the hash of the whole record at the start of src, and returns the record's
+// header and its length in the file. It does not decode the payload, so it needs no cipher. State
+// points into src. It returns a *DecodeError like Decode.
 func ReadHeader(src []byte) (h Header, size int, err error) {
 	stored, err := storedBytes(src)
 	if err != nil {
@@ -105,9 +111,12 @@ func ReadHeader(src []byte) (h Header, size int, err error) {
 	return decodeHeader(src), size, nil
 }
 
-// NewerVersion returns the version of the record that head begins with, if a later version of the program wrote it; else 0. read
-// returns that many bytes from the start of the record, or fewer at the end of the file: where only the version of one of ours
-// is damaged, its hash tells so.
+// NewerVersion returns the version of the record that starts with head if a newer version of the
+// program wrote it, and 0 otherwise.
+//
+// A record of the current version whose version field alone is corrupt is not reported as newer:
+// its hash matches once the field is restored. To check this, NewerVersion calls read, which must
+// return the first n bytes of the record, or fewer at the end of the file.
 func NewerVersion(head []byte, read func(n int) ([]byte, error)) (found uint16, err error) {
 	if len(head) < HeaderBytes || binary.LittleEndian.Uint64(head[magicOff:]) != magic {
 		return 0, nil
@@ -135,20 +144,21 @@ func NewerVersion(head []byte, read func(n int) ([]byte, error)) (found uint16, 
 	return found, nil
 }
 
-// Wipe overwrites what was decrypted; the last Payload is invalid then.
+// Wipe overwrites the decoder's decrypted data. It invalidates the last Payload.
 func (d *Decoder) Wipe() {
 	clear(d.plain[:cap(d.plain)])
 	clear(d.raw[:cap(d.raw)])
 }
 
-// RecordBytes returns how long the record is in its file that src begins with, as the header says. At least HeaderBytes of
-// src are needed. *DecodeError when no record begins there.
+// RecordBytes returns the length in the file of the record at the start of src, according to its
+// header. src must have at least HeaderBytes bytes. It returns a *DecodeError if src does not start
+// with a record.
 func RecordBytes(src []byte) (int, error) {
 	stored, err := storedBytes(src)
 	return paddedBytes(HeaderBytes + stored), err
 }
 
-// decodeHeader reads the fields of a header whose storedBytes are in order.
+// decodeHeader decodes a header that storedBytes has accepted.
 func decodeHeader(src []byte) Header {
 	stateLen := int(binary.LittleEndian.Uint16(src[stateLenOff:]))
 	return Header{
@@ -162,7 +172,8 @@ func decodeHeader(src []byte) Header {
 	}
 }
 
-// storedBytes returns the length of the payload after the header that src begins with.
+// storedBytes validates the header at the start of src, and returns the length of the stored
+// payload that follows it.
 func storedBytes(src []byte) (int, error) {
 	if len(src) < HeaderBytes || binary.LittleEndian.Uint64(src[magicOff:]) != magic {
 		return 0, &DecodeError{Reason: "no record begins here"}
@@ -180,7 +191,7 @@ func storedBytes(src []byte) (int, error) {
 	return int(stored), nil
 }
 
-// decompress returns the payload as it was appended.
+// decompress returns the payload in its original, uncompressed form.
 func (d *Decoder) decompress(head, payload []byte) ([]byte, error) {
 	raw := binary.LittleEndian.Uint64(head[rawOff:])
 	if binary.LittleEndian.Uint16(head[flagsOff:])&flagCompressed == 0 {
@@ -203,10 +214,11 @@ func (d *Decoder) decompress(head, payload []byte) ([]byte, error) {
 	return payload, nil
 }
 
-// putPayload writes payload to dst, compressed when that saves a block, and returns its length and flags.
+// putPayload writes payload to dst, compressed if that saves at least one block, and returns the
+// stored length and the header flags.
 func putPayload(dst, payload []byte, compressAbove int) (stored int, flags uint16) {
 	if len(payload) > compressAbove {
-		packed := len(s2.Encode(dst, payload)) // dst is long enough, so it is used
+		packed := len(s2.Encode(dst, payload)) // dst is long enough, so Encode writes into it
 		if paddedBytes(HeaderBytes+packed) < paddedBytes(HeaderBytes+len(payload)) {
 			return packed, flagCompressed
 		}
@@ -214,14 +226,14 @@ func putPayload(dst, payload []byte, compressAbove int) (stored int, flags uint1
 	return copy(dst, payload), 0
 }
 
-// body says what lies behind a header.
+// payloadInfo describes the payload that follows a header.
 type body struct {
-	stored, raw int // bytes of payload: as they are stored, and before compressing
+	stored, raw int // length of the payload as stored, and before compression
 	flags       uint16
 }
 
-// seal writes the header of a record whose payload is in place, encrypts the payload if there is a cipher, clears the padding,
-// and returns the hash.
+// seal completes a record whose payload is already in place. It writes the header, clears the
+// padding, encrypts the payload if c is not nil, and returns the record's hash.
 func seal(record []byte, h Header, b body, c Cipher) (uint64, error) {
 	invariant.Assert(len(h.State) <= StateBytesMax, "state of %d bytes", len(h.State))
 	clear(record[:HeaderBytes])
@@ -248,7 +260,8 @@ func seal(record []byte, h Header, b body, c Cipher) (uint64, error) {
 	return hash, nil
 }
 
-// recordBytesMax is how many bytes a record of the payload may take, and how many S2 wants to work in.
+// recordBytesMax returns the buffer size needed to encode a record with a payload of the given
+// length, including the scratch space that S2 requires.
 func recordBytesMax(payload, compressAbove int) int {
 	if payload > compressAbove {
 		payload = s2.MaxEncodedLen(payload)
@@ -259,7 +272,8 @@ func recordBytesMax(payload, compressAbove int) int {
 // paddedBytes rounds n up to whole blocks.
 func paddedBytes(n int) int { return (n + BlockBytes - 1) &^ (BlockBytes - 1) }
 
-// growAligned returns dst with room for n more bytes, moved to new aligned memory when it has too little.
+// growAligned returns dst with capacity for n more bytes. If necessary, it copies dst to a new
+// aligned buffer.
 func growAligned(dst []byte, n int) []byte {
 	if cap(dst)-len(dst) >= n {
 		return dst

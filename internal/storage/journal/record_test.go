@@ -45,7 +45,7 @@ func TestRecord_KeepsEveryField(t *testing.T) {
 	f(noise[:4096-255], never, 8192)
 	f(bytes.Repeat([]byte("ab"), 10_000), 4096, 4096)
 	f(bytes.Repeat([]byte("ab"), 10_000), never, 20_480)
-	f(noise, 4096, 20_480) // compression that saves nothing is not kept
+	f(noise, 4096, 20_480) // stored uncompressed, because compression saves nothing
 }
 
 func TestDecodeRecord_FindsEveryFlippedBit(t *testing.T) {
@@ -105,7 +105,7 @@ func TestDecodeChange_RefusesNonsense(t *testing.T) {
 	}
 }
 
-// FuzzDecodeRecord: no bytes make decoding panic, and what was encoded comes back.
+// FuzzDecodeRecord checks that decoding never panics, and that any payload survives a round trip.
 func FuzzDecodeRecord(f *testing.F) {
 	record, _, _ := journal.AppendRecord(nil, sampleHeader, []byte("a payload"), never, nil)
 	packed, _, _ := journal.AppendRecord(nil, sampleHeader, bytes.Repeat([]byte("a payload"), 1000), 100, nil)

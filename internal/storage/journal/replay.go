@@ -11,29 +11,37 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Start is what a header remembers of the log: everything up to transaction Tx is in the data file.
+// Start is the point from which a log is replayed, as stored in the environment's header: every
+// transaction up to Tx is already in the data file.
 type Start struct {
-	Position        // of the record after Tx
-	Tx       uint64 // the last transaction that the data file holds
-	Hash     uint64 // of its record
+	Position        // position of the record after Tx
+	Tx       uint64 // last transaction contained in the data file
+	Hash     uint64 // hash of the record of Tx
 }
 
-// End says where a replay ended.
+// ReplayResult describes where a replay ended.
 type End struct {
-	Start                    // behind the last record that was applied
-	Records    int           // applied
-	Bytes      int64         // of the records applied
-	TxSeen     uint64        // the newest transaction of any valid record, applied or not
-	Ignored    *CorruptError // what Options.IgnoreInvalid let pass, else nil
-	LastNumber uint64        // the highest file number there
+	Start                    // the point just after the last record applied
+	Records    int           // number of records applied
+	Bytes      int64         // total size of the records applied
+	TxSeen     uint64        // highest transaction of any valid record, whether or not it was applied
+	Ignored    *CorruptError // the error that Options.IgnoreInvalid suppressed, or nil
+	LastNumber uint64        // highest number of an existing journal file
 }
 
-// Replay gives each valid record from from on to apply, in order, and returns where the log ends.
+// Replay calls apply for each valid record starting at from, in order, and returns where the log
+// ends.
 //
-// The log ends at the first record that is not the valid successor of the one before, neither there nor at the start of
-// the next file, provided no valid record of a later transaction follows anywhere: else *CorruptError. A record that
-// was being written when the power failed ends the log; one of a later version is a *NewerVersionError, whatever is ignored. Records lie in a buffer that is reused: apply copies. It is called from
-// one goroutine at a time, not always the same one, and after Replay returned no more.
+// A record is the successor of another if it has the next transaction ID and stores the other's
+// hash. The log ends when the last record has no successor, either directly after it or at the
+// start of a later file. A record that was torn by a power failure therefore ends the log. If a
+// valid record of a later transaction exists anywhere past that point, committed data is missing,
+// and Replay returns a *CorruptError. A record of a newer version causes a *NewerVersionError, even
+// with Options.IgnoreInvalid.
+//
+// Records point into buffers that are reused, so apply must copy what it keeps. apply is called
+// from one goroutine at a time, though not always the same one, and never after Replay has
+// returned.
 func Replay(opts Options, from Start, apply func(Record) error) (End, error) {
 	found, err := list(opts.FS, opts.Dir)
 	if err != nil {
@@ -52,13 +60,13 @@ func Replay(opts Options, from Start, apply func(Record) error) (End, error) {
 	return r.end, nil
 }
 
-// replay is one walk over the files.
+// replayer holds the state of one call to Replay.
 type replay struct {
 	opts   Options
 	files  []file
 	window window
-	decode [2]Decoder // the next record is read while the last one is applied
-	turn   int        // of the next record's
+	decode [2]Decoder // two, because the next record is read while the previous one is applied
+	turn   int        // index of the decoder for the next record
 	end    End
 }
 
@@ -73,13 +81,13 @@ func (r *replay) run(apply func(Record) error) error {
 		if err := r.corrupt("the file is missing"); err != nil {
 			return err
 		}
-		return r.checkEnd() // to see the newest transaction
+		return r.checkEnd() // find the highest transaction
 	}
 	applied := finished
 	for {
 		record, ok, err := r.successor()
 		if failed := applied(); failed != nil {
-			return failed // it comes before what follows that record
+			return failed // takes precedence over any error from reading the next record
 		}
 		if err != nil {
 			return err
@@ -98,8 +106,9 @@ func (r *replay) run(apply func(Record) error) error {
 
 func finished() error { return nil }
 
-// apply applies record while the next one is read, which halves the time of a recovery where another processor has nothing to do;
-// the result waits for the end of it. With a cipher it does not: nobody else may use that meanwhile.
+// apply starts applying record in another goroutine, and returns a function that waits for the
+// result. Reading the next record in the meantime halves the recovery time if a second processor is
+// idle. With a cipher, apply runs synchronously, because the cipher must not be used concurrently.
 func (r *replay) apply(record Record, apply func(Record) error) (wait func() error) {
 	run := func() error {
 		if err := apply(record); err != nil {
@@ -118,8 +127,9 @@ func (r *replay) apply(record Record, apply func(Record) error) (wait func() err
 	return func() error { return <-done }
 }
 
-// successor returns the valid record that follows the last one: behind it, or at the start of a later file. Files that
-// never held a record, such as one too small for a large record, are passed over.
+// successor returns the valid record that follows the last one, either directly after it or at the
+// start of a later file. It skips files that never held a record, such as one that was too small
+// for a large record.
 func (r *replay) successor() (Record, bool, error) {
 	record, ok, err := r.at(r.end.Position)
 	if err != nil || (ok && r.follows(record)) {
@@ -143,7 +153,8 @@ func (r *replay) follows(next Record) bool {
 	return next.Tx == r.end.Tx+1 && next.Prev == r.end.Hash
 }
 
-// at reads the record at p; false when no valid record of this environment and file is there.
+// recordAt reads the record at p. It returns false if there is no valid record for this environment
+// and file.
 func (r *replay) at(p Position) (Record, bool, error) {
 	if err := r.window.open(&r.opts, p.Journal); err != nil {
 		return Record{}, false, err
@@ -167,8 +178,9 @@ func (r *replay) at(p Position) (Record, bool, error) {
 	return record, err == nil, nil
 }
 
-// refuseNewer is a *NewerVersionError when the record at p, which head begins with, is of a later version: what it holds is committed,
-// so the log must not seem to end there.
+// checkNewerVersion returns a *NewerVersionError if the record at p, which starts with head, has a
+// newer version. Such a record holds a committed transaction, so it must not be mistaken for the
+// end of the log.
 func (r *replay) refuseNewer(head []byte, p Position) error {
 	found, err := NewerVersion(head, func(n int) ([]byte, error) { return r.window.bytes(p.Off, n) })
 	if err == nil && found > 0 {
@@ -177,13 +189,15 @@ func (r *replay) refuseNewer(head []byte, p Position) error {
 	return err
 }
 
-// ours is the cheap part of the check: what begins here claims to be a record of this environment and file.
+// matchesHeader reports whether head claims to start a record of this environment and of the given
+// file. It is the cheap part of validation and does not check the hash.
 func (o *Options) ours(head []byte, number uint64) bool {
 	return len(head) >= HeaderBytes && binary.LittleEndian.Uint64(head) == magic &&
 		EnvID(head[envOff:envOff+16]) == o.Env && binary.LittleEndian.Uint64(head[journalOff:]) == number
 }
 
-// checkEnd looks for valid records of later transactions anywhere behind the end.
+// checkEnd verifies that no valid record of a later transaction exists anywhere past the end of the
+// log.
 func (r *replay) checkEnd() error {
 	if planted.Is(planted.AcceptGap) {
 		return nil
@@ -207,9 +221,9 @@ func (r *replay) checkEnd() error {
 	return nil
 }
 
-// scan looks for a valid record of a later transaction from p to the end of its file.
+// scan searches from p to the end of its file for a valid record of a later transaction.
 //
-// With IgnoreInvalid it goes on, to see the newest transaction.
+// With IgnoreInvalid it continues past the first match, to find the highest transaction.
 func (r *replay) scan(p Position) (tx uint64, found bool, err error) {
 	if err := r.window.open(&r.opts, p.Journal); err != nil {
 		return 0, false, err
@@ -230,7 +244,8 @@ func (r *replay) scan(p Position) (tx uint64, found bool, err error) {
 	return tx, found, nil
 }
 
-// corrupt is the error, or nil when it is to be ignored.
+// corrupt returns a *CorruptError for the current position. With IgnoreInvalid, it records the
+// first such error and returns nil instead.
 func (r *replay) corrupt(reason string) error {
 	e := &CorruptError{At: r.end.Position, Reason: reason}
 	if !r.opts.IgnoreInvalid {
@@ -247,7 +262,7 @@ func (r *replay) has(number uint64) bool {
 	return i < len(r.files) && r.files[i].Number == number
 }
 
-// after returns the index of the first file above number.
+// indexAfter returns the index of the first file whose number is above number.
 func (r *replay) after(number uint64) int {
 	i, _ := slices.BinarySearchFunc(r.files, number+1, func(f file, n uint64) int {
 		switch {
@@ -261,17 +276,17 @@ func (r *replay) after(number uint64) int {
 	return i
 }
 
-// window reads one file through a buffer.
+// fileWindow provides buffered random access to one journal file at a time.
 type window struct {
 	handle vfs.File
 	number uint64
-	size   int64 // of the file, whole blocks
+	size   int64 // size of the file, rounded down to whole blocks
 	buf    []byte
-	start  int64 // of buf in the file
+	start  int64 // file offset of buf
 	mode   vfs.Mode
 }
 
-// windowBytes is read at once.
+// windowBytes is the number of bytes that a fileWindow reads ahead.
 const windowBytes = 1 << 20
 
 func (w *window) open(opts *Options, number uint64) error {
@@ -285,7 +300,7 @@ func (w *window) open(opts *Options, number uint64) error {
 	}
 	size, err := handle.Size()
 	if err != nil {
-		_ = handle.Close() // opened to read only
+		_ = handle.Close() // the file was only opened for reading
 		return fmt.Errorf("look at journal %d: %w", number, err)
 	}
 	w.handle, w.number, w.size = handle, number, size&^(BlockBytes-1)
@@ -293,7 +308,8 @@ func (w *window) open(opts *Options, number uint64) error {
 	return nil
 }
 
-// bytes returns n bytes at off, fewer at the end of the file. They are valid until the next call.
+// bytes returns the n bytes at off, or fewer at the end of the file. They are valid until the next
+// call.
 func (w *window) bytes(off int64, n int) ([]byte, error) {
 	if off >= w.size {
 		return nil, nil
@@ -323,7 +339,7 @@ func (w *window) read(off int64, n int) error {
 
 func (w *window) close() {
 	if w.handle != nil {
-		_ = w.handle.Close() // opened to read only
+		_ = w.handle.Close() // the file was only opened for reading
 		w.handle = nil
 	}
 }

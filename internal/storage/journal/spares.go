@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// RemoveSpares removes the files in dir that a log keeps for reuse. No log may be open there.
+// RemoveSpares deletes the spare files in dir, which a log keeps for reuse. No Log may be open on
+// dir.
 func RemoveSpares(fsys vfs.FS, dir string) error {
 	found, err := list(fsys, dir)
 	if err != nil {

@@ -1,16 +1,16 @@
 package journal
 
-// Stats counts the files of a log and what was done with them since it was opened.
+// Stats describes the files of a log, and counts file operations since the log was opened.
 type Stats struct {
-	Files, Spares         int    // in use (the current one among them); kept for reuse
-	Bytes, SpareBytes     int64  // sizes of both
-	NextBytes             int64  // size of the file that waits to be used after the current one
-	Recycled, Rotations   uint64 // files that were spares before; moves to a next file
-	MadeBytes             int64  // zeros written to new files
-	FirstNumber, LastUsed uint64 // numbers of the files in use
+	Files, Spares         int    // number of files in use, including the current one, and of files kept for reuse
+	Bytes, SpareBytes     int64  // total size of the files in use, and of the spares
+	NextBytes             int64  // size of the file prepared to follow the current one
+	Recycled, Rotations   uint64 // number of spares reused, and of switches to a new file
+	MadeBytes             int64  // bytes of zeros written to new files
+	FirstNumber, LastUsed uint64 // numbers of the first and the last file in use
 }
 
-// Stats may be called at any time.
+// Stats returns the log's statistics. It may be called at any time.
 func (l *Log) Stats() Stats {
 	p := l.pool
 	p.mu.Lock()

@@ -9,18 +9,20 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Seal puts the checksum of run into its MAC field; nothing else changes.
+// Seal stores the checksum of run in its MAC field, and changes nothing else.
 //
-// run is a whole page, or the whole overflow run: RunLen(run) pages. The checksum is XXH3-64 over all of it with the
-// MAC field as zero; it covers the page number, so a page that was written to the wrong place is found.
+// run is a whole page or a whole overflow run, that is, RunLen(run) pages. The checksum is the
+// XXH3-64 of all of it, with the MAC field zeroed. It covers the page number, so a page written to
+// the wrong location is detected.
 func Seal(run []byte) {
 	clear(MAC(run))
 	binary.LittleEndian.PutUint64(MAC(run), xxh3.Hash(run))
 }
 
-// Verify reports whether run is what Seal left, and is page no. It only reads run.
+// Verify checks that run is page no and has not changed since Seal. It does not modify run.
 //
-// The error is a *ChecksumError. For an overflow run give at least its RunLen pages; bytes after them are ignored.
+// Any error is a *ChecksumError. For an overflow run, pass at least its RunLen pages; any further
+// bytes are ignored.
 func Verify(run []byte, no No) error {
 	if len(run) < SizeBytes {
 		return &ChecksumError{No: no, Reason: BadSize}
@@ -39,10 +41,10 @@ func Verify(run []byte, no No) error {
 	return nil
 }
 
-// checksum hashes run as if its MAC field were zero. run may lie in read-only memory.
+// checksum hashes run as if its MAC field were zero. run may be in read-only memory.
 func checksum(run []byte) uint64 {
 	if len(run) == SizeBytes {
-		var p [SizeBytes]byte // a copy costs less than hashing in pieces
+		var p [SizeBytes]byte // copying is cheaper than hashing in pieces
 		copy(p[:], run)
 		clear(p[macOff : macOff+macBytes])
 		return xxh3.Hash(p[:])
@@ -56,14 +58,14 @@ func checksum(run []byte) uint64 {
 	return h.Sum64()
 }
 
-// Reason says in which way a page is not what was sealed.
+// Reason identifies why a page failed verification.
 type Reason uint8
 
-// The reasons.
+// The reasons for a ChecksumError.
 const (
-	BadChecksum Reason = iota // the bytes changed since they were sealed, or never were
-	WrongNumber               // a page, but another one
-	BadSize                   // fewer bytes than the page or run says it has
+	BadChecksum Reason = iota // the bytes changed after they were sealed, or were never sealed
+	WrongNumber               // the header has a different page number
+	BadSize                   // there are fewer bytes than the page or run requires
 )
 
 // String returns the reason in lower-case words.
@@ -80,14 +82,13 @@ func (r Reason) String() string {
 	}
 }
 
-// ChecksumError reports a page that is not what was written.
+// ChecksumError reports a page that failed verification.
 type ChecksumError struct {
 	No        No
-	Want, Got uint64 // page numbers for WrongNumber, checksums for BadChecksum (Want is the stored one), else zero
+	Want, Got uint64 // page numbers for WrongNumber; stored and computed checksums for BadChecksum; otherwise zero
 	Reason    Reason
 }
 
-// Kind is Corrupt.
 func (e *ChecksumError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *ChecksumError) Error() string {

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// sealedRun returns page or overflow run no with random contents, sealed.
+// sealedRun returns a sealed page or overflow run with number no and random contents.
 func sealedRun(no page.No, pages int) []byte {
 	random := rand.New(rand.NewPCG(uint64(no), uint64(pages)))
 	run := make([]byte, pages*page.SizeBytes)
@@ -35,7 +35,7 @@ func TestVerify_FindsEveryFlippedBit(t *testing.T) {
 		}
 		step := 1
 		if testing.Short() || pages > 2 {
-			step = 13 // coprime to 8: all bit positions are met
+			step = 13 // coprime to 8, so every bit position is covered
 		}
 		for bit := 0; bit < len(run)*8; bit += step {
 			run[bit/8] ^= 1 << (bit % 8)
@@ -59,9 +59,9 @@ func TestVerify_SaysWhatIsWrong(t *testing.T) {
 			t.Errorf("%v:\n%s", err, diff)
 		}
 	}
-	f(sealedRun(7, 1), 8, page.WrongNumber) // a page written to the wrong place
+	f(sealedRun(7, 1), 8, page.WrongNumber) // a page written to the wrong location
 	f(sealedRun(7, 1)[:page.SizeBytes-1], 7, page.BadSize)
-	f(sealedRun(7, 3)[:2*page.SizeBytes], 7, page.BadSize) // an overflow run cut short
+	f(sealedRun(7, 3)[:2*page.SizeBytes], 7, page.BadSize) // a truncated overflow run
 	f(nil, 7, page.BadSize)
 	f(make([]byte, page.SizeBytes), 0, page.BadChecksum) // never written
 	huge := sealedRun(7, 2)
@@ -72,11 +72,12 @@ func TestVerify_SaysWhatIsWrong(t *testing.T) {
 	f(changed, 7, page.BadChecksum)
 }
 
-// TestSeal_CoversTheNumber: a tool that does not know where a page belongs can trust what the page says.
+// Because the checksum covers the page number, a tool that does not know where a page belongs can
+// trust the number in its header.
 func TestSeal_CoversTheNumber(t *testing.T) {
 	for pages := 1; pages <= 2; pages++ {
 		run := sealedRun(7, pages)
-		run[0]++ // the lowest byte of the number
+		run[0]++ // the least significant byte of the page number
 		var wrong *page.ChecksumError
 		if err := page.Verify(run, 8); !errors.As(err, &wrong) || wrong.Reason != page.BadChecksum {
 			t.Errorf("%d pages: got %v, want a bad checksum", pages, err)
@@ -106,7 +107,8 @@ func TestSealAndVerify_DoNotAllocate(t *testing.T) {
 	}
 }
 
-// FuzzVerify: no bytes make Verify panic, and what Seal wrote is accepted until any one bit changes.
+// FuzzVerify checks that Verify never panics, accepts any sealed run, and rejects it after any
+// single bit is flipped.
 func FuzzVerify(f *testing.F) {
 	f.Add([]byte{}, uint64(0), uint32(0))
 	f.Add(sealedRun(7, 1), uint64(7), uint32(288))

@@ -1,9 +1,11 @@
-// Package page is the byte layout of a page: numbers, header fields, kinds, and the checksum that covers them.
+// Package page defines the byte layout of a page: page numbers, header fields, page kinds, and the
+// checksum that covers them.
 //
-// Start at the offset table in format.go, then Seal and Verify in checksum.go. The same table for readers of files
-// stands in docs/format/page.md; a test holds the two together.
+// Start at the table of offsets in format.go, then read Seal and Verify in checksum.go.
+// docs/format/page.md has the same table, and a test keeps the two in sync.
 //
-// A page is plain bytes ([]byte), either mapped read-only from a file or in a buffer of the writer. The functions here
-// read and write single header fields in place; they neither allocate nor check more than the length of the slice.
-// The package is pure: no I/O, no locks, no state. It knows nothing of trees, journals or free space.
+// A page is a plain []byte, either mapped read-only from a file or held in one of the writer's
+// buffers. The accessors read and write individual header fields in place. They do not allocate,
+// and check nothing but the length of the slice. The package has no I/O, locks or state, and knows
+// nothing about trees, journals or free space.
 package page

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// field is one header field: where the code writes it, found by writing it and looking which bytes changed.
+// field describes one header field. The test finds its location by calling write and checking which
+// bytes changed.
 type field struct {
 	name  string
 	write func(p []byte)
@@ -82,7 +83,8 @@ func TestKinds_AgreeWithTheDocument(t *testing.T) {
 	}
 }
 
-// tableRows returns the cells of the table in the Markdown file name whose first column is called first.
+// tableRows returns the cells of the table in the Markdown file name whose first column has the
+// heading first.
 func tableRows(t *testing.T, name, first string) [][]string {
 	t.Helper()
 	file, err := os.Open(name)

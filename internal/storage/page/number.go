@@ -4,18 +4,20 @@ import (
 	"strconv"
 )
 
-// No is the number of a page: its offset in the data file divided by SizeBytes.
+// No is a page number: the page's offset in the data file divided by SizeBytes.
 //
-// Zero is never the number of a page that holds data, so it stands for "no page".
+// Page zero never holds data, so zero also means "no page".
 type No uint64
 
 // String returns the number in decimal.
 func (n No) String() string { return strconv.FormatUint(uint64(n), 10) }
 
-// RunPages returns how many pages an overflow run needs for a value of n bytes; n is 0..OverflowBytesMax.
+// RunPages returns the number of pages that an overflow run needs for a value of n bytes. n is
+// between 0 and OverflowBytesMax.
 func RunPages(n int) int { return (HeaderBytes + n + SizeBytes - 1) / SizeBytes }
 
-// RunLen returns how many pages belong to the page or run that starts with p: more than one only for overflow runs.
+// RunLen returns the number of pages in the page or run that starts with p. Only an overflow run
+// has more than one.
 func RunLen(p []byte) int {
 	if KindOf(p) != Overflow {
 		return 1

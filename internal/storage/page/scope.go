@@ -1,15 +1,17 @@
 package page
 
-// Scope is what a reader of pages may be besides, where the pages that it gives take memory: a walk marks where it begins
-// and gives back what it looked at when it is done.
+// Scope is an optional interface for page readers that hold memory for the pages they return. A
+// traversal calls Mark when it starts and Release when it is done, to release the pages that it
+// visited.
 type Scope interface {
-	// Mark says how much is held now.
+	// Mark returns a token that represents the pages held at this point.
 	Mark() int
-	// Release gives back what was asked for since Mark; its bytes are invalid then. Marks are released in reverse order.
+	// Release releases the pages obtained since the call to Mark that returned mark, which
+	// invalidates their bytes. Marks must be released in reverse order.
 	Release(mark int)
 }
 
-// Within calls fn, and gives back what it asked reader for, if reader is a Scope.
+// Within calls fn. If reader is a Scope, it then releases the pages that fn obtained from it.
 func Within(reader any, fn func()) {
 	if s, ok := reader.(Scope); ok {
 		defer s.Release(s.Mark())

@@ -1,16 +1,18 @@
 package page
 
-// Toucher is a reader of pages that can be told ahead which ones will be wanted.
+// Prefetcher is an optional interface for page readers that can load pages into the CPU cache
+// before they are needed.
 type Toucher interface {
-	// InMemory says whether pages lie in memory already, so that asking for one costs no copy of it.
+	// InMemory reports whether pages are already in memory, so that reading one does not copy it.
 	InMemory() bool
-	// Touch asks memory for the first bytes of the pages and for the byte off in each, and waits for none before it has
-	// asked for all. Pages that do not exist are left out. What it returns says nothing.
+	// Prefetch loads the start of each page and the byte at its Off. It issues all loads before it
+	// waits for any, so that their cache misses overlap. It skips pages that do not exist. The
+	// result has no meaning.
 	Touch(at []Spot) (seen uint64)
 }
 
-// Spot is a byte in a page.
+// Location identifies a byte within a page.
 type Spot struct {
 	Page No
-	Off  int // below SizeBytes
+	Off  int // less than SizeBytes
 }

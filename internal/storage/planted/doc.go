@@ -1,9 +1,11 @@
-// Package planted has faults that are built into storage, and into the floors above it, on purpose, one at a time, to see that the tests find each of them.
+// Package planted supports mutation testing. It lets a build enable one deliberate bug at a time,
+// in storage or in the layers above it, to verify that the tests detect it.
 //
-// Without the build tag planted, Is is the constant false and the compiler leaves the faults out. With it, the fault whose name
-// the linker was given is there:
+// Without the build tag planted, Is always returns false, and the compiler removes the faulty code.
+// With the tag, the fault whose name is passed to the linker is active:
 //
 //	go test -tags planted -ldflags "-X github.com/rookerydb/rookery/internal/storage/planted.active=skip-data-sync" ./internal/storage
 //
-// make scorecard does so for all of them and prints which were found. A new defect that reached users adds a fault here.
+// "make scorecard" does this for every fault and prints which ones the tests detected. When a
+// defect reaches users, add a fault for it here.
 package planted

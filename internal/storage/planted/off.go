@@ -2,5 +2,5 @@
 
 package planted
 
-// Is says whether f is planted: it never is.
+// Is reports whether fault f is active. Without the build tag planted, it never is.
 func Is(Fault) bool { return false }

@@ -2,11 +2,11 @@
 
 package planted
 
-// active is set by the linker, or by Plant.
+// active is the name of the active fault. It is set by the linker or by Plant.
 var active string
 
-// Is says whether f is planted.
+// Is reports whether fault f is active.
 func Is(f Fault) bool { return string(f) == active }
 
-// Plant plants f in this process, before anything else runs.
+// Plant activates fault f in this process. It must be called before anything else runs.
 func Plant(f Fault) { active = string(f) }

@@ -7,30 +7,32 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Arena lends memory for pages in clear, in frames of FrameBytes. It grows as needed: who takes keeps the bound. Of what the system
-// lets us lock it leaves some for keys, unless it must lock everything.
+// Arena allocates memory for decrypted pages, in frames of FrameBytes. It grows without limit, so
+// callers must bound their own use. Unless Options.MustLock is set, it leaves some of the system's
+// quota of locked memory for keys.
 type Arena struct {
 	options Options
 
-	chunksMu     sync.Mutex // guards what follows
-	chunks       []*chunk   // by address
+	chunksMu     sync.Mutex // guards the fields below
+	chunks       []*chunk   // sorted by address
 	usedFrames   int64
 	lockFailures int64
 }
 
-// Stats is what an arena has now.
+// Stats describes the current memory use of an Arena.
 type Stats struct {
-	Bytes        int64 // taken from the system
-	UsedBytes    int64 // of these, lent
-	LockedBytes  int64 // of Bytes, locked in memory
-	LockFailures int64 // how often the system did not lock, since the arena was made
+	Bytes        int64 // obtained from the system
+	UsedBytes    int64 // the part of Bytes that is allocated to callers
+	LockedBytes  int64 // the part of Bytes that is locked in memory
+	LockFailures int64 // number of failed attempts to lock memory since the arena was created
 }
 
-// NewArena returns an arena without memory.
+// NewArena returns an empty Arena.
 func NewArena(o Options) *Arena { return &Arena{options: o} }
 
-// Take lends n bytes, a multiple of FrameBytes above zero. What they hold is of no meaning. The borrower owns them until
-// Give. Errors are of kind fault.Unavailable, and *LockError when Options.MustLock.
+// Take lends n bytes, a multiple of FrameBytes above zero. What they hold is of no meaning. The
+// borrower owns them until Give. Errors are of kind fault.Unavailable, and *LockError when
+// Options.MustLock.
 func (a *Arena) Take(n int) ([]byte, error) {
 	invariant.Assert(n > 0 && n%FrameBytes == 0, "memory is taken that is no whole frames")
 	a.chunksMu.Lock()
@@ -50,7 +52,7 @@ func (a *Arena) Take(n int) ([]byte, error) {
 	return c.take(frames), nil
 }
 
-// grow adds a chunk with room for a run of frames.
+// grow adds a chunk that is large enough for a run of the given number of frames.
 func (a *Arena) grow(frames int) (*chunk, error) {
 	memory, err := takeRegion(max(frames, chunkFrames)*FrameBytes, a.options)
 	if !a.options.MustLock {
@@ -68,8 +70,8 @@ func (a *Arena) grow(frames int) (*chunk, error) {
 	return c, nil
 }
 
-// Give returns what Take lent: the same slice, whole. It is wiped. Giving twice, or something else, is a mistake that ends
-// the process.
+// Free wipes and frees b, which must be exactly the slice that Alloc returned. It panics if b was
+// already freed or did not come from Alloc.
 func (a *Arena) Give(b []byte) {
 	wipe(b)
 	a.chunksMu.Lock()
@@ -81,12 +83,14 @@ func (a *Arena) Give(b []byte) {
 	invariant.Assert(i >= 0, "memory is given that is not of this arena")
 	c := a.chunks[i]
 	a.usedFrames -= int64(c.give(b))
-	if c.isEmpty() && c.frames() > chunkFrames { // made for one long run: the next one will have another length
+	// the chunk was sized for one long run, and the next such run will have a different length
+	if c.isEmpty() && c.frames() > chunkFrames {
 		a.drop(i)
 	}
 }
 
-// Shrink returns chunks to the system that were empty the last time too, and not used in between. Call it now and then.
+// Shrink returns to the system the chunks that have been empty and unused since the previous call.
+// Call it periodically.
 func (a *Arena) Shrink() {
 	a.chunksMu.Lock()
 	defer a.chunksMu.Unlock()
@@ -100,7 +104,7 @@ func (a *Arena) Shrink() {
 	})
 }
 
-// Close returns everything to the system. Nothing may be lent any more.
+// Close returns all memory to the system. All allocations must have been freed.
 func (a *Arena) Close() {
 	a.chunksMu.Lock()
 	defer a.chunksMu.Unlock()
@@ -111,7 +115,7 @@ func (a *Arena) Close() {
 	a.chunks = nil
 }
 
-// Stats returns what the arena has now.
+// Stats returns the arena's current memory use.
 func (a *Arena) Stats() Stats {
 	a.chunksMu.Lock()
 	defer a.chunksMu.Unlock()
@@ -125,13 +129,14 @@ func (a *Arena) Stats() Stats {
 	return s
 }
 
-// drop returns chunk i to the system.
+// releaseChunk returns chunk i to the system.
 func (a *Arena) drop(i int) {
 	a.chunks[i].memory.give()
 	a.chunks = slices.Delete(a.chunks, i, i+1)
 }
 
-// find returns the first chunk at or after address, and whether it begins just there.
+// find returns the index of the first chunk at or after address, and whether it starts exactly at
+// address.
 func (a *Arena) find(address uintptr) (i int, exact bool) {
 	return slices.BinarySearchFunc(a.chunks, address, func(c *chunk, address uintptr) int {
 		switch {

@@ -35,7 +35,7 @@ func take(t *testing.T, a *secret.Arena, n int) []byte {
 
 func TestArena_WipesWhatIsGiven(t *testing.T) {
 	a := newArena(t)
-	kept := take(t, a, frame) // keeps the chunk, so that what was given can be looked at
+	kept := take(t, a, frame) // keeps the chunk mapped, so that the freed memory can be inspected
 	b := take(t, a, 3*frame)
 	for i := range b {
 		b[i] = 'x'
@@ -52,7 +52,7 @@ func TestArena_CountsWhatItHas(t *testing.T) {
 	want := func(bytes, used int64) {
 		t.Helper()
 		got := a.Stats()
-		got.LockFailures = 0 // this machine may let us lock, or not
+		got.LockFailures = 0 // locking may or may not be permitted on this machine
 		if got.LockedBytes != 0 {
 			got.LockedBytes = got.Bytes
 		}
@@ -64,7 +64,7 @@ func TestArena_CountsWhatItHas(t *testing.T) {
 	want(0, 0)
 	one, three := take(t, a, frame), take(t, a, 3*frame)
 	want(secret.ChunkBytes, 4*frame)
-	long := take(t, a, secret.ChunkBytes+frame) // gets a chunk of its own, which goes back at once
+	long := take(t, a, secret.ChunkBytes+frame) // gets its own chunk, which is released as soon as it is freed
 	want(2*secret.ChunkBytes+frame, secret.ChunkBytes+5*frame)
 	a.Give(long)
 	want(secret.ChunkBytes, 4*frame)
@@ -112,10 +112,10 @@ func TestShrink_ReturnsWhatWasEmptyForAWhile(t *testing.T) {
 	first, second := take(t, a, secret.ChunkBytes), take(t, a, frame)
 	a.Give(first)
 	a.Shrink()
-	want(2) // empty, but since when?
+	want(2) // empty, but not yet known to be idle
 	a.Give(take(t, a, secret.ChunkBytes))
 	a.Shrink()
-	want(2) // used in between
+	want(2) // used since the last Shrink
 	a.Shrink()
 	want(1)
 	a.Shrink()
@@ -142,7 +142,7 @@ func TestArena_FindsMistakes(t *testing.T) {
 	wantPanic(t, "the same run twice", func() { a.Give(three) })
 }
 
-// TestArena_PoisonsUnderInvariants: who keeps a slice too long does not read zeros that look like a new page.
+// A slice used after Free must not read as zeros, which would look like a new page.
 func TestArena_PoisonsUnderInvariants(t *testing.T) {
 	if !invariant.Enabled {
 		t.Skip("built without invariants")
@@ -156,7 +156,8 @@ func TestArena_PoisonsUnderInvariants(t *testing.T) {
 	a.Give(kept)
 }
 
-// TestArena_LendsNothingTwice runs histories against a model: what is lent keeps what its borrower wrote.
+// TestArena_AllocationsDoNotOverlap runs random histories and checks that every allocation keeps
+// what its owner wrote.
 func TestArena_LendsNothingTwice(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := secret.NewArena(secret.Options{})

@@ -7,16 +7,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// chunk is memory that an arena has from the system, and which of its frames are lent.
+// chunk is a region that an Arena has obtained from the system, with a record of which of its
+// frames are allocated.
 type chunk struct {
 	memory  region
-	address uintptr  // where memory begins
-	lent    []uint32 // at the first frame of each run that is lent: how many frames it has; else zero
-	free    int      // frames that are not lent
-	idle    bool     // it was empty when last looked at, and was not used since
+	address uintptr  // start address of memory
+	lent    []uint32 // per frame: the length in frames of the allocated run that starts there, or zero
+	free    int      // number of unallocated frames
+	idle    bool     // empty at the last Shrink, and not used since
 }
 
-// poison is what given memory holds under invariants, so that a slice kept too long is seen.
+// poison fills freed memory in builds with invariants, to expose a slice that is used after it was
+// freed.
 const poison = 0xDB
 
 func newChunk(memory region) *chunk {
@@ -28,7 +30,8 @@ func (c *chunk) frames() int { return len(c.lent) }
 
 func (c *chunk) isEmpty() bool { return c.free == len(c.lent) }
 
-// take lends the first run of frames that is free; nil when there is none.
+// alloc allocates the first free run of the given number of frames. It returns nil if there is
+// none.
 func (c *chunk) take(frames int) []byte {
 	if c.free < frames {
 		return nil
@@ -50,7 +53,7 @@ func (c *chunk) take(frames int) []byte {
 	return nil
 }
 
-// give takes back a run, and returns how many frames it has.
+// freeRun frees an allocated run and returns its length in frames.
 func (c *chunk) give(b []byte) int {
 	off := addressOf(b) - c.address
 	i := int(off / FrameBytes)
@@ -64,7 +67,7 @@ func (c *chunk) give(b []byte) int {
 	return n
 }
 
-// wipe clears memory that is given back.
+// wipe overwrites memory that is being freed.
 func wipe(b []byte) {
 	if planted.Is(planted.KeepClear) {
 		return

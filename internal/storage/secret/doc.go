@@ -1,13 +1,18 @@
-// Package secret is memory for what must not reach the disk: keys, and pages in clear.
+// Package secret provides memory for data that must never reach the disk: encryption keys and
+// decrypted pages.
 //
-// Start at Sealed (sealed.go), which keeps one key, and Arena (arena.go), which lends frames for decrypted pages.
+// Start at Sealed (sealed.go), which holds one key, and Arena (arena.go), which allocates frames
+// for decrypted pages.
 //
-// Both live outside the Go heap, in memory that the collector neither moves nor copies, locked where the system allows it so
-// that it is never swapped out, left out of core dumps on Linux, and wiped when given back. A key lies there combined with a
-// pad that lies elsewhere; it is in clear only while somebody has it open. Where locking fails, work goes on and the failure
-// is counted, unless Options.MustLock says otherwise.
+// Both use memory outside the Go heap, which the garbage collector neither moves nor copies. The
+// memory is locked against swapping where the system allows it, excluded from core dumps on Linux,
+// and wiped when it is freed. A key is stored XORed with a random pad that is kept elsewhere, and
+// exists in plaintext only while it is open. If locking fails, the memory is used anyway and the
+// failure is counted, unless Options.MustLock is set.
 //
-// Systems other than Linux, macOS and Windows give plain memory of the heap, which counts as not locked.
+// On systems other than Linux, macOS and Windows, the package uses ordinary heap memory, which
+// counts as not locked.
 //
-// Everything here may be used by many goroutines at once. The package knows nothing of pages, ciphers or transactions.
+// All types are safe for concurrent use. The package knows nothing about page contents, ciphers or
+// transactions.
 package secret

@@ -6,13 +6,13 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// LockError reports memory that the system did not lock, and that was therefore not used for secrets.
+// LockError reports that the system refused to lock memory, which was therefore not used for
+// secrets.
 type LockError struct {
 	Bytes int
-	Err   error // what the system said
+	Err   error // the error from the system
 }
 
-// Kind is Unavailable.
 func (*LockError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *LockError) Error() string {

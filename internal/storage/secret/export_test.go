@@ -1,10 +1,11 @@
 package secret
 
-// Memory returns where s keeps its key, both combined and, while it is open, in clear; and the pad.
+// Memory returns the region in which s stores the masked key and, while it is open, the plaintext
+// key. It also returns the pad.
 func (s *Sealed) Memory() (memory []byte, pad *[KeyBytes]byte) { return s.memory.bytes, s.pad }
 
-// IsGone says whether the memory of a destroyed key went back to the system.
+// IsReleased reports whether the memory of a destroyed key has been returned to the system.
 func (s *Sealed) IsGone() bool { return s.memory.bytes == nil }
 
-// ChunkBytes is how much an arena takes from the system at once.
+// ChunkBytes is the amount of memory that an Arena obtains from the system at once.
 const ChunkBytes = chunkFrames * FrameBytes

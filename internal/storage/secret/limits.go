@@ -1,15 +1,16 @@
 package secret
 
-// Bounds.
+// Sizes and limits.
 const (
 	// KeyBytes is the length of a key.
 	KeyBytes = 32
-	// FrameBytes is the unit in which an arena lends memory: one page of an environment.
+	// FrameBytes is an Arena's unit of allocation. It equals the size of a storage page.
 	FrameBytes = 8192
-	// chunkFrames is how many frames an arena takes from the system at once: 1 MiB, of which eight fit what Linux lets an
-	// ordinary user lock.
+	// chunkFrames is the number of frames that an Arena obtains from the system at once: 1 MiB.
+	// Linux lets an ordinary user lock eight such chunks.
 	chunkFrames = 128
-	// headroomBytes is what an arena leaves of the memory that the system lets us lock: keys need little, and are worth more than
-	// pages. It is enough for 64 keys.
+	// headroomBytes is the part of the locked memory quota that an Arena leaves unused. It is
+	// reserved for keys, which are small and more sensitive than pages, and is enough for 64 of
+	// them.
 	headroomBytes = 256 << 10
 )

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mappingFlags returns the kernel's two-letter flags of the mapping that b lies in.
+// mappingFlags returns the kernel's two-letter flags of the mapping that contains b.
 func mappingFlags(t *testing.T, b []byte) string {
 	t.Helper()
 	flags := flagsOf(t, uintptr(unsafe.Pointer(unsafe.SliceData(b))))
@@ -62,7 +62,8 @@ func TestMemory_IsLockedAndLeftOutOfDumps(t *testing.T) {
 	}
 }
 
-// TestSealed_ThatNobodyRefersToIsDestroyed: who forgets Destroy, or cannot know when the last user ends, leaves no key behind.
+// A key is wiped even if its owner forgets to call Destroy, or cannot know when its last user is
+// done.
 func TestSealed_ThatNobodyRefersToIsDestroyed(t *testing.T) {
 	address := func() uintptr {
 		s, err := secret.Seal(newKey(), padding(), secret.Options{})
@@ -72,7 +73,7 @@ func TestSealed_ThatNobodyRefersToIsDestroyed(t *testing.T) {
 		memory, _ := s.Memory()
 		return uintptr(unsafe.Pointer(unsafe.SliceData(memory)))
 	}()
-	for range 1000 { // the collector destroys behind our back, so it takes a few rounds
+	for range 1000 { // cleanups run asynchronously, so this can take several GC cycles
 		runtime.GC()
 		if !strings.Contains(flagsOf(t, address), " dd ") {
 			return
@@ -81,7 +82,8 @@ func TestSealed_ThatNobodyRefersToIsDestroyed(t *testing.T) {
 	t.Error("its memory is still there")
 }
 
-// TestMemory_ThatCannotBeLocked runs the tests below, each in a process that may lock little or nothing.
+// TestMemory_WithLowLockLimit runs each of the TestChild tests below in a process that may lock
+// little or no memory.
 func TestMemory_ThatCannotBeLocked(t *testing.T) {
 	for _, name := range []string{"TestChild_WorksOnWithoutLocks", "TestChild_RefusesWhenItMustLock", "TestChild_LeavesHeadroomForKeys"} {
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+name+"$", "-test.v")
@@ -93,8 +95,8 @@ func TestMemory_ThatCannotBeLocked(t *testing.T) {
 	}
 }
 
-// lockAtMost bounds the memory that this process may lock, and takes away root's right to ignore that. Rights are those of a
-// thread, so the test keeps to one.
+// limitLockedMemory limits the memory that this process may lock, and drops the capability that
+// lets root ignore the limit. Capabilities are per thread, so it locks the test to its thread.
 func lockAtMost(t *testing.T, bytes uint64) {
 	t.Helper()
 	if os.Getenv("ROOKERY_TEST_LOCK") != "little" {
@@ -155,9 +157,10 @@ func TestChild_RefusesWhenItMustLock(t *testing.T) {
 	}
 }
 
-// TestChild_LeavesHeadroomForKeys: pages in clear never take all that may be locked, so that one more database can be opened.
+// Decrypted pages never use up the locked memory quota, so that another database's key can still be
+// locked.
 func TestChild_LeavesHeadroomForKeys(t *testing.T) {
-	lockAtMost(t, 2*secret.ChunkBytes+100<<10) // two chunks fit, and would leave too little
+	lockAtMost(t, 2*secret.ChunkBytes+100<<10) // two chunks would fit, but leave too little headroom
 	a := newArena(t)
 	for range 4 {
 		defer a.Give(take(t, a, secret.ChunkBytes))

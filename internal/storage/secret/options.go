@@ -1,8 +1,9 @@
 package secret
 
-// Options say how memory is taken. The zero value works.
+// Options configures how memory is obtained. The zero value is valid.
 type Options struct {
-	// MustLock refuses memory that cannot be locked, with *LockError. Without it, a secret may be swapped out to a disk
-	// that is not encrypted; with it, a system that allows too little locked memory cannot open encrypted databases.
+	// MustLock makes a failure to lock memory a *LockError. If it is false, a secret may be swapped
+	// out to an unencrypted disk. If it is true, a system that allows too little locked memory
+	// cannot open encrypted databases.
 	MustLock bool
 }

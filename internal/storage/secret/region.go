@@ -2,14 +2,15 @@ package secret
 
 import "github.com/rookerydb/rookery/internal/base/fault"
 
-// region is a piece of memory as the system gives it: zero, outside the heap, aligned to its pages.
+// region is a block of memory obtained from the system. It is initially zeroed, outside the Go
+// heap, and aligned to the system's page size.
 type region struct {
 	bytes   []byte
-	lockErr error // nil when the memory is locked
+	lockErr error // nil if the memory is locked
 }
 
-// takeRegion takes n bytes, rounded up to pages of the system. fault.Unavailable, or *LockError when o.MustLock; of the latter
-// the region without bytes tells too.
+// takeRegion takes n bytes, rounded up to pages of the system. fault.Unavailable, or *LockError
+// when o.MustLock; of the latter the region without bytes tells too.
 func takeRegion(n int, o Options) (region, error) {
 	page := systemPageBytes()
 	n = (n + page - 1) / page * page
@@ -28,14 +29,15 @@ func takeRegion(n int, o Options) (region, error) {
 	return r, nil
 }
 
-// leaveHeadroom unlocks the region again when it took the last of what may be locked.
+// leaveHeadroom unlocks the region again if locking it left less than headroomBytes of the locked
+// memory quota.
 func (r *region) leaveHeadroom() {
 	if r.lockErr != nil {
 		return
 	}
 	probe, err := takeRegion(headroomBytes, Options{})
 	if err != nil {
-		return // no memory at all is told by whoever needs it next
+		return // the next allocation will report that memory is exhausted
 	}
 	if probe.lockErr != nil {
 		systemUnlock(r.bytes)
@@ -44,7 +46,7 @@ func (r *region) leaveHeadroom() {
 	probe.give()
 }
 
-// give wipes the region and returns it to the system. Slices of it must not be used again.
+// release wipes the region and returns it to the system. Slices of it must not be used afterwards.
 func (r *region) give() {
 	clear(r.bytes)
 	systemGive(r.bytes)

@@ -9,16 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Sealed keeps one key. In memory is only the key combined with a random pad, the pad being elsewhere; the key itself is
-// there from the first Open to the last Close.
+// Sealed holds one key. It stores the key XORed with a random pad, and keeps the pad elsewhere. The
+// plaintext key exists only between the first Open and the last Close.
 type Sealed struct {
-	pad *[KeyBytes]byte // in the heap, so that neither place alone tells anything
+	pad *[KeyBytes]byte // on the Go heap, so that neither location alone reveals the key
 
-	stateMu   sync.Mutex // guards what follows
-	memory    region     // the combined key, then the place for the key in clear
-	opened    int        // how many have it open
+	stateMu   sync.Mutex // guards the fields below
+	memory    region     // the masked key, followed by space for the plaintext key
+	opened    int        // number of Open calls without a matching Close
 	destroyed bool
-	unneeded  runtime.Cleanup // of memory and pad, for when nobody refers to the key any more
+	unneeded  runtime.Cleanup // destroys memory and pad when the Sealed becomes unreachable
 }
 
 // Offsets in Sealed.memory, a cache line apart.
@@ -27,9 +27,10 @@ const (
 	clearOff    = 64
 )
 
-// Seal takes over key: it is wiped. The pad is drawn from random, which must be fit for keys. Errors are of kind fault.Unavailable,
-// *LockError when o.MustLock, and those of random; key is wiped then, too. End with Destroy, or leave it to the collector, which
-// destroys what nobody refers to any more.
+// Seal takes over key: it is wiped. The pad is drawn from random, which must be fit for keys.
+// Errors are of kind fault.Unavailable, *LockError when o.MustLock, and those of random; key is
+// wiped then, too. End with Destroy, or leave it to the collector, which destroys what nobody
+// refers to any more.
 func Seal(key *[KeyBytes]byte, random io.Reader, o Options) (*Sealed, error) {
 	defer clear(key[:])
 	s := &Sealed{pad: new([KeyBytes]byte)}
@@ -45,7 +46,8 @@ func Seal(key *[KeyBytes]byte, random io.Reader, o Options) (*Sealed, error) {
 	return s, nil
 }
 
-// Open returns the key in clear. It is valid, and must only be read, until the Close that belongs to this Open.
+// Open returns the plaintext key. The caller must not modify it, and may use it until the matching
+// Close.
 func (s *Sealed) Open() *[KeyBytes]byte {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
@@ -57,7 +59,7 @@ func (s *Sealed) Open() *[KeyBytes]byte {
 	return s.inClear()
 }
 
-// Close ends one Open. The last one wipes the key in clear.
+// Close ends one Open. The last Close wipes the plaintext key.
 func (s *Sealed) Close() {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
@@ -69,7 +71,8 @@ func (s *Sealed) Close() {
 	}
 }
 
-// Destroy ends the key. Who has it open keeps it until Close; nobody can open it again. Calls after the first do nothing.
+// Destroy destroys the key. Callers that have it open may use it until they call Close, but it
+// cannot be opened again. Destroy is idempotent.
 func (s *Sealed) Destroy() {
 	s.stateMu.Lock()
 	defer s.stateMu.Unlock()
@@ -80,7 +83,7 @@ func (s *Sealed) Destroy() {
 	s.giveIfDestroyed()
 }
 
-// Locked says whether the key's memory is locked.
+// Locked reports whether the key's memory is locked against swapping.
 func (s *Sealed) Locked() bool { return s.memory.lockErr == nil }
 
 func (s *Sealed) giveIfDestroyed() {
@@ -91,7 +94,8 @@ func (s *Sealed) giveIfDestroyed() {
 	}
 }
 
-// sealedRest is what is left of a key to destroy.
+// sealedResources holds what must be wiped to destroy a key. It does not refer to the Sealed, so it
+// can be the argument of its cleanup.
 type sealedRest struct {
 	pad    *[KeyBytes]byte
 	memory region
@@ -106,7 +110,7 @@ func (s *Sealed) combined() *[KeyBytes]byte { return (*[KeyBytes]byte)(s.memory.
 
 func (s *Sealed) inClear() *[KeyBytes]byte { return (*[KeyBytes]byte)(s.memory.bytes[clearOff:]) }
 
-// combine writes a xor b to dst.
+// xorKeys sets dst to a XOR b.
 func combine(dst, a, b *[KeyBytes]byte) {
 	for i := range dst {
 		dst[i] = a[i] ^ b[i]

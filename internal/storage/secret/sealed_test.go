@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// newKey returns the same 32 bytes each time, none of them zero.
+// newKey returns the same 32 nonzero bytes on every call.
 func newKey() *[secret.KeyBytes]byte {
 	var key [secret.KeyBytes]byte
 	for i := range key {
@@ -19,7 +19,7 @@ func newKey() *[secret.KeyBytes]byte {
 	return &key
 }
 
-// padding is a stand-in for chance.
+// fixedPad returns a deterministic replacement for a source of randomness.
 func padding() io.Reader { return bytes.NewReader(bytes.Repeat([]byte{0xA5}, secret.KeyBytes)) }
 
 func sealed(t *testing.T) *secret.Sealed {
@@ -32,7 +32,7 @@ func sealed(t *testing.T) *secret.Sealed {
 	return s
 }
 
-// wantPanic fails unless f finds a mistake.
+// wantPanic fails the test unless f panics.
 func wantPanic(t *testing.T, mistake string, f func()) {
 	t.Helper()
 	defer func() {
@@ -54,7 +54,7 @@ func TestSealed_IsInClearOnlyWhileOpen(t *testing.T) {
 	if *key != *newKey() {
 		t.Errorf("got %x, want %x", *key, *newKey())
 	}
-	again := s.Open() // a second reader, who stays longer
+	again := s.Open() // a second user, which keeps the key open longer
 	s.Close()
 	if *again != *newKey() || !inClear() {
 		t.Error("gone while somebody has it open")
@@ -101,7 +101,7 @@ func TestDestroy_WaitsForWhoHasTheKeyOpen(t *testing.T) {
 	if !s.IsGone() || *pad != [secret.KeyBytes]byte{} {
 		t.Error("still there after the last Close")
 	}
-	s.Destroy() // and once more does no harm
+	s.Destroy() // Destroy is idempotent
 	wantPanic(t, "one Close too many", s.Close)
 }
 

@@ -2,5 +2,6 @@ package secret
 
 const lockHint = "raise the limit of locked memory: ulimit -l"
 
-// hideFromDumps does nothing: macOS has no such advice, and writes no core dumps unless asked to.
+// hideFromDumps does nothing. macOS has no such madvise option, and writes no core dumps by
+// default.
 func hideFromDumps([]byte) {}

@@ -4,5 +4,5 @@ import "golang.org/x/sys/unix"
 
 const lockHint = "raise the limit of locked memory: ulimit -l, or LimitMEMLOCK= of the systemd unit"
 
-// hideFromDumps leaves b out of core dumps. A kernel too old for that writes them as it always did.
+// hideFromDumps excludes b from core dumps. It has no effect on kernels too old to support that.
 func hideFromDumps(b []byte) { _ = unix.Madvise(b, unix.MADV_DONTDUMP) }

@@ -19,5 +19,6 @@ func systemLock(b []byte) error { return unix.Mlock(b) }
 
 func systemUnlock(b []byte) { _ = unix.Munlock(b) }
 
-// systemGive unlocks too. It fails only for memory that is not ours; then it stays where it is, wiped.
+// systemFree returns b to the system, which also unlocks it. That can fail only for memory that
+// systemAlloc did not return, which then stays mapped but has been wiped.
 func systemGive(b []byte) { _ = unix.Munmap(b) }

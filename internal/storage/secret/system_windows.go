@@ -16,11 +16,13 @@ func systemTake(n int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The address is not of the Go heap, so the collector has no say in it.
+	// The address is outside the Go heap, so converting it to a pointer does not affect the garbage
+	// collector.
 	return unsafe.Slice((*byte)(*(*unsafe.Pointer)(unsafe.Pointer(&address))), n), nil
 }
 
-// systemLock enlarges the working set when it is too small: what is locked counts against its minimum.
+// systemLock locks b in memory. Locked pages count against the minimum working set, so it enlarges
+// the working set if that is too small.
 func systemLock(b []byte) error {
 	address, n := uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b))
 	err := windows.VirtualLock(address, n)
@@ -41,7 +43,8 @@ func systemUnlock(b []byte) {
 	_ = windows.VirtualUnlock(uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)))
 }
 
-// systemGive unlocks too. It fails only for memory that is not ours; then it stays where it is, wiped.
+// systemFree returns b to the system, which also unlocks it. That can fail only for memory that
+// systemAlloc did not return, which then stays mapped but has been wiped.
 func systemGive(b []byte) {
 	_ = windows.VirtualFree(uintptr(unsafe.Pointer(unsafe.SliceData(b))), 0, windows.MEM_RELEASE)
 }

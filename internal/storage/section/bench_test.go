@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// slicePages is the cheapest store of pages there is, so that benchmarks show the cost of sections alone.
+// slicePages is a minimal implementation of section.Pages, so that benchmarks measure only this
+// package.
 type slicePages struct{ pages [][]byte }
 
 func (s *slicePages) Page(no page.No) ([]byte, error) { return s.pages[no], nil }
@@ -66,7 +67,8 @@ func BenchmarkGet(b *testing.B) {
 	}
 }
 
-// BenchmarkDeleteInsert replaces rows at random places by new ones: the steady state of a set that does not grow.
+// BenchmarkDeleteInsert deletes rows at scattered positions and inserts new ones, which is the
+// steady state of a set that does not grow.
 func BenchmarkDeleteInsert(b *testing.B) {
 	s := section.New(&slicePages{pages: make([][]byte, 3)}, section.State{})
 	const rows = 20_000

@@ -8,10 +8,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Check walks all sections and yields every problem as a *CorruptError, or the error of a page that cannot be read.
+// Check walks all sections and yields every problem as a *CorruptError, or as the error from a page
+// that cannot be read. It checks slots, cells, free space levels, lists, and the counts in the
+// State.
 //
-// It calls visit (if not nil) once for each run of pages that it reaches: the number and length in pages of each section,
-// pages not made included, and of the overflow run of each long row. Slots, cells, levels, lists and the counts of the state are checked.
+// If visit is not nil, Check calls it with the first page number and the length of each run of
+// pages that it reaches: once for each section, including its uninitialized pages, and once for the
+// overflow run of each large row.
 func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{view: v, visit: visit, yield: yield, best: map[page.No]uint8{}}
@@ -23,14 +26,14 @@ func Check(v View, visit func(no page.No, pages int)) iter.Seq[error] {
 	}
 }
 
-// checker is one run of Check.
+// checker holds the state of one call to Check.
 type checker struct {
 	view    View
 	visit   func(no page.No, pages int)
 	yield   func(error) bool
-	stopped bool              // the consumer wants no more
-	damaged bool              // something was not walked, so counts say nothing
-	best    map[page.No]uint8 // sections not yet met in the list that they must be in, with its level
+	stopped bool              // yield has returned false
+	damaged bool              // a problem was found, so the walk may be incomplete and its counts are meaningless
+	best    map[page.No]uint8 // highest level of each section that has not yet been seen in a free list
 	found   State
 }
 
@@ -41,7 +44,7 @@ func (c *checker) problem(err error) {
 	}
 }
 
-// expect reports the reason unless ok.
+// expect reports a problem on page no unless ok is true.
 func (c *checker) expect(ok bool, no page.No, reason string) {
 	if !ok {
 		c.problem(corrupt(no, reason))
@@ -65,8 +68,8 @@ func (c *checker) sections() {
 	}
 }
 
-// listed checks section no, which stands behind section before in the list, and returns the next; zero when there is none or
-// it cannot be told.
+// checkLinkedSection checks section no, which follows section prev in the list of all sections. It
+// returns the next section, or zero if there is none or it cannot be determined.
 func (c *checker) listed(no, before page.No) (next page.No) {
 	if _, again := c.best[no]; again {
 		c.problem(corrupt(no, "the list of sections is a ring"))
@@ -115,7 +118,8 @@ func (c *checker) data(h headerPage, header page.No, i int) {
 	c.freeSlots(d, no)
 }
 
-// cells checks that the rows of a page are where they may be and beside each other.
+// cells checks that the cells of a page are within bounds, do not overlap, and match the page's
+// counts.
 func (c *checker) cells(d dataPage, no page.No) {
 	var spans [][2]int
 	rows, bytes := 0, 0
@@ -164,7 +168,7 @@ func (c *checker) row(d dataPage, no page.No, cell []byte, stub bool) {
 	c.expect(n > CellBytesMax, runNo, "run of a row that is short")
 }
 
-// freeSlots checks that the chain has each free slot once.
+// freeSlots checks that the free slot chain contains each free slot exactly once.
 func (c *checker) freeSlots(d dataPage, no page.No) {
 	next := d.firstFree()
 	for range d.slotCount() - min(d.rows(), d.slotCount()) {
@@ -182,7 +186,7 @@ func (c *checker) freeSlots(d dataPage, no page.No) {
 	c.expect(next == 0, no, "the chain of free slots does not end")
 }
 
-// list walks the list of the sections with that level of room.
+// freeList walks the list of sections with the given free space level.
 func (c *checker) list(level uint8) {
 	before := page.No(0)
 	for no := c.view.state.Room[level-someRoom]; no != 0 && !c.stopped; {
@@ -192,7 +196,8 @@ func (c *checker) list(level uint8) {
 	}
 }
 
-// listedWithRoom is listed for the list of the sections with that level of room.
+// checkFreeListEntry is like checkLinkedSection, for the list of sections with the given free space
+// level.
 func (c *checker) listedWithRoom(no, before page.No, level uint8) (next page.No) {
 	best, known := c.best[no]
 	if !known {
@@ -214,9 +219,9 @@ func (c *checker) compareCounts() {
 	if c.stopped {
 		return
 	}
-	for _, no := range slices.Sorted(maps.Keys(c.best)) { // those that no list had
+	for _, no := range slices.Sorted(maps.Keys(c.best)) { // the sections that are in no free list
 		best := c.best[no]
-		h, err := readHeader(c.view.reader, no) // one page a section
+		h, err := readHeader(c.view.reader, no) // reads only one page per section
 		c.expect(err == nil && best == noRoom && h.listed() == noRoom, no, "has room and is in no list")
 	}
 	if !c.damaged {

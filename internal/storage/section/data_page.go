@@ -6,10 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// dataPage is a data page; see format.go. Its methods trust what checkData has checked, and check the rest.
+// dataPage is a slotted data page; format.go describes its layout. Its methods rely on the fields
+// that checkData has validated, and validate everything else themselves.
 type dataPage []byte
 
-// checkData returns p as a data page when the fields that its methods use without asking make sense.
+// checkData validates the header fields that the methods of dataPage rely on, and returns p as a
+// dataPage.
 func checkData(p []byte, no page.No) (dataPage, error) {
 	if len(p) != page.SizeBytes || page.KindOf(p) != page.SectionData {
 		return nil, corrupt(no, "not a data page")
@@ -27,7 +29,7 @@ func checkData(p []byte, no page.No) (dataPage, error) {
 	return d, nil
 }
 
-// initData makes p an empty data page of the section with that header.
+// initData initializes p as an empty data page of the section whose header page is header.
 func initData(p []byte, no, header page.No) dataPage {
 	page.Init(p, no, page.SectionData)
 	page.SetOwner(p, uint64(header))
@@ -36,7 +38,7 @@ func initData(p []byte, no, header page.No) dataPage {
 	return d
 }
 
-// clear forgets all slots and cells.
+// clear removes all slots and cells.
 func (d dataPage) clear() {
 	page.SetLower(d, slotsOff)
 	page.SetUpper(d, page.SizeBytes)
@@ -49,14 +51,14 @@ func (d dataPage) header() page.No { return page.No(page.Owner(d)) }
 
 func (d dataPage) slotCount() int { return (page.Lower(d) - slotsOff) / slotBytes }
 
-// firstFree is a slot number plus one; 0 when no slot is free.
+// firstFree returns the first free slot plus one, or 0 if no slot is free.
 func (d dataPage) firstFree() int     { return int(binary.LittleEndian.Uint16(d[firstFreeOff:])) }
 func (d dataPage) setFirstFree(n int) { binary.LittleEndian.PutUint16(d[firstFreeOff:], uint16(n)) }
 
 func (d dataPage) rows() int     { return int(binary.LittleEndian.Uint16(d[rowsOff:])) }
 func (d dataPage) setRows(n int) { binary.LittleEndian.PutUint16(d[rowsOff:], uint16(n)) }
 
-// slot returns the two numbers of a slot below slotCount.
+// slot returns the offset and length fields of slot i, which must be below slotCount.
 func (d dataPage) slot(i int) (off, length int) {
 	s := d[slotsOff+i*slotBytes:][:slotBytes]
 	return int(binary.LittleEndian.Uint16(s)), int(binary.LittleEndian.Uint16(s[slotLengthOff:]))
@@ -68,8 +70,8 @@ func (d dataPage) setSlot(i, off, length int) {
 	binary.LittleEndian.PutUint16(s[slotLengthOff:], uint16(length))
 }
 
-// cell returns the bytes in a slot and whether they are a stub; ok is false when there is no such row, and when its cell
-// does not lie in the page.
+// cell returns the bytes in slot i, and whether they are a stub. ok is false if the slot holds no
+// row, or if its cell is out of bounds.
 func (d dataPage) cell(i int) (cell []byte, stub, ok bool) {
 	if i >= d.slotCount() {
 		return nil, false, false
@@ -79,16 +81,17 @@ func (d dataPage) cell(i int) (cell []byte, stub, ok bool) {
 	if off == 0 || off+length > page.SizeBytes || stub && length != stubBytes {
 		return nil, false, false
 	}
-	if length > 0 && off < page.Upper(d) { // an empty cell is anywhere: what lay beside it may be gone
+	// an empty cell may have any offset, because its neighbors may have been removed
+	if length > 0 && off < page.Upper(d) {
 		return nil, false, false
 	}
 	return d[off : off+length : off+length], stub, true
 }
 
-// room is the bytes that new cells and slots may take.
+// freeBytes returns the space available for new cells and slots, including dead bytes.
 func (d dataPage) room() int { return page.Upper(d) - page.Lower(d) + page.Dead(d) }
 
-// level is the level of room that the header should know of.
+// level returns the page's free space level, as the section header should record it.
 func (d dataPage) level() uint8 {
 	if d.rows() == 0 {
 		return emptyPage
@@ -103,7 +106,7 @@ func (d dataPage) level() uint8 {
 	return level
 }
 
-// fits says whether a cell of n bytes finds room.
+// fits reports whether the page has space for a new cell of n bytes.
 func (d dataPage) fits(n int) bool {
 	if d.firstFree() != 0 {
 		return n <= d.room()
@@ -111,8 +114,8 @@ func (d dataPage) fits(n int) bool {
 	return d.slotCount() < slotsMax && n+slotBytes <= d.room()
 }
 
-// place takes a slot and room for a cell of n bytes, which must fit. The bytes are whatever they were. False when the page
-// contradicts itself.
+// allocCell allocates a slot and a cell of n bytes, which must fit. The cell's contents are
+// unspecified. It returns false if the page is inconsistent.
 func (d dataPage) place(n int) (slot int, cell []byte, ok bool) {
 	needed := n
 	if d.firstFree() == 0 {
@@ -140,7 +143,7 @@ func (d dataPage) takeSlot() (int, bool) {
 	return slot, true
 }
 
-// putCell lays n bytes beneath the other cells.
+// putCell allocates n bytes below the existing cells, and points slot at them.
 func (d dataPage) putCell(slot, n int) []byte {
 	off := page.Upper(d) - n
 	page.SetUpper(d, off)
@@ -148,13 +151,13 @@ func (d dataPage) putCell(slot, n int) []byte {
 	return d[off : off+n : off+n]
 }
 
-// markStub says that the cell in slot, of stubBytes bytes, is a stub.
+// markStub marks the cell in slot, which must be stubBytes long, as a stub.
 func (d dataPage) markStub(slot int) {
 	off, length := d.slot(slot)
 	d.setSlot(slot, off, length|stubBit)
 }
 
-// remove gives back a slot that has a row, and its cell.
+// remove frees a slot that holds a row, and its cell.
 func (d dataPage) remove(slot int) {
 	if d.rows() <= 1 {
 		d.clear()
@@ -166,7 +169,7 @@ func (d dataPage) remove(slot int) {
 	d.setRows(d.rows() - 1)
 }
 
-// dropCell gives back the bytes of a cell.
+// dropCell frees the bytes of the cell in slot.
 func (d dataPage) dropCell(slot int) {
 	off, length := d.slot(slot)
 	length &^= stubBit
@@ -177,14 +180,15 @@ func (d dataPage) dropCell(slot int) {
 	}
 }
 
-// resizable says whether the row in slot can have a cell of n bytes and keep its slot.
+// canResize reports whether the cell in slot can be resized to n bytes within this page.
 func (d dataPage) resizable(slot, n int) bool {
 	_, length := d.slot(slot)
 	return n <= d.room()+length&^stubBit
 }
 
-// resize gives the row in slot a cell of n bytes, for which resizable is true; it is no stub then. Of the old bytes, as many
-// as fit stay when it shrinks; else they are whatever they were. False when the page contradicts itself.
+// resize resizes the cell in slot to n bytes and clears its stub flag. canResize must be true. A
+// cell that shrinks keeps its first n bytes; the contents of a cell that grows are unspecified. It
+// returns false if the page is inconsistent.
 func (d dataPage) resize(slot, n int) ([]byte, bool) {
 	off, length := d.slot(slot)
 	length &^= stubBit
@@ -194,15 +198,16 @@ func (d dataPage) resize(slot, n int) ([]byte, bool) {
 		return d[off : off+n : off+n], true
 	}
 	d.dropCell(slot)
-	d.setSlot(slot, page.Upper(d), 0) // still a row, so that compact lets it be
+	d.setSlot(slot, page.Upper(d), 0) // keep the slot in use, so that compact preserves it
 	if page.Upper(d)-page.Lower(d) < n && (!d.compact() || page.Upper(d)-page.Lower(d) < n) {
 		return nil, false
 	}
 	return d.putCell(slot, n), true
 }
 
-// compact lays all cells side by side at the end of the page, and drops free slots after the last row. Slots keep their
-// numbers. False, with the page as it was, when cells leave the page or take more than there is.
+// compact packs all cells at the end of the page, and drops the free slots after the last row.
+// Slots keep their numbers. If the cells do not fit, which means that the page is corrupt, it
+// leaves the page unchanged and returns false.
 func (d dataPage) compact() bool {
 	var old [page.SizeBytes]byte
 	copy(old[:], d)
@@ -229,7 +234,7 @@ func (d dataPage) compact() bool {
 	return true
 }
 
-// chainFreeSlots keeps the first n slots and chains the free ones among them, the lowest first.
+// chainFreeSlots truncates the slot array to n slots, and links the free ones in ascending order.
 func (d dataPage) chainFreeSlots(n int) {
 	next := 0
 	for i := n - 1; i >= 0; i-- {

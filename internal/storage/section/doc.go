@@ -1,15 +1,20 @@
-// Package section keeps rows of bytes under ids that stay while the bytes move inside their page.
+// Package section stores variable-length rows in slotted pages, like a heap file. A row's ID stays
+// the same while the row moves within its page.
 //
-// Start at View.Get (view.go) for reading, Sections.Insert (sections.go) for writing, and format.go for the bytes.
+// Start at View.Get (view.go) for reading, Sections.Insert (sections.go) for writing, and format.go
+// for the page layouts.
 //
-// A section is a run of pages: a header page, and data pages with rows in slots. A row id is the number of a data page and
-// a slot, so Get reads one page, or one page and one run for rows over half a page, which have a run of their own.
-// Small sets begin with a section of 8 pages; each further section is twice as large, up to 512.
+// A section is a run of pages: one header page, followed by data pages that hold rows in slots. A
+// row ID consists of a data page number and a slot, so Get reads a single page. A row longer than
+// half a page has its own overflow run, which Get reads in addition. The first section has 8 pages,
+// and each further section is twice as large, up to 512 pages.
 //
-// Rows go to the active page until it is full; so inserting touches one page, and a header only when the active page
-// changes. A header knows for each data page how much room there is, in five levels, and stands in a list with others of
-// its best level; so a page with room is found without looking at those that have none.
+// Rows are inserted into the active page until it is full. An insert therefore modifies one page,
+// and modifies a header only when another page becomes active. The header records the free space of
+// each data page as one of five levels, and is linked into a list with the other sections that have
+// the same highest level. A page with enough space can thus be found without visiting full ones.
 //
-// The package decides where rows lie. It knows nothing of what they say, of transactions or of free space in the file:
-// pages come from the verbs of Pages. Nothing here locks or starts a goroutine.
+// The package only decides where rows are stored. It knows nothing about their contents, about
+// transactions, or about free space in the file; it obtains pages through the Pages interface. It
+// takes no locks and starts no goroutines.
 package section

@@ -2,9 +2,11 @@ package section
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// Drop frees all pages of the sections with that state, runs of long rows included. The state must not be used again.
+// Drop frees all pages of the sections described by state, including the overflow runs of large
+// rows. state must not be used again.
 //
-// Errors: *CorruptError, with some pages freed; those of the verbs. Drop the transaction then.
+// It returns a *CorruptError or an error from pages. Some pages may already have been freed, so the
+// caller must then roll back the transaction.
 func Drop(pages Pages, state State) error {
 	s := New(pages, state)
 	return s.eachSection(func(h headerPage) error {
@@ -17,10 +19,10 @@ func Drop(pages Pages, state State) error {
 	})
 }
 
-// dropRuns frees the runs of the long rows in a data page.
+// dropRuns frees the overflow runs of the large rows in a data page.
 func (s *Sections) dropRuns(no page.No) error {
 	if s.state.OverflowPages == 0 {
-		return nil // what is left need not be read
+		return nil // no overflow runs remain, so the page need not be read
 	}
 	d, err := readData(s.pages, no)
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"io"
 )
 
-// Dump writes the sections as text, in a stable order: a line for each section, one for each data page with its room, and
-// one for each row with its length. It returns the first error.
+// Dump writes the sections as text, in a stable order: one line per section, one per data page with
+// its free space, and one per row with its length. It stops at the first error.
 func Dump(w io.Writer, v View) error {
 	s := v.state
 	_, err := fmt.Fprintf(w, "sections %d rows %d bytes %d pages %d overflow pages %d active %d\n",

@@ -7,10 +7,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// NoRowError reports an id under which there is no row: whoever kept it, kept it too long or has it from a damaged place.
+// NoRowError reports a row ID that refers to no row. The ID is either stale or was read from
+// corrupt data.
 type NoRowError struct{ ID RowID }
 
-// Kind is Corrupt: ids are only kept by indexes that must agree with the rows.
+// Kind returns fault.Corrupt, because row IDs are stored only in indexes, which must be consistent
+// with the rows.
 func (e *NoRowError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *NoRowError) Error() string { return fmt.Sprintf("no row %v", e.ID) }
@@ -18,20 +20,18 @@ func (e *NoRowError) Error() string { return fmt.Sprintf("no row %v", e.ID) }
 // RowSizeError reports a row longer than RowBytesMax.
 type RowSizeError struct{ Bytes int }
 
-// Kind is TooLarge.
 func (e *RowSizeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *RowSizeError) Error() string {
 	return fmt.Sprintf("row of %d bytes: at most %d", e.Bytes, RowBytesMax)
 }
 
-// CorruptError reports a page whose bytes make no sense in a section, or a State that does not fit its pages.
+// CorruptError reports a malformed page in a section, or a State that does not match its pages.
 type CorruptError struct {
-	Page   page.No // zero when no single page is to blame
+	Page   page.No // zero if the problem is not specific to one page
 	Reason string
 }
 
-// Kind is Corrupt.
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {

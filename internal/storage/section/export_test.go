@@ -2,7 +2,8 @@ package section
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// Fields are the tables of format.go by the names that docs/format/section.md gives: offset and length of each field.
+// Fields returns the offset and length of each field in format.go, keyed by its name in
+// docs/format/section.md.
 func Fields() map[string][2]int {
 	return map[string][2]int{
 		"first free": {firstFreeOff, 2},
@@ -23,7 +24,7 @@ func Fields() map[string][2]int {
 	}
 }
 
-// PageBytes is a page with two rows in slots 0 and 2 and a free slot between them, as the code writes it.
+// SamplePage returns a data page with rows in slots 0 and 2, and a free slot between them.
 func PageBytes() []byte {
 	p := make([]byte, page.SizeBytes)
 	d := initData(p, 9, 3)

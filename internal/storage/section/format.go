@@ -2,18 +2,20 @@ package section
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// Bytes of a data page (kind page.SectionData) after the page header, whose owner is the number of the section's header
-// page; lower is the end of the slots, upper the start of the cells, dead the bytes in cells that are gone.
+// Layout of a data page (kind page.SectionData) after the page header. In that header, owner is the
+// number of the section's header page, lower is the end of the slots, upper is the start of the
+// cells, and dead counts the bytes of removed cells.
 //
-//	64  u16  first free slot, plus one; 0 when there is none
-//	66  u16  rows
-//	68  4 bytes a slot:
-//	    0  u16  offset of the cell from the start of the page; 0: the slot is free
-//	    2  u16  length of the cell in bytes, below 2^15; bit 15: the cell is a stub
-//	            in a free slot: the next free slot, plus one; 0: no more
+//	64  u16  first free slot, plus one; 0 if there is none
+//	66  u16  number of rows
+//	68  slots, 4 bytes each:
+//	    0  u16  offset of the cell from the start of the page; 0 if the slot is free
+//	    2  u16  length of the cell in bytes, below 2^15; bit 15 marks a stub
+//	            in a free slot: the next free slot, plus one; 0 at the end of the chain
 //	…   cells, from upper to the end of the page, in any order
 //
-// A stub is the u64 number of the overflow run with the row, whose owner is the section's header page, too.
+// A stub is the u64 page number of the overflow run that holds the row. The owner of that run is
+// also the section's header page.
 const (
 	firstFreeOff = page.HeaderBytes
 	rowsOff      = 66
@@ -24,20 +26,21 @@ const (
 	stubBit       = 1 << 15
 	stubBytes     = 8
 
-	slotBits = 10 // of a row id
+	slotBits = 10 // bits of a RowID that hold the slot
 )
 
-// Bytes of a header page (kind page.SectionHeader, its own owner) after the page header.
+// Layout of a header page (kind page.SectionHeader) after the page header. The page is its own
+// owner.
 //
-//	64  u16  pages of the section, this one included: 8 to 512
-//	66  u16  data pages made so far, from the first; those after them hold anything
-//	68  u8   the level of the list of sections with room that this one is in; 0: none
-//	69  3 bytes zero
-//	72  u64  next section; 0: none
+//	64  u16  number of pages in the section, including this one: 8 to 512
+//	66  u16  number of data pages created so far, in order; later pages are uninitialized
+//	68  u8   level of the free list that the section is in; 0 if it is in none
+//	69  3 zero bytes
+//	72  u64  next section; 0 if there is none
 //	80  u64  previous section
-//	88  u64  next section in the list of that level
-//	96  u64  previous section in that list
-//	104 511 bytes: the level of each data page; 0 for the active page and for those not made
+//	88  u64  next section in the free list
+//	96  u64  previous section in the free list
+//	104 511 bytes: the level of each data page; 0 for the active page and uninitialized pages
 const (
 	pagesOff    = page.HeaderBytes
 	madeOff     = 66
@@ -49,22 +52,25 @@ const (
 	levelsOff   = 104
 )
 
-// Levels of room in a data page. A cell and its slot surely fit a page of a level when they need no more than the room of
-// that level. There are few levels, so that headers change seldom.
+// Free space levels of a data page. A cell and its slot are guaranteed to fit in a page if they
+// need no more than the levelBytes of its level. There are only a few levels, so that headers
+// rarely change.
 const (
 	noRoom    = iota // less than 1 KiB
 	someRoom         // at least 1 KiB
 	goodRoom         // at least 2 KiB
-	anyRoom          // enough for the longest cell
-	emptyPage        // no rows at all
+	anyRoom          // enough for the largest cell
+	emptyPage        // no rows
 
-	listCount = anyRoom // sections are listed under someRoom, goodRoom or anyRoom; empty pages count as anyRoom
+	// one free list each for level1KiB, level2KiB and levelAnyCell; empty pages count as
+	// levelAnyCell
+	listCount = anyRoom
 )
 
-// levelBytes is the room that a page of each level has at least.
+// levelBytes is the minimum free space of a page at each level.
 var levelBytes = [...]int{noRoom: 0, someRoom: 1 << 10, goodRoom: 2 << 10, anyRoom: CellBytesMax + slotBytes}
 
-// levelFor is the lowest level at which a cell of n bytes surely fits.
+// levelFor returns the lowest level at which a cell of n bytes is guaranteed to fit.
 func levelFor(n int) uint8 {
 	level := uint8(someRoom)
 	for levelBytes[level] < n+slotBytes {

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// docFields reads the rows "| offset | bytes | field |" of the document that have numbers and a name.
+// docFields parses the format document, and returns the "| offset | bytes | field |" rows that have
+// two numbers and a name.
 func docFields(t *testing.T) map[string][2]int {
 	t.Helper()
 	text, err := os.ReadFile("../../../docs/format/section.md")
@@ -37,7 +38,8 @@ func TestFormat_DocumentSaysTheSame(t *testing.T) {
 	}
 }
 
-// TestFormat_DataPage spells out the bytes of a page: a change of format must come here, and to the document.
+// TestFormat_DataPage pins the exact bytes of a data page. A format change must update both this
+// test and the document.
 func TestFormat_DataPage(t *testing.T) {
 	p := section.PageBytes()
 	got := map[string][]byte{
@@ -47,10 +49,11 @@ func TestFormat_DataPage(t *testing.T) {
 		"cells":              p[8192-14:],
 	}
 	want := map[string][]byte{
-		"lower, upper, dead": {80, 0, 0xF2, 0x1F, 4, 0},                        // 80; 8192-14; "gone"
-		"first free, rows":   {2, 0, 2, 0},                                     // slot 1; two rows
-		"slots":              {0xFB, 0x1F, 5, 0, 0, 0, 0, 0, 0xF2, 0x1F, 5, 0}, // 8192-5; free, the last one; 8192-14
-		"cells":              []byte("thirdgonefirst"),
+		"lower, upper, dead": {80, 0, 0xF2, 0x1F, 4, 0}, // 80; 8192-14; "gone"
+		"first free, rows":   {2, 0, 2, 0},              // slot 1; two rows
+		// 8192-5; free, end of the chain; 8192-14
+		"slots": {0xFB, 0x1F, 5, 0, 0, 0, 0, 0, 0xF2, 0x1F, 5, 0},
+		"cells": []byte("thirdgonefirst"),
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got\n%s", diff)

@@ -7,21 +7,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// DataPage is a data page read on its own, without the State of the sections that it belongs to: for tools that walk over
-// a file page by page. Its methods never panic on bytes that ReadDataPage accepted.
+// DataPage is a data page read in isolation, without the State of its sections. It is meant for
+// tools that scan a file page by page. Its methods never panic on bytes that ReadDataPage accepted.
 type DataPage struct{ d dataPage }
 
-// ReadDataPage returns p, which lies at page no, as a data page. *CorruptError when it is none.
+// ReadDataPage interprets p, the contents of page no, as a data page. It returns a *CorruptError if
+// p is not one.
 func ReadDataPage(p []byte, no page.No) (DataPage, error) {
 	d, err := checkData(p, no)
 	return DataPage{d}, err
 }
 
-// Slots is how many slots there are, free ones included.
+// Slots returns the number of slots, including free ones.
 func (p DataPage) Slots() int { return p.d.slotCount() }
 
-// Cell returns what is in a slot: a row, or with run not zero the number of the overflow run that holds it. Not ok when the
-// slot is free, or leads out of the page. The row lies in the page.
+// Cell returns the contents of a slot: either a row, which points into the page, or the nonzero
+// number of the overflow run that holds the row. ok is false if the slot is free or its cell is out
+// of bounds.
 func (p DataPage) Cell(slot int) (row []byte, run page.No, ok bool) {
 	cell, stub, ok := p.d.cell(slot)
 	if ok && stub {
@@ -30,8 +32,9 @@ func (p DataPage) Cell(slot int) (row []byte, run page.No, ok bool) {
 	return cell, 0, ok
 }
 
-// Remains yields the rest of the page from each place outside of all cells where mark stands: there may be what is left of
-// a row that was deleted or moved. mark must not be empty.
+// Remnants finds each occurrence of magic outside all live cells, and yields the rest of the page
+// from there. Such a position may hold the remains of a row that was deleted or moved. magic must
+// not be empty.
 func (p DataPage) Remains(mark []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		starts := p.starts()
@@ -48,7 +51,7 @@ func (p DataPage) Remains(mark []byte) iter.Seq[[]byte] {
 	}
 }
 
-// starts has a bit for each byte of the page at which a cell begins.
+// cellStarts returns a bitmap of the page offsets at which a cell begins.
 func (p DataPage) starts() (bits [page.SizeBytes / 8]uint8) {
 	for i := range p.Slots() {
 		if off, _ := p.d.slot(i); off != 0 && off < page.SizeBytes {
@@ -58,7 +61,7 @@ func (p DataPage) starts() (bits [page.SizeBytes / 8]uint8) {
 	return bits
 }
 
-// covers says whether a cell has the byte at off.
+// inCell reports whether the byte at off belongs to a live cell.
 func (p DataPage) covers(off int) bool {
 	for i := range p.Slots() {
 		start, length := p.d.slot(i)
@@ -69,8 +72,10 @@ func (p DataPage) covers(off int) bool {
 	return false
 }
 
-// ReadHeader returns how many pages the section with header page p at no has, the header included, and how many data pages
-// were made: they follow the header, and those after them hold anything. *CorruptError when p is no header.
+// ReadHeader interprets p, the contents of page no, as a section header. It returns the number of
+// pages in the section, including the header, and the number of data pages that have been created.
+// These directly follow the header, and the pages after them are uninitialized. It returns a
+// *CorruptError if p is not a section header.
 func ReadHeader(p []byte, no page.No) (pages, made int, err error) {
 	h, err := checkHeader(p, no)
 	if err != nil {

@@ -6,11 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// GroupMax is how many rows GetGroup takes at most: about twice the waits for memory that a processor has under way at once.
+// BatchMax is the maximum number of rows in one call to GetBatch. It is about twice the number of
+// cache misses that a processor can have outstanding.
 const GroupMax = 64
 
-// GroupSize is how many rows to look up together: GroupMax where pages lie in memory, else one, so that no page is read
-// before its row is wanted.
+// BatchSize returns the number of rows to look up at once: BatchMax if the pages are in memory, and
+// otherwise 1, so that no page is read before its row is needed.
 func (v View) GroupSize() int {
 	if t, ok := v.reader.(page.Toucher); ok && t.InMemory() {
 		return GroupMax
@@ -18,21 +19,23 @@ func (v View) GroupSize() int {
 	return 1
 }
 
-// Group is what GetGroup works with; the zero Group is ready. It is large: keep one for a walk.
+// Batch holds the input, output and scratch space of GetBatch. The zero value is ready to use. It
+// is large, so reuse one for a whole scan.
 type Group struct {
 	IDs  [GroupMax]RowID
-	Rows [GroupMax][]byte // lie in pages; see View.Get
+	Rows [GroupMax][]byte // point into pages; see View.Get
 
 	spots [GroupMax]page.Spot
-	seen  uint64 // of what was touched: kept, or the loads would be optimised away
+	seen  uint64 // accumulates prefetched bytes, so that the compiler does not remove the loads
 }
 
-// GetGroup is Get of the rows called g.IDs[:n]: it sets g.Rows, as far as there are rows before the first error, and returns how
-// many. It does not allocate.
+// GetBatch is like Get for the rows b.IDs[:n]. It stores the rows that precede the first error in
+// b.Rows, and returns their number. It does not allocate.
 //
-// Rows in the order of keys lie on pages in no order, so that a walk over them spends its time waiting for memory. Here each
-// step is taken for the whole group before the next one, which puts many such waits side by side: first the header
-// and the slot of each row's page, then the two first lines of each row.
+// Rows that are adjacent in key order are scattered over pages, so a scan spends most of its time
+// on cache misses. GetBatch performs each step for the whole batch before it starts the next, which
+// lets the misses overlap. It first prefetches the page header and slot of every row, and then the
+// first two cache lines of every row.
 func (v View) GetGroup(g *Group, n int) (got int, err error) {
 	v.touchPages(g, n)
 	pages := 0
@@ -45,7 +48,7 @@ func (v View) GetGroup(g *Group, n int) (got int, err error) {
 	for got < pages {
 		row, failed := v.rowIn(g.Rows[got], g.IDs[got])
 		if failed != nil {
-			err = failed // it comes before that of a page
+			err = failed // this row precedes any page that failed to load
 			break
 		}
 		g.Rows[got] = row
@@ -55,7 +58,7 @@ func (v View) GetGroup(g *Group, n int) (got int, err error) {
 	return got, err
 }
 
-// touchPages asks memory for the header and the slot of each row's page.
+// prefetchPages prefetches the page header and the slot of each row.
 func (v View) touchPages(g *Group, n int) {
 	t, ok := v.reader.(page.Toucher)
 	if !ok {
@@ -67,10 +70,10 @@ func (v View) touchPages(g *Group, n int) {
 	g.seen += t.Touch(g.spots[:n])
 }
 
-// lineBytes is how much of memory comes at once on the processors of today.
+// cacheLineBytes is the size of a cache line on current processors.
 const lineBytes = 64
 
-// touchRows asks memory for the first two lines of each row.
+// prefetchRows prefetches the first two cache lines of each row.
 func (g *Group) touchRows(n int) {
 	for _, row := range g.Rows[:n] {
 		if len(row) >= lineBytes+8 {
@@ -79,10 +82,12 @@ func (g *Group) touchRows(n int) {
 	}
 }
 
-// wholeBytesMax is how much of a row TouchWhole asks for: in a longer one the processor finds out for itself what comes next.
+// prefetchBytesMax limits how much of a row PrefetchRest loads. In a longer row, the hardware
+// prefetcher takes over.
 const wholeBytesMax = 2 << 10
 
-// TouchWhole asks memory for the rest of the first n rows, which are about to be copied.
+// PrefetchRest prefetches the remainder of the first n rows. Call it when they are about to be
+// copied.
 func (g *Group) TouchWhole(n int) {
 	var seen uint64
 	for _, row := range g.Rows[:n] {

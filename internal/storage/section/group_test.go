@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// touching is a reader that remembers what it was asked for ahead.
+// countingPrefetcher is a page.Prefetcher that counts the locations it is asked to prefetch.
 type touching struct {
 	*memPages
 	spots int
@@ -26,7 +26,7 @@ func TestGetGroup_IsGetOfEach(t *testing.T) {
 	f := newFixture(t)
 	var ids []section.RowID
 	for i := range section.GroupMax {
-		ids = append(ids, f.insert(i*100)) // the longest have runs of their own
+		ids = append(ids, f.insert(i*100)) // the longest rows have overflow runs
 	}
 	reader := &touching{memPages: f.pages}
 	view := section.NewView(reader, f.State())
@@ -54,7 +54,7 @@ func TestGetGroup_IsGetOfEach(t *testing.T) {
 	}
 }
 
-// What is wrong with one row hides none before it.
+// An error in one row does not hide the rows before it.
 func TestGetGroup_EndsAtTheFirstError(t *testing.T) {
 	f := newFixture(t)
 	first, second := f.insert(10), f.insert(5000)

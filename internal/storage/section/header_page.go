@@ -6,10 +6,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// headerPage is the header page of a section; see format.go.
+// headerPage is the header page of a section; format.go describes its layout.
 type headerPage []byte
 
-// checkHeader returns p as a header page when the fields that its methods use without asking make sense.
+// checkHeader validates the fields that the methods of headerPage rely on, and returns p as a
+// headerPage.
 func checkHeader(p []byte, no page.No) (headerPage, error) {
 	if len(p) != page.SizeBytes || page.KindOf(p) != page.SectionHeader {
 		return nil, corrupt(no, "not a section header")
@@ -21,7 +22,8 @@ func checkHeader(p []byte, no page.No) (headerPage, error) {
 	return h, nil
 }
 
-// initHeader makes p the header page of a section of that many pages, none of them made.
+// initHeader initializes p as the header of a section with the given number of pages. No data page
+// is created yet.
 func initHeader(p []byte, no page.No, pages int) headerPage {
 	page.Init(p, no, page.SectionHeader)
 	page.SetOwner(p, uint64(no))
@@ -31,39 +33,42 @@ func initHeader(p []byte, no page.No, pages int) headerPage {
 
 func (h headerPage) no() page.No { return page.Number(h) }
 
-// pages counts the section's pages, the header included.
+// pages returns the number of pages in the section, including the header.
 func (h headerPage) pages() int { return int(binary.LittleEndian.Uint16(h[pagesOff:])) }
 
-// made counts the data pages made so far.
+// created returns the number of data pages created so far.
 func (h headerPage) made() int     { return int(binary.LittleEndian.Uint16(h[madeOff:])) }
 func (h headerPage) setMade(n int) { binary.LittleEndian.PutUint16(h[madeOff:], uint16(n)) }
 
-// whole says whether all data pages are made.
+// allCreated reports whether all data pages have been created.
 func (h headerPage) whole() bool { return h.made() == h.pages()-1 }
 
-// data is the number of the data page at place i, from 0.
+// data returns the page number of the i-th data page, counting from 0.
 func (h headerPage) data(i int) page.No { return h.no() + 1 + page.No(i) }
 
-// place is where among the data pages page no stands; false when it is none that was made.
+// indexOf returns the index of page no among the data pages, or false if it is not a created data
+// page of this section.
 func (h headerPage) place(no page.No) (int, bool) {
-	i := no - h.no() - 1 // wraps around below the header
+	i := no - h.no() - 1 // wraps around if no precedes the first data page
 	return int(i), i < page.No(h.made())
 }
 
-// levels are those of the data pages made so far.
+// levels returns the free space levels of the data pages created so far.
 func (h headerPage) levels() []byte { return h[levelsOff:][:h.made()] }
 
 func (h headerPage) listed() uint8         { return h[listedOff] }
 func (h headerPage) setListed(level uint8) { h[listedOff] = level }
 
-// link is one of the four numbers of other sections' headers.
+// link returns the link to another section's header that is stored at off, one of the four link
+// offsets.
 func (h headerPage) link(off int) page.No { return page.No(binary.LittleEndian.Uint64(h[off:])) }
 
 func (h headerPage) setLink(off int, no page.No) {
 	binary.LittleEndian.PutUint64(h[off:], uint64(no))
 }
 
-// find returns the place of the first data page of at least that level, one not made yet if need be; -1 when there is none.
+// find returns the index of the first data page with at least the given level. Failing that, it
+// returns the index of the next page to be created, or -1 if all have been created.
 func (h headerPage) find(level uint8) int {
 	for i, l := range h.levels() {
 		if l >= level {
@@ -76,7 +81,8 @@ func (h headerPage) find(level uint8) int {
 	return h.made()
 }
 
-// best is the list that the section belongs to: the highest level of its pages, at most anyRoom.
+// highestLevel returns the level of the free list in which the section belongs: the highest level
+// of its pages, capped at levelAnyCell.
 func (h headerPage) best() uint8 {
 	if !h.whole() {
 		return anyRoom
@@ -88,7 +94,8 @@ func (h headerPage) best() uint8 {
 	return min(best, anyRoom)
 }
 
-// empty says whether no data page has rows; the active page, of level 0, counts as having some.
+// empty reports whether no data page has rows. The active page has level 0, so it counts as having
+// rows.
 func (h headerPage) empty() bool {
 	for _, l := range h.levels() {
 		if l != emptyPage {

@@ -3,19 +3,23 @@ package section
 import "github.com/rookerydb/rookery/internal/storage/page"
 
 const (
-	// CellBytesMax is the longest row that lies in a data page: two of them fill it. Longer ones have a run of their own.
+	// CellBytesMax is the size of the largest row that is stored in a data page; two such rows fill
+	// a page. Larger rows get their own overflow run.
 	CellBytesMax = (page.SizeBytes-slotsOff)/2 - slotBytes // 4058
 
-	// RowBytesMax is the longest row; above it no run of pages is long enough.
+	// RowBytesMax is the size of the largest row. A larger one would not fit in any run of pages.
 	RowBytesMax = page.OverflowBytesMax
 
-	// SectionPagesMin is the pages of the first section, header included: a small set costs 64 KiB of file at most.
+	// SectionPagesMin is the number of pages in the first section, including its header. A small
+	// set of rows thus takes at most 64 KiB of the file.
 	SectionPagesMin = 8
 
-	// SectionPagesMax is the pages of the seventh section and of later ones, header included: 4 MiB is enough to read in
-	// one go. Above it, levels must have more than 511 bytes in the header.
+	// SectionPagesMax is the number of pages in the seventh and later sections, including the
+	// header. 4 MiB is large enough for efficient sequential reads. A larger section would need
+	// more than the 511 bytes that the header has for levels.
 	SectionPagesMax = 512
 
-	// slotsMax is the most slots in a page (a count): slot numbers have 10 bits, and the last one stays unused.
+	// slotsMax is the maximum number of slots in a page. Slot numbers have 10 bits, and the highest
+	// is unused.
 	slotsMax = 1<<slotBits - 1
 )

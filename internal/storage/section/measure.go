@@ -2,16 +2,18 @@ package section
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// Usage says what the pages of sections are taken by. All together they are the bytes of State.Pages and State.OverflowPages.
+// Usage breaks down the space in the pages of a set of sections. The fields add up to the size of
+// State.Pages and State.OverflowPages.
 type Usage struct {
-	RowBytes    uint64 // rows, as their owners see them
-	DeadBytes   uint64 // of rows that are gone, until their page is put in order
-	FreeBytes   uint64 // room for rows in pages that were made
-	UnmadeBytes uint64 // pages that hold nothing yet
-	OtherBytes  uint64 // headers, slots, stubs, and the ends of overflow runs
+	RowBytes    uint64 // row contents
+	DeadBytes   uint64 // removed rows, until their page is compacted
+	FreeBytes   uint64 // free space in created data pages
+	UnmadeBytes uint64 // data pages that have not been created yet
+	OtherBytes  uint64 // headers, slots, stubs, and the unused ends of overflow runs
 }
 
-// Measure reads every page with rows, but no overflow run. *CorruptError, or the error of a page that cannot be read.
+// Measure computes the Usage of v. It reads every data page, but no overflow runs. It returns a
+// *CorruptError, or the error from a page that cannot be read.
 func Measure(v View) (Usage, error) {
 	s := v.state
 	u := Usage{RowBytes: s.Bytes}

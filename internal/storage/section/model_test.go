@@ -24,7 +24,8 @@ func drawLength(t *rapid.T) int {
 	return rapid.IntRange(section.CellBytesMax+1, 30_000).Draw(t, "n")
 }
 
-// TestSections_MatchMap compares with a map, over transactions and states written and read again.
+// TestSections_MatchMap compares Sections with a map, across commits and round trips of the encoded
+// State.
 func TestSections_MatchMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pages, model, next := newMemPages(), map[section.RowID][]byte{}, 0
@@ -116,7 +117,8 @@ func TestSections_MatchMap(t *testing.T) {
 	})
 }
 
-// TestSections_AnyVerbMayFail lets each verb in turn fail: the error comes back, and nothing else goes wrong.
+// TestSections_PropagatesPageErrors fails each page operation in turn, and checks that the error is
+// returned without a panic.
 func TestSections_AnyVerbMayFail(t *testing.T) {
 	story := func(m *memPages) error {
 		s := section.New(m, section.State{})

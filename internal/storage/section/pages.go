@@ -2,31 +2,38 @@ package section
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// Reader gives the pages of one snapshot.
+// Reader provides the pages of one snapshot.
 type Reader interface {
-	// Page returns the bytes of page no, or of the whole overflow run that starts there, for reading only. They stay
-	// valid and unchanged while the snapshot is open; in a write transaction until Copy or Free of the same page.
+	// Page returns the read-only bytes of page no, or of the whole overflow run that starts there.
+	// They stay valid and unchanged while the snapshot is open. In a write transaction, they are
+	// valid until Copy or Free is called for the same page.
 	Page(no page.No) ([]byte, error)
 }
 
-// Pages gives the pages of a write transaction. All errors of the verbs come back unchanged.
+// Pages provides the pages of a write transaction. This package returns errors from these methods
+// unchanged.
 //
-// A data section is a run of ordinary pages, each with a header and a life of its own, most of which are needed much later
-// than the first: so their numbers are taken together, and each page is made when it gets its first row. A page that was
-// never made must not be read or freed on its own.
+// A section is a run of ordinary pages, each with its own header and its own versions, and most of
+// them are not needed until long after the first. Their page numbers are therefore reserved
+// together, and each page is created only when it receives its first row. A page that was never
+// created must not be read or freed individually.
 type Pages interface {
 	Reader
-	// Alloc returns a new overflow run of that many pages to write: zero bytes, but for the transaction in the header.
+	// Alloc returns a new, writable overflow run of the given number of pages. It is zeroed except
+	// for the transaction field of the header.
 	Alloc(pages int) (page.No, []byte, error)
-	// AllocRun takes the numbers of that many pages in a row, and says nothing of their bytes.
+	// AllocRun reserves the numbers of the given number of consecutive pages. Their contents are
+	// undefined.
 	AllocRun(pages int) (first page.No, err error)
-	// Create makes a page of AllocRun that was not made yet: zero bytes to write, but for the transaction in the header.
+	// Create returns the writable bytes of a page that AllocRun reserved and that has not been
+	// created yet. They are zeroed except for the transaction field of the header.
 	Create(no page.No) ([]byte, error)
-	// Copy returns the bytes of page no, or of the whole overflow run that starts there, for writing. The first time in
-	// a transaction makes the copy; later calls return the same bytes. The number stays.
+	// Copy returns the writable bytes of page no, or of the whole overflow run that starts there.
+	// The first call in a transaction makes a copy, and later calls return the same bytes. The page
+	// number does not change.
 	Copy(no page.No) ([]byte, error)
-	// Free gives back the overflow run that starts at no. Its bytes are not used again.
+	// Free frees the overflow run that starts at no. Its bytes must not be used afterwards.
 	Free(no page.No) error
-	// FreeRun gives back all pages of an AllocRun, those that were made and those that were not.
+	// FreeRun frees all pages of an AllocRun, whether or not they were created.
 	FreeRun(first page.No, pages int) error
 }

@@ -14,18 +14,18 @@ import (
 
 var errBroken = errors.New("broken verb")
 
-// memPages are the pages of one write transaction after another, in memory. They are as strict as they can be: what was
-// committed must not change, and a page that was not made must not be read.
+// memPages is an in-memory section.Pages for a series of write transactions. It is as strict as
+// possible: committed pages must not be modified, and pages that were not created must not be read.
 type memPages struct {
 	committed map[page.No][]byte
-	sealed    map[page.No][]byte // a second copy of committed, to see that nobody writes to it
+	sealed    map[page.No][]byte // a second copy of committed, to detect writes to it
 	changed   map[page.No][]byte
-	taken     map[page.No]int // runs: first page to pages
+	taken     map[page.No]int // lengths of the allocated runs, by first page
 	next      page.No
 
-	verbs   int // done so far
-	failAt  int // this one fails; -1: none
-	created int // pages made since Commit
+	verbs   int // number of page operations so far
+	failAt  int // index of the operation that fails; -1 for none
+	created int // pages created since the last commit
 }
 
 func newMemPages() *memPages {
@@ -159,7 +159,7 @@ func must(t failer, err error) {
 	}
 }
 
-// wantSound wants Check to find nothing, and all pages that are taken to be reached once.
+// wantValid checks that Check finds no problem, and reaches every allocated page exactly once.
 func wantSound(t failer, m *memPages, v section.View) {
 	t.Helper()
 	reached := map[page.No]int{}
@@ -171,7 +171,7 @@ func wantSound(t failer, m *memPages, v section.View) {
 	}
 }
 
-// row is n bytes that tell it from others.
+// row returns n bytes whose contents depend on seed.
 func row(seed, n int) []byte {
 	r := make([]byte, n)
 	for i := range r {
@@ -204,7 +204,7 @@ func wantRows(t failer, v section.View, want map[section.RowID][]byte) {
 	}
 }
 
-// sortedIDs makes draws from the model repeatable.
+// sortedIDs returns the model's IDs in order, which makes draws from them reproducible.
 func sortedIDs(model map[section.RowID][]byte) []section.RowID {
 	return slices.Sorted(maps.Keys(model))
 }

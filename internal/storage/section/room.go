@@ -2,7 +2,8 @@ package section
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// activeFor returns the active page, to be written, with room for a cell of n bytes: the one that is active, or another.
+// activePageFor returns the active page, writable and with space for a cell of n bytes. If the
+// current active page is too full, it activates another.
 func (s *Sections) activeFor(n int) (dataPage, error) {
 	if s.state.Active == 0 {
 		return s.activateNew()
@@ -20,7 +21,8 @@ func (s *Sections) activeFor(n int) (dataPage, error) {
 	return s.activate(d.header(), levelFor(n))
 }
 
-// retireActive lets the header know how much room the active page has left, now that it is active no more.
+// retireActive deactivates the active page, and records its free space level in its section's
+// header.
 func (s *Sections) retireActive(d dataPage) error {
 	h, i, err := s.headerOf(s.state.Active, d)
 	if err != nil {
@@ -30,8 +32,10 @@ func (s *Sections) retireActive(d dataPage) error {
 	return s.setLevel(h.no(), i, d.level())
 }
 
-// activate makes a page with room of that level active: of the section at first, if there is one, as its pages are near
-// and its header is changed anyway; else of the first section in the lowest list that will do; else of a new section.
+// activate makes a page with at least the given free space level the active page. It first tries
+// the section preferred, because its pages are nearby and its header is being modified anyway. Next
+// it tries the first section of the lowest sufficient free list, and finally it creates a new
+// section.
 func (s *Sections) activate(first page.No, level uint8) (dataPage, error) {
 	h, err := readHeader(s.pages, first)
 	if err != nil {
@@ -64,7 +68,7 @@ func (s *Sections) activateNew() (dataPage, error) {
 	return s.activateAt(no, 0)
 }
 
-// activateAt makes the data page at place i of a section active, after making it if need be.
+// activateAt makes the i-th data page of a section the active page, creating it if necessary.
 func (s *Sections) activateAt(header page.No, i int) (dataPage, error) {
 	h, err := s.copyHeader(header)
 	if err != nil {
@@ -91,11 +95,11 @@ func (s *Sections) activateAt(header page.No, i int) (dataPage, error) {
 	return initData(p, no, header), s.relist(h)
 }
 
-// noteRoom lets the header know how much room data page no has, when that has changed. A section that has lost its last
-// row is freed.
+// updateLevel records the free space level of data page no in its section's header, if the level
+// has changed. It frees a section that has lost its last row.
 func (s *Sections) noteRoom(no page.No, d dataPage) error {
 	if no == s.state.Active {
-		return nil // the header hears of it when another page becomes active
+		return nil // the header is updated when another page becomes active
 	}
 	h, i, err := s.headerOf(no, d)
 	if err != nil || h.levels()[i] == d.level() {
@@ -104,7 +108,8 @@ func (s *Sections) noteRoom(no page.No, d dataPage) error {
 	return s.setLevel(h.no(), i, d.level())
 }
 
-// headerOf returns the header of a data page's section, to be read, and the page's place there.
+// headerOf returns the read-only header of a data page's section, and the page's index in that
+// section.
 func (s *Sections) headerOf(no page.No, d dataPage) (headerPage, int, error) {
 	h, err := readHeader(s.pages, d.header())
 	if err != nil {
@@ -137,7 +142,7 @@ func (s *Sections) setLevel(header page.No, i int, level uint8) error {
 	return s.relist(h)
 }
 
-// relist moves a section to the list of its best page.
+// relist moves a section to the free list for its highest level.
 func (s *Sections) relist(h headerPage) error {
 	best := h.best()
 	if best == h.listed() {
@@ -153,7 +158,7 @@ func (s *Sections) relist(h headerPage) error {
 	return s.link(h, &s.state.Room[best-someRoom], nextRoomOff, prevRoomOff)
 }
 
-// unlist takes a section out of its list, if it is in one.
+// unlist removes a section from its free list, if it is in one.
 func (s *Sections) unlist(h headerPage) error {
 	listed := h.listed()
 	if listed == noRoom {
@@ -163,7 +168,7 @@ func (s *Sections) unlist(h headerPage) error {
 	return s.unlink(h, &s.state.Room[listed-someRoom], nextRoomOff, prevRoomOff)
 }
 
-// newSection takes the pages of another section, twice as many as for the one before it.
+// newSection allocates a new section, twice as large as the previous one, up to SectionPagesMax.
 func (s *Sections) newSection() (page.No, error) {
 	pages := min(SectionPagesMin<<min(s.state.Sections, slotBits), SectionPagesMax)
 	no, err := s.pages.AllocRun(pages)
@@ -195,7 +200,8 @@ func (s *Sections) freeSection(h headerPage) error {
 	return s.pages.FreeRun(h.no(), h.pages())
 }
 
-// link puts a section at the head of a list; the two offsets say which.
+// link inserts a section at the head of a list. next and previous are the header offsets of that
+// list's links.
 func (s *Sections) link(h headerPage, head *page.No, next, previous int) error {
 	if *head != 0 {
 		second, err := s.copyHeader(*head)
@@ -210,7 +216,7 @@ func (s *Sections) link(h headerPage, head *page.No, next, previous int) error {
 	return nil
 }
 
-// unlink takes a section out of that list.
+// unlink removes a section from a list. It is the inverse of link.
 func (s *Sections) unlink(h headerPage, head *page.No, next, previous int) error {
 	after, before := h.link(next), h.link(previous)
 	if after != 0 {

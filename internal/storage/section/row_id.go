@@ -7,20 +7,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// RowID names a row for as long as it is not deleted or moved to another page: page number and slot.
+// RowID identifies a row by its page number and slot. It is valid until the row is deleted or moves
+// to another page.
 //
-// Zero names no row, as page zero has no rows. Ids are given out anew after rows are deleted.
+// Zero is never a valid ID, because page zero holds no rows. The IDs of deleted rows are reused.
 type RowID uint64
 
 func rowID(no page.No, slot int) RowID { return RowID(uint64(no)<<slotBits | uint64(slot)) }
 
-// Page is the number of the data page.
+// Page returns the number of the row's data page.
 func (id RowID) Page() page.No { return page.No(id >> slotBits) }
 
-// Slot is the place of the row among the slots of its page, from 0.
+// Slot returns the index of the row's slot in its page, counting from 0.
 func (id RowID) Slot() int { return int(id & (1<<slotBits - 1)) }
 
-// String returns page and slot, as in "17:3".
+// String returns the page and slot, as in "17:3".
 func (id RowID) String() string {
 	return fmt.Sprintf("%v:%s", id.Page(), strconv.Itoa(id.Slot()))
 }

@@ -8,24 +8,26 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// errStop ends a walk early. It never leaves the package.
+// errStop ends an iteration early. It is never returned to callers.
 var errStop = errors.New("stop")
 
-// Sections is a View that can be changed, in a write transaction. After an error from a change, drop the transaction.
+// Sections is a writable View, for use in a write transaction. If a modification returns an error,
+// the caller must roll back the transaction.
 //
-// Its State after the last change is what has to be kept. Bytes given to Insert and Replace must not lie in pages of the
-// same sections: changes move rows.
+// The caller must persist the State after the last modification. Rows passed to Insert and Replace
+// must not point into pages of the same sections, because modifications move rows.
 type Sections struct {
 	View
 	pages Pages
 }
 
-// New returns the sections with that state, to be changed through pages.
+// New returns the sections described by state, to be modified through pages.
 func New(pages Pages, state State) *Sections {
 	return &Sections{View: NewView(pages, state), pages: pages}
 }
 
-// Insert stores row and returns its id. *RowSizeError when it is longer than RowBytesMax; no bytes are a row, too.
+// Insert stores row, which may be empty, and returns its ID. It returns a *RowSizeError if row is
+// longer than RowBytesMax.
 func (s *Sections) Insert(row []byte) (RowID, error) {
 	id, room, err := s.InsertRoom(len(row))
 	if err != nil {
@@ -35,8 +37,9 @@ func (s *Sections) Insert(row []byte) (RowID, error) {
 	return id, nil
 }
 
-// InsertRoom is Insert for a caller who writes the n bytes of the row in place. They hold anything at first, and may be
-// written until the next change of the sections.
+// ReserveInsert is like Insert, but returns a buffer of n bytes into which the caller writes the
+// row. The buffer's initial contents are unspecified. It may be written until the next modification
+// of the sections.
 func (s *Sections) InsertRoom(n int) (RowID, []byte, error) {
 	if n > RowBytesMax {
 		return 0, nil, &RowSizeError{Bytes: n}
@@ -55,7 +58,7 @@ func (s *Sections) InsertRoom(n int) (RowID, []byte, error) {
 	return rowID(s.state.Active, slot), room, err
 }
 
-// cellBytes is what a row of n bytes takes in its data page.
+// cellBytes returns the size of the cell that a row of n bytes needs in its data page.
 func cellBytes(n int) int {
 	if n > CellBytesMax {
 		return stubBytes
@@ -63,7 +66,8 @@ func cellBytes(n int) int {
 	return n
 }
 
-// rowRoom returns where the bytes of a row of n bytes go: its new cell, or a new run to which the cell leads.
+// rowBuffer returns the buffer for a row of n bytes. For a small row this is its new cell. For a
+// large row it is a new overflow run, and the cell becomes a stub that points to it.
 func (s *Sections) rowRoom(d dataPage, slot int, cell []byte, n int) ([]byte, error) {
 	if n <= CellBytesMax {
 		return cell, nil
@@ -89,7 +93,7 @@ func (s *Sections) newRun(header page.No, n int) (page.No, []byte, error) {
 	return no, run, nil
 }
 
-// freeRun frees the run that a stub leads to, and returns the length of the row in it.
+// freeRun frees the overflow run that a stub points to, and returns the length of its row.
 func (s *Sections) freeRun(no page.No) (int, error) {
 	run, err := readRun(s.pages, no)
 	if err != nil {
@@ -103,8 +107,9 @@ func (s *Sections) freeRun(no page.No) (int, error) {
 	return n, s.pages.Free(no)
 }
 
-// Replace stores row in place of the one called id. The id stays while the row finds room in its page; else the row moves
-// and gets the id that is returned, and id names no row. Errors are those of Insert and Get.
+// Replace replaces the row with the given ID, and returns its possibly new ID. The ID stays the
+// same if the new row fits in the same page. Otherwise the row moves, and the old ID becomes
+// invalid. Replace returns the same errors as Insert and Get.
 func (s *Sections) Replace(id RowID, row []byte) (RowID, error) {
 	newID, room, err := s.ReplaceRoom(id, len(row))
 	if err != nil {
@@ -114,7 +119,8 @@ func (s *Sections) Replace(id RowID, row []byte) (RowID, error) {
 	return newID, nil
 }
 
-// ReplaceRoom is Replace for a caller who writes the n bytes of the row in place; see InsertRoom.
+// ReserveReplace is like Replace, but returns a buffer of n bytes into which the caller writes the
+// row. See ReserveInsert.
 func (s *Sections) ReplaceRoom(id RowID, n int) (RowID, []byte, error) {
 	if n > RowBytesMax {
 		return 0, nil, &RowSizeError{Bytes: n}
@@ -140,7 +146,8 @@ func (s *Sections) ReplaceRoom(id RowID, n int) (RowID, []byte, error) {
 	return newID, room, s.Delete(id)
 }
 
-// rewriteRun gives room for a row of n bytes in the run that has it now; not ok when it takes another number of pages.
+// rewriteRun reuses a row's overflow run for a new row of n bytes, and returns the buffer. ok is
+// false if the new row needs a different number of pages.
 func (s *Sections) rewriteRun(no page.No, n int) (room []byte, ok bool, err error) {
 	run, err := readRun(s.pages, no)
 	if err != nil || page.RunLen(run) != page.RunPages(n) {
@@ -155,7 +162,7 @@ func (s *Sections) rewriteRun(no page.No, n int) (room []byte, ok bool, err erro
 	return runRow(run), true, nil
 }
 
-// resize gives the row called id room for n bytes in the same slot.
+// resize resizes the row with the given ID to n bytes within the same slot, and returns its buffer.
 func (s *Sections) resize(id RowID, n int) ([]byte, error) {
 	d, before, err := s.release(id)
 	if err != nil {
@@ -173,7 +180,8 @@ func (s *Sections) resize(id RowID, n int) ([]byte, error) {
 	return room, s.noteRoom(id.Page(), d)
 }
 
-// release returns the page of a row to be written, with the run of the row freed if it had one, and the row's length.
+// release frees a row's overflow run, if it has one. It returns the row's data page, writable, and
+// the row's length.
 func (s *Sections) release(id RowID) (dataPage, int, error) {
 	_, cell, stub, err := look(s.pages, id)
 	if err != nil {
@@ -189,8 +197,9 @@ func (s *Sections) release(id RowID) (dataPage, int, error) {
 	return p, n, err
 }
 
-// Delete removes the row called id. Its id may be given to another row later. Pages without rows are used again; a section
-// without rows is freed, unless it has the active page. *NoRowError when there is no such row.
+// Delete removes the row with the given ID, which may later be assigned to another row. Empty pages
+// are reused, and an empty section is freed unless it contains the active page. Delete returns a
+// *NoRowError if there is no such row.
 func (s *Sections) Delete(id RowID) error {
 	d, n, err := s.release(id)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// fixture is sections over pages in memory, which are checked when the test ends.
+// fixture is a Sections over in-memory pages, which is checked for consistency when the test ends.
 type fixture struct {
 	*testing.T
 	*section.Sections
@@ -54,7 +54,7 @@ func TestInsert_SteadyStateTouchesOnePageAndNoHeap(t *testing.T) {
 	if len(f.pages.changed) != 1 {
 		t.Errorf("%d pages changed, want 1", len(f.pages.changed))
 	}
-	allocs := testing.AllocsPerRun(5, func() { // 40 rows fill a page: stay below
+	allocs := testing.AllocsPerRun(5, func() { // 40 rows fill a page, so insert fewer
 		if _, err := f.Insert(data); err != nil {
 			t.Fatal(err)
 		}
@@ -71,7 +71,7 @@ func TestInsert_SteadyStateTouchesOnePageAndNoHeap(t *testing.T) {
 func TestInsert_MakesPagesOnlyWhenNeeded(t *testing.T) {
 	f := newFixture(t)
 	f.insert(10)
-	if f.pages.created != 2 { // header and one data page of eight pages taken
+	if f.pages.created != 2 { // the header and one data page, out of eight allocated pages
 		t.Errorf("%d pages made, want 2", f.pages.created)
 	}
 	if got := f.State().Pages; got != section.SectionPagesMin {
@@ -188,7 +188,7 @@ func TestReplace_LongRowInPlaceChangesItsRunOnly(t *testing.T) {
 func TestReplace_GrowsToTheLastByteOfRoom(t *testing.T) {
 	f := newFixture(t)
 	id, neighbour := f.insert(100), f.insert(3500)
-	all := page.SizeBytes - 68 - 3*4 // slots begin at 68 and have 4 bytes
+	all := page.SizeBytes - 68 - 3*4 // slots begin at offset 68 and take 4 bytes each
 	f.insert(all - 100 - 3500 - 500)
 	grown, err := f.Replace(id, row(600, 600))
 	must(t, err)
@@ -218,7 +218,7 @@ func TestReplace_MovesCellsAndStubsOfOthers(t *testing.T) {
 		must(t, err)
 	}
 	lengths[6] = 4000
-	f.insert(3000) // nothing is left before the first cell but what this takes
+	f.insert(3000) // uses up the contiguous free space, so that growing a row requires compaction
 	got, err := f.Replace(ids[6], row(4000, 4000))
 	must(t, err)
 	if got != ids[6] {
@@ -237,7 +237,7 @@ func TestDelete_GivesRoomBack(t *testing.T) {
 			ids = append(ids, f.insert(n))
 		}
 		pages := f.State().Pages
-		for round := range 60 { // each round empties other pages
+		for round := range 60 { // each round empties different pages
 			mine := func(i int) bool { return i/10%20 == round%20 }
 			for i := range ids {
 				if mine(i) {
@@ -349,7 +349,8 @@ func TestDecodeState_RefusesNonsense(t *testing.T) {
 	bad(section.AppendState(nil, section.State{Rows: 1}))
 }
 
-// TestCheck_FindsChangedStructure changes each byte in turn that says where rows and pages are.
+// TestCheck_DetectsCorruptMetadata changes, one at a time, each byte that describes the location of
+// rows and pages.
 func TestCheck_FindsChangedStructure(t *testing.T) {
 	f := newFixture(t)
 	for i := range 30 {
@@ -365,7 +366,7 @@ func TestCheck_FindsChangedStructure(t *testing.T) {
 			p[off]--
 		}
 	}
-	for i := range 10 { // numbers of the state
+	for i := range 10 { // each number of the encoded State
 		encoded := section.AppendState(nil, f.State())
 		encoded[8*i]++
 		state, _, err := section.DecodeState(encoded)
@@ -379,7 +380,8 @@ func problems(v section.View) []error {
 	return slices.Collect(section.Check(v, nil))
 }
 
-// structure are the offsets of the bytes of p that are not contents of rows.
+// metadataOffsets returns the offsets of the bytes in p that describe structure rather than row
+// contents.
 func structure(p []byte) []int {
 	var offs []int
 	add := func(from, to int) {
@@ -402,7 +404,8 @@ func structure(p []byte) []int {
 	return offs
 }
 
-// FuzzPages puts arbitrary bytes into the pages: nothing panics, and reading gives errors or rows within bounds.
+// FuzzPages writes arbitrary bytes into the pages, and checks that no operation panics: reads
+// return either errors or rows within bounds.
 func FuzzPages(f *testing.F) {
 	f.Add(uint16(70), []byte{0xFF, 0xFF}, uint8(1))
 	f.Add(uint16(10), []byte{0, 0, 0, 0}, uint8(1))
@@ -414,7 +417,7 @@ func FuzzPages(f *testing.F) {
 		for i := range 12 {
 			ids = append(ids, insert(t, s, row(i, 97*i*i)))
 		}
-		nos := []page.No{3, 4, 5, 11} // header, data, data, run
+		nos := []page.No{3, 4, 5, 11} // header, data page, data page, overflow run
 		p := m.changed[nos[int(which)%len(nos)]]
 		copy(p[int(off)%len(p):], damage)
 		_ = problems(s.View)

@@ -9,19 +9,21 @@ import (
 // StateBytes is the length of an encoded State.
 const StateBytes = 10 * 8
 
-// State is all there is of a set of sections beside its pages. The zero State is an empty set.
+// State is everything that describes a set of sections, apart from its pages. The zero State is an
+// empty set.
 type State struct {
-	First         page.No            // header page of the newest section; zero when there is none
-	Active        page.No            // data page that rows go to; zero when there is none
-	Room          [listCount]page.No // first section of each list of those with room: 1 KiB, 2 KiB, any row
+	First         page.No            // header page of the newest section; zero if there is none
+	Active        page.No            // data page that receives new rows; zero if there is none
+	Room          [listCount]page.No // first section of each free list: for 1 KiB, for 2 KiB, and for any row
 	Sections      uint64
 	Rows          uint64
-	Bytes         uint64 // of all rows, as their owners see them
-	Pages         uint64 // of all sections, those not made yet and headers included
-	OverflowPages uint64 // of rows that have a run of their own; pages, not runs
+	Bytes         uint64 // total length of all rows
+	Pages         uint64 // pages of all sections, including headers and pages not yet created
+	OverflowPages uint64 // total pages in the overflow runs of large rows
 }
 
-// AppendState appends the StateBytes bytes of s: ten little-endian numbers of 64 bits in the order of the fields.
+// AppendState appends the StateBytes-byte encoding of s: ten little-endian 64-bit numbers, in field
+// order.
 func AppendState(dst []byte, s State) []byte {
 	for _, n := range [...]uint64{
 		uint64(s.First), uint64(s.Active), uint64(s.Room[0]), uint64(s.Room[1]), uint64(s.Room[2]),
@@ -32,8 +34,8 @@ func AppendState(dst []byte, s State) []byte {
 	return dst
 }
 
-// DecodeState reads what AppendState wrote and returns the bytes after it. *CorruptError (with page zero) when src is too
-// short or its numbers cannot belong together.
+// DecodeState decodes a State written by AppendState, and returns the remaining bytes. It returns a
+// *CorruptError if src is too short or the fields are inconsistent.
 func DecodeState(src []byte) (State, []byte, error) {
 	if len(src) < StateBytes {
 		return State{}, nil, corrupt(0, "the state is cut short")

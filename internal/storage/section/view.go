@@ -8,23 +8,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// View reads rows as they were in one snapshot. It is a small value; copy it freely. Views of one snapshot may be used by
-// several goroutines if its Reader may.
+// View reads the rows of one snapshot. It is a small value that may be copied freely. Views of the
+// same snapshot are safe for concurrent use if their Reader is.
 type View struct {
-	reader Reader // of all pages; for Sections, their Pages
+	reader Reader // source of all pages; in Sections, the same as its Pages
 	state  State
 }
 
-// NewView returns the sections with that state, read from pages.
+// NewView returns a View of the sections described by state, which reads from pages.
 func NewView(pages Reader, state State) View { return View{reader: pages, state: state} }
 
-// State returns the state that the view was made with; of Sections, the one after the last change.
+// State returns the state with which the view was created. For Sections, it returns the state after
+// the last modification.
 func (v View) State() State { return v.state }
 
-// Get returns the row called id. It does not allocate.
+// Get returns the row with the given ID. It does not allocate.
 //
-// The bytes lie in a page: valid until the snapshot closes, in a write transaction until the next change of the sections.
-// *NoRowError when there is no such row, *CorruptError when a page on the way makes no sense.
+// The row points into a page. It is valid until the snapshot is closed or, in a write transaction,
+// until the next modification of the sections. Get returns a *NoRowError if there is no such row,
+// and a *CorruptError if it encounters a malformed page.
 func (v View) Get(id RowID) ([]byte, error) {
 	p, err := v.reader.Page(id.Page())
 	if err != nil {
@@ -33,7 +35,7 @@ func (v View) Get(id RowID) ([]byte, error) {
 	return v.rowIn(p, id)
 }
 
-// rowIn returns the row called id from its page.
+// rowIn returns the row with the given ID, whose data page is p.
 func (v View) rowIn(p []byte, id RowID) ([]byte, error) {
 	d, err := checkData(p, id.Page())
 	if err != nil {
@@ -53,7 +55,7 @@ func (v View) rowIn(p []byte, id RowID) ([]byte, error) {
 	return runRow(run), nil
 }
 
-// look returns the page of a row, and its cell there.
+// findCell returns the data page and the cell of a row.
 func look(pages Reader, id RowID) (d dataPage, cell []byte, stub bool, err error) {
 	if d, err = readData(pages, id.Page()); err != nil {
 		return nil, nil, false, err
@@ -97,23 +99,24 @@ func checkRun(p []byte, no page.No) error {
 	return nil
 }
 
-// stubRun is the number of the run that a stub leads to.
+// stubRun returns the page number of the overflow run that a stub points to.
 func stubRun(cell []byte) page.No { return page.No(binary.LittleEndian.Uint64(cell)) }
 
-// runRow is the row in its run.
+// runRow returns the row stored in an overflow run.
 func runRow(run []byte) []byte {
 	end := page.HeaderBytes + page.OverflowBytes(run)
 	return run[page.HeaderBytes:end:end]
 }
 
-// Row is a row with its id.
+// Row is a row together with its ID.
 type Row struct {
 	ID   RowID
-	Data []byte // lies in a page; see Get
+	Data []byte // points into a page; see View.Get
 }
 
-// Rows yields all rows, each once, in no order that means anything: page by page, newer sections first. It ends at its
-// first error: *CorruptError, or that of a page that cannot be read. The sections must not be changed meanwhile.
+// Rows yields every row exactly once, in storage order: page by page, starting with the newest
+// section. The sequence stops at the first error, which is a *CorruptError or the error from a page
+// that cannot be read. The sections must not be modified during the iteration.
 func (v View) Rows() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		err := v.eachSection(func(h headerPage) error {
@@ -130,7 +133,7 @@ func (v View) Rows() iter.Seq2[Row, error] {
 	}
 }
 
-// pageRows yields the rows of one page; errStop when nobody wants more.
+// pageRows yields the rows of one page. It returns errStop if yield returns false.
 func (v View) pageRows(no page.No, yield func(Row, error) bool) error {
 	d, err := readData(v.reader, no)
 	if err != nil {
@@ -152,7 +155,8 @@ func (v View) pageRows(no page.No, yield func(Row, error) bool) error {
 	return nil
 }
 
-// eachSection calls fn with each header, until one returns an error. It ends though the list be a ring.
+// eachSection calls fn with each section header until fn returns an error. It terminates even if
+// the list has a cycle.
 func (v View) eachSection(fn func(h headerPage) error) error {
 	no := v.state.First
 	for range v.state.Sections {
@@ -163,7 +167,7 @@ func (v View) eachSection(fn func(h headerPage) error) error {
 		if err != nil {
 			return err
 		}
-		no = h.link(nextOff) // before fn, which may free the page
+		no = h.link(nextOff) // read before calling fn, which may free the page
 		if err := fn(h); err != nil {
 			return err
 		}

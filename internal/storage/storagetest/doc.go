@@ -1,5 +1,8 @@
-// Package storagetest opens environments for tests, and runs a workload whose every state is known.
+// Package storagetest opens storage environments for tests, and provides a workload whose state is
+// known after every commit.
 //
-// Start at Open (open.go) for an environment in memory that is checked when the test ends, at NewEnv (env.go) for one that the test opens again, and at Workload (workload.go)
-// for crash tests: it commits seeded changes and tells the digest of the state after each. Only tests import it.
+// Start at Open (open.go) for an in-memory environment that is checked when the test ends, or at
+// NewEnv (env.go) for one that the test can reopen. Crash tests use Workload (workload.go), which
+// commits seeded random changes and provides a digest of the expected state after each commit. Only
+// tests import this package.
 package storagetest

@@ -11,13 +11,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Env is an environment for tests of what is kept in one: they close it, open it again, and check it themselves.
+// Env wraps an environment for tests of the data stored in it. The tests close, reopen and check it
+// themselves.
 type Env struct {
 	*storage.Env
-	Options storage.Options // that it was opened with
+	Options storage.Options // the options with which it was opened
 }
 
-// InMemory are options with the sizes that servers have, on a new disk in memory. The clock stands still, and nothing runs in the background.
+// InMemory returns options with production sizes, on a new in-memory disk. The clock is frozen, and
+// nothing runs in the background.
 func InMemory() storage.Options {
 	return variant(storage.Options{
 		FS: memfs.New(memfs.WithoutCrashes()), Dir: Dir, ManualFlush: true,
@@ -25,13 +27,14 @@ func InMemory() storage.Options {
 	})
 }
 
-// NewEnv opens an environment with InMemory. The test closes it.
+// NewEnv opens an environment with the InMemory options. The test must close it.
 func NewEnv(t rapid.TB) *Env {
 	t.Helper()
 	return NewEnvWith(t, InMemory())
 }
 
-// NewEnvWith is NewEnv with other options. Without Rand there, each opening has the same chance.
+// NewEnvWith is like NewEnv, with the given options. If opts.Rand is nil, every opening uses the
+// same random seed.
 func NewEnvWith(t rapid.TB, opts storage.Options) *Env {
 	t.Helper()
 	e := &Env{Options: opts}
@@ -51,7 +54,7 @@ func (e *Env) open(t rapid.TB) {
 	}
 }
 
-// MustClose closes the environment.
+// MustClose closes the environment, and fails the test on error.
 func (e *Env) MustClose(t rapid.TB) {
 	t.Helper()
 	if err := e.Close(); err != nil {
@@ -66,7 +69,7 @@ func (e *Env) Reopen(t rapid.TB) {
 	e.open(t)
 }
 
-// MustUpdate runs fn in a transaction that is committed.
+// MustUpdate runs fn in a write transaction and commits it. It fails the test on error.
 func (e *Env) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	t.Helper()
 	if err := e.Update(fn); err != nil {
@@ -74,7 +77,7 @@ func (e *Env) MustUpdate(t rapid.TB, fn func(tx *storage.WriteTx) error) {
 	}
 }
 
-// Drop runs fn in a transaction that is rolled back.
+// MustRollBack runs fn in a write transaction and rolls it back.
 func (e *Env) Drop(t rapid.TB, fn func(tx *storage.WriteTx)) {
 	t.Helper()
 	errDropped := errors.New("dropped by the test")
@@ -83,7 +86,7 @@ func (e *Env) Drop(t rapid.TB, fn func(tx *storage.WriteTx)) {
 	}
 }
 
-// MustView runs fn on a snapshot.
+// MustView runs fn in a read transaction.
 func (e *Env) MustView(t rapid.TB, fn func(tx storage.Tx)) {
 	t.Helper()
 	if err := e.View(func(tx *storage.ReadTx) error { fn(tx); return nil }); err != nil {

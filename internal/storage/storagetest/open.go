@@ -11,11 +11,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Dir is where Open puts the environment.
+// Dir is the directory in which Open creates the environment.
 const Dir = "env"
 
-// Options are small enough that rotation, recycling, growth, flush and sync all happen in a short test. The clock stands
-// still; the id of a new environment comes from a fixed seed. Nothing runs in the background.
+// Options returns options with sizes so small that a short test exercises journal rotation and
+// recycling, file growth, flushes and syncs. The clock is frozen, the ID of a new environment comes
+// from a fixed seed, and nothing runs in the background.
 func Options(fs vfs.FS) storage.Options {
 	return variant(storage.Options{
 		FS: fs, Dir: Dir,
@@ -26,13 +27,13 @@ func Options(fs vfs.FS) storage.Options {
 	})
 }
 
-// Open opens an environment with Options, checks it when the test ends, and closes it.
+// Open opens an environment with Options. When the test ends, it checks and closes the environment.
 func Open(t testing.TB, fs vfs.FS) *storage.Env {
 	t.Helper()
 	return OpenWith(t, Options(fs))
 }
 
-// OpenWith is Open with other options.
+// OpenWith is like Open, with the given options.
 func OpenWith(t testing.TB, opts storage.Options) *storage.Env {
 	t.Helper()
 	env, err := storage.Open(opts)
@@ -50,7 +51,8 @@ func OpenWith(t testing.TB, opts storage.Options) *storage.Env {
 	return env
 }
 
-// Check reports every problem of the newest state. An environment that was closed has none.
+// Check reports every problem in the latest committed state as a test error. It does nothing if the
+// environment is closed.
 func Check(t testing.TB, env *storage.Env) {
 	t.Helper()
 	tx, err := env.Read()

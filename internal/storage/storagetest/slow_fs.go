@@ -4,16 +4,16 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// SlowFS is a file system whose writes and syncs take as long as a test wants.
+// SlowFS is a file system that lets a test delay or fail writes and syncs.
 type SlowFS struct {
 	vfs.FS
-	// Delay is called before each write of so many bytes, and with 0 before each sync, of the file or directory called name. It
-	// sleeps for as long as the operation shall take, and returns what it shall fail with, nil for nothing. Called by several
-	// goroutines at once, without a lock.
+	// Delay is called before each write with the number of bytes, and before each sync with 0. name
+	// is the file or directory. It should sleep for as long as the operation is to take, and return
+	// the error with which it is to fail, or nil. It is called concurrently, without a lock.
 	Delay func(name string, bytes int) error
 }
 
-// Open implements vfs.FS.
+// Open opens a file whose writes and syncs call Delay first.
 func (s *SlowFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := s.FS.Open(name, mode)
 	if err != nil {
@@ -22,7 +22,7 @@ func (s *SlowFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	return &slowFile{File: f, fs: s, name: name}, nil
 }
 
-// SyncDir implements vfs.FS.
+// SyncDir calls Delay and then syncs the directory.
 func (s *SlowFS) SyncDir(dir string) error {
 	if err := s.Delay(dir, 0); err != nil {
 		return err

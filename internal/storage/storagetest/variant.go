@@ -10,20 +10,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// Encryption encrypts with a key that is known to all tests and nonces from a fixed seed. It is never the same twice, so that
-// two openings do not share their chance.
+// Encryption returns encryption settings with a key that all tests share, and nonces generated from
+// seed. Each call returns a new value, so that two openings do not share a random generator.
 func Encryption(algorithm crypt.Algorithm, seed byte) *storage.Encryption {
 	key := [secret.KeyBytes]byte{1, 2, 3}
 	sealed, err := secret.Seal(&key, rand.NewChaCha8([32]byte{1}), secret.Options{})
 	if err != nil {
-		panic(err) // no memory for 32 bytes
+		panic(err) // could not allocate 32 bytes
 	}
 	return &storage.Encryption{
 		Key: sealed, Memory: secret.NewArena(secret.Options{}), Algorithm: algorithm, Random: &sharedRandom{random: rand.NewChaCha8([32]byte{seed})},
 	}
 }
 
-// sharedRandom is chance that several goroutines may draw from, as crypto/rand is.
+// sharedRandom is a seeded random source that, like crypto/rand, is safe for concurrent use.
 type sharedRandom struct {
 	mu     sync.Mutex // guards random
 	random *rand.ChaCha8
@@ -35,7 +35,8 @@ func (s *sharedRandom) Read(p []byte) (int, error) {
 	return s.random.Read(p)
 }
 
-// PlainOnly leaves a test out where the helpers make encrypted environments, because of what it counts.
+// PlainOnly skips the test if the helpers create encrypted environments. It is for tests that count
+// something that encryption changes.
 func PlainOnly(t testing.TB, why string) {
 	t.Helper()
 	if Encrypted {

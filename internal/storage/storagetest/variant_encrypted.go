@@ -4,10 +4,11 @@ package storagetest
 
 import "github.com/rookerydb/rookery/internal/storage"
 
-// Encrypted says that the helpers make encrypted environments.
+// Encrypted reports whether the helpers create encrypted environments.
 const Encrypted = true
 
-// variant makes every environment of these helpers an encrypted one: the whole suite runs on it.
+// variant enables encryption for every environment that these helpers create, so that the whole
+// test suite runs encrypted.
 func variant(opts storage.Options) storage.Options {
 	opts.Encryption = Encryption(0, 1)
 	return opts

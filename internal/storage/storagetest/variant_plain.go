@@ -4,7 +4,7 @@ package storagetest
 
 import "github.com/rookerydb/rookery/internal/storage"
 
-// Encrypted says that the helpers make encrypted environments.
+// Encrypted reports whether the helpers create encrypted environments.
 const Encrypted = false
 
 func variant(opts storage.Options) storage.Options { return opts }

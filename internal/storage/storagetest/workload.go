@@ -14,19 +14,19 @@ import (
 
 // Names of the structures that a Workload fills.
 const (
-	treeName  = "tree"  // text to values of any size
-	fixedName = "fixed" // numbers to fixedBytes bytes
-	indexName = "index" // text to row ids in rowsName
+	treeName  = "tree"  // maps strings to values of any size
+	fixedName = "fixed" // maps numbers to values of fixedBytes bytes
+	indexName = "index" // maps strings to row IDs in rowsName
 	rowsName  = "rows"
-	tempName  = "temporary" // filled and dropped now and then, as is tempRowsName
+	tempName  = "temporary" // occasionally filled and dropped, as is tempRowsName
 
 	tempRowsName = "temporary rows"
 
 	fixedBytes = 12
 )
 
-// Workload commits seeded changes to an environment and knows what must be in it after each. The same seed makes the same
-// changes.
+// Workload commits seeded random changes to an environment, and tracks what the environment must
+// contain after each commit. The same seed produces the same changes.
 type Workload struct {
 	seed    uint64
 	commits int
@@ -36,21 +36,22 @@ type Workload struct {
 	rows  map[string]row
 }
 
-// row is what the index leads to.
+// row is the expected ID and content of an indexed row.
 type row struct {
 	id   section.RowID
 	text string
 }
 
-// NewWorkload returns a workload that has done nothing yet.
+// NewWorkload returns a workload that has made no commits yet.
 func NewWorkload(seed uint64) *Workload {
 	return &Workload{seed: seed, tree: map[string]string{}, fixed: map[uint64]string{}, rows: map[string]row{}}
 }
 
-// Commits is how many commits were confirmed.
+// Commits returns the number of commits that the workload has submitted successfully.
 func (w *Workload) Commits() int { return w.commits }
 
-// Commit makes the next transaction of one to twelve changes. After an error the workload cannot go on.
+// Commit commits the next transaction, which has one to twelve changes. After an error, the
+// workload must not be used for further commits.
 func (w *Workload) Commit(env *storage.Env) error {
 	p, err := w.CommitAsync(env)
 	if err == nil {
@@ -59,7 +60,8 @@ func (w *Workload) Commit(env *storage.Env) error {
 	return err
 }
 
-// CommitAsync is Commit without waiting until it is durable. After an error, here or of Wait, the workload cannot go on.
+// CommitAsync is like Commit, but does not wait for durability. After an error from it or from
+// Wait, the workload must not be used for further commits.
 func (w *Workload) CommitAsync(env *storage.Env) (*storage.Pending, error) {
 	p, err := w.commit(env)
 	if err != nil {
@@ -147,7 +149,7 @@ func (w *Workload) deleteFixed(tx *storage.WriteTx, random *rand.Rand) error {
 	return mustBeThere(fixed.Delete(key))
 }
 
-// putRow inserts a row or replaces the one of the same name, as a table does.
+// putRow inserts a row, or replaces the row with the same name, as a table does.
 func (w *Workload) putRow(tx *storage.WriteTx, random *rand.Rand) error {
 	name, content := fmt.Sprintf("row %03d", random.IntN(300)), text(random)
 	rows, err := tx.WriteSections(rowsName)
@@ -195,7 +197,8 @@ func (w *Workload) deleteRow(tx *storage.WriteTx, random *rand.Rand) error {
 	return mustBeThere(index.Delete([]byte(name)))
 }
 
-// fillOrDrop makes structures that the digest does not look at, or drops them: their pages go and come for others.
+// fillOrDrop fills or drops structures that the digest ignores, so that their pages are freed and
+// reused by others.
 func (w *Workload) fillOrDrop(tx *storage.WriteTx, random *rand.Rand) error {
 	if random.IntN(2) == 0 {
 		if err := tx.Drop(tempName); err != nil {
@@ -222,7 +225,8 @@ func (w *Workload) fillOrDrop(tx *storage.WriteTx, random *rand.Rand) error {
 	return nil
 }
 
-// text is mostly short, sometimes longer than a page; some of it compresses well.
+// randomText returns a string that is usually short, and sometimes longer than a page. Some results
+// compress well.
 func text(random *rand.Rand) string {
 	n := random.IntN(300)
 	switch random.IntN(20) {
@@ -239,7 +243,7 @@ func text(random *rand.Rand) string {
 	return string(b)
 }
 
-// pick returns a key that is there.
+// randomKey returns a random key of m, or false if m is empty.
 func pick[K string | uint64, V any](m map[K]V, random *rand.Rand) (key K, found bool) {
 	if len(m) == 0 {
 		return key, false
@@ -255,7 +259,7 @@ func mustBeThere(found bool, err error) error {
 	return err
 }
 
-// Digest tells the state after the commits so far from all others.
+// Digest returns a hash that identifies the expected state after the commits so far.
 func (w *Workload) Digest() uint64 {
 	var d digest
 	for _, key := range slices.Sorted(maps.Keys(w.tree)) {
@@ -270,7 +274,7 @@ func (w *Workload) Digest() uint64 {
 	return d.Sum64()
 }
 
-// DigestOf reads the same from an environment.
+// DigestOf computes the same hash as Workload.Digest from the contents of an environment.
 func DigestOf(tx storage.Tx) (uint64, error) {
 	var d digest
 	if err := d.addTree(tx); err != nil {

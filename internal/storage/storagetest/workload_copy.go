@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// RollBack makes changes that chance decides, in a transaction that is rolled back. The workload goes on as if nothing had been.
+// RollBack makes random changes, determined by seed, in a transaction that it rolls back. The
+// workload's expected state does not change.
 func (w *Workload) RollBack(env *storage.Env, chance uint64) error {
 	random := rand.New(rand.NewPCG(w.seed, ^chance))
 	unseen := &Workload{tree: maps.Clone(w.tree), fixed: maps.Clone(w.fixed), rows: maps.Clone(w.rows)}
@@ -27,7 +28,7 @@ func (w *Workload) RollBack(env *storage.Env, chance uint64) error {
 	return nil
 }
 
-// Parts copy all that a workload writes.
+// Parts returns the storage.Part values that copy everything a workload writes.
 func Parts() []storage.Part {
 	return []storage.Part{
 		storage.TreePart(treeName), storage.FixedTreePart(fixedName), storage.TreePart(tempName),
@@ -35,7 +36,8 @@ func Parts() []storage.Part {
 	}
 }
 
-// Moved tells the workload that its environment was compacted, and rows have other ids.
+// ReloadRowIDs updates the workload's row IDs after its environment was compacted, which changes
+// them.
 func (w *Workload) Moved(env *storage.Env) error {
 	return env.View(func(tx *storage.ReadTx) error {
 		index, _ := tx.Tree(indexName)
@@ -50,21 +52,21 @@ func (w *Workload) Moved(env *storage.Env) error {
 	})
 }
 
-// rowsPart copies rows in the order of their index, and the index with their new ids.
+// rowsPart copies the rows in index order, and rebuilds the index with their new IDs.
 type rowsPart struct {
 	last []byte // the last key copied; nil before the first
 }
 
-// Names implements storage.Part.
+// Names returns the names of the index and its rows.
 func (*rowsPart) Names() []string { return []string{indexName, rowsName} }
 
-// Entries implements storage.Part.
+// Entries returns the number of index entries.
 func (*rowsPart) Entries(from storage.Tx) uint64 {
 	tree, _ := from.Tree(indexName)
 	return tree.Entries()
 }
 
-// Copy implements storage.Part.
+// Copy copies rows until the batch is full.
 func (p *rowsPart) Copy(b *storage.Batch) (done bool, err error) {
 	toIndex, err := b.To.WriteTree(indexName)
 	if err != nil {
@@ -106,7 +108,7 @@ type cursor interface {
 
 func (p *rowsPart) resume(c cursor, entries uint64) bool {
 	if entries == 0 {
-		return false // nor need there be an index
+		return false // the index may not even exist
 	}
 	if p.last == nil {
 		return c.First()
@@ -114,19 +116,20 @@ func (p *rowsPart) resume(c cursor, entries uint64) bool {
 	return c.Seek(p.last) && c.Next()
 }
 
-// looseRowsPart leaves out the rows that nothing leads to, as nobody can ask for them: it makes as many empty ones.
+// unindexedRowsPart handles the temporary rows, which no index refers to. Since they cannot be
+// looked up, it inserts the same number of placeholder rows instead of copying them.
 type looseRowsPart struct{ copied uint64 }
 
-// Names implements storage.Part.
+// Names returns the name of the temporary rows.
 func (*looseRowsPart) Names() []string { return []string{tempRowsName} }
 
-// Entries implements storage.Part.
+// Entries returns the number of temporary rows.
 func (*looseRowsPart) Entries(from storage.Tx) uint64 {
 	rows, _ := from.Sections(tempRowsName)
 	return rows.State().Rows
 }
 
-// Copy implements storage.Part.
+// Copy inserts placeholder rows until the batch is full.
 func (p *looseRowsPart) Copy(b *storage.Batch) (done bool, err error) {
 	rows, err := b.To.WriteSections(tempRowsName)
 	for total := p.Entries(b.From); err == nil && p.copied < total; p.copied++ {

@@ -10,10 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Check walks over the whole table and yields everything that is not as Put leaves it: rows that are not what their
-// checksum says, entries that lead to no row or to one with another key, rows that an index lacks. It goes on after each.
+// Check verifies the whole table and yields every inconsistency: rows that fail their checksum,
+// index entries that point to no row or to a row with a different key, and rows missing from an
+// index. It continues after each problem.
 //
-// What trees and sections are made of is storage's to check.
+// It does not verify the internal structure of trees and sections; storage.Check does that.
 func (t *Table) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{table: t, tx: tx, yield: yield}
@@ -28,7 +29,7 @@ func (t *Table) Check(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// checker is one run of Check.
+// checker holds the state of one call to Check.
 type checker struct {
 	table   *Table
 	tx      storage.Tx
@@ -43,7 +44,8 @@ func (c *checker) report(err error) {
 	}
 }
 
-// rows takes each row by the primary index, and looks for it in all others.
+// rows visits each row through the primary index, and checks that every secondary index has an
+// entry for it.
 func (c *checker) rows() {
 	ix := &c.table.primary
 	for e := range c.walk(ix) {
@@ -56,7 +58,7 @@ func (c *checker) rows() {
 	}
 }
 
-// orphans takes each row in the sections, which must have its entry in the primary index.
+// orphans visits each row in the sections, and checks that the primary index has an entry for it.
 func (c *checker) orphans() {
 	rows, ok := c.tx.Sections(c.table.rows)
 	if !ok {
@@ -77,7 +79,8 @@ func (c *checker) orphans() {
 	}
 }
 
-// entries takes each entry of a further index, which must lead to a row of its key that the primary index has too.
+// entries checks that each entry of a secondary index points to a row that has the entry's key and
+// is also in the primary index.
 func (c *checker) entries(ix *index) {
 	for e := range c.walk(ix) {
 		row, ok := c.row(ix, e)
@@ -87,7 +90,7 @@ func (c *checker) entries(ix *index) {
 	}
 }
 
-// row loads and verifies the row of an entry, which must have the entry's key.
+// row loads and verifies the row that an entry points to, and checks that it has the entry's key.
 func (c *checker) row(ix *index, e entry) (row Row, ok bool) {
 	row, err := c.table.follow(c.table.sections(c.tx), ix, e.key, e.id)
 	if err == nil {
@@ -105,7 +108,7 @@ func (c *checker) row(ix *index, e entry) (row Row, ok bool) {
 	return row, true
 }
 
-// hasEntry looks for the entry of ix that leads to the row called id.
+// hasEntry checks that ix has an entry that points to row, whose encoded ID is id.
 func (c *checker) hasEntry(ix *index, id []byte, row *Row) error {
 	c.key = ix.appendKey(c.key[:0], row)
 	n := len(c.key)
@@ -128,9 +131,12 @@ func (c *checker) problem(ix *index, key []byte, why string) error {
 	return &CorruptIndexError{Table: c.table.schema.Name, Index: ix.Name, Key: bytes.Clone(key), Why: why}
 }
 
-// isSound says that there is nothing to report. It looks nothing up, which would be most of the time: where each entry of an index
-// leads to a row with the entry's key, no two entries lead to one row, and then every row has its entry when there are as many
-// entries as rows. What is wrong, if anything, is found by searching.
+// isConsistent is the fast path of Check: it reports whether the table has no problems. It avoids
+// index lookups, which would dominate the running time.
+//
+// If the entries of an index are distinct and each points to a row with the entry's key, then no
+// two entries point to the same row. If there are also as many entries as rows, every row has its
+// entry. When isConsistent returns false, Check finds the specific problems with lookups.
 func (c *checker) isSound() bool {
 	rows, sound := 0, true
 	if sections, ok := c.tx.Sections(c.table.rows); ok {
@@ -146,14 +152,16 @@ func (c *checker) isSound() bool {
 	return sound
 }
 
-// isOneToOne says whether ix has so many entries, in rising order, and each leads to a sound row with its key.
+// isOneToOne reports whether ix has exactly rows entries, in strictly ascending order, each
+// pointing to a valid row with the entry's key.
 func (c *checker) isOneToOne(ix *index, rows int) bool {
 	sweep := sweep{checker: c, index: ix, rows: c.table.sections(c.tx)}
 	sweep.group = c.table.groups.Get().(*section.Group)
 	defer c.table.groups.Put(sweep.group)
 	unreported := c.yield
 	defer func() { c.yield = unreported }()
-	c.yield = func(error) bool { sweep.broken = true; return true } // the walk's own; reported when it is walked again
+	// suppress errors from the walk; the slow path will report them
+	c.yield = func(error) bool { sweep.broken = true; return true }
 	for e := range c.walk(ix) {
 		if sweep.add(e); sweep.broken {
 			return false
@@ -163,18 +171,19 @@ func (c *checker) isOneToOne(ix *index, rows int) bool {
 	return !sweep.broken && sweep.entries == rows
 }
 
-// sweep takes the entries of an index in groups, as rows that are looked up together come several times as fast.
+// batchVerifier verifies the entries of an index in batches, because fetching rows in batches is
+// several times faster.
 type sweep struct {
 	checker *checker
 	index   *index
 	rows    section.View
 	group   *section.Group
 
-	last    []byte // the key, with id where keys repeat, of the entry before
-	keys    []byte // of the entries in the group, one behind the other
+	last    []byte // key of the previous entry, including the row ID in a non-unique index
+	keys    []byte // concatenated keys of the entries in the batch
 	ends    [section.GroupMax]int
-	n       int // entries in the group
-	entries int // in all
+	n       int // number of entries in the batch
+	entries int // total number of entries
 	broken  bool
 }
 
@@ -201,7 +210,7 @@ func (s *sweep) add(e entry) {
 	}
 }
 
-// finish looks at the rows of the group.
+// flush fetches and verifies the rows of the current batch, and empties it.
 func (s *sweep) finish() {
 	got, err := s.rows.GetGroup(s.group, s.n)
 	s.broken = s.broken || err != nil
@@ -221,10 +230,10 @@ func (s *sweep) finish() {
 	s.n, s.keys = 0, s.keys[:0]
 }
 
-// entry is an entry of any index: its key without row id, and the bytes of that.
+// entry is an entry of any kind of index: its key without the row ID, and the encoded row ID.
 type entry struct{ key, id []byte }
 
-// walk yields the entries of ix in order, without following them.
+// walk yields the entries of ix in order, without loading their rows.
 func (c *checker) walk(ix *index) iter.Seq[entry] {
 	if ix.Uint64 {
 		return c.walkFixed(ix)

@@ -10,16 +10,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Part copies the table into another environment; see storage.Copy. Rows are copied as they are, and get new ids there.
+// Part returns a storage.Part that copies the table into another environment; see storage.Copy.
+// Rows are copied unchanged, and get new IDs.
 //
-// The rows come first, in the order of one index, the leading one; it is built with them. Then each other index, in its
-// own order: an entry leads to its row in the original, the row's leading key to its id in the copy. So nothing has to be
-// remembered for each row, however many there are, and every tree is filled in the order of its keys, which leaves full
-// pages behind.
+// The rows are copied first, in the order of one index, called the leading index, which is built
+// along with them. Each other index is then copied in its own order: an entry leads to its row in
+// the source, and that row's leading key leads to its ID in the copy. No per-row state is needed,
+// however large the table is, and every tree is filled in key order, which produces full pages.
 func (t *Table) Part() storage.Part {
 	p := &copying{table: t, leading: &t.primary}
 	for i := range t.indexes {
-		if t.indexes[i].Uint64 { // usually the order of writes: rows lie side by side then as they did
+		if t.indexes[i].Uint64 { // usually the order of writes, so rows that were adjacent stay adjacent
 			p.leading = &t.indexes[i]
 			break
 		}
@@ -33,7 +34,7 @@ func (t *Table) Part() storage.Part {
 	return p
 }
 
-// all returns the indexes, the primary one first.
+// allIndexes returns all indexes, starting with the primary one.
 func (t *Table) all() []*index {
 	list := []*index{&t.primary}
 	for i := range t.indexes {
@@ -42,17 +43,17 @@ func (t *Table) all() []*index {
 	return list
 }
 
-// copying is the copy of a table on its way.
+// tableCopier is the storage.Part of a table. It holds the progress of the copy between batches.
 type copying struct {
 	table   *Table
 	leading *index
-	order   []*index // leading first
-	done    int      // so many of order are copied
-	last    []byte   // the key of the last entry copied of the next one, as its tree has it; nil: none yet
-	key     []byte   // memory for keys
+	order   []*index // the leading index comes first
+	done    int      // number of indexes in order that are completely copied
+	last    []byte   // tree key of the last entry copied from the current index; nil before the first
+	key     []byte   // scratch buffer for keys
 }
 
-// Names implements storage.Part.
+// Names returns the names of the table's sections and index trees.
 func (p *copying) Names() []string {
 	names := []string{p.table.rows}
 	for _, ix := range p.order {
@@ -61,7 +62,7 @@ func (p *copying) Names() []string {
 	return names
 }
 
-// Entries implements storage.Part.
+// Entries returns the total number of entries in all indexes.
 func (p *copying) Entries(from storage.Tx) (n uint64) {
 	for _, ix := range p.order {
 		n += ix.entries(from)
@@ -69,7 +70,7 @@ func (p *copying) Entries(from storage.Tx) (n uint64) {
 	return n
 }
 
-// Copy implements storage.Part.
+// Copy copies index entries, and the rows of the leading index, until the batch is full.
 func (p *copying) Copy(b *storage.Batch) (done bool, err error) {
 	for p.done < len(p.order) {
 		s, err := p.begin(b)
@@ -89,8 +90,8 @@ func (p *copying) Copy(b *storage.Batch) (done bool, err error) {
 	return true, p.compare(b.From)
 }
 
-// compare refuses a table whose indexes do not all have as many entries as there are rows: what one of them lacks is not
-// in the copy as it should be.
+// checkCounts returns an error unless every index has exactly one entry per row. Otherwise the copy
+// would silently lack rows or entries.
 func (p *copying) compare(from storage.Tx) error {
 	rows := p.table.sections(from).State().Rows
 	for _, ix := range p.order {
@@ -101,7 +102,7 @@ func (p *copying) compare(from storage.Tx) error {
 	return nil
 }
 
-// entries is the number of entries in the index.
+// entries returns the number of entries in the index.
 func (ix *index) entries(tx storage.Tx) uint64 {
 	if ix.Uint64 {
 		tree, _ := tx.FixedTree(ix.tree)
@@ -111,17 +112,18 @@ func (ix *index) entries(tx storage.Tx) uint64 {
 	return tree.Entries()
 }
 
-// stretch is the copy of one index within one batch.
+// indexCopier copies one index within one batch.
 type stretch struct {
 	*copying
 	batch *storage.Batch
 	ix    *index
 	from  section.View
 	to    *section.Sections
-	tree  indexTree // of ix in the copy
+	tree  indexTree // the tree of ix in the destination
 }
 
-// begin opens what the next index needs. All structures are made with the first batch, also those that stay empty.
+// begin opens the structures needed to copy the current index. It creates them in the destination
+// even if they will stay empty.
 func (p *copying) begin(b *storage.Batch) (*stretch, error) {
 	s := &stretch{copying: p, batch: b, ix: p.order[p.done], from: p.table.sections(b.From)}
 	var err error
@@ -136,7 +138,8 @@ func (p *copying) begin(b *storage.Batch) (*stretch, error) {
 	return s, err
 }
 
-// run copies until the batch is full, which is not the end, or the index is at its end.
+// run copies entries until the batch is full or the index ends. ended reports whether the index is
+// complete.
 func (s *stretch) run() (ended bool, err error) {
 	if s.ix.Uint64 {
 		return s.runFixed()
@@ -166,7 +169,7 @@ func (s *stretch) resume(c *btree.Cursor) bool {
 	return c.Seek(s.last) && c.Next()
 }
 
-// runFixed is run for an index that is a fixed-size tree.
+// runFixed implements run for an index stored in a fixed-size tree.
 func (s *stretch) runFixed() (ended bool, err error) {
 	tree, ok := s.batch.From.FixedTree(s.ix.tree)
 	if !ok {
@@ -194,7 +197,7 @@ func (s *stretch) resumeFixed(c *btree.FixedCursor) bool {
 	return c.Seek(binary.BigEndian.Uint64(s.last)) && c.Next()
 }
 
-// entry copies the entry of key, which leads to the row called id in the original.
+// copyEntry copies the entry for key, which points to the source row with the encoded ID id.
 func (s *stretch) entry(key, id []byte) error {
 	row, err := s.table.follow(s.from, s.ix, key, id)
 	if err != nil {
@@ -216,7 +219,7 @@ func (s *stretch) entry(key, id []byte) error {
 	return s.put(key, rowID)
 }
 
-// copyRow stores the row.
+// copyRow verifies row and inserts it into the destination.
 func (s *stretch) copyRow(row *Row) (section.RowID, error) {
 	if err := row.Verify(); err != nil {
 		return 0, err
@@ -224,7 +227,7 @@ func (s *stretch) copyRow(row *Row) (section.RowID, error) {
 	return s.to.Insert(row.Bytes())
 }
 
-// copied returns the id that the row got when it was stored.
+// copiedRowID returns the ID that row received in the destination.
 func (s *stretch) copied(row *Row) (section.RowID, error) {
 	s.key = s.leading.appendKey(s.key[:0], row)
 	value, ok, err := s.leading.lookup(s.batch.To, s.key)
@@ -237,7 +240,7 @@ func (s *stretch) copied(row *Row) (section.RowID, error) {
 	return s.table.rowID(s.leading, s.key, value)
 }
 
-// put makes the copy's entry.
+// put adds the entry to the destination's index.
 func (s *stretch) put(key []byte, id section.RowID) error {
 	var idBytes [rowIDBytes]byte
 	binary.BigEndian.PutUint64(idBytes[:], uint64(id))

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// copyInto fills another environment with the table of e.
+// copyInto copies the given parts of e into another environment.
 func copyInto(e *storagetest.Env, to *storage.Env, parts ...storage.Part) error {
 	for _, err := range storage.Copy(e.Env, to, parts) {
 		if err != nil {
@@ -24,8 +24,8 @@ func copyInto(e *storagetest.Env, to *storage.Env, parts ...storage.Part) error 
 	return nil
 }
 
-// TestPart_CopiesRowsAndIndexes copies a table with every kind of index, in many transactions, and compares all rows in
-// each order.
+// TestPart_CopiesRowsAndIndexes copies a table with every kind of index, in many transactions, and
+// compares all rows in the order of each index.
 func TestPart_CopiesRowsAndIndexes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
@@ -46,7 +46,8 @@ func TestPart_CopiesRowsAndIndexes(t *testing.T) {
 	})
 }
 
-// wantSameRows compares all rows byte for byte; in an index whose keys repeat, those of one key have no order of their own.
+// wantSameRows compares all rows byte for byte. In a non-unique index, rows with equal keys have no
+// stable order, so only the counts are compared.
 func wantSameRows(t *rapid.T, a, b *churn, index string) {
 	t.Helper()
 	read := func(c *churn) (rows [][]byte) {
@@ -74,7 +75,7 @@ func wantSameRows(t *rapid.T, a, b *churn, index string) {
 	}
 }
 
-// openSmall opens an environment whose copies have small transactions.
+// openSmall opens an environment that makes copies into it use small transactions.
 func openSmall(t rapid.TB) *storagetest.Env {
 	t.Helper()
 	opts := storagetest.InMemory()
@@ -82,7 +83,7 @@ func openSmall(t rapid.TB) *storagetest.Env {
 	return storagetest.NewEnvWith(t, opts)
 }
 
-// A table without the orders of a number is led by its primary key.
+// A table without a Uint64 index is copied in primary key order.
 func TestPart_LedByThePrimaryKey(t *testing.T) {
 	e := storagetest.NewEnv(t)
 	defer e.MustClose(t)
@@ -117,7 +118,7 @@ func fields(list ...string) (out [][]byte) {
 	return out
 }
 
-// What does not agree with itself is not copied, and nothing of it is left out silently.
+// Copying an inconsistent table fails, rather than silently omitting data.
 func TestPart_RefusesDamage(t *testing.T) {
 	f := func(name string, damage func(tx *storage.WriteTx) error) {
 		t.Helper()

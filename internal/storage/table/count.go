@@ -6,10 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// countStride is how many entries CountPrefix passes over at once: some leaves.
+// countStride is the number of entries that CountPrefix initially skips at once, which spans a few
+// leaves.
 const countStride = 1024
 
-// CountPrefix counts the rows whose keys in an index begin with prefix and are not below from. It reads no row, and stops at about most.
+// CountPrefix counts the rows whose keys in the index start with prefix and are at least from. It
+// reads no rows. It stops once the count reaches limit, and may then return slightly more.
 func (t *Table) CountPrefix(tx storage.Tx, index string, prefix, from []byte, most int64) (int64, error) {
 	tree, ok := tx.Tree(t.mustFind(index).tree)
 	if !ok {

@@ -1,12 +1,15 @@
-// Package table keeps rows with a schema: one primary key, any further indexes, all within the transaction it is given.
+// Package table stores rows according to a schema, with one primary key and any number of secondary
+// indexes. All operations run within the caller's transaction.
 //
-// Start at Table.Put (table.go) and Table.Get (read.go); what a row looks like stands in package row.
+// Start at Table.Put (table.go) and Table.Get (read.go). Package row describes the row format.
 //
-// Rows lie in a raw data section, and every index, the primary one included, is a tree from key to row id. A row begins
-// with a header that says what it is and proves it by a checksum, so that a tool that reads pages forward finds rows
-// without any tree. The package knows nothing of what the fields mean: keys are the bytes of fields, in the order that
-// the caller gave them (package sortkey makes bytes that sort like values).
+// Rows are stored in sections (package section). Every index, including the primary one, is a tree
+// from key to row ID. Each row starts with a header that identifies it and holds its checksum, so a
+// tool that scans pages sequentially can find rows without any tree. The package does not interpret
+// fields: a key is the concatenation of field bytes, in the order that the schema specifies.
+// Package sortkey encodes values as bytes that sort correctly.
 //
-// Reading methods may be called by any number of goroutines, each with its own transaction. Writing methods share the
-// table's scratch memory: one goroutine at a time, which the single writer of an environment is. Nothing here locks.
+// Any number of goroutines may call the read methods, each with its own transaction. The write
+// methods share the table's scratch memory, so only one goroutine may call them at a time; an
+// environment's single writer guarantees that. The package takes no locks.
 package table

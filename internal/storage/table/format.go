@@ -1,6 +1,7 @@
 package table
 
-// What a row looks like stands in package row; docs/format/table.md describes rows and indexes.
+// Package row defines the row format. docs/format/table.md describes both rows and indexes.
 
-// rowIDBytes is the length of a row id in the trees: big-endian, so that equal keys of a repeating index come in the order of their ids.
+// rowIDBytes is the size of a row ID in an index tree. IDs are big-endian, so entries with equal
+// keys in a non-unique index sort by ID.
 const rowIDBytes = 8

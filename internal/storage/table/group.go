@@ -2,12 +2,13 @@ package table
 
 import "github.com/rookerydb/rookery/internal/storage/section"
 
-// groupMin is the size of the first group of a walk; each further one is twice as large, up to GroupSize of the rows. Many walks
-// end after a few rows.
+// batchMin is the size of the first batch of a scan. Each further batch is twice as large, up to
+// section.View.BatchSize. Scans start small because many of them end after a few rows.
 const groupMin = 4
 
-// each yields the rows that fill leads to, in that order, up to the first error. fill sets ids to the rows of the next
-// entries and returns how many there are before the end or its error. The rows are looked up in groups: see section.View.GetGroup.
+// yieldRows yields the rows whose IDs fill provides, in order, and stops at the first error. fill
+// stores the next row IDs in ids and returns their number, which is less than len(ids) only at the
+// end or on an error. Rows are fetched in batches; see section.View.GetBatch.
 func (t *Table) each(rows section.View, yield func(Row, error) bool, fill func(ids []section.RowID) (n int, err error)) {
 	g := t.groups.Get().(*section.Group)
 	defer t.groups.Put(g)
@@ -16,7 +17,7 @@ func (t *Table) each(rows section.View, yield func(Row, error) bool, fill func(i
 		n, failed := fill(g.IDs[:size])
 		got, err := rows.GetGroup(g, n)
 		if err != nil {
-			failed = err // it comes before that of fill
+			failed = err // this error concerns an earlier entry than any error from fill
 		}
 		for i, b := range g.Rows[:got] {
 			var row Row

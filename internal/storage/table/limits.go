@@ -2,12 +2,14 @@ package table
 
 import "github.com/rookerydb/rookery/internal/storage/table/row"
 
-// Bounds of rows and keys.
+// Limits of rows and keys.
 const (
-	// FieldsMax is how many fields a row may have.
+	// FieldsMax is the maximum number of fields in a row.
 	FieldsMax = row.FieldsMax
-	// KeyBytesMax bounds the key of any index, the row id behind a repeating key included; longer keys do not fit a tree's page.
+	// KeyBytesMax limits the key of any index, including the row ID appended in a non-unique index.
+	// Longer keys do not fit in a tree page.
 	KeyBytesMax = 2024
-	// scratchBytesMax is how much memory for building rows a table keeps between puts. Larger rows give theirs back.
+	// scratchBytesMax limits the row buffer that a table keeps between puts. A larger buffer is
+	// released after use.
 	scratchBytesMax = 1 << 20
 )

@@ -8,20 +8,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// LookupsMax is how many keys GetMany takes at most.
+// LookupsMax is the maximum number of keys in one call to GetMany.
 const LookupsMax = btree.LookupsMax
 
-// Lookups is what GetMany works with; the zero value is ready. It is large: keep one for many calls.
+// Lookups holds the input, output and scratch space of GetMany. The zero value is ready to use. It
+// is large, so reuse one for many calls.
 type Lookups struct {
 	tree  btree.Lookups
 	rows  section.Group
 	found [LookupsMax][]byte
 }
 
-// Ask sets the primary key of lookup i.
+// SetKey sets the primary key of lookup i.
 func (l *Lookups) Ask(i int, key []byte) { l.tree.Keys[i] = key }
 
-// GetMany finds the rows of the first n keys together, and has them brought into the processor's cache; see btree.View.GetMany. Found then returns each of them.
+// GetMany looks up the first n keys of l as a batch, and prefetches their rows into the CPU cache;
+// see btree.View.GetMany. Call Found to retrieve each row.
 func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 	clear(l.found[:n])
 	tree, ok := tx.Tree(t.primary.tree)
@@ -37,14 +39,15 @@ func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 			count++
 		}
 	}
-	got, _ := t.sections(tx).GetGroup(&l.rows, count) // Get meets the error again
+	got, _ := t.sections(tx).GetGroup(&l.rows, count) // the caller's fallback to Get will report the error
 	l.rows.TouchWhole(got)
 	for i, b := range l.rows.Rows[:got] {
 		l.found[places[i]] = b
 	}
 }
 
-// Found sets row to that of lookup i. When it is false, ask Get: it knows whether there is none, or what is wrong.
+// Found sets row to the result of lookup i and returns true. If it returns false, the caller must
+// call Get, which distinguishes a missing row from an error.
 func (t *Table) Found(l *Lookups, i int, row *Row) bool {
 	return l.found[i] != nil && t.accept(0, l.found[i], row) == nil
 }

@@ -9,22 +9,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Get returns the row with the primary key. It allocates nothing; the row lies in a page.
+// Get returns the row with the given primary key. It does not allocate; the row points into a page.
 //
-// Errors are *CorruptRowError, *CorruptIndexError, and storage's. The row's own checksum is not verified here: that of
-// its page was.
+// It returns a *CorruptRowError, a *CorruptIndexError or an error from storage. It does not verify
+// the row's own checksum, because the checksum of its page has been verified.
 func (t *Table) Get(tx storage.Tx, key []byte) (Row, bool, error) {
 	return t.get(tx, &t.primary, key)
 }
 
-// GetBy returns the row with the key in a unique index; "" is the primary one. It panics when the index's keys may repeat.
+// GetBy returns the row with the given key in a unique index; "" names the primary index. It panics
+// if the index is not unique.
 func (t *Table) GetBy(tx storage.Tx, index string, key []byte) (Row, bool, error) {
 	ix := t.mustFind(index)
 	invariant.Assert(!ix.repeats(), "table %q: GetBy with the repeating index %q", t.schema.Name, index)
 	return t.get(tx, ix, key)
 }
 
-// Count returns the number of rows, at no cost.
+// Count returns the number of rows, in constant time.
 func (t *Table) Count(tx storage.Tx) uint64 {
 	tree, ok := tx.Tree(t.primary.tree)
 	if !ok {
@@ -48,7 +49,7 @@ func (t *Table) get(tx storage.Tx, ix *index, key []byte) (row Row, ok bool, err
 	return row, true, nil
 }
 
-// lookup returns what the unique index holds for key: the bytes of a row id.
+// lookup returns the value stored for key in the index: an encoded row ID if the index is unique.
 func (ix *index) lookup(tx storage.Tx, key []byte) (value []byte, ok bool, err error) {
 	if ix.Uint64 {
 		invariant.Assert(len(key) == 8, "key of %d bytes for the Uint64 index %q", len(key), ix.Name)
@@ -59,7 +60,7 @@ func (ix *index) lookup(tx storage.Tx, key []byte) (value []byte, ok bool, err e
 		return tree.Get(binary.BigEndian.Uint64(key))
 	}
 	if len(key) == 0 || len(key) > KeyBytesMax {
-		return nil, false, nil // no row can have it
+		return nil, false, nil // no row can have such a key
 	}
 	if writing, ok := tx.(*storage.WriteTx); ok {
 		if tree := writing.OpenTree(ix.tree); tree != nil {
@@ -73,7 +74,7 @@ func (ix *index) lookup(tx storage.Tx, key []byte) (value []byte, ok bool, err e
 	return tree.Get(key)
 }
 
-// sections opens the rows for reading.
+// sections returns a read-only view of the table's rows.
 func (t *Table) sections(tx storage.Tx) section.View {
 	rows, ok := tx.Sections(t.rows)
 	if !ok {
@@ -82,15 +83,16 @@ func (t *Table) sections(tx storage.Tx) section.View {
 	return rows
 }
 
-// noRows stands for sections that are missing: whoever looks for a row in them follows a damaged index.
+// missingSections is the page reader of a table whose sections do not exist. Any attempt to read a
+// row through it comes from a corrupt index.
 type noRows struct{ table string }
 
-// Page implements the reader of sections.
+// Page always returns a *CorruptRowError.
 func (n noRows) Page(storage.PageNo) ([]byte, error) {
 	return nil, &CorruptRowError{Table: n.table, Why: "the table has indexes, but no rows"}
 }
 
-// load sets row to the row called id.
+// load sets row to the row with the given ID.
 func (t *Table) load(rows section.View, id section.RowID, row *Row) error {
 	b, err := rows.Get(id)
 	if err != nil {
@@ -99,7 +101,7 @@ func (t *Table) load(rows section.View, id section.RowID, row *Row) error {
 	return t.accept(id, b, row)
 }
 
-// accept sets row to b, which must be a row of this table.
+// parseRow parses b into row, and checks that it belongs to this table.
 func (t *Table) accept(id section.RowID, b []byte, row *Row) error {
 	why := row.Parse(b)
 	if why == "" && row.Kind() != t.schema.Kind {
@@ -114,7 +116,7 @@ func (t *Table) accept(id section.RowID, b []byte, row *Row) error {
 	return nil
 }
 
-// rowID reads the row id that ix holds for key.
+// rowID decodes value, the row ID that ix stores for key.
 func (t *Table) rowID(ix *index, key, value []byte) (section.RowID, error) {
 	if len(value) != rowIDBytes {
 		return 0, t.noRowID(ix, key)
@@ -126,7 +128,8 @@ func (t *Table) noRowID(ix *index, key []byte) error {
 	return &CorruptIndexError{Table: t.schema.Name, Index: ix.Name, Key: bytes.Clone(key), Why: "the entry holds no row id"}
 }
 
-// appendKey appends ix's key of row to dst, without the row id behind a repeating key.
+// appendKey appends row's key in ix to dst, without the row ID that follows it in a non-unique
+// index.
 func (ix *index) appendKey(dst []byte, row *Row) []byte {
 	for _, f := range ix.Fields {
 		dst = append(dst, row.Field(f)...)
@@ -134,7 +137,7 @@ func (ix *index) appendKey(dst []byte, row *Row) []byte {
 	return dst
 }
 
-// find returns the index called name, nil when there is none; "" is the primary one.
+// find returns the index with the given name, or nil if there is none. "" names the primary index.
 func (t *Table) find(name string) *index {
 	if name == "" || name == t.primary.Name {
 		return &t.primary

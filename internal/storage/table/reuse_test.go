@@ -15,12 +15,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// churn is a table whose rows are replaced by others of the same sizes.
+// churn is a table whose rows are repeatedly replaced by others with the same size distribution.
 type churn struct {
 	*storagetest.Env
 	table  *table.Table
 	random *rand.Rand
-	sizes  []int // to draw a body from
+	sizes  []int // body sizes to choose from
 	made   uint64
 	live   []person
 }
@@ -45,7 +45,7 @@ func (c *churn) add(t rapid.TB, n int) {
 	}
 }
 
-// removeHalf deletes every other row, in no order.
+// removeHalf deletes a random half of the rows.
 func (c *churn) removeHalf(t rapid.TB) {
 	t.Helper()
 	c.random.Shuffle(len(c.live), func(i, j int) { c.live[i], c.live[j] = c.live[j], c.live[i] })
@@ -75,9 +75,11 @@ func (c *churn) check(t rapid.TB) {
 	})
 }
 
-// TestTable_ReusesFreedSpace: half of the rows go and as many of the same sizes come, again and again. However often, the file
-// needs no more than half as many pages again as at first (trees fill to two thirds under keys in no order, and a page of rows
-// takes only what fits its holes), and one section more, which is as large as all before it, and 512 pages at most.
+// TestTable_ReusesFreedSpace repeatedly deletes half of the rows and inserts as many of the same
+// sizes. However many rounds run, the file must stay within 1.5 times its initial pages, plus one
+// section. The factor allows for trees, which are two thirds full with random keys, and for data
+// pages, which accept only rows that fit their holes. The extra section is as large as all earlier
+// ones together, up to 512 pages.
 func TestTable_ReusesFreedSpace(t *testing.T) {
 	tiertest.Medium(t)
 	rapid.Check(t, func(t *rapid.T) {

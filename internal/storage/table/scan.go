@@ -11,38 +11,41 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Ascend yields the rows in the order of an index ("" is the primary one), beginning with the first whose key is not
-// below from; nil begins with the first of all. Rows lie in pages. The sequence ends at its first error.
+// Ascend yields rows in ascending order of an index ("" names the primary index), starting with the
+// first row whose key is at least from. A nil from starts with the first row. Rows point into
+// pages. The sequence stops at the first error.
 //
-// In a write transaction the table must not be changed while the sequence runs.
+// In a write transaction, the table must not be modified during the iteration.
 func (t *Table) Ascend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
 	return t.scan(tx, t.mustFind(index), scan{from: from})
 }
 
-// AscendPrefix is Ascend over the rows whose keys begin with prefix.
+// AscendPrefix is like Ascend, for the rows whose keys start with prefix.
 func (t *Table) AscendPrefix(tx storage.Tx, index string, prefix []byte) iter.Seq2[Row, error] {
 	ix := t.mustFind(index)
 	invariant.Assert(!ix.Uint64, "table %q: prefix of a number in index %q", t.schema.Name, index)
 	return t.scan(tx, ix, scan{from: prefix, prefix: prefix})
 }
 
-// Descend yields the rows in the falling order of an index, beginning with the last whose key is not above from; nil begins
-// with the last of all. In an index whose keys repeat, all rows whose key is from are among them. Else it is like Ascend.
+// Descend is like Ascend in descending order. It starts with the last row whose key is at most
+// from, or with the last row if from is nil. In a non-unique index, it includes all rows whose key
+// equals from.
 func (t *Table) Descend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
 	return t.scan(tx, t.mustFind(index), scan{from: from, falling: true})
 }
 
-// DescendPast is Descend without the first skip rows, of which it reads nothing but where they stand in the index.
+// DescendPast is like Descend, but omits the first skip rows. It skips their index entries without
+// reading the rows.
 func (t *Table) DescendPast(tx storage.Tx, index string, from []byte, skip int) iter.Seq2[Row, error] {
 	return t.scan(tx, t.mustFind(index), scan{from: from, falling: true, skip: skip})
 }
 
-// scan says which entries of an index to walk over, and which way.
+// scanSpec describes the range and direction of an index scan.
 type scan struct {
-	from    []byte // nil: from the end where the walk begins
-	prefix  []byte // of all keys; never of a Uint64 index
+	from    []byte // nil starts at the first entry in scan order
+	prefix  []byte // required prefix of all keys; never set for a Uint64 index
 	falling bool
-	skip    int // entries at the beginning
+	skip    int // number of entries to skip at the start
 }
 
 func (t *Table) scan(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error] {
@@ -52,7 +55,7 @@ func (t *Table) scan(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error] {
 	return t.scanTree(tx, ix, s)
 }
 
-// scanTree yields the rows to which a B+tree leads.
+// scanTree scans an index that is stored in a B+tree.
 func (t *Table) scanTree(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		tree, ok := tx.Tree(ix.tree)
@@ -82,7 +85,7 @@ func (t *Table) scanTree(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error]
 	}
 }
 
-// by is the direction of the walk.
+// direction returns 1 for an ascending scan and -1 for a descending one.
 func (s *scan) by() int {
 	if s.falling {
 		return -1
@@ -90,7 +93,7 @@ func (s *scan) by() int {
 	return 1
 }
 
-// begin places c on the first entry of the walk.
+// seek positions c on the first entry of the scan.
 func (s *scan) begin(ix *index, c *btree.Cursor) bool {
 	switch {
 	case s.falling && s.from == nil:
@@ -103,11 +106,12 @@ func (s *scan) begin(ix *index, c *btree.Cursor) bool {
 	return c.Seek(s.from)
 }
 
-// beginFalling places c on the last entry whose key is not above from.
+// seekDescending positions c on the last entry whose key is at most from.
 func (s *scan) beginFalling(ix *index, c *btree.Cursor) bool {
 	last := s.from
 	if ix.repeats() {
-		last = append(bytes.Clone(s.from), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff) // above every row id
+		// sorts after every row ID
+		last = append(bytes.Clone(s.from), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
 	}
 	if c.Seek(last) && bytes.Equal(c.Key(), last) {
 		return true
@@ -122,7 +126,8 @@ func (s *scan) step(c *btree.Cursor) bool {
 	return c.Next()
 }
 
-// split tells an entry's key from the row id, which stands behind it or in the value.
+// split separates an entry's key from its row ID. The ID is a suffix of the key in a non-unique
+// index, and the value otherwise.
 func (ix *index) split(key, value []byte) (ownKey, id []byte) {
 	if !ix.repeats() || len(key) < rowIDBytes {
 		return key, value
@@ -130,7 +135,7 @@ func (ix *index) split(key, value []byte) (ownKey, id []byte) {
 	return key[:len(key)-rowIDBytes], key[len(key)-rowIDBytes:]
 }
 
-// scanFixed yields the rows to which a fixed-size tree leads.
+// scanFixed scans an index that is stored in a fixed-size tree.
 func (t *Table) scanFixed(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		tree, ok := tx.FixedTree(ix.tree)
@@ -153,7 +158,7 @@ func (t *Table) scanFixed(tx storage.Tx, ix *index, s scan) iter.Seq2[Row, error
 	}
 }
 
-// beginFixed places c on the first entry of the walk.
+// seekFixed positions c on the first entry of the scan.
 func (s *scan) beginFixed(c *btree.FixedCursor) bool {
 	if s.from == nil {
 		if s.falling {
@@ -176,7 +181,7 @@ func (s *scan) stepFixed(c *btree.FixedCursor) bool {
 	return c.Next()
 }
 
-// follow returns the row to which an entry of ix leads.
+// loadEntryRow returns the row that an entry of ix points to.
 func (t *Table) follow(rows section.View, ix *index, key, value []byte) (row Row, err error) {
 	id, err := t.rowID(ix, key, value)
 	if err == nil {

@@ -8,42 +8,51 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Row is one stored row. It lies in a page: valid until the transaction ends or writes, copy to keep.
+// Row is one stored row. It points into a page, and is valid until the transaction ends or writes.
+// Copy it to keep it longer.
 type Row = row.Row
 
-// Schema says what the rows of a table are and how they are found.
+// Schema describes the rows of a table and its indexes.
 //
-// Name and the names of the indexes make the names of the trees on disk, so they are part of the format.
+// The names of the trees on disk are derived from Name and the index names, so these are part of
+// the storage format.
 type Schema struct {
-	Name    string
-	Kind    uint8 // stands in each row's header; different for each table whose rows a salvage tool has to tell apart
-	Fields  int   // in each row, 1 to FieldsMax
-	Primary Index // its keys are unique, whatever it says
+	Name string
+	// stored in each row's header; must differ between tables whose rows a salvage tool has to
+	// distinguish
+	Kind    uint8
+	Fields  int   // number of fields in each row, from 1 to FieldsMax
+	Primary Index // always unique, regardless of its Unique field
 	Indexes []Index
 }
 
-// Index says how one tree finds rows.
+// Index describes one index of a table.
 type Index struct {
 	Name string
-	// Fields are the row's fields whose bytes, joined, are the key. All but the last must be of fixed length, or end in a
-	// way that no other value continues: the caller sees to it.
+	// Fields lists the row's fields whose bytes are concatenated to form the key. The caller must
+	// ensure that every field but the last either has a fixed length or is prefix-free, so that no
+	// value is a prefix of another.
 	Fields []int
-	// Uint64 keeps the keys in a fixed-size tree: one field, 8 bytes, big-endian. Such keys are unique.
+	// Uint64 stores the index in a fixed-size tree. The key must be a single 8-byte big-endian
+	// field. Such an index is always unique.
 	Uint64 bool
-	// Unique refuses a second row with the same key. Without it the row id stands behind the key, and rows with
-	// equal keys come in the order of their ids.
+	// Unique rejects a second row with the same key. In a non-unique index, the row ID is appended
+	// to the key, so rows with equal keys are ordered by ID.
 	Unique bool
 }
 
-// index is an Index with what Put needs of it.
+// index is an Index together with derived data that Put needs.
 type index struct {
 	Index
-	tree string // its name in the environment
+	tree string // name of the index's tree in the environment
 
-	implied bool // no two rows can have the same key, as they would have one in an index before this, too
+	// uniqueness need not be checked, because a duplicate key would also be a duplicate in an
+	// earlier unique index
+	implied bool
 }
 
-// implies says whether the key of in has all fields of one that is unique already.
+// impliesUnique reports whether the key of in contains all fields of a unique index that t already
+// has.
 func (t *Table) implies(in Index) bool {
 	for _, ix := range append([]index{t.primary}, t.indexes...) {
 		if !ix.repeats() && !slices.ContainsFunc(ix.Fields, func(f int) bool { return !slices.Contains(in.Fields, f) }) {
@@ -53,10 +62,11 @@ func (t *Table) implies(in Index) bool {
 	return false
 }
 
-// repeats says whether the row id stands behind the key.
+// allowsDuplicates reports whether the index is non-unique, in which case the row ID is appended to
+// each key.
 func (ix *index) repeats() bool { return !ix.Unique && !ix.Uint64 }
 
-// newIndex checks in and names its tree.
+// newIndex validates in and derives the name of its tree.
 func newIndex(s Schema, in Index) index {
 	where := fmt.Sprintf("table %q, index %q", s.Name, in.Name)
 	invariant.Assert(in.Name != "", "%s: an index needs a name", where)

@@ -8,9 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Sequence is the rows of a table in the order of a Uint64 index, to be taken piece by piece: for those who read several tables side by side. It reads no row before it is taken.
+// Sequence iterates over the rows of a table in the order of a Uint64 index, one range at a time.
+// It is meant for callers that merge several tables. It reads no row until Take yields it.
 //
-// Rows lie in pages, and the table must not be changed meanwhile.
+// Rows point into pages, and the table must not be modified while the Sequence is in use.
 type Sequence struct {
 	table  *Table
 	index  *index
@@ -18,7 +19,7 @@ type Sequence struct {
 	cursor btree.FixedCursor
 }
 
-// Sequence returns the rows whose keys in a Uint64 index are not below from.
+// Sequence returns a Sequence of the rows whose keys in a Uint64 index are at least from.
 func (t *Table) Sequence(tx storage.Tx, index string, from uint64) (s Sequence, err error) {
 	s.table, s.index = t, t.mustFind(index)
 	tree, ok := tx.FixedTree(s.index.tree)
@@ -30,7 +31,7 @@ func (t *Table) Sequence(tx storage.Tx, index string, from uint64) (s Sequence, 
 	return s, s.cursor.Err()
 }
 
-// Next returns the key of the row that comes next. It is false when there is none.
+// Next returns the key of the next row without consuming it, or false if there is none.
 func (s *Sequence) Next() (key uint64, ok bool) {
 	if !s.cursor.Valid() {
 		return 0, false
@@ -38,9 +39,11 @@ func (s *Sequence) Next() (key uint64, ok bool) {
 	return s.cursor.Key(), true
 }
 
-// Take yields the rows up to one key, with that included, and their keys. It is false when yield was, and after an error, which is yielded as well: then the sequence is over.
+// Take yields the remaining rows whose keys are at most last, together with their keys. It returns
+// false if yield returned false, or after it has yielded an error. The Sequence must not be used
+// after that.
 func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) bool) (more bool) {
-	var keys [section.GroupMax]uint64 // of the group that is being yielded
+	var keys [section.GroupMax]uint64 // keys of the batch being yielded
 	i := 0
 	more = true
 	each := func(row Row, err error) bool {
@@ -62,7 +65,8 @@ func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) 
 	return more
 }
 
-// CountFrom counts the rows whose keys in a Uint64 index are not below from. It looks at the index only, and there at one page for some hundred rows.
+// CountFrom counts the rows whose keys in a Uint64 index are at least from. It reads only the
+// index, about one page per few hundred rows.
 func (t *Table) CountFrom(tx storage.Tx, index string, from uint64) (int64, error) {
 	tree, ok := tx.FixedTree(t.mustFind(index).tree)
 	if !ok {

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// However a sequence is cut into pieces, it has the rows that a walk has, each under its key.
+// However a Sequence is split into ranges, it yields the same rows as Ascend, each with its key.
 func TestSequence_IsAWalkInPieces(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e, rows := storagetest.NewEnv(t), newPeople()

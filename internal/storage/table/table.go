@@ -13,17 +13,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Table is a schema with the memory to write by it. Its rows are in the environment of the transaction it is given.
+// Table is a schema together with scratch memory for writes. It holds no data: the rows are in the
+// environment of the transaction passed to each method.
 type Table struct {
 	schema  Schema
-	rows    string // the name of the rows' sections in the environment
+	rows    string // name of the rows' sections in the environment
 	primary index
 	indexes []index
-	writing write     // of the one writer
-	groups  sync.Pool // of *section.Group, for walks
+	writing write     // reused by the single writer
+	groups  sync.Pool // holds *section.Batch values for scans
 }
 
-// New returns the table of s. It panics on a schema that makes no sense.
+// New returns a Table with schema s. It panics if the schema is invalid.
 func New(s Schema) *Table {
 	invariant.Assert(s.Name != "", "a table needs a name")
 	invariant.Assert(s.Fields >= 1 && s.Fields <= FieldsMax, "table %q with %d fields", s.Name, s.Fields)
@@ -41,7 +42,7 @@ func New(s Schema) *Table {
 	return t
 }
 
-// Structures returns the names of all that the table consists of in an environment.
+// Structures returns the names of the sections and trees that store the table in an environment.
 func (t *Table) Structures() []string {
 	names := []string{t.rows, t.primary.tree}
 	for _, ix := range t.indexes {
@@ -50,10 +51,11 @@ func (t *Table) Structures() []string {
 	return names
 }
 
-// Put stores a row of fields, in place of the one with the same primary key if there is one.
+// Put stores a row with the given fields, replacing any row with the same primary key.
 //
-// The fields are copied. They may lie in a page of tx, except those that are part of a key. Errors that refuse the row
-// come before anything is written: *DuplicateKeyError, *TooLargeError; others are storage's.
+// The fields are copied. They may point into a page of tx, unless they are part of a key. Put
+// returns a *DuplicateKeyError or *TooLargeError before it writes anything. All other errors come
+// from storage.
 func (t *Table) Put(tx *storage.WriteTx, fields [][]byte) error {
 	w := t.startWrite(tx)
 	w.makeRow(fields)
@@ -63,7 +65,8 @@ func (t *Table) Put(tx *storage.WriteTx, fields [][]byte) error {
 	return w.done()
 }
 
-// Insert is Put for a primary key that has no row, as the caller has seen in tx: it is not looked for again.
+// Insert is like Put, but skips the lookup of the primary key. The caller must have verified in tx
+// that no row has that key.
 func (t *Table) Insert(tx *storage.WriteTx, fields [][]byte) error {
 	w := t.startWrite(tx)
 	w.makeRow(fields)
@@ -76,7 +79,7 @@ func (t *Table) Insert(tx *storage.WriteTx, fields [][]byte) error {
 	return w.done()
 }
 
-// Delete removes the row with the primary key. It reports whether there was one.
+// Delete removes the row with the given primary key, and reports whether it existed.
 func (t *Table) Delete(tx *storage.WriteTx, key []byte) (bool, error) {
 	if len(key) == 0 || len(key) > KeyBytesMax {
 		return false, nil
@@ -90,31 +93,32 @@ func (t *Table) Delete(tx *storage.WriteTx, key []byte) (bool, error) {
 	return w.replaces, w.done()
 }
 
-// write is a Put or Delete on its way. Its slices are kept from one to the next, so that a write allocates nothing once warm.
+// writeOp is the state of a Put or Delete in progress. Each step does nothing once err is set. The
+// slices are reused between operations, so that a write does not allocate in the steady state.
 type write struct {
 	table   *Table
 	rows    *section.Sections
 	primary *btree.Tree
-	trees   []indexTree // one for each further index
-	row     []byte      // the new row
-	key     []byte      // its primary key
-	joined  []byte      // what the keys in trees lie in, unless they are a caller's field
+	trees   []indexTree // one per secondary index
+	row     []byte      // the new row, encoded
+	key     []byte      // the row's primary key
+	joined  []byte      // backing memory for the keys that are not simply one of the caller's fields
 	id      section.RowID
-	idBytes [rowIDBytes]byte // id as the trees hold it
+	idBytes [rowIDBytes]byte // id in the encoding that the trees store
 	oldID   section.RowID
-	// replaces says that oldID is the row with the same primary key.
+	// replaces is true if a row with the same primary key exists. oldID is then its ID.
 	replaces bool
 	err      error
 }
 
-// indexTree is one index during a write. Exactly one of tree and fixed is set.
+// indexTree is the state of one index during a write. Exactly one of tree and fixed is set.
 type indexTree struct {
 	tree     *btree.Tree
 	fixed    *btree.FixedTree
-	key, old []byte // of the new row and of the replaced one, without the row id behind a repeating key
+	key, old []byte // keys of the new and the replaced row, without the row ID suffix of a non-unique index
 }
 
-// startWrite opens the trees of t in tx, which makes them on the first write.
+// startWrite opens the table's sections and trees in tx, which creates them on the first write.
 func (t *Table) startWrite(tx *storage.WriteTx) *write {
 	w := &t.writing
 	w.row, w.joined, w.replaces, w.err = w.row[:0], w.joined[:0], false, nil
@@ -136,13 +140,14 @@ func (t *Table) startWrite(tx *storage.WriteTx) *write {
 	return w
 }
 
-// makeRow puts the fields together, before the first write moves the pages in which some may lie.
+// encodeRow copies the fields into a new row. It must run before the first write, which may move
+// the pages that some fields point into.
 func (w *write) makeRow(fields [][]byte) {
 	if w.err != nil {
 		return
 	}
 	t := w.table
-	if len(fields) != t.schema.Fields { // not by Assert, whose arguments would be made for every row
+	if len(fields) != t.schema.Fields { // not an Assert, whose arguments would be allocated for every row
 		panic(fmt.Sprintf("BUG: table %q: row with %d fields, want %d", t.schema.Name, len(fields), t.schema.Fields))
 	}
 	size := row.HeaderBytes
@@ -156,7 +161,7 @@ func (w *write) makeRow(fields [][]byte) {
 	w.row = row.Append(w.row, t.schema.Kind, fields...)
 }
 
-// makeKeys makes the new row's keys.
+// buildKeys computes the new row's key in each index.
 func (w *write) makeKeys(fields [][]byte) {
 	if w.err != nil {
 		return
@@ -167,7 +172,8 @@ func (w *write) makeKeys(fields [][]byte) {
 	}
 }
 
-// makeKey returns ix's key of a row with these fields: in place when one field is the key.
+// buildKey returns the key in ix of a row with the given fields. A single-field key is returned
+// without copying.
 func (w *write) makeKey(ix *index, fields [][]byte) []byte {
 	key := fields[ix.Fields[0]]
 	if len(ix.Fields) > 1 {
@@ -190,7 +196,8 @@ func (w *write) makeKey(ix *index, fields [][]byte) []byte {
 	return key
 }
 
-// findOld looks the primary key up, and takes the keys of the row that stands there.
+// findOld looks up the primary key. If a row exists, it records the row's ID and its keys in the
+// secondary indexes.
 func (w *write) findOld() {
 	if w.err != nil {
 		return
@@ -214,14 +221,14 @@ func (w *write) findOld() {
 	}
 }
 
-// copyKey returns ix's key of a stored row, copied out of its page.
+// copyKey returns a stored row's key in ix, copied out of its page.
 func (w *write) copyKey(ix *index, row *Row) []byte {
 	start := len(w.joined)
 	w.joined = ix.appendKey(w.joined, row)
 	return w.joined[start:len(w.joined):len(w.joined)]
 }
 
-// store writes the row and what leads to it.
+// store writes the row and its index entries.
 func (w *write) store() {
 	w.checkUnique()
 	w.putRow()
@@ -229,7 +236,7 @@ func (w *write) store() {
 	w.putIndexes()
 }
 
-// checkUnique refuses a key that another row has in a unique index.
+// checkUnique fails the write if another row has the same key in a unique index.
 func (w *write) checkUnique() {
 	for i := range w.trees {
 		ix, t := &w.table.indexes[i], &w.trees[i]
@@ -247,7 +254,7 @@ func (w *write) checkUnique() {
 	}
 }
 
-// putRow writes the row. A replaced row keeps its id when the new one fits its place.
+// putRow writes the row. A replaced row keeps its ID if the new one fits in its page.
 func (w *write) putRow() {
 	if w.err != nil {
 		return
@@ -269,7 +276,7 @@ func (w *write) putPrimary() {
 	}
 }
 
-// putIndexes brings every index from the old row to the new one.
+// putIndexes updates every secondary index from the old row to the new one.
 func (w *write) putIndexes() {
 	for i := range w.trees {
 		ix, t := &w.table.indexes[i], &w.trees[i]
@@ -284,7 +291,7 @@ func (w *write) putIndexes() {
 	}
 }
 
-// putEntry leads t's new key to the new row.
+// putEntry adds an entry from t's new key to the new row.
 func (w *write) putEntry(ix *index, t *indexTree) {
 	if w.err != nil {
 		return
@@ -299,7 +306,7 @@ func (w *write) putEntry(ix *index, t *indexTree) {
 	}
 }
 
-// removeEntry takes the old row's entry out of t.
+// removeEntry removes the old row's entry from t.
 func (w *write) removeEntry(ix *index, t *indexTree) {
 	if w.err != nil {
 		return
@@ -318,7 +325,7 @@ func (w *write) removeEntry(ix *index, t *indexTree) {
 	}
 }
 
-// repeatingKey is key with the row id behind it.
+// keyWithRowID returns key followed by the row ID, as stored in a non-unique index.
 func (w *write) repeatingKey(key []byte, id section.RowID) []byte {
 	start := len(w.joined)
 	w.joined = append(w.joined, key...)
@@ -347,7 +354,8 @@ func (w *write) deleteRow() {
 	}
 }
 
-// done forgets what belongs to the transaction and the caller, and returns the first error.
+// finish drops all references to the transaction and to the caller's memory, and returns the first
+// error.
 func (w *write) done() error {
 	w.rows, w.primary, w.key = nil, nil, nil
 	clear(w.trees)
@@ -357,7 +365,7 @@ func (w *write) done() error {
 	return w.err
 }
 
-// has says whether a unique key is in the index.
+// has reports whether a unique index contains key.
 func (t *indexTree) has(key []byte) (ok bool, err error) {
 	if t.fixed != nil {
 		_, ok, err = t.fixed.Get(binary.BigEndian.Uint64(key))

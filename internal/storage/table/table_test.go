@@ -26,7 +26,7 @@ import (
 type person struct {
 	key    string
 	number uint64 // unique
-	town   string // two letters; repeats
+	town   string // two letters; not unique
 	name   string // unique within the town
 	body   string
 }
@@ -63,19 +63,20 @@ func personOf(r table.Row) person {
 	}
 }
 
-// indexKey is the key that p has in an index, without the row id behind it.
+// indexKey returns p's key in an index, without the row ID suffix.
 func (p person) indexKey(index string) string {
 	return map[string]string{byKey: p.key, byNumber: string(number(p.number)), byTown: p.town, byName: p.town + p.name}[index]
 }
 
-// people is the table in an environment, and beside it what it should hold.
+// people is the table under test, its environment, and a model of its expected contents.
 type people struct {
 	*storagetest.Env
 	table *table.Table
 	model map[string]person
 }
 
-// wanted returns the model's people whose keys are in the range, in the order of the index; ties by primary key.
+// expected returns the model's people whose index keys satisfy in, ordered by that index and then
+// by primary key.
 func (s *people) wanted(index string, in func(key string) bool) []person {
 	var list []person
 	for _, p := range s.model {
@@ -99,8 +100,8 @@ func collect(rows iter.Seq2[table.Row, error]) (list []person, err error) {
 	return list, nil
 }
 
-// wantRows compares what an index yields with what is in the model. Rows of equal keys come in the order of their ids, of
-// which the model knows nothing: they are sorted first.
+// wantRows compares the rows from an index with the model. Rows with equal keys arrive in row ID
+// order, which the model does not know, so they are sorted by primary key first.
 func (s *people) wantRows(t rapid.TB, index string, rows iter.Seq2[table.Row, error], falling bool, in func(key string) bool) {
 	t.Helper()
 	got, err := collect(rows)
@@ -121,7 +122,7 @@ func (s *people) wantRows(t rapid.TB, index string, rows iter.Seq2[table.Row, er
 	}
 }
 
-// conflict returns the unique index that refuses p.
+// conflict returns the unique index that would reject p.
 func (s *people) conflict(p person) (index string, refused bool) {
 	for _, index := range []string{byNumber, byName} {
 		for _, other := range s.model {
@@ -160,7 +161,7 @@ func (s *people) delete(t rapid.TB, tx *storage.WriteTx, key string) {
 	delete(s.model, key)
 }
 
-// wantSame compares all that can be asked of the table.
+// wantMatchesModel compares the count and every index with the model, and runs Check.
 func (s *people) wantSame(t rapid.TB, tx storage.Tx) {
 	if got, want := s.table.Count(tx), uint64(len(s.model)); got != want {
 		t.Fatalf("count: got %d, want %d", got, want)
@@ -173,7 +174,7 @@ func (s *people) wantSame(t rapid.TB, tx storage.Tx) {
 	}
 }
 
-// wantRanges compares scans that begin at a drawn place.
+// wantRanges compares scans from a random starting key with the model.
 func (s *people) wantRanges(t *rapid.T, tx storage.Tx) {
 	from := drawPerson(t)
 	for _, index := range []string{byKey, byNumber, byTown, byName} {
@@ -193,7 +194,7 @@ func (s *people) wantRanges(t *rapid.T, tx storage.Tx) {
 	}
 }
 
-// wantFound compares lookups by every unique index.
+// wantFound compares lookups in every unique index with the model.
 func (s *people) wantFound(t *rapid.T, tx storage.Tx) {
 	p := drawPerson(t)
 	for _, index := range []string{byKey, byNumber, byName} {
@@ -208,8 +209,8 @@ func (s *people) wantFound(t *rapid.T, tx storage.Tx) {
 	}
 }
 
-// drawPerson draws from so few keys that they meet. A page has room for few of the longer bodies, so that rows move, and
-// none for the longest.
+// drawPerson generates a person from so few keys that collisions are common. Only a few of the
+// longer bodies fit in a page, so rows have to move, and the longest needs an overflow run.
 func drawPerson(t *rapid.T) person {
 	letter := rapid.SampledFrom([]string{"a", "b", "ba", "c", "\x00", "zz"})
 	return person{
@@ -247,7 +248,7 @@ func TestTable_MatchesMap(t *testing.T) {
 	})
 }
 
-// several changes the table more than once in one transaction, and looks at it in between.
+// applySeveral makes several changes in one transaction, and checks the table after each.
 func (s *people) several(t *rapid.T, tx *storage.WriteTx) {
 	for range rapid.IntRange(2, 5).Draw(t, "changes") {
 		if rapid.Bool().Draw(t, "put") {
@@ -265,8 +266,8 @@ func cloneMap(m map[string]person) map[string]person {
 	return c
 }
 
-// A page has room for two rows of this length, so that most of them have to move when they grow, and all their index entries
-// with them, changed keys or not.
+// Only two of the longer rows fit in a page, so most rows must move when they grow. All their index
+// entries must follow, whether or not the keys changed.
 func TestPut_MovesRowsThatGrow(t *testing.T) {
 	s := &people{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
 	defer s.MustClose(t)
@@ -304,7 +305,7 @@ func TestPut_RefusesBeforeItWrites(t *testing.T) {
 	f(person{key: "bob", number: 2, town: "aa", name: long(table.KeyBytesMax - 1)}, fault.TooLarge)
 	f(person{key: "bob", number: 1, town: "aa", name: "Bob"}, fault.Conflict)
 	f(person{key: "bob", number: 2, town: "aa", name: "Ann"}, fault.Conflict)
-	// at the bounds
+	// Keys exactly at the limits are accepted.
 	s.MustUpdate(t, func(tx *storage.WriteTx) error {
 		s.put(t, tx, person{key: long(table.KeyBytesMax), number: 3, town: long(table.KeyBytesMax - 8), name: "C"})
 		s.put(t, tx, person{key: "d", number: 4, town: "aa", name: long(table.KeyBytesMax - 2)})
@@ -335,7 +336,8 @@ func TestNew_PanicsOnBadSchemas(t *testing.T) {
 	f("primary in a fixed tree", table.Schema{Name: "t", Fields: 1, Primary: table.Index{Name: "id", Fields: []int{0}, Uint64: true}})
 }
 
-// Check finds what is planted by another table over the same names, which writes what this one cannot have written.
+// Check detects corruption that is injected by writing to the table's structures directly, or
+// through another table with the same names.
 func TestCheck_FindsPlantedDamage(t *testing.T) {
 	s := &people{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
 	defer s.MustClose(t)
@@ -416,7 +418,7 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 				return err
 			}
 			changed := bytes.Clone(r.Data)
-			changed[len(changed)-1] ^= 1 // of a field that no index has
+			changed[len(changed)-1] ^= 1 // in a field that no index covers
 			_, err = rows.Replace(r.ID, changed)
 			return err
 		}
@@ -431,7 +433,8 @@ func TestCheck_FindsPlantedDamage(t *testing.T) {
 	})
 }
 
-// An index whose fields hold those of another unique one is not asked whether it has the key. Two with the same fields do not rely on each other.
+// Put skips the uniqueness check of an index whose fields include those of an earlier unique index.
+// Two indexes with the same fields must not each rely on the other.
 func TestPut_RefusesDuplicatesOfImpliedIndexes(t *testing.T) {
 	f := func(first, second table.Index) {
 		t.Helper()

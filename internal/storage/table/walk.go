@@ -9,14 +9,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Walk yields the rows in the order of an index ("" is the primary one) as Ascend does, for walks that take long: whenever it
-// has read tx.PulseBytes it moves tx to the newest state, so that it holds back neither memory nor journals.
+// Walk is like Ascend, for long-running scans. Each time it has read tx.PulseBytes, it renews tx to
+// the latest committed state, so that it retains neither old pages nor journals. "" names the
+// primary index.
 //
-// So a row is valid only until the next one is asked for, and nothing else may be kept from tx meanwhile. What was
-// stored all the time is yielded exactly once. What is stored, changed or deleted meanwhile is seen as it is when the walk comes by:
-// a row whose key in this index grows may be seen twice, one whose key falls not at all. It panics when the index's keys may
-// repeat, as no key leads back to a place between two rows. The sequence ends at its first error; *storage.ClosedError when
-// the environment is closed.
+// A row is therefore valid only until the next one is requested, and the caller must not hold on to
+// anything else from tx. A row that exists unchanged during the whole walk is yielded exactly once.
+// A row that is inserted, modified or deleted meanwhile is seen in the state that it has when the
+// walk reaches it: it may be yielded twice if its key in this index increases, and not at all if
+// the key decreases.
+//
+// Walk panics if the index is not unique, because a key could not identify a position between two
+// rows. The sequence stops at the first error, which is a *storage.ClosedError if the environment
+// is closed.
 func (t *Table) Walk(tx *storage.ReadTx, index string, from []byte) iter.Seq2[Row, error] {
 	ix := t.mustFind(index)
 	invariant.Assert(!ix.repeats(), "table %q: Walk by the repeating index %q", t.schema.Name, index)
@@ -35,16 +40,17 @@ func (t *Table) Walk(tx *storage.ReadTx, index string, from []byte) iter.Seq2[Ro
 	}
 }
 
-// leg is the part of a walk from one renewal to the next.
+// walkSegment is the part of a Walk between two renewals of the transaction.
 type leg struct {
 	table *Table
 	index *index
 	yield func(Row, error) bool
-	bytes int64  // of rows read
-	next  []byte // the key of the last row, copied when the leg is over; then where the next one begins
+	bytes int64  // total size of the rows read
+	next  []byte // key of the segment's last row; after advanceKey, the key at which the next segment starts
 }
 
-// walk yields rows until enough was read. It is false when the walk is over.
+// walk yields rows until the segment has read its quota. It returns false if the whole Walk is
+// finished.
 func (l *leg) walk(tx *storage.ReadTx, from []byte) (more bool) {
 	for row, err := range l.table.Ascend(tx, l.index.Name, from) {
 		if err != nil {
@@ -66,7 +72,8 @@ func (l *leg) walk(tx *storage.ReadTx, from []byte) (more bool) {
 	return false
 }
 
-// beyond makes next the smallest key above itself. It is false when there is none.
+// advanceKey replaces next with the smallest key that is greater. It returns false if there is
+// none.
 func (l *leg) beyond() bool {
 	if !l.index.Uint64 {
 		l.next = append(l.next, 0)

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// walked is a table by name and by number.
+// newWalkTable returns a table that is indexed by name and by number.
 func walked() *table.Table {
 	return table.New(table.Schema{
 		Name: "walked", Kind: 7, Fields: 3,
@@ -35,7 +35,8 @@ func putNumber(t rapid.TB, env *storagetest.Env, rows *table.Table, name string,
 	})
 }
 
-// TestWalk_YieldsWhatStaysExactlyOnce, whatever comes, changes and goes beside the walk, and wherever it moves on.
+// Unchanged rows are yielded exactly once, whatever is written concurrently and wherever the walk
+// renews its transaction.
 func TestWalk_YieldsWhatStaysExactlyOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		env, rows := openPulsing(t, int64(rapid.IntRange(1, 3000).Draw(t, "pulse"))), walked()
@@ -68,7 +69,7 @@ func TestWalk_YieldsWhatStaysExactlyOnce(t *testing.T) {
 			for range rapid.IntRange(0, 2).Draw(t, "writes") {
 				n := rapid.IntRange(0, 600).Draw(t, "number")
 				if n%10 == 0 {
-					continue // those stay
+					continue // these rows must stay unchanged
 				}
 				putNumber(t, env, rows, fmt.Sprintf("%03d", n), uint64(n))
 			}
@@ -77,13 +78,13 @@ func TestWalk_YieldsWhatStaysExactlyOnce(t *testing.T) {
 			t.Fatalf("not seen: %v", stays)
 		}
 		if env.Stats().Tx > first+20 && tx.ID() == first && env.Stats().UsedPages > 0 {
-			t.Log("the walk never moved on") // a large pulse
+			t.Log("the walk never moved on") // PulseBytes was large
 		}
 	})
 }
 
-// TestWalk_HoldsBackNoMoreThanAPulse: beside a walk that was told to move on, the data file advances; beside one that was not
-// it stays.
+// With a small PulseBytes, the walk's snapshot keeps up with new commits, so the data file can
+// advance. With a large one, the snapshot stays where it was.
 func TestWalk_HoldsBackNoMoreThanAPulse(t *testing.T) {
 	for pulse, wantMove := range map[int64]bool{1 << 10: true, 1 << 30: false} {
 		env, rows := openPulsing(t, pulse), walked()
@@ -113,7 +114,8 @@ func TestWalk_HoldsBackNoMoreThanAPulse(t *testing.T) {
 	}
 }
 
-// TestWalk_GoesOnBehindTheLongestKey: the key to go on from is longer than any that may be stored.
+// After a row with the longest possible key, the resume key is longer than any key that can be
+// stored.
 func TestWalk_GoesOnBehindTheLongestKey(t *testing.T) {
 	env, rows := openPulsing(t, 1), walked()
 	defer env.MustClose(t)

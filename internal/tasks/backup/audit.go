@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// audit looks whether the target still has what it was given.
+// audit lists the target to check that it still has the log files and backups that were uploaded,
+// and records a gap if some are missing.
 func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 	began, upTo := time.Now(), s.position.Tx
 	v, err := s.surveyWhileSending(ctx, hold)
@@ -23,7 +24,8 @@ func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 	if !s.isConnected() {
 		return nil
 	}
-	if log := v.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > upTo { // a listing may lack any of the files that came meanwhile
+	// the listing may lack any file that was uploaded while it ran
+	if log := v.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > upTo {
 		log.Files = slices.DeleteFunc(log.Files, func(f archive.LogFile) bool { return f.First > upTo })
 		v.read(s.d.memory.Damaged)
 	}
@@ -44,7 +46,8 @@ func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 	return nil
 }
 
-// surveyWhileSending keeps the log going during a listing, which takes minutes when there are weeks of it.
+// listWhileSending lists the target and keeps shipping the log in the meantime, because listing
+// weeks of log files takes minutes.
 func (s *shipper) surveyWhileSending(ctx context.Context, hold *storage.LogHold) (*survey, error) {
 	var v *survey
 	var err error

@@ -16,11 +16,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// Backup makes a backup in each target; then, where it succeeded, the drill of a full one, and retention. An increment that has no chain to build
-// on becomes a full backup, and a snapshot that was interrupted goes on. It waits while another backup runs. progress, if not nil, is called often,
-// in this goroutine.
+// Backup writes a backup to each target. In each target where that succeeds, it then runs the
+// restore drill (after a full backup) and applies retention. An incremental backup that has no
+// chain to build on becomes a full backup, and an interrupted snapshot is resumed. Backup waits
+// while another backup is running. If progress is not nil, it is called frequently, in the calling
+// goroutine.
 //
-// The error joins a *TargetError for each target in which the backup or its drill failed; the Result tells of all.
+// The error joins one *TargetError for each target in which the backup or its drill failed. The
+// Result covers all targets.
 func (r *Runner) Backup(ctx context.Context, full bool, progress func(Progress)) (Result, error) {
 	if err := r.check(); err != nil {
 		return Result{}, err
@@ -32,20 +35,24 @@ func (r *Runner) Backup(ctx context.Context, full bool, progress func(Progress))
 	return (&run{Runner: r, full: full, report: progress}).backUp(ctx, r.destinations)
 }
 
-// run is one call for a backup.
+// backupRun holds the state of one backup of the task, across all its targets.
 type run struct {
 	*Runner
-	full   bool
-	forced bool // an increment is a snapshot, even if the log would do or nothing has changed
+	full bool
+	// forceSnapshot makes an incremental backup write a snapshot even if the log would suffice or
+	// nothing has changed.
+	forced bool
 	report func(Progress)
 
-	patient  bool // no target is left behind for being slow
+	patient  bool // do not drop a target for being slower than the others
 	started  time.Time
 	etag     int64
 	progress Progress
 	written  atomic.Int64
 }
 
+// backUp backs up to the given destinations. Targets that were dropped from the first pass for
+// being slow get a second pass of their own. The caller holds Runner.runMu.
 func (u *run) backUp(ctx context.Context, destinations []*destination) (Result, error) {
 	u.started = u.o.Now()
 	defer u.idle()
@@ -76,7 +83,8 @@ func (u *run) backUp(ctx context.Context, destinations []*destination) (Result, 
 	return result, errors.Join(failures...)
 }
 
-// pass is the whole story of a backup.
+// runPass performs all steps of a backup for the given targets, and records each target's error in
+// its targetUpload.
 func (u *run) pass(ctx context.Context, legs []*leg) {
 	u.begin(StagePreparing, 0, 0)
 	timeline := u.surveyAll(ctx, legs)
@@ -98,7 +106,7 @@ func (u *run) pass(ctx context.Context, legs []*leg) {
 			u.begin(StageDrill, 0, 0)
 			if l.err = u.drill(ctx, l.destination, plan.Want{LastFileName: l.result.File}); is[*verify.NoRoomError](l.err) {
 				u.begin(StageRetention, 0, 0)
-				_ = u.retain(ctx, l) // it may be what makes room, and its errors are in the result
+				_ = u.retain(ctx, l) // retention may free the missing space; its errors go into the result
 			}
 		}
 	}
@@ -107,7 +115,7 @@ func (u *run) pass(ctx context.Context, legs []*leg) {
 	u.save()
 }
 
-// surveyAll lists the targets, and returns a timeline that none of them contradicts.
+// listTargets lists the targets, and returns a timeline that none of them contradicts.
 func (u *run) surveyAll(ctx context.Context, legs []*leg) *archive.Timeline {
 	timeline := u.timeline()
 	var diverged atomic.Bool
@@ -141,7 +149,7 @@ func (u *run) readEtag(legs []*leg) {
 	}
 }
 
-// choose decides what a target gets.
+// chooseMethod decides which kind of backup a target gets, and on which parent it builds.
 func (u *run) choose(ctx context.Context, l *leg) {
 	if l.parent = l.head(); u.full || l.parent == nil || !u.lockLasts(l.parent.KeepUntil) {
 		l.parent = nil
@@ -163,7 +171,7 @@ func (u *run) choose(ctx context.Context, l *leg) {
 	}
 }
 
-// settleFor is an increment that writes no backup.
+// finishWithoutFiles fills in the result of an incremental backup that writes no backup files.
 func (u *run) settleFor(l *leg, method Method) {
 	l.result.Summary = u.summary(&l.parent.Manifest, method)
 	l.result.Time = u.started
@@ -183,14 +191,17 @@ func (u *run) isUnchanged(l *leg) bool {
 
 func samePoint(a, b storage.LogPoint) bool { return a.Tx == b.Tx && a.Hash == b.Hash }
 
-// groups returns the legs that get files, with those together that get the same ones.
+// groupUploads returns the uploads that need backup files, grouped so that the members of a group
+// receive identical files.
 func groups(legs []*leg) (all [][]*leg) {
 	places := map[string]int{}
 	for _, l := range alive(legs) {
 		if l.result.Method != MethodFull && l.result.Method != MethodIncremental {
 			continue
 		}
-		var parent *archive.Manifest // its ID would not do: a resumed backup ends differently in each target
+		// The key has the whole manifest and not just its ID, because a resumed backup ends
+		// differently in each target.
+		var parent *archive.Manifest
 		if l.parent != nil {
 			parent = &l.parent.Manifest
 		}
@@ -206,7 +217,7 @@ func groups(legs []*leg) (all [][]*leg) {
 	return all
 }
 
-// newManifest begins the backup of a group.
+// newManifest starts the manifest of the backup for one group of uploads.
 func (u *run) newManifest(legs []*leg, timeline *archive.Timeline) archive.Manifest {
 	m := archive.Manifest{
 		Kind: u.c.Kind, Owner: u.owner, Database: u.o.DB.Name(), Node: u.o.NodeTag, ReplicaID: u.o.DB.ID(), Timeline: timeline.Name(),
@@ -214,7 +225,8 @@ func (u *run) newManifest(legs []*leg, timeline *archive.Timeline) archive.Manif
 	}
 	now := u.o.Now()
 	stamp := now
-	for _, l := range legs { // the newest backup is found by its ID, whatever the clock does
+	// IDs must increase even if the clock goes back, because the newest backup is found by its ID.
+	for _, l := range legs {
 		if l.newest != nil && stamp.Sub(l.newest.ID.Time()) < time.Millisecond {
 			stamp = l.newest.ID.Time().Add(time.Millisecond)
 		}
@@ -229,7 +241,8 @@ func (u *run) newManifest(legs []*leg, timeline *archive.Timeline) archive.Manif
 	return m
 }
 
-// count is called by a step for each file that is safe.
+// addSentBytes counts a file that was uploaded and verified. It is called from the goroutines of a
+// fanOut.
 func (u *run) count(l *leg, bytes int64) {
 	u.written.Add(bytes)
 	u.mu.Lock()
@@ -237,7 +250,7 @@ func (u *run) count(l *leg, bytes int64) {
 	l.result.SentBytes += bytes
 }
 
-// complete notes a backup whose manifest is safe in the target of l.
+// complete records a backup whose manifest has been stored in the target of up.
 func (u *run) complete(l *leg, m *archive.Manifest, mark *clusterdata.Mark) {
 	method, chainStart := MethodFull, m.Time
 	if !m.Full() {
@@ -276,7 +289,7 @@ func (u *run) noteOutcomes(ctx context.Context, legs []*leg) {
 		default:
 			l.memory.LastIncremental = &summary
 		}
-		if l.err == nil || ctx.Err() == nil { // being canceled says nothing of the target
+		if l.err == nil || ctx.Err() == nil { // a cancellation is not a failure of the target
 			l.memory.Error = failing(l.memory.Error, l.err, now)
 		}
 	}

@@ -93,7 +93,8 @@ func TestBackup_KeepsIndexes(t *testing.T) {
 	})
 }
 
-// Commits, flushes and syncs go on between the files of a snapshot, and enough of them to need more rounds.
+// Commits, flushes and syncs happen between the files of a snapshot, enough of them to require
+// further rounds.
 func TestBackup_UnderLoadIsOneState(t *testing.T) {
 	rounds := 0
 	for seed := range uint64(count(t, "ROOKERY_BACKUP_LOADS", 1, 8)) {
@@ -168,7 +169,7 @@ func TestBackup_Resumes(t *testing.T) {
 	})
 }
 
-// The last file before the manifest is the one that a hurried writer forgets.
+// A writer that stores the manifest too early is most likely to miss the last file before it.
 func TestBackup_ManifestComesLast(t *testing.T) {
 	inWorld(t, 4, 1, func(w *world) {
 		w.cluster = backuptest.Cluster(w.t, dbName)
@@ -330,7 +331,7 @@ func TestBackup_OlderFilesBeginATimeline(t *testing.T) {
 		w.disk = older
 		w.wait(time.Second)
 		w.start()
-		w.change(8) // beyond the transaction of the increment
+		w.change(8) // go past the last transaction of the incremental backup
 		if w.backUp(false, MethodFull); w.runner.Status().Timeline == timeline {
 			w.t.Error("the timeline is the same")
 		}
@@ -472,7 +473,7 @@ func TestYielding_PausesOnlyWhileClientsWrite(t *testing.T) {
 		w.change(1)
 		busy := store("busy")
 		w.wait(busyFor)
-		if idle := store("idle"); idle != 0 || busy != 2*yieldFor { // once in the writing, once in the reading
+		if idle := store("idle"); idle != 0 || busy != 2*yieldFor { // one pause while writing, one while reading
 			w.t.Errorf("it paused for %v when idle, and for %v when busy", idle, busy)
 		}
 	})

@@ -50,8 +50,9 @@ func openOrders(b *testing.B, fsys vfs.FS, dir string, documents int, r *rand.Ra
 	return db
 }
 
-// BenchmarkThirtyDays measures the storage of a full backup of 50,000 documents and of 30 daily increments. Each day rewrites 1 % of the documents,
-// chosen at random, each in a transaction of its own. Run it with -benchtime 1x.
+// BenchmarkThirtyDays measures the storage used by a full backup of 50,000 documents and 30 daily
+// incremental backups. Each day rewrites 1% of the documents, chosen at random, each in its own
+// transaction. Run it with -benchtime 1x.
 func BenchmarkThirtyDays(b *testing.B) {
 	const documents, days = 50_000, 30
 	configs := map[string]Config{
@@ -103,7 +104,8 @@ func storedMB(b *testing.B, t target.Target) (mb float64) {
 	return mb
 }
 
-// onDisk is a database of 150,000 documents, and a way to make a snapshot of it on the same disk.
+// openOnDisk creates a database of 150,000 documents on disk, and returns a function that writes a
+// snapshot of it to the same disk.
 func onDisk(b *testing.B) (db *database.DB, dir string, snapshot func(context.Context) error) {
 	b.Helper()
 	dir = filepath.ToSlash(b.TempDir())
@@ -117,7 +119,8 @@ func onDisk(b *testing.B) (db *database.DB, dir string, snapshot func(context.Co
 	}
 }
 
-// BenchmarkSnapshot compares a full snapshot of an idle database, read back, with a copy of its pages that is synced.
+// BenchmarkSnapshot compares a full snapshot of an idle database, including the read-back, with a
+// synced copy of its pages.
 func BenchmarkSnapshot(b *testing.B) {
 	db, dir, snapshot := onDisk(b)
 	size := int64(db.StorageStats().UsedPages) * archive.PageBytes
@@ -144,7 +147,8 @@ func BenchmarkSnapshot(b *testing.B) {
 	b.ReportMetric(copying.Seconds()/b.Elapsed().Seconds(), "rate/copy")
 }
 
-// BenchmarkPutBesideSnapshot times the puts of one client, in turn during a snapshot and for as long without one.
+// BenchmarkPutBesideSnapshot measures the put latency of one client, alternately during a snapshot
+// and for an equal time without one.
 func BenchmarkPutBesideSnapshot(b *testing.B) {
 	db, _, snapshot := onDisk(b)
 	r := rand.New(rand.NewPCG(3, 4))

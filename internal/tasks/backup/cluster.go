@@ -24,7 +24,8 @@ func (r *Runner) record() (*state.Database, bool) {
 	return r.o.Cluster.State().Database(r.o.DB.Name())
 }
 
-// lastDecision returns the last cluster-wide transaction that any later state of the database has.
+// lastClusterTx returns the index of the last cluster-wide transaction that the database has
+// applied. Every later state of the database includes it.
 func (r *Runner) lastDecision() (uint64, error) {
 	d, ok := r.record()
 	if !ok {
@@ -69,7 +70,8 @@ func (r *Runner) recordChanges() *values.Recorder {
 	})
 }
 
-// hasClusterData says whether the parent of l is known to have the cluster data as it is now.
+// hasClusterData reports whether the parent backup of up is known to contain the current cluster
+// data.
 func (r *Runner) hasClusterData(l *leg) bool {
 	if r.o.Cluster == nil {
 		return true
@@ -84,7 +86,7 @@ func (r *Runner) hasClusterData(l *leg) bool {
 	return err == nil && !changed
 }
 
-// captured is the cluster data of one backup. nil stands for that of a Runner without a cluster.
+// clusterCapture is the cluster data of one backup. It is nil if the Runner has no cluster.
 type captured struct {
 	spool  *spool
 	stream archive.Stream
@@ -108,7 +110,7 @@ func (r *Runner) capture(ctx context.Context, lastDecision uint64) (_ *captured,
 	return c, nil
 }
 
-// addTo names the file in m.
+// addTo adds the file to m and returns its description.
 func (c *captured) addTo(m *archive.Manifest) archive.Object {
 	c.stream.Name = m.ClusterName(c.stream)
 	m.Cluster, m.ClusterIndex = &c.stream, c.mark.Index()
@@ -128,14 +130,15 @@ func (c *captured) close() {
 	}
 }
 
-// clusterLog is the cluster data beside the log in one target: a whole file, then deltas.
+// clusterLog tracks the cluster data that is shipped along with the log to one target: a full file,
+// followed by deltas.
 type clusterLog struct {
-	index   uint64            // of the last file
-	mark    *clusterdata.Mark // nil: the next file is whole
+	index   uint64            // log index of the last stored file
+	mark    *clusterdata.Mark // nil if the next file must be a full one
 	pending *packedCluster
 	covered storage.TxID // the stored files have the values of all documents up to this commit
 
-	// Of the last whole file, and what has followed it.
+	// The time and size of the last full file, and the number and size of the deltas since.
 	wholeAt    time.Time
 	wholeBytes int64
 	deltas     int
@@ -155,15 +158,15 @@ func clusterLogOf(log *archive.LogFolder) (c clusterLog) {
 	return c
 }
 
-// sendCluster stores the cluster data as it is now. It returns an error only if the target failed,
-// in which case the log must wait. Other problems do not hold up the log, and are left in
+// sendCluster stores the current cluster data. It returns an error only if the target failed, in
+// which case the log must wait. Other problems do not hold up the log, and are left in
 // s.clusterErr.
 func (s *shipper) sendCluster(ctx context.Context) error {
 	if s.r.o.Cluster == nil {
 		return nil
 	}
 	last := s.r.env.LastCommit().Tx
-	err := s.shipCluster(ctx) // a file whose upload failed before
+	err := s.shipCluster(ctx) // retry a file whose upload failed earlier
 	if err == nil {
 		s.r.awaitClusterLog(ctx)
 		s.clusterErr = s.packCluster()
@@ -179,7 +182,7 @@ func (s *shipper) sendCluster(ctx context.Context) error {
 	return err
 }
 
-// packCluster makes the next file, if anything has changed.
+// packCluster prepares the next file in s.cluster.pending, if the cluster data has changed.
 func (s *shipper) packCluster() error {
 	r, c := s.r, &s.cluster
 	source := r.source()
@@ -200,7 +203,7 @@ func (s *shipper) packCluster() error {
 	if err != nil {
 		return fmt.Errorf("read cluster data: %w", err)
 	}
-	if mark.Index() <= c.index { // the target has it from before a restart
+	if mark.Index() <= c.index { // the target received it before a restart
 		if mark.Index() == c.index {
 			c.mark = mark
 		}
@@ -214,6 +217,7 @@ func (s *shipper) packCluster() error {
 	return err
 }
 
+// shipCluster uploads the pending file of cluster data, if there is one.
 func (s *shipper) shipCluster(ctx context.Context) error {
 	r, c := s.r, &s.cluster
 	p := c.pending

@@ -15,10 +15,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// destination is one target of the task, and what is known of it.
+// destination is one target of the task, together with the Runner's state for it.
 type destination struct {
 	target.Destination
-	hold string // the name under which journals or tombstones stay for it
+	hold string // name of the hold that retains journals or tombstones for this target
 	sent atomic.Int64
 
 	opening turn // guards opened
@@ -26,12 +26,12 @@ type destination struct {
 
 	// Guarded by Runner.mu.
 	memory   *targetMemory
-	base     *base // nil: there is none, or the target was not listed yet
-	baseSets int   // tells whether base was set during a listing
+	base     *base // nil if there is none, or the target has not been listed yet
+	baseSets int   // incremented by setBase, to detect a change during a listing
 	shipper  *shipper
 }
 
-// base is the backup in a target on which the next increment and the log build.
+// baseBackup is the backup in a target on which the next incremental backup and the log build.
 type base struct {
 	id           archive.ID
 	name, folder string
@@ -39,7 +39,7 @@ type base struct {
 	time         time.Time
 	chainStart   time.Time
 	keepUntil    time.Time
-	mark         *clusterdata.Mark // of its cluster data, if this Runner wrote that
+	mark         *clusterdata.Mark // position of its cluster data; nil unless this Runner wrote it
 }
 
 func baseOf(m *archive.Manifest, chainStart time.Time) *base {
@@ -60,7 +60,8 @@ func (d *destination) setBase(b *base) {
 	d.baseSets++
 }
 
-// open returns the target, under the task's rate and a watchdog.
+// open returns the target, opening it on first use. The target is wrapped in the task's rate limit
+// and a watchdog.
 func (r *Runner) open(ctx context.Context, d *destination) (target.Target, error) {
 	if err := d.opening.take(ctx); err != nil {
 		return nil, err
@@ -84,7 +85,8 @@ func (d *destination) close() error {
 	return t.Close()
 }
 
-// put stores a file and reads it back. If that shows damage it tries once more, which tells a bad download from a bad file.
+// put stores a file and reads it back. If the file appears damaged, put tries once more, to
+// distinguish a bad download from a bad file.
 func (d *destination) put(ctx context.Context, t target.Target, o archive.Object, content io.ReaderAt, keepUntil time.Time) error {
 	err := archive.PutVerified(ctx, t, o, content, keepUntil)
 	if is[*archive.DamagedError](err) {

@@ -1,14 +1,22 @@
-// Package backup writes the backups of one task into its targets: snapshots, logical backups and the continuous log.
+// Package backup writes the backups of one task to its targets: snapshots, logical backups and the
+// continuous log.
 //
-// Start at Runner.Backup (backup.go), then snapshot.go; and at Runner.Ship (ship.go), then shipper.go. The packages below have the files
-// (archive), what can be restored and removed (plan), the places (target) and the way back (restore, verify). A Runner knows no schedule, no HTTP
-// and no ownership: whoever holds the task calls it.
+// Start at Runner.Backup (backup.go) and then snapshot.go; for the continuous log, start at
+// Runner.Ship (ship.go) and then shipper.go. Other packages define the file format (archive),
+// decide what can be restored or deleted (plan), access the targets (objstore), and read backups
+// back (restore, verify). A Runner knows nothing of schedules, HTTP or task ownership: the node
+// that owns the task calls it.
 //
-// The targets are the truth. Each backup, and each start of the log, begins with a listing, and builds only on what it finds there and what the
-// database is known to have passed through. The small file beside the database (memory.go) saves work; without it a new timeline begins.
+// The targets are the source of truth. Every backup, and every start of log shipping, begins by
+// listing the target, and builds only on files that it finds there and that belong to the
+// database's own history. The small state file next to the database (task_state.go) only saves
+// work: if it is lost, a new timeline begins.
 //
-// Goroutines: a backup packs in its caller's, and starts one for each file and target, of two files at a time. Ship has one for each target, one
-// that makes the backups which the log needs, and watches the clock in its caller's. A call of a target runs in one of its own (watchdog.go).
+// Goroutines: a backup compresses and encrypts in the caller's goroutine, and starts one goroutine
+// per file and target, with at most two files in flight. Ship starts one goroutine per target and
+// one that takes the backups which the log needs, and keeps the status current in the caller's
+// goroutine. Each call to a target runs in its own goroutine (watchdog.go).
 //
-// Locks, in their order: Runner.turn (one backup or drill at a time), shipper.turn, Runner.saving, Runner.mu.
+// Lock order: Runner.runMu (one backup or drill at a time), shipper.shipMu, Runner.saveMu,
+// Runner.mu.
 package backup

@@ -8,23 +8,26 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// draft is a snapshot as far as it is safe in a target. Its lists are only appended to or replaced, so a copy of it stays as it is.
+// draft records how much of an unfinished snapshot is stored in a target, so that the snapshot can
+// be resumed. Its slices are only appended to or replaced, so a shallow copy does not change
+// afterwards.
 type draft struct {
-	Manifest archive.Manifest // with the indexes that are complete
+	Manifest archive.Manifest // lists the indexes that are completely copied
 	Copy     envCopy
 }
 
-// envCopy is the environment that is being copied.
+// envCopy is the progress of copying one storage environment.
 type envCopy struct {
 	Name   string
 	ID     string
-	Since  storage.TxID // of the parent backup; 0 if there is none
+	Since  storage.TxID // start of the parent backup's copy; 0 if there is none
 	Parts  []archive.Part
-	Ranges []pageRange // in order, and the last has no end
+	Ranges []pageRange // ascending; the last range ends at noEnd
 }
 
-// pageRange says which pages below End, and not below that of the range before, are still to be copied: those written after Since. A new backup,
-// its later rounds and its resumption differ only in these.
+// pageRange describes the pages from the End of the previous range up to, but not including, End.
+// Of these, the pages written after Since remain to be copied. A new backup, its later rounds and a
+// resumed backup differ only in their ranges.
 type pageRange struct {
 	End   storage.PageNo
 	Since storage.LogPoint
@@ -34,7 +37,8 @@ const noEnd = storage.PageNo(math.MaxInt64)
 
 func allSince(p storage.LogPoint) []pageRange { return []pageRange{{End: noEnd, Since: p}} }
 
-// after returns what is left of ranges once an export that began at start has come to page end.
+// remainingRanges returns the ranges that remain to be copied once an export that began at start
+// has reached page end.
 func after(ranges []pageRange, start storage.LogPoint, end storage.PageNo) []pageRange {
 	for len(ranges) > 0 && ranges[0].End <= end {
 		ranges = ranges[1:]
@@ -42,13 +46,16 @@ func after(ranges []pageRange, start storage.LogPoint, end storage.PageNo) []pag
 	return append([]pageRange{{End: end, Since: start}}, ranges...)
 }
 
-// isOf says whether the copy can go on with env.
+// canResume reports whether the copy is of the named environment, and env's history includes all
+// points from which the copy continues.
 func (c *envCopy) isOf(name string, env *storage.Env) bool {
 	return c.Name == name && c.ID == env.Identity().ID &&
 		!slices.ContainsFunc(c.Ranges, func(r pageRange) bool { return r.Since.Tx != 0 && !env.Continues(r.Since) })
 }
 
-// resumable returns the interrupted snapshot with which a target goes on, or nil. A full one is also finished when an increment is asked for.
+// resumableDraft returns the interrupted snapshot to resume in a target, or nil. An interrupted
+// full backup is resumed even if an incremental one was requested. A draft that cannot be resumed
+// is discarded.
 func (u *run) resumable(l *leg) *draft {
 	u.mu.Lock()
 	d := l.memory.Draft
@@ -71,7 +78,7 @@ func (u *run) resumable(l *leg) *draft {
 	return nil
 }
 
-// isIn says whether a listing has all files of the draft.
+// isListedIn reports whether c lists all files of the draft with their expected sizes.
 func (d *draft) isIn(c *archive.Catalog) bool {
 	sizes := map[string]int64{}
 	for _, loose := range c.Loose {

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// TargetError reports work that failed in one target. Runner.Backup joins one for each.
+// TargetError reports a failure in one target. Runner.Backup joins one for each target that failed.
 type TargetError struct {
 	Location string
 	Err      error
@@ -25,10 +25,9 @@ func (e *TargetError) Error() string {
 
 func (e *TargetError) Unwrap() error { return e.Err }
 
-// InvalidError reports a Config that cannot do what is asked of it.
+// InvalidError reports a Config that does not allow the requested operation.
 type InvalidError struct{ Reason string }
 
-// Kind is Invalid.
 func (*InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string { return e.Reason }
@@ -38,7 +37,8 @@ var (
 	errNoneLeft = errors.New("all targets have failed")
 )
 
-// isSpoiled says whether an upload left other bytes under its name. Nothing is overwritten, so that name is lost.
+// isBadUpload reports whether err means that the target holds different bytes under the name of an
+// upload. Files are never overwritten, so that name cannot be used again.
 func isSpoiled(err error) bool {
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		return damage.Damage != archive.Missing

@@ -4,16 +4,20 @@ import "time"
 
 // Snapshots.
 const (
-	// partPages is 16 MiB. A snapshot holds filesInFlight+1 parts in memory, which must fit a small machine even if nothing compresses.
+	// partPages is the size of a part (16 MiB). A snapshot holds filesInFlight+1 parts in memory,
+	// which must fit on a small machine even if nothing compresses.
 	partPages     = 2048
-	filesInFlight = 2 // one is read back while the next is written
-	// A snapshot goes on with another round while more than tailBytesMax were journaled during the last one: a restore has to replay them.
+	filesInFlight = 2 // one file is read back while the next is written
+	// A snapshot runs another round, up to roundsMax, if more than tailBytesMax were journaled
+	// during the last one, because a restore has to replay that much log.
 	tailBytesMax = 64 << 20
 	roundsMax    = 5
-	// draftAgeMax is how long an interrupted snapshot is resumed. It is well below the age at which retention removes its files.
+	// draftAgeMax is how long an interrupted snapshot can be resumed. It is well below the age at
+	// which retention deletes its files.
 	draftAgeMax = 3 * 24 * time.Hour
-	saveEvery   = 10 * time.Second // what a crash sends again
-	// lockSlack lets a chain take increments until its successor is complete, if that starts on time.
+	saveEvery   = 10 * time.Second // interval for saving a draft; bounds what is uploaded again after a crash
+	// lockSlack extends the object lock of a chain, so that the chain accepts incremental backups
+	// until the next full backup is complete, provided that it starts on time.
 	lockSlack        = time.Hour
 	spoolMemoryBytes = 4 << 20
 )
@@ -21,26 +25,30 @@ const (
 // The continuous log.
 const (
 	pollEvery = time.Second
-	// barrierTimeout bounds how long a backup waits for the cluster's log. It must also work without a majority.
+	// barrierTimeout bounds how long a backup waits for the cluster's log, because a backup must
+	// also work without a quorum.
 	barrierTimeout = 2 * time.Second
 	// shipEvery leaves more than half of the promised 10 seconds for the upload.
 	shipEvery    = 4 * time.Second
-	logFileBytes = 4 << 20         // of records; each target has one such file in memory
-	finishWithin = 2 * time.Second // for the last commits, when the task stops
+	logFileBytes = 4 << 20         // bytes of records per log file; each target has one such file in memory
+	finishWithin = 2 * time.Second // time allowed for shipping the last commits when the task stops
 	auditEvery   = 10 * time.Minute
-	// auditPauseFactor times as long as a listing took passes until the next, so that a long log is not listed all the time.
+	// The pause between audits is at least auditPauseFactor times the duration of the last listing,
+	// so that a long log is not listed continuously.
 	auditPauseFactor = 100
-	// replayBytesMax, of packed log since the last snapshot, takes about two minutes to restore.
+	// replayBytesMax limits the packed log since the last snapshot. This much takes about two
+	// minutes to restore.
 	replayBytesMax = 2 << 30
-	// Below weighBytesMin of log it is not worth reading the data file to see whether its changed pages are smaller.
+	// compareLogBytesMin is the log size below which it is not worth reading the data file to find
+	// out whether the changed pages are smaller.
 	weighBytesMin = 32 << 20
-	deltasMax     = 256            // of cluster data in a row; a restore fetches each
-	wholeEvery    = 24 * time.Hour // retention can only remove deltas that a whole file follows
+	deltasMax     = 256            // consecutive deltas of cluster data; a restore fetches each one
+	wholeEvery    = 24 * time.Hour // retention can delete only deltas that are followed by a full file
 	retryMin      = 5 * time.Second
 	retryMax      = 10 * time.Minute
 )
 
-// tuning has the limits that tests make small.
+// tuning holds the limits that tests reduce.
 type tuning struct {
 	partPages, logFileBytes                     int
 	tailBytesMax, replayBytesMax, weighBytesMin int64
@@ -50,11 +58,14 @@ var usualTuning = tuning{partPages, logFileBytes, tailBytesMax, replayBytesMax, 
 
 // Targets that are slow or hang.
 const (
-	// lagMax is how long targets that have a file wait for one that has not. That one gets the rest afterwards.
+	// lagMax is how long the targets that have received a file wait for one that has not. The slow
+	// target gets the remaining files in a second pass.
 	lagMax = 15 * time.Second
-	// stallMax is how long a call may move no byte. It is above the limit of remote targets, which repeat a stalled request.
+	// stallMax is how long a call may go without transferring a byte. It is longer than the timeout
+	// of remote targets, which retry a stalled request.
 	stallMax = 2 * time.Minute
-	// abandonAfter is how long a canceled call is waited for. A remote file system that hangs does not heed a context.
+	// abandonAfter is how long the watchdog waits for a canceled call. A hung remote file system
+	// ignores the context.
 	abandonAfter = 5 * time.Second
 	readBytesMax = 256 << 10
 )
@@ -63,15 +74,16 @@ const (
 const (
 	busyFor     = 100 * time.Millisecond
 	pauseFactor = 3
-	// gentleFactor is for the first round of a snapshot, which is most of its work and needs no log. Later ones must catch up with the writers.
+	// gentlePauseFactor applies to the first round of a snapshot, which does most of the work and
+	// needs no log. Later rounds must catch up with the writers.
 	gentleFactor = 11
-	yieldBytes   = 128 << 10 // of a file that is read back, between two pauses
+	yieldBytes   = 128 << 10 // bytes read back between two pauses
 	yieldFor     = 3 * time.Millisecond
-	pauseMin     = time.Millisecond // timers are not finer
+	pauseMin     = time.Millisecond // the resolution of timers
 	pauseMax     = time.Second
 )
 
-// Verification, and what is remembered.
+// Verification, and limits of the task's state.
 const (
 	watchEvery   = 10 * time.Minute
 	verifyEvery  = time.Hour
@@ -81,5 +93,5 @@ const (
 	sweepAfter   = 24 * time.Hour
 	gapsMax      = 20
 	damagedMax   = 1000
-	namesShown   = 20 // of damaged files and refused removals
+	namesShown   = 20 // applies to damaged files and refused deletions
 )

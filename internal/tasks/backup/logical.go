@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
 )
 
-// export is one logical backup. It is a single file, written aside and then sent, so one that is interrupted begins again.
+// logicalBackup is one logical backup in progress. The export is a single file that is spooled and
+// then uploaded, so an interrupted one starts over.
 type export struct {
 	*run
 	legs     []*leg
@@ -36,6 +37,8 @@ func (u *run) writeLogical(ctx context.Context, legs []*leg, timeline *archive.T
 	}
 }
 
+// holdsTombstones reports whether the task retains tombstones for its next incremental logical
+// backup.
 func (r *Runner) holdsTombstones() bool {
 	return r.c.Kind == archive.Logical && r.c.Incremental && r.c.TaskID != 0
 }
@@ -77,6 +80,7 @@ func (x *export) write(ctx context.Context) error {
 	return nil
 }
 
+// read exports the database into the spool, and captures the cluster data.
 func (x *export) read(ctx context.Context) (logical.Result, error) {
 	var after logical.Point
 	if parent := x.legs[0].parent; parent != nil {
@@ -118,7 +122,7 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
-// send gives one target all files, at its own speed.
+// send uploads all files to one target, independently of the other targets.
 func (x *export) send(ctx context.Context, l *leg) error {
 	m := &x.manifest
 	if err := l.put(ctx, yielding{l.target, x.env}, m.Export.Object, x.spool, m.KeepUntil); err != nil {

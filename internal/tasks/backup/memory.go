@@ -18,46 +18,52 @@ import (
 )
 
 const (
-	memoryDir     = "backups" // in the database's directory
+	memoryDir     = "backups" // relative to the database's directory
 	memoryVersion = 1
 )
 
-// memory is what a task notes on its node, in backups/<task>.json. It has no key and no content of the database. Whatever it lacks, also after
-// older files were put back, costs a full backup at worst.
+// taskState is the state that a task keeps on its node, in backups/<task>.json. It contains no key
+// and no database content. If it is incomplete or outdated, for example because older files were
+// copied back, the worst outcome is a full backup.
 type memory struct {
-	Timeline *archive.Timeline `json:",omitempty"` // never changed, only replaced
+	Timeline *archive.Timeline `json:",omitempty"` // immutable; replaced as a whole
 	Kind     archive.Kind
 	KeyID    string                   `json:",omitempty"`
-	Targets  map[string]*targetMemory // by the name of the target's hold
+	Targets  map[string]*targetMemory // keyed by the name of the target's hold
 
 	forgotten bool
 }
 
-// targetMemory is what is noted of one target. What its pointers lead to is never changed.
+// targetState is the task's state for one target. The values that its pointers refer to are
+// immutable.
 type targetMemory struct {
 	LastFull, LastIncremental *Summary `json:",omitempty"`
 	Error                     *Failure `json:",omitempty"`
-	Manifest                  string   `json:",omitempty"` // of the newest backup, of which no other file tells
-	Draft                     *draft   `json:",omitempty"`
+	// name of the newest backup's manifest, to which no other file refers
+	Manifest string `json:",omitempty"`
+	Draft    *draft `json:",omitempty"`
 
-	Safe   storage.LogPoint `json:",omitzero"` // the newest commit of the timeline that can be restored
-	SafeAt time.Time        `json:",omitzero"` // all commits before it can be restored
+	Safe   storage.LogPoint `json:",omitzero"` // the newest restorable commit of the timeline
+	SafeAt time.Time        `json:",omitzero"` // all commits before this time can be restored
 	Gaps   []Gap            `json:",omitempty"`
 
-	Damaged          []string      `json:",omitempty"`
-	LastDrill        *Drill        `json:",omitempty"`
-	NoRoom           bool          `json:",omitempty"` // is why LastDrill has failed, which says nothing of the backup
+	Damaged   []string `json:",omitempty"`
+	LastDrill *Drill   `json:",omitempty"`
+	// LastDrill failed for lack of disk space, which is no fault of the backup
+	NoRoom           bool          `json:",omitempty"`
 	Drills           int           `json:",omitempty"`
-	Undrilled        bool          `json:",omitempty"` // no drill has ended since the last full backup
+	Undrilled        bool          `json:",omitempty"` // no drill has finished since the last full backup
 	LastProven       time.Time     `json:",omitzero"`
-	Proven           archive.ID    `json:",omitempty"` // the backup that was restored then
+	Proven           archive.ID    `json:",omitempty"` // the backup that the drill at LastProven restored
 	LastVerification *Verification `json:",omitempty"`
-	LogSince         time.Time     `json:",omitzero"` // retention has removed log before it, perhaps by an earlier rule
-	StoredBytes      int64         `json:",omitempty"`
-	VerifiedUpTo     string        `json:",omitempty"`
+	// retention has deleted log before this time, possibly under an earlier rule
+	LogSince     time.Time `json:",omitzero"`
+	StoredBytes  int64     `json:",omitempty"`
+	VerifiedUpTo string    `json:",omitempty"`
 }
 
-// storedMemory is the file. A draft names files that no one reads again before a manifest vouches for them, hence the checksum.
+// stateFile is the format of the file. It has a checksum because a draft names files that are not
+// read again before they are listed in a manifest.
 type storedMemory struct {
 	Version int
 	CRC32   uint32
@@ -101,7 +107,7 @@ func decodeMemory(b []byte) (memory, error) {
 	return m, nil
 }
 
-// save does not fail its caller: a full disk must not stop a backup.
+// saveState writes the state file and only logs a failure: a full disk must not stop a backup.
 func (r *Runner) save() {
 	if err := r.write(); err != nil {
 		r.o.Logger.Warn("cannot save the state of a backup task", "err", err)
@@ -122,7 +128,7 @@ func (r *Runner) write() error {
 		return err
 	}
 	if _, err := r.o.FS.Stat(r.o.Dir); err != nil {
-		return err // a database that was deleted must not get its directory back
+		return err // do not recreate the directory of a deleted database
 	}
 	if err := r.o.FS.MkdirAll(path.Dir(r.memoryName())); err != nil {
 		return err
@@ -144,7 +150,8 @@ func removeMemories(fsys vfs.FS, dir string, unwanted func(name string) bool) er
 	return err
 }
 
-// noteDamage keeps the newest names: only they can be of the chain that is built on.
+// addDamaged records a damaged file. Beyond damagedMax it keeps only the newest names, since only
+// they can belong to the current chain.
 func (m *targetMemory) noteDamage(name string) (isNew bool) {
 	at, known := slices.BinarySearch(m.Damaged, name)
 	if !known {
@@ -154,7 +161,8 @@ func (m *targetMemory) noteDamage(name string) (isNew bool) {
 	return !known
 }
 
-// openGap does nothing but widen a gap that is open.
+// openGap records a new gap. If a gap is already open, it only extends that gap back to the start
+// of g.
 func (m *targetMemory) openGap(g Gap) {
 	if n := len(m.Gaps); n > 0 && m.Gaps[n-1].To.IsZero() {
 		if g.From.Before(m.Gaps[n-1].From) {

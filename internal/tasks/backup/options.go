@@ -16,60 +16,72 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Options is what a Runner needs of its node. DB, NodeTag, Open, FS and Dir are required.
+// Options holds the resources that a Runner needs from its node. DB, NodeTag, Open, FS and Dir are
+// required.
 type Options struct {
 	DB      *database.DB
-	Cluster *cluster.Cluster // nil: snapshots have no cluster data, and there are no logical backups
+	Cluster *cluster.Cluster // if nil, snapshots have no cluster data and logical backups are refused
 	NodeTag string
 	Open    target.Opener
 
-	// For an encrypted database: its key, which snapshots keep wrapped by Config.Key, and the keys of its values in the cluster, for one use.
+	// DatabaseKey and Keys are set for an encrypted database. Snapshots store DatabaseKey wrapped
+	// with Config.Key. Keys returns the keys of the database's values in the cluster, for a single
+	// use.
 	DatabaseKey *secret.Sealed
 	Keys        func() *crypt.Outside
 
-	FS  vfs.FS // of the database
-	Dir string // of the database; the Runner keeps a small file below it
+	FS  vfs.FS // the database's file system
+	Dir string // the database's directory; the Runner keeps its state file below it
 
 	TempFS  vfs.FS // default FS
-	TempDir string // for restore drills, and logical backups on their way; default: below Dir
+	TempDir string // for restore drills and spooled logical backups; the default is below Dir
 
 	Now    func() time.Time // default time.Now
 	Random io.Reader        // for keys and IDs; default crypto/rand
 	Logger *slog.Logger
 
-	// Confirm returns nil only if this node still owns the task. It is asked before retention removes anything. Nil: it does.
+	// ConfirmOwnership returns nil only if this node still owns the task. Retention calls it before
+	// it deletes anything. If it is nil, the node is assumed to own the task.
 	Confirm func(ctx context.Context) error
-	// Pinned returns the backups that restores on any node are reading. Retention calls it before each
-	// removal, and stops if it fails. Nil means that there are none.
+	// Pinned returns the backups that restores on any node are reading. Retention calls it before
+	// each removal, and stops if it fails. Nil means that there are none.
 	Pinned func(ctx context.Context) ([]archive.ID, error)
-	// Turn, if not nil, is called before each backup that Ship makes by itself and each drill of Watch, and done after it. It may wait.
+	// AcquireSlot, if not nil, is called before each backup that Ship starts and each drill that
+	// Watch starts, and may block. The done function that it returns is called afterwards.
 	Turn func(ctx context.Context) (done func(), err error)
-	// OnBackup, if not nil, is told of each backup that Ship has made by itself.
+	// OnBackup, if not nil, is called with the outcome of each backup that Ship starts.
 	OnBackup func(Result, error)
 }
 
-// Config is what a backup task asks for. A Runner keeps its Config; after a change, close it and make another.
+// Config is the configuration of a backup task. It is fixed for the lifetime of a Runner: to change
+// it, close the Runner and create another.
 type Config struct {
-	TaskID uint64 // 0: a one-time backup, of which nothing is remembered
+	TaskID uint64 // 0 for a one-time backup, which keeps no state
 	Name   string
 	Kind   archive.Kind
 
-	Continuous     bool // Ship runs; snapshots only
-	Incremental    bool // increments are scheduled. Logical ones need tombstones, which then stay until they are backed up
-	ExcludeIndexes bool // snapshots have only the definitions of indexes
+	Continuous bool // the log is shipped by Ship; snapshots only
+	// Incremental is set if incremental backups are scheduled. Logical ones need tombstones, which
+	// are then retained until they are backed up.
+	Incremental    bool
+	ExcludeIndexes bool // snapshots contain only the definitions of indexes
 	Compression    archive.Compression
-	Key            *archive.Key // nil: not encrypted
-	AllowClearText bool         // without Key, an encrypted database is backed up all the same
+	Key            *archive.Key // nil means no encryption
+	AllowClearText bool         // allows backing up an encrypted database without Key
 
 	Destinations   []target.Destination
-	BytesPerSecond int64 // of all uploads together; 0: no limit
+	BytesPerSecond int64 // limit for all uploads together; 0 means no limit
 	Retention      plan.Rule
 
-	// LockFor is how long the files of a restore point cannot be deleted, in targets with object lock; 0: they are not locked.
+	// LockFor is how long the files of a restore point are protected from deletion, in targets with
+	// object lock. 0 means that files are not locked.
 	LockFor time.Duration
-	// FullEvery is the longest time between two scheduled full backups. A chain is locked for that much longer than LockFor, and takes no increments after it.
-	// Default: LockFor.
+	// FullEvery is the longest interval between two scheduled full backups. A chain is locked for
+	// FullEvery longer than LockFor, and accepts no incremental backups once FullEvery has passed.
+	// The default is LockFor.
 	FullEvery time.Duration
 
-	Drill bool // restore each full backup aside, and the continuous log once a day
+	// Drill enables restore drills: a test restore of each full backup, and of the continuous log
+	// once a day.
+	Drill bool
 }

@@ -10,21 +10,24 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// pacer lets long work run at full speed while the database is idle, and for a quarter or a twelfth of the time while clients write, in slices well below a
-// millisecond. It measures the work itself, so it suits a slow disk or processor as well as a fast one.
+// pacer throttles long-running work. The work runs at full speed while the database is idle. While
+// clients write, it runs for a quarter of the time (a twelfth if gentle is set), in slices well
+// below a millisecond. Pauses are proportional to the measured duration of the work, so the pacer
+// suits slow and fast disks and CPUs alike.
 type pacer struct {
 	env      *storage.Env
 	gentle   bool
 	tx       storage.TxID
 	seen     bool
 	lastBusy time.Time
-	working  time.Time // since when; zero before the first step
+	working  time.Time // start of the current slice of work; zero before the first step
 }
 
-// rest says that the caller has waited for something else.
+// resetWork starts a new slice of work. Call it after waiting for something else, so that the wait
+// does not count as work.
 func (p *pacer) rest() { p.working = time.Now() }
 
-// factor is how much longer it pauses than it works.
+// factor returns the ratio of pause time to work time.
 func (p *pacer) factor() time.Duration {
 	if p.gentle {
 		return gentleFactor
@@ -32,7 +35,8 @@ func (p *pacer) factor() time.Duration {
 	return pauseFactor
 }
 
-// step is called after each small piece of work. It fails when ctx has ended.
+// step pauses if necessary. Call it after each small unit of work. It returns an error once ctx is
+// done.
 func (p *pacer) step(ctx context.Context) error {
 	now, tx := time.Now(), p.env.LastCommit().Tx
 	if p.seen && tx != p.tx {
@@ -48,13 +52,15 @@ func (p *pacer) step(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// yielding is a target whose files are written and read back in pieces with pauses, while clients write.
+// yieldingTarget is a target that pauses between the chunks of an upload or a download while
+// clients write.
 type yielding struct {
 	target.Target
 	env *storage.Env
 }
 
-// yielder returns a function for one file, which pauses if there was a commit a moment ago.
+// yieldFunc returns the yield function for one file. The function pauses if the last commit was
+// within busyWindow, and reports whether it did.
 func (t yielding) yielder(ctx context.Context) func() bool {
 	return func() bool {
 		age := time.Since(t.env.LastCommit().Time)
@@ -82,7 +88,7 @@ func (t yielding) Get(ctx context.Context, name string, from, length int64) (io.
 type yieldingReader struct {
 	io.ReadCloser
 	yield func() bool
-	read  int // since the last pause
+	read  int // bytes since the last pause
 }
 
 func (r *yieldingReader) Read(b []byte) (int, error) {

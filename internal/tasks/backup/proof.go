@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// Drill restores the newest point of each target aside, and compares it with the database. It waits while a backup runs. The error joins a
-// *TargetError for each target that fails; Status tells of all.
+// Drill restores the newest restore point of each target to a temporary directory, and compares it
+// with the database. It waits while a backup is running. The error joins one *TargetError for each
+// target that fails. Status reports the outcome for all targets.
 func (r *Runner) Drill(ctx context.Context) error {
 	if err := r.check(); err != nil {
 		return err
@@ -32,7 +33,8 @@ func (r *Runner) Drill(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// drill needs the turn, so that retention removes nothing under it.
+// drill runs a restore drill for one target and records the outcome. The caller holds runMu, so
+// that retention cannot delete files during the drill.
 func (r *Runner) drill(ctx context.Context, d *destination, want plan.Want) error {
 	r.mu.Lock()
 	round := d.memory.Drills
@@ -45,7 +47,7 @@ func (r *Runner) drill(ctx context.Context, d *destination, want plan.Want) erro
 		})
 	}
 	if err != nil && (ctx.Err() != nil || r.unlessClosed() != nil) {
-		return err // it says nothing of the backup
+		return err // the error is no fault of the backup
 	}
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		r.noteFinding(d, damage.Name, damage.Damage)
@@ -61,16 +63,20 @@ func (r *Runner) drill(ctx context.Context, d *destination, want plan.Want) erro
 	}
 	r.mu.Unlock()
 	if is[*verify.MismatchError](err) && b != nil && b.id == result.Backup {
-		r.noteDamage(d, b.name) // no file is to blame, but an increment on it would be as wrong
+		// No single file is damaged, but an incremental backup on this base would be just as wrong.
+		r.noteDamage(d, b.name)
 	}
 	r.save()
 	return err
 }
 
-// Verify reads the task's files in each target again, and compares them with their hashes: all of them, or with budgetBytes about so many in each
-// target, from where the last such call ended. The next backup does not build on what is damaged. Backups go on meanwhile.
+// Verify reads the task's files in each target and compares them with their hashes. If budgetBytes
+// is 0, it reads all files. Otherwise it reads about that many bytes per target, continuing where
+// the last such call ended. The next backup does not build on damaged files. Backups may run
+// concurrently.
 //
-// The error joins a *TargetError for each target that has damage or cannot be read. The result is of all targets together.
+// The error joins one *TargetError for each target that has damaged files or cannot be read. The
+// result is the sum over all targets.
 func (r *Runner) Verify(ctx context.Context, budgetBytes int64) (Verification, error) {
 	if err := r.check(); err != nil {
 		return Verification{}, err
@@ -110,10 +116,12 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 		return Verification{}, context.Cause(ctx)
 	}
 	read := err == nil
-	if read && manifest == "" && report.TotalFiles+report.ProblemCount == 0 { // not remembered: the first backup ends it
+	// not recorded in the state, since the first backup resolves it
+	if read && manifest == "" && report.TotalFiles+report.ProblemCount == 0 {
 		return Verification{}, &InvalidError{Reason: "there is no backup of this task to verify"}
 	}
-	if read && report.ProblemCount > 0 && !r.isNewest(d, manifest) { // retention may have removed what was expected
+	// retention may have deleted the expected files in the meantime
+	if read && report.ProblemCount > 0 && !r.isNewest(d, manifest) {
 		o.Expect = verify.Expect{}
 		report, err = verify.Files(ctx, t, r.c.Key, o)
 		read = err == nil
@@ -139,7 +147,8 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 	return v, err
 }
 
-// expect returns the files of which no other file tells. It needs Runner.mu.
+// expectedFiles describes the files whose loss a listing cannot reveal, because no other file
+// refers to them. The caller holds Runner.mu.
 func (r *Runner) expect(d *destination) verify.Expect {
 	e := verify.Expect{LogSince: later(time.Unix(1, 0), later(d.memory.LogSince, r.logSince()))}
 	if name := d.memory.Manifest; name != "" {
@@ -147,14 +156,15 @@ func (r *Runner) expect(d *destination) verify.Expect {
 	}
 	if s := d.shipper; s.isConnected() {
 		e.Timeline, e.ClusterIndex = s.timeline.Name(), s.clusterIndex
-		if s.isWhole() && s.position.Tx > d.base.end.Tx { // else retention may have removed the last file
+		if s.isWhole() && s.position.Tx > d.base.end.Tx { // otherwise retention may have deleted the last log file
 			e.Tx, s.verified = s.position.Tx, s.position.Tx
 		}
 	}
 	return e
 }
 
-// logSince returns the time before which retention removes the log of chains that stay; zero if it does not.
+// logSince returns the time before which retention deletes the log of retained chains, or zero if
+// it keeps that log.
 func (r *Runner) logSince() time.Time {
 	if r.c.Retention.PointInTimeFor == 0 {
 		return time.Time{}
@@ -168,7 +178,8 @@ func (r *Runner) isNewest(d *destination, manifest string) bool {
 	return d.memory.Manifest == manifest
 }
 
-// noteFinding is noteDamage for a file that may be missing. That needs no remembering: each listing shows it, until the file is put back.
+// recordProblem is like recordDamage, but for a file that may be missing. A missing file is not
+// recorded, because every listing shows that it is missing until it is put back.
 func (r *Runner) noteFinding(d *destination, name string, damage archive.Damage) {
 	if damage != archive.Missing && name != "" {
 		r.noteDamage(d, name)
@@ -179,7 +190,7 @@ func (r *Runner) noteFinding(d *destination, name string, damage archive.Damage)
 	d.shipper.suspect(name)
 }
 
-// noteDamage remembers a file that is not as it was written, so that nothing is built on it.
+// recordDamage records that a file differs from what was written, so that no backup builds on it.
 func (r *Runner) noteDamage(d *destination, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -192,18 +203,20 @@ func (r *Runner) noteDamage(d *destination, name string) {
 	d.shipper.suspect(name)
 }
 
-// suspect has the target listed at once. It needs Runner.mu.
+// requestAudit makes the shipper list the target at its next step, because of a problem with the
+// named file. The caller holds Runner.mu.
 func (s *shipper) suspect(name string) {
 	if !s.isConnected() {
 		return
 	}
 	s.doubted = true
 	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.badCluster, name) && len(s.badCluster) < damagedMax {
-		s.stale, s.badCluster = true, append(s.badCluster, name) // a snapshot has all cluster data
+		s.stale, s.badCluster = true, append(s.badCluster, name) // a snapshot contains all cluster data
 	}
 }
 
-// damaged returns the first names of what is known to be damaged or missing.
+// damagedNames returns the names of files that are known to be damaged or missing: the last
+// reportedNamesMax in sort order, which are the newest.
 func (m *targetMemory) damaged() []string {
 	names := slices.Clone(m.Damaged)
 	if m.LastVerification != nil {
@@ -214,8 +227,9 @@ func (m *targetMemory) damaged() []string {
 	return names[max(0, len(names)-namesShown):]
 }
 
-// Watch keeps the backups proven until ctx ends. Each hour it verifies some files, so that each is read again within 30 days. With Config.Drill it
-// makes a drill each day if the task is continuous, and makes up for one that was interrupted or has failed. Status has the outcomes.
+// Watch checks the backups periodically until ctx is done. Every hour it verifies some files, so
+// that each file is read again within 30 days. If Config.Drill is set, it runs a daily drill for a
+// continuous task, and repeats a drill that was interrupted or failed. Status reports the outcomes.
 func (r *Runner) Watch(ctx context.Context) {
 	for r.check() == nil && retry.Sleep(ctx, watchEvery) == nil {
 		for _, d := range r.destinations {
@@ -232,7 +246,7 @@ func (r *Runner) Watch(ctx context.Context) {
 			if err != nil {
 				continue
 			}
-			if _, drill = r.due(d); drill { // unless a full backup has had the turn
+			if _, drill = r.due(d); drill { // a full backup, with its own drill, may have run while Watch waited
 				err = r.drill(ctx, d, plan.Want{})
 			}
 			if done(); err != nil && ctx.Err() == nil {
@@ -242,7 +256,8 @@ func (r *Runner) Watch(ctx context.Context) {
 	}
 }
 
-// due returns how many bytes of a target are to be verified now, and whether it needs a drill.
+// dueChecks returns how many bytes of a target are due for verification, and whether a drill is
+// due.
 func (r *Runner) due(d *destination) (budgetBytes int64, drill bool) {
 	now := r.o.Now()
 	r.mu.Lock()
@@ -251,9 +266,11 @@ func (r *Runner) due(d *destination) (budgetBytes int64, drill bool) {
 	if m.LastFull == nil {
 		return 0, false
 	}
-	isOlder := func(t time.Time, age time.Duration) bool { return now.Sub(t).Abs() >= age } // the clock may have been ahead
+	// the clock may have been ahead
+	isOlder := func(t time.Time, age time.Duration) bool { return now.Sub(t).Abs() >= age }
 	if v := m.LastVerification; v == nil || isOlder(v.Time, verifyEvery) {
-		budgetBytes = 1 + m.StoredBytes/int64(verifyWithin/verifyEvery)*2 // twice, since new files come meanwhile
+		// doubled, because new files are added in the meantime
+		budgetBytes = 1 + m.StoredBytes/int64(verifyWithin/verifyEvery)*2
 	}
 	switch last := m.LastDrill; {
 	case !r.c.Drill || r.c.Continuous && (!d.shipper.isConnected() || d.shipper.needsBackup()):

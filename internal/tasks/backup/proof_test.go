@@ -25,7 +25,7 @@ func TestRetention_WaitsForProof(t *testing.T) {
 		if w.backUp(true); w.status(0).LastProven.IsZero() {
 			w.t.Fatalf("the drill: %+v", w.status(0).LastDrill)
 		}
-		w.config.Drill = false // an unproven chain that the rule lets go
+		w.config.Drill = false // write a chain without a drill, which retention may delete
 		w.restart()
 		w.backUp(true)
 		w.config.Drill = true
@@ -150,7 +150,7 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 				wg.Go(func() { w.runner.Watch(ctx) })
 				for i := 0; i < 10 && len(w.status(0).Damaged) == 0; i++ {
 					w.runner.mu.Lock()
-					w.runner.destinations[0].memory.LastVerification = nil // so it is due
+					w.runner.destinations[0].memory.LastVerification = nil // make the verification due
 					w.runner.mu.Unlock()
 					w.wait(watchEvery + time.Minute)
 				}
@@ -164,7 +164,7 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 					return
 				}
 				w.change(1)
-				w.runner.mu.Lock() // a whole day of ticks takes seconds
+				w.runner.mu.Lock() // backdate the drill: simulating a whole day takes seconds
 				w.runner.destinations[0].memory.LastDrill = &Drill{Time: time.Now().Add(-drillEvery)}
 				w.runner.mu.Unlock()
 				w.wait(watchEvery)
@@ -221,7 +221,8 @@ func TestVerify_MissesNoFileAndBlamesNoRetention(t *testing.T) {
 	})
 }
 
-// A file system that is not mounted looks like an empty folder, and no file tells of the newest backup.
+// An unmounted file system looks like an empty folder, and no other file refers to the newest
+// backup.
 func TestVerify_MissesBackupsAfterARestart(t *testing.T) {
 	long(t)
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {

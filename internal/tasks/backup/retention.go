@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// retain applies the rule in a target whose backup has succeeded. What goes wrong is in the result, and does not fail the backup.
+// applyRetention applies the retention rule in a target whose backup succeeded. Errors go into the
+// result and do not fail the backup, so it always returns nil.
 func (u *run) retain(ctx context.Context, l *leg) error {
 	if u.c.TaskID == 0 {
 		return nil
@@ -78,8 +79,8 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 	return u.removeAll(ctx, l, expired.Remove, own.Read)
 }
 
-// removeAll carries out removals that were planned around the pinned backups. Removing can take long,
-// so it stops when a restore pins another backup; the next run of retention continues.
+// removeAll carries out removals that were planned to spare the pinned backups. That can take a
+// long time, so it stops when a restore pins another backup; the next run of retention continues.
 func (u *run) removeAll(ctx context.Context, l *leg, removals []plan.Removal, pinned []archive.ID) error {
 	for i, removal := range removals {
 		if i > 0 {
@@ -125,7 +126,8 @@ func (r *Runner) beingRestored() (ids []archive.ID) {
 	return ids
 }
 
-// markDamage tells a catalog what only reading has shown, so that a damaged chain does not count as one to keep in the place of a sound one.
+// markDamage adds damage that was found by reading files to a catalog, so that retention does not
+// keep a damaged chain in place of an intact one. damaged must be sorted.
 func markDamage(c *archive.Catalog, damaged []string) {
 	if len(damaged) == 0 {
 		return
@@ -139,7 +141,8 @@ func markDamage(c *archive.Catalog, damaged []string) {
 	}
 }
 
-// remove stops at the first file that stays, since those after it are needed as long as it is there.
+// remove deletes the files of one removal in order. It stops at the first file that cannot be
+// deleted, because that file still needs the ones after it.
 func (u *run) remove(ctx context.Context, l *leg, removal plan.Removal) error {
 	for i, name := range removal.Files {
 		err := l.target.Remove(ctx, name)
@@ -155,7 +158,9 @@ func (u *run) remove(ctx context.Context, l *leg, removal plan.Removal) error {
 		u.mu.Lock()
 		l.memory.Damaged = slices.DeleteFunc(l.memory.Damaged, func(damaged string) bool { return damaged == name })
 		u.mu.Unlock()
-		if i == 0 && len(removal.Files) > 1 { // a target that only says that it has removed a manifest would be left with a backup without files
+		// Check that the first file is really gone. A target that only pretends to delete a
+		// manifest would be left with a backup that lacks its files.
+		if i == 0 && len(removal.Files) > 1 {
 			if there, err := archive.Exists(ctx, l.target, name); err != nil {
 				return err
 			} else if there {

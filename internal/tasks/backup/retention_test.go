@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// People put a chain aside, and filers show their own snapshots as a subfolder.
+// Users keep copies of a chain, and file servers show their own snapshots as a subfolder.
 func TestRetention_LeavesCopiesAlone(t *testing.T) {
 	long(t)
 	for _, copyOf := range []func(string) string{
@@ -79,7 +79,7 @@ func TestRetention_TrimsTheLogBesideBackupsWithAnEarlierKey(t *testing.T) {
 	})
 }
 
-// crampedDisk has no room for a restored copy.
+// fullDisk has no space for a restored copy.
 type crampedDisk struct{ vfs.FS }
 
 func (crampedDisk) FreeBytes(string) (int64, bool) { return 1, true }

@@ -21,8 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Runner does the work of one backup task on one open database. Its methods may be called by several goroutines; backups and drills take
-// turns.
+// Runner does the work of one backup task on one open database. Its methods are safe for concurrent
+// use; backups and drills run one at a time.
 type Runner struct {
 	o            Options
 	c            Config
@@ -34,15 +34,17 @@ type Runner struct {
 	made         time.Time
 	tuning       tuning
 
+	// held during a backup or a drill
 	turn   turn
-	saving sync.Mutex // held while the memory is written
+	saving sync.Mutex // held while the state file is written
 
-	mu      sync.Mutex // guards what follows, and what destination and shipper say
+	mu      sync.Mutex // guards the fields below, and the marked fields of destination and shipper
 	memory  memory
 	running *Progress
 }
 
-// New returns the Runner of a task. It reads what an earlier one has noted, and contacts no target. End with Close.
+// New returns a Runner for a task. It loads the state that an earlier Runner saved, and contacts no
+// target. The caller must call Close.
 func New(o Options, c Config) *Runner {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -68,14 +70,15 @@ func New(o Options, c Config) *Runner {
 	return r
 }
 
-// isUnused says whether a hold is of this task, but of no use to it since its definition has changed.
+// isObsoleteHold reports whether a hold belongs to this task but is no longer needed, because the
+// task's definition has changed. wanted says that the task still uses this kind of hold.
 func (r *Runner) isUnused(hold string, wanted bool) bool {
 	task, ok := taskOf(hold)
 	return ok && task == r.c.TaskID && !(wanted && slices.ContainsFunc(r.destinations, func(d *destination) bool { return d.hold == hold }))
 }
 
-// Close notes where the task is, and ends the connections. The other methods must have returned. Journals and tombstones stay held for the next
-// Runner of the task.
+// Close saves the task's state and closes the connections to the targets. All other methods must
+// have returned. Journals and tombstones remain held for the task's next Runner.
 func (r *Runner) Close() {
 	r.save()
 	for _, d := range r.destinations {
@@ -85,8 +88,9 @@ func (r *Runner) Close() {
 	}
 }
 
-// Forget is for a task that was deleted or has moved to another node: it releases what the task holds in the database, and what it has noted. The
-// targets stay as they are. It may be called before or after Close; what it fails to release is left to Sweep.
+// Cleanup releases the task's holds in the database and deletes its state file. Call it for a task
+// that was deleted or has moved to another node. It does not touch the targets. It may be called
+// before or after Close. Anything that it fails to release is left for Sweep.
 func (r *Runner) Forget() {
 	r.saving.Lock()
 	defer r.saving.Unlock()
@@ -100,7 +104,8 @@ func (r *Runner) Forget() {
 	}
 }
 
-// Sweep releases what backup tasks hold in a database and have noted in its directory, unless keep wants it.
+// Sweep releases the holds and deletes the state files of all backup tasks of a database, except
+// for the tasks for which keep returns true.
 func Sweep(ctx context.Context, db *database.DB, fsys vfs.FS, dir string, keep func(task uint64) bool) error {
 	unwanted := func(name string) bool {
 		task, ok := taskOf(name)
@@ -118,14 +123,16 @@ func releaseLogs(env *storage.Env, unwanted func(hold string) bool) (err error) 
 	return err
 }
 
-// taskOf reads the task in the name of a hold or of a memory: digits, up to a slash or a period.
+// taskOf parses the task ID in the name of a hold or a state file: the digits before the first
+// slash or period.
 func taskOf(name string) (task uint64, ok bool) {
 	end := strings.IndexAny(name, "/.")
 	task, err := strconv.ParseUint(name[:max(end, 0)], 10, 64)
 	return task, err == nil
 }
 
-// Status contacts no target, and does not wait for a backup.
+// Status returns the current status of the task. It contacts no target and does not wait for a
+// running backup.
 func (r *Runner) Status() Status {
 	last, now := r.env.LastCommit(), r.o.Now()
 	r.mu.Lock()
@@ -148,7 +155,7 @@ func (r *Runner) Status() Status {
 	return s
 }
 
-// check refuses work that the Config does not allow.
+// checkConfig returns an *InvalidError if the Config cannot be used.
 func (r *Runner) check() error {
 	switch {
 	case len(r.destinations) == 0:
@@ -165,7 +172,8 @@ func (r *Runner) check() error {
 	return nil
 }
 
-// keepUntil returns the end of the lock of a chain that begins now, or of a log file: later restore points need these too.
+// keepUntil returns the end of the object lock for a chain that starts now, or for a log file
+// written now. It is later than now+LockFor, because later restore points need these files too.
 func (r *Runner) keepUntil(now time.Time) time.Time {
 	if r.c.LockFor == 0 {
 		return time.Time{}
@@ -173,12 +181,13 @@ func (r *Runner) keepUntil(now time.Time) time.Time {
 	return now.Add(r.c.FullEvery + lockSlack + r.c.LockFor).UTC().Truncate(time.Second)
 }
 
-// lockLasts says whether files that are locked until then would protect a restore point of now for long enough.
+// lockSuffices reports whether an object lock that ends at until protects a restore point taken now
+// for at least LockFor.
 func (r *Runner) lockLasts(until time.Time) bool {
 	return r.c.LockFor == 0 || !until.Before(r.o.Now().Add(r.c.LockFor))
 }
 
-// turn is a lock for which a caller need not wait beyond its context.
+// ctxMutex is a mutex whose lock method gives up when its context is done.
 type turn chan struct{}
 
 func newTurn() turn { return make(turn, 1) }
@@ -194,7 +203,8 @@ func (t turn) take(ctx context.Context) error {
 
 func (t turn) give() { <-t }
 
-// failing returns what is known of a failure after one more outcome.
+// updateFailure returns the Failure that follows before after an attempt with outcome err. It is
+// nil after a success, and keeps Since across consecutive failures.
 func failing(before *Failure, err error, now time.Time) *Failure {
 	if err == nil {
 		return nil

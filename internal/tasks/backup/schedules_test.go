@@ -20,21 +20,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 )
 
-// trouble is faults in random calls of the targets, and a power cut in one of them.
+// faultInjector injects faults into random calls of the targets, and cuts the power during one of
+// the calls.
 type trouble struct {
 	*world
 	seen map[string]int
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	chance  *rand.Rand
 	faults  []targettest.Fault
 	percent int
-	cutIn   int // calls until the power is cut; below 0: never
+	cutIn   int // calls until the power cut; negative means never
 	cut     *image
 	damaged bool // a target has stored wrong bytes
 }
 
-// image is what is left of a node and its targets, and what the node had promised until then.
+// crashImage is the node's disk and its targets after a power cut, and the status that the node had
+// reported until then.
 type image struct {
 	status  Status
 	disk    *memfs.FS
@@ -71,7 +73,7 @@ func (x *trouble) isCut() bool {
 	return x.cut != nil
 }
 
-// life runs the node from a start to a power cut.
+// runUntilPowerCut starts the node, runs random steps until a power cut, and checks what remains.
 func (x *trouble) life() {
 	x.start()
 	x.mu.Lock()
@@ -132,7 +134,8 @@ func (x *trouble) step() {
 	}
 }
 
-// wantPromises restores what the status has called safe, and a point that the listing offers.
+// wantReportedPoints restores the points that the status reported as safe, and one point that the
+// listing offers.
 func (x *trouble) wantPromises(s Status) {
 	for i, t := range s.Targets {
 		m := x.targets[i]
@@ -163,7 +166,8 @@ func (x *trouble) wantPromises(s Status) {
 	}
 }
 
-// isSuperseded says whether a target has a later backup, for which retention may have removed this one.
+// isSuperseded reports whether a target has a later backup, in which case retention may have
+// deleted this one.
 func (x *trouble) isSuperseded(m *targettest.Memory, file string) bool {
 	all := x.catalog(m).Backups
 	return x.config.Retention != plan.Rule{} && len(all) > 0 && all[len(all)-1].FileName() > file
@@ -182,7 +186,7 @@ func (x *trouble) wantOffer(m *targettest.Memory) {
 	span := points.Spans[x.rng.IntN(len(points.Spans))]
 	want := plan.Want{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(x.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
 	r, err := x.tryRestore(m, want)
-	if is[*archive.DamagedError](err) && x.damaged { // a listing cannot know
+	if is[*archive.DamagedError](err) && x.damaged { // a listing cannot detect corrupt content
 		return
 	}
 	if err != nil || r.point.Tx != want.Tx {
@@ -191,7 +195,7 @@ func (x *trouble) wantOffer(m *targettest.Memory) {
 	x.wantSound(r)
 }
 
-// ROOKERY_BACKUP_SCHEDULES says how many, and SEED which is the first.
+// ROOKERY_BACKUP_SCHEDULES sets the number of random schedules, and SEED the first seed.
 func TestRunner_KeepsItsPromisesUnderFaults(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -208,7 +212,7 @@ func TestRunner_KeepsItsPromisesUnderFaults(t *testing.T) {
 			for range 2 {
 				x.life()
 			}
-			// Once the faults end, all becomes well without help.
+			// Once the faults stop, the task recovers by itself.
 			w.start()
 			w.change(1)
 			if w.config.Continuous {
@@ -229,7 +233,8 @@ func TestRunner_KeepsItsPromisesUnderFaults(t *testing.T) {
 		})
 	}
 	t.Log(seen)
-	if schedules < 300 || t.Failed() { // goroutines take their calls in any order, so a few schedules may miss something
+	// the order of calls is not deterministic, so a small number of schedules may miss a case
+	if schedules < 300 || t.Failed() {
 		return
 	}
 	for _, rare := range []string{"a power cut in a call", "a resumed backup", "a removal", "a gap", "a promise compared", "Incremental", "Log", "Unchanged"} {

@@ -12,9 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// Ship keeps each target up to date with the database's commits and its cluster data, until ctx ends or the database is closed; then it returns
-// nil. It makes the backups on which the log builds by itself: the full one of a new timeline, and the increment that closes a gap. It outlasts
-// failures of targets, and Status tells of them. Only one call may run.
+// Ship keeps each target up to date with the database's commits and cluster data until ctx is done
+// or the database is closed, and then returns nil. It takes the backups on which the log builds:
+// the full backup of a new timeline, and the incremental backup that closes a gap. It keeps running
+// when targets fail, and Status reports the failures. Only one call may run at a time.
 func (r *Runner) Ship(ctx context.Context) error {
 	if err := r.check(); err != nil {
 		return err
@@ -44,7 +45,8 @@ func (r *Runner) Ship(ctx context.Context) error {
 	return nil
 }
 
-// observe keeps the status true while a shipper waits for its target.
+// refreshLogStatus keeps the status current while a shipper is blocked on its target. It advances
+// SafeAt for an idle database, and detects that held journals were discarded.
 func (r *Runner) observe() {
 	now := r.o.Now()
 	last := r.env.LastCommit()
@@ -68,7 +70,8 @@ func (r *Runner) observe() {
 	}
 }
 
-// catchUp makes backups for the targets in which the log has nothing to build on.
+// runBaseBackups takes backups for the targets whose log needs one, with exponential backoff, until
+// ctx is done.
 func (r *Runner) catchUp(ctx context.Context) {
 	for wait, delay := pollEvery, retryMin; retry.Sleep(ctx, wait) == nil; {
 		if wait = pollEvery; len(r.needy()) == 0 {
@@ -85,14 +88,16 @@ func (r *Runner) catchUp(ctx context.Context) {
 		if r.o.OnBackup != nil && len(result.Targets) > 0 {
 			r.o.OnBackup(result, err)
 		}
-		// Also after a success: a target that damages every file must not get backups without end.
+		// Back off after a success too: a target that corrupts every file must not cause an endless
+		// series of backups.
 		for until := time.Now().Add(delay); time.Now().Before(until) && !r.hasNewNeed(result) && retry.Sleep(ctx, pollEvery) == nil; {
 		}
 		delay = retry.Backoff{Min: retryMin, Max: retryMax}.Next(delay)
 	}
 }
 
-// hasNewNeed says whether a target needs a backup that had no part in the last one: it need not wait with those that failed.
+// otherTargetNeedsBackup reports whether a target that was not part of the last backup needs one.
+// Such a target does not have to wait for the backoff of the failed ones.
 func (r *Runner) hasNewNeed(last Result) bool {
 	return len(last.Targets) > 0 && slices.ContainsFunc(r.needy(), func(d *destination) bool {
 		return !slices.ContainsFunc(last.Targets, func(t TargetResult) bool { return t.Location == d.Location() })
@@ -116,14 +121,15 @@ func (r *Runner) backUpNeedy(ctx context.Context) (Result, error) {
 		return Result{}, err
 	}
 	defer done()
-	needy := r.needy() // a scheduled backup may have had the turn
+	needy := r.needy() // a scheduled backup may have run in the meantime
 	if len(needy) == 0 {
 		return Result{}, nil
 	}
 	return (&run{Runner: r, forced: true}).backUp(ctx, needy)
 }
 
-// takeTurns waits for the node's turn and then for the task's, in the order of a scheduled backup.
+// acquireRun acquires the node's backup slot and then runMu, in the same order as a scheduled
+// backup. done releases both.
 func (r *Runner) takeTurns(ctx context.Context) (done func(), err error) {
 	release := func() {}
 	if r.o.Turn != nil {
@@ -138,14 +144,16 @@ func (r *Runner) takeTurns(ctx context.Context) (done func(), err error) {
 	return func() { r.turn.give(); release() }, nil
 }
 
-// isShipping says whether a shipper has found that the target's log of the timeline is the database's.
+// isShipping reports whether a shipper has already confirmed that the target's log of the timeline
+// belongs to the database's history.
 func (r *Runner) isShipping(d *destination, l *archive.Timeline) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return d.shipper.isConnected() && d.shipper.timeline == l
 }
 
-// secure notes that a commit of the timeline can be restored, and that no later one was made before the given time.
+// advanceSafePoint records that commit p of the timeline can be restored, and that no later commit
+// was made before at. The caller holds Runner.mu.
 func (d *destination) secure(p storage.LogPoint, at time.Time) {
 	if m := d.memory; p.Tx >= m.Safe.Tx {
 		if m.Safe = p; at.After(m.SafeAt) {
@@ -173,8 +181,8 @@ func (r *Runner) logStatus(d *destination, last storage.LogPoint, now time.Time)
 	return s
 }
 
-// logWillDo says whether the shipped log can stand for an increment. After scattered writes it is far smaller than the changed pages, and it is in
-// the target anyway.
+// logSuffices reports whether the shipped log can serve as the incremental backup. After scattered
+// writes the log is far smaller than the changed pages, and it is already in the target.
 func (u *run) logWillDo(ctx context.Context, l *leg) bool {
 	u.mu.Lock()
 	s := l.shipper
@@ -185,13 +193,16 @@ func (u *run) logWillDo(ctx context.Context, l *leg) bool {
 	case !whole || l.log.bytes > u.tuning.replayBytesMax:
 		return false
 	case rule.PointInTimeFor > 0 && u.started.Sub(l.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-lockSlack:
-		return false // retention removes the log before the backups, and must leave a restore point of each day
+		// Retention deletes the log earlier than the backups, and must leave a restore point for
+		// each day.
+		return false
 	}
 	return l.log.bytes < u.tuning.weighBytesMin || !u.pagesAreSmaller(ctx, l)
 }
 
-// pagesAreSmaller counts the changed pages, and takes them to compress like those of the full backup. What keeps it from reading is left for the
-// snapshot to report.
+// pagesAreSmaller reports whether the changed pages are smaller than the shipped log, assuming that
+// they compress like the pages of the full backup. After a read error it returns true, so that the
+// snapshot reports the error.
 func (u *run) pagesAreSmaller(ctx context.Context, l *leg) bool {
 	packed, pages := 1.0, 0.0
 	for _, p := range l.chain[0].Documents.Parts {
@@ -205,7 +216,7 @@ func (u *run) pagesAreSmaller(ctx context.Context, l *leg) bool {
 	pace, buf := pacer{env: u.env}, make([]byte, archive.FrameBytes)
 	for left := float64(l.log.bytes) * pages / packed; left > 0; {
 		_, changed, err := x.Next(l.parent.Documents.Start.Tx, buf)
-		if err != nil || pace.step(ctx) != nil { // io.EOF, as a rule
+		if err != nil || pace.step(ctx) != nil { // usually io.EOF
 			return true
 		}
 		left -= float64(len(changed) / archive.PageBytes)
@@ -213,7 +224,8 @@ func (u *run) pagesAreSmaller(ctx context.Context, l *leg) bool {
 	return false
 }
 
-// flushLogs ships up to the last commit where the log stands for the increment.
+// flushLogs ships the log up to the last commit to the targets in which it serves as the
+// incremental backup.
 func (u *run) flushLogs(ctx context.Context, legs []*leg) {
 	legs = slices.DeleteFunc(alive(legs), func(l *leg) bool { return l.result.Method != MethodLog })
 	startStep(ctx, legs, func(ctx context.Context, l *leg) error {

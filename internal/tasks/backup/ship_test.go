@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 )
 
-// promised is the time within which a commit is in each target.
+// shipDeadline is the promised time within which a commit reaches each target.
 const promised = 10 * time.Second
 
 // ship starts a continuous task, and waits for its first backup.
@@ -30,7 +30,8 @@ func (w *world) ship() {
 	w.wait(promised)
 }
 
-// wantProtected wants each target to say that it has all, and to have it.
+// wantProtected checks that each target is reported as up to date, and restores to the newest
+// commit.
 func (w *world) wantProtected() {
 	w.t.Helper()
 	for i := range w.targets {
@@ -105,7 +106,7 @@ func TestShip_KeepsUpAndThenUploadsNothing(t *testing.T) {
 			w.wantClusterData(m)
 		}
 		backuptest.Propose(w.t, w.cluster, state.PutRecordFields{Name: dbName, Fields: json.RawMessage(`{"Expiration":{"Disabled":false}}`)})
-		w.wait(promised) // the record has changed, and no value
+		w.wait(promised) // the database record has changed, but no value has
 		w.wantClusterData(m)
 		m.SetFaults(onPut(".log", 0, targettest.FailBefore, false))
 		w.change(2)
@@ -274,7 +275,7 @@ func TestBackup_IncrementIsTheLogsEnd(t *testing.T) {
 		w.wantProtected()
 
 		w.runner.tuning.weighBytesMin = 1
-		for range 300 { // much log, few pages
+		for range 300 { // a lot of log, but few changed pages
 			must(w.t, w.db.Do(w.t.Context(), put(w.t, "hot/1", `{"N":1}`)))
 		}
 		w.wait(promised)
@@ -284,7 +285,7 @@ func TestBackup_IncrementIsTheLogsEnd(t *testing.T) {
 		w.backUp(false, MethodLog)
 
 		w.wait(2 * time.Hour)
-		w.backUp(false, MethodIncremental) // the log will be removed before the backups
+		w.backUp(false, MethodIncremental) // retention deletes the log earlier than the backups
 		w.wantProtected()
 	})
 }
@@ -300,7 +301,8 @@ func TestBackup_WorksOnAFullDisk(t *testing.T) {
 		must(w.t, w.db.Env().Flush())
 		w.disk.SetSizeBytesMax(w.disk.UsedBytes())
 		for _, method := range []Method{MethodIncremental, MethodFull} {
-			w.runner = New(w.runner.o, w.runner.c) // without Ship, so that a backup has to look for the log's end itself
+			// without Ship, so that the backup has to find the end of the log itself
+			w.runner = New(w.runner.o, w.runner.c)
 			w.backUp(method == MethodFull, method)
 			w.wantNewest()
 			w.runner.Close()
@@ -336,7 +338,8 @@ func TestShip_GoesOnWhileTheTargetIsListed(t *testing.T) {
 			}
 		}
 		w.wait(time.Minute)
-		content := m.File(late) // a listing can lack a file that came meanwhile, and have the next
+		// a listing can lack a file that was uploaded while it ran, yet include the next one
+		content := m.File(late)
 		m.SetFile(late, nil)
 		close(listed)
 		w.wait(0)

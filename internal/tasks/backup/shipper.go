@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Reasons for gaps, beside those for a new timeline.
+// Reasons for gaps, other than the start of a new timeline.
 const (
 	damagedLog   = "a log file in the target is damaged"
 	damagedChain = "a file of a backup in the target is damaged or missing"
@@ -23,38 +23,40 @@ const (
 	goneLog      = "the node could not keep its journals until they were shipped"
 )
 
-// shipper sends the log to one target. It does not wait for backups: after a gap it goes on with the newest commit, and the log is whole again once
-// a snapshot ends at or after that.
+// shipper ships the log to one target. It never waits for a backup: after a gap it continues from
+// the newest commit, and the log becomes restorable again once a snapshot ends at or after that
+// commit.
 type shipper struct {
 	r *Runner
 	d *destination
 
-	turn       turn // guards what follows
+	turn       turn // guards the fields below, up to auditedTx
 	target     target.Target
 	writer     *archive.LogWriter
-	pending    *packedLog // sent again as it is, so that a lost answer leaves no second file
+	pending    *packedLog // retried unchanged, so that a lost response does not leave a second file
 	cluster    clusterLog
 	changes    *values.Recorder // nil if the runner has no cluster
 	clusterErr error            // why the current step could not store cluster data
-	afterGap   bool             // no file of the target ends at position
+	afterGap   bool             // no log file in the target ends at position
 	shipped    time.Time
-	audited    time.Time    // the next audit is auditEvery after it
-	expected   storage.TxID // the position at the last audit: no listing is that old
+	audited    time.Time    // the next audit is due auditEvery after this time
+	expected   storage.TxID // position at the last audit; even a stale listing must reach it
 
-	// Guarded by Runner.mu, and changed only with the turn; but lose, damage and backups need none.
+	// The fields below are guarded by Runner.mu. Changing them also requires shipMu, except in
+	// dropHold, when damage is recorded, and when a backup completes.
 	timeline *archive.Timeline
 	hold     *storage.LogHold // nil until the target has been listed
-	after    storage.TxID     // the target has the log after it, up to position
+	after    storage.TxID     // the target has the log without gaps from after this commit up to position
 	position storage.LogPoint
-	upTo     time.Time // all commits before it are at or before position
-	bytes    int64     // of log since the base
-	stale    bool      // a snapshot is needed although the log is whole
+	upTo     time.Time // all commits before this time are at or before position
+	bytes    int64     // size of the log since the base backup
+	stale    bool      // a snapshot is needed although the log is restorable
 	failure  *Failure
 
-	clusterIndex uint64       // of the last cluster data that this shipper has stored
-	doubted      bool         // damage was found, so the audit is due
-	verified     storage.TxID // the position when the last verification began
-	badCluster   []string     // files of cluster data that a snapshot has made up for
+	clusterIndex uint64       // index of the last cluster data that this shipper stored
+	doubted      bool         // damage was found, so an audit is due
+	verified     storage.TxID // position when the last verification began
+	badCluster   []string     // damaged files of cluster data for which a snapshot was already requested
 }
 
 type packedLog struct {
@@ -71,20 +73,22 @@ func newShipper(r *Runner, d *destination) *shipper {
 	return s
 }
 
-// The next four need Runner.mu.
+// The next four methods require Runner.mu.
 
 func (s *shipper) isConnected() bool {
 	return s != nil && s.hold != nil && s.timeline == s.r.memory.Timeline
 }
 
-// isWhole says whether position can be restored.
+// isRestorable reports whether position can be restored: no gap lies between the base backup and
+// position.
 func (s *shipper) isWhole() bool { return s.d.base != nil && s.d.base.end.Tx >= s.after }
 
 func (s *shipper) needsBackup() bool {
 	return !s.isWhole() || s.stale || s.bytes > s.r.tuning.replayBytesMax || !s.r.lockLasts(s.d.base.keepUntil)
 }
 
-// settle draws the conclusion from a new position or base.
+// updateSafePoint advances the safe point and closes an open gap, if the log is restorable. Call it
+// after the position or the base backup has changed.
 func (s *shipper) settle() {
 	if s.isConnected() && s.isWhole() {
 		s.d.secure(s.d.base.end, s.d.base.time)
@@ -103,14 +107,15 @@ func (s *shipper) run(ctx context.Context) {
 			return
 		}
 		if s.isDue() {
-			_ = s.step(ctx) // Status has it
+			_ = s.step(ctx) // Status reports the error
 		}
 		s.turn.give()
 		_ = retry.Sleep(ctx, pollEvery)
 	}
 }
 
-// finish gives a target that works the last commits. After a compaction or a change of owner, nobody else would ship them.
+// finish ships the last commits to a healthy target when the task stops. After a compaction or a
+// change of owner, they would otherwise never be shipped.
 func (s *shipper) finish(ctx context.Context) {
 	s.r.mu.Lock()
 	works := s.isConnected() && s.failure == nil
@@ -118,18 +123,19 @@ func (s *shipper) finish(ctx context.Context) {
 	if works {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
 		defer cancel()
-		_ = s.work(ctx) // the hold keeps what is left
+		_ = s.work(ctx) // the hold retains any unshipped journals
 	}
 }
 
-// isDue lets commits gather for a while, unless there are many.
+// isDue reports whether it is time for the next step. Commits are batched for shipEvery, unless
+// there are many.
 func (s *shipper) isDue() bool {
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
 	return time.Since(s.shipped) >= shipEvery || s.failure == nil && (!s.isConnected() || s.hold.HeldBytes() >= 4*logFileBytes)
 }
 
-// work ships all that is there now.
+// shipNow ships all commits made so far.
 func (s *shipper) work(ctx context.Context) error {
 	if err := s.turn.take(ctx); err != nil {
 		return err
@@ -138,6 +144,7 @@ func (s *shipper) work(ctx context.Context) error {
 	return s.step(ctx)
 }
 
+// step calls ship and records the outcome in s.failure. The caller holds shipMu.
 func (s *shipper) step(ctx context.Context) error {
 	r := s.r
 	s.shipped = time.Now()
@@ -158,7 +165,8 @@ func (s *shipper) step(ctx context.Context) error {
 	return err
 }
 
-// ship is the whole story of the continuous log.
+// ship performs one cycle of log shipping: it connects if necessary, sends new commits, and audits
+// the target if that is due.
 func (s *shipper) ship(ctx context.Context) error {
 	hold, err := s.connected(ctx)
 	if err != nil {
@@ -178,7 +186,7 @@ func (s *shipper) ship(ctx context.Context) error {
 	return s.audit(ctx, hold)
 }
 
-// send stores what is new.
+// send uploads new log records and cluster data.
 func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
 	s.clusterErr = nil
 	covered := s.cluster.covered
@@ -188,7 +196,7 @@ func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
 		}
 		return err
 	}
-	if s.cluster.covered == covered { // no log file has taken the cluster data along
+	if s.cluster.covered == covered { // the cluster data was not sent along with a log file
 		if err := s.sendCluster(ctx); err != nil {
 			return err
 		}
@@ -196,6 +204,8 @@ func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
 	return s.clusterErr
 }
 
+// ensureConnected returns the shipper's hold on the journals, connecting first if necessary. It
+// starts a new timeline if the target's history has diverged from the database's.
 func (s *shipper) connected(ctx context.Context) (*storage.LogHold, error) {
 	timeline := s.r.timeline()
 	for {
@@ -216,7 +226,8 @@ func (s *shipper) connected(ctx context.Context) (*storage.LogHold, error) {
 	}
 }
 
-// connect finds where the target's log ends, and holds the database's from there. If that is gone, it goes on with what there is.
+// connect finds the end of the target's log, and holds the database's journals from there. If those
+// journals are gone, it continues from the best point that is still available.
 func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (diverged bool, err error) {
 	r := s.r
 	v, err := r.survey(ctx, s.d, timeline)
@@ -230,11 +241,11 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	if err != nil {
 		return false, err
 	}
-	// The log can be restored without the timeline's file, and a damaged one cannot be replaced.
+	// The log can be restored without the timeline file, and a damaged one cannot be replaced.
 	if err := timeline.Put(ctx, v.target, r.c.Key, r.keepUntil(r.o.Now())); err != nil && !isSpoiled(err) {
 		return false, err
 	}
-	var points []storage.LogPoint // from where the log could go on, the best first
+	var points []storage.LogPoint // points from which the log could continue, best first
 	if hasLog {
 		points = append(points, end)
 	}
@@ -254,7 +265,8 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	return false, nil
 }
 
-// holdFirst holds the log from the first of the points that is still there and not before least, else from the last commit.
+// holdFirst holds the journals from the first of points that is still available and not before
+// minTx, or else from the last commit.
 func (s *shipper) holdFirst(points []storage.LogPoint, least storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
 	for i := 0; ; i++ {
 		at := s.r.env.LastCommit()
@@ -269,7 +281,8 @@ func (s *shipper) holdFirst(points []storage.LogPoint, least storage.TxID) (*sto
 	}
 }
 
-// begin notes that the log goes on at a point, and names the gap before it. end is that of the target's log, or zero.
+// resumeAt records that shipping continues after at, and records the gap before that point, if any.
+// end is the end of the target's log, or zero.
 func (s *shipper) begin(v *survey, hold *storage.LogHold, at, end storage.LogPoint) {
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
@@ -281,7 +294,7 @@ func (s *shipper) begin(v *survey, hold *storage.LogHold, at, end storage.LogPoi
 	switch head := v.head(); {
 	case at.Tx == v.log.end:
 		s.after = v.log.after
-	case v.log.end > end.Tx: // its last file is damaged
+	case v.log.end > end.Tx: // the last log file is damaged
 	case v.log.end > 0:
 		gap = &Gap{AfterTx: end.Tx, From: end.Time, Reason: goneLog}
 	case head != nil && at.Tx > head.Documents.End.Tx:
@@ -293,7 +306,8 @@ func (s *shipper) begin(v *survey, hold *storage.LogHold, at, end storage.LogPoi
 	s.settle()
 }
 
-// nameGap notes a break in the log, and that what follows it cannot be restored unless the base is later. It needs Runner.mu.
+// recordGap records a gap in the log. Commits after the gap cannot be restored unless the base
+// backup is later, so the safe point may move back. The caller holds Runner.mu.
 func (s *shipper) nameGap(g Gap) {
 	m, b := s.d.memory, s.d.base
 	if !s.isWhole() && b != nil && m.Safe.Tx > g.AfterTx && m.Safe.Tx > b.end.Tx {
@@ -311,7 +325,8 @@ func (s *shipper) nameGap(g Gap) {
 	s.r.o.Logger.Warn("the continuous log has a gap, which the next backup closes", "target", s.d.Location(), "from", g.From, "tx", g.AfterTx, "reason", g.Reason)
 }
 
-// lose notes that a hold gave way. There is no new one until the target can be listed.
+// dropHold records that the database has discarded journals that hold retained. The shipper has no
+// new hold until the target can be listed again.
 func (s *shipper) lose(hold *storage.LogHold, gone *storage.LogGoneError) {
 	s.r.mu.Lock()
 	known := s.hold != hold
@@ -340,10 +355,10 @@ func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error 
 	}
 	now := s.r.o.Now()
 	if s.r.env.LastCommit().Tx == s.position.Tx {
-		s.writer = nil // an idle database keeps no buffer
+		s.writer = nil // release the buffer while the database is idle
 	} else if err := s.packRecords(ctx, hold); err != nil {
 		if s.pending == nil {
-			s.writer = nil // it may have records
+			s.writer = nil // discard any records that it has buffered
 		}
 		return err
 	}
@@ -354,6 +369,7 @@ func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error 
 	return nil
 }
 
+// packRecords packs the held records into log files, and uploads each file.
 func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error {
 	if s.writer == nil {
 		s.writer = archive.NewLogWriter(s.r.packing)
@@ -383,7 +399,8 @@ func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error 
 	return flush()
 }
 
-// sendPending stores the file that is packed, if any, and lets go of its records. If the target has damaged it, that is a gap.
+// sendPending uploads the pending log file, if any, and advances the hold past its records. If the
+// target corrupts the file, that becomes a gap.
 func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error {
 	r, p := s.r, s.pending
 	if p == nil {
@@ -400,7 +417,7 @@ func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error 
 	spoiled := isSpoiled(err)
 	if spoiled {
 		r.noteDamage(s.d, p.Name)
-		err = r.write() // after a restart only the last file is read again
+		err = r.write() // Persist the damage now, because after a restart only the last file is read again.
 	}
 	if err != nil && !planted.Is(planted.ShipUnconfirmed) {
 		return err

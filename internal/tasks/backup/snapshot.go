@@ -16,22 +16,24 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// snapshot is one snapshot, packed once for all its targets.
+// snapshot is one snapshot backup in progress. Its files are packed once for all its targets.
 type snapshot struct {
 	*run
 	legs   []*leg
 	parent *archive.Backup
-	draft  draft // as it is once all flights have landed
+	draft  draft // the progress once all uploads in flight have finished
 	pacer  pacer
 
 	flights []flight
-	writers [filesInFlight + 1]*archive.PartWriter // take turns, since a part lies in its writer until it has landed
+	// used in rotation, since a part stays in its writer's buffer until it is uploaded
+	writers [filesInFlight + 1]*archive.PartWriter
 	parts   int
 	saved   time.Time
 	cluster *captured
 }
 
-// flight is a file on its way, and what is safe once it has arrived.
+// inFlightFile is a file that is being uploaded, with the draft that holds once the upload has
+// succeeded.
 type flight struct {
 	*step
 	draft draft
@@ -57,22 +59,23 @@ func (u *run) writeSnapshot(ctx context.Context, legs []*leg, timeline *archive.
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for _, l := range legs {
-		if isSpoiled(l.err) { // resuming would come to the same name
+		if isSpoiled(l.err) { // resuming would use the same file name again
 			l.memory.Draft = nil
 		}
 	}
 }
 
-// write is the whole story of a snapshot.
+// write performs the steps of a snapshot: it copies the indexes and the documents, uploads the
+// cluster data, and stores the manifest last.
 func (s *snapshot) write(ctx context.Context) error {
-	if err := s.copyIndexes(ctx); err != nil { // first: an index must not be ahead of its documents
+	if err := s.copyIndexes(ctx); err != nil { // indexes first: an index must not be ahead of its documents
 		return err
 	}
 	var at time.Time
 	release := func() {}
 	defer func() { release() }()
 	documents, err := s.copyEnvironment(ctx, "", s.env, func() (fixed func() error, err error) {
-		release() // the hold of an earlier round
+		release() // release the hold of an earlier round
 		release = s.holdTransactions()
 		at = s.o.Now()
 		decision, err := s.lastDecision()
@@ -109,7 +112,8 @@ func (s *snapshot) write(ctx context.Context) error {
 	return nil
 }
 
-// copyIndexes leaves out an index that cannot be read: a restore builds it again.
+// copyIndexes copies the indexes that the draft does not have yet. It skips an index that cannot be
+// read, which a restore then rebuilds.
 func (s *snapshot) copyIndexes(ctx context.Context) error {
 	var all []database.Environment
 	if !s.c.ExcludeIndexes {
@@ -120,7 +124,7 @@ func (s *snapshot) copyIndexes(ctx context.Context) error {
 		return !slices.ContainsFunc(all, func(x database.Environment) bool { return path.Base(x.Dir) == done.Name && continues(x.Env(), &done) })
 	})
 	if s.draft.Copy.isOf("", s.env) {
-		return nil // the documents have begun
+		return nil // the copy of the documents has already begun
 	}
 	for _, x := range all {
 		name := path.Base(x.Dir)
@@ -134,7 +138,7 @@ func (s *snapshot) copyIndexes(ctx context.Context) error {
 			m.Indexes = append(m.Indexes, e)
 		case ctx.Err() != nil || errors.Is(err, errNoneLeft):
 			return err
-		case !is[*storage.ClosedError](err): // else it was deleted or reset
+		case !is[*storage.ClosedError](err): // a closed index was deleted or reset
 			s.o.Logger.Warn("a snapshot leaves out an index, which a restore will rebuild", "index", x.Name, "err", err)
 		}
 	}
@@ -145,7 +149,8 @@ func continues(env *storage.Env, e *archive.Environment) bool {
 	return e.Identity == env.Identity() && env.Continues(e.Start)
 }
 
-// since returns the start of the parent's copy of an environment, if an increment can build on it.
+// parentStart returns the start of the parent backup's copy of an environment if an incremental
+// backup can build on it, and zero otherwise.
 func (s *snapshot) since(name string, env *storage.Env) storage.LogPoint {
 	if s.parent != nil {
 		for _, e := range append([]archive.Environment{*s.parent.Documents}, s.parent.Indexes...) {
@@ -157,10 +162,12 @@ func (s *snapshot) since(name string, env *storage.Env) storage.LogPoint {
 	return storage.LogPoint{}
 }
 
-// ending is called just before the state of a copy is fixed, and what it returns just after.
+// An endHook is called just before the end of a copy is determined. The function that it returns is
+// called just after.
 type ending func() (fixed func() error, err error)
 
-// copyEnvironment copies in rounds, each of what changed during the one before, until little log is left for a restore to replay.
+// copyEnvironment copies an environment in rounds. Each round copies the pages that changed during
+// the previous one, until little log remains for a restore to replay.
 func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storage.Env, end ending) (archive.Environment, error) {
 	c := &s.draft.Copy
 	if !c.isOf(name, env) {
@@ -200,7 +207,8 @@ func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, e
 	return e, err == nil, err
 }
 
-// copyPages walks over the data file once.
+// copyPages makes one pass over the data file, and uploads the pages that the draft's ranges
+// select.
 func (s *snapshot) copyPages(ctx context.Context, x *storage.Export) error {
 	c := &s.draft.Copy
 	ranges, buf := c.Ranges, make([]byte, archive.FrameBytes)
@@ -248,7 +256,8 @@ func (s *snapshot) writer() *archive.PartWriter {
 	return *w
 }
 
-// sendPart sends the pages that are packed, if any. left is what is to be copied after them.
+// sendPart uploads the packed pages, if there are any. remaining describes the pages that are still
+// to be copied after them.
 func (s *snapshot) sendPart(ctx context.Context, left []pageRange) error {
 	c := &s.draft.Copy
 	if c.Ranges = left; s.writer().Pages() == 0 {
@@ -261,7 +270,8 @@ func (s *snapshot) sendPart(ctx context.Context, left []pageRange) error {
 	return s.send(ctx, part.Object, bytes.NewReader(b))
 }
 
-// copyTail sends the log from the start of x to the last commit, which thereby is the end of the copy.
+// copyTail uploads the log from the start of x up to the last commit, which becomes the end of the
+// copy.
 func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.Environment, end ending) (err error) {
 	fixed := func() error { return nil }
 	if end != nil {
@@ -302,7 +312,8 @@ func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.E
 	return nil
 }
 
-// send starts the upload of a file. It waits until no more than filesInFlight are on their way, and fails if no target is left.
+// send starts uploading a file to all targets. It first waits until fewer than filesInFlight files
+// are in flight, and fails if all targets have failed.
 func (s *snapshot) send(ctx context.Context, o archive.Object, content io.ReaderAt) error {
 	defer s.pacer.rest()
 	if s.land(filesInFlight - 1); len(alive(s.legs)) == 0 {
@@ -319,7 +330,8 @@ func (s *snapshot) send(ctx context.Context, o archive.Object, content io.Reader
 	return nil
 }
 
-// land waits for the oldest flights until so many are left, and notes in each target what it has.
+// awaitUploads waits for the oldest files in flight until at most remaining are left, and records
+// the progress in each target's draft.
 func (s *snapshot) land(left int) {
 	for len(s.flights) > left {
 		f := s.flights[0]

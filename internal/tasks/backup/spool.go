@@ -10,16 +10,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// spool holds a file until each target has it: in memory while it is small. It gets the bytes as they are stored, so encrypted if the backup is.
+// spool buffers a file until every target has received it: in memory while it is small, then in a
+// temporary file. It receives the bytes as they are stored, so they are encrypted if the backup is.
 type spool struct {
 	runner *Runner
 	memory []byte
 	file   vfs.File
 	name   string
-	size   int64 // of what file has
+	size   int64 // bytes written to file; buf follows them
 }
 
-// Write implements io.Writer.
+// Write appends b, and moves the buffer to the temporary file once it reaches spoolMemoryBytes.
 func (s *spool) Write(b []byte) (int, error) {
 	if s.memory = append(s.memory, b...); len(s.memory) < spoolMemoryBytes {
 		return len(b), nil
@@ -47,7 +48,7 @@ func (s *spool) spill() (err error) {
 	return nil
 }
 
-// ReadAt implements io.ReaderAt.
+// ReadAt reads from the temporary file and the buffer that follows it.
 func (s *spool) ReadAt(p []byte, off int64) (n int, err error) {
 	if off < s.size {
 		if n, err = s.file.ReadAt(p[:min(int64(len(p)), s.size-off)], off); n == len(p) || off+int64(n) < s.size {
@@ -70,9 +71,10 @@ func (s *spool) close() {
 
 const spoolEnding = ".spool"
 
-// removeSpools removes those that a crash has left of this task. One-time backups can run side by side, so theirs must be old.
+// removeSpools deletes this task's spool files that a crash left behind. One-time backups can run
+// concurrently, so their files are deleted only when they are old.
 func (r *Runner) removeSpools() {
-	names, _ := r.o.TempFS.List(r.o.TempDir) // there is none, as a rule
+	names, _ := r.o.TempFS.List(r.o.TempDir) // the directory usually does not exist
 	for _, name := range names {
 		id := archive.ID(name[:len(name)-len(path.Ext(name))])
 		if path.Ext(name) == spoolEnding && id.IsOf(r.owner) && (r.c.TaskID != 0 || r.o.Now().Sub(id.Time()) > draftAgeMax) {

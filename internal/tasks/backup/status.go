@@ -6,10 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Stage says what a backup is doing.
+// Stage is the current phase of a backup.
 type Stage string
 
-// The stages, in their order.
+// The stages, in order.
 const (
 	StagePreparing Stage = "Preparing"
 	StageIndexes   Stage = "Indexes"
@@ -19,107 +19,108 @@ const (
 	StageRetention Stage = "Retention"
 )
 
-// Progress says how far a backup is.
+// Progress describes the progress of a running backup.
 type Progress struct {
 	Stage      Stage
 	Full       bool
-	Round      int   // of a snapshot, from 1; later rounds copy what changed meanwhile
-	ReadBytes  int64 // of the database, in this stage and round
-	TotalBytes int64 // of which ReadBytes is a part; an estimate
-	SentBytes  int64 // written and read back, in all targets together
+	Round      int   // round of a snapshot, from 1; later rounds copy pages that changed in the meantime
+	ReadBytes  int64 // bytes read from the database in this stage and round
+	TotalBytes int64 // estimated final value of ReadBytes
+	SentBytes  int64 // bytes written and read back, summed over all targets
 }
 
-// Result says what a backup did.
+// Result is the outcome of a backup.
 type Result struct {
-	Full     bool // in at least one target
+	Full     bool // at least one target got a full backup
 	Started  time.Time
 	Duration time.Duration
 	Targets  []TargetResult // in the order of Config.Destinations
 }
 
-// Method says how a backup got into a target.
+// Method is the way in which a backup was stored in a target.
 type Method string
 
 // The methods.
 const (
 	MethodFull        Method = "Full"
 	MethodIncremental Method = "Incremental"
-	MethodLog         Method = "Log"       // an increment for which the continuous log was enough
-	MethodUnchanged   Method = "Unchanged" // an increment for which there was nothing to write
+	MethodLog         Method = "Log"       // an incremental backup for which the continuous log sufficed
+	MethodUnchanged   Method = "Unchanged" // an incremental backup that had nothing to write
 )
 
-// TargetResult says what a backup did in one target.
+// TargetResult is the outcome of a backup in one target.
 type TargetResult struct {
 	Target   string // the kind of destination: Local, S3, Azure, Sftp
 	Location string
 	Summary
-	Error string `json:",omitempty"` // empty: the backup is complete there, and was read back
+	Error string `json:",omitempty"` // empty if the backup is complete in this target and was read back
 
-	Removed        int      // files that retention removed
-	Refused        []string `json:",omitempty"` // the first refusals to remove: what, and why
-	RefusedCount   int      // files that stay because of them
-	RetentionNotes []string `json:",omitempty"` // on what stays although the rule might let it go
+	Removed        int      // number of files that retention deleted
+	Refused        []string `json:",omitempty"` // the first refused deletions, each with its reason
+	RefusedCount   int      // number of files that remain because of refused deletions
+	RetentionNotes []string `json:",omitempty"` // explain why files were kept that the rule might have deleted
 	RetentionError string   `json:",omitempty"` // does not fail the backup
 }
 
 // Summary describes one backup in one target.
 type Summary struct {
 	Method    Method
-	Folder    string // of its chain
-	File      string // the name that a restore takes as the last file, without Folder
+	Folder    string // the folder of the backup's chain
+	File      string // the name to pass to a restore as the last file, without Folder
 	Time      time.Time
 	Duration  time.Duration
-	Tx        storage.TxID // the last transaction in it; snapshots only
-	Etag      int64        // the database's last etag when it began
+	Tx        storage.TxID // the last transaction in the backup; snapshots only
+	Etag      int64        // the database's last etag when the backup began
 	SentBytes int64
-	Resumed   bool `json:",omitempty"` // it went on from an attempt that was interrupted
+	Resumed   bool `json:",omitempty"` // the backup continued an interrupted attempt
 }
 
-// Status is what a Runner knows of its task at one moment.
+// Status is the status of a Runner's task at one point in time.
 type Status struct {
 	Timeline string    `json:",omitempty"`
 	Running  *Progress `json:",omitempty"`
 	Targets  []TargetStatus
 }
 
-// TargetStatus is what a Runner knows of one target.
+// TargetStatus is the status of one target.
 type TargetStatus struct {
 	Target   string // the kind of destination: Local, S3, Azure, Sftp
 	Location string
 
 	LastFull        *Summary `json:",omitempty"`
 	LastIncremental *Summary `json:",omitempty"`
-	Error           *Failure `json:",omitempty"` // of the last backup
-	SentBytes       int64    // since the Runner was made
+	Error           *Failure `json:",omitempty"` // set if the last backup failed
+	SentBytes       int64    // since the Runner was created
 
 	Log *LogStatus `json:",omitempty"` // nil unless the task is continuous
 
 	LastDrill        *Drill        `json:",omitempty"`
 	LastProven       time.Time     `json:",omitzero"` // when a drill last passed
 	LastVerification *Verification `json:",omitempty"`
-	Damaged          []string      `json:",omitempty"` // the newest of the files that were found damaged or missing
+	Damaged          []string      `json:",omitempty"` // the newest files that were found damaged or missing
 }
 
-// LogStatus says how far the continuous log is in one target.
+// LogStatus is the status of the continuous log in one target.
 type LogStatus struct {
 	Tx   storage.TxID // the newest transaction that can be restored; 0 if there is none
-	Time time.Time    `json:",omitzero"` // all commits before it can be restored
-	// UnprotectedFor is the age of the oldest commit that could not be restored from the target; 0 when there is none.
+	Time time.Time    `json:",omitzero"` // all commits before this time can be restored
+	// UnprotectedFor is the age of the oldest commit that cannot be restored from the target, or 0
+	// if there is none.
 	UnprotectedFor time.Duration
-	HeldBytes      int64    // of journals that stay on the node's disk for the target
-	Gaps           []Gap    `json:",omitempty"` // the newest, oldest first
+	HeldBytes      int64    // size of the journals retained on the node's disk for this target
+	Gaps           []Gap    `json:",omitempty"` // the most recent gaps, oldest first
 	Error          *Failure `json:",omitempty"`
 }
 
-// Gap is a time to which the database cannot be restored from a target.
+// Gap is a period for which a target has no restore points.
 type Gap struct {
-	AfterTx storage.TxID // the last transaction before it
+	AfterTx storage.TxID // the last transaction before the gap
 	From    time.Time
-	To      time.Time `json:",omitzero"` // zero: no backup has closed it yet
+	To      time.Time `json:",omitzero"` // zero until a backup closes the gap
 	Reason  string
 }
 
-// Failure is an error, and since when things fail.
+// Failure is the latest error of a series of failures, and the time at which the series began.
 type Failure struct {
 	Message string
 	Since   time.Time
@@ -130,15 +131,15 @@ type Drill struct {
 	Time     time.Time
 	Duration time.Duration
 	Summary  string `json:",omitempty"` // what was restored and compared
-	Error    string `json:",omitempty"` // empty: it passed
+	Error    string `json:",omitempty"` // empty if the drill passed
 }
 
-// Verification is the outcome of reading files again.
+// Verification is the outcome of reading stored files and comparing them with their hashes.
 type Verification struct {
 	Time     time.Time
 	Files    int
 	Bytes    int64
-	Damaged  []string `json:",omitempty"` // the first of them
-	Warnings []string `json:",omitempty"` // on what could not be verified
-	Error    string   `json:",omitempty"` // empty: all that was read is as it was written
+	Damaged  []string `json:",omitempty"` // the first damaged files
+	Warnings []string `json:",omitempty"` // describe what could not be verified
+	Error    string   `json:",omitempty"` // empty if all files that were read are intact
 }

@@ -8,31 +8,33 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// leg is one backup on its way into one target. Only the goroutine of the backup writes to it, but for what a step says.
+// targetUpload is the state of one backup in one target. Only the backup's goroutine writes to it,
+// except for the results that the work function of a fanOut stores.
 type leg struct {
 	*destination
 	*survey
-	err    error // it takes no further part
+	err    error // once set, the target takes no further part in the backup
 	parent *archive.Backup
 	draft  *draft
 	result TargetResult
 }
 
+// activeUploads returns the uploads that have not failed.
 func alive(legs []*leg) []*leg {
 	return slices.DeleteFunc(slices.Clone(legs), func(l *leg) bool { return l.err != nil })
 }
 
-// fail ends the legs that have not failed for a reason of their own.
+// failUploads sets err on the uploads that have not already failed.
 func fail(legs []*leg, err error) {
 	for _, l := range alive(legs) {
 		l.err = err
 	}
 }
 
-// step is the same work in several targets at once.
+// fanOut runs the same function concurrently for several targets.
 type step struct {
-	cancels  map[*leg]context.CancelCauseFunc // of those that have not answered
-	outcomes chan outcome                     // has room for all
+	cancels  map[*leg]context.CancelCauseFunc // for the uploads that have not finished
+	outcomes chan outcome                     // buffered, so that no sender blocks
 }
 
 type outcome struct {
@@ -40,7 +42,8 @@ type outcome struct {
 	err error
 }
 
-// startStep begins work for each leg that has not failed. Call wait.
+// startFanOut starts a goroutine that calls work for each upload that has not failed. The caller
+// must call wait.
 func startStep(ctx context.Context, legs []*leg, work func(context.Context, *leg) error) *step {
 	s := &step{cancels: map[*leg]context.CancelCauseFunc{}, outcomes: make(chan outcome, len(legs))}
 	for _, l := range alive(legs) {
@@ -51,10 +54,11 @@ func startStep(ctx context.Context, legs []*leg, work func(context.Context, *leg
 	return s
 }
 
-// wait notes in each leg whether it failed. Unless it is patient, a leg fails with errLagging if it needs lagMax longer than one that succeeds.
+// wait waits for all goroutines and records each error in its upload. Unless waitForSlow is set, an
+// upload fails with errLagging if it is still running lagMax after the first one succeeded.
 func (s *step) wait(patient bool) {
 	for l, cancel := range s.cancels {
-		if l.err != nil { // in the step before
+		if l.err != nil { // it failed in the previous fanOut
 			cancel(l.err)
 		}
 	}

@@ -14,27 +14,28 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// survey is what a target has of the task, as one listing shows it.
+// targetListing is the task's files in a target, as seen by one listing.
 type survey struct {
 	target  target.Target
 	catalog *archive.Catalog
 
-	// The rest is of one timeline.
+	// The fields below describe one timeline.
 	timeline *archive.Timeline
-	newest   *archive.Backup   // whether it can be restored or not
-	chain    []*archive.Backup // from the full backup to newest; nil if a file of it is missing or damaged
+	newest   *archive.Backup   // the newest backup, whether or not it can be restored
+	chain    []*archive.Backup // from the full backup to newest; nil if one of their files is missing or damaged
 	log      stretch
 }
 
-// stretch is the end of a shipped log, as far back as no file is missing or damaged.
+// logRange is the final part of a shipped log in which no file is missing or damaged: the
+// transactions in (after, end].
 type stretch struct {
 	after, end storage.TxID
 	last       *archive.LogFile // the newest file that is not damaged
-	broken     *Gap             // what comes before after, if that is not the start of the log
-	bytes      int64            // of the files that reach beyond the newest backup
+	broken     *Gap             // the gap before the range; nil if the range starts at the beginning of the log
+	bytes      int64            // size of the files that extend beyond the newest backup
 }
 
-// head is the backup on which an increment can build, or nil.
+// head returns the backup on which an incremental backup can build, or nil.
 func (s *survey) head() *archive.Backup {
 	if len(s.chain) == 0 {
 		return nil
@@ -42,7 +43,7 @@ func (s *survey) head() *archive.Backup {
 	return s.newest
 }
 
-// survey lists a target, and notes on what the log builds there.
+// listTarget lists a target, and updates the destination's base backup from the listing.
 func (r *Runner) survey(ctx context.Context, d *destination, l *archive.Timeline) (*survey, error) {
 	t, err := r.open(ctx, d)
 	if err != nil {
@@ -58,7 +59,7 @@ func (r *Runner) survey(ctx context.Context, d *destination, l *archive.Timeline
 	if s.catalog, err = archive.ListOwn(ctx, t, r.c.Key, r.owner); err != nil {
 		return nil, err
 	}
-	behind := false // a listing can be older than the target
+	behind := false // a listing may not show the newest files yet
 	if known != nil && !slices.ContainsFunc(s.catalog.Backups, func(b *archive.Backup) bool { return b.ID == known.id }) &&
 		!slices.ContainsFunc(s.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == known.id }) {
 		if behind, err = archive.Exists(ctx, t, known.name); err != nil {
@@ -78,7 +79,8 @@ func (r *Runner) survey(ctx context.Context, d *destination, l *archive.Timeline
 	return s, nil
 }
 
-// loseBase notes that the chain that was built on cannot be relied on any more.
+// invalidateBase records that the current chain can no longer be relied on. The caller holds
+// Runner.mu.
 func (d *destination) loseBase() {
 	if d.base == nil {
 		return
@@ -90,7 +92,8 @@ func (d *destination) loseBase() {
 	d.setBase(nil)
 }
 
-// read looks for the timeline in the catalog. damaged is sorted.
+// analyze derives the timeline's newest backup, chain and log range from the catalog. damaged must
+// be sorted.
 func (s *survey) read(damaged []string) {
 	s.newest, s.chain, s.log = nil, nil, stretch{}
 	byID := map[archive.ID]*archive.Backup{}
@@ -150,7 +153,8 @@ func (s *survey) readLog(log *archive.LogFolder, damaged []string) {
 	}
 }
 
-// contradicts says whether the backups or the names of the log show a history that is not the database's.
+// contradicts reports whether the backups or the names of the log files show a history that differs
+// from the database's.
 func (r *Runner) contradicts(s *survey) bool {
 	last := r.env.LastCommit()
 	if planted.Is(planted.KeepTimeline) {
@@ -164,13 +168,15 @@ func (r *Runner) contradicts(s *survey) bool {
 	return s.log.end > last.Tx
 }
 
-// logEnd returns the last commit of the shipped log; ok is false if there is no file. The last file may be one that was never read back; if it is
-// damaged, that is noted, and s tells of it.
+// logEnd returns the last commit of the shipped log; ok is false if there is no log file. The last
+// file may never have been read back. If it is damaged, logEnd records that, updates s, and tries
+// the file before it.
 func (r *Runner) logEnd(ctx context.Context, d *destination, s *survey) (end storage.LogPoint, ok bool, err error) {
 	for s.log.last != nil {
 		records, err := archive.ReadLogFile(ctx, s.target, r.c.Key, *s.log.last)
 		if is[*archive.DamagedError](err) {
-			records, err = archive.ReadLogFile(ctx, s.target, r.c.Key, *s.log.last) // it may have been the download
+			// retry, in case the download was at fault
+			records, err = archive.ReadLogFile(ctx, s.target, r.c.Key, *s.log.last)
 		}
 		if err == nil {
 			return records[len(records)-1].LogPoint, true, nil
@@ -183,14 +189,15 @@ func (r *Runner) logEnd(ctx context.Context, d *destination, s *survey) (end sto
 		r.mu.Lock()
 		s.read(d.memory.Damaged)
 		r.mu.Unlock()
-		if s.log.last == last { // more is damaged than is remembered
+		if s.log.last == last { // more files are damaged than the state can record
 			return end, false, err
 		}
 	}
 	return end, false, nil
 }
 
-// diverged says whether the target has a history of the timeline that is not the database's. It is for a target to which no log is being shipped.
+// diverged reports whether the target's history of the timeline differs from the database's. Use it
+// for a target to which no log is being shipped.
 func (r *Runner) diverged(ctx context.Context, d *destination, s *survey) (bool, error) {
 	if r.contradicts(s) {
 		return true, r.unlessClosed()
@@ -202,7 +209,7 @@ func (r *Runner) diverged(ctx context.Context, d *destination, s *survey) (bool,
 	hold, err := r.env.HoldLog(d.hold+"/probe", end)
 	if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
 		return gone.Diverged, nil
-	} else if errors.Is(err, vfs.ErrNoSpace) { // the point was found, and only the hold could not be saved
+	} else if errors.Is(err, vfs.ErrNoSpace) { // the point was found; only saving the hold failed
 		return false, nil
 	} else if err != nil {
 		return false, err
@@ -210,7 +217,8 @@ func (r *Runner) diverged(ctx context.Context, d *destination, s *survey) (bool,
 	return false, hold.Release()
 }
 
-// unlessClosed keeps a database that has been closed from looking like one that went back.
+// checkOpen returns an error if the database is closing or has failed. Callers use it so that a
+// closed database is not mistaken for one that was rolled back.
 func (r *Runner) unlessClosed() error {
 	select {
 	case <-r.o.DB.Closing():

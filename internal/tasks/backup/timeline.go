@@ -5,10 +5,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// wentBack is the reason for a timeline that begins because a target has what the database has not passed through.
+// reasonRolledBack is the reason for a new timeline when a target has commits that are not in the
+// database's history.
 const wentBack = "the database went back to an earlier state"
 
-// timeline returns the timeline that is written, and begins one if the last does not fit the database or the task any more.
+// currentTimeline returns the timeline to write to. It starts a new one if the last no longer
+// matches the database or the task.
 func (r *Runner) timeline() *archive.Timeline {
 	r.mu.Lock()
 	l, kind, keyID := r.memory.Timeline, r.memory.Kind, r.memory.KeyID
@@ -26,7 +28,9 @@ func (r *Runner) timeline() *archive.Timeline {
 	return l
 }
 
-// leave begins a timeline after old, unless somebody else just has. No name of the old one is used again.
+// startTimeline starts a timeline that replaces old, and returns it. If another goroutine has
+// already replaced old, it returns that goroutine's timeline. No file name of the old timeline is
+// reused.
 func (r *Runner) leave(old *archive.Timeline, reason string) *archive.Timeline {
 	l := &archive.Timeline{
 		Owner: r.owner, Database: r.o.DB.Name(), Node: r.o.NodeTag, ReplicaID: r.o.DB.ID(), Identity: r.env.Identity(), Encrypted: r.c.Key != nil, Reason: reason,

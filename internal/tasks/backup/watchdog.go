@@ -12,14 +12,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// watched is a target whose calls always return: when they move no byte for stallMax, and soon after their context has ended. A call that does not
-// heed its context is left behind, cut off from the caller's memory; until it returns, further calls fail at once.
+// watchdogTarget wraps a target so that its calls always return: when they transfer no byte for
+// stallMax, and soon after their context is done. A call that ignores its context is abandoned, and
+// loses access to the caller's memory. Until it returns, further calls fail immediately.
 type watched struct {
 	target.Target
 	abandoned atomic.Int32
 }
 
-// watch is the watchdog of one call.
+// watchdog cancels one call if it stalls.
 type watch struct {
 	of     *watched
 	cancel context.CancelCauseFunc
@@ -30,7 +31,8 @@ func (t *watched) stalled() error {
 	return &target.UnavailableError{Location: t.Location(), Err: fmt.Errorf("it has not responded for %v", stallMax)}
 }
 
-// begin returns the context for the call. End with cancel.
+// begin returns the context and the watchdog for a call. The caller must call the watchdog's
+// cancel.
 func (t *watched) begin(ctx context.Context) (context.Context, *watch) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &watch{of: t, cancel: cancel, timer: time.AfterFunc(stallMax, func() { cancel(t.stalled()) })}
@@ -38,7 +40,8 @@ func (t *watched) begin(ctx context.Context) (context.Context, *watch) {
 	return ctx, w
 }
 
-// await runs a part of the call. After an error, nothing that do writes may be read.
+// await runs do, one part of a call, in its own goroutine. If await returns an error, do may still
+// be running, so the caller must not read anything that do writes.
 func await[T any](ctx context.Context, w *watch, do func() (T, error)) (none T, err error) {
 	if w.of.abandoned.Load() > 0 {
 		return none, w.of.stalled()
@@ -76,7 +79,7 @@ func await[T any](ctx context.Context, w *watch, do func() (T, error)) (none T, 
 	}
 }
 
-// do is a call that has no result.
+// do runs a call that returns only an error.
 func (t *watched) do(ctx context.Context, call func(context.Context, *watch) error) error {
 	ctx, w := t.begin(ctx)
 	defer w.cancel(nil)
@@ -84,7 +87,7 @@ func (t *watched) do(ctx context.Context, call func(context.Context, *watch) err
 	return err
 }
 
-// Put implements target.Target.
+// Put stores a file. Each read of c counts as progress, and c is not read after Put returns.
 func (t *watched) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
 	loan := &loan{}
 	defer loan.end()
@@ -93,7 +96,8 @@ func (t *watched) Put(ctx context.Context, name string, c target.Content, keepUn
 	})
 }
 
-// loan is the time during which a Put may read its content.
+// readLease gives a call access to the caller's data until the lease ends. It keeps an abandoned
+// call from reading the content of a Put, or from calling the yield function of a List.
 type loan struct {
 	mu    sync.RWMutex // guards ended, and is held while the content is read
 	ended bool
@@ -105,6 +109,8 @@ func (l *loan) end() {
 	l.ended = true
 }
 
+// leasedReader reads from the content of a Put while the lease lasts, and resets the watchdog on
+// each read.
 type lent struct {
 	from  io.ReaderAt
 	loan  *loan
@@ -121,7 +127,7 @@ func (l lent) ReadAt(p []byte, off int64) (int, error) {
 	return l.from.ReadAt(p, off)
 }
 
-// Get implements target.Target.
+// Get opens a file. The watchdog also covers each Read and the Close.
 func (t *watched) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	ctx, w := t.begin(ctx)
 	r, err := await(ctx, w, func() (io.ReadCloser, error) { return t.Target.Get(ctx, name, from, length) })
@@ -129,7 +135,7 @@ func (t *watched) Get(ctx context.Context, name string, from, length int64) (io.
 		w.cancel(nil)
 		return nil, err
 	}
-	var buf []byte // an abandoned Read must not have the caller's
+	var buf []byte // an abandoned Read must not write to the caller's buffer
 	var failed error
 	read := func(p []byte) (n int, err error) {
 		if failed != nil {
@@ -149,7 +155,7 @@ func (t *watched) Get(ctx context.Context, name string, from, length int64) (io.
 	}), nil
 }
 
-// List implements target.Target.
+// List lists files. Time spent in the caller's loop body does not count as a stall.
 func (t *watched) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
 	return func(yield func(target.Object, error) bool) {
 		loan, wanted := &loan{}, true
@@ -179,12 +185,12 @@ func (t *watched) List(ctx context.Context, prefix string) iter.Seq2[target.Obje
 	}
 }
 
-// Remove implements target.Target.
+// Remove deletes a file, under the watchdog.
 func (t *watched) Remove(ctx context.Context, name string) error {
 	return t.do(ctx, func(ctx context.Context, _ *watch) error { return t.Target.Remove(ctx, name) })
 }
 
-// Sweep implements target.Target.
+// Sweep deletes unfinished uploads, under the watchdog.
 func (t *watched) Sweep(ctx context.Context, before time.Time) error {
 	return t.do(ctx, func(ctx context.Context, _ *watch) error { return t.Target.Sweep(ctx, before) })
 }

@@ -27,16 +27,16 @@ import (
 
 const dbName = "shop"
 
-// world is a node with a database and a backup task, and the task's targets, in virtual time.
+// fixture is a node with a database, a backup task and the task's targets. It runs in virtual time.
 type world struct {
 	t       *testing.T
 	rng     *rand.Rand
 	disk    *memfs.FS
-	cluster *cluster.Cluster // nil unless a test wants one
+	cluster *cluster.Cluster // nil unless the test sets it
 	targets []*targettest.Memory
 	config  Config
 
-	// What the next start uses.
+	// Settings for the next start.
 	encrypted bool
 	storage   database.StorageOptions
 	tuning    tuning
@@ -44,11 +44,11 @@ type world struct {
 
 	db     *database.DB
 	runner *Runner
-	stop   func()                         // ends the runner
-	states map[uint64]backuptest.Contents // by the hash of a commit
+	stop   func()                         // stops the runner
+	states map[uint64]backuptest.Contents // recorded contents, by commit hash
 }
 
-// inWorld runs a test in a world that is not started yet.
+// withFixture runs test with a fixture that has not been started yet.
 func inWorld(t *testing.T, seed uint64, targets int, test func(w *world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -79,7 +79,7 @@ func (w *world) options(disk *memfs.FS) database.Options {
 	return o
 }
 
-// open opens the database without its task. A new one gets some contents.
+// open opens the database without starting its task. A new database gets some initial contents.
 func (w *world) open() database.Options {
 	w.t.Helper()
 	o := w.options(w.disk)
@@ -137,7 +137,7 @@ func (w *world) restart() {
 	w.start()
 }
 
-// note remembers what the last commit holds.
+// recordState records the database's contents at the last commit, and returns that commit.
 func (w *world) note() (p storage.LogPoint) {
 	w.t.Helper()
 	must(w.t, w.db.View(func(tx *storage.ReadTx) error {
@@ -149,7 +149,7 @@ func (w *world) note() (p storage.LogPoint) {
 	return p
 }
 
-// change makes n changes, and notes the state after the last.
+// change makes n changes, and records the state after the last one.
 func (w *world) change(n int) storage.LogPoint {
 	w.t.Helper()
 	for before := w.db.Env().LastCommit(); before.Tx == w.db.Env().LastCommit().Tx; n = 1 {
@@ -164,7 +164,7 @@ func (w *world) wait(d time.Duration) {
 	synctest.Wait()
 }
 
-// backUp wants a backup that succeeds in each target with these methods.
+// backUp takes a backup, and checks that it succeeds in each target with the given methods.
 func (w *world) backUp(full bool, methods ...Method) Result {
 	w.t.Helper()
 	synctest.Wait()
@@ -188,7 +188,7 @@ func (w *world) catalog(m *targettest.Memory) *archive.Catalog {
 	return c
 }
 
-// restored is a database that was restored aside. Close it.
+// restored is a restored copy of the database. The caller must close it.
 type restored struct {
 	*database.DB
 	path  plan.Path
@@ -214,7 +214,8 @@ func (w *world) tryRestore(m *targettest.Memory, want plan.Want) (r restored, er
 	return r, err
 }
 
-// wantSound checks a restored database, compares it with the original if that state was noted, and closes it.
+// wantConsistent checks a restored database, compares it with the original if that state was
+// recorded, and closes it.
 func (w *world) wantSound(r restored) (compared bool) {
 	w.t.Helper()
 	defer r.Close()
@@ -232,7 +233,7 @@ func (w *world) wantSound(r restored) (compared bool) {
 	return compared
 }
 
-// wantPoint restores, and wants the state that was noted at p.
+// wantPoint restores from m, and checks that the result is the state recorded at p.
 func (w *world) wantPoint(m *targettest.Memory, want plan.Want, p storage.LogPoint) {
 	w.t.Helper()
 	r, err := w.tryRestore(m, want)
@@ -244,7 +245,8 @@ func (w *world) wantPoint(m *targettest.Memory, want plan.Want, p storage.LogPoi
 	}
 }
 
-// wantNewest wants the newest point of each target to be the database as it is.
+// wantNewest checks that the newest restore point of each target is the current state of the
+// database.
 func (w *world) wantNewest() {
 	w.t.Helper()
 	for _, m := range w.targets {
@@ -252,7 +254,7 @@ func (w *world) wantNewest() {
 	}
 }
 
-// wantClusterData wants the newest point of a target to have the cluster data as it is.
+// wantClusterData checks that the newest restore point of a target has the current cluster data.
 func (w *world) wantClusterData(m *targettest.Memory) {
 	w.t.Helper()
 	b := restore.Backup{Target: m.Clone(), Key: w.config.Key}
@@ -270,7 +272,7 @@ func (w *world) wantClusterData(m *targettest.Memory) {
 	}
 }
 
-// puts returns the names of the uploads from call number from on.
+// puts returns the names of the files uploaded in call number from and later.
 func puts(m *targettest.Memory, from int) (names []string) {
 	for _, c := range m.Calls()[from:] {
 		if c.Verb == targettest.Put {
@@ -280,7 +282,8 @@ func puts(m *targettest.Memory, from int) (names []string) {
 	return names
 }
 
-// onPut is a fault in the nth upload, from 0, whose name has a text; and with all in those after it.
+// onPut injects f into the nth upload (counting from 0) whose name contains text. If all is set, it
+// also injects f into the later ones.
 func onPut(text string, n int, f targettest.Fault, all bool) func(targettest.Call) targettest.Fault {
 	var mu sync.Mutex
 	return func(c targettest.Call) targettest.Fault {
@@ -312,7 +315,8 @@ func flip(m *targettest.Memory, name string) {
 
 func testKey() *archive.Key { return archive.NewKey(&[archive.KeyBytes]byte{7}) }
 
-// count is short under -short, else usual, unless the environment says more.
+// iterations returns the value of the environment variable if it is set, and otherwise short under
+// -short, or normal.
 func count(t *testing.T, variable string, short, usual int) int {
 	t.Helper()
 	if text := os.Getenv(variable); text != "" {

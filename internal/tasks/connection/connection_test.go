@@ -56,7 +56,7 @@ func TestPairs(t *testing.T) {
 	f(`Password='a'hunter2`, "semicolon at byte 13")
 }
 
-// Each has the secret hunter2 wherever one can stand.
+// Each string has the secret hunter2 in every position that can hold a secret.
 var withSecrets = []struct{ text, driver, location string }{
 	{sql("Npgsql", `Host=db;Database=dw;Password='a;hunter2';SSL Password=hunter2;PWD=hunter2;pwd=hunter2b`), connection.PostgreSQLDriver, "db:5432/dw"},
 	{sql("MySql.Data.MySqlClient", `Server=::1;Port=3307;Uid=u;Pwd=hunter2`), connection.MySQLDriver, "[::1]:3307"},
@@ -199,7 +199,7 @@ func FuzzPairs(f *testing.F) {
 	})
 }
 
-// What is stored comes back whole, whatever its syntax.
+// Split and Join round-trip any stored string, whatever its syntax.
 func FuzzSplit(f *testing.F) {
 	for _, one := range withSecrets {
 		f.Add(one.text)

@@ -44,7 +44,7 @@ func (c String) Driver() (name string, err error) {
 	return "", Invalidf("%q is for a system that this server cannot connect to", c.Name)
 }
 
-// driver is empty for a provider that there is none for.
+// driver returns the name of the driver for FactoryName, or "" if there is none.
 func (s SQLSettings) driver() string {
 	switch strings.ToLower(s.FactoryName) {
 	case "npgsql":
@@ -57,7 +57,8 @@ func (s SQLSettings) driver() string {
 	return ""
 }
 
-// Location says for people where c leads, such as db.example.com:5432/dw. It has no secrets.
+// Location returns a human-readable address for c, such as db.example.com:5432/dw. It contains no
+// secrets.
 func (c String) Location() string {
 	c, _ = c.Split()
 	var list []string
@@ -91,7 +92,7 @@ func (s SQLSettings) location() string {
 	if isURL(s.ConnectionString) {
 		return splitURL(s.ConnectionString).location()
 	}
-	pairs, _ := Pairs(s.ConnectionString) // what cannot be read has none
+	pairs, _ := Pairs(s.ConnectionString) // an unparsable string has no location
 	host := Lookup(pairs, hostKeys...)
 	port := cmp.Or(Lookup(pairs, "port"), map[string]string{PostgreSQLDriver: "5432", MySQLDriver: "3306"}[s.driver()])
 	if _, _, err := net.SplitHostPort(host); err != nil && host != "" && port != "" && !strings.ContainsAny(host, "/,") {
@@ -103,8 +104,8 @@ func (s SQLSettings) location() string {
 	return host
 }
 
-// String keeps secrets out of what is printed by mistake.
+// String returns the name and the location, so that printing c by mistake shows no secrets.
 func (c String) String() string { return c.Name + " (" + c.Location() + ")" }
 
-// LogValue implements slog.LogValuer, likewise.
+// LogValue returns c.String(), so that logs never show secrets.
 func (c String) LogValue() slog.Value { return slog.StringValue(c.String()) }

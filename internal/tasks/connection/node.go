@@ -15,10 +15,11 @@ import (
 type Node struct {
 	// Policy makes every outgoing connection.
 	Policy outgoing.Policy
-	// RootCAs verifies the certificates of other systems. Nil means the roots of the operating system.
+	// RootCAs verifies the certificates of other systems. Nil means the roots of the operating
+	// system.
 	RootCAs *x509.CertPool
-	// Certificate returns the node's own certificate. The field is nil if the node has none, or if no
-	// operator has approved its use.
+	// Certificate returns the node's own certificate. The field is nil if the node has none, or if
+	// no operator has approved its use.
 	Certificate func() *tls.Certificate
 	// Files configures the targets that files are written to.
 	Files target.Options

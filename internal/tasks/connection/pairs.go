@@ -5,15 +5,16 @@ import (
 	"unicode"
 )
 
-// Pair is one key=value of a connection string in the syntax of ADO.NET.
+// Pair is one key=value pair of a connection string in ADO.NET syntax.
 type Pair struct {
-	Key   string // as it is written, without blanks around it
+	Key   string // as written, without surrounding whitespace
 	Value string // without its quotes
 
-	from, to int // where the value stands in the text, with its quotes
+	from, to int // byte range of the value in the text, including its quotes
 }
 
-// Name returns the key in lower case, without blanks, "_" and "-": providers take "User ID" for "userid".
+// Name returns the key in lower case, without whitespace, "_" and "-". Providers treat "User ID"
+// and "userid" as the same key.
 func (p Pair) Name() string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) || r == '_' || r == '-' {
@@ -23,8 +24,9 @@ func (p Pair) Name() string {
 	}, p.Key)
 }
 
-// Pairs reads text such as `Host=db; Password='a;b'`, in its order; of two pairs with one key the later counts. A value may stand in single or double quotes, in which that
-// quote is doubled. The error is of kind fault.Invalid, which has a position and never quotes the text.
+// Pairs reads text such as `Host=db; Password='a;b'`, in its order; of two pairs with one key the
+// later counts. A value may stand in single or double quotes, in which that quote is doubled. The
+// error is of kind fault.Invalid, which has a position and never quotes the text.
 func Pairs(text string) (pairs []Pair, err error) {
 	for at := 0; ; {
 		if at = skip(text, at, blanks+";"); at == len(text) {
@@ -73,7 +75,7 @@ func (p *Pair) readValue(text string) error {
 	return nil
 }
 
-// Quote returns a value as it has to stand in such a text.
+// Quote quotes a value, if necessary, for use in a connection string in ADO.NET syntax.
 func Quote(value string) string {
 	if strings.ContainsAny(value, `;'"`) || strings.Trim(value, blanks) != value {
 		return `"` + strings.ReplaceAll(value, `"`, `""`) + `"`
@@ -81,7 +83,8 @@ func Quote(value string) string {
 	return value
 }
 
-// Lookup returns the value of the last pair that has one of the names, which are as Pair.Name returns them.
+// Lookup returns the value of the last pair that has one of the names, which must be normalized as
+// by Pair.Name.
 func Lookup(pairs []Pair, names ...string) (value string) {
 	for _, p := range pairs {
 		for _, name := range names {

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Types are all of them.
+// Types lists all types of connection strings.
 var Types = []Type{Raven, SQL, Olap, ElasticSearch, Queue}
 
 // Invalidf returns an error of kind fault.Invalid.
@@ -21,7 +21,7 @@ func Invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, "invalid connection string: %s", fmt.Sprintf(format, args...))
 }
 
-// ParseType takes any case.
+// ParseType parses the name of a type, ignoring case.
 func ParseType(text string) (Type, bool) {
 	if i := slices.IndexFunc(Types, func(t Type) bool { return strings.EqualFold(string(t), text) }); i >= 0 {
 		return Types[i], true
@@ -29,15 +29,16 @@ func ParseType(text string) (Type, bool) {
 	return "", false
 }
 
-// Parse reads a connection string as clients put it. It drops members that it does not know, and those of other types: they may have secrets. The error is of kind fault.Invalid.
+// Parse reads a connection string as clients put it. It drops members that it does not know, and
+// those of other types: they may have secrets. The error is of kind fault.Invalid.
 func Parse(text []byte) (String, error) { return ParseAs(text, "", "") }
 
-// ParseAs is Parse for one that may leave its type and name to the place where it stands.
+// ParseAs is like Parse, but uses t and name if the JSON has no Type or Name.
 func ParseAs(text []byte, t Type, name string) (String, error) {
 	c := String{Type: t, Name: name}
 	err := json.Unmarshal(text, &c)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		got, _, _ := strings.Cut(wrong.Value, " ") // the rest would be the value
+		got, _, _ := strings.Cut(wrong.Value, " ") // drop the value itself, which may be a secret
 		if wrong.Field == "" {
 			return String{}, Invalidf("it must be a JSON object, not a JSON %s", got)
 		}
@@ -76,7 +77,8 @@ func (c String) ofItsType() (String, error) {
 	return only, nil
 }
 
-// JSON returns c as clients read it, with the members of its type. It has the secrets that c has: show only what Split returns.
+// JSON returns c as clients read it, with only the properties of its type. It includes any secrets
+// in c: show only the redacted copy that Split returns.
 func (c String) JSON() json.RawMessage {
 	all := struct {
 		Name string
@@ -99,11 +101,12 @@ func (c String) JSON() json.RawMessage {
 	case Queue:
 		all.QueueSettings = &c.QueueSettings
 	}
-	text, _ := json.Marshal(all) // texts, numbers, and JSON that Parse has read
+	text, _ := json.Marshal(all) // cannot fail: only strings, numbers and JSON that Parse has read
 	return text
 }
 
-// Validate refuses what is not even stored. Clients may store strings for systems that this server cannot reach: Driver refuses those.
+// Validate rejects a connection string that must not even be stored. Clients may store strings for
+// systems that this server cannot connect to; Driver rejects those.
 func (c String) Validate() error {
 	if strings.TrimSpace(c.Name) == "" {
 		return Invalidf("it has no Name")

@@ -20,11 +20,13 @@ type Privilege struct {
 
 const readsFile = "read a file of the server"
 
-// fileKeys are those of SQL strings and URLs that name a file of the client.
+// fileKeys are the keys in SQL connection strings and URLs whose values name a file on the
+// connecting machine.
 var fileKeys = strings.Fields(`passfile service servicefile rootcertificate sslcertificate sslkey sslcert sslrootcert sslca cacertificatefile certificatefile certificate
 	servercertificate serverrsapublickeyfile cacertfile certfile keyfile`)
 
-// UsesNodeCertificate tells whether the node connects as itself, if an operator has approved c.
+// UsesNodeCertificate reports whether c connects with the node's own certificate, provided that an
+// operator has approved c.
 func (c String) UsesNodeCertificate() bool {
 	if c.Type == Raven {
 		return c.APIKey == "" && c.Certificate == ""
@@ -32,9 +34,11 @@ func (c String) UsesNodeCertificate() bool {
 	return c.Kafka != nil && c.Kafka.UseRavenCertificate
 }
 
-// Privileges returns what c asks of the node itself: a folder, a file, a socket, a program, a secret or its certificate. c has its secrets.
+// Privileges returns the resources of the node that c uses: folders, files, sockets, programs,
+// secrets or its certificate. c must include its secrets.
 //
-// A Raven string without credentials is not among them, as a sink brings a certificate of its own. Without an approval it does not get that of the node.
+// A Raven string without credentials needs no privilege, because a sink supplies its own
+// certificate. Without approval, such a string does not get the node's certificate.
 func (c String) Privileges() (list []Privilege) {
 	if c.UsesNodeCertificate() && c.Type != Raven {
 		list = append(list, Privilege{Property: "KafkaConnectionSettings.UseRavenCertificate", Does: "connect with the certificate of the server"})
@@ -54,7 +58,7 @@ func (c String) Privileges() (list []Privilege) {
 }
 
 func privilegesIn(property, text string) (list []Privilege) {
-	pairs, _ := Pairs(text) // drivers refuse what cannot be read
+	pairs, _ := Pairs(text) // drivers reject an unparsable string
 	if u, err := url.Parse(text); err == nil && isURL(text) {
 		pairs = nil
 		for _, key := range slices.Sorted(maps.Keys(u.Query())) {
@@ -75,11 +79,13 @@ func privilegesIn(property, text string) (list []Privilege) {
 	return list
 }
 
-// IsSame tells whether c and other differ in single secrets at most. What an operator has approved for one holds for the other. Both have their secrets.
+// EqualIgnoringSecrets reports whether c and other differ at most in individual secrets, in which
+// case an operator's approval of one applies to the other. Both must include their secrets.
 func (c String) IsSame(other String) bool {
 	a, mine := c.Split()
 	b, theirs := other.Split()
-	for _, whole := range []string{"ConnectionString", "RabbitMqConnectionSettings.ConnectionString"} { // masked as a whole
+	// these may be masked as a whole, which would hide other changes
+	for _, whole := range []string{"ConnectionString", "RabbitMqConnectionSettings.ConnectionString"} {
 		if mine[whole] != theirs[whole] {
 			return false
 		}

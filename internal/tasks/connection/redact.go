@@ -13,10 +13,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/hidden"
 )
 
-// wordBytesMax is the length up to which a secret is taken out only where it stands alone: a password such as "a" would leave nothing of a message.
+// shortSecretBytesMax is the length up to which a secret is masked only where it is a whole word.
+// Otherwise a password such as "a" would make messages unreadable.
 const wordBytesMax = 5
 
-// Redact returns err without the secrets of c in its text. All errors of drivers go through it. errors.Is and errors.As still find what err wraps, whose own text is not redacted.
+// Redact returns err with the secrets of c masked in its text. All driver errors must pass through
+// it. errors.Is and errors.As still find the wrapped errors, whose own text is not redacted.
 func (c String) Redact(err error) error {
 	if err == nil {
 		return nil
@@ -36,7 +38,7 @@ func (e *redactedError) Error() string { return e.text }
 
 func (e *redactedError) Unwrap() error { return e.cause }
 
-// RedactText is Redact for a text.
+// RedactText returns text with the secrets of c masked.
 func (c String) RedactText(text string) string {
 	for _, secret := range c.spellings() {
 		if len(secret) > wordBytesMax {
@@ -48,7 +50,8 @@ func (c String) RedactText(text string) string {
 	return text
 }
 
-// spellings returns each secret in the forms in which a library or a server may repeat it, the longest first.
+// secretEncodings returns each secret in all forms in which a library or server may echo it,
+// longest first.
 func (c String) spellings() (list []string) {
 	_, secrets := c.Split()
 	for _, written := range secrets {

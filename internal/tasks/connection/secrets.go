@@ -12,13 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Secrets are those of a connection string as they are written in it, by the names of their properties.
+// Secrets holds the secrets of a connection string, exactly as written in it, keyed by property
+// name.
 type Secrets = map[string]string
 
-// visitor returns what is to stand in the place of a secret.
+// A visitor returns the replacement for a secret.
 type visitor func(property, value string) string
 
-// Split returns c with hidden.Mask in the place of each secret, and those.
+// Split returns a copy of c in which each secret is replaced by hidden.Mask, and the secrets.
 func (c String) Split() (String, Secrets) {
 	secrets := Secrets{}
 	return c.mapSecrets(func(property, value string) string {
@@ -38,7 +39,7 @@ func (c String) Join(secrets Secrets) (whole String, err error) {
 	return whole, err
 }
 
-// HasMasks tells whether c stands for secrets that it does not have.
+// HasMasks reports whether c has a mask in place of any secret.
 func (c String) HasMasks() bool {
 	_, secrets := c.Split()
 	return slices.ContainsFunc(slices.Collect(maps.Values(secrets)), isMask)
@@ -48,8 +49,9 @@ func isMask(value string) bool {
 	return value == hidden.Mask || value == `"`+hidden.Mask+`"` || value == "'"+hidden.Mask+"'"
 }
 
-// WithSecretsOf returns c, which was read, changed and sent back, with the secrets of the stored string where it has hidden.Mask. A secret is kept only for the same server
-// and account: whoever may edit a string must not be able to send its password elsewhere.
+// WithSecretsOf returns c with each hidden.Mask replaced by the secret of the stored string old. It
+// is for a string that a client has read, changed and sent back. A secret is restored only for the
+// same server and account, so that a user who may edit a string cannot send its password elsewhere.
 func (c String) WithSecretsOf(old String, secrets Secrets) (whole String, err error) {
 	if c.Type == Olap {
 		old = old.mapSecrets(func(property, _ string) string { return secrets[property] })
@@ -74,11 +76,13 @@ func (c String) WithSecretsOf(old String, secrets Secrets) (whole String, err er
 	return whole, nil
 }
 
-// harmlessKeys are those of SQL strings that have no say in who gets the password. All others may have, in some provider.
+// nonRoutingKeys are the keys of SQL connection strings that do not affect which server receives
+// the password. Any other key may, with some provider.
 var harmlessKeys = strings.Fields(`database db initialcatalog searchpath applicationname timeout connecttimeout connectiontimeout commandtimeout defaultcommandtimeout
 	pooling minpoolsize maxpoolsize minimumpoolsize maximumpoolsize keepalive`)
 
-// recipient returns all that decides who gets the secrets of c.
+// recipient returns an encoding of all settings that determine which server and account receive the
+// secrets of c.
 func (c String) recipient() string {
 	c, _ = c.Split()
 	parts := []any{c.Type, slices.Sorted(slices.Values(c.URLs)), c.Authority, c.Nodes, c.driver(), c.BrokerType, c.RabbitMQ}
@@ -98,11 +102,13 @@ func (c String) recipient() string {
 		})
 		parts = append(parts, k.BootstrapServers, fmt.Sprintf("%q", options))
 	}
-	text, _ := json.Marshal(parts) // texts
+	text, _ := json.Marshal(parts) // cannot fail for strings
 	return string(text)
 }
 
-// changesHiddenRecipient is for the secrets of Elasticsearch that have a say, too: the trusted authorities, and what is taken for the password in a URL and may hold another host.
+// changesRecipientSecrets reports whether c changes an Elasticsearch secret that also determines
+// the recipient: the trusted authorities, or the part of a URL that is parsed as the password but
+// may contain another host.
 func (c String) changesHiddenRecipient(stored Secrets) bool {
 	_, sent := c.Split()
 	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(sent)), slices.Collect(maps.Keys(stored))), func(property string) bool {
@@ -111,7 +117,8 @@ func (c String) changesHiddenRecipient(stored Secrets) bool {
 	})
 }
 
-// isSecretName goes by words, since each provider has keys of its own.
+// isSecretName reports whether a key names a secret. It matches substrings, since each provider has
+// its own keys.
 func isSecretName(key string) bool {
 	return containsAny(key, "password", "pwd", "psw", "passphrase", "secret", "accountkey", "accesskey", "apikey", "key.pem", "jaas", "oauthbearer.config") ||
 		strings.HasSuffix(strings.ToLower(key), "token") || strings.EqualFold(key, "pass") || strings.EqualFold(key, "ssl_key")
@@ -122,7 +129,8 @@ func containsAny(text string, words ...string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(text, word) })
 }
 
-// mapSecrets returns a copy in which f has replaced each secret that is not empty. No two have the same property.
+// mapSecrets returns a copy in which each non-empty secret is replaced by the result of f. Each
+// secret gets a unique property name.
 func (c String) mapSecrets(f visitor) String {
 	seen := map[string]int{}
 	visit := func(property, value string) string {
@@ -153,7 +161,8 @@ func mapSQL(text string, f visitor) string {
 		return mapURL(property, text, f)
 	}
 	pairs, err := Pairs(text)
-	if err != nil || isURL(text) || slices.ContainsFunc(pairs, hidesSecret) { // nobody can tell which part is secret
+	// the secret part cannot be located, so mask everything
+	if err != nil || isURL(text) || slices.ContainsFunc(pairs, hidesSecret) {
 		return f(property, text)
 	}
 	var out strings.Builder
@@ -167,7 +176,8 @@ func mapSQL(text string, f visitor) string {
 	return out.String() + text[at:]
 }
 
-// hidesSecret finds a string in another syntax that happens to have a "=": user:password@host/db?tls=true, or host=db password=secret.
+// mayEmbedSecret reports whether p comes from a string in another syntax that happens to contain
+// "=", such as user:password@host/db?tls=true, or host=db password=secret.
 func hidesSecret(p Pair) bool {
 	nests := strings.Contains(p.Value, "=") && isSecretName(p.Value) || isURL(p.Value) && splitURL(p.Value).password != ""
 	return strings.ContainsAny(p.Key, ":/@") || nests && !isSecretName(p.Key)

@@ -2,7 +2,7 @@ package connection
 
 import "github.com/rookerydb/rookery/internal/tasks/backup/target"
 
-// Type says which members of a String count.
+// Type is the type of a connection string. It determines which fields of a String apply.
 type Type string
 
 // The types, as clients name them.
@@ -23,76 +23,79 @@ const (
 	RabbitMQ Broker = "RabbitMq"
 )
 
-// String is a connection string as clients put it. It holds secrets.
+// String is a connection string as clients send it. It holds secrets.
 type String struct {
 	Name string
 	Type Type
 
 	RavenSettings
 	SQLSettings
-	target.Settings // of Olap
+	target.Settings // for Olap
 	ElasticSettings
 	QueueSettings
 }
 
-// RavenSettings lead to a database of another cluster, or of this one.
+// RavenSettings specifies a database in another cluster, or in this one.
 type RavenSettings struct {
 	Database string
 	URLs     []string `json:"TopologyDiscoveryUrls"`
-	// APIKey, or else Certificate, says who connects. Without both it is the node, by its own certificate.
+	// APIKey, or else Certificate, authenticates the connection. If both are empty, the node's own
+	// certificate is used.
 	APIKey      string `json:"ApiKey,omitempty"`
 	Certificate string `json:",omitempty"` // PEM, with its private key
-	Authority   string `json:",omitempty"` // PEM; trusted besides the authorities of the system and of this cluster
+	// PEM; trusted in addition to the authorities of the system and of this cluster
+	Authority string `json:",omitempty"`
 }
 
-// SQLSettings lead to a relational database.
+// SQLSettings specifies a relational database.
 type SQLSettings struct {
 	ConnectionString string
 	FactoryName      string // the provider, such as Npgsql
 }
 
-// ElasticSettings lead to Elasticsearch or OpenSearch.
+// ElasticSettings specifies an Elasticsearch or OpenSearch cluster.
 type ElasticSettings struct {
 	Nodes                   []string
 	EnableCompatibilityMode bool
 	Authentication          *ElasticAuthentication
 }
 
-// ElasticAuthentication has one way to log in.
+// ElasticAuthentication holds one authentication method.
 type ElasticAuthentication struct {
 	APIKey      *ElasticAPIKey `json:"ApiKey"`
 	Basic       *ElasticBasic
 	Certificate *ElasticCertificate
 }
 
-// ElasticAPIKey is an ID with its key, or both as Elasticsearch has encoded them.
+// ElasticAPIKey is an API key ID and its key, or both in Elasticsearch's encoded form.
 type ElasticAPIKey struct {
 	ID      string `json:"ApiKeyId"`
 	Key     string `json:"ApiKey"`
 	Encoded string `json:"EncodedApiKey,omitempty"`
 }
 
-// ElasticBasic is a login by HTTP basic authentication.
+// ElasticBasic holds the credentials for HTTP basic authentication.
 type ElasticBasic struct{ Username, Password string }
 
-// ElasticCertificate has certificates in base64. One with a private key (PKCS #12) says who connects; the others are trusted.
+// ElasticCertificate holds certificates in base64. One with a private key (PKCS #12) is the client
+// certificate; the others are trusted authorities.
 type ElasticCertificate struct{ CertificatesBase64 []string }
 
-// QueueSettings lead to a message broker.
+// QueueSettings specifies a message broker.
 type QueueSettings struct {
 	BrokerType Broker
 	Kafka      *KafkaSettings    `json:"KafkaConnectionSettings"`
 	RabbitMQ   *RabbitMQSettings `json:"RabbitMqConnectionSettings"`
 }
 
-// KafkaSettings lead to a Kafka cluster.
+// KafkaSettings specifies a Kafka cluster.
 type KafkaSettings struct {
 	BootstrapServers    string
-	ConnectionOptions   map[string]string // by the names of librdkafka
+	ConnectionOptions   map[string]string // with the option names of librdkafka
 	UseRavenCertificate bool
 }
 
-// RabbitMQSettings lead to a RabbitMQ server.
+// RabbitMQSettings specifies a RabbitMQ server.
 type RabbitMQSettings struct {
 	ConnectionString string // amqp:// or amqps://
 }

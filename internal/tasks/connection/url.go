@@ -2,13 +2,14 @@ package connection
 
 import "strings"
 
-// urlParts is a URL that is taken apart more generously than by net/url: a password with a "/" or "#" that nobody has escaped is still a password.
+// urlParts is a URL that is split more leniently than by net/url, so that a password with an
+// unescaped "/" or "#" is still recognized as a password.
 type urlParts struct {
-	scheme   string // with "://"; may be empty
+	scheme   string // including "://"; may be empty
 	user     string
-	password string // with ":" before it; may be empty
-	place    string // with "@" before it, if the URL has one
-	query    string // with "?" before it; may be empty
+	password string // including the leading ":"; may be empty
+	place    string // including the leading "@", if the URL has one
+	query    string // including the leading "?"; may be empty
 }
 
 func isURL(text string) bool {
@@ -36,10 +37,10 @@ func splitURL(text string) (u urlParts) {
 
 func (u urlParts) location() string { return u.scheme + strings.TrimPrefix(u.place, "@") }
 
-// mapURL replaces the password of a URL, and the secrets in its query.
+// mapURL replaces the password of a URL and the secrets in its query with the results of f.
 func mapURL(property, text string, f visitor) string {
 	if head, query, ok := strings.Cut(text, "?"); ok && strings.Contains(query, "@") && isSecretName(query) {
-		return f(property, head+"?"+query) // nobody can tell where its password ends
+		return f(property, head+"?"+query) // the end of the password is ambiguous, so mask everything
 	}
 	u := splitURL(text)
 	if len(u.password) > 1 {

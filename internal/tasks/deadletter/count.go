@@ -6,10 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Counts says how many entries a task has.
+// Counts holds the number of a task's entries in each state.
 type Counts struct{ Retrying, Dead int }
 
-// Count looks at each entry of the task. Whoever asks again and again keeps a Counter.
+// Count counts the entries by reading each of them. For repeated counts, use a Counter.
 func (l List) Count(tx storage.Tx) (c Counts, err error) {
 	for d, err := range l.documents(tx) {
 		if err != nil {
@@ -26,7 +26,8 @@ func (l List) Count(tx storage.Tx) (c Counts, err error) {
 	return c, nil
 }
 
-// Counter remembers counts while the entries stay as they are. The zero value is ready, and any number of goroutines may use it.
+// Counter caches counts until the entries change. The zero value is ready to use, and it is safe
+// for concurrent use.
 type Counter struct {
 	mu   sync.Mutex // guards last
 	last counted
@@ -38,7 +39,7 @@ type counted struct {
 	counts Counts
 }
 
-// Count is List.Count on the newest snapshot.
+// Count is like List.Count on the latest snapshot.
 func (c *Counter) Count(l List) (Counts, error) {
 	c.mu.Lock()
 	last := c.last

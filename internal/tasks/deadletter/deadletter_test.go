@@ -41,7 +41,7 @@ func record(db *databasetest.DB, task uint64, entries ...deadletter.Entry) {
 	db.MustDo(&deadletter.Record{Task: task, Put: entries})
 }
 
-// wantPage compares all entries, as ID:state:tries, the last written first.
+// wantPage checks all entries, formatted as ID:state:tries, most recently written first.
 func wantPage(t *testing.T, db *databasetest.DB, l deadletter.List, want string) {
 	t.Helper()
 	db.MustView(func(tx *storage.ReadTx) error {
@@ -165,7 +165,7 @@ func TestAwait_WakesForItsTaskOnly(t *testing.T) {
 	})
 }
 
-// applied is a version that another replica has written.
+// applied is a command that applies a version written by another replica.
 type applied docstore.Incoming
 
 func (a *applied) Run(tx *storage.WriteTx, store *bundle.Store) error {
@@ -222,7 +222,7 @@ func TestRecord_ReplacesAStrayDocument(t *testing.T) {
 	}
 }
 
-// BenchmarkList is what the status and the first page cost with 100,000 entries.
+// BenchmarkList measures counting and reading the first page with 100,000 entries.
 func BenchmarkList(b *testing.B) {
 	db := databasetest.Open(b, noon)
 	defer db.MustClose()
@@ -248,7 +248,8 @@ func BenchmarkList(b *testing.B) {
 	}
 }
 
-// FuzzEntry: whatever somebody stores in the place of an entry, it can be listed, retried and discarded.
+// FuzzEntry checks that any document stored in place of an entry can be listed, retried and
+// discarded.
 func FuzzEntry(f *testing.F) {
 	f.Add(`"Id":"a","State":"Dead","Tries":-1,"FailedAt":7`)
 	f.Add(`"Id":"A","State":"Retrying","Tries":1e99,"NextTry":"0000-01-01T00:00:00+14:00","Error":{},"Revision":1`)

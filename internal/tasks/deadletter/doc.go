@@ -1,13 +1,20 @@
-// Package deadletter keeps the documents that a task could not deliver: those that wait for a retry, and dead letters, which wait for a person.
+// Package deadletter records the documents that a task could not deliver. An entry either waits for
+// an automatic retry, or is a dead letter, which waits for a user.
 //
-// Start at Entry (entry.go). The owner of a task writes entries with Record (record.go) and follows them with List.Since and Await (list.go). People read pages of them (page.go),
-// and retry or discard them on any replica (manage.go). Sweep removes those of deleted tasks.
+// Start at Entry (entry.go). The owner of a task writes entries with Record (record.go), and
+// follows them with List.Since and List.Await (list.go). Users read pages of entries (page.go), and
+// retry or discard them on any replica (manage.go). Sweep removes the entries of deleted tasks.
 //
-// An entry is a document of the collection @failed-deliveries, so it replicates, is encrypted and survives a failover like any other. A retry delivers the document as it is by then; only
-// tasks with scripts keep what those were given. Of two entries that replicas wrote at the same time the later one wins, whatever the database does about conflicts, and the default for revisions does not apply
-// (docstore.FailedDeliveriesCollection). Exports and imports leave entries out, because a task's ID means nothing in another cluster. See docs/adr/0081-dead-letters-and-http-delivery.md.
+// An entry is a document in the collection @failed-deliveries, so it is replicated, encrypted and
+// survives a failover like any other. A retry delivers the current version of the document; only
+// tasks with scripts store the script's input. If replicas write the same entry concurrently, the
+// later write wins regardless of the database's conflict resolution, and the default revisions
+// configuration does not apply (docstore.FailedDeliveriesCollection). Exports and imports skip
+// entries, because a task's ID is meaningless in another cluster. See
+// docs/adr/0081-dead-letters-and-http-delivery.md.
 //
-// Whoever may write documents can change entries. What cannot be read as one is passed over.
+// Any client that may write documents can change entries. Documents that cannot be decoded as an
+// entry are skipped.
 //
-// The package starts no goroutine.
+// The package starts no goroutines.
 package deadletter

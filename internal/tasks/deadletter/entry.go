@@ -12,40 +12,40 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Collection is where the entries of all tasks are.
+// Collection holds the entries of all tasks.
 const Collection = docstore.FailedDeliveriesCollection
 
-// Entry tells of one document that a task could not deliver.
+// Entry describes one document that a task could not deliver.
 type Entry struct {
-	ID           string // of the document
+	ID           string // document ID
 	ChangeVector string // of the version that failed
-	Revision     bool   // the entry is about that very revision, so a document can have several
-	Deleted      bool   // what failed is the delete of the document, whose tombstone may go before the entry
-	OrderingKey  string // text in UTF-8; empty: none
-	Tries        int    // deliveries that failed
-	Error        string // of the last one
+	Revision     bool   // the entry is for this specific revision, so a document can have several entries
+	Deleted      bool   // the failed change is a deletion, whose tombstone may be purged before the entry
+	OrderingKey  string // UTF-8; empty if there is none
+	Tries        int    // number of failed deliveries
+	Error        string // error of the last delivery
 	FailedAt     time.Time
 	NextTry      time.Time // zero for a dead letter
 	Dead         bool
 
-	// For tasks that run scripts.
-	Script string // the name of the one that has failed. Each has entries of its own
-	Step   string // at which it has failed, in the task's own word
-	Line   int    // of the script; 0: the error is not about one
-	Input  string // text in UTF-8 that the script was given. The task bounds it
-	Origin string // text in UTF-8: what else the task needs to try again, if no document has that
+	// These fields are for tasks that run scripts.
+	Script string // name of the script that failed; each script has its own entries
+	Step   string // the step that failed, as the task names it
+	Line   int    // line in the script; 0 if the error has no line
+	Input  string // the script's input, in UTF-8; the task limits its size
+	Origin string // other data, in UTF-8, that the task needs for a retry and that no document has
 
-	Etag int64 // of the entry itself on this replica; set by reads
+	Etag int64 // etag of the entry itself on this replica; set by reads
 }
 
-// Key names an entry among those of a task. The casing of ID does not matter to this package.
+// Key identifies an entry within a task. ID is case-insensitive.
 type Key struct {
 	ID       string
-	Revision string // its change vector, for an entry about a revision
-	Script   string // in any casing
+	Revision string // the revision's change vector, for an entry about a revision
+	Script   string // case-insensitive
 }
 
-// Key returns the name of e.
+// Key returns the key of e.
 func (e *Entry) Key() Key {
 	if e.Revision {
 		return Key{ID: e.ID, Revision: e.ChangeVector, Script: e.Script}
@@ -53,10 +53,10 @@ func (e *Entry) Key() Key {
 	return Key{ID: e.ID, Script: e.Script}
 }
 
-// State says what an entry waits for.
+// State is the state of an entry: waiting for a retry, or dead.
 type State string
 
-// The states. AnyState asks for both.
+// The states. AnyState matches both.
 const (
 	AnyState State = ""
 	Retrying State = "Retrying"
@@ -71,10 +71,11 @@ func (e *Entry) State() State {
 	return Retrying
 }
 
-// taskPrefix is how the IDs of a task's entries begin.
+// taskPrefix returns the ID prefix of a task's entries.
 func taskPrefix(task uint64) string { return prefixIn(Collection, task) }
 
-// scriptPrefix is how the IDs of the entries of one of a task's scripts begin. Without a script it is taskPrefix.
+// scriptPrefix returns the ID prefix of the entries of one of a task's scripts, or taskPrefix if
+// script is empty.
 func scriptPrefix(task uint64, script string) string {
 	if script == "" {
 		return taskPrefix(task)
@@ -84,7 +85,8 @@ func scriptPrefix(task uint64, script string) string {
 
 const scriptHashBytes = 16
 
-// storedID is the ID of the document that holds an entry. It has a hash in it, as the ID that it tells of may already be as long as IDs can be.
+// storedID returns the ID of the document that holds an entry. It contains a hash of the failed
+// document's ID, which may already have the maximum length.
 func storedID(task uint64, key Key) string {
 	id := scriptPrefix(task, key.Script) + hash(docstore.Folded(key.ID))
 	if key.Revision != "" {
@@ -136,7 +138,8 @@ func shortened(message string) string {
 	return strings.ToValidUTF8(message[:ErrorBytesMax-len("…")], "") + "…"
 }
 
-// stateOf reads no more of a document than it takes to count it. AnyState: it is no entry.
+// stateOf returns the state of an entry without decoding all of it. It returns AnyState if d is not
+// an entry.
 func stateOf(d *docstore.Document) State {
 	if id, _ := d.Data.Root().Field("Id"); id.Kind() != jsondoc.String || !strings.EqualFold(d.Collection, Collection) {
 		return AnyState
@@ -151,7 +154,8 @@ func stateOf(d *docstore.Document) State {
 	return AnyState
 }
 
-// decode reads an entry of a task, in memory of its own. One whose document has another ID than Record would give it is none: nothing could remove it.
+// decode decodes an entry of a task; the result does not refer to d's memory. It rejects a document
+// whose ID is not the one that Record would use, because nothing could remove such an entry.
 func decode(task uint64, d *docstore.Document) (Entry, bool) {
 	state := stateOf(d)
 	if state == AnyState {
@@ -187,9 +191,9 @@ func decode(task uint64, d *docstore.Document) (Entry, bool) {
 		case "Error":
 			e.Error = v.Str()
 		case "FailedAt":
-			e.FailedAt, _ = instant.Parse(v.Str()) // the zero time will do
+			e.FailedAt, _ = instant.Parse(v.Str()) // an invalid time becomes zero
 		case "NextTry":
-			e.NextTry, _ = instant.Parse(v.Str()) // the zero time is due
+			e.NextTry, _ = instant.Parse(v.Str()) // an invalid time becomes zero, which means due now
 		}
 	}
 	return e, strings.EqualFold(d.ID, storedID(task, e.Key()))

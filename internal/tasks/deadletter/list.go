@@ -10,11 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// List is the entries of one task in one database. It holds nothing itself, so any number of goroutines may use it. Entries that it returns lie in memory of their own.
+// List gives access to the entries of one task in one database. It has no state, and is safe for
+// concurrent use. The entries that it returns remain valid after the transaction ends.
 type List struct {
 	DB   *database.DB
 	Task uint64
-	// Script narrows the list to the entries of one script. Empty: all of the task.
+	// Script restricts the list to the entries of one script. If it is empty, the list has all
+	// entries of the task.
 	Script string
 }
 
@@ -30,7 +32,8 @@ func (l List) Get(tx storage.Tx, key Key) (Entry, bool, error) {
 	return e, ok, nil
 }
 
-// IsEmpty tells with one lookup that there is no need to call Get for each document.
+// IsEmpty reports whether the list has no entries. It takes a single lookup, and saves calling Get
+// for each document.
 func (l List) IsEmpty(tx storage.Tx) (bool, error) {
 	for _, err := range l.documents(tx) {
 		return false, err
@@ -38,18 +41,22 @@ func (l List) IsEmpty(tx storage.Tx) (bool, error) {
 	return true, nil
 }
 
-// All yields the entries in a state, in no useful order. It reads none of other tasks.
+// All yields the entries in a state, in no particular order. It does not read the entries of other
+// tasks.
 func (l List) All(tx storage.Tx, state State) iter.Seq2[Entry, error] {
 	return l.entries(l.documents(tx), state)
 }
 
-// Since yields the entries that were written after an etag of this replica, oldest first: by the owner, or by a retry on any node. Removed ones are not told, so Get an entry again when it is due.
-// It passes over what other tasks have written since then: begin with All, and go on from the last etag of that snapshot.
+// Since yields the entries that were written after an etag of this replica, oldest first, whether
+// by the owner or by a retry on any node. It does not report removals, so Get an entry again when
+// it is due. It has to scan past the writes of other tasks, so start with All, and continue from
+// the last etag of that snapshot.
 func (l List) Since(tx storage.Tx, after int64) iter.Seq2[Entry, error] {
 	return l.entries(l.DB.Store().InCollection(tx, Collection, after), AnyState)
 }
 
-// Await returns when an entry of the task may have been written or removed after an etag of this replica. That may be at once. Errors are those of ctx, and *database.ClosedError.
+// Await blocks until an entry of the task may have been written or removed after an etag of this
+// replica, which may already be the case. Errors are those of ctx, and *database.ClosedError.
 func (l List) Await(ctx context.Context, after int64) error {
 	for {
 		written, changed := l.DB.Written(Collection), false
@@ -72,7 +79,7 @@ func (l List) Await(ctx context.Context, after int64) error {
 	}
 }
 
-// changed may say yes although nothing has.
+// changed reports whether an entry has changed after an etag. It may return false positives.
 func (l List) changed(tx storage.Tx, after int64) (bool, error) {
 	store := l.DB.Store().Documents()
 	if changed, err := store.CollectionChanged(tx, Collection, after); !changed || err != nil {

@@ -10,13 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Selection says which entries somebody means.
+// Selection selects entries to retry or discard.
 type Selection struct {
-	IDs []string // of documents: their entries in either state. One without an entry is passed over
-	All bool     // all dead letters instead. Entries that wait for a retry are not among them
+	IDs []string // selects the entries of these documents, in either state; IDs without an entry are skipped
+	All bool     // selects all dead letters instead, but not the entries that wait for a retry
 }
 
-// Retry makes entries due at now, and returns how many there were. A dead letter begins again with no failed tries. After an error some may be done.
+// Retry makes the selected entries due at now, and returns their number. A dead letter starts over
+// with no failed tries. After an error, some entries may have been changed.
 func (l List) Retry(ctx context.Context, s Selection, now time.Time) (int, error) {
 	return l.change(ctx, s, func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error {
 		if e.Dead {
@@ -27,7 +28,8 @@ func (l List) Retry(ctx context.Context, s Selection, now time.Time) (int, error
 	})
 }
 
-// Discard removes entries, and returns how many there were. The documents stay, and are delivered when they change again. After an error some may be done.
+// Discard removes the selected entries, and returns their number. The documents remain, and are
+// delivered when they next change. After an error, some entries may have been removed.
 func (l List) Discard(ctx context.Context, s Selection) (int, error) {
 	return l.change(ctx, s, func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error {
 		_, _, err := store.Delete(tx, storedID(l.Task, e.Key()), docstore.Any())
@@ -37,7 +39,8 @@ func (l List) Discard(ctx context.Context, s Selection) (int, error) {
 
 type act func(tx *storage.WriteTx, store *bundle.Store, e *Entry) error
 
-// change chooses entries in a snapshot, so that it ends although retried ones fail again meanwhile.
+// change calls do for the selected entries. It selects them in one snapshot, so that it terminates
+// even if retried entries fail again in the meantime.
 func (l List) change(ctx context.Context, s Selection, do act) (count int, err error) {
 	var ids []string
 	err = l.DB.View(func(tx *storage.ReadTx) (err error) {
@@ -57,7 +60,7 @@ func (l List) change(ctx context.Context, s Selection, do act) (count int, err e
 	return count, nil
 }
 
-// selected returns the IDs under which the entries are stored, each once.
+// selected returns the IDs under which the selected entries are stored, without duplicates.
 func (l List) selected(tx storage.Tx, s Selection) (ids []string, err error) {
 	prefixes := []string{l.prefix()}
 	if !s.All {
@@ -68,7 +71,8 @@ func (l List) selected(tx storage.Tx, s Selection) (ids []string, err error) {
 		prefixes = nil
 		for _, script := range scripts {
 			for _, id := range s.IDs {
-				prefixes = append(prefixes, script+hash(docstore.Folded(id))) // also of the entries about its revisions
+				// the prefix also matches the entries for the document's revisions
+				prefixes = append(prefixes, script+hash(docstore.Folded(id)))
 			}
 		}
 		slices.Sort(prefixes)
@@ -86,7 +90,8 @@ func (l List) selected(tx storage.Tx, s Selection) (ids []string, err error) {
 	return ids, nil
 }
 
-// scriptPrefixes returns the list's own prefix, and those of the scripts that have entries in it, at one lookup for each.
+// scriptPrefixes returns the list's own prefix, and the prefix of each script that has entries in
+// the list. It takes one lookup per script.
 func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 	prefixes := []string{l.prefix()}
 	end := len(taskPrefix(l.Task)) + scriptHashBytes
@@ -97,14 +102,15 @@ func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 				return nil, err
 			}
 			if id := string(docstore.Folded(d.ID)); len(id) > end && id[end] == '-' {
-				prefixes, after, found = append(prefixes, id[:end+1]), max(id, id[:end+1]+"g"), true // behind all hashes
+				// "g" sorts after all hex hashes
+				prefixes, after, found = append(prefixes, id[:end+1]), max(id, id[:end+1]+"g"), true
 			}
 		}
 	}
 	return prefixes, nil
 }
 
-// change is the command that does something to entries as they are by then.
+// changeCommand is the command that applies a function to the current version of each entry.
 type change struct {
 	task     uint64
 	ids      []string
@@ -113,7 +119,7 @@ type change struct {
 	count    int
 }
 
-// Run implements database.Command.
+// Run calls c.do for each entry that still exists and matches, and counts them.
 func (c *change) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.count = 0 // a command may be run again
 	for _, id := range c.ids {
@@ -136,5 +142,5 @@ func (c *change) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// SizeBytes implements database.Command.
+// SizeBytes estimates the size of the writes.
 func (c *change) SizeBytes() int { return len(c.ids) * 2 * entryBytes }

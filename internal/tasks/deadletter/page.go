@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Page returns at most size entries in a state, without the first start ones, and how many there are in all. The one that was written last comes first.
+// Page returns up to size entries in a state, skipping the first start, and the total number of
+// entries in that state. The most recently written entry comes first.
 func (l List) Page(tx storage.Tx, state State, start, size int) (page []Entry, total int, err error) {
 	type place struct {
 		written, etag int64

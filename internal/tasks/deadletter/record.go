@@ -8,14 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Record is the command with which the owner of a task notes what became of a batch. It has to be done before the position is saved. Doing it again changes nothing.
+// Record is the command with which the owner of a task records the outcome of a batch. It must
+// commit before the task's position is saved. It is idempotent.
 type Record struct {
-	Task   uint64
-	Remove []Key   // delivered after all, or gone; one without an entry costs a lookup
-	Put    []Entry // each replaces the entry with its key
+	Task uint64
+	// entries whose documents were delivered or no longer exist; a key without an entry costs one
+	// lookup
+	Remove []Key
+	Put    []Entry // each replaces the entry with the same key
 }
 
-// Run implements database.Command.
+// Run removes the entries in c.Remove, and then writes the ones in c.Put.
 func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	for _, key := range c.Remove {
 		if _, _, err := store.Delete(tx, storedID(c.Task, key), docstore.Any()); err != nil {
@@ -34,9 +37,9 @@ func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// putOf returns the write of e. Another failure of the same version only updates its entry, so that
-// write loses if a user has retried or discarded the entry on another replica meanwhile. The
-// failure of a new version must not be lost that way.
+// putOf returns the write for e. A repeated failure of the same version only updates its entry, so
+// that write is marked as automatic, and loses if a user has concurrently retried or discarded the
+// entry on another replica. The failure of a new version must not be lost that way.
 func (c *Record) putOf(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.Put, error) {
 	in, err := putOf(c.Task, e)
 	if err != nil {
@@ -53,7 +56,7 @@ func (c *Record) putOf(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.P
 	return in, err
 }
 
-// SizeBytes implements database.Command.
+// SizeBytes estimates the size of the writes.
 func (c *Record) SizeBytes() int {
 	n := len(c.Remove) * entryBytes
 	for i := range c.Put {
@@ -63,7 +66,7 @@ func (c *Record) SizeBytes() int {
 	return n
 }
 
-// entryBytes is about what an entry takes without its texts.
+// entryBytes is the approximate size of an entry without its strings.
 const entryBytes = 256
 
 func put(tx *storage.WriteTx, store *bundle.Store, task uint64, e *Entry) error {
@@ -81,7 +84,8 @@ func putOf(task uint64, e *Entry) (docstore.Put, error) {
 
 func replace(tx *storage.WriteTx, store *bundle.Store, in docstore.Put) error {
 	_, err := store.Put(tx, in)
-	if _, taken := errors.AsType[*docstore.CollectionMismatchError](err); taken { // a stray document under this ID must not stop the task for good
+	// a stray document with this ID must not block the task forever
+	if _, taken := errors.AsType[*docstore.CollectionMismatchError](err); taken {
 		if _, _, err = store.Delete(tx, in.ID, docstore.Any()); err == nil {
 			_, err = store.Put(tx, in)
 		}

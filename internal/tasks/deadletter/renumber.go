@@ -11,12 +11,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Renumber gives the entries and other bookkeeping of a restored database to the tasks that took the place of theirs, by old and new ID, and removes all others. No task may run meanwhile. It cannot be repeated.
+// Renumber reassigns the entries and other bookkeeping documents of a restored database to the
+// recreated tasks; tasks maps old IDs to new ones. It removes the documents of all other tasks. No
+// task may run during the call, and the call must not be repeated.
 func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
 	if _, err := Sweep(ctx, db, func(task uint64) bool { return tasks[task] == 0 }); err != nil {
 		return err
 	}
-	const aside = 1 << 62 // beyond every log index
+	const aside = 1 << 62 // larger than any log index, so temporary IDs cannot collide
 	there, back, collides := map[uint64]uint64{}, map[uint64]uint64{}, false
 	for old, now := range tasks {
 		there[old], back[aside+now] = aside+now, now
@@ -31,7 +33,8 @@ func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) err
 	return move(ctx, db, back)
 }
 
-// move keeps the order of entries. No new ID may be an old one.
+// move moves documents from old task IDs to new ones, preserving their order. No new ID may also be
+// an old one.
 func move(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
 	for _, collection := range bookkeeping {
 		if err := moveIn(ctx, db, collection, tasks); err != nil {

@@ -10,16 +10,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// bookkeeping are the collections whose IDs begin with that of a task. What queue sinks note of their messages lives and moves as their dead letters do.
+// taskCollections are the collections whose document IDs start with a task ID. The records that
+// queue sinks keep of their messages are removed and renumbered together with their dead letters.
 var bookkeeping = []string{Collection, docstore.QueueSinksCollection}
 
 func prefixIn(collection string, task uint64) string {
 	return collection + "/" + strconv.FormatUint(task, 10) + "/"
 }
 
-// Sweep removes the entries and other bookkeeping of the tasks that deleted names, and returns how many documents that were. It costs one lookup for each other task that has some.
+// Sweep removes the entries and other bookkeeping documents of the tasks for which deleted returns
+// true, and returns the number of documents removed. It costs one lookup for each other task that
+// has such documents.
 //
-// An entry may arrive by replication before this node has heard of its task. So deleted must say no to an ID beyond the last log entry that it knows.
+// An entry may arrive by replication before this node knows of its task. deleted must therefore
+// return false for an ID greater than the last log index that it knows.
 func Sweep(ctx context.Context, db *database.DB, deleted func(task uint64) bool) (count int, err error) {
 	for _, collection := range bookkeeping {
 		n, err := sweep(ctx, db, collection, deleted)
@@ -40,9 +44,9 @@ func sweep(ctx context.Context, db *database.DB, collection string, deleted func
 		task, err := strconv.ParseUint(number, 10, 64)
 		prefix := prefixIn(collection, task)
 		if after = id; err != nil || !strings.HasPrefix(id, prefix) {
-			continue // somebody's own document
+			continue // a user's own document
 		}
-		after = max(id, prefix+"g") // behind all hashes
+		after = max(id, prefix+"g") // "g" sorts after all hex hashes
 		if deleted(task) {
 			n, err := removeAll(ctx, db, collection, prefix)
 			if count += n; err != nil {
@@ -63,7 +67,8 @@ func firstAfter(db *database.DB, prefix, after string) (id string, err error) {
 	return id, err
 }
 
-// Clear removes all entries of the list, in either state, and returns how many there were. It works on a full disk.
+// Clear removes all entries of the list, in either state, and returns how many there were. It works
+// on a full disk.
 func (l List) Clear(ctx context.Context) (count int, err error) {
 	return removeAll(ctx, l.DB, Collection, l.prefix())
 }

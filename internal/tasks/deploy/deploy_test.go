@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
-// tasks is a kind in memory, whose Key is a secret.
+// tasks returns an in-memory kind whose Key property is a secret.
 func tasks(stored map[string]string) []*deploy.Kind {
 	masked := func(text []byte) []byte {
 		return regexp.MustCompile(`"Key": ?"[^"]*"`).ReplaceAll(text, []byte(`"Key":"***"`))

@@ -1,7 +1,10 @@
-// Package deploy moves definitions between environments: indexes, tasks and policies as small JSON files, for version control.
+// Package deploy moves definitions between environments: it represents indexes, tasks and policies
+// as small JSON files for version control.
 //
-// Start at Kind (kind.go): the caller has one for each sort of definition, which reads and writes those of one database. Export lists their files, and NewPlan (plan.go) compares files
-// with them. text.go says what a file leaves out, and how it is printed. See docs/adr/0103-definitions-as-files.md.
+// Start at Kind (kind.go). The caller supplies one Kind for each type of definition, which reads
+// and writes the definitions of one database. Export returns their files, and NewPlan (plan.go)
+// compares files with them. text.go defines what a file omits and how it is formatted. See
+// docs/adr/0103-definitions-as-files.md.
 //
-// The package starts no goroutine, and reads no file.
+// The package starts no goroutines and reads no files.
 package deploy

@@ -10,41 +10,48 @@ import (
 	"unicode"
 )
 
-// Kind is one sort of definition in one database. Texts are JSON objects with a Name, as the kind's own route takes them.
+// Kind gives access to one type of definition in one database. Definitions are JSON objects with a
+// Name, in the form that the kind's own route accepts.
 type Kind struct {
-	Name   string // for people and programs, such as Index
+	Name   string // shown to users and programs, such as Index
 	Folder string
-	// Local are the members that belong to an environment. Files leave them out, and an update keeps them. Those that are also in Initial count when a file creates a definition.
+	// Local lists the properties that are specific to an environment. Files omit them, and an
+	// update preserves them. Properties that are also in Initial are taken from a file that creates
+	// a definition.
 	Local, Initial []string
-	// Terse says that members which are false, zero or empty mean the same as missing ones, at the top of a definition.
+	// OmitZero is set if top-level properties that are false, zero or empty are equivalent to
+	// missing ones.
 	Terse bool
-	// Defaults are other values that mean the same as a missing member.
+	// Defaults maps properties to other values that are equivalent to a missing property.
 	Defaults map[string]string
-	// NamedByFile says that the name is that of the file, and no member.
+	// NamedByFile is set if a definition takes its name from the file name rather than from a
+	// property.
 	NamedByFile bool
 
-	// List returns what the database has, with masks for secrets.
+	// List returns the database's definitions, with secrets masked.
 	List func() ([]Stored, error)
-	// Normal returns text as List would after it was put. old is nil for a new definition.
+	// Normalize returns text as List would return it after it was stored. old is nil for a new
+	// definition.
 	Normal func(name string, text []byte, old *Stored) ([]byte, error)
-	// Hide, if there is one, takes what may be a credential out of a definition that is about to be shown.
+	// Redact, if not nil, removes possible credentials from a definition before it is shown.
 	Hide func(Object)
-	// Prepare refuses a change that cannot be made. It may amend its text and its note, or find it Locked.
+	// Prepare rejects a change that cannot be applied. It may also amend the change's text and
+	// note, or mark it as Locked.
 	Prepare func(c *Change, all []*Change) error
-	// Apply makes a change that was prepared.
+	// Apply applies a prepared change.
 	Apply func(c *Change) error
 }
 
-// Stored is a definition that a database has.
+// Stored is a definition that is stored in a database.
 type Stored struct {
 	Name string
 	Text []byte
 }
 
-// File is a definition on its way.
+// File is a definition in file form.
 type File struct {
-	Kind, Name string // follow from the others
-	File       string // its path, such as etl/orders.json
+	Kind, Name string // derived from the other fields
+	File       string // the file's path, such as etl/orders.json
 	Definition json.RawMessage
 }
 
@@ -67,7 +74,7 @@ func Export(kinds []*Kind) ([]File, error) {
 	return files, nil
 }
 
-// list returns the definitions by name, and the path of each.
+// list returns the definitions sorted by name, and the file path of each.
 func (k *Kind) list() (list []Stored, paths []string, err error) {
 	if list, err = k.List(); err != nil {
 		return nil, nil, err
@@ -90,7 +97,8 @@ func (k *Kind) list() (list []Stored, paths []string, err error) {
 
 var deviceOfWindows = regexp.MustCompile(`(?i)^(con|prn|aux|nul|com\d|lpt\d)$`)
 
-// fileName is valid on every system, and needs no quotes in a shell.
+// fileName converts a name to a file name that is valid on every operating system and needs no
+// quoting in a shell.
 func fileName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) || r == '-' {

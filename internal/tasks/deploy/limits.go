@@ -1,8 +1,9 @@
 package deploy
 
 const (
-	// FilesMax bounds the files of a plan. It is above what the limits of all kinds allow together.
+	// FilesMax limits the files of a plan. It exceeds the sum of the limits of all kinds.
 	FilesMax = 20_000
-	// nameBytesMax bounds what a file's name takes of a definition's: file systems allow 255.
+	// nameBytesMax limits how much of a definition's name goes into its file name. File systems
+	// allow 255 bytes.
 	nameBytesMax = 200
 )

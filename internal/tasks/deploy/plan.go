@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Action says what a plan does about a difference.
+// Action is what a plan does about one difference.
 type Action string
 
 // The actions.
@@ -22,30 +22,32 @@ const (
 	Create  Action = "Create"
 	Update  Action = "Update"
 	Delete  Action = "Delete"
-	Keep    Action = "Keep"    // only the database has it, and nothing is pruned
-	Locked  Action = "Locked"  // it stays as it is, and the rest is applied
-	Refused Action = "Refused" // nothing is applied
+	Keep    Action = "Keep"    // the definition has no file, and pruning is off
+	Locked  Action = "Locked"  // the definition stays unchanged, and the rest of the plan is applied
+	Refused Action = "Refused" // no part of the plan is applied
 )
 
 // Change is one difference between the files and the database.
 type Change struct {
 	Kind, Name, File string
 	Action           Action
-	Note             string // why it is locked or refused, or what is left to do
-	Diff             string // unified, from the database to the file
+	Note             string // why the change is locked or refused, or what remains to be done
+	Diff             string // unified diff from the database to the file
 
 	Old    *Stored `json:"-"`
-	Wanted Object  `json:"-"` // to be put: with the local members and the masks of Old
+	Wanted Object  `json:"-"` // the definition to store, including the local properties and masks of Old
 	kind   *Kind
 }
 
 // Text returns Wanted as JSON.
 func (c *Change) Text() []byte { return marshal(c.Wanted) }
 
-// Plan is all differences, in the order in which they are applied.
+// Plan lists all differences, in the order in which they are applied.
 type Plan []*Change
 
-// NewPlan compares files with a database. Kinds come after those that they depend on. With prune, what has no file is deleted. What is wrong with a file is a change that is Refused.
+// NewPlan compares files with a database. In kinds, each kind must follow the kinds that it depends
+// on. If prune is set, definitions without a file are deleted. An invalid file results in a Refused
+// change, not an error.
 func NewPlan(kinds []*Kind, files []File, prune bool) (Plan, error) {
 	plan, byKind := Plan{}, map[*Kind][]File{}
 	for _, f := range files {
@@ -62,7 +64,8 @@ func NewPlan(kinds []*Kind, files []File, prune bool) (Plan, error) {
 		if err != nil {
 			return nil, err
 		}
-		plan, deletes = append(plan, changes...), append(extra, deletes...) // an index goes before its analyzer
+		// delete in reverse order: an index before its analyzer
+		plan, deletes = append(plan, changes...), append(extra, deletes...)
 	}
 	for _, c := range deletes {
 		if plan = append(plan, c); prune {
@@ -95,7 +98,7 @@ func (c *Change) refuse(err error) {
 	}
 }
 
-// compare returns the changes for files, and what only the database has.
+// compare returns the changes for files, and in extra the definitions that have no file.
 func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 	list, paths, err := k.list()
 	if err != nil {
@@ -127,22 +130,22 @@ func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 	}
 	for i, s := range list {
 		if seen[strings.ToLower(s.Name)] == "" {
-			old, _ := k.portable(s.Text) // what is no object can still be deleted
+			old, _ := k.portable(s.Text) // a definition that is not a JSON object can still be deleted
 			extra = append(extra, &Change{Kind: k.Name, Name: s.Name, File: paths[i], Action: Keep, Diff: k.diff(paths[i], old, nil), Old: &list[i], kind: k})
 		}
 	}
 	return changes, extra, nil
 }
 
-// compare leaves Action empty if there is no difference.
+// compare sets the Action and Diff of c. It leaves Action empty if there is no difference.
 func (c *Change) compare() error {
 	k, old := c.kind, Object{}
 	var before Object
 	if strip(c.Wanted); c.Old != nil {
-		before, _ = k.portable(c.Old.Text) // what is no object is replaced
+		before, _ = k.portable(c.Old.Text) // a definition that is not a JSON object is replaced
 		old, _ = parse(c.Old.Text)
 		if !k.NamedByFile {
-			c.Wanted["Name"] = c.Old.Name // in its casing
+			c.Wanted["Name"] = c.Old.Name // keep the stored casing
 		}
 	}
 	for _, name := range k.Local {
@@ -156,7 +159,7 @@ func (c *Change) compare() error {
 	if err != nil {
 		return err
 	}
-	normal, _ := parse(text) // portable tells
+	normal, _ := parse(text) // portable reports the error below
 	if member := secretIn(c.Wanted, normal); member != "" {
 		return fmt.Errorf("%s is a secret, which does not belong in a file: remove it, and set it in each environment", member)
 	}
@@ -178,7 +181,7 @@ func (k *Kind) diff(file string, before, after Object) string {
 	return udiff.Unified("database/"+file, "files/"+file, k.shown(before, true), k.shown(after, true))
 }
 
-// ID tells a plan from one that does something else.
+// ID returns a hash that distinguishes the plan from any plan with different changes.
 func (p Plan) ID() string {
 	sum := sha256.New()
 	for _, c := range p {
@@ -187,12 +190,13 @@ func (p Plan) ID() string {
 	return fmt.Sprintf("%x", sum.Sum(nil)[:12])
 }
 
-// IsRefused tells that the plan cannot be applied.
+// IsRefused reports whether the plan has a Refused change, and so cannot be applied.
 func (p Plan) IsRefused() bool {
 	return slices.ContainsFunc(p, func(c *Change) bool { return c.Action == Refused })
 }
 
-// Apply makes the changes of a plan that is not refused, one after the other. It stops at the first that fails; a new plan then has the rest.
+// Apply applies the changes of a plan that is not refused, in order. It stops at the first failure;
+// a new plan then contains the remaining changes.
 func (p Plan) Apply() error {
 	done := 0
 	for _, c := range p {
@@ -207,10 +211,9 @@ func (p Plan) Apply() error {
 	return nil
 }
 
-// OutdatedError reports that a plan is no longer the one that somebody has approved.
+// OutdatedError reports that a plan differs from the one that the user approved.
 type OutdatedError struct{}
 
-// Kind implements the fault package's contract.
 func (*OutdatedError) Kind() fault.Kind { return fault.Conflict }
 
 func (*OutdatedError) Error() string {

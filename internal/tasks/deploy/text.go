@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Object is a definition, or a part of one. Its numbers keep their text.
+// Object is a decoded definition, or a part of one. Numbers are json.Number, which preserves their
+// text.
 type Object = map[string]any
 
 func parse(text []byte) (o Object, err error) {
@@ -25,7 +26,7 @@ func parse(text []byte) (o Object, err error) {
 	return o, nil
 }
 
-// portable returns what of a definition is the same in all environments.
+// portable returns the part of a definition that is the same in all environments.
 func (k *Kind) portable(text []byte) (Object, error) {
 	o, err := parse(text)
 	if err != nil {
@@ -39,7 +40,7 @@ func (k *Kind) portable(text []byte) (Object, error) {
 	return o, nil
 }
 
-// strip removes the members that are null, and those that stand for a secret.
+// strip recursively removes the properties that are null or a masked secret.
 func strip(v any) {
 	switch v := v.(type) {
 	case Object:
@@ -65,11 +66,12 @@ func isZero(v any) bool {
 	return v == false || v == "" || v == json.Number("0")
 }
 
-// secretIn returns the path of a member of given that has a mask in normal; empty if there is none.
+// secretIn returns the path of a property that has a value in given but is masked in normal, or ""
+// if there is none.
 func secretIn(given, normal Object) string {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		for other, v := range normal {
-			if !strings.EqualFold(name, other) { // as routes read them
+			if !strings.EqualFold(name, other) { // routes match property names case-insensitively
 				continue
 			}
 			if text, ok := given[name].(string); ok && v == hidden.Mask && text != hidden.Mask {
@@ -86,7 +88,8 @@ func secretIn(given, normal Object) string {
 	return ""
 }
 
-// checkKnown refuses a member that the kind would drop: the file would seem to be applied, and do nothing.
+// checkKnown rejects a property that the kind would drop. Otherwise the file would appear to be
+// applied, but have no effect.
 func checkKnown(given, normal Object) error {
 	known := slices.Sorted(maps.Keys(normal))
 	for _, name := range slices.Sorted(maps.Keys(given)) {
@@ -97,7 +100,8 @@ func checkKnown(given, normal Object) error {
 	return nil
 }
 
-// keepMasks gives o the masks of old where it says nothing, so that an update keeps the secrets.
+// keepMasks copies the masks of old to properties that o omits, so that an update preserves the
+// secrets.
 func keepMasks(o, old Object) {
 	for name, v := range old {
 		if inner, ok := o[name].(Object); ok {
@@ -109,7 +113,8 @@ func keepMasks(o, old Object) {
 	}
 }
 
-// shown prints a definition, always alike. With byLines each line of a script gets its own, which is for a diff and no JSON.
+// format prints a definition in canonical form. If byLines is set, multi-line strings such as
+// scripts are printed line by line, which suits a diff but is not JSON.
 func (k *Kind) shown(o Object, byLines bool) string {
 	if o == nil {
 		return ""
@@ -152,7 +157,7 @@ func appendValue(dst []byte, v any, indent string, byLines bool) []byte {
 	return append(dst, text...)
 }
 
-// closed ends a list, whose last item has a comma too many.
+// closeList ends an object or array, and removes the comma after its last item.
 func closed(dst []byte, indent string, bracket byte) []byte {
 	if last := len(dst) - 1; dst[last] == ',' {
 		dst = append(dst[:last], indent...)

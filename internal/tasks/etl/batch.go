@@ -8,50 +8,53 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// batch is documents on their way from the reader to the loader. It may have none, to say that all is sent.
+// batch is a group of documents passed from the reader to the loader. An empty batch signals that
+// the reader has caught up.
 type batch struct {
 	items    []item
-	rendered load.Rendered // of the items that are to be sent; nil: the loader renders them
-	caughtUp bool          // nothing more was waiting
+	rendered load.Rendered // the items to send, rendered; nil if the loader must render them
+	caughtUp bool          // the feed had no more rows
 	stats    BatchStats
-	held     int           // bytes of the budget
-	done     chan struct{} // closed when the loader is through with it
+	held     int           // reserved from the memory budget
+	done     chan struct{} // closed when the loader has finished with the batch
 
-	// Of the loader.
-	judged        int // items that the window has
+	// Used only by the loader.
+	judged        int // number of items already added to the failure window
 	hasNewLetters bool
 }
 
-// item is a row of the feed, or a dead letter that is retried, with what the script has made of it.
+// item is a feed row, or a dead letter that is being retried, with the script's output for it.
 type item struct {
-	change  load.Change // has the ID and the change vector also if there is nothing to send
-	etag    int64       // on this replica
+	change  load.Change // has the ID and change vector even if there is nothing to send
+	etag    int64       // etag on this replica
 	bytes   int
 	skip    bool
-	partial bool           // it is about counters or time series, and says nothing of the document
-	retry   string         // the fingerprint of the dead letter; empty: the row is open in the cursor
-	letter  deadletter.Key // of a retry
+	partial bool // the change is to counters or time series only, not to the document
+	// fingerprint of the retried dead letter; empty for a feed row, which is open in the cursor
+	retry   string
+	letter  deadletter.Key // key of the retried dead letter
 	failure *failure
 
 	isSettled bool
-	hadLetter bool // its document had a dead letter already
+	hadLetter bool // the document already had a dead letter
 }
 
-// omitsSeries tells whether its document has time series that go as changes of their own.
+// omitsSeries reports whether the item's document has time series that are sent as separate
+// changes.
 func (it *item) omitsSeries() bool {
 	return slices.ContainsFunc(it.change.Rows, func(row load.Row) bool {
 		return slices.ContainsFunc(row.Series, func(s load.Series) bool { return s.Missed != nil })
 	})
 }
 
-// failure is why a document becomes a dead letter.
+// failure is the reason why a document becomes a dead letter.
 type failure struct {
 	step    string
 	message string
 	line    int
 }
 
-// The steps at which documents fail.
+// The steps at which a document can fail.
 const (
 	transformStep = "Transform"
 	loadStep      = "Load"
@@ -67,10 +70,10 @@ func (b *batch) add(it item) {
 	}
 }
 
-// memory is about what the batch takes before it is rendered.
+// memory estimates the size of the batch before it is rendered.
 func (b *batch) memory() int { return b.stats.Bytes + len(b.items)*itemBytes }
 
-// split returns the items that go to the destination, and the others.
+// split returns the items to send to the destination, and the skipped or failed ones.
 func (b *batch) split() (sent, others []*item) {
 	for i := range b.items {
 		if it := &b.items[i]; it.skip || it.failure != nil {
@@ -90,7 +93,7 @@ func changesOf(items []*item) *load.Batch {
 	return &load.Batch{Changes: changes}
 }
 
-// etagsOf returns those of the items that are open in the cursor.
+// etagsOf returns the etags of the items that are open in the cursor, which excludes retries.
 func etagsOf(items []*item) []int64 {
 	etags := make([]int64, 0, len(items))
 	for _, it := range items {
@@ -101,16 +104,18 @@ func etagsOf(items []*item) []int64 {
 	return etags
 }
 
-// newBatch takes memory for a batch and its rendered form, and returns how much its items may have.
+// newBatch reserves memory for a batch and its rendered form, and returns the size limit for its
+// items.
 func (s *session) newBatch() (b *batch, bytesMax int) {
 	most := s.o.Settings.BatchBytesMax
 	held := s.o.Budget.Grant(2*min(batchBytesMin, most), 2*most)
 	return &batch{held: held, done: make(chan struct{}), stats: BatchStats{Start: s.o.Now().UTC()}}, held / 2
 }
 
-// seal gives back the memory that a batch has not used.
+// trimReservation returns the memory that a filled batch has not used to the budget, and records
+// the transform time.
 func (s *session) seal(b *batch, began time.Time) {
-	used := 2 * min(b.memory(), s.o.Settings.BatchBytesMax) // what is beyond that is an attachment, which is streamed
+	used := 2 * min(b.memory(), s.o.Settings.BatchBytesMax) // any excess is an attachment, which is streamed
 	s.o.Budget.Add(used - b.held)
 	b.held, b.stats.Transform = used, time.Since(began)
 }

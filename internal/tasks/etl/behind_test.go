@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// follow has the replica follow the position of the task, as a server does. It has to be closed.
+// follow makes the replica follow the task's position, as a server does. The caller must close the
+// follower.
 func (n *node) follow(heldTombstonesMax int64) *feed.Follower {
 	task, outlines := state.OngoingTask{Key: taskKey, Kind: etl.KindOf(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}, etl.New(n.o)
 	now := make(chan struct{})
@@ -37,7 +38,7 @@ func TestRun_SendsAgainWhatTheDestinationHasLost(t *testing.T) {
 		n.putMany(5, 1100, good) // enough for a bookmark
 		n.put("orders/long", `"Long":true`)
 		n.want(1100, 1)
-		n.start() // a step without a load is no loss
+		n.start() // a step without a load must not count as a loss
 		n.want(1100, 1)
 		pass(time.Minute)
 		failOver()

@@ -7,20 +7,22 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Report is what a destination says of itself for one transform.
+// Report is the result of checking the destination of one transform.
 type Report struct {
 	Transform string
 	load.Report
 }
 
-// Check asks the destination of each transform whether it answers, and has what the task needs. Errors are those of transform.Compile and of the driver.
+// Check checks that the destination of each transform is reachable and has everything that the task
+// needs. Errors are those of transform.Compile and of the driver.
 func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err error) {
 	pipes, err := r.o.origin().pipes(&task, "")
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range pipes {
-		if len(reports) > 0 && !reports[0].Reachable { // it is the same for all, and may take long to find out
+		// all transforms have the same server, and a failed connection may be slow
+		if len(reports) > 0 && !reports[0].Reachable {
 			reports = append(reports, Report{Transform: p.name, Report: reports[0].Report})
 			continue
 		}
@@ -41,8 +43,10 @@ func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err er
 	return reports, nil
 }
 
-// Validate returns what is wrong with the scripts of a task, or with their targets for its destination. It does not connect. What is wrong with the connection string
-// alone is left for the task to tell: that may be mended apart from it, and differs between environments. Driver may be nil.
+// Validate checks the scripts of a task, and that their targets are valid for its destination. It
+// does not connect. Problems with the connection string alone are left for the running task to
+// report, because the string can be fixed separately and differs between environments. task.Driver
+// may be nil.
 func Validate(scripts *script.Engine, database string, task Task) error {
 	pipes, err := origin{scripts: scripts, name: database}.pipes(&task, "")
 	if err != nil || task.Driver == nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// withoutContent is a destination that finds the content of an attachment gone, each time.
+// withoutContent is a destination that always finds the content of an attachment missing.
 type withoutContent struct{ load.Destination }
 
 func (withoutContent) Render(*load.Batch) (load.Rendered, error) { return nil, load.ErrChanged }

@@ -1,11 +1,18 @@
-// Package etl runs ETL tasks: it reads changes, has scripts make rows of them, and loads those into other systems.
+// Package etl runs ETL tasks: it reads the change feed, transforms changes into rows with scripts,
+// and loads the rows into other systems.
 //
-// Start at Runner.Run (runner.go). Each transform has a worker (worker.go), which holds one session after the other (session.go): a connection and a cursor, until something fails. In a session the reader
-// (reader.go, retries.go) prepares one batch while the loader (loader.go) sends the one before. Documents that fail become dead letters (letters.go), and health.go says when they are too many.
-// progress.go has what is saved, and try.go the dry run. See docs/adr/0098-etl-tasks.md.
+// Start at Runner.Run (runner.go). Each transform has a worker (worker.go), which runs one session
+// at a time (session.go). A session holds a connection and a feed cursor until something fails.
+// Within it, the reader (reader.go, retries.go) prepares the next batch while the loader
+// (loader.go) sends the previous one. Documents that fail become dead letters (dead_letters.go),
+// and health.go pauses the task if there are too many. progress.go defines the saved progress, and
+// dry_run.go the dry run. See docs/adr/0098-etl-tasks.md.
 //
-// It knows no destination but through package load, and nothing of the cluster but Hold.
+// The package reaches destinations only through package load, and the cluster only through
+// Ownership.
 //
-// Goroutines: one for each transform; in a session one more reads, and one makes the current call to the destination. Only that last one can outlive Run, if a driver ignores its context.
-// Locks: pass.mu and Runner.mu, never both.
+// Goroutines: one for each transform. In a session, a second one reads, and a third makes the
+// current call to the destination. Only the last can outlive Run, if a driver ignores its context.
+//
+// Locks: taskRun.mu and Runner.mu, which are never held together.
 package etl

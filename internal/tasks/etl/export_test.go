@@ -8,5 +8,5 @@ const PositionsBytesMax = positionsBytesMax
 
 var Message = message
 
-// KindOf returns the kind of the tasks that load through a type of connection string.
+// KindOf returns the task kind for ETL through a type of connection string.
 func KindOf(t connection.Type) string { return string(t) + kindSuffix }

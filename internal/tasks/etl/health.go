@@ -6,28 +6,28 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// sickError reports a transform of which too many documents fail. It pauses the task.
+// tooManyFailuresError reports a transform in which too many documents fail. It pauses the task.
 type sickError struct {
 	transform string
-	why       string // has nothing of any document
+	why       string // contains no document data
 	advice    string
-	last      string // error
+	last      string // error of the last failed document
 }
 
-// Kind implements the fault package's contract.
 func (e *sickError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *sickError) Error() string {
 	return fmt.Sprintf("%s: %s. Last error: %s", e.why, e.advice, e.last)
 }
 
-// window is what has become of the last documents, in the order of the feed.
+// failureWindow is a sliding window of the outcomes of the most recent documents, in feed order.
 type window struct {
 	failed        [windowSize]bool
 	seen, failing int
 }
 
-// seed begins with the successes of earlier passes, so that a few wrong documents after a restart do not look like all.
+// seed fills the window with the successes of earlier runs, so that a few bad documents after a
+// restart do not look like a total failure.
 func (w *window) seed(processed int64) { w.seen = int(min(processed, windowSize)) }
 
 func (w *window) add(failed bool) {
@@ -43,15 +43,18 @@ func (w *window) add(failed bool) {
 
 func (w *window) size() int { return min(w.seen, windowSize) }
 
-// exceeds tells whether more than a share has failed, of at least so many.
+// exceeds reports whether the window has at least minCount documents, and more than share of them
+// failed.
 func (w *window) exceeds(share float64, least int) bool {
 	return w.size() >= least && float64(w.failing) > share*float64(w.size())
 }
 
-// judge adds the items of a batch to the window as far as they are settled, and returns a *sickError if the task should pause.
+// checkFailures adds the batch's items to the window, up to the first that is not settled. It
+// returns a *tooManyFailuresError if the task should pause.
 func (s *session) judge(b *batch) error {
 	for ; b.judged < len(b.items) && b.items[b.judged].isSettled; b.judged++ {
-		if it := &b.items[b.judged]; it.retry == "" && (it.failure == nil || !it.hadLetter) { // a document that keeps failing counts once
+		// a document that keeps failing counts once
+		if it := &b.items[b.judged]; it.retry == "" && (it.failure == nil || !it.hadLetter) {
 			if s.window.add(it.failure != nil); it.failure != nil && s.window.exceeds(s.o.Settings.FailedThreshold, windowSize) {
 				return s.mostFail()
 			}
@@ -73,7 +76,8 @@ func (s *session) mostFail() error {
 	}
 }
 
-// checkLetterCount counts only when the limit may have been reached.
+// checkDeadLetterCount returns a *tooManyFailuresError if the transform has reached its limit of
+// dead letters. It counts them only when the limit may have been reached.
 func (s *session) checkLetterCount() error {
 	if s.room > 0 {
 		return nil

@@ -10,10 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
 )
 
-// An import stores a definition as it is.
+// An import stores a definition without checking it.
 func TestRun_RefusesADefinitionThatAPutWould(t *testing.T) {
 	inBubble(t, etl.Settings{}, func(n *node) {
-		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Disabled = connection.Olap, "now and then", true // enabled, it would never rest
+		// if enabled, it would run in a busy loop
+		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Disabled = connection.Olap, "now and then", true
 		n.start()
 		pass(time.Second)
 		if _, ok := errors.AsType[*definition.Error](n.end()); !ok {

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// keyOf returns that of the dead letter which an item has, or would get.
+// keyOf returns the key of the dead letter that an item has, or would get.
 func (s *session) keyOf(it *item) deadletter.Key {
 	switch {
 	case it.retry != "":
@@ -22,7 +22,9 @@ func (s *session) keyOf(it *item) deadletter.Key {
 	return deadletter.Key{ID: it.change.ID, Script: s.pipe.name}
 }
 
-// clearOutdated removes the dead letters of the documents that the feed has brought again. That comes before the load, after which nobody may come by again: the row is sent, or gets a new letter.
+// clearOutdated removes the dead letters of documents that the feed has delivered again. It runs
+// before the load, because after the load the row may never be read again. That is safe: the row is
+// either sent or gets a new dead letter.
 func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 	var keys []deadletter.Key
 	var again deadletter.Selection
@@ -54,13 +56,15 @@ func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 			err = s.write(ctx, &deadletter.Record{Task: s.task.Key, Remove: some})
 		}
 	}
-	if err == nil && len(again.IDs) > 0 { // what has failed may be a change of a series, and only a retry sends those whole
+	// the failed change may be to a time series, and only a retry sends the whole series
+	if err == nil && len(again.IDs) > 0 {
 		_, err = s.letters.Retry(ctx, again, s.o.Now())
 	}
 	return err
 }
 
-// record gives the items that have failed a dead letter, and removes those of retries that have not.
+// recordDeadLetters writes a dead letter for each failed item, and removes the dead letters of
+// retries that succeeded.
 func (s *session) record(ctx context.Context, b *batch, items []*item) error {
 	items = slices.DeleteFunc(slices.Clone(items), func(it *item) bool { return it.failure == nil && it.retry == "" })
 	for some := range slices.Chunk(items, writesMax) {
@@ -91,7 +95,9 @@ func (s *session) record(ctx context.Context, b *batch, items []*item) error {
 	return nil
 }
 
-// letterFor looks the document up again, so that batches need not keep a copy of each. One that has changed since has no input: its new state is about to replace the letter.
+// newDeadLetter returns the dead letter for a failed item. It reads the document again, so that
+// batches need not keep a copy of each. If the document has changed since, the dead letter has no
+// input, as the new version is about to replace it.
 func (s *session) letterFor(tx storage.Tx, it *item) (deadletter.Entry, error) {
 	c := &it.change
 	letter := deadletter.Entry{
@@ -110,7 +116,7 @@ func (s *session) letterFor(tx storage.Tx, it *item) (deadletter.Entry, error) {
 	return letter, err
 }
 
-// write changes the source database, unless this node has lost the task.
+// write runs a command on the source database, after confirming that this node still owns the task.
 func (s *session) write(ctx context.Context, cmd database.Command) error {
 	if err := s.hold.Confirm(ctx); err != nil {
 		return err

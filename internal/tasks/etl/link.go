@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// link is a destination that cannot keep its caller, or end the process: drivers are built on libraries that we do not control.
+// guardedDestination wraps a destination so that it can neither block its caller forever nor crash
+// the process. Drivers are built on libraries that we do not control.
 type link struct {
 	destination load.Destination
 	calls       sync.WaitGroup
@@ -41,12 +42,13 @@ func (l *link) load(ctx context.Context, timeout time.Duration, r load.Rendered,
 	return err
 }
 
-// close ends the connections once the last call has returned, and waits for that only a moment.
+// close closes the destination once its last call has returned. It waits at most abandonAfter for
+// that.
 func (l *link) close() {
 	closed := make(chan struct{})
 	go func() {
 		defer close(closed)
-		defer func() { _ = recover() }() // nothing depends on it any more
+		defer func() { _ = recover() }() // a panic in Close no longer affects anything
 		l.calls.Wait()
 		l.destination.Close()
 	}()
@@ -56,7 +58,8 @@ func (l *link) close() {
 	}
 }
 
-// call returns soon after ctx or the timeout, even if f does not.
+// call runs f in a new goroutine, and converts a panic to an error. It returns soon after ctx is
+// done or the timeout expires, even if f does not.
 func call[T any](ctx context.Context, l *link, timeout time.Duration, f func(context.Context) (T, error)) (T, error) {
 	type outcome struct {
 		value T

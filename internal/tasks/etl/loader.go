@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// deliver settles each item of a batch: it is loaded, it needs nothing, or it has a dead letter.
+// deliver settles every item of a batch: afterwards each item has been loaded, needed no loading,
+// or has a dead letter.
 func (s *session) deliver(ctx context.Context, b *batch) error {
 	if len(b.items) == 0 {
 		if b.caughtUp {
@@ -38,8 +39,10 @@ func (s *session) deliver(ctx context.Context, b *batch) error {
 	return nil
 }
 
-// send loads items, but for those that the destination refuses. If it does not say which they are, halving finds them. Halving also follows a second refusal: a destination
-// that names one document at a time would else get the whole batch again for each. rendered may be nil.
+// send loads items, and turns the ones that the destination refuses into dead letters. If the
+// destination does not identify them, send finds them by bisection. It also bisects after a second
+// refusal, because a destination that names one document at a time would otherwise receive the
+// whole batch again for each. rendered may be nil.
 func (s *session) send(ctx context.Context, b *batch, items []*item, rendered load.Rendered) error {
 	for refusals := 1; len(items) > 0; refusals++ {
 		err := s.load(ctx, items, rendered)
@@ -65,7 +68,8 @@ func (s *session) send(ctx context.Context, b *batch, items []*item, rendered lo
 	return nil
 }
 
-// setAside settles the items of which a refusal tells, and returns those that are still to be sent.
+// settleRefused settles the items that a refusal identifies, and returns the items that remain to
+// be sent.
 func (s *session) setAside(ctx context.Context, b *batch, items []*item, refused *load.RefusedError) ([]*item, error) {
 	wrong, rest := s.blame(items, refused)
 	if len(wrong) == 0 {
@@ -73,7 +77,7 @@ func (s *session) setAside(ctx context.Context, b *batch, items []*item, refused
 	}
 	s.gotOn()
 	b.stats.Failed += len(wrong)
-	if refused.Loaded { // before a pause could have them sent again
+	if refused.Loaded { // settle these first, since the failures may pause the task, and they would be sent again
 		if err := s.loaded(ctx, b, rest); err != nil {
 			return nil, err
 		}
@@ -82,7 +86,7 @@ func (s *session) setAside(ctx context.Context, b *batch, items []*item, refused
 	return rest, s.finish(ctx, b, wrong)
 }
 
-// blame gives the refused items their failure.
+// markRefused sets the failure of each refused item, and returns those items and the rest.
 func (s *session) blame(items []*item, refused *load.RefusedError) (wrong, rest []*item) {
 	for i, it := range items {
 		why := refused.Changes[i]
@@ -99,14 +103,15 @@ func (s *session) blame(items []*item, refused *load.RefusedError) (wrong, rest 
 	return wrong, rest
 }
 
-// load makes one call of Load, with the position that holds once it has succeeded.
+// load calls Destination.Load once, with the checkpoint that applies if the call succeeds.
 func (s *session) load(ctx context.Context, items []*item, rendered load.Rendered) (err error) {
 	if rendered == nil {
 		if rendered, err = s.link.render(ctx, changesOf(items)); err != nil {
 			return err
 		}
 	}
-	// What the destination has must not die with this node, or the next owner would not know it as sent.
+	// Wait until another replica has these versions. If they were lost with this node, the next
+	// owner would not know that the destination has them.
 	if err := s.cursor.AwaitCopyOf(ctx, items[len(items)-1].etag); err != nil {
 		return err
 	}
@@ -136,7 +141,8 @@ func (s *session) checkpointAfter(items []*item) string {
 	return jsonOf(c)
 }
 
-// loadTimeout leaves the driver the time to tell of its own timeout.
+// loadTimeout returns the timeout of a load. It is long enough for the driver to report its own
+// timeout first.
 func (s *session) loadTimeout() time.Duration {
 	timeout := loadTimeout
 	if s.isScheduled() {
@@ -150,7 +156,7 @@ func (s *session) loadTimeout() time.Duration {
 	return timeout
 }
 
-// loaded settles items that the destination has.
+// settleLoaded settles items that the destination has accepted.
 func (s *session) loaded(ctx context.Context, b *batch, items []*item) error {
 	if err := s.deleteProcessed(ctx, items); err != nil {
 		return err
@@ -159,7 +165,7 @@ func (s *session) loaded(ctx context.Context, b *batch, items []*item) error {
 	return s.finish(ctx, b, items)
 }
 
-// finish stores what has become of items, and only then moves the position past them.
+// settle stores the outcome of items, and only then moves the position past them.
 func (s *session) finish(ctx context.Context, b *batch, items []*item) error {
 	if len(items) == 0 {
 		return nil

@@ -28,7 +28,8 @@ func TestStatus_TellsOfMissedDeletesUntilAReset(t *testing.T) {
 		want(5, true)
 		n.start()
 		want(10, true)
-		n.def.Transforms[0].Collections = []string{"Orders", "Users"} // as after a failover with counters, the replica has another bookmark
+		// gives the replica a different bookmark, as a failover with counters does
+		n.def.Transforms[0].Collections = []string{"Orders", "Users"}
 		n.start()
 		want(10, true)
 		n.reset("", "LastDocument")

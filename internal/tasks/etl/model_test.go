@@ -22,8 +22,10 @@ import (
 
 const modelDocuments = 24
 
-// Under writes, edits, resets, retries, changes of the owner and faults of the destination: each document ends at the destination as it is, or as a dead letter. A fenced
-// destination gets no version twice, and none after a newer one. SEED=… plays one again.
+// TestModel runs random writes, edits, resets, retries, owner changes and destination faults. In
+// the end, each document must be at the destination in its current version, or be a dead letter. A
+// fenced destination must get no version twice, and none after a newer one. SEED=… replays one
+// seed.
 func TestModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	first, count := uint64(1), uint64(100)
@@ -50,7 +52,7 @@ type model struct {
 	version int
 	resetAt map[string]uint64 // the term of the last reset of each transform
 	zombies []func() error
-	mended  bool // the destination takes long values; guarded by the store
+	mended  bool // the destination accepts long values; guarded by the store's lock
 }
 
 func (m *model) run(faults, doubts *rand.Rand) {
@@ -64,7 +66,7 @@ func (m *model) run(faults, doubts *rand.Rand) {
 			kinds := []loadtest.Fault{loadtest.Down, loadtest.Busy, loadtest.Hangs, loadtest.LostCommit, loadtest.LostCommit, loadtest.LostCommit}
 			if i := faults.IntN(40); i < len(kinds) {
 				return kinds[i]
-			} else if i == len(kinds) && m.fenced { // no other can keep a late load out
+			} else if i == len(kinds) && m.fenced { // only a fenced destination can reject a late load
 				return loadtest.Late
 			}
 			return loadtest.Works
@@ -80,7 +82,7 @@ func (m *model) run(faults, doubts *rand.Rand) {
 	for _, stop := range m.zombies {
 		_ = stop()
 	}
-	pass(time.Hour) // ends what hangs
+	pass(time.Hour) // let hung calls time out
 	m.checkState()
 	if m.fenced {
 		m.checkOnceAndInOrder()
@@ -101,7 +103,7 @@ func (m *model) step() {
 		pass(time.Duration(m.rand.IntN(5000)) * time.Millisecond)
 	case act < 73:
 		_ = m.hold.Save(m.t.Context())
-	case act < 81: // the old owner does not know yet
+	case act < 81: // a takeover that the old owner has not noticed yet
 		if m.zombies, m.stop = append(m.zombies, m.stop), nil; len(m.zombies) > 2 {
 			_, m.zombies = m.zombies[0](), m.zombies[1:]
 		}
@@ -120,7 +122,8 @@ func (m *model) step() {
 	}
 }
 
-// edit begins another pass in the same term. A load that was left behind has ended by then, as the transaction of a closed connection has.
+// edit starts another Run in the same term. Any abandoned load has ended by then, as the
+// transaction of a closed connection would have.
 func (m *model) edit() {
 	_ = m.end()
 	pass(loadtest.LateBy)

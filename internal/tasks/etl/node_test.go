@@ -29,11 +29,11 @@ import (
 
 const (
 	taskKey = 7
-	// picky throws in its second line for some documents.
+	// throwingScript throws in its second line for documents with Bad set.
 	picky = "const n = this.N;\nif (this.Bad) throw new Error('bad order ' + n);\nloadToOrders({N: n, Long: this.Long});"
 )
 
-// node is a runner on a real database, in virtual time. The test plays the cluster.
+// node is a Runner on a real database, in virtual time. The test acts as the cluster.
 type node struct {
 	t      *testing.T
 	db     *databasetest.DB
@@ -42,16 +42,16 @@ type node struct {
 	runner *etl.Runner
 	def    definition.Definition
 	hold   *hold
-	stop   func() error // of the pass; nil while there is none
+	stop   func() error // stops the current Run; nil if there is none
 	etag   uint64
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	term   uint64
 	saved  string
 	events []etl.Event
 }
 
-// inBubble runs a test with a task that has the transform "main", and is not started.
+// withNode runs test with a task that has the transform "main", and is not started yet.
 func inBubble(t *testing.T, s etl.Settings, test func(n *node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -82,7 +82,7 @@ func isLong(c *load.Change) bool {
 	return len(c.Rows) > 0 && strings.Contains(string(c.Rows[0].Body.Root().Raw()), `"Long":true`)
 }
 
-// pass lets virtual time pass.
+// advance lets virtual time pass.
 func pass(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
@@ -95,11 +95,12 @@ func (n *node) locked(f func()) {
 }
 
 func (n *node) task() etl.Task {
-	to := connection.String{Name: "dw", Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: "destination"}} // so that this word is a secret
+	// makes the word "destination" a secret
+	to := connection.String{Name: "dw", Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: "destination"}}
 	return etl.Task{Key: taskKey, Definition: n.def, Connection: to, Driver: n.store.Driver}
 }
 
-// takeOver begins a term in another process, from what was saved.
+// takeOver starts a new term from the saved position, as if in another process.
 func (n *node) takeOver() {
 	n.locked(func() {
 		n.term++
@@ -107,7 +108,7 @@ func (n *node) takeOver() {
 	})
 }
 
-// start begins a pass, after ending the one before.
+// start starts a Run, after stopping the previous one.
 func (n *node) start() { n.startWith(n.task()) }
 
 func (n *node) startWith(task etl.Task) {
@@ -130,7 +131,7 @@ func (n *node) end() (err error) {
 	return err
 }
 
-// reset is what the cluster makes of RESET.
+// reset does what the cluster does for a RESET request.
 func (n *node) reset(transform, from string) {
 	_ = n.end()
 	transforms, _ := n.def.Select(transform)
@@ -152,7 +153,7 @@ func (n *node) put(id, fields string) {
 	n.db.MustPut(id, `{`+fields+`,"@metadata":{"@collection":"Orders"}}`)
 }
 
-// putMany stores orders/from and so on, up to the one before to.
+// putMany stores the documents orders/i for i in [from, to).
 func (n *node) putMany(from, to int, fields func(i int) string) {
 	var batch database.Batch
 	for i := from; i < to; i++ {
@@ -189,7 +190,7 @@ func (n *node) status() etl.Status {
 	return list[0]
 }
 
-// want compares how many changes were delivered, and how many dead letters there are, a moment later.
+// wantCounts waits a moment, and checks the numbers of delivered changes and of dead letters.
 func (n *node) want(delivered, letters int) {
 	n.t.Helper()
 	pass(3 * time.Second)
@@ -198,7 +199,7 @@ func (n *node) want(delivered, letters int) {
 	}
 }
 
-// hold is that of one owner. The node's lock guards it.
+// fakeOwnership is one owner's etl.Ownership. The node's lock guards it.
 type hold struct {
 	node     *node
 	term     uint64
@@ -206,7 +207,7 @@ type hold struct {
 	failing  error
 	paused   error
 	saves    int
-	doubts   func() bool // whether the leader fails to confirm
+	doubts   func() bool // reports whether the leader fails to confirm
 }
 
 var errFenced = errors.New("fenced")
@@ -245,7 +246,7 @@ func (h *hold) Pause(ctx context.Context, why error) error {
 	return why
 }
 
-// reported is the error that the task has last reported.
+// reported returns the error that the task last reported.
 func (h *hold) reported() (err error) {
 	h.node.locked(func() { err = h.failing })
 	return err

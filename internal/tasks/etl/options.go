@@ -21,29 +21,30 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// Options say what the ETL tasks of one database work with. All but Replicas and Settings are required.
+// Options holds the dependencies of one database's ETL tasks. All fields except Replicas and
+// Settings are required.
 type Options struct {
 	DB         *database.DB
-	DatabaseID string        // in the cluster's state
-	Replicas   feed.Replicas // nil: there are no others
+	DatabaseID string        // the database's ID in the cluster state
+	Replicas   feed.Replicas // nil if there are no other replicas
 	Scripts    *script.Engine
-	Budget     *memory.Budget // for the batches of all databases
+	Budget     *memory.Budget // shared by the batches of all databases
 	Settings   Settings
 	Now        func() time.Time
 	Logger     *slog.Logger
-	// Note takes what belongs in the event log. It must not wait.
+	// OnEvent receives events for the event log. It must not block.
 	Note func(Event)
 }
 
-// Settings are those of the node. What is zero has its default.
+// Settings holds the node's ETL settings. Zero fields get their defaults.
 type Settings struct {
-	DocumentsMax     int           // in a batch; 8,192
-	FileDocumentsMax int           // in a batch of Parquet files; 65,536
-	BatchBytesMax    int           // 64 MiB
-	TransformTimeMax time.Duration // for reading and transforming a batch; 30 s
-	BackoffMax       time.Duration // 900 s
-	FailedThreshold  float64       // the share of failed documents above which a task pauses; 0.9
-	DeadLettersMax   int           // DeadLettersMax
+	DocumentsMax     int           // per batch; default 8,192
+	FileDocumentsMax int           // per batch of Parquet files; default 65,536
+	BatchBytesMax    int           // default 64 MiB
+	TransformTimeMax time.Duration // for reading and transforming a batch; default 30 s
+	BackoffMax       time.Duration // default 900 s
+	FailedThreshold  float64       // share of failed documents above which a task pauses; default 0.9
+	DeadLettersMax   int           // default DeadLettersMax
 }
 
 func (s Settings) withDefaults() Settings {
@@ -54,22 +55,22 @@ func (s Settings) withDefaults() Settings {
 	}
 }
 
-// Event is something that operators should hear of. Its text has nothing of any document.
+// Event is a notification for operators. Its text contains no document data.
 type Event struct {
 	Text      string
-	Recovered bool // else it is a warning
+	Recovered bool // if false, the event is a warning
 }
 
-// Task is an ETL task with the way to its destination.
+// Task is an ETL task with everything that is needed to reach its destination.
 type Task struct {
-	Key        uint64 // of state.OngoingTask
+	Key        uint64 // Key of the state.OngoingTask
 	Definition definition.Definition
-	Connection connection.String // with its secrets
+	Connection connection.String // including its secrets
 	Driver     load.Driver
 	Node       connection.Node
 }
 
-// Hold is this node's hold on a task, as a *job.Task has it.
+// Ownership is this node's ownership of a task. *job.Task implements it.
 type Hold interface {
 	Position() string
 	Advance(position string)
@@ -81,7 +82,7 @@ type Hold interface {
 	Pause(ctx context.Context, why error) error
 }
 
-// pipe is a transform that is compiled, with what it takes to make its destination.
+// pipeline is a compiled transform, with the options for creating its destination.
 type pipe struct {
 	task        *Task
 	name        string
@@ -89,7 +90,7 @@ type pipe struct {
 	target      load.Options
 }
 
-// origin is the database that tasks read, as their destinations know it.
+// sourceDB identifies the database that tasks read, as their destinations see it.
 type origin struct {
 	scripts           *script.Engine
 	name, id, replica string

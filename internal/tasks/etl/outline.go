@@ -10,29 +10,33 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// ConsumerPrefix stands before the names of tasks and transforms among those for whom tombstones stay.
+// ConsumerPrefix is the prefix of the change feed consumers that retain tombstones for ETL
+// transforms.
 const ConsumerPrefix = "etl/"
 
 const kindSuffix = "Etl"
 
-// IsKind tells whether a kind of task is ETL.
+// IsKind reports whether kind is a kind of ETL task.
 func IsKind(kind string) bool { return strings.HasSuffix(kind, kindSuffix) }
 
-// DefinitionOf returns the definition of a task as the cluster has it. Errors are those of definition.Parse.
+// DefinitionOf returns the definition of a task in the cluster state. It returns the same errors as
+// definition.Parse.
 func DefinitionOf(t state.OngoingTask) (definition.Definition, error) {
 	d, err := definition.Parse(t.Definition)
 	d.Name, d.EtlType, d.ConnectionStringName = t.Name, connection.Type(strings.TrimSuffix(t.Kind, kindSuffix)), t.ConnectionString.Name
 	return d, err
 }
 
-// outline is what each replica knows of a task, whoever runs it. It does not change.
+// taskInfo is what every replica knows about a task, whether or not it runs the task. It is
+// immutable.
 type outline struct {
 	etag       uint64
 	definition definition.Definition
-	sources    []feed.Source // of each transform
+	sources    []feed.Source // one for each transform
 }
 
-// outlineOf compiles the scripts of a task once for each of its changes, as they decide what is read.
+// taskInfoOf returns the taskInfo of a task. It compiles the scripts, which determine what the task
+// reads, once for each version of the definition.
 func (r *Runner) outlineOf(t state.OngoingTask) (o *outline, err error) {
 	r.mu.Lock()
 	o = r.outlines[t.Key]
@@ -45,7 +49,8 @@ func (r *Runner) outlineOf(t state.OngoingTask) (o *outline, err error) {
 		return nil, err
 	}
 	for _, each := range o.definition.Transforms {
-		source := feed.Source{Collections: each.Collections, Deletes: true} // of a script that the pass refuses: its deletes stay until that is mended
+		// fallback for a script that does not compile: retain its deletes until it is fixed
+		source := feed.Source{Collections: each.Collections, Deletes: true}
 		if transformer, err := transform.Compile(r.o.Scripts, o.definition, each); err == nil {
 			source = transformer.Source()
 		}
@@ -57,18 +62,20 @@ func (r *Runner) outlineOf(t state.OngoingTask) (o *outline, err error) {
 	return o, nil
 }
 
-// consumerName is another for each transform, although both names may have slashes.
+// consumerName returns a name that is unique to a transform, even though task and transform names
+// may contain slashes.
 func consumerName(task, transform string) string {
 	return ConsumerPrefix + withoutSlashes.Replace(task) + "/" + transform
 }
 
 var withoutSlashes = strings.NewReplacer("%", "%25", "/", "%2F")
 
-// Followed returns what a feed.Follower is to follow of a task at its saved position: each transform, also a disabled one.
+// Followed returns the consumers that a feed.Follower must track for a task at its saved position:
+// one for each transform, including disabled ones.
 func (r *Runner) Followed(t state.OngoingTask, position string) []feed.Task {
 	o, err := r.outlineOf(t)
 	if err != nil {
-		return nil // the pass reports it, and sends nothing
+		return nil // Run reports the error, and sends nothing
 	}
 	progress := ReadProgress(position)
 	tasks := make([]feed.Task, len(o.sources))

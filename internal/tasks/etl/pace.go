@@ -10,11 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// pace is the size of batches, in documents. The loader changes it, and the reader reads it.
+// batchSizer adapts the number of documents per batch. The loader changes the size, and the reader
+// reads it.
 type pace struct {
 	size    atomic.Int64
 	most    int
-	isFixed bool // files are the better the larger they are, however long they take
+	isFixed bool // larger files are better, however long they take to write
 }
 
 func (p *pace) begin(most int) {
@@ -33,7 +34,7 @@ func (p *pace) set(size int) { p.size.Store(int64(min(max(size, 1), p.most))) }
 
 func (p *pace) halve() { p.set(p.get() / 2) }
 
-// loaded learns from the time that a batch has taken.
+// observeLoad adjusts the size according to how long a batch took to load.
 func (p *pace) loaded(documents int, took time.Duration) {
 	switch size := p.get(); {
 	case took > slowLoad && !p.isFixed:
@@ -43,7 +44,8 @@ func (p *pace) loaded(documents int, took time.Duration) {
 	}
 }
 
-// backoff returns the pause after so many failures in a row. It is scattered by a fifth, so that the tasks of one destination do not all come back at once.
+// backoff returns the delay after the given number of consecutive failures. It has up to 20%
+// jitter, so that the tasks of one destination do not all retry at once.
 func backoff(failures int, most time.Duration, err error) time.Duration {
 	wait := retry.Backoff{Min: backoffMin, Max: most}.Delay(failures)
 	wait = retry.Jitter(wait, rand.Float64()/5)

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// deleteProcessed deletes the documents that were sent to a queue with DeleteProcessedDocuments.
+// deleteProcessed deletes the documents that were sent to a queue that has DeleteProcessedDocuments
+// set.
 func (s *session) deleteProcessed(ctx context.Context, items []*item) error {
 	queues := s.task.Definition.Queues
 	if len(queues) == 0 {
@@ -37,10 +38,11 @@ func (s *session) deleteProcessed(ctx context.Context, items []*item) error {
 	return nil
 }
 
-// deleteSent is the command that deletes documents unless they have changed: then the feed brings them again.
+// deleteSent is the command that deletes sent documents. It skips documents that have changed
+// since, which the feed delivers again.
 type deleteSent []*load.Change
 
-// Run implements database.Command.
+// Run deletes each document that still has the change vector that was sent.
 func (c deleteSent) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	for _, sent := range c {
 		d, ok, err := store.Get(tx, sent.ID)
@@ -54,5 +56,5 @@ func (c deleteSent) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// SizeBytes implements database.Command.
+// SizeBytes estimates the size of the writes.
 func (c deleteSent) SizeBytes() int { return len(c) * itemBytes }

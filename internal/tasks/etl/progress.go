@@ -13,47 +13,52 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// Progress is what the owner saves as the position of the task. docs/format/position.md has its stored form.
+// Progress is the state that the owner saves as the task's position. docs/format/position.md
+// describes its stored form.
 type Progress []Standing
 
-// Standing is how one transform stands. One that has none is at the beginning.
+// TransformProgress is the progress of one transform. A transform without one starts at the
+// beginning.
 type Standing struct {
 	Name string
 	Mark
-	Loaded uint64 `json:",omitempty"` // the Sequence of the last checkpoint that the destination has confirmed
+	Loaded uint64 `json:",omitempty"` // Sequence of the last checkpoint that the destination confirmed
 
 	Guarantee load.Guarantee `json:",omitempty"`
-	Note      string         `json:",omitempty"` // of the destination
-	RanAt     time.Time      `json:",omitzero"`  // when the last scheduled run began that came to its end
-	NextTry   time.Time      `json:",omitzero"`  // not zero while the transform waits after a failure
-	Outage    bool           `json:",omitempty"` // the event log has been told that it keeps failing
-	Paused    bool           `json:",omitempty"` // it has paused the task, for LastError
-	Overdue   bool           `json:",omitempty"` // it may have missed deletes since its last restart
+	Note      string         `json:",omitempty"` // the destination's note about its guarantee
+	RanAt     time.Time      `json:",omitzero"`  // start of the last scheduled run that completed
+	NextTry   time.Time      `json:",omitzero"`  // not zero while the transform is backing off after a failure
+	Outage    bool           `json:",omitempty"` // an outage was reported to the event log
+	Paused    bool           `json:",omitempty"` // this transform paused the task, because of LastError
+	Overdue   bool           `json:",omitempty"` // the transform may have missed deletes since its last reset
 	LastError Failure        `json:",omitzero"`
 }
 
-// Failure is an error that has stopped a transform.
+// Failure is an error that stopped a transform.
 type Failure struct {
-	At      time.Time // when it came first, if it repeats
+	At      time.Time // the first occurrence, if the error repeats
 	Message string
 }
 
-// Mark is the part of a standing that also travels with each batch to the destination.
+// Mark is the part of a TransformProgress that is also sent to the destination with each batch.
 type Mark struct {
-	Epoch     string `json:",omitempty"` // drawn at each start and restart, and saved before the first load
-	Sequence  uint64 `json:",omitempty"` // grows with each step in an epoch
-	Position  string `json:",omitempty"` // in the feed
-	Processed int64  `json:",omitempty"` // documents, in this epoch
+	// random; chosen at the first start and each reset, and saved before the first load
+	Epoch     string `json:",omitempty"`
+	Sequence  uint64 `json:",omitempty"` // increases with each step within an epoch
+	Position  string `json:",omitempty"` // position in the change feed
+	Processed int64  `json:",omitempty"` // documents processed in this epoch
 }
 
-// checkpoint is the text that a destination keeps.
+// checkpoint is the position that a destination stores, as JSON.
 type checkpoint struct {
 	Mark
-	// Retried has the fingerprints of the dead letters that the batch has sent again. They are removed after the commit, or else by whoever resumes from it.
+	// Retried has the fingerprints of the dead letters that the batch retried. They are removed
+	// after the commit, or else by the session that resumes from this checkpoint.
 	Retried []string `json:",omitempty"`
 }
 
-// readCheckpoint returns what a destination has kept, unless that is from before a restart.
+// readCheckpoint parses the checkpoint that a destination has stored. It returns a zero checkpoint
+// if that is from another epoch.
 func readCheckpoint(text, epoch string) (c checkpoint) {
 	if json.Unmarshal([]byte(text), &c) != nil || c.Epoch != epoch {
 		return checkpoint{}
@@ -61,15 +66,16 @@ func readCheckpoint(text, epoch string) (c checkpoint) {
 	return c
 }
 
-// saysMore tells whether the mark of a checkpoint is better than a saved one. After the same step the saved position is, as it was taken later; but one that fills half of
-// its room may have left versions out.
+// supersedes reports whether m, the mark of a checkpoint, is a better place to resume than the
+// saved mark. For the same step the saved position is better, because it was taken later, unless it
+// fills over half of positionBytesMax and so may have omitted versions.
 func (m Mark) saysMore(saved Mark, roomBytes int) bool {
 	return m.Sequence > saved.Sequence || m.Sequence == saved.Sequence && m.Sequence > 0 && len(saved.Position) > roomBytes/2
 }
 
 func newEpoch() string { return rand.Text()[:16] }
 
-// ReadProgress reads the position of a task. What cannot be read is the beginning.
+// ReadProgress parses the position of a task. An unreadable position means the beginning.
 func ReadProgress(position string) Progress {
 	var p Progress
 	if json.Unmarshal([]byte(position), &p) != nil {
@@ -81,11 +87,11 @@ func ReadProgress(position string) Progress {
 func (p Progress) String() string { return jsonOf(p) }
 
 func jsonOf(v any) string {
-	text, _ := json.Marshal(v) // of plain members
+	text, _ := json.Marshal(v) // cannot fail for plain fields
 	return string(text)
 }
 
-// Of returns the standing of a transform, by its name in any case.
+// Of returns the progress of a transform. The name is case-insensitive.
 func (p Progress) Of(name string) Standing {
 	if i := p.index(name); i >= 0 {
 		return p[i]
@@ -97,12 +103,13 @@ func (p Progress) index(name string) int {
 	return slices.IndexFunc(p, func(s Standing) bool { return strings.EqualFold(s.Name, name) })
 }
 
-// HasPaused tells whether a transform has paused the task, and has not gone on since.
+// HasPaused reports whether a transform has paused the task, and has not resumed since.
 func (p Progress) HasPaused() bool {
 	return slices.ContainsFunc(p, func(s Standing) bool { return s.Paused })
 }
 
-// Restarted returns p with some transforms at a point of feed.Start, whose errors it has.
+// Reset returns a copy of p in which the given transforms start a new epoch at from. It accepts the
+// same points, and returns the same errors, as feed.Start.
 func (p Progress) Restarted(db *database.DB, transforms []definition.Transform, from string) (Progress, error) {
 	p = slices.Clone(p)
 	for _, t := range transforms {
@@ -119,7 +126,8 @@ func (p Progress) Restarted(db *database.DB, transforms []definition.Transform, 
 	return p, nil
 }
 
-// message cuts a text so that it takes messageBytesMax in the progress, where it is JSON within JSON.
+// truncateMessage truncates text so that it takes at most messageBytesMax in the progress, where it
+// is escaped twice as JSON within JSON.
 func message(text string) string {
 	text = strings.ToValidUTF8(text, "\uFFFD")
 	size := 0

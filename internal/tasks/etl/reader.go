@@ -14,16 +14,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// reader fills batches, and renders them.
+// reader fills batches from the feed and from retries, and renders them.
 type reader struct {
 	*session
 	retries
-	passed int64         // rows up to this etag are in batches, or need none
-	carry  *item         // has ended a batch that had its document already, and begins the next
-	last   chan struct{} // closed when the loader is through with all that it was given
+	passed int64         // all rows up to this etag are in batches, or need none
+	carry  *item         // starts the next batch, because the previous one already had its document
+	last   chan struct{} // closed when the loader has finished all batches sent so far
 }
 
-// run returns nil when a scheduled run has read what was there at its start.
+// run sends batches until ctx is done or an error occurs. It returns nil when a scheduled run has
+// read everything that existed at its start.
 func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 	end, err := r.findRetries()
 	if err != nil {
@@ -57,7 +58,7 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 	}
 }
 
-// next returns retries if there are any, else what the feed has.
+// next returns a batch of retries if any are due, and otherwise a batch from the feed.
 func (r *reader) next(ctx context.Context) (*batch, error) {
 	fill := r.fillFromFeed
 	if due, err := r.awaitRetries(ctx); err != nil {
@@ -70,7 +71,8 @@ func (r *reader) next(ctx context.Context) (*batch, error) {
 	err := fill(ctx, b, bytesMax)
 	if sent, _ := b.split(); err == nil && len(sent) > 0 {
 		b.rendered, err = r.link.render(ctx, changesOf(sent))
-		if _, refused := errors.AsType[*load.RefusedError](err); refused { // the loader finds out whose fault it is
+		// the loader identifies the refused items
+		if _, refused := errors.AsType[*load.RefusedError](err); refused {
 			b.rendered, err = nil, nil
 		}
 	}
@@ -81,7 +83,8 @@ func (r *reader) next(ctx context.Context) (*batch, error) {
 	return b, nil
 }
 
-// fillFromFeed reads in short visits until the batch is full, or nothing more waits.
+// fillFromFeed reads the feed in short-lived snapshots until the batch is full or the feed has no
+// more rows.
 func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error {
 	began, size, has := time.Now(), r.pace.get(), map[string]struct{}{}
 	take := func(it item) {
@@ -117,7 +120,8 @@ func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error
 	return nil
 }
 
-// visit transforms rows of one snapshot for some milliseconds, while take wants more.
+// readSnapshot transforms rows of one snapshot for up to snapshotTimeMax, or until take returns
+// false.
 func (r *reader) visit(ctx context.Context, tx *storage.ReadTx, take func(item) bool) (caughtUp bool, err error) {
 	began := time.Now()
 	for row, err := range r.cursor.Read(tx) {
@@ -136,7 +140,7 @@ func (r *reader) visit(ctx context.Context, tx *storage.ReadTx, take func(item) 
 	return true, err
 }
 
-// itemOf runs the script. What is the fault of the document is no error.
+// itemOf runs the script on a row. A script error is recorded in the item rather than returned.
 func (r *reader) itemOf(ctx context.Context, tx *storage.ReadTx, row *feed.Row) (item, error) {
 	result, err := r.pipe.transformer.Apply(ctx, r.o.DB, tx, row)
 	it := item{change: result.Change, etag: row.Etag, bytes: result.Bytes, skip: result.Skip, partial: row.Part != nil}
@@ -149,7 +153,7 @@ func (r *reader) itemOf(ctx context.Context, tx *storage.ReadTx, row *feed.Row) 
 	return it, err
 }
 
-// await returns when the feed or the dead letters may have something new.
+// await blocks until the feed or the dead letters may have something new.
 func (r *reader) await(ctx context.Context) error {
 	waiting, stop := context.WithCancel(ctx)
 	var watcher sync.WaitGroup

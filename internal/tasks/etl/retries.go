@@ -16,16 +16,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// retries are the dead letters that somebody wants sent again. A retry sends its document as it is now, and only once the feed has passed that state: else the feed sends it, which removes the letter, too.
+// retries holds the dead letters that a user has asked to retry. A retry sends the current version
+// of its document, and only once the feed has passed that version. Otherwise the feed sends it,
+// which also removes the dead letter.
 type retries struct {
 	due, later []deadletter.Key
-	lookAt     time.Time       // when later becomes due; by the monotonic clock
-	seenTo     int64           // letters up to this etag are known
-	written    <-chan struct{} // closed by the first commit to dead letters after that
-	lookedLast bool            // a scheduled run has had its last look at later
+	lookAt     time.Time       // when deferred becomes due, by the monotonic clock
+	seenTo     int64           // dead letters up to this etag have been collected
+	written    <-chan struct{} // closed by the first commit to the dead letters after seenTo
+	lookedLast bool            // a scheduled run has checked deferred for the last time
 }
 
-// findRetries reads all that there are, and returns the last etag of the database.
+// findRetries collects all pending retries, and returns the last etag of the database.
 func (r *reader) findRetries() (int64, error) {
 	err := r.look(func(tx *storage.ReadTx) entries { return r.letters.All(tx, deadletter.Retrying) })
 	return r.seenTo, err
@@ -47,7 +49,8 @@ func (r *reader) look(in func(*storage.ReadTx) entries) error {
 	})
 }
 
-// awaitRetries tells whether some are due. Then it has waited for the loader, so that no document is on its way twice.
+// awaitRetries reports whether retries are due. If so, it first waits for the loader to become
+// idle, so that no document is in flight twice.
 func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 	select {
 	case <-r.written:
@@ -58,7 +61,7 @@ func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 		r.due, r.later = r.later, nil
 	}
 	if err != nil || len(r.due) == 0 || r.last == nil {
-		return false, err // the first batch is of the feed, which tells how far that has passed
+		return false, err // the first batch comes from the feed, to find out how far the feed has been read
 	}
 	select {
 	case <-r.last:
@@ -68,7 +71,8 @@ func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 	}
 }
 
-// hasRetriesForRun tells whether a scheduled run that is through the feed should go on.
+// hasRetriesForRun reports whether a scheduled run that has finished the feed still has retries to
+// send.
 func (r *reader) hasRetriesForRun() bool {
 	if !r.lookedLast {
 		r.due, r.later, r.lookedLast = append(r.due, r.later...), nil, true
@@ -76,7 +80,7 @@ func (r *reader) hasRetriesForRun() bool {
 	return len(r.due) > 0
 }
 
-// awaitLetters returns when retries may be due.
+// awaitDeadLetters blocks until retries may be due.
 func (r *reader) awaitLetters(ctx context.Context) {
 	if len(r.due) > 0 {
 		return
@@ -129,10 +133,11 @@ func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key
 	switch {
 	case err != nil:
 		return err
-	case ok && (row.Etag > r.passed || isOlder(row.ChangeVector, letter.ChangeVector)): // the feed or another replica brings it
+	case ok && (row.Etag > r.passed || isOlder(row.ChangeVector, letter.ChangeVector)):
+		// the feed or another replica will deliver it
 		r.later, r.lookAt = append(r.later, key), time.Now().Add(retriesRest)
 		return nil
-	case !ok: // its tombstone may have gone
+	case !ok: // its tombstone may have been purged
 		row = feed.Row{Deleted: true}
 		row.ID, row.Collection, row.ChangeVector, row.LastModified = letter.ID, letter.Origin, letter.ChangeVector, letter.FailedAt
 	}
@@ -147,7 +152,8 @@ func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key
 	return nil
 }
 
-// removeRetried removes the dead letters that the last batch at the destination has sent, in case that its sender did not live to.
+// removeRetried removes the dead letters that the destination's last batch retried, in case the
+// sender crashed before removing them.
 func (s *session) removeRetried(ctx context.Context, fingerprints []string) error {
 	if len(fingerprints) == 0 {
 		return nil
@@ -170,7 +176,7 @@ func (s *session) removeRetried(ctx context.Context, fingerprints []string) erro
 	return s.write(ctx, &record)
 }
 
-// fingerprint tells one request to retry a letter from all others, on each replica alike.
+// fingerprint identifies one request to retry a dead letter. It is the same on every replica.
 func fingerprint(e *deadletter.Entry) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %d", e.ID, e.ChangeVector, e.NextTry.UnixMicro()))
 	return base64.RawURLEncoding.EncodeToString(sum[:9])

@@ -12,12 +12,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// Runner runs the ETL tasks of one open database. Its methods may be called by any number of goroutines, but Run only once at a time for each task.
+// Runner runs the ETL tasks of one open database. It is safe for concurrent use, but only one Run
+// may be active for each task.
 type Runner struct {
 	o Options
 
-	mu       sync.Mutex          // guards what follows, and what traces hold
-	outlines map[uint64]*outline // by task
+	mu       sync.Mutex          // guards the fields below, and the contents of states
+	outlines map[uint64]*outline // by task key
 	traces   map[traceKey]*trace
 }
 
@@ -26,30 +27,31 @@ type traceKey struct {
 	transform string // in lower case
 }
 
-// trace is what this process remembers of a transform from one pass to the next.
+// transformState is the in-memory state of a transform that outlives a single Run.
 type trace struct {
-	term, number uint64 // of the last load: a changed definition begins another pass, but no other term
+	term, number uint64 // identify the last load; a changed definition starts another Run within the same term
 	size         int
 	batches      []BatchStats
 	counter      deadletter.Counter
 }
 
-// BatchStats tells of a batch that is done.
+// BatchStats holds the statistics of a finished batch.
 type BatchStats struct {
 	Start                          time.Time
 	Documents, Rows, Bytes, Failed int
 	Transform, Load                time.Duration
 }
 
-// New returns a runner. It starts nothing, and needs no closing.
+// New returns a Runner. It starts no goroutines, and does not need to be closed.
 func New(o Options) *Runner {
 	o.Settings = o.Settings.withDefaults()
 	return &Runner{o: o, outlines: map[uint64]*outline{}, traces: map[traceKey]*trace{}}
 }
 
-// Run is the one long pass of a task. It returns when ctx ends, when it has paused the task, or if its definition is wrong or the cluster does not answer. It waits for destinations that fail.
+// Run runs a task. It returns when ctx is done, when it has paused the task, if the definition is
+// invalid, or if the cluster does not respond. It keeps retrying destinations that fail.
 func (r *Runner) Run(ctx context.Context, task Task, hold Hold) error {
-	if err := task.Definition.Check(); err != nil { // an import or a restore has not
+	if err := task.Definition.Check(); err != nil { // an import or a restore stores definitions unchecked
 		return err
 	}
 	p := &pass{Runner: r, task: &task, hold: hold}
@@ -76,7 +78,7 @@ func (r *Runner) Run(ctx context.Context, task Task, hold Hold) error {
 	return hold.Pause(ctx, sick)
 }
 
-// Forget drops what the runner remembers of tasks that were deleted.
+// Prune drops the in-memory state of deleted tasks.
 func (r *Runner) Forget(exists func(task uint64) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -94,18 +96,21 @@ func (r *Runner) withTrace(task uint64, transform string, do func(*trace)) {
 	do(r.traces[key])
 }
 
-// pass is a task for as long as this node holds it and its definition stays.
+// taskRun is one call to Run: it lasts while this node owns the task and its definition is
+// unchanged.
 type pass struct {
 	*Runner
 	task *Task
 	hold Hold
 	term uint64
 
-	mu       sync.Mutex // guards progress, and is held while that goes to the hold
+	mu       sync.Mutex // guards progress, and is held while progress is passed to ownership
 	progress Progress   // in the order of the definition
 }
 
-// begin compiles the scripts, and saves an epoch for each transform: a destination must not get one that the next owner does not know.
+// begin compiles the scripts and returns a worker for each enabled transform. It saves an epoch for
+// each transform first, because a destination must not receive an epoch that the next owner does
+// not know.
 func (p *pass) begin(ctx context.Context) (workers []*worker, err error) {
 	if p.term, err = p.hold.Term(ctx); err != nil {
 		return nil, err
@@ -135,7 +140,8 @@ func (p *pass) begin(ctx context.Context) (workers []*worker, err error) {
 	return workers, p.hold.Save(ctx)
 }
 
-// clearRemoved removes the dead letters of the transforms that the task no longer has: nothing could send them.
+// clearRemoved removes the dead letters of transforms that the task no longer has, since nothing
+// could send them.
 func (p *pass) clearRemoved(ctx context.Context, saved Progress) error {
 	for _, s := range saved {
 		if s.Name == "" || p.progress.index(s.Name) >= 0 {
@@ -154,7 +160,8 @@ func (p *pass) standing(name string) Standing {
 	return p.progress.Of(name)
 }
 
-// change gives the hold another standing of a transform, which that saves in its own time.
+// updateProgress applies update to the progress of a transform. If that changes it, the new
+// progress is passed to the ownership, which saves it asynchronously.
 func (p *pass) change(name string, to func(*Standing)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -170,7 +177,7 @@ func (p *pass) change(name string, to func(*Standing)) {
 	p.hold.Report(p.failure())
 }
 
-// failure returns the error of the first transform that waits after one.
+// failure returns the error of the first transform that is backing off, or nil.
 func (p *pass) failure() error {
 	for _, s := range p.progress {
 		if !s.NextTry.IsZero() {

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// failWith has all calls end in a fault; if they are only loads, Begin works.
+// failWith injects a fault into all calls, or only into loads if onlyLoads is set.
 func (n *node) failWith(fault loadtest.Fault, onlyLoads bool) {
 	n.store.Behave(func(b *loadtest.Behavior) {
 		b.Fault = func(batch *load.Batch) loadtest.Fault {
@@ -141,7 +141,7 @@ func TestRun_BacksOffAndHoldsNothing(t *testing.T) {
 			pass(wait)
 		}
 		n.failWith(loadtest.Busy, true)
-		n.start() // tries at once
+		n.start() // retries immediately
 		if wait := time.Until(n.status().NextTry); wait != loadtest.RetryAfter {
 			t.Errorf("it waits for %v", wait)
 		}
@@ -194,7 +194,7 @@ func TestRun_AdaptsBatches(t *testing.T) {
 		n.putMany(0, 1500, good)
 		n.failWith(loadtest.Late, true)
 	}
-	f(etl.Settings{}, slow, 512, 512, 256, 128, 64) // the second was read while the first was loading
+	f(etl.Settings{}, slow, 512, 512, 256, 128, 64) // the second batch was read while the first was loading
 	large := func(n *node) {
 		n.putMany(0, 10, func(int) string { return `,"Text":"` + strings.Repeat("x", 100<<10) + `"` })
 	}

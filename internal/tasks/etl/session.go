@@ -10,21 +10,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// session is a worker with a connection and a cursor. Any failure ends it, and the next one starts from a saved position: so a destination that is away holds neither batches nor snapshots.
+// session is a worker with a connection and a feed cursor. Any failure ends it, and the next
+// session starts from a saved position, so an unavailable destination pins neither batches nor
+// snapshots.
 type session struct {
 	*worker
 	link   *link
 	cursor *feed.Cursor
 
-	// Of the loader.
-	sequence    uint64 // of the Mark
-	confirmed   uint64 // see Standing.Loaded
+	// Used only by the loader.
+	sequence    uint64 // see Mark.Sequence
+	confirmed   uint64 // see TransformProgress.Loaded
 	counter     deadletter.Counter
-	room        int // for dead letters, at least
+	room        int // lower bound on the dead letters allowed before the limit
 	lastFailure string
 }
 
-// work holds one session. It returns nil only at the end of a scheduled run.
+// runSession runs one session. It returns nil only at the end of a scheduled run.
 func (w *worker) work(ctx context.Context) (err error) {
 	s := &session{worker: w}
 	if err := w.hold.Confirm(ctx); err != nil {
@@ -53,7 +55,8 @@ func (w *worker) work(ctx context.Context) (err error) {
 	return s.flow(ctx)
 }
 
-// retryAfterPause sends the documents again for which the transform has paused the task: whoever resumes it has mended their cause.
+// retryAfterPause retries all dead letters if this transform had paused the task. A user who
+// resumes the task is assumed to have fixed their cause.
 func (w *worker) retryAfterPause(ctx context.Context) error {
 	if !w.standing(w.pipe.name).Paused {
 		return nil
@@ -65,7 +68,8 @@ func (w *worker) retryAfterPause(ctx context.Context) error {
 	return nil
 }
 
-// keepOverdue moves the news that deletes may have been missed into the progress. Replicas note it by a bookmark, which a takeover or other collections leave behind.
+// recordMissedDeletes records in the progress that deletes may have been missed. Replicas record
+// that by bookmark, and the bookmark changes after a takeover or a change of collections.
 func (w *worker) keepOverdue() error {
 	held, err := feed.HeldFor(w.o.DB, feed.Task{Source: w.pipe.transformer.Source(), Position: w.standing(w.pipe.name).Position})
 	if held.MayMissDeletes {
@@ -74,7 +78,7 @@ func (w *worker) keepOverdue() error {
 	return err
 }
 
-// resume connects, and returns the position to go on from.
+// resume connects to the destination, and returns the position from which to continue.
 func (s *session) resume(ctx context.Context) (position string, err error) {
 	found, err := s.link.begin(ctx, s.term)
 	if err != nil {
@@ -93,7 +97,7 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 		to.Guarantee, to.Note = found.Guarantee, message(s.task.Connection.RedactText(found.Note))
 		if len(mark.Position) <= s.positionBytesMax() {
 			to.Mark = mark
-		} else { // the first step of the cursor brings one that fits
+		} else { // too long to save; the cursor's first step yields a position that fits
 			to.Processed = mark.Processed
 		}
 	})
@@ -103,13 +107,15 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 	return mark.Position, err
 }
 
-// choose returns the mark to go on from. A destination that has lost batches, as a standby that takes over may have, gets them again.
+// chooseMark returns the mark from which to continue: the saved one, or the one stored at the
+// destination. If the destination has lost batches, as it may after a failover to a standby, they
+// are sent again.
 func (s *session) choose(saved Standing, kept Mark) (_ Mark, err error) {
 	s.confirmed = cmp.Or(kept.Sequence, saved.Loaded)
 	switch {
 	case s.confirmed < saved.Loaded:
 		s.o.Note(Event{Text: fmt.Sprintf("ETL task %s sends again what %s has lost, but for deletes whose tombstones are gone", s.task.Definition.Name, s.task.Connection.Name)})
-		kept.Sequence = saved.Sequence // so that the next checkpoint says more than any saved mark
+		kept.Sequence = saved.Sequence // so that the next checkpoint supersedes any saved mark
 		kept.Position, err = feed.Rewound(kept.Position)
 		return kept, err
 	case kept.saysMore(saved.Mark, s.positionBytesMax()):
@@ -122,7 +128,8 @@ func (s *session) positionBytesMax() int {
 	return positionsBytesMax / len(s.task.Definition.Transforms)
 }
 
-// flow has the reader prepare each batch while the one before is loaded.
+// runPipeline runs the reader in a new goroutine, which prepares each batch while the previous one
+// is loaded.
 func (s *session) flow(ctx context.Context) (err error) {
 	flowing, stop := context.WithCancel(ctx)
 	batches := make(chan *batch)
@@ -146,7 +153,9 @@ func (s *session) flow(ctx context.Context) (err error) {
 	return readErr
 }
 
-// advance gives the task the position as it is, after so many more documents. It also gets better without any, when rows were passed over or another replica has caught up.
+// advance records the cursor's current position in the progress, and adds documents to the
+// processed count. The position can advance without any documents, when rows were skipped or
+// another replica has caught up.
 func (s *session) advance(documents int) error {
 	position, err := s.cursor.Position()
 	if err != nil {

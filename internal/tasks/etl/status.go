@@ -12,35 +12,36 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// State sums up how a transform stands.
+// State summarizes the status of a transform.
 type State string
 
 // The states.
 const (
 	Running  State = "Running"
-	Idle     State = "Idle"     // it has nothing to do, or waits for its schedule
-	Retrying State = "Retrying" // it waits after a failure
+	Idle     State = "Idle"     // it has nothing to do, or is waiting for its schedule
+	Retrying State = "Retrying" // it is backing off after a failure
 	Paused   State = "Paused"
 )
 
-// Status is how a transform stands, by the task's progress and this replica.
+// Status is the status of a transform, derived from the task's progress and this replica.
 type Status struct {
-	Standing // NextTry is also that of a scheduled run
+	Standing // here NextTry can also be the time of the next scheduled run
 
 	State          State
-	Reason         string // why it does not run
+	Reason         string // why the transform is not running
 	Lag            feed.Lag
 	DeadLetters    int
 	HeldTombstones int64
 
-	// Of the batches that this node has sent.
+	// Statistics of the batches that this node has sent.
 	BatchSize int
-	Batches   []BatchStats // the last ones, oldest first
+	Batches   []BatchStats // the most recent batches, oldest first
 }
 
 const missedDeletes = "The task was more deletes behind than Replication.MaxHeldTombstones, so the destination may keep rows of deleted documents. Empty it, and reset the task."
 
-// Status returns that of each transform of a task at a position. It reads for some milliseconds for each.
+// Status returns the status of each transform of a task at a position. It reads for a few
+// milliseconds per transform.
 func (r *Runner) Status(t state.OngoingTask, position string, paused bool) ([]Status, error) {
 	o, err := r.outlineOf(t)
 	if err != nil {
@@ -59,7 +60,7 @@ func (r *Runner) Status(t state.OngoingTask, position string, paused bool) ([]St
 	return list, nil
 }
 
-// SavedStatus is Status for a node without a replica, which has no figures.
+// SavedStatus is like Runner.Status for a node that has no replica, and so has no metrics.
 func SavedStatus(t state.OngoingTask, position string, paused bool, now time.Time) ([]Status, error) {
 	d, err := DefinitionOf(t)
 	return statusOf(d, ReadProgress(position), paused, now), err
@@ -87,7 +88,7 @@ func statusOf(d definition.Definition, progress Progress, paused bool, now time.
 	return list
 }
 
-// measure adds what this replica can tell.
+// addMetrics adds the metrics that this replica can compute to s.
 func (r *Runner) measure(t state.OngoingTask, source feed.Source, s *Status) (err error) {
 	var counter *deadletter.Counter
 	r.withTrace(t.Key, s.Name, func(t *trace) { s.BatchSize, s.Batches, counter = t.size, slices.Clone(t.batches), &t.counter })
@@ -105,7 +106,9 @@ func (r *Runner) measure(t state.OngoingTask, source feed.Source, s *Status) (er
 	return err
 }
 
-// Sum returns the status of a task: that of the transform that needs attention most, with the figures of all. The tombstones that they hold are the same ones.
+// Aggregate returns the status of a task: the state of the transform that most needs attention,
+// with the metrics of all. It takes the maximum of HeldTombstones, since the transforms retain the
+// same tombstones.
 func Sum(transforms []Status) (sum Status) {
 	rank := func(s Status) int {
 		if s.State == Paused && s.Paused {
@@ -125,7 +128,7 @@ func Sum(transforms []Status) (sum Status) {
 	return sum
 }
 
-// Lag returns what the transforms of a task that are enabled have yet to do at a position.
+// Lag returns the combined backlog of a task's enabled transforms at a position.
 func (r *Runner) Lag(t state.OngoingTask, position string) (sum feed.Lag, err error) {
 	o, err := r.outlineOf(t)
 	if err != nil {

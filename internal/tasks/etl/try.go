@@ -17,41 +17,43 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// Trial says what a dry run is of. Without IDs and Documents it takes the first few documents of each transform.
+// DryRun specifies the input of a dry run. If IDs and Documents are empty, the first few documents
+// of each transform are used.
 type Trial struct {
-	Transform string // empty: all
+	Transform string // empty means all transforms
 	IDs       []string
-	Documents []json.RawMessage // with their metadata; they need not be stored
-	Deleted   bool              // as if the documents had just been deleted
+	Documents []json.RawMessage // including their metadata; they need not be stored
+	Deleted   bool              // treat the documents as if they had just been deleted
 }
 
-// TrialResult is what one transform would send.
+// DryRunResult describes what one transform would send.
 type TrialResult struct {
 	Transform string
 	Steps     []load.Step
 	Documents []TrialDocument
 }
 
-// TrialDocument is what has become of a document in a dry run.
+// DryRunDocument is the outcome for one document in a dry run.
 type TrialDocument struct {
 	ID     string `json:"Id"`
 	Rows   int
 	Output []string
-	Error  *transform.Error // of the script, or without a line: why it cannot be sent
+	Error  *transform.Error // a script error or, if it has no line, the reason why the document cannot be sent
 }
 
-// TrialError reports a dry run that cannot be made.
+// DryRunError reports a dry run that cannot be performed.
 type TrialError struct {
 	Why  string
 	kind fault.Kind
 }
 
-// Kind implements the fault package's contract.
 func (e *TrialError) Kind() fault.Kind { return e.kind }
 
 func (e *TrialError) Error() string { return e.Why }
 
-// Try is a task without its last step: it transforms and renders as a batch does, and sends nothing. Errors: *TrialError, *definition.TransformMissingError, those of transform.Compile and of the driver.
+// DryRun transforms and renders documents as a batch would, but sends nothing. Errors are
+// *DryRunError, *definition.TransformMissingError, and those of transform.Compile and of the
+// driver.
 func (r *Runner) Try(ctx context.Context, task Task, trial Trial) (results []TrialResult, err error) {
 	if n := len(trial.IDs) + len(trial.Documents); n > TrialDocumentsMax {
 		return nil, &TrialError{Why: fmt.Sprintf("a dry run takes at most %d documents, not %d", TrialDocumentsMax, n), kind: fault.Invalid}
@@ -81,7 +83,7 @@ func (r *Runner) Try(ctx context.Context, task Task, trial Trial) (results []Tri
 	return results, nil
 }
 
-// dryRun is that of one transform.
+// dryRunner performs the dry run of one transform.
 type dryRun struct {
 	TrialResult
 	o     *Options
@@ -89,7 +91,7 @@ type dryRun struct {
 	trial Trial
 
 	changes []load.Change
-	of      []int // for each change, the index of its document
+	of      []int // for each change, the index of its document in Documents
 	bytes   int
 }
 
@@ -117,11 +119,11 @@ func (d *dryRun) transform(ctx context.Context, tx *storage.ReadTx) error {
 	return nil
 }
 
-// rows yields the stored documents of the trial that are in a source.
+// rows yields the stored documents of the request that belong to source.
 func (d *dryRun) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, error] {
 	return func(yield func(*feed.Row, error) bool) {
 		if len(d.trial.IDs) > 0 {
-			source.Revisions = false // an ID stands for the newest state
+			source.Revisions = false // an ID refers to the current version
 		}
 		cursor, err := feed.Open(d.o.DB, source, "", nil)
 		if err != nil {
@@ -131,7 +133,7 @@ func (d *dryRun) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, er
 		defer cursor.Close()
 		for i, id := range d.trial.IDs {
 			if slices.ContainsFunc(d.trial.IDs[:i], func(other string) bool { return strings.EqualFold(other, id) }) {
-				continue // a batch has each document once
+				continue // a batch contains each document only once
 			}
 			if row, ok, err := cursor.Get(tx, id, 0); (ok || err != nil) && !yield(&row, err) {
 				return
@@ -142,7 +144,7 @@ func (d *dryRun) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, er
 		}
 		for row, err := range cursor.Read(tx) {
 			if err == nil {
-				row.Again = true // with its counters and time series
+				row.Again = true // include its counters and time series
 			}
 			if !yield(row, err) || len(d.Documents) == trialSample {
 				return
@@ -166,7 +168,8 @@ func (d *dryRun) add(id string, result transform.Result, err error) error {
 	return nil
 }
 
-// render leaves out what the destination would refuse, as a batch does.
+// render renders the changes. Like a real batch, it omits the ones that the destination would
+// refuse.
 func (d *dryRun) render(ctx context.Context) error {
 	l, err := d.pipe.open()
 	if err != nil {
@@ -189,7 +192,7 @@ func (d *dryRun) render(ctx context.Context) error {
 		}
 		if wrong < len(d.changes) {
 			err = refused.Changes[wrong]
-		} else { // it is the first with which the batch fails
+		} else { // find the first change that makes the batch fail
 			wrong = sort.Search(len(d.changes)-1, func(i int) bool {
 				_, err := l.render(ctx, &load.Batch{Changes: d.changes[:i+1]})
 				return err != nil

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// worker keeps one transform going.
+// worker runs one transform, and starts a new session after each failure.
 type worker struct {
 	*pass
 	pipe    *pipe
@@ -20,8 +20,8 @@ type worker struct {
 
 	pace     pace
 	window   window
-	failures int // sessions in a row that have ended without getting on
-	rereads  int // likewise, for load.ErrChanged
+	failures int // consecutive sessions that ended without progress
+	rereads  int // consecutive sessions that ended with load.ErrChanged
 }
 
 var errNoContent = errors.New("the content of an attachment is missing on this node: put it again or delete it, or assign the task to another node")
@@ -41,7 +41,7 @@ func newWorker(p *pass, pipe *pipe, s Standing) *worker {
 
 func (w *worker) isScheduled() bool { return w.task.Definition.Schedule() != "" }
 
-// run returns when ctx ends, or with a *sickError.
+// run returns when ctx is done, or with a *tooManyFailuresError.
 func (w *worker) run(ctx context.Context) error {
 	for w.awaitSchedule(ctx) {
 		began := w.o.Now().UTC()
@@ -50,14 +50,14 @@ func (w *worker) run(ctx context.Context) error {
 		case isSick:
 			return err
 		case ctx.Err() != nil:
-		case err == nil: // a scheduled run has ended
+		case err == nil: // a scheduled run has finished
 			w.change(w.pipe.name, func(s *Standing) { s.RanAt = began })
-			_ = w.hold.Save(ctx) // else it is saved in a few seconds
+			_ = w.hold.Save(ctx) // on failure, it is saved within a few seconds anyway
 		case errors.Is(err, load.ErrChanged) && w.rereads == rereadsMax:
 			_ = retry.Sleep(ctx, w.failed(errNoContent))
 		case errors.Is(err, load.ErrChanged):
 			w.rereads++
-			w.pace.halve() // or a document that changes all the time would keep the others back
+			w.pace.halve() // otherwise a constantly changing document would hold back the others
 			_ = retry.Sleep(ctx, gatherTime)
 		default:
 			_ = retry.Sleep(ctx, w.failed(err))
@@ -66,19 +66,21 @@ func (w *worker) run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// awaitSchedule is false if ctx has ended. The first run is due at once, and so is one that was missed.
+// awaitSchedule waits until the next run is due, and returns false if ctx is done. The first run is
+// due immediately, and so is a missed one.
 func (w *worker) awaitSchedule(ctx context.Context) bool {
 	for ctx.Err() == nil {
 		wait := NextRun(w.task.Definition.Schedule(), w.standing(w.pipe.name)).Sub(w.o.Now())
 		if wait <= 0 {
 			return true
 		}
-		_ = retry.Sleep(ctx, min(wait, time.Minute)) // the clock may be set meanwhile
+		_ = retry.Sleep(ctx, min(wait, time.Minute)) // the clock may be adjusted in the meantime
 	}
 	return false
 }
 
-// NextRun returns when a transform is due by a schedule. It is zero if it is due at any time.
+// NextRun returns when a transform is next due according to a schedule. It returns zero if the
+// transform may run at any time.
 func NextRun(schedule string, s Standing) time.Time {
 	if s.RanAt.IsZero() {
 		return time.Time{}
@@ -90,7 +92,7 @@ func NextRun(schedule string, s Standing) time.Time {
 	return times.Next(s.RanAt, time.UTC)
 }
 
-// failed tells of an error, and returns how long to wait.
+// recordFailure records and reports an error, and returns how long to back off.
 func (w *worker) failed(err error) time.Duration {
 	w.failures++
 	wait, now := backoff(w.failures, w.o.Settings.BackoffMax, err), w.o.Now().UTC()
@@ -111,7 +113,8 @@ func (w *worker) failed(err error) time.Duration {
 	return wait
 }
 
-// gotOn says that the destination has taken or refused documents, or has answered and needs none.
+// recordSuccess clears the failure state. Call it when the destination has accepted or refused
+// documents, or is reachable and needs none.
 func (w *worker) gotOn() {
 	var was Standing
 	w.change(w.pipe.name, func(s *Standing) { was, s.NextTry, s.Outage = *s, time.Time{}, false })
@@ -123,7 +126,7 @@ func (w *worker) gotOn() {
 	}
 }
 
-// nextNumber returns that of the next load in this term.
+// nextLoadNumber returns the number of the next load in this term.
 func (w *worker) nextNumber() (n uint64) {
 	w.withTrace(w.task.Key, w.pipe.name, func(t *trace) {
 		if t.term != w.term {

@@ -9,22 +9,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// absence keeps what no document has out of the index of one query. See docs/adr/0092-absent-fields.md.
+// absentFields tracks, for one query, the fields that no document has, so that they can be left out
+// of its auto-index. See docs/adr/0092-absent-fields.md.
 type absence struct {
-	past    *storage.ReadTx // the snapshot that the query reads; nil: the newest
+	past    *storage.ReadTx // the snapshot that the query reads, or nil for the latest
 	watch   *index.Watch    // nil until a field is checked
 	empty   bool            // the collection has no documents
-	paths   []string        // that no document has, and that the chosen index lacks
-	present []string        // that turned up while the query waited
+	paths   []string        // fields that no document has, and that the chosen index lacks
+	present []string        // fields that appeared while the query was waiting
 }
 
-// check finds what is absent of a need. A field counts as present if that cannot be told in time: an index for it is never wrong.
+// check determines which fields of need are absent. A field counts as present if its absence cannot
+// be proven within absenceProofTimeout, because indexing a field is always correct.
 func (a *absence) check(ctx context.Context, set *index.Set, need index.Need) (err error) {
 	from := schema.Source{Collection: need.Collection, Past: a.past}
 	if a.empty, err = set.Presence().IsEmpty(from); a.empty || err != nil {
 		return err
 	}
-	a.watch = set.Watch(need) // first, so that each document is seen by the watch or by the proof
+	// Start the watch first, so that every document is seen by either the watch or the proof.
+	a.watch = set.Watch(need)
 	within, cancel := context.WithTimeout(ctx, proofMax)
 	defer cancel()
 	for _, path := range a.watch.Paths() {
@@ -42,7 +45,9 @@ func (a *absence) check(ctx context.Context, set *index.Set, need index.Need) (e
 	return nil
 }
 
-// holds reports whether the index that was just read has no document with an absent field. One that is read as of a past snapshot has just the documents of the proof.
+// stillAbsent reports whether no document in the index snapshot that was just opened has one of the
+// absent fields. It adds any field that has appeared to a.present. An index that is read as of a
+// past snapshot contains exactly the documents that the proof covered.
 func (a *absence) holds() bool {
 	before := len(a.present)
 	for _, path := range a.paths {
@@ -53,7 +58,7 @@ func (a *absence) holds() bool {
 	return len(a.present) == before
 }
 
-// reset ends the watch, and forgets all but what turned up.
+// reset closes the watch, and clears the results of check. It keeps a.present.
 func (a *absence) reset() {
 	if a.watch != nil {
 		a.watch.Close()

@@ -26,7 +26,8 @@ func (n *node) wantFound(text string, want int) {
 
 var provisional = regexp.MustCompile(`/Provisional-\w+$`)
 
-// wantIndexes compares the names of this node's indexes, in which "?" marks the provisional ones. The cluster must have all others.
+// wantIndexes checks the names of this node's indexes; "?" marks a provisional index. All other
+// indexes must be in the database record.
 func (n *node) wantIndexes(want string) {
 	n.t.Helper()
 	var names []string
@@ -57,7 +58,8 @@ func TestQuery_KeepsAbsentFieldsOutOfTheIndex(t *testing.T) {
 	n.wantIndexes("ByCity ByCityAndClosed")
 }
 
-// The field appears after it was proven absent, while the query waits for an index that lacks it.
+// The field appears after it was proven absent, while the query is waiting for an index that lacks
+// it.
 func TestQuery_MeetsAFieldThatAppearsWhileItWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
@@ -92,7 +94,7 @@ func TestQuery_ProvisionalIndexesGoAway(t *testing.T) {
 		n.wantFound("from Shops group by city", 1)
 		after(time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
 		after(30*time.Minute, "ByCountReducedByCity")
-		n.wantFound("from Shops group by city", 1) // again: it is not rebuilt each time
+		n.wantFound("from Shops group by city", 1) // used again, so that it is not rebuilt each time
 		after(40*time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
 	})
 }

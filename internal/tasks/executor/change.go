@@ -15,29 +15,32 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Change is a change of all documents that a query finds. They are found once, on one snapshot, and then changed in batches, each of which is a
-// transaction; documents that are deleted meanwhile are passed over.
+// Change is an operation on all documents that a query matches. The query runs once, on one
+// snapshot. The documents are then changed in batches, with one transaction for each batch.
+// Documents that are deleted in the meantime are skipped.
 type Change struct {
-	AllowStale bool          // whatever the index has is enough
-	Within     time.Duration // that an index which is behind has to catch up; WaitMax unless the caller says otherwise
-	PerSecond  int           // documents; 0: as many as can be
-	// Tell gets what became of each document, one after the other, once its batch is written; nil: nobody asks.
+	AllowStale bool          // use the index even if it is stale
+	Within     time.Duration // how long to wait for a stale index; WaitMax unless the caller changes it
+	PerSecond  int           // rate limit; 0 means unlimited
+	// OnChanged, if not nil, is called with the result for each document after its batch is
+	// written. Calls are serialized.
 	Tell func(Changed)
-	// Hints are those of the query, once Run has returned.
+	// Hints holds the hints of the query after Run has returned.
 	Hints []schema.Hint
 
 	find    *Query
 	command func(id string) database.Command
-	explain func(error) error // says where in the query an error is
+	explain func(error) error // adds the position in the query text to an error
 }
 
-// Changed is what became of one document.
+// ChangeResult is the result of a Change for one document.
 type Changed struct{ ID, ChangeVector, Status string }
 
-// Progress says how many documents are changed, of how many that were found.
+// Progress reports how many of the matched documents have been processed.
 type Progress struct{ Processed, Total int64 }
 
-// Delete returns the deletion of all documents that a query finds. Errors are those of Query.
+// Delete returns a Change that deletes all documents that a query matches. It returns the errors of
+// Executor.Query.
 func (e *Executor) Delete(from Source, in Question) (*Change, error) {
 	find, err := e.Query(from, in)
 	if err != nil {
@@ -48,15 +51,16 @@ func (e *Executor) Delete(from Source, in Question) (*Change, error) {
 	}, nil
 }
 
-// Update is a Change by the script that stands in the query.
+// Update is a Change that runs the script in the query's update clause.
 type Update struct {
 	Change
-	AnySteps bool // the script may take as many steps as it needs
+	AnySteps bool // lift the limit on the script's steps
 
-	script patch.Request // for each document, without its id
+	script patch.Request // the patch for each document, without the ID
 }
 
-// Update returns the change that a query with an update clause asks for. Errors are those of rql.Parse and query.NewUpdate.
+// Update returns the operation for a query with an update clause. It returns the errors of
+// rql.Parse and query.NewUpdate.
 func (e *Executor) Update(from Source, in Question) (*Update, error) {
 	parsed, err := rql.Parse(in.Text)
 	if err != nil {
@@ -80,17 +84,18 @@ func (u *Update) patch(id string) *database.Patch {
 	return c
 }
 
-// Trial is what an update would do.
+// DryRunResult describes what an update would do.
 type Trial struct {
-	Total     int64 // documents that it would change
+	Total     int64 // number of documents that it would change
 	IndexName string
 	Stale     bool
 	Hints     []schema.Hint
-	ID        string        // of the document that Outcome is of; empty when there is none
-	Outcome   patch.Outcome // with the document before and after
+	ID        string        // the document that Outcome describes; empty if there is none
+	Outcome   patch.Outcome // includes the document before and after the patch
 }
 
-// Test tells what the update would do to the document called id, or to the first that the query finds when that is empty. It writes nothing.
+// DryRun reports what the update would do to the document with the given ID or, if id is empty, to
+// the first match of the query. It writes nothing.
 func (u *Update) Test(ctx context.Context, id string) (t Trial, err error) {
 	find := *u.find
 	find.Page.Documents = true
@@ -122,24 +127,26 @@ func (u *Update) Test(ctx context.Context, id string) (t Trial, err error) {
 	return t, nil
 }
 
-// Run changes the documents, and returns how many. report is called once they are found, and then behind each transaction, by several goroutines, which end before Run
-// does. What was written before an error stays.
+// Run changes the documents, and returns their number. It calls report once after the query has
+// run, and then after each transaction. The latter calls come from several goroutines, which end
+// before Run returns. Batches that were written before an error are not rolled back.
 //
-// Errors: *StaleError, *GroupsError, *TooManyFoundError, *OthersFoundError, those of Query.Run, and those of the commands.
+// Run returns *StaleError, *MapReduceError, *TooManyMatchesError, *SharedMemoryLimitError, and the
+// errors of Query.Run and of the commands.
 func (c *Change) Run(ctx context.Context, report func(Progress)) (total int64, err error) {
 	r := &changeRun{Change: c, report: report}
 	err = r.run(ctx)
 	return r.total, c.explain(err)
 }
 
-// changeRun is a Change at work.
+// changeRun holds the state of one call of Change.Run.
 type changeRun struct {
 	*Change
 	report func(Progress)
 	found  idList
-	begun  time.Time // to write
+	begun  time.Time // when writing started
 
-	mu    sync.Mutex // guards total, and is held while Tell is called
+	mu    sync.Mutex // guards total, and is held during calls of OnChanged
 	total int64
 }
 
@@ -177,7 +184,7 @@ func (r *changeRun) run(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// findAll notes the documents that the query finds.
+// collectMatches runs the query, and records the matching documents in r.matches.
 func (r *changeRun) findAll(ctx context.Context) error {
 	q := *r.find
 	q.Page.Repeated, q.Page.Documents = false, true
@@ -209,7 +216,7 @@ func (r *changeRun) findAll(ctx context.Context) error {
 	})
 }
 
-// deal hands out what was found in batches, no faster than was asked for.
+// dispatch sends the matches to the writers in batches, within the rate limit.
 func (r *changeRun) deal(ctx context.Context, batches chan<- []string) error {
 	size := changeBatch
 	if r.PerSecond > 0 {
@@ -235,7 +242,7 @@ func (r *changeRun) deal(ctx context.Context, batches chan<- []string) error {
 	return nil
 }
 
-// pace waits until so many documents may have been changed.
+// throttle waits until the rate limit allows for the documents dispatched so far.
 func (r *changeRun) pace(ctx context.Context, dealt int) error {
 	if r.PerSecond == 0 {
 		return nil
@@ -251,7 +258,8 @@ func (r *changeRun) pace(ctx context.Context, dealt int) error {
 	}
 }
 
-// write changes a batch of documents in one transaction, and returns how many are changed by now.
+// write changes a batch of documents in one transaction, and returns the total number changed so
+// far.
 func (r *changeRun) write(ctx context.Context, ids []string) (total int64, err error) {
 	batch := &database.Batch{Commands: make([]database.Command, len(ids))}
 	for i, id := range ids {

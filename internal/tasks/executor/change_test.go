@@ -12,7 +12,7 @@ import (
 
 func ignore(executor.Progress) {}
 
-// A script sees the cluster's values, and who asked learns how far the change is.
+// The script can read compare-exchange values, and the caller receives progress reports.
 func TestUpdate_ChangesWhatAQueryFinds(t *testing.T) {
 	n := startNode(t)
 	n.shops()
@@ -67,14 +67,15 @@ func TestDelete_WaitsForTheIndex(t *testing.T) {
 	}
 }
 
-// Each may find millions of documents, and a thousand may run: all of them share a bound.
+// One operation may match millions of documents and a thousand may run at once, so they share a
+// memory limit.
 func TestChange_SharesMemoryWithOthers(t *testing.T) {
 	n := startNode(t)
 	n.shops()
 	c, err := n.Delete(n.source(), executor.Ask("from Shops", nil))
 	n.must(err)
 	held := n.FoundBytes()
-	held.Add(executor.FoundBytesMax - 20) // room for one shop or two
+	held.Add(executor.FoundBytesMax - 20) // enough memory for only one or two shops
 	_, err = c.Run(t.Context(), ignore)
 	if _, full := errors.AsType[*executor.OthersFoundError](err); !full {
 		t.Fatalf("without room: %v", err)

@@ -12,13 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Freshness says how long a query waits for an index that has not taken in all that is written.
+// Freshness specifies whether and how long a query waits for a stale index to catch up.
 type Freshness struct {
-	Wanted bool          // otherwise it does not wait
-	Most   time.Duration // after which it takes what there is
+	Wanted bool          // wait for non-stale results
+	Most   time.Duration // after this time, the query uses the stale index
 }
 
-// await waits until the index has all that is written now; fresh is false when that took too long.
+// waitForIndex waits until x has indexed everything that was written before the call. fresh is
+// false if the wait timed out, or if f.Wait is false.
 func (f Freshness) await(ctx context.Context, x *index.Index) (fresh bool, err error) {
 	if !f.Wanted {
 		return false, nil
@@ -32,10 +33,11 @@ func (f Freshness) await(ctx context.Context, x *index.Index) (fresh bool, err e
 	return err == nil, err
 }
 
-// readIndex reads the index that answers, for the documents of past, or for the newest if that is nil. An index gives way to a wider or a newer one at any time, and
-// then that one answers.
+// readIndex chooses the index for the query, opens it with read, and stores the result in o. past
+// is the document snapshot that the query reads, or nil for the latest. An index can be replaced by
+// a wider or a newer one at any time; readIndex then retries with the replacement.
 func (q *Query) readIndex(ctx context.Context, o *Opened, past *storage.ReadTx, read func(*index.Index) (*index.Reading, error)) {
-	const triesMax = 10 // nobody replaces indexes faster than they are asked, unless something is wrong
+	const triesMax = 10 // Indexes are not replaced faster than they can be opened, unless something is wrong.
 	lacking := absence{past: past}
 	defer lacking.reset()
 	for tries := 0; tries < triesMax; {
@@ -48,7 +50,7 @@ func (q *Query) readIndex(ctx context.Context, o *Opened, past *storage.ReadTx, 
 		if o.err == nil {
 			o.reading, o.err = read(x)
 		}
-		if o.err == nil && !lacking.holds() { // at most once for each field
+		if o.err == nil && !lacking.holds() { // This happens at most once for each field.
 			o.reading.Close()
 			continue
 		}
@@ -60,8 +62,10 @@ func (q *Query) readIndex(ctx context.Context, o *Opened, past *storage.ReadTx, 
 	o.narrow = len(lacking.paths) > 0
 }
 
-// chooseIndex returns the index that the query names, or one that has what it needs. That is made when there is none; then, and as long as it is new,
-// the query waits for it: what a new index has is a small part of the answer. An empty collection gets none.
+// chooseIndex returns the index that the query names, or an auto-index that covers the query,
+// creating one if necessary. The query waits for an auto-index until its initial build is complete,
+// because a new index has only a small part of the results. No index is created for an empty
+// collection.
 func (q *Query) chooseIndex(ctx context.Context, lacking *absence) (x *index.Index, err error) {
 	set := q.Source.DB.Indexes()
 	if q.Plan.Index() != "" {
@@ -76,18 +80,19 @@ func (q *Query) chooseIndex(ctx context.Context, lacking *absence) (x *index.Ind
 			return nil, err
 		}
 	}
-	if x.Built() && !x.IsTemporary() { // a temporary index stands in for a scan, which misses no write
+	// Always wait for a temporary index: it replaces a scan, which would miss no write.
+	if x.Built() && !x.IsTemporary() {
 		return x, nil
 	}
 	_, err = Freshness{Wanted: true, Most: WaitDefault}.await(ctx, x)
 	return x, err
 }
 
-// provideIndex finds or makes an index for what the documents have of a need.
+// findOrCreateIndex finds or creates an index for the fields of need that are not absent.
 func (q *Query) provideIndex(ctx context.Context, need index.Need, lacking *absence) (*index.Index, error) {
 	set := q.Source.DB.Indexes()
 	anyAbsent, grouped := len(lacking.paths) > 0, len(need.GroupBy) > 0
-	if grouped { // a group shows its keys and sums, whether documents have them or not
+	if grouped { // A group has its keys and sums even if no document has those fields.
 		lacking.paths = nil
 	}
 	need = need.Without(lacking.paths)
@@ -109,8 +114,9 @@ func (q *Query) provideIndex(ctx context.Context, need index.Need, lacking *abse
 	return x, nil
 }
 
-// makeIndex has the cluster decide that there is to be an automatic index. When it returns, this node builds it. If the cluster cannot decide, the node
-// scans the collection into a temporary index: a node that is cut off still answers queries.
+// createAutoIndex proposes an auto-index to the cluster. When it returns, this node is building the
+// index. If the cluster cannot commit the proposal, the node scans the collection into a temporary
+// index instead, so that a partitioned node can still serve queries.
 func (e *Executor) makeIndex(ctx context.Context, db *database.DB, x *index.Automatic) error {
 	if c := e.node.Cluster(); len(c.State().Nodes) > 1 && c.Leadership().Leader == "" {
 		return db.Indexes().Provide(x)

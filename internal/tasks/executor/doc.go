@@ -1,14 +1,19 @@
-// Package executor runs queries, changes by query and commands that need the cluster's values on an open database, for whoever asks: the HTTP API,
-// and tasks that work by themselves.
+// Package executor runs queries, patches and deletes by query, and commands that depend on cluster
+// state, on an open database. It is used by the HTTP API and by background tasks.
 //
-// Start at Executor (executor.go), of which a server has one. A caller needs nothing else:
+// Start at Executor (executor.go). A server has one, and callers need nothing else:
 //
-//   - Query (query.go) plans a question. Run chooses the index that answers, has one made where there is none, waits for it (choice.go), and gives the rows one by one, from
-//     a snapshot of that index and a newer one of the documents (opened.go). Fields that no document has stay out of the index (absent.go).
-//   - Update and Delete (change.go) change all documents that a query finds, and tell how far they are.
-//   - Do (ids.go) runs a command, and completes ids such as users| before.
-//   - Values (values.go) reads compare-exchange values, as scripts, queries and indexes do. InCluster (in_cluster.go) has the rest of what the cluster keeps for a database.
+//   - Executor.Query (query.go) plans a request. Query.Run selects an index, has one created if
+//     necessary, and waits for it (choose_index.go). It then returns the rows one at a time, from a
+//     snapshot of the index and a newer snapshot of the documents (index_snapshot.go). Fields that
+//     no document has are left out of the index (absent.go).
+//   - Update and Delete (change.go) change all documents that a query matches, and report their
+//     progress.
+//   - Do (ids.go) completes IDs such as "users|", and then runs a command.
+//   - Values (values.go) reads compare-exchange values for scripts, queries and indexes.
+//     ClusterAccess (cluster_access.go) provides the rest of a database's cluster state.
 //
-// It decides nothing by itself: what the whole cluster has to agree to goes through Node. It knows nothing of how a question came or how its answer is written, and keeps
-// nothing between calls but the list of queries that run. Its goroutines are those of a Change, which end before Run does.
+// Everything that the cluster has to agree on goes through Node. The package is independent of how
+// requests arrive and how responses are encoded. Between calls it keeps only the list of running
+// queries. Its only goroutines belong to a Change, and end before Change.Run returns.
 package executor

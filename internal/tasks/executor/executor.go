@@ -16,35 +16,36 @@ import (
 	"github.com/rookerydb/rookery/internal/query/running"
 )
 
-// Node is what an executor needs of the server that it works in.
+// Node is the interface that an executor needs from its server.
 type Node interface {
-	// Cluster returns the node's part in the cluster, to read from.
+	// Cluster returns this node's view of the cluster. The executor only reads from it.
 	Cluster() *cluster.Cluster
-	// Propose has a command decided, and returns when this node has begun to act on it.
+	// Propose commits a command through Raft, and returns when this node has started to act on it.
 	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
-	// ProposeValues is Propose for commands about compare-exchange values and identities, on which no node acts: it returns when they are applied here.
+	// ProposeValues is like Propose for compare-exchange and identity commands, which need no
+	// action by any node. It returns when the command is applied on this node.
 	ProposeValues(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
 }
 
-// Options says what New needs.
+// Options configures an Executor.
 type Options struct {
 	Node Node
 	Now  func() time.Time
 }
 
-// Executor runs what is asked of the databases of one node. Its methods may be called by any number of goroutines.
+// Executor runs queries and commands on the databases of one node. It is safe for concurrent use.
 type Executor struct {
 	node    Node
 	now     func() time.Time
 	queries running.Queries
 
-	foundBytes atomic.Int64 // of ids that changes by query have found, and hold
+	foundBytes atomic.Int64 // memory that running Changes use for the IDs of their matches
 }
 
-// New returns an executor, which starts nothing by itself.
+// New returns an executor. It starts no goroutines.
 func New(o Options) *Executor { return &Executor{node: o.Node, now: o.Now} }
 
-// Running returns the queries that run, to be looked at and killed.
+// Running returns the registry of running queries, for listing and killing them.
 func (e *Executor) Running() *running.Queries { return &e.queries }
 
 // Values returns the compare-exchange values of a database.
@@ -52,7 +53,7 @@ func (e *Executor) Values(db *database.DB) Values {
 	return ValuesOf(e.node.Cluster(), db.Name(), db.GroupID())
 }
 
-// propose has a command decided, and returns when it is in force here.
+// propose commits a command through Raft, and returns when it has taken effect on this node.
 func (e *Executor) propose(ctx context.Context, cmd state.Command) (cluster.Result, error) {
 	if _, ok := cmd.(values.Command); ok {
 		return e.node.ProposeValues(ctx, "", cmd)
@@ -60,7 +61,8 @@ func (e *Executor) propose(ctx context.Context, cmd state.Command) (cluster.Resu
 	return e.node.Propose(ctx, "", cmd)
 }
 
-// Code returns the analyzers or the sorters that a database has, its own and those for all, by name; without a database, only the latter.
+// Code returns the custom analyzers or sorters that are available to a database, both its own and
+// the server-wide ones, sorted by name. If database is empty, it returns only the server-wide ones.
 func (e *Executor) Code(database string, kind state.CodeKind) ([]state.Code, error) {
 	decided := e.node.Cluster().State()
 	var d *state.Database
@@ -81,10 +83,10 @@ func (e *Executor) Code(database string, kind state.CodeKind) ([]state.Code, err
 	return list, nil
 }
 
-// sorters returns what finds a sorter of a database by its name, in any case.
+// sorterLookup returns a function that finds a database's custom sorter by name, ignoring case.
 func (e *Executor) sorters(database string) func(name string) (text string, ok bool) {
 	return func(name string) (string, bool) {
-		list, _ := e.Code(database, state.Sorters) // what cannot be read is not there
+		list, _ := e.Code(database, state.Sorters) // on an error, the sorter counts as missing
 		i := slices.IndexFunc(list, func(c state.Code) bool { return state.Key(c.Name) == state.Key(name) })
 		if i < 0 {
 			return "", false
@@ -93,7 +95,7 @@ func (e *Executor) sorters(database string) func(name string) (text string, ok b
 	}
 }
 
-// queried is a database as queries read it.
+// queryDatabase returns the view of db that queries run on.
 func (e *Executor) queried(db *database.DB) query.Database {
 	engine, limits := db.Scripts()
 	return query.Database{Store: db.Store(), Scripts: engine, Limits: limits, Values: e.Values(db), Now: e.now()}

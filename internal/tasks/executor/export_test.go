@@ -2,8 +2,9 @@ package executor
 
 import "sync/atomic"
 
-// FoundBytes counts the bytes of ids that changes by query hold, FoundBytesMax of them at most.
+// FoundBytes returns the counter of bytes that running operations use for document IDs.
+// FoundBytesMax limits it.
 func (e *Executor) FoundBytes() *atomic.Int64 { return &e.foundBytes }
 
-// FoundBytesMax is their bound.
+// FoundBytesMax is the memory limit for document IDs that all operations share.
 const FoundBytesMax = foundBytesTogether

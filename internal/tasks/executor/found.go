@@ -6,11 +6,11 @@ import (
 	"sync/atomic"
 )
 
-// idList holds the ids of many documents, and their sizes, in little memory.
+// idList is a compact list of document IDs and sizes.
 type idList struct {
-	bytes []byte // of each the size of the document, the length of its id, and that
+	bytes []byte // for each document: uvarint size, uvarint length of the ID, and the ID
 	count int64
-	all   *atomic.Int64 // how many bytes all lists of the node have
+	all   *atomic.Int64 // total size of all lists on the node
 }
 
 func (l *idList) add(id string, size int) error {
@@ -27,10 +27,10 @@ func (l *idList) add(id string, size int) error {
 	return nil
 }
 
-// release gives back what the list takes of the memory for all.
+// release subtracts the list's size from the shared total.
 func (l *idList) release() { l.all.Add(-int64(len(l.bytes))) }
 
-// each yields each id with the size of its document.
+// entries yields each ID with the size of its document.
 func (l *idList) each() iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for rest := l.bytes; len(rest) > 0; {

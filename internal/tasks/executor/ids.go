@@ -11,10 +11,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Do runs a command, after it has completed the ids of its puts: from those that end with "|" by numbers of identities, which
-// are taken before the write, all with one decision of the cluster. Where the write fails the numbers are lost.
+// Do completes the IDs of the puts in cmd, and then runs it. An ID that ends in "|" gets the next
+// value of an identity. All values are reserved before the write, with a single Raft command, and
+// are lost if the write fails.
 //
-// A document that somebody put under such an id by hand is not overwritten: the next number is tried, identityAttemptsMax times.
+// An existing document that was explicitly stored under such an ID is not overwritten. Do tries the
+// next value instead, up to identityAttemptsMax times.
 func (e *Executor) Do(ctx context.Context, db *database.DB, cmd database.Command) error {
 	asked := e.prepareIDs(nil, db, cmd)
 	for attempt := 1; ; attempt++ {
@@ -29,21 +31,23 @@ func (e *Executor) Do(ctx context.Context, db *database.DB, cmd database.Command
 	}
 }
 
-// Separator is what stands between the parts of ids that the server completes: that of the client configuration in force.
+// Separator returns the character between the parts of server-generated IDs, according to the
+// client configuration in effect.
 func (e *Executor) Separator(db *database.DB) byte {
 	decided := e.node.Cluster().State()
 	d, _ := decided.Database(db.Name())
 	return decided.ClientConfiguration(d).Separator()
 }
 
-// identityPut is a put whose id comes from an identity.
+// identityPut is a put whose ID comes from an identity.
 type identityPut struct {
 	put  *database.Put
-	name string // of the identity: the id as given
-	any  bool   // the caller expects nothing of the document, so that a number that is taken may be passed over
+	name string // name of the identity: the ID as the caller gave it
+	any  bool   // the caller set no precondition, so a value whose ID exists may be skipped
 }
 
-// prepareIDs tells each put of cmd the separator that it needs, and appends those whose ids come from identities.
+// prepareIDs sets the separator on each put of cmd that needs one. It appends the puts whose IDs
+// come from identities to identityPuts, and returns the result.
 func (e *Executor) prepareIDs(asked []identityPut, db *database.DB, cmd database.Command) []identityPut {
 	switch cmd := cmd.(type) {
 	case *database.Put:
@@ -77,13 +81,13 @@ func isAlphanumeric(c byte) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
 }
 
-// takeIdentities puts the next numbers of their identities into the ids of asked.
+// assignIdentities reserves the next values of the identities, and sets the IDs of the puts.
 func (e *Executor) takeIdentities(ctx context.Context, db *database.DB, asked []identityPut) error {
 	if len(asked) == 0 {
 		return nil
 	}
 	cmd := values.NextIdentities{Name: db.Name()}
-	place := map[string]int{} // of each name's take
+	place := map[string]int{} // index in cmd.Takes, by lower-case identity name
 	for _, p := range asked {
 		i, ok := place[strings.ToLower(p.name)]
 		if !ok {
@@ -110,7 +114,8 @@ func (e *Executor) takeIdentities(ctx context.Context, db *database.DB, asked []
 	return nil
 }
 
-// isTaken reports whether a write failed because a document has an id that an identity gave.
+// isIdentityConflict reports whether a write failed because an ID generated from an identity
+// already exists.
 func isTaken(err error, asked []identityPut) bool {
 	conflict, ok := errors.AsType[*docstore.ConflictError](err)
 	if !ok {

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// The ids of puts are completed wherever these stand in a command, by numbers that one decision of the cluster gives, and never by those of documents that are there.
+// IDs are completed at any depth of a batch, with identity values from a single Raft command. A
+// value whose ID belongs to an existing document is skipped.
 func TestDo_CompletesIDs(t *testing.T) {
 	n := startNode(t)
 	n.put("users/2", `{"by":"hand"}`)
@@ -37,7 +38,7 @@ func TestDo_CompletesIDs(t *testing.T) {
 	}
 }
 
-// What copies a database, or a part of it, reads and writes the cluster's side of it here.
+// Import and export use this interface to read and write the cluster-level state of a database.
 func TestInCluster_ReadsAndProposes(t *testing.T) {
 	n := startNode(t)
 	c := n.InCluster(n.db)

@@ -8,16 +8,16 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// InCluster is what the cluster keeps for a database. It implements transfer.Cluster.
+// ClusterAccess reads and writes the cluster state of one database. It implements transfer.Cluster.
 type InCluster struct {
 	of   *Executor
 	name string
 }
 
-// InCluster returns what the cluster keeps for a database.
+// ClusterAccess returns an accessor for the cluster state of db.
 func (e *Executor) InCluster(db *database.DB) InCluster { return InCluster{of: e, name: db.Name()} }
 
-// Record returns the record of the database.
+// Record returns the database record.
 func (c InCluster) Record() (*state.Database, error) {
 	record, ok := c.of.node.Cluster().State().Database(c.name)
 	if !ok {
@@ -26,12 +26,13 @@ func (c InCluster) Record() (*state.Database, error) {
 	return record, nil
 }
 
-// ViewValues calls read with the compare-exchange values and identities.
+// ViewValues calls read with a snapshot of the compare-exchange values and identities.
 func (c InCluster) ViewValues(read func(*values.View) error) error {
 	return c.of.node.Cluster().ViewValues(c.name, read)
 }
 
-// Propose has cmd decided, and returns when it is in force here; the documents of a cluster-wide transaction may be written a little later.
+// Propose commits cmd through Raft, and returns when it has taken effect on this node. The
+// documents of a cluster-wide transaction may be written slightly later.
 func (c InCluster) Propose(ctx context.Context, cmd state.Command) error {
 	_, err := c.of.propose(ctx, cmd)
 	return err

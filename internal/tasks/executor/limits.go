@@ -3,25 +3,34 @@ package executor
 import "time"
 
 const (
-	// WaitDefault is how long a query waits for an index when nobody says.
+	// WaitDefault is how long a query waits for an index if the request gives no timeout.
 	WaitDefault = 15 * time.Second
-	// WaitMax is the longest wait that may be asked for.
+	// WaitMax is the longest wait that a request may specify.
 	WaitMax = 24 * time.Hour
-	// decisionMax is how long a query waits for the cluster to decide on the index that it needs: longer than an election takes.
+	// indexProposalTimeout is how long a query waits for the cluster to commit the auto-index that
+	// it needs. It is longer than an election takes.
 	decisionMax = 3 * time.Second
-	// proofMax is how long a query looks for a document with a field before it has the field indexed anyway: some ten million documents.
+	// absenceProofTimeout is how long a query searches for a document with a field before it
+	// indexes the field anyway. It is enough for about ten million documents.
 	proofMax = 5 * time.Second
-	// changeBatch is how many documents a change by query writes in one transaction, and changeBatchBytes how many bytes of them, but for the last: enough to
-	// share its costs, few enough that others get their turn, and that they fit into memory. changeWriters of these are on their way at a time: one that is made
-	// durable, one in the writer, one that waits for it, and one whose scripts run.
+	// changeBatchSize is the number of documents that a Change writes in one transaction.
+	// changeBatchBytes limits their size, which the last document may exceed. A batch is large
+	// enough to amortize the cost of the transaction, and small enough to fit in memory and let
+	// other writers run.
+	//
+	// changeWriters is the number of batches in flight: one being synced, one in the writer, one
+	// waiting for the writer, and one running its scripts.
 	changeBatch      = 256
 	changeBatchBytes = 2 << 20
 	changeWriters    = 4
-	// foundBytesMax bounds the ids and sizes of what a change by query has found: 128 MiB, some five million of them.
+	// foundBytesMax limits the memory for the IDs and sizes of one Change's matches. 128 MiB holds
+	// about five million.
 	foundBytesMax = 128 << 20
-	// foundBytesTogether bounds the same of all that run at a time: a thousand may.
+	// sharedFoundBytesMax limits that memory for all running Changes together. Up to a thousand may
+	// run at once.
 	foundBytesTogether = 256 << 20
-	// identityAttemptsMax is how often the next number of an identity is tried when a document has the id that it makes. Each
-	// takes a decision of the cluster; a longer row of such documents wants the identity seeded.
+	// identityAttemptsMax limits how many identity values are tried when the generated IDs already
+	// exist. Each attempt costs a Raft command. With a longer run of such documents, the identity
+	// should be seeded.
 	identityAttemptsMax = 16
 )

@@ -18,13 +18,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// node is a cluster of one with one open database: all that an executor needs, and no server.
+// node is a single-node cluster with one open database. It provides all that an executor needs,
+// without a server.
 type node struct {
 	*executor.Executor
 	t       *testing.T
 	cluster *cluster.Cluster
 	db      *database.DB
-	cutOff  bool // nobody decides anything
+	cutOff  bool // proposals block until their context is done
 }
 
 func startNode(t *testing.T) *node {
@@ -50,7 +51,6 @@ func startNode(t *testing.T) *node {
 	return n
 }
 
-// Cluster implements executor.Node, as the next two do.
 func (n *node) Cluster() *cluster.Cluster { return n.cluster }
 
 func (n *node) Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
@@ -89,7 +89,7 @@ func (n *node) put(id, text string) {
 	n.must(n.db.Do(n.t.Context(), &database.Put{In: docstore.Put{ID: id, Data: n.parse(text)}}))
 }
 
-// shops stores a few documents to ask for.
+// putShops stores a few documents to query.
 func (n *node) shops() {
 	n.t.Helper()
 	n.put("shops/1", `{"City":"Ulm","Size":7,"@metadata":{"@collection":"Shops"}}`)
@@ -99,7 +99,7 @@ func (n *node) shops() {
 
 func (n *node) source() executor.Source { return executor.Source{DB: n.db} }
 
-// ask returns the ids that a question finds.
+// queryIDs runs a request and returns the IDs of the matching documents.
 func (n *node) ask(in executor.Question) (ids []string) {
 	n.t.Helper()
 	q, err := n.Query(n.source(), in)

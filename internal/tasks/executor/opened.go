@@ -10,21 +10,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Opened is a snapshot of the index that answers a query.
+// IndexSnapshot is a snapshot of the index that serves a query.
 type Opened struct {
 	reading *index.Reading
-	fresh   bool  // it has what was written when it was asked for
-	err     error // why there is none
-	narrow  bool  // it lacks fields that no document in it has: a newer snapshot of it may not do
-	// emptyName is set in place of reading if the collection had no documents: what clients are told as the name of the index.
+	fresh   bool  // includes everything that was written before the request
+	err     error // the error, if the index could not be opened
+	// the index omits fields that none of its documents has, so a newer snapshot may not be a valid
+	// substitute
+	narrow bool
+	// emptyIndexName is set instead of reading if the collection had no documents. It is the index
+	// name that is reported to clients.
 	emptyName  string
-	collection string // that had none
+	collection string // the collection that had no documents
 }
 
-// Given returns an index that somebody else has opened and will close, and that has all there is to be had.
+// BorrowIndexSnapshot wraps a reading that the caller has opened and remains responsible for
+// closing. The snapshot is treated as up to date.
 func Given(reading *index.Reading) *Opened { return &Opened{reading: reading, fresh: true} }
 
-// open opens the index that answers, at its newest.
+// openIndex opens the latest snapshot of the index that serves q.
 func (q *Query) open(ctx context.Context) *Opened {
 	o := &Opened{}
 	q.readIndex(ctx, o, nil, func(x *index.Index) (_ *index.Reading, err error) {
@@ -45,7 +49,8 @@ func (o *Opened) close() {
 	}
 }
 
-// view runs fn on the index and on the documents that view gives, a newer snapshot.
+// view calls fn with the index snapshot and with a newer snapshot of the documents, which the view
+// argument provides.
 func (o *Opened) view(view func(func(*storage.ReadTx) error) error, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
 	if o.err != nil {
 		return o.err
@@ -65,7 +70,7 @@ func (o *Opened) view(view func(func(*storage.ReadTx) error) error, db query.Dat
 		}
 		db.Index = &query.Index{
 			Name: o.reading.Name, Rows: o.reading.Rows, IndexedAt: o.reading.IndexedAt, Etag: o.reading.Etag,
-			Stale:  stale && !o.fresh, // who waited asked for what was written before
+			Stale:  stale && !o.fresh, // A caller that waited asked only for the writes before its request.
 			Fields: o.reading.Fields(), Parts: o.reading.HasParts(), Temporary: o.reading.IsTemporary(),
 		}
 		if o.reading.HasGroups() {
@@ -75,14 +80,17 @@ func (o *Opened) view(view func(func(*storage.ReadTx) error) error, db query.Dat
 	})
 }
 
-// Bundle is the indexes of queries that read one snapshot of the documents. All are opened before that is made, each index once. The zero value is ready.
+// IndexSnapshotSet holds the index snapshots for several queries that read one snapshot of the
+// documents. All indexes must be opened before that snapshot is taken. Queries on the same index
+// share one snapshot of it. The zero value is ready to use.
 type Bundle struct {
 	opened []*Opened
-	narrow []*Opened                 // each keeps its own snapshot
-	newest map[string]*index.Reading // by the name of the index
+	narrow []*Opened                 // snapshots that omit fields, and cannot be replaced by a newer one
+	newest map[string]*index.Reading // by index name
 }
 
-// Open opens what a query needs beside the documents; nil for nothing. It goes into Source.Index, behind the last call of Open.
+// Open opens the index that q needs, or returns nil if it needs none. The caller sets the result as
+// Source.Index, and must not run any of the queries until the last call of Open has returned.
 func (b *Bundle) Open(ctx context.Context, q *Query) *Opened {
 	if !q.Plan.NeedsIndex() {
 		return nil
@@ -112,7 +120,7 @@ func (b *Bundle) Open(ctx context.Context, q *Query) *Opened {
 	return o
 }
 
-// Close closes them.
+// Close closes all snapshots.
 func (b *Bundle) Close() {
 	for _, reading := range b.newest {
 		reading.Close()

@@ -15,28 +15,30 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Question is the text of a query, and what comes with it.
+// Request is the text of a query with its parameters, paging and staleness options.
 type Question struct {
 	Text       string
-	Parameters jsondoc.Doc // an object; nil for none
+	Parameters jsondoc.Doc // a JSON object, or nil if there are no parameters
 	Page       query.Page
 	Fresh      Freshness
 }
 
-// Ask returns a question for all rows, from whatever the index has at the moment.
+// NewRequest returns a request for all results that does not wait for a stale index.
 func Ask(text string, parameters jsondoc.Doc) Question {
 	return Question{Text: text, Parameters: parameters, Page: query.Page{Size: math.MaxInt}}
 }
 
-// Source says what a query reads. Most set nothing but DB, and read what is newest.
+// Source selects the data that a query reads. Most callers set only DB, and read the latest state.
 type Source struct {
 	DB *database.DB
-	// View runs its argument on the snapshot of documents that is to be read; nil: on the newest one. A query that opens an index for itself reads the newest one, too, unless
-	// Past is set: documents must not be older than the index.
+	// View calls its argument with the document snapshot to read. If View is nil, the query reads
+	// the latest snapshot. A query that opens its own index ignores View unless Past is set,
+	// because the documents must not be older than the index.
 	View func(func(*storage.ReadTx) error) error
-	// Past says that View has an older state: an index is read as it was then.
+	// Past indicates that View provides an older state. Indexes are then read as of that state.
 	Past bool
-	// Index was opened before the snapshot of View was made, for the same question; nil: the query opens one for itself.
+	// Index is an index snapshot that was opened for the same request before the snapshot of View
+	// was taken. If Index is nil, the query opens its own.
 	Index *Opened
 }
 
@@ -47,21 +49,25 @@ func (s *Source) view(fn func(*storage.ReadTx) error) error {
 	return s.View(fn)
 }
 
-// Query is a question that is planned, to be run once or more often. It belongs to one goroutine.
+// Query is a planned request that can be run any number of times. It is not safe for concurrent
+// use.
 type Query struct {
 	Question
 	Plan   *query.Plan
 	Source Source
 
-	// Stream says that rows go out while the query runs, at the pace of who takes them. Unblock lets go of whatever the function that got the View waits for, and is
-	// called when the query is killed: see running.Queries.Begin. Nil: it waits for nothing but its context.
+	// Stream indicates that results are sent while the query runs, at the pace of the receiver.
+	//
+	// Unblock is called when the query is killed, and must interrupt any wait in the callback that
+	// received the View; see running.Queries.Begin. It may be nil if the callback waits only on its
+	// context.
 	Stream  bool
 	Unblock func()
 
 	of *Executor
 }
 
-// Query plans how a question is answered. Errors are those of rql.Parse and query.NewPlan.
+// Query parses and plans a request. It returns the errors of rql.Parse and query.NewPlan.
 func (e *Executor) Query(from Source, in Question) (*Query, error) {
 	parsed, err := rql.Parse(in.Text)
 	if err != nil {
@@ -74,7 +80,7 @@ func (e *Executor) Query(from Source, in Question) (*Query, error) {
 	return &Query{Question: in, Plan: plan, Source: from, of: e}, nil
 }
 
-// outside is what planning looks at beside the question.
+// planEnv returns the planner's inputs other than the request itself.
 func (e *Executor) outside(from *Source) query.Outside {
 	return query.Outside{Now: e.now(), Values: e.Values(from.DB), Sorter: e.sorters(from.DB.Name()), Document: func(id string) (text jsondoc.Doc, found bool, err error) {
 		err = from.view(func(tx *storage.ReadTx) error {
@@ -86,9 +92,10 @@ func (e *Executor) outside(from *Source) query.Outside {
 	}}
 }
 
-// View is what a query runs on: snapshots, which end with the call of the function that got them.
+// View holds the snapshots that a query runs on. It is valid until the callback that received it
+// returns.
 type View struct {
-	Tx      *storage.ReadTx // of the documents
+	Tx      *storage.ReadTx // snapshot of the documents
 	Running *running.Query
 
 	ctx context.Context //nolint:containedctx // lives as long as the call that it is given to
@@ -96,7 +103,8 @@ type View struct {
 	of  *Query
 }
 
-// Run returns the answer, whose rows are read one after the other. It may be called again.
+// Run executes the query and returns a result whose rows are read sequentially. It may be called
+// more than once.
 func (v View) Run() (*query.Result, error) {
 	result, err := v.of.run(v.ctx, v.Tx, v.db)
 	if err != nil {
@@ -105,7 +113,7 @@ func (v View) Run() (*query.Result, error) {
 	return result, nil
 }
 
-// run runs the plan, and adds the hints at collections and fields that no document has.
+// run executes the plan, and adds hints about collections and fields that no document has.
 func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) (*query.Result, error) {
 	result, err := q.Plan.Run(ctx, tx, db, q.Page)
 	if err != nil || q.Plan.Index() != "" {
@@ -120,7 +128,7 @@ func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) 
 	return result, err
 }
 
-// Warnings returns what the user should know about how the query is answered; usually nothing.
+// Warnings returns warnings for the user about how the query was executed. Usually there are none.
 func (v View) Warnings() []string {
 	if v.db.Index == nil || !v.db.Index.Temporary {
 		return nil
@@ -129,7 +137,8 @@ func (v View) Warnings() []string {
 		": it answered by a scan of its own documents, which it keeps as a temporary index"}
 }
 
-// Run calls fn with the answer: its rows are there until fn returns. Errors are those of View, and of View.Run.
+// Run executes the query and calls fn with the result, whose rows are valid until fn returns. It
+// returns the errors of Query.View and View.Run.
 func (q *Query) Run(ctx context.Context, fn func(*query.Result) error) error {
 	return q.View(ctx, func(v View) error {
 		result, err := v.Run()
@@ -140,10 +149,12 @@ func (q *Query) Run(ctx context.Context, fn func(*query.Result) error) error {
 	})
 }
 
-// View runs fn on what the query reads, after it has chosen, made and awaited an index where the plan needs one. Until fn has returned, the query is among those
-// that run.
+// View calls fn with the snapshots that the query reads. If the plan needs an index, View first
+// selects one, creating it and waiting for it if necessary. The query is listed as running until fn
+// returns.
 //
-// Errors are those of fn and of the index, and a *running.KilledError when somebody has ended the query.
+// View returns errors from fn and from the index, or a *running.KilledError if the query was
+// killed.
 func (q *Query) View(ctx context.Context, fn func(View) error) (err error) {
 	spec := running.Spec{Database: q.Source.DB.Name(), Text: q.Text, StartedAt: q.of.now(), Stream: q.Stream}
 	if q.Parameters != nil {
@@ -161,7 +172,8 @@ func (q *Query) View(ctx context.Context, fn func(View) error) (err error) {
 	})
 }
 
-// view runs fn on what the plan reads: documents and, where it needs one, an index that is a little older.
+// view calls fn with a snapshot of the documents and, if the plan needs one, a slightly older
+// snapshot of an index.
 func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Database) error) error {
 	from := &q.Source
 	db := q.of.queried(from.DB)
@@ -178,7 +190,8 @@ func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Databas
 	return opened.view(from.DB.View, db, fn)
 }
 
-// viewPast runs fn on an older snapshot, and on the index as it would be if nothing had been written since.
+// viewPast calls fn with the older snapshot tx, and with the index as it would be if nothing had
+// been written since tx.
 func (q *Query) viewPast(ctx context.Context, tx *storage.ReadTx, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
 	o := &Opened{fresh: true}
 	q.readIndex(ctx, o, tx, func(x *index.Index) (*index.Reading, error) { return x.ReadAt(ctx, tx) })
@@ -186,8 +199,9 @@ func (q *Query) viewPast(ctx context.Context, tx *storage.ReadTx, db query.Datab
 	return o.view(func(fn func(*storage.ReadTx) error) error { return fn(tx) }, db, fn)
 }
 
-// Explain tells which index answers, empty when it would have to be made, and of each automatic index why it does not, or that it does. It makes none. What answers without a
-// choice is the only one in the list.
+// Explain returns the name of the index that would serve the query, or "" if one would have to be
+// created. It creates no index. The list explains for each auto-index why it was chosen or
+// rejected. If the query names its index or needs none, the list has only that entry.
 func (q *Query) Explain(ctx context.Context) (answers string, list []index.Explanation, err error) {
 	need := q.Plan.Need()
 	switch {

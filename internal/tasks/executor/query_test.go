@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// A task that asks needs nothing but the executor: the index is chosen, made by the cluster and awaited.
+// A task needs only the executor to run a query: the executor selects the index, creates it through
+// the cluster and waits for it.
 func TestQuery_HasTheIndexMadeThatItNeeds(t *testing.T) {
 	n := startNode(t)
 	n.shops()
@@ -35,7 +36,8 @@ func TestQuery_HasTheIndexMadeThatItNeeds(t *testing.T) {
 	}
 }
 
-// A node that is cut off from the majority answers queries that need a new index, and the cluster has the last word when it is back.
+// A node that is partitioned from the majority still serves queries that need a new index. Once the
+// partition heals, the cluster's index replaces the temporary one.
 func TestQuery_NeedsNoMajority(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)
@@ -63,7 +65,7 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 	})
 }
 
-// Whoever looks at what runs sees queries of tasks, too, and can end them.
+// Queries run by tasks are listed among the running queries too, and can be killed.
 func TestQuery_CanBeKilled(t *testing.T) {
 	n := startNode(t)
 	n.shops()
@@ -91,7 +93,8 @@ func TestQuery_CanBeKilled(t *testing.T) {
 	}
 }
 
-// Queries that are answered on one snapshot of the documents share the indexes that were opened before it.
+// Queries that read the same document snapshot share the indexes that were opened before it was
+// taken.
 func TestBundle_OpensEachIndexOnce(t *testing.T) {
 	n := startNode(t)
 	n.shops()
@@ -110,7 +113,7 @@ func TestBundle_OpensEachIndexOnce(t *testing.T) {
 	if queries[1].Source.Index != nil {
 		t.Error("a query of a collection has an index")
 	}
-	for i, want := range []int64{4, 6, 1} { // the first sees the index as the last one opened it
+	for i, want := range []int64{4, 6, 1} { // the first query sees the index snapshot that the last one opened
 		n.must(queries[i].View(t.Context(), func(v executor.View) error {
 			result, err := v.Run()
 			if err == nil && result.Total != want {

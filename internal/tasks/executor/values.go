@@ -9,18 +9,20 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// Values are the compare-exchange values of a database, as scripts, queries and indexes read them.
+// Values gives scripts, queries and indexes read access to the compare-exchange values of a
+// database.
 type Values struct {
 	cluster  *cluster.Cluster
-	name, id string // of the database
+	name, id string // name and ID of the database
 }
 
-// ValuesOf returns the values that the cluster keeps for the database of that name and id.
+// ValuesOf returns the compare-exchange values of the database with the given name and ID.
 func ValuesOf(c *cluster.Cluster, name, id string) Values {
 	return Values{cluster: c, name: name, id: id}
 }
 
-// CompareExchange returns the object under a key, in any case; false when there is none.
+// CompareExchange returns the object stored under key, and whether there is one. Keys are
+// case-insensitive.
 func (v Values) CompareExchange(key string) (object jsondoc.Doc, found bool, err error) {
 	err = v.View(func(x index.Exchange) error {
 		object, _, found, err = x.Get(key)
@@ -29,7 +31,8 @@ func (v Values) CompareExchange(key string) (object jsondoc.Doc, found bool, err
 	return object, found, err
 }
 
-// State returns the place in the cluster's log up to which values are known: another one whenever a value may have changed.
+// State returns the Raft log index up to which values are applied. It changes whenever a value may
+// have changed.
 func (v Values) State() (place uint64, err error) {
 	err = v.View(func(x index.Exchange) error {
 		place, err = x.Index()
@@ -38,18 +41,18 @@ func (v Values) State() (place uint64, err error) {
 	return place, err
 }
 
-// View implements index.Values, as Changed does.
+// View calls fn with a snapshot of the values.
 func (v Values) View(fn func(index.Exchange) error) error {
 	return v.cluster.ViewValues(v.name, func(view *values.View) error { return fn(exchange{view}) })
 }
 
-// Changed returns the number of the last change of any of them.
+// Changed returns the sequence number of the last change to any value of the database.
 func (v Values) Changed() uint64 { return v.cluster.ValuesChanged(v.id) }
 
-// exchange is a snapshot of them.
+// valuesSnapshot adapts a values.View to index.Exchange.
 type exchange struct{ *values.View }
 
-// Get implements index.Exchange.
+// Get returns the object stored under key and the Raft index of its last change.
 func (x exchange) Get(key string) (object jsondoc.Doc, index uint64, found bool, err error) {
 	value, found, err := x.View.Get(key)
 	if err != nil || !found {

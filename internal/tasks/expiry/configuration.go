@@ -9,21 +9,21 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Configuration says how a database follows one schedule.
+// Configuration holds a database's settings for either expiration or refresh.
 type Configuration struct {
 	Every    time.Duration
-	ItemsMax int64 // that one pass deletes or touches; 0 sets no bound
+	ItemsMax int64 // documents processed per pass; 0 means no limit
 }
 
-// InvalidError reports a configuration that cannot be followed.
+// InvalidError reports an invalid configuration.
 type InvalidError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string { return "configuration of expiration or refresh: " + e.Why }
 
-// ParseConfiguration reads a configuration as clients put it. Nil: there is none, or it is disabled. *InvalidError.
+// ParseConfiguration parses a configuration in the JSON form that clients send. It returns nil if
+// the configuration is absent or disabled, and an *InvalidError if it is invalid.
 func ParseConfiguration(on docstore.Schedule, text []byte) (*Configuration, error) {
 	if len(text) == 0 {
 		return nil, nil

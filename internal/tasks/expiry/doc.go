@@ -1,6 +1,10 @@
-// Package expiry does to documents what their metadata asks for at a time: it deletes those whose @expires has passed, and touches those whose @refresh has.
+// Package expiry implements expiration and refresh: it deletes documents whose @expires time has
+// passed, and rewrites documents whose @refresh time has passed.
 //
-// Start at Apply (pass.go), which does all that is due on one schedule at one moment; package job calls it as often as the configuration says. The
-// documents stand by their times in the store (docstore.Due), whether anybody follows these or not. Deletes and touches lose to a concurrent write by a user (docstore.Origin). They run in the command
-// database.MeetSchedule, in bounded parts, so that other writes go on in between.
+// Start at Apply (pass.go), which processes all documents that are due on one schedule. Package job
+// calls it at the configured interval. The store always indexes documents by these times
+// (docstore.Due), even if the feature is disabled.
+//
+// The writes run as database.MeetSchedule commands of bounded size, so that other writes can
+// proceed in between. In a conflict, they lose to a concurrent write by a user (docstore.Origin).
 package expiry

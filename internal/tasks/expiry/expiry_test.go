@@ -26,7 +26,7 @@ func must(t rapid.TB, err error) {
 
 var begin = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
-// node is a database with a clock.
+// node is a test database with a fake clock.
 type node struct {
 	*databasetest.DB
 	t rapid.TB
@@ -49,7 +49,7 @@ func (n *node) apply(on docstore.Schedule, itemsMax int64) int64 {
 	return done
 }
 
-// documents returns all documents with their etags, after a check of the database.
+// documents checks the database's consistency, and returns the etag of every document by ID.
 func (n *node) documents() map[string]int64 {
 	n.t.Helper()
 	all := map[string]int64{}
@@ -65,7 +65,8 @@ func (n *node) documents() map[string]int64 {
 
 func in(seconds int) time.Time { return begin.Add(time.Duration(seconds) * time.Second) }
 
-// TestApply_MatchesModel: each document goes once, at the time that it named last, and is touched once likewise, whatever happens in between.
+// Under any interleaving of operations, each document is deleted once and refreshed once, at the
+// times that its latest version specifies.
 func TestApply_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	type dates struct{ expires, refresh time.Time }
@@ -91,7 +92,7 @@ func TestApply_MatchesModel(t *testing.T) {
 				n.put(id, first+second)
 				model[id] = dates{expires, refresh}
 			},
-			"extend": func(t *rapid.T) { // a write that keeps the body
+			"extend": func(t *rapid.T) { // a write that leaves the body unchanged
 				if id := id.Draw(t, "id"); model[id] != (dates{}) {
 					n.MustDo(&database.SaveRevision{ID: id})
 				}
@@ -146,7 +147,7 @@ func TestApply_MatchesModel(t *testing.T) {
 	})
 }
 
-// TestApply_WorksInParts, and as far as it may.
+// Apply splits its work into several transactions, and respects itemsMax.
 func TestApply_WorksInParts(t *testing.T) {
 	n := start(t)
 	defer n.MustClose()
@@ -167,7 +168,7 @@ func TestApply_WorksInParts(t *testing.T) {
 	}
 }
 
-// TestApply_IsUsualWrites: with tombstones and revisions.
+// Expiration and refresh are ordinary writes.
 func TestApply_IsUsualWrites(t *testing.T) {
 	n := start(t)
 	defer n.MustClose()
@@ -195,7 +196,7 @@ func TestApply_IsUsualWrites(t *testing.T) {
 	}))
 }
 
-// TestPut_RefusesMalformedDates, where somebody relies on them.
+// Malformed dates are rejected in the metadata properties that the server acts on.
 func TestPut_RefusesMalformedDates(t *testing.T) {
 	n := start(t)
 	defer n.MustClose()

@@ -3,12 +3,13 @@ package expiry
 import "time"
 
 const (
-	// everyDefault is how often a pass is made when the configuration does not say.
+	// intervalDefault is the time between passes if the configuration sets none.
 	everyDefault = time.Minute
-	// secondsMax bounds what it may say: a year.
+	// intervalSecondsMax limits the configured interval to one year.
 	secondsMax = 366 * 24 * 60 * 60
-	// documentsMax is how many documents one transaction deletes or touches: some milliseconds for which other writes wait.
+	// batchDocumentsMax is the number of documents that one transaction deletes or refreshes. It
+	// blocks other writes for a few milliseconds.
 	documentsMax = 256
-	// lookedAtMax is how many documents of old one transaction looks at for times.
+	// backfillBatchMax is the number of documents that backfillDates scans in one transaction.
 	lookedAtMax = 1024
 )

@@ -10,15 +10,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Database is a *database.DB, or one that checks something before each write.
+// Database is a *database.DB, or a wrapper that runs a check before each write.
 type Database interface {
 	Store() *bundle.Store
 	View(read func(*storage.ReadTx) error) error
 	Do(ctx context.Context, cmd database.Command) error
 }
 
-// Apply deletes or touches all documents whose time on a schedule has come at now, at most itemsMax of them unless that is 0, and returns how many it were. It
-// ends early with ctx.
+// Apply deletes or refreshes the documents that are due on schedule at time now, and returns their
+// number. It processes at most itemsMax documents; 0 means no limit. It stops early if ctx is
+// canceled.
 func Apply(ctx context.Context, db Database, on docstore.Schedule, now time.Time, itemsMax int64) (int64, error) {
 	if err := lookAtOld(ctx, db); err != nil {
 		return 0, err
@@ -41,7 +42,8 @@ func Apply(ctx context.Context, db Database, on docstore.Schedule, now time.Time
 	}
 }
 
-// CountDue counts the documents whose time has come at now, up to most, and tells the time of the oldest.
+// CountDue counts the documents that are due at time now, up to limit, and returns the oldest due
+// time.
 func CountDue(db Database, on docstore.Schedule, now time.Time, most int64) (count int64, oldest time.Time, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		count, oldest, err = db.Store().CountDue(tx, on, now, most)
@@ -50,7 +52,7 @@ func CountDue(db Database, on docstore.Schedule, now time.Time, most int64) (cou
 	return count, oldest, err
 }
 
-// isDue tells whether there is anything to do, so that nothing is written when there is not.
+// isDue reports whether any document is due. Checking first avoids an empty write transaction.
 func isDue(db Database, on docstore.Schedule, now time.Time) (due bool, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for _, err := range db.Store().Due(tx, on, now) {
@@ -62,7 +64,8 @@ func isDue(db Database, on docstore.Schedule, now time.Time) (due bool, err erro
 	return due, err
 }
 
-// lookAtOld finds the times of documents that were stored before these were kept, once in the life of a database.
+// backfillDates indexes the expiration and refresh times of documents that were stored before the
+// database tracked these times. It has work to do only once per database.
 func lookAtOld(ctx context.Context, db Database) error {
 	var known bool
 	if err := db.View(func(tx *storage.ReadTx) (err error) {

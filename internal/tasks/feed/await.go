@@ -9,22 +9,27 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Replicas are the other replicas of a database, as *replication.Set knows them.
+// Replicas reports how far this replica's writes have reached the other replicas of the database.
+// *replication.Set implements it.
 type Replicas interface {
-	// Copied returns an etag such that one of them has all that was written here in the snapshot that ends there; math.MaxInt64 if there are none. live says whether more can be
-	// expected soon. changed is closed when either may be different.
+	// Replicated returns an etag such that at least one other replica has every write that was made
+	// here in the snapshot ending at that etag. It returns math.MaxInt64 if there are no other
+	// replicas. live reports whether the etag can be expected to advance soon. changed is closed
+	// when etag or live may have changed.
 	Copied() (etag int64, live bool, changed <-chan struct{})
-	// CopiedByAll is the etag of Copied for all of them that are live.
+	// ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached.
 	CopiedByAll() int64
 }
 
+// noReplicas is the Replicas of a database that has a single replica.
 type alone struct{}
 
 func (alone) Copied() (int64, bool, <-chan struct{}) { return math.MaxInt64, true, nil }
 
 func (alone) CopiedByAll() int64 { return math.MaxInt64 }
 
-// Await returns when Read may have more, or Position has something better to say. Writes to other collections do not wake it. Errors: that of ctx, *database.ClosedError, storage's.
+// Await blocks until Read may have new rows or Position may have advanced. Writes to other
+// collections do not wake it. It returns ctx.Err(), a *database.ClosedError or a storage error.
 func (c *Cursor) Await(ctx context.Context) error {
 	written := c.db.Written(c.source.bell())
 	if more, err := c.hasMore(); more || err != nil {
@@ -70,7 +75,7 @@ func (c *Cursor) Await(ctx context.Context) error {
 	}
 }
 
-// hasMore tells whether Read would look at anything.
+// hasMore reports whether Read would visit any row.
 func (c *Cursor) hasMore() (more bool, err error) {
 	c.mu.Lock()
 	at, isRewound := c.at, c.at < c.upto
@@ -82,12 +87,16 @@ func (c *Cursor) hasMore() (more bool, err error) {
 	return more || isRewound, err
 }
 
-// AwaitCopy returns when another replica has the rows that are closed, and the other live ones have it, too, or have had a moment for it. So what a consumer is told is confirmed does not
-// die with this node, and the next owner has it. It does not wait if no other replica is live, and only once for one that is connected and does not answer: nothing is missed without
-// it. The error is that of ctx.
+// AwaitReplication blocks until another replica has all closed rows, and the remaining live
+// replicas either have them too or have had a short time to receive them. A row that is confirmed
+// to a consumer afterwards survives the loss of this node, and the next owner has it.
+//
+// The wait is best effort, because no row is missed without it. AwaitReplication returns at once if
+// no other replica is live, and waits only once for a replica that is connected but unresponsive.
+// The only error is ctx.Err().
 func (c *Cursor) AwaitCopy(ctx context.Context) error { return c.AwaitCopyOf(ctx, 0) }
 
-// AwaitCopyOf is AwaitCopy also for the open rows up to an etag.
+// AwaitReplicationOf is like AwaitReplication, but also waits for the open rows up to etag.
 func (c *Cursor) AwaitCopyOf(ctx context.Context, etag int64) error {
 	c.mu.Lock()
 	last := max(c.newest, etag)
@@ -98,6 +107,9 @@ func (c *Cursor) AwaitCopyOf(ctx context.Context, etag int64) error {
 	return c.awaitCopies(ctx, last, true, copiesWaitMax, &c.stalled[1])
 }
 
+// awaitReplicas waits up to timeout until one other replica, or every live one if all is set, has
+// reached the etag last. On a timeout it stores last in *stalled, and later calls do not wait until
+// replication has reached that etag.
 func (c *Cursor) awaitCopies(ctx context.Context, last int64, ofAll bool, most time.Duration, stalled *int64) error {
 	var patience <-chan time.Time
 	for {

@@ -13,10 +13,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// A cut that covers a version covers the older ones, too. The list beyond does not, nor does an etag. So a replica that lacks a version which was handled may deliver an older one, and
-// if the newer one were passed over when it arrives, the consumer would be left with the old state. Such a replica waits a moment, and then takes those claims back.
+// This file handles a new owner that lacks versions which the previous owner handled.
+//
+// A cut that covers a version also covers its older versions, but an entry in position.beyond or an
+// etag in position.read does not. A replica that lacks a handled version may therefore deliver an
+// older version of the document. If it then skipped the newer version on arrival, the consumer
+// would be left with the old state. Such a replica waits briefly for the missing versions, and then
+// removes them from the position, so that they are delivered again.
 
-// catchUp returns when the replica has all in p.reach, or p claims no more than it has.
+// catchUp waits for the replica to receive everything in p.reach. If the wait times out, it
+// retracts the parts of p that the replica lacks.
 func (p *position) catchUp(db *database.DB) error {
 	known, isBehind, err := p.awaitReach(context.Background(), db, behindPatience, behindWaitMax)
 	if isBehind {
@@ -25,11 +31,13 @@ func (p *position) catchUp(db *database.DB) error {
 	return err
 }
 
-// AwaitHandled is for a consumer that minds a repeat more than a delay, before Open. It returns when the replica has the versions that a position has handled last, or when none of
-// them has arrived for some seconds. Errors are those of ctx and Open.
+// AwaitHandled waits until the replica has the most recently handled versions of the position in
+// text, or until none of them has arrived for several seconds. A consumer that prefers a delay to a
+// duplicate calls it before Open. It returns ctx.Err() or the errors of Open.
 func AwaitHandled(ctx context.Context, db *database.DB, source Source, text string) error {
 	p, err := decode(text)
-	if err == nil && source.hasParts() { // then its cuts, too, hold only as far as the replica has come
+	// takeOverParts also limits the cuts to what the replica has, so wait for those too
+	if err == nil && source.hasParts() {
 		err = db.View(func(tx *storage.ReadTx) error {
 			writers, err := writersIn(tx, db.Store())
 			for _, c := range p.cuts {
@@ -44,7 +52,9 @@ func AwaitHandled(ctx context.Context, db *database.DB, source Source, text stri
 	return err
 }
 
-// awaitReach waits for all in p.reach while it arrives. If it gives up, it returns what the replica knows.
+// awaitReach waits until the replica has everything in p.reach. It gives up after idleTimeout
+// without progress, or after timeout in total, and then returns isBehind and the replica's known
+// vector.
 func (p *position) awaitReach(ctx context.Context, db *database.DB, patience, most time.Duration) (known vector, isBehind bool, err error) {
 	began := time.Now()
 	moved, progress := began, int64(-1)
@@ -64,12 +74,13 @@ func (p *position) awaitReach(ctx context.Context, db *database.DB, patience, mo
 		if time.Since(moved) >= patience || time.Since(began) >= most {
 			return known, true, nil
 		}
-		<-time.After(behindPatience / 50) // rare and short, and not all that is waited for rings a bell
+		// Poll: the wait is rare and short, and not every awaited change sends a notification.
+		<-time.After(behindPatience / 50)
 	}
 	return nil, false, ctx.Err()
 }
 
-// received returns a number that grows while what the replica lacks is arriving.
+// catchUpProgress returns a number that increases while the missing writes are arriving.
 func (p *position) received(tx storage.Tx, store *bundle.Store, known vector) (sum int64, err error) {
 	for _, e := range p.reach {
 		if has := known.Etag(e.Tag, e.DatabaseID); !known.Includes(e) {
@@ -83,19 +94,21 @@ func (p *position) received(tx storage.Tx, store *bundle.Store, known vector) (s
 	return sum, nil
 }
 
-// retract has all delivered again that a replica may lack, and no cut covers.
+// retract removes from p every claim outside the cuts that the replica may be unable to back, so
+// that those versions are delivered again.
 func (p *position) retract(known vector, replica string) {
 	p.beyond = slices.DeleteFunc(p.beyond, func(v vector) bool { return !docstore.Contains(known, only(v, p.reach)) })
 	p.read = slices.DeleteFunc(p.read, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, replica) })
 	p.reach = withoutZeros(changevector.Least(p.reach, known))
 }
 
-// only returns the entries of v of those replicas that another vector names.
+// restrictTo returns the entries of v for the replicas that have a nonzero entry in replicas.
 func only(v, replicas vector) vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return replicas.Etag(e.Tag, e.DatabaseID) == 0 })
 }
 
-// writersIn returns a vector that names those of whose writes all replicas learn how far they have them. Others, as in imported versions, nobody waits for.
+// writersIn returns a vector with an entry for each writer whose progress all replicas track. Other
+// entries, such as those in imported versions, are never waited for.
 func writersIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 	known, err := store.Known(tx)
 	if err != nil {
@@ -106,7 +119,8 @@ func writersIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 	return changevector.Merge(known, slices.DeleteFunc(made, isFormer)), err
 }
 
-// isFinal tells whether a step stays handled whoever takes over, so that a bookmark may pass it. read is the etag of this replica in the position.
+// isFinal reports whether a step remains handled no matter which replica takes over, so that a
+// bookmark may advance past it. read is this replica's etag in p.read.
 func (p *position) isFinal(s Source, step *step, with *parser, read int64) (bool, error) {
 	v, waits, err := p.waits(s, step, with)
 	if err != nil || waits && step.etag > read {
@@ -115,7 +129,8 @@ func (p *position) isFinal(s Source, step *step, with *parser, read int64) (bool
 	return v.vector == nil || v.local || covered(p.cuts, v) || !docstore.Contains(p.reach, v.vector), nil
 }
 
-// raise returns the merge of top and v, in the memory of top if it names all replicas.
+// mergeInto returns the merge of top and v. It updates top in place if top already has an entry for
+// every replica in v, and adds no entries beyond replicasMax.
 func raise(top, v vector) vector {
 	for _, e := range v {
 		i := slices.IndexFunc(top, func(t changevector.Entry) bool { return sameReplica(t, e) })

@@ -9,41 +9,46 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// claims are what a cursor's next position is made of.
+// progress is the state from which a cursor builds its next position.
 type claims struct {
 	cuts      []cut
-	inherited int       // how many of them, at the beginning, were taken over
-	offered   []offered // the oldest, so that one gets through under load, and the newest
-	beyond    []handled // the oldest first
-	unlisted  vector    // contains those that are not in it
-	known     vector    // to the replica, at the last survey
-	writers   vector    // likewise; see writersIn
+	inherited int       // number of leading cuts that came from the initial position
+	offered   []offered // at most two: the oldest, so that one is promoted even under load, and the newest
+	beyond    []handled // oldest first
+	unlisted  vector    // upper bound of the handled versions that did not fit into beyond
+	known     vector    // the replica's known vector at the last scan
+	writers   vector    // writers seen up to the last scan; see writersIn
 
-	changed     bool          // rows were closed since the last survey
-	lookedAgain bool          // there was one for what others have passed on since
-	inSurvey    bool          // the goroutine runs
-	better      chan struct{} // capacity 1: Await is to return
-	live        bool          // another replica was, when last asked
-	stalled     [2]int64      // the etags that AwaitCopy has last waited for in vain: of one replica, and of all
+	changed     bool          // rows were closed since the last scan
+	lookedAgain bool          // a scan for relayed writes was triggered since a row was last closed
+	inSurvey    bool          // the background scan is running
+	better      chan struct{} // wakes Await; capacity 1
+	live        bool          // another replica was live at the last check
+	stalled     [2]int64      // etags on which AwaitReplication last timed out: for one replica, and for all
 	isClosed    bool
 }
 
-// offered is a cut that holds when another replica has the writes of the snapshot that ends at an etag.
+// pendingCut is a cut that becomes safe once another replica has the writes of the snapshot that
+// ends at snapshotEtag.
 type offered struct {
 	cut
 	needs int64
 }
 
-// handled is a row that is done, and covered by no cut.
+// handledVersion is a row that is done but not yet covered by a cut.
 type handled struct {
 	version
-	etag    int64 // 0 if it was taken over
-	at      time.Time
-	isStray bool // no cut will cover it. It stays for a while, outside of reach, so that bookmarks pass it
+	etag int64 // 0 if the version came from the initial position
+	at   time.Time
+	// isStray is set if no cut will ever cover the version. It stays listed for a while, but is
+	// excluded from position.reach so that bookmarks can pass it.
+	isStray bool
 }
 
-// Position returns what has been handled so far. It may be saved at once: whatever is lost with this replica, the position hides nothing that the others have. The text is the same if
-// nothing has changed. It may read for some milliseconds.
+// Position returns an encoded position that describes the rows handled so far. It is safe to save
+// immediately: even if this replica is lost, the position never causes another replica to skip a
+// row that still needs delivery. The result is the same as long as nothing changes. Position may
+// read the database for a few milliseconds.
 func (c *Cursor) Position() (string, error) {
 	if err := c.surveyIfDue(); err != nil {
 		return "", err
@@ -54,11 +59,14 @@ func (c *Cursor) Position() (string, error) {
 	return c.position(nil, c.source.positionBytes()), nil
 }
 
-// PositionAfter returns a position that holds once some open rows are done, for a consumer that commits it together with them. They stay open. The etags are in ascending order,
-// and the text is bounded by PositionBytesMax alone.
+// PositionAfter returns the position that will be valid once the open rows with the given etags are
+// done. It is for consumers that commit the position together with those rows. The rows stay open,
+// and etags must be ascending. The result is limited only by PositionBytesMax, not by
+// Source.PositionBytes.
 func (c *Cursor) PositionAfter(etags []int64) string { return c.position(etags, PositionBytesMax) }
 
-// position lists the rows with some etags as handled, besides those that are.
+// position encodes the current position in at most bytesMax bytes, treating the open rows with the
+// given etags as handled.
 func (c *Cursor) position(etags []int64, bytesMax int) string {
 	copied, live, _ := c.replicas.Copied()
 	tag, id := c.db.Store().Owner()
@@ -93,7 +101,8 @@ func (c *Cursor) position(etags []int64, bytesMax int) string {
 	return encodeWithin(bytesMax, p, beyond)
 }
 
-// without returns the vectors of the open rows with some etags, and the etag up to which no other row is open.
+// assumeDone returns the vectors of the open rows with the given etags, and the etag up to which no
+// other row is open.
 func (c *Cursor) without(etags []int64) (vectors []vector, front int64) {
 	front = c.upto
 	for i := range c.rows {
@@ -112,7 +121,8 @@ func (c *Cursor) without(etags []int64) (vectors []vector, front int64) {
 	return vectors, front
 }
 
-// surveyIfDue makes a survey if rows were closed. A long one goes on in the background: until it ends, what is done is listed row by row.
+// scanIfDue scans for a new cut if rows were closed since the last scan. A long scan continues in
+// the background; until it ends, positions list the handled rows individually.
 func (c *Cursor) surveyIfDue() error {
 	c.mu.Lock()
 	due := c.changed && !c.inSurvey
@@ -135,7 +145,8 @@ func (c *Cursor) surveyOn() {
 		ended, err := c.survey()
 		c.mu.Lock()
 		if goOn = !ended && err == nil && !c.isClosed; !goOn {
-			c.inSurvey, c.changed = false, c.changed || !ended // the next Position meets the error
+			// after an error, the next call of Position scans again and returns it
+			c.inSurvey, c.changed = false, c.changed || !ended
 			c.ring()
 		}
 		c.mu.Unlock()
@@ -149,6 +160,8 @@ func (c *claims) ring() {
 	}
 }
 
+// addPendingCut records the result of a scan. The cut is not used until the snapshot that ends at
+// snapshotEtag is replicated.
 func (c *Cursor) offer(found cut, known, writers vector, needs int64) {
 	copied, _, _ := c.replicas.Copied()
 	c.mu.Lock()
@@ -161,7 +174,8 @@ func (c *Cursor) offer(found cut, known, writers vector, needs int64) {
 	c.offered, c.known = append(c.offered[:min(len(c.offered), 1)], offered{cut: found, needs: needs}), known
 }
 
-// accept takes the cuts whose snapshots another replica has.
+// promoteCuts moves the pending cuts whose snapshots another replica has to c.cuts, and removes the
+// cuts that they supersede.
 func (c *claims) accept(copied int64) {
 	for len(c.offered) > 0 && (c.offered[0].needs <= copied || planted.Is(planted.ClaimUncopied)) {
 		next := c.offered[0].cut
@@ -175,7 +189,7 @@ func (c *claims) accept(copied int64) {
 			}
 		}
 		if len(c.cuts) == cutsMax && c.inherited < cutsMax-1 {
-			c.removeCut(c.inherited) // an early one of this cursor says least that the others do not
+			c.removeCut(c.inherited) // this cursor's oldest cut adds the least to the others
 		} else if len(c.cuts) == cutsMax {
 			c.removeCut(0)
 		}
@@ -189,7 +203,8 @@ func (c *claims) removeCut(i int) {
 	}
 }
 
-// prune removes from beyond what is said otherwise, and what has found no place in a cut for long.
+// prune removes from beyond the versions that a cut or the front already covers, and those that no
+// cut has been able to cover for a long time.
 func (c *claims) prune(front int64) {
 	now := time.Now()
 	kept := c.beyond[:0]

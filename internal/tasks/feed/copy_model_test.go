@@ -20,8 +20,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// A consumer keeps a copy of two collections with their counters and time series, as an ETL task does, and commits the position with each batch. Its owner changes among replicas
-// that lag and are lost. In the end the copy has what the database has.
+// A consumer mirrors two collections with their counters and time series, as an ETL task does, and
+// commits the position with each batch. Ownership moves between replicas that lag and get lost. In
+// the end the mirror must equal the database.
 func TestModel_Copy(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := *seedsFlag / 3
@@ -35,7 +36,8 @@ func TestModel_Copy(t *testing.T) {
 	}
 }
 
-// copied is a document by its members: "body", the names of counters, and the times of entries.
+// mirroredDoc is the consumer's copy of a document. Its keys are "body", counter names and the
+// timestamps of time series entries.
 type copied map[string]string
 
 type copyModel struct {
@@ -62,7 +64,7 @@ func (m *copyModel) run() {
 		acts = append(acts, m.keepConflicts)
 	}
 	acts = append(acts, slices.Repeat([]func(){m.send}, 8)...)
-	for range 40 + m.rand.IntN(200) { // later writes mend what was missed
+	for range 40 + m.rand.IntN(200) { // vary the length, because later writes can mask a missed row
 		acts[m.rand.IntN(len(acts))]()
 	}
 	m.even()
@@ -97,7 +99,8 @@ func (m *copyModel) run() {
 	}
 }
 
-// wasNeverHere tells whether the owner has a document only in another collection. That it has been in one of the source is known only to the replicas that have had it there.
+// wasNeverHere reports whether the owner has only ever stored the document in a collection outside
+// the source. Only replicas that stored it in a source collection know that it was there.
 func (m *copyModel) wasNeverHere(tx storage.Tx, id string) bool {
 	_, isOfSource, err := m.cursor.Get(tx, id, 0)
 	must(m.t, err)
@@ -106,7 +109,7 @@ func (m *copyModel) wasNeverHere(tx storage.Tx, id string) bool {
 	return !isOfSource && step.IsIn("third")
 }
 
-// put moves a document to another collection now and then.
+// put writes a document, and occasionally moves it to another collection.
 func (m *copyModel) put() {
 	r, id, collection := m.any(), m.anyID(), []string{"Items", "Items", "Others", "Third"}[m.rand.IntN(4)]
 	put := func() error {
@@ -140,7 +143,7 @@ func (m *copyModel) measure() {
 
 func (m *copyModel) move() {
 	if old := m.cursor.r; !m.fragile && m.rand.IntN(8) == 0 {
-		m.sync() // else the copy has writes that are lost
+		m.sync() // otherwise the mirror would contain lost writes
 		m.fragile = true
 		i := slices.Index(m.replicas, old)
 		m.replicas[i] = m.newReplica(old.tag, memfs.New())
@@ -168,7 +171,7 @@ func (m *copyModel) deliverSome(most int) {
 	m.saved = m.cursor.position()
 }
 
-// take does what the task and its destination do with a row.
+// apply updates the mirror with a row, as an ETL task and its destination would.
 func (m *copyModel) take(tx storage.Tx, row *feed.Row) {
 	doc, part := m.copy[row.ID], row.Part
 	switch {

@@ -14,39 +14,42 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Cursor reads a source on one replica. Each row that it yields is open until Done or Drop, in any order. Its methods may be called by any number of goroutines, also within the loop of
-// Read, but only one may Read at a time.
+// Cursor reads the changes of a Source on one replica. Each row that it yields stays open until the
+// caller passes its etag to Done or Drop. Rows may be closed in any order.
+//
+// The methods are safe for concurrent use and may be called from within a Read loop, but only one
+// Read may run at a time.
 type Cursor struct {
 	db       *database.DB
 	source   Source
 	replicas Replicas
-	taken    position // as it was taken over. Rows are compared with this, never with the one that grows
-	parser   parser   // of Read
+	taken    position // the position passed to Open; rows are compared with it, never with later progress
+	parser   parser   // used only by Read
 
 	surveying sync.Mutex // guards ahead
 	ahead     ahead
 	surveyor  sync.WaitGroup
 
-	mu       sync.Mutex // guards what follows
-	upto     int64      // rows up to this etag were yielded or passed over
-	at       int64      // where Read goes on: below upto after Rewind
+	mu       sync.Mutex // guards the fields below
+	upto     int64      // rows up to this etag were yielded or skipped
+	at       int64      // etag after which Read continues; below readUpTo after Rewind
 	rewinds  int
 	caughtUp bool
 	limiter  limiter
-	rows     []yielded // by etag
-	closed   int       // how many of them are not open
-	newest   int64     // etag of the last row that is closed
-	memory   vector    // for their vectors
+	rows     []yielded // sorted by etag
+	closed   int       // number of closed entries in rows
+	newest   int64     // highest etag of a closed row
+	memory   vector    // backing memory for the vectors in rows
 	parts    partClaims
 	claims
 }
 
-// yielded is a row that Read has yielded.
+// trackedRow is a row that Read has yielded.
 type yielded struct {
 	version
 	etag  int64
-	limit changevector.Entry // of cuts while it is open
-	far   bool               // the limit lies far behind
+	limit changevector.Entry // upper bound for cuts while the row is open
+	far   bool               // limit is far behind earlier rows; see stragglerGap
 	state rowState
 }
 
@@ -58,8 +61,12 @@ const (
 	dropped
 )
 
-// Open takes over a position of any replica; the empty one is the beginning. replicas is nil if there are no others. If this replica lacks versions that were
-// handled last, it waits for them while they arrive, for 2 s at most. Errors: *PositionError, and storage's.
+// Open returns a cursor that resumes from the position in text, which may have been saved by any
+// replica. The empty position is the beginning. replicas is nil if the database has no other
+// replicas.
+//
+// If this replica lacks recently handled versions, Open waits for them as long as they keep
+// arriving, for at most 2 seconds. It returns a *PositionError or a storage error.
 func Open(db *database.DB, source Source, text string, replicas Replicas) (*Cursor, error) {
 	p, err := decode(text)
 	if err != nil {
@@ -101,7 +108,7 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 	return c, nil
 }
 
-// Close ends what the cursor does in the background, and waits for that.
+// Close stops the cursor's background scan and waits for it to exit.
 func (c *Cursor) Close() {
 	c.mu.Lock()
 	c.isClosed = true
@@ -109,8 +116,9 @@ func (c *Cursor) Close() {
 	c.surveyor.Wait()
 }
 
-// Read yields the rows that wait, in the order of etags, after the last one that it has yielded. The Row is used again for the next one. When there are many to pass over it ends early, and
-// CaughtUp is false. The sequence ends at its first error.
+// Read yields the pending rows in etag order, continuing after the last row that it yielded. The
+// Row is reused between iterations. If Read has to skip many rows, it ends early and CaughtUp
+// reports false. The sequence stops at the first error.
 func (c *Cursor) Read(tx storage.Tx) iter.Seq2[*Row, error] {
 	return func(yield func(*Row, error) bool) {
 		if err := c.read(tx, yield); err != nil {
@@ -156,7 +164,8 @@ func (c *Cursor) read(tx storage.Tx, yield func(*Row, error) bool) error {
 	return c.markParts(tx, last)
 }
 
-// opens moves on to a row that the position has not handled, and tells whether it is to be yielded.
+// openRow advances to a row that the initial position does not cover, and reports whether Read
+// should yield it.
 func (c *Cursor) opens(etag int64, v version, rewinds int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -185,7 +194,7 @@ func (c *Cursor) opens(etag int64, v version, rewinds int) bool {
 	return true
 }
 
-// pass moves on to an etag before which nothing more waits.
+// advance moves the read position to etag. No unread pending row may precede it.
 func (c *Cursor) pass(etag int64, rewinds int, isEnd bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -195,7 +204,8 @@ func (c *Cursor) pass(etag int64, rewinds int, isEnd bool) {
 	}
 }
 
-// dropUnseen drops the open rows that a Read after Rewind has not met on its way to an etag: their documents have changed.
+// dropUnseen drops the open rows up to the given etag that a Read after Rewind did not encounter
+// again, which means that their documents have changed.
 func (c *Cursor) dropUnseen(upto int64) {
 	if c.at >= c.upto {
 		return
@@ -209,14 +219,15 @@ func (c *Cursor) find(etag int64) (int, bool) {
 	return slices.BinarySearchFunc(c.rows, etag, func(r yielded, etag int64) int { return cmp.Compare(r.etag, etag) })
 }
 
-// CaughtUp tells whether the last Read has reached the end of its snapshot.
+// CaughtUp reports whether the last Read reached the end of its snapshot.
 func (c *Cursor) CaughtUp() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.caughtUp
 }
 
-// Rewind has the next Read yield the open rows again. Those whose documents have changed since are dropped, and come in their new state.
+// Rewind makes the next Read yield the open rows again. Rows whose documents have changed in the
+// meantime are dropped, and the new versions are yielded instead.
 func (c *Cursor) Rewind() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -225,7 +236,7 @@ func (c *Cursor) Rewind() {
 	c.ring()
 }
 
-// front returns the etag up to which no row is open.
+// front returns the highest etag up to which no row is open.
 func (c *Cursor) front() int64 {
 	for i := range c.rows {
 		if c.rows[i].state == open {
@@ -235,17 +246,20 @@ func (c *Cursor) front() int64 {
 	return c.upto
 }
 
-// Done closes rows that the consumer has acknowledged, or does not want. Etags of rows that are not open are passed over.
+// Done closes rows that the consumer has acknowledged or does not want. It ignores etags of rows
+// that are not open.
 func (c *Cursor) Done(etags ...int64) { c.close(etags, done) }
 
-// Drop closes rows that were not handled, because something that is in the database now stands for them: a newer version of the document, its delete, or an entry for a retry. Other
-// replicas pass over such a row only when one of them has that, too.
+// Drop closes rows that were not handled but are superseded by something in the database: a newer
+// version of the document, its deletion, or a retry entry. Other replicas skip such a row only
+// after one of them has also received the superseding write.
 func (c *Cursor) Drop(etags ...int64) { c.close(etags, dropped) }
 
 func (c *Cursor) close(etags []int64, as rowState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	i := len(c.rows) - 2 // mostly it is the last row, or the one after that before
+	// Fast path: usually the etag belongs to the last row, or to the row after the previous match.
+	i := len(c.rows) - 2
 	for _, etag := range etags {
 		ok := true
 		if i++; i < 0 || i >= len(c.rows) || c.rows[i].etag != etag {
@@ -265,12 +279,12 @@ func (c *Cursor) closeRow(i int, as rowState) {
 		c.rows[i].state, c.changed, c.lookedAgain = as, true, false
 		c.closed, c.newest = c.closed+1, max(c.newest, c.rows[i].etag)
 		if c.rows[i].part && as == dropped {
-			c.parts.marks = nil // what stands for the row is in a later snapshot
+			c.parts.marks = nil // the superseding write is in a later snapshot
 		}
 	}
 }
 
-// sweep moves the rows that are done to beyond, as far as there is room, and forgets all that are closed.
+// sweep removes all closed rows from c.rows, and moves the done ones to beyond as long as they fit.
 func (c *Cursor) sweep() {
 	if c.closed == 0 {
 		return
@@ -293,16 +307,19 @@ func (c *Cursor) sweep() {
 	}
 	clear(c.rows[len(kept):])
 	if c.rows, c.closed = kept, 0; len(kept) == 0 && c.caughtUp {
-		c.rows = nil // an idle cursor is small
+		c.rows = nil // release the memory of an idle cursor
 	}
 }
 
-// Get returns the row of a document as it is now, which has another Etag if it has changed; with Revisions, the one that has the etag. It is false if there is none. Nothing is opened.
+// Get returns the current row of a document, and whether there is one. The row's Etag differs from
+// etag if the document has changed. With Source.Revisions, Get returns the revision with the given
+// etag instead. It does not open the row.
 func (c *Cursor) Get(tx storage.Tx, id string, etag int64) (Row, bool, error) {
 	return c.get(tx, id, etag, "")
 }
 
-// GetVersion is Get for those who know the change vector of a revision, and not its etag on this replica.
+// GetVersion is like Get, for callers that know a revision's change vector but not its etag on this
+// replica.
 func (c *Cursor) GetVersion(tx storage.Tx, id, changeVector string) (Row, bool, error) {
 	return c.get(tx, id, 0, changeVector)
 }

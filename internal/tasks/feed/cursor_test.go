@@ -111,7 +111,7 @@ func TestStart(t *testing.T) {
 	}
 }
 
-// The old version is passed over only when the new one cannot be lost with the owner.
+// An old version is skipped only when the new one can no longer be lost with the owner.
 func TestPosition_HidesNothingThatDiesWithTheOwner(t *testing.T) {
 	g := newGroup(t, 2)
 	a, b := g.replicas[0], g.replicas[1]
@@ -127,7 +127,8 @@ func TestPosition_HidesNothingThatDiesWithTheOwner(t *testing.T) {
 	b.cursor(items, c.position()).want()
 }
 
-// A new owner that lacks what was handled delivers the older version that it has. So the newer one must follow, from whichever replica.
+// A new owner that lacks a handled version delivers the older version that it has. The newer one
+// must then be delivered again, by any replica.
 func TestPosition_OwnerThatIsBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 2)
@@ -144,7 +145,7 @@ func TestPosition_OwnerThatIsBehind(t *testing.T) {
 	})
 }
 
-// Each owner has handled one side of a conflict; what has won is still to come.
+// Each owner has handled one side of a conflict. The resolved version must still be delivered.
 func TestPosition_ResultOfAConflict(t *testing.T) {
 	g := newGroup(t, 3)
 	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
@@ -160,7 +161,7 @@ func TestPosition_ResultOfAConflict(t *testing.T) {
 	c.cursor(items, second.position()).want("torn")
 }
 
-// Older files give etags a second time, under the same ID or another one.
+// After older files are restored, etags are reused, under the same database ID or a new one.
 func TestPosition_FilesThatWerePutBack(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.put("Items", "1", "2", "3")
@@ -184,9 +185,10 @@ func TestPosition_FilesThatWerePutBack(t *testing.T) {
 	a.cursor(items, c.position()).want("newer")
 }
 
-// In a long backlog that another replica has written, the position stays short, and the next owner begins where it is, without reading what is before.
+// In a long backlog written by another replica, the position stays small, and the next owner
+// resumes at it without reading the earlier rows.
 func TestPosition_InALongBacklog(t *testing.T) {
-	const n = 17_500 // more than one visit
+	const n = 17_500 // more than scanRowsMax
 	g := newGroup(t, 2)
 	a, b := g.replicas[0], g.replicas[1]
 	b.fill(0, n, "")
@@ -219,7 +221,8 @@ func TestPosition_InALongBacklog(t *testing.T) {
 	}
 }
 
-// returns tells whether f does so now, or after what follows it.
+// startAsync runs f in a goroutine, and returns a function that reports whether f has returned once
+// all goroutines are idle.
 func returns(t *testing.T, f func(context.Context) error) func() bool {
 	t.Helper()
 	ended := make(chan struct{})
@@ -260,7 +263,7 @@ func TestCursor_Await(t *testing.T) {
 	})
 }
 
-// gate is the other replicas, of which the test says how far they are.
+// fakeReplicas is a feed.Replicas whose progress the test controls.
 type gate struct {
 	state chan gateState
 }
@@ -325,7 +328,8 @@ func BenchmarkCursor(b *testing.B) {
 	g := newGroup(b, 2)
 	g.replicas[0].fill(0, n, strings.Repeat("x", 1000))
 	g.sync()
-	// Rows of 1 KB that another replica has written, with the look ahead, and a position after each 4,096.
+	// Reads 1 KB rows written by another replica, including the lookahead scan, and computes a
+	// position every 4,096 rows.
 	for b.Loop() {
 		c := g.replicas[1].cursor(items, "")
 		for etags := make([]int64, 0, 4096); !c.CaughtUp(); etags = etags[:0] {

@@ -6,13 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// StartError reports a starting point that is none.
+// StartError reports an invalid starting point.
 type StartError struct {
 	From  string
-	Cause error // what is wrong with it as a change vector; nil if it does not look like one
+	Cause error // the error from parsing From as a change vector; nil if it does not resemble one
 }
 
-// Kind implements the fault package's contract.
 func (e *StartError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *StartError) Error() string {
@@ -23,10 +22,9 @@ func (e *StartError) Error() string {
 	return text
 }
 
-// PositionError reports a position that cannot be read.
+// PositionError reports a position that cannot be decoded.
 type PositionError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (e *PositionError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *PositionError) Error() string {

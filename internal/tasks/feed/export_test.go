@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// FollowOnce does what a Follower does for one task until it has nothing left to do, and leaves a bookmark however short the way was.
+// FollowOnce runs a Follower's passes for one task until it has caught up, and writes a bookmark
+// however few rows it skipped.
 func FollowOnce(ctx context.Context, db *database.DB, task Task) error {
 	f := &Follower{o: FollowerOptions{DB: db, Logger: slog.New(slog.DiscardHandler), Prefixes: []string{"tasks/"}, HeldTombstonesMax: 1 << 40}, stop: func() {}}
 	defer f.Close()
@@ -23,12 +24,12 @@ func FollowOnce(ctx context.Context, db *database.DB, task Task) error {
 	return nil
 }
 
-// StartsAfter returns the etag after which the cursor reads on.
+// StartsAfter returns the etag after which the next Read continues.
 func (c *Cursor) StartsAfter() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.at
 }
 
-// AwaitSurvey returns when the cursor does nothing in the background.
+// AwaitScan waits for the cursor's background scan to finish.
 func (c *Cursor) AwaitSurvey() { c.surveyor.Wait() }

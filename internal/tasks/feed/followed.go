@@ -9,19 +9,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// followed is how far a task has come in the feed of this replica.
+// taskTracker tracks how far a task's saved position extends in this replica's change feed.
 type followed struct {
 	o        *FollowerOptions
 	task     Task
 	position position
-	unread   bool // the position cannot be read: the task stays where it was
+	unread   bool // the position cannot be decoded, so the tracker does not advance
 	parser   parser
 
 	key    bundle.BookmarkKey
-	at     int64 // up to this etag nothing waits
-	passed int   // rows since the bookmark
+	at     int64 // no row up to this etag is pending
+	passed int   // rows skipped since the last bookmark
 
-	consumer *database.Consumer // nil unless tombstones stay for it
+	consumer *database.Consumer // nil unless tombstones are retained for the task
 	overdue  bool
 }
 
@@ -29,7 +29,7 @@ func (t *followed) wantsTombstones() bool {
 	return (t.task.Source.Deletes || t.task.Source.hasParts()) && !t.task.Source.Revisions
 }
 
-// take follows the task as it is now.
+// update switches the tracker to the task's current source and position.
 func (t *followed) take(ctx context.Context, task Task) (err error) {
 	if task.Position != t.task.Position {
 		t.position, err = decode(task.Position)
@@ -55,7 +55,8 @@ func (t *followed) release() {
 	}
 }
 
-// moveOn passes over what was handled, and adds to marks if that was much. more says that it has not come to the end of that.
+// advance skips handled rows, and adds a bookmark to marks once it has skipped enough of them. more
+// reports that it stopped before the end of the handled rows.
 func (t *followed) moveOn(ctx context.Context, marks setBookmarks) (more bool, err error) {
 	if t.unread {
 		return false, nil
@@ -75,6 +76,7 @@ func (t *followed) moveOn(ctx context.Context, marks setBookmarks) (more bool, e
 	return more, nil
 }
 
+// scan advances t.etag over at most scanRowsMax handled rows.
 func (t *followed) visit(tx storage.Tx) (more bool, err error) {
 	store, source := t.o.DB.Store(), t.task.Source
 	bookmark, read, err := t.position.resume(tx, store, source)
@@ -84,7 +86,8 @@ func (t *followed) visit(tx storage.Tx) (more bool, err error) {
 	if key := source.bookmark(t.position.epoch); key != t.key {
 		t.key, t.at, t.passed = key, 0, 0
 	}
-	if t.at = max(t.at, bookmark); len(t.position.reach) == 0 && read > t.at { // no owner could take anything back
+	// with an empty reach, no owner can retract anything
+	if t.at = max(t.at, bookmark); len(t.position.reach) == 0 && read > t.at {
 		t.at, t.passed = read, t.passed+int(min(read-t.at, bookmarkRows))
 	}
 	rows := 0
@@ -109,9 +112,10 @@ func (t *followed) visit(tx storage.Tx) (more bool, err error) {
 	return false, err
 }
 
-// hold has tombstones stay from where the task is, up to the limit.
+// retainTombstones retains the tombstones after the task's position, unless they exceed
+// HeldTombstonesMax.
 func (t *followed) hold(ctx context.Context) error {
-	if t.at < t.consumer.Position() { // it was restarted, and consumers never go back
+	if t.at < t.consumer.Position() { // the task was restarted, and a consumer cannot move backward
 		t.release()
 		if err := t.o.DB.Unfollow(ctx, t.task.Name); err != nil {
 			return err
@@ -140,7 +144,7 @@ func (t *followed) hold(ctx context.Context) error {
 	}
 	if overdue && !t.overdue {
 		t.o.Logger.Warn("a task is too far behind for tombstones to stay, and may miss deletes", "db", t.o.DB.Name(), "task", t.task.Name, "tombstones", held)
-		if t.position.epoch != 0 { // else it has sent nothing that a delete could be about
+		if t.position.epoch != 0 { // otherwise the task has sent nothing, so it cannot miss a delete
 			if err := t.o.DB.Do(ctx, setBookmarks{overdueMark(t.key): 1}); err != nil {
 				return err
 			}

@@ -14,37 +14,42 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Task is a task as the cluster has last saved it.
+// Task describes a task as it was last saved in the cluster state.
 type Task struct {
-	Name     string // among the consumers of the database
+	Name     string // the task's name as a change feed consumer
 	Source   Source
 	Position string
 }
 
-// FollowerOptions say what a Follower follows. All are required.
+// FollowerOptions configures a Follower. All fields are required.
 type FollowerOptions struct {
 	DB     *database.DB
 	Logger *slog.Logger
-	// Prefixes are those of the names of tasks, such as subscriptions/. Other consumers are left alone.
+	// Prefixes lists the name prefixes of tasks, such as "subscriptions/". The Follower does not
+	// touch other consumers.
 	Prefixes []string
-	// Tasks returns all tasks, and a channel that is closed when their positions may be different. It is false if that is not known now.
+	// Tasks returns all tasks, and a channel that is closed when their positions may have changed.
+	// ok is false if the tasks are currently unknown.
 	Tasks func() (tasks []Task, changed <-chan struct{}, ok bool)
-	// HeldTombstonesMax is how many tombstones stay for a task. Beyond that they go, and it may miss those deletes.
+	// HeldTombstonesMax limits the tombstones retained for one task. Beyond the limit they may be
+	// purged, and the task may miss those deletes.
 	HeldTombstonesMax int64
 }
 
-// Follower follows the saved positions of tasks on one replica, whoever owns them. It passes over the rows that they have handled, as a new owner would, and leaves a bookmark there: so
-// taking over costs the same in a database of any size. For tasks that want deletes, it holds back the tombstones after that place.
+// Follower tracks the saved positions of tasks on one replica, regardless of which node owns them.
+// It skips the handled rows as a new owner would, and stores a bookmark after them, so the cost of
+// a takeover does not depend on the size of the database. For tasks that need deletes, it also
+// retains the tombstones after the bookmark.
 type Follower struct {
 	o       FollowerOptions
 	wake    chan struct{} // capacity 1
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	tasks map[string]*followed // by name; of the goroutine
+	tasks map[string]*followed // by name; owned by the run goroutine
 }
 
-// NewFollower starts a follower. It costs nothing while there are no tasks.
+// NewFollower starts a Follower. It is idle while there are no tasks.
 func NewFollower(o FollowerOptions) *Follower {
 	ctx, stop := context.WithCancel(context.Background())
 	f := &Follower{o: o, wake: make(chan struct{}, 1), stop: stop, tasks: map[string]*followed{}}
@@ -52,7 +57,7 @@ func NewFollower(o FollowerOptions) *Follower {
 	return f
 }
 
-// Wake says that tasks may have been made, changed or deleted.
+// Wake notifies the Follower that tasks may have been created, changed or deleted.
 func (f *Follower) Wake() {
 	select {
 	case f.wake <- struct{}{}:
@@ -60,7 +65,7 @@ func (f *Follower) Wake() {
 	}
 }
 
-// Close ends the follower, and waits for that. Tombstones stay for the tasks.
+// Close stops the Follower and waits for its goroutine. The tasks' tombstones remain retained.
 func (f *Follower) Close() {
 	f.stop()
 	f.running.Wait()
@@ -95,7 +100,7 @@ func (f *Follower) run(ctx context.Context) {
 	}
 }
 
-// rest is false if it was woken.
+// sleep waits for followInterval. It returns false if it was woken or canceled first.
 func (f *Follower) rest(ctx context.Context) bool {
 	select {
 	case <-time.After(followEvery):
@@ -115,7 +120,8 @@ func (f *Follower) await(ctx context.Context, changed, written <-chan struct{}) 
 	}
 }
 
-// pass moves each task on by one visit. more says that one has not come to its end.
+// advanceAll advances each task by one bounded scan. more reports that some task has further
+// handled rows to skip.
 func (f *Follower) pass(ctx context.Context, tasks []Task) (more bool, err error) {
 	before := f.tasks
 	f.tasks = make(map[string]*followed, len(tasks))
@@ -139,7 +145,8 @@ func (f *Follower) pass(ctx context.Context, tasks []Task) (more bool, err error
 	return more, errors.Join(append(errs, f.tidy(ctx, marks))...)
 }
 
-// tidy writes bookmarks, and removes what was kept for tasks that need it no more, also while the database was closed.
+// saveAndCleanUp writes the bookmarks in marks, and removes the consumers and bookmarks that no
+// task needs any more, including those of tasks that changed while the database was closed.
 func (f *Follower) tidy(ctx context.Context, marks setBookmarks) error {
 	var gone []string
 	err := f.o.DB.View(func(tx *storage.ReadTx) error {
@@ -171,16 +178,17 @@ func (f *Follower) tidy(ctx context.Context, marks setBookmarks) error {
 	return f.o.DB.Do(ctx, marks)
 }
 
-// setBookmarks is the command that moves bookmarks to etags, or removes them.
+// setBookmarks is a database.Command that sets bookmarks to etags. An etag of 0 removes the
+// bookmark.
 type setBookmarks map[bundle.BookmarkKey]int64
 
-// Run implements database.Command.
 func (c setBookmarks) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	keys := make([]bundle.BookmarkKey, 0, len(c))
 	for key := range c {
 		keys = append(keys, key)
 	}
-	slices.SortFunc(keys, func(a, b bundle.BookmarkKey) int { return slices.Compare(a[:], b[:]) }) // the same pages in each run
+	// a fixed order makes the page layout deterministic
+	slices.SortFunc(keys, func(a, b bundle.BookmarkKey) int { return slices.Compare(a[:], b[:]) })
 	for _, key := range keys {
 		if err := store.SetBookmark(tx, key, c[key]); err != nil {
 			return err
@@ -189,5 +197,4 @@ func (c setBookmarks) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// SizeBytes implements database.Command.
 func (c setBookmarks) SizeBytes() int { return 0 }

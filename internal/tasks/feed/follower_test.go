@@ -17,7 +17,7 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 2)
 		a, b := g.replicas[0], g.replicas[1]
-		b.Store().SetGrouped(false) // nothing else holds them
+		b.Store().SetGrouped(false) // so that replication does not retain the tombstones
 		var tasks atomic.Pointer[[]feed.Task]
 		tasks.Store(&[]feed.Task{})
 		start := func() *feed.Follower {
@@ -35,7 +35,7 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 		want := func(consumers string, tombstones int64) {
 			t.Helper()
 			<-time.After(3 * time.Second)
-			list, err := b.Consumers() // before the cleanup, after which nobody is beyond the limit
+			list, err := b.Consumers() // before the cleanup, which brings every task below the limit
 			must(t, err)
 			_, err = b.CleanTombstones(t.Context(), math.MaxInt64)
 			must(t, err)
@@ -69,7 +69,7 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 		want("tasks/d 2 false", 2)
 		f = start()
 		remove("4", "5", "6")
-		want("tasks/d 0 true", 0) // beyond the limit
+		want("tasks/d 0 true", 0) // over the limit
 		if held, err := feed.HeldFor(b.DB, feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()}); !held.MayMissDeletes {
 			t.Errorf("got %+v, %v after the tombstones have gone", held, err)
 		}

@@ -9,20 +9,23 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 )
 
-// A position is base64 of this. Numbers are varints; docs/format/position.md says the same.
+// An encoded position is the base64 form of the following fields. Numbers are varints. See also
+// docs/format/position.md.
 //
-//	version   1 byte: 1, or 2 with parts
+//	version   1 byte: 1, or 2 if parts is present
 //	epoch     8 bytes
-//	since     ticks + 1; 0: none
-//	replicas  length and text of a change vector with all replicas that are named below
+//	since     ticks + 1, or 0 if unset
+//	replicas  length and text of a change vector that lists all replicas used below
 //	read      a set of at most one vector
-//	reach     likewise
-//	cuts      their number, then for each: 1 if it covers departures, else 0; done as such a set; owed
+//	reach     a set of at most one vector
+//	cuts      count, then for each: departures (0 or 1), done (like read), owed (a set)
 //	beyond    a set
 //	parts     a set of one vector
 //
-// A set is the number of its groups. A group has the vectors with the same replicas: their number, the index of each, the number of vectors, and then the signed differences of each
-// vector's etags from those before. After the first, differences that are all 0 are followed by how often the last ones repeat.
+// A set is a count of groups followed by the groups. A group holds the vectors that have the same
+// replicas: the number of replicas, the index of each, the number of vectors, and then each
+// vector's etags as signed deltas from the previous vector. Runs are compressed: after the first
+// vector, all-zero deltas are followed by the number of times that the previous deltas repeat.
 const (
 	formatVersion   = 1
 	formatWithParts = 2
@@ -30,9 +33,11 @@ const (
 
 var textEncoding = base64.RawURLEncoding.Strict()
 
-// encode returns the text of a position, with as much of beyond, from its beginning, as fits. p.beyond is not used.
+// encode encodes p with the longest prefix of beyond that it can fit. It ignores p.beyond.
 func encode(p position, beyond []vector) string { return encodeWithin(PositionBytesMax, p, beyond) }
 
+// encodeWithin is encode with a size limit. It omits the newest listed versions first, then the
+// oldest cuts. Omitting either can only cause duplicates.
 func encodeWithin(bytesMax int, p position, beyond []vector) string {
 	for {
 		p.beyond = versionsOf(slices.Clone(beyond))
@@ -50,7 +55,8 @@ func encodeWithin(bytesMax int, p position, beyond []vector) string {
 	}
 }
 
-// append is false if decode would refuse so many entries.
+// append appends the binary form of p to dst. ok is false if p has more entries than decode
+// accepts.
 func (p *position) append(dst []byte) (_ []byte, ok bool) {
 	sets := []versions{setOf(p.read), setOf(p.reach), p.beyond, setOf(p.parts)}
 	for _, c := range p.cuts {
@@ -158,7 +164,7 @@ func appendGroup(dst []byte, group versions) []byte {
 	return dst
 }
 
-// decode reads the text of a position. The error is a *PositionError.
+// decode parses an encoded position. Any error is a *PositionError.
 func decode(text string) (p position, err error) {
 	if text == "" {
 		return p, nil
@@ -196,11 +202,11 @@ func decode(text string) (p position, err error) {
 	return p, nil
 }
 
-// decoder reads zeros once it has failed.
+// decoder reads the binary form of a position. After a failure, all reads return zero.
 type decoder struct {
 	data     []byte
 	replicas vector
-	entries  int64 // that may still come
+	entries  int64 // remaining budget of entriesMax
 	failed   bool
 }
 
@@ -249,7 +255,8 @@ func (d *decoder) set() (set versions) {
 	return set
 }
 
-// group appends vectors with the replicas of last, whose etags are 0.
+// group decodes one group and appends its vectors to set. last lists the group's replicas, with
+// zero etags.
 func (d *decoder) group(set versions, last vector) versions {
 	count := d.number(d.entries / int64(len(last)))
 	d.entries -= count * int64(len(last))

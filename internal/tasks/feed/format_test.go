@@ -24,7 +24,8 @@ func sample() position {
 	}
 }
 
-// sampleText is in the logs of clusters: later versions must read it.
+// sampleText is in a format that existing Raft logs contain, so later versions must still decode
+// it.
 const sampleText = "AQAAAAAAAAAHh4GZ5Mq40SE2QTowLUFBQUFBQUFBQUFBQUFBQUFBQUFBQUEsIEI6MC1CQkJCQkJCQkJCQkJCQkJCQkJCQkJCAQEAAcgBAQIAAQHyAaABAgABAgABAWSMAQECAAEBBggBAQIAAQHGAXgAAwEABcoBBAADAgABAvABjgECiQEBAQGgAQ"
 
 func TestFormat(t *testing.T) {
@@ -42,7 +43,7 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// What does not fit is left out, the newest first.
+// Versions that do not fit are omitted, newest first.
 func TestFormat_IsBounded(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	var beyond []vector

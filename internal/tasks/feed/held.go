@@ -8,14 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Held is what a Follower holds back for a task on one replica.
+// Retention describes the tombstones that a Follower retains for a task on one replica.
 type Held struct {
 	Tombstones int64
-	// MayMissDeletes says that the task has been beyond the limit since its last restart, so that tombstones were free to go.
+	// MayMissDeletes reports that the task has exceeded the tombstone limit since its last restart,
+	// so tombstones that it needed may have been purged.
 	MayMissDeletes bool
 }
 
-// HeldFor returns that of a task. Errors are those of Open.
+// RetentionOf returns the Retention of a task. It returns the same errors as Open.
 func HeldFor(db *database.DB, task Task) (held Held, err error) {
 	p, err := decode(task.Position)
 	if err != nil {
@@ -39,7 +40,9 @@ func HeldFor(db *database.DB, task Task) (held Held, err error) {
 	return held, err
 }
 
-// overdueMark returns the key of a bookmark that is there once the task with another has been beyond the limit. The count does not tell that for long: it falls when the tombstones go.
+// overdueMark derives from a task's bookmark key the key of a second bookmark, whose presence
+// records that the task has exceeded the tombstone limit. The tombstone count cannot serve that
+// purpose, because it drops once the tombstones are purged.
 func overdueMark(key bundle.BookmarkKey) bundle.BookmarkKey {
 	sum := sha256.Sum256(append(key[:], "overdue"...))
 	return bundle.BookmarkKey(sum[:])

@@ -7,14 +7,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Lag is what a task has not handled yet, whether or not it wants it.
+// Lag measures the rows that a task has not handled yet, including rows that it will filter out.
 type Lag struct {
 	Documents int64
-	AtLeast   bool      // counting has stopped
-	Oldest    time.Time // when the next one was last modified; zero if there is none
+	AtLeast   bool      // counting stopped early, so Documents is a lower bound
+	Oldest    time.Time // modification time of the next pending document; zero if there is none
 }
 
-// LagOf returns the lag of a position on any replica, in some milliseconds at most. Of a long backlog it reads the beginning, and counts the rest. Errors are those of Open.
+// LagOf returns the lag of the position in text. It works on any replica and takes at most a few
+// milliseconds: it reads only the start of a long backlog, and counts the rest. It returns the same
+// errors as Open.
 func LagOf(db *database.DB, source Source, text string) (lag Lag, err error) {
 	p, err := decode(text)
 	if err != nil {

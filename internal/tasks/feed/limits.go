@@ -2,55 +2,73 @@ package feed
 
 import "time"
 
-// Beyond the bounds of a position, documents are repeated after a move. None is missed.
+// Limits of a position. Exceeding them causes duplicates after the task moves, but never a missed
+// document.
 const (
-	// PositionBytesMax bounds the text of a position, which goes through the cluster's log with the rest of a task's progress.
+	// PositionBytesMax limits the size of an encoded position, which is written to the Raft log
+	// with the rest of a task's progress.
 	PositionBytesMax = 48 << 10
-	// positionBytesMin is the least to which a source can bound it.
+	// positionBytesMin is the smallest effective value of Source.PositionBytes.
 	positionBytesMin = 512
-	// beyondMax is how many handled versions are listed that no cut covers, and beyondAloneMax how many while no other replica is live: the list would only grow.
+	// beyondMax limits the list of handled versions that no cut covers. beyondAloneMax applies
+	// instead while no other replica is live, when the list would only grow.
 	beyondMax      = 32 << 10
 	beyondAloneMax = 1 << 10
-	// entriesMax bounds the entries of all vectors in a position, and so the memory for decoding one.
+	// entriesMax limits the total number of change vector entries in a position, and thereby the
+	// memory needed to decode it.
 	entriesMax = 256 << 10
-	// cutsMax is how many cuts a position has. Mostly each contains the one before, which goes then.
+	// cutsMax limits the cuts in a position. Usually a new cut contains the previous one and
+	// replaces it.
 	cutsMax = 8
-	// stragglersMax is how many waiting rows with old vectors are listed, of those that were read and of those ahead each. More hold the cut back.
+	// stragglersMax limits the pending rows with old vectors that a cut lists as exceptions. It
+	// applies separately to open rows and to unread rows. Further stragglers lower the cut.
 	stragglersMax = 256
-	// stragglerGap is by how many etags a row may hold a cut back before it is listed instead.
+	// stragglerGap is the number of etags by which a row may lower a cut. A row that would lower it
+	// further is a straggler, and is listed as an exception instead.
 	stragglerGap = 1024
-	// versionsMax is how many versions of documents in conflict are looked at for a cut. With more, there is no new one.
+	// conflictVersionsMax limits the conflicting versions that a scan examines. If there are more,
+	// the scan produces no cut.
 	versionsMax = 8192
-	// strayAfter is when a listed version is given up that the replica still cannot claim: its writer is lost, or it was imported. It goes after twice that.
+	// strayAfter is the age at which a listed version is marked stray if the replica's known vector
+	// still does not contain it, because its writer is lost or it was imported. It is removed after
+	// twice that time.
 	strayAfter = 30 * time.Second
-	// relayedAfter is when a replica has learned what others have passed on to it: twice the delay of replication, and some.
+	// relayDelay is the time after which a replica can expect to know about writes that others
+	// relayed to it: twice the replication delay, plus a margin.
 	relayedAfter = 3 * time.Second
-	// copyWaitMax is how long an acknowledgement waits for a replica that is connected and does not answer.
+	// replicationWaitMax limits how long an acknowledgement waits for a replica that is connected
+	// but unresponsive.
 	copyWaitMax = time.Second
-	// copiesWaitMax is how long it waits for the other live replicas after the first, so that whichever takes over has what was confirmed.
+	// replicationWaitAllMax limits the additional wait for the remaining live replicas, which
+	// ensures that any successor has the confirmed rows.
 	copiesWaitMax = 250 * time.Millisecond
-	// behindPatience is how long a new owner waits for versions that were handled while none arrive, and behindWaitMax how long in all.
+	// catchUpIdleTimeout is how long a new owner waits for missing handled versions while none
+	// arrive. catchUpWaitMax limits the total wait.
 	behindPatience = 100 * time.Millisecond
 	behindWaitMax  = 2 * time.Second
-	// handledPatience and handledWaitMax are the same for AwaitHandled. A replica that has just come back may need seconds to find that its connections are dead.
+	// handledIdleTimeout and handledWaitMax are the corresponding limits for AwaitHandled. A
+	// replica that has just come back may need seconds to detect that its connections are dead.
 	handledPatience = 15 * time.Second
 	handledWaitMax  = time.Minute
 )
 
 const (
-	// visitRows is how many rows are passed over in one snapshot: some milliseconds.
+	// scanRowsMax limits the rows skipped in one snapshot, which takes a few milliseconds.
 	visitRows = 16 << 10
-	// lagRows is how many waiting rows LagOf reads. It counts the rest in the index, up to lagDocumentsMax.
+	// lagRowsMax is the number of pending rows that LagOf reads. It counts the rest in the index,
+	// up to lagDocumentsMax.
 	lagRows         = 1024
 	lagDocumentsMax = 1_000_000
-	// followEvery is the pause between two passes of a Follower. A new owner passes over what was handled in that time.
+	// followInterval is the pause between two passes of a Follower. A new owner has to skip the
+	// rows handled during that time.
 	followEvery = time.Second
-	// bookmarkRows is after how many handled rows a bookmark is written.
+	// bookmarkRows is the number of handled rows after which a bookmark is written.
 	bookmarkRows = 1024
-	// mergeRowsMax is how many steps of one collection are read ahead, where a source has several.
+	// mergeRowsMax limits the steps that are buffered per collection when a source has several.
 	mergeRowsMax = 256
-	// glanceRows is how many rows of others Await passes over before it has Read do that.
+	// peekRowsMax is the number of unrelated rows that Await skips before it leaves the work to
+	// Read.
 	glanceRows = 256
-	// namesMax is how many replicas a parser remembers.
+	// replicasMax limits the replicas that a parser caches.
 	namesMax = 64
 )

@@ -25,8 +25,10 @@ import (
 
 var seedsFlag = flag.Uint64("seeds", 150, "how many seeds TestModel runs")
 
-// Three replicas take writes, exchange them in pieces and by detours, and are lost for good. The owner of a task changes among them, and its consumer handles rows in any order. In the end
-// the consumer has handled the last state of each document, and was never given again what a saved position had.
+// Three replicas accept writes, exchange them in partial batches both directly and by relay, and
+// are lost permanently. Ownership of a task moves between them, and its consumer handles rows in
+// any order. In the end the consumer must have handled the latest version of each document, and no
+// row covered by a saved position may have been delivered again.
 func TestModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := *seedsFlag
@@ -48,21 +50,21 @@ type model struct {
 
 	cursor  cursor
 	open    []feed.Row
-	unsaved []feed.Row // done
+	unsaved []feed.Row // done, but not yet covered by a saved position
 	saved   string
 
 	decisions []*database.Decided
-	fragile   bool // a replica was lost, and the others may not have evened that out
+	fragile   bool // a replica was lost, and the others may not have converged since
 
-	written   map[string]bool // the vectors of puts
+	written   map[string]bool // change vectors of all puts
 	handled   map[state]bool
-	confirmed map[state]*feed.Cursor // by whom
-	readAt    map[int64]int          // the line of the story at which a row of the cursor was read
-	latest    map[string]delivery    // of each document, of those that are confirmed
+	confirmed map[state]*feed.Cursor // the cursor that confirmed each version
+	readAt    map[int64]int          // by etag, the trace line at which the cursor read the row
+	latest    map[string]delivery    // latest confirmed delivery of each document
 	story     []string
 }
 
-// state is a version of a document.
+// docVersion identifies a version of a document.
 type state struct {
 	id, vector string
 	deleted    bool
@@ -159,7 +161,8 @@ func (m *model) delete() {
 	m.note("%s deletes %s", r.tag, id)
 }
 
-// increment has other replicas write the document again under the same vector.
+// increment changes a counter, which makes other replicas rewrite the document under the same
+// vector.
 func (m *model) increment() {
 	r, id := m.any(), m.anyID()
 	err := r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: fmt.Sprint("c", m.rand.IntN(4)), Value: 1}}})
@@ -185,7 +188,7 @@ func (m *model) applyOn(r *replica) bool {
 	return int(last) < len(m.decisions)
 }
 
-// skipEtags lets a replica count on as after thousands of writes: it hears of a predecessor.
+// skipEtags advances a replica's etag by thousands, by announcing a predecessor with the same tag.
 func (m *model) skipEtags() {
 	r := m.any()
 	stats, err := r.Stats()
@@ -199,7 +202,7 @@ func (m *model) startEpoch() {
 	r.do(startEpoch(changevector.NewEpochID(r.ID(), m.rand)))
 }
 
-// startEpoch is the command that makes a replica write under another ID.
+// startEpoch is a command that makes a replica write under a new ID.
 type startEpoch string
 
 func (id startEpoch) Run(tx *storage.WriteTx, store *bundle.Store) error {
@@ -239,7 +242,9 @@ func (m *model) read() { m.readSome([]int{1, 2, 5, 100}[m.rand.IntN(4)]) }
 func (m *model) readSome(most int) {
 	for _, row := range m.cursor.read(most) {
 		m.note("read %d %v", row.Etag, stateOf(row))
-		// What a replica writes again under the same vector comes again while the cursor lives. So may a departure, whose vector is that of a document elsewhere.
+		// A row that the replica rewrites under the same vector is delivered again by the same
+		// cursor. A departure may be too, because its vector belongs to a document in another
+		// collection.
 		isRewritten := row.Flags&(docstore.HasCounters|docstore.HasRevisions) != 0
 		if by := m.confirmed[stateOf(row)]; by != nil && !(by == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
 			m.t.Fatalf("%v was confirmed, and comes again", stateOf(row))
@@ -257,7 +262,7 @@ func (m *model) hasLeft(row feed.Row) (left bool) {
 	return left
 }
 
-// handle closes some rows, mostly the oldest. Those that have changed may be dropped.
+// handle closes a few rows, usually the oldest. Rows whose documents have changed may be dropped.
 func (m *model) handle() {
 	for n := 1 + m.rand.IntN(6); n > 0 && len(m.open) > 0; n-- {
 		i := m.rand.IntN(len(m.open)) * m.rand.IntN(2)
@@ -301,7 +306,8 @@ func (m *model) follow() {
 	m.note("%s follows", r.tag)
 }
 
-// move gives the task to any replica. Often the one before is lost, and an empty one takes its place.
+// move assigns the task to a random replica. Often the previous owner is lost and replaced by an
+// empty replica.
 func (m *model) move() {
 	if old := m.cursor.r; !m.fragile && m.rand.IntN(2) == 0 {
 		m.fragile = true
@@ -313,7 +319,7 @@ func (m *model) move() {
 	}
 	m.cursor, m.open, m.unsaved = m.any().cursor(m.source, m.saved), nil, nil
 	m.note("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
-	known := m.cursor.r.known() // a real acknowledgement waits until the live replicas have it
+	known := m.cursor.r.known() // a real acknowledgement would have waited until the live replicas had the row
 	maps.DeleteFunc(m.confirmed, func(s state, _ *feed.Cursor) bool { return !docstore.Contains(known, parse(s.vector)) })
 }
 
@@ -328,7 +334,7 @@ func (r *replica) known() (v changevector.Vector) {
 	return v
 }
 
-// finish lets everything arrive, and compares what the owner has with what was handled.
+// finish replicates everything, and compares the owner's documents with the handled versions.
 func (m *model) finish() {
 	for _, r := range m.replicas {
 		for more := true; more; {
@@ -359,7 +365,8 @@ func (m *model) finish() {
 	}
 }
 
-// knowsItIsGone tells whether each version that the consumer has of a document was followed by a delete. The vector of a departure changes with the document.
+// sawDelete reports whether every handled version of a document was followed by a handled delete.
+// An exact comparison is impossible, because the vector of a departure changes with the document.
 func (m *model) knowsItIsGone(id string) bool {
 	for put := range m.handled {
 		followed := put.id != id || put.deleted
@@ -373,7 +380,9 @@ func (m *model) knowsItIsGone(id string) bool {
 	return true
 }
 
-// isKeptLate tells whether a revision was made afterwards, of what a conflict has become. It counts as of the writes in it, so a position may have passed it before it was there.
+// isLateRevision reports whether row is a revision that was created afterwards for a resolved
+// conflict. Its vector has only earlier writes, so a position may have covered it before it
+// existed.
 func (m *model) isKeptLate(row feed.Row) (late bool) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		step, ok, err := m.cursor.r.Store().RevisionStep(tx, row.ID, row.Etag, "")
@@ -384,6 +393,6 @@ func (m *model) isKeptLate(row feed.Row) (late bool) {
 }
 
 func parse(text string) changevector.Vector {
-	v, _ := changevector.Parse(text) // of a row
+	v, _ := changevector.Parse(text) // vectors of rows are always valid
 	return v
 }

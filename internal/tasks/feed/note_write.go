@@ -2,8 +2,10 @@ package feed
 
 import "github.com/rookerydb/rookery/internal/storage"
 
-// NoteWrite has AwaitCopy wait for all that is written by now, too. It is for a consumer that keeps what became of a row in the database: without the removal of a retry, the next
-// owner would deliver it again. Errors are storage's.
+// NoteWrite makes AwaitReplication also wait for everything written to the database so far. It is
+// for consumers that store the outcome of a row in the database: if the removal of a retry entry
+// were not replicated, the next owner would deliver the row again. NoteWrite returns only storage
+// errors.
 func (c *Cursor) NoteWrite() error {
 	return c.db.View(func(tx *storage.ReadTx) error {
 		last, err := c.db.Store().LastEtag(tx)

@@ -12,23 +12,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Counters and time series lie in rows that hold many writes, and each replica divides them in its own way. So a vector does not name a version of such a row, and neither cuts nor
-// lists can speak for it. A position has one more vector instead: all that the owner knew in a snapshot whose rows are all done. Any row inside it has only writes that were handled.
+// A part is a stored row of counters or of a time series. Such a row holds many writes, and each
+// replica divides the writes among rows differently. A change vector therefore does not identify a
+// version of a part, and neither cuts nor version lists can cover it. Instead, a position has one
+// more vector, position.parts: the owner's known vector in a snapshot whose rows are all done. A
+// part that this vector contains has only handled writes.
 //
-// A new owner may lack one of those writes, and deliver the older value together with another write. So it claims no more than it has, and sees to it that no replica passes over
-// rows by its etags or bookmarks: the write comes again, whoever has it.
+// A new owner may lack one of those writes, and deliver the older value together with another
+// write. It therefore lowers the vector to what it has, and discards the position's etags and
+// bookmarks so that no replica skips rows because of them. The write is then delivered again by any
+// later owner that has it.
 
-// Part says what has changed of a document's counters or time series. A consumer sets values by it, so that repeats do no harm.
+// Part describes a change to a document's counters or time series. Consumers use it to set absolute
+// values, so duplicates are harmless.
 type Part struct {
-	// Counters are those of the group that has changed, also the deleted ones, whose Parts are not live.
+	// Counters holds all counters of the changed group, including deleted ones, whose Parts are not
+	// live.
 	Counters []counter.Counter
 
-	// Series is a name in lower case. Its entries from From to To, both included, have changed. Only if Cleared may some have gone.
+	// Series is the lower-case name of a time series whose entries in [From, To] have changed.
+	// Entries may have been deleted only if Cleared is set.
 	Series   string
 	From, To timeseries.Instant
 	Cleared  bool
 
-	// Early says that the row of the document itself is yet to come.
+	// BeforeDocument indicates that the document's own row comes later in the feed.
 	Early bool
 }
 
@@ -57,7 +65,8 @@ func (s Source) partSteps(tx storage.Tx, store *bundle.Store, after int64) iter.
 	}
 }
 
-// ownerStep returns the step of the document that a part belongs to. Its doc is nil if the source has none.
+// ownerStep returns the step of the document that a part belongs to. Its doc is nil if the document
+// is not in the source.
 func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, error) {
 	if found, ok, err := s.stepOf(tx, store, id); err != nil || ok {
 		return found, err
@@ -70,8 +79,11 @@ func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, 
 	return step{}, nil
 }
 
-// decodePart completes the row of a document. That of one which is gone becomes its delete: it may come back before that is read, and the consumer must then have nothing of
-// it, or it would not ask for this change. One in conflict has no body.
+// decodePart adds the part to row, which holds the owning document.
+//
+// If the document is deleted, the row becomes its delete. The document may be recreated before its
+// tombstone is read, and the consumer must then hold nothing of it, or it would not request this
+// change. The row of a document in conflict has no body.
 func decodePart(store *bundle.Store, step *step, row *Row) (err error) {
 	part := &Part{Early: row.Etag > step.etag, Cleared: step.part.Kind == bundle.DeletedRanges}
 	if step.doc.Kind == docstore.StepInConflict {
@@ -94,23 +106,24 @@ func decodePart(store *bundle.Store, step *step, row *Row) (err error) {
 	return nil
 }
 
-// partClaims are what a cursor's next position says of parts.
+// partProgress is the state from which a cursor computes position.parts.
 type partClaims struct {
 	handled vector
-	marks   []mark // the oldest, so that one gets through under load, and the newest
-	reach   vector // contains the rows that were yielded
+	marks   []mark // at most two: the oldest, so that one is promoted even under load, and the newest
+	reach   vector // upper bound of the parts that were yielded
 }
 
-// mark is a snapshot of which all rows were yielded.
+// partCheckpoint describes a snapshot whose rows have all been yielded.
 type mark struct {
 	known vector
 	last  int64
 }
 
-// isBehind tells whether the replica did not know yet that it has all writes in some row.
+// isBehind reports whether some yielded part has writes that p.handled does not contain yet.
 func (p *partClaims) isBehind() bool { return !docstore.Contains(p.handled, p.reach) }
 
-// accept takes the marks up to an etag before which no row is open, and returns what is handled.
+// promote applies the checkpoints up to front, the etag up to which no row is open, and returns the
+// handled vector.
 func (p *partClaims) accept(front int64) vector {
 	for len(p.marks) > 0 && p.marks[0].last <= front {
 		p.handled, p.marks = p.marks[0].known, p.marks[1:]
@@ -118,7 +131,7 @@ func (p *partClaims) accept(front int64) vector {
 	return p.handled
 }
 
-// markParts notes a snapshot that was read to its end.
+// checkpointParts records that Read has reached the end of the snapshot tx.
 func (c *Cursor) markParts(tx storage.Tx, last int64) error {
 	if !c.source.hasParts() {
 		return nil
@@ -126,14 +139,15 @@ func (c *Cursor) markParts(tx storage.Tx, last int64) error {
 	known, err := knownIn(tx, c.db.Store())
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err == nil && c.at >= c.upto { // else it was rewound meanwhile
+	if err == nil && c.at >= c.upto { // otherwise the cursor was rewound in the meantime
 		c.parts.accept(c.front())
 		c.parts.marks = append(c.parts.marks[:min(len(c.parts.marks), 1)], mark{known: withoutZeros(known), last: last})
 	}
 	return err
 }
 
-// markPartsIfIdle takes in what the replica has learned since the last Read, if no row waits.
+// checkpointPartsIfIdle picks up advances of the replica's known vector since the last Read,
+// provided that no row is open or pending.
 func (c *Cursor) markPartsIfIdle() error {
 	c.mu.Lock()
 	at, isDue := c.at, c.parts.isBehind() && c.front() == c.upto && c.at == c.upto
@@ -149,7 +163,8 @@ func (c *Cursor) markPartsIfIdle() error {
 	})
 }
 
-// takeOverParts fits a position of another owner to this replica.
+// takeOverParts adapts a position that another owner saved to this replica. See the comment at the
+// top of the file.
 func (p *position) takeOverParts(tx storage.Tx, store *bundle.Store, s Source) error {
 	tag, id := store.Owner()
 	if !s.hasParts() || !slices.ContainsFunc(p.read, func(e changevector.Entry) bool { return e.Tag != tag || e.DatabaseID != id }) {
@@ -159,7 +174,8 @@ func (p *position) takeOverParts(tx storage.Tx, store *bundle.Store, s Source) e
 	if err != nil {
 		return err
 	}
-	// A document that arrives after its parts must come as a row, too: they were passed over.
+	// Parts that arrive before their document are skipped, so the document must be delivered as a
+	// row when it arrives.
 	for i := range p.cuts {
 		p.cuts[i].done = withoutZeros(changevector.Least(p.cuts[i].done, known))
 	}

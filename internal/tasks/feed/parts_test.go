@@ -18,7 +18,7 @@ func TestCursor_SeveralCollections(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	c := a.cursor(several, "")
 	var ids []string
-	for i := range 40 { // more than the first pieces of a lane
+	for i := range 40 { // more than the first chunks that a mergeInput buffers
 		id := fmt.Sprint(i)
 		if a.put([]string{"Items", "Others", "Items", "Third"}[i%4], id); i%4 != 3 {
 			ids = append(ids, id)
@@ -61,7 +61,7 @@ func (r *replica) increment(id string) {
 	r.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "n", Value: 1}}})
 }
 
-// totals takes all rows, and wants the values of those that are counters.
+// wantTotals reads and closes all rows, and checks the values of the counter rows.
 func (c cursor) totals(want ...int64) {
 	c.r.g.t.Helper()
 	var got []int64
@@ -94,7 +94,8 @@ func TestCursor_CountersAfterAMove(t *testing.T) {
 	c.cursor(several, position).totals()
 	must(t, feed.FollowOnce(t.Context(), c.DB, feed.Task{Name: "t", Source: several, Position: position}))
 
-	// B lacks the second increment, and its document takes the older value along. Whoever has the increment must bring it again.
+	// B lacks the second increment, so its document is delivered with the older value. Any replica
+	// that has the increment must deliver it again.
 	b.put("Items", "x")
 	second := b.cursor(several, position)
 	second.totals()

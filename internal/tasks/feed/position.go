@@ -13,35 +13,43 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// position says what need not be delivered again. Each cut and each listed version is true by itself, so leaving one out can only cause repeats.
+// position describes the versions that need not be delivered again. Each cut and each listed
+// version is valid on its own, so omitting one can cause duplicates but never a gap. The field
+// names match docs/format/position.md.
 type position struct {
-	epoch  uint64    // drawn when the task starts or restarts; 0: it has not
-	since  time.Time // what was last modified before this is left out; zero: nothing is
-	read   vector    // for each replica: its rows up to this etag are closed. It means nothing on the others
-	cuts   []cut     // the oldest first
-	beyond versions  // handled, and covered by no cut
-	reach  vector    // contains all such versions, also those for which beyond has no room; see behind.go
-	parts  vector    // contains writes to counters and time series that are all handled; see parts.go
+	epoch  uint64    // random, chosen when the task starts or restarts; 0 if it has not started
+	since  time.Time // versions last modified before this time are skipped; zero skips none
+	read   vector    // per replica, the local etag up to which its rows are closed; meaningless on other replicas
+	cuts   []cut     // oldest first
+	beyond versions  // handled versions that no cut covers
+	// upper bound of all such versions, including any that did not fit into beyond; see catch_up.go
+	reach vector
+	parts vector // counter and time series writes contained in this vector are handled; see parts.go
 }
 
-// cut is what one replica has found in one snapshot: each version inside done, but for those in owed, was handled, or was replaced by one that a second replica has.
+// cut is the result of one replica's scan of one snapshot. Every version that done contains, except
+// for the versions listed in owed, was either handled or superseded by a version that a second
+// replica has.
 //
-// Cuts are never merged: the result of a conflict has no entry of its own, so it may be inside the merge of two cuts though no owner has seen it.
+// Cuts are never merged. A resolved conflict gets no change vector entry of its own, so the merge
+// of two cuts could contain it although no owner has seen it.
 type cut struct {
 	done       vector
 	owed       versions
-	departures bool // it also speaks for documents that have left the collection
+	departures bool // the cut also covers documents that have left the collection
 }
 
-// version is a row as positions see it.
+// version identifies a row within a position.
 type version struct {
-	vector    vector
-	departure bool // the vector is that of the document in its new collection, which may have changed since
-	local     bool // other replicas do not have it under this vector, so no cut covers it
-	part      bool // it is of counters or a time series, and local
+	vector vector
+	// the document left the collection; vector is from its new collection, and may have changed
+	// since
+	departure bool
+	local     bool // other replicas do not have the row under this vector, so no cut covers it
+	part      bool // the row holds counters or time series; implies local
 }
 
-// versionOf returns a version that is valid until p is used again.
+// versionOf returns the version of a step. The result is valid until p is used again.
 func versionOf(step *docstore.Step, p *parser) (version, error) {
 	v, err := p.parse(step.Vector())
 	isEmpty := !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Etag > 0 })
@@ -52,7 +60,7 @@ func (c *cut) covers(v version) bool {
 	return !v.local && (c.departures || !v.departure) && docstore.Contains(c.done, v.vector) && (len(c.owed) == 0 || !c.owed.has(v.vector))
 }
 
-// replaces tells whether little is lost when old goes.
+// supersedes reports whether old can be discarded in favor of c with little loss of coverage.
 func (c *cut) replaces(old *cut) bool {
 	return (c.departures || !old.departures) && docstore.Contains(c.done, old.done)
 }
@@ -66,7 +74,7 @@ func covered(cuts []cut, v version) bool {
 	return false
 }
 
-// waits tells whether a step of a source is still to be handled.
+// isPending reports whether a step belongs to s and has not been handled yet.
 func (p *position) waits(s Source, step *step, with *parser) (v version, ok bool, err error) {
 	if !s.has(step) {
 		return v, false, nil
@@ -84,7 +92,8 @@ func (p *position) waits(s Source, step *step, with *parser) (v version, ok bool
 	return v, !covered(p.cuts, v) && (len(p.beyond) == 0 || !p.beyond.has(v.vector)), nil
 }
 
-// resume fits a position to a replica, and returns two etags there up to which nothing waits: that of its bookmark, and that up to which it has read as the owner.
+// resume adapts p to this replica, and returns two local etags up to which no row is pending: the
+// replica's bookmark, and the etag that it reached when it was the owner.
 func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmark, read int64, err error) {
 	last, err := store.LastEtag(tx)
 	if err != nil {
@@ -93,7 +102,7 @@ func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmar
 	tag, id := store.Owner()
 	isAhead := func(v vector) bool { return v.Etag(tag, id) > last }
 	if isAhead(p.read) || isAhead(p.reach) || isAhead(p.parts) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.done) }) {
-		*p = position{since: p.since} // older files were put back, and etags are given a second time
+		*p = position{since: p.since} // older files were restored, so etags are being reused
 	}
 	if read = p.read.Etag(tag, id); planted.Is(planted.ForeignEtag) && len(p.read) > 0 {
 		read = min(last, p.read[0].Etag)
@@ -104,14 +113,16 @@ func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmar
 	return bookmark, read, err
 }
 
-// newEpoch tells a start from all others, so that no bookmark of an earlier one counts.
+// newEpoch returns a random nonzero ID for a start of a task, which invalidates the bookmarks of
+// earlier starts.
 func newEpoch() uint64 {
 	var b [8]byte
-	_, _ = rand.Read(b[:]) // it never fails
+	_, _ = rand.Read(b[:]) // never fails
 	return binary.BigEndian.Uint64(b[:]) | 1
 }
 
-// Rewound returns an earlier position of a task so that it can take the place of a later one: the bookmarks that replicas have made since do not count for it. The error is a *PositionError.
+// Rewound prepares an earlier position of a task to replace a later one. It assigns a new epoch, so
+// that bookmarks written since then do not apply. Any error is a *PositionError.
 func Rewound(text string) (string, error) {
 	p, err := decode(text)
 	if err != nil {
@@ -121,7 +132,9 @@ func Rewound(text string) (string, error) {
 	return encode(p, p.beyond), nil
 }
 
-// ChangeVector returns a vector that contains only what a position has handled, so that another task can start from it. It is empty at the beginning, and for what is no position.
+// ChangeVector returns a change vector that contains only versions which the position has handled,
+// so that another task can start from it. It returns "" for the initial position and for invalid
+// input.
 func ChangeVector(text string) string {
 	p, err := decode(text)
 	if err != nil || len(p.cuts) == 0 {

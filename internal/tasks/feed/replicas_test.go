@@ -27,12 +27,13 @@ func must(t testing.TB, err error) {
 
 var began = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// group is real databases, between which the test carries batches by the rules of replication.
+// group is a set of real databases. The test moves batches between them, following the rules of
+// replication.
 type group struct {
 	t        testing.TB
 	replicas []*replica
-	made     int          // replicas so far
-	elapsed  atomic.Int64 // since began; followers read the clock, too
+	made     int          // number of replicas created so far
+	elapsed  atomic.Int64 // time since baseTime; atomic because followers read the clock too
 }
 
 func (g *group) now() time.Time { return began.Add(time.Duration(g.elapsed.Load())) }
@@ -42,7 +43,7 @@ type replica struct {
 	g       *group
 	tag     string
 	disk    *memfs.FS
-	copied  map[*replica]int64 // up to which snapshot another one has the writes of this one
+	copied  map[*replica]int64 // per replica, the snapshot etag up to which it has this replica's writes
 	changed chan struct{}
 }
 
@@ -74,7 +75,6 @@ func (r *replica) open(id string) {
 	r.Store().SetGrouped(true)
 }
 
-// Copied implements feed.Replicas.
 func (r *replica) Copied() (etag int64, live bool, changed <-chan struct{}) {
 	for _, other := range r.g.replicas {
 		etag = max(etag, r.copied[other])
@@ -82,7 +82,6 @@ func (r *replica) Copied() (etag int64, live bool, changed <-chan struct{}) {
 	return etag, true, r.changed
 }
 
-// CopiedByAll implements feed.Replicas.
 func (r *replica) CopiedByAll() int64 { return 0 }
 
 func (r *replica) do(cmd database.Command) {
@@ -116,7 +115,7 @@ func (r *replica) put(collection string, ids ...string) {
 
 func (r *replica) delete(id string) { r.do(&database.Delete{ID: id}) }
 
-// fill writes the documents items/from up to, and without, items/to.
+// fill writes the documents items/N for N in [from, to).
 func (r *replica) fill(from, to int, value string) {
 	r.g.t.Helper()
 	data := body("Items", value)
@@ -129,7 +128,8 @@ func (r *replica) fill(from, to int, value string) {
 	}
 }
 
-// send carries at most so many changes to another replica: those written here, and with relay those of others. It is true if there were any.
+// send replicates up to limit changes to another replica: r's own writes and, if relay is set,
+// writes from other replicas. It reports whether any change was new to the receiver.
 func (r *replica) send(to *replica, most int, relay bool) bool {
 	t, store := r.g.t, r.Store()
 	cmd := &database.Replicated{Source: r.ID()}
@@ -186,7 +186,7 @@ func (r *replica) send(to *replica, most int, relay bool) bool {
 	return len(cmd.Items) > cmd.Repeated
 }
 
-// sync carries everything everywhere.
+// sync replicates until all replicas have all changes.
 func (g *group) sync() {
 	for more := true; more; {
 		more = false
@@ -198,7 +198,7 @@ func (g *group) sync() {
 	}
 }
 
-// cursor is a feed.Cursor with short ways to use it.
+// cursor wraps a feed.Cursor with test helpers.
 type cursor struct {
 	*feed.Cursor
 	r *replica
@@ -216,7 +216,7 @@ func (r *replica) cursor(source feed.Source, position string) cursor {
 	return cursor{c, r}
 }
 
-// read returns the next rows, without what lies in pages.
+// read returns up to limit rows, without the fields that point into storage pages.
 func (c cursor) read(most int) (rows []feed.Row) {
 	for first := true; len(rows) < most && (first || !c.CaughtUp()); first = false {
 		c.r.view(func(tx *storage.ReadTx) {
@@ -235,7 +235,8 @@ func (c cursor) read(most int) (rows []feed.Row) {
 	return rows
 }
 
-// take reads rows and is done with them. It returns their IDs, those of deletes with a minus before.
+// consume reads up to limit rows, marks them done and returns their IDs. Deletes have a leading
+// "-".
 func (c cursor) take(most int) (ids []string) {
 	for _, row := range c.read(most) {
 		if c.Done(row.Etag); row.Deleted {

@@ -11,38 +11,43 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Source says what a task follows.
+// Source selects the changes that a task reads.
 type Source struct {
-	Collection string // in any casing. Empty: all but @hilo and the bookkeeping of tasks
-	// Collections are several different ones, in the place of Collection. A document that moves between them has not left.
+	Collection string // case-insensitive; empty means all collections except @hilo and the tasks' own bookkeeping
+	// Collections lists several distinct collections, as an alternative to Collection. A document
+	// that moves between them does not count as having left.
 	Collections []string
-	NoSystem    bool // of all collections, those of the server are left out: their names begin with @
-	Deletes     bool // also documents that were deleted, or have left the collection
-	Revisions   bool // revisions in place of documents. Deletes are among them anyway
+	NoSystem    bool // when reading all collections, skip system collections, whose names begin with @
+	Deletes     bool // include documents that were deleted or have left the collection
+	Revisions   bool // read revisions instead of documents; deletes are then always included
 
-	// Counters and TimeSeries add rows that have a Part. They do not go with Revisions.
+	// Counters and TimeSeries add rows that have a Part. They cannot be combined with Revisions.
 	Counters, TimeSeries bool
 
-	// PositionBytes bounds the text of a position, to 512 at least. Default and most: PositionBytesMax.
+	// PositionBytes limits the size of an encoded position. The minimum is 512; the default and
+	// maximum is PositionBytesMax.
 	PositionBytes int
 }
 
-// Row is a document as it is now, its delete, or one of its revisions.
+// Row is the current version of a document, its deletion, or one of its revisions.
 type Row struct {
-	// Etag is that of this replica, and tells rows apart. Data and Extensions are valid until the transaction ends.
+	// Etag is local to this replica and identifies the row. Data and Extensions are valid until the
+	// transaction ends.
 	docstore.Document
-	Deleted  bool               // Data is nil
-	Previous *docstore.Document // of a revision; nil for the first, and after a delete
-	// Part is set if it is counters or a time series of the document that have changed. Etag is that of this change then. No other row of the document stands for it.
+	Deleted  bool               // if set, Data is nil
+	Previous *docstore.Document // the preceding revision; nil for the first revision and after a delete
+	// Part is set if the change is to the document's counters or time series. Etag is then the etag
+	// of that change, and no other row of the document supersedes it.
 	Part *Part
-	// Again says that the row is from Get, where it stands for all rows of its document, also those with a Part.
+	// Refetched indicates that the row came from Get. It then represents all rows of its document,
+	// including those with a Part.
 	Again bool
 }
 
-// isAll tells whether it names no collection.
+// isAll reports whether s reads all collections.
 func (s Source) isAll() bool { return s.Collection == "" && len(s.Collections) == 0 }
 
-// followed returns the collections; the empty name stands for all.
+// collectionNames returns the collections of s. The empty name means all collections.
 func (s Source) followed() []string {
 	if len(s.Collections) > 0 {
 		return s.Collections
@@ -50,18 +55,18 @@ func (s Source) followed() []string {
 	return []string{s.Collection}
 }
 
-// names tells whether a collection is one of those that it names.
+// hasCollection reports whether s names the given collection.
 func (s Source) names(collection string) bool {
 	folded := docstore.Folded(collection)
 	return slices.ContainsFunc(s.followed(), func(name string) bool { return bytes.Equal(docstore.Folded(name), folded) })
 }
 
-// holds tells whether the row of a step is in one of Collections.
+// isInCollections reports whether the row of a step is in one of s.Collections.
 func (s Source) holds(doc *docstore.Step) bool {
 	return slices.ContainsFunc(s.Collections, func(name string) bool { return doc.IsIn(string(docstore.Folded(name))) })
 }
 
-// bell returns the collection whose writes are waited for.
+// watchedCollection returns the collection whose writes wake the cursor, or "" for all collections.
 func (s Source) bell() string {
 	if names := s.followed(); len(names) == 1 {
 		return names[0]
@@ -69,7 +74,8 @@ func (s Source) bell() string {
 	return ""
 }
 
-// isPicky tells whether the bell also rings for writes that a task must not be woken by: those may be its own.
+// needsWakeFilter reports whether watchedCollection also matches writes that must not wake the
+// task. Those writes may be the task's own.
 func (s Source) isPicky() bool { return len(s.Collections) > 1 || s.isAll() && s.NoSystem }
 
 func (s Source) positionBytes() int {
@@ -79,13 +85,14 @@ func (s Source) positionBytes() int {
 	return min(max(s.PositionBytes, positionBytesMin), PositionBytesMax)
 }
 
-// has tells whether a step belongs to the source.
+// includes reports whether a step belongs to the source.
 func (s Source) has(step *step) bool {
 	doc := step.doc
 	switch {
 	case doc == nil, s.isAll() && (isOfServer(doc) || s.NoSystem && doc.IsInSystem()):
 		return false
-	case doc.Kind == docstore.StepLeft && len(s.Collections) > 1 && s.holds(doc): // its step in the other collection stands for this one
+	case doc.Kind == docstore.StepLeft && len(s.Collections) > 1 && s.holds(doc):
+		// the step in the other collection supersedes this one
 		return false
 	}
 	return s.Deletes || doc.Kind == docstore.StepWritten || doc.Kind == docstore.StepInConflict
@@ -95,7 +102,7 @@ func isOfServer(doc *docstore.Step) bool {
 	return doc.IsIn(docstore.HiLoCollection) || doc.IsBookkeeping()
 }
 
-// decode fills a row. previous is memory for its Previous.
+// decode fills row from step. previous provides the memory for row.Previous.
 func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row, previous *docstore.Document) (err error) {
 	if row.Document, err = store.DocumentOfStep(tx, step.doc); err != nil {
 		return err
@@ -120,7 +127,8 @@ func (s Source) decode(tx storage.Tx, store *bundle.Store, step *step, row *Row,
 	return err
 }
 
-// bookmark returns the key under which replicas note how far a position has come in their own feed. A restart or another source has another one.
+// bookmarkKey returns the key under which each replica stores how far a position extends in its own
+// feed. The key changes with the epoch and with the source.
 func (s Source) bookmark(epoch uint64) bundle.BookmarkKey {
 	text := fmt.Appendf(nil, "%d %t %t %s", epoch, s.Deletes, s.Revisions, docstore.Folded(s.Collection))
 	if len(s.Collections) > 0 || s.NoSystem || s.hasParts() {

@@ -11,20 +11,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Starting points besides change vectors and times.
+// Named starting points. Start also accepts change vectors and times.
 const (
 	BeginningOfTime = "BeginningOfTime"
 	LastDocument    = "LastDocument"
 )
 
-// Start returns the position of a starting point:
+// Start returns the position for a starting point. Depending on from, the task receives:
+//   - "" or BeginningOfTime: everything
+//   - LastDocument: the versions that this replica does not have yet
+//   - a change vector: the versions that it does not contain
+//   - an ISO 8601 time or date: the versions last modified at or after that time
 //
-//   - empty or BeginningOfTime: everything
-//   - LastDocument: what this replica does not have yet
-//   - a change vector: what it does not contain
-//   - an ISO 8601 time or date: what was last modified then or later
-//
-// Each start needs a call of its own: replicas remember how far they have come since it. Errors: *StartError, and storage's.
+// Call Start for every start of a task instead of reusing its result, because replicas keep
+// bookmarks for each start. It returns a *StartError or a storage error.
 func Start(db *database.DB, from string) (text string, err error) {
 	if from == "" || strings.EqualFold(from, BeginningOfTime) {
 		return "", nil
@@ -56,7 +56,8 @@ func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 	p.cuts = []cut{{done: known, departures: true}}
 	tag, id := store.Owner()
 	for _, e := range known {
-		if e.Tag != tag || e.DatabaseID != id { // up to where it has sent all, so that it need not look for that place
+		// use the etag up to which that replica has sent everything, which saves it a scan
+		if e.Tag != tag || e.DatabaseID != id {
 			sent, err := store.PositionOf(tx, e.DatabaseID)
 			if err != nil {
 				return err
@@ -92,7 +93,8 @@ func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) e
 	return err
 }
 
-// knownIn returns a vector of whose writes the replica has all, or later versions.
+// knownIn returns a vector such that the replica has every write in it, or a later version of the
+// same item.
 func knownIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 	known, err := store.Known(tx)
 	if err != nil {
@@ -102,8 +104,9 @@ func knownIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 	return changevector.Merge(known, made), err
 }
 
-// isPlain tells whether each document and tombstone has its own etag in its vector: nothing has ever come from another replica or a cluster-wide transaction, and the files
-// have always had this ID.
+// isSingleWriter reports whether the change vector of every document and tombstone contains its
+// local etag. That holds if nothing ever came from another replica or a cluster-wide transaction,
+// and the files have always had the same ID.
 func isPlain(tx storage.Tx, store *bundle.Store) (bool, error) {
 	made, err := store.Made(tx)
 	tag, id := store.Owner()

@@ -8,15 +8,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// step is a row before it is decoded.
+// step is an entry of the change feed that has not been decoded into a Row yet.
 type step struct {
 	etag       int64
-	doc        *docstore.Step // of a part: that of its document; nil if there is none
-	collection string         // in whose feed it is
+	doc        *docstore.Step // for a part, the step of its document, or nil if there is none
+	collection string         // the collection whose feed contains the step
 	part       *bundle.Change
 }
 
-// steps yields the steps after an etag, also those that has refuses. The step is used again for the next one.
+// steps yields the steps after an etag, including those that includes rejects. The step is reused
+// between iterations.
 func (s Source) steps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2[*step, error] {
 	if len(s.Collections) <= 1 && !s.hasParts() {
 		return s.stepsIn(tx, store, s.bell(), after)
@@ -53,7 +54,8 @@ func (s Source) stepsIn(tx storage.Tx, store *bundle.Store, collection string, a
 	}
 }
 
-// merge yields the steps of all lanes by etag. One write can be a step in two collections, as it has left one of them: that is yielded once.
+// merge yields the steps of all inputs in etag order. A write that moves a document between
+// collections is a step in both, and is yielded only once.
 func (s Source) merge(lanes []*lane, yield func(*step, error) bool) error {
 	for last := int64(-1); ; {
 		var first *lane
@@ -76,16 +78,16 @@ func (s Source) merge(lanes []*lane, yield func(*step, error) bool) error {
 	}
 }
 
-// lane is a sequence of steps that is read ahead in pieces, which grow.
+// mergeInput is one input of merge. It buffers its steps in chunks of increasing size.
 type lane struct {
 	open  func(after int64) iter.Seq2[*step, error]
-	after int64 // etag of the last one of next
+	after int64 // etag of the last buffered step
 	next  []keptStep
-	at    int // in next
+	at    int // index of the current step in buffer
 	ended bool
 }
 
-// keptStep is a step with what it points to.
+// bufferedStep is a step with its own copies of the values that it points to.
 type keptStep struct {
 	step
 	ownDoc  docstore.Step
@@ -130,7 +132,7 @@ func (l *lane) fill() error {
 	return nil
 }
 
-// hasAfter tells whether Read would find anything after an etag.
+// hasAfter reports whether Read may find a row after an etag.
 func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool, error) {
 	passed := 0
 	for next, err := range s.steps(tx, store, after) {
@@ -141,7 +143,7 @@ func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool,
 	return false, nil
 }
 
-// stepOf returns the last step of a document in the collections.
+// stepOf returns the latest step of a document in the source's collections.
 func (s Source) stepOf(tx storage.Tx, store *bundle.Store, id string) (last step, found bool, err error) {
 	for _, name := range s.followed() {
 		doc, ok, err := store.StepOf(tx, name, id)
@@ -160,7 +162,7 @@ func (s Source) revisionStep(tx storage.Tx, store *bundle.Store, id string, etag
 	return step{etag: doc.Etag, doc: &doc}, ok, err
 }
 
-// count counts documents and deletes after an etag, up to about lagDocumentsMax in each collection.
+// count counts the documents and deletes after an etag, up to about lagDocumentsMax per collection.
 func (s Source) count(tx storage.Tx, store *bundle.Store, after int64) (total int64, err error) {
 	for _, name := range s.followed() {
 		n, err := store.CountSteps(tx, name, s.Deletes, s.Revisions, after, lagDocumentsMax)

@@ -9,36 +9,44 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// A survey makes a cut by looking: it takes all that the replica knows in one snapshot, and lowers that until no row of the snapshot that waits is inside, or lists the row as owed.
+// This file computes cuts. A scan starts with the replica's known vector in one snapshot. For each
+// pending row of the snapshot, it either lowers the vector until it no longer contains the row, or
+// lists the row as an exception in cut.owed.
 //
-// Take any version inside such a cut that is not owed. The replica knows its writes, so it has that version or a newer one. If it has that version, the row does not wait: it was handled.
-// If it has a newer one, nobody needs the old one, provided that the newer one is not lost; so the cut is used only when a second replica has the snapshot's writes.
+// The result is safe. Take any version that the cut contains and does not list as an exception. The
+// replica knows all writes of that version, so it stores either the version itself or a newer one:
+//   - If it stores the version itself, the row is not pending, so it was handled.
+//   - If it stores a newer version, no consumer needs the old one, provided that the newer one is
+//     not lost. That is why a cut is used only after a second replica has the snapshot's writes.
 //
-// This assumes nothing about the order in which writes have arrived. The price is one look at each row that waits, of which little is kept.
+// The argument makes no assumption about the order in which writes arrived. The cost is one visit
+// to each pending row, and only a small summary of those rows is kept in memory.
 
-// ahead is what a cursor knows of the rows that it has not read yet.
+// lookahead summarizes the pending rows that the cursor has not read yet.
 type ahead struct {
-	upto       int64 // rows up to this etag were looked at
+	upto       int64 // rows up to this etag were scanned
 	parser     parser
 	limiter    limiter
 	stairs     []stairs
 	stragglers []yielded
-	departure  int64 // etag of the last one
+	departure  int64 // etag of the last row whose document left the collection
 }
 
-// stairs are the limits that rows put on the entry of one replica. They rise, so the first that is left is the lowest.
+// watermarks holds the limits that unread rows put on one replica's entry in a cut. The limits are
+// ascending, so the first remaining one is the minimum, as in a sliding-window minimum queue.
 type stairs struct {
 	replica changevector.Entry
 	steps   []stair
 }
 
-// stair is a limit that holds until the row with an etag has been read.
+// watermark is a limit that applies until the row with the etag until has been read.
 type stair struct {
 	limit, until int64
 	rows         int
 }
 
-// add notes the limit of a row. Later rows share a stair, which holds the cut back a little: n rows take some √n of them.
+// add records the limit of a row. To save memory, later rows share a watermark, which keeps the cut
+// slightly lower than necessary: n rows need about √n watermarks.
 func (s *stairs) add(limit, etag int64) {
 	n := len(s.steps)
 	for n > 0 && s.steps[n-1].limit >= limit {
@@ -71,7 +79,7 @@ func (a *ahead) add(etag int64, v version) {
 	a.stairs[i].add(limit.Etag, etag)
 }
 
-// forget drops what it knows of rows that have been read.
+// discardUpTo discards the information about rows that have been read.
 func (a *ahead) forget(upto int64) {
 	a.upto = max(a.upto, upto)
 	a.stragglers = slices.DeleteFunc(a.stragglers, func(r yielded) bool { return r.etag <= upto })
@@ -83,7 +91,8 @@ func (a *ahead) forget(upto int64) {
 	a.stairs = slices.DeleteFunc(a.stairs, func(s stairs) bool { return len(s.steps) == 0 })
 }
 
-// waiting is what keeps a cut from being all that the replica knows.
+// cutConstraints collects what pending rows require of a cut: upper limits for its entries,
+// versions to list as exceptions, and whether a departure is pending.
 type waiting struct {
 	limits     vector
 	owed       []vector
@@ -98,7 +107,8 @@ func (w *waiting) limit(e changevector.Entry) {
 	}
 }
 
-// openRows returns what the open rows say, and the etag after which rows have not been read.
+// openRowConstraints returns the constraints from the open rows, and the etag after which rows are
+// unread.
 func (c *Cursor) openRows() (w waiting, upto int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -118,11 +128,14 @@ func (c *Cursor) openRows() (w waiting, upto int64) {
 	return w, c.upto
 }
 
-// survey looks at some of the rows ahead. When it has seen the last one, it offers a cut, and is true.
+// scan visits a bounded number of unread rows. If it reaches the last one, it adds a pending cut
+// and returns true.
 func (c *Cursor) survey() (ended bool, err error) {
 	c.surveying.Lock()
 	defer c.surveying.Unlock()
-	w, upto := c.openRows() // before the snapshot, which so has whatever stands for a row that was dropped
+	// Must precede the snapshot, so that the snapshot has the write that superseded any dropped
+	// row.
+	w, upto := c.openRows()
 	c.ahead.forget(upto)
 	err = c.db.View(func(tx *storage.ReadTx) error {
 		last, err := c.db.Store().LastEtag(tx)
@@ -148,7 +161,8 @@ func (c *Cursor) survey() (ended bool, err error) {
 	return ended, err
 }
 
-// lookAhead adds the rows after upto to w. It is false if there are more than one visit takes.
+// scanUnread adds the constraints from the rows after upto to w. It returns false if it stopped
+// after scanRowsMax rows.
 func (c *Cursor) lookAhead(tx storage.Tx, w *waiting, upto, last int64) (bool, error) {
 	a, store := &c.ahead, c.db.Store()
 	if plain, err := isPlain(tx, store); err != nil || plain && !c.source.Revisions {
@@ -186,7 +200,9 @@ func (c *Cursor) lookAhead(tx storage.Tx, w *waiting, upto, last int64) (bool, e
 	return true, nil
 }
 
-// oweConflicts lists what documents in conflict may become without another write: the merge of their versions, if another replica has decided. It is false if they are too many.
+// excludeConflicts adds an exception for each document in conflict. Such a document can get the
+// merge of its versions' vectors without a new write, if another replica resolves the conflict.
+// excludeConflicts returns false if there are too many conflicting versions.
 func (c *Cursor) oweConflicts(tx storage.Tx, w *waiting) (bool, error) {
 	if c.source.Revisions {
 		return true, nil
@@ -213,7 +229,7 @@ func (c *Cursor) oweConflicts(tx storage.Tx, w *waiting) (bool, error) {
 	return true, nil
 }
 
-// cut returns as much of known as has nothing that waits.
+// cut returns the largest cut within known that satisfies the constraints.
 func (w *waiting) cut(known vector) cut {
 	done := slices.Clone(known)
 	for _, limit := range w.limits {

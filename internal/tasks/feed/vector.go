@@ -11,13 +11,15 @@ import (
 
 type vector = changevector.Vector
 
-// parser reads the change vectors of rows. Once it has met the replicas, it allocates nothing.
+// parser parses the change vectors of rows. It caches replica names, and does not allocate once it
+// has seen all of them.
 type parser struct {
 	names  vector
 	parsed vector
 }
 
-// parse returns a vector that is valid until the next call. Writes of other groups are left out: what they have sent has an entry of the replica that received it.
+// parse returns a vector that is valid until the next call. It omits the entries of other database
+// groups, because a write received from one also has an entry of the receiving replica.
 func (p *parser) parse(text []byte) (vector, error) {
 	if p.parseKnown(text) {
 		return p.parsed, nil
@@ -29,9 +31,10 @@ func (p *parser) parse(text []byte) (vector, error) {
 	return v, err
 }
 
-// parseKnown reads the text that Vector.AppendText writes, if it names no new replica.
+// parseCached is the fast path of parse. It succeeds if text is in the format of Vector.AppendText
+// and names only cached replicas.
 func (p *parser) parseKnown(text []byte) bool {
-	const digitsMax = 18 // no overflow
+	const digitsMax = 18 // prevents int64 overflow
 	p.parsed = p.parsed[:0]
 	for names := p.names; len(text) > 0; names = names[1:] {
 		colon := bytes.IndexByte(text, ':')
@@ -69,7 +72,7 @@ func compareReplicas(a, b changevector.Entry) int {
 	return cmp.Or(strings.Compare(a.Tag, b.Tag), strings.Compare(a.DatabaseID, b.DatabaseID))
 }
 
-// compareVectors is a total order in which vectors of the same replicas stand together.
+// compareVectors is a total order in which vectors with the same replicas are adjacent.
 func compareVectors(a, b vector) int {
 	if c := slices.CompareFunc(a, b, compareReplicas); c != 0 {
 		return c
@@ -77,10 +80,11 @@ func compareVectors(a, b vector) int {
 	return slices.CompareFunc(a, b, func(x, y changevector.Entry) int { return cmp.Compare(x.Etag, y.Etag) })
 }
 
-// versions is a set of change vectors, sorted by compareVectors. A vector names one version of one document, on all replicas.
+// versionSet is a set of change vectors, sorted by compareVectors. A vector identifies the same
+// version of the same document on all replicas.
 type versions []vector
 
-// versionsOf sorts list in place.
+// newVersionSet sorts and deduplicates list in place.
 func versionsOf(list []vector) versions {
 	slices.SortFunc(list, compareVectors)
 	return slices.CompactFunc(list, slices.Equal[vector])
@@ -91,7 +95,7 @@ func (s versions) has(v vector) bool {
 	return ok
 }
 
-// lower makes the entry of limit's replica in v no greater than limit.
+// lower caps the entry of limit's replica in v at limit.Etag.
 func lower(v vector, limit changevector.Entry) {
 	for i := range v {
 		if sameReplica(v[i], limit) {
@@ -100,13 +104,15 @@ func lower(v vector, limit changevector.Entry) {
 	}
 }
 
-// limiter chooses, for each row that waits, the entry that a cut must stay below. Any entry would be right. The best is the one that keeps the fewest earlier rows out of the cut: mostly
-// the row has one that is higher than all before it.
+// limiter chooses, for each pending row, the entry of its vector that a cut must stay below. Any
+// entry would be correct. The best one excludes the fewest earlier rows from the cut, and usually
+// the row has an entry that is higher than those of all earlier rows.
 type limiter struct {
-	top vector // the merge of the rows so far
+	top vector // merge of the vectors seen so far
 }
 
-// limit returns the highest entry that a cut may have. gap is how far that lies behind earlier rows.
+// limit returns the highest entry that a cut may have without containing v. gap is the number of
+// etags by which v's entry trails earlier rows.
 func (l *limiter) limit(v vector) (limit changevector.Entry, gap int64) {
 	for _, e := range v {
 		at := slices.IndexFunc(l.top, func(t changevector.Entry) bool { return sameReplica(t, e) })

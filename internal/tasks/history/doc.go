@@ -1,5 +1,8 @@
-// Package history works on the past of a whole database while others use it: it goes back to a point in time, and removes revisions that are not to be kept.
+// Package history runs revision operations on a whole database while it is in use: it reverts
+// documents to a point in time, and removes revisions that should not be kept.
 //
-// Each function is one long operation: it looks for documents on snapshots, and has commands of package database change them in bounded transactions. What is done to one document
-// is said in package bundle (Store.RevertTo) and docstore (Store.EnforcePolicy). Ended early, an operation leaves each document as it was or done, and can be begun again.
+// Each function is one long-running operation. It finds documents in snapshots, and changes them
+// with database commands in bounded transactions. The logic for a single document is in
+// bundle.Store.RevertTo and docstore.Store.EnforcePolicy. An interrupted operation leaves each
+// document either unchanged or fully processed, and can be run again.
 package history

@@ -31,18 +31,18 @@ func must(t rapid.TB, err error) {
 
 var begin = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
-// state is what a document has, all of which a revert brings back.
+// docState holds the parts of a document that a revert restores.
 type state struct {
 	Text        string
-	Attachments map[string]string // names to contents
+	Attachments map[string]string // content by name
 	Counters    map[string]int64
 }
 
-// machine is a database, and the state of all documents at each second since it was opened.
+// machine is a database with a model that records the state of all documents at each second.
 type machine struct {
 	*databasetest.DB
 	t    rapid.TB
-	past []map[string]state // by second
+	past []map[string]state // indexed by seconds since baseTime
 }
 
 func start(t rapid.TB) *machine {
@@ -52,7 +52,8 @@ func start(t rapid.TB) *machine {
 	return m
 }
 
-// tick begins the next second, in which change is done to one document that is there, or, where there is to be one, also to one that is not.
+// tick advances the clock by a second, and applies change to one document of the model, which need
+// not exist. The document is deleted if change returns false.
 func (m *machine) tick(id string, change func(state) (state, bool)) {
 	m.SetNow(m.Now().Add(time.Second))
 	all := maps.Clone(m.past[len(m.past)-1])
@@ -70,7 +71,7 @@ func (m *machine) put(id, text string) {
 	m.MustPut(id, text)
 }
 
-// with returns a copy in which key has value; an empty value takes it out.
+// with returns a copy of all with key set to value. A zero value deletes the key.
 func with[V comparable](all map[string]V, key string, value V) map[string]V {
 	all = maps.Clone(all)
 	var none V
@@ -87,7 +88,7 @@ func with[V comparable](all map[string]V, key string, value V) map[string]V {
 	return all
 }
 
-// want compares the database with a state of the model, after a check.
+// want checks the database's consistency, and compares its documents with a state of the model.
 func (m *machine) want(want map[string]state) {
 	m.t.Helper()
 	got := map[string]state{}
@@ -118,7 +119,7 @@ func (m *machine) want(want map[string]state) {
 
 var contents = []string{"one", "two", "three"}
 
-// contentOf finds the content by its hash.
+// contentOf returns the entry of contents that has the attachment's hash.
 func contentOf(a bundle.Attachment) string {
 	for _, c := range contents {
 		if a.Hash == sha256.Sum256([]byte(c)) {
@@ -128,7 +129,8 @@ func contentOf(a bundle.Attachment) string {
 	return "unknown"
 }
 
-// TestRevertTo_MatchesModel that remembers every state: whatever happened, also reverts, the database is again as it was.
+// After any sequence of operations, including other reverts, a revert restores the state that the
+// model recorded for that time.
 func TestRevertTo_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -167,7 +169,8 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 					Rest: []byte(text), Hash: sha256.Sum256([]byte(text)), Length: int64(len(text)),
 				}}})
 			},
-			"count": func(t *rapid.T) { // counters that come and go; what changes in between is in no revision
+			// only create and delete counters, because other changes do not create a revision
+			"count": func(t *rapid.T) {
 				id, name := drawID(t), rapid.SampledFrom([]string{"likes", "views"}).Draw(t, "name")
 				s, ok := latest()[id]
 				if !ok {
@@ -198,7 +201,8 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 	})
 }
 
-// TestRevertTo_WithLimitedHistory takes the oldest state that is known, of the collections that are meant.
+// If the target revision was purged, RevertTo uses the oldest one left. It reverts only the
+// selected collections.
 func TestRevertTo_WithLimitedHistory(t *testing.T) {
 	m := start(t)
 	defer m.MustClose()
@@ -216,7 +220,8 @@ func TestRevertTo_WithLimitedHistory(t *testing.T) {
 	m.want(map[string]state{"users/1": {Text: text(3, "Users")}, "orders/1": {Text: text(4, "Orders")}})
 }
 
-// putMany puts n into so many documents in one transaction, in the next second.
+// putMany advances the clock by a second, and writes the value n to many documents in one
+// transaction.
 func (m *machine) putMany(documents, n int) {
 	m.t.Helper()
 	var b database.Batch
@@ -229,7 +234,7 @@ func (m *machine) putMany(documents, n int) {
 	m.MustDo(&b)
 }
 
-// TestRevertTo_ManyDocuments: more than one transaction takes, and than one snapshot shows.
+// The revert spans several transactions and several snapshots.
 func TestRevertTo_ManyDocuments(t *testing.T) {
 	m := start(t)
 	defer m.MustClose()
@@ -243,16 +248,17 @@ func TestRevertTo_ManyDocuments(t *testing.T) {
 	}
 }
 
-// TestRevertTo_WhileOthersWrite: a document that is written meanwhile is as it was at the time or as it was written, and what was written is in its revisions.
+// A document that is written during a revert ends up either reverted or as written, and the
+// concurrent write is kept as a revision.
 func TestRevertTo_WhileOthersWrite(t *testing.T) {
 	m := start(t)
 	defer m.MustClose()
-	const documents = 200 // for four transactions
+	const documents = 200 // enough for four transactions
 	m.putMany(documents, 1)
 	m.putMany(documents, 2)
 	wrote := false
 	_, err := history.RevertTo(context.Background(), m.DB.DB, history.Revert{To: begin.Add(time.Second), Window: time.Hour}, func(history.Reverted) {
-		if !wrote { // between the first transaction and the second
+		if !wrote { // between the first and the second transaction
 			wrote = true
 			m.putMany(documents, 3)
 		}
@@ -284,7 +290,8 @@ func (m *machine) revisions(id string) (n int64) {
 	return n
 }
 
-// TestEnforce removes what the configuration does not keep, and of collections without one all but what was asked for.
+// Enforce removes the revisions that the configuration does not keep. In collections without a
+// configuration, it keeps only explicitly created revisions.
 func TestEnforce(t *testing.T) {
 	m := start(t)
 	defer m.MustClose()
@@ -312,7 +319,7 @@ func TestEnforce(t *testing.T) {
 	enforce(docstore.Enforce{Forced: true}, 1, 2, 0)
 }
 
-// TestDelete removes the revisions of a time, in parts.
+// Delete removes the revisions in a time range, using several transactions.
 func TestDelete(t *testing.T) {
 	m := start(t)
 	defer m.MustClose()

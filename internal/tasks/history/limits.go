@@ -1,10 +1,10 @@
 package history
 
 const (
-	// scannedMax is how many revisions are looked at on one snapshot.
+	// scanBatchMax limits the revisions scanned in one snapshot.
 	scannedMax = 4096
-	// revertedMax is how many documents one transaction writes.
+	// revertBatchMax limits the documents written in one transaction.
 	revertedMax = 64
-	// removedMax is how many revisions one transaction removes.
+	// removeBatchMax limits the revisions removed in one transaction.
 	removedMax = 1024
 )

@@ -8,11 +8,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Removed says how far an operation is, or was.
+// RemoveProgress counts the documents processed and the revisions removed so far.
 type Removed struct{ Documents, Revisions int64 }
 
-// Enforce removes all revisions that the configuration does not keep, also of documents that nobody writes any more, and those of collections that it does not speak
-// of; there, those that somebody asked for stay unless e says so. e.Most is not looked at.
+// Enforce removes all revisions that the configuration does not keep, including those of documents
+// that are no longer written. It also removes the revisions of collections that have no
+// configuration, except for explicitly created ones, which are removed only if e asks for it.
+// Enforce ignores the limit in e.
 func Enforce(ctx context.Context, db *database.DB, e docstore.Enforce, report func(Removed)) (Removed, error) {
 	var done Removed
 	for last := ""; ; {
@@ -31,7 +33,7 @@ func Enforce(ctx context.Context, db *database.DB, e docstore.Enforce, report fu
 	}
 }
 
-// revised returns the next documents that have revisions.
+// nextIDsWithRevisions returns the next batch of IDs of documents that have revisions.
 func revised(db *database.DB, after string) (ids []string, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for id, err := range db.Store().Revised(tx, after) {
@@ -47,12 +49,12 @@ func revised(db *database.DB, after string) (ids []string, err error) {
 	return ids, err
 }
 
-// Delete removes the revisions of documents that keep these states. It returns how many it were.
+// Delete removes the revisions of the given documents that match filter, and returns their number.
 func Delete(ctx context.Context, db *database.DB, ids []string, states docstore.States) (int64, error) {
 	return remove(ctx, db, database.RemoveRevisions{IDs: ids, States: states, Most: removedMax})
 }
 
-// remove runs the command until nothing is left for it.
+// remove repeats cmd until there is nothing left to remove.
 func remove(ctx context.Context, db *database.DB, cmd database.RemoveRevisions) (removed int64, err error) {
 	for {
 		if err := db.Do(ctx, &cmd); err != nil {

@@ -11,19 +11,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Revert says where to go back to.
+// RevertOptions selects the point in time and the collections to revert.
 type Revert struct {
 	To time.Time
-	// Window is how long before To a revision may be from while newer ones are still searched behind it: revisions that came from other nodes are not in the order of their times.
+	// Window is how far past To the scan continues: it stops at the first revision that is older
+	// than To minus Window. The margin is needed because revisions from other nodes are not stored
+	// in time order.
 	Window      time.Duration
-	Collections []string // in any casing; none: all
+	Collections []string // case-insensitive; empty means all
 }
 
-// Reverted says how far an operation is, or was.
+// RevertProgress counts the revisions scanned, the documents found and the documents changed so
+// far.
 type Reverted struct{ Revisions, Documents, Changed int64 }
 
-// RevertTo brings all documents that have revisions to their states at a time: those that were created later are deleted, those that have not changed since are left alone. Documents that
-// are written meanwhile may be reverted or not.
+// RevertTo restores all documents that have revisions to their state at in.To. It deletes documents
+// that were created later, and skips those that have not changed since. Documents that are written
+// concurrently may or may not be reverted.
 func RevertTo(ctx context.Context, db *database.DB, in Revert, report func(Reverted)) (Reverted, error) {
 	s := search{Revert: in, db: db}
 	stats, err := db.Stats()
@@ -42,16 +46,17 @@ func RevertTo(ctx context.Context, db *database.DB, in Revert, report func(Rever
 	return s.done, err
 }
 
-// search walks over revisions, newest first.
+// revertScan iterates over revisions, newest first.
 type search struct {
 	Revert
 	db          *database.DB
-	start, next int64 // etags of the newest revision that counts, and of the next to look at
+	start, next int64 // etags of the newest revision to consider, and of the next one to visit
 	ended       bool
 	done        Reverted
 }
 
-// changed returns some of the documents that have changed since the time, each once: when its newest revision is met.
+// nextIDs returns the next batch of documents that have changed since s.To. Each document is
+// returned once, when the scan reaches its newest revision.
 func (s *search) changed() (ids []string, err error) {
 	err = s.db.View(func(tx *storage.ReadTx) error {
 		scanned := 0

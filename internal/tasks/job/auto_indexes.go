@@ -10,11 +10,16 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// afterAdoption is the pause after a pass that proposed temporary indexes. The next one tries again, or finds the indexes that they supersede.
+// adoptionRetryDelay is the pause after a pass that proposed temporary indexes. The next pass
+// either retries, or finds the indexes that they supersede.
 const afterAdoption = 5 * time.Second
 
-// autoIndexCleanup has the cluster remove automatic indexes that the database does not need any more. Each node does so by the queries that it has answered; where two agree, the second
-// command changes nothing. Before that, it has the cluster adopt the temporary indexes that the node built while it was cut off, which waits for a leader.
+// autoIndexCleanup proposes the removal of auto-indexes that the database no longer needs. Each
+// node decides from the queries that it has served; if two nodes agree, the second command has no
+// effect.
+//
+// Before that, the job asks the cluster to adopt the temporary indexes that this node built while
+// it was partitioned. That proposal waits for a leader.
 var autoIndexCleanup = Job{
 	Name: "AutoIndexCleanup", Place: EachNode,
 	Failed: "failed to delete unused auto-indexes",
@@ -32,7 +37,7 @@ var autoIndexCleanup = Job{
 			}
 			_, err := o.Cluster.Propose(ctx, cluster.Proposal{Command: cmd})
 			if _, missing := errors.AsType[*state.DatabaseMissingError](err); missing {
-				return 0, nil // its indexes go with it
+				return 0, nil // the indexes are deleted with the database
 			}
 			if err != nil {
 				return 0, err

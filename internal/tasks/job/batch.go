@@ -9,27 +9,28 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// batch puts what the tasks of a database have to say into one entry of the log, while the entry before is on its way. It has a goroutine while something waits, so
-// that a caller who gives up takes nothing from the others.
+// batcher groups the claims or saves of a database's tasks into Raft entries: items that arrive
+// while one entry is in flight share the next one. It proposes from its own goroutine, which runs
+// while items are queued, so that a caller that gives up does not cancel the other items.
 type batch[T any] struct {
 	cluster   Cluster
 	timeout   time.Duration
-	command   func([]T) state.Command // whose result has an outcome for each
+	command   func([]T) state.Command // builds a command whose result has one outcome per item
 	confirmed *confirmation
 	sending   sync.WaitGroup
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	waiting []*request[T]
-	stop    context.CancelFunc // of the goroutine; nil while there is none
+	stop    context.CancelFunc // cancels the goroutine; nil if it is not running
 	closed  bool
 }
 
-// request is one item of a batch. Its answer is written before answered is closed.
+// request is one queued item. index and err are set before done is closed.
 type request[T any] struct {
 	item     T
 	bytes    int
 	answered chan struct{}
-	index    uint64 // of the entry; 0: the item was refused
+	index    uint64 // Raft index of the entry; 0 if the item was rejected
 	err      error
 }
 
@@ -37,7 +38,7 @@ func newBatch[T any](o Options, confirmed *confirmation, command func([]T) state
 	return &batch[T]{cluster: o.Cluster, timeout: proposeTimeouts * o.ElectionTimeout, command: command, confirmed: confirmed}
 }
 
-// add has the cluster decide about an item of some size. It does not wait.
+// add queues an item of the given size for proposal. It does not block.
 func (b *batch[T]) add(item T, bytes int) *request[T] {
 	r := &request[T]{item: item, bytes: bytes, answered: make(chan struct{})}
 	b.mu.Lock()
@@ -61,7 +62,8 @@ func (b *batch[T]) add(item T, bytes int) *request[T] {
 	return r
 }
 
-// await returns the index of the request's entry, or 0 if it was refused. After an error it may still take effect.
+// await returns the Raft index of the request's entry, or 0 if the item was rejected. After an
+// error, the item may still take effect.
 func (r *request[T]) await(ctx context.Context) (index uint64, err error) {
 	select {
 	case <-r.answered:
@@ -71,7 +73,7 @@ func (r *request[T]) await(ctx context.Context) (index uint64, err error) {
 	}
 }
 
-// hasFailed tells whether the request is answered, and was not done.
+// hasFailed reports whether the request has completed without success.
 func (r *request[T]) hasFailed() bool {
 	select {
 	case <-r.answered:
@@ -81,7 +83,7 @@ func (r *request[T]) hasFailed() bool {
 	}
 }
 
-// take returns the requests for the next entry. When there are none, the goroutine must end.
+// dequeue returns the requests for the next entry. If it returns none, the goroutine must exit.
 func (b *batch[T]) take() []*request[T] {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -116,7 +118,7 @@ func (b *batch[T]) send(ctx context.Context, all []*request[T]) {
 	}
 }
 
-// close gives up what is on its way, and waits for the goroutine.
+// close cancels the proposals in flight and waits for the goroutine.
 func (b *batch[T]) close() {
 	b.mu.Lock()
 	b.closed = true
@@ -128,10 +130,12 @@ func (b *batch[T]) close() {
 	b.sending.Wait()
 }
 
-// confirmation is the last moment of which this node knows that it has all that was decided until then. The tasks of a database share it, so that many ask the leader no more than one.
+// confirmation records the latest time at which this node is known to have applied all committed
+// entries. The tasks of a database share one, so that many tasks cause no more leader round trips
+// than one.
 type confirmation struct {
 	mu sync.Mutex // guards at
-	at time.Time  // by the monotonic clock
+	at time.Time  // has a monotonic clock reading
 }
 
 func (c *confirmation) note(asked time.Time) {

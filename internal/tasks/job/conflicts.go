@@ -11,10 +11,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// conflictResolution resolves conflicts as the database is configured. Those that are not kept for it are resolved when the second version arrives.
+// conflictResolution resolves open conflicts according to the database's configuration. Conflicts
+// that are not kept for this job are resolved as soon as the second version arrives.
 //
-// Its position is the last conflicting version that it has looked at, such as B:123/1a2b3c4d: the node, its etag, and a checksum of the replica's ID and the configuration. On
-// another replica or with another configuration it looks at all conflicts, which are only those that are still open. An operator may leave the checksum out.
+// The task's position identifies the last conflicting version that it examined, as in
+// B:123/1a2b3c4d: the node tag, the etag on that node, and a checksum of the replica ID and the
+// configuration. On another replica or with another configuration, the task examines all conflicts
+// that are still open. An operator may omit the checksum.
 var conflictResolution = Job{
 	Name: "ConflictResolution", Place: OneNode,
 	Refused: "failed to apply the configuration of conflict resolution",
@@ -28,7 +31,7 @@ var conflictResolution = Job{
 		resolver := func(position string) *resolution.Resolver {
 			r := &resolution.Resolver{DB: o.ownedDB(), Config: c}
 			if at := conflictPosition.FindStringSubmatch(position); at != nil && at[1] == o.Cluster.Tag() && (at[3] == "" || at[3] == sum()) {
-				r.After, _ = strconv.ParseInt(at[2], 10, 64) // the pattern has seen to it
+				r.After, _ = strconv.ParseInt(at[2], 10, 64) // the pattern guarantees a valid number
 			}
 			return r
 		}
@@ -40,7 +43,8 @@ var conflictResolution = Job{
 			}
 			return done, err
 		}
-		lag := func(string) (Lag, error) { // all that are open: the other replicas cannot tell which of them the owner has seen
+		// count all open conflicts, because other replicas cannot know which the owner has seen
+		lag := func(string) (Lag, error) {
 			open, since, err := resolution.Open(o.DB, lagItemsMax)
 			return lagOf(open, since), err
 		}

@@ -7,7 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// deadLetterCleanup removes the retries and dead letters of deleted subscriptions and ongoing tasks. It is no step of the delete, because a replica that was away may bring more of them at any time.
+// deadLetterCleanup removes the retry entries and dead letters of deleted subscriptions and ongoing
+// tasks. This cannot be done as part of the deletion, because a replica that was offline may
+// replicate more of them at any time.
 var deadLetterCleanup = Job{
 	Name: "DeadLetterCleanup", Place: EachNode,
 	Failed: "dead letters not removed",
@@ -19,7 +21,9 @@ var deadLetterCleanup = Job{
 	}),
 }
 
-// isDeleted takes the ID of a subscription or the Key of an ongoing task, which are both log indexes. It is false for one that this node has not heard of yet.
+// isDeleted reports whether the subscription with the given ID, or the ongoing task with the given
+// Key, was deleted. Both are Raft indexes, so it can return false for a task whose creation this
+// node has not applied yet.
 func (o Options) isDeleted(id uint64) bool {
 	now, _ := o.Cluster.Changed()
 	d, ok := now.Database(o.DB.Name())

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// Entries of a subscription that the node has not heard of yet stay: replication may be ahead of the Raft log.
+// The entries of a subscription that the node does not know yet are kept, because replication may
+// be ahead of the Raft log.
 func TestDeadLetterCleanup_RemovesThoseOfDeletedSubscriptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.SubscriptionsVersion, "A")

@@ -8,14 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
 )
 
-// expiration deletes the documents whose @expires has passed.
+// expiration deletes the documents whose @expires time has passed.
 var expiration = Job{
 	Name: "Expiration", Place: OneNode, Tasks: FromRecord("Expiration", onSchedule(docstore.Expiration)),
 	Refused: "failed to apply the expiration configuration",
 	Failed:  "documents whose time has come not deleted or refreshed",
 }
 
-// onSchedule plans what is done to documents at the times that they name.
+// planSchedule returns the Job.Plan function for expiration or for refresh.
 func onSchedule(on docstore.Schedule) func(Options, []byte) (Plan, error) {
 	return func(o Options, text []byte) (Plan, error) {
 		c, err := expiry.ParseConfiguration(on, text)
@@ -38,5 +38,6 @@ func onSchedule(on docstore.Schedule) func(Options, []byte) (Plan, error) {
 	}
 }
 
-// timePosition is the position of a task that has done all that was due at a time. It is for operators: what is left to do, each replica knows by itself.
+// timePosition returns the position of a task that has processed everything due at the given time.
+// It is only informational: each replica finds the remaining work in its own data.
 func timePosition(at time.Time) string { return at.UTC().Format(time.RFC3339) }

@@ -1,7 +1,7 @@
 package job
 
-// NewOf is New with another table.
+// NewWithTable is like New, but takes a custom jobs table.
 var NewOf = newSet
 
-// DeadLetterCleanup is that row of the table.
+// DeadLetterCleanup exports the job for tests.
 var DeadLetterCleanup = deadLetterCleanup

@@ -23,18 +23,19 @@ const (
 	electionTimeout = 300 * time.Millisecond
 )
 
-// group is a cluster without Raft, in a bubble: one State, which each node sees unless it is cut off. All have the database db1.
+// fakeCluster simulates a cluster without Raft, in a synctest bubble. It has one State, which every
+// node sees unless it is partitioned. All nodes host the database db1.
 type group struct {
 	t    *testing.T
-	keys func() *crypt.Outside // of nodes that start from here on
+	keys func() *crypt.Outside // for nodes that are started later
 
-	mu      sync.Mutex // guards what follows, and the same of nodes
+	mu      sync.Mutex // guards the fields below, and the mutable fields of the nodes
 	decided *state.State
 	nodes   map[string]*member
-	refusal error // of each proposal
+	refusal error // if set, every proposal fails with it
 }
 
-// member is a node of a group. It implements job.Cluster.
+// fakeNode is a node of a fakeCluster. It implements job.Cluster.
 type member struct {
 	*job.Set
 	g   *group
@@ -42,10 +43,10 @@ type member struct {
 	db  *databasetest.DB
 
 	seen          *state.State
-	cut, noLeader bool // it hears nothing; it has noticed
+	cut, noLeader bool // the node receives no updates; the node has noticed that it has no leader
 	changed       chan struct{}
 	leaderChanged chan struct{}
-	looks         atomic.Int64 // at the state
+	looks         atomic.Int64 // number of calls of Changed
 }
 
 func newGroup(t *testing.T, version int, tags ...string) *group {
@@ -80,7 +81,7 @@ func (g *group) apply(cmd state.Command) state.Result {
 	return result
 }
 
-// decide applies a command, and waits until the nodes have reacted.
+// commit applies a command, and waits until the nodes have reacted.
 func (g *group) decide(cmd state.Command) {
 	g.t.Helper()
 	if err := g.apply(cmd).Err; err != nil {
@@ -95,20 +96,21 @@ func (g *group) state() *state.State {
 	return g.decided
 }
 
-// change decides something about the task of a kind.
+// changeTask commits a change to the single task of a kind.
 func (g *group) change(kind string, cmd state.ChangeTask) {
 	g.t.Helper()
 	cmd.Name, cmd.DatabaseID, cmd.Task = "db1", groupID, state.TaskName{Kind: kind, Name: kind}
 	g.decide(cmd)
 }
 
-// prefer makes a node the owner of the task of a kind while it is there.
+// prefer makes a node the preferred owner of the single task of a kind.
 func (g *group) prefer(kind, tag string) {
 	g.t.Helper()
 	g.change(kind, state.ChangeTask{Assign: &state.Assignment{Mentor: tag}})
 }
 
-// start starts the jobs of a table, or all, on each node, and has them follow fields of the record.
+// start starts the jobs of table on each node, configured by the given record fields. A nil table
+// means all jobs.
 func (g *group) start(table []job.Job, fields string) {
 	g.t.Helper()
 	g.decide(state.PutRecordFields{Name: "db1", Fields: json.RawMessage(fields)})
@@ -139,7 +141,7 @@ func (g *group) pass(d time.Duration) {
 	synctest.Wait()
 }
 
-// status returns the only task as a node tells it.
+// status returns the status of the only task, as this node reports it.
 func (m *member) status() job.TaskStatus {
 	m.g.t.Helper()
 	now, _ := m.Changed()
@@ -151,7 +153,8 @@ func (m *member) status() job.TaskStatus {
 	return m.WithLag(list[0])
 }
 
-// connect cuts the node off or lets it catch up. One that is cut off and believes in its leader is like a process that was frozen.
+// connect partitions the node or lets it catch up. A partitioned node that still believes it has a
+// leader behaves like a frozen process.
 func (m *member) connect(hears, hasLeader bool) {
 	m.g.mu.Lock()
 	if m.cut, m.noLeader = !hears, !hasLeader; hears {

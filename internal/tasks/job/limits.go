@@ -5,29 +5,37 @@ import (
 )
 
 const (
-	// saveEvery is the shortest time between two saves of a task that does not ask for them: so much is done again when its owner is lost.
+	// saveInterval is the minimum time between two automatic saves of a task's progress. That much
+	// work is repeated if the owner is lost.
 	saveEvery = 5 * time.Second
-	// saveGrace is how long the progress of a subscription waits for the Save that mostly follows, before it is saved unasked.
+	// saveGrace delays the automatic save of a subscription's progress, because an explicit Save
+	// usually follows.
 	saveGrace = 200 * time.Millisecond
 	// restartPauseMin is the first pause after a long pass has failed.
 	restartPauseMin = 250 * time.Millisecond
 	// RestartPauseMax is the longest pause before a long pass that has failed starts again.
 	RestartPauseMax = 30 * time.Second
-	// entryBytesMax ends an entry of claims or saves; the next one takes the rest.
+	// entryBytesMax is the size at which a Raft entry of claims or saves is full. Further items go
+	// into the next entry.
 	entryBytesMax = 512 << 10
-	// othersMax bounds the tasks that an error names.
+	// listedTasksMax limits the task names in the message of a TaskMissingError.
 	othersMax = 10
-	// handOverTimeouts is how many election timeouts a new owner waits for a live holder to release a task. Then the term alone keeps them apart.
+	// handOverTimeouts is the number of election timeouts that a new owner waits for a live holder
+	// to release a task. After that it claims the task anyway, and only the term fences the old
+	// holder.
 	handOverTimeouts = 10
-	// proposeTimeouts is how many election timeouts a claim or a save may take before it is tried again.
+	// proposeTimeouts is the number of election timeouts after which a claim or a save is retried.
 	proposeTimeouts = 10
-	// onTimeRest is the least time between two looks for documents to refresh on time. So busy databases pay for few looks, and a document is at most so late.
+	// promptRefreshSleepMin is the minimum time between two checks for due documents in prompt
+	// refresh mode. It limits both the cost in a busy database and how late a document is
+	// refreshed.
 	onTimeRest = 25 * time.Millisecond
-	// onTimeSleepMax is the most, as the clock may be set meanwhile; onTimeRestart is the pause after a failure.
+	// promptRefreshSleepMax is the maximum time between two checks, in case the clock is changed.
+	// promptRefreshRetryDelay is the pause after a failure.
 	onTimeSleepMax = 10 * time.Second
 	onTimeRestart  = 5 * time.Second
-	// lagItemsMax bounds what is counted to tell the lag of a task: some milliseconds of reading.
+	// lagItemsMax limits the items counted for a task's lag, which takes a few milliseconds.
 	lagItemsMax = 10_000
-	// errorBytesMax bounds the text of an error in the saved progress.
+	// errorBytesMax limits the error message in the saved progress.
 	errorBytesMax = 1024
 )

@@ -6,9 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// spreadNews wakes the tasks that a decision of the cluster concerns, until ctx ends. Each acknowledgement of a subscription is a decision, so tasks do not listen themselves.
+// notifyTasks wakes the tasks that are affected by each change of the cluster state, until ctx is
+// canceled. Tasks do not watch the state themselves, because every subscription acknowledgement
+// changes it.
 //
-// A task may have seen a State that this goroutine has skipped. So it goes by what tells that something has changed in between, and never by equal contents.
+// A task may have seen an intermediate State that this goroutine skipped. Changes are therefore
+// detected by identity and by index, never by comparing contents.
 func (s *Set) spreadNews(ctx context.Context) {
 	var before *state.State
 	var leaderBefore <-chan struct{}
@@ -39,7 +42,8 @@ func (s *Set) tasksIn(decided *state.State) []*state.Task {
 	return nil
 }
 
-// wakeChanged wakes the tasks that have another row now. Both lists are sorted. One that has lost its row is ended by Follow.
+// wakeChanged wakes the tasks whose *state.Task differs between the two sorted lists. Tasks that
+// were removed are stopped by Reconcile instead.
 func (s *Set) wakeChanged(before, now []*state.Task) {
 	works := s.works.Load().byName
 	for _, t := range now {
@@ -67,7 +71,8 @@ func (w *work) wake() {
 	}
 }
 
-// nextNews returns a channel that is closed when the cluster may say something else of the task than it does after this call.
+// nextChange returns a channel that is closed when the task's state in the cluster may have changed
+// after this call.
 func (t *Task) nextNews() <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()

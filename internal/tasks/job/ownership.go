@@ -10,13 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// mode says what makes a node the one that runs a task.
+// ownershipMode is the rule that determines which node runs a task.
 type mode int
 
 const (
-	byTerm    mode = iota // it has claimed the task, and has a leader
-	alone                 // there is no other node. It needs no decision, so it works when the log has no room
-	firstLive             // the cluster's version has no claims: it is the first member that it can reach
+	byTerm    mode = iota // the node has claimed the task and knows a leader
+	alone                 // the only node; needs no Raft command, so it works even if the log is full
+	firstLive             // the cluster version predates claims; the first reachable member runs the task
 )
 
 func modeOf(s *state.State) mode {
@@ -29,15 +29,15 @@ func modeOf(s *state.State) mode {
 	return byTerm
 }
 
-// view is what the cluster says about a task at one moment.
+// ownershipView is a snapshot of what the cluster state says about a task.
 type view struct {
 	mode      mode
-	self      string // tag of this node
+	self      string // this node's tag
 	task      state.Task
 	wanted    bool // this node is the owner, and the task is not paused
 	hasLeader bool
-	awaited   bool // another node holds it, and can release it
-	outdated  bool // its definition was changed or deleted, and the Set follows in a moment
+	awaited   bool // another node holds the task and is able to release it
+	outdated  bool // the definition was changed or deleted, and the Set has not reconciled yet
 
 	changed <-chan struct{}
 }
@@ -74,7 +74,7 @@ func etagIn(d *state.Database, name state.TaskName) uint64 {
 	return def.Etag
 }
 
-// wait returns when v may be out of date, or at a tick; nil never ticks.
+// wait blocks until v may be out of date, tick fires or ctx is canceled. tick may be nil.
 func (v *view) wait(ctx context.Context, tick <-chan time.Time) {
 	select {
 	case <-v.changed:
@@ -83,17 +83,19 @@ func (v *view) wait(ctx context.Context, tick <-chan time.Time) {
 	}
 }
 
-// mayRun tells whether passes may go on.
+// mayRun reports whether this node may run passes of the task.
 func (t *Task) mayRun(v view) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if v.mode == byTerm {
 		return v.wanted && v.hasLeader && v.task.Holder == v.self && v.task.Term == t.term
 	}
-	return v.wanted && (v.task.Term == t.known || v.task.Holder == v.self) // else it was restarted
+	return v.wanted && (v.task.Term == t.known || v.task.Holder == v.self) // otherwise the task was restarted
 }
 
-// own calls run whenever this node holds the task, until ctx ends. The context of run ends with the hold. etag is that of the subscription or schedule which run serves, or 0.
+// runWhileHeld calls run each time this node acquires the task, until ctx is canceled. The context
+// passed to run is canceled when the node loses the task. etag is the etag of the definition that
+// run executes, or 0 if it has none.
 func (t *Task) own(ctx context.Context, etag uint64, run func(context.Context)) {
 	t.etag.Store(etag)
 	for t.await(ctx) {
@@ -115,9 +117,11 @@ func (t *Task) own(ctx context.Context, etag uint64, run func(context.Context)) 
 	}
 }
 
-// await returns true when passes may begin, and false when ctx has ended. On its way it releases a task that this node is not to run, and claims one that it is.
+// acquire blocks until passes may begin and returns true, or returns false if ctx is canceled.
+// Meanwhile it releases the task if this node holds it but should not run it, and claims it if this
+// node should.
 func (t *Task) await(ctx context.Context) bool {
-	var patience time.Time // until when the holder is waited for
+	var patience time.Time // when to stop waiting for the current holder
 	for ctx.Err() == nil {
 		v := t.look()
 		if v.wanted && v.mode != byTerm {
@@ -142,7 +146,7 @@ func (t *Task) await(ctx context.Context) bool {
 			err = t.claim(ctx, v.task.Term)
 		}
 		if _, overtaken := errors.AsType[*FencedError](err); err != nil && !overtaken && ctx.Err() == nil {
-			v.changed = nil // a command that fails is a change, too
+			v.changed = nil // back off fully: the failed command may itself have changed the state
 			t.o.Logger.Debug("a task is not claimed or released yet", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
 			v.wait(ctx, time.After(t.o.ElectionTimeout))
 		}
@@ -150,36 +154,37 @@ func (t *Task) await(ctx context.Context) bool {
 	return false
 }
 
-// claim begins a term after the one that is known.
+// claim starts a new term for this node, provided that the task's current term is after.
 func (t *Task) claim(ctx context.Context, after uint64) error {
 	term, err := t.propose(ctx, after)
 	if err != nil {
 		return err
 	}
-	v := t.look() // has the last save of the holder before
+	v := t.look() // includes the previous holder's last save
 	if term == 0 || v.task.Term != term {
 		return &FencedError{Task: t.name.Name}
 	}
 	t.mu.Lock()
-	if t.known == after { // nobody else has had it since, so the progress here is the newest
+	if t.known == after { // no other node held the task in between, so the local progress is the newest
 		t.known = term
 	}
 	t.mu.Unlock()
 	t.adopt(v.task, term)
 	level := slog.LevelInfo
-	if t.name.Kind == state.SubscriptionKind { // there may be thousands
+	if t.name.Kind == state.SubscriptionKind { // there may be thousands of subscriptions
 		level = slog.LevelDebug
 	}
 	t.o.Logger.Log(ctx, level, "task claimed", "db", t.o.DB.Name(), "task", t.name.Name, "term", term)
 	return nil
 }
 
-// propose asks for the term after a known one, and returns it; 0 when that is refused.
+// proposeClaim proposes a claim that succeeds the given term. It returns the new term, or 0 if the
+// claim was rejected.
 func (t *Task) propose(ctx context.Context, after uint64) (uint64, error) {
 	return t.claims.add(state.TaskClaim{Task: t.name, After: after}, len(t.name.Name)).await(ctx)
 }
 
-// release saves the last progress, and lets the next owner begin.
+// release saves the final progress and gives up the task, so that the next owner can start.
 func (t *Task) release(ctx context.Context, term uint64) error {
 	if err := t.save(ctx, term, true); err != nil {
 		return err
@@ -190,7 +195,8 @@ func (t *Task) release(ctx context.Context, term uint64) error {
 	return nil
 }
 
-// adopt takes over the progress of a term that is new here. claimed is that term if this process holds it, else 0.
+// adopt loads the saved progress if its term is new to this process. claimed is that term if this
+// process holds it, and 0 otherwise.
 func (t *Task) adopt(saved state.Task, claimed uint64) {
 	progress, err := t.o.decode(saved)
 	t.mu.Lock()
@@ -207,7 +213,8 @@ func (t *Task) adopt(saved state.Task, claimed uint64) {
 	}
 }
 
-// keepSaved saves the progress that no pass saves, once in saveEvery at most, until ctx ends.
+// autoSave saves progress that the passes do not save themselves, at most once per saveInterval,
+// until ctx is canceled.
 func (t *Task) keepSaved(ctx context.Context) {
 	var tried time.Time
 	for ctx.Err() == nil {
@@ -219,7 +226,8 @@ func (t *Task) keepSaved(ctx context.Context) {
 			case <-t.moved:
 			case <-ctx.Done():
 			}
-		case s.ClusterVersion() < state.ObserverVersion: // no reason to raise it: that would end the way back to an older build
+		case s.ClusterVersion() < state.ObserverVersion:
+			// Saving would raise the cluster version and prevent a downgrade, so wait.
 			select {
 			case <-changed:
 			case <-ctx.Done():
@@ -230,12 +238,13 @@ func (t *Task) keepSaved(ctx context.Context) {
 				t.o.Logger.Debug("the progress of a task is not saved yet", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
 			}
 		default:
-			tried = time.Now() // the passes save by themselves: look again in saveEvery
+			tried = time.Now() // the passes save explicitly; check again after saveInterval
 		}
 	}
 }
 
-// isLeftUnsaved waits, and tells whether the progress from before is still not saved.
+// staysUnsaved sleeps for wait, and reports whether the progress made before the call is still
+// unsaved.
 func (t *Task) isLeftUnsaved(ctx context.Context, wait time.Duration) bool {
 	if t.name.Kind == state.SubscriptionKind {
 		wait = max(wait, saveGrace)
@@ -255,7 +264,8 @@ func (t *Task) isLeftUnsaved(ctx context.Context, wait time.Duration) bool {
 	return t.saved < sequence
 }
 
-// saveLast stores what is unsaved when the database closes, if that needs no claim and no wait for a leader.
+// saveOnClose saves the remaining progress when the database closes, provided that this requires
+// neither a claim nor waiting for a leader.
 func (t *Task) saveLast(ctx context.Context) {
 	v := t.look()
 	t.mu.Lock()

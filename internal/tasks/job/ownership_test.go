@@ -21,10 +21,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// printer is where the effects of a task happen: it gets one page after the other, each second.
+// printer records the side effects of a test task, which prints one page per second.
 type printer struct {
 	mu    sync.Mutex
-	pages []string // such as B3: node B has printed page 3
+	pages []string // "B3" means that node B printed page 3
 }
 
 const printing = "Printing"
@@ -35,7 +35,7 @@ func (p *printer) print(tag string, page int) {
 	p.pages = append(p.pages, fmt.Sprint(tag, page))
 }
 
-// take returns the pages since it was asked the time before.
+// take returns the pages printed since the last call.
 func (p *printer) take() (pages []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -43,7 +43,7 @@ func (p *printer) take() (pages []string) {
 	return pages
 }
 
-// want compares the pages since it was asked the time before.
+// want checks the pages printed since the last call.
 func (p *printer) want(t *testing.T, want string) {
 	t.Helper()
 	if got := strings.Join(p.take(), " "); got != want {
@@ -51,7 +51,8 @@ func (p *printer) want(t *testing.T, want string) {
 	}
 }
 
-// startPrinting starts a task whose position is the last page. It is A's, where the cluster can say so.
+// startPrinting starts a task whose position is the last page printed. Node A owns it, if the
+// cluster version supports assignments.
 func startPrinting(g *group) *printer {
 	p := &printer{}
 	if g.state().ClusterVersion() >= state.ObserverVersion {
@@ -82,7 +83,7 @@ func wantStatus(t *testing.T, m *member, want string) {
 	}
 }
 
-// On a planned move, and over a pause, nothing is done twice.
+// No work is repeated after a planned move or a pause.
 func TestTask_IsHandedOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A", "B", "C")
@@ -107,7 +108,8 @@ func TestTask_IsHandedOver(t *testing.T) {
 	})
 }
 
-// An owner without a leader stops at once. The next one goes on from the last save, and gives the task back later.
+// An owner that loses its leader stops immediately. The next owner resumes from the last save, and
+// hands the task back later.
 func TestTask_GoesOnWhenItsOwnerIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A", "B")
@@ -115,7 +117,7 @@ func TestTask_GoesOnWhenItsOwnerIsLost(t *testing.T) {
 		g.pass(7500 * time.Millisecond)
 		p.want(t, "A1 A2 A3 A4 A5 A6 A7 A8")
 		saved, _ := strconv.Atoi(g.nodes["B"].status().Progress.Position)
-		if saved < 5 || saved > 6 { // the save and a pass were due together
+		if saved < 5 || saved > 6 { // the save and a pass were due at the same time
 			t.Fatalf("page %d is saved, want that of second 5", saved)
 		}
 		g.nodes["A"].connect(false, false)
@@ -134,7 +136,8 @@ func TestTask_GoesOnWhenItsOwnerIsLost(t *testing.T) {
 	})
 }
 
-// A node that still takes itself for the owner does nothing more, and its progress does not count.
+// A node that wrongly believes it is still the owner causes no more side effects, and its progress
+// is ignored.
 func TestTask_FencesAFrozenOwner(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A", "B")
@@ -158,7 +161,7 @@ func TestTask_FencesAFrozenOwner(t *testing.T) {
 	})
 }
 
-// A holder that is not away and does not release the task is waited for, but not for long.
+// The new owner waits only briefly for a live holder that does not release the task.
 func TestTask_IsTakenFromAStuckHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A", "B")
@@ -205,7 +208,8 @@ func TestTask_RestartsFromAPoint(t *testing.T) {
 	}
 }
 
-// A single node needs no decision, and at the first version none is asked for.
+// A single node needs no Raft command to run a task, and at the first cluster version none is
+// proposed.
 func TestTask_RunsWithoutTheLog(t *testing.T) {
 	f := func(version int, refusal error, tags ...string) {
 		t.Helper()
@@ -226,7 +230,7 @@ func TestTask_RunsWithoutTheLog(t *testing.T) {
 	f(state.ObserverVersion, errors.New("disk full"), "A")
 }
 
-// When the version is raised, the task goes from the first member to its owner.
+// When the cluster version is raised, the task moves from the first member to its owner.
 func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.FirstVersion, "A", "B")
@@ -244,7 +248,7 @@ func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
 	})
 }
 
-// What Save has returned for is never repeated, and terms grow.
+// Work covered by a successful Save is never repeated, and terms increase.
 func TestTask_SavesOnRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A", "B")
@@ -276,7 +280,8 @@ func TestTask_SavesOnRequest(t *testing.T) {
 	})
 }
 
-// A node that is alone claims only when somebody needs a term. Others wait for that claim, but no longer than they want to.
+// A single node claims a task only when a caller needs a term. Concurrent callers wait for that
+// claim, but can be canceled.
 func TestTerm_CanBeGivenUpBehindAnotherClaim(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -310,7 +315,8 @@ func TestTerm_CanBeGivenUpBehindAnotherClaim(t *testing.T) {
 	})
 }
 
-// Expiration runs on one node, all tell its lag, and it costs no entries while there is nothing to do.
+// Expiration runs on one node, every node reports its lag, and it adds no Raft entries while it is
+// idle.
 func TestExpiration_IsATask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A", "B")
@@ -321,7 +327,8 @@ func TestExpiration_IsATask(t *testing.T) {
 			m.db.MustPut("a", fmt.Sprintf(`{"@metadata":{"@expires":%q}}`, due.Format(time.RFC3339)))
 		}
 		g.pass(16 * time.Second)
-		for tag, want := range map[string]job.Lag{"A": {Items: 1, Since: due}, "B": {}} { // nothing replicates here
+		// there is no replication in this test
+		for tag, want := range map[string]job.Lag{"A": {Items: 1, Since: due}, "B": {}} {
 			s := g.nodes[tag].status()
 			if diff := cmp.Diff(&want, s.Lag); diff != "" || s.Progress.Processed != 1 {
 				t.Errorf("node %s tells %+v (-want +got):\n%s", tag, s, diff)
@@ -341,7 +348,8 @@ func TestExpiration_IsATask(t *testing.T) {
 	})
 }
 
-// All nodes tell the last error. The cluster keeps that of an encrypted database sealed, and one that repeats is saved once.
+// Every node reports the last error. It is stored encrypted for an encrypted database, and a
+// repeated error is saved only once.
 func TestTask_TellsItsError(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -368,12 +376,13 @@ func TestTask_TellsItsError(t *testing.T) {
 	}
 }
 
-// Tasks of one kind spread over the nodes, each runs on one, and only those of a lost node move.
+// Tasks of one kind are spread over the nodes, each runs on exactly one, and only the tasks of a
+// lost node move.
 func TestTasks_SpreadOverTheNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A", "B", "C")
 		var mu sync.Mutex
-		running := map[string]string{} // the tags of the nodes, by task
+		running := map[string]string{} // node tags by task name
 		names := strings.Split("abcdefghijklmnopqrstuvwxyz", "")
 		plan := func(o job.Options, name string) job.Plan {
 			return job.Plan{Pass: func(ctx context.Context) (int64, error) {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// FeedPoint returns the point of feed.Start for the short words of operators, and any other as it is.
+// FeedPoint translates the shorthands that operators use into starting points for feed.Start. It
+// returns other values unchanged.
 func FeedPoint(from string) string {
 	switch strings.ToLower(from) {
 	case Beginning:
@@ -20,7 +21,7 @@ func FeedPoint(from string) string {
 	return from
 }
 
-// ShownPosition returns the position as operators read it, and can restart from it.
+// DisplayPosition returns the position in the form that operators see and can restart from.
 func (t *TaskStatus) ShownPosition() string {
 	switch t.Task.Kind {
 	case state.SubscriptionKind:
@@ -31,7 +32,8 @@ func (t *TaskStatus) ShownPosition() string {
 	return t.Progress.Position
 }
 
-// lastBackupIn returns the time of the last backup in a position, which is a schedule.Status.
+// lastBackupIn returns the time of the last backup from a position, which is an encoded
+// schedule.Status.
 func lastBackupIn(position string) string {
 	var status struct{ LastBackup time.Time }
 	if json.Unmarshal([]byte(position), &status) != nil || status.LastBackup.IsZero() {
@@ -40,7 +42,8 @@ func lastBackupIn(position string) string {
 	return status.LastBackup.Format(time.RFC3339)
 }
 
-// WithPosition returns the progress of t at another position, for the Restart of a state.ChangeTask.
+// WithPosition returns the encoded progress of t with another position, for use as
+// state.ChangeTask.Restart.
 func (s *Set) WithPosition(t TaskStatus, position string) (progress []byte, err error) {
 	t.Progress.Position, t.Progress.Failing = position, false
 	return s.o.encode(t.Task.TaskName, t.Progress)

@@ -12,26 +12,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Progress is what the owner of a task saves for the next one, and for operators. docs/format/raft.md has its stored form.
+// Progress is the state that a task's owner saves for the next owner and for operators.
+// docs/format/raft.md describes its encoding.
 type Progress struct {
-	Position  string    `json:",omitempty"` // up to the kind of the task; empty: the beginning
-	Processed int64     `json:",omitempty"` // by all owners together
-	At        time.Time `json:",omitzero"`  // when a pass last did something
-	Failing   bool      `json:",omitempty"` // the last pass has failed
+	Position  string    `json:",omitempty"` // format depends on the kind of task; empty means the beginning
+	Processed int64     `json:",omitempty"` // total over all owners
+	At        time.Time `json:",omitzero"`  // when a pass last processed something
+	Failing   bool      `json:",omitempty"` // the last pass failed
 	LastError Failure   `json:",omitzero"`
 
-	ConnectedAt time.Time `json:",omitzero"`  // when a worker of a subscription was last accepted
-	Details     string    `json:",omitempty"` // of an ongoing task; up to its kind
+	ConnectedAt time.Time `json:",omitzero"`  // when a subscription last accepted a worker
+	Details     string    `json:",omitempty"` // ongoing tasks only; format depends on the kind
 }
 
-// Failure is an error of a pass.
+// Failure describes an error returned by a pass.
 type Failure struct {
-	At      time.Time // when it came first, if it repeats
+	At      time.Time // time of the first occurrence, if the error repeats
 	Node    string
 	Message string
 }
 
-// after returns p with what came of a pass on a node. A pass that had nothing to do, or fails as the last one did, changes nothing, and so costs no entry in the log.
+// withRun returns p updated with the result of a pass on the node tag. A pass that did nothing, or
+// that failed in the same way as the previous one, leaves p unchanged and so costs no Raft entry.
 func (p Progress) after(run Run, tag string) Progress {
 	if run.Done > 0 {
 		p.Processed, p.At = p.Processed+run.Done, run.Start.UTC()
@@ -47,7 +49,8 @@ func (p Progress) after(run Run, tag string) Progress {
 	return p
 }
 
-// encode returns p as the cluster keeps it. That of an encrypted database is sealed: positions and errors may name documents.
+// encode returns p in the form that the cluster state stores. For an encrypted database the result
+// is encrypted, because positions and errors may contain document IDs.
 func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
 	text, err := json.Marshal(p)
 	if err != nil || o.Keys == nil {
@@ -64,7 +67,7 @@ func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
 
 var errOtherKey = errors.New("the replicas of this encrypted database have different keys: store the same key on all nodes")
 
-// decode reads the progress of t.
+// decode returns the saved progress of t.
 func (o *Options) decode(t state.Task) (p Progress, err error) {
 	text := t.Progress
 	if len(text) == 0 {

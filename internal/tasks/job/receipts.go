@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/receipt"
 )
 
-// receiptCleanup removes the receipts of writers that have been quiet for long.
+// receiptCleanup removes the idempotency receipts of clients that have not written for a long time.
 var receiptCleanup = Job{
 	Name: "ReceiptCleanup", Place: EachNode,
 	Failed: "receipts not removed",

@@ -11,17 +11,21 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
 )
 
-// refresh touches the documents whose @refresh has passed, so that whoever follows changes sees them again.
+// refresh rewrites the documents whose @refresh time has passed, so that consumers of the change
+// feed see them again.
 //
-// That is also what delivers the documents of a Delayed subscription. While there is one, the job runs on time, however it is configured. It is one task for all of them: two
-// owners that touched a document at the same moment would make a conflict of it.
+// Delayed subscriptions rely on this to deliver their documents. While one exists, the job runs in
+// prompt mode regardless of its configuration: it refreshes each document as soon as it is due. One
+// task serves all such subscriptions, because two owners that refreshed a document at the same time
+// would create a conflict.
 var refresh = Job{
 	Name: "Refresh", Place: OneNode, Tasks: refreshTasks,
 	Refused: "failed to apply the refresh configuration",
 	Failed:  "documents whose time has come not deleted or refreshed",
 }
 
-// refreshTasks ignores the configuration in the record while the database has a Delayed subscription.
+// refreshTasks ignores the configuration in the record while the database has a Delayed
+// subscription.
 func refreshTasks(d *state.Database) iter.Seq[Definition] {
 	if !slices.ContainsFunc(d.Subscriptions, func(s state.Subscription) bool { return s.Delayed }) {
 		return FromRecord("Refresh", onSchedule(docstore.Refresh))(d)
@@ -31,19 +35,19 @@ func refreshTasks(d *state.Database) iter.Seq[Definition] {
 }
 
 func planRefreshOnTime(o Options) (Plan, error) {
-	plan, err := onSchedule(docstore.Refresh)(o, []byte("{}")) // for its lag
+	plan, err := onSchedule(docstore.Refresh)(o, []byte("{}")) // only for plan.Lag
 	plan.Every = onTimeRestart
 	plan.Pass = func(ctx context.Context) (int64, error) {
 		for {
 			if err := refreshOnTime(ctx, o); err != nil {
-				return 0, err // it has told Task.Count
+				return 0, err // progress was reported through Task.Count
 			}
 		}
 	}
 	return plan, err
 }
 
-// refreshOnTime touches what is due, and returns when more may be.
+// refreshPromptly refreshes the documents that are due, and then blocks until more may be due.
 func refreshOnTime(ctx context.Context, o Options) error {
 	written, now := o.DB.Written(""), o.Now()
 	done, err := expiry.Apply(ctx, o.ownedDB(), docstore.Refresh, now, 0)
@@ -67,7 +71,7 @@ func refreshOnTime(ctx context.Context, o Options) error {
 	defer rested.Stop()
 	select {
 	case <-due.C:
-	case <-written: // it may have an earlier time
+	case <-written: // the new document may be due earlier
 	case <-ctx.Done():
 	}
 	select {

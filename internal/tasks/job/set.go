@@ -9,26 +9,26 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Set is all jobs of one open database. Its methods may be called by any number of goroutines.
+// Set runs all jobs of one open database. It is safe for concurrent use.
 type Set struct {
 	o         Options
 	table     []Job
 	claims    *batch[state.TaskClaim]
 	saves     *batch[state.TaskSave]
 	confirmed confirmation
-	works     atomic.Pointer[works] // replaced under mu
-	running   sync.WaitGroup        // the goroutines of works, and that of spreadNews
+	works     atomic.Pointer[works] // replaced while holding mu
+	running   sync.WaitGroup        // the runners' goroutines and notifyTasks
 	closing   sync.Once
 
-	mu       sync.Mutex         // guards what follows, and the same of works
-	ending   []*work            // that are defined no more, until their goroutines are seen to have ended
-	stopNews context.CancelFunc // nil until a task needs news
+	mu       sync.Mutex         // guards the fields below, and the runner fields marked as such
+	ending   []*work            // removed runners whose goroutines may not have exited yet
+	stopNews context.CancelFunc // nil until the first task starts
 	closed   bool
 }
 
-// works is what a record asks for. It is immutable.
+// runnerList holds the runners for one version of the database record. It is immutable.
 type works struct {
-	list   []*work // in the order of the table
+	list   []*work // in table order
 	byName map[state.TaskName]*work
 }
 
@@ -66,7 +66,7 @@ func (s *Set) newWork(j *Job, name state.TaskName) *work {
 	return w
 }
 
-// find returns the work with a name, or nil.
+// find returns the runner with the given name, or nil.
 func (s *Set) find(name state.TaskName) *work { return s.works.Load().byName[name] }
 
 // Follow starts and stops jobs to match the definitions in d. A job whose definition is unchanged
@@ -92,7 +92,7 @@ func (s *Set) Follow(d *state.Database) {
 			}
 		}
 	}
-	s.works.Store(all) // before they start, so that they miss no news
+	s.works.Store(all) // before starting them, so that they miss no notification
 	s.ending = slices.DeleteFunc(s.ending, (*work).hasEnded)
 	for _, w := range before.list {
 		if all.byName[w.name] == nil && !w.hasEnded() {
@@ -119,7 +119,8 @@ func (s *Set) follow(w *work, def definition) {
 	}
 }
 
-// Close ends all jobs, and waits for them. It comes before the database is closed. Nothing starts any more.
+// Close stops all jobs and waits for them. No job starts afterwards. It must be called before the
+// database is closed.
 func (s *Set) Close() {
 	s.closing.Do(func() {
 		s.endAll()
@@ -142,7 +143,7 @@ func (s *Set) endAll() {
 	}
 }
 
-// saveLast stores what is unsaved, for all tasks together.
+// saveOnClose saves the unsaved progress of all tasks concurrently, so that the saves are batched.
 func (s *Set) saveLast() {
 	ctx, cancel := context.WithTimeout(context.Background(), s.o.ElectionTimeout)
 	defer cancel()
@@ -155,7 +156,8 @@ func (s *Set) saveLast() {
 	saving.Wait()
 }
 
-// States returns how the jobs stand, in the order of the table. Subscriptions and ongoing tasks are not among them: Tasks has those.
+// States returns the state of each job, in table order. It omits subscriptions and ongoing tasks;
+// see Tasks for those.
 func (s *Set) States() []State {
 	var list []State
 	for _, w := range s.works.Load().list {

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// record is what a database is configured with, by member.
+// record is a database record, as a map of its fields.
 type record map[string]string
 
 // database returns a database whose record has the properties of r.
@@ -31,17 +31,18 @@ func (r record) database(subscriptions ...state.Subscription) *state.Database {
 	return d
 }
 
-// bench is a set of jobs at work, whose log can be read. It runs in a bubble, in which time only goes on when everybody waits.
+// fixture is a running Set whose log is captured. It runs in a synctest bubble, where time advances
+// only when all goroutines are blocked.
 type bench struct {
 	*job.Set
 	t   *testing.T
 	db  *databasetest.DB
 	log bytes.Buffer
 
-	others atomic.Bool // another node does what one has to do
+	others atomic.Bool // makes node B the first live node, which runs the tasks
 }
 
-// start makes a set of the jobs in a table; nil: of all that there are.
+// start creates a Set with the jobs of table, or with all jobs if table is nil.
 func start(t *testing.T, table []job.Job) *bench {
 	t.Helper()
 	b := &bench{t: t, db: databasetest.Open(t, time.Now())}
@@ -68,7 +69,7 @@ func start(t *testing.T, table []job.Job) *bench {
 	return b
 }
 
-// pass lets time go by, and waits until all that is due is done.
+// sleep advances the fake clock, and waits until all work that is due is done.
 func (b *bench) pass(d time.Duration) {
 	time.Sleep(d) //nolint:forbidigo // of the bubble: no time passes
 	synctest.Wait()
@@ -82,7 +83,7 @@ func (b *bench) wantLog(want string) {
 	b.log.Reset()
 }
 
-// wantState compares the only job's state.
+// wantState checks the state of the only job.
 func (b *bench) wantState(want job.State) {
 	b.t.Helper()
 	if diff := cmp.Diff([]job.State{want}, b.States(), cmpopts.EquateErrors()); diff != "" {
@@ -90,7 +91,7 @@ func (b *bench) wantState(want job.State) {
 	}
 }
 
-// counting is a job that does pass every so many seconds, as it is configured.
+// counting returns a job that runs pass at an interval, given in seconds by the record field Count.
 func counting(pass func(ctx context.Context) (int64, error)) job.Job {
 	return job.Job{
 		Name: "Counting", Place: job.OneNode, Refused: "count not configured", Failed: "not counted",
@@ -107,12 +108,12 @@ func counting(pass func(ctx context.Context) (int64, error)) job.Job {
 	}
 }
 
-// A job works as often as the newest configuration says that can be read.
+// A job runs at the interval of the latest valid configuration.
 func TestSet_FollowsConfigurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passes atomic.Int64
 		b := start(t, []job.Job{counting(func(context.Context) (int64, error) { passes.Add(1); return 1, nil })})
-		want := func(want int64) { // since it was asked the time before
+		want := func(want int64) { // passes since the last call
 			t.Helper()
 			if got := passes.Swap(0); got != want {
 				t.Errorf("there were %d passes, want %d", got, want)
@@ -155,7 +156,7 @@ func TestSet_FollowsConfigurations(t *testing.T) {
 	})
 }
 
-// A pass that is cut off is waited for, and has not failed.
+// A canceled pass is waited for, and does not count as failed.
 func TestSet_EndsInTheMiddleOfAPass(t *testing.T) {
 	for name, end := range map[string]func(*bench){
 		"close":     func(b *bench) { b.Close() },
@@ -185,7 +186,7 @@ func TestSet_EndsInTheMiddleOfAPass(t *testing.T) {
 	}
 }
 
-// A pass that fails is logged and remembered, and the next comes in time.
+// A failed pass is logged and recorded, and the next pass starts on schedule.
 func TestSet_GoesOnAfterAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full, passes := errors.New("disk full"), int64(0)
@@ -210,7 +211,7 @@ func TestSet_GoesOnAfterAFailure(t *testing.T) {
 	})
 }
 
-// At the first cluster version, what one node does for all copies is left to another one for as long as that is there.
+// At the first cluster version, a node does not run tasks while another node is the first live one.
 func TestSet_LeavesWorkToAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		passes := int64(0)
@@ -229,7 +230,7 @@ func TestSet_LeavesWorkToAnotherNode(t *testing.T) {
 	})
 }
 
-// A job may say itself when it looks again, and be woken before.
+// A job can choose the delay until its next pass, and can be woken early.
 func TestSet_WakesJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passes []time.Duration

@@ -10,50 +10,51 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// TaskStatus is how a task stands in the cluster. All but Lag comes from the cluster's state, so all nodes tell the same; only the holder of a subscription or ongoing task may be ahead.
+// TaskStatus is the cluster-wide status of a task. Everything but Lag comes from the cluster state,
+// so all nodes report the same, except that the holder of a subscription or ongoing task may report
+// newer progress.
 type TaskStatus struct {
 	Task     state.Task
 	Owner    state.Ownership
 	State    TaskState
 	Progress Progress
-	Seekable bool // it restarts from a position, not only from the beginning
-	Lag      *Lag // by this node's replica; nil without one
+	Seekable bool // the task can restart from a position, not only from the beginning
+	Lag      *Lag // measured on this node's replica; nil if there is none
 }
 
-// TaskState sums up how a task stands.
+// TaskState summarizes the status of a task.
 type TaskState string
 
 // The states of a task.
 const (
 	Active   TaskState = "Active"
-	Failing  TaskState = "Failing"  // its last pass has failed
-	Starting TaskState = "Starting" // its owner has not claimed it yet
-	Moving   TaskState = "Moving"   // another node than its owner still holds it
+	Failing  TaskState = "Failing"  // the last pass failed
+	Starting TaskState = "Starting" // the owner has not claimed the task yet
+	Moving   TaskState = "Moving"   // a node other than the owner still holds the task
 	Paused   TaskState = "Paused"
-	Stopped  TaskState = "Stopped" // no node can run it
+	Stopped  TaskState = "Stopped" // no node can run the task
 )
 
-// Lag is what a task has yet to do.
+// Lag describes the work that a task has yet to do.
 type Lag struct {
-	Items int64     // lagItemsMax at most
-	More  bool      // counting has stopped there
-	Since time.Time // when the oldest became due; zero when that is not known
+	Items int64     // at most lagItemsMax
+	More  bool      // counting stopped early, so Items is a lower bound
+	Since time.Time // when the oldest item became due; zero if unknown
 }
 
 func lagOf(items int64, since time.Time) Lag {
 	return Lag{Items: items, More: items >= lagItemsMax, Since: since}
 }
 
-// Beginning is the point from which each task can restart.
+// Beginning is the starting point from which every task can restart.
 const Beginning = "beginning"
 
-// TaskMissingError reports a task that a database does not have.
+// TaskMissingError reports that a database has no task with the given name.
 type TaskMissingError struct {
 	Name   string
-	Others []string // that it has
+	Others []string // names of the existing tasks
 }
 
-// Kind implements the fault package's contract.
 func (e *TaskMissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *TaskMissingError) Error() string {
@@ -67,10 +68,9 @@ func (e *TaskMissingError) Error() string {
 	return fmt.Sprintf("task %q does not exist: the database has %s", e.Name, others)
 }
 
-// PointError reports a point from which a task cannot restart.
+// PointError reports a starting point from which a task cannot restart.
 type PointError struct{ From, Want string }
 
-// Kind implements the fault package's contract.
 func (e *PointError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *PointError) Error() string {
@@ -87,7 +87,7 @@ func Tasks(s *state.State, d *state.Database, extra ...Job) []TaskStatus {
 		}
 		for def := range j.definitions(d) {
 			if plan, err := def.Plan(Options{}); err == nil && plan.Pass != nil {
-				progress, _ := (&Options{}).decode(d.Task(def.name)) // a sealed one stays empty
+				progress, _ := (&Options{}).decode(d.Task(def.name)) // encrypted progress stays empty
 				list = append(list, j.status(s, d, def.name, progress))
 			}
 		}
@@ -95,7 +95,7 @@ func Tasks(s *state.State, d *state.Database, extra ...Job) []TaskStatus {
 	return list
 }
 
-// Tasks returns the tasks of the set's database, in the order of the table, without their lag.
+// Tasks returns the tasks of the Set's database in table order, without their lag.
 func (s *Set) Tasks(now *state.State, d *state.Database) []TaskStatus {
 	var list []TaskStatus
 	for _, w := range s.works.Load().list {
@@ -106,8 +106,9 @@ func (s *Set) Tasks(now *state.State, d *state.Database) []TaskStatus {
 	return list
 }
 
-// Status returns the status of one task without its lag, even if the set has not started it yet.
-// s is nil on a node without an open replica, which cannot read the progress of an encrypted database.
+// Status returns the status of one task without its lag, even if the set has not started it yet. s
+// is nil on a node without an open replica, which cannot read the progress of an encrypted
+// database.
 func (s *Set) Status(now *state.State, d *state.Database, name state.TaskName) TaskStatus {
 	row := &Job{Name: name.Kind}
 	if s == nil {
@@ -120,7 +121,7 @@ func (s *Set) Status(now *state.State, d *state.Database, name state.TaskName) T
 	return s.status(row, now, d, name)
 }
 
-// status returns how a task stands, also one that the set has yet to follow.
+// status returns the status of a task, even if the Set has not reconciled it yet.
 func (s *Set) status(j *Job, now *state.State, d *state.Database, name state.TaskName) TaskStatus {
 	status := j.status(now, d, name, s.newest(now, d.Task(name)))
 	if modeOf(now) == firstLive {
@@ -129,21 +130,25 @@ func (s *Set) status(j *Job, now *state.State, d *state.Database, name state.Tas
 	return status
 }
 
-// WithLag returns the status of a task with its lag by this node's replica, if that is known. It reads for some milliseconds at most.
+// WithLag returns t with the lag measured on this node's replica, if it is available. It reads the
+// database for at most a few milliseconds.
 func (s *Set) WithLag(t TaskStatus) TaskStatus {
 	w := s.find(t.Task.TaskName)
 	if w == nil {
 		return t
 	}
 	if _, plan := w.current(); plan.Lag != nil {
-		if lag, err := plan.Lag(t.Progress.Position); err == nil { // else the database has failed or closes, which is told elsewhere
+		// an error means that the database has failed or is closing, which is reported elsewhere
+		if lag, err := plan.Lag(t.Progress.Position); err == nil {
 			t.Lag = &lag
 		}
 	}
 	return t
 }
 
-// newest returns the saved progress. Where nothing has to be saved this node may know more, and so does the holder of a subscription or ongoing task, which saves late what nobody waits for.
+// latestProgress returns the saved progress of a task, or this node's in-memory progress if that
+// may be newer. That is the case in modes that do not require saves, and on the holder of a
+// subscription or ongoing task, which delays saves that no caller waits for.
 func (s *Set) newest(now *state.State, saved state.Task) Progress {
 	if w := s.find(saved.TaskName); w != nil {
 		t := w.o.Task
@@ -185,7 +190,8 @@ func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p P
 	return status
 }
 
-// Find returns the task with a name, in any case. Where two kinds have the name, Kind/Name tells them apart. The error is a *TaskMissingError.
+// Find returns the task with the given case-insensitive name. If tasks of two kinds share a name,
+// use "Kind/Name" to select one. Any error is a *TaskMissingError.
 func Find(list []TaskStatus, name string) (TaskStatus, error) {
 	missing := &TaskMissingError{Name: name}
 	for _, t := range list {
@@ -202,7 +208,8 @@ func Find(list []TaskStatus, name string) (TaskStatus, error) {
 	return TaskStatus{}, missing
 }
 
-// Restart returns the progress with which a task of the set restarts from a point, for state.ChangeTask. Errors: *PointError, *TaskMissingError.
+// Restart returns the encoded progress that restarts a task from a starting point, for use in a
+// state.ChangeTask. It returns a *PointError or a *TaskMissingError.
 func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 	w, p := s.find(t.Task.TaskName), t.Progress
 	if w == nil {
@@ -214,7 +221,7 @@ func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 		if p.Position, err = plan.Seek(t.Progress.Position, from); err != nil {
 			return nil, err
 		}
-	case t.Task.Kind == state.BackupKind: // its position is all that it knows of its backups
+	case t.Task.Kind == state.BackupKind: // the position is the task's only record of its backups
 		return nil, &PointError{From: from, Want: `"run now" to make a backup at once`}
 	case from == Beginning && t.Task.Kind != state.SubscriptionKind:
 	case w.job.Seek == nil:

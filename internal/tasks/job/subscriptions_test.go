@@ -16,13 +16,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// served is a group whose node A serves subscriptions by doing nothing, so that a test can act on their holds.
+// subscriptionFixture is a cluster whose node A runs subscriptions with an idle pass, so that a
+// test can use their Task handles directly.
 type served struct {
 	*group
 	a      *member
-	linger time.Duration // how long a pass takes to end
+	linger time.Duration // how long a canceled pass takes to return
 
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	holds  map[string]*job.Task
 	passes []string
 }
@@ -96,7 +97,8 @@ func (s *served) acknowledge(ctx context.Context, name, position string) error {
 	return s.holds[name].Save(ctx)
 }
 
-// Passes of one subscription never overlap, none has an old query with a new position, and Follow waits for none.
+// The passes of one subscription never overlap, none combines an old query with a new position, and
+// Reconcile does not wait for them.
 func TestSubscriptions_FollowTheirDefinitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startServed(t, "a")
@@ -126,7 +128,7 @@ func TestSubscriptions_FollowTheirDefinitions(t *testing.T) {
 	})
 }
 
-// An acknowledgement is one entry, and no other task hears of it.
+// An acknowledgement costs one Raft entry, and wakes no other task.
 func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const acks = 12

@@ -30,17 +30,19 @@ var builtin = []Job{
 	conflictResolution,
 }
 
-// Job is a row of the table.
+// Job describes one kind of background job. It is a row of the jobs table.
 type Job struct {
-	Name  string // as those who ask for states are told
+	Name  string // shown in status output
 	Place Place
 	// Tasks yields the definitions that a database has for this job, in the order in which they are
-	// listed. Most jobs yield exactly one (see FromRecord); a kind such as backups yields any number.
+	// listed. Most jobs yield exactly one (see FromRecord); a kind such as backups yields any
+	// number.
 	Tasks func(d *state.Database) iter.Seq[Definition]
-	// Seek returns the position for a point that an operator names, or a *PointError. Nil: the task restarts from the beginning only.
+	// Seek returns the position for a starting point given by an operator, or a *PointError. If
+	// Seek is nil, the task can restart only from the beginning.
 	Seek func(o Options, from string) (position string, err error)
 
-	// What the log says, as constants: of a configuration that Plan refuses, and of a pass that fails.
+	// Constant log messages for a configuration that Plan rejects, and for a failed pass.
 	Refused, Failed string
 }
 
@@ -118,52 +120,59 @@ func (j *Job) definitions(d *state.Database) iter.Seq[definition] {
 	}
 }
 
-// Place says who runs a job, of the nodes that have the database.
+// Placement determines which of the nodes that host a database run a job.
 type Place string
 
-// The places.
+// The placements of a job.
 const (
-	EachNode Place = "EachNode" // it looks after the copy of the node
-	OneNode  Place = "OneNode"  // what it writes is for all copies: a task
+	EachNode Place = "EachNode" // every node maintains its own replica
+	OneNode  Place = "OneNode"  // one node writes on behalf of all replicas; the job is a task
 )
 
-// Plan is what a configuration asks for.
+// Plan describes how to run a job with one configuration.
 type Plan struct {
-	Every time.Duration // from the start of a pass to that of the next
-	// Pass does what is due, and returns of how many things it was. It ends soon after ctx. What it leaves undone, the next does. A task that streams stays in one pass.
+	Every time.Duration // from the start of one pass to the start of the next
+	// Pass does the work that is due, and returns the number of items processed. It must return
+	// soon after ctx is canceled; the next pass picks up any remaining work. A streaming task stays
+	// in a single pass.
 	Pass func(ctx context.Context) (done int64, err error)
 
-	// Next, if there is one, says after each pass when to look again, in the place of Every; and Wake begins a pass earlier.
+	// Next, if set, is called after each pass and returns the delay until the next one, overriding
+	// Interval. A receive from Wake starts a pass early.
 	Next func() time.Duration
 	Wake <-chan struct{}
 
-	// Lag, if there is one, tells what a task at a position has yet to do. Any node of the database calls it, beside passes.
+	// Lag, if set, returns the work that remains for a task at the given position. Any node that
+	// hosts the database may call it, concurrently with passes.
 	Lag func(position string) (Lag, error)
-	// Seek, if there is one, stands in the place of Job.Seek for a task whose next position depends on its definition and on its last.
+	// Seek, if set, overrides Job.Seek for a task whose new position depends on its definition and
+	// its current position.
 	Seek func(position, from string) (string, error)
 }
 
-// Options says what jobs work with.
+// Options holds the dependencies of a database's jobs.
 type Options struct {
 	DB         *database.DB
-	DatabaseID string // in the cluster's state
+	DatabaseID string // the database's ID in the cluster state
 	Cluster    Cluster
 	Now        func() time.Time
 	Logger     *slog.Logger
-	// FirstLive returns the tag of the node that runs tasks while the cluster's version has no claims, as it looks right now.
+	// FirstLive returns the tag of the node that currently runs tasks if the cluster version
+	// predates claims.
 	FirstLive func() string
-	// Keys returns keys that seal progress, for one use, and Random is fit for their nonces. Nil: the database is not encrypted.
+	// Keys returns single-use keys for encrypting progress, and Random supplies the nonces. Keys is
+	// nil if the database is not encrypted.
 	Keys   func() *crypt.Outside
 	Random io.Reader
 
-	ElectionTimeout      time.Duration // of the cluster
-	CleanTombstonesEvery time.Duration // longer than snapshots are held
+	ElectionTimeout      time.Duration // the Raft election timeout
+	CleanTombstonesEvery time.Duration // must be longer than snapshots are held
 
-	// Task is set by the Set, for a job whose place is OneNode.
+	// Task is set by the Set for jobs whose placement is OneNode.
 	Task *Task
 }
 
-// Cluster is what jobs need of a *cluster.Cluster.
+// Cluster is the subset of *cluster.Cluster that jobs use.
 type Cluster interface {
 	Tag() string
 	Changed() (*state.State, <-chan struct{})

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// done returns what the jobs of the table did in their last passes, by name. A job that is not enabled is not there.
+// done returns the number of items that each enabled job processed in its last pass, by job name.
 func (b *bench) done() map[string]int64 {
 	b.t.Helper()
 	all := map[string]int64{}
@@ -31,7 +31,7 @@ func (b *bench) done() map[string]int64 {
 	return all
 }
 
-// Each job of the table is started by its member of the record or, without one, with the database, and does its work at its time.
+// Each job is enabled by its record field, or always if it has none, and runs on schedule.
 func TestJobs_WorkByTheClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := start(t, nil)
@@ -69,7 +69,7 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 		b.pass(10 * time.Second)
 		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
-		b.pass(70 * time.Second) // one look after that at which the tombstones were seen
+		b.pass(70 * time.Second) // one pass after the pass that first saw the tombstones
 		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 3, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 		var left []string
 		b.db.MustView(func(tx *storage.ReadTx) error {
@@ -88,7 +88,7 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 	})
 }
 
-// What the log says of configurations that cannot be read, which do not keep other jobs from theirs.
+// Each invalid configuration is logged, and does not keep the other jobs from being configured.
 func TestJobs_RefuseConfigurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := start(t, nil)
@@ -100,7 +100,8 @@ level=ERROR msg="failed to apply the refresh configuration" db=db1 err="configur
 	})
 }
 
-// Names are what people and programs know the jobs by; a job that is configured says how a configuration is refused.
+// Job names are visible to users and programs, so they must not change. Every job has a valid
+// placement.
 func TestJobs_AreNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var names []string

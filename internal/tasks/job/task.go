@@ -12,47 +12,51 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// Task is this node's hold on a task, as its passes use it. Its methods may be called by any number of goroutines.
+// Task is the handle through which passes use this node's ownership of a task. It is safe for
+// concurrent use.
 type Task struct {
 	name   state.TaskName
 	o      *Options
 	claims *batch[state.TaskClaim]
 	saves  *batch[state.TaskSave]
-	moved  chan struct{} // capacity 1: the progress has changed
+	moved  chan struct{} // signals that the progress has changed; capacity 1
 
 	confirmed *confirmation
-	etag      atomic.Uint64 // of the definition that the passes serve; 0: the cluster's state has none
+	etag      atomic.Uint64 // etag of the definition that the passes execute; 0 if it has none
 
-	// claiming holds an element while Term claims, so that passes and saves get the same term. It is no mutex, as a claim can take seconds, and who waits for it may give up.
+	// claiming is a semaphore that Term holds during a claim, so that passes and saves get the same
+	// term. It is not a mutex because a claim can take seconds, and a waiter must be able to give
+	// up.
 	claiming chan struct{}
 
-	mu       sync.Mutex // guards what follows
-	term     uint64     // that this process has claimed; 0: none
-	known    uint64     // the term that progress goes on from
+	mu       sync.Mutex // guards the fields below
+	term     uint64     // the term that this process has claimed; 0 if none
+	known    uint64     // the term from whose saved state progress continues
 	progress Progress
-	sequence uint64                   // counts the changes of progress
-	saved    uint64                   // the sequence that the cluster has
-	saving   *request[state.TaskSave] // the newest save that has progress
-	news     chan struct{}            // see nextNews; nil while nobody has asked
-	stop     func()                   // ends the passes that run
+	sequence uint64                   // incremented on each change of progress
+	saved    uint64                   // the latest sequence that the cluster has committed
+	saving   *request[state.TaskSave] // the latest save that carries progress
+	news     chan struct{}            // see nextChange; nil if there are no waiters
+	stop     func()                   // cancels the running passes
 }
 
-// FencedError reports that this node does not hold a task any more.
+// FencedError reports that this node no longer holds a task.
 type FencedError struct{ Task string }
 
-// Kind implements the fault package's contract.
 func (e *FencedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *FencedError) Error() string { return fmt.Sprintf("this node no longer owns task %s", e.Task) }
 
-// Position returns where the task stands: where the owner before left it, or where Advance has put it.
+// Position returns the task's current position: the last one passed to Advance, or else the one
+// that the previous owner saved.
 func (t *Task) Position() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.progress.Position
 }
 
-// Advance says that all up to a position is done. It is saved within saveEvery, and when the task moves.
+// Advance records that all work up to position is done. The position is saved within saveInterval,
+// and when the task moves to another node.
 func (t *Task) Advance(position string) {
 	t.change(func(p Progress) Progress {
 		p.Position = position
@@ -60,7 +64,8 @@ func (t *Task) Advance(position string) {
 	})
 }
 
-// Count adds to the number of things that are done, for a pass that does not end to tell it. It is saved with the position.
+// Count adds n to the number of processed items. It is for long-running passes, which cannot return
+// that number. The count is saved with the position.
 func (t *Task) Count(n int64) {
 	now := t.o.Now().UTC()
 	t.change(func(p Progress) Progress {
@@ -69,7 +74,8 @@ func (t *Task) Count(n int64) {
 	})
 }
 
-// SetDetails keeps a short text that the kind of the task reads, for what all nodes are to tell of it. It is saved with the position, and shares its limit.
+// SetDetails stores a short, kind-specific string that all nodes report in the task's status. It is
+// saved with the position, and counts toward the same size limit.
 func (t *Task) SetDetails(details string) {
 	t.change(func(p Progress) Progress {
 		p.Details = details
@@ -77,14 +83,14 @@ func (t *Task) SetDetails(details string) {
 	})
 }
 
-// Details returns what SetDetails has kept, here or on the owner before.
+// Details returns the string last passed to SetDetails, on this node or on the previous owner.
 func (t *Task) Details() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.progress.Details
 }
 
-// Connected notes that a worker of a subscription was accepted.
+// Connected records that a subscription has accepted a worker.
 func (t *Task) Connected() {
 	now := t.o.Now().UTC()
 	t.change(func(p Progress) Progress {
@@ -93,7 +99,7 @@ func (t *Task) Connected() {
 	})
 }
 
-// Report says that a pass which goes on is failing, and why. Nil takes that back.
+// Report marks a pass that is still running as failing with err. A nil err clears the mark.
 func (t *Task) Report(err error) {
 	run, tag := Run{Start: t.o.Now(), Err: err}, t.o.Cluster.Tag()
 	t.change(func(p Progress) Progress { return p.after(run, tag) })
@@ -116,8 +122,10 @@ func (t *Task) ring() {
 	}
 }
 
-// Confirm comes before each effect. It returns nil when the leader has confirmed within the last half election timeout that nothing was decided that ends this node's hold. So
-// a process that was frozen finds out before it acts. It costs no entry in the log. After a *FencedError the context of the pass has ended.
+// Confirm must be called before each side effect. It returns nil if the leader has confirmed,
+// within the last half election timeout, that no committed entry ends this node's ownership. A
+// process that was frozen thus notices before it acts. Confirm adds no entry to the Raft log. If it
+// returns a *FencedError, the pass's context has been canceled.
 func (t *Task) Confirm(ctx context.Context) error {
 	if s, _ := t.o.Cluster.Changed(); modeOf(s) == byTerm && t.confirmed.age() >= t.o.ElectionTimeout/2 {
 		asked := time.Now()
@@ -132,7 +140,7 @@ func (t *Task) Confirm(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// fence ends the passes.
+// fence cancels the running passes and returns a *FencedError.
 func (t *Task) fence() error {
 	t.mu.Lock()
 	stop := t.stop
@@ -141,8 +149,9 @@ func (t *Task) fence() error {
 	return &FencedError{Task: t.name.Name}
 }
 
-// Term returns the fencing number for an effect that must happen once: that of each later owner is higher, and the place of the effect refuses lower ones. It needs cluster
-// version 2, to which it raises a node that is alone. Errors: *FencedError, and those of the cluster.
+// Term returns a fencing token for side effects that must happen only once. Every later owner gets
+// a higher term, so the target system can reject lower ones. Terms require cluster version 2; on a
+// single node, Term raises the version. It returns a *FencedError or an error from the cluster.
 func (t *Task) Term(ctx context.Context) (uint64, error) {
 	if term, _ := t.terms(); term != 0 {
 		return term, nil
@@ -158,9 +167,9 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 		return term, nil
 	}
 	switch v := t.look(); {
-	case v.mode == byTerm: // it was claimed before its first pass, and has been released
+	case v.mode == byTerm: // the task was claimed before its first pass, so it has been released since
 		return 0, t.fence()
-	case v.task.Holder == v.self: // by a claim whose answer was lost
+	case v.task.Holder == v.self: // an earlier claim succeeded, but its response was lost
 		after = v.task.Term
 	}
 	term, err := t.propose(ctx, after)
@@ -182,7 +191,9 @@ func (t *Task) terms() (claimed, known uint64) {
 	return t.term, t.known
 }
 
-// Save returns when the cluster has the position, so that no later owner repeats what is before it. It costs no entry if a save has that already. Errors are those of Term.
+// Save blocks until the cluster has committed the current position, so that no later owner repeats
+// the work before it. It adds no Raft entry if an earlier save covers the position. It returns the
+// same errors as Term.
 func (t *Task) Save(ctx context.Context) error {
 	term, err := t.Term(ctx)
 	if err != nil {
@@ -191,7 +202,8 @@ func (t *Task) Save(ctx context.Context) error {
 	return t.save(ctx, term, false)
 }
 
-// save stores the progress in a term, if that is one that this process has claimed.
+// save commits a save for term, and releases the task if release is set. The save carries the
+// progress only if this process claimed that term.
 func (t *Task) save(ctx context.Context, term uint64, release bool) error {
 	r, err := t.beginSave(term, release)
 	if r == nil {
@@ -210,7 +222,8 @@ func (t *Task) save(ctx context.Context, term uint64, release bool) error {
 	return nil
 }
 
-// beginSave returns the request that stores the progress, which may be on its way already. It is nil when there is nothing to store.
+// beginSave returns a request that saves the progress, which may already be in flight. It returns
+// nil if there is nothing to save.
 func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave], err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -224,7 +237,8 @@ func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave],
 	case t.sequence > t.saved:
 		save.Sequence = t.sequence
 		save.Progress, err = t.o.encode(t.name, t.progress)
-		if err == nil && len(save.Progress) > state.TaskProgressBytesMax { // the cluster would refuse the saves of other tasks with it
+		// otherwise the cluster would reject the whole batch, including other tasks' saves
+		if err == nil && len(save.Progress) > state.TaskProgressBytesMax {
 			save.Progress, err = nil, fmt.Errorf("the progress of task %s has more than %d bytes", t.name.Name, state.TaskProgressBytesMax)
 		}
 		if err != nil && !release {
@@ -238,14 +252,14 @@ func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave],
 	return r, nil
 }
 
-// isSaved tells whether the cluster has all progress.
+// isSaved reports whether the cluster has the latest progress.
 func (t *Task) isSaved() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.sequence == t.saved
 }
 
-// ownedDB is the database as the passes of a task use it: each write is confirmed first.
+// ownedDB wraps a database for the passes of a task. It confirms ownership before each write.
 type ownedDB struct {
 	*database.DB
 	task *Task
@@ -253,7 +267,7 @@ type ownedDB struct {
 
 func (o *Options) ownedDB() ownedDB { return ownedDB{DB: o.DB, task: o.Task} }
 
-// Do writes unless this node has lost the task.
+// Do runs cmd unless this node has lost the task.
 func (db ownedDB) Do(ctx context.Context, cmd database.Command) error {
 	if err := db.task.Confirm(ctx); err != nil {
 		return err

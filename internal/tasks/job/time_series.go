@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/rollup"
 )
 
-// timeSeriesPolicies rolls up time series, and removes entries that are too old.
+// timeSeriesPolicies rolls up time series, and removes entries that are past their retention time.
 var timeSeriesPolicies = Job{
 	Name: "TimeSeriesPolicies", Place: OneNode,
 	Refused: "failed to apply the time series configuration",
@@ -25,6 +25,7 @@ var timeSeriesPolicies = Job{
 			}
 			return done, err
 		}
-		return Plan{Every: c.CheckFrequency(), Pass: pass}, nil // no lag: counting it would read all series
+		// no Lag, because computing it would read all series
+		return Plan{Every: c.CheckFrequency(), Pass: pass}, nil
 	}),
 }

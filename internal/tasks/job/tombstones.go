@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/tombstone"
 )
 
-// tombstoneCleanup forgets deleted documents, as often as the node's settings say.
+// tombstoneCleanup purges tombstones at the interval given in the node's settings.
 var tombstoneCleanup = Job{
 	Name: "TombstoneCleanup", Place: EachNode,
 	Failed: "tombstones not removed",

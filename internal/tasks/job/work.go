@@ -10,26 +10,26 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// State is how a job stands.
+// State is the state of a job on this node.
 type State struct {
 	Name    string
 	Place   Place
-	Enabled bool      // there is something to do, as it is configured
-	Next    time.Time // when the next pass begins; zero while one runs, and where none will
+	Enabled bool      // the configuration enables the job
+	Next    time.Time // start of the next pass; zero while a pass runs or if none is scheduled
 
-	Last       Run // the last pass that has ended; zero when there was none
-	LastFailed Run // the last one that failed, likewise
+	Last       Run // the last completed pass; zero if there was none
+	LastFailed Run // the last failed pass; zero if there was none
 }
 
-// Run is what came of a pass.
+// Run is the result of a pass.
 type Run struct {
 	Start    time.Time
 	Duration time.Duration
-	Done     int64 // of how many things: documents, series, indexes
+	Done     int64 // items processed, such as documents, series or indexes
 	Err      error
 }
 
-// work is a job at work on one database. It follows one configuration after the other.
+// runner runs one job or task of a database, across changes of its configuration.
 type work struct {
 	job  *Job
 	name state.TaskName
@@ -37,12 +37,14 @@ type work struct {
 
 	mu    sync.Mutex // guards state and plan
 	state State
-	plan  Plan // the newest
+	plan  Plan // from the latest configuration
 
-	// What follows is guarded by the Set's mutex.
-	followed *definition // nil before the first
+	// The fields below are guarded by Set.mu.
+	followed *definition // the current configuration; nil before the first
 	cancel   context.CancelFunc
-	ended    <-chan struct{} // closed when the newest goroutine has ended, and so all before it; nil when there was none
+	// closed when the latest goroutine, and thus all earlier ones, have exited; nil if none was
+	// started
+	ended <-chan struct{}
 }
 
 func (w *work) follows(def definition) bool {
@@ -50,7 +52,9 @@ func (w *work) follows(def definition) bool {
 	return old != nil && old.Etag == def.Etag && bytes.Equal(old.Config, def.Config)
 }
 
-// follow takes another configuration, and tells whether that has started a goroutine. Its first pass begins when the goroutine before has ended, and those in after.
+// configure switches to a new configuration, and reports whether it started a goroutine. That
+// goroutine runs its first pass once the previous one has exited and all channels in after are
+// closed.
 func (w *work) follow(def definition, after []<-chan struct{}, running *sync.WaitGroup) (started bool) {
 	plan, err := def.Plan(w.o)
 	if err != nil {
@@ -86,7 +90,7 @@ func (w *work) follow(def definition, after []<-chan struct{}, running *sync.Wai
 	return true
 }
 
-// end ends what goes on, if anything. It does not wait.
+// stop cancels the current goroutine, if there is one. It does not wait.
 func (w *work) end() {
 	w.cancel()
 	w.change(func(s *State) { s.Enabled, s.Next = false, time.Time{} })
@@ -113,12 +117,12 @@ func (w *work) current() (State, Plan) {
 	return w.state, w.plan
 }
 
-// run makes passes until ctx ends.
+// run runs passes until ctx is canceled.
 func (w *work) run(ctx context.Context, p Plan) {
 	clock := time.NewTimer(0)
 	defer clock.Stop()
 	defer w.change(func(s *State) { s.Next = time.Time{} })
-	for ctx.Err() == nil { // a pass that took long may find the next one due, too
+	for ctx.Err() == nil { // checked first, because the timer may also be ready after a long pass
 		select {
 		case <-clock.C:
 		case <-p.Wake:
@@ -146,13 +150,15 @@ func (w *work) run(ctx context.Context, p Plan) {
 	}
 }
 
-// isLeftToFirst tells whether another node makes the next pass, in a cluster whose version has no claims.
+// runsElsewhere reports whether another node runs the next pass, in a cluster whose version
+// predates claims.
 func (w *work) isLeftToFirst() bool {
 	now, _ := w.o.Cluster.Changed()
 	return w.o.Task != nil && modeOf(now) == firstLive && w.o.FirstLive() != w.o.Cluster.Tag()
 }
 
-// pass makes one pass. A failure is logged; one that comes of the end of ctx is none.
+// runPass runs one pass and logs its failure. An error after ctx was canceled does not count as a
+// failure.
 func (w *work) pass(ctx context.Context, p Plan) Run {
 	start, began := w.o.Now(), time.Now()
 	done, err := p.Pass(ctx)
@@ -172,7 +178,8 @@ func (w *work) pass(ctx context.Context, p Plan) Run {
 	return run
 }
 
-// about returns what the log says with an error. A kind that has many tasks needs the name.
+// logAttrs returns the log attributes for an error. They include the task name if the job has many
+// tasks.
 func (w *work) about(err error) []any {
 	if w.name.Name == w.job.Name {
 		return []any{"db", w.o.DB.Name(), "err", err}

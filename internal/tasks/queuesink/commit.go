@@ -12,41 +12,41 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// item is a message on its way into the database.
+// item is a message that is being stored.
 type item struct {
 	message *consume.Message
 	program *program
-	retried *deadletter.Entry // from which it has come; nil: from the broker
+	retried *deadletter.Entry // the dead letter being retried; nil if the message came from the broker
 
-	plan    *patch.Plan // nil: there is none yet, or the script has failed
+	plan    *patch.Plan // nil if the script has not run yet or has failed
 	failure error
-	final   bool // the failure stands, whatever the database holds by then
-	refused bool // it is that of a write
+	final   bool // the failure holds regardless of the database's state at commit
+	refused bool // the failure came from a write
 }
 
-// commit is the command that stores items in their order, and notes that in the sink's books. It ends early rather than keep other writers waiting.
+// commit is a database.Command that stores items in order and updates the sink's checkpoints. It
+// stops early rather than block other writers for long.
 type commit struct {
 	*sink
 	items []item
 
 	tally
-	refusedAt int // the item whose write has failed the command; else -1
+	refusedAt int // index of the item whose write failed the command, or -1
 	etag      int64
 
 	topics map[string]*offsets
 	turn   patch.Turn
 }
 
-// tally says what became of items.
+// commitResult describes the outcome of a commit.
 type tally struct {
-	done       int    // from the first on
-	duplicates int    // of those
-	failed     []bool // for each of the others that is a message
+	done       int    // number of leading items that were processed
+	duplicates int    // how many of those were duplicates
+	failed     []bool // for each other processed message, whether it failed
 }
 
 var errLate = errors.New("the time for scripts in the writer is over")
 
-// Run implements database.Command.
 func (c *commit) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	c.tally, c.refusedAt, c.topics, c.turn = tally{}, -1, map[string]*offsets{}, patch.Turn{Left: urgentTimeMax, Urgent: true}
 	for ; c.done < len(c.items); c.done++ {
@@ -68,7 +68,8 @@ func (c *commit) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	return err
 }
 
-// take stores an item unless that was done before: by its offset, its ID, or another retry.
+// storeItem stores an item, unless its offset, its ID or another retry shows that it was stored
+// before.
 func (c *commit) take(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	if it.retried != nil {
 		now, waits, err := c.letters.Get(tx, it.retried.Key())
@@ -85,7 +86,8 @@ func (c *commit) take(tx *storage.WriteTx, store *bundle.Store, it *item) error 
 	if err != nil {
 		return err
 	}
-	if next, ok := o.Next[place.Partition]; ok && place.Offset < next { // an earlier owner's batch has arrived since this one began
+	// a previous owner's batch was replicated here after this one was read
+	if next, ok := o.Next[place.Partition]; ok && place.Offset < next {
 		return nil
 	}
 	if !it.message.Marker {
@@ -109,7 +111,8 @@ func (c *commit) offsetsOf(tx storage.Tx, store *bundle.Store, m *consume.Messag
 	return &o, err
 }
 
-// apply does what the script does with a message, or writes its dead letter. The ID of one that fails is not remembered: its producer may send it again.
+// apply applies the script's writes for a message, or stores the message as a dead letter. A failed
+// message gets no receipt, so that its producer can send it again.
 func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	receiptID, seen, err := c.isDuplicate(tx, it.message)
 	if err == nil && !seen {
@@ -149,6 +152,7 @@ func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error
 	return record.Run(tx, store)
 }
 
+// recordFirstWrite sets sink.firstWriteAfter before the pass's first script write.
 func (c *commit) noteBeginning(tx storage.Tx, store *bundle.Store) error {
 	if c.beganAt.Load() != nil {
 		return nil
@@ -160,7 +164,8 @@ func (c *commit) noteBeginning(tx storage.Tx, store *bundle.Store) error {
 	return err
 }
 
-// settle leaves an item with a plan that holds, or with a failure on what is there now.
+// ensurePlan gives the item either a plan that is still valid or a failure, running its script
+// again on the current state if necessary.
 func (c *commit) settle(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	if it.final {
 		return nil
@@ -184,7 +189,6 @@ func (c *commit) settle(tx *storage.WriteTx, store *bundle.Store, it *item) erro
 	return nil
 }
 
-// SizeBytes implements database.Command.
 func (c *commit) SizeBytes() (n int) {
 	for i := range c.items {
 		n += c.items[i].sizeBytes()
@@ -196,5 +200,5 @@ func (it *item) sizeBytes() int {
 	if it.plan != nil {
 		return it.plan.SizeBytes()
 	}
-	return 2 * len(it.message.Body) // in a dead letter
+	return 2 * len(it.message.Body) // estimated size of its dead letter
 }

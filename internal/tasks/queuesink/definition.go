@@ -14,32 +14,35 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// Definition says what a sink reads, and what it makes of that.
+// Definition configures the queues that a sink reads and the scripts that process their messages.
 type Definition struct {
 	Name                 string
 	BrokerType           connection.Broker
 	ConnectionStringName string
-	// AllowEtlOnNonEncryptedChannel lets an encrypted database read over a connection without TLS. It has the name that it has in ETL.
+	// AllowEtlOnNonEncryptedChannel lets an encrypted database read over a connection without TLS.
+	// It is named after the equivalent ETL option.
 	AllowEtlOnNonEncryptedChannel bool
-	// DeduplicationWindow is for how long a message with the ID of an earlier one is dropped. Nil: WindowDefault; 0: never.
+	// DeduplicationWindow is how long a message with the same ID as an earlier one is dropped. Nil
+	// means WindowDefault, and 0 disables deduplication.
 	DeduplicationWindow *timespan.Span
 	Scripts             []Script
 }
 
-// Script is JavaScript with the queues or topics whose messages it gets as this.
+// Script is a JavaScript program with the queues or topics that it reads. It receives each message
+// as "this".
 type Script struct {
 	Name     string
 	Queues   []string
 	Script   string
 	Disabled bool
-	// Tombstones has it run for records of Kafka without a value, too. Otherwise they become dead letters.
+	// Tombstones makes the script also run for Kafka records without a value. Otherwise they become
+	// dead letters.
 	Tombstones bool
 }
 
-// DefinitionError reports a mistake in a definition.
+// DefinitionError reports an invalid definition.
 type DefinitionError struct{ Member, Why string }
 
-// Kind implements the fault package's contract.
 func (e *DefinitionError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *DefinitionError) Error() string { return e.Member + ": " + e.Why }
@@ -48,7 +51,8 @@ func refuse(member, format string, args ...any) error {
 	return &DefinitionError{Member: member, Why: fmt.Sprintf(format, args...)}
 }
 
-// Parse reads a definition as clients put it, and names the scripts that have no name. The error is a *DefinitionError.
+// Parse parses a definition in the JSON form that clients send, and assigns names to unnamed
+// scripts. Any error is a *DefinitionError.
 func Parse(text []byte) (d Definition, err error) {
 	if err := json.Unmarshal(text, &d); err != nil {
 		return Definition{}, refuse("queue sink", "%s", strings.TrimPrefix(err.Error(), "json: "))
@@ -61,7 +65,7 @@ func Parse(text []byte) (d Definition, err error) {
 	return d, nil
 }
 
-// Window returns for how long the IDs of messages are remembered.
+// Window returns how long message IDs are kept for deduplication.
 func (d *Definition) Window() time.Duration {
 	if d.DeduplicationWindow == nil {
 		return WindowDefault
@@ -69,7 +73,7 @@ func (d *Definition) Window() time.Duration {
 	return d.DeduplicationWindow.Duration()
 }
 
-// Check returns a *DefinitionError for the first mistake in d.
+// Check validates d, and returns a *DefinitionError for the first problem.
 func (d *Definition) Check(engine *script.Engine) error {
 	switch {
 	case len(d.Scripts) == 0:
@@ -121,7 +125,8 @@ func (s *Script) check(at string, engine *script.Engine) error {
 	return nil
 }
 
-// scriptFor returns the script that reads a queue, or else the one with a name; nil if there is neither, or it is disabled.
+// scriptFor returns the enabled script that reads queue, or else the enabled script with the given
+// name, or nil.
 func (d *Definition) scriptFor(queue, name string) *Script {
 	at := slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && slices.Contains(s.Queues, queue) })
 	if at < 0 {

@@ -9,7 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// expire forgets the IDs of messages that are older than the sink's window. It does not while the broker is absent, which may hold messages that were stored and not acknowledged.
+// expire deletes the receipts that are older than the deduplication window. It is suspended while
+// the broker is unreachable, because the broker may hold messages that were stored but not
+// acknowledged.
 func (s *sink) expire(ctx context.Context, works func(backlog int64)) error {
 	for after, wasFailing := int64(0), false; ; {
 		if err := retry.Sleep(ctx, expireEvery); err != nil {
@@ -36,7 +38,9 @@ func (s *sink) expire(ctx context.Context, works func(backlog int64)) error {
 	}
 }
 
-// expired returns deletes for the oldest IDs after an etag, and the etag from which to go on. IDs lie in the order in which they were written or have arrived.
+// expired returns delete commands for the expired receipts after an etag, and the etag from which
+// to continue. It stops at the first unexpired one, since receipts are in the order in which they
+// were written or replicated.
 func (s *sink) expired(tx storage.Tx, after int64) (deletes []database.Command, next int64, more bool, err error) {
 	before, looked := s.Now().Add(-s.Definition.Window()), 0
 	for d, err := range s.DB.Store().InCollection(tx, Collection, after) {

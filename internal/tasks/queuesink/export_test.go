@@ -2,5 +2,5 @@ package queuesink
 
 import "github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 
-// ReceiptID names the document that says that a task has stored a message.
+// ReceiptID returns the ID of the document that records that a task has stored m.
 func ReceiptID(task uint64, m *consume.Message) string { return booksOf(task).receiptID(m) }

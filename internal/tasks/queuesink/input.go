@@ -16,13 +16,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// program is a script, ready for messages.
+// program is a Script that is ready to run.
 type program struct {
 	*Script
 	runner *patch.Runner
 	values patch.Values
 
-	setsMetadata bool // it writes this['@metadata'][...], as scripts for RavenDB do, and so expects that object
+	// the script assigns to this['@metadata'][...], as RavenDB scripts do, so that object must
+	// exist
+	setsMetadata bool
 	readsMessage bool
 }
 
@@ -36,15 +38,14 @@ func (o *Options) program(s *Script) *program {
 	}
 }
 
-// MessageError reports a message that no script can be run for.
+// MessageError reports a message that cannot be passed to a script.
 type MessageError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (e *MessageError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *MessageError) Error() string { return e.Why }
 
-// plan says what the script does with a message.
+// plan runs the script for a message, and returns its writes without applying them.
 func (p *program) plan(ctx context.Context, tx storage.Tx, m *consume.Message, turn *patch.Turn) (*patch.Plan, error) {
 	this, err := p.this(m)
 	if err != nil {
@@ -82,7 +83,7 @@ func (p *program) this(m *consume.Message) (jsondoc.Doc, error) {
 	return this, nil
 }
 
-// argsOf returns the arguments in which a script finds $message.
+// argsOf returns the script arguments that provide $message.
 func argsOf(m *consume.Message) (jsondoc.Doc, error) {
 	told := map[string]any{"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil, "Tombstone": m.Tombstone}
 	if m.ID != "" {
@@ -107,7 +108,8 @@ func argsOf(m *consume.Message) (jsondoc.Doc, error) {
 	return jsondoc.Parse(text)
 }
 
-// isOfMessage tells an error that a message or its script has caused from one of the node, for which no message is blamed.
+// isMessageFault reports whether err was caused by the message or its script rather than by the
+// node. Only such errors create dead letters.
 func isOfMessage(err error) bool {
 	if _, limit := errors.AsType[*script.LimitError](err); limit {
 		return true

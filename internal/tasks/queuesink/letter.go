@@ -13,14 +13,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// The steps at which a message fails.
+// The steps at which a message can fail.
 const (
 	stepParse  = "Parse"
 	stepScript = "Script"
 	stepWrite  = "Write"
 )
 
-// letterID names the dead letter of a message: the same if the message comes again, and never that of another.
+// deadLetterID returns the ID of a message's dead letter. IDs of different messages never collide,
+// and a redelivered message gets the same ID if it has an offset or a message ID.
 func letterID(m *consume.Message) string {
 	switch {
 	case m.Place != nil:
@@ -31,7 +32,8 @@ func letterID(m *consume.Message) string {
 	return m.Queue + "/" + strings.ToLower(rand.Text()[:20])
 }
 
-// letter returns the dead letter for an item that has failed. It holds the whole message, of which the broker keeps no copy.
+// deadLetter returns the dead letter for a failed item. It holds the whole message, because the
+// broker keeps no copy.
 func (it *item) letter(now time.Time) (deadletter.Entry, error) {
 	e := deadletter.Entry{Script: it.program.Name, Tries: 1}
 	if it.retried != nil {

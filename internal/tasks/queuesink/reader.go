@@ -9,19 +9,19 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// reader is one script at work.
+// reader consumes the queues of one script.
 type reader struct {
 	*sink
 	program *program
 	name    string // identifies the script in the status and in errors
 
-	recent   [failuresWindow]bool // whether each of the last messages has failed, in a ring
-	count    int                  // of all messages
-	failures int                  // in recent
-	stalled  int64                // an etag that a further replica did not get in time
+	recent   [failuresWindow]bool // ring buffer: whether each of the latest messages failed
+	count    int                  // total number of messages
+	failures int                  // number of failures in recent
+	stalled  int64                // the last etag that some replica did not receive in time
 }
 
-// read connects, and stores one batch after the other until something fails.
+// read connects to the broker, and stores batches until an error occurs.
 func (r *reader) read(ctx context.Context, works func(backlog int64)) error {
 	consumer, err := r.Consumer(r.program.Queues)
 	if err != nil {
@@ -39,7 +39,8 @@ func (r *reader) read(ctx context.Context, works func(backlog int64)) error {
 		if err != nil {
 			return err
 		}
-		// Redelivered messages come first, so new ones or an empty queue show that all are stored.
+		// Redelivered messages come first, so new messages or an empty queue show that all of them
+		// are stored.
 		if !b.Redelivered {
 			r.status.setDeliveries(r.program.Name, 0)
 		}
@@ -61,8 +62,8 @@ func (r *reader) open(ctx context.Context, consumer consume.Consumer) error {
 	return consumer.Open(ctx, stored)
 }
 
-// openLimited connects to a broker that counts deliveries. It takes no messages that this node could
-// not store, and pauses the task before the broker would drop the ones that keep coming back.
+// openLimited connects to a broker that counts deliveries. It takes no messages that this node
+// could not store, and pauses the task before the broker would drop the ones that keep coming back.
 func (r *reader) openLimited(ctx context.Context, consumer consume.Redeliverer) error {
 	if err := r.DB.CanWrite(); err != nil {
 		return err
@@ -104,7 +105,8 @@ func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
 	})
 }
 
-// take stores messages, and acknowledges them once they would survive the loss of this node.
+// processBatch stores messages, and acknowledges them once they would survive the loss of this
+// node.
 func (r *reader) take(ctx context.Context, consumer consume.Consumer, messages []consume.Message) error {
 	items := make([]item, len(messages))
 	for i := range messages {
@@ -150,7 +152,9 @@ func (r *reader) storeWithRetry(ctx context.Context, items []item) (all tally, e
 	return all, etag, err
 }
 
-// acknowledge goes on for a moment after the end of ctx, so that pausing, changing or moving a sink repeats no batch that it has stored.
+// acknowledge waits for replication and acknowledges the batch. It continues for ackGracePeriod
+// after ctx is canceled, so that pausing, changing or moving a sink does not cause a stored batch
+// to be redelivered.
 func (r *reader) acknowledge(ctx context.Context, consumer consume.Consumer, etag int64) error {
 	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -167,8 +171,9 @@ func (r *reader) acknowledge(ctx context.Context, consumer consume.Consumer, eta
 	return consumer.Acknowledge(longer)
 }
 
-// awaitCopies returns when another replica has the writes up to an etag, or none is live. Unlike a task that reads the database, a sink has nothing to repeat from once it has
-// acknowledged, so it does not give up on a slow one. The further ones get a moment.
+// awaitReplication blocks until another replica has the writes up to etag, or no other replica is
+// live. It never gives up on a slow replica: unlike a task that reads the database, a sink cannot
+// replay a message once it has acknowledged it. The remaining replicas get replicationWaitAllMax.
 func (r *reader) awaitCopies(ctx context.Context, etag int64) error {
 	var patience <-chan time.Time
 	for r.Replicas != nil {

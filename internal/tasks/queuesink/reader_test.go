@@ -17,7 +17,7 @@ func TestRun_KeepsItsBatchWhileWritesFail(t *testing.T) {
 	run(t, source, func(w *world) {
 		w.db.MustPut("user", `{"@metadata":{"@collection":"Users"}}`)
 		confirms := 0
-		w.onConfirm = func() error { // The refused write splits the batch, and its first part commits.
+		w.onConfirm = func() error { // The rejected write splits the batch, and its first part commits.
 			if confirms++; confirms > 2 {
 				return errors.New("no leader")
 			}

@@ -18,29 +18,29 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// Options say what a sink works with. Try needs DB, Values and Now only.
+// Options holds the dependencies of a sink. Try needs only DB, Values and Now.
 type Options struct {
 	DB         *database.DB
-	Values     patch.Values // for cmpxchg(); nil offers none
+	Values     patch.Values // for cmpxchg(); may be nil
 	Now        func() time.Time
-	Key        uint64 // of the task, for good
+	Key        uint64 // the task's permanent ID
 	Definition Definition
 	Task       Task
-	Replicas   Replicas // nil: there are none
-	// Consumer makes one for the queues of a script, without connecting.
+	Replicas   Replicas // nil if there are no other replicas
+	// Consumer creates a consumer for the queues of a script, without connecting.
 	Consumer func(queues []string) (consume.Consumer, error)
-	// Redact takes the secrets of the connection string out of an error.
+	// Redact removes the connection string's secrets from an error.
 	Redact func(error) error
 	Logger *slog.Logger
 }
 
-// Replicas is what a sink needs of a *replication.Set.
+// Replicas is the subset of *replication.Set that a sink uses.
 type Replicas interface {
 	feed.Replicas
 	WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{})
 }
 
-// Task is what a sink needs of a *job.Task.
+// Task is the subset of *job.Task that a sink uses.
 type Task interface {
 	Confirm(ctx context.Context) error
 	Position() string
@@ -51,21 +51,22 @@ type Task interface {
 	Pause(ctx context.Context, why error) error
 }
 
-// sink is one pass.
+// sink holds the state of one call of Run.
 type sink struct {
 	Options
 	books   books
 	letters deadletter.List
 	restart Restart
-	isFresh bool // nothing was stored since the restart, which so also counts for topics that have no offsets yet
+	isFresh bool // nothing was stored since the restart, so it also applies to topics without stored offsets
 	status  *status
-	beganAt atomic.Pointer[int64] // the database's etag before the first write of a script; nil until then
+	beganAt atomic.Pointer[int64] // the database's last etag before the first script write; nil until then
 }
 
-// pauseError is a failure that waiting does not end.
+// pauseError is a failure that retrying cannot fix. It pauses the task.
 type pauseError struct{ error }
 
-// Run stores messages until ctx ends, or until it pauses the task. It waits for a broker that is absent.
+// Run stores messages until ctx is canceled or it pauses the task. It keeps retrying while the
+// broker is unreachable.
 func Run(ctx context.Context, o Options) error {
 	s := &sink{Options: o, books: booksOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatus(o.Task)}
 	s.restart, s.isFresh = s.status.now.Restart, s.status.now.Written == ""
@@ -93,7 +94,8 @@ func Run(ctx context.Context, o Options) error {
 	return ctx.Err()
 }
 
-// catchUp waits for what the owner before has stored: without that, its messages would be applied again.
+// catchUp waits for the previous owner's writes to be replicated here. Without them, its messages
+// would be applied again.
 func (s *sink) catchUp(ctx context.Context) {
 	written, err := changevector.Parse(s.status.now.Written)
 	if err != nil || len(written) == 0 {
@@ -107,7 +109,9 @@ func (s *sink) catchUp(ctx context.Context) {
 	}
 }
 
-// hearOthers waits a moment for what the other replicas have written. One that starts together with this node may have a batch that it has neither sent nor told the cluster of.
+// awaitPeerWrites waits briefly for the writes of the other replicas. A replica that starts at the
+// same time as this node may have stored a batch that it has neither replicated nor reported to the
+// cluster.
 func (s *sink) hearOthers(ctx context.Context) {
 	patience, cancel := context.WithTimeout(ctx, hearOthersMax)
 	defer cancel()
@@ -124,8 +128,8 @@ func (s *sink) hearOthers(ctx context.Context) {
 	}
 }
 
-// persist repeats work until it succeeds, ctx ends or the task has to pause. work calls works
-// whenever it has made progress.
+// runWithRetry repeats work with backoff until it succeeds, ctx is canceled or the task has to
+// pause. work calls onProgress whenever it has made progress.
 func (s *sink) persist(ctx context.Context, name string, work func(ctx context.Context, works func(backlog int64)) error) error {
 	backoff := retry.Backoff{Min: backoffMin, Max: backoffMax}
 	for pause := backoffMin; ; pause = backoff.Next(pause) {

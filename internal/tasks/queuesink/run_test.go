@@ -22,7 +22,7 @@ func TestRun_AppliesAnIDOnceWithinItsWindow(t *testing.T) {
 		w.want("count", `{"N":111}`)
 		w.set(func() { w.losesAcks = false })
 		w.start()
-		w.want("count", `{"N":211}`) // the one without an ID
+		w.want("count", `{"N":211}`) // only the message without an ID is applied again
 		if got := w.status().Duplicates; got != 4 {
 			w.t.Errorf("%d duplicates, want 4", got)
 		}
@@ -47,7 +47,7 @@ func TestRun_GoesOnFromItsOwnOffsets(t *testing.T) {
 		w.start()
 		w.want("count", `{"N":11}`)
 
-		w.set(func() { w.next = 0 }) // as when the batch of an earlier owner arrives late
+		w.set(func() { w.next = 0 }) // as if a previous owner's batch had been replicated late
 		w.send(`{"By":100}`)
 		w.want("count", `{"N":111}`)
 		w.pass(2 * queuesink.WindowDefault) // offsets do not expire
@@ -89,7 +89,7 @@ func TestRun_AcknowledgesWhatAnotherReplicaHas(t *testing.T) {
 		w.wantAcked(1)
 		w.send(`{"By":1}`)
 		w.wantAcked(1)
-		w.set(func() { w.copied = -1 }) // it is gone
+		w.set(func() { w.copied = -1 }) // the other replica is no longer live
 		w.wantAcked(2)
 
 		w.set(func() { w.copied = 0 })
@@ -121,7 +121,7 @@ func TestRun_TrustsAnotherOwnersIDsOnlyFromBeforeItsOwnWrites(t *testing.T) {
 		w.set(func() { w.connecting = false })
 		w.want("count", `{"N":10}`)
 
-		w.db.MustDo(receipt{"c", 2}) // its count has lost against the one above
+		w.db.MustDo(receipt{"c", 2}) // the count that came with this receipt lost a conflict with the one above
 		w.send(`c={"By":100}`, `a={"By":1}`, `b={"By":10}`, `c={"By":100}`)
 		w.want("count", `{"N":110}`)
 	})
@@ -278,7 +278,8 @@ func TestBooks_FollowTheirTask(t *testing.T) {
 		w.send(`a={"By":1}`, `{"By":10}`)
 		w.start()
 		w.stop()
-		if err := deadletter.Renumber(w.t.Context(), w.db.DB, map[uint64]uint64{taskKey: 9}); err != nil { // as a restore does
+		// as a restore does
+		if err := deadletter.Renumber(w.t.Context(), w.db.DB, map[uint64]uint64{taskKey: 9}); err != nil {
 			w.t.Fatal(err)
 		}
 		w.options.Key = 9

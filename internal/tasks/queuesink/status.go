@@ -18,39 +18,42 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// Status is what a sink keeps as the position of its task, so that all nodes tell the same. How far it has read is in the database.
+// Status is stored as the position of a sink's task, so that all nodes report the same status. The
+// sink's actual read position is stored in the database.
 type Status struct {
 	Restart    Restart   `json:",omitempty"`
-	Written    string    `json:",omitempty"` // a change vector: the next owner waits for the writes up to there
-	Backlog    int64     `json:",omitempty"` // about how many messages wait at the broker
-	Duplicates int64     `json:",omitempty"` // messages that were dropped for their IDs
-	Reason     string    `json:",omitempty"` // why a script waits for its next try
+	Written    string    `json:",omitempty"` // change vector of the writes that the next owner waits for
+	Backlog    int64     `json:",omitempty"` // approximate number of messages waiting at the broker
+	Duplicates int64     `json:",omitempty"` // messages dropped because of a duplicate ID
+	Reason     string    `json:",omitempty"` // the error after which a script is waiting to retry
 	NextTry    time.Time `json:",omitzero"`
 	// Deliveries counts, by script name, the connections in a row on which the broker may have
 	// delivered the same messages. It is saved so that it also counts crashes and changes of owner.
 	Deliveries map[string]int `json:",omitempty"`
 }
 
-// StatusOf reads the position of a sink's task.
+// StatusOf decodes the position of a sink's task.
 func StatusOf(position string) (s Status) {
-	_ = json.Unmarshal([]byte(position), &s) // a new task has none
+	_ = json.Unmarshal([]byte(position), &s) // a new task has no position
 	return s
 }
 
 func (s Status) position() string {
-	text, _ := json.Marshal(s) // texts, numbers and a time of ours
+	text, _ := json.Marshal(s) // cannot fail for these field types
 	return string(text)
 }
 
-// Restart tells one restart of a task from all others, and says from where it was. Empty: there was none.
+// Restart uniquely identifies a restart of a task, and includes its starting point. It is empty if
+// the task was never restarted.
 type Restart string
 
-// RestartAt returns the position with which a sink disregards its stored offsets.
+// RestartAt returns a position that makes a sink ignore its stored offsets and read from start.
 func RestartAt(start consume.Start, now time.Time) string {
 	return Status{Restart: Restart(string(start) + "@" + strconv.FormatInt(now.UnixNano(), 10))}.position()
 }
 
-// follows tells whether offsets count that were stored after a restart. A restored task knows of none, and takes those of its database.
+// accepts reports whether offsets that were stored under the given Restart are still valid. A
+// restored task has no Restart, and accepts any offsets in its database.
 func (r Restart) follows(stored string) bool { return r == "" || string(r) == stored }
 
 func (r Restart) start() consume.Start {
@@ -58,14 +61,14 @@ func (r Restart) start() consume.Start {
 	return consume.Start(start)
 }
 
-// status is the Status at work.
+// statusTracker maintains the Status of a running sink, and reports it to the task.
 type status struct {
 	task Task
 
-	mu       sync.Mutex // guards what follows; held while the task is told, so that it is told in order
+	mu       sync.Mutex // guards the fields below; held during calls to task, to keep updates in order
 	now      Status
 	backlogs map[string]int64   // by script
-	troubles map[string]trouble // by what has failed
+	troubles map[string]trouble // by the name of the failing worker
 }
 
 type trouble struct {
@@ -77,7 +80,7 @@ func newStatus(task Task) *status {
 	return &status{task: task, now: StatusOf(task.Position()), backlogs: map[string]int64{}, troubles: map[string]trouble{}}
 }
 
-// stored notes a commit.
+// recordCommit updates the status after a commit.
 func (s *status) stored(c *commit) {
 	tag, id := c.DB.Store().Owner()
 	s.change(func() {
@@ -89,7 +92,7 @@ func (s *status) stored(c *commit) {
 	})
 }
 
-// works notes that a script has had an answer of its broker, and has stored it.
+// recordSuccess records that a script has received a response from its broker and stored it.
 func (s *status) works(name string, backlog int64) {
 	s.change(func() {
 		delete(s.troubles, name)
@@ -152,7 +155,7 @@ func (s *status) change(do func()) {
 	s.task.Report(failure)
 }
 
-// Guarantee says how often a message takes effect, with a note for operators.
+// Guarantee returns the sink's delivery guarantee, with a note for operators.
 func (d *Definition) Guarantee(s Status) (_ load.Guarantee, note string) {
 	if s.Duplicates > 0 {
 		note = fmt.Sprintf("Duplicate messages dropped: %d.", s.Duplicates)

@@ -12,28 +12,28 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// Trial is what a script would do with a message.
+// DryRun describes what a script would do with a message.
 type Trial struct {
 	Commands []Command
-	Output   []string // lines of console.log
+	Output   []string // lines printed by console.log
 	Error    *Failure
 }
 
-// Command is one write.
+// Command is one write of a DryRun.
 type Command struct {
-	Type     string            // PUT or DELETE; for what belongs to a document, the function that the script has called
+	Type     string            // PUT or DELETE; for document extensions, the name of the script function
 	ID       string            `json:"Id"`
 	Document json.RawMessage   `json:",omitempty"`
-	Args     []json.RawMessage `json:",omitempty"` // of that function, behind the document
+	Args     []json.RawMessage `json:",omitempty"` // the function's arguments after the document
 }
 
-// Failure is why a message would become a dead letter.
+// Failure describes why a message would become a dead letter.
 type Failure struct {
 	Message      string
 	Line, Column int
 }
 
-// Try runs a script for a message on a snapshot, and writes nothing.
+// Try runs a script for a message on a snapshot, without writing anything.
 func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (Trial, error) {
 	t := Trial{Commands: []Command{}, Output: []string{}}
 	var plan *patch.Plan
@@ -53,7 +53,7 @@ func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (Trial, 
 	}
 	outcome := plan.Outcome()
 	t.Output = append(t.Output, outcome.Output...)
-	var puts []*patch.Write // they have the IDs that the server completes
+	var puts []*patch.Write // unlike the actions, these have the server-generated IDs
 	for w := range plan.Writes() {
 		if w.Data != nil {
 			puts = append(puts, w)

@@ -28,16 +28,17 @@ const (
 	counting = `const c = load('count') ?? { N: 0 }; put('count', { N: c.N + this.By })`
 )
 
-// world is a database, a task, a broker with the queue "q", and another replica, in virtual time.
+// fixture has a database, and fakes a task, a broker with the queue "q" and another replica. It
+// runs in virtual time.
 type world struct {
 	t       *testing.T
 	db      *databasetest.DB
 	options queuesink.Options
 	stop    func()
 
-	mu          sync.Mutex // guards what follows
+	mu          sync.Mutex // guards the fields below
 	changed     chan struct{}
-	log         string // empty: the broker has no offsets
+	log         string // empty if the broker has no offsets
 	messages    []consume.Message
 	next, acked int
 	opens       int
@@ -72,7 +73,7 @@ func run(t *testing.T, source string, test func(w *world)) {
 	})
 }
 
-// start ends the pass that runs, begins another, and waits until that has nothing to do.
+// start stops the running pass, starts a new one, and waits until that is idle.
 func (w *world) start() {
 	w.stop()
 	ctx, cancel := context.WithCancel(w.t.Context())
@@ -82,7 +83,7 @@ func (w *world) start() {
 	synctest.Wait()
 }
 
-// set changes the world, and waits until the sink has answered that.
+// set changes the fixture, and waits until the sink has reacted.
 func (w *world) set(change func()) {
 	w.locked(func() {
 		change()
@@ -104,7 +105,7 @@ func (w *world) pass(d time.Duration) {
 	synctest.Wait()
 }
 
-// send takes each message as "body" or "id=body".
+// send enqueues messages, each given as "body" or "id=body".
 func (w *world) send(texts ...string) {
 	w.set(func() {
 		for _, text := range texts {
@@ -176,7 +177,7 @@ func repeat(n int, format string) (texts []string) {
 	return texts
 }
 
-// The broker.
+// The methods below implement consume.Consumer.
 
 func (w *world) Open(_ context.Context, stored map[string]consume.Offsets) (err error) {
 	w.locked(func() {
@@ -228,7 +229,7 @@ func (w *world) Acknowledge(context.Context) (err error) {
 
 func (w *world) Close() {}
 
-// countingBroker is the broker as a consume.Redeliverer.
+// countingBroker is the fake broker as a consume.Redeliverer.
 type countingBroker struct{ *world }
 
 func (b countingBroker) HadBacklog() (had bool) {
@@ -240,7 +241,7 @@ func (w *world) countDeliveries() {
 	w.options.Consumer = func([]string) (consume.Consumer, error) { return countingBroker{w}, nil }
 }
 
-// The other replica.
+// The methods below implement queuesink.Replicas.
 
 func (w *world) Copied() (etag int64, live bool, changed <-chan struct{}) {
 	w.locked(func() { etag, changed = w.copied, w.changed })
@@ -257,7 +258,8 @@ func (w *world) WrittenElsewhere() (written changevector.Vector, complete bool, 
 	return nil, complete, changed
 }
 
-// receipt is the command by which that of a message arrives from the other replica.
+// replicatedReceipt is a command that stores a message's receipt as if it came from the other
+// replica.
 type receipt struct {
 	id   string
 	etag int
@@ -273,7 +275,7 @@ func (r receipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return err
 }
 
-// The task.
+// The methods below implement queuesink.Task.
 
 func (w *world) Confirm(context.Context) error {
 	var do func() error

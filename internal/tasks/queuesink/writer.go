@@ -15,8 +15,9 @@ import (
 
 var errContended = fmt.Errorf("other writes keep changing what the script reads, and it takes over %s, so it cannot run while they wait: make it faster", urgentTimeMax)
 
-// store commits items: in one transaction, unless they are large or slow, or a write is refused. It returns the database's last etag by then.
-// After an error, the first all.done items are committed.
+// store commits items, in one transaction unless they are large or slow or a write is rejected. It
+// returns the database's last etag after the commit. After an error, the first all.done items are
+// committed.
 func (s *sink) store(ctx context.Context, items []item) (all tally, etag int64, err error) {
 	for most, attempts := len(items), 0; len(items) > 0; {
 		n, err := s.planAhead(ctx, items[:min(most, len(items))])
@@ -32,7 +33,9 @@ func (s *sink) store(ctx context.Context, items []item) (all tally, etag int64, 
 				return all, 0, err
 			}
 			it := &items[cmd.refusedAt]
-			it.plan, it.failure, it.final, it.refused, most = nil, err, true, true, cmd.refusedAt+1 // ending there, no message is written in vain again and again
+			// End the next transaction at this item, so that earlier messages are not rolled back
+			// repeatedly.
+			it.plan, it.failure, it.final, it.refused, most = nil, err, true, true, cmd.refusedAt+1
 			continue
 		}
 		s.status.stored(&cmd)
@@ -47,10 +50,12 @@ func (s *sink) store(ctx context.Context, items []item) (all tally, etag int64, 
 	return all, etag, nil
 }
 
-// planAhead runs the scripts of items on snapshots, each on what those before it will leave, and returns for how many there is room in a transaction.
+// planAhead runs the scripts of items on snapshots, outside the write transaction. Each script sees
+// the planned writes of the earlier ones. It returns the number of items that fit into one
+// transaction.
 func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 	turn, began, bytes := patch.Turn{Background: true}, time.Now(), 0
-	planned := map[string]bool{} // by the IDs of their receipts
+	planned := map[string]bool{} // by receipt ID
 	for ; n < len(items) && (n == 0 || bytes < transactionBytesMax && time.Since(began) < planTimeMax); n++ {
 		it := &items[n]
 		if it.message.Marker || it.final {
@@ -72,7 +77,9 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 			return 0, ctx.Err()
 		case err != nil && !isOfMessage(err):
 			return 0, err
-		case err != nil: // what the first has read is no guess; the others may owe a throw to writes that were not seen ahead
+		case err != nil:
+			// Only the first item read the real state. An exception in a later one may be due to
+			// writes that planning did not foresee.
 			_, thrown := errors.AsType[*script.ScriptError](err)
 			it.failure, it.final = err, n == 0 || !thrown
 		case it.plan != nil:
@@ -87,9 +94,11 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 	return n, nil
 }
 
-// isDuplicate tells whether a message with the ID of m is stored. receiptID is empty if that is not asked of m.
+// isDuplicate reports whether a message with m's ID was already stored. receiptID is empty if m is
+// not subject to deduplication.
 //
-// An earlier owner's receipt does not count if it has arrived after this pass began to write: what came with it may have lost a conflict with those writes.
+// A previous owner's receipt does not count if it was replicated here after this pass began to
+// write, because the writes that came with it may have lost a conflict with those of this pass.
 func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string, seen bool, err error) {
 	if m.ID == "" || s.Definition.Window() == 0 {
 		return "", false, nil
@@ -97,7 +106,7 @@ func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string,
 	receiptID = s.books.receiptID(m)
 	d, seen, err := s.DB.Store().Get(tx, receiptID)
 	if began := s.beganAt.Load(); seen && began != nil && d.Etag > *began {
-		vector, _ := changevector.Parse(d.ChangeVector) // it is the store's
+		vector, _ := changevector.Parse(d.ChangeVector) // stored vectors are valid
 		seen = vector.Etag(s.DB.Store().Owner()) > *began
 	}
 	return receiptID, seen, err

@@ -11,14 +11,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// Client is an http.RoundTripper, so it follows no redirect by itself. Any number of goroutines may use it.
+// Client is an http.RoundTripper, so it does not follow redirects. It is safe for concurrent use.
 type Client struct {
 	transport  *http.Transport
 	tokens     *tokens // nil without an API key
 	requireTLS bool
 }
 
-// New returns a client without connecting. The error is a *SettingsError.
+// New returns a Client without connecting. Any error is a *SettingsError.
 func New(to connection.RavenSettings, node connection.Node) (*Client, error) {
 	settings, err := tlsSettings(to, node)
 	if err != nil {
@@ -51,10 +51,11 @@ func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config
 		own = nil
 	case to.Certificate != "":
 		pair, err := tls.X509KeyPair([]byte(to.Certificate), []byte(to.Certificate))
-		if err != nil { // which may quote the text
+		if err != nil { // do not wrap err, which may quote the key
 			return nil, &SettingsError{"the Certificate of the connection string is not a certificate with its unencrypted key in PEM format"}
 		}
-		for _, der := range pair.Certificate[1:] { // a cluster puts its authority into the files that it makes
+		// a cluster includes its CA in the certificate files that it generates
+		for _, der := range pair.Certificate[1:] {
 			if issuer, err := x509.ParseCertificate(der); err == nil {
 				roots.AddCert(issuer)
 			}
@@ -62,7 +63,8 @@ func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config
 		own = func() *tls.Certificate { return &pair }
 	}
 	settings := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
-	// It is sent whichever issuers the server names: a hub does not name those of its sinks, and a refusal can say what is wrong.
+	// Send the certificate regardless of the issuers that the server lists: a hub does not list
+	// those of its sinks, and a server that sees the certificate can explain why it rejects it.
 	settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		if own != nil {
 			if c := own(); c != nil {
@@ -74,7 +76,7 @@ func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config
 	return settings, nil
 }
 
-// trusted returns a pool that may be changed.
+// rootPool returns a copy of the trusted roots, which the caller may modify.
 func trusted(node connection.Node) *x509.CertPool {
 	if node.RootCAs != nil {
 		return node.RootCAs.Clone()
@@ -85,13 +87,14 @@ func trusted(node connection.Node) *x509.CertPool {
 	return x509.NewCertPool()
 }
 
-// RoundTrip sends a request with the credentials. A login that the other side refuses is a *RefusedError.
+// RoundTrip sends a request with the client's credentials. It returns a *RefusedError if the server
+// rejects the login.
 func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	origin := req.URL.Scheme + "://" + req.URL.Host
 	bearer, err := c.admit(req, origin)
 	if err != nil {
 		if req.Body != nil {
-			_ = req.Body.Close() // as the interface asks
+			_ = req.Body.Close() // required by http.RoundTripper
 		}
 		return nil, err
 	}
@@ -106,7 +109,8 @@ func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// admit refuses what must not be sent, and returns the token for the rest, if there is an API key.
+// authorize rejects an unencrypted request if TLS is required, and returns the bearer token if
+// there is an API key.
 func (c *Client) admit(req *http.Request, origin string) (bearer string, err error) {
 	if c.requireTLS && req.URL.Scheme != "https" {
 		return "", &SettingsError{"the database is encrypted, and " + origin + " does not use TLS: use an https address"}
@@ -125,5 +129,5 @@ func (c *Client) send(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// Close closes the connections that are not in use.
+// Close closes idle connections.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }

@@ -1,4 +1,6 @@
-// Package remote sends HTTP requests to another cluster, as a connection string of the type Raven says. Start at New.
+// Package remote sends HTTP requests to another cluster, as configured by a connection string of
+// type Raven. Start at New.
 //
-// It decides whom to trust and who connects: a certificate, an API key, or the node. It knows no route but those of the login.
+// The package decides which servers to trust, and authenticates with a client certificate, an API
+// key or the node's own certificate. The only routes that it knows are those for logging in.
 package remote

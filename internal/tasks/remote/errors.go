@@ -13,21 +13,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// SettingsError reports a connection string that cannot be used.
+// SettingsError reports an unusable connection string.
 type SettingsError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (e *SettingsError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *SettingsError) Error() string { return e.Why }
 
-// RefusedError is a response of another server that is not the expected one.
+// RefusedError reports an unexpected response from another server.
 type RefusedError struct {
 	Status        int
-	Type, Message string // empty unless the server has answered as a database does
+	Type, Message string // empty unless the response is an error of a database server
 }
 
-// Kind implements the fault package's contract.
 func (e *RefusedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *RefusedError) Error() string {
@@ -37,12 +35,13 @@ func (e *RefusedError) Error() string {
 	return e.Message
 }
 
-// Refusal reads and closes the body of a response. It quotes only the errors of database servers, so that a task is no means to read other services.
+// Refusal converts a response to an error, and closes its body. It quotes only error responses of
+// database servers, so that a task cannot be used to read from other services.
 func Refusal(resp *http.Response) *RefusedError {
 	defer func() { _ = resp.Body.Close() }()
 	var body struct {
 		Type, Message string
-		Problem       string `json:"type"` // of RFC 9457, which would else be taken for Type
+		Problem       string `json:"type"` // the RFC 9457 property, which would otherwise be decoded into Type
 	}
 	if json.NewDecoder(io.LimitReader(resp.Body, responseBytesMax)).Decode(&body) != nil || !strings.HasSuffix(body.Type, "Exception") {
 		return &RefusedError{Status: resp.StatusCode}
@@ -50,7 +49,7 @@ func Refusal(resp *http.Response) *RefusedError {
 	return &RefusedError{Status: resp.StatusCode, Type: body.Type, Message: strings.ToValidUTF8(body.Message[:min(len(body.Message), messageBytesMax)], "")}
 }
 
-// explain adds what to do to the errors of a handshake.
+// explain adds advice to connection and TLS handshake errors.
 func explain(err error) error {
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		return fmt.Errorf("the port does not use TLS: use http://, or the https port (%w)", err)
@@ -61,7 +60,8 @@ func explain(err error) error {
 	if e, ok := errors.AsType[x509.HostnameError](err); ok {
 		return fmt.Errorf("%w: use one of these names, or add this one to Security.AllowedHosts of the other server", e)
 	}
-	if err != nil && strings.Contains(err.Error(), "malformed HTTP") { // it quotes what another service has sent
+	// the original error quotes the other service's output
+	if err != nil && strings.Contains(err.Error(), "malformed HTTP") {
 		return errors.New("the server does not speak HTTP: check the port")
 	}
 	return err

@@ -13,7 +13,8 @@ import (
 	"strings"
 )
 
-// The client's side of a login with an API key, as in ADR 0068. The Go client has its own, since it shares no code with the server.
+// This file implements the client side of an API key login, as specified in ADR 0068. The Go client
+// has its own implementation, since it shares no code with the server.
 
 const (
 	requestLabel  = "rookery login 1 request"
@@ -45,7 +46,8 @@ func parseKey(text string) (k key, ok bool) {
 	return key{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof"))}, true
 }
 
-// begin returns the request for the node with a public key, and what takes the token out of its response.
+// beginLogin returns a login request for the node with the public key server, and a function that
+// verifies the response and extracts the token.
 func (k key) begin(server []byte, origin string) (request []byte, finish func(response []byte) (string, error), err error) {
 	kem := hpke.DHKEM(ecdh.X25519())
 	to, err := kem.NewPublicKey(server)

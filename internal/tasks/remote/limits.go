@@ -3,14 +3,14 @@ package remote
 import "time"
 
 const (
-	// responseBytesMax bounds what is read of a refusal or of a login.
+	// responseBytesMax limits how much of an error or login response is read.
 	responseBytesMax = 64 << 10
-	// messageBytesMax bounds what an error quotes of another server.
+	// messageBytesMax limits how much of another server's message an error quotes.
 	messageBytesMax = 600
-	// loginAttemptsMax allows for a node that replaces its login key just then.
+	// loginAttemptsMax allows for a node that rotates its login key during the login.
 	loginAttemptsMax = 3
-	// handshakeTimeout bounds that of TLS.
+	// handshakeTimeout limits the TLS handshake.
 	handshakeTimeout = 10 * time.Second
-	// tokenUse is how long a token is used, of the 30 minutes that it lasts.
+	// tokenRenewAfter is how long a token is used. Tokens are valid for 30 minutes.
 	tokenUse = 20 * time.Minute
 )

@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// tokens is the logins of one key. Each node has to prove itself before it gets a request.
+// tokenCache holds the login tokens of one API key. It logs in to each node separately, because
+// every node must prove that it knows the key before it receives a request.
 type tokens struct {
 	key key
 	now func() time.Time
@@ -77,7 +78,8 @@ func (t *tokens) logIn(ctx context.Context, origin string, send sender) (string,
 	return "", errors.New("the server's public key keeps changing: give each node its own address, without a load balancer")
 }
 
-// ask returns a response with the status 200, or with 421 and the node's new key.
+// doLoginRequest sends one request of the login protocol. It accepts status 200, and status 421,
+// whose body has the node's new public key.
 func ask(ctx context.Context, send sender, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/outgoing"
 )
 
-// dialTLS connects as net/http would, but verifies the server by verify.
+// dialTLS connects like net/http, but checks the server's certificate with verify.
 func dialTLS(ctx context.Context, policy outgoing.Policy, settings *tls.Config, network, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -26,16 +26,17 @@ func dialTLS(ctx context.Context, policy outgoing.Policy, settings *tls.Config, 
 	defer cancel()
 	conn := tls.Client(plain, own)
 	if err := conn.HandshakeContext(ctx); err != nil {
-		_ = plain.Close() // it is of no use
+		_ = plain.Close() // the handshake error is the one to report
 		return nil, err
 	}
 	return conn, nil
 }
 
-// verify is the check of crypto/tls with one exception: a certificate that is trusted itself may have its name as the common name only. The test drivers of
-// the official clients make such certificates.
+// verify performs the same checks as crypto/tls, with one exception: a certificate that is itself a
+// trusted root may carry the host name only in its common name. The test drivers of the official
+// clients create such certificates.
 func verify(chain []*x509.Certificate, roots *x509.CertPool, host string) error {
-	leaf, between := chain[0], x509.NewCertPool() // crypto/tls refuses an empty chain
+	leaf, between := chain[0], x509.NewCertPool() // crypto/tls rejects an empty chain
 	for _, c := range chain[1:] {
 		between.AddCert(c)
 	}

@@ -30,7 +30,8 @@ func (c *copyOf) names(t *testing.T, id string) (names []string) {
 	return names
 }
 
-// What several copies attach to a document without knowing of each other stays, also when one of them changes the document; what one has deleted goes.
+// Attachments that replicas add concurrently all survive, even if one replica changes the document.
+// An attachment that one replica deletes is removed.
 func TestSet_AttachmentsOfVersionsThatMeet(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t, a, b, c := g.t, g.copies[0], g.copies[1], g.copies[2]
@@ -55,7 +56,8 @@ func TestSet_AttachmentsOfVersionsThatMeet(t *testing.T) {
 	})
 }
 
-// A document that was deleted on one copy while another one attached something to it: whoever wins, all copies agree, and a new document of that ID has nothing of it.
+// One replica deletes a document while another adds an attachment to it. All replicas agree on the
+// winner, and a new document with that ID inherits nothing.
 func TestSet_AttachmentsOfDeletedDocuments(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t, a, b := g.t, g.copies[0], g.copies[1]
@@ -78,7 +80,8 @@ func TestSet_AttachmentsOfDeletedDocuments(t *testing.T) {
 	})
 }
 
-// A batch may have a revision with an attachment that is beyond the limit there, and the document that still has it.
+// A batch may contain both a revision with an attachment, which the receiver's revision limit
+// purges, and a document that still has the same content.
 func TestSet_ContentsOfOneBatch(t *testing.T) {
 	keep := int64(1)
 	configure := func(s *docstore.Store) {
@@ -98,7 +101,8 @@ func TestSet_ContentsOfOneBatch(t *testing.T) {
 	})
 }
 
-// A source that restarts while a long attachment is under way sends it again, and what was written after it.
+// A source that restarts while sending a large attachment sends it again, along with the later
+// writes.
 func TestSet_LongAttachmentOfASourceThatRestarts(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {

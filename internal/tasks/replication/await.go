@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-// Await returns when n other replicas durably have all that one replica has written up to a
-// position. A replica counts only if counts accepts its tag at that moment. The error is that of
-// ctx, and have is the number of replicas that had confirmed by then.
+// Await blocks until n other replicas durably have all writes of one replica up to the position at.
+// A replica counts only if counts accepts its tag at that moment. The only error is ctx.Err(); have
+// is then the number of replicas that had confirmed.
 func (s *Set) Await(
 	ctx context.Context, at changevector.Entry, n int, counts func(tag string) bool,
 ) (have int, err error) {
@@ -58,7 +58,8 @@ func (s *Set) nextConfirmationLocked() <-chan struct{} {
 	return s.confirmed
 }
 
-// countHoldersLocked returns how many of the replicas that counts accepts have a position.
+// countHoldersLocked returns the number of replicas that counts accepts and that have reached the
+// position at.
 func (s *Set) countHoldersLocked(at changevector.Entry, counts func(tag string) bool) (n int) {
 	for tag, l := range s.links {
 		if l.has(at) && counts(tag) {

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// await waits for n others to have what a copy has, for so long. It looks whether they do.
+// await waits up to timeout until n other replicas have the writes of c, and verifies that as many
+// as reported really have the document id.
 func (g *group) await(c *copyOf, id string, n int, most time.Duration) (have int, err error) {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), most)
@@ -38,7 +39,7 @@ func (g *group) await(c *copyOf, id string, n int, most time.Duration) (have int
 	return have, err
 }
 
-// A write that is to reach others is answered when they have it, and not before.
+// Await returns when enough replicas have the write, and not before.
 func TestSet_Await(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t, first := g.t, g.copies[0]

@@ -7,30 +7,33 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Behind is what another copy lacks of this one.
+// Lag describes the changes of this replica that another database lacks.
 type Behind struct {
-	Items int64         // changes
-	Bytes int64         // their size, about
-	For   time.Duration // since the first of them was written, up to the time between two calls of Measure less
+	Items int64         // number of changes
+	Bytes int64         // their approximate size
+	For   time.Duration // age of the oldest; too low by up to the interval between calls of Measure
 }
 
-// backlog remembers how far the database was at some times, to tell how much and how old everything after an etag is.
+// backlog samples the database's last etag over time, to estimate the size and age of the changes
+// after any etag.
 type backlog struct{ marks []mark }
 
-// mark says how far the database was. The first one of a backlog is that of the empty database, and stays.
+// backlogSample records the database's write position at one time. The first sample of a backlog
+// represents the empty database, and is never removed.
 type mark struct {
 	at    time.Time
-	etag  int64 // the newest
-	bytes int64 // written up to there
+	etag  int64 // the last etag
+	bytes int64 // total bytes written
 }
 
-// marksMax bounds the marks: enough for ten minutes by the second. Beyond that, older ones are further apart.
+// backlogSamplesMax allows one sample per second for ten minutes. Beyond that, older samples are
+// thinned out.
 const marksMax = 600
 
-// pageBytes is the size of the pages that storage counts.
+// pageBytes is the page size of package storage.
 const pageBytes = 8 << 10
 
-// note adds a mark if something was written since the last one.
+// add appends a sample if something was written since the last one.
 func (b *backlog) note(now time.Time, etag, bytes int64) {
 	if etag <= b.marks[len(b.marks)-1].etag {
 		return
@@ -41,14 +44,14 @@ func (b *backlog) note(now time.Time, etag, bytes int64) {
 	}
 	kept := b.marks[:1]
 	for i, m := range b.marks[1:] {
-		if i > marksMax/2 || i%2 == 0 { // what goes counts as written with the next mark that stays
+		if i > marksMax/2 || i%2 == 0 { // the writes of a dropped sample are attributed to the next one
 			kept = append(kept, m)
 		}
 	}
 	b.marks = kept
 }
 
-// forget drops marks that nobody needs who has everything up to an etag.
+// trim drops the samples that are not needed for etags from upto on.
 func (b *backlog) forget(upto int64) {
 	i, _ := slices.BinarySearchFunc(b.marks, upto, compareMark)
 	if i = min(i, len(b.marks)-1); i > 2 {
@@ -56,7 +59,7 @@ func (b *backlog) forget(upto int64) {
 	}
 }
 
-// after says what there is after an etag.
+// lagAfter returns the lag of a replica that has all changes up to etag.
 func (b *backlog) after(etag int64, now time.Time) Behind {
 	i, _ := slices.BinarySearchFunc(b.marks, etag+1, compareMark)
 	if i == 0 || i == len(b.marks) {
@@ -68,12 +71,12 @@ func (b *backlog) after(etag int64, now time.Time) Behind {
 	return Behind{Items: newest.etag - etag, Bytes: max(0, newest.bytes-had), For: max(0, now.Sub(next.at))}
 }
 
-// behindLocked returns the backlog after an etag. Etags count the changes unless an epoch has begun
-// in between; then the documents and tombstones are counted instead.
+// lagLocked returns the lag after an etag. The difference of etags counts the changes, unless an
+// epoch began in between; then documents and tombstones are counted instead.
 func (s *Set) behindLocked(etag int64) Behind {
 	behind := s.backlog.after(etag, s.o.Now())
 	if behind.Items >= epochGapMin {
-		behind.Items = 1 // The database may be closing.
+		behind.Items = 1 // fallback if the database is closing
 		_ = s.o.DB.View(func(tx *storage.ReadTx) error {
 			count, err := s.o.DB.Store().CountSteps(tx, "", true, false, etag, 0)
 			behind.Items = max(1, count)
@@ -83,14 +86,15 @@ func (s *Set) behindLocked(etag int64) Behind {
 	return behind
 }
 
-// isRelaying reports whether a link passes on the changes of other replicas within relayLagMax.
+// isRelaying reports whether a link relays the changes of other replicas within relayLagMax.
 func (b *backlog) isRelaying(l *LinkState, now time.Time) bool {
 	return l.Connected && !l.Standby && !l.Feeding && b.after(l.Relayed, now).For < relayLagMax
 }
 
 func compareMark(m mark, etag int64) int { return int(min(1, max(-1, m.etag-etag))) }
 
-// Measure notes how far the database is: States compares the other copies with that. Call it each second or so.
+// Measure samples the database's write position, from which States computes the lag of other
+// replicas. Call it about once per second.
 func (s *Set) Measure() error {
 	db := s.o.DB
 	last, err := lastEtagOf(db)
@@ -102,7 +106,7 @@ func (s *Set) Measure() error {
 	defer s.mu.Unlock()
 	if s.backlog.marks == nil {
 		before := db.Batches().Bytes
-		if last > 0 { // what was written before this node started has about the size of the database
+		if last > 0 { // estimate the writes before this node started by the size of the database
 			before -= int64(db.StorageStats().UsedPages) * pageBytes
 		}
 		s.backlog.marks = []mark{{at: s.o.Now(), bytes: before}}

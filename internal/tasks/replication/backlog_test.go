@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// A copy that is cut off falls behind by what is written meanwhile, and is up to date when it is back.
+// A partitioned replica lags by the writes made in the meantime, and has no lag after it
+// reconnects.
 func TestStates_Behind(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {
@@ -50,7 +51,7 @@ func TestStates_Behind(t *testing.T) {
 	})
 }
 
-// Hours of writes take a bounded number of marks, and what they tell stays about right.
+// Hours of writes take a bounded number of samples, and the estimate stays roughly correct.
 func TestStates_LongBehind(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {

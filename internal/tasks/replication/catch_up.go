@@ -5,14 +5,16 @@ import (
 	"time"
 )
 
-// catchUp notices that a source sends a backlog of its own writes. A replica only learns at the end of it what it has, so other sources would relay all of it a second time.
+// backlogDetector detects that a source is sending a backlog of its own writes. The receiver's
+// known vector advances only at the end of such a backlog, so without a hold, other sources would
+// relay all of it a second time.
 type catchUp struct {
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	source string
-	at     time.Time // of its last batch that did not reach the end
+	at     time.Time // time of the source's last batch that did not reach the end of its feed
 }
 
-// note takes note of a batch, and tells whether its source should put off relaying.
+// observe records a batch, and reports whether its source should postpone relaying.
 func (c *catchUp) note(source string, moreToCome bool, now time.Time) (hold bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -20,6 +20,6 @@ func TestCatchUp_HoldsOthersOnlyWhileABacklogArrives(t *testing.T) {
 	f("a", false, false) // the end of the backlog
 	f("b", false, false)
 	f("a", true, false)
-	now = now.Add(relayDelay) // a has died halfway
+	now = now.Add(relayDelay) // source a has died halfway
 	f("b", false, false)
 }

@@ -14,10 +14,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Tombstones stay for a copy that is away, but not without a bound. Beyond it, the others agree on what is settled without that copy, and forget. When it comes back, it sees by what is settled that it lacks
-// deletes that nobody can tell any more. Then it hears which documents there are, before anything else, and deletes those that all others have known and that are gone. docs/adr/0054 says why so.
+// Tombstones are retained for an offline replica, but only up to a limit. Beyond it the replica is
+// overdue: the others compute the settled vector without it, and purge the tombstones.
+//
+// When the replica returns, it sees from the settled vector that it may lack deletes which can no
+// longer be sent. Before any other replication, a source then sends it a census, which is the list
+// of all document IDs. The replica deletes each document that is missing from the list and whose
+// version is settled: all other replicas had that version, so it must have been deleted. Its own
+// unreplicated writes are not settled, and survive. See docs/adr/0054.
 
-// standing is what a copy knows.
+// replicaVectors holds the known and settled vectors of a replica.
 type standing struct{ known, settled changevector.Vector }
 
 func standingOf(tx *storage.ReadTx, store *bundle.Store) (s standing, err error) {
@@ -27,18 +33,23 @@ func standingOf(tx *storage.ReadTx, store *bundle.Store) (s standing, err error)
 	return s, err
 }
 
-// isBehind tells whether others may have forgotten deletes that this copy has not seen. theirs is what is settled among them. A copy without anything has nothing to lose.
+// needsCensus reports whether other replicas may have purged tombstones that this replica has not
+// seen. theirs is their settled vector. An empty replica never needs a census.
 func (s *standing) isBehind(theirs changevector.Vector) bool {
 	return len(s.known) > 0 && !docstore.Contains(changevector.Merge(s.known, s.settled), theirs)
 }
 
-// errBehind ends a session in which this copy would send, or take, what it cannot judge.
+// errNeedsCensus ends a session in which this replica would send or accept changes before it has
+// had a census.
 var errBehind = errors.New("this replica was away for so long that it has to be compared with the others first")
 
-// errCounted ends the sessions of other sources: what they have on their way may be what was deleted meanwhile. They begin again, and see whether they are behind themselves.
+// errCensusRan ends the sessions of other sources after a census, because their batches in flight
+// may contain documents that it deleted. They reconnect, and check whether they need a census
+// themselves.
 var errCounted = errors.New("this replica was compared with another one")
 
-// checkBehind fails when this copy must hear which documents there are before it goes on.
+// checkNeedsCensus returns errNeedsCensus if this replica needs a census, given another replica's
+// settled vector.
 func (s *Set) checkBehind(theirs changevector.Vector) error {
 	if len(theirs) == 0 {
 		return nil
@@ -52,7 +63,8 @@ func (s *Set) checkBehind(theirs changevector.Vector) error {
 	})
 }
 
-// greet begins a session, and tells the other side which documents there are, if it asks. outdated says that this copy has missed deletes, and goes on all the same, as it hands over.
+// handshake opens an outgoing session, and sends a census if the receiver asks for one. outdated
+// reports that this replica has missed deletes, but continues anyway because it is handing over.
 func (l *link) greet(ctx context.Context, clear *transport.Conn) (conn *wire, there accept, outdated bool, err error) {
 	db := l.set.o.DB
 	var here standing
@@ -60,7 +72,8 @@ func (l *link) greet(ctx context.Context, clear *transport.Conn) (conn *wire, th
 		return nil, there, false, err
 	}
 	open := Open{Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.drawNonce(), bid: l.bid(0)}
-	open.Settled = changevector.Least(here.known, here.settled).String() // of what is still on its way here, this copy cannot tell whether it is there
+	// a census cannot vouch for settled writes that have not arrived here yet
+	open.Settled = changevector.Least(here.known, here.settled).String()
 	open.Received = here.known.Latest(l.member.Tag, l.member.Replica).Etag
 	text, err := json.Marshal(open)
 	if err != nil {
@@ -94,14 +107,15 @@ func (l *link) greet(ctx context.Context, clear *transport.Conn) (conn *wire, th
 	if err != nil {
 		return conn, there, false, err
 	}
-	// Nobody sends a census to a copy that leaves, and it needs none: a census deletes what is settled, which the other side knows, and so is not sent.
+	// A replica that is handing over receives no census, and needs none. A census deletes only
+	// settled versions, which the receiver already knows and which are therefore not sent.
 	if err = l.set.checkBehind(theirs); errors.Is(err, errBehind) && l.set.handsOver() {
 		return conn, there, true, nil
 	}
 	return conn, there, false, err
 }
 
-// tellCensus sends the ids of all documents, part by part.
+// sendCensus sends the IDs of all documents, in parts.
 func (l *link) tellCensus(conn *wire) error {
 	l.set.o.Logger.Info("a replica was away for too long: comparing documents", "db", l.set.o.DB.Name(), "node", l.member.Tag)
 	for part := (bundle.Census{}); ; part.After = part.Upto {
@@ -125,7 +139,8 @@ func (l *link) tellCensus(conn *wire) error {
 	}
 }
 
-// takeCensus hears which documents the source has, and deletes those that are gone.
+// receiveCensus receives the source's document IDs, and deletes the settled documents that are not
+// among them.
 func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevector.Vector) error {
 	defer r.set.census.take()()
 	r.set.counts++
@@ -143,7 +158,8 @@ func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevec
 		if err := json.Unmarshal(text, &part); err != nil {
 			return fmt.Errorf("which documents there are: %w", err)
 		}
-		// The last part completes the census, so an interrupted probe is repeated in the next session.
+		// The last part completes the census, so an interrupted probe is repeated in the next
+		// session.
 		if part.Upto == "" && part.AnswersProbes {
 			if err := r.probeExtensions(ctx, conn, settled); err != nil {
 				return err
@@ -167,16 +183,17 @@ func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevec
 	}
 }
 
-// holdBack looks how many tombstones stay for the other side, which is away, and gives up on it when they are too many.
+// checkRetention counts the tombstones retained for a disconnected replica, and marks the replica
+// overdue if there are too many.
 func (l *link) holdBack(ctx context.Context, feed *database.Consumer) {
 	if l.set.handsOver() {
-		return // it is not for a copy that leaves to say what is settled
+		return // a replica that is leaving must not advance the settled vector
 	}
 	held, err := feed.HeldBack()
 	if err != nil {
 		return // the database is closing
 	}
-	defer l.set.census.take()() // a source that is accepted after this sees what is settled without it
+	defer l.set.census.take()() // a source accepted after this sees the settled vector without the overdue replica
 	overdue := (l.isOverdue() || held > l.set.o.HeldTombstonesMax) && !l.set.hears(l.member.Replica) && l.set.hasMost()
 	if overdue && !l.isOverdue() {
 		l.set.o.Logger.Warn("a replica is away for too long: deletes are not kept for it any more", "db", l.set.o.DB.Name(), "node", l.member.Tag, "tombstones", held)
@@ -190,8 +207,8 @@ func (l *link) holdBack(ctx context.Context, feed *database.Consumer) {
 	}
 }
 
-// enter counts a session of another copy that sends. From then on tombstones stay for it again.
-// It reports whether that copy has another session.
+// addSource registers an incoming session of a replica, which is then no longer overdue. It reports
+// whether that replica has another session.
 func (s *Set) enter(replica string) (hasOther bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -204,22 +221,25 @@ func (s *Set) enter(replica string) (hasOther bool) {
 	return s.sources[replica] > 1
 }
 
-// leave ends enter.
+// removeSource undoes addSource.
 func (s *Set) leave(replica string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sources[replica]--
 }
 
-// hears tells whether another copy is sending: what it has on its way may not know of deletes yet.
+// isReceivingFrom reports whether a replica has an incoming session. Its batches in flight may
+// predate deletes, so the tombstones must stay.
 func (s *Set) hears(replica string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.sources[replica] > 0
 }
 
-// hasMost tells whether this copy and those that it reaches are most of the group; of two halves it is the one with the least id. Only they may forget what others lack: two sides that forget without each other could not
-// tell any more what was deleted.
+// reachesMajority reports whether this replica and those connected to it are a majority of the
+// group. Of two equal halves, the one with the lowest replica ID wins. Only a majority may purge
+// tombstones that others lack: if both sides of a partition did, they could no longer work out what
+// was deleted.
 func (s *Set) hasMost() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -244,7 +264,8 @@ func (l *link) isConnected() bool {
 	return l.state.Connected
 }
 
-// resume counts on the other side again.
+// markConnected resets the link's state for a new session, and resumes retaining tombstones for the
+// replica.
 func (l *link) resume(feed *database.Consumer, confirmed int64) {
 	feed.Stand("")
 	feed.Abandon(false)

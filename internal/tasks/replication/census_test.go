@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter"
 )
 
-// forget has all copies remove the tombstones that they need not keep.
+// purgeTombstones makes every replica purge the tombstones that it need not retain, and returns
+// their total.
 func (g *group) forget() (n int) {
 	g.t.Helper()
 	for _, c := range g.copies {
@@ -23,7 +24,8 @@ func (g *group) forget() (n int) {
 	return n
 }
 
-// A copy that was away while too much was deleted loses what was deleted, and keeps what only it has; so do the others.
+// A replica that was offline beyond the tombstone limit applies the missed deletes and keeps its
+// own writes. All replicas end up equal.
 func TestSet_AwayForTooLong(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t, a, c := g.t, g.copies[0], g.copies[2]
@@ -63,7 +65,8 @@ func TestSet_AwayForTooLong(t *testing.T) {
 	})
 }
 
-// Whoever is away, and however often tombstones go: copies end with the same, and what was deleted by one who knew it is gone.
+// Replicas converge regardless of which ones are offline and how often tombstones are purged, and a
+// delete that had seen the latest version stays in effect.
 func TestSet_RandomAbsences(t *testing.T) {
 	tiertest.Medium(t)
 	runs, first := numberFrom("ROOKERY_REPLICATION_RUNS", 20), numberFrom("ROOKERY_REPLICATION_SEED", 1)
@@ -115,7 +118,7 @@ func (h *history) absence() {
 	}
 }
 
-// limit sets how many tombstones stay for who is away.
+// setTombstoneLimit sets HeldTombstonesMax, and restarts all replicas.
 func (g *group) limit(most int64) {
 	g.heldMax = most
 	for _, c := range g.copies {

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A replica that is new gets documents in conflict with all their versions.
+// A new replica receives all versions of a document in conflict.
 func TestSet_ConflictsComeToNewReplicas(t *testing.T) {
 	inBubble(t, 2, func(g *group) {
 		t := g.t

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// sendPieces sends a content, and its end. sent hears of each piece.
+// sendChunks sends the content of an attachment in chunks, followed by an end message. It calls
+// onSent after each chunk.
 func sendPieces(content *database.Content, send func(kind byte, body []byte) error, sent func(bytes int)) error {
 	piece := make([]byte, contentPieceBytes)
 	for {
@@ -31,7 +32,8 @@ func sendPieces(content *database.Content, send func(kind byte, body []byte) err
 	}
 }
 
-// takeContent stores what sendPieces sends; false when the content is gone at the sender.
+// receiveContent stores the content that sendChunks sends. ok is false if the sender no longer has
+// it.
 func takeContent(ctx context.Context, uploads *database.Uploads, h blob.Hash, receive func() (kind byte, body []byte, err error)) (c bundle.Content, ok bool, err error) {
 	upload := uploads.Begin()
 	for {
@@ -64,7 +66,7 @@ func contentsIn(contents map[blob.Hash]*bundle.Content) bundle.Contents {
 	}
 }
 
-// whileFull repeats a write until the disk has room for it.
+// retryWhileDiskFull repeats write with backoff for as long as it fails because the disk is full.
 func whileFull(ctx context.Context, write func() error) error {
 	for pause := retryFirst; ; pause = nextRetry(pause) {
 		err := write()

@@ -6,8 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-// Copied returns an etag such that a connected copy durably has all that was written here in the snapshot that ends there: math.MaxInt64 if there are no other copies. live says
-// whether one is connected that is not being filled. changed is closed when either may be different.
+// Replicated returns an etag such that a connected replica durably has every write that was made
+// here in the snapshot ending at that etag. It returns math.MaxInt64 if there are no other
+// replicas. live reports whether some replica is connected and not being fed by a mentor. changed
+// is closed when etag or live may have changed.
 func (s *Set) Copied() (etag int64, live bool, changed <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -27,7 +29,7 @@ func (s *Set) Copied() (etag int64, live bool, changed <-chan struct{}) {
 	return etag, live, s.confirmed
 }
 
-// CopiedByAll is the etag of Copied for all copies that are live.
+// ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached.
 func (s *Set) CopiedByAll() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,7 +44,9 @@ func (s *Set) CopiedByAll() int64 {
 	return etag
 }
 
-// WrittenElsewhere returns how far each connected copy had written when it last answered. complete says that all have. changed is closed when either may be different.
+// WrittenElsewhere returns how far each connected replica had written at its last acknowledgement.
+// complete reports that all replicas are connected. changed is closed when either result may have
+// changed.
 func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,7 +65,9 @@ func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, ch
 	return written, complete, s.confirmed
 }
 
-// drain notes that all of a snapshot that was written here has been sent and confirmed. Durable stays behind that when the last changes have come from other copies.
+// markDrained records that all local writes in the snapshot ending at etag have been sent and
+// acknowledged. LinkState.Durable is lower than that etag if the latest changes came from other
+// replicas.
 func (l *link) drain(etag int64) {
 	l.mu.Lock()
 	isNews := etag > max(l.drained, l.state.Durable)
@@ -72,7 +78,7 @@ func (l *link) drain(etag int64) {
 	}
 }
 
-// ringConfirmed wakes those who wait for other copies.
+// notifyConfirmed wakes the goroutines that wait for other replicas.
 func (s *Set) ringConfirmed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -5,13 +5,14 @@ import (
 	"time"
 )
 
-// A snapshot counts as copied at once when its last changes have come from others, and never while its own writes have reached nobody.
+// A snapshot counts as replicated at once if its last changes came from other replicas, and never
+// while its local writes have reached no other replica.
 func TestSet_Copied(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t, a := g.t, g.copies[0]
 		want := func(byOne, byAll bool) {
 			t.Helper()
-			<-time.After(200 * time.Millisecond) // less than anything takes to be passed on
+			<-time.After(200 * time.Millisecond) // shorter than the relay delay
 			stats, err := a.db.Stats()
 			must(t, err)
 			one, _, _ := a.set.Copied()

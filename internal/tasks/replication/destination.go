@@ -7,30 +7,32 @@ import (
 	"time"
 )
 
-// destination is what all replicas know of a database outside the group that gets changes. Each part of it is true by itself, so records are merged in any order.
+// destination is the progress record of a database outside the group that receives changes. All
+// replicas share it. Each field only moves forward, so records can be merged in any order.
 type destination struct {
-	Key                  string // of link, peer, and the other side's database and link
+	Key                  string // digest of the link, the peer, and the remote database and link
 	Link, Peer           string
 	Database, DatabaseID string
-	Seen                 time.Time // in a session, to the minute
+	Seen                 time.Time // last time in a session, accurate to a minute
 	Acknowledged         time.Time `json:",omitzero"`
 	MissedDeletes        bool      `json:",omitempty"`
-	Streams              []stream  // the one in use first
+	Streams              []stream  // the current stream comes first
 
-	Marks     string `json:",omitempty"` // the high-water marks of its replicas, as one change vector
-	Received  string `json:",omitempty"` // likewise, from the batches that it has sent over other links
-	Rollbacks int    `json:",omitempty"` // how often it has lost changes; Streams and Marks count from the last time
-	Resent    int    `json:",omitempty"` // after which of those rollbacks it has caught up
+	Marks    string `json:",omitempty"` // the high-water marks of the destination's replicas, as one change vector
+	Received string `json:",omitempty"` // likewise, from the batches that it has sent over other links
+	// how often the destination lost changes; Streams and Marks restart each time
+	Rollbacks int `json:",omitempty"`
+	Resent    int `json:",omitempty"` // the last rollback from which the destination has caught up
 }
 
-// stream says how far a destination has what some paths allow.
+// stream records the progress of a destination for one set of paths.
 type stream struct {
 	Paths []string
 	Began time.Time
-	Upto  map[string]int64 // in the feed of each replica
+	Upto  map[string]int64 // by replica ID, the etag in that replica's feed
 }
 
-// position returns up to which etag of a replica the destination needs nothing any more.
+// position returns the etag of a replica up to which the destination needs no more changes.
 func (d *destination) position(replica string) int64 {
 	if len(d.Streams) == 0 {
 		return 0
@@ -47,7 +49,7 @@ func (d *destination) streamOf(paths []string) *stream {
 	return nil
 }
 
-// raise reports whether any position has grown.
+// advance raises the stream's positions to upto, and reports whether any of them changed.
 func (s *stream) raise(upto map[string]int64) (changed bool) {
 	for replica, etag := range upto {
 		if etag > s.Upto[replica] {
@@ -60,7 +62,7 @@ func (s *stream) raise(upto map[string]int64) (changed bool) {
 	return changed
 }
 
-// merge takes over what another record of the destination knows, and reports whether that was anything.
+// merge merges another record of the same destination into d, and reports whether d changed.
 func (d *destination) merge(other *destination) (changed bool) {
 	later := func(mine *time.Time, theirs time.Time) {
 		if theirs.After(*mine) {

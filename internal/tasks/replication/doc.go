@@ -1,21 +1,47 @@
-// Package replication sends what is written to one copy of a database to the others, and takes in what they send.
+// Package replication sends the writes of one replica of a database to the other replicas, and
+// applies the writes that they send. Every replica accepts writes, and change vectors order the
+// versions.
 //
-// Start at Set (set.go): it keeps one link to each other member of the database's group (link.go), and takes their batches (receive.go).
+// Start at Set (set.go). It keeps one outgoing link to each other member of the database group
+// (link.go), and receives their batches (receive.go).
 //
-// A source reads its change feed by etag (reader.go) and sends what the other side does not have. The other side applies a batch in one transaction, together with how far it is; so after a
-// break it says where to go on, and the source stores nothing. What a copy knows of others' writes travels with the batches, as change vectors: nothing crosses a link twice, and a tombstone goes when all copies have it.
+// # Within a group
 //
-// A replica that is being filled gets everything from one mentor (mentor.go, feeding.go), which slows down while it has clients (pacer.go).
+// A source reads its change feed in etag order (reader.go) and sends the changes that the receiver
+// lacks. The receiver applies each batch in one transaction, together with its position in the
+// source's feed. After a disconnect it reports where to resume, so the source stores nothing.
 //
-// A replica whose files may have been rolled back starts an epoch before it writes (epoch.go, fork.go,
-// external_rollback.go; docs/adr/0106).
+// Batches also carry two change vectors. The known vector describes the writes that a replica has,
+// which keeps a change from crossing a link twice. The settled vector describes the writes that all
+// replicas have; a tombstone is purged once it is settled. A replica that was offline for so long
+// that tombstones were purged without it compares its documents with a source in a census
+// (census.go).
 //
-// Writes can wait for a majority of the replicas (quorum.go). Loads slow down before that majority
-// lags (throttle.go), and large attachments are copied before they are attached (staging.go).
+// A new or lagging replica is fed: it receives everything from a single source, its mentor
+// (mentor.go, feeding.go), which slows down while it serves clients (pacer.go).
+//
+// A replica whose files may have been rolled back starts a new epoch before it writes (epoch.go,
+// fork.go, external_rollback.go; docs/adr/0106).
+//
+// Writes can wait for a majority of the replicas (quorum.go). Bulk loads slow down before that
+// majority lags (throttle.go), and large attachments are copied before they are attached
+// (staging.go).
+//
+// Connections come from package cluster/transport. The rationale is in docs/adr/0046, and the
+// messages are in docs/format/cluster-connections.md.
+//
+// # Between groups
+//
+// Set.Exchange (external_session.go) runs a session with a database outside the group. A session
+// has a sending half (external_export.go, external_reader.go) and a receiving half
+// (external_import.go). All replicas know the progress of each destination (external_state.go) and
+// retain tombstones for it (peer_tracker.go). The rationale is in docs/adr/0101, and the messages
+// are in docs/format/external-replication.md.
+//
+// # Concurrency
+//
+// Each link has a goroutine, and another that reads acknowledgements while it is connected.
+// Incoming sessions run in the goroutine that calls Receive. Exchange starts a goroutine for
+// reading and one for each half, and one peerTracker goroutine runs while any external link sends.
 // Set.mu is taken before link.mu.
-//
-// Databases outside the group are met in sessions (Set.Exchange, external_session.go) with a half that sends (external_export.go, external_reader.go) and one that receives (external_import.go). How far each
-// destination is, all replicas know (outside.go), and hold tombstones for it (keeper.go). docs/adr/0101 says why so, docs/format/external-replication.md has the messages.
-//
-// Connections are those of package cluster/transport. docs/adr/0046 says why so, docs/format/cluster-connections.md has the messages.
 package replication

@@ -18,8 +18,8 @@ type EpochOptions struct {
 	// IsNew means that the replica was created while this process ran. If its files have no write
 	// of its own, it then cannot have lost any.
 	IsNew bool
-	// HasUnverifiableReaders reports whether the replica's changes go to a system that stores its own
-	// position in them, such as the destination of an ETL task. It may be nil.
+	// HasUnverifiableReaders reports whether the replica's changes go to a system that stores its
+	// own position in them, such as the destination of an ETL task. It may be nil.
 	HasUnverifiableReaders func() bool
 	// Consumed returns the highest etag of this replica that the saved position of a task includes.
 	// It may be nil.
@@ -42,17 +42,17 @@ type epochGuard struct {
 	mu         sync.Mutex
 	decided    bool
 	nextID     string // the ID of the next epoch, if a hello has announced it
-	epochAfter int64  // where the newest epoch of this process begins; 0 if it has started none
+	epochAfter int64  // the etag after which this process's latest epoch begins; 0 if it has started none
 	lost       int64  // the highest etag that a peer has and the files lack; 0 if there is none
 	fork       *fork  // planned and not yet committed
 	isForking  bool
 
-	// The maps are by the peer's replica ID.
+	// The maps below are keyed by the peer's replica ID.
 	confirmed    map[string]bool  // the peer has nothing newer than the files
 	tried        map[string]bool  // the first handshake has ended, whatever the result
 	changed      chan struct{}    // closed and replaced when tried grows
-	sent         map[string]int64 // the highest position that was sent since the open
-	acknowledged map[string]int64 // the highest of those that the peer has acknowledged
+	sent         map[string]int64 // the highest position sent since the database was opened
+	acknowledged map[string]int64 // the highest sent position that the peer has acknowledged
 }
 
 func newEpochGuard(s *Set) *epochGuard {
@@ -133,8 +133,8 @@ func (g *epochGuard) nextIDLocked() string {
 }
 
 // writerID returns the ID that the replica's next write is expected to have, without forcing the
-// decision. A replica that sends to another cluster starts an epoch at its first write, unless it is
-// new.
+// decision. A replica that sends to another cluster starts an epoch at its first write, unless it
+// is new.
 func (g *epochGuard) writerID() string {
 	o := &g.set.o
 	mayStartEpoch := o.Epochs != nil && !g.isNew && o.Epochs.Allowed()
@@ -163,14 +163,14 @@ func containsAll(set map[string]bool, keys []string) bool {
 	return true
 }
 
-// noteSent records the end of a batch before it is sent.
+// recordSent records the end position of a batch before it is sent.
 func (g *epochGuard) noteSent(replica string, to bundle.Position) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.sent[replica] = max(g.sent[replica], to.Own, to.Relayed)
 }
 
-// noteAcknowledged records the end of a batch that a peer has stored.
+// recordAcknowledged records the end position of a batch that a peer has stored.
 func (g *epochGuard) noteAcknowledged(replica string, to bundle.Position) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -219,7 +219,7 @@ func (g *epochGuard) noteLostLocked(tag string, etag int64) {
 	g.lost = max(g.lost, etag)
 }
 
-// noteTried records that an attempt to connect to a peer has ended.
+// recordAttempt records that an attempt to connect to a peer has ended.
 func (g *epochGuard) noteTried(replica string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -251,7 +251,7 @@ func (g *epochGuard) awaitHandshakes(ctx context.Context) {
 	}
 }
 
-// linkedReplicas returns the IDs of the other replicas, including those that are being deleted.
+// linkedReplicas returns the IDs of the other replicas, including replicas that are being deleted.
 func (s *Set) linkedReplicas() (ids []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,7 +2,7 @@ package replication
 
 import "github.com/rookerydb/rookery/internal/documents/bundle"
 
-// The kinds of messages, for tests that play the other side.
+// Message kinds, for tests that act as the other side.
 const (
 	HelloKind  = openKind
 	RefuseKind = refuseKind
@@ -13,10 +13,10 @@ const (
 	GoneKind   = goneKind
 )
 
-// Answer is what a receiver says.
+// Ack is the message that an importer sends.
 type Answer = answer
 
-// BatchOf returns a batch as a message.
+// BatchOf encodes items as a batch message.
 func BatchOf(items ...bundle.Item) []byte {
 	b := batch{header: header{To: bundle.Position{Own: 1}, Items: len(items)}}
 	for i := range items {
@@ -25,10 +25,10 @@ func BatchOf(items ...bundle.Item) []byte {
 	return appendBatch(nil, &b)
 }
 
-// DecodeForeign reads a batch from outside.
+// DecodeExternalBatch decodes and validates a batch from outside the group.
 var DecodeForeign = decodeForeign
 
-// Agree reads a hello, for a side that allows everything.
+// Negotiate checks a hello on behalf of a side that allows everything.
 func Agree(text []byte) error {
 	_, err := agree(&hello{GroupID: "own", Replica: "own"}, &Session{Send: &Flow{}, Receive: &Flow{}}, text)
 	return err

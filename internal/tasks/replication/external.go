@@ -7,71 +7,82 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Link is a task under which the database exchanges changes with databases outside its group.
+// Link describes a task through which the database exchanges changes with databases outside its
+// group.
 type Link struct {
-	// Name tells it from the other links of the database, and stays the same when the task is renamed or changed. It shows in the change feed after "external/". At most 128 bytes.
+	// Name is unique within the database, and does not change when the task is renamed or edited.
+	// The link's change feed consumer is named "external/" plus Name. It has at most 128 bytes.
 	Name string
-	// Sends says that changes leave by it, so that tombstones stay for its destinations, also while it is disabled.
+	// Sends indicates that the link sends changes. Tombstones are then retained for its
+	// destinations, even while the task is disabled.
 	Sends bool
-	// Many says that it is a hub: it has any number of destinations, each from its first session on.
+	// IsHub indicates that the link has any number of destinations, each of which is tracked from
+	// its first session on.
 	Many bool
 }
 
-// Flow is what one side allows in one direction.
+// Flow describes what one side allows in one direction.
 type Flow struct {
 	Paths Paths
-	// PreventDeletions, of what is received, leaves out deletes, and takes @expires and @refresh from documents.
+	// PreventDeletions applies to received changes. It drops deletes, and removes @expires and
+	// @refresh from documents.
 	PreventDeletions bool
 }
 
-// Session says what this side does on a connection. Changes travel in each direction that both sides allow, as far as both allow.
+// Session configures this side of a connection. Changes flow in each direction that both sides
+// allow, for the paths that both allow.
 type Session struct {
-	// Link is the name of a Link. The destination of an external replication has no task, and leaves it empty.
+	// Link is the name of a Link. It is empty at the destination of an external replication, which
+	// has no task.
 	Link string
-	// Peer is who the other side has proven to be, such as the name of a hub access; it may be empty. Sessions of different peers share no progress.
+	// Peer is the authenticated identity of the other side, such as the name of a hub access. It
+	// may be empty. Sessions of different peers do not share progress.
 	Peer string
-	// Address is where the other side is, for the status.
+	// Address is the remote address, shown in the status.
 	Address string
 	// Send and Receive are nil for a direction that is not allowed.
 	Send, Receive *Flow
-	// Delay holds changes back until they are so old. To change it, or anything else, end the session and run another one.
+	// Delay holds changes back until they reach this age. To change it or any other field, end the
+	// session and start a new one.
 	Delay time.Duration
-	// Established is called once when both sides have agreed. It may be nil.
+	// Established, if set, is called once after a successful handshake.
 	Established func()
 }
 
-// PeerStatus says how the exchange with one other database stands, as this node sees it.
+// PeerStatus is this node's view of the replication with one database outside the group.
 type PeerStatus struct {
 	Peer, Address string
-	Database      string // its name
+	Database      string // name of the remote database
 	DatabaseID    string
-	Node          string // its tag, in the last session on this node
+	Node          string // tag of the remote node in the last session on this node
 
-	Connected       bool      // to this node
-	Since           time.Time // when that session began
-	Sends, Receives bool      // in that session
-	Err             error     // why the last session on this node has ended
+	Connected       bool      // a session is open on this node
+	Since           time.Time // start of the last session
+	Sends, Receives bool      // directions of the last session
+	Err             error     // why the last session on this node ended
 
-	Sent, Received Volume    // by this node, since it opened the database
-	LastReceived   time.Time // by this node
+	Sent, Received Volume    // on this node, since it opened the database
+	LastReceived   time.Time // on this node
 
-	// All nodes know the rest, a few seconds late.
-	LastAcknowledged time.Time // when the other side last confirmed changes
-	Acknowledged     int64     // the etag of this node up to which it has them
-	Behind           Behind    // what it lacks, before filters
-	HeldTombstones   int64     // that stay for it on this node
-	Overdue          bool      // more than Options.HeldTombstonesMax would, so none do
-	MissedDeletes    bool      // tombstones went before it had them: it may keep documents that were deleted here
+	// The fields below are available on all nodes, with a delay of a few seconds.
+	LastAcknowledged time.Time // when the peer last acknowledged changes
+	Acknowledged     int64     // this node's etag up to which the peer has acknowledged changes
+	Behind           Behind    // the changes that the peer lacks, before filtering
+	HeldTombstones   int64     // tombstones retained for the peer on this node
+	Overdue          bool      // the peer would need more than Options.HeldTombstonesMax, so none are retained
+	MissedDeletes    bool      // tombstones were purged before the peer got them, so it may keep deleted documents
 }
 
-// Volume is how much has crossed a connection.
+// Volume counts the data transferred in one direction.
 type Volume struct {
 	Rows, Bytes            int64
-	Contents, ContentBytes int64 // of attachments
+	Contents, ContentBytes int64 // attachment contents
 }
 
-// SetLinks says which links the database has. Call it on every node that has a replica, when the database opens and whenever its tasks change: each holds tombstones
-// for the destinations, and learns from the others how far these are. What was kept for other links goes.
+// SetLinks sets the database's external links, and discards the state of all others. Call it on
+// every node that has a replica, when the database opens and whenever its tasks change: each
+// replica retains tombstones for the destinations, and learns their progress from the other
+// replicas.
 func (s *Set) SetLinks(links []Link) {
 	if len(links) > 0 {
 		s.o.DB.Store().SetExternal(true)
@@ -89,11 +100,13 @@ func (s *Set) SetLinks(links []Link) {
 	}
 }
 
-// Peers returns the databases that a link has met, or with the empty name those that send without a link here. A link that sends and is no hub always has one.
+// Peers returns the status of the databases that have connected through a link. The empty name
+// selects the databases that send here without a local link. A sending link that is not a hub
+// always has one entry.
 func (s *Set) Peers(link string) (list []PeerStatus) {
-	_ = s.Measure() // if the database is closing, the figures are those of before
+	_ = s.Measure() // if the database is closing, the previous samples are used
 	o, own := &s.outside, s.o.DB.ID()
-	var gets []int // those in list that get changes
+	var gets []int // indexes in list of the peers that receive changes
 	o.mu.Lock()
 	l := o.links[link]
 	for i, p := range o.peersOf(link) {
@@ -123,9 +136,9 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 	return list
 }
 
-// unmet returns the status of a destination that has never been reached.
+// neverConnectedStatus returns the status of a destination that has never been reached.
 func (s *Set) unmet() (status PeerStatus) {
-	_ = s.o.DB.View(func(tx *storage.ReadTx) (err error) { // likewise
+	_ = s.o.DB.View(func(tx *storage.ReadTx) (err error) { // fails only if the database is closing
 		status.HeldTombstones, err = s.o.DB.Store().CountTraces(tx, 0)
 		return err
 	})

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// A document is made anew where its tombstone has gone. The other side still has that, and the new change vector does not contain it.
+// A document is recreated in a group that has purged its tombstone. The other group still has the
+// tombstone, which the new change vector does not contain.
 func TestExchange_TakesWhatIsMadeAnew(t *testing.T) {
 	wantBody := func(t *testing.T, g *group, want string) {
 		t.Helper()

@@ -17,13 +17,14 @@ func parsed(t *testing.T, text string) jsondoc.Doc {
 	return doc
 }
 
-// decide has one copy apply a cluster-wide transaction.
+// applyClusterTx applies a cluster-wide transaction on one replica.
 func (g *group) decide(number int, index int64, writes ...database.DecidedWrite) {
 	g.t.Helper()
 	g.copies[number].do(g.t, &database.Decided{Decision: docstore.Decision{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: writes})
 }
 
-// A node that was cut off gets the successor of a cluster-wide transaction from outside, before it applies that.
+// A partitioned node receives the successor of a cluster-wide transaction from outside the group
+// before it applies the transaction itself.
 func TestExchange_IsNotOverwrittenByALateDecision(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(2), w.add(1)

@@ -6,16 +6,16 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// errHungUp stands for the end of a connection in the status.
+// errClosedByPeer replaces io.EOF in a peer's status.
 var errHungUp = errors.New("the other side has closed the connection")
 
-// RefusedError reports that one side of a session between groups does not accept the other, or what it has sent. Trying again at once rarely helps.
+// RefusedError reports that one side of an external session rejected the other side or its data. An
+// immediate retry rarely helps.
 type RefusedError struct {
 	Why     string
-	ByOther bool // the other side has refused
+	ByOther bool // the other side rejected this one
 }
 
-// Kind implements the fault package's contract.
 func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RefusedError) Error() string {

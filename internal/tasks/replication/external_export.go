@@ -9,14 +9,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/blob"
 )
 
-// exporter is the half of an exchange that sends.
+// exporter is the sending half of an exchange.
 type exporter struct {
 	*exchange
 	reader   externalReader
-	heard    answer               // last
-	asked    int                  // batches and offers that were sent
-	sent     int64                // where the last batch ended
-	contents []map[blob.Hash]bool // of those without an answer: nothing else may be asked for
+	heard    answer               // the latest acknowledgement
+	asked    int                  // number of batches and offers sent
+	sent     int64                // etag at which the last batch ended
+	contents []map[blob.Hash]bool // per unacknowledged request, the contents that the receiver may ask for
 }
 
 func newExporter(x *exchange) *exporter { return &exporter{exchange: x} }
@@ -42,7 +42,8 @@ func (e *exporter) run(ctx context.Context) error {
 	}
 }
 
-// begin finds out where to go on: where the group knows the other side to be, or where the replica there says that it is.
+// start determines where to resume: at the group's saved position for the destination, or at the
+// position that the remote replica reports, if that is further.
 func (e *exporter) begin() error {
 	db := e.set.o.DB
 	at, earlier := e.set.outside.resume(e.peer, e.out.Paths)
@@ -50,7 +51,8 @@ func (e *exporter) begin() error {
 	if err != nil {
 		return err
 	}
-	if e.heard.Answered != 0 || e.heard.Stored < 0 || e.heard.Stored > last { // older files were put back here
+	// a position beyond our last etag means that older files were restored here
+	if e.heard.Answered != 0 || e.heard.Stored < 0 || e.heard.Stored > last {
 		e.heard = answer{}
 	}
 	if e.heard.Safe = min(e.heard.Safe, e.heard.Stored); e.heard.Stored > at {
@@ -60,14 +62,16 @@ func (e *exporter) begin() error {
 		set: e.set, flow: *e.out, delay: e.o.Delay, earlier: earlier, at: min(at, last), from: digest(db.GroupID()), to: digest(e.theirs.GroupID),
 		sendsOrigins: e.theirs.Origins, hasLostWrite: e.lostWrites(),
 	}
-	if !e.heard.IsEmpty && last-at > offerMax { // it may have much of that: from another sender, or from a backup
+	// the receiver may already have much of the backlog, from another sender or a backup
+	if !e.heard.IsEmpty && last-at > offerMax {
 		e.reader.offersUpto = last
 	}
 	e.count(func(p *peer) { e.reader.waiting, p.waiting = p.waiting, nil })
 	return e.beginResend(last)
 }
 
-// step sends what there is, and returns how long nothing more will be unless something happens.
+// step sends the next batch or offer. It returns how long to pause unless a write or an
+// acknowledgement arrives.
 func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	r := &e.reader
 	defer e.noteProgress()
@@ -87,7 +91,8 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	return 0, e.conn.Send(batchKind, text)
 }
 
-// noteProgress tells the group how far the other side is. What was passed over counts when all before it does.
+// recordProgress shares the destination's progress with the group. Skipped changes count once
+// everything before them is acknowledged.
 func (e *exporter) noteProgress() {
 	stored, safe := e.heard.Stored, e.heard.Safe
 	if stored >= e.sent {
@@ -101,7 +106,8 @@ func (e *exporter) noteProgress() {
 	e.endResend(safe)
 }
 
-// await takes the answers that have come. With a pause it first waits for one, or for a write.
+// await handles the acknowledgements that have arrived. If pause is positive, it first waits up to
+// that long for an acknowledgement or a write.
 func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 	if pause > 0 {
 		waiting, cancel := context.WithTimeout(ctx, pause)
@@ -109,7 +115,7 @@ func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 		go func() {
 			defer close(ended)
 			if e.reader.isAtEnd {
-				_, _ = e.set.o.DB.Await(waiting, e.reader.at) // also its end is a reason to look
+				_, _ = e.set.o.DB.Await(waiting, e.reader.at) // a timeout or an error also ends the wait
 			} else {
 				<-waiting.Done()
 			}
@@ -135,7 +141,7 @@ func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 	return ctx.Err()
 }
 
-// take notes an answer, and sends the contents that it asks for.
+// handleAck records an acknowledgement, and sends the contents that it requests.
 func (e *exporter) take(a answer) error {
 	if a.Answered < e.heard.Answered || a.Answered > e.asked {
 		return refused("an answer is about no batch that was sent")
@@ -174,7 +180,8 @@ func (e *exporter) sendContent(h blob.Hash) error {
 	return sendPieces(content, e.conn.Send, func(n int) { e.count(func(p *peer) { p.sent.ContentBytes += int64(n) }) })
 }
 
-// offer asks which of the next documents the other side has, so that they are neither read nor sent.
+// sendOffer asks which of the next documents the receiver already has, so that they need not be
+// read or sent.
 func (e *exporter) offer(ctx context.Context) error {
 	o, etags, err := e.reader.preview()
 	if err != nil || len(etags) == 0 {

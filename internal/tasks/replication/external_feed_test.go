@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// A subscription or an ETL task at the destination moves between replicas: it gets what came from outside once, also old versions that wider paths let through.
+// A subscription or ETL task at the destination moves between replicas. It receives each external
+// change once, including old versions that arrive after the paths are widened.
 func TestExchange_FeedsTasksOfTheDestination(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, hub, sink := w.t, w.add(1), w.add(2)

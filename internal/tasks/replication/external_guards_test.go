@@ -21,7 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// mock plays a database outside the group that says whatever a test wants.
+// mockPeer acts as a database outside the group, and sends whatever a test wants.
 type mock struct {
 	t     *testing.T
 	conn  *transport.Conn
@@ -30,15 +30,15 @@ type mock struct {
 
 const mockHello = `{"Oldest":1,"Newest":1,"Database":"mock","GroupID":"g","Replica":"r","Send":{"Paths":["*"]},"Receive":{"Paths":["*"]}}`
 
-// mockWrite is a write of the mock.
+// mockWrite is the change vector of a write by the mockPeer.
 var mockWrite = "FRGN:1-" + replicaID(77)
 
-// dial greets the first copy of a group.
+// dial connects a mockPeer to the first replica of a group.
 func dial(t *testing.T, g *group, session replication.Session) *mock {
 	t.Helper()
 	a, b := net.Pipe()
 	set := g.copies[0].set
-	go func() { _ = set.Exchange(t.Context(), b, session) }() // the mock hears why it ends
+	go func() { _ = set.Exchange(t.Context(), b, session) }() // the mockPeer receives the error as a refusal
 	m := &mock{t: t, conn: transport.Over(a, time.Minute)}
 	t.Cleanup(func() { _ = m.conn.Close() })
 	must(t, m.conn.Send(replication.HelloKind, []byte(mockHello)))
@@ -47,14 +47,15 @@ func dial(t *testing.T, g *group, session replication.Session) *mock {
 	return m
 }
 
-// send returns when a batch is stored or refused. The mock has no contents.
+// send sends a batch, and waits until it is stored or refused. It reports every requested content
+// as gone.
 func (m *mock) send(items ...bundle.Item) error {
 	m.asked++
 	return m.ask(replication.BatchKind, replication.BatchOf(items...))
 }
 
 func (m *mock) ask(kind byte, body []byte) error {
-	go func() { _ = m.conn.Send(kind, body) }() // a pipe has no buffer, and the other side talks, too
+	go func() { _ = m.conn.Send(kind, body) }() // a pipe is unbuffered, and the other side may be sending too
 	for {
 		kind, body, err := m.conn.Receive()
 		var a replication.Answer
@@ -74,7 +75,7 @@ func (m *mock) ask(kind byte, body []byte) error {
 	}
 }
 
-// document makes an item; without a text, a tombstone.
+// document returns a document item, or a tombstone if text is empty.
 func document(t testing.TB, id, vector, text string) bundle.Item {
 	t.Helper()
 	item := bundle.Item{Kind: bundle.Tombstones, ID: id, ChangeVector: vector, Ticks: docrow.TicksOf(time.Now()), Collection: "Docs"}
@@ -88,7 +89,7 @@ func document(t testing.TB, id, vector, text string) bundle.Item {
 	return item
 }
 
-// outgoing returns all that a database would send.
+// externalItems returns all items that a database would send out of its group.
 func outgoing(t testing.TB, db *database.DB) (items []bundle.Item) {
 	t.Helper()
 	if err := db.View(func(tx *storage.ReadTx) error {
@@ -141,7 +142,7 @@ func TestExchange_TrustsNoSink(t *testing.T) {
 		}
 		for _, item := range outgoing(t, other.copies[0].db) {
 			if item.Kind != bundle.Documents {
-				item.ID = "" // the row says whose it is
+				item.ID = "" // the row itself names its document
 			}
 			wantRefusal(t, dial(t, hub, session).send(item), "outside the allowed paths")
 		}
@@ -169,7 +170,8 @@ func TestExchange_TrustsNoSink(t *testing.T) {
 	})
 }
 
-// Were they stored, the other sinks would take the hub's real writes for old ones.
+// If forged writes of the hub were stored, other sinks would treat the hub's real writes as
+// outdated.
 func TestExchange_TakesNoMadeUpWrites(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, hub, sink := w.t, w.add(2), w.add(1)
@@ -184,7 +186,7 @@ func TestExchange_TakesNoMadeUpWrites(t *testing.T) {
 		settle()
 		w.wantSame("", true, hub, sink)
 
-		for range 50 { // the etags of a twin get ahead
+		for range 50 { // push the sink's etags ahead of those of its twin
 			sink.copies[0].do(t, increment("docs/0"))
 		}
 		twin := w.add(2, func(g *group) { g.base = sink.base })
@@ -210,7 +212,8 @@ func FuzzHello(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, text []byte) { _ = replication.Agree(text) })
 }
 
-// FuzzForeignBatch wants whatever is accepted to leave a sound database, which can send it on.
+// FuzzForeignBatch checks that any accepted batch leaves a consistent database, which can forward
+// it.
 func FuzzForeignBatch(f *testing.F) {
 	at := time.Unix(1_700_000_000, 0)
 	source := databasetest.Open(f, at)
@@ -225,7 +228,8 @@ func FuzzForeignBatch(f *testing.F) {
 	kinds := map[bundle.Kind]bool{}
 	for _, item := range outgoing(f, source.DB) {
 		if item.ChangeVector = mockWrite; !kinds[item.Kind] {
-			if r, _, err := row.Decode(item.Row); err == nil { // no fuzzer finds its checksum
+			// seed the fields separately, because the fuzzer cannot guess a row's checksum
+			if r, _, err := row.Decode(item.Row); err == nil {
 				f.Add(replication.BatchOf(item), false, r.Field(0), r.Field(1), r.Field(3), r.Field(4))
 			}
 			f.Add(replication.BatchOf(item), true, []byte{}, []byte{}, []byte{}, []byte{})
@@ -247,7 +251,8 @@ func FuzzForeignBatch(f *testing.F) {
 		db := databasetest.Open(t, at)
 		defer db.MustClose()
 		db.MustPut("docs/1", `{"@metadata":{"@collection":"Docs"}}`)
-		_ = db.Do(t.Context(), &database.Replicated{Source: "mock", To: bundle.Position{Own: 1}, Foreign: &bundle.Foreign{Arrivals: list}}) // it may be refused
+		// the batch may be rejected
+		_ = db.Do(t.Context(), &database.Replicated{Source: "mock", To: bundle.Position{Own: 1}, Foreign: &bundle.Foreign{Arrivals: list}})
 		must(t, db.View(func(tx *storage.ReadTx) error {
 			for err := range db.Store().Check(tx) {
 				return err

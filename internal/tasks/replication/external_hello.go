@@ -12,27 +12,29 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The versions of the protocol between groups that this build speaks.
+// The range of versions of the external replication protocol that this build supports.
 const (
 	protocolOldest = 1
 	protocolNewest = 1
 )
 
-// hello is what each side says first, without waiting for the other.
+// hello is the first message of an external session. Both sides send it without waiting for the
+// other.
 type hello struct {
 	Oldest, Newest    int
 	Database, GroupID string
 	Replica, Tag      string
 	Link              string     `json:",omitempty"`
 	Send, Receive     *allowance `json:",omitempty"`
-	Mark              *string    `json:",omitempty"` // the replica's high-water mark; nil from older builds
+	// the replica's high-water mark; nil in messages from older builds
+	Mark *string `json:",omitempty"`
 	// Writer is the ID under which the replica writes from now on; empty from older builds.
 	Writer string `json:",omitempty"`
-	// Origins says that this side can decode items that have an origin.
+	// Origins indicates that the sender of the hello can decode items that have an origin.
 	Origins bool `json:",omitempty"`
 }
 
-// allowance is a Flow as it travels.
+// wireFlow is the JSON form of a Flow.
 type allowance struct {
 	Paths            []string
 	PreventDeletions bool `json:",omitempty"`
@@ -59,13 +61,13 @@ func (s *Set) helloOf(o *Session) (hello, error) {
 	}, err
 }
 
-// terms are what two sides have agreed on.
+// agreement is the result of the handshake.
 type terms struct {
 	theirs  hello
-	out, in *Flow // nil: nothing travels that way
+	out, in *Flow // nil if nothing flows in that direction
 }
 
-// agree reads the hello of the other side. Errors are *RefusedError.
+// negotiate parses and checks the other side's hello. Any error is a *RefusedError.
 func agree(mine *hello, o *Session, text []byte) (t terms, err error) {
 	h := &t.theirs
 	if json.Unmarshal(text, h) != nil {
@@ -100,7 +102,7 @@ func bothAllow(mine *Flow, theirs *allowance) (*Flow, error) {
 	if mine == nil || theirs == nil {
 		return nil, nil //nolint:nilnil // no flow is no failure
 	}
-	if len(theirs.Paths) > 2*PathsMax { // it may be what two lists allow
+	if len(theirs.Paths) > 2*PathsMax { // the list may be the intersection of two lists
 		return nil, refused("one side has more than %d paths", 2*PathsMax)
 	}
 	paths, err := parsePaths(theirs.Paths)
@@ -110,9 +112,9 @@ func bothAllow(mine *Flow, theirs *allowance) (*Flow, error) {
 	return &Flow{Paths: mine.Paths.And(paths), PreventDeletions: mine.PreventDeletions}, nil
 }
 
-// digest makes a name of some texts that has the form of a database's ID.
+// digest hashes strings into a name that has the format of a database ID.
 func digest(parts ...string) string {
-	text, _ := json.Marshal(parts) // texts have a text
+	text, _ := json.Marshal(parts) // marshaling strings cannot fail
 	sum := sha256.Sum256(text)
 	return base64.RawStdEncoding.EncodeToString(sum[:16])[:changevector.DatabaseIDBytes]
 }
@@ -121,7 +123,8 @@ func refused(format string, args ...any) error {
 	return &RefusedError{Why: fmt.Sprintf(format, args...)}
 }
 
-// printable makes a text of the other side fit for logs.
+// sanitize truncates a string from the other side and replaces unprintable characters, so that it
+// is safe to log.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {

@@ -19,19 +19,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// importer is the half of an exchange that receives.
+// importer is the receiving half of an exchange.
 type importer struct {
 	*exchange
-	source   string // under which this replica notes how far it has come in the feed of the other one
+	source   string // key under which this replica stores its position in the sender's feed
 	said     answer
-	uncopied []uncopied // the oldest, so that one gets through under load, and the newest
+	uncopied []uncopied // at most two: the oldest, so that one completes even under load, and the newest
 
-	// isGuarded is set when this side limits the paths of the other, which then has to prove what it says.
+	// isRestricted is set if this side limits the sender's paths. The sender's claims are then not
+	// trusted without proof.
 	isGuarded bool
-	proven    map[blob.Hash]bool // contents that it has sent
+	proven    map[blob.Hash]bool // contents that the sender has transferred in this session
 }
 
-// uncopied is a place in the sender's feed that is safe when another replica has what was written here up to an etag.
+// pendingPosition is a stored position in the sender's feed. It becomes safe once another replica
+// has the local writes up to localEtag.
 type uncopied struct{ stored, needs int64 }
 
 func newImporter(x *exchange) *importer {
@@ -97,7 +99,9 @@ func (m *importer) noteStored() error {
 	})
 }
 
-// noteCopied reports whether more is safe now. Until then the sender must be able to repeat it: this replica may be lost.
+// advanceSafe advances ack.Safe over the positions that are now replicated, and reports whether it
+// moved. Until then the sender must be able to resend the changes, because this replica may be
+// lost.
 func (m *importer) noteCopied(copied int64) (isNews bool) {
 	for len(m.uncopied) > 0 && (m.uncopied[0].needs <= copied || planted.Is(planted.ConfirmUncopied)) {
 		m.said.Safe, m.uncopied, isNews = m.uncopied[0].stored, m.uncopied[1:], true
@@ -105,7 +109,8 @@ func (m *importer) noteCopied(copied int64) (isNews bool) {
 	return isNews
 }
 
-// decodeForeign reads a batch from outside. Errors are *RefusedError.
+// decodeExternalBatch decodes and validates a batch from outside the group. Any error is a
+// *RefusedError.
 func decodeForeign(body []byte, allowed *Flow) (h header, list []bundle.Arrival, err error) {
 	if n, _ := binary.Uvarint(body); n > foreignHeaderBytesMax {
 		return h, nil, refused("the header of a batch is too long")
@@ -132,7 +137,7 @@ func decodeForeign(body []byte, allowed *Flow) (h header, list []bundle.Arrival,
 	return h, list, nil
 }
 
-// take stores a batch.
+// applyBatch validates and stores a batch.
 func (m *importer) take(ctx context.Context, body []byte) error {
 	h, list, err := decodeForeign(body, m.in)
 	if err != nil {
@@ -149,7 +154,8 @@ func (m *importer) take(ctx context.Context, body []byte) error {
 	}
 	for {
 		err = m.store(ctx, cmd)
-		if _, gone := errors.AsType[*blob.MissingError](err); !gone { // else an attachment was deleted here since fetch has seen its content
+		// retry if a content was deleted here after fetch found it
+		if _, gone := errors.AsType[*blob.MissingError](err); !gone {
 			break
 		}
 	}
@@ -178,12 +184,15 @@ func (m *importer) store(ctx context.Context, cmd *database.Replicated) error {
 		cmd.Foreign.Trims = waited >= aheadPatience
 		err := whileFull(ctx, func() error { return m.set.o.DB.Do(ctx, cmd) })
 		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.Foreign.Trims || retry.Sleep(ctx, retryFirst) != nil {
-			return err // else a write of another replica was quicker on its way around
+			// Otherwise the batch contains a write of another replica that has not arrived here
+			// directly yet, so wait for it.
+			return err
 		}
 	}
 }
 
-// fetch gets the contents that are not here. Attachments whose contents are gone at the sender are left out: their documents have changed since, and come again.
+// fetch requests the contents that this replica lacks. It drops attachments whose contents the
+// sender no longer has: their documents have changed since, and will be sent again.
 func (m *importer) fetch(ctx context.Context, uploads *database.Uploads, list []bundle.Arrival) (map[blob.Hash]*bundle.Content, error) {
 	wanted, err := m.lacking(list)
 	if err != nil {
@@ -215,7 +224,10 @@ func (m *importer) fetch(ctx context.Context, uploads *database.Uploads, list []
 	return contents, uploads.Settle(ctx, slices.Collect(maps.Values(contents)))
 }
 
-// lacking returns one attachment for each content that has to be sent. Knowing a hash must not get a guarded side a content of documents that it may not see.
+// missingContents returns one attachment for each content that the sender has to transfer. A
+// restricted sender must transfer even a content that is stored here, unless the same document has
+// it already. Otherwise knowing a hash would give it access to the attachments of documents that it
+// may not see.
 func (m *importer) lacking(list []bundle.Arrival) (wanted []bundle.Attachment, err error) {
 	store, listed := m.set.o.DB.Store(), map[blob.Hash]bool{}
 	return wanted, m.set.o.DB.View(func(tx *storage.ReadTx) error {
@@ -267,7 +279,7 @@ func (m *importer) fetchOne(ctx context.Context, uploads *database.Uploads, a bu
 	return c, true, nil
 }
 
-// answerOffer says which of some documents are here, and on a second replica.
+// handleOffer determines which of the offered documents are stored here and on a second replica.
 func (m *importer) answerOffer(body []byte, copied int64) error {
 	var o offer
 	if json.Unmarshal(body, &o) != nil || len(o.IDs) != len(o.Vectors) || len(o.IDs) == 0 || len(o.IDs) > offerMax {
@@ -282,7 +294,7 @@ func (m *importer) answerOffer(body []byte, copied int64) error {
 			}
 			d, ok, err := m.set.o.DB.Store().Get(tx, id)
 			if err != nil || !ok || d.Etag > copied {
-				continue // it is sent then, and whatever is wrong shows there
+				continue // the document is then sent, and any error surfaces when it is applied
 			}
 			if here, err := changevector.Parse(d.ChangeVector); err == nil && changevector.CompareVersions(version, here) == changevector.Equal {
 				m.said.Has[i] = 1

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// TestExchange_RandomHistories wants groups equal after any writes, cuts, restarts, and changes of who sends and receives. The variables are those of TestSet_RandomHistories.
+// Groups converge after any sequence of writes, partitions, restarts and changes of the sending and
+// receiving nodes. The environment variables are the same as for TestSet_RandomHistories.
 func TestExchange_RandomHistories(t *testing.T) {
 	usual := uint64(60)
 	if testing.Short() {
@@ -26,11 +27,11 @@ func TestExchange_RandomHistories(t *testing.T) {
 	}
 }
 
-// saga is the histories of all groups of a world.
+// worldHistory is a random history that spans all groups of a world.
 type saga struct {
 	*world
 	rng *rand.Rand
-	log history // has the acts of all
+	log history // records the actions of all groups
 }
 
 func playWorld(w *world, seed uint64) {
@@ -59,7 +60,7 @@ func playWorld(w *world, seed uint64) {
 	}
 	s.heal()
 	if keepsConflicts {
-		for _, g := range w.groups { // one after the other, or their results would be in conflict again
+		for _, g := range w.groups { // one group at a time, or the resolutions would conflict with each other
 			_, err := (&resolution.Resolver{DB: g.copies[0].db, Config: &resolution.Configuration{}}).Pass(w.t.Context())
 			must(w.t, err)
 			settle()
@@ -75,7 +76,8 @@ func playWorld(w *world, seed uint64) {
 	}
 }
 
-// connectAs makes two tasks that face each other, a sink, a ring, or a hub with two sinks that begin with few paths.
+// connectAs sets up one of four topologies: two opposite external replications, a sink, a ring, or
+// a hub with two sinks whose paths are narrow at first.
 func (s *saga) connectAs(shape uint64) {
 	g := s.groups
 	switch shape {
@@ -104,7 +106,8 @@ func (s *saga) reconnect(l *line) {
 	l.connect(from, to)
 }
 
-// wantNoRefusal cuts a line. Only a write that came around before it came directly may have ended it.
+// wantNoRefusal disconnects a task, and checks that its session was not refused. The only
+// acceptable refusal is for a write that arrived through another group before it arrived directly.
 func (s *saga) wantNoRefusal(l *line) {
 	l.cut()
 	for _, err := range l.errs {
@@ -140,7 +143,7 @@ func (s *saga) step() {
 
 func (s *saga) hasCleaned() bool { return strings.Contains(strings.Join(s.log.acts, "\n"), "clean") }
 
-// heal ends all cuts, and widens all paths.
+// heal ends all partitions, and widens all paths.
 func (s *saga) heal() {
 	for _, g := range s.groups {
 		for _, c := range g.copies {
@@ -158,7 +161,7 @@ func (s *saga) heal() {
 	settle()
 }
 
-// wantQuiet wants no row to travel any more, whoever sends.
+// wantNoTraffic checks that no more rows are sent after reconnecting between random nodes.
 func (s *saga) wantQuiet() {
 	for _, l := range s.lines {
 		out, back := l.rows()
@@ -168,7 +171,7 @@ func (s *saga) wantQuiet() {
 	}
 }
 
-// wantSameVectors wants clients to see the same change vectors on all copies.
+// wantSameVectors checks that clients see the same change vectors on all replicas.
 func (g *group) wantSameVectors() {
 	g.t.Helper()
 	for i := range 6 {

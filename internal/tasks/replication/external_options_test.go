@@ -24,7 +24,7 @@ func TestExchange_Delays(t *testing.T) {
 		y.wantIDs()
 		pass(2 * time.Second)
 		y.wantIDs("docs/1")
-		l.connect(0, 0) // the time that a counter has waited still counts
+		l.connect(0, 0) // the time that a counter has already waited still counts after a reconnect
 		pass(30 * time.Second)
 		w.wantSame("", true, x, y)
 
@@ -32,7 +32,7 @@ func TestExchange_Delays(t *testing.T) {
 		a.do(t, &database.Delete{ID: "docs/1"})
 		pass(59 * time.Second)
 		y.wantIDs("docs/1", "docs/2")
-		x.stop(a) // and it is as old as the delete after it
+		x.stop(a) // after a restart, the counter is assumed to be as old as the delete after it
 		x.start(a)
 		l.connect(0, 0)
 		pass(2 * time.Second)

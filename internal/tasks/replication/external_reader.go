@@ -15,52 +15,57 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// externalReader reads the change feed for a database outside the group: all that the paths allow, whoever wrote it, in one pass.
+// externalReader reads the change feed for a database outside the group. It makes a single pass
+// over all changes that the paths allow, regardless of which replica wrote them.
 //
-// Etags mean nothing on other replicas. But each replica knows how far it has come in their feeds, so when the destination has all that this one had at some moment, it has
-// theirs up to there: that is where any of them goes on.
+// Any replica may take over the sending, but etags are local to a replica. The reader therefore
+// takes checkpoints of how far this replica has received the feed of each other one. Once the
+// destination has everything that this replica had at a checkpoint, it also has the other feeds up
+// to those positions, and any replica can resume from its own.
 type externalReader struct {
 	set      *Set
 	flow     Flow
 	delay    time.Duration
-	from, to string    // the groups, as holders
-	earlier  []covered // what was sent under other paths
+	from, to string    // holder IDs of the sending and the receiving group
+	earlier  []covered // what was sent under earlier path lists
 	at       int64
 
 	resendUpto   int64 // see exporter.beginResend
-	sendsOrigins bool  // the other side can decode them
+	sendsOrigins bool  // the receiver can decode origins
 
 	hasLostWrite func(changevector.Vector) bool // see exchange.lostWrites
 
-	waiting []moment // that at has not come to, the oldest first
-	passed  []moment // that it has
+	waiting []moment // checkpoints that the reader has not reached yet, oldest first
+	passed  []moment // checkpoints that the reader has passed
 	notedAt time.Time
 
-	offersUpto, offered int64   // see exporter.offer
-	had                 []int64 // etags of documents that the other side has, ascending
+	offersUpto, offered int64   // see exporter.sendOffer
+	had                 []int64 // ascending etags of offered documents that the receiver has
 
-	// Of the last batch:
+	// The fields below describe the last batch.
 	contents map[blob.Hash]bool
-	isAtEnd  bool          // of the feed
-	pause    time.Duration // until there may be more without a write
+	isAtEnd  bool          // the reader is at the end of the feed
+	pause    time.Duration // time until there may be more to send without a new write
 }
 
-// covered says that the destination has what some paths allow, up to an etag.
+// sentRange records that the destination has the changes that paths allow, up to an etag.
 type covered struct {
 	paths Paths
 	upto  int64
 }
 
-// moment says how far this replica was at some time.
+// feedCheckpoint records this replica's position at one time.
 type moment struct {
 	at     time.Time
 	etag   int64
-	others map[string]int64 // in the feed of each other one
-	// needs is the last etag when the reader passed it. Rows of the moment may have been replaced up to there, and others may skip theirs only when a second replica has those.
+	others map[string]int64 // by replica ID, how far this replica had received that replica's feed
+	// needsEtag is the last etag at the time when the reader passed the checkpoint. Rows of the
+	// checkpoint may have been superseded by writes up to that etag, so other replicas may skip
+	// their copies of those rows only once a second replica has those writes.
 	needs int64
 }
 
-// errUnripe ends a batch at a change that is too young.
+// errDelayed ends a batch at a change that is younger than the delay.
 var errUnripe = errors.New("the change is delayed")
 
 // next returns the next batch, which may be empty.
@@ -95,9 +100,11 @@ func (r *externalReader) next() (b batch, err error) {
 	return b, err
 }
 
+// collect adds the changes up to an etag to b. ended is false if the batch is full. It returns
+// errDelayed at the first change that is too young to send.
 func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ended bool, err error) {
 	store, now := r.set.o.DB.Store(), r.set.o.Now()
-	var command struct { // the one that the row at hand may belong to
+	var command struct { // start of the transaction that the current row may belong to
 		before       int64
 		items, bytes int
 		made         time.Time
@@ -113,7 +120,8 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 				command.before, command.items, command.bytes, command.made = c.Etag-1, b.Items, len(b.items), made
 			}
 			if wait := made.Add(r.delay).Sub(now); wait > 0 {
-				if r.pause = min(r.pause, wait); made.Sub(command.made) < commandSpan+r.step() { // it goes as a whole
+				// hold back the whole transaction
+				if r.pause = min(r.pause, wait); made.Sub(command.made) < commandSpan+r.step() {
 					r.at, b.Items, b.items = command.before, command.items, b.items[:command.bytes]
 				}
 				return item, false, errUnripe
@@ -128,7 +136,7 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 		}
 		to := r.to
 		if c.Etag <= r.resendUpto || r.hasLostWrite(vector) {
-			to = "" // No group counts as a holder.
+			to = "" // resend even changes that list the destination as a holder
 		}
 		if item, ok, err = store.Outgoing(tx, *c, r.from, to); ok && len(item.Attachments) > 0 {
 			r.allowContents(&item)
@@ -158,10 +166,10 @@ func (r *externalReader) wants(c *bundle.Change) bool {
 	return !slices.ContainsFunc(r.earlier, func(e covered) bool { return c.Etag <= e.upto && e.paths.Allows(id) })
 }
 
-// step is the least time between two moments.
+// checkpointInterval returns the minimum time between two checkpoints.
 func (r *externalReader) step() time.Duration { return max(momentsEvery, r.delay/(momentsMax/2)) }
 
-// note adds the present moment, now and then.
+// addCheckpoint records a checkpoint, unless the last one is too recent.
 func (r *externalReader) note(tx *storage.ReadTx, last int64) error {
 	now := r.set.o.Now()
 	if now.Sub(r.notedAt) < r.step() {
@@ -185,7 +193,8 @@ func (r *externalReader) note(tx *storage.ReadTx, last int64) error {
 	return nil
 }
 
-// pass notes which moments have been read, in a snapshot that ends at last.
+// passCheckpoints moves the checkpoints that the reader has reached from ahead to behind. last is
+// the last etag of the current snapshot.
 func (r *externalReader) pass(last int64) {
 	for len(r.waiting) > 0 && r.waiting[0].etag <= r.at {
 		m := r.waiting[0]
@@ -196,7 +205,8 @@ func (r *externalReader) pass(last int64) {
 	}
 }
 
-// reached returns how far the destination is in the feed of each replica, when it has this one's up to an etag.
+// positions returns the destination's position in the feed of each replica, given that it safely
+// has this replica's feed up to the etag safe.
 func (r *externalReader) reached(safe, copied int64) map[string]int64 {
 	upto := map[string]int64{}
 	for len(r.passed) > 0 && r.passed[0].etag <= safe && r.passed[0].needs <= copied {
@@ -208,7 +218,7 @@ func (r *externalReader) reached(safe, copied int64) map[string]int64 {
 
 func (r *externalReader) needsOffer() bool { return r.at < r.offersUpto && r.at >= r.offered }
 
-// preview returns the next offer, and the etags of its documents.
+// nextOffer returns the next offer, and the etags of its documents.
 func (r *externalReader) preview() (o offer, etags []int64, err error) {
 	r.had, r.offered = r.had[:0], r.offersUpto
 	rows, bytes := 0, 0
@@ -235,18 +245,20 @@ func (r *externalReader) preview() (o offer, etags []int64, err error) {
 	return o, etags, err
 }
 
-// ages tells when the rows of one snapshot were made, in their order.
+// writeTimes estimates when the rows of one snapshot were written. Rows must be passed in etag
+// order.
 type ages struct {
 	reader *externalReader
 	tx     *storage.ReadTx
 	now    time.Time
 
-	nextEtag int64 // of the next document that was written on this node, as far as it has looked
+	nextEtag int64 // etag of the next locally written document, or the etag at which the search for one stopped
 	nextMade time.Time
 }
 
-// of returns the time of the last modification, or when the row was first seen here if that is earlier: a clock that is ahead must not hold up all that follows. Counters and time series
-// have no such time, but are older than the document after them.
+// of returns the modification time of c, or the time when this replica first saw it if that is
+// earlier, so that a clock which runs ahead cannot hold up all later changes. Counters and time
+// series have no modification time, but are older than the next document.
 func (a *ages) of(c *bundle.Change) (time.Time, error) {
 	made := a.now
 	waiting := a.reader.waiting

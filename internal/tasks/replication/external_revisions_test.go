@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// The version of the first document of a cluster-wide transaction is a prefix of those of the others.
+// The version of a cluster-wide transaction's first document is a prefix of the versions of its
+// other documents.
 func TestExchange_RepeatsNoRevision(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1, keepingRevisions), w.add(1)
@@ -17,14 +18,14 @@ func TestExchange_RepeatsNoRevision(t *testing.T) {
 		x.decide(0, 7, database.DecidedWrite{ID: "docs/1", Data: body}, database.DecidedWrite{ID: "docs/2", Data: body})
 		x.copies[0].put(t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
 		for range 2 {
-			w.replicate(x, y).connect(0, 0) // each sends everything
+			w.replicate(x, y).connect(0, 0) // each new task sends everything
 			settle()
 		}
 		w.wantSame("", true, x, y)
 	})
 }
 
-// Each revision that is stored is looked for first, and mostly it is new.
+// Every received revision is looked up before it is stored, and usually it is not found.
 func TestExchange_ReadsFewRevisionsToMissOne(t *testing.T) {
 	inWorld(t, func(w *world) {
 		const revisions = 300

@@ -15,7 +15,7 @@ import (
 // Messages on other links can overtake a hello, so they prove a loss only for the epochs that the
 // replica has ended. The hello therefore names the ID under which the replica still writes.
 
-// highWaterMark returns the mark of this replica as text.
+// highWaterMark returns this replica's high-water mark, encoded as a change vector.
 func (s *Set) highWaterMark(tx storage.Tx) (string, error) {
 	known, err := s.o.DB.Store().Known(tx)
 	return marksOf(known, s.o.Tag, s.o.DB.ID()).String(), err
@@ -64,7 +64,7 @@ func (o *outside) detectRollbackLocked(x *exchange, p *peer) {
 	p.stored, p.isChanged = 0, true
 }
 
-// noteMark records a mark from a message of the other side.
+// recordMark records a high-water mark that the other side has reported.
 func (x *exchange) noteMark(text string) {
 	if text == "" {
 		return

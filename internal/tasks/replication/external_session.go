@@ -14,20 +14,21 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// exchange is one connection to a database outside the group. One goroutine reads it, and hands each message to the half that it is for: exporter or importer.
+// exchange is a session with a database outside the group. One goroutine reads the connection, and
+// dispatches each message to the exporter or the importer.
 type exchange struct {
 	terms
 	set  *Set
 	o    Session
 	conn *transport.Conn
 	peer *peer
-	// rollbacks is the peer's count of rollbacks when the session began.
+	// rollbacks is the peer's rollback count at the start of the session.
 	rollbacks int
 
-	answers chan answer  // for the exporter. Capacity: answersMax
-	work    chan message // for the importer. Capacity: underwayMax
-	pieces  chan message // likewise, while it waits for contents
-	awaited atomic.Int64 // contents that were asked for, and have not ended
+	answers chan answer  // to the exporter; capacity acksMax
+	work    chan message // batches and offers for the importer; capacity inFlightMax
+	pieces  chan message // to the importer, while it waits for contents
+	awaited atomic.Int64 // contents that were requested and are not complete yet
 }
 
 type message struct {
@@ -35,28 +36,31 @@ type message struct {
 	body []byte
 }
 
-// answer is all that an importer says.
+// externalAck is the only message that an importer sends. Its values are cumulative.
 type answer struct {
-	Answered int      // batches and offers of this session that it is done with
-	Stored   int64    // up to this etag of the sender it has all, durably
-	Safe     int64    // and so has a second replica, if there is any
-	IsEmpty  bool     `json:",omitempty"` // in the first answer: it has no documents
-	Wants    []string `json:",omitempty"` // contents, by their hashes
-	Has      []byte   `json:",omitempty"` // to an offer: 1 for each document that it has
-	Mark     string   `json:",omitempty"` // its high-water mark
+	Answered int      // number of batches and offers processed in this session
+	Stored   int64    // the sender's etag up to which the receiver has stored all changes durably
+	Safe     int64    // like Stored, but also on a second replica if there is one
+	IsEmpty  bool     `json:",omitempty"` // in the first message only: the receiver has no documents
+	Wants    []string `json:",omitempty"` // hashes of the contents that the receiver requests
+	Has      []byte   `json:",omitempty"` // in response to an offer: 1 for each document that the receiver has
+	Mark     string   `json:",omitempty"` // the receiver's high-water mark
 }
 
-// Exchange runs a session with a database outside the group until the connection fails or ctx ends, and closes conn. Both sides call it, whichever has dialed, on any
-// member of their groups. The caller has authenticated the other side, and sees to it that the connection of an encrypted database is encrypted.
+// Exchange runs a session with a database outside the group until the connection fails or ctx is
+// canceled, and then closes conn. Both sides call it, regardless of which one dialed, on any member
+// of their groups. The caller must have authenticated the other side, and must ensure that the
+// connection of an encrypted database is encrypted.
 //
-// Progress is kept in the databases: the caller stores nothing, and two sessions at once do no harm. The error is never nil. It is a *RefusedError if one side has
-// refused the other or what it has sent.
+// Progress is stored in the databases, so the caller need not store anything, and concurrent
+// sessions are harmless. Exchange always returns an error. It is a *RefusedError if one side
+// rejected the other side or its data.
 func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err error) {
 	x := &exchange{
 		set: s, o: session, conn: transport.Over(conn, externalSilence),
 		answers: make(chan answer, answersMax), work: make(chan message, underwayMax), pieces: make(chan message),
 	}
-	hangUp := func() { _ = x.conn.Close() } // why is in the error
+	hangUp := func() { _ = x.conn.Close() } // the session's error gives the cause
 	if !s.outside.begin() {
 		hangUp()
 		return s.ctx.Err()
@@ -81,9 +85,10 @@ func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err
 	return cmp.Or(ctx.Err(), err)
 }
 
-// greet exchanges hellos. Each side comes to the same verdict by itself.
+// handshake exchanges hello messages. Each side reaches the same result independently.
 func (x *exchange) greet() error {
-	timer := time.AfterFunc(externalSilence, func() { _ = x.conn.Close() }) // signs of life alone are not enough
+	// heartbeats alone must not keep the handshake alive
+	timer := time.AfterFunc(externalSilence, func() { _ = x.conn.Close() })
 	defer timer.Stop()
 	mine, err := x.set.helloOf(&x.o)
 	if err != nil {
@@ -93,7 +98,7 @@ func (x *exchange) greet() error {
 	go func() { said <- x.say(openKind, mine) }()
 	kind, text, err := x.conn.ReceiveUpto(controlBytesMax)
 	if err != nil {
-		_ = x.conn.Close() // ends say
+		_ = x.conn.Close() // unblocks sendJSON
 	}
 	if err := cmp.Or(err, <-said); err != nil {
 		return err
@@ -113,7 +118,7 @@ func (x *exchange) say(kind byte, what any) error {
 	return x.conn.Send(kind, text)
 }
 
-// run returns the first error of any of its goroutines, after they have ended.
+// run runs the session's goroutines, waits for all of them, and returns the first error.
 func (x *exchange) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	var running sync.WaitGroup
@@ -121,7 +126,7 @@ func (x *exchange) run(ctx context.Context) error {
 	running.Go(func() {
 		defer close(heard)
 		fail(x.listen(ctx))
-		for { // closing with unread bytes could take a refusal along
+		for { // Keep reading: closing with unread data could discard our refusal before the other side gets it.
 			if _, _, err := x.conn.ReceiveUpto(transport.MessageBytesMax); err != nil || !isOwnRefusal(context.Cause(ctx)) {
 				return
 			}
@@ -137,7 +142,7 @@ func (x *exchange) run(ctx context.Context) error {
 	err := context.Cause(ctx)
 	if isOwnRefusal(err) {
 		timer := time.AfterFunc(refusalLinger, func() { _ = x.conn.Close() })
-		_ = x.conn.Send(refuseKind, []byte(err.Error())) // if it is still there
+		_ = x.conn.Send(refuseKind, []byte(err.Error())) // best effort
 		<-heard
 		timer.Stop()
 	}
@@ -146,13 +151,15 @@ func (x *exchange) run(ctx context.Context) error {
 	return err
 }
 
-// isOwnRefusal tells whether an error is for the other side to know. Others may tell of what is not its business.
+// isLocalRefusal reports whether err is a refusal by this side. Only those errors are sent to the
+// other side, because others could reveal internal details.
 func isOwnRefusal(err error) bool {
 	r, ok := errors.AsType[*RefusedError](err)
 	return ok && !r.ByOther
 }
 
-// listen never waits for a half that waits for the other side: both directions share the connection.
+// readLoop reads and dispatches messages. Both directions share the connection, so it must never
+// block on a half that is itself waiting for the other side.
 func (x *exchange) listen(ctx context.Context) error {
 	limit := controlBytesMax
 	if x.in != nil {
@@ -191,7 +198,7 @@ func (x *exchange) listen(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// hand gives up when ctx ends.
+// sendOrDone sends v on a channel, or gives up when ctx is canceled.
 func hand[T any](ctx context.Context, to chan<- T, what T) {
 	select {
 	case to <- what:
@@ -199,7 +206,7 @@ func hand[T any](ctx context.Context, to chan<- T, what T) {
 	}
 }
 
-// count changes the figures of the peer.
+// updatePeer calls change with the session's peer, while holding the lock that guards it.
 func (x *exchange) count(change func(*peer)) {
 	x.set.outside.mu.Lock()
 	defer x.set.outside.mu.Unlock()

@@ -36,7 +36,7 @@ func measure(id string, at int) database.Command {
 	return &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "Pulse", Appends: []timeseries.Entry{{At: timeseries.Instant(at), Values: []float64{60}}}}}
 }
 
-// putWhole writes a document with an attachment, a counter and a time series.
+// putWithExtensions writes a document with an attachment, a counter and a time series.
 func (c *copyOf) putWhole(t *testing.T, id string) {
 	t.Helper()
 	c.put(t, id, `{"n":1,"@metadata":{"@collection":"Docs"}}`)
@@ -91,7 +91,8 @@ func TestExchange_NeedsNoCommonKey(t *testing.T) {
 	})
 }
 
-// Numbers that one side has given out are not given again by the other, and no vector grows by it.
+// A range that one side has issued is not issued again by the other, and the HiLo document's change
+// vector does not grow.
 func TestExchange_RaisesHiLo(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, hub, sink := w.t, w.add(1), w.add(1)
@@ -193,7 +194,8 @@ func TestExchange_GoesOnFromAnyNode(t *testing.T) {
 		settle()
 		l.wantRows(7, 0)
 
-		// What only a node that is cut off has must not count for the others, and what they write meanwhile is still to be sent.
+		// Writes that only a partitioned node has must not count as progress of the others, whose
+		// own writes must still be sent.
 		l.connect(0, 0)
 		for range 20 {
 			x.copies[0].put(t, "docs/7", `{}`)
@@ -209,7 +211,7 @@ func TestExchange_GoesOnFromAnyNode(t *testing.T) {
 	})
 }
 
-// A replica of the destination is lost with what only it has got.
+// A replica of the destination is lost together with batches that only it has received.
 func TestExchange_RepeatsWhatOneReplicaAloneHas(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1), w.add(3)
@@ -229,7 +231,7 @@ func TestExchange_RepeatsWhatOneReplicaAloneHas(t *testing.T) {
 	})
 }
 
-// Another node takes over before the first has come to the end of the database.
+// Another node takes over before the first has reached the end of the database.
 func TestExchange_AsksBeforeItSendsMuch(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it writes several batches")
@@ -241,7 +243,7 @@ func TestExchange_AsksBeforeItSendsMuch(t *testing.T) {
 		settle()
 		first.cut()
 		x.copies[0].put(t, "docs/new", `{}`)
-		second := w.replicate(x, y).connect(0, 0) // knows nothing of the first
+		second := w.replicate(x, y).connect(0, 0) // shares no progress with the first task
 		settle()
 		second.wantRows(1, 0)
 	})
@@ -276,7 +278,7 @@ func TestExchange_HoldsTombstones(t *testing.T) {
 		hub.wantTombstones(0)
 		l.connect(0, 0)
 		settle()
-		hub.wantIDs() // the sink still has them, and knows where from or that it has sent them
+		hub.wantIDs() // the sink still has the documents, but knows that they came from the hub or were sent to it
 		for _, c := range hub.copies {
 			if s := c.set.Peers("hub")[0]; !s.MissedDeletes || s.Overdue {
 				t.Errorf("the status on %s is %+v", c.tag, s)
@@ -293,7 +295,8 @@ func TestExchange_HoldsTombstones(t *testing.T) {
 	})
 }
 
-// The other side has got a document by a way that leaves no trace of its source, as from a backup.
+// The other side has obtained a document in a way that does not record its source, such as from a
+// backup.
 func TestExchange_LeavesDeletedWhatThisGroupWrote(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, x := w.t, w.add(1)

@@ -13,11 +13,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// mentor is a mentor's step: at its pace, it sends a batch, or asks which of the next documents an earlier mentor has sent.
+// feedStep performs one step of feeding a replica, at the pacer's rate. It sends a batch, after
+// asking which of the next documents an earlier mentor has already sent, if necessary.
 func (s *session) mentor(ctx context.Context) error {
 	pacer, r := s.set.o.Pacer, &s.reader
 	paced := s.mentoring.Mentor != "" && s.set.pace(ctx, s.member.Tag)
-	if err := errors.Join(ctx.Err(), s.followMentoring()); err != nil { // the pause may have been long
+	// the mentor may have changed during the pause
+	if err := errors.Join(ctx.Err(), s.followMentoring()); err != nil {
 		return err
 	}
 	r.paced, r.cutsAnywhere = paced, s.mentoring.IsNew
@@ -32,7 +34,8 @@ func (s *session) mentor(ctx context.Context) error {
 		err = s.sendBatch(&b)
 	}
 	if paced {
-		pacer.spend(s.set.o.Now().Sub(began) * pacedItems / time.Duration(r.grown+pacedItems)) // new writes would be sent to a member, too
+		// do not charge for new writes, which a regular member would be sent too
+		pacer.spend(s.set.o.Now().Sub(began) * pacedItems / time.Duration(r.grown+pacedItems))
 	}
 	if !r.feeding {
 		r.buffer, r.had = nil, nil
@@ -41,15 +44,19 @@ func (s *session) mentor(ctx context.Context) error {
 	return err
 }
 
-// collectAll is a mentor's collect: one pass for all that the other side lacks, whoever wrote it, and without a delay, as nobody else sends. It is true at the end of the feed.
+// collectAll is collect for a mentor. It makes a single pass over everything that the receiver
+// lacks, including other replicas' writes, and needs no relay delay because no other source is
+// sending. It returns true at the end of the feed.
 func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, theirs changevector.Vector) (ended bool, err error) {
 	upto := last
-	if r.offers && last-r.offered > offerMax { // a short rest is just sent: under load there is always one
+	// Send a short remainder without an offer: under load there always is one.
+	if r.offers && last-r.offered > offerMax {
 		upto = r.offered
 	} else {
 		r.offers = false
 	}
-	// What was written since the last batch comes on top of a paced one: so the replica catches up at any rate of writes.
+	// A paced batch is enlarged by the number of writes since the previous batch, so that the
+	// receiver catches up at any write rate.
 	r.grown, r.seen = min(last-r.seen, transactionItemsMax), last
 	if b.rowsMax = batchItemsMax * skippedPerItem; r.paced {
 		b.itemsMax, b.cutsAnywhere = pacedItems+int(r.grown), r.cutsAnywhere
@@ -61,11 +68,13 @@ func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, theirs cha
 	return ended && upto == last, err
 }
 
-// offer names documents that are to come. Etags mean nothing on another node, and a change vector can only be claimed at the end of the feed: so this is how a
-// mentor finds out how far the one before it has come.
+// offer lists documents that the source is about to send. It lets a new mentor find out how far the
+// previous one got. Positions cannot be used for that, because etags are local to a replica, and
+// the known vector advances only at the end of the feed.
 type offer struct{ IDs, Vectors []string }
 
-// offer asks which of the next documents the other side has, so that they are neither read nor sent.
+// sendOffer asks which of the next documents the receiver already has, so that they need not be
+// read or sent.
 func (s *session) offer(ctx context.Context) error {
 	o, etags, err := s.reader.preview(s.theirs)
 	if err != nil || len(etags) == 0 {
@@ -91,7 +100,7 @@ func (s *session) offer(ctx context.Context) error {
 	return nil
 }
 
-// preview returns the next offer, and the etags of its documents.
+// nextOffer returns the next offer, and the etags of its documents.
 func (r *reader) preview(theirs changevector.Vector) (o offer, etags []int64, err error) {
 	r.had = r.had[:0]
 	err = r.db.View(func(tx *storage.ReadTx) (err error) {
@@ -120,13 +129,14 @@ func (r *reader) preview(theirs changevector.Vector) (o offer, etags []int64, er
 	return o, etags, err
 }
 
-// hasOffered tells whether the other side has said that it has the change with an etag.
+// isPresent reports whether the receiver has responded to an offer that it has the change with the
+// given etag.
 func (r *reader) hasOffered(etag int64) bool {
 	_, ok := slices.BinarySearch(r.had, etag)
 	return ok
 }
 
-// answerOffer says which of some documents are here.
+// handleOffer determines which of the offered documents are stored here.
 func (r *receiver) answerOffer(message []byte) (a ack, err error) {
 	var o offer
 	if json.Unmarshal(message, &o) != nil || len(o.IDs) != len(o.Vectors) || len(o.IDs) == 0 || len(o.IDs) > offerMax {

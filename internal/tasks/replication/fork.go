@@ -42,9 +42,9 @@ func (c *fork) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes returns 0 because the command carries no documents.
 func (c *fork) SizeBytes() int { return 0 }
 
-// isOvertakenLocked reports whether a peer's vector implies the epoch that this process has started.
-// The peer then has lost epochs with higher etags, because the clock was set back after them. It
-// would take the new writes for known, and a census would delete them.
+// isOvertakenLocked reports whether a peer's vector implies the epoch that this process has
+// started. The peer then has lost epochs with higher etags, because the clock was set back after
+// them. It would treat the new writes as already known, and a census would delete them.
 func (g *epochGuard) isOvertakenLocked(theirs changevector.Vector) bool {
 	last, err := lastEtagOf(g.set.o.DB)
 	if err != nil || g.epochAfter == 0 || last <= g.epochAfter {
@@ -54,7 +54,8 @@ func (g *epochGuard) isOvertakenLocked(theirs changevector.Vector) bool {
 	return theirs.Etag(tag, id) == 0 && theirs.Includes(changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
 }
 
-// awaitsFork reports whether the replica has to fork before it accepts a source with this settled vector.
+// awaitsFork reports whether the replica has to fork before it accepts a source with this settled
+// vector.
 func (g *epochGuard) awaitsFork(settled changevector.Vector) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -90,7 +91,7 @@ func (g *epochGuard) runFork(ctx context.Context) error {
 		return errForked
 	}
 	planned.peers = g.set.linkedReplicas()
-	err := g.set.o.DB.Do(context.WithoutCancel(ctx), planned) // Its outcome must be known.
+	err := g.set.o.DB.Do(context.WithoutCancel(ctx), planned) // not cancelable, because the outcome must be known
 
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
-// A copy whose disk is full when it starts replicates once there is room.
+// A replica whose disk is full at startup replicates once space is available.
 func TestSet_BeginsOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {

@@ -31,7 +31,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// copyOf is one copy of the database "db", on a node of its own.
+// testReplica is one replica of the database "db", on its own node.
 type copyOf struct {
 	tag      string
 	number   int
@@ -42,29 +42,30 @@ type copyOf struct {
 	port     interface{ Close() error }
 
 	starts    uint64
-	clockSkew time.Duration // of its replication set, from the next start on
+	clockSkew time.Duration // applied to the replication.Set from the next start on
 	handsOver bool
-	requests  atomic.Uint64                      // that its node has served
-	filledBy  atomic.Pointer[replication.Member] // first
+	requests  atomic.Uint64                      // number of client requests that the node has served
+	filledBy  atomic.Pointer[replication.Member] // the member passed to the first call of OnCaughtUp
 	keys      func() *crypt.Outside
-	contents  atomic.Pointer[database.DB] // has the contents that it sends
+	contents  atomic.Pointer[database.DB] // the database from which SendContent reads
 }
 
 func replicaID(i int) string { return fmt.Sprintf("%010d", i) + "00000000000A" }
 
-// group is some copies that know each other, in a bubble.
+// group is a database group that runs in a synctest bubble.
 type group struct {
 	t         *testing.T
 	network   clustertest.Network
 	copies    []*copyOf
 	heldMax   int64
-	base      int       // of the IDs, which tells it from other groups
-	key       byte      // the files are encrypted with it; 0: they are not
-	files     *memfs.FS // that the copies begin with; nil: none
+	base      int       // base of the replica IDs, which distinguishes groups
+	key       byte      // first byte of the encryption key of the files; 0 means unencrypted
+	files     *memfs.FS // initial files of the replicas; may be nil
 	links     []replication.Link
-	mentoring func(from, to string) replication.Mentoring             // nil: all are members
-	tap       func(number int, n transport.Network) transport.Network // nil: nobody listens
-	configure func(*docstore.Store)                                   // what all copies are told when they open; nil: nothing
+	mentoring func(from, to string) replication.Mentoring             // if nil, all replicas are regular members
+	tap       func(number int, n transport.Network) transport.Network // optionally wraps each node's network
+	// if set, applied to each replica when it opens
+	configure func(*docstore.Store)
 }
 
 func newGroup(t *testing.T, n int, configure func(*docstore.Store)) *group {
@@ -72,7 +73,7 @@ func newGroup(t *testing.T, n int, configure func(*docstore.Store)) *group {
 	return (&group{t: t, configure: configure, heldMax: 1e6}).open(n)
 }
 
-// open starts so many copies.
+// open starts n replicas.
 func (g *group) open(n int) *group {
 	g.t.Helper()
 	for i := range n {
@@ -88,7 +89,7 @@ func (g *group) open(n int) *group {
 	return g
 }
 
-// start opens a copy, and has it replicate with the others.
+// start opens a replica, and starts replicating with the others.
 func (g *group) start(c *copyOf) {
 	g.t.Helper()
 	var encryption *storage.Encryption
@@ -165,7 +166,7 @@ func (g *group) start(c *copyOf) {
 		},
 	})
 	endpoint := c.endpoint
-	go func() { _ = endpoint.Serve(port) }() // ends with port
+	go func() { _ = endpoint.Serve(port) }() // returns when port is closed
 	var others []replication.Member
 	for _, other := range g.copies {
 		if other != c {
@@ -214,7 +215,7 @@ func (c *copyOf) attach(t *testing.T, id, name, text string) error {
 	return c.db.Do(t.Context(), &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: name, ContentType: "text/plain", Content: content}})
 }
 
-// text is what a copy has.
+// dump checks the replica's consistency, and returns its content as a string.
 func (c *copyOf) text(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
@@ -231,7 +232,8 @@ func (c *copyOf) text(t *testing.T) string {
 	return b.String()
 }
 
-// writeDocuments writes the documents that are there, or in conflict, with what belongs to them.
+// writeDocuments writes the documents with their extensions, and the versions of documents in
+// conflict.
 func writeDocuments(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store) error {
 	for d, err := range store.ByPrefix(tx, docstore.PrefixQuery{}) {
 		if err != nil {
@@ -275,7 +277,8 @@ func writeDocuments(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store)
 	return nil
 }
 
-// writeRevisions writes the revisions of each document, in an order that copies share.
+// writeRevisions writes the revisions of each document, in an order that is the same on all
+// replicas.
 func writeRevisions(b *strings.Builder, tx *storage.ReadTx, store *bundle.Store) error {
 	for id, err := range store.Revised(tx, "") {
 		if err != nil {

@@ -13,16 +13,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// externalPrefix, with the name of a link, is its name in the change feed.
+// externalPrefix, followed by the name of a link, names the link's change feed consumer.
 const externalPrefix = "external/"
 
-// keeper is the goroutine of a replica that publishes and stores what it knows of destinations, and holds tombstones for them. It runs while a link sends.
+// peerTracker is the goroutine that publishes and stores this replica's records of external
+// destinations, and retains tombstones for them. It runs while any link sends.
 type keeper struct {
 	*outside
-	feeds map[string]*database.Consumer // by link
+	feeds map[string]*database.Consumer // by link name
 }
 
-// keep has the keeper look now. o.mu is held.
+// wakeTrackerLocked starts the peerTracker, or wakes it if it is running. The caller must hold
+// o.mu.
 func (o *outside) keep() {
 	if !o.isKept && o.links != nil && o.set.ctx.Err() == nil {
 		o.isKept = true
@@ -53,7 +55,8 @@ func (k *keeper) run(ctx context.Context) {
 	}
 }
 
-// ends is true, once, when there is nothing to keep.
+// tryStop reports whether there is nothing left to track. If so, it marks the tracker as stopped,
+// and the goroutine must exit.
 func (k *keeper) ends() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -96,7 +99,8 @@ func (k *keeper) pass(ctx context.Context) error {
 	return k.hold(ctx, holds, stale)
 }
 
-// sweep forgets the peers of links that are gone, and all but the last one of a link that has but one. k.mu is held.
+// sweepLocked removes the peers of deleted links, and all but the most recent peer of a link that
+// is not a hub. The caller must hold k.mu.
 func (k *keeper) sweep() {
 	last := map[string]*peer{}
 	for _, p := range k.peers {
@@ -111,7 +115,8 @@ func (k *keeper) sweep() {
 	}
 }
 
-// measure counts the tombstones that stay for each destination, and returns, by link, after which etag they do. k.mu is held.
+// measureLocked counts the tombstones retained for each destination. It returns, by link name, the
+// etag after which tombstones must be retained. The caller must hold k.mu.
 func (k *keeper) measure(tx *storage.ReadTx) (holds map[string]int64, err error) {
 	store, most := k.set.o.DB.Store(), k.set.o.HeldTombstonesMax
 	forgotten, err := store.Store.Forgotten(tx)
@@ -140,7 +145,8 @@ func (k *keeper) measure(tx *storage.ReadTx) (holds map[string]int64, err error)
 		}
 	}
 	for _, l := range k.links {
-		if l.Sends && !l.Many && !met[l.Name] { // its destination may have been filled from a backup
+		// a destination that has never connected may have been seeded from a backup
+		if l.Sends && !l.Many && !met[l.Name] {
 			held, err := store.CountTraces(tx, 0)
 			if err != nil {
 				return nil, err
@@ -153,7 +159,8 @@ func (k *keeper) measure(tx *storage.ReadTx) (holds map[string]int64, err error)
 	return holds, nil
 }
 
-// publish lets the other replicas have the records that have changed, and adds those to save that are not stored. k.mu is held.
+// publishLocked makes changed records available to the other replicas, and adds unstored records to
+// save. The caller must hold k.mu.
 func (k *keeper) publish(save saveDestinations) {
 	before := k.published
 	for _, key := range k.removed {
@@ -163,7 +170,7 @@ func (k *keeper) publish(save saveDestinations) {
 		p := k.peers[key]
 		if p.isChanged && len(p.Streams) > 0 {
 			k.published++
-			p.record, _ = json.Marshal(&p.destination) // texts, numbers and times of our own have a text
+			p.record, _ = json.Marshal(&p.destination) // cannot fail for these field types
 			p.number, p.isChanged, p.isStored = k.published, false, false
 		}
 		if p.record != nil && !p.isStored {
@@ -197,7 +204,8 @@ func (k *keeper) store(ctx context.Context, save saveDestinations) error {
 	return nil
 }
 
-// hold moves the links in the change feed, and takes those out that hold nothing.
+// updateConsumers advances the change feed consumers of the links in holds, and removes those of
+// the links in stale.
 func (k *keeper) hold(ctx context.Context, holds map[string]int64, stale []string) (err error) {
 	db := k.set.o.DB
 	for _, link := range stale {
@@ -222,12 +230,12 @@ func (k *keeper) hold(ctx context.Context, holds map[string]int64, stale []strin
 	return err
 }
 
-// saveDestinations is the command that stores records by their keys, or removes them.
+// saveDestinations is a database.Command that stores destination records by key. A nil record
+// deletes the key.
 type saveDestinations map[string][]byte
 
-// Run implements database.Command.
 func (c saveDestinations) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	for _, key := range slices.Sorted(maps.Keys(c)) { // the same pages in each run
+	for _, key := range slices.Sorted(maps.Keys(c)) { // a fixed order makes the page layout deterministic
 		if err := store.SetDestination(tx, key, c[key]); err != nil {
 			return err
 		}
@@ -235,7 +243,6 @@ func (c saveDestinations) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// SizeBytes implements database.Command.
 func (c saveDestinations) SizeBytes() (n int) {
 	for _, record := range c {
 		n += len(record)

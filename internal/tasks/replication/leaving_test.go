@@ -14,8 +14,9 @@ func (c *copyOf) member() replication.Member {
 	return replication.Member{Tag: c.tag, Replica: replicaID(c.number)}
 }
 
-// returnToLeave has C write while it is cut off, lose its place in the group, miss ten deletes, and come back after days to hand over. It returns what the others have then,
-// and how many tombstones they had forgotten.
+// handOverAfterOutage makes C write while it is partitioned, get removed from the group, miss ten
+// deletes, and return much later to hand over. It returns the content of the other replicas
+// afterwards, and the number of tombstones that they had purged.
 func (g *group) returnToLeave(away func(c *copyOf)) (got string, forgotten int) {
 	t, a, b, c := g.t, g.copies[0], g.copies[1], g.copies[2]
 	t.Helper()

@@ -3,74 +3,89 @@ package replication
 import "time"
 
 const (
-	// batchBytesMax and batchItemsMax bound what the other side applies in one transaction: some tens of milliseconds.
+	// batchBytesMax and batchItemsMax limit a batch, which the receiver applies in one transaction
+	// of some tens of milliseconds.
 	batchBytesMax = 2 << 20
 	batchItemsMax = 2048
-	// transactionBytesMax and transactionItemsMax are how far a batch goes beyond that, so that what was written in one transaction is applied in one. Longer ones arrive in parts.
+	// transactionBytesMax and transactionItemsMax are the hard limits up to which a batch grows, so
+	// that a transaction of the source is applied atomically. Larger transactions are split.
 	transactionBytesMax = 16 << 20
 	transactionItemsMax = 64 << 10
-	// underwayMax is how many batches may be on their way without an answer: the next one travels while one is applied.
+	// inFlightMax limits the unacknowledged batches. With two, one is transferred while the other
+	// is applied.
 	underwayMax = 2
-	// censusMax is how many ids of documents a message has.
+	// censusIDsMax limits the document IDs in one census message.
 	censusMax = 4096
 	// probeGroupsMax is how many counter groups, of up to about 2 KiB each, one probe covers.
 	probeGroupsMax = 256
-	// probeSegmentsMax is how many time series segments, of thousands of entries each, one probe covers.
+	// probeSegmentsMax is how many time series segments, of thousands of entries each, one probe
+	// covers.
 	probeSegmentsMax = 64
-	// relayDelay is how long a change of another copy is held back: mostly that copy has sent it itself by then.
+	// relayDelay is how long a change of another replica is held back before it is relayed. Usually
+	// that replica has sent it directly by then.
 	relayDelay = time.Second
-	// relayLagMax is the lag up to which a link counts as passing such changes on. They wait up to
+	// relayLagMax is the lag up to which a link counts as relaying such changes. They wait up to
 	// twice relayDelay on a healthy link.
 	relayLagMax = 4 * relayDelay
-	// retryFirst and retryLast bound the pause before a link is tried again; it doubles in between.
+	// backoffMin and backoffMax bound the exponential backoff before a link is retried.
 	retryFirst = 100 * time.Millisecond
 	retryLast  = 5 * time.Second
-	// handshakeWaitMax is how long incoming sessions wait for the first handshakes after the open.
+	// handshakeWaitMax is how long incoming sessions wait for the first handshakes after the
+	// database is opened.
 	handshakeWaitMax = time.Second
-	// epochGapMin is how many etags an epoch skips if the clock is behind. As microseconds it is
-	// a second, so the clock can catch up. A larger difference of etags is taken for such a gap.
+	// epochGapMin is how many etags an epoch skips if the clock is behind. As microseconds it is a
+	// second, so the clock can catch up. A larger difference of etags is assumed to be such a gap.
 	epochGapMin = 1 << 20
 	// epochClockMax bounds the clock's influence on etags, which stay below 2^52 between groups.
 	// As microseconds, it is in the year 2103.
 	epochClockMax = 1<<52 - 1<<48
-	// takeEvery is how often the registry of the change feed learns how far the other side is: each time is a write.
+	// consumerAckInterval is how often a link saves the receiver's position in its change feed
+	// consumer. Each save is a write.
 	takeEvery = 10 * time.Second
-	// contentPieceBytes is the size of the pieces in which the content of an attachment travels.
+	// contentChunkBytes is the size of the chunks in which an attachment's content is sent.
 	contentPieceBytes = 256 << 10
 
-	// mentorGrace is how long other members leave a replica that nobody feeds to its mentor.
+	// mentorGrace is how long other members wait for the designated mentor before they start
+	// feeding a replica themselves.
 	mentorGrace = 2 * time.Second
-	// mentorSilence is how long a mentor that is connected may send nothing before another one takes over.
+	// mentorIdleTimeout is how long a connected mentor may send nothing before another one takes
+	// over.
 	mentorSilence = 30 * time.Second
-	// standbyEvery is how often a source asks whether it is its turn.
+	// standbyInterval is how often a source on standby asks for the mentor's turn.
 	standbyEvery = 200 * time.Millisecond
-	// offerMax is how many documents a mentor that takes over asks about at once.
+	// offerMax limits the documents in one offer.
 	offerMax = 2048
-	// skippedPerItem is how many rows a mentor passes over for the cost of one that it sends.
+	// skippedPerItem is the number of rows that can be skipped for the cost of sending one.
 	skippedPerItem = 8
 
-	// busyRequests within loadWindow mean that a node has clients: 20 per second, which is more than monitoring makes.
+	// A node counts as busy if it serves busyRequests within loadWindow. That is 20 per second,
+	// more than monitoring causes.
 	busyRequests = 4
 	loadWindow   = 200 * time.Millisecond
-	// pacedItems, of pacedItemBytes on average, is the size of a batch then: rare batches of some milliseconds meet fewer requests than many small ones (rookery-bench catch-up).
+	// pacedItems is the size of a paced batch, with items of pacedItemBytes on average. Infrequent
+	// batches of a few milliseconds delay fewer requests than many small ones (see rookery-bench
+	// catch-up).
 	pacedItems     = 512
 	pacedItemBytes = 2 << 10
-	// pausePerWork is how many times as long as it has worked a mentor pauses then, between pauseMin and pauseMax: few requests meet a batch.
+	// A paced mentor pauses for pausePerWork times as long as it has worked, but between pauseMin
+	// and pauseMax, so that few requests coincide with a batch.
 	pausePerWork = 150
 	pauseMin     = 10 * time.Millisecond
 	pauseMax     = 500 * time.Millisecond
-	// pacedWaitMax is how long a write may wait for other replicas before catch-ups go at full speed.
+	// pacedWaitMax is how long a write may wait for other replicas before catch-ups go at full
+	// speed.
 	pacedWaitMax = time.Second
 
 	// loadLagTarget is how far a load may run ahead of the majority, in the time that the majority
 	// needs to catch up. It covers a round trip between regions.
 	loadLagTarget = 500 * time.Millisecond
-	// catchUpFactor is how many changes a majority that lags must receive for each one that is written.
+	// catchUpFactor is how many changes a majority that lags must receive for each one that is
+	// written.
 	catchUpFactor = 2
 	// loadIdleTimeout is the pause after which a batch begins a new load, and does not wait.
 	loadIdleTimeout = 5 * time.Second
-	// loadStallTimeout is how long a load waits for a link that acknowledges nothing. It is the time
-	// that a full batch takes at 70 kB/s.
+	// loadStallTimeout is how long a load waits for a link that acknowledges nothing. It is the
+	// time that a full batch takes at 70 kB/s.
 	loadStallTimeout = 30 * time.Second
 
 	// stagingStallTimeout is how long an upload waits for staging while no piece is sent.
@@ -81,47 +96,60 @@ const (
 	stagedMax      = 1024
 )
 
-// Between groups.
+// Limits of replication between groups.
 const (
-	// PathsMax is how many paths a list may have.
+	// PathsMax limits the paths in one list.
 	PathsMax = 256
-	// peersMax is how many databases a link remembers. Beyond that, the one that has been away longest gets everything again when it returns.
+	// peersMax limits the databases that a link tracks. Beyond it, the least recently seen one is
+	// evicted, and receives everything again when it returns.
 	peersMax = 4096
-	// marksPerDestinationMax bounds the entries of a destination's high-water marks. A replica has at most ten.
+	// marksPerDestinationMax bounds the entries of a destination's high-water marks. A replica has
+	// at most ten.
 	marksPerDestinationMax = 128
-	// streamsMax is for how many lists of paths a destination's progress is kept.
+	// streamsMax limits the path lists for which a destination's progress is kept.
 	streamsMax = 4
 
-	// externalSilence ends a connection on which nothing moves. There are three signs of life in that time.
+	// externalIdleTimeout closes a connection without traffic. Three heartbeats are sent in that
+	// time.
 	externalSilence = 30 * time.Second
-	// refusalLinger is how long the other side has to read why it is refused.
+	// refusalLinger is how long the connection stays open for the other side to read a refusal.
 	refusalLinger = 2 * time.Second
-	// aheadPatience is how long a batch waits for a write of another replica that it contains.
+	// aheadWaitMax is how long an external batch that contains a write of another local replica
+	// waits for that write to arrive directly.
 	aheadPatience = 3 * relayDelay
-	// progressEvery is how often progress is stored and told to the other replicas, if there is any; seenEvery, if there is none.
+	// progressInterval is how often new progress is stored and shared with the other replicas.
+	// Without progress, a destination's record is refreshed every seenInterval.
 	progressEvery = time.Second
 	seenEvery     = time.Minute
 
-	// controlBytesMax bounds each message but a batch, foreignHeaderBytesMax the header of that, refusalBytesMax what is kept of a refusal, and nameBytesMax each name in a hello.
+	// controlBytesMax limits every message other than a batch, externalHeaderBytesMax the header of
+	// a batch, refusalBytesMax the retained part of a refusal, and nameBytesMax each name in a
+	// hello.
 	controlBytesMax       = 2 << 20
 	foreignHeaderBytesMax = 1 << 10
 	refusalBytesMax       = 1 << 10
 	nameBytesMax          = 256
-	// escapedBytes is how many bytes one may take in JSON.
+	// escapedBytes is the maximum size of one byte after JSON escaping.
 	escapedBytes = 6
-	// answersMax is more than a receiver says before the sender has to listen.
+	// acksMax exceeds the number of acknowledgements that a receiver can send before the sender has
+	// to read one.
 	answersMax = 8
-	// wantedMax is how many contents are asked for at once, and provenMax how many a session remembers to have got.
+	// contentRequestsMax limits the contents requested at once. provenMax limits the received
+	// contents that a session remembers.
 	wantedMax = 4096
 	provenMax = 64 << 10
-	// recordsBytesMax is about how much a batch within the group tells of destinations.
+	// recordsBytesMax is the approximate limit for the destination records in a batch within the
+	// group.
 	recordsBytesMax = 256 << 10
 
-	// momentsEvery is how often a sender notes how far it is. It keeps momentsMax such moments, which are further apart under a long delay.
+	// checkpointIntervalMin is how often an externalReader takes a checkpoint. It keeps up to
+	// checkpointsMax, and spaces them further apart under a long delay.
 	momentsEvery = 250 * time.Millisecond
 	momentsMax   = 2048
-	// commandSpan is more than lies between the times of rows of one transaction, as a delay sees them.
+	// transactionSpanMax exceeds the spread of the estimated write times within one transaction. A
+	// delay uses it to hold back transactions as a whole.
 	commandSpan = 2 * time.Second
-	// lookAheadRows is how many documents are looked at to tell the age of counters and time series.
+	// lookAheadRows limits the documents that are scanned to estimate the age of counters and time
+	// series.
 	lookAheadRows = 1024
 )

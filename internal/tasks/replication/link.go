@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
-// consumerPrefix, with the tag of the other node, is the name of a link in the change feed.
+// consumerPrefix, followed by the other node's tag, names a link's change feed consumer.
 const consumerPrefix = "replication/"
 
 // link sends the changes of a database to one other member of its group.
@@ -23,37 +23,40 @@ type link struct {
 	member Member
 	stop   context.CancelFunc
 	done   chan struct{}
-	leaves bool // the other copy is being deleted: it gets nothing, and tombstones stay for it until it has handed over
+	// the replica is being deleted: it is sent nothing, but tombstones are retained until it has
+	// handed over
+	leaves bool
 
-	mentoring Mentoring // as last seen; only for the goroutine of run
+	mentoring Mentoring // as last seen; owned by the run goroutine
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	state   LinkState
-	known   changevector.Vector // what the other side has confirmed last
-	drained int64               // see drain
+	known   changevector.Vector // the receiver's known vector from its last acknowledgement
+	drained int64               // see markDrained
 	flow    linkFlow
 }
 
-// LinkState says how a link is.
+// LinkState is the status of the link to one other replica, the receiver. Its etags are those of
+// the local replica.
 type LinkState struct {
 	Member
 	Connected bool
-	Feeding   bool      // this node is the mentor of the other side, which is being filled
-	Standby   bool      // another node is, and this one sends nothing meanwhile
-	Since     time.Time // when this node began to send to it
-	LastWrite time.Time // when it last got something that was written on this node
-	Confirmed int64     // up to this etag the other side needs nothing any more
-	Durable   int64     // up to this etag it has all that was written here, durably
-	Whole     int64     // up to this etag it has all changes, also those of other copies
-	Relayed   int64     // up to this etag it needs no change of other replicas from this one
-	Relays    bool      // it gets the changes of other replicas from this one without much delay
+	Feeding   bool      // this node is the receiver's mentor, and is catching it up
+	Standby   bool      // another node is the mentor, so this one sends nothing
+	Since     time.Time // when this node started replicating to the receiver
+	LastWrite time.Time // when the receiver was last sent a write made on this node
+	Confirmed int64     // the receiver needs no more local writes up to this etag
+	Durable   int64     // the receiver durably has all local writes up to this etag
+	Whole     int64     // the receiver has all changes up to this etag, including those of other replicas
+	Relayed   int64     // the receiver needs no relayed changes from this node up to this etag
+	Relays    bool      // this node relays the changes of other replicas without much delay
 	Behind    Behind
-	HeldBack  int64 // tombstones that stay for it while it is not connected
-	Overdue   bool  // it is away for so long that none stay any more
-	Err       error // why it does not go on
+	HeldBack  int64 // tombstones retained for the receiver while it is disconnected
+	Overdue   bool  // the receiver has been offline for so long that no tombstones are retained for it
+	Err       error // why replication is interrupted
 }
 
-// run keeps the link until ctx ends.
+// run runs sessions, reconnecting with backoff, until ctx is canceled.
 func (l *link) run(ctx context.Context) {
 	defer close(l.done)
 	feed := l.follow(ctx)
@@ -105,16 +108,16 @@ func nextRetry(pause time.Duration) time.Duration {
 	return retry.Backoff{Min: retryFirst, Max: retryLast}.Next(pause)
 }
 
-// awayError reports that the other node could not be reached.
+// unreachableError reports that the other node could not be reached.
 type awayError struct {
 	error
-	arrival <-chan struct{} // closed when it can be, since before the attempt
+	arrival <-chan struct{} // closed when the node is reachable; obtained before the attempt, so no event is missed
 }
 
-// Unwrap returns what the network said.
 func (e *awayError) Unwrap() error { return e.error }
 
-// follow registers the link with the change feed, which takes a write: a full disk puts it off. It returns nil when ctx ends.
+// openConsumer registers the link as a change feed consumer. That takes a write, so it retries, for
+// example while the disk is full. It returns nil if ctx is canceled.
 func (l *link) follow(ctx context.Context) *database.Consumer {
 	said := ""
 	for pause := retryFirst; ; pause = nextRetry(pause) {
@@ -159,27 +162,29 @@ type session struct {
 	conn     *wire
 	reader   reader
 	feed     *database.Consumer
-	durable  int64      // up to this etag the other side needs nothing any more
-	taken    time.Time  // when the registry was told
-	answered chan ack   // capacity: underwayMax
+	durable  int64      // the receiver needs no more changes up to this etag
+	taken    time.Time  // when the consumer was last advanced
+	answered chan ack   // capacity inFlightMax
 	failed   chan error // capacity 1
-	underway int        // batches without an answer
+	underway int        // unacknowledged batches and offers
 	theirs   changevector.Vector
-	claims   <-chan struct{} // Set.claimed, taken before the last batch was read so that no wakeup is lost
-	has      []byte          // the answer to the last offer
-	news     <-chan struct{} // closed when there is more to tell of destinations
+	// from Set.nextKnownChange, obtained before the last batch was read so that no wakeup is lost
+	claims <-chan struct{}
+	has    []byte          // the response to the last offer
+	news   <-chan struct{} // closed when there are new destination records to send
 }
 
-// ack says that a batch is durable on the other side.
+// ack reports that the receiver has stored a batch durably.
 type ack struct {
 	To    bundle.Position
 	Known string
-	Hold  bool `json:",omitempty"` // another source is sending its backlog: relay nothing for a while
+	Hold  bool `json:",omitempty"` // another source is sending its backlog, so do not relay for a while
 
-	Has []byte `json:",omitempty"` // alone, in answer to an offer: 1 for each document that is here
+	// the only field in the response to an offer: 1 for each document that the receiver has
+	Has []byte `json:",omitempty"`
 }
 
-// send connects, and sends batches until something fails.
+// runSession connects, and sends batches until an error occurs.
 func (l *link) send(ctx context.Context, feed *database.Consumer) error {
 	db := l.set.o.DB
 	arrival := l.set.o.Arrival(l.member.Tag)
@@ -189,7 +194,7 @@ func (l *link) send(ctx context.Context, feed *database.Consumer) error {
 	} else if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close() }() // why is in the error
+	defer func() { _ = conn.Close() }() // the session's error gives the cause
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	wire, there, outdated, err := l.greet(ctx, conn)
 	if wire != nil {
@@ -220,12 +225,12 @@ func (l *link) send(ctx context.Context, feed *database.Consumer) error {
 		s.failed <- s.listen()
 	}()
 	err = s.run(ctx)
-	_ = conn.Close() // ends listen
+	_ = conn.Close() // stops readLoop
 	<-listening
 	return err
 }
 
-// listen hands on what the other side answers.
+// readLoop forwards the receiver's acknowledgements to s.acks.
 func (s *session) listen() error {
 	for {
 		kind, body, err := s.conn.Receive()
@@ -241,7 +246,7 @@ func (s *session) listen() error {
 		if err := json.Unmarshal(body, &a); err != nil {
 			return err
 		}
-		s.answered <- a // there is room: there are no more answers than batches
+		s.answered <- a // never blocks, because there are no more acknowledgements than batches in flight
 	}
 }
 
@@ -270,7 +275,7 @@ func (s *session) run(ctx context.Context) error {
 			return err
 		}
 		if !ok {
-			if s.underway == 0 { // what it has passed over the other side has, too
+			if s.underway == 0 { // the receiver also has everything that the reader skipped
 				s.durable = min(s.reader.at.Own, s.reader.at.Relayed)
 				s.note(func(st *LinkState) { st.Confirmed, st.Relayed, st.Whole = s.reader.at.Own, s.durable, s.reader.whole })
 				s.drain(s.reader.at.Own)
@@ -297,7 +302,8 @@ func (s *session) sendBatch(b *batch) error {
 	return nil
 }
 
-// reason prefers what the other side has said to the error that followed from it.
+// preferRemoteError returns the error from readLoop if there is one, since a failed send is usually
+// its consequence. Otherwise it returns err.
 func (s *session) reason(err error) error {
 	select {
 	case failed := <-s.failed:
@@ -308,20 +314,21 @@ func (s *session) reason(err error) error {
 	}
 }
 
-// idle waits for something to do.
+// idle blocks until there may be something to send.
 func (s *session) idle(ctx context.Context) error {
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	written := make(chan struct{})
 	go func() {
 		defer close(written)
-		_, _ = s.set.o.DB.Await(waiting, s.reader.at.Own) // also its end is a reason to look
+		_, _ = s.set.o.DB.Await(waiting, s.reader.at.Own) // an error also ends the wait
 	}()
 	defer func() { cancel(); <-written }()
 	return s.await(ctx, written)
 }
 
-// await waits for an answer, a write, or the time to pass something on.
+// await waits for an acknowledgement, a write, or the time to relay changes or advance the
+// consumer.
 func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	var due <-chan time.Time
 	wait, ok := s.reader.ripensIn()
@@ -345,7 +352,7 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	case <-due:
 	case <-s.news:
 		s.news = nil
-	case <-s.claims: // there may be more that all know
+	case <-s.claims: // the settled vector may have advanced
 		s.claims = nil
 	case <-ctx.Done():
 		return ctx.Err()
@@ -353,7 +360,7 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	return nil
 }
 
-// take notes how far the other side is.
+// handleAck records the receiver's progress.
 func (s *session) take(a ack) error {
 	s.underway--
 	if a.Has != nil {
@@ -375,18 +382,19 @@ func (s *session) take(a ack) error {
 	return nil
 }
 
-// register tells the registry of the change feed how far the other side is, now and then.
+// advanceConsumer saves the receiver's position in the change feed consumer, at most once per
+// consumerAckInterval.
 func (s *session) register(ctx context.Context) error {
 	if now := s.set.o.Now(); s.durable > s.feed.Position() && now.Sub(s.taken) >= takeEvery {
 		s.taken = now
-		if err := s.feed.Take(ctx, s.durable); !s.set.handsOver() { // An excluded node refuses the write.
+		if err := s.feed.Take(ctx, s.durable); !s.set.handsOver() { // an excluded node rejects the write
 			return err
 		}
 	}
 	return nil
 }
 
-// ask sends a question as JSON, and reads the answer.
+// roundTrip sends a JSON request, and decodes a response of the kind want.
 func ask(conn *wire, kind byte, question any, want byte, answer any) error {
 	if err := sendJSON(conn, kind, question); err != nil {
 		return err
@@ -403,7 +411,8 @@ func sendJSON(conn *wire, kind byte, message any) error {
 	return conn.Send(kind, text)
 }
 
-// decodeAnswer reads what Receive has returned.
+// decodeResponse decodes the results of Receive into response. It turns a refusal or a message of a
+// kind other than want into an error.
 func decodeAnswer(got byte, text []byte, err error, want byte, answer any) error {
 	switch {
 	case err != nil:

@@ -11,17 +11,22 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
-// A replica that is being filled is fed by one source; the others stand by. The replica gives out that turn itself, as only it knows who reaches it: so a takeover needs
-// neither a leader nor a decision. The cluster's choice of a mentor only says who asks first. docs/adr/0073 says why so.
+// A replica that is catching up is fed by one source, its mentor, while the others are on standby.
+// The right to feed it is called the turn. The replica grants the turn itself, because only it
+// knows which nodes can reach it, so a takeover needs neither a leader nor a Raft command. The
+// mentor that the cluster designates merely gets to ask first. See docs/adr/0073.
 
-// Mentoring says how another replica is to be fed. The zero value is for a member, to which all send.
+// Mentoring describes how another replica is to be fed. The zero value is for a regular member, to
+// which all replicas send.
 type Mentoring struct {
-	Mentor     string // tag of the node that should feed it
-	LastResort bool   // this node should do so only if no other does: it is draining, or no member itself
-	IsNew      bool   // no client reads it yet, so transactions may arrive in parts
+	Mentor string // tag of the designated mentor
+	// this node should feed the replica only if no other does, because it is draining or not a
+	// member
+	LastResort bool
+	IsNew      bool // no client reads the replica yet, so transactions may be split across batches
 }
 
-// patience is how long the node with a tag leaves a vacant turn to others.
+// takeoverDelay returns how long the node with the given tag leaves a vacant turn to others.
 func (m Mentoring) patience(tag string) time.Duration {
 	switch {
 	case m.Mentor == tag || m.Mentor == "":
@@ -32,16 +37,18 @@ func (m Mentoring) patience(tag string) time.Duration {
 	return mentorGrace
 }
 
-// errMentorChanged ends a session that has to ask for its turn again.
+// errMentorChanged ends a session that has to request the turn again.
 var errMentorChanged = errors.New("the replica has another mentor now")
 
-// bid is what a source says of the turn, in Open and while it stands by.
+// turnRequest is a source's request for the turn. It is sent in the OpenRequest, and repeated while
+// the source is on standby.
 type bid struct {
-	Filling bool `json:",omitempty"` // it takes the other side for a promotable or a rehab, and waits for its turn
-	Take    bool `json:",omitempty"` // it wants the turn if that is vacant
+	// the source regards the receiver as a promotable or in rehab, and waits for the turn
+	Filling bool `json:",omitempty"`
+	Take    bool `json:",omitempty"` // the source takes the turn if it is vacant
 }
 
-// standby is the answer to a source that has to wait.
+// standbyResponse is the response to a source that has to wait.
 type standby struct{ Vacant bool }
 
 func (s *Set) mentoringOf(tag string) Mentoring {
@@ -51,13 +58,14 @@ func (s *Set) mentoringOf(tag string) Mentoring {
 	return s.o.Mentoring(tag)
 }
 
-// bid says what this node wants, after the turn was vacant for some time.
+// turnRequest returns this node's request, given how long the turn has been vacant.
 func (l *link) bid(vacantFor time.Duration) bid {
 	l.mentoring = l.set.mentoringOf(l.member.Tag)
 	return bid{Filling: l.mentoring.Mentor != "", Take: l.mentoring.Mentor != "" && vacantFor >= l.mentoring.patience(l.set.o.Tag)}
 }
 
-// awaitAccept reads the answer to Open, and stands by for as long as another source has the turn.
+// awaitAccept reads the response to the OpenRequest, staying on standby for as long as another
+// source has the turn.
 func (l *link) awaitAccept(ctx context.Context, conn *wire, there *accept) error {
 	for taken := l.set.o.Now(); ; {
 		kind, text, err := conn.Receive()
@@ -81,7 +89,8 @@ func (l *link) awaitAccept(ctx context.Context, conn *wire, there *accept) error
 	}
 }
 
-// followMentoring fails when the other side has begun to need a mentor, or this node should leave the feeding to another.
+// checkMentoring returns errMentorChanged if the receiver has started to need a mentor, or if this
+// node should leave the feeding to another.
 func (s *session) followMentoring() error {
 	before, now, tag := s.mentoring, s.set.mentoringOf(s.member.Tag), s.set.o.Tag
 	s.mentoring = now
@@ -91,7 +100,8 @@ func (s *session) followMentoring() error {
 	return nil
 }
 
-// awaitTurn returns when the source may send. r.feeds says whether it is the one that fills this replica.
+// awaitTurn blocks until the source may send. It sets r.isMentor if the source was granted the
+// turn.
 func (r *receiver) awaitTurn(conn *wire) error {
 	for b := r.source.bid; b.Filling; {
 		switch verdict := r.set.turn.ask(r, b.Take, r.set.o.Now()); verdict {
@@ -117,23 +127,23 @@ func (r *receiver) awaitTurn(conn *wire) error {
 	return nil
 }
 
-// verdict is what a source that asks for the turn is told.
+// turnResult is the outcome of a request for the turn.
 type verdict uint8
 
 const (
 	granted  verdict = iota
-	needless         // the replica is complete: all may send
+	needless         // the replica has caught up, so all sources may send
 	vacant
 	occupied
 )
 
-// mentorTurn says which source feeds this replica.
+// mentorTurn tracks which source feeds this replica.
 type mentorTurn struct {
-	mu       sync.Mutex // guards what follows
-	holder   *receiver  // nil: it is vacant
-	awaited  time.Time  // since when the holder's next message is; zero while this replica works on one
-	complete bool       // the holder has sent all
-	partial  bool       // a holder has sent changes that no change vector accounts for yet
+	mu       sync.Mutex // guards the fields below
+	holder   *receiver  // nil if the turn is vacant
+	awaited  time.Time  // start of the wait for the holder's next message; zero while one is being processed
+	complete bool       // the holder has sent everything
+	partial  bool       // a holder has sent changes that the known vector does not cover yet
 }
 
 func (t *mentorTurn) ask(r *receiver, take bool, now time.Time) verdict {
@@ -142,7 +152,8 @@ func (t *mentorTurn) ask(r *receiver, take bool, now time.Time) verdict {
 	if t.complete {
 		return needless
 	}
-	isSilent := !t.awaited.IsZero() && now.Sub(t.awaited) >= mentorSilence // its disk may hang, while its connection lives
+	// the holder's disk may hang while its connection stays alive
+	isSilent := !t.awaited.IsZero() && now.Sub(t.awaited) >= mentorSilence
 	if t.holder != nil && t.holder.source.Replica != r.source.Replica && !isSilent {
 		return occupied
 	}
@@ -153,7 +164,7 @@ func (t *mentorTurn) ask(r *receiver, take bool, now time.Time) verdict {
 	return granted
 }
 
-// change changes the turn, if r holds it.
+// updateIfHolder calls fn with t.mu held, if r holds the turn.
 func (t *mentorTurn) change(r *receiver, how func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -162,15 +173,17 @@ func (t *mentorTurn) change(r *receiver, how func()) {
 	}
 }
 
-// await notes since when r's next message is awaited; zero: it has come.
+// setWaiting records when the wait for r's next message began. The zero time means that the message
+// has arrived.
 func (t *mentorTurn) await(r *receiver, since time.Time) { t.change(r, func() { t.awaited = since }) }
 
-// stored notes a batch of r.
+// recordBatch records that a batch from r was stored.
 func (t *mentorTurn) stored(r *receiver, complete bool) {
 	t.change(r, func() { t.complete, t.partial = complete, !complete })
 }
 
-// release ends r's turn. Sources that connect after that have to ask again: the replica may have been cut off.
+// release ends r's turn. Sources that connect afterwards have to request the turn again, because
+// the replica may have been partitioned in the meantime.
 func (t *mentorTurn) release(r *receiver) {
 	t.change(r, func() { t.holder, t.complete = nil, false })
 }

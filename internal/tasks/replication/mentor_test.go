@@ -13,10 +13,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// backlogEach is how many documents each of two members has written when a third replica is filled.
+// backlogEach is the number of documents that each of two members has written before a third
+// replica catches up.
 const backlogEach = 400
 
-// filling has A and B write while C is cut off, and makes C a new replica whose mentor the result names. C is still cut off.
+// prepareCatchUp makes A and B write while C is partitioned, and marks C as a new replica. It
+// returns a pointer through which the test can change C's mentor. C remains partitioned.
 func (g *group) filling(first string) *atomic.Pointer[string] {
 	var mentor atomic.Pointer[string]
 	mentor.Store(&first)
@@ -28,7 +30,7 @@ func (g *group) filling(first string) *atomic.Pointer[string] {
 	}
 	g.network.Cut("C")
 	g.limit(g.heldMax)
-	g.copies[2].filledBy.Store(nil) // a member may have reached C before the cut, and found nothing to send
+	g.copies[2].filledBy.Store(nil) // a member may have reached C before the partition, with nothing to send
 	doc, err := jsondoc.Parse([]byte(`{}`))
 	must(g.t, err)
 	for _, c := range g.copies[:2] {
@@ -42,7 +44,8 @@ func (g *group) filling(first string) *atomic.Pointer[string] {
 	return &mentor
 }
 
-// serveUntil gives A and B clients until something is so, and returns how long that took.
+// serveUntil simulates client requests on A and B until done reports true, and returns how long
+// that took.
 func (g *group) serveUntil(is func() bool) time.Duration {
 	g.t.Helper()
 	began := time.Now()
@@ -71,7 +74,7 @@ func TestMentor_FeedsAloneAndAtFullSpeedWhenIdle(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, 3, func(g *group) {
 		g.filling("B")
-		g.copies[2].put(g.t, "docs/own", `{}`) // as a rehab may have
+		g.copies[2].put(g.t, "docs/own", `{}`) // a replica in rehab may have writes of its own
 		g.network.Heal("C")
 		for g.copies[2].set.Traffic().Changes == 0 {
 			<-time.After(time.Millisecond)

@@ -8,13 +8,13 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
-// Services between the nodes that have copies of a database.
+// Names of the transport services between nodes that host a database.
 const (
 	ChangesService = "replicate"          // batches of changes
-	ContentService = "replicate/contents" // the content of an attachment
+	ContentService = "replicate/contents" // attachment contents
 )
 
-// Kinds of messages.
+// Message kinds. See docs/format/cluster-connections.md.
 const (
 	openKind = iota + 1
 	acceptKind
@@ -25,66 +25,71 @@ const (
 	endKind
 	censusKind
 	countedKind
-	goneKind // the content of an attachment
+	goneKind // the requested attachment content no longer exists
 	standbyKind
 	offerKind
 )
 
-// Open is how a source begins.
+// OpenRequest is the first message that a source sends in a session.
 type Open struct {
 	Database string
-	GroupID  string // id of the database
-	Replica  string // id of the source's copy
+	GroupID  string // ID of the database
+	Replica  string // ID of the source's replica
 	Tag      string
-	Nonce    string `json:",omitempty"` // of an encrypted database; see wire
-	Settled  string `json:",omitempty"` // change vector of what all copies have, as far as the source knows
-	Received int64  `json:",omitempty"` // the highest etag of the destination's replica that the source has
+	Nonce    string `json:",omitempty"` // set for an encrypted database; see sealedConn
+	Settled  string `json:",omitempty"` // the source's settled vector
+	Received int64  `json:",omitempty"` // the highest etag of the receiver's replica that the source has
 	bid
 }
 
-// accept is the answer: where to go on, and what is known there.
+// openResponse accepts an OpenRequest. It carries the position from which to resume, and the
+// receiver's known vector.
 type accept struct {
 	Replica  string
 	Position bundle.Position
 	Known    string
 	Nonce    string `json:",omitempty"`
-	Settled  string `json:",omitempty"` // as of Open
-	Census   bool   `json:",omitempty"` // this copy was away for too long: first it has to hear which documents there are
-	Feed     bool   `json:",omitempty"` // the source is the mentor: nobody else sends until it has sent all
-	Partial  bool   `json:",omitempty"` // this copy has more than Known says, from an earlier mentor
-	Busy     bool   `json:",omitempty"` // an earlier session of the source may still store a batch
+	Settled  string `json:",omitempty"` // the receiver's settled vector
+	Census   bool   `json:",omitempty"` // the receiver was offline for too long, and needs a census first
+	// the source is the mentor: no other source sends until it has sent everything
+	Feed    bool `json:",omitempty"`
+	Partial bool `json:",omitempty"` // the receiver has more than Known covers, from an earlier mentor
+	Busy    bool `json:",omitempty"` // an earlier session of the source may still store a batch
 
-	readFrom bundle.Position // Position, unless that is from writes which the source has lost
+	readFrom bundle.Position // Position, unless that refers to writes which the source has lost
 }
 
-// header stands before the items of a batch.
+// batchHeader precedes the items of a batch.
 type header struct {
 	From, To bundle.Position
 	Items    int
-	Known    string `json:",omitempty"` // change vector of what the other side has with this batch
-	Settled  string `json:",omitempty"` // and of what all copies have
-	Complete bool   `json:",omitempty"` // with this batch, the other side has all that the source had when it connected, whoever wrote it
+	// change vector of the writes that the receiver has once it has stored this batch
+	Known   string `json:",omitempty"`
+	Settled string `json:",omitempty"` // change vector of the writes that all replicas have
+	// with this batch, the receiver has everything that the source had when it connected
+	Complete bool   `json:",omitempty"`
 	Mark     string `json:",omitempty"` // the sender's high-water mark; only between groups
 
-	// Transactions is a change vector of cluster-wide transactions. With this batch, the other side
+	// Transactions is a change vector of cluster-wide transactions. With this batch, the receiver
 	// has every change that they made in the source.
 	Transactions string `json:",omitempty"`
 
-	Destinations []json.RawMessage `json:",omitempty"` // what is new of databases outside the group
+	Destinations []json.RawMessage `json:",omitempty"` // changed records of databases outside the group
 }
 
-// batch is a run of changes.
+// batch is a sequence of encoded changes.
 type batch struct {
 	header
 	items  []byte
-	hasOwn bool // some were written on this node
+	hasOwn bool // some changes were written on this node
 
-	itemsMax     int  // of a paced batch; 0: it is as large as any
-	cutsAnywhere bool // it may end within a transaction
-	rowsMax      int  // that are looked at; 0: any number
+	itemsMax     int  // size of a paced batch; 0 means the regular limit
+	cutsAnywhere bool // the batch may end within a transaction
+	rowsMax      int  // limit on the rows scanned; 0 means no limit
 }
 
-// appendBatch appends a batch as a message: the length of the header as a uvarint, the header as JSON, the items.
+// appendBatch appends the encoding of b to dst: the header's length as a uvarint, the header as
+// JSON, and the items.
 func appendBatch(dst []byte, b *batch) []byte {
 	head, err := json.Marshal(b.header)
 	if err != nil {
@@ -94,7 +99,7 @@ func appendBatch(dst []byte, b *batch) []byte {
 	return append(dst, b.items...)
 }
 
-// decodeBatch reads what appendBatch wrote. The items lie in src.
+// decodeBatch decodes the output of appendBatch. The items alias src.
 func decodeBatch(src []byte) (h header, items []bundle.Item, err error) {
 	n, used := binary.Uvarint(src)
 	if used <= 0 || n > uint64(len(src)-used) {
@@ -120,7 +125,7 @@ func decodeBatch(src []byte) (h header, items []bundle.Item, err error) {
 	return h, items, nil
 }
 
-// parse reads a vector that came with a message.
+// parseVector parses a change vector from a message.
 func parse(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
 	if err != nil {

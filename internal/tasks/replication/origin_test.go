@@ -37,7 +37,7 @@ func (c *copyOf) putStale(t *testing.T) {
 	c.do(t, measure("docs/1", 1))
 }
 
-// wantFresh wants text to show the user's update, with the extensions that putStale wrote.
+// wantFresh checks that text shows the user's update, with the extensions that putStale wrote.
 func wantFresh(t *testing.T, text string) {
 	t.Helper()
 	for _, want := range []string{`"fresh"`, `"photo"`, "counter likes 1", "[60]"} {
@@ -312,7 +312,8 @@ func TestSet_FailedRetryLosesToDiscard(t *testing.T) {
 	})
 }
 
-// decideOver applies a cluster-wide transaction that was proposed on the first replica.
+// applyClusterTxOverCurrent applies on all replicas a cluster-wide transaction that is based on the
+// first replica's version of the document.
 func (g *group) decideOver(write database.DecidedWrite) {
 	g.t.Helper()
 	base, _ := g.copies[0].document(g.t, write.ID)
@@ -364,7 +365,7 @@ func TestSet_TransactionOverrulesExpiration(t *testing.T) {
 	})
 }
 
-// deleteOutput deletes a document as an index does whose output collection is Reports.
+// deleteOutput deletes a document as an index with the output collection Reports would.
 type deleteOutput struct{ id string }
 
 func (c deleteOutput) Run(tx *storage.WriteTx, store *bundle.Store) error {

@@ -12,30 +12,32 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// outside is what a replica knows of databases outside its group. What it knows of destinations it tells the other replicas with its batches, and stores (keeper.go).
+// externalState is a replica's state for the databases outside its group. The records of
+// destinations are shared with the other replicas in batch headers, and stored by the peerTracker.
 type outside struct {
 	set         *Set
-	hasReceived bool // the database had changes from outside when it was opened
+	hasReceived bool // the database contained external changes when it was opened
 
-	mu        sync.Mutex // guards what follows, and all in the peers
+	mu        sync.Mutex // guards the fields below, and all fields of the peers
 	links     map[string]Link
-	peers     map[string]*peer // by key; nil until they are loaded
-	removed   []string         // keys of records that are still stored
-	published int64            // how many records were
-	news      chan struct{}    // closed when that grows; nil while nobody waits
+	peers     map[string]*peer // by key; nil until loaded
+	removed   []string         // keys of removed peers whose records are still stored
+	published int64            // number of records published so far
+	news      chan struct{}    // closed when published grows; nil if there are no waiters
 
-	isKept  bool           // the keeper runs
+	isKept  bool           // the peerTracker goroutine is running
 	wake    chan struct{}  // capacity 1
-	running sync.WaitGroup // the keeper, and sessions
+	running sync.WaitGroup // the peerTracker and the sessions
 }
 
-// peer is one database outside the group. Without streams it only sends, and is known on this node alone.
+// peer is one database outside the group. A peer without streams only sends to this group, and is
+// known only on this node.
 type peer struct {
 	destination
-	isChanged bool            // since it was published
-	number    int64           // of outside.published then
-	record    json.RawMessage // as published
-	isStored  bool            // so
+	isChanged bool            // changed since it was last published
+	number    int64           // value of externalState.published when it was last published
+	record    json.RawMessage // the last published record
+	isStored  bool            // record has been stored
 
 	sessions        int
 	address, node   string
@@ -44,15 +46,15 @@ type peer struct {
 	err             error
 	sent, received  Volume
 	lastReceived    time.Time
-	stored          int64    // up to this etag it has confirmed all, if only on one replica
-	waiting         []moment // of the last session
+	stored          int64    // the peer has acknowledged everything up to this etag, possibly on only one replica
+	waiting         []moment // unreached checkpoints of the last session, kept for the next one
 
 	held      int64
 	isOverdue bool
-	harmless  int64 // at the last look, tombstones up to this etag had gone already, or reached it
+	harmless  int64 // at the last check, tombstones up to this etag were already purged or delivered
 }
 
-// load reads the stored records once. o.mu is held.
+// loadLocked reads the stored records on first use. The caller must hold o.mu.
 func (o *outside) load() error {
 	if o.peers != nil {
 		return nil
@@ -64,7 +66,8 @@ func (o *outside) load() error {
 				return err
 			}
 			p := &peer{record: slices.Clone(record), isStored: true}
-			if json.Unmarshal(record, &p.destination) == nil { // else its destination gets all once more
+			// the destination of an unreadable record receives everything again
+			if json.Unmarshal(record, &p.destination) == nil {
 				o.published++
 				peers[p.Key], p.number = p, o.published
 			}
@@ -77,7 +80,7 @@ func (o *outside) load() error {
 	return err
 }
 
-// begin has Close wait for a session. It is false after Close.
+// addGoroutine registers a session that Close must wait for. It returns false after Close.
 func (o *outside) begin() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -88,7 +91,7 @@ func (o *outside) begin() bool {
 	return true
 }
 
-// enter counts a session, and returns its peer.
+// startSession records the start of a session, and returns its peer.
 func (o *outside) enter(x *exchange) (*peer, error) {
 	o.set.o.DB.Store().SetExternal(true)
 	o.mu.Lock()
@@ -113,7 +116,9 @@ func (o *outside) enter(x *exchange) (*peer, error) {
 	return p, nil
 }
 
-// makeRoom forgets the peer of a link that has been away longest, if there are too many. o.mu is held.
+// evictIfFullLocked makes space for a new peer of link by evicting the least recently seen one if
+// necessary. It returns false if the link is full and all of its peers are connected. The caller
+// must hold o.mu.
 func (o *outside) makeRoom(link string) bool {
 	if len(o.peers) < peersMax {
 		return true
@@ -128,7 +133,7 @@ func (o *outside) makeRoom(link string) bool {
 	return len(list) > 0
 }
 
-// peersOf returns those of a link, in an order that stays. o.mu is held.
+// peersOfLocked returns the peers of a link in a stable order. The caller must hold o.mu.
 func (o *outside) peersOf(link string) (list []*peer) {
 	for _, p := range o.peers {
 		if p.Link == link {
@@ -141,14 +146,15 @@ func (o *outside) peersOf(link string) (list []*peer) {
 	return list
 }
 
-// remove forgets a peer. o.mu is held.
+// removeLocked removes a peer. The caller must hold o.mu.
 func (o *outside) remove(p *peer) {
 	if delete(o.peers, p.Key); p.record != nil {
 		o.removed = append(o.removed, p.Key)
 	}
 }
 
-// leave ends enter. wasEnded says that this side wanted that.
+// endSession undoes startSession. canceled indicates that this side ended the session deliberately,
+// so cause is not recorded.
 func (o *outside) leave(x *exchange, why error, wasEnded bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -160,7 +166,8 @@ func (o *outside) leave(x *exchange, why error, wasEnded bool) {
 	}
 }
 
-// resume makes the stream of some paths the one in use. It returns how far that is on this replica, and how far earlier ones are.
+// resume makes the stream for paths the current one. It returns that stream's position in this
+// replica's feed, and the ranges that earlier streams have covered.
 func (o *outside) resume(p *peer, paths Paths) (at int64, earlier []covered) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -183,12 +190,12 @@ func (o *outside) resume(p *peer, paths Paths) (at int64, earlier []covered) {
 	return p.position(own), earlier
 }
 
-// advance notes how far a destination is.
+// advance records the progress of a destination.
 func (o *outside) advance(x *exchange, stored int64, upto map[string]int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	p := x.peer
-	if p.Rollbacks != x.rollbacks { // The session is from before the destination was rolled back.
+	if p.Rollbacks != x.rollbacks { // the session predates a rollback of the destination
 		return
 	}
 	if s := p.streamOf(x.out.Paths.List()); s != nil && s.raise(upto) {
@@ -206,7 +213,8 @@ func (o *outside) acknowledged(p *peer) {
 	p.Acknowledged, p.isChanged = o.set.o.Now(), true
 }
 
-// since returns some of the records that were published after so many, and how many that makes.
+// recordsSince returns the records published after the sequence number after, up to about
+// recordsBytesMax, and the sequence number for the next call.
 func (o *outside) since(told int64) (records []json.RawMessage, now int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -230,7 +238,7 @@ func (o *outside) since(told int64) (records []json.RawMessage, now int64) {
 	return records, o.published
 }
 
-// nextNews returns a channel that is closed when more is published.
+// nextPublish returns a channel that is closed when more records are published.
 func (o *outside) nextNews() <-chan struct{} {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -240,7 +248,7 @@ func (o *outside) nextNews() <-chan struct{} {
 	return o.news
 }
 
-// hear takes over what another replica knows.
+// mergeRecords merges the destination records received from another replica.
 func (o *outside) hear(records []json.RawMessage) error {
 	if len(records) == 0 {
 		return nil
@@ -269,14 +277,15 @@ func (o *outside) hear(records []json.RawMessage) error {
 	return nil
 }
 
-// sendsAny tells whether changes leave the group.
+// sendsAny reports whether any link sends changes out of the group.
 func (o *outside) sendsAny() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.isKept
 }
 
-// delivered returns up to which etag of this replica another group has got changes, by any link.
+// delivered returns the local etag up to which another group has received changes, through any
+// link.
 func (o *outside) delivered(groupID string) (etag int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -288,7 +297,8 @@ func (o *outside) delivered(groupID string) (etag int64) {
 	return etag
 }
 
-// slowest returns the least position of a destination on this replica, or last.
+// minPosition returns the lowest position of any destination in this replica's feed, but at most
+// last.
 func (o *outside) slowest(last int64) int64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -8,20 +8,22 @@ import (
 	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
-// Pacer slows the feeding of replicas while their mentor's node has clients. All databases of a node share one, as they share processor and disk. A nil Pacer never waits.
-// Its methods may be called by any number of goroutines.
+// Pacer slows the feeding of replicas while the mentor's node is serving clients. All databases of
+// a node share one Pacer, because they share the CPU and the disk. A nil Pacer never waits. A Pacer
+// is safe for concurrent use.
 type Pacer struct {
 	now      func() time.Time
 	requests func() uint64
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	sampled time.Time
-	count   uint64 // of requests then
+	count   uint64 // request count at the time sampled
 	busy    bool
-	next    time.Time // no step begins before
+	next    time.Time // earliest start of the next step
 }
 
-// NewPacer returns a pacer for a node that counts the requests that it has served.
+// NewPacer returns a Pacer for a node. requests returns the total number of requests that the node
+// has served.
 func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
 	return &Pacer{now: now, requests: requests, sampled: now(), count: requests()}
 }
@@ -38,14 +40,15 @@ func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
 	return false
 }
 
-// reserve takes the next step, or says how long that has to wait.
+// reserve reserves the next step, or returns how long to wait before trying again.
 func (p *Pacer) reserve() (pause time.Duration, busy bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.now()
 	if since := now.Sub(p.sampled); since >= loadWindow {
 		count := p.requests()
-		p.busy = count-p.count >= busyRequests // after a long time without a sample, this errs on the side of the clients
+		// after a long gap between samples, this errs in favor of the clients
+		p.busy = count-p.count >= busyRequests
 		p.sampled, p.count = now, count
 	}
 	if !p.busy {
@@ -57,7 +60,7 @@ func (p *Pacer) reserve() (pause time.Duration, busy bool) {
 	return pause, true
 }
 
-// spend makes up for the time that a paced step has taken.
+// spend postpones the next step in proportion to the time that a paced step took.
 func (p *Pacer) spend(took time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

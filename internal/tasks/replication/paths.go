@@ -9,13 +9,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Paths choose documents by their IDs. The zero value allows all.
+// Paths selects documents by ID. The zero value allows all documents.
 type Paths struct {
 	limited bool
-	list    []string // in lower case, sorted by what stands before the *; none is covered by another
+	list    []string // lower case, sorted by the part before the *; no path covers another
 }
 
-// ParsePaths reads a list of IDs, and of prefixes that end with *, in any case. An empty list allows nothing. The error is a *PathError.
+// ParsePaths parses a list of case-insensitive document IDs and ID prefixes, which end with *. An
+// empty list allows nothing. Any error is a *PathError.
 func ParsePaths(list []string) (Paths, error) {
 	if len(list) > PathsMax {
 		return Paths{}, &PathError{Path: list[PathsMax], Why: fmt.Sprintf("a list may have %d paths: use prefixes such as orders/*", PathsMax)}
@@ -39,13 +40,13 @@ func parsePaths(list []string) (Paths, error) {
 	return pathsOf(folded), nil
 }
 
-// pathsOf sorts list in place.
+// pathsOf builds Paths from lower-case paths. It sorts list in place.
 func pathsOf(list []string) Paths {
 	slices.SortFunc(list, func(a, b string) int {
 		if c := strings.Compare(stem(a), stem(b)); c != 0 {
 			return c
 		}
-		return len(b) - len(a) // the prefix first
+		return len(b) - len(a) // a prefix sorts before the equal ID
 	})
 	p := Paths{limited: true}
 	for _, path := range list {
@@ -66,7 +67,7 @@ func covers(path, id string) bool {
 	return id == prefix || isPrefix && strings.HasPrefix(id, prefix)
 }
 
-// Allows tells whether a document is among them.
+// Allows reports whether p allows the document with the given ID.
 func (p Paths) Allows(id string) bool {
 	if !p.limited {
 		return true
@@ -75,7 +76,7 @@ func (p Paths) Allows(id string) bool {
 	return ok
 }
 
-// find returns the path that covers an ID in lower case.
+// find returns the path that covers id, which must be in lower case.
 func (p Paths) find(id string) (path string, ok bool) {
 	i, found := slices.BinarySearchFunc(p.list, id, func(path, id string) int { return strings.Compare(stem(path), id) })
 	if !found {
@@ -87,7 +88,7 @@ func (p Paths) find(id string) (path string, ok bool) {
 	return p.list[i], true
 }
 
-// And returns what both allow.
+// Intersect returns the paths that both p and other allow.
 func (p Paths) And(other Paths) Paths {
 	switch {
 	case !p.limited:
@@ -98,7 +99,7 @@ func (p Paths) And(other Paths) Paths {
 	return pathsOf(append(p.within(other), other.within(p)...))
 }
 
-// within returns the paths of which other allows everything.
+// within returns the paths of p that other covers completely.
 func (p Paths) within(other Paths) (list []string) {
 	for _, path := range p.list {
 		if wider, ok := other.find(stem(path)); ok && (wider == path || wider != stem(wider)) {
@@ -108,7 +109,7 @@ func (p Paths) within(other Paths) (list []string) {
 	return list
 }
 
-// List returns the paths in lower case, as ParsePaths reads them.
+// List returns the paths in lower case, in the form that ParsePaths accepts.
 func (p Paths) List() []string {
 	if !p.limited {
 		return []string{"*"}
@@ -116,10 +117,9 @@ func (p Paths) List() []string {
 	return slices.Clone(p.list)
 }
 
-// PathError reports a path that cannot be used.
+// PathError reports an invalid path.
 type PathError struct{ Path, Why string }
 
-// Kind implements the fault package's contract.
 func (e *PathError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *PathError) Error() string { return fmt.Sprintf("invalid path %q: %s", e.Path, e.Why) }

@@ -9,21 +9,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Before a returning replica confirms the last part of a census, it asks the source whether that
-// still has its counters and time series entries; see bundle.Probe. Probes and their answers use the
-// message kinds of the census. The source announces that it answers probes, so they need no cluster
-// version.
+// Before a returning replica confirms the last part of a census, it asks whether the source still
+// has the replica's counters and time series entries; see bundle.Probe. Probes and their responses
+// use the message kinds of the census. The source announces that it supports probes, so they need
+// no cluster version.
 
-// censusPart is the message with a part of a census.
+// censusPart is a message that carries one part of a census.
 type censusPart struct {
 	bundle.Census
 	AnswersProbes bool `json:",omitempty"`
 }
 
-// censusReply is the response to a censusPart or to the answer to a probe.
+// censusReply is the receiver's reply to a censusPart or to a probe response.
 type censusReply struct {
 	Deleted int
-	Probe   *bundle.Probe `json:",omitempty"` // the source must answer it, and gets another reply
+	Probe   *bundle.Probe `json:",omitempty"` // if set, the source must respond to it, and then gets another reply
 }
 
 // sendCensusPart sends a part, and answers probes until the receiver confirms it.
@@ -60,11 +60,12 @@ func (r *receiver) probeExtensions(ctx context.Context, conn *wire, settled chan
 	})
 }
 
-// probeReader returns the probe that starts at a key, and the key of the next one, or nil at the end.
+// probeReader returns the probe that starts at a key, and the key of the next one, or nil at the
+// end.
 type probeReader func(tx storage.Tx, from []byte) (probe bundle.Probe, next []byte, err error)
 
-// sendProbes sends all probes of a reader, and removes the data that the source lacks. It sends empty
-// probes too, which show the source that the receiver is making progress.
+// sendProbes sends all probes of a reader, and removes the data that the source lacks. It sends
+// empty probes too, which show the source that the receiver is making progress.
 func (r *receiver) sendProbes(ctx context.Context, conn *wire, read probeReader) error {
 	db := r.set.o.DB
 	var next []byte

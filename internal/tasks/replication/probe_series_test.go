@@ -12,7 +12,7 @@ import (
 
 const sensor = "sensors/1"
 
-// deleteEntries deletes the entries from the second first up to but excluding end.
+// deleteEntries deletes the entries in the range [first, end), given in seconds.
 func (c *copyOf) deleteEntries(t *testing.T, name string, first, end int) {
 	t.Helper()
 	within := bundle.SeriesRange{From: timeseries.Instant(first * 1000), To: timeseries.Instant(end*1000 - 1)}
@@ -30,9 +30,9 @@ func (c *copyOf) wantEntries(t *testing.T, name string, want int) {
 	}))
 }
 
-// rollBackPast runs lost, has all replicas forget their tombstones and deleted ranges, and restores
-// the files that node C had before. It runs alone while node C is still cut off, and returns the
-// content on which all replicas agree afterwards.
+// rollBackPast calls lost, makes all replicas purge their tombstones and deleted ranges, and
+// restores the files that node C had before. It then calls alone while node C is still partitioned,
+// and returns the content on which all replicas agree afterwards.
 func (g *group) rollBackPast(lost, alone func()) string {
 	g.t.Helper()
 	c := g.copies[2]

@@ -18,7 +18,7 @@ func (c *copyOf) increment(t *testing.T, id, name string, by int64) {
 	must(t, c.db.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: ops}))
 }
 
-// appendEntries appends one entry per second, from the second first up to but excluding end.
+// appendEntries appends one entry per second in the range [first, end), given in seconds.
 func (c *copyOf) appendEntries(t *testing.T, id, name string, first, end int) {
 	t.Helper()
 	var entries []timeseries.Entry
@@ -32,8 +32,8 @@ func (c *copyOf) appendEntries(t *testing.T, id, name string, first, end int) {
 	must(t, c.db.Do(t.Context(), &database.ChangeSeries{In: change}))
 }
 
-// whileAway cuts node C off, runs change, has the others remove their tombstones, runs recreate and
-// reconnects node C. It returns the content on which all replicas agree.
+// whileOffline partitions node C, calls change, makes the others purge their tombstones, calls
+// recreate and reconnects node C. It returns the content on which all replicas agree.
 func (g *group) whileAway(change, recreate func()) string {
 	g.t.Helper()
 	a := g.copies[0]
@@ -67,7 +67,8 @@ func wantContent(t *testing.T, got string, present, absent []string) {
 }
 
 func TestCensus_RecreatedDocumentHasNoOldExtensions(t *testing.T) {
-	// On node A, the new change vector looks like a successor of the old one. On node B it does not.
+	// On node A, the new change vector looks like a successor of the old one. On node B it does
+	// not.
 	for creator := range 2 {
 		t.Run(fmt.Sprint("replica ", creator), func(t *testing.T) {
 			inBubble(t, 3, func(g *group) {

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Quorum says which replicas make a majority together with this one, and whether writes wait for
-// it. The zero value is the quorum of a single replica.
+// Quorum describes which replicas form a majority together with this one, and whether writes wait
+// for it. The zero value is the quorum of a single replica.
 type Quorum struct {
 	Tags   []string // the other nodes whose replicas count
 	Needed int      // how many of them must have a write
@@ -24,7 +24,7 @@ type Quorum struct {
 
 func (q *Quorum) counts(tag string) bool { return slices.Contains(q.Tags, tag) }
 
-// SetQuorum replaces the quorum. Writes that are waiting already use the new replicas.
+// SetQuorum replaces the quorum. The change also applies to writes that are already waiting.
 func (s *Set) SetQuorum(q Quorum) {
 	s.quorum.Store(&q)
 	s.ringConfirmed()
@@ -89,8 +89,8 @@ func (s *Set) positionsOf(ctx context.Context, w database.Writes) ([]changevecto
 	return append(positions, w.Replayed...), err
 }
 
-// isNeeded reports whether writes depend on the catch-up of the replica on a node: the replicas
-// that are up to date make no majority without it, or a write has waited for replicas too long.
+// isNeeded reports whether writes depend on the catch-up of the replica on a node: either the
+// up-to-date replicas are not a majority without it, or a write has waited too long for replicas.
 func (s *Set) isNeeded(tag string) bool {
 	q := s.quorum.Load()
 	if !q.counts(tag) {

@@ -25,7 +25,8 @@ func (g *group) requireMajority() {
 	}
 }
 
-// A delete that finds its work done by another replica waits until that work has a majority.
+// A delete of a document that another replica has already deleted waits until that earlier delete
+// has a majority.
 func TestAwaitMajority_NoOpWaitsForTheWriteThatItRestsOn(t *testing.T) {
 	inBubble(t, 5, func(g *group) {
 		t, a, b := g.t, g.copies[0], g.copies[1]

@@ -23,20 +23,22 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// history is random writes of every kind on copies that are cut off, restarted, and lose power.
+// history generates random writes of every kind on replicas that get partitioned, restart and lose
+// power.
 type history struct {
 	*group
 	rng  *rand.Rand
 	acts []string
 
-	schedules bool // documents also expire and are refreshed
+	schedules bool // also run expiration and refresh
 }
 
 func (h *history) pick(list ...string) string { return list[h.rng.IntN(len(list))] }
 
 func (h *history) id() string { return fmt.Sprint("docs/", h.rng.IntN(6)) }
 
-// act is one write. It may be refused where there is no such document.
+// randomWrite returns a random write and its description. The write may be rejected if the document
+// does not exist.
 func (h *history) act() (string, database.Command) {
 	if h.schedules && h.rng.IntN(6) == 0 {
 		on := docstore.Schedule(h.rng.IntN(2))
@@ -107,7 +109,7 @@ func (h *history) seriesOf(id string) (string, database.Command) {
 	return fmt.Sprint("series ", change), &database.ChangeSeries{In: change}
 }
 
-// step does one thing to one copy.
+// step performs one random action on a random replica.
 func (h *history) step() {
 	c := h.copies[h.rng.IntN(len(h.copies))]
 	switch n := h.rng.IntN(40); {
@@ -127,7 +129,7 @@ func (h *history) step() {
 		h.start(c)
 	case n == 8:
 		h.note(c.tag, "power cut")
-		synctest.Wait() // what the copy wrote and sent between the cut and its stop, no real one could
+		synctest.Wait() // a real replica could not write or send between the power cut and its stop
 		left := c.fs.AfterCrash(memfs.CrashModes()[h.rng.IntN(len(memfs.CrashModes()))], h.rng.Uint64())
 		h.stop(c)
 		c.fs = left
@@ -147,7 +149,7 @@ func (h *history) note(tag, format string, args ...any) {
 	h.acts = append(h.acts, fmt.Sprintf("%s %s "+format, append([]any{time.Now().Format("05.000"), tag}, args...)...))
 }
 
-// check fails unless err says that a write does not fit what is there.
+// check fails the test unless err is nil or a legitimate rejection of the write.
 func (h *history) check(err error) {
 	h.t.Helper()
 	if err == nil {
@@ -161,7 +163,8 @@ func (h *history) check(err error) {
 	h.acts = append(h.acts, "    "+err.Error())
 }
 
-// TestSet_RandomHistories wants copies equal after anything. ROOKERY_REPLICATION_RUNS is how many histories are played, ROOKERY_REPLICATION_SEED the first.
+// Replicas converge after any history. ROOKERY_REPLICATION_RUNS sets the number of histories, and
+// ROOKERY_REPLICATION_SEED the first seed.
 func TestSet_RandomHistories(t *testing.T) {
 	tiertest.Medium(t)
 	runs, first := numberFrom("ROOKERY_REPLICATION_RUNS", 40), numberFrom("ROOKERY_REPLICATION_SEED", 1)
@@ -212,7 +215,8 @@ func playHistory(t *testing.T, seed uint64) {
 	})
 }
 
-// usesOrigins reports whether a seed plays cluster version 6. The others play earlier versions.
+// usesOrigins reports whether a seed simulates cluster version 6. The other seeds simulate earlier
+// versions.
 func usesOrigins(seed uint64) bool { return seed%5 != 1 }
 
 func numberFrom(variable string, usual uint64) uint64 {

@@ -13,50 +13,62 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// reader reads the change feed of a database for one other copy.
+// reader reads the change feed of a database on behalf of one other replica, the receiver.
 //
-// It has two places in the feed. What was written here goes at once. What came from other copies waits for relayDelay, as they mostly send it themselves; then what the other side still lacks is passed on.
+// It keeps two positions in the feed. Local writes are sent at once. Changes that came from other
+// replicas wait for relayDelay, because those replicas usually send them directly. After the delay,
+// the reader relays whatever the receiver still lacks.
 type reader struct {
 	db  *database.DB
 	now func() time.Time
 	at  bundle.Position
-	// sent is where the last batch ended. Changes that the other side has already move at alone: that is worth no message.
+	// sent is the position at which the last batch ended. Skipping changes that the receiver
+	// already has advances only at, which does not justify a message.
 	sent bundle.Position
-	// ripe is the last etag that others' changes may have to be passed on; mark is the one that will be next, at markedAt.
+	// Changes of other replicas may be relayed up to the etag relayUpTo. nextRelayUpTo was the last
+	// etag at the time relayAdvancedAt, and becomes the limit relayDelay later.
 	ripe, mark int64
 	markedAt   time.Time
-	heldUntil  time.Time // nothing is passed on before
-	lookedAt   time.Time // when it was looked last whether all was passed on
+	heldUntil  time.Time // nothing is relayed before this time
+	lookedAt   time.Time // when receiverHasDelayed last scanned the feed
 
-	whole          int64  // up to this etag the other side has all changes, also those of other copies, with what was read last
-	known, settled string // as told last
+	// with the last batch read, the receiver has all changes up to this etag, including relayed
+	// ones
+	whole          int64
+	known, settled string // the vectors last sent
 
 	applied     string // Set.appliedTransactions, read before the snapshot of the next batch
-	sentApplied string // the last header.Transactions
+	sentApplied string // the last batchHeader.Transactions
 
-	early bool // the other side would end the connection at a receipt or a removed revision; it has no use for them
+	// the receiver is an old build, which has no use for receipts and removed revisions and would
+	// disconnect
+	early bool
 
 	outside *outside
-	told    int64 // of its records
+	told    int64 // sequence number of the last destination record sent
 
-	first    int64 // the last etag at the first look
-	complete bool  // all changes up to first were sent
+	first    int64 // the last etag at the start of the session
+	complete bool  // all changes up to initialEtag have been sent
 
-	// stale is set when this copy hands over, and has missed deletes that the other side may have forgotten. The other side has had the changes up to this etag, so
-	// those that go to everybody whatever their vectors say stay here: they could bring back what was deleted.
+	// staleUpTo is set if this replica is handing over, and has missed deletes whose tombstones the
+	// receiver may have purged. The receiver has already had the changes up to this etag. Those
+	// that are normally sent regardless of their vectors are withheld, because they could resurrect
+	// deleted documents.
 	stale int64
 
-	// Of a mentor (feeding.go):
-	feeding             bool // until all is sent
+	// The fields below are used by a mentor; see feeding.go.
+	feeding             bool // true until everything has been sent
 	paced, cutsAnywhere bool
-	seen, grown         int64   // the last etag at the last batch, and by how much it had grown then
-	buffer              []byte  // of the last paced batch: garbage would make the collector run more often, which clients notice
-	offers              bool    // the other side is asked which documents it has
-	offered             int64   // up to this etag it was
-	had                 []int64 // etags of those that it has, ascending
+	seen, grown         int64 // the last etag at the previous batch, and its growth since the batch before
+	// reused by paced batches, because more frequent garbage collection would affect clients
+	buffer  []byte
+	offers  bool    // ask the receiver which documents it has before sending them
+	offered int64   // documents up to this etag have been offered
+	had     []int64 // ascending etags of offered documents that the receiver has
 }
 
-// next returns the next batch for a copy that has what theirs says. ok is false when there is nothing to send or to say.
+// next returns the next batch for a receiver whose known vector is theirs. ok is false if the batch
+// has neither changes nor new header information.
 func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) {
 	b.From = r.sent
 	err = r.db.View(func(tx *storage.ReadTx) error {
@@ -108,14 +120,18 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 	})
 	b.To = r.at
 	b.Destinations, r.told = r.outside.since(r.told)
-	isAwaited := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.outside.sendsAny() // the other side may be the one that sends, see externalReader
+	// The receiver may be sending to an external destination, and then needs our position; see
+	// externalReader.
+	isAwaited := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.outside.sendsAny()
 	if ok = err == nil && (isAwaited || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" || b.Complete != r.complete); ok {
 		r.sent, r.complete = b.To, b.Complete
 	}
 	return b, ok, err
 }
 
-// hasRest tells whether the other side has all of others' changes that may not be passed on yet. It looks now and then, as it reads all changes of a second or so.
+// receiverHasDelayed reports whether the receiver already has all changes of other replicas that
+// are still waiting for the relay delay. That requires reading about a second of changes, so it
+// checks at most once per relayDelay, and returns false in between.
 func (r *reader) hasRest(tx *storage.ReadTx, theirs changevector.Vector) (bool, error) {
 	if r.now().Sub(r.lookedAt) < relayDelay {
 		return false, nil
@@ -133,44 +149,49 @@ func (r *reader) hasRest(tx *storage.ReadTx, theirs changevector.Vector) (bool, 
 	return true, nil
 }
 
-// ripen moves on what may be passed on.
+// advanceRelayLimit advances relayUpTo once per relayDelay.
 func (r *reader) ripen(last int64) {
 	if now := r.now(); now.Sub(r.markedAt) >= relayDelay {
 		r.ripe, r.mark, r.markedAt = r.mark, last, now
 	}
 }
 
-// ripensIn returns when there will be more to pass on, if there is anything.
+// nextRelayIn returns the time until the relay limit advances. ok is false if no changes are
+// waiting to be relayed.
 func (r *reader) ripensIn() (wait time.Duration, ok bool) {
 	return max(0, r.markedAt.Add(relayDelay).Sub(r.now())), r.at.Relayed < r.mark || r.mark < r.at.Own
 }
 
-// isOwn tells whether a change has a write of this copy that the other one lacks, or something that this copy has received from outside. Each copy writes the documents of cluster-wide transactions itself, and the other one
-// may lack the result until it knows the transaction (transactions.go).
+// isOwn reports whether this replica is responsible for sending a change at once. That is the case
+// if the receiver lacks a write in v that this replica made or received from outside the group. It
+// also holds for the results of cluster-wide transactions: every replica writes those itself, but
+// the receiver may lack the result until it knows the transaction (see transactions.go).
 func (r *reader) isOwn(v, theirs changevector.Vector) bool {
 	isMissing := func(e changevector.Entry) bool { return r.isOwnEntry(e) && !theirs.Includes(e) }
 	return slices.ContainsFunc(v, isMissing) || isDecided(v) && !docstore.Contains(theirs, v)
 }
 
-// isOwnEntry reports whether e counts what this replica has written or received from outside, in any epoch.
+// isOwnEntry reports whether e counts what this replica has written or received from outside, in
+// any epoch.
 func (r *reader) isOwnEntry(e changevector.Entry) bool {
 	tag, id := r.db.Store().Owner()
 	return (e.Tag == tag || e.Tag == changevector.ReceivedTag) && changevector.SameReplica(e.DatabaseID, id)
 }
 
-// isDecided tells whether only cluster-wide transactions have written what has this vector.
+// isClusterTxOnly reports whether v has only entries of cluster-wide transactions.
 func isDecided(v changevector.Vector) bool {
 	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag != docstore.DecisionTag && e.Tag != docstore.OrderTag })
 }
 
-// isHiLo reports whether a change is a HiLo document. These are relayed without delay, so a complete
-// batch includes them even if they were rewritten after the session began. The receiver relies on
-// that when it issues ranges under its plain tag again.
+// isHiLo reports whether a change is a HiLo document. These are relayed without delay, so a
+// complete batch includes them even if they were rewritten after the session began. The receiver
+// relies on that when it issues ranges under its plain tag again.
 func isHiLo(c *bundle.Change) bool {
 	return c.Kind == bundle.Documents && docstore.IsHiLo(c.DocumentID())
 }
 
-// collect adds what wanted takes of the changes after *at and up to an etag, and moves *at on. It is false when the batch is full.
+// collect adds to b the changes in (*at, upto] that wanted accepts, and advances *at. It returns
+// false if it stopped because the batch is full.
 func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool) (ended bool, err error) {
 	store := r.db.Store()
 	return walk(store.Feed(tx, *at, bundle.Replicated), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
@@ -188,9 +209,10 @@ func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wa
 	})
 }
 
-// walk adds what pick makes of the changes up to an etag, and moves *at past each. It is false when the batch is full.
+// appendChanges appends to b the items that toItem returns for the changes up to an etag, and
+// advances *at past each change. It returns false if it stopped because the batch is full.
 func walk(changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int64, pick func(*bundle.Change) (bundle.Item, bool, error)) (ended bool, err error) {
-	var c bundle.Change // one for all, as pick makes it escape
+	var c bundle.Change // declared once, because toItem makes it escape to the heap
 	rows := 0
 	for c, err = range changes {
 		if err != nil {
@@ -215,7 +237,8 @@ func walk(changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int
 	return true, nil
 }
 
-// isFull tells whether the batch has to end before a change, which may begin a transaction, and is the last of so many rows that were looked at.
+// isFull reports whether the batch must end before the next change. begins indicates that the
+// change starts a transaction, and rows is the number of rows scanned, including this one.
 func (b *batch) isFull(begins bool, rows int) bool {
 	if b.Items >= transactionItemsMax || len(b.items) >= transactionBytesMax || b.rowsMax > 0 && rows > transactionItemsMax*skippedPerItem {
 		return true
@@ -232,13 +255,17 @@ func (b *batch) isFull(begins bool, rows int) bool {
 	return b.Items >= batchItemsMax || len(b.items) >= batchBytesMax
 }
 
-// tell adds what the other side has with this batch: all that was written here, and where all was passed on, all that this copy has of others.
+// addVectors adds to the header of b the vectors that have changed. If own is set, the batch
+// completes the local writes, so Known covers them. If all is also set, everything has been
+// relayed, so Known is this replica's whole known vector.
 func (r *reader) tell(tx *storage.ReadTx, b *batch, own, all bool) error {
 	settled, err := r.db.Store().Settled(tx)
 	if err != nil {
 		return err
 	}
-	if text := settled.String(); text != r.settled { // ahead of the rows: a document may have been made anew after its tombstone was forgotten
+	// Send this before the rows, because a document may have been recreated after its tombstone was
+	// purged.
+	if text := settled.String(); text != r.settled {
 		r.settled, b.Settled = text, text
 	}
 	if !own {

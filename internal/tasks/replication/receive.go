@@ -19,7 +19,7 @@ import (
 
 func compareTags(a, b string) int { return strings.Compare(a, b) }
 
-// ReadOpen reads how a source begins.
+// ReadOpenRequest reads the first message of an incoming session.
 func ReadOpen(conn *transport.Conn) (o Open, err error) {
 	kind, text, err := conn.Receive()
 	if err != nil {
@@ -31,12 +31,13 @@ func ReadOpen(conn *transport.Conn) (o Open, err error) {
 	return o, json.Unmarshal(text, &o)
 }
 
-// Refuse tells the other side why nothing comes of it.
+// Refuse sends the other side the reason why its request failed.
 func Refuse(conn *transport.Conn, why error) {
-	_ = conn.Send(refuseKind, []byte(why.Error())) // if it is still there
+	_ = conn.Send(refuseKind, []byte(why.Error())) // best effort
 }
 
-// Receive takes what another copy sends, until the connection or ctx ends. The error says why, and is for the other side.
+// Receive applies the changes that another replica sends, until the connection ends or ctx is
+// canceled. The returned error is suitable for sending to the other side.
 func (s *Set) Receive(ctx context.Context, clear *transport.Conn, o Open) error {
 	conn := s.wrap(clear, answering, asking, o.Nonce)
 	defer conn.wipe()
@@ -85,15 +86,16 @@ func (s *Set) receive(ctx context.Context, conn *wire, o Open) error {
 	}
 }
 
-// receiver is the other end of a session.
+// receiver is the receiving end of a session.
 type receiver struct {
 	set    *Set
 	source Open
-	counts int  // of the set, when the source was accepted
-	feeds  bool // the source is the mentor of this copy
+	counts int  // Set.censusCount when the source was accepted
+	feeds  bool // the source is this replica's mentor
 }
 
-// accept answers how a source begins, and lets it tell which documents there are, if this copy was away for too long.
+// accept responds to the source's OpenRequest, and receives a census if this replica was offline
+// for too long.
 func (r *receiver) accept(ctx context.Context, conn *wire) error {
 	done := r.set.census.share()
 	r.counts = r.set.counts
@@ -116,7 +118,8 @@ func (r *receiver) accept(ctx context.Context, conn *wire) error {
 		}
 		here, err := standingOf(tx, db.Store())
 		answer.Position, answer.Known, answer.Settled, answer.Census = at, here.known.String(), here.settled.String(), here.isBehind(theirs)
-		hasOnlyItself := len(here.known) > 0 && len(here.known.OfReplica(r.set.o.Tag, db.ID())) == len(here.known) // it has restarted while it was first filled
+		// this replica restarted during its initial catch-up
+		hasOnlyItself := len(here.known) > 0 && len(here.known.OfReplica(r.set.o.Tag, db.ID())) == len(here.known)
 		answer.Partial = r.feeds && (hasOnlyItself || r.set.turn.isPartial())
 		return err
 	})
@@ -137,7 +140,8 @@ func (r *receiver) accept(ctx context.Context, conn *wire) error {
 	return r.takeCensus(ctx, conn, theirs)
 }
 
-// apply stores a batch. A full disk makes it wait: the source notices by the missing answer, and nobody else does.
+// apply stores a batch. It blocks while the disk is full, which only the source notices, by the
+// missing acknowledgement.
 func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	h, items, err := decodeBatch(message)
 	if err != nil {
@@ -158,7 +162,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	for {
 		err := r.store(ctx, cmd)
 		if _, gone := errors.AsType[*blob.MissingError](err); gone {
-			continue // an attachment was deleted here since fetch has seen its content
+			continue // a content was deleted here after fetch found it
 		}
 		if err != nil {
 			return ack{}, err
@@ -182,7 +186,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.catchUp.note(r.source.Replica, moreToCome, r.set.o.Now())}, nil
 }
 
-// store stores a batch, with the contents that are not here yet.
+// store fetches the missing contents of a batch, and stores the batch.
 func (r *receiver) store(ctx context.Context, cmd *database.Replicated) error {
 	uploads := r.set.o.DB.NewUploads()
 	defer uploads.Close()
@@ -194,7 +198,8 @@ func (r *receiver) store(ctx context.Context, cmd *database.Replicated) error {
 	return whileFull(ctx, func() error { return r.write(ctx, cmd) })
 }
 
-// write stores a batch whose contents are here, unless which documents there are was told meanwhile.
+// write stores a batch whose contents are available, unless a census has run since the source was
+// accepted.
 func (r *receiver) write(ctx context.Context, cmd *database.Replicated) error {
 	defer r.set.census.share()()
 	if r.counts != r.set.counts {
@@ -210,7 +215,8 @@ func (r *receiver) write(ctx context.Context, cmd *database.Replicated) error {
 	return r.set.settle(ctx, cmd.Out)
 }
 
-// fetch gets the contents that are not here yet. Those that are lost are gone at the source, as documents have changed since.
+// fetch fetches the contents that this replica lacks. lost has the hashes that the source no longer
+// has, because their documents have changed since.
 func (r *receiver) fetch(ctx context.Context, uploads *database.Uploads, items []bundle.Item) (contents map[blob.Hash]*bundle.Content, lost map[blob.Hash]bool, err error) {
 	contents, lost = map[blob.Hash]*bundle.Content{}, map[blob.Hash]bool{}
 	for i := range items {
@@ -241,14 +247,15 @@ func (r *receiver) fetch(ctx context.Context, uploads *database.Uploads, items [
 	return contents, lost, uploads.Settle(ctx, slices.Collect(maps.Values(contents)))
 }
 
-// Wanted asks for a content.
+// ContentRequest asks another node for the content of an attachment.
 type Wanted struct {
 	Database, GroupID string
-	Hash              string // sealed, if the database is encrypted
+	Hash              string // encrypted if the database is
 	Nonce             string `json:",omitempty"`
 }
 
-// fetchOne gets a content from the source; false when it is gone there, as the document has changed since.
+// fetchOne fetches a content from the source. ok is false if the source no longer has it, because
+// the document has changed since.
 func (r *receiver) fetchOne(ctx context.Context, uploads *database.Uploads, h blob.Hash) (c bundle.Content, ok bool, err error) {
 	clear, err := r.set.o.Dial(ctx, r.source.Tag, ContentService)
 	if err != nil {
@@ -274,7 +281,7 @@ func (r *receiver) fetchOne(ctx context.Context, uploads *database.Uploads, h bl
 	})
 }
 
-// ReadWanted reads which content another node asks for.
+// ReadContentRequest reads a ContentRequest from another node.
 func ReadWanted(conn *transport.Conn) (w Wanted, err error) {
 	kind, text, err := conn.Receive()
 	if err != nil {
@@ -286,8 +293,9 @@ func ReadWanted(conn *transport.Conn) (w Wanted, err error) {
 	return w, json.Unmarshal(text, &w)
 }
 
-// SendContent sends the content of an attachment. It says that it is gone only when it is, which the other side takes as final: after any other error the connection
-// must end without a word, so that the other side tries again.
+// SendContent sends the content of an attachment. It reports the content as gone only if it really
+// is, because the receiver treats that as final. After any other error, the caller must close the
+// connection without sending a refusal, so that the receiver retries.
 func (s *Set) SendContent(clear *transport.Conn, db *database.DB, w Wanted) error {
 	h, ok := s.hashOf(w.Hash)
 	if !ok {
@@ -297,7 +305,7 @@ func (s *Set) SendContent(clear *transport.Conn, db *database.DB, w Wanted) erro
 	defer conn.wipe()
 	content, err := db.OpenContent(h)
 	if _, gone := errors.AsType[*blob.MissingError](err); gone {
-		if conn.seals != nil { // a refusal comes in clear, and anybody could make one
+		if conn.seals != nil { // a refusal is not authenticated, so it could be forged
 			return conn.Send(goneKind, nil)
 		}
 		Refuse(clear, err)
@@ -316,6 +324,6 @@ func (s *Set) SendContent(clear *transport.Conn, db *database.DB, w Wanted) erro
 	if err != nil {
 		return err
 	}
-	_, _, _ = conn.Receive() // the other side closes when it has all
+	_, _, _ = conn.Receive() // the receiver closes the connection when it has everything
 	return nil
 }

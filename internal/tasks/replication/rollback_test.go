@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// snapshot returns the files of a running replica.
+// snapshot returns a copy of the files of a running replica.
 func (c *copyOf) snapshot() *memfs.FS {
 	synctest.Wait()
 	return c.fs.AfterCrash(memfs.CrashModes()[0], 1)
@@ -31,7 +31,7 @@ func (g *group) rollBack(c *copyOf, snapshot *memfs.FS) {
 	g.start(c)
 }
 
-// order writes a document and increments the counter of docs/total, in one transaction.
+// putOrder writes a document and increments the counter of docs/total, in one transaction.
 func (c *copyOf) order(t *testing.T, id string) {
 	t.Helper()
 	put := &database.Put{In: docstore.Put{ID: id, Data: parsed(t, `{}`)}}
@@ -57,7 +57,7 @@ func TestSet_RecoversFromRollback(t *testing.T) {
 	tests := []struct {
 		name          string
 		missingFolder bool
-		writesAlone   int // before the replica reaches a peer
+		writesAlone   int // writes before the replica reaches a peer
 	}{
 		{name: "no writes before the first contact"},
 		{name: "fewer writes than were lost", writesAlone: 5},
@@ -116,7 +116,8 @@ func TestSet_KeepsBothVersionsAfterRollback(t *testing.T) {
 	})
 }
 
-// The deletes that a replica has lost count even if the others have forgotten their tombstones.
+// The deletes that a replica has lost take effect again, even if the others have purged their
+// tombstones.
 func TestSet_DeletesAgainAfterRollback(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t, c := g.t, g.copies[2]
@@ -143,7 +144,7 @@ func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
 		for i := range 3 {
 			c.put(t, "docs/1", `{}`)
 			g.stop(c)
-			a.put(t, fmt.Sprint("other/", i), `{}`) // It is waiting when the replica returns.
+			a.put(t, fmt.Sprint("other/", i), `{}`) // this write is pending when the replica returns
 			g.start(c)
 			g.wantSame()
 		}
@@ -211,7 +212,7 @@ func TestSet_DoesNotForkForRelayedWrites(t *testing.T) {
 	})
 }
 
-// The lost history has more epochs than a vector lists, and they follow each other quickly.
+// The lost history has more epochs than a vector can list, in quick succession.
 func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 	const epochs = changevector.EpochsMax + 3
 	for _, skew := range []time.Duration{0, -time.Hour} {
@@ -250,8 +251,8 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 	}
 }
 
-// A process cannot be reverted in a test, so the peer gets the writes that the replica forgets from
-// a twin of the replica, while the replica itself is cut off.
+// A test cannot revert a process. Instead, the peer receives the writes that the replica is
+// supposed to have lost from a twin, while the replica itself is partitioned.
 func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
 	for _, writesAlone := range []int{0, 3, 30} {
 		t.Run(fmt.Sprint(writesAlone, " writes before the first contact"), func(t *testing.T) {
@@ -351,7 +352,7 @@ func playRollbacks(g *group, rng *rand.Rand) {
 	victim.put(t, "docs/total", `{}`)
 	g.wantSame()
 	snapshot, orders := victim.snapshot(), map[string]bool{}
-	epochs, epochsInSnapshot := 0, 0 // since all replicas last met
+	epochs, epochsInSnapshot := 0, 0 // since all replicas last converged
 	healAll := func() {
 		for _, c := range g.copies {
 			g.network.Heal(c.tag)
@@ -454,7 +455,7 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 				out, back := l.rows()
 				l.connect(0, 0)
 				settle()
-				l.wantRows(out, back) // The rollback is repaired once.
+				l.wantRows(out, back) // the rollback is repaired only once
 			})
 		})
 	}

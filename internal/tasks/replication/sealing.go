@@ -11,31 +11,35 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Copies of an encrypted database have one key. What they send each other is sealed with keys derived from it, so that nothing of it crosses the network in clear, and a node without the key
-// gets nothing and can send nothing. Only how a session begins is in clear.
+// The replicas of an encrypted database share one key. Their messages are sealed (encrypted and
+// authenticated) with keys derived from it, so no data crosses the network in plaintext, and a node
+// without the key can neither read nor send changes. Only the request that opens a session is in
+// plaintext.
 
-// wire is a connection whose messages are sealed, if the database is encrypted. One goroutine may send, and one receive.
+// sealedConn is a connection whose messages are sealed if the database is encrypted. One goroutine
+// may send while another receives.
 type wire struct {
 	*transport.Conn
-	seals, opens *crypt.Outside // nil: in clear
-	session      string         // what both sides have drawn for it
-	own, theirs  byte           // the sides
-	sent, got    uint64         // messages
+	seals, opens *crypt.Outside // nil if the database is not encrypted
+	session      string         // the nonces that both sides chose for the session
+	own, theirs  byte           // clientSide or serverSide
+	sent, got    uint64         // message counters
 }
 
-// The sides of a session.
+// The sides of a session, as used in the associated data.
 const (
 	asking    = 'a'
 	answering = 'b'
 )
 
-// errOtherKey ends a session with a copy that has another key.
+// errKeyMismatch ends a session with a replica that has a different key.
 var errOtherKey = errors.New("the replicas of this encrypted database have different keys, or messages were changed on their way: store the same key on all nodes")
 
-// errElsewhere stands for what goes wrong with an encrypted database: the other node must not learn more over a connection in clear.
+// errRedacted replaces the errors of an encrypted database, because refusals are sent in plaintext
+// and must not reveal details.
 var errElsewhere = errors.New("the other node cannot go on: see its log")
 
-// wrap returns conn as one side of a session.
+// wrap returns a sealedConn for one side of a session.
 func (s *Set) wrap(conn *transport.Conn, own, theirs byte, session string) *wire {
 	w := &wire{Conn: conn, own: own, theirs: theirs, session: session}
 	if s.o.Keys != nil {
@@ -44,7 +48,7 @@ func (s *Set) wrap(conn *transport.Conn, own, theirs byte, session string) *wire
 	return w
 }
 
-// wipe ends the keys, after all messages.
+// wipe erases the keys. Call it after the last message.
 func (w *wire) wipe() {
 	if w.seals != nil {
 		w.seals.Wipe()
@@ -52,7 +56,8 @@ func (w *wire) wipe() {
 	}
 }
 
-// drawNonce returns what makes a session one of its own; empty when nothing is sealed.
+// newNonce returns a random string that makes a session unique, or "" if the database is not
+// encrypted.
 func (s *Set) drawNonce() string {
 	if s.o.Keys == nil {
 		return ""
@@ -60,12 +65,13 @@ func (s *Set) drawNonce() string {
 	return rand.Text()
 }
 
-// associated says which message it is: it opens in no other place.
+// associatedData returns the AEAD associated data of a message. It binds the message to its
+// session, direction, kind and sequence number, so it cannot be replayed elsewhere.
 func (w *wire) associated(side, kind byte, number uint64) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{side, kind}, number), w.session...)
 }
 
-// Send sends a message.
+// Send seals and sends a message.
 func (w *wire) Send(kind byte, body []byte) error {
 	if w.seals == nil {
 		return w.Conn.Send(kind, body)
@@ -79,7 +85,8 @@ func (w *wire) Send(kind byte, body []byte) error {
 	return w.Conn.Send(kind, sealed)
 }
 
-// Receive waits for a message. A refusal comes in clear: who refuses may not have the key.
+// Receive waits for a message and opens it. Refusals are in plaintext, because the refusing node
+// may not have the key.
 func (w *wire) Receive() (kind byte, body []byte, err error) {
 	kind, body, err = w.Conn.Receive()
 	if err != nil || w.opens == nil || kind == refuseKind {
@@ -92,7 +99,7 @@ func (w *wire) Receive() (kind byte, body []byte, err error) {
 	return kind, plain, nil
 }
 
-// nameOf returns a hash as it is asked for.
+// encodeHash returns h in the form used in a ContentRequest.
 func (s *Set) nameOf(h blob.Hash) string {
 	if s.o.Keys == nil {
 		return h.String()

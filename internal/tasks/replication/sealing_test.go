@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// tap remembers what goes over the connections that a node opens.
+// tap records the traffic on the connections that a node opens.
 type tap struct {
 	transport.Network
 	mu   sync.Mutex
@@ -54,7 +54,8 @@ func keysOf(first byte) func() *crypt.Outside {
 	return func() *crypt.Outside { return crypt.NewOutside(&[crypt.KeyBytes]byte{first}, replicaID(100)) }
 }
 
-// Replicas of an encrypted database send each other nothing in clear, and one with another key gets nothing.
+// Replicas of an encrypted database send no data in plaintext, and a replica with a different key
+// receives nothing.
 func TestSet_EncryptedDatabases(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t, a, c := g.t, g.copies[0], g.copies[2]

@@ -17,42 +17,50 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Options says what is replicated, and how other nodes are reached. All but Keys, Mentoring, Pacer, IsExcluded and Epochs are required.
+// Options configures a Set. All fields except Keys, Mentoring, Pacer, IsExcluded and Epochs are
+// required.
 type Options struct {
 	DB     *database.DB
-	Tag    string // of this node
+	Tag    string // this node's tag
 	Now    func() time.Time
 	Logger *slog.Logger
-	// Dial connects to the node called tag for one of the services here.
+	// Dial connects to one of this package's services on the node with the given tag.
 	Dial func(ctx context.Context, tag, service string) (*transport.Conn, error)
-	// Arrival returns a channel that is closed when the node called tag can be reached again.
+	// Reachable returns a channel that is closed when the node with the given tag becomes reachable
+	// again.
 	Arrival func(tag string) <-chan struct{}
-	// Keys returns the keys derived from that of the database, which the caller wipes; nil: it is not encrypted.
+	// Keys returns keys derived from the database's key, which the caller must wipe. It is nil if
+	// the database is not encrypted.
 	Keys func() *crypt.Outside
-	// HeldTombstonesMax is how many tombstones stay for a copy that is away. Beyond that it is compared when it comes back.
+	// HeldTombstonesMax limits the tombstones retained for an offline replica. Beyond the limit,
+	// that replica needs a census when it returns.
 	HeldTombstonesMax int64
-	// Filled is called, once or more, when this copy has all that a member of the group had.
+	// OnCaughtUp is called, possibly more than once, when this replica has everything that a member
+	// of the group had.
 	Filled func(from Member)
-	// Mentoring says how the copy on the node called tag is to be fed now. It is called for each batch. nil: all are members.
+	// Mentoring returns how the replica on the node with the given tag should currently be fed. It
+	// is called for each batch. If it is nil, all replicas are regular members.
 	Mentoring func(tag string) Mentoring
-	// Pacer slows the feeding of other copies.
+	// Pacer slows the feeding of other replicas.
 	Pacer *Pacer
-	// HandsOver says that this copy is being deleted: it sends what only it has, and gets nothing any more.
+	// HandsOver indicates that this replica is being deleted. It sends the changes that only it
+	// has, and receives nothing.
 	HandsOver bool
-	// IsExcluded reports whether the cluster refuses this node. The replica then hands over, too.
-	// nil: never.
+	// IsExcluded, if set, reports whether the cluster refuses this node. The replica then hands
+	// over, too.
 	IsExcluded func() bool
-	// Epochs protects against files that were rolled back; nil: the replica never starts an epoch.
+	// Epochs protects against files that were rolled back. If it is nil, the replica never starts
+	// an epoch.
 	Epochs *EpochOptions
 }
 
-// Member is another node with a copy of the database.
+// Member identifies another node that has a replica of the database.
 type Member struct {
 	Tag     string
-	Replica string // id of its copy
+	Replica string // replica ID
 }
 
-// Set replicates one database with the other members of its group. Its methods may be called by any number of goroutines.
+// Set replicates one database with the other members of its group. It is safe for concurrent use.
 type Set struct {
 	catchUp catchUp
 	turn    mentorTurn
@@ -64,30 +72,32 @@ type Set struct {
 	ctx     context.Context //nolint:containedctx // of the links, which Close ends
 	end     context.CancelFunc
 
-	census *turns // held by who compares documents; and shared by who stores what another copy has sent
-	counts int    // how often that was done; guarded by census
+	census *turns // held exclusively during a census, and shared while storing a received batch
+	counts int    // number of censuses received; guarded by censusLock
 
-	sources map[string]int // how many sessions there are of each other copy that sends, by its id; guarded by mu
+	sources map[string]int // number of incoming sessions by replica ID; guarded by mu
 
-	mu      sync.Mutex       // guards what follows
+	mu      sync.Mutex       // guards the fields below
 	links   map[string]*link // by tag
 	members []Member
-	follows bool                     // Follow has been called
-	ending  map[string]chan struct{} // by tag: closed when the last link that was stopped has ended
+	follows bool                     // SetMembers has been called
+	ending  map[string]chan struct{} // by tag; closed when the last stopped link has exited
 	traffic Traffic
-	claims  map[string]changevector.Vector // what each other copy had when it sent what came last, by its id
-	bell    chan struct{}                  // closed when there are new claims
+	// by replica ID, the known vector that came with that replica's latest batch
+	claims map[string]changevector.Vector
+	// closed and replaced when peerKnown, applied or the local known transactions change
+	bell chan struct{}
 
 	applied          string                         // see SetAppliedTransactions
-	sentTransactions map[string]changevector.Vector // the last header.Transactions of each replica, by its ID
+	sentTransactions map[string]changevector.Vector // by replica ID, the last batchHeader.Transactions received
 
-	confirmed chan struct{} // closed when another copy has more; nil while nobody waits for that
+	confirmed chan struct{} // closed when another replica confirms more changes; nil if there are no waiters
 	backlog   backlog
 	throttle  throttle
-	waits     map[*time.Time]struct{} // since when each write has waited for other replicas
+	waits     map[*time.Time]struct{} // start time of each write that is waiting for other replicas
 }
 
-// New returns a set without members.
+// New returns a Set without members.
 func New(o Options) *Set {
 	s := &Set{o: o, links: map[string]*link{}, ending: map[string]chan struct{}{}, claims: map[string]changevector.Vector{}, sources: map[string]int{}, bell: make(chan struct{}), census: newTurns()}
 	s.sentTransactions = map[string]changevector.Vector{}
@@ -96,11 +106,12 @@ func New(o Options) *Set {
 	s.epochs = newEpochGuard(s)
 	s.quorum.Store(&Quorum{})
 	o.DB.SetReplicas(s)
-	_ = o.DB.View(func(tx *storage.ReadTx) error { // what cannot be read here shows with the first batch
+	_ = o.DB.View(func(tx *storage.ReadTx) error { // a read error will surface again with the first batch
 		known, err := o.DB.Store().Known(tx)
 		s.outside.hasReceived = known.HasCrossed()
 		external := s.outside.hasReceived
-		for range o.DB.Store().Destinations(tx) { // a database that only sends is shared as well
+		// a database that only sends also takes part in external replication
+		for range o.DB.Store().Destinations(tx) {
 			external = true
 		}
 		o.DB.Store().SetExternal(external)
@@ -112,7 +123,7 @@ func New(o Options) *Set {
 // handsOver reports whether this replica only sends what the others lack, and receives nothing.
 func (s *Set) handsOver() bool { return s.o.HandsOver || s.o.IsExcluded != nil && s.o.IsExcluded() }
 
-// replicas returns the IDs of all copies that the group has now, this one first.
+// replicas returns the IDs of all current replicas of the group, starting with this one.
 func (s *Set) replicas() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,8 +142,11 @@ func lastEtagOf(db *database.DB) (last int64, err error) {
 	return last, err
 }
 
-// Follow replicates with these members from now on, and with no others. Those that leave get nothing, but may still hand over what only they have: tombstones
-// stay for them as for members that are away, so that their old changes meet the deletes that came later.
+// SetMembers replaces the set of replicas to replicate with.
+//
+// The replicas in leaving are sent nothing, but may still hand over changes that only they have.
+// Tombstones are retained for them as for offline members, so that their old changes are checked
+// against later deletes.
 func (s *Set) Follow(members []Member, leaving ...Member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -167,7 +181,8 @@ func (s *Set) Follow(members []Member, leaving ...Member) {
 	}
 }
 
-// start starts a link, after the one before it to a node with that tag: they have one name in the change feed. s.mu is held.
+// startLinkLocked starts a link. The link first waits for its predecessor with the same tag to
+// exit, because both use the same consumer name. The caller must hold s.mu.
 func (s *Set) start(m Member, leaves bool) {
 	ctx, stop := context.WithCancel(s.ctx)
 	l := &link{set: s, member: m, leaves: leaves, stop: stop, done: make(chan struct{}), state: LinkState{Member: m, Since: s.o.Now()}}
@@ -182,14 +197,15 @@ func (s *Set) start(m Member, leaves bool) {
 	}()
 }
 
-// forget ends what was kept for a member that is none any more.
+// removeConsumer removes the change feed consumer of a former member.
 func (s *Set) forget(tag string) {
 	if err := s.o.DB.Unfollow(s.ctx, consumerPrefix+tag); err != nil && s.ctx.Err() == nil {
 		s.o.Logger.Warn("the change feed still waits for a node that has left", "db", s.o.DB.Name(), "node", tag, "err", err)
 	}
 }
 
-// forgetGone forgets the nodes that have left the group while this copy was closed: tombstones would stay for them for good. s.mu is held.
+// removeStaleConsumersLocked removes the consumers of nodes that left the group while this replica
+// was closed, which would otherwise retain tombstones forever. The caller must hold s.mu.
 func (s *Set) forgetGone(all []Member) {
 	err := s.o.DB.View(func(tx *storage.ReadTx) error {
 		for c, err := range s.o.DB.Store().Consumers(tx) {
@@ -214,15 +230,15 @@ func (s *Set) forgetGone(all []Member) {
 	}
 }
 
-// isFeeding tells whether this node is filling the copy on the node called tag.
+// isFeeding reports whether this node is the mentor of the replica on the node with the given tag.
 func (s *Set) isFeeding(tag string) bool {
 	return slices.ContainsFunc(s.States(), func(l LinkState) bool { return l.Tag == tag && l.Feeding })
 }
 
-// Close ends all links and sessions, and waits for them.
+// Close stops all links and sessions, and waits for them.
 func (s *Set) Close() {
 	s.outside.mu.Lock()
-	s.end() // no keeper or session starts after this
+	s.end() // no peerTracker or session starts after this
 	s.outside.mu.Unlock()
 	s.outside.running.Wait()
 	s.mu.Lock()
@@ -236,7 +252,7 @@ func (s *Set) Close() {
 	}
 }
 
-// States returns how the links are, by tag. How far behind the others are is as of the last Measure.
+// States returns the state of each link, sorted by tag. The lag is as of the last call of Measure.
 func (s *Set) States() []LinkState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -259,13 +275,14 @@ func (s *Set) States() []LinkState {
 	return list
 }
 
-// Traffic is what has come from other copies since the set was made.
+// Traffic counts the changes received from other replicas since the Set was created.
 type Traffic struct {
 	Changes, Bytes                 int
-	RepeatedChanges, RepeatedBytes int // that were here already
+	RepeatedChanges, RepeatedBytes int // changes that this replica already had
 }
 
-// Traffic returns what has come. Where all copies reach each other, hardly anything comes twice.
+// Traffic returns the counts of received changes. If all replicas can reach each other, hardly any
+// change arrives twice.
 func (s *Set) Traffic() Traffic {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -281,7 +298,7 @@ func (s *Set) countTraffic(cmd *database.Replicated) {
 	s.traffic.RepeatedBytes += cmd.RepeatedBytes
 }
 
-// claim notes what another copy had when it sent what came last.
+// recordPeerKnown records the known vector that another replica sent with its latest batch.
 func (s *Set) claim(replica string, known changevector.Vector) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -294,14 +311,18 @@ func (s *Set) claim(replica string, known changevector.Vector) {
 	s.bell = make(chan struct{})
 }
 
-// claimed returns a channel that is closed when there are new claims.
+// nextKnownChange returns a channel that is closed when sessions may have new vectors to send.
 func (s *Set) claimed() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.bell
 }
 
-// settled returns what all copies have, of which this one has what mine says.
+// computeSettled returns the writes that all replicas except overdue ones have, given this
+// replica's known vector.
+//
+// It uses the vectors that arrived with each replica's batches rather than acknowledgements. That
+// guarantees that no version older than a settled delete is still in flight; see docs/adr/0046.
 func (s *Set) settled(mine changevector.Vector) changevector.Vector {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -313,7 +334,8 @@ func (s *Set) settled(mine changevector.Vector) changevector.Vector {
 	return mine
 }
 
-// settle notes what all copies have, when that is more than before. mine is what this one knows.
+// advanceSettled stores the settled vector if it has advanced. known is this replica's known
+// vector.
 func (s *Set) settle(ctx context.Context, mine changevector.Vector) error {
 	settled := s.settled(mine)
 	var before changevector.Vector
@@ -327,7 +349,7 @@ func (s *Set) settle(ctx context.Context, mine changevector.Vector) error {
 	return s.o.DB.Do(ctx, &database.Settle{Vector: settled})
 }
 
-// settleNow is settle for when nothing has come.
+// refreshSettled is like advanceSettled, for use when no batch has arrived.
 func (s *Set) settleNow(ctx context.Context) error {
 	var mine changevector.Vector
 	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) {

@@ -42,7 +42,8 @@ func TestSet_CopiesBecomeEqual(t *testing.T) {
 	})
 }
 
-// Both sides of a cut take writes. What one cannot tell the other goes by way of the third.
+// Both sides of a partition accept writes. Changes that cannot be sent directly are relayed by the
+// third replica.
 func TestSet_CutsAndDetours(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t := g.t
@@ -62,7 +63,7 @@ func TestSet_CutsAndDetours(t *testing.T) {
 	})
 }
 
-// When nothing happens, nothing is sent; and what tells of deletes goes when all copies have it, not earlier.
+// Tombstones are purged once all replicas have them, and not earlier. Idle replicas send nothing.
 func TestSet_SettlesAndRests(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t := g.t
@@ -120,7 +121,8 @@ func (g *group) wantContents(want int64) {
 	}
 }
 
-// A source that cannot read a content for now is asked again: the document does not arrive without it.
+// If the source temporarily cannot read a content, the receiver asks again. The document never
+// arrives without it.
 func TestSet_AttachmentsOfASourceThatCloses(t *testing.T) {
 	inBubble(t, 2, func(g *group) {
 		t := g.t
@@ -144,7 +146,7 @@ func TestSet_AttachmentsOfASourceThatCloses(t *testing.T) {
 	})
 }
 
-// Attachments travel with their documents, each content once, however long.
+// Attachments of any size are replicated with their documents, and each content is stored once.
 func TestSet_Attachments(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t := g.t
@@ -161,7 +163,7 @@ func TestSet_Attachments(t *testing.T) {
 	})
 }
 
-// Increments that copies make without hearing of each other add up, and every copy tells of the counters that a document has.
+// Concurrent increments add up, and the document lists its counters on every replica.
 func TestSet_Counters(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t := g.t
@@ -194,7 +196,7 @@ func TestSet_Counters(t *testing.T) {
 	})
 }
 
-// Entries of a time series that copies write without hearing of each other come together, and what was written last stands.
+// Concurrently written time series entries are merged, and the last write of an entry wins.
 func TestSet_TimeSeries(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		t := g.t
@@ -209,7 +211,7 @@ func TestSet_TimeSeries(t *testing.T) {
 		g.copies[0].put(t, "docs/1", `{}`)
 		write(g.copies[0], 0, 5)
 		g.wantSame()
-		write(g.copies[0], 0, 3) // less than before
+		write(g.copies[0], 0, 3) // lower than the previous value
 		g.network.Cut("B")
 		for i, c := range g.copies {
 			write(c, i+1, float64(10*i))

@@ -22,14 +22,14 @@ import (
 // lacks a content when the document arrives fetches it then.
 
 // StagingService asks a replica to fetch a content that is not attached yet. The request is a
-// Wanted, which ReadWanted reads.
+// ContentRequest, which ReadContentRequest reads.
 const StagingService = "replicate/staging"
 
 var errNotStaged = errors.New("the content was not staged")
 
 // staging holds the contents that other replicas have announced and that no batch has claimed.
 type staging struct {
-	piecesSent atomic.Int64 // by SendContent; it shows that transfers make progress
+	piecesSent atomic.Int64 // counted by SendContent; shows that transfers are making progress
 
 	mu       sync.Mutex // guards contents
 	contents map[blob.Hash]*stagedContent
@@ -38,7 +38,7 @@ type staging struct {
 // stagedContent is one content that is being fetched, or is stored and waits for its document. The
 // goroutine that removes it from staging.contents closes its uploads.
 type stagedContent struct {
-	source  string        // the tag of the node that it comes from
+	source  string        // tag of the node that it comes from
 	fetched chan struct{} // closed when content is set, or after a failed fetch was removed
 	claimed chan struct{} // closed when a batch has taken it
 	uploads *database.Uploads

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// A load writes faster than a slow link can carry. Left alone, it puts every later write behind its
-// backlog, and the observer moves the replicas that lag to rehab.
+// A bulk load can write faster than a slow link can carry. Unthrottled, it would put every later
+// write behind its backlog, and the observer would move the lagging replicas to rehab.
 //
 // A replica confirms writes only when it has reached the end of the source's feed, because a row
 // that changes again moves to that end. The throttle must therefore let the majority catch up
-// completely again and again. It admits the next batch of a load if one of two conditions holds:
-//
+// completely at regular intervals. It admits the next batch of a load if one of two conditions
+// holds:
 //   - The majority is about to confirm: it lacks no more than it has recently confirmed in
 //     loadLagTarget. This keeps a fast link busy.
 //   - Since the last admission, the majority has received catchUpFactor times as many changes as
 //     were written. The backlog then shrinks, and a load still moves during a long catch-up.
 //
-// Only active links count, so a node that is cut off takes loads at full speed.
+// Only active links count, so a partitioned node accepts loads at full speed.
 
 // throttle is the state that all loads of a database share. It is guarded by Set.mu.
 type throttle struct {
@@ -40,7 +40,7 @@ type linkFlow struct {
 	admitted int64 // LinkState.Confirmed at the last admission
 }
 
-// Throttle returns when a load may write its next batch. The error is that of ctx.
+// Throttle blocks until a load may write its next batch. The only error is ctx.Err().
 func (s *Set) Throttle(ctx context.Context) error {
 	if s.quorum.Load().Needed == 0 {
 		return nil
@@ -121,7 +121,7 @@ func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 // loadLagTarget at its recent rate. That is 0 at the start of a load.
 func (t *throttle) window(now time.Time, confirmed int64) int64 {
 	if len(t.history) > 0 && confirmed-t.history[0].etag >= epochGapMin {
-		t.history = nil // the etags that an epoch skips are no progress
+		t.history = nil // the etags that an epoch skips are not progress
 	}
 	if n := len(t.history); n == 0 || confirmed > t.history[n-1].etag {
 		t.history = append(t.history, progress{at: now, etag: confirmed})

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter"
 )
 
-// While all copies reach each other, less than one change in a hundred comes to a copy that has it, and as few bytes.
+// While all replicas are connected, less than 1% of the received changes and bytes are duplicates.
 func TestSet_NothingCrossesTwice(t *testing.T) {
 	tiertest.Medium(t)
 	inBubble(t, 3, func(g *group) {

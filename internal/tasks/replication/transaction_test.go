@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// putTogether writes documents with a prefix in one transaction.
+// putBatch writes n documents with an ID prefix in one transaction.
 func (c *copyOf) putTogether(t *testing.T, prefix string, n, bytes int) {
 	t.Helper()
 	batch := &database.Batch{Failed: -1}
@@ -38,7 +38,8 @@ func (c *copyOf) count(t *testing.T, prefix string) (n int) {
 	return n
 }
 
-// What one transaction has written is there at once on the others, also where batches end because they are long. Beyond 16 MiB it comes in parts.
+// A transaction becomes visible atomically on other replicas, even if it exceeds the normal batch
+// size. Only transactions over 16 MiB are split.
 func TestSet_TransactionsArriveWhole(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {

@@ -41,8 +41,8 @@ func (s *Set) appliedTransactions() string {
 }
 
 // learnTransactions records that a replica has sent its results of the transactions in the change
-// vector text, and learns the transactions for which all replicas have. known is what this replica
-// knows already.
+// vector text. It then adds to the known vector the transactions for which all replicas have done
+// so. known is this replica's current known vector.
 func (s *Set) learnTransactions(ctx context.Context, replica, text string, known changevector.Vector) error {
 	sent, err := parse(text)
 	if err != nil || len(sent) == 0 {
@@ -61,7 +61,7 @@ func (s *Set) learnTransactions(ctx context.Context, replica, text string, known
 		return err
 	}
 	s.mu.Lock()
-	close(s.bell) // the sessions pass on what this replica knows now
+	close(s.bell) // wake the sessions, so that they send the new known vector
 	s.bell = make(chan struct{})
 	s.mu.Unlock()
 	return s.settleNow(ctx)

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// decideEverywhere applies a cluster-wide transaction on every replica.
+// applyClusterTxEverywhere applies a cluster-wide transaction on every replica.
 func (g *group) decideEverywhere(index int64, writes ...database.DecidedWrite) {
 	g.t.Helper()
 	for i := range g.copies {
@@ -91,7 +91,8 @@ func TestSet_ClusterWideTombstoneDoesNotDeleteSuccessor(t *testing.T) {
 	})
 }
 
-// A replica whose log is replayed from an older state meets transactions that it knows already.
+// A replica whose log is replayed from an older state encounters transactions that it already
+// knows.
 func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t, g := w.t, w.add(2)

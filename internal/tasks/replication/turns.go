@@ -2,14 +2,15 @@ package replication
 
 import "sync"
 
-// turns is what many may hold together, or one alone. It is a sync.RWMutex for those who keep it while they wait for a disk or for another node: a test in virtual time sees
-// who waits for them, and lets time pass.
+// rwLock is a readers-writer lock for holders that wait for a disk or another node. Unlike
+// sync.RWMutex it is built on sync.Cond, so testing/synctest sees its waiters as blocked and can
+// advance virtual time.
 type turns struct {
-	mu     sync.Mutex // guards what follows
+	mu     sync.Mutex // guards the fields below
 	moved  sync.Cond
 	shared int
 	alone  bool
-	asked  int // those who want it alone, before whom nobody else shares it
+	asked  int // waiting writers take precedence over new readers
 }
 
 func newTurns() *turns {
@@ -18,7 +19,7 @@ func newTurns() *turns {
 	return t
 }
 
-// share waits for a part, and returns what gives it back.
+// rlock acquires the lock for reading, and returns a function that releases it.
 func (t *turns) share() (done func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -29,7 +30,7 @@ func (t *turns) share() (done func()) {
 	return func() { t.change(func() { t.shared-- }) }
 }
 
-// take waits for the whole, and returns what gives it back.
+// lock acquires the lock exclusively, and returns a function that releases it.
 func (t *turns) take() (done func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

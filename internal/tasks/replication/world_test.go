@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// world is some groups, and lines between them, in a bubble.
+// world is a set of groups with external replication tasks between them, in a synctest bubble.
 type world struct {
 	t      *testing.T
 	groups []*group
@@ -50,7 +50,7 @@ func (w *world) cutAll() {
 	}
 }
 
-// add opens a group of n copies, after the options have changed it.
+// add applies the options to a new group, and opens it with n replicas.
 func (w *world) add(n int, options ...func(*group)) *group {
 	w.t.Helper()
 	g := &group{t: w.t, heldMax: 1e6, base: 1000 * (len(w.groups) + 1)}
@@ -61,13 +61,13 @@ func (w *world) add(n int, options ...func(*group)) *group {
 	return g
 }
 
-// line is a task of one group that dials another.
+// externalTask is a task of one group that dials another group.
 type line struct {
 	from, to      *group
 	dials, serves replication.Session
 	stop          context.CancelFunc
 	running       sync.WaitGroup
-	errs          [2]error // of the last session, on the side that dials and the other
+	errs          [2]error // errors of the last session, on the client side and on the server side
 }
 
 func flow(t *testing.T, paths ...string) *replication.Flow {
@@ -80,7 +80,7 @@ func flow(t *testing.T, paths ...string) *replication.Flow {
 	return &replication.Flow{Paths: parsed}
 }
 
-// replicate makes an external replication, which is not connected yet.
+// replicate creates an external replication task, which is not connected yet.
 func (w *world) replicate(from, to *group) *line {
 	l := &line{from: from, to: to, dials: replication.Session{Link: fmt.Sprint(len(w.lines)), Send: flow(w.t)}, serves: replication.Session{Receive: flow(w.t)}}
 	from.link(replication.Link{Name: l.dials.Link, Sends: true})
@@ -88,7 +88,7 @@ func (w *world) replicate(from, to *group) *line {
 	return l
 }
 
-// sink makes a sink for both directions, whose paths the hub limits.
+// sink creates a two-way sink whose paths the hub limits.
 func (w *world) sink(sink, hub *group, paths ...string) *line {
 	l := w.replicate(sink, hub)
 	l.dials.Receive = flow(w.t)
@@ -104,7 +104,7 @@ func (g *group) link(l replication.Link) {
 	}
 }
 
-// connect runs a session between two copies, in place of the one before.
+// connect starts a session between two replicas, replacing the previous session.
 func (l *line) connect(from, to int) *line {
 	l.cut()
 	var ctx context.Context
@@ -124,7 +124,7 @@ func (l *line) cut() {
 	l.running.Wait()
 }
 
-// status is what a copy of the side that dials says.
+// status returns the peer status on a replica of the dialing group.
 func (l *line) status(number int) replication.PeerStatus {
 	l.from.t.Helper()
 	peers := l.from.copies[number].set.Peers(l.dials.Link)
@@ -134,7 +134,7 @@ func (l *line) status(number int) replication.PeerStatus {
 	return peers[0]
 }
 
-// rows returns how many have crossed the line in each direction.
+// rows returns the number of rows transferred in each direction.
 func (l *line) rows() (out, back int64) {
 	for i := range l.from.copies {
 		out, back = out+l.status(i).Sent.Rows, back+l.status(i).Received.Rows
@@ -158,7 +158,8 @@ func settle() { pass(10 * time.Second) }
 
 var vectors = regexp.MustCompile(`[A-Z]+:\d+-[\w+/]{22}(, [A-Z]+:\d+-[\w+/]{22})*`)
 
-// lines is what a copy has, in the terms of all groups: only of documents that have a prefix, and with their revisions if wanted.
+// dumpLines returns the replica's content in a form that is comparable across groups. It includes
+// only documents with the given ID prefix, and their revisions if requested.
 func (c *copyOf) lines(t *testing.T, prefix string, revisions bool) (lines []string) {
 	t.Helper()
 	owner := ""
@@ -166,7 +167,8 @@ func (c *copyOf) lines(t *testing.T, prefix string, revisions bool) (lines []str
 		if strings.HasPrefix(line, " ") {
 			line = owner + line
 		}
-		line = strings.ReplaceAll(line, "Pulse", "pulse") // in a ring, groups that made a series at once may keep their own casing
+		// in a ring, groups that created a series concurrently may each keep their own casing
+		line = strings.ReplaceAll(line, "Pulse", "pulse")
 		owner, _, _ = strings.Cut(line, " ")
 		if !strings.HasPrefix(owner, prefix) || !revisions && strings.Contains(line, " revision ") {
 			continue
@@ -181,7 +183,7 @@ func (c *copyOf) lines(t *testing.T, prefix string, revisions bool) (lines []str
 	return lines
 }
 
-// wantSame compares all copies of some groups.
+// wantSame checks that all replicas of the given groups have the same content.
 func (w *world) wantSame(prefix string, revisions bool, groups ...*group) []string {
 	w.t.Helper()
 	want := groups[0].copies[0].lines(w.t, prefix, revisions)
@@ -195,7 +197,7 @@ func (w *world) wantSame(prefix string, revisions bool, groups ...*group) []stri
 	return want
 }
 
-// wantIDs compares the documents of all copies of a group with a list.
+// wantIDs checks that every replica of the group has exactly the given documents.
 func (g *group) wantIDs(want ...string) {
 	g.t.Helper()
 	for _, c := range g.copies {
@@ -226,7 +228,8 @@ func (c *copyOf) do(t *testing.T, cmd database.Command) {
 	must(t, c.db.Do(t.Context(), cmd))
 }
 
-// clean forgets what may be, and returns how many traces of deletes are left on each copy.
+// purgeAndCount purges all tombstones that may be purged, and returns the number left on each
+// replica.
 func (g *group) clean() (left []int64) {
 	g.t.Helper()
 	for _, c := range g.copies {
@@ -243,7 +246,7 @@ func (g *group) clean() (left []int64) {
 
 func (g *group) wantTombstones(want int64) {
 	g.t.Helper()
-	pass(25 * time.Second) // links within the group tell the feed rarely
+	pass(25 * time.Second) // links within the group advance their consumers only infrequently
 	if left := g.clean(); slices.Min(left) != want || slices.Max(left) != want {
 		g.t.Errorf("the copies of group %d keep %v tombstones, want %d", g.base, left, want)
 	}

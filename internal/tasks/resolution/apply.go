@@ -19,14 +19,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// conflict is a document with its versions, which lie in memory of their own.
+// conflict is a document with its conflicting versions. The versions are copies, and outlive the
+// transaction.
 type conflict struct {
 	id       string
 	versions []docstore.Version
-	vector   string // over which a write decides
+	vector   string // merged vector of the versions, which the resolving write expects
 }
 
-// Database is a *database.DB, or one that checks something before each write.
+// Database is a *database.DB, or a wrapper that runs a check before each write.
 type Database interface {
 	Store() *bundle.Store
 	View(read func(*storage.ReadTx) error) error
@@ -34,15 +35,19 @@ type Database interface {
 	Scripts() (*script.Engine, script.Limits)
 }
 
-// Resolver resolves the conflicts of a database that a configuration decides. For one goroutine.
+// Resolver resolves those conflicts of a database that its configuration covers. It is not safe for
+// concurrent use.
 type Resolver struct {
 	DB     Database
 	Config *Configuration
 
-	After int64 // etag of the last version that it has looked at: a conflict that stays costs nothing until its next version comes
+	// etag of the last version examined; an unresolved conflict is not examined again until it gets
+	// a new version
+	After int64
 }
 
-// Pass looks at the conflicts with new versions, and returns how many it has resolved. A script that fails does not end the pass; the error tells of the first one.
+// Pass examines the conflicts that have new versions, and returns the number that it resolved. A
+// failing script does not end the pass; the returned error describes the first failure.
 func (r *Resolver) Pass(ctx context.Context) (done int64, failed error) {
 	for {
 		found, etag, err := r.next()
@@ -51,7 +56,7 @@ func (r *Resolver) Pass(ctx context.Context) (done int64, failed error) {
 		}
 		resolved, err := r.resolve(ctx, found)
 		if err != nil && (ctx.Err() != nil || fault.Of(err) == fault.Unavailable) {
-			return done, err // not the script's fault: the next pass tries again
+			return done, err // not the script's fault, so the next pass retries
 		}
 		if err != nil && failed == nil {
 			failed = fmt.Errorf("the script did not resolve document %q: %w", found.id, err)
@@ -69,7 +74,7 @@ func (r *Resolver) Pass(ctx context.Context) (done int64, failed error) {
 	}
 }
 
-// next reads the conflict of the next version; nil if there is none.
+// next returns the conflict that has the next version after r.After, or nil if there is none.
 func (r *Resolver) next() (found *conflict, etag int64, err error) {
 	err = r.DB.View(func(tx *storage.ReadTx) error {
 		for v, err := range r.DB.Store().VersionsSince(tx, r.After) {
@@ -115,7 +120,7 @@ func (c *conflict) dropObsolete() {
 	}
 }
 
-// resolve writes the only version that is left, or else runs the script.
+// resolve writes the only remaining version, or runs the script if there are several.
 func (r *Resolver) resolve(ctx context.Context, found *conflict) (resolved bool, err error) {
 	if len(found.versions) > 1 {
 		return r.byScript(ctx, found)
@@ -124,7 +129,8 @@ func (r *Resolver) resolve(ctx context.Context, found *conflict) (resolved bool,
 	return err == nil, err
 }
 
-// byScript lets the script of the collection decide, if there is one. A document that all have deleted stays deleted.
+// resolveByScript resolves a conflict with the collection's script, if there is one. A document
+// whose versions are all deletes stays deleted.
 func (r *Resolver) byScript(ctx context.Context, found *conflict) (resolved bool, err error) {
 	var data jsondoc.Doc
 	if living := slices.IndexFunc(found.versions, func(v docstore.Version) bool { return !v.Deleted }); living >= 0 {
@@ -143,7 +149,7 @@ func (r *Resolver) byScript(ctx context.Context, found *conflict) (resolved bool
 	return err == nil, err
 }
 
-// inCollection puts the result of a script into a collection, unless it names one.
+// withCollection sets the collection of a script's result, unless the result already names one.
 func inCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
 	if data == nil || data.Root().Kind() != jsondoc.Object || collection == docstore.EmptyCollection {
 		return data, nil
@@ -164,7 +170,7 @@ func inCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
 	return jsondoc.Parse(append(append(text, metadata...), "}}"...))
 }
 
-// write puts data in the place of all versions; without data it deletes the document.
+// write replaces all versions with data. If data is empty, it deletes the document.
 func (r *Resolver) write(ctx context.Context, found *conflict, data jsondoc.Doc) error {
 	var cmd database.Command = &database.Put{In: docstore.Put{ID: found.id, Expected: docstore.At(found.vector), Data: data, Automatic: true}}
 	if len(data) == 0 {
@@ -172,12 +178,12 @@ func (r *Resolver) write(ctx context.Context, found *conflict, data jsondoc.Doc)
 	}
 	err := r.DB.Do(ctx, cmd)
 	if _, moved := errors.AsType[*docstore.ConflictError](err); moved {
-		return nil // somebody was quicker, or another version has come, which has its own turn
+		return nil // the conflict was resolved concurrently, or has a new version that will be examined later
 	}
 	return err
 }
 
-// scriptFor returns the script of a collection in which one of the versions is.
+// scriptFor returns the script of the first version's collection that has one, or "".
 func (c *Configuration) scriptFor(found *conflict) string {
 	for i := range found.versions {
 		if text := c.script(found.versions[i].Collection); text != "" {
@@ -187,7 +193,8 @@ func (c *Configuration) scriptFor(found *conflict) string {
 	return ""
 }
 
-// latest returns the version that was written last. Of two that were written together it is the same one on all nodes.
+// latest returns the most recently modified version. Ties are broken by change vector, so all nodes
+// choose the same one.
 func latest(versions []docstore.Version) *docstore.Version {
 	best := &versions[0]
 	for i := range versions {
@@ -198,10 +205,10 @@ func latest(versions []docstore.Version) *docstore.Version {
 	return best
 }
 
-// deletion is what a script returns for a document that is to be deleted.
+// deleteResult is the value that a script returns to delete the document.
 const deletion = `{"@delete":true}`
 
-// names has those ready that scripts use, on a line of its own.
+// scriptPrelude declares the variables that scripts use. It takes exactly one line.
 const names = "const docs = args.docs, hasTombstone = args.hasTombstone, resolveToTombstone = args.resolveToTombstone;\n"
 
 func compile(engine *script.Engine, text string) (*script.Program, error) {
@@ -209,7 +216,8 @@ func compile(engine *script.Engine, text string) (*script.Program, error) {
 	return p, placed(err)
 }
 
-// placed has an error of a script name the place in what somebody has written.
+// adjustErrorPosition removes scriptPrelude from the position and source of a script error, so that
+// they refer to the user's code.
 func placed(err error) error {
 	if e, ok := errors.AsType[*script.ParseError](err); ok && e.Line > 1 {
 		moved := *e
@@ -224,7 +232,8 @@ func placed(err error) error {
 	return err
 }
 
-// run returns what a script makes of the versions: no data for a deletion. It is not decided when the script returns nothing.
+// runScript runs a resolution script on the versions, and returns the resolved document, or nil
+// data for a delete. decided is false if the script returns nothing.
 func run(ctx context.Context, db Database, text string, versions []docstore.Version) (data jsondoc.Doc, decided bool, err error) {
 	engine, limits := db.Scripts()
 	if engine == nil {

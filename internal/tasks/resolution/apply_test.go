@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// conflict brings a document into conflict with an older version; without a text that is a delete.
+// addConflict puts a document in conflict with an older version. An empty text makes that version a
+// delete.
 func conflict(t *testing.T, db *databasetest.DB, id, text string) {
 	t.Helper()
 	v := docstore.Version{Document: docstore.Document{ID: id, ChangeVector: "Z:1-AAAAAAAAAAAAAAAAAAAAAA", LastModified: time.Unix(1, 0), Collection: "Carts"}, Deleted: text == ""}
@@ -31,7 +32,7 @@ func conflict(t *testing.T, db *databasetest.DB, id, text string) {
 	}
 }
 
-// A counter that was added later does not make a body the latest one, for scripts either.
+// Adding a counter later does not make a version's body the latest one, not even as scripts see it.
 func TestPass_ComparesTimesOfBodies(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()

@@ -8,9 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// Configuration is the member ConflictSolverConfig of a database's record.
+// Configuration is the ConflictSolverConfig field of a database record.
 type Configuration struct {
-	// ResolveToLatest lets the latest version win where no script decides. Without it, such conflicts stay until somebody resolves them.
+	// ResolveToLatest makes the latest version win if no script resolves a conflict; nil means
+	// true. If it is false, such conflicts remain until a user resolves them.
 	ResolveToLatest     *bool
 	ResolveByCollection map[string]Script
 }
@@ -18,7 +19,8 @@ type Configuration struct {
 // Script resolves the conflicts of a collection.
 type Script struct{ Script string }
 
-// Parse reads a configuration; nil when there is none: then the latest version wins.
+// Parse parses a configuration. It returns nil if there is none, in which case the latest version
+// wins.
 func Parse(text []byte) (*Configuration, error) {
 	if len(text) == 0 || string(text) == "null" {
 		return nil, nil
@@ -35,7 +37,7 @@ func Parse(text []byte) (*Configuration, error) {
 	return &c, nil
 }
 
-// Check compiles the scripts. The error says what is wrong with one.
+// Check compiles the scripts, and returns a *ConfigurationError if one is invalid.
 func (c *Configuration) Check(engine *script.Engine) error {
 	for _, s := range c.ResolveByCollection {
 		if _, err := compile(engine, s.Script); err != nil {
@@ -45,7 +47,8 @@ func (c *Configuration) Check(engine *script.Engine) error {
 	return nil
 }
 
-// Kept says which conflicts a replica keeps that receives a concurrent version.
+// Kept returns which conflicts a replica must keep, instead of resolving them when it receives a
+// concurrent version.
 func (c *Configuration) Kept() *docstore.KeptConflicts {
 	if c == nil {
 		return nil
@@ -59,7 +62,7 @@ func (c *Configuration) Kept() *docstore.KeptConflicts {
 
 func (c *Configuration) latest() bool { return c.ResolveToLatest == nil || *c.ResolveToLatest }
 
-// script returns the one of a collection, in any casing.
+// script returns the script of a collection, whose name is case-insensitive, or "".
 func (c *Configuration) script(collection string) string {
 	for name, s := range c.ResolveByCollection {
 		if string(docstore.Folded(name)) == string(docstore.Folded(collection)) {

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Open counts the documents that are in conflict, up to most, and tells since when the oldest of those is.
+// CountConflicts counts the documents in conflict, up to limit, and returns the time since which
+// the oldest of them has been in conflict.
 func Open(db *database.DB, most int64) (count int64, since time.Time, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for versions, err := range db.Store().InConflict(tx, "") {

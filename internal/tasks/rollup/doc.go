@@ -1,6 +1,8 @@
-// Package rollup applies the policies of time series to one open database: it rolls up what is over, and removes what is too old.
+// Package rollup applies the time series policies of one open database: it aggregates completed
+// time frames, and removes entries that are past their retention time.
 //
-// Start at Apply (pass.go), which does all that is due at one moment; package job calls it as often as the configuration says. What a
-// policy makes of a series is said in package timeseries, and done by the command database.ApplySeriesPolicies, in bounded parts, so that
-// other writes go on in between.
+// Start at Apply (pass.go), which does all the work that is due at one time. Package job calls it
+// at the configured interval. Package timeseries defines what a policy does to a series, and the
+// command database.ApplySeriesPolicies carries it out in bounded steps, so that other writes can
+// proceed in between.
 package rollup

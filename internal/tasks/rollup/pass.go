@@ -12,18 +12,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// dueMax is how many series are looked up at once, before the first of them is worked on: some hundred bytes each.
+// dueBatchMax limits the due series that are looked up before they are processed. Each takes a few
+// hundred bytes.
 const dueMax = 1024
 
-// Database is a *database.DB, or one that checks something before each write.
+// Database is a *database.DB, or a wrapper that runs a check before each write.
 type Database interface {
 	Store() *bundle.Store
 	View(read func(*storage.ReadTx) error) error
 	Do(ctx context.Context, cmd database.Command) error
 }
 
-// Apply does everything that the policies of c have to do at now, and returns in how many series it was. A series that fails does not stop the others; errors of all are joined.
-// It ends early with ctx.
+// Apply does all the work that the policies of c require at time now, and returns the number of
+// series processed. A failing series does not stop the others, and all errors are joined. Apply
+// stops early if ctx is canceled.
 func Apply(ctx context.Context, db Database, c *timeseries.Configuration, now time.Time) (done int64, err error) {
 	at := timeseries.InstantOf(now)
 	var failed []error
@@ -50,7 +52,8 @@ func Apply(ctx context.Context, db Database, c *timeseries.Configuration, now ti
 	}
 }
 
-// dueAfter returns the next series that have something due, behind last; nil begins with the first.
+// dueAfter returns the next batch of series with due work after last, or from the first series if
+// last is nil.
 func dueAfter(db Database, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record) (due []seriesstore.Record, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for r, err := range db.Store().DueSeries(tx, c, now, last) {
@@ -66,7 +69,7 @@ func dueAfter(db Database, c *timeseries.Configuration, now timeseries.Instant, 
 	return due, err
 }
 
-// applyTo works on one series until nothing is due, a transaction at a time.
+// applyTo processes one series, one transaction at a time, until no more work is due.
 func applyTo(ctx context.Context, db Database, c *timeseries.Configuration, now timeseries.Instant, r *seriesstore.Record) error {
 	cmd := database.ApplySeriesPolicies{ID: r.Document, Name: r.Name, Policies: c, Now: now, More: true}
 	for cmd.More {

@@ -28,10 +28,10 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// begin is a full hour, so that frames begin with it.
+// baseTime is a full hour, so that frames start at it.
 var begin = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
-// node is a database with one document, and a clock.
+// node is a test database with one document and a fake clock.
 type node struct {
 	*databasetest.DB
 	t rapid.TB
@@ -97,7 +97,8 @@ const ever = `{"Value":2147483647,"Unit":"None"}`
 
 func second(at time.Time) timeseries.Instant { return timeseries.InstantOf(at) }
 
-// bruteForce sums up what was ever written, frame by frame: those that are over at until, and of which some part is not before from.
+// bruteForce aggregates all entries ever written, frame by frame. It includes the frames that are
+// complete at until and do not end before from.
 func bruteForce(all map[timeseries.Instant]float64, length timeseries.Instant, from, until timeseries.Instant) (want []timeseries.Entry) {
 	for _, at := range slices.Sorted(maps.Keys(all)) {
 		start, v := at-at%length, all[at]
@@ -114,7 +115,8 @@ func bruteForce(all map[timeseries.Instant]float64, length timeseries.Instant, f
 	return want
 }
 
-// TestApply_EqualsBruteForce: whatever comes late, goes, or grows old, rollups are those of all entries that were ever there.
+// Despite late entries, deletes and retention, the rollups equal the aggregates of all entries that
+// were written and not deleted.
 func TestApply_EqualsBruteForce(t *testing.T) {
 	const rawKept, tensKept, minutesKept = 60, 600, 1200
 	rapid.Check(t, func(t *rapid.T) {
@@ -124,7 +126,7 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 		all := map[timeseries.Instant]float64{}
 		old := func(kept int) timeseries.Instant { return second(n.Now().Add(-time.Duration(kept) * time.Second)) }
 		up := func(at, length timeseries.Instant) timeseries.Instant { return (at + length - 1) / length * length }
-		// writable draws a time of which nothing has been removed yet
+		// writable draws a time whose frames retention has not touched yet.
 		writable := func(t *rapid.T, name string) timeseries.Instant {
 			from := max(up(old(rawKept), 10_000), up(old(tensKept), 60_000))
 			return from + timeseries.Instant(rapid.IntRange(0, 70).Draw(t, name))*1000
@@ -162,7 +164,7 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 	})
 }
 
-// TestApply_FollowsAnotherPolicyOfTheSameName: what was rolled up by the old one is made anew.
+// If a policy is replaced by another with the same name, its rollups are recomputed.
 func TestApply_FollowsAnotherPolicyOfTheSameName(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()
@@ -181,8 +183,8 @@ func TestApply_FollowsAnotherPolicyOfTheSameName(t *testing.T) {
 	n.want("HR@Some", bruteForce(all, 60_000, 0, second(n.Now())))
 }
 
-// TestApply_ForgetsWhatWasDeletedWhole: of a series that somebody has deleted nothing stays in others, but for what was rolled up of entries that
-// were too old already.
+// Deleting a whole series also deletes its rollups, except for those of entries that retention had
+// already removed.
 func TestApply_ForgetsWhatWasDeletedWhole(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()
@@ -207,7 +209,8 @@ func TestApply_ForgetsWhatWasDeletedWhole(t *testing.T) {
 	}))
 }
 
-// TestApply_ForgetsWhatWasDeletedBeforeItsFirstPass: a copy has series with what they were rolled up into elsewhere. That follows them from the beginning.
+// An imported series comes with rollups that were computed elsewhere. They track changes to the
+// series even before the first pass.
 func TestApply_ForgetsWhatWasDeletedBeforeItsFirstPass(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()
@@ -223,7 +226,7 @@ func TestApply_ForgetsWhatWasDeletedBeforeItsFirstPass(t *testing.T) {
 	n.want("HR@ByTen", []timeseries.Entry{at(0, 1, 1, 1, 1, 1, 1), at(80, 2, 2, 2, 2, 2, 1)})
 }
 
-// TestApply_RollsUpManyFramesInParts: more frames than one transaction takes, and all of them.
+// All frames are rolled up, even if they need several transactions.
 func TestApply_RollsUpManyFramesInParts(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()
@@ -247,7 +250,7 @@ func TestApply_RollsUpManyFramesInParts(t *testing.T) {
 	}
 }
 
-// TestApply_RemovesManyDeadSegments: more of them than one transaction takes, before the first entry that is too old.
+// Dead segments before the first expired entry are removed, even if they need several transactions.
 func TestApply_RemovesManyDeadSegments(t *testing.T) {
 	n := open(t)
 	defer n.MustClose()

@@ -8,25 +8,26 @@ import (
 	"time"
 )
 
-// Strategy says how a worker gets along with others.
+// Strategy determines how a worker shares a subscription with other workers.
 type Strategy string
 
-// The strategies.
+// The strategies of a worker.
 const (
-	OpenIfFree  Strategy = "OpenIfFree"  // alone, or not at all
-	TakeOver    Strategy = "TakeOver"    // alone, in the place of a worker that has opened or waited
-	WaitForFree Strategy = "WaitForFree" // alone, when those before it have left
-	Concurrent  Strategy = "Concurrent"  // beside other concurrent workers
+	OpenIfFree  Strategy = "OpenIfFree"  // exclusive; refused if another worker is connected
+	TakeOver    Strategy = "TakeOver"    // exclusive; replaces an OpenIfFree or WaitForFree worker
+	WaitForFree Strategy = "WaitForFree" // exclusive; waits until the earlier workers have left
+	Concurrent  Strategy = "Concurrent"  // shared with other Concurrent workers
 )
 
-// WorkerOptions is what a worker says of itself.
+// WorkerOptions holds the options that a worker connects with.
 type WorkerOptions struct {
-	ID       string   // empty: one is made
-	Strategy Strategy // empty: OpenIfFree
-	MaxDocs  int      // in a batch; 0: BatchDocsDefault. More than BatchDocsMax is taken for that
-	// CloseWhenNoDocsLeft ends the worker when nothing is left to read, in flight or waiting for a retry.
+	ID       string   // generated if empty
+	Strategy Strategy // OpenIfFree if empty
+	MaxDocs  int      // per batch; 0 means BatchDocsDefault; capped at BatchDocsMax
+	// CloseWhenNoDocsLeft ends the worker when no document is unread, in flight or waiting for a
+	// retry.
 	CloseWhenNoDocsLeft bool
-	Protocol, Address   string // for the status
+	Protocol, Address   string // shown in the status
 }
 
 func (o *WorkerOptions) check(name string) error {
@@ -41,7 +42,7 @@ func (o *WorkerOptions) check(name string) error {
 	return nil
 }
 
-// verdict is what becomes of a worker that connects.
+// admissionResult is the decision about a connecting worker.
 type verdict int
 
 const (
@@ -51,7 +52,8 @@ const (
 	replaces
 )
 
-// admission decides about a newcomer. present is the strategy of those who have the subscription; empty when nobody has.
+// decideAdmission decides about a new worker. incumbent is the strategy of the workers that have
+// the subscription, or empty if there are none.
 func admission(newcomer, present Strategy) verdict {
 	switch {
 	case present == "", newcomer == Concurrent && present == Concurrent:
@@ -64,7 +66,7 @@ func admission(newcomer, present Strategy) verdict {
 	return refused
 }
 
-// admit takes a worker in, or puts it in line.
+// admit accepts a worker, puts it on standby, or refuses it.
 func (r *run) admit(o WorkerOptions, kind workerKind) (*Worker, error) {
 	h := r.hub
 	o.Strategy, o.MaxDocs = cmp.Or(o.Strategy, OpenIfFree), min(cmp.Or(o.MaxDocs, BatchDocsDefault), BatchDocsMax)
@@ -108,7 +110,7 @@ func (r *run) admit(o WorkerOptions, kind workerKind) (*Worker, error) {
 	return w, nil
 }
 
-// present returns a worker by whose strategy newcomers are judged; nil if there is none.
+// incumbentLocked returns the worker against whose strategy new workers are checked, or nil.
 func (r *run) present() *Worker {
 	switch {
 	case r.isTakenOver():
@@ -119,7 +121,8 @@ func (r *run) present() *Worker {
 	return nil
 }
 
-// isTakenOver tells whether the worker is about to be replaced. It gets no further batch.
+// isTakeOverPendingLocked reports whether the current worker is about to be replaced. It then gets
+// no further batch.
 func (r *run) isTakenOver() bool { return len(r.line) > 0 && r.line[0].o.Strategy == TakeOver }
 
 func (r *run) accept(w *Worker) {
@@ -127,7 +130,8 @@ func (r *run) accept(w *Worker) {
 	close(w.admitted)
 }
 
-// moveLine lets the first in line in, if its time has come.
+// promoteStandbyLocked accepts the first standby worker if the subscription is free, and ends a
+// current worker that has to make way for it.
 func (r *run) moveLine() {
 	if len(r.line) == 0 || r.err != nil {
 		return
@@ -141,12 +145,12 @@ func (r *run) moveLine() {
 	switch w := r.workers[0]; {
 	case r.isTakenOver() && (w.flight == nil || w.flight.sentAt.IsZero()):
 		w.end(r.takenOverBy(r.line[0]))
-	case w.overdue && w.o.Strategy != Concurrent: // else a worker that hangs would keep its standby waiting for ever
+	case w.overdue && w.o.Strategy != Concurrent: // otherwise a hung worker would keep its standby waiting forever
 		w.end(&ClosedError{Name: r.def.Name, Reason: "the worker missed the visibility timeout, and another one was waiting", CanReconnect: true})
 	}
 }
 
-// replace ends a worker that has not acknowledged its batch in time to be taken over.
+// replace ends a worker that did not acknowledge its batch within takeOverWait.
 func (r *run) replace(old, newcomer *Worker) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
@@ -159,5 +163,6 @@ func (r *run) takenOverBy(w *Worker) error {
 	return &InUseError{Name: r.def.Name, Reason: w.describe() + " has taken it over"}
 }
 
-// everyone returns those in line and then those admitted: ended in this order, nobody is let in on the way.
+// allWorkersLocked returns the standby workers followed by the accepted ones. If they are ended in
+// this order, no standby worker is promoted in the process.
 func (r *run) everyone() []*Worker { return slices.Concat(r.line, r.workers) }

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// arrival is a call of Connect that may wait.
+// pendingConnect is a call of Connect that may block.
 type arrival struct {
 	worker *worker
 	err    error
@@ -120,7 +120,7 @@ func TestConnect_TakeOverWaitsForTheBatch(t *testing.T) {
 		_ = wantError[*subscription.InUseError](t, old.Err(), "taken it over")
 		next.worker.Close()
 
-		k.connect(workerOptions{}).want("b") // and hangs
+		k.connect(workerOptions{}).want("b") // and never acknowledges
 		next = k.arrive(t.Context(), subscription.TakeOver)
 		pass(2 * time.Second)
 		wantArrivals(t, "accepted", next)
@@ -158,7 +158,8 @@ func TestConnect_WaitsForTheClaim(t *testing.T) {
 func TestRun_TellsWorkersWhyItHasEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
-		// f returns what a worker is told, which one in line is told too.
+		// f returns the error that ends a worker after change, and checks that a standby worker
+		// gets the same one.
 		f := func(name string, change func(def state.Subscription)) error {
 			t.Helper()
 			k := n.create(name, "from Orders", options{}).start()
@@ -228,7 +229,7 @@ func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 		w := &worker{Worker: <-workers, t: t}
 		wantArrivals(t, "in use", k.arrive(t.Context(), subscription.TakeOver))
 
-		// A target that is down counts against no document.
+		// An unreachable target counts against no document.
 		for range 3 {
 			w.want("a b").Report(errors.New("target is down"))
 			pass(time.Minute)

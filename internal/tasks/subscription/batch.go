@@ -2,24 +2,26 @@ package subscription
 
 import "time"
 
-// Batch is what a worker gets at once. It is not to be changed. The bytes of its items are used again when it is acknowledged and the worker's Next is called.
+// Batch is a set of documents that is sent to a worker at once. It must not be modified. The memory
+// of its items is reused once it has been acknowledged and the worker calls Next.
 type Batch struct {
-	ID    string // no other batch of the database has had it
+	ID    string // unique among all batches of the database
 	Items []Item
-	// The JSON objects of the official messages with these names; nil where there is nothing to send.
+	// The JSON objects for the official clients' messages of the same names. Each is nil if there
+	// is nothing to send.
 	Includes, CounterIncludes, IncludedCounterNames, TimeSeriesIncludes []byte
 }
 
 // Item is one document of a batch.
 type Item struct {
 	ID, ChangeVector string
-	Data             []byte // JSON, with @metadata
-	Exception        string // the query's script has failed for this document, and Data has metadata only
-	Try              int    // 1 for the first delivery of this version that the owner knows of
+	Data             []byte // JSON, including @metadata
+	Exception        string // set if the query's script failed for this document; Data then has only the metadata
+	Try              int    // delivery attempt of this version as far as the owner knows, starting at 1
 }
 
-// Failure names a document of a batch that a worker could not handle.
+// Failure identifies a document of a batch that a worker could not process.
 type Failure struct {
 	ID, Error  string
-	RetryAfter time.Duration // 0: as the subscription says
+	RetryAfter time.Duration // 0 means the subscription's backoff
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// AppendJSON appends the item as workers get it over HTTP, and webhooks.
+// AppendJSON appends the item in the form that HTTP workers and webhooks receive.
 func (item *Item) AppendJSON(dst []byte) []byte {
 	dst = append(append(dst, `{"Item":`...), item.Data...)
 	dst = strconv.AppendInt(append(dst, `,"Try":`...), int64(item.Try), 10)
@@ -16,7 +16,8 @@ func (item *Item) AppendJSON(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// AppendIncludes appends a member of a JSON object for each kind of includes that the batch has, each after a comma.
+// AppendIncludes appends a JSON property, preceded by a comma, for each kind of includes that the
+// batch has.
 func (b *Batch) AppendIncludes(dst []byte) []byte {
 	add := func(name string, value []byte) {
 		if value != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// BenchmarkCatchUp has workers that do nothing take a backlog, without a socket and a cluster.
+// BenchmarkCatchUp measures no-op workers consuming a backlog, without a socket or a cluster.
 func BenchmarkCatchUp(b *testing.B) {
 	const docs = 50_000
 	n := plainNode(b)
@@ -48,13 +48,14 @@ func BenchmarkCatchUp(b *testing.B) {
 	}
 }
 
-// BenchmarkCommitToWorker measures from the start of a write to memory until Next returns it.
+// BenchmarkCommitToWorker measures the latency from the start of an in-memory write until Next
+// returns the document.
 func BenchmarkCommitToWorker(b *testing.B) {
 	n := plainNode(b)
 	w := n.orders(options{}).connect(workerOptions{})
 	var took []time.Duration
 	for b.Loop() {
-		w.want("") // it asks, and waits
+		w.want("") // leaves a request pending
 		began := time.Now()
 		n.put("a")
 		w.within(time.Minute)

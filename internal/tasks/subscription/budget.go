@@ -6,16 +6,17 @@ import (
 	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
-// Budget is the memory that all batches of a node share. Nobody waits for it: batches get smaller as it runs out, down to batchBytesMin or one document.
+// Budget limits the memory of all batches of a node. It never blocks: as it runs out, batches
+// shrink, down to batchBytesMin or a single document.
 type Budget struct {
 	*memory.Budget
-	buffers sync.Pool // of *[]byte
+	buffers sync.Pool // holds *[]byte
 }
 
-// NewBudget returns a budget of so many bytes.
+// NewBudget returns a Budget of the given size.
 func NewBudget(bytes int64) *Budget { return &Budget{Budget: memory.NewBudget(bytes)} }
 
-// grant takes the bytes for one batch.
+// grant reserves the memory for one batch, and returns its size in bytes.
 func (b *Budget) grant() int { return b.Grant(batchBytesMin, batchBytesMax) }
 
 func (b *Budget) buffer() []byte {
@@ -25,7 +26,7 @@ func (b *Budget) buffer() []byte {
 	return nil
 }
 
-// recycle takes a buffer that nobody reads any more.
+// recycle returns a buffer to the pool. The buffer must no longer be in use.
 func (b *Budget) recycle(buffer []byte) {
 	if cap(buffer) > 0 && cap(buffer) <= 2*batchBytesMax {
 		b.buffers.Put(&buffer)

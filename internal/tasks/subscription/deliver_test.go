@@ -60,7 +60,7 @@ func TestWorker_PositionPassesWhatDoesNotMatch(t *testing.T) {
 		}
 		n.put("c:ann")
 		w.want("c").Close()
-		n.put("c:bob") // it waits, and matches no more
+		n.put("c:bob") // c is queued, but no longer matches
 		k.connect(workerOptions{}).want("")
 	})
 }
@@ -118,7 +118,7 @@ func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
 		if data := with.want("a").batch.Items[0].Data; !strings.Contains(string(data), `"@deleted":true`) {
 			t.Errorf("got %s", data)
 		}
-		// A delete that waits for its retry outlasts its tombstone.
+		// A delete that waits for a retry is delivered even after its tombstone is purged.
 		with.ack("a")
 		forget := database.Forget{Most: 10}
 		forget.Upto.Tombstones = 100
@@ -138,7 +138,7 @@ func TestDelayed_DocumentComesOnceWhenItIsRefreshed(t *testing.T) {
 		k := n.create("delayed", "from Orders", options{Delayed: true}).start()
 		k.connect(workerOptions{}).want("now").ack().want("")
 		k.failOver()
-		n.put("later") // as the refresh does
+		n.put("later") // as the refresh job would
 		k.connect(workerOptions{}).want("later")
 	})
 }
@@ -192,7 +192,7 @@ func TestConcurrent_KeepsDocumentsAndKeysWithOneWorker(t *testing.T) {
 		three.want("c") // its share of the keys
 		one.want("a")
 
-		// What was confirmed ahead of the oldest batch does not come again.
+		// Documents confirmed ahead of the oldest batch are not delivered again.
 		n.put("e:w")
 		k.concurrent(10).want("e").ack()
 		k.failOver()
@@ -200,7 +200,8 @@ func TestConcurrent_KeepsDocumentsAndKeysWithOneWorker(t *testing.T) {
 	})
 }
 
-// However many documents do not match meanwhile, the position has room for what was confirmed ahead of the oldest batch.
+// The position has space for the documents confirmed ahead of the oldest batch, however many
+// unmatched documents lie between them.
 func TestConcurrent_ConfirmedAheadSurvivesASparseFilter(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores 40,000 documents")

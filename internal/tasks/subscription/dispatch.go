@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// dispatcher does what the queue of a run decides. It is one goroutine.
+// dispatcher carries out the decisions of a run's queue. It runs in a single goroutine.
 type dispatcher struct {
 	*run
 	source
@@ -24,14 +24,14 @@ type dispatcher struct {
 	saver  *saver
 	term   uint64
 
-	hasMoved   bool      // the position may be better than the one that the task has
-	advancedAt time.Time // when it was last given for that reason; by the monotonic clock
+	hasMoved   bool      // the cursor's position may be ahead of the task's
+	advancedAt time.Time // when the dispatcher last passed the position to the task; monotonic
 }
 
-// dispatch serves the workers of r until ctx ends or something fails.
+// dispatch serves the workers of r until ctx is canceled or an error occurs.
 func (r *run) dispatch(ctx context.Context) error {
 	select {
-	case <-r.bell: // the first worker
+	case <-r.bell: // the first worker has connected
 	case <-ctx.Done():
 		return nil
 	}
@@ -50,7 +50,9 @@ func (r *run) dispatch(ctx context.Context) error {
 	}
 	stop(nil)
 	saving.Wait()
-	_ = d.saver.advance() // for a planned move: by now the last rows need no list, which the next owner would wait for. The one before is as safe
+	// Help a planned move: by now a cut covers the last rows, so the next owner need not wait for
+	// individually listed versions. If this fails, the previous position is just as safe.
+	_ = d.saver.advance()
 	return context.Cause(ctx)
 }
 
@@ -81,7 +83,8 @@ func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
 	return d, nil
 }
 
-// step takes in what workers have answered, and then serves the one that has asked first, or waits for something to happen.
+// step applies the results of batches, and then serves the longest-waiting worker, or waits for an
+// event.
 func (d *dispatcher) step(ctx context.Context) error {
 	settled, ask := d.collect()
 	if err := d.takeIn(ctx, settled); err != nil {
@@ -108,13 +111,14 @@ func (d *dispatcher) step(ctx context.Context) error {
 	return d.wait(ctx, true)
 }
 
-// request is a worker's wish for a batch.
+// batchRequest is a worker's request for a batch.
 type request struct {
-	worker *Worker // nil: nobody has asked
+	worker *Worker // nil if no worker is waiting
 	size   int
-	among  int // so many workers share the documents
+	among  int // number of workers that share the documents
 }
 
+// collect takes the settled deliveries, and returns the request of the longest-waiting worker.
 func (d *dispatcher) collect() (settled []*flight, ask request) {
 	d.hub.mu.Lock()
 	defer d.hub.mu.Unlock()
@@ -130,10 +134,12 @@ func (d *dispatcher) collect() (settled []*flight, ask request) {
 	return settled, ask
 }
 
-// isPaced tells whether the size of the worker's batches follows its speed. With the largest batch for whoever comes first, several would be no faster than one.
+// isPaced reports whether the size of the worker's batches adapts to its speed. If the first
+// concurrent worker took the largest possible batch, several workers would be no faster than one.
 func (w *Worker) isPaced() bool { return w.kind == connected && w.o.Strategy == Concurrent }
 
-// takeIn tells the queue what has become of batches, and has the acknowledged ones confirmed.
+// applyResults passes the results of batches to the queue, and hands the acknowledged batches to
+// the saver.
 func (d *dispatcher) takeIn(ctx context.Context, settled []*flight) error {
 	now := d.hub.o.Now()
 	var acks []ack
@@ -151,7 +157,8 @@ func (d *dispatcher) takeIn(ctx context.Context, settled []*flight) error {
 	return nil
 }
 
-// flush carries out the effects of the queue: first the writes, as the position may pass a failed document only when it is stored.
+// flush carries out the queue's effects. The writes come first, because the position may pass a
+// failed document only after it has been stored.
 func (d *dispatcher) flush(ctx context.Context) error {
 	e := d.queue.takeEffects()
 	if err := d.record(ctx, e.writes); err != nil {
@@ -168,7 +175,7 @@ func (d *dispatcher) advance() error {
 	return d.saver.advance()
 }
 
-// assign gives a batch to its worker, or back if that has left meanwhile.
+// assign hands a batch to its worker, or releases it if the worker has left in the meantime.
 func (d *dispatcher) assign(f *flight) {
 	w := f.worker
 	f.batch.ID = fmt.Sprintf("%d-%d", d.term, d.hub.numbers.Add(1))
@@ -189,10 +196,12 @@ func (d *dispatcher) assign(f *flight) {
 	ring(w.bell)
 }
 
-// closeIdle ends the workers that do not want to wait, now that first has found nothing.
+// closeIdle ends a worker that does not want to wait for documents, after the request of first has
+// found none.
 func (d *dispatcher) closeIdle(first *Worker) error {
 	isDrained := d.queue.count == 0 && !d.isPartial && d.cursor.CaughtUp()
-	if isDrained && first.o.CloseWhenNoDocsLeft && d.hasMoved { // whoever reads the state after that sees where it has ended
+	// so that the status shows the final position once the worker has ended
+	if isDrained && first.o.CloseWhenNoDocsLeft && d.hasMoved {
 		if err := d.advance(); err != nil {
 			return err
 		}
@@ -202,7 +211,8 @@ func (d *dispatcher) closeIdle(first *Worker) error {
 	if d.stalled = ""; d.queue.isPaused() {
 		d.stalled = fmt.Sprintf("%d documents are waiting for a retry, so no new ones are read", len(d.queue.stored))
 	}
-	// Those behind it may have asked after the snapshot was taken, and so have to be looked for again.
+	// Workers queued after first may have asked after the snapshot was taken, so they need their
+	// own fill before they can be ended.
 	i := slices.IndexFunc(d.asking, func(w *Worker) bool {
 		return w.o.CloseWhenNoDocsLeft && (w.kind == polling || isDrained && len(d.flights) == 0)
 	})
@@ -217,7 +227,8 @@ func (d *dispatcher) closeIdle(first *Worker) error {
 	return nil
 }
 
-// wait returns when there may be something to do. The database is watched only if a worker has asked in vain.
+// wait blocks until there may be work. It watches the database only if a worker's request is
+// unserved.
 func (d *dispatcher) wait(ctx context.Context, isAsked bool) error {
 	d.queue.shrink()
 	var alarm <-chan time.Time
@@ -230,7 +241,7 @@ func (d *dispatcher) wait(ctx context.Context, isAsked bool) error {
 	if isAsked {
 		listWritten = d.listWritten
 	}
-	if isAsked && d.hasRecords { // the cursor may not tell of deletes
+	if isAsked && d.hasRecords { // the cursor may not report deletes
 		sourceWritten = d.sourceWritten
 	}
 	watching, stop := context.WithCancel(ctx)
@@ -259,7 +270,7 @@ func (d *dispatcher) wait(ctx context.Context, isAsked bool) error {
 	return err
 }
 
-// nextAlarm returns how long the dispatcher may sleep. False: until it is woken.
+// nextWakeup returns how long the dispatcher may sleep. It returns false if there is no limit.
 func (d *dispatcher) nextAlarm(isAsked bool) (time.Duration, bool) {
 	var after []time.Duration
 	if d.hasMoved {

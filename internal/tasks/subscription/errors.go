@@ -6,32 +6,30 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// MissingError reports a subscription that does not exist, or was deleted.
+// MissingError reports a subscription that does not exist or was deleted.
 type MissingError struct{ Name string }
 
-// Kind implements the fault package's contract.
 func (e *MissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *MissingError) Error() string { return fmt.Sprintf("subscription %q does not exist", e.Name) }
 
-// InUseError reports a worker that was refused or replaced, because another one has the subscription.
+// InUseError reports that a worker was refused or replaced because another worker has the
+// subscription.
 type InUseError struct{ Name, Reason string }
 
-// Kind implements the fault package's contract.
 func (e *InUseError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *InUseError) Error() string {
 	return fmt.Sprintf("subscription %q is in use: %s", e.Name, e.Reason)
 }
 
-// ClosedError reports a worker that the server has refused or ended.
+// ClosedError reports that the server has refused or ended a worker.
 type ClosedError struct {
 	Name, Reason string
-	CanReconnect bool // connecting again may work
-	NoDocsLeft   bool // the worker had asked for it, with CloseWhenNoDocsLeft
+	CanReconnect bool // reconnecting may succeed
+	NoDocsLeft   bool // the worker was ended because of CloseWhenNoDocsLeft
 }
 
-// Kind implements the fault package's contract.
 func (e *ClosedError) Kind() fault.Kind {
 	if e.CanReconnect {
 		return fault.Unavailable
@@ -46,11 +44,10 @@ func (e *ClosedError) Error() string {
 // ElsewhereError reports that this node does not serve the subscription.
 type ElsewhereError struct {
 	Name string
-	Tag  string // of the node that does; empty: unknown
+	Tag  string // the node that serves it; empty if unknown
 	Why  string
 }
 
-// Kind implements the fault package's contract.
 func (e *ElsewhereError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ElsewhereError) Error() string {
@@ -60,18 +57,16 @@ func (e *ElsewhereError) Error() string {
 	return fmt.Sprintf("node %s serves subscription %q (%s)", e.Tag, e.Name, e.Why)
 }
 
-// InvalidError reports a definition that cannot be served, or a request of a worker that makes no sense.
+// InvalidError reports a definition that cannot be served, or an invalid request from a worker.
 type InvalidError struct{ Name, Reason string }
 
-// Kind implements the fault package's contract.
 func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string { return fmt.Sprintf("subscription %q: %s", e.Name, e.Reason) }
 
-// BatchExpiredError reports a batch that is not in flight any more.
+// BatchExpiredError reports a batch that is no longer in flight.
 type BatchExpiredError struct{ Name, Batch string }
 
-// Kind implements the fault package's contract.
 func (e *BatchExpiredError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *BatchExpiredError) Error() string {

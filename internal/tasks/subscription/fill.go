@@ -12,20 +12,22 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// visit fills one batch from one snapshot. So no document is in it twice, and its includes fit its documents.
+// batchBuilder fills one batch from a single snapshot, so that no document appears twice and the
+// includes are consistent with the documents.
 type visit struct {
 	*dispatcher
 	items
 	tx       storage.Tx
 	matches  *query.Matches
 	pick     *pick
-	began    time.Time // by the monotonic clock
+	began    time.Time // monotonic
 	bytesMax int
-	rows     int  // of the feed, so far
-	gotOn    bool // another visit may find what this one has not
+	rows     int  // feed rows read so far
+	gotOn    bool // the queue or the cursor has advanced, so another attempt may find more
 }
 
-// fill returns a batch for a worker. If there is none, gotOn says that it is worth looking again at once.
+// fill returns a batch for a worker. If there is none, progressed reports whether it is worth
+// trying again immediately.
 func (d *dispatcher) fill(ctx context.Context, ask request) (f *flight, gotOn bool, err error) {
 	budget := d.hub.o.Budget
 	v := &visit{dispatcher: d, items: items{buffer: budget.buffer()}, began: time.Now(), bytesMax: budget.grant()}
@@ -43,7 +45,7 @@ func (d *dispatcher) fill(ctx context.Context, ask request) (f *flight, gotOn bo
 		return nil, v.gotOn, err
 	}
 	f = &flight{entries: v.pick.entries, worker: ask.worker, confirmed: make(chan struct{})}
-	if large := v.buffer; len(large) < cap(large)/2 { // a small batch must not keep a large buffer
+	if large := v.buffer; len(large) < cap(large)/2 { // a small batch must not pin a large buffer
 		v.buffer = bytes.Clone(large)
 		budget.recycle(large)
 	}
@@ -51,7 +53,7 @@ func (d *dispatcher) fill(ctx context.Context, ask request) (f *flight, gotOn bo
 	return f, true, nil
 }
 
-// choose fills the batch, and returns its includes.
+// build selects the documents of the batch, and returns its includes.
 func (v *visit) choose(ctx context.Context, ask request) (in query.BatchIncludes, err error) {
 	if err := v.sync(v.tx); err != nil {
 		return in, err
@@ -61,7 +63,7 @@ func (v *visit) choose(ctx context.Context, ask request) (in query.BatchIncludes
 	}
 	v.queue.tidy()
 	size := ask.size
-	if ask.among > 1 { // only what is known can be shared
+	if ask.among > 1 { // read ahead first, because only queued documents can be shared among the workers
 		v.matches = v.matcher.Begin(ctx, v.tx, v.hub.queryDatabase())
 		enough := func() bool { return v.queue.waitingCount() >= size*ask.among }
 		if err := v.read(enough); err != nil {
@@ -86,12 +88,14 @@ func (v *visit) choose(ctx context.Context, ask request) (in query.BatchIncludes
 	return in, err
 }
 
-// isOver tells whether the visit has had its bytes or its time. The first row always passes.
+// isExhausted reports whether the builder has reached its limit of bytes, rows or time. It is never
+// true before the first row.
 func (v *visit) isOver() bool {
 	return len(v.buffer) >= v.bytesMax || v.rows >= visitRowsMax || v.gotOn && time.Since(v.began) >= visitMax
 }
 
-// takeWaiting puts entries into the batch that were read before, in the state that they had then: what has changed since, the feed brings again.
+// takeWaiting adds entries that are already queued to the batch, if their documents are unchanged.
+// The feed delivers changed documents again.
 func (v *visit) takeWaiting() error {
 	for e := range v.pick.waiting() {
 		v.gotOn = true
@@ -117,7 +121,8 @@ func (v *visit) takeWaiting() error {
 	return nil
 }
 
-// read goes on in the feed until there is enough. Before the pick has begun, rows only join the queue.
+// read continues in the feed until enough reports true. Before the selection has begun, it only
+// adds rows to the queue.
 func (v *visit) read(enough func() bool) error {
 	q := v.queue
 	isDone := func() bool { return enough() || v.isOver() || !q.mayRead() }
@@ -143,7 +148,7 @@ func (v *visit) read(enough func() bool) error {
 	return nil
 }
 
-// offer takes a row of the feed.
+// addRow processes a row from the feed.
 func (v *visit) offer(r *feed.Row) error {
 	if isStored, err := v.clearOutdated(v.tx, r); err != nil || isStored {
 		return err
@@ -164,7 +169,7 @@ func (v *visit) offer(r *feed.Row) error {
 	return nil
 }
 
-// take puts an admitted entry into the batch, whose item is at the end of buffer.
+// take adds an admitted entry to the batch. Its item is at the end of buffer.
 func (v *visit) take(e *entry, buffer []byte, r *feed.Row, m query.Match) {
 	if m.Exception != "" && v.options.Retries > 0 {
 		v.undo(buffer)

@@ -10,22 +10,22 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// flight is a batch from when it is filled until it is confirmed or given back.
+// delivery tracks a batch from when it is filled until it is confirmed or returned to the queue.
 type flight struct {
 	batch     *Batch
-	buffer    []byte   // that has its items
-	entries   []*entry // the dispatcher's
+	buffer    []byte   // backs the batch's items
+	entries   []*entry // owned by the dispatcher
 	worker    *Worker
 	confirmed chan struct{}
 
-	// What follows is guarded by Hub.mu, and stays as it is once there is an outcome.
-	sentAt   time.Time   // by the monotonic clock; zero until Next returns it
-	deadline time.Time   // likewise
-	timer    *time.Timer // nil: there is no visibility timeout
+	// The fields below are guarded by Hub.mu, and do not change once there is an outcome.
+	sentAt   time.Time   // monotonic; zero until Next returns the batch
+	deadline time.Time   // monotonic; zero until Next returns the batch
+	timer    *time.Timer // nil if there is no visibility timeout
 	result
 }
 
-// timeout returns how long a batch of w may be in flight; 0: without end.
+// timeout returns the visibility timeout for the batches of w, or 0 if there is none.
 func (w *Worker) timeout() time.Duration {
 	switch w.kind {
 	case polling:
@@ -37,7 +37,8 @@ func (w *Worker) timeout() time.Duration {
 	}
 }
 
-// send notes that a batch leaves. False: it was taken back meanwhile.
+// markSent records that a batch is being sent, and starts its visibility timeout. It returns false
+// if the batch was taken back in the meantime.
 func (r *run) send(f *flight) bool {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
@@ -54,7 +55,7 @@ func (r *run) send(f *flight) bool {
 func (r *run) expire(f *flight) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	if f.outcome != inFlight || time.Now().Before(f.deadline) { // extended just as the timer fired
+	if f.outcome != inFlight || time.Now().Before(f.deadline) { // the deadline was extended just as the timer fired
 		return
 	}
 	w := f.worker
@@ -80,7 +81,7 @@ func (r *run) extend(batchID string, by time.Duration) error {
 	return nil
 }
 
-// ack acknowledges a batch of w, or of any worker if that is nil, and waits for the confirmation.
+// ack acknowledges a batch of w, or of any worker if w is nil, and waits until it is confirmed.
 func (r *run) ack(ctx context.Context, w *Worker, batchID string, failed []Failure) error {
 	f, err := r.acknowledge(w, batchID, failed)
 	if f == nil {
@@ -98,12 +99,14 @@ func (r *run) ack(ctx context.Context, w *Worker, batchID string, failed []Failu
 	return nil
 }
 
-// acknowledge returns the flight whose confirmation is to be waited for. Nil without an error: it has been confirmed before.
+// acknowledge settles a batch as acknowledged, and returns the delivery whose confirmation to wait
+// for. It returns nil, nil if the batch was already confirmed.
 func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*flight, error) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	f := r.flights[batchID]
-	// A webhook's batch is its own: those who may acknowledge need not be allowed to change what a webhook gets.
+	// Only a webhook can acknowledge its own batch: permission to acknowledge does not imply
+	// permission to affect what a webhook receives.
 	if f == nil || f.sentAt.IsZero() || f.worker != w && (w != nil || f.worker.kind == posting) {
 		switch {
 		case slices.Contains(r.confirmed, batchID):
@@ -121,7 +124,8 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*flight,
 	return f, nil
 }
 
-// failuresOf returns the failures by their folded IDs, all of which have to be in the batch: a mistyped one would else count as a success.
+// failuresOf returns the failures by folded ID. Every ID must be in the batch, because a mistyped
+// one would otherwise count as a success.
 func (r *run) failuresOf(b *Batch, failed []Failure) (map[string]Failure, error) {
 	if len(failed) == 0 {
 		return nil, nil
@@ -145,7 +149,7 @@ func (r *run) failuresOf(b *Batch, failed []Failure) (map[string]Failure, error)
 	return byID, nil
 }
 
-// settle gives a batch its outcome, unless it has one, and tells the dispatcher.
+// settleLocked sets the result of a batch unless it already has one, and notifies the dispatcher.
 func (r *run) settle(f *flight, how result) {
 	if f.outcome != inFlight {
 		return
@@ -157,7 +161,7 @@ func (r *run) settle(f *flight, how result) {
 	r.settled = append(r.settled, f)
 	r.ring()
 	w := f.worker
-	if how.outcome != timedOut { // else the batch may still be on its way to the worker
+	if how.outcome != timedOut { // after a timeout, the batch may still be in transit to the worker
 		w.hold(0)
 	}
 	if how.outcome == acknowledged {
@@ -170,7 +174,7 @@ func (r *run) settle(f *flight, how result) {
 	r.finish(f)
 }
 
-// confirm tells the worker of an acknowledged batch that the position is saved.
+// confirmLocked notifies the worker of an acknowledged batch that the position has been saved.
 func (r *run) confirm(f *flight, delivered int64) {
 	r.delivered += delivered
 	r.history.delivered += delivered
@@ -181,10 +185,10 @@ func (r *run) confirm(f *flight, delivered int64) {
 	r.confirmed = append(r.confirmed, f.batch.ID)
 	close(f.confirmed)
 	r.finish(f)
-	r.ring() // somebody may wait for nothing to be left
+	r.ring() // a worker with CloseWhenNoDocsLeft may be waiting for this batch
 }
 
-// finish frees the worker of a batch for the next one.
+// finishLocked ends a delivery, so that its worker can get the next batch.
 func (r *run) finish(f *flight) {
 	w := f.worker
 	delete(r.flights, f.batch.ID)
@@ -196,14 +200,16 @@ func (r *run) finish(f *flight) {
 	r.moveLine()
 }
 
-// nextPace returns the size of a concurrent worker's next batch, after it took so long for so many documents.
+// nextBatchSize returns the size of a concurrent worker's next batch, given its current size and
+// the time that it took for docs documents.
 func nextPace(pace, docs int, took, timeout time.Duration) int {
 	each := max(took/time.Duration(docs), time.Microsecond)
 	next := int(paceTarget / each)
-	if docs < pace && took < paceTarget { // a batch that was not full says little: most of its time may be the round trip
+	// a partial batch is a poor measure, because the round trip may dominate its time
+	if docs < pace && took < paceTarget {
 		next = max(next, pace)
 	}
-	// A handler may cost the same for any batch, so time alone never makes batches tiny.
+	// A handler may have a fixed cost per batch, so slowness alone never makes batches tiny.
 	next = min(max(next, paceDocsFirst), 4*pace, BatchDocsMax)
 	if timeout > 0 {
 		next = int(min(int64(next), max(int64(timeout/2/each), 1)))
@@ -211,7 +217,7 @@ func nextPace(pace, docs int, took, timeout time.Duration) int {
 	return next
 }
 
-// folded returns an ID as IDs are compared.
+// folded returns the case-folded form in which IDs are compared.
 func folded(id string) string {
 	for i := range len(id) {
 		if c := id[i]; c >= 0x80 || 'A' <= c && c <= 'Z' {

@@ -14,24 +14,26 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// Options says what a Hub works with. DB, DatabaseID and Cluster are needed.
+// Options configures a Hub. DB, DatabaseID and Cluster are required.
 type Options struct {
 	DB         *database.DB
-	DatabaseID string // in the cluster's state
+	DatabaseID string // the database's ID in the cluster state
 	Cluster    Cluster
-	Replicas   feed.Replicas    // nil: there is no other replica
-	Values     query.Values     // for cmpxchg() in scripts; nil: there are none
-	Now        func() time.Time // nil: time.Now
-	Logger     *slog.Logger     // nil: no log
+	Replicas   feed.Replicas    // nil if there are no other replicas
+	Values     query.Values     // for cmpxchg() in scripts; may be nil
+	Now        func() time.Time // defaults to time.Now
+	Logger     *slog.Logger     // nil disables logging
 
-	Budget         *Budget // of the node, for all its hubs; nil: one of 64 MiB for this hub
-	ConnectionsMax int     // workers of all subscriptions, also those in line; 0: ConnectionsDefault
+	Budget *Budget // shared by all hubs of the node; if nil, this hub gets its own 64 MiB
+	// limit for the workers of all subscriptions, including standbys; 0 means ConnectionsDefault
+	ConnectionsMax int
 
-	// Webhook works for a subscription that has one, as its only worker, until ctx ends. It runs inside Run, which ends with its error. Its batches have no visibility timeout.
+	// Webhook acts as the only worker of a subscription that has a webhook, until ctx is canceled.
+	// It runs inside Run, which returns its error. Its batches have no visibility timeout.
 	Webhook func(ctx context.Context, def state.Subscription, w *Worker) error
 }
 
-// Cluster is what a Hub needs of a *cluster.Cluster.
+// Cluster is the subset of *cluster.Cluster that a Hub uses.
 type Cluster interface {
 	Tag() string
 	Changed() (*state.State, <-chan struct{})
@@ -39,7 +41,7 @@ type Cluster interface {
 	Barrier(ctx context.Context) error
 }
 
-// Hold is this node's hold on the task of a subscription: a *job.Task.
+// Task is the subset of *job.Task that a subscription uses.
 type Hold interface {
 	Position() string
 	Advance(position string)
@@ -51,17 +53,18 @@ type Hold interface {
 	Term(ctx context.Context) (uint64, error)
 }
 
-// Hub is all subscriptions of one open database on this node. Its methods may be called by any number of goroutines. They take names in any casing.
+// Hub serves all subscriptions of one open database on this node. It is safe for concurrent use.
+// Subscription names are case-insensitive.
 type Hub struct {
 	o       Options
-	numbers atomic.Uint64 // for the IDs of batches and workers
+	numbers atomic.Uint64 // counter for batch and worker IDs
 	running sync.WaitGroup
 
-	mu          sync.Mutex // guards what follows, and what is marked so in run, Worker and flight
+	mu          sync.Mutex // guards the fields below, and the marked fields of run, Worker and delivery
 	closed      bool
-	runs        map[uint64]*run     // by the ID of the subscription
-	histories   map[uint64]*history // likewise; they outlast runs
-	changed     chan struct{}       // closed and replaced when a run begins, and at Close
+	runs        map[uint64]*run     // by subscription ID
+	histories   map[uint64]*history // by subscription ID; kept across runs
+	changed     chan struct{}       // closed and replaced when a run starts, and by Close
 	connections int
 }
 
@@ -76,7 +79,8 @@ func New(o Options) *Hub {
 	return &Hub{o: o, runs: map[uint64]*run{}, histories: map[uint64]*history{}, changed: make(chan struct{})}
 }
 
-// Close ends all workers and runs, and waits for the runs. It comes before the database is closed.
+// Close ends all workers and runs, and waits for the runs. It must be called before the database is
+// closed.
 func (h *Hub) Close() {
 	h.mu.Lock()
 	h.closed = true
@@ -93,8 +97,11 @@ func (h *Hub) announce() {
 	h.changed = make(chan struct{})
 }
 
-// Connect admits a worker, which has to be closed. It waits while the worker stands in line, and while this node owns the subscription but has not claimed it yet. ctx bounds only
-// that. Errors: *MissingError, *InUseError, *ClosedError, *ElsewhereError, *InvalidError, and that of ctx.
+// Connect admits a worker, which the caller must close. It blocks while the worker is on standby,
+// and while this node owns the subscription but has not claimed it yet. ctx limits only that wait.
+//
+// Connect returns a *MissingError, *InUseError, *ClosedError, *ElsewhereError or *InvalidError, or
+// ctx.Err().
 func (h *Hub) Connect(ctx context.Context, name string, o WorkerOptions) (*Worker, error) {
 	return h.connect(ctx, name, o, connected)
 }
@@ -123,9 +130,11 @@ func (h *Hub) connect(ctx context.Context, name string, o WorkerOptions, kind wo
 	}
 }
 
-// Poll returns one batch for a worker without a connection. It is in flight until Hub.Ack or the visibility timeout. The strategy is Concurrent unless o names another one.
+// Poll returns one batch for a worker that has no connection. The batch stays in flight until
+// Hub.Ack or the visibility timeout. The default strategy is Concurrent.
 //
-// Nil without an error is no batch: ctx has ended, or o.CloseWhenNoDocsLeft is set and nothing can be delivered right now. Errors are those of Connect.
+// Poll returns nil, nil if ctx is done, or if o.CloseWhenNoDocsLeft is set and nothing can be
+// delivered right now. Otherwise it returns the same errors as Connect.
 func (h *Hub) Poll(ctx context.Context, name string, o WorkerOptions) (*Batch, error) {
 	o.Strategy, o.MaxDocs = cmp.Or(o.Strategy, Concurrent), cmp.Or(o.MaxDocs, PollDocsDefault)
 	var batch *Batch
@@ -141,7 +150,8 @@ func (h *Hub) Poll(ctx context.Context, name string, o WorkerOptions) (*Batch, e
 	return batch, err
 }
 
-// Ack is Worker.Ack for whichever worker has the batch. It also has the errors of Connect.
+// Ack is like Worker.Ack, for whichever worker has the batch. It can also return the errors of
+// Connect.
 func (h *Hub) Ack(ctx context.Context, name, batchID string, failed []Failure) error {
 	r, err := h.runOfBatch(name, batchID)
 	if err != nil {
@@ -150,7 +160,8 @@ func (h *Hub) Ack(ctx context.Context, name, batchID string, failed []Failure) e
 	return r.ack(ctx, nil, batchID, failed)
 }
 
-// Extend lets a batch be in flight for so long from now; 0 is the visibility timeout. For a batch without a timeout it changes nothing. Errors are those of Ack.
+// Extend sets the visibility timeout of a batch to expire after by from now; 0 means the full
+// timeout. It has no effect on a batch without a timeout. It returns the same errors as Ack.
 func (h *Hub) Extend(name, batchID string, by time.Duration) error {
 	r, err := h.runOfBatch(name, batchID)
 	if err != nil {
@@ -159,7 +170,8 @@ func (h *Hub) Extend(name, batchID string, by time.Duration) error {
 	return r.extend(batchID, by)
 }
 
-// Drop ends the worker with an ID, or all if that is empty, and tells them not to connect again. It returns how many it were. A webhook is not dropped.
+// Drop ends the worker with the given ID, or all workers if the ID is empty, with an error that
+// tells them not to reconnect. It returns the number of workers ended. A webhook is never dropped.
 func (h *Hub) Drop(name, workerID string) (dropped int) {
 	def, _ := h.definition(name)
 	h.mu.Lock()
@@ -177,7 +189,7 @@ func (h *Hub) Drop(name, workerID string) (dropped int) {
 	return dropped
 }
 
-// queryDatabase returns what a query is run on at this moment.
+// queryDatabase returns the environment for running a query now.
 func (h *Hub) queryDatabase() query.Database {
 	scripts, limits := h.o.DB.Scripts()
 	return query.Database{Store: h.o.DB.Store(), Scripts: scripts, Limits: limits, Values: h.o.Values, Now: h.o.Now()}

@@ -19,17 +19,17 @@ var (
 	modelRuns = flag.Uint64("runs", 1500, "how many seeds TestQueue_MatchesModel tries without -short")
 )
 
-// version is a state of a document in the model, and what has become of it.
+// version is a version of a document in the model, with its delivery state.
 type version struct {
 	row
 	matches   bool
-	throws    bool // its script fails
+	throws    bool // the script fails for it
 	handled   bool // a worker has acknowledged it
-	confirmed bool // and a save has followed
-	isFreed   bool // it was a dead letter, so its key has gone on without it
+	confirmed bool // a save has followed the acknowledgement
+	isFreed   bool // it was a dead letter, so later entries of its key may have overtaken it
 }
 
-// world plays the database, the cursor, the dispatcher and the workers around a queue.
+// queueModel simulates the database, the cursor, the dispatcher and the workers around a queue.
 type world struct {
 	t     *testing.T
 	seed  uint64
@@ -37,19 +37,20 @@ type world struct {
 	rules rules
 	keys  int
 	now   time.Time
-	seen  map[string]int // what has come up, in all runs
+	seen  map[string]int // how often each interesting case occurred, over all runs
 
-	versions []*version // by etag, from 1
+	versions []*version // the version with etag n is at index n-1
 	current  map[string]*version
 	records  map[deadletter.Key]deadletter.Entry
 
 	q             *queue
-	at            int64          // of the cursor
+	at            int64          // the cursor's read position
 	closed, saved map[int64]bool // rows that the position has passed, in memory and in the cluster
 	flights       [][]*entry
 }
 
-// Several workers, writes while batches are out, failures, lost workers, and new owners that know only the position and the records.
+// The model covers several workers, writes while batches are in flight, failures, lost workers, and
+// new owners that know only the saved position and the stored records.
 func TestQueue_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	first, last := uint64(1), *modelRuns
@@ -136,7 +137,7 @@ func (w *world) adopt(v *version) {
 	}
 }
 
-// requeue sends the dead letters again.
+// requeue marks the dead letters for retry.
 func (w *world) requeue() {
 	for _, v := range w.versions {
 		if record, ok := w.recordOf(v); ok && record.Dead {
@@ -147,7 +148,7 @@ func (w *world) requeue() {
 	}
 }
 
-// visit does what the dispatcher's does.
+// fill mirrors dispatcher.fill.
 func (w *world) visit(size, among int) {
 	q := w.q
 	if q.tidy(); among > 1 {
@@ -214,7 +215,8 @@ func (w *world) note(what string, happened bool) {
 func shareGroup(a, b row) bool { return a.id == b.id || a.key != "" && a.key == b.key }
 
 func (w *world) checkBatch(batch []*entry, size int) {
-	if len(batch) > size || w.q.count-len(w.q.stored) > w.rules.aheadMax+4*10 { // stale ones in flight may have been retries
+	// stale entries in flight may have been retries
+	if len(batch) > size || w.q.count-len(w.q.stored) > w.rules.aheadMax+4*10 {
 		w.failf("%d documents for a batch of %d, and %d in the queue", len(batch), size, w.q.count)
 	}
 	for i, e := range batch {
@@ -239,7 +241,8 @@ func (w *world) checkBatch(batch []*entry, size int) {
 	}
 }
 
-// settle ends a flight. One in so many documents of an acknowledged one fails; 0: none.
+// settle ends batch i with the given outcome. Each document of an acknowledged batch fails with
+// probability 1/oneIn; 0 means never.
 func (w *world) settle(i int, how outcome, oneIn int) {
 	batch := w.flights[i]
 	w.flights = slices.Delete(w.flights, i, i+1)
@@ -249,7 +252,7 @@ func (w *world) settle(i int, how outcome, oneIn int) {
 			r.failed[e.id] = Failure{ID: e.id, Error: "no stock"}
 		}
 	}
-	var held []row // what follows these is not handled
+	var held []row // later entries in the groups of these rows are not handled
 	for _, e := range batch {
 		if _, failed := r.failed[e.id]; how != acknowledged || failed || slices.ContainsFunc(held, func(h row) bool { return shareGroup(h, e.row) }) {
 			held = append(held, e.row)
@@ -302,7 +305,7 @@ func (w *world) save() {
 	}
 }
 
-// drain has one good worker take all that is left.
+// drain makes one reliable worker handle everything that is left.
 func (w *world) drain() {
 	for round := 0; w.q.count > 0 || w.at < int64(len(w.versions)); round++ {
 		if round > 1000 {

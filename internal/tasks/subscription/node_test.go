@@ -31,7 +31,7 @@ type (
 	failure       = subscription.Failure
 )
 
-// node is a hub on a real database, with a cluster and tasks that the test plays.
+// node is a Hub on a real database, with a fake cluster and fake tasks.
 type node struct {
 	t   testing.TB
 	db  *databasetest.DB
@@ -98,7 +98,7 @@ func (n *node) put(orders ...string) {
 	}
 }
 
-// putMany stores the orders o/0 and so on, with the fields that fields returns.
+// putMany stores the orders o/0, o/1 and so on, with the fields that fields returns.
 func (n *node) putMany(count int, fields func(i int) string) {
 	n.t.Helper()
 	var batch database.Batch
@@ -117,7 +117,7 @@ func (n *node) putMany(count int, fields func(i int) string) {
 
 func numbered(i int) string { return fmt.Sprintf(`"N":%d`, i) }
 
-// task is the hold on a subscription, and its run.
+// fakeTask implements subscription.Task, and controls the subscription's run.
 type task struct {
 	*node
 	def  state.Subscription
@@ -156,7 +156,7 @@ func (k *task) Save(context.Context) (err error) {
 	return err
 }
 
-// create defines a subscription that this node owns, and does not run it yet.
+// create defines a subscription that this node owns, without running it.
 func (n *node) create(name, query string, o options) *task {
 	n.t.Helper()
 	def := state.Subscription{Name: name, Query: query, SubscriptionOptions: o}
@@ -167,7 +167,7 @@ func (n *node) create(name, query string, o options) *task {
 	return &task{node: n, def: def}
 }
 
-// orders runs a subscription to all orders.
+// orders creates and runs a subscription to all orders.
 func (n *node) orders(o options) *task { return n.create("orders", "from Orders", o).start() }
 
 func (k *task) start() *task {
@@ -183,7 +183,7 @@ func (k *task) start() *task {
 	return k
 }
 
-// failOver goes on with nothing but what was saved.
+// failOver restarts the run from the saved position, as a new owner would.
 func (k *task) failOver() {
 	k.t.Helper()
 	if err := k.stop(); err != nil {
@@ -193,7 +193,7 @@ func (k *task) failOver() {
 	k.start()
 }
 
-// wantRecords compares the retries and dead letters, each as "id state tries".
+// wantRecords checks the retries and dead letters, each given as "id state tries".
 func (k *task) wantRecords(want ...string) {
 	k.t.Helper()
 	synctest.Wait()
@@ -214,7 +214,7 @@ func (k *task) wantRecords(want ...string) {
 
 func (k *task) list() deadletter.List { return deadletter.List{DB: k.db.DB, Task: k.def.ID} }
 
-// worker fails the test where something goes wrong.
+// worker wraps a subscription.Worker, and fails the test on errors.
 type worker struct {
 	*subscription.Worker
 	t     testing.TB
@@ -235,7 +235,7 @@ func (k *task) concurrent(maxDocs int) *worker {
 	return k.connect(workerOptions{Strategy: subscription.Concurrent, MaxDocs: maxDocs})
 }
 
-// within returns the IDs of the next batch; empty if none comes in time.
+// nextWithin returns the IDs of the next batch, or "" if none arrives within d.
 func (w *worker) within(d time.Duration) string {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), d)
@@ -251,7 +251,7 @@ func (w *worker) within(d time.Duration) string {
 	return idsOf(b)
 }
 
-// want takes the batch that is ready now; with empty IDs, there must be none.
+// want checks the batch that is ready now. If ids is empty, there must be none.
 func (w *worker) want(ids string) *worker {
 	w.t.Helper()
 	if got := w.within(time.Microsecond); got != ids {
@@ -260,7 +260,7 @@ func (w *worker) want(ids string) *worker {
 	return w
 }
 
-// wantAfter takes a batch that comes exactly after so long.
+// wantAfter checks that a batch arrives after exactly d.
 func (w *worker) wantAfter(d time.Duration, ids string) *worker {
 	w.t.Helper()
 	began := time.Now()

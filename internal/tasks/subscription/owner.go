@@ -8,13 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// database returns the record of the hub's database in s. False: it was deleted.
+// database returns the record of the hub's database in s. It returns false if the database was
+// deleted.
 func (h *Hub) database(s *state.State) (*state.Database, bool) {
 	d, ok := s.Database(h.o.DB.Name())
 	return d, ok && d.ID == h.o.DatabaseID
 }
 
-// definition returns the subscription with a name, as this node knows it now.
+// definition returns the named subscription from this node's current cluster state.
 func (h *Hub) definition(name string) (state.Subscription, bool) {
 	s, _ := h.o.Cluster.Changed()
 	if d, ok := h.database(s); ok {
@@ -23,7 +24,8 @@ func (h *Hub) definition(name string) (state.Subscription, bool) {
 	return state.Subscription{}, false
 }
 
-// served returns the subscription with a name if s says that this node is to serve it, and else why not.
+// lookupOwned returns the named subscription, and an error unless this node should serve it
+// according to s.
 func (h *Hub) served(s *state.State, name string) (state.Subscription, error) {
 	d, ok := h.database(s)
 	if !ok {
@@ -47,7 +49,7 @@ func closing(name string) error {
 	return &ClosedError{Name: name, Reason: "the database is closing", CanReconnect: true}
 }
 
-// awaitRun returns the run of a subscription, for which it waits if this node is about to begin it.
+// awaitRun returns the run of a subscription, waiting for it if this node is about to start it.
 func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 	patience := time.NewTimer(claimWait)
 	defer patience.Stop()
@@ -56,7 +58,8 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 		s, changed := h.o.Cluster.Changed()
 		def, err := h.served(s, name)
 		if _, elsewhere := errors.AsType[*ElsewhereError](err); err != nil && !elsewhere && !asked {
-			// Workers give up for good when they hear this, and the subscription may have been created or enabled on another node a moment ago.
+			// Workers give up permanently on this error, so catch up first: the subscription may
+			// just have been created or enabled through another node.
 			if err := h.catchUp(ctx, name); err != nil {
 				return nil, err
 			}
@@ -82,7 +85,7 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 			leaderless = time.After(leaderWait)
 		}
 		select {
-		case <-leaderless: // it may be cut off, and another node may have taken over
+		case <-leaderless: // this node may be partitioned, and another may have taken over
 			return nil, h.withoutLeader(def.Name)
 		case <-leaderChanged:
 		case <-changed:
@@ -95,7 +98,7 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 	}
 }
 
-// catchUp returns when this node knows all that the cluster has decided.
+// catchUp blocks until this node has applied all committed cluster commands.
 func (h *Hub) catchUp(ctx context.Context, name string) error {
 	bounded, cancel := context.WithTimeout(ctx, claimWait)
 	defer cancel()
@@ -109,7 +112,8 @@ func (h *Hub) withoutLeader(name string) error {
 	return &ElsewhereError{Name: name, Why: "node " + h.o.Cluster.Tag() + " has no contact with the leader"}
 }
 
-// runOfBatch returns the run that may have a batch in flight. One that has yet to begin has none.
+// runOfBatch returns the run that may have the batch in flight. It does not wait for a run to
+// start, because a new run has no batches.
 func (h *Hub) runOfBatch(name, batchID string) (*run, error) {
 	s, _ := h.o.Cluster.Changed()
 	def, err := h.served(s, name)
@@ -124,7 +128,8 @@ func (h *Hub) runOfBatch(name, batchID string) (*run, error) {
 	return nil, &BatchExpiredError{Name: def.Name, Batch: batchID}
 }
 
-// whyEnded returns what the workers of def are told when its run cannot go on. cause is what has failed, if anything.
+// endError returns the error for the workers of def when its run cannot continue. cause is the
+// failure, if there was one.
 func (h *Hub) whyEnded(def state.Subscription, cause error) error {
 	again := func(reason string) error { return &ClosedError{Name: def.Name, Reason: reason, CanReconnect: true} }
 	s, _ := h.o.Cluster.Changed()
@@ -132,7 +137,7 @@ func (h *Hub) whyEnded(def state.Subscription, cause error) error {
 	hasLeader, _ := h.o.Cluster.HasLeader()
 	_, invalid := errors.AsType[*InvalidError](cause)
 	switch {
-	case now.ID != 0 && now.ID != def.ID: // another one has its name
+	case now.ID != 0 && now.ID != def.ID: // another subscription has taken its name
 		return &MissingError{Name: def.Name}
 	case err != nil:
 		return err

@@ -8,18 +8,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// pick is the choice of one batch: first of the entries that wait, oldest first, then of new rows. Nothing is settled meanwhile.
+// selection chooses the entries of one batch: first waiting entries, oldest first, and then new
+// rows. No batch may be settled while it is in use.
 type pick struct {
 	q        *queue
 	round    int64
 	now      time.Time
-	size     int // at most so many documents
-	keysLeft int // and so many more ordering keys
+	size     int // maximum number of documents
+	keysLeft int // number of further ordering keys that the batch may take
 	entries  []*entry
 }
 
-// begin starts a batch of up to size documents, for one of so many workers. It leaves the others their share of the ordering keys: with all of them in the first batch,
-// everybody else would wait for that.
+// newSelection starts a batch of up to size documents, for one of the given number of workers. The
+// batch gets only its share of the ordering keys: if it took them all, the other workers would have
+// to wait for it.
 func (q *queue) begin(now time.Time, size, workers int) *pick {
 	q.tidy()
 	q.rounds++
@@ -30,10 +32,11 @@ func (q *queue) begin(now time.Time, size, workers int) *pick {
 	return p
 }
 
-// waitingCount returns how many entries are not in flight.
+// waitingCount returns the number of entries that are not in flight.
 func (q *queue) waitingCount() int { return q.count - q.flying }
 
-// share returns how many documents one of so many workers is to get when the feed has no more. Batches shrink toward the end of a backlog, so that all finish together.
+// share returns the batch size for one of the given number of workers once the feed is exhausted.
+// Batches shrink toward the end of a backlog, so that all workers finish together.
 func (q *queue) share(workers int) int {
 	return max(divideUp(q.waitingCount(), workers), min(divideUp(q.count, workers), paceDocsFirst), 1)
 }
@@ -42,7 +45,9 @@ func divideUp(n, by int) int { return (n + by - 1) / by }
 
 func (p *pick) isFull() bool { return len(p.entries) >= p.size }
 
-// waiting yields the entries that may leave, until the batch is full. The caller takes, completes, outdates or fails each. If it stops early, it adds nothing else to the batch.
+// waiting yields the entries that may be sent, until the batch is full. The caller must take,
+// complete, outdate or fail each one. If the caller stops early, it must add nothing else to the
+// batch.
 func (p *pick) waiting() iter.Seq[*entry] {
 	return func(yield func(*entry) bool) {
 		for _, e := range p.q.entries {
@@ -53,10 +58,12 @@ func (p *pick) waiting() iter.Seq[*entry] {
 	}
 }
 
-// admits tells whether e may be in the batch. If not, neither may what comes after it in its groups.
+// admits reports whether e may join the batch. If it may not, later entries of its groups are
+// blocked too.
 func (p *pick) admits(e *entry) bool {
 	ok := !e.isBlocked(p.round) && (e.limit == 0 || len(p.entries) < e.limit)
-	// A retry waits until the feed has come to it: an older row of its key may have to be repeated first.
+	// A retry waits until the feed has reached its etag, because an older row with the same key may
+	// have to be redelivered first.
 	ok = ok && (!e.stored || !e.due.After(p.now) && e.etag <= p.q.readTo)
 	for i, l := range e.used() {
 		isHere := l.batch == p.round
@@ -68,7 +75,7 @@ func (p *pick) admits(e *entry) bool {
 	return ok
 }
 
-// take puts an entry that was admitted into the batch.
+// take adds an admitted entry to the batch.
 func (p *pick) take(e *entry) {
 	for i, l := range e.used() {
 		if i == 1 && l.batch != p.round {
@@ -84,7 +91,7 @@ func (p *pick) take(e *entry) {
 	p.entries = append(p.entries, e)
 }
 
-// fail counts against an entry that was admitted, and cannot be sent.
+// fail records a failed delivery for an admitted entry that cannot be sent.
 func (p *pick) fail(e *entry, message string) {
 	if p.q.fail(e, p.now, Failure{Error: message}); !e.gone {
 		e.block(p.round)

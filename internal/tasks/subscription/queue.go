@@ -9,89 +9,97 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// rules is what a queue needs of a definition, and its bounds.
+// queueOptions holds the parts of a definition that a queue needs, and its limits.
 type rules struct {
-	revisions                 bool // a newer row of a document does not replace an older one
+	revisions                 bool // a newer row of a document does not supersede an older one
 	retries                   int
 	retryAfter, retryAfterMax time.Duration
 	aheadMax, retryingPause   int
 }
 
-// queue has the rows that were read and are not handled yet, without their contents. It decides which may leave, and notes in its effects what the cursor and the database
-// are to be told. Time is an argument.
+// queue holds the rows that were read but are not handled yet, without their contents. It decides
+// which may be sent, and records in its effects what the dispatcher must pass on to the cursor and
+// the database. The current time is always an argument.
+//
+// The queue guarantees that the entries of one document, and those of one ordering key, are
+// delivered in etag order and to one worker at a time. An entry holds the position back until it is
+// handled, superseded, or stored in the database as a retry or dead letter.
 type queue struct {
 	rules
 	effects
 
-	entries  []*entry // by etag, once tidy has run
+	entries  []*entry // sorted by etag after compact
 	unsorted bool
 	docs     map[string]*group         // by folded ID
 	keys     map[string]*group         // by ordering key
-	stored   map[deadletter.Key]*entry // those that the database has as retries
-	count    int                       // of the entries that are not gone
-	flying   int                       // of these, in flight
+	stored   map[deadletter.Key]*entry // the entries that are stored as retries in the database
+	count    int                       // number of entries that are not removed
+	flying   int                       // number of those that are in flight
 
-	added  int   // how many rows have become entries
-	oldest int   // the number of the oldest entry that holds the position, as of the last tidy; added if there is none
-	readTo int64 // the feed has given all rows up to this etag
-	rounds int64 // numbers each walk over the entries, so that marks on groups need no clearing
+	added  int   // number of feed rows that have become entries
+	oldest int   // number of the oldest open entry as of the last compact, or added if there is none
+	readTo int64 // all feed rows up to this etag have been read
+	rounds int64 // numbers each pass over the entries, so that marks on groups never need clearing
 }
 
-// row is what a queue knows of a document, a delete or a revision.
+// row is the queue's view of a document, a delete or a revision.
 type row struct {
 	etag            int64
 	id, vector, key string
 	deleted         bool
 }
 
-// entry is a row on its way to a worker.
+// entry is a row that is waiting for delivery or in flight.
 type entry struct {
 	row
 	number int
-	groups [2]*group // of its document, and of its ordering key if it has one
+	groups [2]*group // the group of its document, and that of its ordering key if it has one
 
-	open   bool // it holds the position
-	stored bool // it is among the retries in the database, and so need not
+	open   bool // the row is open in the cursor, and holds the position back
+	stored bool // stored as a retry in the database, so it need not hold the position back
 	flying bool
-	stale  bool // in flight, and a newer state has been read
+	stale  bool // in flight, but a newer version has been read
 	gone   bool
 
-	due    time.Time // not before
-	tries  int       // failures that count against it
-	sends  int       // times that it went to a worker
-	losses int       // of these, without an answer
-	limit  int       // the largest batch that it may be in, while it is suspected; 0: any
+	due    time.Time // earliest time of the next delivery
+	tries  int       // failures attributed to this entry
+	sends  int       // number of times it was sent to a worker
+	losses int       // number of those sends that were never acknowledged
+	limit  int       // limit on the size of its batch while it is suspected; 0 means none
 }
 
-// group is a document or an ordering key: what is in it leaves in order, and is with one worker at a time.
+// orderGroup represents a document or an ordering key. Its entries are sent in order, and to one
+// worker at a time.
 type group struct {
 	name    string
-	users   int    // entries
-	busy    int    // of these, in flight
-	batch   int64  // the round that took those
-	blocked int64  // the last round in which an entry had to stay, so that later ones stay too
-	newest  *entry // of a document
+	users   int    // number of entries
+	busy    int    // number of entries in flight
+	batch   int64  // the round that selected the entries in flight
+	blocked int64  // the last round in which an entry was held back, which also holds back later ones
+	newest  *entry // for a document's group, its latest entry
 }
 
-// effects is what follows from the decisions of a queue, until the dispatcher takes it.
+// effects accumulates the consequences of the queue's decisions until the dispatcher takes them.
 type effects struct {
-	done    []int64                              // etags of rows that are handled
-	dropped []int64                              // of rows for which something else stands, once the writes are done: a newer state, a retry or a dead letter
-	writes  map[deadletter.Key]*deadletter.Entry // nil: remove it
+	done []int64 // etags of handled rows
+	// etags of rows superseded by a newer version, a retry or a dead letter; valid once writes are
+	// applied
+	dropped []int64
+	writes  map[deadletter.Key]*deadletter.Entry // a nil value deletes the record
 }
 
 func newQueue(r rules) *queue {
 	return &queue{rules: r, docs: map[string]*group{}, keys: map[string]*group{}, stored: map[deadletter.Key]*entry{}}
 }
 
-// takeEffects returns the effects so far, and begins anew.
+// takeEffects returns the accumulated effects and resets them.
 func (q *queue) takeEffects() effects {
 	e := q.effects
 	q.effects = effects{}
 	return e
 }
 
-// keyOf names the retry or dead letter of a row.
+// keyOf returns the key of a row's retry or dead letter.
 func (q *queue) keyOf(id, vector string) deadletter.Key {
 	if q.revisions {
 		return deadletter.Key{ID: folded(id), Revision: vector}
@@ -99,17 +107,19 @@ func (q *queue) keyOf(id, vector string) deadletter.Key {
 	return deadletter.Key{ID: folded(id)}
 }
 
-// mayRead tells whether there is room for another row of the feed.
+// mayRead reports whether the queue accepts another row from the feed.
 func (q *queue) mayRead() bool { return !q.isFarAhead() && !q.isPaused() }
 
 func (q *queue) isFarAhead() bool { return q.added-q.oldest >= q.aheadMax }
 
-// isPaused tells whether too many retries wait. The feed is read on while some of them lie ahead of it, as those cannot leave until then.
+// isPaused reports whether reading is paused because too many retries are waiting. Reading
+// continues while some retries are ahead of the feed, because those cannot be sent until the feed
+// reaches them.
 func (q *queue) isPaused() bool {
 	return len(q.stored) >= q.retryingPause && !q.unsorted && q.entries[len(q.entries)-1].etag <= q.readTo
 }
 
-// add takes a row of the feed that is to be delivered.
+// add queues a feed row for delivery.
 func (q *queue) add(r row) *entry {
 	q.readTo = r.etag
 	q.replace(r.id)
@@ -119,9 +129,12 @@ func (q *queue) add(r row) *entry {
 	return e
 }
 
-// pass takes a row of the feed that is not to be delivered. It still outdates an older state of its document.
+// addUnmatched processes a feed row that will not be delivered. The row still outdates an older
+// version of its document.
 //
-// Beyond an entry that holds the position, what is done takes room in that, which is better kept for what workers have handled: this row costs the next owner only another look.
+// After an open entry, each done row takes space in the position, which is better spent on rows
+// that workers have handled. The row is therefore dropped in that case, which costs the next owner
+// only another look at it.
 func (q *queue) pass(etag int64, id string) {
 	if q.replace(id); q.oldest < q.added {
 		q.skip(etag)
@@ -130,19 +143,21 @@ func (q *queue) pass(etag int64, id string) {
 	q.readTo, q.done = etag, append(q.done, etag)
 }
 
-// skip takes a row of the feed that the position need not name, such as one that is a retry or a dead letter already.
+// skip processes a feed row that the position need not list, such as one that is already a retry or
+// a dead letter.
 func (q *queue) skip(etag int64) {
 	q.readTo, q.dropped = etag, append(q.dropped, etag)
 }
 
-// reach notes that the feed has no more rows up to an etag, and tells whether an entry has waited for that.
+// markCaughtUp records that the feed has no more rows up to etag, and reports whether a retry was
+// waiting for that.
 func (q *queue) reach(etag int64) bool {
 	before := q.readTo
 	q.readTo = etag
 	return len(q.stored) > 0 && before < etag && slices.ContainsFunc(q.entries, func(e *entry) bool { return e.etag > before })
 }
 
-// replace gives up the older state of a document, if one is here.
+// outdateDocument outdates the queued version of a document, if there is one.
 func (q *queue) replace(id string) {
 	if q.revisions || len(q.docs) == 0 {
 		return
@@ -152,7 +167,8 @@ func (q *queue) replace(id string) {
 	}
 }
 
-// outdate gives up an entry whose document has changed or gone.
+// outdate abandons an entry whose document was changed or deleted. An entry in flight is only
+// marked stale.
 func (q *queue) outdate(e *entry) {
 	q.unstore(e)
 	if e.flying {
@@ -165,7 +181,7 @@ func (q *queue) outdate(e *entry) {
 	q.remove(e)
 }
 
-// complete ends an entry that is handled.
+// complete removes an entry that has been handled.
 func (q *queue) complete(e *entry) {
 	q.unstore(e)
 	if e.open {
@@ -174,12 +190,12 @@ func (q *queue) complete(e *entry) {
 	q.remove(e)
 }
 
-// adopt takes a retry that the database has, of a row as it is there now.
+// loadRetry adds a retry that is stored in the database. r is the row's current state.
 func (q *queue) adopt(r row, tries int, due time.Time) {
 	key := q.keyOf(r.id, r.vector)
 	e := q.stored[key]
 	if l := q.docs[key.ID]; e == nil && l != nil && !q.revisions {
-		e = l.newest // the row was read before its retry arrived from another replica
+		e = l.newest // the row was read before its retry was replicated here
 	}
 	if e != nil && e.vector != r.vector {
 		q.forget(e)
@@ -194,7 +210,7 @@ func (q *queue) adopt(r row, tries int, due time.Time) {
 	e.stored, e.tries, e.sends, e.due, q.stored[key] = true, tries, max(e.sends, tries), due, e
 }
 
-// forget gives up an entry whose retry somebody else has removed or replaced.
+// discardRetry abandons an entry whose retry record was removed or replaced by another writer.
 func (q *queue) forget(e *entry) {
 	if e.stored {
 		delete(q.stored, q.keyOf(e.id, e.vector))
@@ -246,7 +262,7 @@ func leave(groups map[string]*group, l *group) {
 	}
 }
 
-// used returns the groups that e has.
+// orderGroups returns the one or two groups of e.
 func (e *entry) used() []*group {
 	if e.groups[1] == nil {
 		return e.groups[:1]
@@ -254,7 +270,7 @@ func (e *entry) used() []*group {
 	return e.groups[:]
 }
 
-// block keeps what comes after e in its groups from leaving in a round.
+// block prevents the entries after e in its groups from being sent in the given round.
 func (e *entry) block(round int64) {
 	for _, l := range e.used() {
 		l.blocked = round
@@ -265,7 +281,7 @@ func (e *entry) isBlocked(round int64) bool {
 	return e.groups[0].blocked == round || e.groups[1] != nil && e.groups[1].blocked == round
 }
 
-// tidy takes out what is gone, and puts the rest in order.
+// compact drops the removed entries, sorts the rest, and updates q.oldest.
 func (q *queue) tidy() {
 	if len(q.entries) > q.count {
 		q.entries = slices.DeleteFunc(q.entries, func(e *entry) bool { return e.gone })
@@ -280,14 +296,14 @@ func (q *queue) tidy() {
 	}
 }
 
-// shrink gives back the memory of an empty queue, which maps keep otherwise.
+// shrink releases the memory of an empty queue, which its maps would otherwise keep.
 func (q *queue) shrink() {
 	if q.count == 0 && cap(q.entries) > paceDocsFirst {
 		q.entries, q.docs, q.keys, q.stored = nil, map[string]*group{}, map[string]*group{}, map[deadletter.Key]*entry{}
 	}
 }
 
-// nextDue returns when the first retry after now is due; zero if there is none.
+// nextDue returns the earliest due time of a retry after now, or the zero time if there is none.
 func (q *queue) nextDue(now time.Time) (first time.Time) {
 	if len(q.stored) == 0 {
 		return first

@@ -14,22 +14,24 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// retries is how the dispatcher stands with the retries and dead letters in the database. It writes them itself before it reads again, so a difference from the queue is
-// always somebody else's doing: a person's, or a former owner's. Dead letters are not kept in memory.
+// retrySync is the dispatcher's state for keeping the queue in sync with the retries and dead
+// letters in the database. The dispatcher applies its own writes before it reads again, so any
+// difference comes from a user or a previous owner. Dead letters are not kept in memory.
 type retries struct {
 	list         deadletter.List
 	visitedAt    time.Time // when the last snapshot was taken
-	syncedTo     int64     // its last etag
-	hasRecords   bool      // the list was not empty in it
-	isPartial    bool      // the queue lacks some retries
-	needsRecheck bool      // it may have some that were discarded
-	checkedAt    time.Time // when either was last seen to; by the monotonic clock
-	clearedTo    int64     // deletes up to this etag have cleared their records
+	syncedTo     int64     // the last etag of that snapshot
+	hasRecords   bool      // the list had records in that snapshot
+	isPartial    bool      // some stored retries are not in the queue
+	needsRecheck bool      // the queue may have retries that were discarded
+	checkedAt    time.Time // time of the last recheck; monotonic
+	clearedTo    int64     // the records of documents deleted up to this etag have been cleared
 
-	listWritten, sourceWritten <-chan struct{} // closed by the first commit to each after that snapshot
+	// closed by the first write to the list, or to the source, after that snapshot
+	listWritten, sourceWritten <-chan struct{}
 }
 
-// sync brings the retries in the queue up to a snapshot.
+// sync updates the retries in the queue to match a snapshot.
 func (d *dispatcher) sync(tx storage.Tx) error {
 	store, since := d.hub.o.DB.Store(), d.syncedTo
 	isEmpty, err := d.list.IsEmpty(tx)
@@ -64,7 +66,8 @@ func (d *dispatcher) sync(tx storage.Tx) error {
 	return nil
 }
 
-// recheck forgets the retries that the database does not have any more, and loads those that the queue lacks.
+// recheck drops the retries that are no longer in the database, and loads those that the queue
+// lacks.
 func (d *dispatcher) recheck(tx storage.Tx) error {
 	defer func() { d.checkedAt = time.Now() }()
 	for key, e := range d.queue.stored {
@@ -95,13 +98,14 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 	return nil
 }
 
-// adopt tells the queue of a record, or has it removed if its document has changed or gone.
+// loadRecord passes a record to the queue, or schedules its removal if its document was changed or
+// deleted.
 func (d *dispatcher) adopt(tx storage.Tx, record *deadletter.Entry) error {
 	q := d.queue
 	key := q.keyOf(record.ID, record.ChangeVector)
 	e := q.stored[key]
 	switch {
-	case record.Revision != q.revisions: // from before the query was changed
+	case record.Revision != q.revisions: // the record predates a change of the query
 		if !record.Dead {
 			q.write(record.Key(), nil)
 		}
@@ -123,7 +127,7 @@ func (d *dispatcher) adopt(tx storage.Tx, record *deadletter.Entry) error {
 	case ok && r.ChangeVector == record.ChangeVector:
 		q.adopt(d.rowOf(&r), record.Tries, record.NextTry)
 	case ok && isOlder(r.ChangeVector, record.ChangeVector), !ok && e == nil && isRecent:
-		d.isPartial = true // its document is still on its way from another replica
+		d.isPartial = true // its document has not been replicated here yet
 	default:
 		if e != nil {
 			q.forget(e)
@@ -133,10 +137,11 @@ func (d *dispatcher) adopt(tx storage.Tx, record *deadletter.Entry) error {
 	return nil
 }
 
-// rowOfRecord returns the present state of what has failed.
+// rowOfRecord returns the current row for a failed document.
 //
-// The position has passed a delete that waits for a retry, so its tombstone may be gone, or its document may have changed in another collection. It is delivered as it was,
-// unless the document has come back.
+// The position has already passed a delete that waits for a retry, so its tombstone may be purged,
+// or the document may have changed in another collection. Such a delete is delivered as it was
+// recorded, unless the document has been recreated.
 func (d *dispatcher) rowOfRecord(tx storage.Tx, record *deadletter.Entry) (feed.Row, bool, error) {
 	r, ok, err := d.cursor.GetVersion(tx, record.ID, record.ChangeVector)
 	if err != nil || !record.Deleted || record.Revision || ok && !r.Deleted {
@@ -150,7 +155,8 @@ func (d *dispatcher) rowOfRecord(tx storage.Tx, record *deadletter.Entry) (feed.
 	return r, true, nil
 }
 
-// load returns the row of an entry that may leave. False: it has changed or was discarded, and the queue has been told.
+// load returns the row of an entry that may be sent. ok is false if the row has changed or its
+// retry was discarded; the queue has then been updated.
 func (d *dispatcher) load(tx storage.Tx, e *entry) (r feed.Row, ok bool, err error) {
 	if !e.stored {
 		if r, ok, err = d.cursor.Get(tx, e.id, e.etag); err == nil && (!ok || r.Etag != e.etag) {
@@ -171,7 +177,8 @@ func (d *dispatcher) load(tx storage.Tx, e *entry) (r feed.Row, ok bool, err err
 	return r, ok, err
 }
 
-// clearOutdated has the record of a row's document removed, if it is about an earlier state. True: it is about this one, so the row is seen to.
+// clearOutdated schedules the removal of the record for r's document if it refers to an earlier
+// version. If the record refers to this version or a later one, it skips the row and returns true.
 func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, err error) {
 	if !d.hasRecords {
 		return false, nil
@@ -189,7 +196,8 @@ func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, e
 	return false, nil
 }
 
-// clearDeleted has the records of deleted documents removed, where the feed has no deletes that would do it. True: there are more deletes to look at.
+// clearDeleted schedules the removal of the records of deleted documents, if the subscription's
+// feed has no deletes that would do it. more reports that there are further deletes to check.
 func (d *dispatcher) clearDeleted(tx storage.Tx) (more bool, err error) {
 	if d.hasRecords && !d.options.Deletes && !d.queue.revisions {
 		rows := 0
@@ -227,7 +235,7 @@ func isOlder(a, b string) bool {
 	return errA == nil && errB == nil && order == changevector.Before
 }
 
-// record writes what the queue has decided about retries and dead letters.
+// writeRecords applies the queue's writes of retries and dead letters to the database.
 func (d *dispatcher) record(ctx context.Context, writes map[deadletter.Key]*deadletter.Entry) error {
 	if len(writes) == 0 {
 		return nil

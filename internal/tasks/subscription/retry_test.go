@@ -50,7 +50,7 @@ func TestRetries_BackOffUntilTheDocumentIsDead(t *testing.T) {
 	})
 }
 
-// replica has the writes of the node as far as a test says.
+// fakeReplicas is a feed.Replicas whose progress the test controls.
 type replica struct {
 	copied   atomic.Int64
 	caughtUp chan struct{}
@@ -103,7 +103,7 @@ func TestRetries_WithoutTheOptionNeverEnd(t *testing.T) {
 }
 
 func TestRetries_EndWhenTheDocumentChangesOrGoes(t *testing.T) {
-	for retries := 1; retries <= 2; retries++ { // dead letters, then retries
+	for retries := 1; retries <= 2; retries++ { // first with dead letters, then with retries
 		synctest.Test(t, func(t *testing.T) {
 			n := plainNode(t)
 			n.put("changed", "deleted")
@@ -129,7 +129,7 @@ func TestRetries_HoldTheirKey(t *testing.T) {
 		w := k.connect(workerOptions{}).want("e").ack().wantAfter(time.Minute, "a b d").ack("a")
 		k.wantRecords("a Dead 2")
 
-		// A retry that somebody discards frees its key too.
+		// Discarding a retry also unblocks its key.
 		w.want("b d").ack("b").want("")
 		if _, err := k.list().Discard(t.Context(), deadletter.Selection{IDs: []string{"b"}}); err != nil {
 			t.Fatal(err)
@@ -140,7 +140,7 @@ func TestRetries_HoldTheirKey(t *testing.T) {
 	})
 }
 
-// The position cannot wait for a retry, however much follows it.
+// The position must not wait for a retry, however many documents follow it.
 func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores 20,000 documents; the model has the same in small")
@@ -172,7 +172,7 @@ func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 	})
 }
 
-// More dead letters are sent again than are kept in memory at once.
+// More dead letters are retried than fit into memory at once.
 func TestRetries_OfManyDeadLettersAreLoadedBitByBit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores 40,000 documents")
@@ -195,7 +195,7 @@ func TestRetries_OfManyDeadLettersAreLoadedBitByBit(t *testing.T) {
 	})
 }
 
-// A worker of the official client can do no more than disconnect.
+// The official clients' workers can report a failure only by disconnecting.
 func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := plainNode(t)
@@ -214,7 +214,7 @@ func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
 			t.Errorf("%d documents were handled, after %d crashes", k.count, crashes)
 		}
 
-		// One restart makes no dead letter; without retries, none do.
+		// One restart creates no dead letter, and without Retries no number of restarts does.
 		n.put("a")
 		once := n.create("once", "from Orders where id() = 'a'", options{Retries: 1}).start()
 		once.connect(workerOptions{}).want("a").Close()
@@ -243,7 +243,8 @@ func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
 		_ = wantError[*subscription.BatchExpiredError](t, slow.Ack(t.Context(), slow.batch.ID, nil), "not in flight")
 		n.hub.Drop("orders", "")
 
-		// A worker that hangs makes way for its standby. A batch that is too large for anybody is split.
+		// A hung worker makes way for its standby. A batch that is too large for any worker is
+		// split.
 		n.put("c", "d")
 		hung := k.connect(workerOptions{}).want("c d")
 		standby := k.arrive(t.Context(), subscription.WaitForFree)

@@ -9,32 +9,35 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// run is one subscription, for as long as this node holds its task and its definition stays.
+// run is the state of one subscription, for as long as this node holds its task and its definition
+// is unchanged.
 type run struct {
 	hub      *Hub
 	def      state.Subscription
 	hold     Hold
-	bell     chan struct{} // capacity 1: the dispatcher has something to look at
+	bell     chan struct{} // wakes the dispatcher; capacity 1
 	ending   <-chan struct{}
-	afterEnd func(func()) (stop func() bool) // as context.AfterFunc, when ending is closed
+	afterEnd func(func()) (stop func() bool) // like context.AfterFunc, for when ending is closed
 	cancel   context.CancelFunc
 	ended    chan struct{} // closed when err is set
 
-	// What follows is guarded by Hub.mu.
-	err       error // what its workers were told
+	// The fields below are guarded by Hub.mu.
+	err       error // the error that ended the workers
 	history   *history
-	workers   []*Worker          // admitted
-	line      []*Worker          // waiting to be, first come first
-	asking    []*Worker          // waiting for a batch, first come first
-	flights   map[string]*flight // by the ID of the batch, until it is confirmed or given back
-	settled   []*flight          // that the dispatcher has yet to hear of
-	confirmed []string           // IDs of the last batches
+	workers   []*Worker          // accepted workers
+	line      []*Worker          // workers waiting to be accepted, in order
+	asking    []*Worker          // workers waiting for a batch, in order
+	flights   map[string]*flight // by batch ID, until confirmed or returned to the queue
+	settled   []*flight          // deliveries whose results the dispatcher has not applied yet
+	confirmed []string           // IDs of the most recently confirmed batches
 	delivered int64
 	stalled   string // why no new documents are read
 }
 
-// Run serves a subscription until ctx ends, and returns how many documents were acknowledged. It is the one long pass of the task, so there is one at a time for a subscription.
-// When it ends, its workers are told why. After an error it may be called again.
+// Run serves a subscription until ctx is canceled, and returns the number of acknowledged
+// documents. It is the task's long-running pass, so only one call runs at a time per subscription.
+// When it returns, its workers end with an error that gives the reason. It may be called again
+// after an error.
 func (h *Hub) Run(ctx context.Context, def state.Subscription, hold Hold) (delivered int64, err error) {
 	serving, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -43,7 +46,7 @@ func (h *Hub) Run(ctx context.Context, def state.Subscription, hold Hold) (deliv
 		flights: map[string]*flight{}, afterEnd: func(f func()) func() bool { return context.AfterFunc(serving, f) },
 	}
 	if !h.begin(r) {
-		<-ctx.Done() // the task is about to end; to return now would only have it begin another pass
+		<-ctx.Done() // the task is about to stop; returning now would only start another pass
 		return 0, nil
 	}
 	defer h.running.Done()
@@ -65,7 +68,7 @@ func (h *Hub) Run(ctx context.Context, def state.Subscription, hold Hold) (deliv
 	return r.end(err), err
 }
 
-// begin makes r known. False: the hub is closed.
+// register adds r to the hub. It returns false if the hub is closed.
 func (h *Hub) begin(r *run) bool {
 	s, _ := h.o.Cluster.Changed()
 	h.mu.Lock()
@@ -84,7 +87,8 @@ func (h *Hub) begin(r *run) bool {
 	return true
 }
 
-// end tells the workers why the run has ended, and returns how many documents they have acknowledged.
+// end ends the workers with the reason why the run has ended, and returns the number of
+// acknowledged documents.
 func (r *run) end(cause error) (delivered int64) {
 	h := r.hub
 	why := h.whyEnded(r.def, cause)
@@ -104,7 +108,8 @@ func (r *run) end(cause error) (delivered int64) {
 	return r.delivered
 }
 
-// post has the webhook work as the only worker. What fails because ctx has ended is no error.
+// runWebhook runs the webhook as the only worker. It ignores errors that occur after ctx was
+// canceled.
 func (r *run) post(ctx context.Context) error {
 	work := r.hub.o.Webhook
 	if work == nil {
@@ -123,7 +128,7 @@ func (r *run) post(ctx context.Context) error {
 
 func (r *run) ring() { ring(r.bell) }
 
-// ring leaves word in a channel of capacity 1.
+// notify sends to a channel of capacity 1 without blocking.
 func ring(bell chan<- struct{}) {
 	select {
 	case bell <- struct{}{}:

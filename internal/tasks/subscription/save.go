@@ -8,19 +8,21 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// saver confirms acknowledgements. Those that come while it saves share the next save, and the dispatcher goes on meanwhile.
+// saver saves the position and then confirms acknowledgements. Acknowledgements that arrive during
+// a save share the next one, and the dispatcher is not blocked meanwhile.
 type saver struct {
 	run    *run
 	cursor *feed.Cursor
-	bell   chan struct{} // capacity 1: there are acks
+	bell   chan struct{} // signals that acks is not empty; capacity 1
 
-	advancing sync.Mutex // held while a position goes from the cursor to the task, so that an older one does not follow a newer one
+	// held while passing a position to the task, so that an older one cannot overwrite a newer one
+	advancing sync.Mutex
 
 	mu   sync.Mutex // guards acks
 	acks []ack
 }
 
-// ack is an acknowledged batch of which the cursor has been told.
+// ack is an acknowledged batch whose rows are already closed in the cursor.
 type ack struct {
 	flight  *flight
 	handled int64
@@ -36,7 +38,7 @@ func (s *saver) add(acks []ack) {
 	ring(s.bell)
 }
 
-// advance gives the task the position, which that saves in its own time.
+// advance passes the cursor's position to the task, which saves it asynchronously.
 func (s *saver) advance() error {
 	s.advancing.Lock()
 	defer s.advancing.Unlock()
@@ -47,7 +49,7 @@ func (s *saver) advance() error {
 	return err
 }
 
-// keepSaving returns when ctx ends or a save fails.
+// loop saves and confirms acknowledgements until ctx is canceled or a save fails.
 func (s *saver) keepSaving(ctx context.Context) error {
 	for {
 		select {
@@ -73,8 +75,9 @@ func (s *saver) keepSaving(ctx context.Context) error {
 	}
 }
 
-// save waits for the copy first: only then does the position have a change vector to show, and pass a failed document for other replicas. Replication has had
-// the worker's time for that, so it seldom waits.
+// save saves the position for acks. It waits for replication first: only then does the position
+// have a cut to display, and pass a failed document on other replicas too. Replication has had the
+// worker's processing time to catch up, so the wait is usually short.
 func (s *saver) save(ctx context.Context, acks []ack) error {
 	if err := s.cursor.AwaitCopy(ctx); err != nil {
 		return err

@@ -9,16 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// outcome is what has become of a batch.
+// outcome is how the delivery of a batch ended.
 type outcome int
 
 const (
-	inFlight     outcome = iota // nothing yet
-	acknowledged                // handled, except for what has failed
-	released                    // given back, and no document is to blame
-	lost                        // its worker has disconnected
-	timedOut                    // its visibility timeout has passed
-	rejected                    // it cannot be sent because of some document in it
+	inFlight     outcome = iota // no outcome yet
+	acknowledged                // handled, except for any failed documents
+	released                    // returned to the queue without blaming any document
+	lost                        // the worker disconnected
+	timedOut                    // the visibility timeout expired
+	rejected                    // some document makes the batch impossible to send
 )
 
 // result is an outcome with its details.
@@ -28,7 +28,7 @@ type result struct {
 	reason  string
 }
 
-// settle takes the result of a batch, and returns how many of its documents are handled.
+// settle applies the result of a batch, and returns the number of handled documents.
 func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) {
 	for _, e := range batch {
 		for _, l := range e.used() {
@@ -56,7 +56,9 @@ func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) 
 	return 0
 }
 
-// acknowledge completes a batch. What follows a failed document in one of its groups comes again after it, whatever the worker has done with it, and is not blamed.
+// acknowledge completes the entries of an acknowledged batch. An entry that follows a failed one in
+// one of its groups is redelivered after it, whatever the worker did with it, and the failure is
+// not counted against it.
 func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.Time) (handled int64) {
 	q.rounds++
 	for _, e := range batch {
@@ -78,8 +80,9 @@ func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.
 	return handled
 }
 
-// suspect takes back an entry that was among so many in a batch without an acknowledgement. Nobody knows which of them is at fault, so they travel in ever smaller batches
-// until that one is alone. A first loss is no reason for that: workers are restarted.
+// suspect requeues an entry of an unacknowledged batch. It is unknown which document caused the
+// failure, so the entries are sent in batches of half the size each time, until the culprit is
+// alone. The first loss does not trigger this bisection, because workers restart routinely.
 func (q *queue) suspect(e *entry, among int, r result, now time.Time) {
 	if r.outcome == lost && q.retries == 0 {
 		return
@@ -95,7 +98,7 @@ func (q *queue) suspect(e *entry, among int, r result, now time.Time) {
 	}
 }
 
-// fail counts a failed delivery, after which the entry is a retry or a dead letter.
+// fail counts a failed delivery, and turns the entry into a retry or a dead letter.
 func (q *queue) fail(e *entry, now time.Time, f Failure) {
 	e.tries++
 	e.sends = max(e.sends, e.tries)
@@ -110,12 +113,12 @@ func (q *queue) fail(e *entry, now time.Time, f Failure) {
 	q.remove(e)
 }
 
-// backoff returns the pause after so many failures.
+// backoff returns the retry delay after the given number of failures.
 func (q *queue) backoff(tries int) time.Duration {
 	return retry.Backoff{Min: q.retryAfter, Max: q.retryAfterMax}.Delay(tries)
 }
 
-// store has an entry kept by the database, so that the position can pass it.
+// store schedules a write of the entry to the database, so that the position can pass it.
 func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry {
 	key := q.keyOf(e.id, e.vector)
 	record := &deadletter.Entry{
@@ -148,7 +151,9 @@ func (q *queue) write(key deadletter.Key, record *deadletter.Entry) {
 	q.writes[key] = record
 }
 
-// makeRoom stores the entries that wait behind a retry, once they keep the feed from being read on. Else one failing key would stop all others for as long as its pause lasts.
+// spillBlocked stores the entries that are blocked by a retry, once they prevent the feed from
+// being read further. Otherwise one failing key would stall all others for the duration of its
+// backoff.
 func (q *queue) makeRoom(now time.Time) {
 	if q.tidy(); !q.isFarAhead() || len(q.stored) == 0 {
 		return

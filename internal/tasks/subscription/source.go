@@ -10,20 +10,21 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// source makes items of the rows of the feed, as a definition says.
+// source turns feed rows into items according to a definition.
 type source struct {
 	options state.SubscriptionOptions
 	matcher *query.Matcher
 }
 
-// feed returns what is to be read.
+// feed returns the feed.Source to read.
 func (s source) feed() feed.Source {
 	return feed.Source{Collection: s.matcher.Collection(), Revisions: s.matcher.Revisions(), Deletes: s.options.Deletes}
 }
 
-// appendItem appends the item of a row, if it is to be delivered.
+// appendItem appends the item for a row if the row is to be delivered.
 //
-// A delayed document is passed over even if its time has come. The refresh that follows is a write, which brings it: so it comes once, and takes no memory while it waits.
+// A delayed document is skipped even if it is already due. The upcoming refresh rewrites it, and
+// that write is delivered. The document is thus delivered once, and takes no memory while it waits.
 func (s source) appendItem(dst []byte, matches *query.Matches, r *feed.Row) ([]byte, query.Match, error) {
 	switch {
 	case r.Deleted && (!s.options.Deletes || s.matcher.Collection() == "" && !s.matcher.Covers(r.Collection)), !r.Deleted && s.options.Delayed && docstore.AwaitsRefresh(r.Data):
@@ -37,7 +38,7 @@ func (s source) appendItem(dst []byte, matches *query.Matches, r *feed.Row) ([]b
 	return matches.Append(dst, &r.Document)
 }
 
-// rowOf returns what the queue is to know of a row.
+// rowOf returns the queue's view of a feed row.
 func (s source) rowOf(r *feed.Row) row {
 	var key string
 	switch {
@@ -53,20 +54,21 @@ func (s source) rowOf(r *feed.Row) row {
 	return row{etag: r.Etag, id: r.ID, vector: r.ChangeVector, key: key, deleted: r.Deleted}
 }
 
-// items is a batch while it is filled. Its buffer moves as it grows, so items get their bytes at the end.
+// itemBuffer holds a batch while it is being filled. The buffer may be reallocated as it grows, so
+// Item.Data is assigned only at the end.
 type items struct {
 	buffer []byte
 	list   []Item
-	ends   []int // of each item in the buffer
+	ends   []int // end offset of each item in buffer
 }
 
-// add keeps the item that buffer has after those before it.
+// add keeps the item that was just appended to buffer.
 func (b *items) add(buffer []byte, r *feed.Row, m query.Match, try int) {
 	b.buffer, b.ends = buffer, append(b.ends, len(buffer))
 	b.list = append(b.list, Item{ID: r.ID, ChangeVector: r.ChangeVector, Exception: m.Exception, Try: try})
 }
 
-// undo forgets the item that buffer has after those before it.
+// undo discards the item that was just appended to buffer.
 func (b *items) undo(buffer []byte) { b.buffer = buffer[:len(b.buffer)] }
 
 func (b *items) batch(in query.BatchIncludes) *Batch {

@@ -9,18 +9,19 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Status is how a subscription stands on this node right now.
+// Status is the current status of a subscription on this node.
 type Status struct {
-	Running   bool  // this node serves it
-	Delivered int64 // documents that were acknowledged here since the database was opened
-	InFlight  int   // documents
-	// Trouble says why it does not get on: what a worker has reported, or that too many documents wait for a retry. Empty: there is none.
+	Running   bool  // this node serves the subscription
+	Delivered int64 // documents acknowledged on this node since the database was opened
+	InFlight  int   // number of documents in flight
+	// Trouble explains why the subscription makes no progress: an error that a worker has reported,
+	// or too many documents waiting for a retry. It is empty otherwise.
 	Trouble string
-	Workers []WorkerStatus // those admitted, then those in line
+	Workers []WorkerStatus // the accepted workers, followed by those on standby
 	Errors  []RecentError  // newest first
 }
 
-// WorkerStatus is how a worker stands.
+// WorkerStatus is the status of one worker.
 type WorkerStatus struct {
 	ID                string
 	Strategy          Strategy
@@ -28,24 +29,26 @@ type WorkerStatus struct {
 	ConnectedAt       time.Time
 	InFlight          int
 	Delivered         int64
-	Waiting           bool // in line
+	Waiting           bool // the worker is on standby
 }
 
-// RecentError is something that went wrong on this node.
+// RecentError is an error that occurred on this node.
 type RecentError struct {
 	At      time.Time
 	Node    string
-	ID      string // of the document; empty if it is not about one
+	ID      string // document ID; empty if the error is not about one document
 	Message string
 }
 
-// history is what is remembered of a subscription from run to run. It is guarded by Hub.mu.
+// history holds the statistics of a subscription that are kept across runs. It is guarded by
+// Hub.mu.
 type history struct {
 	delivered int64
 	errors    []RecentError // newest first
 }
 
-// Status returns how a subscription stands. It is zero for one that this node has never served.
+// Status returns the status of a subscription. It is zero if this node has never served the
+// subscription.
 func (h *Hub) Status(name string) (s Status) {
 	def, _ := h.definition(name)
 	h.mu.Lock()
@@ -71,7 +74,8 @@ func (h *Hub) Status(name string) (s Status) {
 	return s
 }
 
-// noteError adds to the recent errors. One that repeats the last only renews its time.
+// recordErrorLocked adds an entry to the recent errors. A repeat of the latest error only updates
+// its time.
 func (r *run) noteError(id, message string) {
 	e := RecentError{At: r.hub.o.Now(), Node: r.hub.o.Cluster.Tag(), ID: id, Message: shortened(message)}
 	list := r.history.errors
@@ -82,7 +86,7 @@ func (r *run) noteError(id, message string) {
 	r.history.errors = slices.Insert(list[:min(len(list), errorsKept-1)], 0, e)
 }
 
-// forgetDeleted drops the histories of subscriptions that d does not have.
+// pruneHistoriesLocked drops the histories of subscriptions that are no longer in d.
 func (h *Hub) forgetDeleted(d *state.Database) {
 	kept := map[uint64]*history{}
 	for i := range d.Subscriptions {

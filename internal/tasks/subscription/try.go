@@ -10,14 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// Trial is what Hub.Try has found. Its batch has no ID, and may be empty.
+// DryRun is the result of Hub.Try. Its batch has no ID, and may be empty.
 type Trial struct {
 	Batch
-	Scanned  int64 // documents that were looked at
-	Complete bool  // there were no more to look at
+	Scanned  int64 // number of documents examined
+	Complete bool  // there were no more documents to examine
 }
 
-// trying is a Trial while it is made.
+// dryRunner holds the state of one call of Hub.Try.
 type trying struct {
 	source
 	items
@@ -28,8 +28,10 @@ type trying struct {
 	complete bool
 }
 
-// Try returns up to most items that a subscription would deliver: of the documents with these IDs, or if there are none, from a starting point as feed.Start takes it. It
-// works on any replica, moves nothing, and gives up after some seconds. Errors are those of query.NewMatcher and feed.Start.
+// Try returns up to limit items that a subscription would deliver. It examines the documents in ids
+// or, if there are none, the feed from a starting point as accepted by feed.Start. It works on any
+// replica, changes no position, and gives up after a few seconds. It returns the errors of
+// query.NewMatcher and feed.Start.
 func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions, from string, ids []string, most int) (*Trial, error) {
 	db := h.queryDatabase()
 	matcher, err := query.NewMatcher(text, query.MatcherOptions{OrderBy: o.OrderBy, Scripts: db.Scripts})
@@ -74,14 +76,14 @@ func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions,
 
 func (t *trying) isFull() bool { return len(t.list) >= t.most || len(t.buffer) >= batchBytesMax }
 
-// scan goes on in the feed, for one visit.
+// scan continues in the feed for at most fillTimeMax.
 func (t *trying) scan(tx storage.Tx) error {
 	began := time.Now()
 	for r, err := range t.cursor.Read(tx) {
 		if err != nil || t.isFull() {
 			return err
 		}
-		t.cursor.Drop(r.Etag) // so that the cursor keeps nothing
+		t.cursor.Drop(r.Etag) // so that the cursor does not accumulate rows
 		if err := t.offer(r); err != nil || time.Since(began) >= visitMax {
 			return err
 		}
@@ -90,7 +92,8 @@ func (t *trying) scan(tx storage.Tx) error {
 	return nil
 }
 
-// look goes on with the documents that were named, for one visit, and returns those that are left. Of revisions it takes the newest.
+// fetchByID examines the documents in ids for at most fillTimeMax, and returns the remaining IDs.
+// For a revisions subscription, it uses each document's latest revision.
 func (t *trying) look(tx storage.Tx, db query.Database, ids []string) (rest []string, err error) {
 	for began := time.Now(); len(ids) > 0 && !t.isFull() && time.Since(began) < visitMax; ids = ids[1:] {
 		doc, _, err := db.Store.Get(tx, ids[0])

@@ -10,12 +10,13 @@ import (
 type workerKind int
 
 const (
-	connected workerKind = iota // by Hub.Connect
-	polling                     // by Hub.Poll: it ends with its one batch
-	posting                     // the webhook
+	connected workerKind = iota // created by Hub.Connect
+	polling                     // created by Hub.Poll; ends after its single batch
+	posting                     // the subscription's webhook
 )
 
-// Worker is one consumer of a subscription. One goroutine at a time calls Next; any may call the other methods.
+// Worker is one consumer of a subscription. Only one goroutine at a time may call Next; the other
+// methods are safe for concurrent use.
 type Worker struct {
 	run         *run
 	o           WorkerOptions
@@ -23,36 +24,38 @@ type Worker struct {
 	connectedAt time.Time
 	admitted    chan struct{}
 	done        chan struct{} // closed when err is set
-	bell        chan struct{} // capacity 1: flight has changed
+	bell        chan struct{} // signals that delivery has changed; capacity 1
 
-	// What follows is guarded by Hub.mu.
+	// The fields below are guarded by Hub.mu.
 	err       error
-	patience  *time.Timer // of a take-over
-	asks      bool        // it is in run.asking
-	flight    *flight     // its batch, until that is confirmed or given back
-	overdue   bool        // its last batch has timed out, and nothing was heard of it since
-	heldBytes int         // of the budget
-	spare     []byte      // the buffer of an acknowledged batch
-	pace      int         // documents for its next batch, if it is concurrent
+	patience  *time.Timer // ends the previous worker after takeOverWait
+	asks      bool        // the worker is in run.requesting
+	flight    *flight     // the current batch, until it is confirmed or returned to the queue
+	overdue   bool        // the last batch timed out, and the worker has not asked for another since
+	heldBytes int         // bytes of the budget that the worker holds
+	spare     []byte      // buffer of an acknowledged batch, recycled by the next call of Next
+	pace      int         // size of the next batch, for a concurrent worker
 	delivered int64
-	trouble   string // as it has reported
+	trouble   string // the last error passed to Report
 }
 
-// ID returns the one from its options, or the one that was made for it.
+// ID returns the worker's ID, which was generated if its options had none.
 func (w *Worker) ID() string { return w.o.ID }
 
-// Done is closed when the worker has ended.
+// Done returns a channel that is closed when the worker has ended.
 func (w *Worker) Done() <-chan struct{} { return w.done }
 
-// Err tells why the worker has ended, with an error as Hub.Connect has them; nil while it has not.
+// Err returns the reason why the worker has ended, as one of the errors of Hub.Connect. It returns
+// nil until then.
 func (w *Worker) Err() error {
 	w.run.hub.mu.Lock()
 	defer w.run.hub.mu.Unlock()
 	return w.err
 }
 
-// Next returns the next batch, which is never empty. It waits until there are documents, and until the batch before is confirmed or has timed out. After an error of ctx it may be
-// called again, and nothing is lost by that. Other errors are that of Err.
+// Next returns the next batch, which is never empty. It blocks until there are documents and the
+// previous batch has been confirmed or has timed out. If it returns ctx.Err(), nothing is lost, and
+// it may be called again. Any other error is the result of Err.
 func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 	for {
 		f, err := w.ask()
@@ -77,7 +80,8 @@ func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 	}
 }
 
-// ask returns a batch that is ready to be sent. If the worker has none at all, it asks the dispatcher for one.
+// requestBatch returns the worker's batch if one is ready to be sent. If the worker has no batch at
+// all, it requests one from the dispatcher.
 func (w *Worker) ask() (*flight, error) {
 	r := w.run
 	r.hub.mu.Lock()
@@ -97,12 +101,13 @@ func (w *Worker) ask() (*flight, error) {
 	return nil, nil
 }
 
-// Confirm returns nil if this node still holds the subscription, and else ends the worker. Next does it for each batch; whoever sends a batch again later does it before.
+// Confirm returns nil if this node still holds the subscription, and otherwise ends the worker.
+// Next calls it for each batch. A caller that resends a batch later must call it first.
 func (w *Worker) Confirm(ctx context.Context) error {
 	r := w.run
 	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer r.afterEnd(cancel)() // a node that is cut off would ask for as long as that lasts
+	defer r.afterEnd(cancel)() // otherwise a partitioned node would block here until the partition ends
 	err := r.hold.Confirm(asking)
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
@@ -114,13 +119,17 @@ func (w *Worker) Confirm(ctx context.Context) error {
 	return w.err
 }
 
-// Ack says that a batch is handled, except for the failed documents, which are tried again later. It returns when no later owner would deliver the others again.
-// Errors: *BatchExpiredError; *InvalidError, after which the batch is still in flight; those of Err and ctx, after which it may be confirmed or not.
+// Ack acknowledges a batch as handled, except for the failed documents, which are retried later. It
+// returns once no later owner would deliver the handled documents again.
+//
+// It returns a *BatchExpiredError if the batch is no longer in flight, and an *InvalidError if
+// failed is invalid, in which case the batch stays in flight. If it returns the result of Err or
+// ctx.Err(), the batch may or may not have been confirmed.
 func (w *Worker) Ack(ctx context.Context, batchID string, failed []Failure) error {
 	return w.run.ack(ctx, w, batchID, failed)
 }
 
-// Release gives a batch back, and counts against none of its documents.
+// Release returns a batch to the queue, without counting a failure against any of its documents.
 func (w *Worker) Release(batchID string) {
 	w.run.hub.mu.Lock()
 	defer w.run.hub.mu.Unlock()
@@ -129,7 +138,8 @@ func (w *Worker) Release(batchID string) {
 	}
 }
 
-// Report shows in the status why the worker does not get on, such as a target that is down, and counts against no document. Nil takes that back.
+// Report shows in the status why the worker makes no progress, for example because its target is
+// down. It counts against no document. A nil err clears the report.
 func (w *Worker) Report(err error) {
 	w.run.hold.Report(err)
 	w.run.hub.mu.Lock()
@@ -140,7 +150,8 @@ func (w *Worker) Report(err error) {
 	}
 }
 
-// Close ends the worker. A batch that it has got and not acknowledged is lost: it goes to the next worker.
+// Close ends the worker. A batch that it has received but not acknowledged counts as lost, and goes
+// to the next worker.
 func (w *Worker) Close() {
 	r := w.run
 	r.hub.mu.Lock()
@@ -151,7 +162,8 @@ func (w *Worker) Close() {
 	w.end(&ClosedError{Name: r.def.Name, Reason: "the worker has left"})
 }
 
-// end takes the worker out, unless it has ended before. What it has in flight is given back without blame.
+// endLocked removes the worker from its run, unless it has already ended. Its batch in flight is
+// released without blame.
 func (w *Worker) end(why error) {
 	if w.err != nil {
 		return
@@ -174,7 +186,7 @@ func (w *Worker) end(why error) {
 	r.ring()
 }
 
-// hold sets how much of the budget is with the worker.
+// setHeldBytesLocked sets how much of the budget the worker holds.
 func (w *Worker) hold(bytes int) {
 	w.run.hub.o.Budget.Add(bytes - w.heldBytes)
 	w.heldBytes = bytes

@@ -1,4 +1,6 @@
-// Package taskdef has the JSON in which official clients, records and exports define ongoing tasks: ETL, queue sinks and external replication.
+// Package taskdef handles the JSON in which official clients, database records and exports define
+// ongoing tasks: ETL, queue sinks and external replication.
 //
-// Start at Parse and JSON (task.go). It knows only what all kinds have, and keeps the other members as they are.
+// Start at Parse and JSON (task.go). The package interprets only the properties that all kinds
+// share, and preserves the others unchanged.
 package taskdef

@@ -11,10 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Members are those of a JSON object.
+// Properties holds the properties of a JSON object.
 type Members map[string]json.RawMessage
 
-// MembersOf reads a definition that the cluster has checked.
+// PropertiesOf decodes a definition that the cluster has already validated.
 func MembersOf(text []byte) Members {
 	var m Members
 	if json.Unmarshal(text, &m) != nil || m == nil {
@@ -23,14 +23,15 @@ func MembersOf(text []byte) Members {
 	return m
 }
 
-// Take removes a member in any case, as encoding/json would find it in any, and reads it into value.
+// Take removes a property and decodes it into value. The name is case-insensitive, as in
+// encoding/json.
 func (m Members) Take(name string, value any) error {
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		if !strings.EqualFold(key, name) {
 			continue
 		}
 		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(m[key], value)); ok {
-			got, _, _ := strings.Cut(wrong.Value, " ") // the rest would be the value
+			got, _, _ := strings.Cut(wrong.Value, " ") // keep only the JSON type; the rest would reveal the value
 			return &state.InvalidCommandError{Field: name, Why: "cannot be this " + got}
 		}
 		delete(m, key)
@@ -38,10 +39,11 @@ func (m Members) Take(name string, value any) error {
 	return nil
 }
 
-// Set adds or replaces a member.
+// Set adds or replaces a property.
 func (m Members) Set(name string, value any) { m[name] = state.MustMarshal(value) }
 
-// ParseMembers reads an object. The error is a *state.InvalidCommandError, which does not quote the text.
+// ParseProperties parses a JSON object. Any error is a *state.InvalidCommandError, which does not
+// quote the input.
 func ParseMembers(text []byte) (Members, error) {
 	var m Members
 	err := json.Unmarshal(text, &m)

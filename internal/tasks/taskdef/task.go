@@ -10,23 +10,25 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// SecretMembers are those of definitions that are sealed, and shown as masks. Sinks have them.
+// SecretProperties lists the properties of definitions that are stored encrypted and shown masked.
+// They occur in replication sinks.
 var SecretMembers = []string{"CertificateWithPrivateKey", "CertificatePassword"}
 
-// Task is an ongoing task as a client has sent it, taken apart.
+// Task is the parsed form of an ongoing task as a client sent it.
 type Task struct {
 	Kind, Name       string
 	ID               uint64
 	Definition       json.RawMessage   // see state.OngoingTask
-	Secrets          map[string]string // by the names of their members
+	Secrets          map[string]string // by property name
 	ConnectionString string
 	Disabled         bool
 	Mentor           string
 	Pinned           bool
 }
 
-// Parse reads a task of a kind as official clients send it, without an envelope such as "Watcher". Members that it does not know stay in the definition.
-// The error is a *state.InvalidCommandError.
+// Parse parses a task of the given kind as official clients send it, without an envelope such as
+// "Watcher". Unknown properties remain in the definition. Any error is a
+// *state.InvalidCommandError.
 func Parse(kind string, text []byte) (Task, error) {
 	known, ok := state.FindOngoingKind(kind)
 	if !ok {
@@ -57,7 +59,8 @@ func Parse(kind string, text []byte) (Task, error) {
 	return c, err
 }
 
-// JSON returns a task as clients read it in the record, with masks for its secrets. Parse reads that.
+// JSON returns a task as clients see it in the database record, with its secrets masked. Parse
+// accepts the result.
 func JSON(d *state.Database, t state.OngoingTask) json.RawMessage {
 	m, task := MembersOf(t.Definition), d.Task(t.Task())
 	m.SetCommon(t, task.Paused, state.Assignment{Mentor: task.Mentor, Pinned: task.Pinned})
@@ -70,7 +73,8 @@ func JSON(d *state.Database, t state.OngoingTask) json.RawMessage {
 	return state.MustMarshal(m)
 }
 
-// PastJSON returns an earlier definition of a task, without what says whether and where it runs.
+// PastJSON returns an earlier definition of a task, without the properties that control whether and
+// where it runs.
 func PastJSON(p state.PastDefinition) json.RawMessage {
 	m := MembersOf(p.Definition)
 	if m.Set("Name", p.Name); p.ConnectionString != "" {
@@ -79,7 +83,7 @@ func PastJSON(p state.PastDefinition) json.RawMessage {
 	return state.MustMarshal(m)
 }
 
-// SetCommon adds the members that say which task it is, and whether and where it runs.
+// SetCommon sets the properties that identify the task and control whether and where it runs.
 func (m Members) SetCommon(t state.OngoingTask, paused bool, to state.Assignment) {
 	m.Set("TaskId", t.ID)
 	m.Set("Name", t.Name)

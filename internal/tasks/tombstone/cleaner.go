@@ -9,19 +9,22 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// backupHeldMax is the default of Cleaner.BackupHeldMax: some 200 MB.
+// backupHeldMax is the default of Cleaner.BackupHeldMax. That many tombstones take about 200 MB.
 const backupHeldMax = 1_000_000
 
-// Cleaner removes tombstones each time that it is told to. Between two times it remembers what was there.
+// Cleaner purges tombstones on each call of Pass. It remembers the last etag from one pass to the
+// next.
 type Cleaner struct {
 	DB *database.DB
-	// BackupHeldMax bounds the traces of deletes that stay for an incremental logical backup; beyond it the next one is a full one. Default 1,000,000.
+	// BackupHeldMax limits the deletion markers retained for an incremental logical backup. Beyond
+	// it, the next backup is a full one. The default is 1,000,000.
 	BackupHeldMax int64
 
-	before int64 // the last etag when it looked the time before
+	before int64 // the last etag at the previous pass
 }
 
-// Pass removes the tombstones that were there at the pass before, as far as all consumers of the change feed have come, and returns how many it were.
+// Pass removes the tombstones that existed at the previous pass and that all consumers of the
+// change feed have seen. It returns their number.
 func (c *Cleaner) Pass(ctx context.Context) (removed int, err error) {
 	var last int64
 	if err := c.DB.View(func(tx *storage.ReadTx) (err error) {

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/tombstone"
 )
 
-// A tombstone stays for a whole pause at least.
+// A tombstone is kept for at least one full interval.
 func TestCleaner_RemovesWhatWasThereTheTimeBefore(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer db.MustClose()
@@ -35,7 +35,8 @@ func TestCleaner_RemovesWhatWasThereTheTimeBefore(t *testing.T) {
 	pass(0)
 }
 
-// What tells of deleted ranges of time series goes in the same way, also where no document was deleted.
+// The markers of deleted time series ranges are purged in the same way, even if no document was
+// deleted.
 func TestCleaner_RemovesDeletedRanges(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer db.MustClose()

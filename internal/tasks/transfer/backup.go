@@ -14,61 +14,64 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Position is where a backup ends, and what the next incremental one has to know of it. The zero value is before a full backup.
+// Position records where a backup ends, with everything that the next incremental backup needs to
+// know. The zero value is the position before a full backup.
 type Position struct {
-	Replica   string // whose etags are meant
+	Replica   string // ID of the replica that Etag refers to
 	Etag      int64
-	Values    uint64 `json:",omitempty"` // index in the cluster's log up to which compare-exchange values were written
-	Revisions bool   `json:",omitempty"` // there were some
-	// Hidden are the lower-case IDs of deleted documents of which counters, time series or attachments were left. No backup has those, and they count again, without a new etag, when
-	// the document comes back. Overflow says that there were too many to list.
+	Values    uint64 `json:",omitempty"` // Raft index up to which compare-exchange values were backed up
+	Revisions bool   `json:",omitempty"` // the database had revisions
+	// Hidden lists the lower-case IDs of deleted documents that still had counters, time series or
+	// attachments. No backup contains those extensions, and they become visible again without a new
+	// etag if the document is recreated. Overflow indicates that there were too many IDs to list.
 	Hidden   []string `json:",omitempty"`
 	Overflow bool     `json:",omitempty"`
 }
 
-// IsZero tells the position before a full backup.
+// IsZero reports whether p is the position before a full backup.
 func (p *Position) IsZero() bool { return p.Replica == "" }
 
-// headerName is the member of the database record by which a dump is a backup.
+// headerName is the property of the database record that marks a dump as a backup.
 const headerName = "@backup"
 
-// headerVersion is that of what a restore has to understand of a backup.
+// headerVersion is the version of the backup format, which a restore must support.
 const headerVersion = 1
 
-// Header says which state a backup has. docs/format/dump.md has the same.
+// Header describes the database state that a backup contains. See also docs/format/dump.md.
 type Header struct {
 	Version     int
 	Replica     string
 	Incremental bool  `json:",omitempty"`
-	After       int64 `json:",omitempty"` // etag of the backup before
+	After       int64 `json:",omitempty"` // etag of the previous backup
 	Etag        int64
-	Known       string // change vector of all that the replica had
+	Known       string // change vector of all writes that the replica had
 	DecisionID  string `json:",omitempty"`
-	Decision    int64  `json:",omitempty"` // index of the last cluster-wide transaction
+	Decision    int64  `json:",omitempty"` // Raft index of the last cluster-wide transaction
 
-	Documents, Revisions, Versions int64 // of the state, also in an incremental backup
+	Documents, Revisions, Versions int64 // totals of the whole database, even in an incremental backup
 }
 
-// BackupOptions say what a backup writes.
+// BackupOptions configures Backup.
 type BackupOptions struct {
-	After         Position // zero: all
+	After         Position // position of the previous backup; zero for a full backup
 	Compression   dump.Compression
-	Subscriptions Subscriptions // nil: there are none
-	// Begin is called when the state is chosen, and returns where the file goes. Its error is that of Backup.
+	Subscriptions Subscriptions // nil if there are none
+	// Begin is called once the snapshot is chosen, and returns the destination of the file. Backup
+	// returns its error.
 	Begin func(tx *storage.ReadTx, h *Header) (io.Writer, error)
 }
 
-// MovedError reports a backup that had to give its state up, as writes needed the memory or the disk. What was written is of no use.
+// MovedError reports that a backup had to give up its snapshot, because writes needed the memory or
+// disk space. The partial output is unusable.
 type MovedError struct{}
 
-// Kind implements the fault package's contract.
 func (*MovedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (*MovedError) Error() string {
 	return "the database changed too fast for the backup to keep reading one snapshot"
 }
 
-// backup is what an exporter has besides when it writes one.
+// backupState is the additional state of an exporter that writes a backup.
 type backup struct {
 	after, position Position
 	header          Header
@@ -76,7 +79,9 @@ type backup struct {
 	hidden          map[string]bool
 }
 
-// Backup writes one state of a database, or what makes that state of an earlier backup. It is the caller's to see that what tells of deletes since then is there. *MovedError.
+// Backup writes one snapshot of a database, or the changes that lead from an earlier backup to that
+// snapshot. The caller must ensure that the tombstones and other deletion markers since the earlier
+// backup have not been purged. Backup returns a *MovedError if it loses its snapshot.
 func Backup(ctx context.Context, db *database.DB, c Cluster, o BackupOptions, report func(Report)) (Position, Report, error) {
 	record, err := c.Record()
 	if err != nil {
@@ -109,7 +114,7 @@ func Backup(ctx context.Context, db *database.DB, c Cluster, o BackupOptions, re
 	return b.position, told, err
 }
 
-// everything are the options that leave nothing out.
+// allItems returns options that include every item.
 func everything() dump.Options {
 	o := dump.DefaultOptions()
 	o.OperateOnTypes, o.IncludeArtificial = dump.KindsAll, true
@@ -126,7 +131,7 @@ func (b *backup) begin(tx storage.Tx, db *database.DB, decisionID string) error 
 	if err != nil {
 		return err
 	}
-	made, err := changevector.Parse(stats.ChangeVector) // also under the IDs that these files had before
+	made, err := changevector.Parse(stats.ChangeVector) // includes writes under earlier IDs of these files
 	if err != nil {
 		return fmt.Errorf("change vector of the database: %w", err)
 	}
@@ -141,7 +146,8 @@ func (b *backup) begin(tx storage.Tx, db *database.DB, decisionID string) error 
 	return err
 }
 
-// backupSources differ from those of an export in that they follow etags, and in the place of tombstones: a conflict may be one among deletes.
+// backupSources returns the sources of a backup. Unlike those of an export, they read in etag
+// order, and tombstones come before conflicts, because a conflict may consist only of deletes.
 func (e *exporter) backupSources() []source {
 	return []source{
 		{dump.DatabaseRecord, e.record},
@@ -161,19 +167,22 @@ func (e *exporter) backupSources() []source {
 	}
 }
 
-// checkState refuses another state than the one that a backup began with. One in which nothing was written since will do.
+// checkSnapshot returns a *MovedError if tx differs from the snapshot that the backup began with. A
+// newer snapshot is acceptable if nothing was written in between.
 func (e *exporter) checkState(tx *storage.ReadTx) error {
 	if e.backup == nil || e.read.Moves == 0 {
 		return nil
 	}
 	stats, err := e.db.Store().Stats(tx)
-	if err == nil && (stats.LastEtag != e.lastEtag || stats.Revisions != e.backup.header.Revisions) { // to remove a revision takes no etag
+	// removing a revision does not take an etag
+	if err == nil && (stats.LastEtag != e.lastEtag || stats.Revisions != e.backup.header.Revisions) {
 		return &MovedError{}
 	}
 	return err
 }
 
-// after returns the etag after which things are written.
+// sinceEtag returns the etag after which items are exported. It is 0 except for an incremental
+// backup.
 func (e *exporter) after() int64 {
 	if e.backup == nil {
 		return 0

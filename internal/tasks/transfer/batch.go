@@ -11,37 +11,38 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// batch is what is written together, and what was read for it.
+// batch holds the entries that an import commits together, and the statistics of reading them.
 type batch struct {
 	entries   []entry
 	sizeBytes int
-	counts    [dump.Unknown + 1]Counts // of what was read since the batch before
+	counts    [dump.Unknown + 1]Counts // items read since the previous batch
 	notes     []string
-	mark      dump.Mark // behind its last item
+	mark      dump.Mark // the marker after the last item
 	progress  dump.Progress
 	file      fileState
 }
 
-// entry is one item that was read: one of command, exchange, act and problem is set, or none when there is nothing to do.
+// entry is one item that was read. At most one of command, exchange, clusterOp and problem is set;
+// none is if there is nothing to do.
 type entry struct {
 	kind   dump.Kind
 	at     dump.Position
 	item   int64
-	id     string    // for problems
-	before dump.Mark // where the item begins
+	id     string    // used in problem reports
+	before dump.Mark // the marker at the start of the item
 
-	// Of a document of a plain file.
-	generated bool // id is only the prefix of one that the server generates
-	repeated  bool // an earlier one had its ID
-	homeless  bool // it has no collection
+	// The following flags apply to documents of plain files, that is, files other than dumps.
+	generated bool // id is only the prefix of an ID that the server will generate
+	repeated  bool // an earlier document of the file had the same ID
+	homeless  bool // the document has no collection
 
 	command  database.Command
 	exchange *values.ExchangeWrite
-	guard    string       // the ID of a document that needs an atomic guard, in addition to the above
-	act      func() error // asks the cluster
+	guard    string       // ID of a document that also needs an atomic guard
+	act      func() error // proposes commands to the cluster
 	problem  *Problem
 
-	done bool // it was written
+	done bool // the item has been written
 }
 
 func (b *batch) full(countMax int) bool {
@@ -58,7 +59,7 @@ func (b *batch) add(e *entry) {
 	if e.command == nil && e.exchange == nil && e.guard == "" && e.act == nil && e.problem == nil {
 		return
 	}
-	const entryBytes = 256 // about what an entry takes itself
+	const entryBytes = 256 // approximate size of an entry itself
 	b.sizeBytes += entryBytes
 	if e.command != nil {
 		b.sizeBytes += e.command.SizeBytes()
@@ -69,7 +70,8 @@ func (b *batch) add(e *entry) {
 	b.entries = append(b.entries, *e)
 }
 
-// blame makes err the problem of the item. It is false when the item is not at fault: then the import cannot go on.
+// setProblem records err as the item's problem. It returns false if the item is not at fault, in
+// which case the import cannot continue.
 func (e *entry) blame(item *dump.Item, err error) bool {
 	why := err.Error()
 	if bad, ok := errors.AsType[*dump.ItemError](err); ok {
@@ -88,7 +90,8 @@ func (e *entry) problemOf(why string) *Problem {
 	return &Problem{Line: e.at.Line, Column: e.at.Col, Byte: e.at.Off, Item: e.item, Kind: e.kind.String(), ID: e.id, Message: why}
 }
 
-// isOfItem tells what is wrong with one item from what would fail the next one too.
+// isItemFault reports whether err is caused by one item, as opposed to a failure that would affect
+// the next item too.
 func isOfItem(err error) bool {
 	switch fault.Of(err) {
 	case fault.Invalid, fault.TooLarge, fault.Conflict, fault.NotFound:

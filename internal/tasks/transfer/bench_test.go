@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// ordersFile is a file of n documents of 290 bytes.
+// ordersFile returns a JSON Lines file of n documents of about 290 bytes each.
 func ordersFile(n int) []byte {
 	var b bytes.Buffer
 	for i := range n {
@@ -24,7 +24,7 @@ func ordersFile(n int) []byte {
 	return b.Bytes()
 }
 
-// BenchmarkImport writes JSON lines to the disk of the temporary directory.
+// BenchmarkImport imports JSON Lines into a database in the temporary directory.
 func BenchmarkImport(b *testing.B) {
 	const count = 100_000
 	file := ordersFile(count)
@@ -40,7 +40,7 @@ func BenchmarkImport(b *testing.B) {
 	b.ReportMetric(float64(count*b.N)/b.Elapsed().Seconds(), "docs/s")
 }
 
-// BenchmarkExport reads what BenchmarkImport writes.
+// BenchmarkExport exports the data that BenchmarkImport writes.
 func BenchmarkExport(b *testing.B) {
 	const count = 100_000
 	db := open(b, vfs.OS(), b.TempDir(), database.StorageOptions{})
@@ -63,7 +63,7 @@ func BenchmarkExport(b *testing.B) {
 	}
 }
 
-// BenchmarkDryRun is what an import of rows without IDs does before it writes.
+// BenchmarkDryRun measures the work that an import of rows without IDs does before it writes.
 func BenchmarkDryRun(b *testing.B) {
 	const count = 100_000
 	file := bytes.NewBufferString("Name,City,Price,Stock,Active\n")

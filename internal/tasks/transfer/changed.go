@@ -19,15 +19,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The sources of backups. Much goes without a trace, such as a revision that its policy no longer keeps. So an incremental backup does not tell what was deleted, but what is left
-// where something has changed: a document lists what it has, a time of a series is emptied and written again, and the revisions that stay are named.
+// This file has the sources of backups.
+//
+// Many things are deleted without leaving a marker, such as a revision that its policy no longer
+// keeps. An incremental backup therefore does not record what was deleted, but what remains
+// wherever something has changed: a document lists its extensions, a changed range of a time series
+// is cleared and written again, and the surviving revisions are listed.
 
-// eachSince calls each with the rows that were written after the backup before, oldest first. When each says that it is not done the visit ends, and the next one begins with the same row.
+// eachSince calls each for the rows written since the previous backup, oldest first. If each
+// returns done == false, the current batch ends, and the next one starts with the same row.
 func eachSince[T any](
 	e *exporter, kind dump.Kind, rows func(storage.Tx, int64) iter.Seq2[T, error], etagOf func(*T) int64, each func(*storage.ReadTx, *T) (done bool, err error),
 ) error {
 	after := e.after()
-	var row T // one for all: it escapes
+	var row T // declared once, because it escapes to the heap
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
 		if has, err := e.hasAny(tx, kind); err != nil || !has {
 			return false, err
@@ -48,8 +53,9 @@ func eachSince[T any](
 	})
 }
 
-// eachChanged is the walker of backups: the documents that have changed, in that order, which subscriptions keep after a restore. Then come all that are in conflict, as a restore
-// can change what these have only by writing them anew.
+// eachChanged is the walker of backups. It visits the changed documents in etag order, which
+// preserves their order for subscriptions after a restore. It then visits all documents in
+// conflict, because a restore can change their extensions only by rewriting them.
 func (e *exporter) eachChanged(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
 	documents := func(tx storage.Tx, after int64) iter.Seq2[docstore.Document, error] {
 		return e.db.Store().Since(tx, after, 0)
@@ -85,7 +91,8 @@ func (e *exporter) eachConflict(kind dump.Kind, each func(*storage.ReadTx, []doc
 	})
 }
 
-// mainOf returns the version that stands for a document in conflict, with all that the document has; false when all are deletes.
+// mainVersion returns the version that represents a document in conflict, with all of the
+// document's extensions. ok is false if all versions are deletes.
 func (e *exporter) mainOf(tx storage.Tx, versions []docstore.Version) (d docstore.Document, ok bool, err error) {
 	main := docstore.MainVersion(versions)
 	if main < 0 {
@@ -96,7 +103,8 @@ func (e *exporter) mainOf(tx storage.Tx, versions []docstore.Version) (d docstor
 		return d, false, err
 	}
 	for i := range versions {
-		if list := versions[i].Extensions.Attachments; list != nil { // that of a delete, if it took the place of the version that was here
+		// the list may be on a delete that replaced the local version
+		if list := versions[i].Extensions.Attachments; list != nil {
 			d.Extensions.Attachments = list
 		}
 	}
@@ -104,7 +112,8 @@ func (e *exporter) mainOf(tx storage.Tx, versions []docstore.Version) (d docstor
 	return d, true, nil
 }
 
-// living returns a document as the backup has it. One that it lacks, though something of it is left, is noted as hidden.
+// liveDocument returns a document as the backup contains it. If the document is deleted but still
+// has extensions, it is recorded as hidden.
 func (e *exporter) living(tx storage.Tx, id string) (d docstore.Document, ok bool, err error) {
 	store := e.db.Store()
 	d, ok, err = store.Get(tx, id)
@@ -138,7 +147,8 @@ func (b *backup) hide(id string) {
 	}
 }
 
-// eachRevived is the walker of the documents that were hidden, and are there now.
+// eachRecreated is a walker over the documents that were hidden in the previous backup and exist
+// again.
 func (e *exporter) eachRevived(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
 	ids := e.backup.after.Hidden
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
@@ -156,7 +166,8 @@ func (e *exporter) eachRevived(kind dump.Kind, each func(*storage.ReadTx, *docst
 	})
 }
 
-// isBackedUp tells whether an earlier backup of the chain has the content of an attachment, because the document has had it ever since.
+// isBackedUp reports whether an earlier backup of the chain has the content of an attachment,
+// because the document has had that attachment ever since.
 func (e *exporter) isBackedUp(tx storage.Tx, id string, a *attachment.Attachment) (bool, error) {
 	if e.after() == 0 || e.backup.wasHidden[string(docstore.Folded(id))] {
 		return false, nil
@@ -165,7 +176,8 @@ func (e *exporter) isBackedUp(tx storage.Tx, id string, a *attachment.Attachment
 	if err != nil || !ok || there.Hash != a.Hash || there.Etag > e.after() {
 		return false, err
 	}
-	_, ok, err = e.living(tx, id) // else the restore has removed it before a revision asks for it
+	// if the document is deleted, a restore removes the content before a revision can refer to it
+	_, ok, err = e.living(tx, id)
 	return ok, err
 }
 
@@ -190,10 +202,10 @@ func (e *exporter) changedTombstones() error {
 	})
 }
 
-// seen are IDs that were dealt with lately.
+// recentIDs is a bounded set of recently processed IDs.
 type seen map[string]struct{}
 
-// add is false for one that is there.
+// add adds id to the set, and reports whether it was new.
 func (s seen) add(id string) bool {
 	if _, ok := s[id]; ok {
 		return false
@@ -223,10 +235,11 @@ func (e *exporter) changedCounters() error {
 	return e.counters(e.eachRevived)
 }
 
-// eachSpan calls each with the times of series that may have changed. Their names are as users see them.
+// eachSpan calls each for the time series ranges that may have changed. The series names have their
+// original casing.
 func (e *exporter) eachSpan(kind dump.Kind, each func(*storage.ReadTx, *docstore.Document, *seriesstore.ChangedSpan) (done bool, err error)) error {
 	store := e.db.Store()
-	var owner docstore.Document // its ID and collection, as segments of one document mostly follow each other
+	var owner docstore.Document // cached ID and collection, since a document's segments are usually consecutive
 	etagOf := func(s *seriesstore.ChangedSpan) int64 { return s.Etag }
 	return eachSince(e, kind, store.SpansSince, etagOf, func(tx *storage.ReadTx, s *seriesstore.ChangedSpan) (bool, error) {
 		if !store.SameID(owner.ID, s.Document) {
@@ -257,10 +270,11 @@ func (e *exporter) changedRanges() error {
 	})
 }
 
-// changedSeries writes the entries in those times. A full backup writes each series at its first segment, as entries are restored faster in their order.
+// changedSeries writes the entries in the changed ranges. A full backup writes each series
+// completely at its first segment, because entries are restored faster in time order.
 func (e *exporter) changedSeries() error {
 	var place seriesPlace
-	var etag int64 // of the segment that place is in
+	var etag int64 // etag of the segment that pos belongs to
 	if err := e.eachSpan(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document, s *seriesstore.ChangedSpan) (bool, error) {
 		if e.after() == 0 {
 			if s.To = timeseries.InstantMax; s.From != timeseries.InstantMin {
@@ -277,7 +291,8 @@ func (e *exporter) changedSeries() error {
 	return e.series(e.eachRevived)
 }
 
-// keptRevisions names, for each document that has changed or lost a revision, those of its revisions in earlier backups that are still there.
+// keptRevisions writes, for each document that has changed or lost a revision, which of its
+// revisions from earlier backups still exist.
 func (e *exporter) keptRevisions() error {
 	if !e.backup.after.Revisions {
 		return nil
@@ -308,7 +323,7 @@ func (e *exporter) keptRevisions() error {
 	})
 }
 
-// revisionMark tells a revision from the others of its document.
+// revisionFingerprint distinguishes a revision from the other revisions of its document.
 type revisionMark [8]byte
 
 func markOf(changeVector []byte) revisionMark {
@@ -316,7 +331,7 @@ func markOf(changeVector []byte) revisionMark {
 	return revisionMark(sum[:])
 }
 
-// parseMarks reads what keptRevisions has written.
+// parseFingerprints decodes the list that keptRevisions writes.
 func parseMarks(text string) (map[revisionMark]bool, bool) {
 	all, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || len(all)%len(revisionMark{}) != 0 {

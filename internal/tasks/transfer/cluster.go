@@ -7,12 +7,12 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// Cluster is what the cluster keeps for the database.
+// Cluster gives access to the cluster-level state of the database.
 type Cluster interface {
-	// Record returns the record of the database.
+	// Record returns the database record.
 	Record() (*state.Database, error)
-	// ViewValues calls read with the compare-exchange values and identities.
+	// ViewValues calls read with a snapshot of the compare-exchange values and identities.
 	ViewValues(read func(*values.View) error) error
-	// Propose has cmd decided, and returns when it is in force here.
+	// Propose commits cmd, and returns when it has taken effect on this node.
 	Propose(ctx context.Context, cmd state.Command) error
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// takeCode puts analyzers or sorters beside those that the database has. What cannot run here is left out, as indexes are.
+// importCode adds analyzers or sorters to those of the database. Like indexes, those that cannot
+// run here are skipped.
 func (m *importer) takeCode(ctx context.Context, kind state.CodeKind, members jsondoc.Value, note func(format string, args ...any)) error {
 	if members.Kind() != jsondoc.Object {
 		return &dump.ShapeError{Msg: string(kind) + " of the database record are no object"}

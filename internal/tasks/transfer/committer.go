@@ -11,14 +11,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// committer writes batches in a goroutine of its own, one at a time and in their order.
+// committer writes batches in its own goroutine, one at a time and in order.
 type committer struct {
 	importer *importer
-	work     chan *batch   // without room: a batch is taken when the one before is durable
-	done     chan struct{} // closed when the goroutine has ended
-	failed   error         // why it did so early; read after done
+	work     chan *batch   // unbuffered, so a batch is accepted only when the previous one is durable
+	done     chan struct{} // closed when the goroutine has exited
+	failed   error         // why the goroutine exited early; read only after done
 
-	// The goroutine's own, and others' after done.
+	// The fields below are owned by the goroutine until done is closed.
 
 	tally    tally
 	outcomes outcomes
@@ -41,10 +41,10 @@ func startCommitter(ctx context.Context, m *importer) *committer {
 	return c
 }
 
-// errStopped tells the reader that the committer has ended, and knows why.
+// errStopped signals to the reader that the committer has exited. The cause is in committer.err.
 var errStopped = errors.New("the import was stopped")
 
-// take waits for the batch before, and hands over the next one.
+// submit waits for the previous batch to be written, and hands over the next one.
 func (c *committer) take(b *batch) error {
 	select {
 	case c.work <- b:
@@ -54,7 +54,7 @@ func (c *committer) take(b *batch) error {
 	}
 }
 
-// end waits for the last batch, and returns why not all were written.
+// close waits for the last batch, and returns the error that stopped the committer, if any.
 func (c *committer) end() error {
 	close(c.work)
 	<-c.done
@@ -70,8 +70,12 @@ func (c *committer) told(message string) Report {
 	return r
 }
 
-// commit writes a batch: what goes into the database as one transaction, and so the values of the cluster. What is left then, because an item is at fault or asks
-// the cluster for more, is done one by one in the order of the file, so that the import stops at the first problem too many, and all before it was written.
+// commit writes a batch. It first tries to write all database items in one transaction, and the
+// compare-exchange values in bulk.
+//
+// The remaining items, which are those left by a faulty item and those that need their own cluster
+// commands, are then written one by one in file order. The import thus stops exactly at the first
+// problem beyond the limit, with everything before it written.
 func (c *committer) commit(ctx context.Context, b *batch) error {
 	c.tally.merge(b)
 	c.file = b.file
@@ -111,7 +115,8 @@ func (c *committer) restoreGuards(ctx context.Context, entries []entry) error {
 	return values.RestoreGuards(ctx, m.db.Name(), guards, m.cluster.Propose)
 }
 
-// upToLastAllowed leaves out what follows the item that could not be read at which the import has to stop, whatever else is wrong.
+// upToLastAllowed truncates entries after the unreadable item that exceeds the problem limit, since
+// the import cannot get past it in any case.
 func (c *committer) upToLastAllowed(entries []entry) []entry {
 	count := c.tally.count
 	for i := range entries {
@@ -125,13 +130,14 @@ func (c *committer) upToLastAllowed(entries []entry) []entry {
 	return entries
 }
 
-// allows tells whether the import goes on after so many problems.
+// allows reports whether the import continues after the given number of problems.
 func (c *committer) allows(count int64) bool {
 	o := &c.importer.options
 	return count <= o.ProblemsMax || o.SkipCorruptedData || o.DryRun
 }
 
-// blame counts the problem of an item. It is an error when that is one too many: then the import is to go on at the bad item.
+// recordProblem counts an item's problem. If that exceeds the limit, it returns a *ProblemsError
+// and sets the marker to the start of the item.
 func (c *committer) blame(e *entry) error {
 	c.tally.problem(e.kind, *e.problem)
 	if !c.allows(c.tally.count) {
@@ -141,7 +147,8 @@ func (c *committer) blame(e *entry) error {
 	return nil
 }
 
-// together writes what can be written as one. An error that speaks of an item leaves the rest for alone.
+// writeBatch writes the entries that can be written in bulk. After an error caused by an item, the
+// rest is left for writeOne.
 func (c *committer) together(ctx context.Context, entries []entry) error {
 	var commands, exchanges []*entry
 	for i := range entries {
@@ -167,7 +174,7 @@ func (c *committer) together(ctx context.Context, entries []entry) error {
 	return nil
 }
 
-// alone does what is left to do of an item, and counts what is wrong with it.
+// writeOne finishes a single item, and records its problem if it has one.
 func (c *committer) alone(ctx context.Context, e *entry) (err error) {
 	switch {
 	case e.done:
@@ -219,7 +226,7 @@ func (c *committer) exchange(ctx context.Context, entries []*entry) error {
 	return c.importer.putExchanges(ctx, writes)
 }
 
-// written counts entries, and tells of what was left out of them.
+// markWritten counts entries as written, and notes the parts of them that were skipped.
 func (c *committer) written(entries ...*entry) {
 	for _, e := range entries {
 		e.done = true
@@ -240,7 +247,8 @@ func (c *committer) written(entries ...*entry) {
 	}
 }
 
-// inConflict tells of what a document has, and kept as it was.
+// noteConflictSkip counts an extension as skipped instead of written if it was left unchanged
+// because its document is in conflict.
 func (c *committer) inConflict(e *entry, is bool) {
 	if is {
 		c.tally.counts[e.kind].WrittenCount--

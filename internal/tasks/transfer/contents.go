@@ -11,28 +11,29 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// contents are those of attachments that came so far: they are in the database, and documents that come later ask for them by their hashes.
+// contentTracker tracks the attachment contents that an import has read so far. They are written to
+// the database first, and later documents refer to them by hash.
 type contents struct {
 	chunks  dump.Chunks
-	open    *database.Upload // the content that is coming; nil: none
-	hash    string           // as the file calls it
+	open    *database.Upload // the content being read, or nil
+	hash    string           // its hash as given in the file
 	waiting []*bundle.Content
-	inline  []*bundle.Content // wait too, each for the one document that it came in
-	bytes   int               // of those that wait
+	inline  []*bundle.Content // also pending, but each only for the document that contained it
+	bytes   int               // total size of the pending contents
 
-	ours map[blob.Hash]blob.Hash // the hashes of contents, by those that another database gave them
+	ours map[blob.Hash]blob.Hash // local hashes, by the hash that another database system assigned
 
-	mu sync.Mutex // guards what follows, which commands read while others come
+	mu sync.Mutex // guards stored, which commands read while more contents arrive
 	of map[blob.Hash]placed
 }
 
-// placed is where a content was written.
+// storedContent locates a content that has been written.
 type placed struct {
 	number blob.Number
 	length int64
 }
 
-// find implements bundle.Contents.
+// find looks up a stored content. It is a bundle.Contents.
 func (c *contents) find(h blob.Hash) (bundle.Content, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -40,7 +41,7 @@ func (c *contents) find(h blob.Hash) (bundle.Content, bool) {
 	return bundle.Content{Number: p.number, Length: p.length, Hash: h}, ok
 }
 
-// takeChunk takes a piece of a content.
+// importChunk imports one chunk of a content.
 func (m *importer) takeChunk(ctx context.Context, item *dump.Item) error {
 	c := &m.contents
 	chunk, err := c.chunks.Take(item.Doc)
@@ -62,7 +63,7 @@ func (m *importer) takeChunk(ctx context.Context, item *dump.Item) error {
 		c.open, c.hash = m.uploads.Begin(), chunk.Hash
 		m.batch.counts[dump.Attachments].ReadCount++
 	}
-	if c.open == nil { // its beginning was bad
+	if c.open == nil { // the content's first chunk was invalid
 		return err
 	}
 	if writeErr := c.open.Write(ctx, chunk.Data); writeErr != nil {
@@ -73,10 +74,10 @@ func (m *importer) takeChunk(ctx context.Context, item *dump.Item) error {
 			return lastErr
 		}
 	}
-	return err // may speak of the content before, that had no end
+	return err // may refer to the previous content, if that was incomplete
 }
 
-// endContent keeps the content that has come to its end, to be written with others.
+// finishContent completes the current content, and queues it to be written with others.
 func (m *importer) endContent(ctx context.Context, foreignHash bool) error {
 	c := &m.contents
 	content, err := c.open.Finish(ctx)
@@ -99,7 +100,7 @@ func (m *importer) endContent(ctx context.Context, foreignHash bool) error {
 	return m.waitsNow(ctx, &content)
 }
 
-// waitsNow counts a content that has begun to wait, and writes those that do if they are many.
+// addPending counts a newly pending content, and flushes the pending contents if there are enough.
 func (m *importer) waitsNow(ctx context.Context, content *bundle.Content) error {
 	c := &m.contents
 	m.batch.counts[dump.Attachments].WrittenCount++
@@ -109,7 +110,7 @@ func (m *importer) waitsNow(ctx context.Context, content *bundle.Content) error 
 	return nil
 }
 
-// settle writes the contents that wait. From then on documents find them.
+// flushContents writes the pending contents, after which documents can refer to them.
 func (m *importer) settle(ctx context.Context) error {
 	c := &m.contents
 	if len(c.waiting)+len(c.inline) == 0 {

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// An import that ends with a power cut, and goes on in the files that are left where its last report came to, ends as if nothing had happened.
+// An import that is interrupted by a power cut, and resumed on the surviving files from its last
+// reported marker, gives the same result as an uninterrupted one.
 func TestImport_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 60
@@ -50,7 +51,7 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 			}
 		}
 		again := newTarget(t, disk.CrashAt(op, mode, seed, memfs.WithoutCrashes()), values)
-		again.decided = whole.decided // the cluster has its own disk
+		again.decided = whole.decided // the cluster state is on another disk, and survives
 		if _, err := again.take(bytes.NewReader(file), o); err != nil {
 			t.Fatalf("operation %d, %v %#x, from %s: %v", op, mode, seed, o.Resume, err)
 		}
@@ -61,13 +62,13 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// Rows without IDs are there once, whether the import goes on at its last report or starts over.
+// Rows without IDs are stored once, whether the import resumes from its last marker or starts over.
 func TestImport_DoublesNoRowAfterPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	file, o := "a,b\n"+strings.Repeat("1,x\n2,y\n1,x\n", 4), optionsOf(t, "source=p.csv&collection=P")
 	disk := memfs.New(memfs.Record())
 	whole := newTarget(t, disk, nil)
-	marks := map[int]string{} // by the operation of the disk after which they were reported
+	marks := map[int]string{} // by the disk operation after which each was reported
 	_, err := transfer.Import(t.Context(), whole.DB, nil, strings.NewReader(file), o, func(r transfer.Report) { marks[disk.OpCount()] = r.Mark })
 	must(t, err)
 	want := textsOf(t, whole.DB)

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// In another cluster they would belong to whichever subscription has that ID.
+// In another cluster, dead letters would be attributed to whichever subscription has the same ID.
 func TestTransfer_LeavesDeadLettersOut(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	put(t, db, "@failed-deliveries/7/a", `{"@metadata":{"@collection":"@failed-deliveries"}}`)

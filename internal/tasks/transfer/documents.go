@@ -8,13 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The sources of documents, and of what is left of them.
+// This file has the sources of documents, revisions, tombstones and conflicts.
 
-// walker is eachDocument, or the like for some documents.
+// walker iterates over documents, like eachDocument. It may visit only a subset.
 type walker func(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error
 
-// eachDocument calls each with every document that takes part, of one in conflict with its main version, in the order of their ids: so each comes once, however many are written meanwhile. When each says that it is not done the visit ends, and the
-// next one begins with the same document.
+// eachDocument calls each for every document that passes the filter. A document in conflict is
+// represented by its main version. The documents come in ID order, so each is visited once even if
+// it is written concurrently.
+//
+// If each returns done == false, the current batch ends, and the next one starts with the same
+// document.
 func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error {
 	after := ""
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
@@ -41,7 +45,8 @@ func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d 
 	})
 }
 
-// hasAny is false when no document has anything of a kind, so that none has to be read for it.
+// hasAny returns false if no document has extensions of the given kind, so that the scan can be
+// skipped.
 func (e *exporter) hasAny(tx storage.Tx, kind dump.Kind) (bool, error) {
 	switch store := e.db.Store(); kind {
 	case dump.Attachments:
@@ -64,7 +69,8 @@ func (e *exporter) documents(each walker) error {
 	})
 }
 
-// addDocument adds a document, or revision, without the lists of what is not exported with it.
+// addDocument adds a document or revision to the batch, without the metadata of extensions that are
+// not exported.
 func (e *exporter) addDocument(d *docstore.Document) {
 	if !e.filter.Kinds.Has(dump.Attachments) {
 		d.Extensions.Attachments, d.Flags = nil, d.Flags&^docstore.HasAttachments
@@ -81,7 +87,8 @@ func (e *exporter) addDocument(d *docstore.Document) {
 	e.visit.add(d.AppendJSON)
 }
 
-// eachRevision is eachDocument for the revisions that were there when the export began, oldest first. There is no end within one.
+// eachRevision is like eachDocument, for the revisions that existed when the export began, oldest
+// first. A batch never ends within a revision.
 func (e *exporter) eachRevision(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) error) error {
 	after := e.after()
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
@@ -141,7 +148,8 @@ func (e *exporter) tombstones() error {
 	})
 }
 
-// conflicts writes the versions of documents in conflict, but those that came with the documents.
+// conflicts writes the versions of documents in conflict, except those already written as
+// documents.
 func (e *exporter) conflicts() error {
 	after := ""
 	return e.walk(dump.Conflicts, func(tx *storage.ReadTx) (more bool, err error) {
@@ -151,7 +159,7 @@ func (e *exporter) conflicts() error {
 			}
 			main := docstore.MainVersion(versions)
 			if e.backup != nil {
-				main = max(main, 0) // of deletes alone the first came as a tombstone
+				main = max(main, 0) // if all versions are deletes, the first was written as a tombstone
 			}
 			for i := range versions {
 				if i == main && e.filter.Kinds.Has(dump.Documents) {
@@ -170,7 +178,7 @@ func (e *exporter) conflicts() error {
 	})
 }
 
-// takes counts an item that was printed already, and reports whether it takes part.
+// countAndFilter counts an item that is already encoded, and reports whether it passes the filter.
 func (e *exporter) takes(kind dump.Kind, text []byte) bool {
 	e.tally.counts[kind].ReadCount++
 	doc, err := jsondoc.Parse(text)

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// rehearse takes the place of write in a dry run: documents are checked, and compared with those in the database.
+// dryRunWrite replaces write in a dry run. It validates the documents, and compares them with those
+// in the database.
 func (c *committer) rehearse(entries []*entry) error {
 	for _, e := range entries {
 		if cmd, ok := e.command.(*database.Restore); ok {
@@ -40,14 +41,15 @@ func (c *committer) rehearse(entries []*entry) error {
 	})
 }
 
-// RetypedColumns reads a table to its end, and returns the columns whose Suggested type an import must be told to give all their rows one type. Other files are not read.
-// What is wrong with the file is left to the import to report: the error is that of ctx.
+// RetypedColumns reads a CSV file to its end, and returns the columns for which an import must be
+// given the Suggested type so that all rows get the same type. It does not read other formats.
+// Errors in the file are left for the import to report; the only error is ctx.Err().
 func RetypedColumns(ctx context.Context, file io.Reader, o dump.ReadOptions) (columns []dump.Column, err error) {
 	r, err := dump.Open(file, o)
 	if err != nil {
 		return nil, ctx.Err()
 	}
-	defer func() { _ = r.Close() }() // it gives memory back, and has no errors
+	defer func() { _ = r.Close() }() // only releases memory, and never fails
 	for r.Form() == dump.CSV && ctx.Err() == nil {
 		_, err := r.Next()
 		if _, bad := errors.AsType[*dump.ItemError](err); err != nil && !bad {

@@ -14,23 +14,24 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ExportOptions say what an export writes.
+// ExportOptions configures Export.
 type ExportOptions struct {
 	dump.Options
-	// Form is Dump, or Lines or CSV for documents alone.
+	// Form is Dump, or Lines or CSV to export only documents.
 	Form      dump.Form
-	Columns   []string // of CSV, as its header has them; empty: all that the documents have
-	Delimiter byte     // of CSV; 0 is a comma
+	Columns   []string // CSV columns as they appear in the header; empty means all fields of the documents
+	Delimiter byte     // CSV delimiter; 0 means a comma
 	Now       time.Time
 
-	Spreadsheet *dump.SpreadsheetOptions // of which Decimal counts; nil: CSV has the exact form
+	Spreadsheet *dump.SpreadsheetOptions // only Decimal is used; nil selects the exact CSV form
 
-	Subscriptions Subscriptions // nil: there are none
+	Subscriptions Subscriptions // nil if there are none
 }
 
-// Export writes a database to w, as it is now. report is called now and then.
+// Export writes the current state of a database to w. It calls report periodically.
 //
-// Errors that refuse the options come before the first byte. After any other error, which may be that of w, the file is cut, and readers notice.
+// Errors in the options are returned before anything is written. After any other error, including
+// one from w, the file is truncated in a way that readers detect.
 func Export(ctx context.Context, db *database.DB, c Cluster, w io.Writer, o ExportOptions, report func(Report)) (Report, error) {
 	e := newExporter(ctx, db, c, o, report)
 	var err error
@@ -88,8 +89,9 @@ type source struct {
 	export func() error
 }
 
-// sources are those of all kinds that this version knows, in the order of their members in a dump. What a document has comes before its revisions: these are then
-// imported when the document is what it will be.
+// sources returns the sources of all kinds that this version supports, in the order of their
+// properties in a dump. Extensions come before revisions, so that a document is in its final state
+// when its revisions are imported.
 func (e *exporter) sources() []source {
 	if e.options.Form != dump.Dump {
 		return []source{{dump.Documents, func() error { return e.documents(e.eachDocument) }}}
@@ -111,55 +113,56 @@ func (e *exporter) sources() []source {
 	}
 }
 
-// exporter is an export on its way.
+// exporter holds the state of a running export.
 type exporter struct {
 	ctx       context.Context //nolint:containedctx // it lives as long as the call that it was given to
 	db        *database.DB
-	empty     *dump.EmptyColumns // of chosen columns
+	empty     *dump.EmptyColumns // set if the columns were chosen explicitly
 	cluster   Cluster
 	options   ExportOptions
 	filter    *dump.Filter
-	ofAny     *dump.Filter // the same for documents whose kind was not asked for, but that of something they have
+	ofAny     *dump.Filter // filter without its restriction of kinds, for finding the owners of exported extensions
 	transform *transform
 	read      *database.LongRead
 	out       output
-	dump      *dump.Writer // the same, when it is a dump
+	dump      *dump.Writer // the writer behind out, if the output is a dump
 	visit     visit
-	wanted    []attachment.Attachment // contents to be written after the visit
-	sent      map[blob.Hash]struct{}  // contents that were written, or are wanted, and may be wanted again
+	wanted    []attachment.Attachment // contents to write after the current batch
+	sent      map[blob.Hash]struct{}  // contents that are written or pending, and may be referenced again
 	tally     tally
 	bytes     int64
-	moved     bool  // it left the state of the database that it began with, and the report says so
-	lastEtag  int64 // of the database when the export began: it must not run after what is written meanwhile
+	moved     bool  // the export has left its initial snapshot, and the report has a note about it
+	lastEtag  int64 // the database's last etag at the start, so that the export does not chase later writes
 	report    func(Report)
-	backup    *backup // nil for an export
+	backup    *backup // nil unless this is a backup
 }
 
-// visit is what was read of the database at once: items as text, in their order.
+// exportBatch holds the encoded items from one read of the database, in order.
 type visit struct {
 	text []byte
 	ends []int
-	seen int // items looked at
+	seen int // number of items examined
 }
 
-// add takes an item: appendJSON appends its text to what it is given.
+// add adds an item, which appendJSON encodes by appending to dst.
 func (v *visit) add(appendJSON func(dst []byte) []byte) {
 	v.text = appendJSON(v.text)
 	v.ends = append(v.ends, len(v.text))
 }
 
-// full reports whether the visit should end.
+// full reports whether the batch should end.
 func (v *visit) full() bool { return len(v.text) >= visitBytes || v.seen >= visitItems }
 
 func (v *visit) reset() {
 	if cap(v.text) > 4*visitBytes {
-		v.text = nil // one huge item must not hold memory for good
+		v.text = nil // do not keep the buffer of one huge item forever
 	}
 	v.text, v.ends, v.seen = v.text[:0], v.ends[:0], 0
 }
 
-// walk calls next on the database until there is no more, and writes what it has added to the visit. Between the calls the database may have moved on, when memory was short: next goes on
-// from a key.
+// walk calls next until it reports no more items, and writes the batch after each call. Under
+// memory pressure, the export may move to a newer snapshot between calls, so next must resume from
+// a key.
 func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool, err error)) error {
 	for more := true; more; {
 		if err := e.ctx.Err(); err != nil {
@@ -183,7 +186,7 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 	return nil
 }
 
-// write writes the items of the visit.
+// write writes the items of the current batch.
 func (e *exporter) write(kind dump.Kind) error {
 	if kind == dump.Attachments {
 		return e.writeContents()
@@ -211,7 +214,8 @@ func (e *exporter) write(kind dump.Kind) error {
 	return nil
 }
 
-// transformed returns what the script makes of a document, or of a version of one; nil when it leaves it out.
+// transformed applies the transform script to a document or a conflicting version. It returns nil
+// if the script skips it.
 func (e *exporter) transformed(kind dump.Kind, text []byte) ([]byte, error) {
 	item, err := jsondoc.Parse(text)
 	if err != nil {
@@ -233,7 +237,7 @@ func (e *exporter) transformed(kind dump.Kind, text []byte) ([]byte, error) {
 	return doc.Text(), err
 }
 
-// told returns a report of what was done so far.
+// currentReport returns a report of the progress so far.
 func (e *exporter) told(message string) Report {
 	if !e.moved && e.read.Moves > 0 && e.backup == nil {
 		e.moved = true

@@ -1,4 +1,4 @@
 package transfer
 
-// WriteTogether has an import write n items in one transaction, so that small files have several.
+// SetBatchSize makes an import write n items per transaction, so that small files need several.
 func (o *ImportOptions) WriteTogether(n int) { o.batchCount = n }

@@ -14,9 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The sources of what documents have besides their bodies.
+// This file has the sources of document extensions: attachments, counters and time series.
 
-// attachments writes the contents that documents have, and revisions if those are exported, each once.
+// attachments writes each attachment content of the documents once, and those of revisions if they
+// are exported.
 func (e *exporter) attachments(each walker) error {
 	e.sent = map[blob.Hash]struct{}{}
 	if err := each(dump.Attachments, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
@@ -27,7 +28,8 @@ func (e *exporter) attachments(each walker) error {
 	return e.eachRevision(dump.Attachments, e.wantContents)
 }
 
-// wantContents notes the contents of what is attached to a document, to be written after the visit.
+// queueContents queues the attachment contents of a document, to be written after the current
+// batch.
 func (e *exporter) wantContents(tx *storage.ReadTx, d *docstore.Document) error {
 	list, err := attachment.ParseList(d.Extensions.Attachments)
 	if err != nil {
@@ -46,7 +48,7 @@ func (e *exporter) wantContents(tx *storage.ReadTx, d *docstore.Document) error 
 		if err != nil {
 			return err
 		}
-		if !ok || b.References > 1 { // only those can come again
+		if !ok || b.References > 1 { // only shared contents can occur again
 			if len(e.sent) >= contentsMax && e.backup == nil {
 				return &dump.TooLargeError{What: "different attachments in one file (export some collections at a time)", Max: contentsMax}
 			}
@@ -57,7 +59,7 @@ func (e *exporter) wantContents(tx *storage.ReadTx, d *docstore.Document) error 
 	return nil
 }
 
-// writeContents writes what the last visit has noted.
+// writeContents writes the contents that the last batch has queued.
 func (e *exporter) writeContents() error {
 	for _, a := range e.wanted {
 		if err := e.ctx.Err(); err != nil {
@@ -65,7 +67,8 @@ func (e *exporter) writeContents() error {
 		}
 		e.tally.counts[dump.Attachments].ReadCount++
 		content, err := e.read.OpenContent(a.Hash)
-		if missing := (*blob.MissingError)(nil); errors.As(err, &missing) { // the export had to go on with a newer state
+		// the export has moved to a newer snapshot
+		if missing := (*blob.MissingError)(nil); errors.As(err, &missing) {
 			if e.backup != nil {
 				return cmp.Or(e.read.View(e.checkState), err)
 			}
@@ -91,7 +94,7 @@ func (e *exporter) writeContents() error {
 	return nil
 }
 
-// counters writes the values of counters, so many in one item.
+// counters writes the values of counters, several per item.
 func (e *exporter) counters(each walker) error {
 	return each(dump.CounterGroups, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
 		if d.Extensions.Counters == nil {
@@ -101,7 +104,7 @@ func (e *exporter) counters(each walker) error {
 	})
 }
 
-// countersOf adds the counters of a document whose groups were written after an etag.
+// countersOf adds the counters of a document whose groups were written after the given etag.
 func (e *exporter) countersOf(tx *storage.ReadTx, d *docstore.Document, after int64) error {
 	piece := item.Counters{Owner: ownerOf(d)}
 	for c, err := range e.db.Store().Counters(tx, d.ID) {
@@ -127,14 +130,14 @@ func ownerOf(d *docstore.Document) item.Owner {
 	return item.Owner{ID: d.ID, Collection: d.Collection}
 }
 
-// seriesPlace is how far the series of one document were written.
+// seriesPosition records how far the time series of one document have been written.
 type seriesPlace struct {
-	id       string // of the document
+	id       string // document ID
 	name     string
 	from, to timeseries.Instant
 }
 
-// series writes the entries of time series, so many in one item. A series may be longer than a visit.
+// series writes the entries of time series, many per item. A series may span several batches.
 func (e *exporter) series(each walker) error {
 	var place seriesPlace
 	return each(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
@@ -150,7 +153,7 @@ func (e *exporter) series(each walker) error {
 			}
 			order := strings.Compare(timeseries.Identity(r.Name), timeseries.Identity(place.name))
 			if order < 0 {
-				continue // was written in an earlier visit
+				continue // written in an earlier batch
 			}
 			if order > 0 {
 				place.name, place.from = r.Name, timeseries.InstantMin
@@ -163,7 +166,7 @@ func (e *exporter) series(each walker) error {
 	})
 }
 
-// entries writes a series from its place on, until the visit is full.
+// entries writes a series from pos on, until it ends or the batch is full.
 func (e *exporter) entries(tx *storage.ReadTx, d *docstore.Document, place *seriesPlace) (done bool, err error) {
 	view, _, ok, err := e.db.Store().Series(tx, d.ID, place.name)
 	if err != nil || !ok {
@@ -195,7 +198,8 @@ func (e *exporter) addEntries(piece *item.Series) {
 	e.visit.add(piece.Append)
 }
 
-// deletedRanges come before the entries: some may have been written again.
+// deletedRanges writes the deleted ranges of time series. They precede the entries in a dump,
+// because entries in a range may have been written again.
 func (e *exporter) deletedRanges() error {
 	after := int64(0)
 	return e.walk(dump.TimeSeriesDeletedRanges, func(tx *storage.ReadTx) (more bool, err error) {
@@ -223,7 +227,8 @@ func (e *exporter) deletedRanges() error {
 	})
 }
 
-// ownerOf returns the document with a lower-case id, which may be deleted or in conflict.
+// ownerOf returns the ID and collection of the document with the lower-case id, which may be
+// deleted or in conflict.
 func (e *exporter) ownerOf(tx *storage.ReadTx, id string) (item.Owner, error) {
 	store := e.db.Store()
 	d, ok, err := store.Get(tx, id)

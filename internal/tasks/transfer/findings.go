@@ -15,46 +15,51 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// FileReport says how the file of an import is read.
+// FileReport describes how the file of an import was interpreted.
 type FileReport struct {
 	Format  string          `json:",omitempty"` // dump, lines, array, document or csv
-	Origin  string          `json:",omitempty"` // the database that wrote it
+	Origin  string          `json:",omitempty"` // the database system that wrote the file
 	Table   *dump.TableInfo `json:",omitempty"`
 	Columns []dump.Column   `json:",omitempty"`
-	// Preview has the first documents of a dry run as they would be stored, with their IDs.
+	// Preview holds the first documents of a dry run as they would be stored, including their IDs.
 	Preview []json.RawMessage `json:",omitempty"`
-	// SuggestedCollection is for documents without one, SuggestedID is a field that looks like a key.
+	// SuggestedCollection is a collection for the documents that have none. SuggestedID is a field
+	// that looks like a key.
 	SuggestedCollection string `json:",omitempty"`
 	SuggestedID         string `json:",omitempty"`
-	SuggestedIDPrefix   string `json:",omitempty"` // keeps those keys apart from the keys of other collections
+	SuggestedIDPrefix   string `json:",omitempty"` // separates those keys from the keys of other collections
 }
 
-// findings are what the goroutine that reads has noticed about the documents of the file.
+// findings holds what the reading goroutine has observed about the documents of the file.
 type findings struct {
 	dryRun       bool
 	preview      []json.RawMessage
 	previewBytes int
 	previewFull  bool
-	homeless     bool // a document of a plain file names no collection
+	homeless     bool // some document of a plain file has no collection
 
 	foreign foreignKeys
 
-	keys     []keyCandidate // of the first document without an ID, those that are still possible
-	keysSeen int            // documents that they were checked against
+	keys     []keyCandidate // fields of the first document without an ID that could still be the key
+	keysSeen int            // number of documents that the candidates were checked against
 }
 
-// keyCandidate is a field that is named like a key, and has had another value in each document.
+// keyCandidate is a field that is named like a key, and has had a unique value in every document so
+// far.
 type keyCandidate struct {
 	name   string
 	values map[string]struct{}
 }
 
 var (
-	keyName      = regexp.MustCompile(`^(?i:_?id|key|uuid|guid|sku|isbn|code)$`)
-	firstKeyName = regexp.MustCompile(`(?i:[ _-](id|key|code|no|number))$|[a-z](Id|ID|Key|Code|No|Number)$`) // in later columns, these refer to other tables
+	keyName = regexp.MustCompile(`^(?i:_?id|key|uuid|guid|sku|isbn|code)$`)
+	// only for the first column; in later ones, such names refer to other tables
+	firstKeyName = regexp.MustCompile(`(?i:[ _-](id|key|code|no|number))$|[a-z](Id|ID|Key|Code|No|Number)$`)
 )
 
-// withoutID looks for a field that could be the ID. Only a dry run does: afterward, taking the advice would store the file twice.
+// checkKeyCandidates examines a document without an ID for a field that could serve as the ID. Only
+// a dry run searches for one, because following the advice after a real import would store the file
+// twice.
 func (f *findings) withoutID(doc jsondoc.Doc) {
 	if !f.dryRun {
 		f.foreign.unused(doc)
@@ -83,14 +88,14 @@ func (f *findings) withoutID(doc jsondoc.Doc) {
 	})
 }
 
-// show adds a document to the preview.
+// addPreview adds a document to the preview.
 func (f *findings) show(id string, doc jsondoc.Doc) {
 	if !f.dryRun || f.previewFull {
 		return
 	}
 	doc, err := jsondoc.Set(doc, []string{"@metadata", "@id"}, jsondoc.AppendString(nil, id))
 	if err != nil {
-		return // the import reports what is wrong with it
+		return // the import reports the problem
 	}
 	if f.previewBytes += len(doc.Text()); f.previewBytes <= previewBytesMax {
 		f.preview = append(f.preview, slices.Clone(doc.Text()))
@@ -98,7 +103,8 @@ func (f *findings) show(id string, doc jsondoc.Doc) {
 	f.previewFull = len(f.preview) == previewCount || f.previewBytes > previewBytesMax
 }
 
-// fileState is what the reader knows of the file so far, in memory of its own.
+// fileState is a copy of what the reader knows about the file so far, safe to pass to the
+// committer.
 type fileState struct {
 	FileReport
 	notes, warnings []string
@@ -131,7 +137,8 @@ func (m *importer) fileState() fileState {
 	return s
 }
 
-// collectionOf makes OrderLines of order_lines-2024.csv. A source without an ending is no file's name, and suggests nothing.
+// collectionOf derives a collection name from a file name: order_lines-2024.csv gives OrderLines. A
+// source without an extension is not a file name, and gives "".
 func collectionOf(source string) string {
 	name, _, isFile := strings.Cut(path.Base(source), ".")
 	if !isFile {

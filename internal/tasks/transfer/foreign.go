@@ -12,12 +12,13 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// What the files of other databases need beyond the conversions of package dump (docs/adr/0090-other-databases.md).
+// This file has the support for files of other database systems that goes beyond the conversions of
+// package dump. See docs/adr/0090-other-databases.md.
 
-// foreignKeys is what became of the keys that a file's documents had.
+// foreignKeys records how the original keys of a file's documents were treated.
 type foreignKeys struct {
-	prefix, example string // of the first key that is unique only in its table
-	field           string // id or _id, if the first document without an ID has it
+	prefix, example string // prefix and value of the first key that is unique only within its table
+	field           string // "id" or "_id", if the first document without an ID has that field
 	looked          bool
 }
 
@@ -27,7 +28,8 @@ func (k *foreignKeys) local(prefix, key string) {
 	}
 }
 
-// unused looks at a document that gets a generated ID. Plain JSON does not tell that a database wrote it, but users expect their keys to be kept.
+// checkUnusedKey examines the first document that gets a generated ID for a key field. Plain JSON
+// does not reveal that a database wrote it, but users expect their keys to be kept.
 func (k *foreignKeys) unused(doc jsondoc.Doc) {
 	if k.looked {
 		return
@@ -53,7 +55,8 @@ func (k *foreignKeys) tell(s *fileState) {
 	}
 }
 
-// attachInline writes the attachments that came inside of a document ahead of it. Only that document asks for them, so a file may have any number.
+// attachInline writes the attachments that are embedded in a document, ahead of the document
+// itself. Only that document refers to them, so contentsMax does not apply.
 func (m *importer) attachInline(ctx context.Context, list []dump.Attachment, in *bundle.Restored) error {
 	if len(list) == 0 {
 		return nil
@@ -87,11 +90,13 @@ func (m *importer) attachInline(ctx context.Context, list []dump.Attachment, in 
 		}
 	}
 	in.SkipOthers = false
-	in.Contents = func(h blob.Hash) (bundle.Content, bool) { return *own[h], true } // they are settled before their batch is handed over
+	// the contents are flushed before their batch is submitted
+	in.Contents = func(h blob.Hash) (bundle.Content, bool) { return *own[h], true }
 	return nil
 }
 
-// rename gives attachments the hashes that their contents have here.
+// translateHashes replaces the foreign hashes of attachments with the local hashes of their
+// contents.
 func (c *contents) rename(list []bundle.Attachment) {
 	for i := range list {
 		if h, ok := c.ours[list[i].Hash]; ok {
@@ -100,7 +105,8 @@ func (c *contents) rename(list []bundle.Attachment) {
 	}
 }
 
-// renamed does the same for the text of a list. One that is none stays, to be refused by the store.
+// translateHashesInJSON is translateHashes for an encoded list. It returns an invalid list
+// unchanged, for the store to reject.
 func (c *contents) renamed(text []byte) []byte {
 	if c.ours == nil {
 		return text

@@ -79,7 +79,8 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 		theirs, len(raw), raw, withRaw(theirs, "HasAttachments"), withRaw(theirs, "Revision"))
 	couch := `{"docs":[{"_id":"b","_attachments":{"x":{"data":"aGk="},"y":{"data":"aGk="},"z":{"data":""}}},{"_id":"_design/d"}]}`
 
-	stopped, err := importForeign(t, db, raven[:len(raven)/3*2+2000], transfer.ImportOptions{}) // in the second piece
+	// truncated in the second chunk
+	stopped, err := importForeign(t, db, raven[:len(raven)/3*2+2000], transfer.ImportOptions{})
 	mark, _ := dump.ParseMark(stopped.Mark)
 	if err == nil || mark.Items != 1 {
 		t.Fatalf("a cut file: got %s and %v", mark, err)
@@ -96,7 +97,8 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 	if _, err = importForeign(t, db, couch, transfer.ImportOptions{}); err != nil || lastEtag(t, db, "b") != before {
 		t.Errorf("the same file wrote again, or failed: %v", err)
 	}
-	for _, collection := range []string{"", "Posts"} { // other attachments, then the same in another collection
+	// first with different attachments, then the same ones in another collection
+	for _, collection := range []string{"", "Posts"} {
 		if _, err = importForeign(t, db, strings.Replace(couch, `"z"`, `"last"`, 1), transfer.ImportOptions{Collection: collection}); err != nil {
 			t.Fatal(err)
 		}
@@ -121,7 +123,7 @@ func TestDryRun_RefusesKeysThatDifferInCase(t *testing.T) {
 	}
 }
 
-// A type that is set would turn each null into a string.
+// Setting the type explicitly would turn each null into a string.
 func TestRetypedColumns_LeavesTextThatBeginsWithNulls(t *testing.T) {
 	file := "a,b\n" + strings.Repeat(strings.Repeat("x", 1<<20)+",null\n", 4) + "x,word\n"
 	if columns, err := transfer.RetypedColumns(t.Context(), strings.NewReader(file), dump.ReadOptions{}); err != nil || len(columns) > 0 {

@@ -33,15 +33,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// noon is when everything happens that has no time of its own.
+// noon is the fixed time of the test clock.
 var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
-// target is a database for imports, with what the cluster was asked to keep for it.
+// target is a database to import into, with a fake cluster that records the proposed commands.
 type target struct {
 	*database.DB
 	t       testing.TB
 	decided decisions
-	missed  bool // an attachment was left out, as its content was nowhere
+	missed  bool // an attachment was skipped because its content was missing
 }
 
 func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *target {
@@ -61,7 +61,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// decisions are those of a cluster that knows of nothing.
+// fakeCluster is a transfer.Cluster that starts empty and records the commands proposed to it.
 type decisions struct {
 	values     *cluster.Cluster
 	exchanges  map[string]string
@@ -69,15 +69,12 @@ type decisions struct {
 	record     map[string]string
 }
 
-// Record implements transfer.Cluster.
 func (d *decisions) Record() (*state.Database, error) { return &state.Database{Name: "db1"}, nil }
 
-// ViewValues implements transfer.Cluster.
 func (d *decisions) ViewValues(read func(*values.View) error) error {
 	return d.values.ViewValues("db1", read)
 }
 
-// Propose implements transfer.Cluster.
 func (d *decisions) Propose(_ context.Context, cmd state.Command) error {
 	switch cmd := cmd.(type) {
 	case values.Transaction:
@@ -103,7 +100,7 @@ func (d *decisions) Propose(_ context.Context, cmd state.Command) error {
 	return nil
 }
 
-// emptyCluster has a database without values.
+// emptyCluster returns a cluster with one database that has no values.
 func emptyCluster(t testing.TB) *cluster.Cluster {
 	t.Helper()
 	c, err := cluster.Open(cluster.Options{
@@ -118,7 +115,7 @@ func emptyCluster(t testing.TB) *cluster.Cluster {
 	return c
 }
 
-// take imports a file. Documents without an id have that in their property n.
+// importFile imports a file. Documents without an ID take it from their field n.
 func (g *target) take(file io.Reader, o transfer.ImportOptions) (transfer.Report, error) {
 	return g.takeWith(file, o, ignore)
 }
@@ -133,10 +130,11 @@ func (g *target) takeWith(file io.Reader, o transfer.ImportOptions, told func(tr
 	return report, err
 }
 
-// vectors tell when something was written, which depends on the way.
+// vectorPattern matches change vectors, which depend on the order of the writes.
 var vectors = regexp.MustCompile(`"(@change-vector|ChangeVector)":"[^"]*"`)
 
-// contents checks the database, and returns all that is in it: items of an export, and what the cluster has.
+// contents checks the database's consistency, and returns all of its data: the items of an export,
+// and the cluster state.
 func (g *target) contents() []string {
 	g.t.Helper()
 	must(g.t, g.View(func(tx *storage.ReadTx) error {
@@ -154,11 +152,11 @@ func (g *target) contents() []string {
 	for i, line := range lines {
 		lines[i] = strings.TrimSuffix(line, ",")
 	}
-	slices.Sort(lines) // tombstones come in the order of etags
+	slices.Sort(lines) // tombstones are exported in etag order, which may differ
 	return append(lines, fmt.Sprint(g.decided.exchanges, g.decided.identities, g.decided.record))
 }
 
-// estateFile is an export that has some of each kind of item.
+// sampleDump returns an export with a few items of each type.
 func estateFile(t testing.TB, values *cluster.Cluster) []byte {
 	t.Helper()
 	from := newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
@@ -193,7 +191,9 @@ func estateFile(t testing.TB, values *cluster.Cluster) []byte {
 
 var errReset = errors.New("connection reset")
 
-// takeInParts imports a file that is broken off after a part of it, and goes on behind each bad item, one import after the other. The error is that of the last one.
+// importWithResumes imports a file whose first transfer breaks off partway, and then resumes
+// repeatedly, each time getting past one more invalid item. It returns the error of the last
+// import.
 func (g *target) takeInParts(file []byte, o transfer.ImportOptions, first int) error {
 	g.t.Helper()
 	_, err := g.take(io.MultiReader(bytes.NewReader(file[:first]), readerFunc(func([]byte) (int, error) { return 0, errReset })), o)
@@ -206,7 +206,7 @@ func (g *target) takeInParts(file []byte, o transfer.ImportOptions, first int) e
 				g.t.Fatalf("it does not get beyond %s: %v", before, stopped.Err)
 			}
 			if _, bad := errors.AsType[*transfer.ProblemsError](stopped.Err); bad {
-				o.ProblemsMax = 1 // the one at which it stopped
+				o.ProblemsMax = 1 // tolerate the problem at which it stopped
 			}
 		}
 		_, err = g.take(bytes.NewReader(file), o)
@@ -218,8 +218,9 @@ func (g *target) takeInParts(file []byte, o transfer.ImportOptions, first int) e
 	return err
 }
 
-// FuzzImport: whatever a file is, each of its items is stored or reported with its place, the database is whole, and an import that was broken off, and stops at each problem, ends
-// with the same database as one that does not.
+// FuzzImport checks, for any file, that each item is either stored or reported with its position,
+// and that the database stays consistent. An import that is interrupted, and that stops at each
+// problem, must produce the same database as an uninterrupted one.
 func FuzzImport(f *testing.F) {
 	values := emptyCluster(f)
 	file := estateFile(f, values)
@@ -243,7 +244,7 @@ func FuzzImport(f *testing.F) {
 		wantAllAccountedFor(t, whole, file, o, &report)
 		r, openErr := dump.Open(bytes.NewReader(file), o.Read)
 		if openErr != nil {
-			return // its beginning alone could be taken for something else
+			return // the start of the file alone could be detected as another format
 		}
 		o.Read.Form, o.ProblemsMax = r.Form(), 0
 		must(t, r.Close())
@@ -255,7 +256,9 @@ func FuzzImport(f *testing.F) {
 			t.Errorf("whole it ends with %v, in parts with %v", err, partsErr)
 		}
 		if whole.missed || parts.missed {
-			return // a content can go with the only document that had it, when that comes twice; another import brings it again
+			// If a document occurs twice, a content can be deleted with its only owner, while a
+			// resumed import reads it again.
+			return
 		}
 		if diff := cmp.Diff(whole.contents(), parts.contents()); diff != "" {
 			t.Errorf("(-whole +in parts)\n%s\nreport: %+v", diff, report)
@@ -263,7 +266,8 @@ func FuzzImport(f *testing.F) {
 	})
 }
 
-// wantAllAccountedFor reads the file again, and wants each document in the database, or among the problems, unless the next of its id took its place.
+// wantAllAccountedFor reads the file again, and checks that each document is in the database or
+// among the problems, unless a later item with the same ID replaced it.
 func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.ImportOptions, report *transfer.Report) {
 	t.Helper()
 	bad := map[int64]bool{}
@@ -275,7 +279,7 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 	}
 	for kind, c := range report.Items {
 		if kind == dump.Attachments.String() {
-			continue // those that documents miss are counted as left out, however many contents there are
+			continue // missing attachments count as skipped, independently of the number of contents
 		}
 		if c.WrittenCount+c.SkippedCount > c.ReadCount || c.ReadCount > c.WrittenCount+c.SkippedCount+c.ErroredCount {
 			t.Errorf("%s do not add up: %+v", kind, c)
@@ -283,7 +287,7 @@ func wantAllAccountedFor(t testing.TB, g *target, file []byte, o transfer.Import
 	}
 	mark, err := dump.ParseMark(report.Mark)
 	if err != nil || report.ProblemCount > int64(len(report.Problems)) {
-		return // it was refused at once, or has more problems than are told
+		return // the file was rejected outright, or has more problems than the report lists
 	}
 	r, err := dump.Open(bytes.NewReader(file), o.Read)
 	must(t, err)

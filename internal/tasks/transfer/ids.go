@@ -12,24 +12,29 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// The parts of a derived ID. Changing any of them doubles the rows of an import that is repeated after an upgrade.
+// The parts of a derived ID. Changing any of them would duplicate the rows of an import that is
+// repeated after an upgrade.
 const (
-	idAlphabet  = "0123456789abcdefghjkmnpqrstvwxyz" // Crockford's base 32: IDs ignore case
+	idAlphabet  = "0123456789abcdefghjkmnpqrstvwxyz" // Crockford's base 32, because IDs are case-insensitive
 	idFileChars = 4
 	idRowDigits = 7
-	idHashChars = 10 // 50 bits, which only have to tell apart the rows at one position of files with one name
+	idHashChars = 10 // 50 bits, which only need to distinguish rows at the same position in files of the same name
 )
 
-// ids gives the documents of a plain file their IDs (docs/adr/0091-repeatable-imports.md). It belongs to the goroutine that reads.
+// idAssigner holds the state for assigning IDs to the documents of a plain file; see
+// docs/adr/0091-repeatable-imports.md. It is owned by the reading goroutine.
 type ids struct {
-	collection string // that seed and prefix are for
+	collection string // the collection for which seed and prefix were computed
 	seed       uint64
 	prefix     string
 	buf        []byte
-	seen       map[uint64]uint32 // hashes of the first idsSeenMax IDs that the file gave: in lower case, and as they are
+	// for the file's first idsSeenMax IDs, the hash of the exact ID by the hash of the lower-case
+	// ID
+	seen map[uint64]uint32
 }
 
-// complete gives a document of a plain file its collection and its ID. An ID that the server is to generate is left as its prefix.
+// assignID gives a document of a plain file its collection and its ID. If the server is to generate
+// the ID, e.id is only its prefix.
 func (m *importer) complete(item *dump.Item, e *entry) (doc jsondoc.Doc, err error) {
 	o := &m.options
 	doc = item.Doc
@@ -64,17 +69,18 @@ func (m *importer) complete(item *dump.Item, e *entry) (doc jsondoc.Doc, err err
 		return doc, nil
 	}
 	var otherCase bool
-	if e.repeated, otherCase = m.ids.repeats(e.id); otherCase && item.ForeignID && o.DryRun { // an import finds that out in the database
+	// a real import detects this in the database
+	if e.repeated, otherCase = m.ids.repeats(e.id); otherCase && item.ForeignID && o.DryRun {
 		return nil, &docstore.InvalidIDError{ID: e.id, Why: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field"}
 	}
 	return doc, nil
 }
 
-// keyOf returns the text or number in a field.
+// keyOf returns the string or number in a field, as a string.
 func keyOf(doc jsondoc.Doc, path string) (string, error) {
 	v, ok := doc.Root().Path(path)
 	if !ok {
-		v, _ = doc.Root().Field(path) // a header such as "Order No."
+		v, _ = doc.Root().Field(path) // a column name with a dot, such as "Order No."
 	}
 	text := v.Str()
 	if v.Kind() == jsondoc.Number {
@@ -86,7 +92,7 @@ func keyOf(doc jsondoc.Doc, path string) (string, error) {
 	return text, nil
 }
 
-// generatedPrefix begins the IDs that do not come from the file.
+// generatedPrefix returns the prefix for IDs that do not come from the file.
 func (o *ImportOptions) generatedPrefix(collection string) string {
 	if o.IDPrefix != "" || collection == "" || strings.HasPrefix(collection, "@") {
 		return o.IDPrefix
@@ -94,7 +100,8 @@ func (o *ImportOptions) generatedPrefix(collection string) string {
 	return strings.ToLower(collection) + "/"
 }
 
-// derivedID is the same whenever this row is imported from this place of a file of this name.
+// derivedID returns an ID that depends only on the row's content and position, the file name and
+// the collection, so that a repeated import yields the same ID.
 func (m *importer) derivedID(item *dump.Item, collection string) string {
 	d := &m.ids
 	if d.prefix == "" || d.collection != collection {
@@ -119,12 +126,13 @@ func appendBase32(dst []byte, bits uint64, chars int) []byte {
 	return dst
 }
 
-// uncompressedName is the name of a file without the ending that says how it is compressed.
+// uncompressedName returns a file name without its compression extension.
 func uncompressedName(name string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
 }
 
-// repeats tells whether the file has given an ID before, and whether that was in another case.
+// isDuplicate reports whether the file has had this ID before, and whether it was in a different
+// case.
 func (d *ids) repeats(id string) (seen, otherCase bool) {
 	hash, exact := xxh3.HashString(strings.ToLower(id)), uint32(xxh3.HashString(id)&math.MaxUint32)
 	first, seen := d.seen[hash]

@@ -12,34 +12,42 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// ImportOptions say how a file is taken.
+// ImportOptions configures Import.
 type ImportOptions struct {
 	dump.Options
-	Read dump.ReadOptions // Form, Compression, Delimiter and TotalBytes are the caller's to set
-	// Resume is where an import of the same file came to: it goes on there. Zero begins at the beginning.
+	Read dump.ReadOptions // the caller sets Form, Compression, Delimiter and TotalBytes
+	// Resume is the marker at which an earlier import of the same file stopped. The zero value
+	// starts at the beginning.
 	Resume dump.Mark
-	// ProblemsMax is how many bad items are collected before the import stops at the next one. SkipCorruptedData takes any number.
+	// ProblemsMax is the number of invalid items that are tolerated; the import stops at the next
+	// one. SkipCorruptedData removes the limit.
 	ProblemsMax int64
 	Now         time.Time
-	// DryRun reads and checks the whole file, from its beginning and past any number of problems, and writes nothing. Then db may be nil, unless there is a script.
+	// DryRun reads and validates the whole file from its beginning, regardless of the number of
+	// problems, and writes nothing. The database may then be nil, unless there is a transform
+	// script.
 	DryRun bool
-	Limit  int64 // of the items that a dry run reads; 0: all
+	Limit  int64 // number of items that a dry run reads; 0 means all
 
-	Subscriptions Subscriptions // nil: those of the file are skipped
+	Subscriptions Subscriptions // if nil, the file's subscriptions are skipped
 
-	// What follows is for files of documents alone.
+	// The fields below apply to plain files, which contain only documents.
 
-	Collection string // of documents that name none
-	IDProperty string // whose text is the id of documents that have none
-	IDPrefix   string // before that text, another database's key, or an ID that is made; for those, the default is the collection's name and a slash
-	Source     string // the name of the file, from which IDs are derived that are the same each time; empty: the server generates new ones
+	Collection string // for documents that have none
+	IDProperty string // field that provides the ID of documents that have none
+	// prefix for that field, foreign keys and generated IDs; for generated IDs it defaults to the
+	// collection's name and a slash
+	IDPrefix string
+	Source   string // file name from which repeatable IDs are derived; if empty, the server generates new IDs
 
-	batchCount int // of items that are written together; 0: the constant of that name. Tests have small files.
+	batchCount int // items per transaction, for tests with small files; 0 means batchItemsMax
 }
 
-// Import writes the items of a file into a database, over what is there. report is called behind each transaction, by another goroutine, which ends before Import does.
+// Import writes the items of a file into a database, overwriting existing data. It calls report
+// after each transaction, from another goroutine that exits before Import returns.
 //
-// Errors that refuse the options, or the first bytes of the file, come as they are. Later ones are *StoppedError: all items before the report's mark were written.
+// Errors in the options or in the first bytes of the file are returned unwrapped. Later errors are
+// of type *StoppedError, and all items before the report's marker have been written.
 func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, report func(Report)) (Report, error) {
 	return importFile(ctx, db, c, file, o, nil, report)
 }
@@ -63,19 +71,21 @@ func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader,
 	if m.file, err = dump.Open(file, o.Read); err != nil {
 		return Report{}, orEnded(ctx, err)
 	}
-	defer func() { _ = m.file.Close() }() // it gives memory back, and has no errors
+	defer func() { _ = m.file.Close() }() // only releases memory, and never fails
 	m.committer = startCommitter(ctx, m)
 	err = m.run(ctx)
 	if failed := m.committer.end(); failed != nil {
-		err = failed // the reader's is then that it was told to stop
+		err = failed // the reader's error is then just errStopped
 	}
 	if err == nil {
 		err = m.finishRecord(ctx)
 	}
-	if _, wrongMark := errors.AsType[*dump.MarkError](err); wrongMark { // to resume there again would be bad advice
+	// do not advise resuming from that marker again
+	if _, wrongMark := errors.AsType[*dump.MarkError](err); wrongMark {
 		return Report{}, fmt.Errorf("%w; import the file without a marker", err)
 	}
-	if _, useless := errors.AsType[*dump.FormError](err); useless && m.file.Report().Read[dump.Documents] == 0 { // nor would it help to try again
+	// a retry would not help either
+	if _, useless := errors.AsType[*dump.FormError](err); useless && m.file.Report().Read[dump.Documents] == 0 {
 		return Report{}, err
 	}
 	if err != nil {
@@ -88,7 +98,8 @@ func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader,
 	return m.committer.told("Import completed."), nil
 }
 
-// importer is an import on its way. It belongs to the goroutine that reads; the committer gets batches, and tells what became of them.
+// importer holds the state of a running import. It is owned by the reading goroutine, which passes
+// batches to the committer. The committer reports their results.
 type importer struct {
 	db        *database.DB
 	cluster   Cluster
@@ -104,9 +115,9 @@ type importer struct {
 	committer *committer
 	report    func(Report)
 	stripper  docstore.Stripper
-	restore   *restore // nil for an import
+	restore   *restore // nil unless this is a restore
 
-	revisionsConfiguration []byte // to be put into force at the end
+	revisionsConfiguration []byte // applied at the end of the import
 }
 
 // run reads the file to its end. Each full batch is committed while the next one is read.
@@ -127,7 +138,7 @@ func (m *importer) run(ctx context.Context) error {
 			err = m.take(ctx, &item, &entry)
 		}
 		if err != nil && !entry.blame(&item, err) {
-			return errors.Join(m.handOver(ctx), err) // all before a cut was read well
+			return errors.Join(m.handOver(ctx), err) // the items before the failure are valid, so commit them
 		}
 		m.batch.add(&entry)
 		m.batch.mark = m.file.Mark()
@@ -141,7 +152,7 @@ func (m *importer) run(ctx context.Context) error {
 	return m.handOver(ctx)
 }
 
-// handOver gives the batch to the committer, and begins another one.
+// submitBatch passes the current batch to the committer, and starts a new one.
 func (m *importer) handOver(ctx context.Context) error {
 	if err := m.settle(ctx); err != nil {
 		return err
@@ -152,7 +163,8 @@ func (m *importer) handOver(ctx context.Context) error {
 	return m.committer.take(full)
 }
 
-// resume goes to where an earlier import came to. What that one kept in memory is read again: contents of attachments, and the configuration of revisions.
+// resume skips to the marker of an earlier import. It reads again what that import kept in memory:
+// the attachment contents and the revisions configuration.
 func (m *importer) resume(ctx context.Context) error {
 	to := m.options.Resume
 	if to.Items == 0 {
@@ -187,7 +199,8 @@ func (m *importer) resume(ctx context.Context) error {
 	return nil
 }
 
-// noteUnknown tells of what this version passes over, or may have misunderstood.
+// noteUnknown adds notes about the properties and options that this version ignores or may have
+// misinterpreted.
 func (m *importer) noteUnknown() {
 	for _, u := range m.file.Report().Unknown {
 		m.batch.note("the file has a member %q (%s), which this version does not know", u.Name, u.At)

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// indexes writes the definitions that users gave. What queries have made, they make again.
+// indexes writes the definitions of static indexes. Auto-indexes are omitted, because queries
+// recreate them.
 func (e *exporter) indexes() error {
 	record, err := e.cluster.Record()
 	if err != nil {
@@ -40,8 +41,10 @@ func (e *exporter) indexes() error {
 	return nil
 }
 
-// takeIndex takes a definition. One that cannot run here, and a locked one, is left out: it can be made later, and must not keep documents from coming. Whether it can run is asked
-// when all before it is in force, as it may name an analyzer of the record.
+// prepareIndex prepares the import of an index definition. An index that cannot run here or is
+// locked is skipped: it can be created later, and must not block the import of documents. The check
+// is deferred until all earlier items have been applied, because the index may use an analyzer from
+// the database record.
 func (m *importer) takeIndex(ctx context.Context, definition jsondoc.Doc, e *entry) error {
 	if m.options.RemoveAnalyzers {
 		var err error
@@ -75,7 +78,8 @@ func (m *importer) putIndex(ctx context.Context, d *index.Definition) error {
 	return m.cluster.Propose(ctx, state.PutIndexes{Name: m.db.Name(), Static: index.Members(changed)})
 }
 
-// leftOutError reports an index or a subscription that cannot be had here. It is no problem of the file.
+// skippedError reports an index, subscription or task that cannot be created here. It does not
+// count as a problem of the file.
 type leftOutError struct {
 	what, name string
 	cause      error

@@ -1,37 +1,49 @@
 package transfer
 
-// Bounds.
+// Limits of exports and imports.
 const (
-	// visitBytes is about how much text one visit of the database reads: long enough that visits cost nothing, short enough to be kept beside what is being sent.
+	// exportBatchBytes is the approximate size of one read of the database: large enough to
+	// amortize its overhead, and small enough to buffer while output is being sent.
 	visitBytes = 1 << 20
-	// visitItems is how many items one visit looks at, also those that filters leave out.
+	// exportBatchItemsMax limits the items examined in one read, including those that are filtered
+	// out.
 	visitItems = 10_000
-	// batchBytes and batchCount bound what one transaction of an import writes. Larger ones are no faster, and others wait longer.
+	// batchBytes and batchItemsMax limit one transaction of an import. Larger ones are no faster,
+	// and block other writers longer.
 	batchBytes = 4 << 20
 	batchCount = 4096
-	// exchangesMax bounds the compare-exchange values that are written by one decision of the cluster.
+	// exchangesMax limits the compare-exchange values in one Raft command.
 	exchangesMax = 1024
-	// exchangeAttemptsMax is how often they are tried again when somebody else has written one of them.
+	// exchangeAttemptsMax limits the retries of such a command when one of its values was written
+	// concurrently.
 	exchangeAttemptsMax = 8
-	// settleBytes and settleCount bound the attachments that wait to be written together.
+	// pendingContentBytes and pendingContentsMax limit the attachment contents that are buffered
+	// before they are written together.
 	settleBytes = 4 << 20
 	settleCount = 1024
-	// contentsMax bounds the different attachments of one file: an import remembers about 200 bytes of each.
+	// contentsMax limits the distinct attachment contents in one file. An import keeps about 200
+	// bytes for each.
 	contentsMax = 1 << 20
-	// hiddenMax bounds the deleted documents with counters or time series left that a backup remembers for the next one; with more, that is a full one.
+	// hiddenMax limits Position.Hidden, the deleted documents with remaining extensions. If there
+	// are more, the next backup is a full one.
 	hiddenMax = 1000
-	// seenMax bounds the IDs that a backup remembers so as not to write the same again, which does no harm.
+	// recentIDsMax limits the IDs that a backup remembers to avoid writing an item twice, which
+	// would be harmless.
 	seenMax = 1 << 16
-	// idsSeenMax bounds the IDs of a plain file that an import remembers, in about 40 MiB, to tell of duplicates. Later ones that repeat count as replaced.
+	// idsSeenMax limits the IDs of a plain file that an import remembers to detect duplicates. They
+	// take about 40 MiB. Duplicates of later IDs count as replaced.
 	idsSeenMax = 1 << 20
-	// previewCount and previewBytesMax bound the documents that a dry run shows.
+	// previewCount and previewBytesMax limit the documents that a dry run shows.
 	previewCount    = 20
 	previewBytesMax = 1 << 20
-	// keySampleCount is in how many documents a field must be unique to be suggested as the ID, and keyCandidatesMax how many fields are tried.
+	// keySampleCount is the number of documents in which a field must be unique to be suggested as
+	// the ID. keyCandidatesMax limits the fields that are tried.
 	keySampleCount   = 10_000
 	keyCandidatesMax = 4
-	// ProblemsKept bounds the problems and notes of which a report keeps the text; further ones are counted.
+	// ReportEntriesMax limits the problems and the notes whose text a report keeps. Further
+	// problems are only counted.
 	ProblemsKept = 1000
-	// recordBytesMax bounds a part of the database record that is kept until the end of an import.
+	// recordBytesMax limits a part of the database record that is kept in memory until the end of
+	// an import.
 	recordBytesMax = 16 << 20
 )

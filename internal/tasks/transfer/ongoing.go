@@ -12,12 +12,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
-// Ongoing tasks travel without their secrets and positions. Connection strings never do, in either direction: each environment has its own.
+// Ongoing tasks are exported and imported without their secrets and positions. Connection strings
+// are never exported or imported, because each environment has its own.
 
-// askedKind returns the kind of the tasks in a member of the record, if that is among the parts that were asked for.
+// selectedKind returns the kind of the tasks in a property of the database record, if that property
+// is among the selected parts.
 func askedKind(member string, parts []string) (state.OngoingKind, bool) {
 	for _, kind := range state.OngoingKinds {
-		isQueue := kind.Connection == "Queue" // clients call that part so, and older ones do not know sinks
+		// clients call this part QueueEtl, and older ones do not know about sinks
+		isQueue := kind.Connection == "Queue"
 		if kind.Member == member && (slices.Contains(parts, member) || isQueue && slices.Contains(parts, "QueueEtl")) {
 			return kind, true
 		}
@@ -25,7 +28,9 @@ func askedKind(member string, parts []string) (state.OngoingKind, bool) {
 	return state.OngoingKind{}, false
 }
 
-// appendOngoing appends the members with the database's own tasks, each after a comma. What the record only keeps there is left out: it may have credentials in clear.
+// appendOngoing appends the properties that hold the database's own ongoing tasks, each preceded by
+// a comma. It omits any opaque record fields of the same names, which may contain plaintext
+// credentials.
 func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 	for _, kind := range state.OngoingKinds {
 		var list []json.RawMessage
@@ -41,7 +46,8 @@ func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 	return text
 }
 
-// takeOngoing creates tasks that are disabled, and have no secrets whatever the file has. One whose name is taken is left out.
+// importOngoing creates the tasks in list, disabled and without secrets even if the file has some.
+// It skips a task whose name is taken.
 func (m *importer) takeOngoing(ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: kind.Member + " of the database record are no array"}

@@ -8,14 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Outcomes say how many of the documents that count as written were not new.
+// Outcomes counts those of the written documents that were not new.
 type Outcomes struct {
-	ReplacedCount  int64 `json:",omitempty"` // took the place of a different document with their ID
-	UnchangedCount int64 `json:",omitempty"` // were there already, and were left as they are
-	DuplicateCount int64 `json:",omitempty"` // have the ID of an earlier document of the file
+	ReplacedCount  int64 `json:",omitempty"` // replaced a different document with the same ID
+	UnchangedCount int64 `json:",omitempty"` // already existed, and were left unchanged
+	DuplicateCount int64 `json:",omitempty"` // had the same ID as an earlier document of the file
 }
 
-// outcomes counts what became of documents. It belongs to the committer.
+// outcomeCounter counts the outcomes of imported documents. It is owned by the committer.
 type outcomes struct {
 	Outcomes
 	moved, homeless int64
@@ -44,7 +44,7 @@ func (o *outcomes) count(e *entry, cmd *database.Restore) {
 	}
 }
 
-// warnings tell of what the user has probably not meant.
+// warnings returns warnings about results that the user probably did not intend.
 func (o *outcomes) warnings(suggestedCollection string) (list []string) {
 	if o.homeless > 0 {
 		advice := "set a collection"
@@ -62,7 +62,7 @@ func (o *outcomes) warnings(suggestedCollection string) (list []string) {
 	return list
 }
 
-// reasonOf words why a document was refused.
+// reasonOf returns a user-facing explanation of why a document was rejected.
 func reasonOf(err error) string {
 	if taken, ok := errors.AsType[*docstore.CollectionMismatchError](err); ok {
 		return fmt.Sprintf("a document in the collection %s already has this ID: set an ID prefix to keep both", taken.Existing)

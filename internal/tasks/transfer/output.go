@@ -7,13 +7,13 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// output is a file that is being written.
+// output writes items to a file in one format.
 type output interface {
 	add(kind dump.Kind, text []byte) error
 	Close() error
 }
 
-// newOutput begins the file. For CSV it may look at all documents first.
+// newOutput starts the file. For CSV, it may scan all documents first.
 func (e *exporter) newOutput(w io.Writer) (output, error) {
 	compression := e.options.CompressionAlgorithm
 	switch e.options.Form {
@@ -51,7 +51,7 @@ func (o linesOutput) add(_ dump.Kind, text []byte) error {
 
 type rowsOutput struct {
 	dump.RowWriter
-	empty *dump.EmptyColumns // nil unless the columns were chosen
+	empty *dump.EmptyColumns // nil unless the columns were chosen explicitly
 }
 
 func (o rowsOutput) add(_ dump.Kind, text []byte) error {
@@ -65,7 +65,8 @@ func (o rowsOutput) add(_ dump.Kind, text []byte) error {
 	return o.Add(doc)
 }
 
-// columns returns those that were asked for, or all that documents have as the filter and the script leave them.
+// columns returns the requested columns or, by default, all fields that the documents have after
+// filtering and transformation.
 func (e *exporter) columns() (*dump.Columns, error) {
 	if len(e.options.Columns) > 0 {
 		columns, err := dump.ColumnsOf(e.options.Columns...)
@@ -74,14 +75,14 @@ func (e *exporter) columns() (*dump.Columns, error) {
 		}
 		return columns, e.look(valuesOutput{columns})
 	}
-	columns, err := dump.ColumnsOf("@id", "@collection") // a table without rows has these
+	columns, err := dump.ColumnsOf("@id", "@collection") // even a table without rows has these columns
 	if err != nil {
 		return nil, err
 	}
 	return columns, e.look(columnsOutput{columns})
 }
 
-// look shows all documents to an output that writes nothing.
+// prescan passes all documents to an output that only inspects them.
 func (e *exporter) look(out output) error {
 	e.out = out
 	err := e.documents(e.eachDocument)
@@ -89,7 +90,7 @@ func (e *exporter) look(out output) error {
 	return err
 }
 
-// valuesOutput writes nothing: it notes which values the chosen columns have.
+// valuesOutput writes nothing. It records which values the chosen columns have.
 type valuesOutput struct{ columns *dump.Columns }
 
 func (o valuesOutput) add(_ dump.Kind, text []byte) error {
@@ -102,10 +103,10 @@ func (o valuesOutput) add(_ dump.Kind, text []byte) error {
 
 func (o valuesOutput) Close() error { return nil }
 
-// columnsOutput writes nothing: it notes what documents have.
+// columnsOutput writes nothing. It records which fields the documents have.
 type columnsOutput struct{ columns *dump.Columns }
 
-// untold are the metadata that tables are not asked to have unless somebody names them.
+// implicitlyOmitted lists the metadata that becomes a CSV column only if it is requested by name.
 var untold = []string{"@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries"}
 
 func (o columnsOutput) add(_ dump.Kind, text []byte) error {

@@ -9,25 +9,27 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// ParameterError reports a parameter of an import whose value is impossible.
+// ParameterError reports an invalid value of an import parameter.
 type ParameterError struct{ Name, Value, Want string }
 
-// Kind implements the fault package's contract.
 func (*ParameterError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ParameterError) Error() string {
 	return fmt.Sprintf("parameter %s is %q: expected %s", e.Name, e.Value, e.Want)
 }
 
-// parameter is one of an import. set returns what it expected instead of the value, or "".
+// parameter describes one import parameter. set returns "" on success, and otherwise a description
+// of the expected value.
 type parameter struct {
 	name string
 	many bool
 	set  func(value string) (want string)
 }
 
-// SetParameters reads the parameters of an import, as docs/http.md describes them; values returns those of a name. The server and the command line, which reads files
-// ahead of it, must understand them alike. The error is a *ParameterError or a *dump.MarkError.
+// SetParameters parses the import parameters described in docs/http.md. values returns the values
+// of a parameter by name. Both the server and the command line, which reads files before the server
+// does, use this method so that they interpret the parameters identically. Any error is a
+// *ParameterError or a *dump.MarkError.
 func (o *ImportOptions) SetParameters(values func(name string) []string) (err error) {
 	for _, p := range o.parameters() {
 		for i, value := range values(p.name) {
@@ -109,7 +111,7 @@ func (o *ImportOptions) parameters() []parameter {
 	}
 }
 
-// cutLast cuts at the last equals sign, as headers can have one.
+// cutLast splits value at the last equals sign, because a header may contain one.
 func cutLast(value string) (before, after string) {
 	i := strings.LastIndexByte(value, '=')
 	return value[:max(i, 0)], value[i+1:]

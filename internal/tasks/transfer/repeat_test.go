@@ -36,7 +36,8 @@ func plainTarget(t *testing.T) *target {
 	return g
 }
 
-// send imports a file with the parameters of a request. It may stop at a bad row.
+// importWithParams imports a file with the query parameters of a request. The import may stop at an
+// invalid row.
 func (g *target) send(query, file string) transfer.Report {
 	g.t.Helper()
 	report, err := transfer.Import(g.t.Context(), g.DB, nil, strings.NewReader(file), optionsOf(g.t, query), ignore)
@@ -62,7 +63,7 @@ func wantWarning(t *testing.T, r transfer.Report, part string) {
 	}
 }
 
-// An import that is repeated after an upgrade must find its documents.
+// An import that is repeated after an upgrade must find its earlier documents.
 func TestImport_DerivesTheSameIDsInEveryRelease(t *testing.T) {
 	g := plainTarget(t)
 	g.send("source=p.csv&collection=Products", "a,b\n1,x\n1,x\n")
@@ -88,19 +89,19 @@ func TestImport_AgainDoublesNothing(t *testing.T) {
 	}
 	const file, broken = "a,b\n1,x\n1,x\n2,y\n3,z\n", "a,b\n1,x\n1,x\n\"2\"2,y\n3,z\n"
 	f(file, params, file, params, 4, transfer.Outcomes{UnchangedCount: 4})
-	// The bad row is corrected, or deleted.
+	// The invalid row is corrected or deleted.
 	f(broken, params, file, params, 4, transfer.Outcomes{UnchangedCount: 2})
 	f(broken, params, "a,b\n1,x\n1,x\n3,z\n", params, 3, transfer.Outcomes{UnchangedCount: 2})
-	// It was skipped, and is corrected afterward.
+	// The invalid row was skipped, and is corrected afterward.
 	f(broken, params+"&maxErrors=1", file, params, 4, transfer.Outcomes{UnchangedCount: 3})
 	// A spreadsheet has saved the file again.
 	f(file, params, "a;b;\r\n1;\"x\";\r\n1;x;\r\n2;y;\r\n3;z;\r\n", params, 4, transfer.Outcomes{UnchangedCount: 4})
-	// Another file of that name, another name, and none.
+	// A different file with the same name, the same file under another name, and no name.
 	f(file, params, "a,b\n7,x\n8,x\n", params, 6, transfer.Outcomes{})
 	f(file, params, file, "source=q.csv&collection=P", 8, transfer.Outcomes{})
 	f(file, "collection=P", file, "collection=P", 8, transfer.Outcomes{})
 	f("{\"a\":1}\n{\"a\":}\n", params, "{\"a\":1}\n{\"a\":1}\n", params, 2, transfer.Outcomes{UnchangedCount: 1})
-	// A column gets another type, or another name.
+	// A column gets another type or another name.
 	f(file, params, file, params+"&column=a%3Dtext", 4, transfer.Outcomes{ReplacedCount: 4})
 	f(file, params, "c,b\n1,x\n1,x\n2,y\n3,z\n", params, 4, transfer.Outcomes{ReplacedCount: 4})
 }

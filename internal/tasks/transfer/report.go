@@ -10,42 +10,44 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// Report says what an export or import has done so far. It is shown to clients as JSON, and is not changed once it was given.
+// Report describes the progress of an export or import. It is shown to clients as JSON, and is
+// never modified after it has been handed out.
 type Report struct {
 	Message string
-	Items   map[string]Counts // by kind, as the protocol calls them
-	// Mark is how far an import came: all before it was written, and Options.Resume goes on there. Empty for an export.
+	Items   map[string]Counts // by item type, named as in the protocol
+	// Mark is the marker up to which an import has written everything; ImportOptions.Resume
+	// continues from it. It is empty for an export.
 	Mark string `json:",omitempty"`
-	// Problems are what is wrong with items: the first ProblemsKept.
+	// Problems lists the errors of individual items, up to ReportEntriesMax.
 	Problems     []Problem
 	ProblemCount int64
-	// Notes tell what was left out and why: the first ProblemsKept.
+	// Notes explains what was skipped and why, in up to ReportEntriesMax entries.
 	Notes []string
-	// Warnings tell what may not be what the user wants, and how to change it.
+	// Warnings describes results that the user may not have intended, and how to change them.
 	Warnings []string `json:",omitempty"`
-	// DryRun says that nothing was written: the counts are of what would be.
+	// DryRun indicates that nothing was written. The counts show what would have been.
 	DryRun bool `json:",omitempty"`
 	Outcomes
 	FileReport
 
-	FileBytes  int64 `json:",omitempty"` // read of the file of an import, as it is compressed
-	TotalBytes int64 `json:",omitempty"` // of the file; 0 is unknown
-	TextBytes  int64 // of the items, before compression
+	FileBytes  int64 `json:",omitempty"` // bytes read from the imported file, before decompression
+	TotalBytes int64 `json:",omitempty"` // size of the file; 0 if unknown
+	TextBytes  int64 // uncompressed size of the items
 }
 
-// Counts are of one kind of item.
+// Counts holds the counts for one item type.
 type Counts struct {
-	ReadCount    int64 // of the file, or of the database
+	ReadCount    int64 // read from the file or the database
 	WrittenCount int64
-	SkippedCount int64 // left out by what was asked for, or as this version cannot have them
+	SkippedCount int64 // excluded by the options, or unsupported by this version
 	ErroredCount int64
 }
 
-// Problem says what is wrong with one item of a file.
+// Problem describes an error in one item of a file.
 type Problem struct {
-	Line, Column int64 // of the fault where it is known, else of the item; from 1
-	Byte         int64 // of the uncompressed text
-	Item         int64 // its place in the file, from 0, over all kinds
+	Line, Column int64 // 1-based position of the error if it is known, or else of the item
+	Byte         int64 // offset in the uncompressed text
+	Item         int64 // 0-based index of the item in the file, across all item types
 	Kind         string
 	ID           string `json:",omitempty"`
 	Message      string
@@ -59,40 +61,42 @@ func (p *Problem) String() string {
 	return fmt.Sprintf("line %d, column %d: item %d (%s%s): %s", p.Line, p.Column, p.Item, p.Kind, id, p.Message)
 }
 
-// StoppedError reports an import that ended before the end of its file. What was written stays.
+// StoppedError reports an import that stopped before the end of its file. The items written so far
+// remain.
 type StoppedError struct {
-	Report Report // its Mark is where to go on
+	Report Report // Report.Mark is where to resume
 	Err    error
 }
 
-// ResumeAdvice is where the message of a StoppedError goes from the cause to the advice. The command line has its own.
+// ResumeAdvice separates the cause from the advice in the message of a StoppedError. The command
+// line replaces the advice with its own.
 const ResumeAdvice = " (everything before this point was imported: to continue, send the same file with resume="
 
 func (e *StoppedError) Error() string {
-	if e.Report.Mark == (dump.Mark{}).String() || e.Report.DryRun { // there is nothing behind which to go on
+	if e.Report.Mark == (dump.Mark{}).String() || e.Report.DryRun { // there is no marker to resume from
 		return e.Err.Error()
 	}
 	return fmt.Sprintf("%v%s%s)", e.Err, ResumeAdvice, e.Report.Mark)
 }
 
-// Unwrap returns why it ended.
 func (e *StoppedError) Unwrap() error { return e.Err }
 
-// Kind is that of Err.
+// Kind returns the kind of Err.
 func (e *StoppedError) Kind() fault.Kind { return fault.Of(e.Err) }
 
-// EndedError reports an export or import that was ended before it was complete: its operation was killed, or whoever asked for it went away.
+// EndedError reports an export or import that was canceled, because its operation was canceled or
+// its client disconnected.
 type EndedError struct{}
 
 func (*EndedError) Error() string { return "it was canceled" }
 
-// Unwrap returns context.Canceled, whatever reading or writing said when it was interrupted.
+// Unwrap returns context.Canceled, regardless of the error that the interrupted read or write
+// returned.
 func (*EndedError) Unwrap() error { return context.Canceled }
 
-// Kind implements the fault package's contract.
 func (*EndedError) Kind() fault.Kind { return fault.Invalid }
 
-// orEnded returns err, or an *EndedError in its place when ctx has ended.
+// orCanceled returns err, or an *EndedError instead if ctx is done.
 func orEnded(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return &EndedError{}
@@ -100,13 +104,12 @@ func orEnded(ctx context.Context, err error) error {
 	return err
 }
 
-// ProblemsError reports more problems than were allowed.
+// ProblemsError reports that an import found more problems than allowed.
 type ProblemsError struct {
 	Last  Problem
 	Count int64
 }
 
-// Kind implements the fault package's contract.
 func (e *ProblemsError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ProblemsError) Error() string {
@@ -116,7 +119,7 @@ func (e *ProblemsError) Error() string {
 	return fmt.Sprintf("%d items could not be imported, the last one is %s", e.Count, e.Last.String())
 }
 
-// tally collects what a Report says. It is for one goroutine.
+// tally accumulates the contents of a Report. It is not safe for concurrent use.
 type tally struct {
 	counts   [dump.Unknown + 1]Counts
 	problems []Problem
@@ -138,7 +141,7 @@ func (t *tally) problem(kind dump.Kind, p Problem) {
 	}
 }
 
-// merge adds what was read for a batch.
+// merge adds the counts and notes from reading a batch.
 func (t *tally) merge(b *batch) {
 	for kind, c := range b.counts {
 		t.counts[kind].ReadCount += c.ReadCount
@@ -150,7 +153,7 @@ func (t *tally) merge(b *batch) {
 	}
 }
 
-// report returns what there is so far, as memory of its own.
+// report returns a copy of the current totals.
 func (t *tally) report(message string) Report {
 	r := Report{Message: message, Items: map[string]Counts{}, Problems: slices.Clone(t.problems), ProblemCount: t.count, Notes: slices.Clone(t.notes)}
 	for kind, c := range t.counts {
@@ -161,7 +164,7 @@ func (t *tally) report(message string) Report {
 	return r
 }
 
-// Total returns how many items were written.
+// Total returns the number of items written.
 func (r *Report) Total() (n int64) {
 	for c := range maps.Values(r.Items) {
 		n += c.WrittenCount

@@ -18,31 +18,34 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// RestoreOptions say how one file of a chain is taken.
+// RestoreOptions configures the restore of one file of a backup chain.
 type RestoreOptions struct {
-	Previous *Header // of the file before; nil for the first, which goes into an empty database
-	// Cluster takes what the file has of the record, values, identities and indexes. Nil: they are passed over.
+	Previous *Header // header of the previous file; nil for the first, which needs an empty database
+	// Cluster receives the file's database record, compare-exchange values, identities and indexes.
+	// If it is nil, they are skipped.
 	Cluster       Cluster
 	Subscriptions Subscriptions
 	SkipIndexes   bool
-	Keep          func(*dump.Item) bool // nil: all items
+	Keep          func(*dump.Item) bool // selects the items to restore; nil means all
 }
 
-// ChainError reports a file that does not give the state that it promises.
+// ChainError reports a backup file that does not fit its chain, or does not produce the state that
+// its header describes.
 type ChainError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (*ChainError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *ChainError) Error() string { return e.Why }
 
-// restore is what an importer has besides when it restores.
+// restoreState is the additional state of an importer that restores a backup.
 type restore struct {
 	RestoreOptions
-	header *Header // nil before the first item, and for an export
+	header *Header // nil before the first item, and if the file is a plain export
 }
 
-// Restore writes one file of a chain into a database that nobody else writes to, and returns its header. It stops at the first problem. An export is imported, and has no header.
+// Restore writes one file of a backup chain into a database that has no other writers, and returns
+// the file's header. It stops at the first problem. A plain export is imported instead, and has no
+// header.
 func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOptions, report func(Report)) (*Header, Report, error) {
 	in := ImportOptions{Options: everything(), Read: dump.ReadOptions{Form: dump.Dump}, Subscriptions: o.Subscriptions}
 	in.SkipRevisionCreation = true
@@ -55,7 +58,7 @@ func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOpti
 	r := &restore{RestoreOptions: o}
 	told, err := importFile(ctx, db, o.Cluster, file, in, r, report)
 	if stopped, ok := errors.AsType[*StoppedError](err); ok {
-		err = stopped.Err // a restore is not resumed
+		err = stopped.Err // a restore cannot be resumed
 	}
 	switch {
 	case err != nil:
@@ -67,7 +70,7 @@ func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOpti
 	return r.header, told, err
 }
 
-// takeHeader reads the first item.
+// readHeader reads the backup header from the first item, and checks that it continues the chain.
 func (r *restore) takeHeader(record jsondoc.Value) error {
 	text, ok := record.Field(headerName)
 	if !ok {
@@ -93,7 +96,8 @@ func (r *restore) takeHeader(record jsondoc.Value) error {
 	return nil
 }
 
-// finish compares the counts, and has the database know whose writes it has: new replicas and subscriptions rely on that.
+// finish verifies the item counts, and sets the database's known vector, on which new replicas and
+// subscriptions rely.
 func (r *restore) finish(tx *storage.WriteTx, store *bundle.Store) error {
 	h := r.header
 	stats, err := store.Stats(tx)
@@ -114,7 +118,8 @@ func (r *restore) finish(tx *storage.WriteTx, store *bundle.Store) error {
 	return store.SetLastDecision(tx, docstore.Decision{ID: h.DecisionID, Index: h.Decision})
 }
 
-// takeOfBackup is take for the items of a backup that an import would take in another way.
+// prepareBackupItem is prepare for those items of a backup that a restore treats differently from
+// an import. handled is false for all other items.
 func (m *importer) takeOfBackup(item *dump.Item, e *entry) (taken bool, err error) {
 	r, root := m.restore, item.Doc.Root()
 	switch {
@@ -158,33 +163,30 @@ func (m *importer) takeOfBackup(item *dump.Item, e *entry) (taken bool, err erro
 	return true, err
 }
 
-// exactly is a command of a restore.
+// verbatimCommand is a database.Command that runs a function with the store in verbatim mode, as a
+// restore requires.
 type exactly struct {
 	run       func(*storage.WriteTx, *bundle.Store) error
 	sizeBytes int
 }
 
-// Run implements database.Command.
 func (c *exactly) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return store.Exactly(func() error { return c.run(tx, store) })
 }
 
-// SizeBytes implements database.Command.
 func (c *exactly) SizeBytes() int { return c.sizeBytes }
 
-// putExactly is the command that restores a document.
+// putVerbatim is a database.Command that restores a document with its original change vector.
 type putExactly struct {
 	docstore.Document
 	contents *contents
 	isNew    bool
 }
 
-// Run implements database.Command.
 func (c *putExactly) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return store.PutExactly(tx, c.Document, c.contents.find, c.isNew)
 }
 
-// SizeBytes implements database.Command.
 func (c *putExactly) SizeBytes() int { return len(c.Data) }
 
 func (m *importer) restoreDocument(doc jsondoc.Doc, e *entry) {

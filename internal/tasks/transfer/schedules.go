@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 )
 
-// schedulesOf returns the backup tasks of a database as clients define them, with masks in the place of secrets; nil when it has none of its own. What clients have put into the record
-// under the same name is left out: it never runs, and may have credentials in clear.
+// schedulesOf returns the database's own backup tasks in the clients' format, with their secrets
+// masked, or nil if it has none. It omits any opaque record field of the same name, which never
+// runs and may contain plaintext credentials.
 func schedulesOf(d *state.Database) ([]byte, error) {
 	var list []definition.Task
 	for _, b := range d.Backups {
@@ -33,7 +34,8 @@ func schedulesOf(d *state.Database) ([]byte, error) {
 	return state.Marshal(list)
 }
 
-// takeSchedules creates backup tasks that are disabled, have no secrets whatever the file has, and are approved by no operator.
+// importSchedules creates the backup tasks in list. They are disabled, have no secrets even if the
+// file has some, and lack an operator's approval.
 func (m *importer) takeSchedules(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record are no array"}
@@ -65,7 +67,8 @@ func (m *importer) putSchedule(ctx context.Context, item jsondoc.Value) (name st
 		return "", err
 	}
 	if name = task.Name; name == "" {
-		name = task.FreeName(func(string) bool { return false }) // so that a second import finds it
+		// a deterministic name lets a repeated import find the task
+		name = task.FreeName(func(string) bool { return false })
 	}
 	shown, _ := task.Split()
 	return name, m.cluster.Propose(ctx, state.PutBackup{

@@ -10,11 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// Subscriptions are those of the database. An item of a dump is the state of one as clients get it, so whoever serves the clients writes and reads it.
+// Subscriptions exports and imports the subscriptions of a database. A dump item is a
+// subscription's state in the clients' format, so the layer that serves clients implements this
+// interface.
 type Subscriptions interface {
-	// All yields the items.
+	// All yields one encoded item per subscription.
 	All(ctx context.Context) iter.Seq2[[]byte, error]
-	// Put defines a subscription as an item says. notes tell in which ways it differs here.
+	// Put defines a subscription from an item. notes describes how the result differs from the
+	// item.
 	Put(ctx context.Context, item jsondoc.Value) (notes []string, err error)
 }
 
@@ -35,7 +38,8 @@ func (e *exporter) subscriptions() error {
 	return nil
 }
 
-// takeSubscription takes a definition. One that cannot be had here is left out, as indexes are.
+// prepareSubscription prepares the import of a subscription. Like an index, a subscription that
+// cannot be created here is skipped.
 func (m *importer) takeSubscription(ctx context.Context, item jsondoc.Doc, e *entry) error {
 	root := jsondoc.Doc(bytes.Clone(item)).Root()
 	if e.id = textOf(root, "SubscriptionName"); e.id == "" {

@@ -19,11 +19,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// take makes of an item what is to be done with it. An error that is the item's own speaks of it alone.
+// prepare fills e with the action that imports item. An error that is the item's fault affects only
+// that item.
 func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 	e.kind, e.at, e.item = item.Kind, item.At, item.Ordinal
 	counts := &m.batch.counts[item.Kind]
-	if item.Kind != dump.Attachments { // those come in pieces
+	if item.Kind != dump.Attachments { // attachments come in chunks, and are counted by importChunk
 		counts.ReadCount++
 	}
 	if item.LeftOut {
@@ -84,7 +85,7 @@ func isClusterWide(doc jsondoc.Doc) bool {
 	return strings.Contains(textOf(doc.Root(), "@metadata.@change-vector"), docstore.DecisionTag+":")
 }
 
-// takeDocument takes a document as clients load it.
+// prepareDocument prepares the import of a document in the form in which clients load it.
 func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) (err error) {
 	doc := item.Doc
 	e.id = textOf(doc.Root(), "@metadata.@id")
@@ -128,7 +129,7 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 		return err
 	}
 	if e.generated {
-		cmd.In.Put.Separator = 0 // the server completes it
+		cmd.In.Put.Separator = 0 // the server generates the rest of the ID
 	}
 	if m.restore == nil {
 		cmd.Compare, cmd.KeepOthers, cmd.In.Put.SkipUnchanged = !e.generated, item.ForeignID, cmd.In.SkipOthers || len(item.Attachments) > 0
@@ -146,7 +147,7 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 	return nil
 }
 
-// revisionOf reads a revision as clients load it.
+// revisionOf returns the command for a revision in the form in which clients load it.
 func (m *importer) revisionOf(doc jsondoc.Doc, e *entry) *database.RestoreRevision {
 	meta, _ := doc.Root().Field("@metadata")
 	e.id = textOf(meta, "@id")
@@ -161,7 +162,7 @@ func (m *importer) revisionOf(doc jsondoc.Doc, e *entry) *database.RestoreRevisi
 	return &database.RestoreRevision{In: in, Contents: m.contents.find}
 }
 
-// takeVersion takes a version of a document in conflict.
+// prepareVersion prepares the import of a conflicting version of a document.
 func (m *importer) takeVersion(ctx context.Context, item jsondoc.Value, e *entry) error {
 	e.id = textOf(item, "Id")
 	doc, err := docOf(item)
@@ -184,7 +185,7 @@ func (m *importer) takeVersion(ctx context.Context, item jsondoc.Value, e *entry
 	return nil
 }
 
-// docOf returns the document in a version, in memory of its own; nil for a delete.
+// docOf returns a copy of the document in a conflicting version, or nil if the version is a delete.
 func docOf(version jsondoc.Value) (jsondoc.Doc, error) {
 	doc, ok := version.Field("Doc")
 	if !ok || doc.Kind() != jsondoc.Object && !doc.IsNull() {
@@ -246,7 +247,7 @@ func takeDeletedRange(item jsondoc.Value, e *entry) error {
 	return nil
 }
 
-// entryOf reads what item.Series.Add wrote.
+// entryOf decodes a time series entry as written by item.Series.Add.
 func entryOf(v jsondoc.Value) (entry timeseries.Entry, ok bool) {
 	if v.Kind() != jsondoc.Array || v.Len() < 3 || v.At(1).Kind() != jsondoc.String {
 		return entry, false
@@ -276,7 +277,8 @@ func (m *importer) takeIdentity(ctx context.Context, item jsondoc.Value, e *entr
 	if !strings.HasSuffix(e.id, "|") {
 		e.id += "|"
 	}
-	seed := values.SeedIdentity{Name: m.db.Name(), Identity: e.id, Value: last} // only upwards: numbers must not be given out again
+	// only raises the identity, so that no number is issued twice
+	seed := values.SeedIdentity{Name: m.db.Name(), Identity: e.id, Value: last}
 	e.act = func() error { return m.cluster.Propose(ctx, seed) }
 	return nil
 }
@@ -301,7 +303,8 @@ func (m *importer) takeExchange(item jsondoc.Value, e *entry) error {
 	return err
 }
 
-// leftOut tells of attachments whose contents were nowhere.
+// noteMissingAttachments notes the attachments that were skipped because their contents were not
+// available.
 func (c *committer) leftOut(e *entry, missing []bundle.Attachment) {
 	for _, a := range missing {
 		c.tally.counts[dump.Attachments].SkippedCount++
@@ -309,13 +312,13 @@ func (c *committer) leftOut(e *entry, missing []bundle.Attachment) {
 	}
 }
 
-// textOf returns the string at a path; empty when there is none.
+// stringAt returns the string at a path, or "" if there is none.
 func textOf(v jsondoc.Value, path string) string {
 	field, _ := v.Path(path)
 	return field.Str()
 }
 
-// rawOf returns the text of a member; nil when it is of another kind, or empty.
+// rawOf returns a copy of a property's JSON, or nil if the property is empty or has another type.
 func rawOf(v jsondoc.Value, name string, kind jsondoc.Kind) []byte {
 	if field, ok := v.Field(name); ok && field.Kind() == kind && field.Len() > 0 {
 		return bytes.Clone(field.Raw())
@@ -323,7 +326,8 @@ func rawOf(v jsondoc.Value, name string, kind jsondoc.Kind) []byte {
 	return nil
 }
 
-// timeOf returns when a document was changed last, as the member called name says; zero, which is now, when it does not.
+// timeOf returns the modification time in the named property. If that is missing or invalid, it
+// returns the zero time, which the store replaces with the current time.
 func timeOf(item jsondoc.Value, name string) time.Time {
 	at, err := time.Parse(time.RFC3339Nano, textOf(item, name))
 	if err != nil || at.Year() < 1 || at.Year() > 9999 {

@@ -25,7 +25,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// Databases as a whole are copied by the tests of package api, where there is a cluster. Here are those that need a hand on one side.
+// The tests of package api, which have a cluster, cover the copying of whole databases. The tests
+// here are those that need direct control over one side.
 
 func open(t testing.TB, fsys vfs.FS, dir string, o database.StorageOptions) *database.DB {
 	t.Helper()
@@ -62,7 +63,7 @@ func exportOf(o dump.Options) transfer.ExportOptions {
 
 func ignore(transfer.Report) {}
 
-// textsOf returns the documents of a database by id.
+// textsOf returns the documents of a database by ID.
 func textsOf(t testing.TB, db *database.DB) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
@@ -80,12 +81,13 @@ func textsOf(t testing.TB, db *database.DB) map[string]string {
 	return texts
 }
 
-// writerFunc is called with each part of a file.
+// writerFunc adapts a function to io.Writer.
 type writerFunc func(p []byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// A client that takes its time must not stop writes: the export goes on with a newer state, and an import of the file has every document.
+// A slow client must not block writes. The export continues from a newer snapshot, and the file
+// still has every document.
 func TestExport_GivesWayToWrites(t *testing.T) {
 	tiertest.Medium(t)
 	for _, o := range []database.StorageOptions{{MaxUnflushedBytes: 8 << 20}, {MaxUnflushedBytes: 8 << 20, NoMapping: true}} {
@@ -94,7 +96,7 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 		}
 		db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", o)
 		chance := rand.NewChaCha8([32]byte{1})
-		noise := make([]byte, 15_000) // so that nothing can be compressed
+		noise := make([]byte, 15_000) // incompressible
 		_, _ = chance.Read(noise)
 		pad := base64.StdEncoding.EncodeToString(noise)
 		for i := range 300 {
@@ -103,7 +105,7 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 		var file bytes.Buffer
 		turn := 0
 		slow := writerFunc(func(p []byte) (int, error) {
-			for range 40 { // while the client does not read
+			for range 40 { // writes while the client is not reading
 				turn++
 				put(t, db, fmt.Sprintf("docs/%d", turn*7%300), fmt.Sprintf(`{"n":%d,"pad":%q}`, turn, pad))
 			}
@@ -126,7 +128,7 @@ func TestExport_GivesWayToWrites(t *testing.T) {
 	}
 }
 
-// Both end with their context, and with the file.
+// Export and Import stop when their context is canceled or the file fails.
 func TestTransfer_EndsEarly(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	for i := range 3000 {
@@ -154,7 +156,8 @@ func TestTransfer_EndsEarly(t *testing.T) {
 	}
 }
 
-// Who kills an operation interrupts its connection. What that says then is not why it ended.
+// Canceling an operation interrupts its connection. The resulting I/O error must not be reported as
+// the cause.
 func TestTransfer_SaysThatItWasKilled(t *testing.T) {
 	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	f := func(run func(ctx context.Context, interrupted func([]byte) (int, error)) error) {

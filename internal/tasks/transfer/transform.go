@@ -9,15 +9,17 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// transform runs a script over each document. In it the document is this, with all its metadata; what the script makes of it is transferred. A document for which it returns null, or
-// throws 'skip', is left out.
+// transform runs a script on each document. The script sees the document with all its metadata as
+// "this", and the modified document is transferred. A document is skipped if the script returns
+// null or throws 'skip'.
 type transform struct {
 	engine  *script.Engine
 	program *script.Program
 	limits  script.Limits
 }
 
-// newTransform compiles a script; nil for none. Errors are those of script.Engine.Compile.
+// newTransform compiles a script. It returns nil if source is empty, and otherwise the errors of
+// script.Engine.Compile.
 func newTransform(db *database.DB, source string, stepsMax int) (*transform, error) {
 	if source == "" {
 		return nil, nil
@@ -34,7 +36,7 @@ func newTransform(db *database.DB, source string, stepsMax int) (*transform, err
 
 var errNoScripts = errors.New("this database was opened without an engine for scripts")
 
-// run returns what the script makes of doc; nil when the document is left out.
+// run returns the transformed document, or nil if the script skips it.
 func (t *transform) run(ctx context.Context, id string, doc jsondoc.Doc) (jsondoc.Doc, error) {
 	result, err := t.engine.Run(ctx, t.program, script.Input{Document: doc, ID: id, Limits: t.limits})
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok && thrown.Name == "" && thrown.Msg == "skip" {

@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// What the cluster keeps for a database: identities, compare-exchange values, and parts of the record.
+// This file exports and imports the cluster-level state of a database: identities, compare-exchange
+// values and parts of the database record.
 
 func (e *exporter) identities() error {
 	return e.ofCluster(dump.Identities, func(v *values.View, add func(text []byte) error) error {
@@ -63,7 +64,7 @@ func (e *exporter) exchanges() error {
 	})
 }
 
-// ofCluster writes items of the cluster's state as read adds them.
+// exportClusterItems writes the items that read adds from a snapshot of the cluster's values.
 func (e *exporter) ofCluster(kind dump.Kind, read func(v *values.View, add func(text []byte) error) error) error {
 	err := e.cluster.ViewValues(func(v *values.View) error {
 		return read(v, func(text []byte) error {
@@ -77,11 +78,12 @@ func (e *exporter) ofCluster(kind dump.Kind, read func(v *values.View, add func(
 	return err
 }
 
-// recordParts are the members of a record that this version transfers, by what clients call them in OperateOnDatabaseRecordType. The compression of documents comes before them, their
-// revisions behind (finishRecord).
+// recordParts lists the fields of the database record that this version transfers, by their names
+// in the clients' OperateOnDatabaseRecordType. The compression settings are applied before the
+// documents, and the revisions configuration after them; see finishRecord.
 var recordParts = []string{"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers), string(state.Sorters), state.RecordBackups}
 
-// record writes the parts of the database record that were asked for.
+// record writes the selected parts of the database record.
 func (e *exporter) record() error {
 	record, err := e.cluster.Record()
 	if err != nil {
@@ -114,7 +116,7 @@ func (e *exporter) record() error {
 	return e.out.add(dump.DatabaseRecord, append(text, '}'))
 }
 
-// putExchanges stores values whatever is there.
+// putExchanges stores compare-exchange values, overwriting existing ones.
 func (m *importer) putExchanges(ctx context.Context, writes []values.ExchangeWrite) error {
 	for attempt := 0; ; attempt++ {
 		if err := m.cluster.ViewValues(func(v *values.View) error {
@@ -136,8 +138,9 @@ func (m *importer) putExchanges(ctx context.Context, writes []values.ExchangeWri
 	}
 }
 
-// takeRecord puts the parts of a record that were asked for into force, but for the configuration of revisions: that comes last, as else documents would have a revision more than where
-// they come from.
+// importRecord applies the selected parts of a database record, except for the revisions
+// configuration. That is applied last, because otherwise each imported document would get an extra
+// revision.
 func (m *importer) takeRecord(ctx context.Context, record jsondoc.Value, note func(format string, args ...any)) error {
 	var left []string
 	for name, value := range record.Fields() {
@@ -150,7 +153,7 @@ func (m *importer) takeRecord(ctx context.Context, record jsondoc.Value, note fu
 				return err
 			}
 		case !known || !slices.Contains(m.options.OperateOnDatabaseRecordType, name):
-			if value.Len() > 0 || value.Kind() < jsondoc.Array { // else there is nothing to miss
+			if value.Len() > 0 || value.Kind() < jsondoc.Array { // an empty object or array is not worth a note
 				left = append(left, name)
 			}
 		case name == "Revisions":
@@ -178,7 +181,7 @@ func (m *importer) takeRecord(ctx context.Context, record jsondoc.Value, note fu
 	return nil
 }
 
-// finishRecord puts the configuration of revisions into force.
+// finishRecord applies the revisions configuration.
 func (m *importer) finishRecord(ctx context.Context) error {
 	if m.revisionsConfiguration == nil {
 		return nil
@@ -198,7 +201,7 @@ func (m *importer) putRecordPart(ctx context.Context, name string, value []byte)
 	return m.cluster.Propose(ctx, state.PutRecordFields{Name: m.db.Name(), Fields: json.RawMessage(append(append(fields, value...), '}'))})
 }
 
-// checkRecordPart refuses a configuration that databases could not follow.
+// checkRecordPart rejects a configuration that a database could not apply.
 func checkRecordPart(name string, value []byte) (err error) {
 	switch name {
 	case "Revisions":

@@ -7,9 +7,11 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Check refuses a definition that could never work, or that has a secret in it. nil passes. The error is a *state.InvalidCommandError, and quotes no value.
+// Check rejects a definition that could never work, or that contains a secret. A nil definition is
+// valid. Any error is a *state.InvalidCommandError, and quotes no value.
 //
-// Whether the address is allowed and the secret exists depends on the node and the moment: the subscription's status tells.
+// Whether the address is allowed and the secret exists depends on the node and can change, so those
+// problems appear in the subscription's status instead.
 func Check(w *state.Webhook) error {
 	if w == nil {
 		return nil

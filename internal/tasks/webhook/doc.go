@@ -1,10 +1,16 @@
-// Package webhook posts the batches of a subscription to a web address. It is a worker like any other, which runs inside the subscription's owner.
+// Package webhook posts the batches of a subscription to a URL. It acts as an ordinary worker that
+// runs on the subscription's owner.
 //
-// Start at Run (run.go). sender.go decides what an answer means for the documents, post.go makes one request, and sign.go signs it as https://www.standardwebhooks.com says.
+// Start at Run (run.go). sender.go decides what a response means for the documents, post.go makes
+// one request, and sign.go signs it according to https://www.standardwebhooks.com.
 //
-// One request is out at a time. A receiver that is down holds up the subscription and costs no document a try. Connections are made by outgoing.Policy alone, and redirects are not followed. Errors
-// name the receiver by its host, as the rest of a URL is often a credential, and quote nothing of a response but a member that is meant for it: whoever defines a webhook must not be able to read
-// other services through it.
+// Only one request is in flight at a time. A receiver that is down stalls the subscription, but
+// does not use up any document's retries.
 //
-// The package starts no goroutine but those of net/http.
+// A user who defines a webhook must not be able to read other services through it. Connections are
+// therefore made only through outgoing.Policy, redirects are not followed, and errors quote nothing
+// from a response except a property that is meant for that purpose. Errors name the receiver only
+// by its host, because the rest of a URL is often a credential.
+//
+// The package starts no goroutines other than those of net/http.
 package webhook

@@ -7,20 +7,24 @@ const (
 
 	responseBytesMax = 1 << 20
 	headerBytesMax   = 64 << 10
-	// reasonBytesMax bounds what a receiver says about a refusal.
+	// reasonBytesMax limits the error message that is taken from a receiver's response.
 	reasonBytesMax = 500
-	// retryAfterMax bounds the pause that a receiver can ask for: a wrong date must not stop deliveries for a year.
+	// retryAfterMax limits the delay that a receiver can request, so that a wrong date cannot stop
+	// deliveries for a year.
 	retryAfterMax = time.Hour
-	// documentRetryAfterMax bounds the pause for one document, as for any worker.
+	// documentRetryAfterMax limits the retry delay of one document, as for any worker.
 	documentRetryAfterMax = 30 * 24 * time.Hour
 
-	// keyBytesMin is the least that Standard Webhooks allows.
+	// keyBytesMin is the minimum key size that Standard Webhooks allows.
 	keyBytesMin = 24
 
-	// serverErrorsMax is how often the same documents get status 500 before they are suspected.
+	// serverErrorsMax is the number of responses with status 500 after which the documents of a
+	// request are suspected.
 	serverErrorsMax = 3
-	// recheckEvery is the pause after trouble on this side, such as a missing secret. It does not grow, as looking again bothers nobody.
+	// recheckInterval is the pause after a local problem, such as a missing secret. It does not
+	// back off, because checking again does not burden the receiver.
 	recheckEvery = 2 * time.Second
-	// jitter is the share by which a pause may be shorter, so that subscriptions with one receiver do not come back together.
+	// jitter is the fraction by which a pause may be shortened, so that subscriptions with the same
+	// receiver do not retry in lockstep.
 	jitter = 0.2
 )

@@ -11,16 +11,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// message is what one request carries, however often it is sent.
+// message is the payload of a request. It is the same for every attempt.
 type message struct {
 	id    string
 	body  []byte
 	items []subscription.Item
 }
 
-// message has some items of a batch, and all of its includes.
+// newMessage builds a message from some items of a batch, and all of the batch's includes.
 func (s *sender) message(batch *subscription.Batch, items []subscription.Item) *message {
-	// The ID depends on nothing that a failover changes. It has no dot, which separates the parts of what is signed.
+	// The ID depends on nothing that a failover changes. It contains no dot, because dots separate
+	// the parts of the signed content.
 	sum, size := sha256.New(), 256+len(batch.Includes)
 	fmt.Fprintf(sum, "%q%d", s.DatabaseID, s.def.ID)
 	for i := range items {
@@ -41,7 +42,7 @@ func (s *sender) message(batch *subscription.Batch, items []subscription.Item) *
 	return &message{id: "msg_" + hex.EncodeToString(sum.Sum(nil)[:16]), body: body, items: items}
 }
 
-// subject names the documents of m for people.
+// subject describes the documents of m for error messages.
 func (m *message) subject() string {
 	if len(m.items) == 1 {
 		return fmt.Sprintf("document %q", m.items[0].ID)
@@ -49,7 +50,7 @@ func (m *message) subject() string {
 	return fmt.Sprintf("%d documents, starting with %q", len(m.items), m.items[0].ID)
 }
 
-// failures fails each document of m.
+// failures returns a Failure with err for each document of m.
 func (m *message) failures(why error) []subscription.Failure {
 	list := make([]subscription.Failure, len(m.items))
 	for i := range list {

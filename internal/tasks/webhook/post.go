@@ -17,24 +17,24 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// verdict is what became of a request.
+// resultKind classifies the result of a request.
 type verdict uint8
 
 const (
 	confirmed   verdict = iota // 2xx
 	refused                    // 4xx: the documents fail
-	gone                       // 410: the receiver wants no more
-	broken                     // 500: the receiver has run and failed, perhaps over a document
-	unavailable                // no answer, 3xx, 408, 429 or another 5xx: no document is to blame
-	unsent                     // a secret or a setting of this node is in the way
+	gone                       // 410: the receiver wants no more requests
+	broken                     // 500: the receiver ran and failed, possibly because of a document
+	unavailable                // no response, 3xx, 408, 429 or another 5xx: no document is at fault
+	unsent                     // a secret or a setting of this node prevented the request
 )
 
 type outcome struct {
 	verdict    verdict
-	status     int                    // 0: there was no response
-	failed     []subscription.Failure // that a confirmation names
-	retryAfter time.Duration          // that the receiver asks for
-	err        error                  // unless confirmed; fit for the status
+	status     int                    // 0 if there was no response
+	failed     []subscription.Failure // the failures that a 2xx response lists
+	retryAfter time.Duration          // the delay that the receiver requests
+	err        error                  // set unless the request was accepted; safe to show in the status
 }
 
 // post sends m once.
@@ -52,18 +52,19 @@ func (s *sender) post(ctx context.Context, m *message) outcome {
 	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 	request.Header = http.Header{
 		"Content-Type": {"application/json"}, "User-Agent": {"Rookery"}, "webhook-id": {m.id}, "webhook-timestamp": {timestamp},
-		"Idempotency-Key": nil, // is not sent, but lets net/http try a new connection when the receiver has closed a kept one
+		// not sent, but lets net/http retry on a new connection if the receiver closed an idle one
+		"Idempotency-Key": nil,
 	}
 	if len(keys) > 0 {
 		request.Header["webhook-signature"] = []string{signature(keys, m.id, timestamp, m.body)}
 	}
-	response, err := s.transport.RoundTrip(request) // unlike a client, it follows no redirect
+	response, err := s.transport.RoundTrip(request) // unlike http.Client, this follows no redirects
 	if err != nil {
 		return s.unanswered(ctx, m, err)
 	}
-	defer func() { _ = response.Body.Close() }() // all that counts has been read
+	defer func() { _ = response.Body.Close() }() // nothing more is needed from the body
 	body, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax+1))
-	if err != nil { // the part that is missing may have named failures
+	if err != nil { // the missing part may have listed failures
 		return s.unanswered(ctx, m, err)
 	}
 	return s.answered(m, response, body)
@@ -79,7 +80,7 @@ func (s *sender) unanswered(ctx context.Context, m *message, err error) outcome 
 	if errors.Is(context.Cause(ctx), errTimeout) {
 		why = fmt.Sprintf("timed out after %v (Webhook.Timeout)", s.timeout)
 	}
-	why, _, _ = strings.Cut(why, `"`) // net/http quotes URLs, and whatever a peer has sent in the place of HTTP
+	why, _, _ = strings.Cut(why, `"`) // net/http quotes URLs, and whatever a peer sent instead of HTTP
 	return outcome{verdict: unavailable, err: fmt.Errorf("no response from %s for %s: %s", s.address.Host, m.subject(), strings.TrimRight(why, ": "))}
 }
 
@@ -110,14 +111,15 @@ func (s *sender) answered(m *message, response *http.Response, body []byte) outc
 	return o
 }
 
-// masked takes out of a receiver's words what may be a credential in its URL.
+// maskURLSecrets masks the parts of the URL that may be credentials in a receiver's message, and
+// truncates the message.
 func masked(text string, address *url.URL) string {
 	parts := []string{address.RawQuery, address.EscapedPath(), address.Path}
 	for _, values := range address.Query() {
 		parts = append(parts, values...)
 	}
 	for _, part := range parts {
-		if len(part) > 3 { // shorter ones are no secret, and are in every sentence
+		if len(part) > 3 { // shorter parts are not secrets, and would match ordinary text
 			text = strings.ReplaceAll(text, part, hidden.Mask)
 		}
 	}

@@ -15,8 +15,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// failuresIn reads the member Failed of a confirmation. Receivers that have never heard of it may answer what they like, but a list that cannot be understood is an error: to pass over it would
-// confirm documents that have failed.
+// failuresIn parses the Failed property of a 2xx response. Receivers that do not know this property
+// may respond with anything. A list that cannot be understood is an error, though, because ignoring
+// it would acknowledge documents that have failed.
 func failuresIn(body []byte, sent []subscription.Item) ([]subscription.Failure, error) {
 	body = bytes.TrimSpace(body)
 	if !bytes.HasPrefix(body, []byte("{")) || !bytes.Contains(body, []byte(`"Failed"`)) {
@@ -40,14 +41,14 @@ func failuresIn(body []byte, sent []subscription.Item) ([]subscription.Failure, 
 		if !ok {
 			return nil, errors.New(`each entry of Failed must be {"Id": …, "Error": …} with the ID of a document in the request`)
 		}
-		after, _ := timespan.Parse(textIn(item, "RetryAfter")) // An invalid one selects the default.
+		after, _ := timespan.Parse(textIn(item, "RetryAfter")) // an invalid value selects the default
 		after = min(after, documentRetryAfterMax)
 		failed = append(failed, subscription.Failure{ID: id, Error: cmp.Or(textIn(item, "Error"), "the receiver reported a failure"), RetryAfter: after})
 	}
 	return failed, nil
 }
 
-// reasonIn returns the member Error of a response; empty for any other body.
+// reasonIn returns the Error property of a response, or "" if the body has none.
 func reasonIn(body []byte) string {
 	if !bytes.Contains(body, []byte(`"Error"`)) {
 		return ""
@@ -66,7 +67,8 @@ func textIn(object jsondoc.Value, name string) string {
 	return ""
 }
 
-// retryAfter reads the header of that name: seconds or a date (RFC 9110, section 10.2.3). Anything else is 0.
+// retryAfter parses a Retry-After header, which holds seconds or a date (RFC 9110, section 10.2.3).
+// It returns 0 for anything else.
 func retryAfter(header string, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(header, 10, 64); err == nil {
 		return time.Duration(min(seconds, uint64(retryAfterMax/time.Second))) * time.Second

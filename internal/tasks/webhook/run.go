@@ -11,22 +11,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// Options says what a webhook works with. All fields are needed.
+// Options configures Run. All fields are required.
 type Options struct {
-	Database   string // its name, for the receiver
+	Database   string // the database name, sent to the receiver
 	DatabaseID string // the same on all nodes
 	Policy     outgoing.Policy
 	Secrets    hidden.Source
-	// Jitter returns a random number from 0 up to 1.
+	// Jitter returns a random number in [0, 1).
 	Jitter func() float64
 }
 
-// GoneError reports a receiver that has responded with 410: it wants no more, and the subscription is to be disabled.
+// GoneError reports that the receiver responded with status 410. It wants no more requests, so the
+// subscription should be disabled.
 type GoneError struct{ Reason string }
 
 func (e *GoneError) Error() string { return e.Reason }
 
-// Worker is what Run needs of a *subscription.Worker.
+// Worker is the subset of *subscription.Worker that Run uses.
 type Worker interface {
 	Next(ctx context.Context) (*subscription.Batch, error)
 	Ack(ctx context.Context, batchID string, failed []subscription.Failure) error
@@ -34,12 +35,13 @@ type Worker interface {
 	Report(trouble error)
 }
 
-// Run posts the batches of w to the webhook of def, until ctx or w ends, or with a *GoneError. Other trouble with the receiver does not end it, but is reported to w.
+// Run posts the batches of w to the webhook of def until ctx is canceled, w ends, or the receiver
+// causes a *GoneError. Other problems with the receiver are reported to w, and do not end Run.
 func Run(ctx context.Context, def state.Subscription, w Worker, o Options) error {
 	if err := Check(def.Webhook); err != nil {
 		return err
 	}
-	address, _ := url.Parse(def.Webhook.URL) // as Check has
+	address, _ := url.Parse(def.Webhook.URL) // Check has validated the URL
 	s := sender{Options: o, def: def, worker: w, address: address, transport: o.Policy.Transport(nil), timeout: cmp.Or(def.Webhook.Timeout, timeoutDefault)}
 	s.transport.DisableCompression, s.transport.MaxResponseHeaderBytes = true, headerBytesMax
 	defer s.transport.CloseIdleConnections()

@@ -22,10 +22,11 @@ type sender struct {
 	timeout   time.Duration
 
 	worker  Worker
-	backoff time.Duration // the last pause, without jitter; 0 after a confirmation
+	backoff time.Duration // the last pause before jitter; reset to 0 by an accepted request
 }
 
-// deliver posts some items of a batch until the receiver has decided about each. Errors are those of ctx and of the worker, and *GoneError.
+// deliver posts some items of a batch until the receiver has accepted or rejected each one. It
+// returns ctx.Err(), an error of the worker, or a *GoneError.
 func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items []subscription.Item) ([]subscription.Failure, error) {
 	m, serverErrors := s.message(batch, items), 0
 	for {
@@ -46,7 +47,7 @@ func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items [
 		case o.verdict == gone:
 			return nil, &GoneError{Reason: o.err.Error()}
 		case o.verdict == refused, o.verdict == broken && s.suspects(items, serverErrors):
-			s.worker.Report(nil) // the documents tell of it from here on
+			s.worker.Report(nil) // from here on, the error is recorded with the documents
 			if len(items) == 1 || refusesSender(o.status) {
 				return m.failures(o.err), nil
 			}
@@ -58,7 +59,8 @@ func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items [
 	}
 }
 
-// deliverEach finds out which documents are at fault, so that the others lose no try.
+// deliverEach posts the items one by one to find the faulty ones, so that the others do not lose a
+// retry.
 func (s *sender) deliverEach(ctx context.Context, batch *subscription.Batch, items []subscription.Item) (failed []subscription.Failure, err error) {
 	for one := range slices.Chunk(items, 1) {
 		more, err := s.deliver(ctx, batch, one)
@@ -70,18 +72,23 @@ func (s *sender) deliverEach(ctx context.Context, batch *subscription.Batch, ite
 	return failed, nil
 }
 
-// suspects tells whether status 500 is put down to the documents. Nobody can tell a bad document from a bad day without sending another, so the pauses do the work: they only start over after a
-// confirmation, and a receiver that fails everything gets to fewer and fewer documents. One that has failed before does not hold up the others a second time.
+// blamesDocuments reports whether status 500 should count as a failure of the documents.
+//
+// A bad document cannot be told from a broken receiver without sending another document, so the
+// backoff limits the damage: it is reset only by an accepted request, and a receiver that fails
+// everything therefore sees fewer and fewer documents. A document that has failed before is blamed
+// at once, so that it does not hold up the others again.
 func (s *sender) suspects(items []subscription.Item, serverErrors int) bool {
 	return s.def.Retries > 0 && (serverErrors >= serverErrorsMax || slices.ContainsFunc(items, func(item subscription.Item) bool { return item.Try > 1 }))
 }
 
-// refusesSender tells the refusals that are the same for every document.
+// rejectsSender reports whether a status rejects the sender, and so would be the same for every
+// document.
 func refusesSender(status int) bool {
 	return status == http.StatusUnauthorized || status == http.StatusMethodNotAllowed
 }
 
-// wait tells of the trouble, and pauses before the next request.
+// wait reports the failure to the worker, and pauses before the next request.
 func (s *sender) wait(ctx context.Context, o outcome) error {
 	length, trouble := recheckEvery, o.err
 	if o.verdict != unsent {

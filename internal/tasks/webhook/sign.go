@@ -10,10 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/hidden"
 )
 
-// secretPrefix marks a secret as made for webhooks. No other is used as a key: a signature would let the receiver guess a password at leisure.
+// secretPrefix marks a secret as intended for webhooks. No other secret is used as a key, because a
+// signature would let the receiver guess a password offline.
 const secretPrefix = "whsec_"
 
-// keysOf returns the keys of the secrets that have a name. They are read for each request, so that a new value needs no restart.
+// keysOf returns the keys of the named secrets, ignoring empty names. Secrets are read for each
+// request, so a new value takes effect without a restart.
 func keysOf(secrets hidden.Source, names ...string) (keys [][]byte, err error) {
 	for _, name := range names {
 		if name == "" {
@@ -33,7 +35,7 @@ func keysOf(secrets hidden.Source, names ...string) (keys [][]byte, err error) {
 	return keys, nil
 }
 
-// signature returns the header webhook-signature: one signature for each key.
+// signature returns the value of the webhook-signature header, with one signature per key.
 func signature(keys [][]byte, id, timestamp string, body []byte) string {
 	signatures := make([]string, len(keys))
 	for i, key := range keys {

@@ -25,7 +25,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/webhook"
 )
 
-// The example of the Standard Webhooks libraries.
+// secret is the example secret from the Standard Webhooks libraries.
 const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 
 type secrets map[string]string
@@ -37,17 +37,18 @@ func (s secrets) Secret(name string) (hidden.Value, error) {
 	return hidden.Value{}, fmt.Errorf("secret %q does not exist", name)
 }
 
-// bench is a webhook with its worker and its receiver, in a bubble and without a network. It writes down what happens.
+// fixture runs a webhook with a fake worker and a fake receiver, in a synctest bubble and without a
+// network. It records the events.
 type bench struct {
 	def     state.Subscription
 	options webhook.Options
-	batches [][]string // of IDs; one that ends with "!" has failed before
+	batches [][]string // document IDs; a trailing "!" marks a document that has failed before
 	respond func(w http.ResponseWriter, r *http.Request, ids string)
-	fenced  time.Duration // from when on another node has the subscription; 0: never
+	fenced  time.Duration // when another node takes over the subscription; 0 means never
 
 	conns    chan net.Conn
 	begun    time.Time
-	mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the fields below
 	story    []string
 	trouble  []string
 	requests []*http.Request
@@ -75,7 +76,7 @@ func newBench(batches ...[]string) *bench {
 	return b
 }
 
-// run returns the story of at most an hour.
+// run runs the webhook for at most an hour, and returns the recorded events.
 func (b *bench) run(t *testing.T) string {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -179,7 +180,8 @@ func (b *bench) Report(err error) {
 	}
 }
 
-// answers has the receiver give these, as "status body", and 200 after them.
+// respondWith makes the receiver send the given responses, each as "status body", and status 200
+// afterwards.
 func (b *bench) answers(list ...string) *bench {
 	var mu sync.Mutex
 	b.respond = func(w http.ResponseWriter, r *http.Request, _ string) {
@@ -251,15 +253,16 @@ func TestRun_ActsOnResponses(t *testing.T) {
 	f("ab@0, ack", "", `200 {"Failed":0}`)
 	f("ab@0, ack", "", "200 "+large)
 	f("ab@0, ack -b", "no stock 1m0s", `200 {"Failed":[{"Id":"B","Error":"no stock","RetryAfter":"00:01:00"}]}`)
-	// A list that cannot be understood confirms nothing.
+	// A Failed list that cannot be understood acknowledges nothing.
 	f("ab@0, ab@1, ack", "each entry of Failed", `200 {"Failed":[{"id":"b"}]}`)
 	f("ab@0, ab@1, ack", "is not JSON of at most", `200 {"Failed":[{"Id":"b","Error":"`+large+`"}]}`)
 	f("ab@0, ab@1, ack", "unexpected EOF", "raw HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n{")
-	// A refusal only fails the documents that are refused alone, unless it is about the sender.
+	// A rejection fails only the documents that are also rejected individually, unless it concerns
+	// the sender.
 	f("ab@0, a@0, b@0, ack -b", `receiver.test responded with 422 Unprocessable Entity for document "b": no ***, no ***`, "413", "200", `422 {"Error":"no /hooks/path-token, no query-token"}`)
 	f("ab@0, ack -a -b", "401 Unauthorized", "401 private")
 	f(`ab@0, disabled: receiver.test responded with 410 Gone for 2 documents, starting with "a"`, "", "410")
-	// None of these costs a try.
+	// None of these responses uses up a retry.
 	f("ab@0, ab@1, ab@3, ab@7, ab@15, ab@31, ack", "next try at 2000-01-01T00:00:31Z", "502 private", "503", "504", "408", "429")
 	f("ab@0, ab@90, ab@92, ack", "429", "429/90", "503/1")
 	f("ab@0, ab@1, ack", "redirects are not followed", "307")
@@ -342,7 +345,7 @@ func TestRetryAfter_IsSecondsOrADate(t *testing.T) {
 	}
 }
 
-// FuzzResponse: whatever a receiver says, the failures are such that the subscription takes them.
+// FuzzResponse checks that any response yields failures that the subscription accepts.
 func FuzzResponse(f *testing.F) {
 	for _, seed := range []string{`{"Failed":[{"Id":"A","Error":"e","RetryAfter":"999.00:00:00"}]}`, `{"Failed":[1,null]}`, `{"Failed":`, `["Error"]`, `"Error"`, `{"Error":"x"}`} {
 		f.Add([]byte(seed))

@@ -1,5 +1,9 @@
-// The command record writes what this checkout promises, for later releases to be compared with: go run ./test/released/record NAME.
-// It is run in the root of the checkout, takes some minutes, and needs sh and curl. With -backups it records small backups of each kind instead.
+// Command record records the behavior of this checkout, for later releases to be compared with:
+//
+//	go run ./test/released/record NAME
+//
+// Run it in the root of the checkout. It takes a few minutes, and needs sh and curl. With -backups,
+// it records small backups of each kind instead.
 package main
 
 import (

@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Bulk makes a database in dir whose data file has at least megabytes MB, full of orders of about 1 KB, and returns how many
-// documents it has.
+// Bulk creates a database in dir with a data file of at least the given size, filled with orders of
+// about 1 KB. It returns the number of documents.
 func Bulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(1, 2))
@@ -33,7 +33,7 @@ func Bulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 					return err
 				}
 				documents++
-				written += len(doc) + 200 // with its row, index entries and what pages leave free
+				written += len(doc) + 200 // including the row, index entries and free space in pages
 			}
 			return nil
 		}))
@@ -44,7 +44,7 @@ func Bulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 	return documents
 }
 
-// order is a document of about 1 KB.
+// order returns a document of about 1 KB.
 func order(random *rand.Rand, n int) []byte {
 	b := fmt.Appendf(nil, `{"Company":"companies/%d-A","Employee":"employees/%d-A","OrderedAt":"2031-02-03T04:05:06.0000000","Lines":[`,
 		random.IntN(1000), random.IntN(100))

@@ -20,63 +20,64 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Dir is where Build puts the environment; Data is its data file.
+// Dir is the directory in which Build creates the environment, and Data is its data file.
 const (
 	Dir  = "db"
 	Data = Dir + "/data"
 )
 
-// Database is an environment with documents, and all that is known of it.
+// Database is an environment with documents, together with the expected results of salvaging it.
 type Database struct {
 	Disk *memfs.FS
-	// Versions are all bodies that were ever committed, by id in lower case, as clients read them.
+	// Versions holds the JSON of every version that was ever committed, as clients read it, by
+	// lowercase ID.
 	Versions map[string]map[string]bool
 	Live     map[string]Live
-	// Deleted are the ids that are not live, each with the page of its tombstone.
+	// Deleted maps each deleted ID to the page of its tombstone.
 	Deleted map[string]page.No
-	// Changed is the transaction that wrote each live document last.
+	// Changed maps each live document to the transaction that last wrote it.
 	Changed map[string]uint64
-	// Settled are the documents that are live, and were not changed since the data file was last made durable.
+	// Settled holds the live documents that have not changed since the data file was last synced.
 	Settled map[string]bool
 
 	env    *storage.Env
 	store  *docstore.Store
-	packer *compression.Service // nil unless the shape says Compress
+	packer *compression.Service // nil unless Shape.Compress is set
 	random *rand.Rand
 	now    time.Time
 }
 
-// Live is a document that is there in the end.
+// Live describes a document that exists in the final state.
 type Live struct {
 	JSON string
-	// Slot is the data page with the row, or with what leads to its run. First and Last are the pages that hold the row
-	// itself: Slot, or the run.
+	// Slot is the data page that holds the row, or the pointer to its overflow run. First and Last
+	// are the pages that hold the row's bytes: either Slot, or the run.
 	Slot, First, Last page.No
 }
 
-// Shape says how large a database is to be.
+// Shape configures the database that Build creates.
 type Shape struct {
 	Seed uint64
-	Ops  int // puts and deletes
-	IDs  int // among how many ids they choose
-	// Huge is how many in a thousand documents are of 100 KB to 3 MB.
+	Ops  int // number of puts and deletes
+	IDs  int // number of distinct IDs that they choose from
+	// Huge is the number of documents per thousand that have 100 KB to 3 MB.
 	Huge int
-	// Crash leaves files as a power cut does: some commits are only in journals.
+	// Crash leaves the files as a power cut would, with some commits only in the journals.
 	Crash bool
-	// LogOnly never makes the data file durable, so that journals have all there is. Only with Crash.
+	// LogOnly never syncs the data file, so that the journals hold all data. It requires Crash.
 	LogOnly bool
 
-	// Key encrypts the environment with Algorithm; nil leaves it plain.
+	// Key encrypts the environment with Algorithm. If it is nil, the environment is not encrypted.
 	Key       *[crypt.KeyBytes]byte
 	Algorithm crypt.Algorithm
 
-	// Compress compresses all documents, with dictionaries once there are some.
+	// Compress compresses all documents, with dictionaries once they have been trained.
 	Compress bool
 
 	stayOpen bool
 }
 
-// Build makes a database of that shape on a disk in memory. The same shape gives the same bytes.
+// Build creates a database on an in-memory disk. The same shape always yields the same bytes.
 func Build(t testing.TB, shape Shape) *Database {
 	t.Helper()
 	d := &Database{
@@ -107,7 +108,7 @@ func Build(t testing.TB, shape Shape) *Database {
 	return d
 }
 
-// BuildTorn is Build with a power cut in the middle of a flush, that tears pages.
+// BuildTorn is like Build, but cuts the power in the middle of a flush, which tears pages.
 func BuildTorn(t testing.TB, shape Shape) *Database {
 	t.Helper()
 	shape.Crash, shape.stayOpen = true, true
@@ -117,7 +118,7 @@ func BuildTorn(t testing.TB, shape Shape) *Database {
 	return d
 }
 
-// crash leaves what a power cut leaves.
+// crash replaces d.Disk with its state after a power cut.
 func (d *Database) crash(t testing.TB, mode memfs.CrashMode, seed uint64) {
 	t.Helper()
 	left := d.Disk.AfterCrash(mode, seed, memfs.WithoutCrashes())
@@ -125,7 +126,7 @@ func (d *Database) crash(t testing.TB, mode memfs.CrashMode, seed uint64) {
 	d.Disk = left
 }
 
-// flush writes to the data file, and makes it durable half of the time.
+// flush flushes to the data file, and syncs it half of the time.
 func (d *Database) flush(t testing.TB) {
 	t.Helper()
 	must(t, d.env.Flush())
@@ -177,7 +178,7 @@ func (d *Database) open(t testing.TB, shape Shape) {
 	d.store.SetCompressionPolicy(&docstore.CompressionPolicy{All: shape.Compress})
 }
 
-// commit does n puts and deletes in one transaction.
+// commit performs n puts and deletes in one transaction.
 func (d *Database) commit(t testing.TB, shape Shape, n int) {
 	t.Helper()
 	var ended *storage.WriteTx
@@ -223,7 +224,7 @@ func (d *Database) openPacker(t testing.TB) {
 	must(t, err)
 }
 
-// train lets the compression learn from a transaction that was committed.
+// train trains the compression dictionaries with a committed transaction.
 func (d *Database) train(t testing.TB, tx *storage.WriteTx) {
 	t.Helper()
 	if session := d.store.TakeSession(tx); session != nil {
@@ -243,7 +244,8 @@ func (d *Database) remember(doc docstore.Document) {
 	d.Versions[k][string(doc.AppendJSON(nil))] = true
 }
 
-// body makes a document: mostly a few hundred bytes, sometimes a few pages, seldom much more.
+// randomBody generates a document: usually of a few hundred bytes, sometimes of a few pages, and
+// rarely much larger.
 func (d *Database) body(shape Shape) string {
 	size := 20 + d.random.IntN(1500)
 	switch roll := d.random.IntN(1000); {
@@ -262,7 +264,7 @@ func (d *Database) body(shape Shape) string {
 	return b.String()
 }
 
-// locate looks where everything lies.
+// locate records the pages of all live documents and tombstones.
 func (d *Database) locate(t testing.TB) {
 	t.Helper()
 	must(t, d.env.View(func(tx *storage.ReadTx) error {
@@ -308,7 +310,8 @@ func (d *Database) locateRow(t testing.TB, tx *storage.ReadTx, r section.Row) {
 	d.Live[id] = l
 }
 
-// Open opens the database with the engine, to see that it can, or cannot.
+// Open opens the environment read-only with the storage engine, so that a test can check whether it
+// still opens.
 func Open(disk vfs.FS) (*storage.Env, error) {
 	return storage.Open(storage.Options{
 		FS: disk, Dir: Dir, Now: func() time.Time { return time.Unix(2e9, 0) }, Rand: rand.New(rand.NewPCG(1, 2)), ReadOnly: true,

@@ -1,5 +1,8 @@
-// Package salvagetest builds databases whose every version is known, wrecks them, and reads what salvage wrote.
+// Package salvagetest builds databases whose full history is known, corrupts them, and reads the
+// output of salvage.
 //
-// Start at Build (database.go). Wreck (wreck.go) destroys pages by a seed, Read (dump.go) reads an export file. Only tests
-// import it; it knows the store and its trees, which package salvage must not.
+// Start at Build (database.go), or at BuildFixture (fixture.go) for documents with extensions.
+// CorruptPages (corrupt.go) destroys pages based on a seed, and Read (dump.go) reads a dump. Only
+// tests import this package. It depends on the document store and its trees, which package salvage
+// must not.
 package salvagetest

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Read returns the documents of an export file by id in lower case, each as it is written there. An id twice fails the test.
+// Read returns the JSON text of each document in a dump, by lowercase ID. A duplicate ID fails the
+// test.
 func Read(t testing.TB, fs vfs.FS, name string) map[string]string {
 	t.Helper()
 	packed, err := vfs.ReadFile(fs, name)
@@ -51,7 +52,7 @@ func Read(t testing.TB, fs vfs.FS, name string) map[string]string {
 	return found
 }
 
-// idOf returns the lower-case id of a row.
+// idOf returns the lowercase ID of a row.
 func idOf(t testing.TB, b []byte) string {
 	t.Helper()
 	r, _, err := row.Decode(b)

@@ -26,12 +26,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// Estate is a database of which documents have revisions, counters, time series and attachments.
+// Fixture is a database whose documents have revisions, counters, time series and attachments.
 type Estate struct {
 	Disk *memfs.FS
-	// Known are all facts that were ever true; see FactsOf.
+	// Known holds all facts that were ever true; see FactsOf.
 	Known Facts
-	// Now are those that are, each with the pages that it needs to be found.
+	// Current holds the facts that are true in the final state, each with the pages that are needed
+	// to recover it.
 	Now map[string][]page.No
 
 	db     *database.DB
@@ -41,18 +42,19 @@ type Estate struct {
 	now   time.Time
 }
 
-// EstateShape says what an estate is like.
+// FixtureShape configures the database that BuildFixture creates.
 type EstateShape struct {
 	Seed                uint64
 	Acts                int
 	Encrypted, Compress bool
-	Crash               bool // leaves the files as a power cut does
+	Crash               bool // leave the files as a power cut would
 }
 
-// EstateKey is the key of encrypted ones.
+// FixtureKey is the key of encrypted fixtures.
 var EstateKey = [32]byte{1, 2, 3}
 
-// BuildEstate makes a database on a disk in memory. The same shape gives the same facts.
+// BuildFixture creates a database on an in-memory disk. The same shape always yields the same
+// facts.
 func BuildEstate(t testing.TB, shape EstateShape) *Estate {
 	t.Helper()
 	e := &Estate{Disk: memfs.New(), Known: Facts{}, random: rand.New(rand.NewPCG(shape.Seed, 3)), now: time.Date(2031, 2, 3, 4, 5, 6, 0, time.UTC)}
@@ -87,7 +89,8 @@ func BuildEstate(t testing.TB, shape EstateShape) *Estate {
 	return e
 }
 
-// tick is the clock, which the storage asks in the background, too.
+// tick advances the clock and returns the time. The storage engine also calls it from background
+// goroutines.
 func (e *Estate) tick() time.Time {
 	e.clock.Lock()
 	defer e.clock.Unlock()
@@ -103,7 +106,7 @@ func estateOptions(fsys vfs.FS, dir string) database.Options {
 	}
 }
 
-// act does one thing to a document, or what belongs to it.
+// randomWrite applies one random write to a document or its extensions.
 func (e *Estate) act(t testing.TB, id string) {
 	t.Helper()
 	err := e.db.Do(context.Background(), e.command(t, id))
@@ -143,7 +146,8 @@ func (e *Estate) command(t testing.TB, id string) database.Command {
 	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: e.name(), ContentType: "text/plain", Content: content}}
 }
 
-// conflictCommand adds a version that another copy of the database has written, or its deletion.
+// conflictCommand returns a command that adds a conflicting version, or deletion, from another
+// replica.
 func (e *Estate) conflictCommand(t testing.TB, id string) database.Command {
 	t.Helper()
 	v := docstore.Version{Document: docstore.Document{
@@ -201,7 +205,7 @@ func (e *Estate) seriesCommand(id string) database.Command {
 	return &database.ChangeSeries{In: in}
 }
 
-// Import makes a database of an export file, which must be taken without a problem.
+// Import imports a dump into a new database. Any import error fails the test.
 func Import(t testing.TB, fsys vfs.FS, name string) *database.DB {
 	t.Helper()
 	file, err := vfs.ReadFile(fsys, name)
@@ -216,7 +220,8 @@ func Import(t testing.TB, fsys vfs.FS, name string) *database.DB {
 	return db
 }
 
-// BulkEstate makes a database with so many documents, each with an attachment of 900 KB, 200 counters and 5000 entries of a time series.
+// BulkFixture creates a database with the given number of documents. Each has an attachment of 900
+// KB, 200 counters and a time series of 5,000 entries.
 func BulkEstate(t testing.TB, fsys vfs.FS, dir string, documents int) {
 	t.Helper()
 	var err error

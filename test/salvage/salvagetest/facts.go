@@ -25,11 +25,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Facts are sentences about a database, each about one thing that it holds, with the key under which its rows are found. Etags and change vectors are left out, as a copy has
-// others.
+// Facts describes the content of a database as a set of sentences, one for each stored thing. Each
+// maps to a key that identifies the rows in which that thing is stored. Etags and change vectors
+// are omitted, because they differ in an imported copy.
 type Facts map[string]string
 
-// FactsOf returns all that a database holds.
+// FactsOf returns the facts of everything in a database.
 func FactsOf(t testing.TB, db *database.DB) Facts {
 	t.Helper()
 	f := Facts{}
@@ -59,7 +60,7 @@ func FactsOf(t testing.TB, db *database.DB) Facts {
 	return f
 }
 
-// add adds what is known of a document now.
+// add adds the current facts of one document.
 func (f Facts) add(t testing.TB, db *database.DB, id string) {
 	t.Helper()
 	must(t, db.View(func(tx *storage.ReadTx) error {
@@ -67,7 +68,7 @@ func (f Facts) add(t testing.TB, db *database.DB, id string) {
 		if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 			for v, err := range db.Store().Versions(tx, id) {
 				must(t, err)
-				if !v.Deleted { // any of them may be the only one that is left
+				if !v.Deleted { // any of the versions may be the only one that survives
 					f.ofDocument(t, db, tx, &v.Document)
 				}
 				f.ofVersions([]docstore.Version{v, {}})
@@ -84,10 +85,10 @@ func (f Facts) add(t testing.TB, db *database.DB, id string) {
 	}))
 }
 
-// ofVersions adds the versions of a document in conflict.
+// addVersions adds the facts for the versions of a document in conflict.
 func (f Facts) ofVersions(versions []docstore.Version) {
 	if docstore.MainVersion(versions) < 0 && versions[len(versions)-1].ID != "" {
-		return // nothing is left of what was deleted everywhere
+		return // nothing remains of a document whose versions are all deletions
 	}
 	for i := range versions {
 		if v := &versions[i]; v.ID != "" {
@@ -141,12 +142,12 @@ func entryKey(id, series string, e *timeseries.Entry) string {
 	return fmt.Sprintf("entry\x00%s\x00%s\x00%d\x00%s", id, series, e.At, e.Tag)
 }
 
-// locate looks which pages each fact needs.
+// locate records the pages that each current fact needs.
 func (e *Estate) locate(t testing.TB) {
 	t.Helper()
 	places := map[string][]page.No{}
 	must(t, e.db.View(func(tx *storage.ReadTx) error {
-		numbers := map[string]string{} // of contents, by number
+		numbers := map[string]string{} // content hashes, by content number
 		for _, table := range []string{"documents", "conflicts", "revisions", "counters", "timeseries", "blobs", "blob-chunks"} {
 			rows, ok := tx.Sections(table)
 			if !ok {
@@ -177,14 +178,16 @@ func (e *Estate) locate(t testing.TB) {
 	}
 }
 
-// ownerOf returns the id of the document without which a fact cannot be told; false for documents and revisions themselves.
+// ownerOf returns the ID of the document without which a fact about an extension cannot be
+// recovered. ok is false for documents and revisions.
 func ownerOf(fact string) (id string, ok bool) {
 	what, rest, _ := strings.Cut(fact, " of ")
 	id, _, _ = strings.Cut(rest, ":")
 	return id, what == "attachment" || what == "counter" || what == "entry"
 }
 
-// DocumentOf returns the id of the document that a fact is about, or that has what it is about; false for revisions, which stand alone.
+// DocumentOf returns the ID of the document that a fact describes, or whose extension it describes.
+// ok is false for revisions, which are independent of their document.
 func DocumentOf(fact string) (id string, ok bool) {
 	if id, ok := ownerOf(fact); ok {
 		return id, ok
@@ -194,7 +197,7 @@ func DocumentOf(fact string) (id string, ok bool) {
 	return id, ok
 }
 
-// keysOf returns the keys of all facts that a row is needed for.
+// keysOf returns the keys of all facts that depend on a row.
 func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string) {
 	t.Helper()
 	switch r.Kind() {
@@ -222,7 +225,7 @@ func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string)
 			entry := c.Entry()
 			keys = append(keys, entryKey(id, name, &entry))
 		}
-	case 5: // of contents: its hash, then its number
+	case 5: // a content row, with the hash and then the number
 		numbers[string(r.Field(1))] = blob.Hash(r.Field(0)).String()
 	case blobrow.ChunkKind:
 		if hash, ok := numbers[string(r.Field(blobrow.FieldChunkKey)[:8])]; ok {
@@ -232,7 +235,7 @@ func keysOf(t testing.TB, r *row.Row, numbers map[string]string) (keys []string)
 	return keys
 }
 
-// pagesOf returns the pages that hold a row itself.
+// pagesOf returns the pages that hold a row's bytes.
 func pagesOf(t testing.TB, tx *storage.ReadTx, id section.RowID) (pages []page.No) {
 	t.Helper()
 	p, err := tx.Page(id.Page())

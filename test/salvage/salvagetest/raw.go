@@ -14,13 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Raw makes an environment with these cells in one set of sections: rows that no store would write.
+// Raw creates an environment with the given cells in one set of sections. Tests use it for rows
+// that no store would write.
 func Raw(t testing.TB, cells ...[]byte) *memfs.FS {
 	t.Helper()
 	return RawDeleted(t, 0, cells...)
 }
 
-// RawDeleted is Raw, and then deletes the first n of the cells, without tombstones.
+// RawDeleted is like Raw, but then deletes the first n cells, without tombstones.
 func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -45,7 +46,7 @@ func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 		}
 		return nil
 	}))
-	must(t, env.Flush()) // or the file would never see what is deleted
+	must(t, env.Flush()) // otherwise the deleted rows would never reach the data file
 	must(t, env.Update(func(tx *storage.WriteTx) error {
 		rows, err := tx.WriteSections("raw")
 		if err != nil {
@@ -62,7 +63,7 @@ func RawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 	return disk
 }
 
-// Fields are the fields of a document's row, to be changed by tests.
+// Fields returns the fields of a document row, for tests to modify.
 func Fields(id string, etag int64, body []byte) [][]byte {
 	return [][]byte{
 		docrow.AppendFolded(nil, id), []byte(id), binary.BigEndian.AppendUint64(nil, uint64(etag)), []byte("A:1-2ZYfAzcv8Ee+U/12oFmTJQ"),
@@ -70,7 +71,7 @@ func Fields(id string, etag int64, body []byte) [][]byte {
 	}
 }
 
-// Row is the row of a document.
+// Row returns an encoded document row.
 func Row(t testing.TB, id string, etag int64, text string) []byte {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))

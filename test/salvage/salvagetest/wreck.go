@@ -8,13 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// Wreck destroys about share of the pages in the data file, one at least, by a seed: garbage, zeros, single bits, halves
-// that were never written, pages written over others. It returns which places hold other bytes than before.
+// CorruptPages damages about the given share of the data file's pages, and at least one, chosen by
+// seed. It uses garbage, zeros, bit flips, torn writes and misplaced pages. It returns the pages
+// whose bytes have changed.
 func (d *Database) Wreck(seed uint64, share float64) map[page.No]bool {
 	return Wreck(d.Disk, seed, share)
 }
 
-// Wreck is Database.Wreck for the data file on a disk.
+// CorruptPages is like Database.CorruptPages, for the data file on any disk.
 func Wreck(disk *memfs.FS, seed uint64, share float64) map[page.No]bool {
 	random := rand.New(rand.NewPCG(seed, 2))
 	wrecked := map[page.No]bool{}
@@ -45,7 +46,7 @@ func wreckPage(random *rand.Rand, p, file []byte) {
 	case 3:
 		other := random.IntN(len(file) / page.SizeBytes)
 		copy(p, file[other*page.SizeBytes:][:page.SizeBytes])
-	case 4: // all but the number, which is what a look at the header alone would believe
+	case 4: // keep the page number, so that the header alone looks plausible
 		fill(random, p[8:])
 	default:
 		fill(random, p)

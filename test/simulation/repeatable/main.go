@@ -1,10 +1,14 @@
-// Command repeatable writes an overlay for "go test -overlay" with which a simulation runs the same way each time.
+// Command repeatable writes an overlay for "go test -overlay" that makes a simulation
+// deterministic.
 //
-// Goroutines in a bubble of testing/synctest depend on what the Go runtime draws at random: the order of timers that are due together, of ready
-// cases of a select, and of maps. They also depend on the real clock, by which the scheduler interrupts a goroutine, and by which a mutex hands over to who has waited
-// long; and on addresses, which differ from run to run. The overlay draws chance inside a bubble from a sequence that begins anew with each bubble, and takes the clock and
-// the addresses out of these decisions.
-// The product is built without it.
+// Goroutines in a testing/synctest bubble depend on random choices of the Go runtime: the order of
+// timers that are due at the same time, the choice among ready cases of a select, and the iteration
+// order of maps. They also depend on the real clock, by which the scheduler preempts goroutines and
+// a mutex switches to starvation mode, and on memory addresses, which differ between runs. The
+// overlay makes the runtime take its random numbers inside a bubble from a sequence that restarts
+// with each bubble, and removes the clock and addresses from these decisions.
+//
+// The product is built without the overlay.
 package main
 
 import (
@@ -17,7 +21,7 @@ import (
 	"strings"
 )
 
-// edit replaces a text that stands in a file of the standard library exactly once.
+// edit replaces text that must occur exactly once in a file of the standard library.
 type edit struct{ file, before, after string }
 
 var edits = []edit{
@@ -78,24 +82,27 @@ func (b *synctestBubble) draw() uint64 {
 `,
 	},
 	{
-		// The keys of hashes, on which the order of maps depends, are drawn when the process starts.
+		// Fix the hash seeds, which determine the order of maps and are otherwise chosen when the
+		// process starts.
 		"runtime/rand.go",
 		"\tglobalRand.state.Init(*seed)\n",
 		"\t*seed = [32]byte{1}\n\tglobalRand.state.Init(*seed)\n",
 	},
-	// A context ends its children in the order in which they began, not in that of their addresses.
+	// Cancel a context's children in the order of their creation, not of their addresses.
 	{"context/context.go", "children map[canceler]struct{} // set to nil by the first cancel call\n", "children map[canceler]struct{}\n\torder []canceler\n"},
 	{"context/context.go", "\t\t\tp.children[child] = struct{}{}\n", "\t\t\tp.children[child] = struct{}{}\n\t\t\tp.order = append(p.order, child)\n"},
 	{"context/context.go", "\tfor child := range c.children {\n", "\tfor _, child := range c.order {\n\t\tif _, ok := c.children[child]; !ok {\n\t\t\tcontinue\n\t\t}\n"},
-	// A select starts the timers of its channels in the order in which those were made, likewise. That order decides which of two timers fires first.
+	// Likewise, make a select start the timers of its channels in the order of the channels'
+	// creation. That order decides which of two timers fires first.
 	{"runtime/chan.go", "\tlock mutex\n}\n", "\tlock mutex\n\tserial uintptr\n}\n\nvar channelsMade atomic.Uintptr\n"},
 	{"runtime/chan.go", "\tc.dataqsiz = uint(size)\n", "\tc.dataqsiz = uint(size)\n\tc.serial = channelsMade.Add(1)\n"},
 	{"runtime/select.go", "sortkey() uintptr {\n\treturn uintptr(unsafe.Pointer(c))\n", "sortkey() uintptr {\n\treturn c.serial\n"},
-	// Nobody loses the processor for having it long, or for a system call that takes long.
+	// Never preempt a goroutine for running long, or for a slow system call.
 	{"runtime/proc.go", "func retake(now int64) uint32 {\n", "func retake(now int64) uint32 {\n\tif now != 0 {\n\t\treturn 0\n\t}\n"},
 	{"runtime/proc.go", "if pp.schedtick%61 == 0 && !sched.runq.empty() {", "if false {"},
 	{"internal/sync/mutex.go", "starvationThresholdNs = 1e6", "starvationThresholdNs = 1 << 60"},
-	// Only for speed: a seed runs without garbage collection, so all its memory is new, and faults of small pages would take a third of its time.
+	// This edit is only for speed. A seed runs without garbage collection, so all its memory is
+	// new, and faults on small pages would take a third of its time.
 	{"runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG for it is set.\n", "\tsysHugePageOS(v, n)\n"},
 }
 
@@ -117,7 +124,7 @@ func fail(why any) {
 	os.Exit(1)
 }
 
-// write writes the edited files, and overlay.json.
+// write writes the edited files and overlay.json to dir.
 func write(dir string, edits []edit) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -136,7 +143,8 @@ func write(dir string, edits []edit) error {
 				return err
 			}
 			texts[name] = string(text)
-			replace[name] = filepath.Join(dir, strings.ReplaceAll(e.file, "/", "_")+".txt") // no package for "./..."
+			// not .go, so that "./..." does not find a package here
+			replace[name] = filepath.Join(dir, strings.ReplaceAll(e.file, "/", "_")+".txt")
 		}
 		if n := strings.Count(texts[name], e.before); n != 1 {
 			return fmt.Errorf("%s of %s has %q %d times, want once: adapt the edits to this version of Go", e.file, runtime.Version(), e.before, n)

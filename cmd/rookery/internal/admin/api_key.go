@@ -46,7 +46,7 @@ func newAPIKeyCommand() *cobra.Command {
 	return cmd
 }
 
-// apiKey is what the API takes and returns.
+// apiKey is an API key as it appears in requests and responses.
 type apiKey struct {
 	ID                 string `json:"Id,omitempty"`
 	Key, Account, Name string `json:",omitempty"`
@@ -86,7 +86,8 @@ func newAPIKeyCreateCommand() *cobra.Command {
 			if out == "" {
 				return createAPIKey(cmd, args[0], k, cmd.OutOrStdout())
 			}
-			file, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) // first: the server hands the key out only once
+			// Create the file first, because the server returns the key only once.
+			file, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if err != nil {
 				return err
 			}
@@ -115,7 +116,8 @@ func createAPIKey(cmd *cobra.Command, server string, k apiKey, to io.Writer) err
 	return err
 }
 
-// newAPIKeyEditCommand keeps what no flag names.
+// newAPIKeyEditCommand returns "api-key edit". Properties whose flags are not given keep their
+// values.
 func newAPIKeyEditCommand() *cobra.Command {
 	var k apiKey
 	cmd := &cobra.Command{
@@ -154,7 +156,8 @@ func revokeAPIKey(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// checkKeyID keeps a whole key, given by mistake, out of URLs and messages.
+// checkKeyID returns a usage error unless id is the ID of an API key. The check keeps a complete
+// key, passed by mistake, out of URLs and messages.
 func checkKeyID(id string) error {
 	if !regexp.MustCompile(`^[[:xdigit:]]{32}$`).MatchString(id) {
 		return cli.Usagef("the ID of an API key is the 32 hexadecimal digits after rk1-: see rookery api-key list")

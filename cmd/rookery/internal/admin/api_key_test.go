@@ -74,7 +74,8 @@ func TestAPIKey_FromCreationToRevocation(t *testing.T) {
 	send(403, "GET", plain+"/databases", "")
 	send(403, "POST", plain+"/studio-session", "")
 
-	// A token needs nothing from the memory of the node that issued it.
+	// A token stays valid after a restart: it does not depend on the in-memory state of the node
+	// that issued it.
 	stop()
 	secure, plain, _ = clitest.StartSecured(t, dir)
 	send(200, "GET", plain+"/admin/stats", token)

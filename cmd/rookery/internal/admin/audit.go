@@ -60,7 +60,7 @@ node with --cluster. Without an anchor, cut ends and a completely rewritten log 
 	return cmd
 }
 
-// auditURL returns the address of a node's audit log; empty if source is no URL.
+// auditURL returns the URL of the audit log of the node at source, or "" if source is not a URL.
 func auditURL(source string) string {
 	if !strings.Contains(source, "://") {
 		return ""
@@ -68,7 +68,8 @@ func auditURL(source string) string {
 	return strings.TrimRight(source, "/") + "/admin/audit"
 }
 
-// auditDir returns the directory of the log in a data directory, or dir itself.
+// auditDir returns the audit subdirectory of dir if it has one, as a data directory does, and
+// otherwise dir itself.
 func auditDir(dir string) (string, error) {
 	inside := filepath.Join(dir, server.AuditDirName)
 	if _, err := os.Stat(inside); err == nil {
@@ -104,6 +105,8 @@ func listAudit(cmd *cobra.Command, source string, before uint64, limit int) erro
 	return cli.Show(cmd, rows)
 }
 
+// fetchAuditPage returns up to size entries from a node or a directory, newest first. If before is
+// not 0, it returns only entries with lower numbers.
 func auditPage(ctx context.Context, source string, before uint64, size int) ([]audit.Entry, error) {
 	if address := auditURL(source); address != "" {
 		var answer struct{ Results []audit.Entry }
@@ -141,7 +144,8 @@ func verifyAudit(ctx context.Context, source, cluster, node string) (report audi
 	return report, err
 }
 
-// fetchAnchor asks a cluster for the anchor of a node. A tag may have belonged to several.
+// fetchAnchor returns the anchor that the cluster stores for a node, which is given by tag or ID.
+// It fails if several nodes have had the tag.
 func fetchAnchor(ctx context.Context, cluster, node string) (anchor audit.Anchor, err error) {
 	var answer struct {
 		Results []struct {

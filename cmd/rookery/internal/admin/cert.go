@@ -63,7 +63,7 @@ func newCertCommand() *cobra.Command {
 	return cmd
 }
 
-// certificate is what the API takes and tells.
+// certificate is a client certificate as it appears in requests and responses.
 type certificate struct {
 	Name, SecurityClearance string
 	Permissions             map[string]string
@@ -76,7 +76,8 @@ func certificatesURL(server string) string {
 	return strings.TrimRight(server, "/") + "/admin/certificates"
 }
 
-// newGrantCommand returns a command with the flags that say what a certificate may do.
+// newGrantCommand returns a command with the flags that set the name, clearance and database access
+// of a certificate.
 func newGrantCommand(use, short string, run func(cmd *cobra.Command, address, argument string, c certificate) error) *cobra.Command {
 	var c certificate
 	cmd := &cobra.Command{
@@ -102,7 +103,8 @@ func (c certificate) send(cmd *cobra.Command, method, address string) ([]byte, e
 	return cli.Call(cmd.Context(), method, address, string(body))
 }
 
-// createCertificate creates the file first: the server hands the key out only once.
+// createCertificate has the server generate a certificate, and writes it with its private key to
+// the named file. It creates the file first, because the server returns the key only once.
 func createCertificate(cmd *cobra.Command, address, name string, c certificate) error {
 	form := strings.ToLower(filepath.Ext(name))
 	if form != ".pfx" && form != ".pem" {
@@ -154,7 +156,8 @@ func addCertificate(cmd *cobra.Command, address, name string, c certificate) err
 	return err
 }
 
-// editCertificate keeps what no flag names.
+// editCertificate changes a registered certificate. Properties whose flags are not given keep their
+// values.
 func editCertificate(cmd *cobra.Command, address, thumbprint string, c certificate) error {
 	all, err := getCertificates(cmd, address)
 	if err != nil {

@@ -26,7 +26,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// serverCertCommands are the commands for the certificates that servers show.
+// serverCertCommands returns the commands for the certificates that servers present to clients.
 func serverCertCommands() []*cobra.Command {
 	return []*cobra.Command{
 		newACMECommand(),
@@ -72,10 +72,12 @@ Without --dns-hook and --http, it prints the persistent DNS record to add, if th
 }
 
 func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err error) {
-	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM) // so that the hook ends, too
+	// Catch signals so that the DNS hook is terminated too.
+	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	disk := vfs.OS()
-	transport, err := acme.NewTransport(outgoing.Policy{AllowLoopback: true}, disk, settings.CAPath) // the user has typed the URL
+	// Loopback is allowed because the user typed the URL.
+	transport, err := acme.NewTransport(outgoing.Policy{AllowLoopback: true}, disk, settings.CAPath)
 	if err != nil {
 		return err
 	}
@@ -106,7 +108,7 @@ func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err
 		return err
 	}
 	file := path.Join(dir, "certificate.pem")
-	if old, _ := vfs.ReadFile(disk, file); !bytes.Equal(old, state.Certificate) { // one that cannot be read is replaced
+	if old, _ := vfs.ReadFile(disk, file); !bytes.Equal(old, state.Certificate) { // An unreadable file is replaced.
 		if err := vfs.WriteFileDurable(disk, file, state.Certificate); err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func newClusterCommand() *cobra.Command {
 	return cmd
 }
 
-// newNodeCommand returns a command about one node by its tag.
+// newNodeCommand returns a membership command that takes a URL and the tag of a node.
 func newNodeCommand(use, short, method, path, done string) *cobra.Command {
 	return withForce(&cobra.Command{
 		Use: use + " URL TAG", Short: short, Args: cobra.ExactArgs(2),
@@ -91,7 +91,7 @@ func withForce(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// forceParam returns the suffix of the query string for the flag that withForce adds.
+// forceParam returns the query string suffix for the flag that withForce adds.
 func forceParam(cmd *cobra.Command) string {
 	if force, _ := cmd.Flags().GetBool("force"); force {
 		return "&force=true"
@@ -99,7 +99,8 @@ func forceParam(cmd *cobra.Command) string {
 	return ""
 }
 
-// changeNodes has the cluster change its nodes, and says what became of it.
+// changeMembership sends a request that changes a node of the cluster, and prints the result. The
+// argument done describes the change in the output, such as "added".
 func changeNodes(cmd *cobra.Command, method, address, done string) error {
 	text, err := cli.Call(cmd.Context(), method, address, "")
 	if err != nil {

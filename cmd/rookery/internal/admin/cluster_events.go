@@ -21,12 +21,13 @@ import (
 )
 
 const (
-	// followEvery is how often a node is asked for new events, and followPatience how long it may take to answer.
+	// followPollInterval is the interval between requests for new events, and eventsRequestTimeout
+	// is the timeout of each request.
 	followEvery    = 500 * time.Millisecond
 	followPatience = 10 * time.Second
 )
 
-// eventsAnswer is a page of a node's event log.
+// eventsPage is a page of a node's event log.
 type eventsAnswer struct {
 	Started time.Time
 	Last    uint64
@@ -96,7 +97,7 @@ type eventReader struct {
 	filters    url.Values
 	form       string
 	out, notes io.Writer
-	seen       eventsAnswer // the last one
+	seen       eventsAnswer // the page that was printed last
 }
 
 func (r *eventReader) ask(ctx context.Context, size int, after string) (answer eventsAnswer, err error) {
@@ -120,7 +121,8 @@ func (r *eventReader) newest(ctx context.Context, limit int) error {
 	return r.print(answer)
 }
 
-// follow prints new events until ctx ends. It waits for a node that is down.
+// follow prints new events until ctx is canceled. If the node is down, follow keeps polling until
+// it is back.
 func (r *eventReader) follow(ctx context.Context) error {
 	for isDown := false; ; {
 		select {
@@ -141,13 +143,14 @@ func (r *eventReader) follow(ctx context.Context) error {
 	}
 }
 
-// next returns the events that were not printed yet.
+// next returns the events that have not been printed yet.
 func (r *eventReader) next(ctx context.Context) (eventsAnswer, error) {
 	answer, err := r.ask(ctx, eventlog.EventsMax, strconv.FormatUint(r.seen.Last, 10))
 	if err != nil || answer.Started.Equal(r.seen.Started) {
 		return answer, err
 	}
-	// After a crash, the numbers of events that had not reached the disk are given again.
+	// The node has restarted. After a crash it reuses the numbers of events that had not reached
+	// the disk, so fetch all events and drop the ones that were already printed.
 	answer, err = r.ask(ctx, eventlog.EventsMax, "0")
 	answer.Results = slices.DeleteFunc(answer.Results, func(e eventlog.Event) bool { return e.Number <= r.seen.Last && e.At.Before(answer.Started) })
 	return answer, err
@@ -158,7 +161,7 @@ func (r *eventReader) print(answer eventsAnswer) error {
 		cli.PrintWarnings(r.notes, []string{"new events will not survive a restart: " + eventlog.Printable(answer.Error)})
 	}
 	r.seen = answer
-	if r.form == "table" { // not printTable, which cuts long texts
+	if r.form == "table" { // Do not print a real table, which would truncate long messages.
 		for _, e := range answer.Results {
 			line := fmt.Sprintf("%s  %-7s  %-10s  %s", e.At.Local().Format("2006-01-02 15:04:05.000"), e.Severity, e.Kind, eventText(e))
 			if _, err := fmt.Fprintln(r.out, eventlog.Printable(line)); err != nil {

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// A node crashes before its second event is on disk, and gives that number to another one.
+// A node crashes before its second event reaches the disk, and reuses that event's number after the
+// restart.
 func TestClusterEvents_FollowOverACrash(t *testing.T) {
 	t.Parallel()
 	first := eventlog.Event{Number: 1, At: time.Unix(1, 0), Text: "first\x1b[2J\u009b"}

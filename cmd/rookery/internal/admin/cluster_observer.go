@@ -17,7 +17,7 @@ import (
 
 const suspendedText = "The observer is suspended: it changes no database group until 'rookery cluster resume'."
 
-// newObserverCommands returns the commands of "cluster" that are about its observer.
+// newObserverCommands returns the subcommands of "cluster" that inspect and control the observer.
 func newObserverCommands() []*cobra.Command {
 	var database string
 	decisions := cli.WithOutput(&cobra.Command{
@@ -46,7 +46,7 @@ func newObserverCommands() []*cobra.Command {
 	}
 }
 
-// showDecisions prints the decisions, oldest first.
+// showDecisions prints the observer's decisions, oldest first.
 func showDecisions(cmd *cobra.Command, address, database string) error {
 	address += "/admin/cluster/observer/decisions"
 	if database != "" {
@@ -76,7 +76,7 @@ func showDecisions(cmd *cobra.Command, address, database string) error {
 	if form, err = cli.OutputFormat(form, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
 		return err
 	}
-	if form == "table" { // not printTable, which would cut the reasons
+	if form == "table" { // Do not print a real table, which would truncate the reasons.
 		for _, d := range slices.Backward(seen.ObserverLog) {
 			fmt.Fprintf(cmd.OutOrStdout(), "%s  %s\n", d.Date.Local().Format(time.DateTime), cli.OneLine(d.Message))
 		}
@@ -90,10 +90,10 @@ func showDecisions(cmd *cobra.Command, address, database string) error {
 	return cli.Show(cmd, rows)
 }
 
-// seenCatchUp is a promotable or a rehab.
+// catchUpStatus describes a replica that is catching up: a promotable or a rehab.
 type seenCatchUp struct{ Node, Role, Mentor, Replaces, Status string }
 
-// catchingUp returns the replicas that are not members.
+// catchUpRows returns a table row for each replica that is not a member of its database group.
 func (c *seenCluster) catchingUp() (rows []any) {
 	type line struct{ Database, Node, Role, Mentor, Replaces, State string }
 	states := map[string]string{
@@ -108,6 +108,7 @@ func (c *seenCluster) catchingUp() (rows []any) {
 	return rows
 }
 
+// suspensionRows returns one table row if the observer is suspended, and otherwise nil.
 func (c *seenCluster) suspension() []any {
 	if !c.ObserverSuspended {
 		return nil

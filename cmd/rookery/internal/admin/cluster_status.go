@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
-// seenCluster is what a node tells of the whole cluster.
+// clusterReport is the response of /admin/cluster/status: one node's view of the whole cluster.
 type seenCluster struct {
 	Upgrade           seenUpgrade
 	ObserverSuspended bool
@@ -49,10 +49,12 @@ type seenCluster struct {
 	}
 }
 
-// shownEvents is how many events a table is followed by.
+// statusEventsMax is the maximum number of events that "cluster status" prints after the other
+// tables.
 const shownEvents = 10
 
-// clusterStatus shows the cluster as any of its nodes knows it: in a table all of it, in other forms the nodes.
+// showClusterStatus prints the status of the cluster, which any node can report. The table format
+// shows all of it; other formats list only the nodes.
 func clusterStatus(cmd *cobra.Command, args []string) error {
 	text, err := cli.Call(cmd.Context(), http.MethodGet, args[0]+"/admin/cluster/status", "")
 	if err != nil {
@@ -84,7 +86,7 @@ func clusterStatus(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// nodes returns the nodes for programs.
+// nodeRecords returns a record for each node, for machine-readable output.
 func (c *seenCluster) nodes() (rows []any) {
 	type node struct {
 		Node, URL, Role   string
@@ -125,7 +127,7 @@ func problemText(database, text string) string {
 	return database + ": " + text
 }
 
-// nodeLines returns the nodes for people.
+// nodeRows returns a human-readable table row for each node.
 func (c *seenCluster) nodeLines(now time.Time) (rows []any) {
 	type line struct {
 		Node, URL, Role, State string
@@ -163,7 +165,9 @@ func (c *seenCluster) nodeLines(now time.Time) (rows []any) {
 	return rows
 }
 
-// lags returns the replicas that lag, or one line that says that none does.
+// lagRows returns a table row for each replication link that lags, or that is disconnected although
+// both nodes respond. If there is no such link and all nodes respond, it returns a single row that
+// reports the replicas as up to date.
 func (c *seenCluster) lags() (rows []any) {
 	type line struct{ Database, From, To, Lag, Pending, Reason string }
 	links, silent := 0, map[string]bool{}

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// seenUpgrade is what a node tells of an upgrade.
+// upgradeStatus is a node's report on a rolling upgrade.
 type seenUpgrade struct {
 	State, Text string
 	Nodes       []struct {
@@ -40,7 +40,8 @@ Afterwards, older builds cannot run in this cluster. Nothing changes unless ever
 				u, err = callUpgrade(cmd, http.MethodPost, args[0])
 			}
 			if err == nil {
-				fmt.Fprintln(cmd.ErrOrStderr(), u.Text) // the rows may be JSON or CSV for a program
+				// Use standard error, because a program may parse the rows as JSON or CSV.
+				fmt.Fprintln(cmd.ErrOrStderr(), u.Text)
 			}
 			return err
 		},
@@ -72,7 +73,8 @@ func (u *seenUpgrade) nodes() (rows []any) {
 	return rows
 }
 
-// notice returns a line for the status of a cluster whose upgrade is not finished. Older servers tell no state.
+// noticeRows returns a row for "cluster status" if an upgrade is unfinished, and otherwise nil.
+// Older servers report no state.
 func (u *seenUpgrade) notice() []any {
 	if u.State == "" || u.State == "Done" {
 		return nil

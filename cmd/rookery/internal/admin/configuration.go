@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// newExpiryCommand returns the command for expiration or refresh, which differ in their names only.
+// newExpirationCommand returns the command that configures expiration or refresh. The two
+// configurations differ only in their names.
 func newExpiryCommand(name, short, frequency string) *cobra.Command {
 	var every cli.DurationFlag
 	var most uint32

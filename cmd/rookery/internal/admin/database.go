@@ -73,14 +73,16 @@ func newDatabaseCommand() *cobra.Command {
 	return cmd
 }
 
-// onWholeDatabase returns a command that does one thing to a database, and says so.
+// newDatabaseActionCommand returns a command that calls do for a database, and prints a
+// confirmation that ends with done.
 func onWholeDatabase(verb, short, done string, do func(context.Context, cli.Remote) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE", short, cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		return cli.PrintIfOK(cmd, do(cmd.Context(), db), "Database %q %s.", db.Name, done)
 	})
 }
 
-// listedDatabase is what any node knows of a database, also of a disabled one.
+// databaseInfo is an entry of the list of databases. Every node can report it, even for a disabled
+// database.
 type listedDatabase struct {
 	Name, LockMode        string
 	Disabled, IsEncrypted bool
@@ -112,7 +114,9 @@ func (d *listedDatabase) row() any {
 	}
 }
 
-// getListedDatabase returns the entry of the database in the list of all. Routes of the server take a misspelled name for success.
+// getDatabaseInfo returns the entry of d in the list of databases, or an error if d does not exist.
+// Commands also use it as an existence check, because server-level routes report success for a
+// misspelled name.
 func getListedDatabase(ctx context.Context, d cli.Remote) (*listedDatabase, error) {
 	var all struct{ Databases []*listedDatabase }
 	if err := d.Server().Get(ctx, "/databases", nil, &all); err != nil {
@@ -158,7 +162,8 @@ func newDatabaseCreateCommand() *cobra.Command {
 		}
 		var made struct{ Topology struct{ Members []string } }
 		err := db.Server().Exchange(cmd.Context(), http.MethodPut, "/admin/databases", cli.Params("name", db.Name, "replicationFactor", fmt.Sprint(factor)), record, &made)
-		if failed, ok := errors.AsType[*cli.RemoteError](err); ok && failed.StatusCode == http.StatusConflict && ifMissing { // another caller was faster
+		// Another caller created the database first.
+		if failed, ok := errors.AsType[*cli.RemoteError](err); ok && failed.StatusCode == http.StatusConflict && ifMissing {
 			if _, missing := getListedDatabase(cmd.Context(), db); missing == nil {
 				return cli.PrintIfOK(cmd, nil, "Database %q already exists.", db.Name)
 			}
@@ -180,12 +185,14 @@ func newDatabaseCreateCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "PUT /admin/databases", cmd)
 }
 
-// storeEncryptionKey gives the server the key of a database that is about to be created, if file names one.
+// storeEncryptionKey sends the key in file to the server, for a database that is about to be
+// created. It does nothing if file is empty.
 func storeEncryptionKey(cmd *cobra.Command, d cli.Remote, file string) error {
 	if file == "" {
 		return nil
 	}
-	if !strings.HasPrefix(d.BaseURL, "https:") && !cli.IsLoopbackURL(d.BaseURL) { // the server would refuse it too, but only after it has crossed the network
+	// The server would also reject the key, but only after it has crossed the network.
+	if !strings.HasPrefix(d.BaseURL, "https:") && !cli.IsLoopbackURL(d.BaseURL) {
 		return mistake.SecretInClear.Errorf("%s has no TLS", d.Server().BaseURL)
 	}
 	key, err := cli.ReadKeyFile(cmd, file)
@@ -216,7 +223,8 @@ func newDatabaseDeleteCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "DELETE /admin/databases", cli.WithConfirmation(cmd))
 }
 
-// deletable refuses a locked database: in one lock mode, the server ignores a delete without a word.
+// checkDeletable returns an error if the database is locked. The command must check this itself,
+// because in the lock mode PreventDeletesIgnore the server silently ignores a delete.
 func (d *listedDatabase) deletable() error {
 	if d.LockMode != "Unlock" {
 		return fmt.Errorf("database %q is locked: run 'rookery database unlock' first", d.Name)
@@ -224,7 +232,7 @@ func (d *listedDatabase) deletable() error {
 	return nil
 }
 
-// deleteDatabase deletes the replicas on some nodes, or on all.
+// deleteDatabase deletes the replicas on the given nodes, or on all nodes if nodes is empty.
 func deleteDatabase(cmd *cobra.Command, db cli.Remote, nodes []string, keepFiles bool) error {
 	var deleted struct{ PendingDeletes []string }
 	body := map[string]any{"DatabaseNames": []string{db.Name}, "HardDelete": !keepFiles, "FromNodes": nodes}
@@ -235,7 +243,7 @@ func deleteDatabase(cmd *cobra.Command, db cli.Remote, nodes []string, keepFiles
 	return err
 }
 
-// toggleDatabase enables or disables the database.
+// toggleDatabase enables or disables the database; verb is "enable" or "disable".
 func toggleDatabase(ctx context.Context, d cli.Remote, verb string) error {
 	if _, err := getListedDatabase(ctx, d); err != nil {
 		return err

@@ -28,7 +28,8 @@ func newSorterCommand() *cobra.Command {
 	return cmd
 }
 
-// codeKind is Analyzer or Sorter: named code of a database, or of all databases.
+// codeKind is "Analyzer" or "Sorter": a kind of named code that belongs to one database or is
+// shared by all databases.
 type codeKind string
 
 type namedCode struct{ Name, Code string }

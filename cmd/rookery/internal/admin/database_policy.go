@@ -44,7 +44,8 @@ func newPolicyCommand() *cobra.Command {
 	return cmd
 }
 
-// period is a length of time in a policy, and a flag for one. Months have no fixed length.
+// period is a duration in a time series policy, and also a flag value. It has a unit because months
+// have no fixed length.
 type period struct {
 	Value int64
 	Unit  string
@@ -93,7 +94,7 @@ type policy struct {
 	RetentionTime   period
 }
 
-// getPolicies returns those of each collection, the raw one first.
+// getPolicies returns the time series policies of each collection, with the raw policy first.
 func getPolicies(cmd *cobra.Command, d cli.Remote) (map[string][]policy, error) {
 	var got struct {
 		Collections map[string]struct {
@@ -111,7 +112,8 @@ func getPolicies(cmd *cobra.Command, d cli.Remote) (map[string][]policy, error) 
 	return all, err
 }
 
-// findPolicy returns nil if there is none.
+// findPolicy returns the named policy of a collection, or nil if there is none. Both names are
+// case-insensitive.
 func findPolicy(cmd *cobra.Command, d cli.Remote, collection, name string) (*policy, error) {
 	all, err := getPolicies(cmd, d)
 	for key, list := range all {

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// unloadWait is how long a reload waits for the other nodes, which hear of a decision within a heartbeat.
+// unloadTimeout is how long a reload waits for the other nodes to unload the database. They learn
+// of a committed command within one heartbeat.
 const unloadWait = 5 * time.Second
 
 func newReloadCommand() *cobra.Command {
@@ -26,6 +27,8 @@ func newReloadCommand() *cobra.Command {
 		cli.WithLongHelp(cmd, "Requests to the database fail meanwhile, on all nodes."))
 }
 
+// reloadDatabase disables the database, waits for the other nodes to unload it, and enables it
+// again.
 func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	ctx := cmd.Context()
 	found, err := getListedDatabase(ctx, db)
@@ -42,7 +45,8 @@ func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	if err := db.Server().Get(ctx, "/cluster/topology", nil, &cluster); err != nil {
 		return err
 	}
-	interrupts := make(chan os.Signal, 1) // nobody reads it: an interrupt must not leave the database disabled
+	// This channel is never read. It swallows interrupts, which would leave the database disabled.
+	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
 	if err := toggleDatabase(ctx, db, "disable"); err != nil {
@@ -61,7 +65,9 @@ func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	return nil
 }
 
-// awaitDisabled tells whether a node has unloaded its replica. One that hears of both decisions at once sees no change.
+// waitUntilDisabled polls a node until it has unloaded its replica, and reports whether it did. The
+// wait is needed because a node that learns of the disable and the enable at the same time sees no
+// change, and does not reload.
 func awaitDisabled(ctx context.Context, db cli.Remote) bool {
 	for {
 		err := db.Exchange(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)

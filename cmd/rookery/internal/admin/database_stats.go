@@ -11,15 +11,17 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// remoteSize is a size as the protocol has it.
+// remoteSize is a size as the API represents it.
 type remoteSize struct{ SizeInBytes int64 }
 
-// isTable tells whether cmd prints a table, which is for people: programs get sizes in bytes.
+// isTableOutput reports whether the output format of cmd is table.
 func isTable(cmd *cobra.Command) bool {
 	form, _ := cli.OutputFormat(cmd.Flag("output").Value.String(), cli.IsTerminal(cmd.OutOrStdout()))
 	return form == "table"
 }
 
+// sizeCell returns a size for output: formatted with a unit in a table, and as a number of bytes in
+// machine-readable formats.
 func sizeFor(cmd *cobra.Command, bytes int64) any {
 	if isTable(cmd) {
 		return cli.FormatSize(bytes)

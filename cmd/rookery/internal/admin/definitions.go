@@ -37,7 +37,7 @@ Positions, secrets, preferred nodes and whether a task is paused are kept. New b
 	return cmd
 }
 
-// definitionPlan is how files differ from a database.
+// definitionPlan lists the differences between definition files and a database.
 type definitionPlan struct {
 	Changes []struct{ Kind, Name, File, Action, Note, Diff string }
 	Plan    string
@@ -76,7 +76,7 @@ func (p *definitionPlan) summary() string {
 	return strings.Join(parts, ", ")
 }
 
-// codedError ends the process with a code of its own.
+// exitCodeError wraps an error and sets the exit code of the process.
 type codedError struct {
 	error
 	code int
@@ -86,6 +86,8 @@ func (e codedError) ExitCode() int { return e.code }
 
 func (e codedError) Unwrap() error { return e.error }
 
+// compareDefinitions reads the files in folder, has the server compare them with the database in a
+// dry run, and prints the differences.
 func compareDefinitions(cmd *cobra.Command, at cli.Remote, folder string, prune bool) (files []definitionFile, plan definitionPlan, err error) {
 	if files, err = readDefinitionFiles(folder); err != nil {
 		return nil, plan, err

@@ -21,20 +21,20 @@ import (
 )
 
 type definitionFile struct {
-	File       string // with "/", below the folder
+	File       string // slash-separated path, relative to the folder
 	Definition json.RawMessage
 }
 
 type definitionList struct{ Definitions []definitionFile }
 
-// identity is the same for all files of one definition, whatever they are called.
+// identity returns a key that identifies the definition in f, even if its file was renamed.
 func (f definitionFile) identity() string {
 	var named struct{ Name string }
-	_ = json.Unmarshal(f.Definition, &named) // a setting has no Name
+	_ = json.Unmarshal(f.Definition, &named) // A setting has no Name, and is identified by its file name.
 	return strings.ToLower(path.Dir(f.File) + "/" + cmp.Or(named.Name, path.Base(f.File)))
 }
 
-// readDefinitionFiles reads the JSON files below a folder, but for hidden ones.
+// readDefinitionFiles reads all JSON files under folder, skipping hidden files and directories.
 func readDefinitionFiles(folder string) ([]definitionFile, error) {
 	if info, err := os.Stat(folder); err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func readDefinitionFiles(folder string) ([]definitionFile, error) {
 			return err
 		}
 		text, err := os.ReadFile(filepath.Join(folder, name))
-		if err == nil { // editors and shells of Windows write a byte order mark, and UTF-16
+		if err == nil { // Windows editors and shells write a byte order mark, and may use UTF-16.
 			text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text)
 		}
 		if err == nil {
@@ -65,7 +65,8 @@ func readDefinitionFiles(folder string) ([]definitionFile, error) {
 	return files, err
 }
 
-// exportDefinitions writes a definition to the file that has it already, so that files can be renamed.
+// exportDefinitions writes the definitions of a database to a folder. A definition that already has
+// a file is written to that file, so that users can rename files.
 func exportDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
 	folder := args[0]
 	var got definitionList
@@ -79,7 +80,7 @@ func exportDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
 	if err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(folder) // no path that a server sends leads out of it
+	root, err := os.OpenRoot(folder) // The root prevents a path sent by the server from escaping the folder.
 	if err != nil {
 		return err
 	}
@@ -94,7 +95,7 @@ func exportDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
 			if name = f.File; n > 1 {
 				name = fmt.Sprintf("%s-%d.json", strings.TrimSuffix(f.File, ".json"), n)
 			}
-			if taken[strings.ToLower(name)] { // by the file of another definition
+			if taken[strings.ToLower(name)] { // The file of another definition has this name.
 				name = ""
 			}
 		}
@@ -119,13 +120,15 @@ func exportDefinitions(cmd *cobra.Command, at cli.Remote, args []string) error {
 	return cli.PrintIfOK(cmd, nil, "Definitions exported to %s: %d.", folder, len(got.Definitions))
 }
 
-// isDefinitionsFolder keeps an export into the wrong folder from deleting other JSON files there.
+// isDefinitionsFolder reports whether name is a subfolder that an export writes to. Pruning is
+// limited to these subfolders, so that an export into the wrong folder does not delete unrelated
+// JSON files.
 func isDefinitionsFolder(name string) bool {
 	return strings.Contains(" settings analyzers sorters indexes subscriptions backups etl queue-sinks replications hubs sinks ", " "+name+" ")
 }
 
 func writeDefinition(root *os.Root, name string, text json.RawMessage) error {
-	doc, err := jsondoc.Parse(text) // undoes escapes such as \u003c, which nobody wants to read in a script
+	doc, err := jsondoc.Parse(text) // Parsing removes escapes such as \u003c, which make scripts hard to read.
 	if err != nil {
 		return err
 	}

@@ -53,7 +53,8 @@ func newDatabaseDebugCommand() *cobra.Command {
   hints          slow disk operations`))
 }
 
-// newReportCommand returns a command that shows what a route of the server returns.
+// newReportCommand returns a command that prints the response to a GET request for path on a
+// server.
 func newReportCommand(verb, short, path string) *cobra.Command {
 	return cli.WithOutput(cli.ServerCommand(verb+" URL", short, cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
 		var report json.RawMessage

@@ -51,7 +51,7 @@ func newHealthcheckCommand() *cobra.Command {
 				a = cli.Address{Server: a.Server + "/" + a.Path}
 			}
 			switch a.Database = cmp.Or(database, a.Database); {
-			case local: // the other routes need credentials on a secured server
+			case local: // The other routes need credentials on a secured server.
 				err = a.Remote().Exchange(ctx, http.MethodGet, "/build/version", url.Values{"health": {"check"}}, nil, nil)
 			case a.Database == "":
 				err = a.Remote().Exchange(ctx, http.MethodGet, "/info/tcp", url.Values{"tcp": {"health-check"}}, nil, nil)
@@ -69,12 +69,13 @@ func newHealthcheckCommand() *cobra.Command {
 	cmd.Flags().DurationVar(&timeout, "timeout", 5*time.Second, "maximum time to wait")
 	cmd.Flags().BoolVar(&local, "local", false, "find the server by the ROOKERY_… settings in the environment, and trust its certificate authority")
 	cmd.MarkFlagsMutuallyExclusive("local", "url")
-	cmd.MarkFlagsMutuallyExclusive("local", "database") // which needs credentials
+	cmd.MarkFlagsMutuallyExclusive("local", "database") // Checking a database needs credentials.
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/healthcheck", cmd)
 }
 
-// configuredServer returns the URL of the server that the environment's settings describe, and a context that trusts its certificate authority.
-// The health check of a container has nothing else to go by.
+// configuredServer returns the URL of the server that the settings in the environment describe, and
+// a context that trusts the server's certificate authority. The health check of a container has no
+// other source for this information.
 func configuredServer(ctx context.Context) (context.Context, string, error) {
 	cfg, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
 	if err != nil {
@@ -82,7 +83,7 @@ func configuredServer(ctx context.Context) (context.Context, string, error) {
 	}
 	e := cfg.ServerURLs[0]
 	if addr, err := netip.ParseAddr(e.Host); err == nil && addr.IsUnspecified() {
-		e.Host = "127.0.0.1" // a wildcard of either family takes both
+		e.Host = "127.0.0.1" // A wildcard address of either family accepts both IPv4 and IPv6.
 	}
 	if e.IsTLS() {
 		ctx, err = cli.Credentials{CAFile: filepath.Join(cfg.DataDir, security.DirName, security.AuthoritiesFile)}.Attach(ctx)

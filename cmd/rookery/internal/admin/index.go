@@ -83,7 +83,8 @@ func newIndexShowCommand() *cobra.Command {
 		}))
 }
 
-// getIndexDefinition returns that of an index. There being none is an error.
+// getIndexDefinition returns the definition of the named index, or an error if the index does not
+// exist.
 func getIndexDefinition(cmd *cobra.Command, d cli.Remote, name string) (json.RawMessage, error) {
 	var got struct{ Results []json.RawMessage }
 	if err := d.Get(cmd.Context(), "/indexes", url.Values{"name": {name}}, &got); err != nil {
@@ -131,7 +132,8 @@ When you change a definition, the old index keeps answering queries until the ne
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/indexes", cmd)
 }
 
-// readDefinitions reads one definition or several. What is no JSON is a map.
+// parseIndexDefinitions parses one JSON index definition or an array of them. Any other text is
+// treated as the map function of an index called name.
 func readDefinitions(text []byte, name string) (list []json.RawMessage, err error) {
 	text = bytes.TrimSpace(text)
 	switch {
@@ -142,7 +144,8 @@ func readDefinitions(text []byte, name string) (list []json.RawMessage, err erro
 	case text[0] == '{':
 		list = []json.RawMessage{text}
 		if !json.Valid(text) {
-			err = json.Unmarshal(text, &struct{}{}) // which says where
+			// Unmarshal is called only for its description of the syntax error.
+			err = json.Unmarshal(text, &struct{}{})
 		}
 	case name == "":
 		return nil, cli.Usagef("the file contains a map, not an index definition: set the index name with --name")
@@ -178,7 +181,8 @@ func newIndexErrorsCommand() *cobra.Command {
 		})))
 }
 
-// newIndexChangeCommand returns a command that does something to each of the indexes that it is given. It looks first whether they are all there.
+// newIndexChangeCommand returns a command that sends a request for each index in its arguments. It
+// checks that all of the indexes exist before it changes any.
 func newIndexChangeCommand(verb, short, method, path, done string) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME…", short, cli.NonEmptyArgs(2, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, names []string) error {
 		for _, name := range names {

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// indexStateCommands returns the commands that change how indexes run, and those that look into one.
+// indexStateCommands returns the commands that change the state of indexes, and the commands that
+// inspect an index.
 func indexStateCommands() []*cobra.Command {
 	return []*cobra.Command{
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/indexes/stop",
@@ -39,6 +40,8 @@ func indexStateCommands() []*cobra.Command {
 	}
 }
 
+// newIndexModeCommand returns a command that sets a property of an index to one of choices (see
+// [cli.Choose]).
 func newIndexModeCommand(verb, words, short, property string, choices ...[2]string) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME "+words, short, cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		value, err := cli.Choose(args[1], choices...)

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
-// seenCopies is where the databases of a cluster are.
+// replicaPlacement is the part of the cluster status that lists the nodes and the replicas of each
+// database.
 type seenCopies struct {
 	Nodes []struct {
 		Tag, URL, Role string
@@ -25,19 +26,22 @@ type seenCopies struct {
 	}
 }
 
-// isHealthy tells whether a node responds, and has no problem with a database.
+// isHealthy reports whether the node with the given tag responds and reports no problem with the
+// database.
 func (c *seenCopies) isHealthy(tag, database string) bool {
 	for _, n := range c.Nodes {
 		if n.Tag == tag {
 			return n.Responds && !slices.ContainsFunc(n.Problems, func(p struct{ Database, Kind string }) bool {
-				return p.Database == database && !strings.HasPrefix(p.Kind, "Backup") // a failed backup says nothing of the replica
+				// A failed backup does not mean that the replica is unhealthy.
+				return p.Database == database && !strings.HasPrefix(p.Kind, "Backup")
 			})
 		}
 	}
 	return false
 }
 
-// removal returns lines that say what a node is and holds, and the databases of which no other node is a member.
+// describeRemoval returns lines that describe the node with the given tag and the databases that it
+// hosts. It also returns those of the databases that have no member on another node.
 func (c *seenCopies) removal(tag string, proven map[string]time.Time) (lines, last []string) {
 	for _, n := range c.Nodes {
 		if strings.EqualFold(n.Tag, tag) {
@@ -63,8 +67,9 @@ func (c *seenCopies) removal(tag string, proven map[string]time.Time) (lines, la
 	return lines, last
 }
 
-// guardLastCopies makes a command that removes a node, whose arguments are a URL and a tag, say what it removes. It goes on with the last replica of a database only if
-// the caller has named that database.
+// guardLastReplicas adds a safety check to a command that removes a node and whose arguments are a
+// URL and a tag. The check prints what will be removed. It fails if the node has the last complete
+// replica of a database, unless the user has named that database with --lose.
 func guardLastCopies(cmd *cobra.Command) *cobra.Command {
 	lose := cmd.Flags().StringArray("lose", nil, "go on even though the node has the last complete replica of this `database`; can be repeated")
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
@@ -80,7 +85,7 @@ func guardLastCopies(cmd *cobra.Command) *cobra.Command {
 		last = slices.DeleteFunc(last, func(name string) bool {
 			return slices.ContainsFunc(*lose, func(named string) bool { return strings.EqualFold(named, name) })
 		})
-		if len(last) == 0 || len(copies.Nodes) == 1 { // the server refuses to remove the only node
+		if len(last) == 0 || len(copies.Nodes) == 1 { // The server itself refuses to remove the only node.
 			return nil
 		}
 		return fmt.Errorf("nothing was changed: node %s has the last complete replica of %s. Move it with 'rookery node drain --move-replicas', or give it up with --lose %s",
@@ -89,7 +94,8 @@ func guardLastCopies(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// lastProven returns when the backups of databases have last passed a restore drill. What the node cannot tell counts as never.
+// lastProvenBackups returns, for each database, the time at which a backup last passed a restore
+// drill. A time that the node cannot report is zero, which means never.
 func lastProven(cmd *cobra.Command, server string) map[string]time.Time {
 	var list struct {
 		Databases []struct {

@@ -25,7 +25,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// What is read of a server's messages at most: it remembers 4,096 lines or requests.
+// These limits bound the size of a downloaded log and of one WebSocket message. A server retains
+// 4,096 log lines or requests.
 const (
 	logArchiveBytesMax = 256 << 20
 	feedMessageBytes   = 64 << 20
@@ -50,7 +51,8 @@ func newLogsCommand() *cobra.Command {
 	return cmd
 }
 
-// logModes are the levels, and what the protocol and the setting call them.
+// logModes pairs each log level of the command line with its name in the API and in the setting
+// Logs.Mode.
 var logModes = [][2]string{{"error", "None"}, {"warn", "Operations"}, {"info", "Information"}}
 
 func logLevel(cmd *cobra.Command, server cli.Remote, args []string) error {
@@ -72,7 +74,7 @@ func logLevel(cmd *cobra.Command, server cli.Remote, args []string) error {
 	return cli.PrintIfOK(cmd, err, "%s", got.CurrentMode)
 }
 
-// leastLevel is the flag --level.
+// minLevelFlag is the value of the flag --level: the lowest level to print.
 type leastLevel struct{ slog.Level }
 
 func (l *leastLevel) Type() string { return "level" }
@@ -91,7 +93,8 @@ func (l *leastLevel) register(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// shows tells whether a line of the log is severe enough. One without a level is.
+// includes reports whether the level of a log line is at least l. A line without a level is always
+// included.
 func (l *leastLevel) shows(line string) bool {
 	_, rest, _ := strings.Cut(line, " level=")
 	word, _, _ := strings.Cut(rest, " ")
@@ -193,19 +196,21 @@ func newRequestsCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "GET /admin/traffic-watch", cmd)
 }
 
-// feedMessage is what a server sends to those who watch its log or its requests.
+// feedMessage is a WebSocket message of the server's live log or traffic watch.
 type feedMessage struct {
 	Lost     int64
 	Lines    []struct{ Text string }
 	Requests []json.RawMessage
 }
 
-// checkedTransport lets the handshake of a WebSocket fail with the words of any other request.
+// cliTransport sends requests through [cli.Do], so that a failed WebSocket handshake produces the
+// same error messages as any other request.
 type checkedTransport struct{}
 
 func (checkedTransport) RoundTrip(req *http.Request) (*http.Response, error) { return cli.Do(req) }
 
-// follow reads a WebSocket until the user interrupts the command, or the server ends it.
+// followFeed calls handle for each message of a WebSocket, until the user interrupts the command or
+// the server closes the connection.
 func follow(cmd *cobra.Command, server cli.Remote, path string, params url.Values, each func(*feedMessage) error) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

@@ -17,9 +17,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// drainPollEvery is how often "node drain" asks how far it is.
+// drainPollInterval is the interval at which "node drain" polls the progress of the drain.
 const drainPollEvery = 300 * time.Millisecond
 
+// newManageNodeCommand returns the command group "node".
 func newMaintenanceCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
@@ -75,7 +76,8 @@ func nodeRoute(server, act, tag string) string {
 	return strings.TrimRight(server, "/") + "/admin/cluster/" + act + "?nodeTag=" + url.QueryEscape(tag)
 }
 
-// drainNode starts a drain, and prints what it waits for whenever that is something new.
+// drainNode starts draining a node, and polls until the node is safe to stop. It prints each new
+// reason for waiting.
 func drainNode(cmd *cobra.Command, server, tag string, moves bool, timeout time.Duration) error {
 	route, out, began := nodeRoute(server, "drain", tag), cmd.OutOrStdout(), time.Now()
 	method, address := http.MethodPost, route+"&moveReplicas="+strconv.FormatBool(moves)

@@ -57,7 +57,8 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 	return cmd
 }
 
-// onOperation returns a command about an operation that exists.
+// newOperationIDCommand returns a command that takes the ID of an operation. The command checks
+// that the operation exists, and then calls do.
 func onOperation(verb, short string, do func(cmd *cobra.Command, o cli.Operation, id string) error) *cobra.Command {
 	return cli.ServerCommand(verb+" URL[/DATABASE] ID", short, cobra.ExactArgs(2), func(cmd *cobra.Command, at cli.Remote, args []string) error {
 		if _, err := strconv.ParseUint(args[0], 10, 63); err != nil {

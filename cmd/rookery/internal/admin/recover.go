@@ -50,7 +50,8 @@ run "rookery salvage" on these files and import the result into a new database.`
 	return cli.UsesFiles(cmd)
 }
 
-// tellRecovery says what is kept, and what is lost.
+// printRecovery prints what a cluster recovery keeps and what it loses. The argument applied is
+// false for a dry run.
 func tellRecovery(out io.Writer, p cluster.Recovery, isDone bool) {
 	lost := make([]string, len(p.Lost))
 	for i, n := range p.Lost {

@@ -42,7 +42,8 @@ func newSecretCommand() *cobra.Command {
 		},
 	}
 	set.Flags().StringVar(&file, "file", "", "read the value from this `file`")
-	set.PreRunE = func(_ *cobra.Command, args []string) error { // the server would refuse it too, but only after it has crossed the network
+	// The server would also reject the secret, but only after it has crossed the network.
+	set.PreRunE = func(_ *cobra.Command, args []string) error {
 		if !strings.HasPrefix(strings.ToLower(args[0]), "https://") {
 			return mistake.SecretInClear.Errorf("%s has no TLS", args[0])
 		}

@@ -42,6 +42,8 @@ func newSettingsCommand() *cobra.Command {
 	return cmd
 }
 
+// remoteSetting is a setting as the server reports it. Acts is false if the server accepts the
+// setting but ignores it. OfDatabases is true if a database can override it.
 type remoteSetting struct {
 	Key, Value, Default, Source string
 	Acts, OfDatabases           bool
@@ -94,7 +96,8 @@ func newSettingsListCommand() *cobra.Command {
 json and ndjson also describe each setting.`))
 }
 
-// changeSetting sets the key in args to the value after it, or removes it if there is none.
+// changeSetting overrides the setting args[0] for a database with the value args[1]. If args has no
+// value, it removes the override.
 func changeSetting(cmd *cobra.Command, at cli.Remote, args []string) error {
 	s, err := getSetting(cmd, at, args[0])
 	if err != nil {

@@ -1,6 +1,7 @@
 package admin
 
-// onlyReplicasOn returns the databases whose only complete replica is on the node called tag.
+// onlyReplicasOn returns the databases whose only complete replica is on the node with the given
+// tag.
 func (c *seenCluster) onlyReplicasOn(tag string) []string {
 	names := []string{}
 	for _, d := range c.Databases {
@@ -11,7 +12,8 @@ func (c *seenCluster) onlyReplicasOn(tag string) []string {
 	return names
 }
 
-// singleReplicas returns a table row for each database that would not survive the loss of a node.
+// singleReplicaRows returns a table row for each database that would not survive the loss of a
+// node.
 func (c *seenCluster) singleReplicas() (rows []any) {
 	for _, n := range c.Nodes {
 		for _, name := range c.onlyReplicasOn(n.Tag) {

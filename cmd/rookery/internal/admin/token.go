@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// joinToken is what the API tells of one.
+// joinToken is a join token as the API returns it.
 type joinToken struct {
 	ID, Name, Role, CreatedBy, Command string
 	NotAfter                           time.Time

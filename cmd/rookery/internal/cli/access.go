@@ -17,8 +17,8 @@ const (
 )
 
 // Requires declares that cmd calls the API and needs permission on a secured server, and returns
-// cmd. The route, such as "GET /databases/{db}/docs", is the one with the highest permission among
-// those that cmd calls.
+// cmd. If cmd calls several routes, route is the one that needs the highest permission. It has the
+// form "GET /databases/{db}/docs".
 //
 // The server enforces the permission. The declaration adds it to the help, and a test compares it
 // with the server's routes. A route with {db} also lets the URL argument name a database.
@@ -41,7 +41,8 @@ func UsesNoData(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// Access is what a command declared with [Requires]. It is zero if the command does not call the API.
+// Access holds the route and permission that a command declared with [Requires]. It is zero if the
+// command does not call the API.
 type Access struct {
 	Route      string
 	Permission string

@@ -15,9 +15,11 @@ const ExampleURL = "http://127.0.0.1:8080"
 
 // Address is a parsed URL argument: a server and, optionally, one of its databases.
 type Address struct {
-	Server   string // http://127.0.0.1:8080
+	Server   string // such as http://127.0.0.1:8080
 	Database string
-	Path     string // as written, unless it is that of the Studio or of the API: a proxy may serve the server under it
+	// Path is the path as the user wrote it, which may be the prefix under which a proxy serves the
+	// server. It is empty for URLs of the Studio and of database routes.
+	Path string
 }
 
 // ParseAddress parses URL and URL/DATABASE. It also accepts the URLs of Studio views and of API
@@ -28,7 +30,8 @@ func ParseAddress(text, scheme string) (Address, error) {
 		whole = scheme + "://" + text
 	}
 	u, err := url.Parse(whole)
-	// Without scheme and port, any word would be a host: the name of a database or of a file, too.
+	// Require a scheme or a port. Otherwise any word, such as the name of a database or a file,
+	// would parse as a host.
 	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" || !hasScheme && u.Port() == "" {
 		return Address{}, Usagef("%q is not a URL: expected one such as %s for a server, or %[2]s/shop for a database", text, ExampleURL)
 	}
@@ -39,7 +42,8 @@ func ParseAddress(text, scheme string) (Address, error) {
 	path := strings.Trim(u.EscapedPath(), "/")
 	first, rest, _ := strings.Cut(path, "/")
 	switch {
-	case first == "studio" && (rest != "" || strings.Contains(text, "#") || strings.HasSuffix(u.Path, "/")): // URL/studio is a database
+	case first == "studio" && (rest != "" || strings.Contains(text, "#") || strings.HasSuffix(u.Path, "/")):
+		// A bare URL/studio names a database called "studio".
 		if view, ok := strings.CutPrefix(u.EscapedFragment(), "/db/"); ok {
 			view, _, _ = strings.Cut(view, "?")
 			a.Database, _, _ = strings.Cut(view, "/")
@@ -101,7 +105,8 @@ func LooksLikeURL(text string) bool {
 	return err == nil && !exists(text)
 }
 
-// checkAddress refuses a first argument that is not the URL that cmd takes.
+// checkURLArgument returns a usage error if the first argument is not the kind of URL that cmd
+// takes.
 func checkAddress(cmd *cobra.Command, args []string) (err error) {
 	switch form := URLArgument(cmd); {
 	case form == "" || len(args) == 0 || strings.Contains(form, "|") && !LooksLikeURL(args[0]):
@@ -113,7 +118,8 @@ func checkAddress(cmd *cobra.Command, args []string) (err error) {
 	return err
 }
 
-// spellOutAddress rewrites the first argument, so that commands meet one form only: the URL of the server, or that of a database in the API.
+// normalizeURLArgument rewrites args[0] in place, so that commands have to handle only canonical
+// URLs: the base URL of the server, or the API URL of a database.
 func spellOutAddress(cmd *cobra.Command, args []string) error {
 	form := URLArgument(cmd)
 	if form == "" || len(args) == 0 || strings.Contains(form, "|") && !LooksLikeURL(args[0]) {
@@ -130,7 +136,9 @@ func spellOutAddress(cmd *cobra.Command, args []string) error {
 		args[0] = a.Remote().BaseURL
 	case a.Path != "" && IsServedAt(cmd, a.Server+"/"+a.Path):
 		args[0] = a.Server + "/" + a.Path
-	case a.Database != "" && !strings.HasPrefix(route, http.MethodGet): // "cluster remove URL/shop B" must not be taken for a change of shop alone
+	case a.Database != "" && !strings.HasPrefix(route, http.MethodGet):
+		// Reject the database name: the user could believe that "cluster remove URL/shop B" affects
+		// only shop.
 		return Usagef("this command is for the whole server, not for the database %q: use %s", a.Database, a.Server)
 	default:
 		args[0] = a.Server
@@ -167,7 +175,7 @@ func DatabaseCommand(use, short string, args cobra.PositionalArgs, do func(cmd *
 }
 
 // ServerCommand is like [DatabaseCommand] for a first argument of URL or URL[/DATABASE]. If the
-// user names no database, at.Name is empty.
+// user names no database, target.Name is empty.
 func ServerCommand(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, at Remote, args []string) error) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) (err error) {
 		at := Remote{BaseURL: args[0]}
@@ -186,6 +194,6 @@ func IsLoopbackURL(address string) bool {
 	if err != nil {
 		return false
 	}
-	ip, _ := netip.ParseAddr(u.Hostname()) // a name is no loopback address
+	ip, _ := netip.ParseAddr(u.Hostname()) // A host name yields the zero Addr, which is not a loopback address.
 	return u.Hostname() == "localhost" || ip.IsLoopback()
 }

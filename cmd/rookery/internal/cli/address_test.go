@@ -23,7 +23,7 @@ func TestParseAddress(t *testing.T) {
 	f("http://h/studio/index.html#/cluster", "http://h")
 	f("http://h/studio", "http://h/databases/studio")
 	f("http://h/databases", "http://h/databases/databases")
-	f("shop", "") // no host is asked for a word in the wrong place
+	f("shop", "") // A misplaced word must not be contacted as a host.
 	f("orders.json", "")
 	f("h:99999", "")
 	f("http://h/shop/orders", "")
@@ -36,7 +36,8 @@ func FuzzParseAddress(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again, err := ParseServerOrDatabase(at.BaseURL); err != nil || again != at { // commands read what spellOutAddress wrote
+		// Commands parse the URL that normalizeURLArgument wrote, so parsing must be idempotent.
+		if again, err := ParseServerOrDatabase(at.BaseURL); err != nil || again != at {
 			t.Errorf("%q is %v, and then %v, %v", text, at, again, err)
 		}
 	})

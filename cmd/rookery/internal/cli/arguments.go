@@ -78,7 +78,7 @@ func Params(pairs ...string) url.Values {
 }
 
 // Choose returns the API value for a word that the user typed. Each choice is a pair of the
-// command-line word and the API value; both match, in any case.
+// command-line word and the API value. The word may be either of them, ignoring case.
 func Choose(word string, choices ...[2]string) (string, error) {
 	var words []string
 	for _, c := range choices {
@@ -127,7 +127,8 @@ func ReadFileOrStdin(in io.Reader, name string) ([]byte, error) {
 // KeyBytes is the length of an encryption key.
 const KeyBytes = 32
 
-// secretReadMax is more than the server takes, which says what its limit is.
+// secretBytesMax bounds how much of a secret is read. It exceeds the server's limit, so that the
+// server rejects an oversized secret with an error that states that limit.
 const secretReadMax = 1 << 20
 
 // ReadSecret reads a secret from file, or from stdin if file is empty. It refuses a terminal, which

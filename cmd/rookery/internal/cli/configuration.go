@@ -14,14 +14,14 @@ import (
 // are preserved.
 type Object map[string]any
 
-// UnmarshalJSON keeps numbers as they are written.
+// UnmarshalJSON decodes numbers as json.Number, so that they keep their exact text.
 func (o *Object) UnmarshalJSON(text []byte) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	return d.Decode((*map[string]any)(o))
 }
 
-// keyLike returns the key that is name in any case, or else name.
+// findKey returns the key of o that equals name ignoring case, or name if there is none.
 func (o Object) keyLike(name string) string {
 	for key := range o {
 		if strings.EqualFold(key, name) {
@@ -53,11 +53,14 @@ func (o Object) Remove(name string) bool {
 // Configuration describes a part of the database record that one command both shows and changes.
 type Configuration struct {
 	Verb, Short string
-	Path        string // GET path reads it, and POST /admin + path replaces it
-	Default     Object // what holds while there is none
-	Change      func(cmd *cobra.Command, c Object) error
+	// Path is the route of the configuration: GET Path reads it, and POST "/admin"+Path replaces
+	// it.
+	Path    string
+	Default Object // the configuration in effect if the database has none
+	Change  func(cmd *cobra.Command, c Object) error
 
-	Read  func(cmd *cobra.Command, db Remote) (Object, error) // these two instead of path
+	// Read and Write load and store the configuration if Path is empty.
+	Read  func(cmd *cobra.Command, db Remote) (Object, error)
 	Write func(cmd *cobra.Command, db Remote, c Object) error
 }
 

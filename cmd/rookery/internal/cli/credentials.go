@@ -23,10 +23,13 @@ import (
 // the command trusts.
 type Credentials struct {
 	CertFile, CAFile string
-	keyFile, key     string // of an API key; the key itself is never an argument, where other users could read it
+	// keyFile names a file with an API key, and key is the API key itself. The key is never taken
+	// from an argument, where other users could read it.
+	keyFile, key string
 }
 
-// keyFileBytesMax is far more than an API key with white space around it.
+// keyFileBytesMax bounds how much of a key file is read. It is far more than an API key with
+// surrounding white space needs.
 const keyFileBytesMax = 4 << 10
 
 type httpClientKey struct{}
@@ -38,7 +41,7 @@ func WithCredentials(cmd *cobra.Command) *cobra.Command {
 	cmd.PersistentFlags().StringVar(&c.CAFile, "ca", "", "PEM `file` with the server's certificate authority, if the certificate lacks it (default $ROOKERY_CA)")
 	cmd.PersistentFlags().StringVar(&c.keyFile, "key-file", "", "`file` with an API key (default: the key in $ROOKERY_API_KEY)")
 	cmd.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
-		if c.CertFile == "" { // a flag wins over the environment
+		if c.CertFile == "" { // The flag --cert takes precedence over an API key in the environment.
 			c.key = os.Getenv("ROOKERY_API_KEY")
 		}
 		c.CertFile, c.CAFile = cmp.Or(c.CertFile, os.Getenv("ROOKERY_CERT")), cmp.Or(c.CAFile, os.Getenv("ROOKERY_CA"))
@@ -67,11 +70,13 @@ func (c Credentials) Attach(ctx context.Context) (context.Context, error) {
 	return context.WithValue(ctx, httpClientKey{}, &http.Client{Transport: transport}), nil
 }
 
-// withKey returns a transport that logs in with the API key, if there is one.
+// withKey wraps base in a transport that logs in with the API key. It returns base if c has no API
+// key.
 func (c Credentials) withKey(base http.RoundTripper) (http.RoundTripper, error) {
 	source := "ROOKERY_API_KEY"
 	switch {
-	case strings.HasPrefix(c.keyFile, "rk1-") && len(c.keyFile) > 64: // the error of Open would print it
+	case strings.HasPrefix(c.keyFile, "rk1-") && len(c.keyFile) > 64:
+		// The user passed the key itself, which the error of os.Open would print.
 		return nil, Usagef("--key-file takes the name of a file, not the key: other users can read the arguments of a process")
 	case c.keyFile != "":
 		file, err := os.Open(c.keyFile)
@@ -123,12 +128,14 @@ func (c Credentials) tls() (*tls.Config, error) {
 	for _, issuer := range pair.Issuers {
 		roots.AddCert(issuer)
 	}
-	// It is sent whichever issuers the server names, so that a refusal can say what is wrong with it.
+	// Send the certificate regardless of the issuers that the server asks for, so that the server
+	// can explain why it rejects the certificate.
 	settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair.TLS(), nil }
 	return settings, nil
 }
 
-// sendRequest sends a request with the credentials of its context, and explains a connection that fails.
+// sendRequest sends req with the credentials of its context, and turns a connection failure into a
+// message for the user.
 func sendRequest(req *http.Request) (*http.Response, error) {
 	resp, err := HTTPClient(req.Context()).Do(req)
 	if err != nil {

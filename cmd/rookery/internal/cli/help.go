@@ -22,8 +22,9 @@ func WithLongHelp(cmd *cobra.Command, more string) *cobra.Command {
 	return cmd
 }
 
-// shareExamples gives each command without examples those lines of its group that call it. So a group can tell one story, which tests run
-// from its first line to its last.
+// inheritExamples gives each command that has no examples the lines of its group's examples that
+// invoke it. This lets a group have one continuous example, which tests run from the first line to
+// the last.
 func shareExamples(group *cobra.Command) {
 	for _, cmd := range group.Commands() {
 		if cmd.Example == "" {
@@ -36,7 +37,8 @@ func shareExamples(group *cobra.Command) {
 	}
 }
 
-// adoptCobraCommands adds "help" and "completion" now, not when the program runs, so that they get the checks of all others.
+// addBuiltinCommands adds Cobra's commands "help" and "completion". Cobra would add them only at
+// execution, too late for the checks that all other commands get.
 func adoptCobraCommands(root *cobra.Command) {
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
@@ -63,7 +65,8 @@ func adoptCobraCommands(root *cobra.Command) {
 	}
 }
 
-// hideGroupUsage leaves the line "rookery index [flags]" out of the help: a group runs only to refuse unknown commands.
+// hideGroupUsage removes usage lines such as "rookery index [flags]" from the help of groups. A
+// group is runnable only so that it can reject unknown commands.
 func hideGroupUsage(root *cobra.Command) {
 	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), "{{if .Runnable}}", `{{if not (index .Annotations "`+groupMark+`")}}`, 1))
 }

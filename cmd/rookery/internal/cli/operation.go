@@ -24,7 +24,7 @@ const (
 
 // Operation is a request that starts a long-running operation on a server.
 type Operation struct {
-	Name   string // for people: "backup"
+	Name   string // the name in messages to the user, such as "backup"
 	Remote Remote
 	Method string // POST if empty
 	Path   string
@@ -72,7 +72,8 @@ func (o Operation) Run(cmd *cobra.Command, result any) error {
 	}
 	interrupted, stop := signal.NotifyContext(cmd.Context(), os.Interrupt)
 	defer stop()
-	context.AfterFunc(interrupted, stop) // a second interrupt ends the command at once
+	// Restore default signal handling, so that a second interrupt kills the process.
+	context.AfterFunc(interrupted, stop)
 	return o.Wait(cmd, id, interrupted.Done(), result)
 }
 
@@ -112,11 +113,12 @@ func (o Operation) poll(ctx context.Context, id url.Values, shown *Progress, res
 		return true, fmt.Errorf("the %s was %w", o.Name, ErrCanceled)
 	}
 	var failed struct{ Message string }
-	_ = json.Unmarshal(state.Result, &failed) // without a message it has failed all the same
+	_ = json.Unmarshal(state.Result, &failed) // The operation has failed even if the result has no message.
 	return true, fmt.Errorf("the %s failed: %s", o.Name, OneLine(failed.Message))
 }
 
-// Cancel asks the server to cancel the operation whose ID is in the parameters id.
+// Cancel asks the server to cancel an operation. The query parameters id contain the operation's
+// ID.
 func (o Operation) Cancel(ctx context.Context, id url.Values) error {
 	return o.Remote.Exchange(ctx, http.MethodPost, o.Remote.ScopedPath("/operations/kill"), id, nil, nil)
 }

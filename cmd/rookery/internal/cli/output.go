@@ -42,7 +42,8 @@ func ShowObject(cmd *cobra.Command, object any) error {
 
 type property struct{ Property, Value string }
 
-// propertiesOf returns the properties of an object, and those of objects in it with their paths.
+// flattenProperties returns the properties of an object, each named by path followed by its own
+// name. Nested objects and arrays of objects are expanded into names such as "A.B" and "A[0].B".
 func propertiesOf(path string, object json.RawMessage) ([]property, error) {
 	r, err := ParseRow(object)
 	if err != nil {
@@ -102,7 +103,7 @@ func PageSize(cmd *cobra.Command) string {
 }
 
 // ApplyLimit truncates list to --limit and prints a note if it did. For an empty list, it prints
-// the note none.
+// emptyNote.
 func ApplyLimit[T any](cmd *cobra.Command, list []T, none string) []T {
 	limit, _ := cmd.Flags().GetUint32("limit")
 	if int64(len(list)) <= int64(limit) {
@@ -112,7 +113,7 @@ func ApplyLimit[T any](cmd *cobra.Command, list []T, none string) []T {
 	return list[:limit]
 }
 
-// NoteIfEmpty prints the note none if list is empty, and returns list.
+// NoteIfEmpty prints emptyNote if list is empty, and returns list.
 func NoteIfEmpty[T any](cmd *cobra.Command, list []T, none string) []T {
 	if len(list) == 0 {
 		Notef(cmd, "%s", none)
@@ -146,6 +147,8 @@ func Show(cmd *cobra.Command, rows []any) error { return showWith(cmd, rows, "ta
 // ShowFull is like [Show], but does not truncate values. Use it for rows that contain messages.
 func ShowFull(cmd *cobra.Command, rows []any) error { return showWith(cmd, rows, FullTable) }
 
+// showRows prints rows in the format that --output selects. If that is a table, it uses
+// tableFormat, which is "table" or [FullTable].
 func showWith(cmd *cobra.Command, rows []any, table string) error {
 	form, err := cmd.Flags().GetString("output")
 	if err != nil {

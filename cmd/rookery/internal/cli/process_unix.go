@@ -29,7 +29,7 @@ func HasNoReader(f *os.File) (closed bool) {
 	if err != nil {
 		return false
 	}
-	_ = conn.Control(func(fd uintptr) { // an error shows at the next write
+	_ = conn.Control(func(fd uintptr) { // The next write reports any error.
 		polled := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}
 		_, err := unix.Poll(polled, 0)
 		closed = err == nil && polled[0].Revents&(unix.POLLERR|unix.POLLHUP) != 0

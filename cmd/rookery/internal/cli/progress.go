@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// How often progress is shown: a bar as often as the eye follows, a line as often as a log bears.
+// These constants set how often progress is shown, and the width of the bar in characters. A bar is
+// redrawn often enough to look smooth; lines are printed rarely enough not to flood a log.
 const (
 	barEvery  = 100 * time.Millisecond
 	lineEvery = 5 * time.Second
@@ -33,7 +34,7 @@ func NewProgress(w io.Writer, name string, now func() time.Time) *Progress {
 	if IsTerminal(w) {
 		p.bar, p.every = true, barEvery
 	}
-	p.next = now().Add(p.every) // quick work needs no progress
+	p.next = now().Add(p.every) // Delay the first update, so that short work shows no progress.
 	return p
 }
 

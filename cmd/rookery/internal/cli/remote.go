@@ -14,7 +14,7 @@ import (
 // Remote is a running server, or one of its databases, reached through the HTTP API. Name is the
 // name of the database, and is empty for a server.
 type Remote struct {
-	BaseURL string // http://127.0.0.1:8080/databases/shop
+	BaseURL string // such as http://127.0.0.1:8080/databases/shop
 	Name    string
 }
 
@@ -38,8 +38,8 @@ func (d Remote) ReserveOperationID(ctx context.Context) (id string, err error) {
 	return next.ID.String(), err
 }
 
-// OperationError returns the error of a failed operation, or otherwise if the server does not
-// report one.
+// OperationError returns the error of a failed operation, or fallback if the server does not report
+// one.
 func (d Remote) OperationError(ctx context.Context, id string, otherwise error) error {
 	var state struct {
 		Status string
@@ -51,12 +51,12 @@ func (d Remote) OperationError(ctx context.Context, id string, otherwise error) 
 	return &RemoteError{Message: state.Result.Message}
 }
 
-// Get sends a GET request and decodes the response into into, which may be nil.
+// Get sends a GET request and decodes the response into result, which may be nil.
 func (d Remote) Get(ctx context.Context, path string, params url.Values, into any) error {
 	return d.Exchange(ctx, http.MethodGet, path, params, nil, into)
 }
 
-// Exchange sends body as JSON and decodes the response into into. Both may be nil.
+// Exchange sends body as JSON and decodes the response into result. Both may be nil.
 func (d Remote) Exchange(ctx context.Context, method, path string, params url.Values, body, into any) error {
 	var content io.Reader
 	contentType := ""
@@ -70,7 +70,7 @@ func (d Remote) Exchange(ctx context.Context, method, path string, params url.Va
 	return d.Upload(ctx, method, path, params, content, contentType, into)
 }
 
-// Upload sends content unchanged and decodes the response into into, which may be nil.
+// Upload sends content unchanged and decodes the response into result, which may be nil.
 func (d Remote) Upload(ctx context.Context, method, path string, params url.Values, content io.Reader, contentType string, into any) error {
 	resp, err := d.Send(ctx, method, path, params, content, contentType)
 	if err != nil {

@@ -16,10 +16,12 @@ import (
 
 // RemoteError is an error response from a server.
 type RemoteError struct {
-	Message    string
-	Type       string
-	Problem    string           `json:"type"` // of RFC 9457; without this field, it would end up in Type
-	Import     *transfer.Report // what an import did before it stopped
+	Message string
+	Type    string
+	// Problem is the problem type of RFC 9457. Without this field, encoding/json would decode the
+	// property "type" into Type.
+	Problem    string           `json:"type"`
+	Import     *transfer.Report // the progress that a failed import had made
 	StatusCode int
 }
 
@@ -49,10 +51,12 @@ func ReplaceNotFound(err error, format string, args ...any) error {
 	return err
 }
 
-// notRookery is the Type of a response that comes from another program.
+// foreignResponseType is the RemoteError.Type of a response that does not come from a Rookery
+// server.
 const notRookery = "foreign"
 
-// errorBytesMax is far more than the report of an import takes.
+// errorBytesMax bounds how much of an error response is read. It is far more than the report of an
+// import needs.
 const errorBytesMax = 16 << 20
 
 // Do sends req with the credentials of its context. It returns a [*RemoteError] unless the response
@@ -84,7 +88,8 @@ func Do(req *http.Request) (*http.Response, error) {
 	return nil, failed
 }
 
-// adviceFor returns what the command line can add to the message of a server.
+// hintFor returns command-line advice to append to the server's error message, or "" if there is
+// none.
 func adviceFor(ctx context.Context, server string, failed *RemoteError, missing string) string {
 	switch {
 	case missing != "":
@@ -105,7 +110,7 @@ func adviceFor(ctx context.Context, server string, failed *RemoteError, missing 
 // It suggests a similar name if the server has one.
 func MissingDatabaseHint(ctx context.Context, server, name string) string {
 	var all struct{ Databases []string }
-	_ = GetJSON(ctx, server+"/databases?namesOnly=true", &all) // advice without a name is still advice
+	_ = GetJSON(ctx, server+"/databases?namesOnly=true", &all) // The hint is useful even without a suggested name.
 	return fmt.Sprintf("%s\nList the databases with 'rookery database list %s', or create this one with 'rookery database create %[2]s/%s'.",
 		DidYouMean(name, all.Databases), server, url.PathEscape(name))
 }

@@ -16,7 +16,7 @@ import (
 // IDColumn is the name of the column that holds document IDs.
 const IDColumn = "id()"
 
-// cellRunesMax is how much of a value a table on a terminal shows.
+// cellRunesMax is the maximum length of a table cell, in runes. Longer values are truncated.
 const cellRunesMax = 40
 
 // FullTable is the output format of a table whose values are not truncated.
@@ -139,7 +139,7 @@ func printCSV(w io.Writer, rows []Row) error {
 		return nil
 	}
 	out := csv.NewWriter(w)
-	_ = out.Write(names) // errors stick, and Error returns them
+	_ = out.Write(names) // Write errors are sticky, and out.Error returns them below.
 	for _, r := range rows {
 		cells := make([]string, len(names))
 		for i, name := range names {
@@ -161,7 +161,8 @@ func printTable(w io.Writer, rows []Row, whole bool) error {
 	for _, r := range rows {
 		cells := make([]string, len(names))
 		for i, name := range names {
-			if cells[i] = OneLine(FormatCell(r.Cells[name])); name != IDColumn && !whole { // half an id is of no use
+			// A truncated ID would be useless.
+			if cells[i] = OneLine(FormatCell(r.Cells[name])); name != IDColumn && !whole {
 				cells[i] = Truncate(cells[i])
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// printSpreadsheet writes rows as the server's export for spreadsheets does.
+// printSpreadsheet writes rows as CSV in the same form as the server's spreadsheet export.
 func printSpreadsheet(w io.Writer, rows []json.RawMessage) error {
 	docs := make([]jsondoc.Doc, len(rows))
 	var seen dump.Columns

@@ -21,10 +21,11 @@ func TerminalSafe(w io.Writer) io.Writer {
 	return w
 }
 
-// escapingWriter writes control characters as JSON does, so JSON stays valid. Line breaks and tabs pass.
+// escapingWriter replaces control characters with JSON \u escapes, so that JSON output stays valid.
+// It passes newlines and tabs through unchanged.
 type escapingWriter struct {
 	w       io.Writer
-	partial []byte // the first bytes of a character
+	partial []byte // an incomplete UTF-8 sequence left from the previous write
 }
 
 func (e *escapingWriter) Write(p []byte) (int, error) {
@@ -62,7 +63,7 @@ func Confirm(cmd *cobra.Command, format string, args ...any) error {
 		return Usagef("nothing was changed: this would %s. Add --yes to confirm", what)
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "This will %s. Continue? [y/N] ", what)
-	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // no answer is a no
+	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // A read error without input counts as "no".
 	if line = strings.ToLower(strings.TrimSpace(line)); line != "y" && line != "yes" {
 		return errors.New("nothing was changed")
 	}

@@ -30,7 +30,7 @@ func (m *TimeFlag) String() string {
 	return m.UTC().Format("2006-01-02T15:04:05.0000000Z")
 }
 
-// MarshalJSON writes null if the time was not set.
+// MarshalJSON encodes the time in the format of the API, or as null if the flag is not set.
 func (m *TimeFlag) MarshalJSON() ([]byte, error) {
 	if m.IsZero() {
 		return []byte("null"), nil
@@ -64,7 +64,7 @@ func (d *DurationFlag) Set(text string) error {
 	return nil
 }
 
-// MarshalJSON writes a time span of the protocol, or null for none.
+// MarshalJSON encodes d as a time span of the API, or as null if d is 0.
 func (d DurationFlag) MarshalJSON() ([]byte, error) {
 	if d == 0 {
 		return []byte("null"), nil

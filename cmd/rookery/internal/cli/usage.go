@@ -15,13 +15,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
 
-// usageError reports a call that makes no sense.
+// usageError reports a mistake in the command line.
 type usageError struct{ text string }
 
 // Usagef returns an error for a mistake in the command line. The process exits with [ExitUsage].
 func Usagef(format string, args ...any) error { return &usageError{fmt.Sprintf(format, args...)} }
 
-// Kind implements the fault package's contract.
 func (e *usageError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *usageError) Error() string { return e.text }
@@ -30,19 +29,22 @@ func (e *usageError) Error() string { return e.text }
 // work.
 func IsUsageError(err error) bool { return fault.Of(err) == fault.Invalid }
 
-// groupMark is the annotation of a command that only holds others.
+// groupAnnotation marks a command that only holds subcommands.
 const groupMark = "group"
 
 // IsGroup reports whether cmd only holds subcommands. It is valid after [Finish].
 func IsGroup(cmd *cobra.Command) bool { return cmd.Annotations[groupMark] != "" }
 
-// withUsageChecks makes cmd and all below it find mistakes in a call before any work begins, and report them alike.
+// installUsageChecks makes cmd and all of its descendants validate the command line before any work
+// begins, and report mistakes in a uniform way.
 func withUsageChecks(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		withUsageChecks(sub)
 	}
 	cmd.SetFlagErrorFunc(explainFlag)
-	if !cmd.Runnable() { // Cobra would answer any word with the help, and with success
+	// For a command that is not runnable, Cobra would respond to any unknown word by printing the
+	// help and exiting with 0.
+	if !cmd.Runnable() {
 		annotate(cmd, groupMark, "true")
 		cmd.Args = refuseCommand
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
@@ -50,7 +52,8 @@ func withUsageChecks(cmd *cobra.Command) {
 	}
 	count, before := cmd.Args, cmd.PreRunE
 	cmd.Args = func(cmd *cobra.Command, args []string) error { return checkCall(cmd, count, args) }
-	cmd.PreRunE = func(cmd *cobra.Command, args []string) error { // RunE gets the same slice
+	// RunE receives the same args slice, so it sees the normalized URL.
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if err := spellOutAddress(cmd, args); err != nil || before == nil {
 			return err
 		}
@@ -58,7 +61,7 @@ func withUsageChecks(cmd *cobra.Command) {
 	}
 }
 
-// checkCall looks at the arguments and flags of a command that runs.
+// checkInvocation validates the arguments and flags of a runnable command.
 func checkCall(cmd *cobra.Command, count cobra.PositionalArgs, args []string) error {
 	if count != nil {
 		if err := count(cmd, args); err != nil {
@@ -76,7 +79,9 @@ func checkCall(cmd *cobra.Command, count cobra.PositionalArgs, args []string) er
 	return checkAddress(cmd, args)
 }
 
-// explainCount names the arguments that are missing, where Cobra only counts them. Others are not repeated: they may be secrets.
+// explainArgCount returns a better message for Cobra's error about the number of arguments: it
+// names the expected arguments instead of only counting them. It does not echo excess arguments,
+// because they may be secrets.
 func explainCount(cmd *cobra.Command, args []string, err error) string {
 	if IsUsageError(err) || !strings.Contains(err.Error(), "arg(s)") && !strings.HasPrefix(err.Error(), "unknown command") {
 		return err.Error()
@@ -105,7 +110,8 @@ func UsageErrorWithHelp(cmd *cobra.Command, text string) error {
 	return Usagef("%s\nusage: %s\nRun '%s --help' for examples.", text, cmd.UseLine(), cmd.CommandPath())
 }
 
-// refuseCommand is for the words after a group: none of them was one of its commands.
+// rejectUnknownCommand validates the arguments of a group. Any argument is an error, because it did
+// not match a subcommand.
 func refuseCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -117,12 +123,15 @@ func refuseCommand(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// firstWordError reports that the program has no such command. It is the one mistake that ends with 1: test/released holds that code as a promise.
+// unknownRootCommandError reports an unknown top-level command. It is the only usage error that
+// exits with 1, because test/released checks that exit code as a compatibility promise.
 type firstWordError struct{ error }
 
-// ExitCode is what the process ends with.
+// ExitCode returns the exit code of the process.
 func (firstWordError) ExitCode() int { return ExitFailure }
 
+// unknownCommandMessage returns the message for a word that is not a subcommand of cmd, with a
+// suggestion if there is one.
 func unknownCommand(cmd *cobra.Command, word string) string {
 	var names []string
 	for _, sub := range cmd.Commands() {
@@ -148,14 +157,18 @@ func DidYouMean(word string, names []string) string {
 	return ""
 }
 
-// editsMax is how far a name may be from a misspelled one.
+// editDistanceMax is the maximum edit distance between a misspelled word and a suggested name.
 const editsMax = 2
 
-// addressFlags are how other programs are told where the server is.
+// addressFlags are the flags with which other programs take the address of a server or database.
+// Users who try one of them get a hint.
 var addressFlags = []string{"url", "server", "host", "port", "database", "db"}
 
+// explainFlagError turns an error from flag parsing into a usage error with a hint.
 func explainFlag(cmd *cobra.Command, err error) error {
-	if words := cmd.Flags().Args(); IsGroup(cmd) && len(words) > 0 { // the flag may be right for the command that was meant
+	// Report the unknown command instead: the flag may be valid for the command that the user
+	// meant.
+	if words := cmd.Flags().Args(); IsGroup(cmd) && len(words) > 0 {
 		return refuseCommand(cmd, words)
 	}
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
@@ -178,7 +191,8 @@ func explainFlag(cmd *cobra.Command, err error) error {
 	return UsageErrorWithHelp(cmd, err.Error()+DidYouMean("--"+name, names))
 }
 
-// plainFlagError says what a flag takes, where the error is that of a Go function.
+// flagValueMessage returns the message for a flag error. For an invalid value, it states what the
+// flag expects instead of showing the error of a Go function such as strconv.ParseInt.
 func plainFlagError(err error) string {
 	invalid, ok := errors.AsType[*pflag.InvalidValueError](err)
 	if !ok {

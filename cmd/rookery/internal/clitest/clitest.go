@@ -75,7 +75,8 @@ func StartSample(t *testing.T) string {
 		}
 	}
 	put("/admin/databases?name=shop", `{"DatabaseName":"shop"}`)
-	for i, body := range []string{ // in this order, which subscriptions show
+	// The order matters: subscriptions deliver the documents in the order of these writes.
+	for i, body := range []string{
 		`{"Name":"Ash","Weight":1.5,"Seen":["Bern"]`,
 		`{"Name":"Birch, the younger","Weight":2`,
 		`{"Name":"Cedar","Weight":null`,

@@ -80,13 +80,13 @@ func getExchangeValue(cmd *cobra.Command, d cli.Remote, key string) (*exchangeVa
 func putExchangeValue(cmd *cobra.Command, db cli.Remote, args []string) (err error) {
 	v := new(exchangeValue)
 	index, _ := cmd.Flags().GetUint64("index")
-	if index != 0 { // its metadata stays, with the time at which it expires
+	if index != 0 { // Load the current value to preserve its metadata, including its expiration time.
 		if v, err = getExchangeValue(cmd, db, args[0]); err != nil {
 			return err
 		}
 	}
 	if v.Value.Object = json.RawMessage(args[1]); !json.Valid(v.Value.Object) {
-		v.Value.Object, _ = json.Marshal(args[1]) // a string always is JSON
+		v.Value.Object, _ = json.Marshal(args[1]) // Marshaling a string cannot fail.
 	}
 	var got exchangeValue
 	if err := db.Exchange(cmd.Context(), http.MethodPut, "/cmpxchg", cli.Params("key", args[0], "index", fmt.Sprint(index)), v.Value, &got); err != nil {

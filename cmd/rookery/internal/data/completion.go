@@ -13,15 +13,16 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
-// vocabulary is what the shell can complete.
+// completer provides tab completion in the shell. It caches the names of collections, indexes and
+// fields.
 type vocabulary struct {
 	db          cli.Remote
 	collections []string
 	indexes     []string
-	fields      map[string][]string // of a collection
+	fields      map[string][]string // cached field paths, keyed by the lower-case "from" clause
 }
 
-// keywords and functions are the words of RQL that stand where a word may begin.
+// keywords and functions are the RQL words that are offered as completions.
 var (
 	keywords = []string{
 		"all in", "and", "asc", "as alphaNumeric", "as double", "as long", "as string", "between", "declare function", "desc", "distinct", "false", "filter", "from",
@@ -36,7 +37,7 @@ var (
 
 func (v *vocabulary) load(ctx context.Context) error { return v.read(ctx, v.db) }
 
-// read asks for the names of collections and indexes.
+// loadFrom fetches the names of the collections and indexes of db.
 func (v *vocabulary) read(ctx context.Context, db cli.Remote) error {
 	collections, err := collectionNames(ctx, db)
 	if err != nil {
@@ -59,10 +60,12 @@ var (
 	behindFrom   = regexp.MustCompile(`(?i)\bfrom\s+['"]?$`)
 	aliasOf      = regexp.MustCompile(`(?i)\bfrom\s+(?:index\s+)?(?:'[^']+'|"[^"]+"|[\w@]+)\s+(?:as\s+)?(\w+)`)
 	behindSchema = regexp.MustCompile(`(?i)^\s*\.schema\s+$`)
-	indexName    = regexp.MustCompile(`(?i)\bfrom\s+index\s+(['"][^'"]*)?$`) // that is being written, with its quote
+	// captures the partly typed name with its opening quote
+	indexName = regexp.MustCompile(`(?i)\bfrom\s+index\s+(['"][^'"]*)?$`)
 )
 
-// complete returns what may stand in place of word, the last one of text: fields, then keywords, then functions. Letters' case does not count.
+// complete returns the last word of text and the candidates that can replace it: fields first, then
+// keywords, then functions. Matching is case-insensitive.
 func (v *vocabulary) complete(ctx context.Context, text string) (word string, all []string) {
 	word = wordBehind.FindString(text)
 	switch m := indexName.FindStringSubmatch(text); {
@@ -89,7 +92,8 @@ func (v *vocabulary) complete(ctx context.Context, text string) (word string, al
 	return word, slices.DeleteFunc(all, func(s string) bool { return !strings.HasPrefix(strings.ToLower(s), strings.ToLower(word)) })
 }
 
-// fieldsOf returns what a query can look at: the fields of its collection or its index. What cannot be asked has none: the user was about to ask something else.
+// fieldsOf returns the fields of the collection or index that the query in text reads from. It
+// returns nil if they cannot be fetched: an error would only disturb a user who is typing a query.
 func (v *vocabulary) fieldsOf(ctx context.Context, text string) []string {
 	from, read := "from index ", v.indexFields
 	m := indexOf.FindStringSubmatch(text)
@@ -105,7 +109,7 @@ func (v *vocabulary) fieldsOf(ctx context.Context, text string) []string {
 		return known
 	}
 	paths := slices.DeleteFunc(read(ctx, name), func(path string) bool { return strings.ContainsFunc(path, cli.IsControl) })
-	if len(paths) == 0 { // it may have some the next time
+	if len(paths) == 0 { // Do not cache an empty result: there may be fields next time.
 		return nil
 	}
 	slices.Sort(paths)
@@ -113,7 +117,7 @@ func (v *vocabulary) fieldsOf(ctx context.Context, text string) []string {
 	return v.fields[key]
 }
 
-// collectionFields returns the paths in a sample of the documents.
+// collectionFields returns the field paths that occur in a sample of the collection's documents.
 func (v *vocabulary) collectionFields(ctx context.Context, name string) (paths []string) {
 	if strings.EqualFold(name, "@all_docs") {
 		name = ""

@@ -45,7 +45,7 @@ func newDocumentCommand() *cobra.Command {
 	return cmd
 }
 
-// metadata is what the server knows of a document or a revision.
+// metadata is the @metadata property of a document or a revision.
 type metadata struct {
 	ID           string `json:"@id"`
 	Collection   string `json:"@collection"`
@@ -59,11 +59,13 @@ type metadata struct {
 	} `json:"@attachments"`
 }
 
+// metadataEnvelope decodes only the metadata of a document.
 type documentHead struct {
 	Metadata metadata `json:"@metadata"`
 }
 
-// loadDocuments returns one document for each ID. A missing one is an error.
+// loadDocuments returns one document for each ID. It returns an error if any of them does not
+// exist.
 func loadDocuments(cmd *cobra.Command, d cli.Remote, ids []string, params url.Values) ([]json.RawMessage, error) {
 	var got struct{ Results []json.RawMessage }
 	if err := d.Exchange(cmd.Context(), http.MethodPost, "/docs", params, map[string]any{"Ids": ids}, &got); err != nil {
@@ -77,7 +79,8 @@ func loadDocuments(cmd *cobra.Command, d cli.Remote, ids []string, params url.Va
 	return got.Results, nil
 }
 
-// loadDocumentHead returns the metadata of a document. Many routes take a misspelled ID for a document without anything.
+// loadMetadata returns the metadata of a document. Commands also use it as an existence check,
+// because many routes return an empty result for a misspelled ID.
 func loadDocumentHead(cmd *cobra.Command, d cli.Remote, id string) (metadata, error) {
 	var head documentHead
 	found, err := loadDocuments(cmd, d, []string{id}, cli.Params("metadataOnly", "true"))
@@ -153,7 +156,7 @@ func newDocumentPutCommand() *cobra.Command {
 		}
 		var expected *string
 		if isNew || cmd.Flags().Changed("if-match") {
-			expected = &ifMatch // the empty change vector is that of no document
+			expected = &ifMatch // An empty change vector requires that the document does not exist.
 		}
 		id, err := storeDocument(cmd, db, args[0], doc, expected)
 		return cli.PrintIfOK(cmd, err, "Document %q saved.", id)
@@ -167,7 +170,8 @@ func newDocumentPutCommand() *cobra.Command {
 ID that ends with / or |. For many documents, use "rookery import".`))
 }
 
-// storeDocument saves a document, and returns its complete ID. expected may be nil.
+// storeDocument saves a document, and returns its ID as completed by the server. If expected is not
+// nil, the document must have that change vector.
 func storeDocument(cmd *cobra.Command, d cli.Remote, id string, doc json.RawMessage, expected *string) (string, error) {
 	var got struct{ Results []metadata }
 	put := cli.Object{"Type": "PUT", "Id": id, "ChangeVector": expected, "Document": doc}
@@ -177,7 +181,8 @@ func storeDocument(cmd *cobra.Command, d cli.Remote, id string, doc json.RawMess
 	return got.Results[0].ID, nil
 }
 
-// inCollection returns a document with a collection in its metadata. Its fields keep their order and their digits.
+// setCollection returns doc with collection in its metadata. It preserves the order of fields and
+// the exact text of numbers.
 func inCollection(doc json.RawMessage, collection string) (json.RawMessage, error) {
 	if collection == "" {
 		return doc, nil
@@ -202,7 +207,7 @@ func inCollection(doc json.RawMessage, collection string) (json.RawMessage, erro
 			fmt.Fprintf(out, "%s:%s,", quoted, value)
 		}
 	}
-	text, _ := json.Marshal(meta) // it came from JSON
+	text, _ := json.Marshal(meta) // This cannot fail, because meta was decoded from JSON.
 	fmt.Fprintf(out, `"@metadata":%s}`, text)
 	return out.Bytes(), err
 }

@@ -40,7 +40,8 @@ func newConflictCommand() *cobra.Command {
 	return cmd
 }
 
-// conflictingVersion has no Doc if it is a delete.
+// conflictingVersion is one version of a document in conflict. Doc is nil if the version is a
+// deletion.
 type conflictingVersion struct {
 	ID           string `json:"Id"`
 	Collection   string
@@ -105,7 +106,8 @@ func newResolveCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/bulk_docs", cmd)
 }
 
-// readMerge reads a document, which stays in the collection of the versions unless it names one.
+// readMergedDocument reads the merged document from file. Unless the document names a collection,
+// it gets the collection of the conflicting versions.
 func readMerge(cmd *cobra.Command, file string, versions []conflictingVersion) (*json.RawMessage, error) {
 	doc, err := cli.ReadJSON(cmd, file)
 	if err != nil {

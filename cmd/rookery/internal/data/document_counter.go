@@ -54,7 +54,8 @@ func getCounters(cmd *cobra.Command, d cli.Remote, id string) ([]remoteCounter, 
 	return got.Counters, err
 }
 
-// changeCounter returns the value that the counter has afterwards.
+// changeCounter applies an operation to a counter of a document, and returns the counter's new
+// value.
 func changeCounter(cmd *cobra.Command, d cli.Remote, id string, operation cli.Object) (int64, error) {
 	var got struct{ Counters []remoteCounter }
 	body := cli.Object{"Documents": []cli.Object{{"DocumentId": id, "Operations": []cli.Object{operation}}}}

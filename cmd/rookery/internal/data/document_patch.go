@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// withParameters gives a command the flag -p, whose values parameters returns.
+// withParameters adds the flag --param (-p) to cmd. Use parseParameters to read its values.
 func withParameters(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringArrayP("param", "p", nil, "parameter as `name=value`; the value is JSON or a plain string; can be repeated")
 	return cmd
@@ -30,7 +30,7 @@ func parameters(cmd *cobra.Command) (map[string]json.RawMessage, error) {
 	return a.params, nil
 }
 
-// patched is the result of a patch of one document.
+// patchResult is the response to a patch of one document.
 type patched struct {
 	Status           string
 	ModifiedDocument json.RawMessage
@@ -75,7 +75,7 @@ func newDocumentPatchCommand() *cobra.Command {
 See docs/patching.md.`))
 }
 
-// byQuery is a change of all documents that a query finds.
+// byQueryFlags holds the flags that patch-by-query and delete-by-query share.
 type byQuery struct {
 	dryRun, noWait, allowStale bool
 	rate                       uint32
@@ -101,7 +101,8 @@ func (b *byQuery) command(use, short, dryRun string, do func(cmd *cobra.Command,
 read QUERY from a file, or "-" for standard input.`)
 }
 
-// run asks, and then starts the operation.
+// run asks the user to confirm the number of matching documents, unless --yes is set. It then
+// starts the operation, and waits for it unless --no-wait is set.
 func (b *byQuery) run(cmd *cobra.Command, o cli.Operation, count func() (int64, error), done string) error {
 	if yes, _ := cmd.Flags().GetBool("yes"); !yes {
 		n, err := count()

@@ -16,6 +16,7 @@ func TestDocument_IsStoredAsWritten(t *testing.T) {
 	f(0, `"A": 2`, "document patch", "owls/1", "this.A = args.n", "-p", "n=2", "--dry-run")
 	f(0, `"A": 1.50`, "document get", "owls/1")
 	f(0, "saved", "document attachment put", "owls/1", clitest.TempFile(t, "<html>"), "--name", "a.html")
-	f(0, "<html>", "document attachment get", "owls/1", "a.html") // not taken for the page of another server
+	// An HTML attachment must not be mistaken for a web page of another server.
+	f(0, "<html>", "document attachment get", "owls/1", "a.html")
 	f(0, "Showing the first 1", "document list", "--collection", "Herons", "--limit", "1")
 }

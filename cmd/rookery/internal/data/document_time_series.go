@@ -32,7 +32,7 @@ func newTimeSeriesCommand() *cobra.Command {
 	return cmd
 }
 
-// timeRange is the flags --from and --to. Both ends are included.
+// timeRange holds the flags --from and --to. Both bounds are inclusive.
 type timeRange struct{ From, To cli.TimeFlag }
 
 func (r *timeRange) register(cmd *cobra.Command) *cobra.Command {
@@ -52,7 +52,8 @@ func listTimeSeries(cmd *cobra.Command, db cli.Remote, args []string) error {
 	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, got.TimeSeries, "No time series. Create one with rookery document time-series append."))
 }
 
-// getTimeSeriesEntries returns a page of a range, and how many entries the range has.
+// getTimeSeriesEntries returns the first page of the entries in r, and the total number of entries
+// in r.
 func getTimeSeriesEntries(cmd *cobra.Command, d cli.Remote, id, name string, r *timeRange, pageSize string) ([]json.RawMessage, int64, error) {
 	var got struct {
 		Entries      []json.RawMessage

@@ -62,7 +62,8 @@ or Google Sheets: codes keep their leading zeros, and no text runs as a formula.
 	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/smuggler/export", cmd)
 }
 
-// formOf tells form and compression by the name of a file; empty when it says nothing.
+// formatFromFileName derives the format and the compression from the extensions of a file name.
+// Each is empty if the name does not determine it.
 func formOf(name string) (format, compression string) {
 	name = strings.ToLower(name)
 	for ending, c := range map[string]string{".gz": "gzip", ".zst": "zstd"} {
@@ -122,7 +123,8 @@ func exportTo(cmd *cobra.Command, db cli.Remote, name string, flags *exportFlags
 	return err
 }
 
-// export copies what the node answers. An answer that breaks off has its reason in the state of the operation.
+// export requests an export and copies the response to w. If the response ends early, export gets
+// the cause from the state of the operation.
 func export(cmd *cobra.Command, db cli.Remote, params url.Values, options []byte, w io.Writer) error {
 	ctx := cmd.Context()
 	id, err := db.ReserveOperationID(ctx)
@@ -139,7 +141,8 @@ func export(cmd *cobra.Command, db cli.Remote, params url.Values, options []byte
 		return db.OperationError(ctx, id, err)
 	}
 	var state struct{ Result struct{ Notes []string } }
-	if db.Get(ctx, "/operations/state", url.Values{"id": {id}}, &state) == nil { // the file is whole even if this fails
+	// The file is complete even if this request fails.
+	if db.Get(ctx, "/operations/state", url.Values{"id": {id}}, &state) == nil {
 		for _, note := range state.Result.Notes {
 			fmt.Fprintln(cli.TerminalSafe(cmd.ErrOrStderr()), note)
 		}

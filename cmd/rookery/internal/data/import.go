@@ -22,14 +22,15 @@ import (
 // importFlags are the flags of rookery import.
 type importFlags struct {
 	transferFlags
-	texts                      map[string]*string   // by the name of their parameter
-	lists                      map[string]*[]string // the same, for those that can be repeated
+	texts                      map[string]*string   // values of importParameters, by parameter name
+	lists                      map[string]*[]string // likewise, for repeatable flags
 	source, resume             string
 	errorsMax                  int
 	dryRun, newIDs, singlePass bool
 }
 
-// importParameters are the flags that go to the server as they are. Each is named like its parameter, in kebab case.
+// importParameters lists the flags that are passed to the server unchanged. The name of each flag
+// is the name of its query parameter in kebab case.
 var importParameters = []struct {
 	name, usage string
 	repeated    bool
@@ -96,7 +97,7 @@ with --source for the same effect.`,
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/smuggler/import", cmd)
 }
 
-// flagOfParameter makes date-order of dateOrder.
+// flagName returns the flag for a query parameter, such as "date-order" for "dateOrder".
 func flagOfParameter(name string) string {
 	if name == "maxErrors" {
 		return "errors"
@@ -111,18 +112,23 @@ func flagOfParameter(name string) string {
 	return string(flag)
 }
 
-// importFile is one file of the command line.
+// importFile is a file that is named on the command line.
 type importFile struct {
-	name   string // "-" for standard input
-	source string // empty with --new-ids
+	name string // "-" for standard input
+	// source is the name from which the server derives the IDs of rows that have none. It is empty
+	// with --new-ids.
+	source string
 	resume string
-	size   int64 // 0 unless it can be read twice
-	stream bool  // a pipe, whose name says nothing about its content
+	size   int64 // 0 unless the file can be read twice
+	stream bool  // a pipe, whose name does not identify its content
 
-	retyped []dump.Column // whose first rows suggest another type than the whole file
+	// retyped lists the CSV columns whose first rows suggest a different type than the whole file
+	// does.
+	retyped []dump.Column
 }
 
-// files looks at all files first, so that a misspelled name stops the command before anything is written.
+// files checks all named files and chooses their sources. It runs before the first import, so that
+// a misspelled name stops the command before anything is written.
 func (f *importFlags) files(names []string) ([]importFile, error) {
 	if f.source != "" && (f.newIDs || len(names) > 1) {
 		return nil, cli.Usagef("--source takes a single file, and cannot be combined with --new-ids")
@@ -150,7 +156,9 @@ func (f *importFlags) files(names []string) ([]importFile, error) {
 		case file.stream:
 			file.source = "stdin-" + strings.ToLower(rand.Text()[:10])
 		case slices.ContainsFunc(files[:i], func(other importFile) bool { return other.source == file.source }):
-			file.source = filepath.ToSlash(filepath.Clean(name)) // 2024/sales.csv and 2025/sales.csv may have equal rows
+			// Use the whole path, because 2024/sales.csv and 2025/sales.csv may have identical
+			// rows, which would get the same IDs.
+			file.source = filepath.ToSlash(filepath.Clean(name))
 		}
 		files[i] = file
 	}
@@ -158,7 +166,8 @@ func (f *importFlags) files(names []string) ([]importFile, error) {
 	return files, nil
 }
 
-// params returns the parameters for a file, and what the server will make of them.
+// params returns the query parameters for importing file, and the options that the server will
+// parse from them.
 func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOptions, error) {
 	params := url.Values{"maxErrors": {strconv.Itoa(f.errorsMax)}}
 	set := func(name, value string) {

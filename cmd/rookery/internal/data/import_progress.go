@@ -13,21 +13,26 @@ import (
 )
 
 const (
-	// importOutcomeWait is how long the server gets to finish its last transaction after an interruption.
+	// importOutcomeTimeout is how long the command waits for the server to finish its last
+	// transaction after an interruption.
 	importOutcomeWait = 5 * time.Second
-	// importSilentPollsMax is how often in a row the server may be unreachable while the upload stands still.
+	// importFailedPollsMax is the number of consecutive polls that find the server unreachable,
+	// while the upload makes no progress, after which the server is considered lost.
 	importSilentPollsMax = 4
 )
 
-// importWatch keeps the last report of a running import: if the server dies, nobody else can tell how far it came.
+// importWatcher polls a running import and keeps its latest report. If the server dies, that report
+// is the only record of how far the import got.
 type importWatch struct {
 	db   cli.Remote
 	id   url.Values
-	stop func() // ends the watching, and waits for it
+	stop func() // stops the polling goroutine and waits for it
 	last importReport
 }
 
-// watchImport calls lost if the server is gone: a request that waits for standard input would not notice.
+// watchImport starts polling the import with the given operation ID. It calls onServerLost if the
+// server becomes unreachable, which the upload request would not notice while it is blocked on
+// standard input.
 func watchImport(ctx context.Context, db cli.Remote, id string, file *progressReader, lost func(error)) *importWatch {
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
@@ -61,11 +66,13 @@ func (w *importWatch) poll(ctx context.Context) (ended bool, err error) {
 	return state.Status != "InProgress", nil
 }
 
-// outcome ends an import whose request has failed, after stop. Unless its report is final, more may have been written than it says.
+// cancelAndWait cancels an import whose request has failed, waits for it to end, and returns its
+// latest report. Call it after w.stop. If final is false, the server may have written more than the
+// report shows.
 func (w *importWatch) outcome(ctx context.Context) (last *importReport, final bool) {
 	ctx, cancel := context.WithTimeout(ctx, importOutcomeWait)
 	defer cancel()
-	_ = cli.Operation{Remote: w.db}.Cancel(ctx, w.id) // if the server is gone, so is the import
+	_ = cli.Operation{Remote: w.db}.Cancel(ctx, w.id) // Ignore the error: if the server is gone, so is the import.
 	for {
 		if ended, err := w.poll(ctx); ended || err != nil || !pause(ctx, cli.OperationPollMin) {
 			return &w.last, ended
@@ -73,7 +80,7 @@ func (w *importWatch) outcome(ctx context.Context) (last *importReport, final bo
 	}
 }
 
-// pause waits for a while; it is false when ctx has ended.
+// sleep waits for d. It returns false if ctx is canceled first.
 func pause(ctx context.Context, while time.Duration) bool {
 	select {
 	case <-time.After(while):
@@ -83,14 +90,14 @@ func pause(ctx context.Context, while time.Duration) bool {
 	}
 }
 
-// progressReader shows how much was read.
+// progressReader wraps a reader, and shows how much of it has been read.
 type progressReader struct {
 	from  io.Reader
 	total int64
 	done  atomic.Int64
 
-	mu       sync.Mutex    // guards progress: a request can end while its body is still being read
-	progress *cli.Progress // nil after end
+	mu       sync.Mutex    // mu guards progress, because a request can end while its body is still being read.
+	progress *cli.Progress // nil after end has been called
 }
 
 func (r *progressReader) Read(p []byte) (int, error) {
@@ -112,7 +119,7 @@ func (r *progressReader) end() {
 	}
 }
 
-// endProgress takes the bar of a file away, before a report is printed.
+// endProgress erases the progress bar of file, if it has one, so that a report can be printed.
 func endProgress(file io.Reader) {
 	if shown, ok := file.(*progressReader); ok {
 		shown.end()

@@ -16,17 +16,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// importReport is what a node tells of an import.
+// importReport is the server's report on an import.
 type importReport = transfer.Report
 
-// How much of a file a dry run shows.
+// These limits bound how much of a file a dry run shows.
 const (
 	previewRowsMax     = 10
-	previewWidthMax    = 150 // characters; further fields are only counted
+	previewWidthMax    = 150 // in characters; fields that do not fit are only counted
 	previewProblemsMax = 20
 )
 
-// tellImport tells people what an import did. Warnings come last, where they are seen.
+// printImportReport prints the outcome of an import. Warnings come last, so that the user notices
+// them.
 func tellImport(w io.Writer, file importFile, r *importReport) {
 	for _, c := range file.retyped {
 		fmt.Fprintf(w, "%s: column %q: has the type %s, because %s\n", file.name, c.Header, c.Suggested, retypedReason(c))
@@ -78,7 +79,8 @@ func tellCounts(w io.Writer, r *importReport, written string) {
 	}
 }
 
-// optionWords are how the server's messages, which the Studio shows too, name the options.
+// optionPhrases maps the phrases with which the server's messages refer to import options to the
+// corresponding flags. The messages do not name flags, because the Studio shows them too.
 var optionWords = []struct{ words, flag string }{
 	{"set a collection", "--collection"},
 	{"the ID field", "--id"},
@@ -96,7 +98,7 @@ var optionWords = []struct{ words, flag string }{
 	{"set the origin", "--from"},
 }
 
-// withFlags adds the flags to a message that speaks of options.
+// appendFlagHints appends to message the flags for the options that it mentions.
 func withFlags(message string) string {
 	var flags []string
 	for _, o := range optionWords {
@@ -112,7 +114,7 @@ func withFlags(message string) string {
 
 var formatTitles = map[string]string{"dump": "dump", "lines": "JSON Lines", "array": "JSON array", "document": "one JSON document", "csv": "CSV"}
 
-// tellDryRun shows how a file would be imported, and which flag changes what.
+// printDryRun prints how a file would be imported, and the flag that changes each setting.
 func tellDryRun(w io.Writer, file importFile, r *importReport) {
 	fmt.Fprintf(w, "Dry run of %s. Nothing is written.\n\n", file.name)
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -144,7 +146,9 @@ func tellDryRun(w io.Writer, file importFile, r *importReport) {
 		}
 		fmt.Fprintln(table, "Change a column with --column HEADER=TYPE (text, number, boolean, date, json, array, mixed, skip) or --rename HEADER=NAME.")
 	}
-	_ = table.Flush() // like the other lines: a closed output is noticed by whoever closed it
+	// Ignore write errors, as for the other lines: if the output is closed, its reader closed it
+	// and already knows.
+	_ = table.Flush()
 	tellPreview(w, r)
 	fmt.Fprintln(w)
 	for _, note := range r.Notes {
@@ -170,7 +174,8 @@ func tellDryRun(w io.Writer, file importFile, r *importReport) {
 	}
 }
 
-// tellPreview shows the first documents with as many fields as fit. Strings have their quotes, as types are what it is about.
+// printPreview prints the first documents, with as many fields as fit. Strings keep their quotes,
+// because the purpose of the preview is to show the types.
 func tellPreview(w io.Writer, r *importReport) {
 	var rows []cli.Row
 	for _, doc := range r.Preview[:min(len(r.Preview), previewRowsMax)] {

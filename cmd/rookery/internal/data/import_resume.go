@@ -16,9 +16,10 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// tellResume says how far an interrupted import came, and how to go on. Unless the report is final, the server may have written more.
+// printResumeHint prints how far an interrupted import got, and the command that resumes it. If
+// final is false, the server may have written more than last shows.
 func (r *importRun) tellResume(w io.Writer, file importFile, after []importFile, last *importReport, final bool) {
-	mark, _ := dump.ParseMark(cmp.Or(last.Mark, file.resume)) // without one, it starts over
+	mark, _ := dump.ParseMark(cmp.Or(last.Mark, file.resume)) // Without a marker, the import starts over.
 	if file.resume = ""; mark.Items > 0 {
 		file.resume = mark.String()
 	}
@@ -52,7 +53,8 @@ func (r *importRun) tellResume(w io.Writer, file importFile, after []importFile,
 	}
 }
 
-// resumeCommand is the command line that imports the rest of a file, and the files after it.
+// resumeCommand returns the command line that imports the rest of file, and then the remaining
+// files.
 func (r *importRun) resumeCommand(file importFile, after []importFile) string {
 	common := []string{os.Args[0], "import", r.address}
 	r.cmd.Flags().Visit(func(f *pflag.Flag) {
@@ -69,7 +71,7 @@ func (r *importRun) resumeCommand(file importFile, after []importFile) string {
 			common = append(common, "--"+f.Name)
 		}
 	})
-	// A source that is not the file's name needs a command of its own.
+	// The flag --source takes a single file. If any file needs it, each file gets its own command.
 	files := slices.Concat([]importFile{file}, after)
 	apart := slices.ContainsFunc(files, importFile.needsSource)
 	var lines []string
@@ -91,14 +93,17 @@ func (r *importRun) resumeCommand(file importFile, after []importFile) string {
 	return strings.Join(lines, " &&\n  ")
 }
 
+// needsSource reports whether resuming f requires --source, because its source cannot be derived
+// from its base name.
 func (f importFile) needsSource() bool {
 	return f.source != "" && (f.stream || f.source != filepath.Base(f.name))
 }
 
-// plainWord needs no quotes in any shell. zsh expands a word that begins with an equals sign.
+// shellSafeWord matches a word that needs no quoting in any shell. The word must not begin with an
+// equals sign, which zsh would expand.
 var plainWord = regexp.MustCompile(`^[\w./:+-][\w./:+=-]*$`)
 
-// shellLine joins words so that a shell takes them as they are.
+// shellJoin joins words into a command line, and quotes them so that a shell takes them literally.
 func shellLine(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {
@@ -109,7 +114,7 @@ func shellLine(words ...string) string {
 			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		case plainWord.MatchString(strings.ReplaceAll(word, `\`, "/")):
 			quoted[i] = word
-		default: // as PowerShell has it
+		default: // PowerShell quoting
 			quoted[i] = "'" + strings.ReplaceAll(word, "'", "''") + "'"
 		}
 	}

@@ -22,15 +22,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// importRun is one call of rookery import.
+// importRun holds the state of one invocation of "rookery import".
 type importRun struct {
 	cmd     *cobra.Command
 	db      cli.Remote
-	address string // of the database, as it was typed
+	address string // the URL of the database, for suggested commands
 	flags   *importFlags
 	options []byte
 }
 
+// importAll imports the named files in order, and stops at the first error. A dry run continues
+// with the next file, unless it was interrupted or the error is a usage error.
 func (r *importRun) all(names []string) error {
 	files, err := r.flags.files(names)
 	if err != nil {
@@ -41,7 +43,8 @@ func (r *importRun) all(names []string) error {
 	}
 	ctx, stop := signal.NotifyContext(r.cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	defer context.AfterFunc(ctx, stop)() // a second interrupt ends the command at once
+	// Restore default signal handling, so that a second interrupt kills the process.
+	defer context.AfterFunc(ctx, stop)()
 	var failed error
 	for i, file := range files {
 		if err := r.one(ctx, file, files[i+1:]); err != nil {
@@ -53,7 +56,9 @@ func (r *importRun) all(names []string) error {
 	return failed
 }
 
-// one imports a file. Those after it are for the command that resumes.
+// importOne imports a file. If the file can be read twice, a first pass determines the types of CSV
+// columns, unless --single-pass is set. The remaining files are only needed for the command that
+// resumes the import.
 func (r *importRun) one(ctx context.Context, file importFile, after []importFile) error {
 	params, o, err := r.flags.params(file)
 	if err != nil {
@@ -79,7 +84,7 @@ func (r *importRun) one(ctx context.Context, file importFile, after []importFile
 	})
 }
 
-// read gives a file to use, and shows how much of it was read.
+// withFile opens file and calls fn with a reader that shows its progress, labeled with verb.
 func (r *importRun) read(file importFile, verb string, use func(*progressReader) error) error {
 	content := r.cmd.InOrStdin()
 	if file.name != "-" {
@@ -95,6 +100,7 @@ func (r *importRun) read(file importFile, verb string, use func(*progressReader)
 	return use(shown)
 }
 
+// orInterrupted replaces a non-nil err with "interrupted" if ctx is canceled.
 func orInterrupted(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return errors.New("interrupted")
@@ -102,7 +108,8 @@ func orInterrupted(ctx context.Context, err error) error {
 	return err
 }
 
-// write imports a file, and tells what was written, however it ends.
+// write uploads a file and prints what was written, whether the import succeeds, fails or is
+// interrupted.
 func (r *importRun) write(ctx context.Context, file importFile, after []importFile, content *progressReader, params url.Values) error {
 	id, err := r.db.ReserveOperationID(ctx)
 	if err != nil {
@@ -126,13 +133,14 @@ func (r *importRun) write(ctx context.Context, file importFile, after []importFi
 	case answered && refusal.Import != nil:
 		tellImport(w, file, refusal.Import)
 		if refusal.StatusCode < http.StatusInternalServerError && refusal.Import.Mark == (dump.Mark{}).String() && refusal.Import.ProblemCount == 0 {
-			fmt.Fprintf(w, "%s: nothing was written\n", file.name) // and the same command would fail again
+			// Print no resume hint, because the same command would fail again.
+			fmt.Fprintf(w, "%s: nothing was written\n", file.name)
 		} else {
 			r.tellResume(w, file, after, refusal.Import, true)
 		}
 		return errors.New(withoutResumeAdvice(refusal.Message))
 	case answered && refusal.StatusCode < http.StatusInternalServerError:
-		return err // before anything was written
+		return err // The server rejected the request before it wrote anything.
 	}
 	err = orInterrupted(ctx, connectionFailure(err))
 	last, final := watch.outcome(r.cmd.Context())
@@ -143,7 +151,7 @@ func (r *importRun) write(ctx context.Context, file importFile, after []importFi
 	return err
 }
 
-// connectionFailure leaves out the URL of the request, with all its parameters.
+// simplifyConnectionError removes the URL of the request, with its many parameters, from err.
 func connectionFailure(err error) error {
 	if failed, ok := errors.AsType[*os.PathError](err); ok {
 		return failed
@@ -154,7 +162,8 @@ func connectionFailure(err error) error {
 	return err
 }
 
-// withoutResumeAdvice cuts off what the server tells callers of the HTTP API.
+// withoutResumeAdvice removes the server's advice on resuming from message. That advice is meant
+// for callers of the HTTP API.
 func withoutResumeAdvice(message string) string {
 	message, _, _ = strings.Cut(message, transfer.ResumeAdvice)
 	return cli.OneLine(message)
@@ -171,7 +180,8 @@ func (r *importRun) createCommand() string {
 
 // dryRun shows what an import of the file would do.
 func (r *importRun) dryRun(ctx context.Context, file importFile, content io.Reader, params url.Values) error {
-	// A server that does not know the parameter would import the file, so it is asked with no documents first.
+	// A server that does not know the parameter dryRun would import the file, so probe it with an
+	// empty array first.
 	report, err := r.send(ctx, strings.NewReader("[]"), url.Values{"dryRun": {"true"}})
 	switch {
 	case isMissingDatabase(err):
@@ -195,7 +205,7 @@ func (r *importRun) dryRun(ctx context.Context, file importFile, content io.Read
 	return connectionFailure(err)
 }
 
-// dryRunHere is a dry run for a database that does not exist yet.
+// dryRunLocally performs a dry run in this process, for a database that does not exist yet.
 func (r *importRun) dryRunHere(ctx context.Context, content io.Reader, params url.Values) (*importReport, error) {
 	o, err := importOptionsOf(params)
 	if err != nil {
@@ -213,18 +223,22 @@ func (r *importRun) dryRunHere(ctx context.Context, content io.Reader, params ur
 	report.Warnings = append(report.Warnings, warning)
 	endProgress(content)
 	if err != nil {
-		err = errors.New(err.Error()) // the file is at fault, not the call
+		// Drop the error's kind, so that it is not a usage error: the file is at fault, not the
+		// command line.
+		err = errors.New(err.Error())
 	}
 	return &report, err
 }
 
-// send sends a file as a form, while it is being read.
+// send streams file to the server as a multipart form, and returns the server's report.
 func (r *importRun) send(ctx context.Context, file io.Reader, params url.Values) (*importReport, error) {
 	defer endProgress(file)
 	body, w := io.Pipe()
-	defer context.AfterFunc(ctx, func() { w.CloseWithError(context.Cause(ctx)) })() // the request waits for its body, and standard input may be silent
+	// Close the pipe on cancellation. The request waits for its body, and a read from standard
+	// input may block indefinitely.
+	defer context.AfterFunc(ctx, func() { w.CloseWithError(context.Cause(ctx)) })()
 	form := multipart.NewWriter(w)
-	go func() { // ends when the request does, which closes its body
+	go func() { // This goroutine ends with the request, which closes body.
 		part, err := form.CreateFormField("importOptions")
 		if err == nil {
 			_, err = part.Write(r.options)
@@ -236,7 +250,9 @@ func (r *importRun) send(ctx context.Context, file io.Reader, params url.Values)
 			_, err = io.Copy(part, file)
 		}
 		if err == nil {
-			err = ctx.Err() // the interrupt has also ended the program that fed the pipe, in the middle of a row
+			// Do not complete the form after an interrupt, which also ends the program that feeds
+			// the pipe, possibly in the middle of a row.
+			err = ctx.Err()
 		}
 		if err == nil {
 			err = form.Close()

@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// queryFlags say how queries are asked and their answers shown.
+// queryFlags holds the flags that control how queries are run and how their results are printed.
 type queryFlags struct {
 	output  string
 	params  []string
@@ -77,14 +77,14 @@ func (f *queryFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.timings, "timings", false, "show how long each step took")
 }
 
-// asker asks one database, and shows answers in one way.
+// queryRunner runs queries against one database, and prints their results in the chosen format.
 type asker struct {
 	db       cli.Remote
 	flags    queryFlags
 	params   map[string]json.RawMessage
-	out      io.Writer // for rows
-	notes    io.Writer // for all else
-	terminal bool      // out is one
+	out      io.Writer // receives results
+	notes    io.Writer // receives all other output
+	terminal bool      // whether out is a terminal
 }
 
 func newAsker(cmd *cobra.Command, db cli.Remote, flags queryFlags) (*asker, error) {
@@ -102,7 +102,7 @@ func newAsker(cmd *cobra.Command, db cli.Remote, flags queryFlags) (*asker, erro
 	return a, nil
 }
 
-// setOutput chooses a form; "" is the usual one.
+// setOutput sets the output format. An empty format selects the default.
 func (a *asker) setOutput(form string) error {
 	form, err := cli.OutputFormat(form, a.terminal)
 	if err == nil {
@@ -111,7 +111,8 @@ func (a *asker) setOutput(form string) error {
 	return err
 }
 
-// setParam reads name=value. What is no JSON is a text, so that ids need no quotes.
+// setParam sets a query parameter from text of the form name=value. A value that is not valid JSON
+// is treated as a string, so that IDs need no quotes.
 func (a *asker) setParam(text string) error {
 	name, value, ok := strings.Cut(strings.TrimPrefix(text, "$"), "=")
 	if !ok || name == "" {
@@ -129,7 +130,7 @@ func (a *asker) setParam(text string) error {
 	return nil
 }
 
-// answer is what a node says to a query.
+// queryResponse is the server's response to a query.
 type answer struct {
 	Results      []json.RawMessage
 	Includes     map[string]json.RawMessage
@@ -141,19 +142,19 @@ type answer struct {
 	remarks
 }
 
-// remarks are what a node tells people about a query.
+// queryNotes holds the warnings and hints that the server returns with a query.
 type remarks struct {
 	Warnings []string
 	Hints    []struct{ Message string }
 }
 
-// timing is how long a step took, and the steps that it is made of.
+// timing is the duration of a query step, with the timings of its substeps.
 type timing struct {
 	DurationInMs float64
 	Timings      map[string]*timing
 }
 
-// ask sends a query and shows what comes back.
+// runQuery runs a query and prints its results.
 func (a *asker) ask(ctx context.Context, text string) error {
 	if strings.TrimSpace(text) == "" {
 		return cli.Usagef("the query is empty")
@@ -178,7 +179,8 @@ func (a *asker) ask(ctx context.Context, text string) error {
 	return nil
 }
 
-// withTimings adds the wish for timings. A text that is no query goes out as it is: the node says what is wrong with it.
+// withTimings adds "include timings()" to a query. If text does not parse, it is returned
+// unchanged, so that the server reports the error.
 func withTimings(text string) string {
 	q, err := rql.Parse(text)
 	if err != nil {
@@ -210,7 +212,7 @@ func (a *asker) conclude(got *answer) {
 	got.show(a.notes)
 }
 
-// post sends a query with its parameters, and gives a good answer to read.
+// post sends a query with its parameters, and calls read with the body of a successful response.
 func (a *asker) post(ctx context.Context, path string, params url.Values, text string, read func(io.Reader) error) error {
 	body := map[string]any{"Query": text, "QueryParameters": a.params}
 	if a.flags.wait > 0 {
@@ -228,7 +230,7 @@ func (a *asker) post(ctx context.Context, path string, params url.Values, text s
 	return read(resp.Body)
 }
 
-// stream writes rows as they come.
+// stream runs a streaming query, and prints each result as it arrives.
 func (a *asker) stream(ctx context.Context, text string) error {
 	return a.post(ctx, "/streams/queries", url.Values{"format": {"jsonl"}}, text, func(body io.Reader) error {
 		out := bufio.NewWriter(a.out)
@@ -256,14 +258,14 @@ func (a *asker) stream(ctx context.Context, text string) error {
 	})
 }
 
-// reason says why an index answers a query, or does not.
+// indexExplanation explains why an index can or cannot serve a query.
 type reason struct{ Index, Reason string }
 
-// explain tells which indexes could answer.
+// explain prints which indexes could serve a query, without running it.
 func (a *asker) explain(ctx context.Context, text string) error {
 	var got struct {
 		Results   []reason
-		IndexName string // what answers; empty: nothing yet
+		IndexName string // the index that would serve the query; empty if none exists yet
 	}
 	err := a.post(ctx, "/queries", url.Values{"debug": {"explain"}}, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) })
 	if err != nil {
@@ -281,7 +283,7 @@ func (a *asker) explain(ctx context.Context, text string) error {
 	return nil
 }
 
-// show writes the steps below each other, the longest first.
+// print writes t and its substeps as an indented tree, with the slowest substep first.
 func (t *timing) show(w io.Writer, name string, depth int) {
 	fmt.Fprintf(w, "%*s%-*s %8.2f ms\n", 2*depth, "", 24-2*depth, name, t.DurationInMs)
 	steps := make([]string, 0, len(t.Timings))

@@ -29,7 +29,8 @@ func TestQuery_WritesRowsInEachForm(t *testing.T) {
 	f("", heavy, "-p", "least=5", "-o", "csv")
 	f("\ufeff'@id,'@collection,Name\r\nherons/3,Herons,Cedar\r\n", "from Herons where Name = 'Cedar' select Name", "-o", "spreadsheet")
 	f("[]\n", heavy, "-p", "least=5", "-o", "json")
-	f("id(),Name\nherons/3,Cedar\n", "from Herons where Name = $name select Name", "-p", "$name=Cedar", "-o", "csv") // no JSON: a text
+	// A value that is not JSON is a string.
+	f("id(),Name\nherons/3,Cedar\n", "from Herons where Name = $name select Name", "-p", "$name=Cedar", "-o", "csv")
 	f("collection/Herons: the query needs no index: it reads the documents themselves\n", "from Herons", "--explain")
 	f("Auto/Herons/ByNameAndWeight: it does not index Seen\n", "from Herons where Seen = 'Bern'", "--explain")
 	out, notes, err := program.Run(t, heavy, "query", url, "-", "-p", "least=1")
@@ -96,7 +97,7 @@ func TestIsWhole(t *testing.T) {
 	f("from Orders \\", false)
 	f("from Orders // (", true)
 	f("from Orders // (\nselect {", false)
-	f("from Orders)", true) // wrong, but not for want of more
+	f("from Orders)", true) // This is invalid, but more input would not fix it.
 }
 
 func TestComplete(t *testing.T) {

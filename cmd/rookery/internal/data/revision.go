@@ -80,7 +80,8 @@ func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
 	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No deleted documents with revisions."))
 }
 
-// getRevision returns the one of a document that has a number or a change vector.
+// getRevision returns a revision of a document, and its metadata. The argument revision is a change
+// vector, or a number where 1 is the newest revision.
 func getRevision(cmd *cobra.Command, d cli.Remote, id, which string) (json.RawMessage, metadata, error) {
 	params := cli.Params("changeVector", which)
 	if n, err := strconv.ParseUint(which, 10, 31); err == nil && n > 0 {
@@ -171,7 +172,7 @@ func newRevertCommand() *cobra.Command {
 		return cli.PrintIfOK(cmd, err, "Documents reverted: %d.", result.RevertedDocuments)
 	})
 	cmd.Flags().Var(&at, "time", "the point in time, "+cli.TimeFlagHelp)
-	_ = cmd.MarkFlagRequired("time") // the flag is there
+	_ = cmd.MarkFlagRequired("time") // This cannot fail, because the flag exists.
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/revisions/revert",
 		withCollections(cmd, &collections))
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// schemaFlags say how collections are described.
+// schemaFlags holds the flags of "rookery schema".
 type schemaFlags struct {
 	sample int
 	json   bool
@@ -52,7 +52,7 @@ values. The figures come from a sample that is spread over the whole collection,
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/collections/schema", cmd)
 }
 
-// collectionSchema is what a node tells of a collection.
+// collectionSchema is the server's description of the fields of a collection.
 type collectionSchema struct {
 	Collection string
 	Documents  int64
@@ -71,7 +71,7 @@ func readSchema(ctx context.Context, db cli.Remote, collection string, sample in
 	return s, err
 }
 
-// collectionNames returns those of the collections that have documents, sorted.
+// collectionNames returns the sorted names of the collections that have documents.
 func collectionNames(ctx context.Context, db cli.Remote) ([]string, error) {
 	var stats struct{ Collections map[string]int64 }
 	err := db.Get(ctx, "/collections/stats", nil, &stats)
@@ -79,7 +79,7 @@ func collectionNames(ctx context.Context, db cli.Remote) ([]string, error) {
 	return slices.Sorted(maps.Keys(stats.Collections)), err
 }
 
-// showSchemas describes one collection, or all if its name is empty.
+// showSchemas prints the schema of one collection, or of all collections if collection is empty.
 func showSchemas(ctx context.Context, out, notes io.Writer, db cli.Remote, collection string, flags schemaFlags) error {
 	all, err := collectionNames(ctx, db)
 	if err != nil {
@@ -158,7 +158,8 @@ func (s *collectionSchema) print(out io.Writer) error {
 	return err
 }
 
-// share returns a percentage that is 100% only for all, and never 0%.
+// formatPercent formats part/total as a rounded percentage. It returns "100%" only if part equals
+// total, and never returns "0%".
 func share(some, all int) string {
 	switch percent := (200*some + all) / max(2*all, 1); {
 	case percent == 0:

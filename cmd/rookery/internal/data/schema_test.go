@@ -27,7 +27,8 @@ func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
 	f("", "", "--sample can be", "", "schema", db, "--sample=0")
 	f("Herons: 3 documents\n", "", "", ".schema Herons\n", "shell", db)
 	const hint = `hint: No document in Herons has the field "Weihgt". Did you mean "Weight"?`
-	f("Cedar", hint, "", "", "query", db, "from Herons order by Weihgt") // a stream
+	// The default format uses a streaming query.
+	f("Cedar", hint, "", "", "query", db, "from Herons order by Weihgt")
 	f("Cedar", hint, "", "", "query", db, "from Herons order by Weihgt", "-o", "table")
 	f("", `hint: The collection "Heron" has no documents. Did you mean "Herons"?`, "", "from Heron;\n", "shell", db)
 }

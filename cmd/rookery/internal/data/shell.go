@@ -49,16 +49,16 @@ If standard input is not a terminal, end each query with ";" at the end of a lin
 	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/queries", cmd)
 }
 
-// shell asks what somebody types.
+// shell is the query shell. It runs the queries and dot commands that it reads from standard input.
 type shell struct {
 	*asker
 	known vocabulary
 }
 
-// errQuit ends the shell.
+// errQuit is returned by the command .quit to end the shell.
 var errQuit = errors.New("quit")
 
-// talk reads from a terminal until its user has enough.
+// runInteractive reads and runs input from a terminal until the user quits.
 func (s *shell) talk(ctx context.Context) error {
 	s.known = vocabulary{db: s.db, fields: map[string][]string{}}
 	if err := s.known.load(ctx); err != nil {
@@ -70,7 +70,9 @@ func (s *shell) talk(ctx context.Context) error {
 	line.AcceptMultiline = func(text []rune) bool { return isWhole(string(text)) }
 	line.Completer = func(text []rune, cursor int) readline.Completions {
 		word, all := s.known.complete(ctx, string(text[:cursor]))
-		list := readline.CompleteValues(all...).NoSort() // fields come first; without NoSpace, which takes away the last letter when a space follows
+		// NoSort keeps the fields first. Do not use NoSpace: it removes the last letter when a
+		// space follows.
+		list := readline.CompleteValues(all...).NoSort()
 		list.PREFIX = word
 		return list
 	}
@@ -101,7 +103,8 @@ func (s *shell) talk(ctx context.Context) error {
 	}
 }
 
-// historyFile is where queries of earlier runs are kept, for their user alone.
+// historyFile returns the path of the file that stores the queries of earlier sessions. It creates
+// the file if needed, accessible only to the user.
 func historyFile() (string, error) {
 	dir, err := os.UserConfigDir()
 	if err != nil {
@@ -119,10 +122,10 @@ func historyFile() (string, error) {
 	return name, f.Close()
 }
 
-// runAll runs what a file or a pipe holds.
+// runScript runs the queries and commands from a file or a pipe, and stops at the first error.
 func (s *shell) runAll(ctx context.Context, in io.Reader) error {
 	lines := bufio.NewScanner(in)
-	lines.Buffer(nil, 4<<20) // the longest query that a node takes
+	lines.Buffer(nil, 4<<20) // the maximum query size that a server accepts
 	var text strings.Builder
 	for lines.Scan() {
 		line := strings.TrimRight(lines.Text(), " \t\r")
@@ -146,7 +149,7 @@ func (s *shell) runAll(ctx context.Context, in io.Reader) error {
 	return s.run(ctx, text.String())
 }
 
-// run answers one input: a query, or a command of the shell.
+// run runs one input, which is a query or a dot command.
 func (s *shell) run(ctx context.Context, text string) error {
 	text = strings.TrimSpace(strings.ReplaceAll(text, "\\\n", "\n"))
 	if text == "" || text == ";" {
@@ -159,7 +162,7 @@ func (s *shell) run(ctx context.Context, text string) error {
 	return s.ask(ctx, text)
 }
 
-// shellHelp lists the commands.
+// shellHelp lists the dot commands.
 const shellHelp = `.output FORMAT  set the output format: table, json, ndjson, csv or spreadsheet
 .param N=VALUE  set the parameter $N to a JSON value or a plain string
 .params         list parameters
@@ -212,7 +215,8 @@ func (s *shell) command(ctx context.Context, name, rest string) error {
 	return nil
 }
 
-// isWhole says whether text can be run: no bracket, quote or comment is open, and it does not end with a backslash.
+// isComplete reports whether text is ready to run: no bracket or quote is open outside of comments,
+// and text does not end with a backslash.
 func isWhole(text string) bool {
 	if strings.HasSuffix(text, "\\") {
 		return false
@@ -243,7 +247,7 @@ func isWhole(text string) bool {
 	return depth <= 0
 }
 
-// closingQuote returns where quote stands in text; -1 when it does not.
+// closingQuote returns the index of the first unescaped quote in text, or -1 if there is none.
 func closingQuote(text string, quote byte) int {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {

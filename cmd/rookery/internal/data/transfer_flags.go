@@ -16,7 +16,7 @@ func (f *transferFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.format, "format", "", "dump, lines or csv")
 }
 
-// transferFlags are what export and import have in common: the options of the protocol.
+// transferFlags holds the flags that export and import share.
 type transferFlags struct {
 	types       string
 	collections []string
@@ -24,7 +24,7 @@ type transferFlags struct {
 	format      string
 }
 
-// options returns them as the node reads them.
+// options returns the flags as the JSON options object that the export and import routes take.
 func (f *transferFlags) options() ([]byte, error) {
 	o := map[string]any{}
 	if f.types != "" {

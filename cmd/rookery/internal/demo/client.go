@@ -14,30 +14,31 @@ import (
 )
 
 const (
-	// demoWriteEvery is the pause between two writes of the demo's client.
+	// writeInterval is the interval between writes of the demo's client.
 	demoWriteEvery = 20 * time.Millisecond
-	// demoGap is the shortest wait for a node that the demo speaks of.
+	// slowWriteThreshold is the latency above which the demo reports a write as slow.
 	demoGap = 250 * time.Millisecond
-	// demoWriteTimeout is how long the client waits for a write until it counts as an error.
+	// writeTimeout is how long the client waits for a write before it counts as an error.
 	demoWriteTimeout = 10 * time.Second
 )
 
-// demoClient keeps count for the client that writes to the nodes of the demo, as an application would: it leaves all failover to the Go client.
+// demoClient collects statistics for the client that writes to the demo cluster. Like an
+// application, the demo leaves all failover to the Go client.
 type demoClient struct {
 	transport http.RoundTripper
-	tags      map[string]string // of the nodes, by URL
+	tags      map[string]string // node tags, by URL
 
-	mu       sync.Mutex // guards what follows
-	answered string     // the node that has taken a write last
+	mu       sync.Mutex // guards the fields below
+	answered string     // tag of the node that accepted the latest write request
 	tally    demoTally
 }
 
-// demoTally is how the client has fared.
+// clientStats summarizes the client's writes so far.
 type demoTally struct {
 	written, errors int
-	longest         time.Duration // wait for a write
-	node            string        // that took the last write
-	failing         bool          // the last write has failed
+	longest         time.Duration // the highest latency of a write
+	node            string        // tag of the node that accepted the last successful write
+	failing         bool          // whether the last write failed
 }
 
 func (t demoTally) String() string {
@@ -50,7 +51,7 @@ func (c *demoClient) now() demoTally {
 	return c.tally
 }
 
-// RoundTrip notes which node takes a write: the Go client does not tell.
+// RoundTrip records which node accepts a write, because the Go client does not expose that.
 func (c *demoClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := c.transport.RoundTrip(req)
 	if err == nil && resp.StatusCode < http.StatusMultipleChoices && strings.HasSuffix(req.URL.Path, "/bulk_docs") {
@@ -61,7 +62,8 @@ func (c *demoClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// note counts a write, and returns what there is to say of it.
+// recordWrite adds a write to the statistics. It returns a message for the user, or "" if there is
+// nothing to report.
 func (c *demoClient) note(waited time.Duration, err error) (news string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -93,12 +95,13 @@ func (d *clusterDemo) openStore(ctx context.Context) (*client.Store, error) {
 	return client.Open(ctx, client.Config{URLs: urls, Database: demoDatabase, HTTPClient: &http.Client{Transport: c}})
 }
 
-// heartbeat is what the client writes.
+// heartbeat is the document that the client writes.
 type heartbeat struct{ Number int }
 
-// write saves one document after another, until ctx ends. Then it closes store.
+// writeLoop saves one document per writeInterval until ctx is canceled. It then prints the
+// statistics and closes store.
 func (d *clusterDemo) write(ctx context.Context, store *client.Store) {
-	defer func() { _ = store.Close(ctx) }() // it has no IDs to return
+	defer func() { _ = store.Close(ctx) }() // The store has no unused IDs to return, so the error does not matter.
 	clock := time.NewTicker(demoWriteEvery)
 	defer clock.Stop()
 	for n := 1; ; n++ {

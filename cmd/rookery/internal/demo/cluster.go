@@ -27,11 +27,13 @@ import (
 )
 
 const (
-	// demoNodesMax is how many nodes vote at most.
+	// nodesMax is the maximum size of the demo cluster, which equals the maximum number of voters
+	// in a cluster.
 	demoNodesMax = 7
 )
 
-// demoTimes make the observer act within seconds, where a real cluster waits for minutes.
+// shortTimeouts are settings that make the observer act within seconds, where a real cluster waits
+// for minutes.
 var demoTimes = []string{
 	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=3",
 	"--Cluster.TimeBeforeMovingToRehabInSec=8", "--Cluster.TimeBeforeAddingReplicaInSec=15",
@@ -42,9 +44,9 @@ type demoNode struct {
 	tag     string
 	cfg     config.Config
 	url     string
-	running *launch.Node // nil: it was killed
+	running *launch.Node // nil if the node was killed
 	faults  *demoFaults
-	ballast int // documents with which its disk was filled
+	ballast int // number of documents that were written to fill its disk
 }
 
 // clusterDemo is a cluster of nodes in this process.
@@ -55,11 +57,12 @@ type clusterDemo struct {
 	links   transport.Switch
 	client  demoClient
 
-	mu    sync.Mutex // guards what follows, and running of the nodes
+	mu    sync.Mutex // guards nodes, and the field running of each node
 	nodes []*demoNode
 }
 
-// demoCluster starts some nodes that hold one database together, and does what standard input says.
+// runClusterDemo starts a cluster of n nodes with a replica of the sample database on each. Unless
+// once is set, it then runs the commands on standard input.
 func demoCluster(cmd *cobra.Command, address string, n int, once bool) error {
 	if n > demoNodesMax {
 		return cli.Usagef("--nodes can be 1 to %d", demoNodesMax)
@@ -86,9 +89,9 @@ func demoCluster(cmd *cobra.Command, address string, n int, once bool) error {
 	return errors.Join(err, d.stop())
 }
 
-// start starts the nodes one after the other, and lets them join.
+// start starts n nodes one after the other, and joins them into a cluster.
 func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) error {
-	var joining []string // settings with which a node joins by itself
+	var joining []string // settings with which a secured node joins by itself
 	base, err := url.Parse(address)
 	if err != nil {
 		return cli.Usagef("%q is no URL", address)
@@ -100,7 +103,9 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 			return err
 		}
 		if d.logs == nil {
-			d.logs = launch.NewLogs(io.Discard, cfg) // the cluster speaks of each node that it misses, which is what the demo is about
+			// Discard the log: the cluster warns about every unreachable node, and making nodes
+			// unreachable is the point of the demo.
+			d.logs = launch.NewLogs(io.Discard, cfg)
 		}
 		node := &demoNode{tag: tag, cfg: cfg, faults: newDemoFaults(d.links.From(tag))}
 		if err := d.run(node); err != nil {
@@ -124,7 +129,7 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 	return nil
 }
 
-// awaitJoined returns when a node has the state of the cluster that it joins.
+// waitUntilJoined waits until n has received the state of the cluster that it is joining.
 func awaitJoined(ctx context.Context, n *launch.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, n.Server.Config().Cluster.OperationTimeout)
 	defer cancel()
@@ -143,7 +148,8 @@ func awaitJoined(ctx context.Context, n *launch.Node) error {
 	}
 }
 
-// adminFile returns the administrator's certificate; empty if the demo is not secured.
+// adminCertFile returns the path of the administrator's certificate, or "" if the demo is not
+// secured.
 func (d *clusterDemo) adminFile() string {
 	if sec := d.nodes[0].running.Server.Security(); sec != nil {
 		return sec.File(security.AdminPFXFile)
@@ -151,7 +157,8 @@ func (d *clusterDemo) adminFile() string {
 	return ""
 }
 
-// fill puts the sample database on all nodes.
+// createDatabases creates the sample database on all nodes and, if there are enough nodes, the
+// database Sessions on two of them. It then prints how to reach the cluster.
 func (d *clusterDemo) fill(ctx context.Context, began time.Time) error {
 	first, n := d.nodes[0].url, len(d.nodes)
 	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
@@ -181,7 +188,7 @@ func (d *clusterDemo) fill(ctx context.Context, began time.Time) error {
 	return nil
 }
 
-// nextAddress is the address with the i-th port after its own.
+// nextAddress returns base with its port increased by i. Port 0 stays unchanged.
 func nextAddress(base *url.URL, i int) string {
 	port, err := net.LookupPort("tcp", base.Port())
 	if err != nil || port == 0 {
@@ -192,7 +199,7 @@ func nextAddress(base *url.URL, i int) string {
 	return u.String()
 }
 
-// run starts a node, for the first time or again.
+// startNode starts or restarts a node.
 func (d *clusterDemo) run(node *demoNode) error {
 	running, err := launch.Start(launch.Options{Config: node.cfg, Logs: d.logs, Version: d.version, Customize: node.faults.rig})
 	if err != nil {
@@ -200,7 +207,7 @@ func (d *clusterDemo) run(node *demoNode) error {
 	}
 	d.links.Name(running.Server.Cluster().NodeAddress(), node.tag)
 	node.running = running
-	if node.url == "" { // from now on it is there, whatever port was free
+	if node.url == "" { // On the first start, remember the port that was bound, so that restarts keep the same URL.
 		node.url = running.URL
 		u, err := url.Parse(running.URL)
 		if err != nil {
@@ -217,7 +224,7 @@ func (d *clusterDemo) stop() (err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, node := range d.nodes {
-		node.faults.end() // closing waits for the disk
+		node.faults.end() // Clear the faults first, because closing a node waits for its disk.
 	}
 	for _, node := range slices.Backward(d.nodes) {
 		if node.running != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
-// demoSession is a running demo, as its user sees it.
+// demoSession drives a running demo through its standard input and output.
 type demoSession struct {
 	t        *testing.T
 	commands io.Writer
@@ -22,7 +22,7 @@ type demoSession struct {
 	seen     []string
 }
 
-// startDemoCluster returns when the client of a demo with three nodes writes.
+// startDemoCluster starts a demo with three nodes, and returns once its client is writing.
 func startDemoCluster(t *testing.T, flags ...string) *demoSession {
 	t.Helper()
 	in, commands := io.Pipe()
@@ -31,7 +31,8 @@ func startDemoCluster(t *testing.T, flags ...string) *demoSession {
 	cmd.SetArgs(append(flags, "--nodes", "3", "--url", "http://127.0.0.1:0"))
 	cmd.SetIn(in)
 	cmd.SetOut(written)
-	s := &demoSession{t: t, commands: commands, lines: make(chan string, 1000)} // the demo must not wait for the test
+	// The buffer keeps the demo from blocking on the test.
+	s := &demoSession{t: t, commands: commands, lines: make(chan string, 1000)}
 	go func() {
 		if err := cmd.ExecuteContext(t.Context()); err != nil {
 			t.Error(err)
@@ -57,7 +58,7 @@ func startDemoCluster(t *testing.T, flags ...string) *demoSession {
 	return s
 }
 
-// await waits until a line has matched each of the patterns, in any order.
+// expect waits until each of the patterns has matched a line of output, in any order.
 func (s *demoSession) await(patterns ...string) {
 	s.t.Helper()
 	for stuck := time.After(time.Minute); len(patterns) > 0; {
@@ -74,7 +75,7 @@ func (s *demoSession) await(patterns ...string) {
 	}
 }
 
-// do types a command, and waits for what it leads to.
+// run enters a console command, and waits for output that matches the patterns.
 func (s *demoSession) do(command string, patterns ...string) {
 	s.t.Helper()
 	s.seen = append(s.seen, "> "+command)
@@ -84,7 +85,8 @@ func (s *demoSession) do(command string, patterns ...string) {
 	s.await(patterns...)
 }
 
-// A newcomer breaks the cluster of the demo: the client goes on, and each command says what came of it.
+// While a user injects faults into the demo cluster, the client keeps writing, and each command
+// reports its effect.
 func TestDemoCluster_SaysWhatHappens(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -107,14 +109,15 @@ func TestDemoCluster_SaysWhatHappens(t *testing.T) {
 			s.do("status", `the nodes have: A \d+, B \d+, C \d+`)
 			s.do("pause B", "node B is paused")
 			s.do("slow-disk C", "the disk of node C hangs")
-			s.do("quit", "^the client has written") // with all of that in the way
+			s.do("quit", "^the client has written") // Quitting works even with these faults in effect.
 		})
 	}
 	f("plain")
 	f("secured", "--secure")
 }
 
-// The guide shows what the demo says, but for the tags of nodes, numbers, and what it leaves out.
+// The demo's output matches the failover guide, except for node tags, numbers, and the parts that
+// the guide omits.
 func TestDemoCluster_FollowsTheGuide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits a minute for the observer")

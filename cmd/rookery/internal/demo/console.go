@@ -16,13 +16,17 @@ import (
 )
 
 const (
-	// demoReportAfter is when the demo shows what a command has led to: a new leader is elected in less.
+	// reportDelay is how long after a command the demo prints the state of the cluster. Electing a
+	// new leader takes less time than that.
 	demoReportAfter = 2 * time.Second
-	// demoBallastBytesMax and demoBallastBytesMin bound the batches that use up the space that a database has reserved on a full disk.
+	// ballastBatchBytesMax and ballastBatchBytesMin bound the size of the batches of filler
+	// documents ("ballast") that use up a database's preallocated space on a full disk.
 	demoBallastBytesMax, demoBallastBytesMin = 1 << 20, 64
-	// demoBallastDocumentBytes fits into a page, so that single free pages are used up, too.
+	// ballastDocumentBytes is small enough to fit into one page, so that single free pages are used
+	// up too.
 	demoBallastDocumentBytes = 7 << 10
-	// demoBallastMax bounds the number of such documents: files reserve some megabytes.
+	// ballastDocumentsMax bounds the number of ballast documents. Files preallocate only some
+	// megabytes.
 	demoBallastMax = 20_000
 )
 
@@ -40,7 +44,8 @@ const demoHelp = `Commands:
   quit          stop all nodes and delete their data
 Instead of a letter you can name the "leader", the "preferred" node that the client writes to, or the "owner" of the expiration task.`
 
-// obey does what each line of in says, while a client writes, until ctx or in ends.
+// runConsole runs each line of in as a command, while a client writes in the background. It returns
+// when ctx is canceled or the user quits.
 func (d *clusterDemo) obey(ctx context.Context, in io.Reader) error {
 	store, err := d.openStore(ctx)
 	if err != nil {
@@ -65,7 +70,7 @@ func (d *clusterDemo) obey(ctx context.Context, in io.Reader) error {
 			}
 		case line, ok := <-lines:
 			if !ok {
-				lines = nil // it runs on in the background
+				lines = nil // At the end of the input, keep running: the demo may be a background process.
 				continue
 			}
 			words := strings.Fields(strings.ReplaceAll(line, ">", " > "))
@@ -91,7 +96,8 @@ func (d *clusterDemo) obey(ctx context.Context, in io.Reader) error {
 	}
 }
 
-// readLines returns the lines of in. Its goroutine may outlast ctx: nothing interrupts a read from a terminal.
+// readLines returns a channel of the lines of in. Its goroutine may outlive ctx, because a read
+// from a terminal cannot be interrupted.
 func readLines(ctx context.Context, in io.Reader) <-chan string {
 	lines := make(chan string)
 	go func() {
@@ -107,7 +113,7 @@ func readLines(ctx context.Context, in io.Reader) <-chan string {
 	return lines
 }
 
-// do does what a command says.
+// runCommand runs a console command that injects or clears a fault.
 func (d *clusterDemo) do(ctx context.Context, command string, names []string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -145,7 +151,7 @@ func (d *clusterDemo) do(ctx context.Context, command string, names []string) er
 	return nil
 }
 
-// find returns the node with that tag or role.
+// findNode returns the node with the given tag or role. The caller must hold d.mu.
 func (d *clusterDemo) find(name string) (*demoNode, error) {
 	tag := name
 	switch name {
@@ -166,7 +172,8 @@ func (d *clusterDemo) find(name string) (*demoNode, error) {
 	return d.nodes[i], nil
 }
 
-// cut takes one node or two, with ">" before, between or after them for one direction.
+// cut partitions the network. The words name one or two nodes. A ">" before, between or after them
+// limits the partition to one direction.
 func (d *clusterDemo) cut(words []string) error {
 	usage := errors.New("cut needs one node or two different ones, such as: cut A B, or cut A > B for one direction")
 	arrow := slices.Index(words, ">")
@@ -213,7 +220,7 @@ func (d *clusterDemo) cut(words []string) error {
 func (d *clusterDemo) kill(node *demoNode) error {
 	running := node.running
 	node.running = nil
-	node.faults.end() // closing waits for the disk
+	node.faults.end() // Clear the faults first, because closing a node waits for its disk.
 	fmt.Fprintf(d.out, "node %s was killed\n", node.tag)
 	return running.Kill()
 }
@@ -229,7 +236,8 @@ func (d *clusterDemo) resume(nodes ...*demoNode) error {
 	return err
 }
 
-// fillDisk gives the files of a node no more space, and uses up what the client's database has reserved, or the audience would wait minutes for that.
+// fillDisk denies the files of a node any more space. It also uses up the preallocated space of the
+// client's database, which would otherwise take the client minutes.
 func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
 	if paused, hangs, _ := node.faults.now(); paused || hangs {
 		return fmt.Errorf("node %s takes no writes that could fill its disk: heal it first", node.tag)
@@ -248,7 +256,8 @@ func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
 	return nil
 }
 
-// changeBallast applies a command to the ballast documents of a node with numbers in [from, to), in one batch.
+// changeBallast applies a command to the node's ballast documents with numbers in [from, to), in
+// one batch.
 func changeBallast(ctx context.Context, node *demoNode, command string, from, to int) error {
 	var commands []string
 	for i := from; i < to; i++ {
@@ -270,7 +279,8 @@ func (d *clusterDemo) heal(ctx context.Context) error {
 	}
 	fmt.Fprintln(d.out, "all links and disks work")
 	for _, node := range d.nodes {
-		if node.ballast > 0 && changeBallast(ctx, node, `"Type":"DELETE"`, 0, node.ballast) == nil { // or the next heal tries again
+		// If the delete fails, the next heal tries again.
+		if node.ballast > 0 && changeBallast(ctx, node, `"Type":"DELETE"`, 0, node.ballast) == nil {
 			node.ballast = 0
 		}
 	}

@@ -50,10 +50,10 @@ func NewCommand() *cobra.Command {
 	return cli.UsesFiles(cmd)
 }
 
-// demoDatabase holds the sample data.
+// demoDatabase is the name of the database with the sample data.
 const demoDatabase = "Northwind"
 
-// demoQueries are shown with what they answer.
+// demoQueries are the example queries that the demo prints with their results.
 var demoQueries = []string{
 	"from Employees limit 3",
 	"from Orders where ShipTo.Country = 'Spain' and Freight > 100 order by Freight as double desc select Freight, ShipTo.City as City limit 3",
@@ -63,7 +63,8 @@ var demoQueries = []string{
 	"from Orders where id() = 'orders/830-A' include Company",
 }
 
-// demo starts a node, fills it, asks it, and leaves it open.
+// runSingleServerDemo starts a server, loads the sample data and runs the example queries. Unless
+// once is set, the server then keeps running until it is stopped.
 func demo(cmd *cobra.Command, address string, once bool) error {
 	dir, err := os.MkdirTemp("", "rookery-demo-")
 	if err != nil {
@@ -101,7 +102,8 @@ func demo(cmd *cobra.Command, address string, once bool) error {
 	return n.Stop()
 }
 
-// freeAddress returns address, or the same host with a free port when the port is taken.
+// freeAddress returns address if its port is available, and otherwise the same host with port 0,
+// which picks a free port.
 func freeAddress(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -116,7 +118,7 @@ func freeAddress(address string) string {
 	return address
 }
 
-// showDemo creates the sample database and prints what the queries answer.
+// runExamples creates the sample database, and prints the example queries with their results.
 func showDemo(ctx context.Context, out io.Writer, base string) error {
 	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
 	if _, err := cli.Call(ctx, http.MethodPut, base+"/admin/databases?name="+demoDatabase+"&replicationFactor=1", record); err != nil {
@@ -147,7 +149,8 @@ func showDemo(ctx context.Context, out io.Writer, base string) error {
 	return forgetIndexes(ctx, root)
 }
 
-// forgetIndexes removes the automatic indexes that the queries have got: guides begin with this database, and show how the first query gets its own.
+// deleteAutoIndexes deletes the auto-indexes that the example queries created. The guides start
+// from this database, and show how a first query creates its index.
 func forgetIndexes(ctx context.Context, root string) error {
 	text, err := cli.Call(ctx, http.MethodGet, root+"/indexes?namesOnly=true", "")
 	if err != nil {
@@ -159,7 +162,7 @@ func forgetIndexes(ctx context.Context, root string) error {
 	}
 	for _, name := range names.Results {
 		if !strings.HasPrefix(name, "Auto/") {
-			continue // of the sample data
+			continue // Keep the indexes of the sample data.
 		}
 		if _, err := cli.Call(ctx, http.MethodDelete, root+"/indexes?name="+url.QueryEscape(name), ""); err != nil {
 			return err
@@ -168,7 +171,7 @@ func forgetIndexes(ctx context.Context, root string) error {
 	return nil
 }
 
-// showAnswer prints a query and one line for each row and included document.
+// printQueryResult prints a query, followed by one line for each result and included document.
 func showAnswer(out io.Writer, text string, answer []byte) error {
 	var result struct {
 		Results      []json.RawMessage
@@ -190,7 +193,7 @@ func showAnswer(out io.Writer, text string, answer []byte) error {
 	return nil
 }
 
-// shorten cuts a document to what fits on a line.
+// shorten truncates a document to fit on one line.
 func shorten(doc []byte) string {
 	const lineRunes = 140
 	runes := []rune(string(doc))

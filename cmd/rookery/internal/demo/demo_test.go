@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
-// Guides begin with the database of the demo, and with a first query that has no index yet.
+// The guides start from the demo's database, and expect that their first query has no index yet.
 func TestShowDemo_LeavesNoAutomaticIndexes(t *testing.T) {
 	t.Parallel()
 	base := strings.TrimSuffix(clitest.StartSample(t), "/shop")

@@ -11,15 +11,15 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
-// demoFaults stand between a node of the demo and its disk and network. Only the demo's commands reach them: no setting, flag or route does, and a node
-// of "rookery serve" has none.
+// faultInjector sits between a demo node and its disk and network. Only the demo's console commands
+// control it: no setting, flag or route does, and a node of "rookery serve" has none.
 type demoFaults struct {
 	disk    *errorfs.FS
 	network transport.Network
 
-	mu      sync.Mutex    // guards what follows
-	resumed chan struct{} // closed when the pause ends; nil without one
-	unstuck chan error    // closed when the disk responds again; nil while it does
+	mu      sync.Mutex    // guards the fields below
+	resumed chan struct{} // closed when the pause ends; nil if not paused
+	unstuck chan error    // closed when the disk stall ends; nil if not stalled
 	full    bool
 }
 
@@ -29,7 +29,7 @@ func newDemoFaults(network transport.Network) *demoFaults {
 	return f
 }
 
-// rig puts the faults into a node that is about to start.
+// install routes the disk and network access of a node that is about to start through f.
 func (f *demoFaults) rig(o *node.Options) {
 	o.FS, o.Network = f.disk, f
 	for i, l := range o.Listeners {
@@ -45,7 +45,8 @@ func (f *demoFaults) rig(o *node.Options) {
 	}
 }
 
-// judge is the rule of the disk. As on a real one, space that a file has reserved can still be written when it is full.
+// diskFault returns the fault to inject for a file system operation, or nil. As on a real disk,
+// space that a file has already allocated stays writable when the disk is full.
 func (f *demoFaults) judge(op errorfs.Op) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -72,7 +73,8 @@ func (f *demoFaults) fillDisk() {
 	f.full = true
 }
 
-// pause freezes all connections of the node, which is what others see of a stopped process.
+// pause freezes all connections of the node, so that it looks like a suspended process to its
+// peers.
 func (f *demoFaults) pause() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -81,7 +83,7 @@ func (f *demoFaults) pause() {
 	}
 }
 
-// resume ends a pause, and tells whether there was one.
+// resume ends a pause, and reports whether the node was paused.
 func (f *demoFaults) resume() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -93,7 +95,7 @@ func (f *demoFaults) resume() bool {
 	return true
 }
 
-// end ends all faults.
+// clearAll ends all faults.
 func (f *demoFaults) end() {
 	f.resume()
 	f.mu.Lock()
@@ -104,14 +106,14 @@ func (f *demoFaults) end() {
 	f.unstuck, f.full = nil, false
 }
 
-// now returns which faults there are.
+// active reports which faults are in effect.
 func (f *demoFaults) now() (paused, hangs, full bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.resumed != nil, f.unstuck != nil, f.full
 }
 
-// await returns when the node is not paused, or done is closed.
+// waitWhilePaused blocks until the node is not paused or done is closed.
 func (f *demoFaults) await(done <-chan struct{}) {
 	f.mu.Lock()
 	resumed := f.resumed
@@ -124,7 +126,8 @@ func (f *demoFaults) await(done <-chan struct{}) {
 	}
 }
 
-// Dial implements transport.Network.
+// Dial connects to address once the node is not paused, and returns a connection that blocks during
+// pauses.
 func (f *demoFaults) Dial(ctx context.Context, address string) (net.Conn, error) {
 	f.await(ctx.Done())
 	return f.pausable(f.network.Dial(ctx, address))
@@ -144,7 +147,7 @@ type pausableListener struct {
 
 func (l pausableListener) Accept() (net.Conn, error) { return l.faults.pausable(l.Listener.Accept()) }
 
-// pausableConn carries nothing while its node is paused, and loses nothing.
+// pausableConn blocks reads and writes while its node is paused. No data is lost.
 type pausableConn struct {
 	net.Conn
 	faults *demoFaults
@@ -168,5 +171,5 @@ func (c *pausableConn) Close() error {
 	return c.Conn.Close()
 }
 
-// NetConn returns the socket, for those who ask the system about it.
+// NetConn returns the underlying connection, for callers that query the socket.
 func (c *pausableConn) NetConn() net.Conn { return c.Conn }

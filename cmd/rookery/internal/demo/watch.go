@@ -16,18 +16,21 @@ import (
 )
 
 const (
-	// demoSessions is a database that is not on all nodes, so that a lost replica can be replaced.
+	// sessionsDatabase is a database that is not on all nodes, so that a lost replica can be
+	// replaced.
 	demoSessions         = "Sessions"
 	demoSessionsReplicas = 2
-	// demoSessionsCount documents expire there, one each second: enough for an hour.
+	// sessionsDocuments is the number of documents in sessionsDatabase. One expires per second, so
+	// they last for an hour.
 	demoSessionsCount = 3600
-	// demoLookEvery is how often the demo looks for news.
+	// watchInterval is the interval at which the demo checks the cluster for changes.
 	demoLookEvery = 100 * time.Millisecond
-	// demoAskTimeout is how long a report waits for a node.
+	// statusTimeout is how long printStatus waits for a node.
 	demoAskTimeout = time.Second
 )
 
-// createSessions makes a database with dynamic node distribution and an expiration task that has work to do.
+// createSessions creates a database with dynamic node distribution, and with an expiration task
+// that has documents to delete.
 func createSessions(ctx context.Context, base string) error {
 	puts := make([]string, demoSessionsCount)
 	for i := range puts {
@@ -48,15 +51,16 @@ func createSessions(ctx context.Context, base string) error {
 	return nil
 }
 
-// demoView is the cluster as the nodes that know most see it.
+// clusterView is the state of the cluster as the most up-to-date nodes see it.
 type demoView struct {
-	state    *state.State         // nil: no node runs
-	leader   string               // empty: none
-	election cluster.LeaderChange // that made it the leader
-	owner    string               // of the expiration task; empty: none
+	state    *state.State         // nil if no node is running
+	leader   string               // tag of the leader; empty if there is none
+	election cluster.LeaderChange // the election that the leader won
+	owner    string               // tag of the expiration task's owner; empty if there is none
 }
 
-// look asks the nodes that run. d.mu is held.
+// viewLocked combines the views of the nodes that are running and not paused. The caller must hold
+// d.mu.
 func (d *clusterDemo) look() (v demoView) {
 	term := uint64(0)
 	for _, node := range d.nodes {
@@ -81,7 +85,8 @@ func (d *clusterDemo) look() (v demoView) {
 	return v
 }
 
-// narrate tells what the cluster does by itself, until ctx ends.
+// printEvents prints elections, observer decisions and changes of the expiration task's owner,
+// until ctx is canceled.
 func (d *clusterDemo) narrate(ctx context.Context) {
 	clock := time.NewTicker(demoLookEvery)
 	defer clock.Stop()
@@ -117,7 +122,9 @@ func (d *clusterDemo) narrate(ctx context.Context) {
 	}
 }
 
-// report shows who leads, and what each node has. It is true when no node lacks anything.
+// printStatus prints the leader, the client's statistics, the state of each node and the database
+// groups. It reports whether the cluster has fully recovered: there is a leader, every node is
+// healthy and has all of the client's documents, and every database group is complete.
 func (d *clusterDemo) report(ctx context.Context) (whole bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -136,7 +143,8 @@ func (d *clusterDemo) report(ctx context.Context) (whole bool) {
 		for db := range v.state.Databases() {
 			t := &db.Topology
 			whole = whole && len(t.Members) == len(t.Nodes()) && len(t.Members) == t.ReplicationFactor
-			whole = whole && (db.Name != demoDatabase || tally.node == t.Members[0]) // the client is back at the preferred node
+			// The client is back at the preferred node.
+			whole = whole && (db.Name != demoDatabase || tally.node == t.Members[0])
 			text += fmt.Sprintf("  %s: %s\n", db.Name, describeGroup(t))
 		}
 		whole = whole && !slices.ContainsFunc(v.state.Nodes, func(n state.Node) bool { return n.IsAway() })
@@ -156,7 +164,8 @@ func describeGroup(t *state.Topology) string {
 	return text
 }
 
-// condition says how a node is. count is how many of the client's documents it has, and -1 unless it is healthy.
+// status describes the state of a node. The count is the number of the client's documents on the
+// node, or -1 if the node is not healthy.
 func (n *demoNode) condition(ctx context.Context) (text string, count int) {
 	paused, hangs, full := n.faults.now()
 	switch {

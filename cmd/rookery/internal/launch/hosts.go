@@ -11,13 +11,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// certificateHosts returns the names and addresses by which a secured node can be reached.
+// certificateHosts returns the names and addresses at which a secured node can be reached. It
+// returns nil if the node is not secured.
 func certificateHosts(cfg config.Config) []string {
 	if !cfg.Secured() {
 		return nil
 	}
 	hosts := []string{"localhost", "127.0.0.1", "::1"}
-	machine, _ := os.Hostname() // it is reached without that, too
+	machine, _ := os.Hostname() // The node is reachable even without a host name.
 	for _, name := range append(cfg.HostNames(), machine) {
 		switch addr, err := netip.ParseAddr(name); {
 		case err == nil && addr.IsUnspecified():
@@ -32,10 +33,10 @@ func certificateHosts(cfg config.Config) []string {
 	return slices.Compact(hosts)
 }
 
-// machineAddresses returns the addresses by which other machines may reach this one, IPv4 first.
+// machineAddresses returns the addresses at which other machines may reach this one, IPv4 first.
 func machineAddresses() []string {
 	var v4, v6 []string
-	all, _ := net.InterfaceAddrs() // without any, the node is reached by its names
+	all, _ := net.InterfaceAddrs() // Without addresses, the node is still reachable by name.
 	for _, a := range all {
 		switch network, ok := a.(*net.IPNet); {
 		case !ok || !network.IP.IsGlobalUnicast():

@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// lookAtMachine finds out how much memory this process may use, and tells the garbage collector to stay within it, unless an
-// operator has said otherwise.
+// applyMemoryLimit determines how much memory this process may use, and sets the garbage
+// collector's limit to stay within it, unless the operator has set GOMEMLIMIT.
 func lookAtMachine(cfg config.Config, log *slog.Logger) *memory.Machine {
 	machine := memory.Look(os.DirFS("/")).Within(cfg.Memory.LimitBytes)
 	var collector int64

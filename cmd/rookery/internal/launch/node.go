@@ -85,7 +85,8 @@ func Start(opts Options) (*Node, error) {
 	return &Node{Node: n, URL: url}, nil
 }
 
-// lookupHost resolves a host name, to see whom an address would be open to.
+// lookupHost resolves a host name, so that [config.CheckExposure] can determine how widely an
+// address is exposed.
 func lookupHost(host string) ([]netip.Addr, error) {
 	if listen.IsLocalhost(host) {
 		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}, nil
@@ -93,7 +94,7 @@ func lookupHost(host string) ([]netip.Addr, error) {
 	return net.DefaultResolver.LookupNetIP(context.Background(), "ip", host)
 }
 
-// listenAll binds every endpoint, or none.
+// listenAll binds all server URLs. If one fails, it closes the others.
 func listenAll(cfg config.Config, log *slog.Logger) ([]net.Listener, error) {
 	var listeners []net.Listener
 	for _, e := range cfg.ServerURLs {
@@ -104,7 +105,8 @@ func listenAll(cfg config.Config, log *slog.Logger) ([]net.Listener, error) {
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("bind %s: %w", e, err), node.CloseAll(listeners))
 		}
-		// People type localhost for the default address, and many clients try ::1 first. An address that somebody has set means only itself.
+		// Also listen on ::1 for the default address: users type localhost, and many clients try
+		// ::1 first. An address that was set explicitly is bound exactly as given.
 		if cfg.Origin("ServerUrl").Source == config.Default && e.Host == "127.0.0.1" {
 			if l, err = listen.WithIPv6(l); err != nil {
 				log.Warn("another program has this port on ::1: use 127.0.0.1 instead of localhost", "url", e.String())
@@ -127,7 +129,10 @@ func ServerURLSetting(address string) string {
 	return "--ServerUrl=" + address
 }
 
-// listenNodes binds the address for other nodes: that of the settings, else a port of the first HTTP address, the one of last time if it is free.
+// listenForPeers binds the address for connections from other nodes, and returns the listener and
+// the address to advertise. It uses the configured TCP URL, or else the host of the first server
+// URL. If no port is configured, it prefers the port of last, the address of the previous run, and
+// falls back to any free port.
 func listenNodes(cfg config.Config, last string) (net.Listener, string, error) {
 	e := cfg.ServerURLs[0]
 	e.Port = 0
@@ -157,7 +162,8 @@ func listenNodes(cfg config.Config, last string) (net.Listener, string, error) {
 	return l, net.JoinHostPort(host, strconv.Itoa(l.Addr().(*net.TCPAddr).Port)), nil
 }
 
-// reachableURL is the address that clients are told: the public one if set, else the first one bound with its real port.
+// advertisedURL returns the URL that the node gives to clients: the public URL if it is set, and
+// otherwise the first server URL with the port that was actually bound.
 func reachableURL(cfg config.Config, bound net.Addr) string {
 	if cfg.PublicURL != "" {
 		return strings.TrimRight(cfg.PublicURL, "/")
@@ -178,7 +184,7 @@ func reachableURL(cfg config.Config, bound net.Addr) string {
 // NewLogs returns a log that writes text lines to w. Its level starts at Logs.Mode, and can change
 // while the node runs.
 func NewLogs(w io.Writer, cfg config.Config) *logbook.Book {
-	level, _ := logbook.LevelOf(cfg.Logs.Mode.String()) // config knows no other modes
+	level, _ := logbook.LevelOf(cfg.Logs.Mode.String()) // Package config accepts only valid modes.
 	return logbook.New(slog.NewTextHandler(w, nil), level)
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// foreignFlags are the flags that people know from other servers, and what to write instead.
+// foreignFlags lists flags that users know from other servers, with a hint at the Rookery
+// equivalent.
 var foreignFlags = []struct{ names, instead string }{
 	{"p port httpport", "the port is part of the address, as in --ServerUrl=http://127.0.0.1:9090"},
 	{

@@ -13,16 +13,17 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// parentPollEvery is how often a node started by a test driver looks whether the driver still lives.
+// parentPollInterval is the interval at which a node started by a test driver checks that the
+// driver is still running.
 const parentPollEvery = 500 * time.Millisecond
 
 // Stopper waits for any of the events that stop a server: a signal, "shutdown" on standard input, a
 // client's request, or the exit of the parent process.
 type Stopper struct {
-	signals chan os.Signal // capacity 1: one wish is enough
+	signals chan os.Signal // capacity 1: one pending signal is enough
 	asked   <-chan struct{}
-	console chan struct{} // capacity 1, too
-	parent  int           // process to live as long as; 0 for none
+	console chan struct{} // receives from RequestStop; also capacity 1
+	parent  int           // the node stops when this process exits; 0 for none
 }
 
 // NewStopper starts to watch for signals and to read stdin. The caller must call Close.
@@ -72,8 +73,9 @@ func (s *Stopper) Wait(n *Node) (reason string, err error) {
 	}
 }
 
-// watchStdin reports when standard input holds the word shutdown. Test drivers send it without a line end, so what has come
-// is looked at after each read. The end of the input means nothing: it is closed when a node runs in the background.
+// watchStdin returns a channel that is closed when the word "shutdown" is read from r. Test drivers
+// send the word without a newline, so the input is checked after each read. The end of the input is
+// not a request to stop, because standard input is closed when a node runs in the background.
 func watchStdin(r io.Reader) <-chan struct{} {
 	asked := make(chan struct{})
 	go func() {

@@ -52,10 +52,11 @@ Prints one line per environment and per problem. Exits with 1 if it finds a prob
 	})
 }
 
-// noDatabaseID stands where an id is asked for: checking writes nothing, so no change vector gets it.
+// placeholderDatabaseID is passed where a database ID is required. A check writes nothing, so the
+// ID never appears in a change vector.
 const noDatabaseID = "AAAAAAAAAAAAAAAAAAAAAA"
 
-// check verifies all environments below dir.
+// check verifies all environments at or below dir, including those of indexes.
 func check(out io.Writer, fsys vfs.FS, dir string) error {
 	dirs, err := findEnvironments(fsys, dir)
 	if err == nil {
@@ -76,7 +77,7 @@ func check(out io.Writer, fsys vfs.FS, dir string) error {
 	return nil
 }
 
-// checkEnvironment prints what is wrong with the environment in dir, and counts it.
+// checkEnvironment prints the problems of the environment in dir, and returns their number.
 func checkEnvironment(out io.Writer, fsys vfs.FS, env *storage.Env, dir string) (count int, err error) {
 	packing := compression.Options{Env: env, FS: fsys, Dir: dir, Now: time.Now, Rand: node.NewRand(), ReadOnly: true}
 	if sealer, encrypted := env.Sealer(); encrypted {
@@ -105,8 +106,9 @@ func checkEnvironment(out io.Writer, fsys vfs.FS, env *storage.Env, dir string) 
 	return count, err
 }
 
-// reportAll reports the problems of one check. The decoders of indexes trust bytes that have passed their
-// page checksum, and may panic on damage; that counts as a problem too, and the other checks still run.
+// reportAll reports the problems of one check. The decoders of indexes trust bytes that have passed
+// their page checksum, and may panic on damage; that counts as a problem too, and the other checks
+// still run.
 func reportAll(problems iter.Seq[error], report func(error)) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -118,7 +120,8 @@ func reportAll(problems iter.Seq[error], report func(error)) {
 	}
 }
 
-// withIndexes returns the directories of environments, each followed by the directories of its indexes.
+// withIndexes returns the directories of environments, each followed by the directories of its
+// indexes.
 func withIndexes(fsys vfs.FS, dirs []string) ([]string, error) {
 	var all []string
 	for _, dir := range dirs {
@@ -132,8 +135,8 @@ func withIndexes(fsys vfs.FS, dirs []string) ([]string, error) {
 	return all, nil
 }
 
-// keyDirOf returns the directory that holds the key of the environment in dir. An index is encrypted
-// with the key of its database.
+// keyDirOf returns the directory that holds the key of the environment in dir. An index is
+// encrypted with the key of its database.
 func keyDirOf(fsys vfs.FS, dir string) string {
 	parent := path.Dir(path.Clean(dir))
 	if path.Base(parent) != database.IndexesDirName {
@@ -145,8 +148,9 @@ func keyDirOf(fsys vfs.FS, dir string) string {
 	return path.Dir(parent)
 }
 
-// eachEnvironment opens every environment at or below dir, read-only, and adds up what fn counts. One that cannot
-// be opened counts as a problem of its own; the others are still visited.
+// forEachEnvironment opens every environment at or below dir read-only, calls fn for it, and
+// returns the sum of the counts that fn returns. An environment that cannot be opened adds to the
+// returned error; the others are still visited.
 func eachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
 	dirs, err := findEnvironments(fsys, dir)
 	if err != nil {
@@ -155,7 +159,7 @@ func eachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name str
 	return visitEnvironments(fsys, dirs, fn)
 }
 
-// visitEnvironments is eachEnvironment for a list of directories.
+// visitEnvironments is like forEachEnvironment for a list of directories.
 func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
 	total := 0
 	var failures []error
@@ -177,7 +181,7 @@ func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, nam
 	return total, errors.Join(failures...)
 }
 
-// openToRead opens one environment, with its key when there is a key file.
+// openReadOnly opens one environment read-only, with its encryption key if it has a key file.
 func openToRead(fsys vfs.FS, dir string) (*storage.Env, error) {
 	encryption, err := encryptionOf(fsys, keyDirOf(fsys, dir))
 	if err != nil {
@@ -186,13 +190,14 @@ func openToRead(fsys vfs.FS, dir string) (*storage.Env, error) {
 	return storage.Open(storage.Options{FS: fsys, Dir: dir, Now: time.Now, Rand: node.NewRand(), ReadOnly: true, Encryption: encryption})
 }
 
-// encryptionOf returns the key of the environment in dir; nil when there is no key file.
+// loadEncryption returns the encryption options for the environment in dir, or nil if it has no key
+// file.
 func encryptionOf(fsys vfs.FS, dir string) (*storage.Encryption, error) {
 	c, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
 	if err != nil {
 		return nil, err
 	}
-	c.DataDir = path.Dir(path.Dir(dir)) // above the directory of all databases
+	c.DataDir = path.Dir(path.Dir(dir)) // The data directory is the parent of the directory of all databases.
 	db := keyring.Database{Name: path.Base(dir), Dir: dir}
 	k := server.OpenKeyring(c, fsys, rand.Reader, time.Now)
 	defer k.Close()
@@ -206,7 +211,7 @@ func encryptionOf(fsys vfs.FS, dir string) (*storage.Encryption, error) {
 	return &storage.Encryption{Key: key, Memory: secret.NewArena(secret.Options{}), Random: rand.Reader}, nil
 }
 
-// findEnvironments is environmentsBelow, but fails if there are none.
+// findEnvironments is like walkEnvironments, but fails if it finds none.
 func findEnvironments(fsys vfs.FS, dir string) ([]string, error) {
 	dirs, err := environmentsBelow(fsys, dir)
 	if err == nil && len(dirs) == 0 {
@@ -216,8 +221,8 @@ func findEnvironments(fsys vfs.FS, dir string) ([]string, error) {
 	return dirs, err
 }
 
-// environmentsBelow returns the directories at or below dir that hold an environment. It does not
-// look inside of them, so it finds the indexes of a database only if dir is below the database.
+// walkEnvironments returns the directories at or below dir that hold an environment. It does not
+// descend into them, so it finds the indexes of a database only if dir is below the database.
 func environmentsBelow(fsys vfs.FS, dir string) ([]string, error) {
 	names, err := fsys.List(dir)
 	if err != nil {

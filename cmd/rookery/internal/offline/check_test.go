@@ -22,8 +22,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// indexedData returns the data directory of a stopped server, and the directory of its one index. That
-// is a map-reduce index that loads other documents.
+// createIndexedDataDir returns the data directory of a stopped server, and the directory of its
+// only index, a map-reduce index that loads other documents.
 func indexedData(t *testing.T, encrypted bool) (dataDir, indexDir string) {
 	t.Helper()
 	dataDir = filepath.ToSlash(t.TempDir())
@@ -56,8 +56,8 @@ func indexedData(t *testing.T, encrypted bool) (dataDir, indexDir string) {
 	return dataDir, filepath.ToSlash(found[0])
 }
 
-// replaceEntry commits a new value for an entry of a tree, so that all page checksums stay valid. An
-// empty key selects the first entry, and a nil value deletes the entry.
+// replaceEntry commits a new value for an entry of a tree, so that all page checksums stay valid.
+// An empty key selects the first entry, and a nil value deletes the entry.
 func replaceEntry(t *testing.T, dir, name, key string, value []byte) {
 	t.Helper()
 	encryption, err := encryptionOf(vfs.OS(), keyDirOf(vfs.OS(), dir))

@@ -51,10 +51,9 @@ Encrypted databases need their key file, as for rookery check.`,
 	})
 }
 
-// notDatabaseError reports a directory that compact cannot work on.
+// notDatabaseError reports that the directory given to compact does not contain a database.
 type notDatabaseError struct{ dir string }
 
-// Kind implements the fault package's contract.
 func (*notDatabaseError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *notDatabaseError) Error() string {
@@ -62,7 +61,8 @@ func (e *notDatabaseError) Error() string {
 		e.dir, storage.DataFileName)
 }
 
-// compact compacts the database in dir; sizes go to out, progress to errOut.
+// compact compacts the database in dir. It prints the sizes before and after to out, and its
+// progress to errOut.
 func compact(ctx context.Context, out, errOut io.Writer, fsys vfs.FS, dir string) error {
 	encryption, err := encryptionOf(fsys, dir)
 	if err != nil {

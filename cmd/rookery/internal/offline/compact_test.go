@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// filled returns a disk with a database of some documents in dir.
+// newDiskWithDatabase returns an in-memory file system that has a database with some documents in
+// dir.
 func filled(t *testing.T, dir string) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 )
 
-// whileRunning has the commands that need the files of a stopped server, and what to do instead while it runs.
+// runningServerHints maps each command that needs the files of a stopped server to advice on what
+// to do instead while the server is running.
 var whileRunning = map[string]string{
 	"check":           "To verify the data of a running server, 'rookery backup create URL/DATABASE DIR' reads all of it, and proves it with a restore.",
 	"compact":         "To compact a database of a running server, use 'rookery database compact URL/DATABASE'.",
@@ -44,7 +45,9 @@ func AddHints(cmd *cobra.Command) {
 		if inUse, ok := errors.AsType[*server.DataDirInUseError](err); ok && cmd.DisableFlagParsing {
 			return fmt.Errorf("data directory %q is in use by another server: stop that server, and run this command again", inUse.Dir)
 		}
-		if !isInUse(err) || len(args) == 0 || cli.ExitCode(err) != cli.ExitFailure { // salvage has its own words and codes
+		// Leave other errors unchanged, including those of salvage, which has its own messages and
+		// exit codes.
+		if !isInUse(err) || len(args) == 0 || cli.ExitCode(err) != cli.ExitFailure {
 			return err
 		}
 		return errors.Join(withoutInUse(err), fmt.Errorf("a running server, or another command, uses %s: stop it, and run this command again.\n%s", args[0], instead))
@@ -55,9 +58,11 @@ func isInUse(err error) bool {
 	return errors.As(err, new(*vfs.LockedError)) || errors.As(err, new(*server.DataDirInUseError))
 }
 
-// withoutInUse returns what else went wrong.
+// withoutInUseErrors returns the errors joined in err, except for those that report files in use.
+// It returns nil if err is not a joined error.
 func withoutInUse(err error) error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok { // only the outermost list is one of environments
+	// Do not search the chain: only the outermost list has one error per environment.
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return errors.Join(slices.DeleteFunc(slices.Clone(joined.Unwrap()), isInUse)...)
 	}
 	return nil

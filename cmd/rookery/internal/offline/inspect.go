@@ -37,7 +37,7 @@ func newInspectCommand() *cobra.Command {
 	return cli.UsesFiles(cmd)
 }
 
-// inspect prints what dump writes of each environment below dir.
+// inspect calls dump for each environment at or below dir.
 func inspect(out io.Writer, fsys vfs.FS, dir string, dump func(*storage.Env, io.Writer) error) error {
 	_, err := eachEnvironment(fsys, dir, func(env *storage.Env, name string) (int, error) {
 		fmt.Fprintf(out, "environment %s\n", name)
@@ -62,7 +62,7 @@ journals. Stop the server first. For a running server, use "rookery database sto
 	return cli.UsesFiles(cmd)
 }
 
-// inspectStorage prints the reports of all environments below dir.
+// inspectStorage prints the storage report of each environment at or below dir.
 func inspectStorage(out io.Writer, fsys vfs.FS, dir string, details bool) error {
 	_, err := eachEnvironment(fsys, dir, func(env *storage.Env, name string) (int, error) {
 		report, err := env.Report(details, nil)
@@ -77,7 +77,8 @@ func inspectStorage(out io.Writer, fsys vfs.FS, dir string, details bool) error 
 	return err
 }
 
-// printReport writes a line for each part, its columns ended by tabs.
+// printReport writes a line for each structure and for each other use of disk space. Each column
+// ends with a tab, for a tabwriter.
 func printReport(out io.Writer, r storage.Report, details bool) {
 	title := "bytes\tbranch\tleaf\tsection\toverflow\tentries\t"
 	if details {

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// newInspectIOCommand draws exports of I/O events.
+// newInspectIOCommand returns "inspect io", which draws a timeline from an export of I/O events.
 func newInspectIOCommand() *cobra.Command {
 	var picture iometrics.Picture
 	cmd := &cobra.Command{
@@ -53,7 +53,7 @@ func inspectIO(cmd *cobra.Command, source string, picture iometrics.Picture) err
 	return picture.Draw(cmd.OutOrStdout(), export)
 }
 
-// openExport opens a file, standard input, or the answer of a server.
+// openExport opens an export of I/O events from a file, from standard input, or from a server.
 func openExport(ctx context.Context, source string, stdin io.Reader) (io.ReadCloser, error) {
 	if source == "-" {
 		return io.NopCloser(stdin), nil

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// The lines above "= data file" add up to it.
+// The sizes in the lines above "= data file" add up to the size of the data file.
 func TestInspectStorage_AddsUp(t *testing.T) {
 	t.Parallel()
 	disk := filled(t, "data/Databases/shop")

@@ -20,7 +20,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// keyTextBytesMax is what is read where a key is expected: enough to tell that it is something else.
+// keyTextBytesMax bounds how much is read where a key is expected. It is enough to detect that the
+// input is not a key.
 const keyTextBytesMax = 1024
 
 const keySettings = `
@@ -52,7 +53,7 @@ func newKeyGenerateCommand() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var key [cli.KeyBytes]byte
-			_, _ = rand.Read(key[:]) // never fails: it ends the process instead
+			_, _ = rand.Read(key[:]) // rand.Read never returns an error; it crashes the process instead.
 			return printKey(cmd.OutOrStdout(), &key)
 		},
 	})
@@ -153,15 +154,17 @@ func rotate(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
 	return err
 }
 
-// keyVerb is one of the commands on a keyring.
+// keyringCommandSpec describes a command that works on a keyring.
 type keyVerb struct {
 	use, short, long string
-	flags            map[string]bool // of the command itself, and whether each takes a value; all else are settings
-	args             int             // how many arguments it needs
-	run              func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error
+	// flags maps the command's own flags to whether they take a value. All other flags are
+	// settings.
+	flags map[string]bool
+	args  int // the required number of arguments
+	run   func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error
 }
 
-// keyCall is what a call of such a command says.
+// keyringInvocation is the parsed command line of a keyring command.
 type keyCall struct {
 	config config.Config
 	flags  map[string]string
@@ -173,11 +176,12 @@ func (c keyCall) has(flag string) bool {
 	return ok
 }
 
-// keyCommand makes the command: it reads flags and settings, and opens the keyring.
+// newKeyringCommand returns a command that parses its flags and settings, opens the keyring, and
+// calls spec.run.
 func keyCommand(v keyVerb) *cobra.Command {
 	return &cobra.Command{
 		Use: v.use, Short: v.short, Long: v.long + "\n" + keySettings,
-		DisableFlagParsing: true, // settings are not flags: config reads them
+		DisableFlagParsing: true, // Settings are not flags: package config parses them.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if containsHelp(args) {
 				return cmd.Help()
@@ -191,7 +195,8 @@ func keyCommand(v keyVerb) *cobra.Command {
 	}
 }
 
-// readKeyCall takes the command's own flags and arguments out of args; the rest are settings, written --Key=Value.
+// parseKeyringInvocation separates the command's own flags and arguments in args from the rest,
+// which it parses as settings of the form --Key=Value.
 func readKeyCall(v keyVerb, args []string) (keyCall, error) {
 	c := keyCall{flags: map[string]string{}}
 	var settings []string
@@ -226,7 +231,8 @@ func readKeyCall(v keyVerb, args []string) (keyCall, error) {
 	return c, nil
 }
 
-// withKeyring calls fn with the keyring of a data directory that no server works on.
+// withKeyring locks the data directory, and calls fn with its keyring. It fails if a server is
+// using the directory.
 func withKeyring(c config.Config, fn func(*keyring.Keyring) error) error {
 	k, lock, err := server.LockKeyring(c, vfs.OS(), rand.Reader, time.Now)
 	if err != nil {
@@ -242,7 +248,8 @@ func printKey(out io.Writer, key *[cli.KeyBytes]byte) error {
 	return err
 }
 
-// readKeyFrom reads the key that r holds, and nothing else.
+// readKeyFrom reads a key from r, which must contain nothing else. The source names r in error
+// messages.
 func readKeyFrom(r io.Reader, key *[cli.KeyBytes]byte, source string) error {
 	text, err := io.ReadAll(io.LimitReader(r, keyTextBytesMax))
 	defer clear(text)

@@ -22,7 +22,7 @@ import (
 type salvageFlags struct {
 	force          bool
 	ignoreJournals bool
-	keyFile        string // "-": standard input; "": plain files
+	keyFile        string // "-" for standard input; empty for unencrypted files
 }
 
 func newSalvageCommand() *cobra.Command {
@@ -65,10 +65,11 @@ Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command
 	return cli.UsesFiles(cmd)
 }
 
-// encryption is salvage.Options.Encryption.
+// encryptionFunc is the type of salvage.Options.Encryption.
 type encryption func(env [16]byte) (salvage.Opener, error)
 
-// readKey reads the key of an encrypted database; nil when none was named.
+// readSalvageKey reads the key of an encrypted database from the named file, or from stdin if name
+// is "-". It returns nil if name is empty.
 func readKey(name string, stdin io.Reader) (encryption, error) {
 	if name == "" {
 		return nil, nil
@@ -82,18 +83,20 @@ func readKey(name string, stdin io.Reader) (encryption, error) {
 		defer f.Close()
 		in = f
 	}
-	text, err := io.ReadAll(io.LimitReader(in, 1024)) // a key has 44 characters
+	text, err := io.ReadAll(io.LimitReader(in, 1024)) // A key has 44 characters.
 	if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
 	}
 	key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text)))
 	if err != nil || len(key) != salvage.KeyBytes {
-		return nil, fmt.Errorf("the key must be %d bytes in base64", salvage.KeyBytes) // and nothing of what was read
+		// Do not include the input, which may be secret.
+		return nil, fmt.Errorf("the key must be %d bytes in base64", salvage.KeyBytes)
 	}
 	return salvage.WithKey([salvage.KeyBytes]byte(key)), nil
 }
 
-// salvageError is an error of a run that ends with another code than other commands'.
+// salvageError is an error with an exit code of salvage, whose codes differ from those of other
+// commands.
 type salvageError struct {
 	err  error
 	code int
@@ -105,7 +108,8 @@ func (e *salvageError) Unwrap() error { return e.err }
 
 func (e *salvageError) ExitCode() int { return e.code }
 
-// couldNotRun gives an error the code of a run that could not work; nil stays nil.
+// salvageFailed wraps err with the exit code 2, which means that salvage could not do its work. It
+// returns nil if err is nil.
 func couldNotRun(err error) error {
 	if err == nil {
 		return nil
@@ -113,18 +117,19 @@ func couldNotRun(err error) error {
 	return &salvageError{err: err, code: cli.ExitUsage}
 }
 
-// errDamaged says that all went well with files that are not.
+// errDamaged reports that salvage succeeded, but found damage in the files.
 var errDamaged = errors.New("damage found; see report.json")
 
 // salvager runs salvage once for each environment.
 type salvager struct {
-	w          io.Writer // for people
+	w          io.Writer // receives progress and summaries
 	fs         vfs.FS
 	flags      salvageFlags
 	encryption encryption
 }
 
-// all salvages the environment in dir, or all those of a server's data directory: one that cannot be salvaged keeps no other from it.
+// salvageAll salvages the environment in dir, or all databases if dir is a server's data directory.
+// A database that cannot be salvaged does not stop the others.
 func (s *salvager) all(dir, out string) error {
 	places, err := findRemains(s.fs, dir)
 	if err != nil {
@@ -135,7 +140,7 @@ func (s *salvager) all(dir, out string) error {
 		report, err := s.one(path.Join(dir, place), path.Join(out, place))
 		if key, ok := errors.AsType[*salvage.KeyError](err); ok && key.Plain && place != "" {
 			plain := *s
-			plain.encryption = nil // the key is for the others
+			plain.encryption = nil // This database is not encrypted; the key is meant for the others.
 			report, err = plain.one(path.Join(dir, place), path.Join(out, place))
 		}
 		switch {
@@ -157,7 +162,8 @@ func (s *salvager) all(dir, out string) error {
 	return nil
 }
 
-// notAllError says that some databases of a data directory were not salvaged; why was printed with each.
+// partialSalvageError reports that some databases of a data directory were not salvaged. The reason
+// for each has already been printed.
 type notAllError struct{ failed, of int }
 
 func (e *notAllError) Error() string {
@@ -178,8 +184,8 @@ func (s *salvager) one(dir, out string) (*salvage.Report, error) {
 	return report, nil
 }
 
-// findRemains returns where below dir there is something of a database, from dir: "" for dir itself. The cluster's own
-// environment has no documents and is left out.
+// findDatabaseDirs returns the paths, relative to dir, that contain files of a database; "" stands
+// for dir itself. It skips the cluster's own environment, which has no documents.
 func findRemains(fsys vfs.FS, dir string) ([]string, error) {
 	info, err := fsys.Stat(dir)
 	if err != nil {
@@ -195,7 +201,7 @@ func findRemains(fsys vfs.FS, dir string) ([]string, error) {
 	if salvage.IsEnvironment(names) {
 		return []string{""}, nil
 	}
-	const databases = "Databases" // where a server keeps them
+	const databases = "Databases" // the subdirectory in which a server keeps its databases
 	below, err := fsys.List(path.Join(dir, databases))
 	if err != nil {
 		return nil, &salvage.NothingFoundError{Dir: dir}

@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// A data directory holds plain and encrypted databases. Each is salvaged as far as it can be, whatever becomes of the others.
+// A data directory holds unencrypted and encrypted databases. Each one that can be salvaged is
+// salvaged, even if others fail.
 func TestSalvage_GoesOnBehindADatabaseWithAnotherKey(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	fill := func(name string, key *[salvage.KeyBytes]byte) {
@@ -45,7 +46,7 @@ func TestSalvage_GoesOnBehindADatabaseWithAnotherKey(t *testing.T) {
 	}
 	key := [salvage.KeyBytes]byte{7}
 	fill("a-plain", nil)
-	fill("b-secret", new(key)) // what is sealed is wiped
+	fill("b-secret", new(key)) // Pass a copy, because sealing wipes the key.
 	fill("c-plain", nil)
 	fill("d-other", &[salvage.KeyBytes]byte{8})
 	f := func(what string, encryption encryption, lost string, saved ...string) {

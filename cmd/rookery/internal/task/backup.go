@@ -63,7 +63,8 @@ func newBackupCommand() *cobra.Command {
 	return cmd
 }
 
-// onSchedule returns a command about one schedule of a database.
+// newScheduleActionCommand returns a command that looks up a backup schedule of a database by name,
+// and calls do with its task ID.
 func onSchedule(verb, short string, do func(cmd *cobra.Command, db cli.Remote, id string) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		all, err := getBackups(cmd.Context(), db)
@@ -89,7 +90,7 @@ func newBackupSwitchCommand(verb, short string, disable bool) *cobra.Command {
 	})
 }
 
-// runBackup waits for a backup, and says where it is.
+// runBackup runs a backup operation, waits for it, and prints where the backup was written.
 func runBackup(cmd *cobra.Command, o cli.Operation) error {
 	var result struct {
 		Kind         string
@@ -111,7 +112,7 @@ func runBackup(cmd *cobra.Command, o cli.Operation) error {
 	return result.Drill.report(out)
 }
 
-// remoteDrill is the result of a restore drill.
+// drillResult is the result of a restore drill.
 type remoteDrill struct {
 	Ok             bool
 	Summary, Error string
@@ -134,7 +135,7 @@ func runDrill(cmd *cobra.Command, db cli.Remote, id string) error {
 }
 
 func runVerify(cmd *cobra.Command, db cli.Remote, id string) error {
-	var verified struct{ Files, Bytes int64 } // a damaged file fails the operation
+	var verified struct{ Files, Bytes int64 } // A damaged file makes the operation fail.
 	if err := (cli.Operation{Name: "verification", Remote: db, Path: "/admin/backups/verify", Params: url.Values{"taskId": {id}}}).Run(cmd, &verified); err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// backupFlags are what one-time and scheduled backups have in common.
+// backupFlags holds the flags that one-time and scheduled backups share.
 type backupFlags struct {
 	targetFlags
 	logical, noDrill bool
@@ -76,7 +76,7 @@ func (f *scheduleFlags) register(cmd *cobra.Command) {
 	cmd.Flags().Var(&f.lock, "object-lock", "have S3 or Azure refuse to delete files for this long")
 }
 
-// scheduled returns the definition of a schedule.
+// scheduleDefinition returns the request body that defines a backup schedule.
 func (f *scheduleFlags) scheduled(cmd *cobra.Command, at cli.Remote, name string, locations []string) (map[string]any, error) {
 	if f.keepLog > 0 && f.keep == 0 {
 		return nil, cli.Usagef("--keep-log needs --keep")
@@ -108,7 +108,7 @@ func (f *scheduleFlags) schedule(cmd *cobra.Command, db cli.Remote, args []strin
 	}
 	did := "created"
 	if old := all.find(args[0]); old != nil {
-		if !f.replace { // options that are left out, such as the key, would be lost
+		if !f.replace { // Require --replace, because options that are omitted, such as the key, would be lost.
 			return errScheduleExists(old.Name)
 		}
 		body["TaskId"], did = old.TaskID, "replaced"

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// remoteBackups is what a node tells of the backups of a database.
+// backupStatus is the server's report on the backups of a database.
 type remoteBackups struct {
 	Warnings []struct{ Text string }
 	Tasks    []remoteSchedule
@@ -57,7 +57,7 @@ func (b *remoteBackups) names() (list []string) {
 	return list
 }
 
-// rows returns one for each target of each schedule.
+// rows returns a table row for each target of each schedule.
 func (b *remoteBackups) rows() (rows []any) {
 	type line struct {
 		Schedule, State, Node, Target string
@@ -112,7 +112,7 @@ func newBackupStatusCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/backups", cmd)
 }
 
-// remotePoints is what a node has found in a target.
+// restorePoints lists the restore points that the server found in a target.
 type remotePoints struct {
 	Location  string
 	Problems  []string
@@ -164,7 +164,7 @@ func newBackupPointsCommand() *cobra.Command {
 	cmd := cli.WithOutput(&cobra.Command{
 		Use: "points URL TARGET", Short: "List the restore points in a target", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			node, _, err := taskListAt(args[0]) // with a database or without
+			node, _, err := taskListAt(args[0]) // The URL may or may not name a database.
 			if err != nil {
 				return err
 			}

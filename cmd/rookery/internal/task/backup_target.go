@@ -19,7 +19,8 @@ The command sends the server the credentials that it finds in these environment 
   Azure   AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, and AZURE_STORAGE_SERVICE_ENDPOINT for another address
   SFTP    ROOKERY_SFTP_PASSWORD: the password, or the passphrase of --ssh-key`
 
-// targetFlags are what commands need, beside its location, to reach a target and read its files.
+// targetFlags holds the flags that commands need, besides the location, to connect to a backup
+// target and read its files.
 type targetFlags struct{ backupKey, sshKey, hostKey string }
 
 func (f *targetFlags) register(cmd *cobra.Command) {
@@ -29,12 +30,13 @@ func (f *targetFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.hostKey, "host-key", "", "`fingerprint` of the SFTP server's key: SHA256:...")
 }
 
-// destination reads a location for the server at address, and adds the credentials.
+// destination parses a target location for use by the server at address, and adds the credentials.
 func (f *targetFlags) destination(address, location string) (target.Destination, error) {
 	d, err := target.ParseURL(location)
 	switch {
 	case err != nil:
-	case d.Local != nil && cli.IsLoopbackURL(address) && !strings.HasPrefix(location, "/"): // the server has another working directory
+	case d.Local != nil && cli.IsLoopbackURL(address) && !strings.HasPrefix(location, "/"):
+		// Make a relative path absolute, because the server has a different working directory.
 		d.Local.FolderPath, err = filepath.Abs(d.Local.FolderPath)
 	case d.S3 != nil:
 		d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.AwsSessionToken = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
@@ -73,12 +75,13 @@ func (f *targetFlags) addSFTP(s *target.SFTPSettings) error {
 	return err
 }
 
-// settingsOf returns the settings of a destination, whichever kind it is.
+// settingsOf returns the settings of d for its kind of target.
 func settingsOf(d target.Destination) any {
 	return map[target.Kind]any{target.Local: d.Local, target.S3: d.S3, target.Azure: d.Azure, target.SFTP: d.SFTP}[d.Kind()]
 }
 
-// definition returns the members of a backup's definition that name its targets and its key.
+// definition returns the properties of a backup definition that specify its targets and its
+// encryption key.
 func (f *targetFlags) definition(cmd *cobra.Command, address string, locations []string) (map[string]any, error) {
 	body := map[string]any{}
 	for _, location := range locations {
@@ -95,7 +98,7 @@ func (f *targetFlags) definition(cmd *cobra.Command, address string, locations [
 	return body, f.addKey(cmd, body)
 }
 
-// source returns the members of a request that say which backups to read.
+// source returns the properties of a restore request that specify which backups to read.
 func (f *targetFlags) source(cmd *cobra.Command, address, location string) (map[string]any, error) {
 	d, err := f.destination(address, location)
 	if err != nil {

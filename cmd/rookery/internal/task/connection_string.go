@@ -52,7 +52,7 @@ func onConnectionString(verb, short string, do func(cmd *cobra.Command, db cli.R
 	return cmd
 }
 
-// remoteConnection is what a node lists of a connection string.
+// connectionInfo is an entry of the server's list of connection strings.
 type remoteConnection struct {
 	Name, Type string
 	Target     struct{ Driver, Location string }

@@ -23,19 +23,20 @@ const (
 	connectionKeyVariable      = "ROOKERY_CONNECTION_API_KEY"
 )
 
-// connectionFlags are those of 'connection-string put'.
+// connectionFlags holds the flags of "connection-string put".
 type connectionFlags struct {
 	user, passwordFile, keyFile, certificate, authority string
 	options                                             []string
 	targets                                             targetFlags
 
-	password, key string // from their files or variables
+	password, key string // read from files or environment variables
 }
 
-// connectionSystem is a flag that says where a connection string leads.
+// connectionSystem describes a flag that selects the kind of system that a connection string points
+// to, such as --postgres.
 type connectionSystem struct {
 	flag, usage string
-	takes       []string // the other flags that go with it
+	takes       []string // the other flags that can be combined with this one
 	make        func(f *connectionFlags, cmd *cobra.Command, db cli.Remote, value string) (connection.String, error)
 }
 
@@ -114,7 +115,8 @@ func (f *connectionFlags) connectionString(cmd *cobra.Command, db cli.Remote) (c
 	return system.make(f, cmd, db, cmd.Flag(system.flag).Value.String())
 }
 
-// secretFrom reads a file without its last line break, or else a variable.
+// readSecretOrEnv reads a secret from file, without trailing line breaks. It reads standard input
+// if file is "-", and the environment variable if file is empty.
 func secretFrom(cmd *cobra.Command, file, variable string) (secret string, err error) {
 	switch file {
 	case "":
@@ -161,10 +163,11 @@ func (f *connectionFlags) sql(text, factory, userKey string) (c connection.Strin
 	return connection.String{Type: connection.SQL, SQLSettings: connection.SQLSettings{ConnectionString: text, FactoryName: factory}}, err
 }
 
-// pairsOfURL takes the user and the password out of a URL, unless flags give them.
+// pairsFromURL converts the URL of a SQL database to the key-value pairs of a connection string. It
+// stores the URL's user and password in f, unless f already has them.
 func (f *connectionFlags) pairsOfURL(text, factory string) ([][2]string, error) {
 	u, err := url.Parse(text)
-	if err != nil || u.Hostname() == "" { // its error would quote a password
+	if err != nil || u.Hostname() == "" { // Do not return the parse error, which would quote the password.
 		return nil, cli.Usagef("the URL is not like postgres://USER@HOST:PORT/DATABASE")
 	}
 	password, _ := u.User.Password()
@@ -213,7 +216,8 @@ func (f *connectionFlags) kafka(_ *cobra.Command, _ cli.Remote, servers string) 
 	}
 	pairs, err := f.optionPairs()
 	for _, p := range pairs {
-		options[strings.Replace(p[0], "sasl.mechanisms", "sasl.mechanism", 1)] = p[1] // two names of one option
+		// These are two names for the same option.
+		options[strings.Replace(p[0], "sasl.mechanisms", "sasl.mechanism", 1)] = p[1]
 	}
 	kafka := &connection.KafkaSettings{BootstrapServers: servers, ConnectionOptions: options}
 	return connection.String{Type: connection.Queue, QueueSettings: connection.QueueSettings{BrokerType: connection.Kafka, Kafka: kafka}}, err

@@ -37,7 +37,7 @@ func TestConnectionString_PutsAndTests(t *testing.T) {
 	f("", "give one of", "put", "x")
 
 	f("", "saved", "put", "self", "--rookery", address)
-	f("", "Rookery", "test", "self") // the server itself needs no Outgoing.AllowLoopback
+	f("", "Rookery", "test", "self") // A connection to the server itself does not need Outgoing.AllowLoopback.
 	f(`{"Name":"copy","EtlType":"Raven","ConnectionStringName":"self","Disabled":true,"Transforms":[{"Name":"t","ApplyToAllDocuments":true}]}`, "copy", "etl put", "copy", "--file", "-")
 	f("", "/databases/shop,copy", "list", "-o", "csv")
 	f("", ",RavenEtl,http://", "task list", "-o", "csv")

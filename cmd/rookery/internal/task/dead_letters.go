@@ -17,7 +17,7 @@ import (
 type deadLetterKind struct {
 	owner string // the noun for the task in help texts
 
-	listPath         string            // the route that lists dead letters, below the database
+	listPath         string            // the route that lists dead letters, relative to the database
 	changePath       string            // the parent of the routes "retry" and "discard"
 	changePermission access.Permission // the permission of the routes below changePath
 

@@ -65,7 +65,7 @@ type etlDeadLetter struct {
 	FailedAt, Error     string
 }
 
-// remoteETL is what a node tells of an ETL task.
+// etlStatus is the server's report on an ETL task.
 type remoteETL struct {
 	TaskName, TaskType, ConnectionStringName, Owner, Status, Reason string
 	TaskID                                                          uint64 `json:"TaskId"`
@@ -91,7 +91,7 @@ func (l remoteLag) String() string {
 	return strconv.FormatInt(l.Items, 10)
 }
 
-// row returns the columns of the table.
+// row returns the table row of the task, with totals over its transforms.
 func (t *remoteETL) row() any {
 	var sum remoteTransform
 	for _, each := range t.Transforms {
@@ -117,7 +117,7 @@ func (t *remoteTransform) row() any {
 	}{t.Name, t.Status, t.Processed, t.Lag.String(), t.DeadLetters, t.HeldTombstones, t.Guarantee, t.NextTry, t.Reason}
 }
 
-// getETLStats decodes what the node tells of one task.
+// getETLStats decodes the server's report on the named task into result.
 func getETLStats(ctx context.Context, d cli.Remote, name string, into any) error {
 	var got struct{ Results []json.RawMessage }
 	if err := d.Get(ctx, "/etl/stats", url.Values{"name": {name}}, &got); err != nil {
@@ -136,7 +136,7 @@ func getETLConfiguration(ctx context.Context, d cli.Remote, t remoteETL) (json.R
 	return got.Configuration, err
 }
 
-// onETL returns a command on a task that exists.
+// newETLActionCommand returns a command that looks up an ETL task by name, and calls do with it.
 func onETL(verb, short string, do func(cmd *cobra.Command, db cli.Remote, t remoteETL) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		var t remoteETL

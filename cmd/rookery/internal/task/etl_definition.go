@@ -17,7 +17,7 @@ import (
 
 const etlFlagsHelp = "\nThe definition is that of the task with this name, if there is one, or the JSON in --file. The other flags change it."
 
-// etlFlags are the flags with which put, test and check take a definition.
+// etlFlags holds the flags with which put, test and check take the definition of a task.
 type etlFlags struct {
 	file, to, transform, script, schedule string
 	collections, tables                   []string
@@ -36,10 +36,11 @@ func (f *etlFlags) addTo(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// etlObject is JSON of which only some members are changed.
+// etlObject is a JSON object of which the command changes only some properties.
 type etlObject = map[string]any
 
-// configuration returns the definition, and the ID of the task with that name; 0 if there is none.
+// configuration returns the definition from --file or from the existing task, with the other flags
+// applied. It also returns the ID of the named task, or 0 if there is none.
 func (f *etlFlags) configuration(cmd *cobra.Command, db cli.Remote, name string) (def etlObject, id uint64, err error) {
 	var all struct{ Results []remoteETL }
 	if err := db.Get(cmd.Context(), "/etl/stats", nil, &all); err != nil {
@@ -103,7 +104,8 @@ func (f *etlFlags) change(cmd *cobra.Command, def etlObject) error {
 	return err
 }
 
-// chosenTransform returns the transform that the flags are about, which it adds if def lacks it.
+// findOrAddTransform returns the transform that the flags refer to, and adds it to def if it is
+// missing.
 func (f *etlFlags) chosenTransform(def etlObject) (etlObject, error) {
 	transforms, _ := def["Transforms"].([]any)
 	if f.transform == "" && len(transforms) > 1 {

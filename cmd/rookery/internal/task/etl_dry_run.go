@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// remoteTrial is what a transform would send.
+// etlDryRunResult describes what a transform would send.
 type remoteTrial struct {
 	Transform string
 	Steps     []remoteStep
@@ -88,7 +88,7 @@ func newETLTestCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/etl/test", cmd)
 }
 
-// writeTo returns how many documents have failed.
+// writeTo prints t, and returns the number of documents that failed.
 func (t *remoteTrial) writeTo(w io.Writer) (failed int) {
 	fmt.Fprintf(w, "Transform %s\n", t.Transform)
 	if len(t.Documents) == 0 {
@@ -141,7 +141,7 @@ func (s *remoteStep) writeTo(w io.Writer) {
 		}
 		fmt.Fprintln(table, "  "+strings.Join(cells, "\t"))
 	}
-	_ = table.Flush() // into memory
+	_ = table.Flush() // The writer is an in-memory buffer, so this cannot fail.
 }
 
 func indented(text, by string) string {

@@ -58,7 +58,7 @@ type queueSinkDeadLetter struct {
 	FailedAt, Error string
 }
 
-// remoteQueueSink is what a node tells of a sink among its tasks.
+// queueSinkStatus is the entry of a queue sink in the server's list of tasks.
 type remoteQueueSink struct {
 	remoteTask
 	Kind, ConnectionString string
@@ -82,7 +82,8 @@ func (s *remoteQueueSink) row() any {
 	}{s.Name, s.Target.Driver, s.ConnectionString, s.Details.Status, s.Owner, s.Processed, lag, s.Details.DeadLetters, s.Details.Reason}
 }
 
-// getQueueSinks returns all sinks as the node tells of them, and the ID of the one with a name; 0 if there is none.
+// getQueueSinks returns the raw status of all queue sinks. It also returns the ID of the named
+// sink, or 0 if there is none.
 func getQueueSinks(ctx context.Context, d cli.Remote, name string) (all []json.RawMessage, id uint64, err error) {
 	var got struct{ Tasks []json.RawMessage }
 	if err := d.Get(ctx, "/tasks/status", nil, &got); err != nil {

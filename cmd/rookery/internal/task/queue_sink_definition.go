@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// queueSinkFlags are the flags with which put and test take a definition.
+// queueSinkFlags holds the flags with which put and test take the definition of a sink.
 type queueSinkFlags struct {
 	file, from, scriptName, script string
 	queues                         []string
@@ -33,7 +33,8 @@ func (f *queueSinkFlags) addTo(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// definition returns the definition, and the ID of the sink with that name; 0 if there is none.
+// definition returns the definition from --file or from the existing sink, with the other flags
+// applied. It also returns the ID of the named sink, or 0 if there is none.
 func (f *queueSinkFlags) definition(cmd *cobra.Command, db cli.Remote, name string) (def map[string]any, id uint64, err error) {
 	text := json.RawMessage("{}")
 	switch _, id, err = getQueueSinks(cmd.Context(), db, name); {
@@ -68,7 +69,7 @@ func (f *queueSinkFlags) definition(cmd *cobra.Command, db cli.Remote, name stri
 	return def, id, err
 }
 
-// chosenScript returns the script that the flags are about, which it adds if def lacks it.
+// findOrAddScript returns the script that the flags refer to, and adds it to def if it is missing.
 func (f *queueSinkFlags) chosenScript(def map[string]any) (map[string]any, error) {
 	scripts, _ := def["Scripts"].([]any)
 	if f.scriptName == "" && len(scripts) > 1 {
@@ -148,7 +149,7 @@ func newQueueSinkTestCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/queue-sink/test", cmd)
 }
 
-// queueSinkTrial is what a script would do.
+// queueSinkDryRunResult describes what a script would do with a message.
 type queueSinkTrial struct {
 	Commands []struct {
 		Type, ID string

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// The types of the tasks of these commands.
+// These are the API's task types for external replication, hubs and sinks.
 const (
 	externalType = "Replication"
 	hubType      = "PullReplicationAsHub"
@@ -70,7 +70,8 @@ func newReplicationAddCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/external-replication", cmd)
 }
 
-// replicationTask is what a node tells of one of these tasks.
+// replicationTask is the entry of an external replication, a hub or a sink in the server's list of
+// tasks.
 type replicationTask struct {
 	remoteTask
 	Kind             string
@@ -95,7 +96,7 @@ func (t *replicationTask) row() any {
 	}
 }
 
-// replicationTasks returns those of a database, also as the server has written them.
+// getReplicationTasks returns the replication tasks of a database, both decoded and as raw JSON.
 func replicationTasks(cmd *cobra.Command, db cli.Remote) (tasks []replicationTask, texts []json.RawMessage, err error) {
 	var got struct{ Tasks []json.RawMessage }
 	if err := db.Get(cmd.Context(), "/tasks/status", nil, &got); err != nil {
@@ -115,7 +116,8 @@ func replicationTasks(cmd *cobra.Command, db cli.Remote) (tasks []replicationTas
 
 var errNoReplicationTask = errors.New("does not exist")
 
-// findReplicationTask returns the task with a name. The error may be errNoReplicationTask.
+// findReplicationTask returns the named task. If there is none, the error wraps
+// errNoReplicationTask.
 func findReplicationTask(cmd *cobra.Command, db cli.Remote, name string) (replicationTask, error) {
 	tasks, _, err := replicationTasks(cmd, db)
 	if err != nil {
@@ -153,7 +155,8 @@ func newReplicationDeleteCommand() *cobra.Command {
 			return err
 		}
 		also := ""
-		if t.ConnectionString == t.Name && deleteLinkString(cmd, db, t.Name) == nil { // it stays if another task uses it
+		// The server refuses to delete a connection string that another task uses.
+		if t.ConnectionString == t.Name && deleteLinkString(cmd, db, t.Name) == nil {
 			also = ", with its connection string"
 		}
 		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s deleted%s. The documents stay on both sides.\n", t.Name, also)

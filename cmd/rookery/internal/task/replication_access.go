@@ -21,7 +21,7 @@ import (
 
 const hubAccessPath = hubPath + "/access"
 
-// hubAccess is a certificate that a hub lets in.
+// hubAccess is a certificate that may connect to a hub, with the paths that it may replicate.
 type hubAccess struct {
 	Name                 string
 	Thumbprint, NotAfter string   `json:",omitempty"`
@@ -112,7 +112,9 @@ func (f *grantFlags) registerFile(cmd *cobra.Command, db cli.Remote, hub string)
 	return err
 }
 
-// issue writes the file before it registers the certificate, so that none is registered whose key is lost.
+// issueCertificate generates a certificate, writes the file for the sink, and registers the
+// certificate. It writes the file first, so that it never registers a certificate whose key is
+// lost.
 func (f *grantFlags) issue(cmd *cobra.Command, db cli.Remote, hub, mode string) (err error) {
 	b := sinkBundle{Format: sinkBundleFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.modeWithin(mode), URLs: f.urls}
 	var made struct{ PublicKey, Certificate string }
@@ -143,7 +145,8 @@ func (f *grantFlags) issue(cmd *cobra.Command, db cli.Remote, hub, mode string) 
 	return err
 }
 
-// modeWithin returns the directions that have paths, or else those of the hub.
+// sinkMode returns the replication mode for the sink: the one direction that has paths, or hubMode
+// if both or neither have.
 func (f *grantFlags) modeWithin(hub string) string {
 	switch {
 	case len(f.HubToSink) > 0 && len(f.SinkToHub) == 0:
@@ -154,7 +157,8 @@ func (f *grantFlags) modeWithin(hub string) string {
 	return hub
 }
 
-// announcedURLs returns the addresses that the nodes of a database give themselves. The one of this command may be good on this machine only.
+// advertisedURLs returns the URLs that the nodes of a database advertise. The URL that this command
+// uses may be reachable only from this machine.
 func announcedURLs(cmd *cobra.Command, db cli.Remote) (urls []string, err error) {
 	server := cli.Remote{BaseURL: strings.TrimSuffix(db.BaseURL, "/databases/"+url.PathEscape(db.Name))}
 	var group struct {
@@ -180,7 +184,7 @@ func listAccesses(cmd *cobra.Command, db cli.Remote, hub string) ([]json.RawMess
 
 type registeredAccess struct{ Name, Thumbprint, Certificate string }
 
-// accessesNamed returns those with a name or a thumbprint.
+// findAccesses returns the registered certificates of a hub whose name or thumbprint is name.
 func accessesNamed(cmd *cobra.Command, db cli.Remote, hub, name string) (found []registeredAccess, err error) {
 	texts, err := listAccesses(cmd, db, hub)
 	for _, text := range texts {

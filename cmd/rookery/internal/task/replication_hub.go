@@ -16,7 +16,7 @@ import (
 
 const hubPath = "/admin/tasks/pull-replication/hub"
 
-// parseLinkMode returns the Mode of the protocol.
+// parseLinkMode converts the value of --mode to the replication mode of the API.
 func parseLinkMode(word string) (string, error) {
 	return cli.Choose(word, [2]string{"hub-to-sink", "HubToSink"}, [2]string{"sink-to-hub", "SinkToHub"}, [2]string{"both", "HubToSink,SinkToHub"})
 }
@@ -91,7 +91,7 @@ func isSecured(d cli.Remote) bool {
 	return err == nil && u.Scheme == "https"
 }
 
-// hubInfo is what a node tells of a hub.
+// hubInfo is the server's report on a hub.
 type hubInfo struct {
 	Definition struct {
 		Mode          string

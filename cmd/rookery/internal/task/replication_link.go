@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
-// linkFlags are what an external replication and a sink have in common: both connect to another database.
+// linkFlags holds the flags that external replication and sinks share. Both connect to another
+// database, the peer.
 type linkFlags struct {
 	name, node, connectionString string
 	certFile, keyFile, caFile    string
@@ -40,7 +41,7 @@ func (f *linkFlags) register(cmd *cobra.Command) {
 	}
 }
 
-// otherDatabase is a connection string of the type Raven.
+// peerConnection is a connection string of the type Raven, which points to the peer.
 type otherDatabase struct {
 	Name, Type, Database string
 	URLs                 []string `json:"TopologyDiscoveryUrls"`
@@ -49,7 +50,8 @@ type otherDatabase struct {
 	Authority            string   `json:",omitempty"`
 }
 
-// other returns the connection string for addresses of one database. It is empty if a stored one is to be used.
+// parsePeer returns the connection string for addresses, which must all name the same database. The
+// result is empty if --connection-string selects a stored one.
 func (f *linkFlags) other(cmd *cobra.Command, addresses []string) (to otherDatabase, err error) {
 	if (f.connectionString == "") == (len(addresses) == 0) {
 		return to, cli.UsageErrorWithHelp(cmd, "name the other database either by its URL or with --connection-string")
@@ -74,7 +76,8 @@ func (f *linkFlags) other(cmd *cobra.Command, addresses []string) (to otherDatab
 }
 
 func (f *linkFlags) readCredentials(to *otherDatabase) error {
-	if strings.HasPrefix(f.keyFile, "rk1-") { // the error of ReadFile would print it
+	// The user passed the key itself, which the error of os.ReadFile would print.
+	if strings.HasPrefix(f.keyFile, "rk1-") {
 		return cli.Usagef("--to-key-file takes the name of a file, not the key: other users can read the arguments of a process")
 	}
 	for name, into := range map[string]*string{f.keyFile: &to.APIKey, f.caFile: &to.Authority} {
@@ -102,15 +105,16 @@ func (f *linkFlags) readCredentials(to *otherDatabase) error {
 	return err
 }
 
-// link is a task to put.
+// linkTask describes an external replication or sink task to create or replace.
 type link struct {
-	kind, name   string // name is the default
+	kind, name   string // defaultName applies without --name
 	to           otherDatabase
-	path, member string // the route, and the member of its body that has the definition
+	path, member string // the route, and the property of the request body that holds the definition
 	definition   map[string]any
 }
 
-// put stores the connection string and the task. It leaves no new connection string behind if the task is refused.
+// put stores the connection string and the task. If the server rejects the task, put deletes the
+// connection string again if it was new.
 func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, l link) error {
 	name := cmp.Or(f.name, l.name)
 	id, err := idToReplace(cmd, db, l.kind, name, f.replace)
@@ -141,7 +145,8 @@ func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, l link) error {
 	return err
 }
 
-// idToReplace returns that of the task with a name, or 0 if there is none.
+// idToReplace returns the ID of the named task, or 0 if there is none. It fails if the task exists
+// and is of another kind, or if replace is false.
 func idToReplace(cmd *cobra.Command, db cli.Remote, kind, name string, replace bool) (uint64, error) {
 	switch old, err := findReplicationTask(cmd, db, name); {
 	case errors.Is(err, errNoReplicationTask):
@@ -173,7 +178,9 @@ func deleteLinkString(cmd *cobra.Command, db cli.Remote, name string) error {
 	return db.Exchange(cmd.Context(), http.MethodDelete, "/admin/connection-strings", url.Values{"connectionString": {name}, "type": {"Raven"}}, nil, nil)
 }
 
-// firstOutcome waits for a new task to connect or to fail, and says which. The status of a replaced one may still be that of the old definition.
+// waitForConnection waits up to --wait for a new task to connect or to fail, and returns a sentence
+// that describes the outcome. It does not wait for a replaced task, whose status may still belong
+// to the old definition.
 func (f *linkFlags) firstOutcome(cmd *cobra.Command, db cli.Remote, name string, replaced bool) string {
 	const unknown = "'rookery replication list' shows its status."
 	ticker := time.NewTicker(100 * time.Millisecond)

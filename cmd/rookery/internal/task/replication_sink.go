@@ -15,7 +15,8 @@ import (
 
 const sinkBundleFormat = "rookery sink 1"
 
-// sinkBundle is the file that takes all that a sink needs from the hub's side to its own.
+// sinkBundle is the file that carries everything that a sink needs from the hub's cluster to the
+// sink's cluster.
 type sinkBundle struct {
 	Format                              string
 	URLs                                []string `json:"Urls"`
@@ -101,7 +102,9 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 	if b.Certificate != "" {
 		sink["AccessName"], sink["CertificateWithPrivateKey"] = b.AccessName, b.Certificate
 	} else if f.certFile+f.keyFile != "" {
-		sink["CertificateWithPrivateKey"] = nil // one that a replaced task has would go first
+		// Clear the certificate of a replaced task, which would take precedence over these
+		// credentials.
+		sink["CertificateWithPrivateKey"] = nil
 	}
 	return f.put(cmd, db, link{kind: sinkType, name: "sink-of-" + hub, to: to, path: "/admin/tasks/sink-pull-replication", member: "PullReplicationAsSink", definition: sink})
 }

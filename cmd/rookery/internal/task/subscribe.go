@@ -24,13 +24,14 @@ import (
 const (
 	// removeTimeout bounds the deletion of a temporary subscription.
 	removeTimeout = 10 * time.Second
-	// outputCheckEvery is how often a command that has nothing to print looks whether its reader has left.
+	// outputCheckInterval is the interval at which an idle command checks whether the reader of its
+	// output has exited.
 	outputCheckEvery = 200 * time.Millisecond
 )
 
 const fromUsage = "where to start: beginning, now, a time such as 2030-01-02T15:04:05Z, or a change vector"
 
-// subscriber is one run of rookery subscribe.
+// subscriber holds the state of one invocation of "rookery subscribe".
 type subscriber struct {
 	definition client.Subscription
 	options    client.WorkerOptions
@@ -72,7 +73,7 @@ func NewSubscribeCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "PUT /databases/{db}/subscriptions", cmd)
 }
 
-// startPoint translates the value of --from.
+// startPoint converts the value of --from to a start position of the API.
 func startPoint(text string) string {
 	switch strings.ToLower(text) {
 	case "beginning":
@@ -84,19 +85,22 @@ func startPoint(text string) string {
 }
 
 func (s *subscriber) run(ctx context.Context, db cli.Remote) error {
-	pipes := make(chan os.Signal, 1) // while it is registered, a closed pipe is an error of Write and does not kill the process
+	// While SIGPIPE is being caught, writing to a closed pipe returns an error instead of killing
+	// the process.
+	pipes := make(chan os.Signal, 1)
 	signal.Notify(pipes, syscall.SIGPIPE)
 	defer signal.Stop(pipes)
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second Ctrl-C does not wait for the cleanup
+	// Restore default signal handling, so that a second Ctrl-C does not wait for the cleanup.
+	context.AfterFunc(ctx, stop)
 	go watchOutput(ctx, s.out, stop)
 
 	address, _, _ := strings.Cut(db.BaseURL, "/databases/")
 	store, err := client.Open(ctx, client.Config{URLs: []string{address}, Database: db.Name, HTTPClient: cli.HTTPClient(ctx)})
 	if err == nil {
 		err = s.follow(ctx, store)
-		_ = store.Close(ctx) // it has no IDs to give back
+		_ = store.Close(ctx) // The store has no unused IDs to return, so the error does not matter.
 	}
 	if err == nil || ctx.Err() != nil || cli.IsBrokenPipe(err) {
 		return nil
@@ -104,7 +108,7 @@ func (s *subscriber) run(ctx context.Context, db cli.Remote) error {
 	return cli.ExplainConnectionError(address, err)
 }
 
-// watchOutput calls stop when the reader of a pipe has left, as head does.
+// watchOutput calls stop when out is a pipe whose reader has exited, as head does.
 func watchOutput(ctx context.Context, out io.Writer, stop func()) {
 	file, ok := out.(*os.File)
 	for ok && ctx.Err() == nil {
@@ -123,7 +127,9 @@ func (s *subscriber) follow(ctx context.Context, store *client.Store) error {
 	if s.definition.Name == "" {
 		s.definition.Name = "temporary-" + strings.ToLower(rand.Text()[:12])
 		_, err = store.Subscriptions().Create(ctx, s.definition)
-		if _, refused := errors.AsType[*client.ServerError](err); !refused { // an interrupted request may have created it
+		// Clean up unless the server rejected the request: an interrupted request may still have
+		// created the subscription.
+		if _, refused := errors.AsType[*client.ServerError](err); !refused {
 			defer s.remove(ctx, store)
 		}
 	} else {
@@ -135,11 +141,14 @@ func (s *subscriber) follow(ctx context.Context, store *client.Store) error {
 	s.options.OnRetry = func(err error) { fmt.Fprintf(s.notes, "Retrying: %s\n", cli.OneLine(err.Error())) }
 	terminal := cli.IsTerminal(s.out)
 	return client.Consume(ctx, store, s.definition.Name, s.options, func(_ context.Context, b *client.Batch[json.RawMessage]) error {
-		return writeOrGiveUp(ctx, s.out, s.lines(b, terminal)) // a lost connection must not cut a line
+		// Use the command's context, not the batch's, so that a lost connection does not cut off a
+		// line.
+		return writeOrGiveUp(ctx, s.out, s.lines(b, terminal))
 	})
 }
 
-// createOrResume refuses to change a subscription that exists: other workers may rely on it.
+// createOrResume creates the named subscription if it does not exist. It refuses to change an
+// existing subscription, because other workers may rely on it.
 func (s *subscriber) createOrResume(ctx context.Context, subscriptions client.Subscriptions) error {
 	want := s.definition
 	have, err := subscriptions.State(ctx, want.Name)
@@ -164,7 +173,8 @@ func (s *subscriber) remove(ctx context.Context, store *client.Store) {
 	}
 }
 
-// lines returns what a batch prints. The errors of its scripts go to the notes.
+// formatBatch returns the output for a batch, one line per document. It prints script errors to
+// s.notes.
 func (s *subscriber) lines(b *client.Batch[json.RawMessage], terminal bool) []byte {
 	var lines []byte
 	for _, item := range b.Items {
@@ -180,7 +190,9 @@ func (s *subscriber) lines(b *client.Batch[json.RawMessage], terminal bool) []by
 	return lines
 }
 
-// writeOrGiveUp returns when ctx ends, even if a reader that does not read blocks the write. The process ends soon after.
+// writeCancelable writes text to out. It returns soon after ctx is canceled, even if a stalled
+// reader blocks the write. The blocked goroutine is left behind, since the process is about to
+// exit.
 func writeOrGiveUp(ctx context.Context, out io.Writer, text []byte) error {
 	done := make(chan error, 1)
 	go func() {
@@ -193,7 +205,7 @@ func writeOrGiveUp(ctx context.Context, out io.Writer, text []byte) error {
 	case <-ctx.Done():
 	}
 	select {
-	case err := <-done: // what was printed is acknowledged
+	case err := <-done: // Give the write a moment to finish, so that a batch that was printed is also acknowledged.
 		return err
 	case <-time.After(outputCheckEvery):
 		return ctx.Err()

@@ -65,7 +65,7 @@ type subscriptionDeadLetter struct {
 	FailedAt, NextTry, Error string
 }
 
-// remoteSubscription is what a node tells of a subscription.
+// subscriptionStatus is the server's report on a subscription.
 type remoteSubscription struct {
 	SubscriptionName, State, Owner, Reason string
 	Workers                                []json.RawMessage
@@ -77,7 +77,7 @@ type remoteSubscription struct {
 	InFlight, Retrying, DeadLetters int64
 }
 
-// row returns the columns of the table.
+// row returns the table row of the subscription.
 func (s *remoteSubscription) row() any {
 	lag := strconv.FormatInt(s.Lag.Documents, 10)
 	if s.Lag.AtLeast {
@@ -123,7 +123,8 @@ func newSubscriptionShowCommand() *cobra.Command {
 func newSubscriptionDeleteCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/subscriptions",
 		onSubscription("delete", "Delete a subscription with its dead letters", func(cmd *cobra.Command, db cli.Remote, name string) error {
-			if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": {name}}, &struct{}{}); err != nil { // a delete takes a typo for success
+			// Check that it exists, because deleting a misspelled name would report success.
+			if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": {name}}, &struct{}{}); err != nil {
 				return err
 			}
 			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil, nil), "Subscription %q deleted.", name)
@@ -153,7 +154,8 @@ func newSubscriptionDropCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/subscriptions/drop", cmd)
 }
 
-// requireWorker refuses the ID of a worker that is not connected: a drop takes a typo for success.
+// requireWorker returns an error unless the worker with the given ID is connected. Dropping a
+// misspelled ID would report success.
 func requireWorker(ctx context.Context, d cli.Remote, name, id string) error {
 	type worker struct{ ID string }
 	var got struct{ Results []struct{ Workers []worker } }
@@ -168,10 +170,11 @@ func requireWorker(ctx context.Context, d cli.Remote, name, id string) error {
 
 var errNoSubscriptionName = cli.Usagef("the name of the subscription is empty: rookery subscription list shows the names")
 
-// onSubscription returns a command whose arguments are a database and the name of a subscription.
+// newSubscriptionActionCommand returns a command whose arguments are a database and the name of a
+// subscription.
 func onSubscription(verb, short string, do func(cmd *cobra.Command, db cli.Remote, name string) error) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		if args[0] == "" { // some routes would take it for all
+		if args[0] == "" { // Some routes would treat an empty name as all subscriptions.
 			return errNoSubscriptionName
 		}
 		return do(cmd, db, args[0])

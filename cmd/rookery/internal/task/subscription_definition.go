@@ -14,7 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// definitionFlags are the flags of create and update. The type of zero is that of the flag. Those that begin with "webhook" are properties of the webhook.
+// subscriptionFlags lists the flags of "subscription create" and "subscription update". The type of
+// the field zero determines the type of the flag. Flags that begin with "webhook" set properties of
+// the webhook.
 var definitionFlags = []struct {
 	name, property string
 	zero           any
@@ -53,7 +55,8 @@ func withDefinitionFlags(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// givenDefinition returns the properties whose flags are set: of the subscription, and of its webhook.
+// definitionFromFlags returns the properties of the subscription and of its webhook for the flags
+// that the user set.
 func givenDefinition(cmd *cobra.Command) (definition, webhook map[string]any, err error) {
 	definition, webhook = map[string]any{}, map[string]any{}
 	for _, f := range definitionFlags {
@@ -127,7 +130,8 @@ func updateSubscription(cmd *cobra.Command, db cli.Remote, args []string) error 
 	definition["Name"] = args[0]
 	if webhook["Url"] == "" {
 		definition["Webhook"] = struct{}{}
-	} else if len(webhook) > 0 { // the server replaces a webhook as a whole
+	} else if len(webhook) > 0 {
+		// Merge with the current settings, because the server replaces a webhook as a whole.
 		var now struct{ Webhook map[string]any }
 		if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": args[:1]}, &now); err != nil {
 			return err

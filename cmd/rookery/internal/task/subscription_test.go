@@ -30,7 +30,7 @@ func TestSubscribe_PrintsDocuments(t *testing.T) {
 	if err := root.ExecuteContext(t.Context()); !errors.Is(err, errDiskFull) {
 		t.Errorf("got %v, want the error of the output", err)
 	}
-	const wait = "--strategy=WaitForFree" // until the server has noticed that the last worker is gone
+	const wait = "--strategy=WaitForFree" // Wait until the server has noticed that the previous worker is gone.
 	f(`Ash.*Birch.*Cedar`, "subscribe", db, herons, "--name", "birds", end, wait)
 	_, err := cli.Call(t.Context(), http.MethodDelete, strings.TrimSuffix(db, "/shop")+"/databases/shop/docs?id=herons/1", "")
 	clitest.Must(t, err)

@@ -52,7 +52,7 @@ func newTaskCommand() *cobra.Command {
 	return cmd
 }
 
-// remoteTask is what a node tells of a task.
+// taskStatus is the server's report on a task.
 type remoteTask struct {
 	Database, Name, State, Owner, Why, Position string
 	Processed                                   int64
@@ -63,12 +63,12 @@ type remoteTask struct {
 	LastError struct{ Message string }
 
 	Kind    string
-	TaskID  uint64 // of ETL, queue sinks and replication, like the rest
+	TaskID  uint64 // TaskID and the fields below are set for ETL tasks, queue sinks and replication.
 	Target  struct{ Location string }
 	Details struct{ Reason string }
 }
 
-// row returns the columns of the table.
+// row returns the table row of the task.
 func (t *remoteTask) row() any {
 	lag := ""
 	if t.Lag != nil {
@@ -112,7 +112,8 @@ func newTaskListCommand() *cobra.Command {
 	}))
 }
 
-// taskListAt returns where the tasks are listed that a URL asks for.
+// taskListRoute parses a URL[/DATABASE] argument, and returns the remote and the route that list
+// its tasks.
 func taskListAt(text string) (cli.Remote, string, error) {
 	at, err := cli.ParseServerOrDatabase(text)
 	if at.Name == "" {
@@ -121,7 +122,8 @@ func taskListAt(text string) (cli.Remote, string, error) {
 	return at, "/tasks/status", err
 }
 
-// onTask returns a command that posts to a route of a task. Its arguments are the database, the task and, if there are three, a node.
+// newTaskActionCommand returns a command that posts to /admin/tasks/ followed by route. Its
+// arguments are the database, the task and, if argCount is 3, a node.
 func onTask(use, short, route, did string, arguments int) *cobra.Command {
 	return cli.DatabaseCommand(use, short, cobra.ExactArgs(arguments), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		params := url.Values{"name": args[:1], "node": args[1:]}

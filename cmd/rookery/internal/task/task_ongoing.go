@@ -24,7 +24,8 @@ func newTaskDeleteCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks", cmd)
 }
 
-// findOngoingTask finds a task by its name or by KIND/NAME, and refuses one that a configuration makes.
+// findOngoingTask finds a task by its name or by KIND/NAME. It rejects a task that comes from the
+// database's configuration, such as expiration.
 func findOngoingTask(cmd *cobra.Command, d cli.Remote, name string) (found remoteTask, err error) {
 	var got struct{ Tasks []remoteTask }
 	if err := d.Get(cmd.Context(), "/tasks/status", nil, &got); err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// file is an open file. It implements vfs.File.
+// file wraps an open file of the underlying file system.
 type file struct {
 	fs    *FS
 	inner vfs.File
@@ -23,7 +23,8 @@ func (h *file) WriteAt(p []byte, off int64) (int, error) {
 	return transfer(h.inner.WriteAt, p, off, err)
 }
 
-// transfer reads or writes as much of p as failing with err leaves.
+// transfer performs a read or write with do, subject to the injected error err. It transfers all of
+// p if err is nil, a prefix if err is a *PartialError, and nothing otherwise.
 func transfer(do func([]byte, int64) (int, error), p []byte, off int64, err error) (int, error) {
 	if err == nil {
 		return do(p, off)
@@ -81,7 +82,8 @@ func (h *file) Map(length int64) (vfs.Mapping, error) {
 	return h.inner.Map(length)
 }
 
-// Close always closes the file beneath: close(2) gives the descriptor back when it fails, too.
+// Close closes the underlying file even if an error is injected, because close(2) also releases the
+// descriptor when it fails.
 func (h *file) Close() error {
 	err := h.fs.beginWhole(Op{Kind: Close, Name: h.name})
 	return errors.Join(err, h.inner.Close())

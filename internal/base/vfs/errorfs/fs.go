@@ -8,27 +8,29 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// FS is a file system on another one, in which a rule decides what fails. It implements vfs.FS.
+// FS is a vfs.FS that wraps another one, and fails operations according to a Rule.
 type FS struct {
 	inner vfs.FS
 
-	mu     sync.Mutex // guards all below
+	mu     sync.Mutex // guards the fields below
 	rule   Rule
 	count  int
 	byKind [kindCount]int
 }
 
-// New returns inner with nothing failing yet.
+// New returns an FS that wraps inner. It injects no errors until Fail is called.
 func New(inner vfs.FS) *FS { return &FS{inner: inner} }
 
-// Fail sets the rule, in place of the one before; nil lets nothing fail. The numbers of Op.Seq go on.
+// Fail replaces the current rule. A nil rule injects no errors. The numbering of Op.Seq is not
+// reset.
 func (f *FS) Fail(rule Rule) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.rule = rule
 }
 
-// OpCount is the number of operations of the kinds so far, those that failed included. No kinds mean all.
+// OpCount returns the number of operations of the given kinds so far, including failed ones. With
+// no kinds, it counts all operations.
 func (f *FS) OpCount(kinds ...Kind) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -42,7 +44,8 @@ func (f *FS) OpCount(kinds ...Kind) int {
 	return n
 }
 
-// begin numbers op and asks the rule; it waits when the rule says so.
+// begin assigns op its sequence number and returns the error to inject, if any. It blocks if the
+// rule returns a *WaitError.
 func (f *FS) begin(op Op) error {
 	err := f.ask(op)
 	if wait, ok := errors.AsType[*WaitError](err); ok {
@@ -63,7 +66,7 @@ func (f *FS) ask(op Op) error {
 	return f.rule(op)
 }
 
-// beginWhole is begin for operations that cannot be done in part.
+// beginAtomic is like begin, for operations that cannot be partly done.
 func (f *FS) beginWhole(op Op) error {
 	err := f.begin(op)
 	if partial, ok := errors.AsType[*PartialError](err); ok {

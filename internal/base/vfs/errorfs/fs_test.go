@@ -21,7 +21,7 @@ func open(t *testing.T, disk vfs.FS, name string) vfs.File {
 	return f
 }
 
-// everything does each operation once and collects the errors.
+// runAllOps runs each kind of operation and returns the errors.
 func everything(disk vfs.FS) []error {
 	var errs []error
 	add := func(err error) { errs = append(errs, err) }
@@ -29,7 +29,7 @@ func everything(disk vfs.FS) []error {
 	f, err := disk.Open("d/f", vfs.Write|vfs.Create)
 	add(err)
 	if err != nil {
-		f, _ = disk.Open("d/f", vfs.Write|vfs.Create) // the rule has had its turn
+		f, _ = disk.Open("d/f", vfs.Write|vfs.Create) // the rule fails only once
 	}
 	_, err = f.WriteAt([]byte("bytes"), 0)
 	add(err)
@@ -152,7 +152,8 @@ func TestFail_OneOperationWaitsWhileOthersGoOn(t *testing.T) {
 			_, err := f.WriteAt([]byte("late"), 0)
 			done <- err
 		}()
-		if _, err := f.ReadAt(make([]byte, 1), 9); err == nil { // there is nothing; it only must not wait
+		// reads past the end; it only matters that it does not block
+		if _, err := f.ReadAt(make([]byte, 1), 9); err == nil {
 			t.Error("read behind the end")
 		}
 		select {

@@ -2,7 +2,7 @@ package errorfs
 
 import "slices"
 
-// Kind is an operation of vfs.FS or vfs.File.
+// A Kind identifies a method of vfs.FS or vfs.File.
 type Kind uint8
 
 // The kinds, named after the methods.
@@ -42,22 +42,23 @@ func (k Kind) String() string {
 	return "unknown"
 }
 
-// Changing returns the kinds that change what is stored, for tests that let each write in turn fail.
+// MutatingKinds returns the kinds of operations that change stored data, for tests that fail each
+// of them in turn.
 func Changing() []Kind {
 	return []Kind{MkdirAll, Remove, RemoveAll, Rename, SyncDir, WriteAt, Truncate, Allocate, Discard, Sync}
 }
 
-// Op is an operation that is about to be done.
+// An Op describes an operation that is about to run.
 type Op struct {
-	Seq     int // its number among all operations, from 0
+	Seq     int // position among all operations, starting at 0
 	Kind    Kind
-	Name    string // as it was given to the file system; of a File, as it was opened
-	NewName string // of Rename
-	Off     int64  // of ReadAt, WriteAt, Allocate, Discard
-	Bytes   int64  // of those; of Truncate the new length, of Map the length
+	Name    string // path as passed to the file system; for a File, as passed to Open
+	NewName string // for Rename
+	Off     int64  // for ReadAt, WriteAt, Allocate and Discard
+	Bytes   int64  // length for the same kinds and for Map; the new size for Truncate
 }
 
-// In says whether op is of one of kinds; no kinds mean all.
+// In reports whether o has one of the given kinds. With no kinds, it returns true.
 func (o Op) In(kinds ...Kind) bool {
 	return len(kinds) == 0 || slices.Contains(kinds, o.Kind)
 }

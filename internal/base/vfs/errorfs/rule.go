@@ -4,13 +4,15 @@ import (
 	"fmt"
 )
 
-// Rule looks at an operation that is about to be done and returns the error that it shall fail with, or nil. It is called by
-// one goroutine at a time and must not use the file system itself, nor wait: see WaitError.
+// A Rule returns the error to inject into an operation, or nil to let it run. Calls are serialized.
+// A Rule must not use the file system or block; to delay an operation, it returns a *WaitError.
 type Rule func(Op) error
 
-// PartialError lets a read or write do its first Bytes bytes and then fail with Err; the caller sees Err, not this.
-// With Err nil the operation says that it did fewer bytes than asked and gives no error, which no file should: a test that the
-// caller counts. Other operations fail with Err without being done.
+// A PartialError makes a read or write transfer its first Bytes bytes and then fail with Err. The
+// caller sees Err, not the PartialError. Other operations fail with Err without running.
+//
+// If Err is nil, the operation returns a short count without an error. No real file should do that;
+// it tests whether the caller checks the count.
 type PartialError struct {
 	Bytes int
 	Err   error
@@ -21,19 +23,21 @@ func (e *PartialError) Error() string { return fmt.Sprintf("after %d bytes: %v",
 // Unwrap returns Err.
 func (e *PartialError) Unwrap() error { return e.Err }
 
-// WaitError lets the operation wait until Until gives it a result: nil lets it be done, an error fails it. Other operations
-// go on meanwhile, as they would beside a slow disk.
+// A WaitError blocks an operation until a value is received from Until. If the value is nil, the
+// operation then runs; otherwise it fails with that error. Other operations continue in the
+// meantime, as they would on a slow disk.
 type WaitError struct{ Until <-chan error }
 
 func (e *WaitError) Error() string { return "waiting for a result" }
 
-// Gate holds one operation until it is opened.
+// A Gate blocks one operation until the test releases it.
 type Gate struct {
-	Reached <-chan struct{} // is closed when the operation waits
-	Open    chan<- error    // takes its result, as WaitError does
+	Reached <-chan struct{} // closed when the operation has reached the gate
+	Open    chan<- error    // send the result here, as for WaitError.Until
 }
 
-// Hold makes a gate for the first operation from now on that is wanted. It sets the rule.
+// Hold returns a gate that blocks the next operation for which wanted returns true. It replaces the
+// current rule.
 func (f *FS) Hold(wanted func(Op) bool) Gate {
 	reached, open, held := make(chan struct{}), make(chan error), false
 	f.Fail(func(op Op) error {
@@ -47,12 +51,13 @@ func (f *FS) Hold(wanted func(Op) bool) Gate {
 	return Gate{reached, open}
 }
 
-// Nth lets the operation that is number n (from 0) among those of the kinds fail with err, once. No kinds mean all.
+// Nth returns a rule that fails one operation with err: the one with index n, counting from 0,
+// among operations of the given kinds. With no kinds, all operations count.
 func Nth(n int, err error, kinds ...Kind) Rule {
 	return counted(err, kinds, func(i int) bool { return i == n })
 }
 
-// From lets that operation and all later ones of the kinds fail with err.
+// From is like Nth but also fails all later operations of the given kinds.
 func From(n int, err error, kinds ...Kind) Rule {
 	return counted(err, kinds, func(i int) bool { return i >= n })
 }

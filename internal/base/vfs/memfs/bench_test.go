@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-// environment is a disk as a small storage environment leaves it: 2 MiB of data with 64 pages unsynced, a journal of 1 MiB
-// with 100 records in it.
+// environment returns a disk that resembles a small storage environment: a 2 MiB data file with 64
+// unsynced pages, and a 1 MiB journal with 100 records.
 func environment(b *testing.B) *memfs.FS {
 	b.Helper()
 	disk := memfs.New(memfs.Record())
@@ -31,7 +31,8 @@ func environment(b *testing.B) *memfs.FS {
 	return disk
 }
 
-// BenchmarkCrashAt makes an image at each operation in turn, and uses it as recovery does: maps the data, reads the journal.
+// BenchmarkCrashAt builds a crash image at each operation in turn, and uses it as recovery would,
+// by mapping the data file and reading the journal.
 func BenchmarkCrashAt(b *testing.B) {
 	disk := environment(b)
 	buf := make([]byte, 1<<20)

@@ -2,19 +2,19 @@ package memfs
 
 import "slices"
 
-// content is the bytes of a file in one slice, which several files may share until one of them changes it.
+// content holds the bytes of a file in one slice, which is shared copy-on-write.
 type content struct {
 	bytes  []byte
-	shared bool // others hold the same slice: copy before changing
+	shared bool // the slice must be copied before it is modified
 }
 
-// share returns a second holder of the same bytes.
+// share returns a copy of c that shares its bytes.
 func (c *content) share() content {
 	c.shared = true
 	return *c
 }
 
-// own makes the bytes ours to change. A shared slice moves to new memory.
+// unshare copies the bytes if they are shared, so that they can be modified.
 func (c *content) own() {
 	if c.shared {
 		c.bytes = slices.Clone(c.bytes)
@@ -22,15 +22,16 @@ func (c *content) own() {
 	}
 }
 
-// resize sets the length; new bytes are zero.
+// resize sets the length. Added bytes are zero.
 func (c *content) resize(size int64) {
 	old := len(c.bytes)
 	if int(size) <= old {
-		c.bytes = c.bytes[:size] // no copy: a shared slice keeps its own length
+		c.bytes = c.bytes[:size] // no copy is needed, because each holder has its own length
 		return
 	}
 	if c.shared || int(size) > cap(c.bytes) {
-		grown := make([]byte, size, grownCap(cap(c.bytes), int(size))) // memory fresh from the system is zero already, and costs nothing until it is written
+		// fresh memory from the system is already zero, and costs nothing until it is written
+		grown := make([]byte, size, grownCap(cap(c.bytes), int(size)))
 		copy(grown, c.bytes)
 		c.bytes, c.shared = grown, false
 		return
@@ -39,7 +40,8 @@ func (c *content) resize(size int64) {
 	clear(c.bytes[old:])
 }
 
-// grownCap leaves a quarter of room, so that a file that grows page by page is not copied each time.
+// grownCap returns a capacity that is at least 25% larger than current, so that a file that grows
+// page by page is not copied each time.
 func grownCap(now, needed int) int {
 	if roomy := now + now/4; roomy > needed {
 		return roomy
@@ -47,7 +49,7 @@ func grownCap(now, needed int) int {
 	return needed
 }
 
-// write puts data at off, growing when it must.
+// write copies data to offset off, growing the content if necessary.
 func (c *content) write(data []byte, off int64) {
 	if end := off + int64(len(data)); end > int64(len(c.bytes)) {
 		c.resize(end)

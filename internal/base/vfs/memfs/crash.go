@@ -7,15 +7,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// CrashMode says which of the things that a power cut may leave it does leave.
+// A CrashMode selects among the states that a power cut may leave.
 type CrashMode uint8
 
-// The modes. SyncedOnly and AllWritten use no chance.
+// The crash modes. SyncedOnly and AllWritten ignore the seed.
 const (
-	SyncedOnly   CrashMode = iota // nothing that was not promised
-	AllWritten                    // everything, the operation in flight too
-	RandomSubset                  // each block of 4 KiB at any state since it was synced
-	Torn                          // each sector of 512 bytes so
+	SyncedOnly   CrashMode = iota // only durable data survives
+	AllWritten                    // everything survives, including the operation in flight
+	RandomSubset                  // each 4 KiB block is in any state since its last sync
+	Torn                          // like RandomSubset, for each 512-byte sector
 )
 
 var modeNames = [...]string{"synced-only", "all-written", "random-subset", "torn"}
@@ -33,10 +33,11 @@ func CrashModes() []CrashMode {
 	return []CrashMode{SyncedOnly, AllWritten, RandomSubset, Torn}
 }
 
-// AfterCrash returns the disk as a power cut now, or the one of DieAtOp, leaves it. The new disk has nothing unsynced, no
-// locks, and the options given here only. The old one is not changed. Equal seeds give equal disks.
+// AfterCrash returns a new file system with the state that a power cut would leave. The cut happens
+// now, or at the operation chosen with DieAtOp. The result has no unsynced data and no locks, and
+// has only the options given here. f is not modified. Equal seeds give equal results.
 //
-// Files that the crash did not touch share their bytes with the old disk until somebody writes or maps them.
+// Files that the crash did not affect share their bytes with f until they are written or mapped.
 func (f *FS) AfterCrash(mode CrashMode, seed uint64, opts ...Option) *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -54,22 +55,23 @@ func newImage(c crash, opts []Option) *FS {
 	return f
 }
 
-// crash is one power cut.
+// crash holds the parameters of one simulated power cut.
 type crash struct {
 	disk     *disk
-	inFlight *Op // nil when power was cut between operations
+	inFlight *Op // nil if the power was cut between operations
 	mode     CrashMode
 	seed     dice
 }
 
-// image builds the disk that is left.
+// image builds the disk that survives the crash.
 func (c crash) image(readable, crashable bool) *disk {
 	left := &disk{nodes: map[int]*node{}, readable: readable, crashable: crashable}
 	left.root = c.imageDir(left, c.disk.root, c.entries())
 	return left
 }
 
-// imageDir copies dir and all below it. Entries go in order of name, so that numbers of nodes depend on nothing else.
+// imageDir copies dir and everything below it. It visits entries in name order, so that node IDs
+// are deterministic.
 func (c crash) imageDir(left *disk, dir *node, entries map[*node]map[string]*node) *node {
 	image := newDirectory(left.nextID())
 	left.nodes[image.id] = image
@@ -102,8 +104,9 @@ func (c crash) imageNode(left *disk, n *node, entries map[*node]map[string]*node
 	return image
 }
 
-// entries are the directories in which something was pending, as the crash leaves them: of each, the first few changes.
-// A rename between two directories happened in both or in none, and nothing after it happens where it did not.
+// survivingEntries returns the entries, after the crash, of the directories whose pending changes
+// partly survive. For each directory, some prefix of its changes survives. A rename between two
+// directories survives in both or in neither, and if it is lost, so are all later changes to both.
 func (c crash) entries() map[*node]map[string]*node {
 	pending := c.disk.pending
 	if c.inFlight != nil {
@@ -135,7 +138,7 @@ func (c crash) entries() map[*node]map[string]*node {
 	return left
 }
 
-// survives says whether dir's change at place i of n pending ones may still happen.
+// survives reports whether the change to dir with index i, among n pending changes, may survive.
 func (c crash) survives(dir *node, i, n int) bool {
 	switch c.mode {
 	case SyncedOnly:
@@ -147,7 +150,7 @@ func (c crash) survives(dir *node, i, n int) bool {
 	return i < int(c.seed.roll(rollEntries, dir.id, 0)%uint64(n+1))
 }
 
-// bytes are what is left of file n.
+// survivingContent returns the content of the file n after the crash.
 func (c crash) bytes(n *node) content {
 	writes := n.writes
 	if c.changing(n) {
@@ -172,7 +175,7 @@ func (c crash) bytes(n *node) content {
 	return left
 }
 
-// changing says whether the operation in flight changes the bytes or the length of n.
+// inFlightModifies reports whether the operation in flight changes the bytes or the length of n.
 func (c crash) changing(n *node) bool {
 	op := c.inFlight
 	return op != nil && op.node == n.id && (op.Kind == Write || op.Kind == Truncate || op.Kind == Allocate)

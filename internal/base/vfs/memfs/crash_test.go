@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-const seeds = 64 // enough that each outcome of a fair choice is seen
+const seeds = 64 // enough to see every outcome of a fair choice
 
 // failer is *testing.T or *rapid.T.
 type failer interface {
@@ -48,7 +48,7 @@ func write(t failer, f vfs.File, data []byte, off int64) {
 	must(t, err)
 }
 
-// dump is every file with its bytes, long runs of one byte in short.
+// dump returns the names and the run-length encoded contents of all files.
 func dump(t failer, disk *memfs.FS) string {
 	t.Helper()
 	var b strings.Builder
@@ -73,7 +73,7 @@ func runs(data []byte) string {
 	return b.String()
 }
 
-// outcomes is the set of dumps that a mode leaves over many seeds.
+// outcomes returns the set of dumps that a crash mode produces over many seeds.
 func outcomes(t failer, disk *memfs.FS, mode memfs.CrashMode) map[string]bool {
 	t.Helper()
 	seen := map[string]bool{}
@@ -96,7 +96,7 @@ func wantOutcomes(t failer, disk *memfs.FS, mode memfs.CrashMode, want ...string
 
 func fill(b byte, n int) []byte { return bytes.Repeat([]byte{b}, n) }
 
-// settled returns a disk with the file "f" of size bytes 'o', all durable.
+// newSyncedDisk returns a disk with one durable file "f", which consists of size bytes 'o'.
 func settled(t failer, size int, opts ...memfs.Option) *memfs.FS {
 	disk := memfs.New(opts...)
 	f := create(t, disk, "f")
@@ -125,7 +125,8 @@ func TestAfterCrash_UnsyncedBlocksAreLostOrKeptEachForItself(t *testing.T) {
 	wantOutcomes(t, disk, memfs.SyncedOnly, old)
 	wantOutcomes(t, disk, memfs.AllWritten, both)
 	wantOutcomes(t, disk, memfs.RandomSubset, old, both,
-		"f: 4096×\"a\" 4096×\"o\"\n", "f: 4096×\"o\" 4096×\"b\"\n") // the later one without the earlier one
+		// the later write survives without the earlier one
+		"f: 4096×\"a\" 4096×\"o\"\n", "f: 4096×\"o\" 4096×\"b\"\n")
 }
 
 func TestAfterCrash_TornTearsAtSectors(t *testing.T) {
@@ -173,7 +174,7 @@ func TestAfterCrash_WriteThroughIsDurable(t *testing.T) {
 	block := vfs.AlignedBytes(4096)
 	copy(block, fill('t', 4096))
 
-	must(t, through.Allocate(0, 3*4096)) // not synced, so that the write has something unsynced beneath it
+	must(t, through.Allocate(0, 3*4096)) // not synced, so the write follows a pending change
 	write(t, through, block, 4096)
 	wantOutcomes(t, disk, memfs.SyncedOnly, "f: 4096×\"o\" 4096×\"t\"\n")
 	wantOutcomes(t, disk, memfs.Torn, "f: 4096×\"o\" 4096×\"t\"\n", "f: 4096×\"o\" 4096×\"t\" 4096×\"\\x00\"\n")
@@ -243,7 +244,7 @@ func TestAfterCrash_NamesAreDurableInOrder(t *testing.T) {
 	for _, name := range []string{"a", "b"} {
 		f := create(t, disk, name)
 		write(t, f, []byte(name), 0)
-		must(t, f.Sync()) // says nothing of the name
+		must(t, f.Sync()) // does not make the name durable
 	}
 	wantOutcomes(t, disk, memfs.SyncedOnly, "")
 	wantOutcomes(t, disk, memfs.Torn, "", "a: 1×\"a\"\n", "a: 1×\"a\"\nb: 1×\"b\"\n")
@@ -263,7 +264,7 @@ func TestAfterCrash_RenameBetweenDirectoriesIsWholeOrNot(t *testing.T) {
 	must(t, disk.SyncDir("from"))
 	must(t, disk.Rename("from/x", "to/y"))
 	wantOutcomes(t, disk, memfs.Torn, "from/x:\n", "to/y:\n")
-	must(t, create(t, disk, "from/z").Close()) // after the rename in "from"
+	must(t, create(t, disk, "from/z").Close()) // follows the rename in the directory "from"
 	wantOutcomes(t, disk, memfs.Torn, "from/x:\n", "to/y:\n", "from/z:\nto/y:\n")
 	must(t, disk.SyncDir("to"))
 	wantOutcomes(t, disk, memfs.Torn, "to/y:\n", "from/z:\nto/y:\n")
@@ -278,8 +279,9 @@ func TestAfterCrash_DirectoriesAreDurableAtOnce(t *testing.T) {
 	wantOutcomes(t, disk, memfs.SyncedOnly, "a/b/file:\n")
 }
 
-// TestAfterCrash_EachSectorIsOneOfItsPast compares with an oracle that remembers the whole file after each operation: a
-// length must be one that the file had since it was synced, and so must each sector.
+// TestAfterCrash_EachSectorHasAPastState compares crash images with an oracle that records the
+// whole file after each operation. The length, and the content of each sector, must be one that the
+// file has had since its last sync.
 func TestAfterCrash_EachSectorIsOneOfItsPast(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const sizeMax = 8 * 1024
@@ -338,8 +340,9 @@ func wantOfPast(t *rapid.T, mode memfs.CrashMode, left []byte, past [][]byte) {
 	}
 }
 
-// anySector says whether one of past had sector at off, when all end in zeros for ever. A file that was cut later loses its end
-// even where the disk never heard of what was written before the cut.
+// anySector reports whether any state in past had sector at offset off, treating each state as
+// padded with zeros. A later truncation removes the end of a state, even if the writes before that
+// truncation never reached the disk.
 func anySector(past [][]byte, sector []byte, off int) bool {
 	for i, p := range past {
 		for _, later := range past[i:] {

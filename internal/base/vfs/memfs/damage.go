@@ -14,7 +14,7 @@ func (f *FS) Files() []string {
 	return slices.Sorted(maps.Keys(f.disk.files()))
 }
 
-// files are the linked files by path.
+// files returns the files that are linked into the tree, by path.
 func (d *disk) files() map[string]*node {
 	found := map[string]*node{}
 	for _, n := range d.nodes {
@@ -25,9 +25,12 @@ func (d *disk) files() map[string]*node {
 	return found
 }
 
-// Corrupt replaces the bytes of the file called name by what damage returns, durably, behind everybody's back: it is no
-// operation, and mappings show it when the length stays. damage owns the bytes that it is given. It panics when there is no such file,
-// or while recording, since the recording would not know.
+// Corrupt durably replaces the contents of the named file with the result of damage, which owns the
+// bytes that it receives. It simulates damage from outside, and does not count as an operation.
+// Existing mappings reflect the change if the length stays the same.
+//
+// Corrupt panics if the file does not exist, or if f is recording, because the recording would miss
+// the change.
 func (f *FS) Corrupt(name string, damage func([]byte) []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -6,22 +6,24 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// disk is the state that operations change: a tree of nodes, and what of it a power cut would leave.
+// disk is the state that operations modify: a tree of nodes, together with the part of it that is
+// durable.
 //
-// It is a state machine: the same operations make the same disk, so that a recorded run can be repeated. It checks
-// nothing; whoever calls apply has looked before.
+// It is a deterministic state machine, so a recorded run can be replayed. It validates nothing;
+// callers of apply must check an operation first.
 type disk struct {
 	root    *node
-	nodes   map[int]*node // by id
+	nodes   map[int]*node // by ID
 	lastID  int
-	used    int64    // bytes in all files
-	pending []nameOp // changes of directories that are not durable, oldest first
+	used    int64    // total size of all files
+	pending []nameOp // directory changes that are not durable yet, oldest first
 
-	readable  bool // keeps the bytes as they are now
-	crashable bool // keeps what a power cut would leave
+	readable  bool // the current contents of files are maintained
+	crashable bool // the durable state is maintained
 }
 
-// nameOp is one change of directory entries: creating has only to, removing only from, renaming both.
+// A dirChange is one change to directory entries. A creation sets only to, a removal only from, and
+// a rename both.
 type nameOp struct {
 	from, to        *node
 	oldName, toName string
@@ -40,7 +42,7 @@ func (d *disk) nextID() int {
 	return d.lastID
 }
 
-// apply does op.
+// apply executes op.
 func (d *disk) apply(op *Op) {
 	switch op.Kind {
 	case Create, Mkdir:
@@ -57,7 +59,7 @@ func (d *disk) apply(op *Op) {
 		if d.crashable {
 			d.nodes[op.node].sync()
 		}
-	case Lock: // leaves nothing on a disk
+	case Lock: // does not change the disk
 	default:
 		invariant.Assert(false, "operation of kind %s", op.Kind)
 	}
@@ -77,7 +79,8 @@ func (d *disk) change(n *node, op *Op) {
 	n.size = w.size
 }
 
-// nameOp is what op does to directories. The node that op creates is new each time.
+// dirChangeFor returns the directory change that op makes. If op creates a node, each call
+// allocates a new one.
 func (d *disk) nameOp(op *Op) nameOp {
 	switch op.Kind {
 	case Create:
@@ -91,7 +94,7 @@ func (d *disk) nameOp(op *Op) nameOp {
 			from: d.nodes[op.dir], oldName: op.entry,
 			to: d.nodes[op.newDir], toName: op.newEntry, node: d.nodes[op.node],
 		}
-	default: // changes no directory
+	default: // op changes no directory
 		return nameOp{}
 	}
 }
@@ -123,7 +126,7 @@ func (d *disk) move(op *Op) {
 	d.rename(name)
 }
 
-// drop takes n out of the tree; an open file can go on using it.
+// drop unlinks n from the tree. Open files can continue to use it.
 func (d *disk) drop(n *node) {
 	d.used -= n.size
 	n.parent = nil
@@ -136,7 +139,7 @@ func (d *disk) rename(name nameOp) {
 	}
 }
 
-// apply does the change to the entries that names gives for a directory.
+// apply applies the change to the entry maps that names returns for the directories.
 func (o nameOp) apply(names func(dir *node) map[string]*node) {
 	if o.from != nil {
 		delete(names(o.from), o.oldName)
@@ -146,7 +149,7 @@ func (o nameOp) apply(names func(dir *node) map[string]*node) {
 	}
 }
 
-// dirs are the directories that o changes: one or two.
+// dirs returns the one or two directories that o changes.
 func (o nameOp) dirs() []*node {
 	dirs := make([]*node, 0, 2)
 	if o.from != nil {
@@ -158,8 +161,9 @@ func (o nameOp) dirs() []*node {
 	return dirs
 }
 
-// syncDir makes the entries of dir durable. A rename from or to another directory is durable whole, and then all that
-// happened earlier in that directory is as well: file systems log such changes in order.
+// syncDir makes the entries of dir durable. A rename between dir and another directory becomes
+// durable as a whole, and with it all earlier changes to that other directory, because file systems
+// journal such changes in order.
 func (d *disk) syncDir(dir *node) {
 	if len(d.pending) == 0 {
 		return

@@ -1,21 +1,27 @@
-// Package memfs is a disk in memory whose plug can be pulled.
+// Package memfs is an in-memory file system that can simulate power cuts.
 //
-// Start at New (fs.go) for the disk, at FS.AfterCrash (crash.go) for what a power cut leaves of it, and at FS.CrashAt
-// (record.go) for power cuts at every operation of one run.
+// Start at [New]. [FS.AfterCrash] returns the state that a power cut would leave, and [FS.CrashAt]
+// simulates a power cut at any operation of a recorded run.
 //
-// What a power cut leaves follows POSIX, not the kindness of any file system:
+// # Crash model
 //
-//   - Bytes written and not synced are there or not, each block for itself, at any of the states that it went through.
-//     Growth and cutting of a file that was not synced happened or not, in order.
-//   - A write to a WriteThrough file is there once it returned; the one in flight may be torn.
-//   - Creating, removing and renaming are there once their directory was synced; before that the first few operations
-//     on a directory are there, and the rest are not. A rename is there whole or not at all. Syncing a new file does not make its name durable.
-//   - MkdirAll is durable when it returns. Locks end.
+// The model assumes only what POSIX guarantees, not the stronger behavior of any real file system:
+//   - Each block of unsynced data is independently in any state that it has had since the last
+//     sync. Of the unsynced changes to a file's length, some prefix survives.
+//   - A write to a WriteThrough file is durable once it has returned. A write in flight may be
+//     torn.
+//   - Creations, removals and renames are durable once their directory has been synced. Before
+//     that, some prefix of the operations on each directory survives. A rename is atomic. Syncing a
+//     new file does not make its name durable.
+//   - MkdirAll is durable when it returns. Locks do not survive.
 //
-// Everything is deterministic: the same operations and the same seed leave the same bytes. There is no clock, no
-// goroutine and no chance in it.
+// The package is deterministic: the same operations and the same seed produce the same bytes. It
+// uses no clock, no goroutines and no other source of randomness.
 //
-// A file is one slice of bytes, and Map returns a piece of that very slice, so later writes show in it, as mmap does. A
-// file that grows may move to new memory; mappings made before then keep the old bytes, so map anew after growing. Reading
-// a mapping while another goroutine writes other bytes of the file is no data race.
+// # Mappings
+//
+// A file is stored in one byte slice, and Map returns part of that same slice, so the mapping
+// reflects later writes as mmap does. A file that grows may be reallocated, and older mappings then
+// keep the old bytes, so map a file again after growing it. Reading a mapping while another
+// goroutine writes to other bytes of the file is not a data race.
 package memfs

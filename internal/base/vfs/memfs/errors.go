@@ -2,8 +2,8 @@ package memfs
 
 import "errors"
 
-// ErrPowerCut is returned by every operation that changes the disk from the one named by DieAtOp on. Reading goes on, so that
-// what is under test can wind down.
+// ErrPowerCut is returned by every mutating operation, starting with the one chosen with DieAtOp.
+// Reads still succeed, so that the code under test can shut down.
 var ErrPowerCut = errors.New("power cut")
 
 var (

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// file is an open file. It implements vfs.File.
+// file is a handle to an open file.
 type file struct {
 	fs     *FS
 	node   *node
@@ -57,7 +57,8 @@ func (h *file) WriteAt(p []byte, off int64) (int, error) {
 	return len(fits), full
 }
 
-// fitting is as much of p as there is room for, in whole blocks when not all of it, and the error of a full disk.
+// fittingPrefix returns p if it fits on the disk. Otherwise it returns as many whole blocks of p as
+// fit, and an error that wraps vfs.ErrNoSpace.
 func (h *file) fitting(p []byte, off int64) ([]byte, error) {
 	end := off + int64(len(p))
 	if h.fs.free() >= end-h.node.size {
@@ -67,7 +68,8 @@ func (h *file) fitting(p []byte, off int64) ([]byte, error) {
 	return p[:min(room, int64(len(p)))], pathError("write", h.node.path(), vfs.ErrNoSpace)
 }
 
-// keepsData says whether anything will look at the bytes of a write after it returned.
+// retainsData reports whether the bytes of a write are needed after the write returns, in which
+// case they must be copied.
 func (h *file) keepsData(through bool) bool {
 	if h.fs.recording || h.fs.opCount == h.fs.dieAt {
 		return true
@@ -98,7 +100,7 @@ func (h *file) Truncate(size int64) error {
 	return h.fs.do(op)
 }
 
-// Allocate only extends: memory needs no reservation.
+// Allocate only extends the file, because memory needs no reservation.
 func (h *file) Allocate(off, length int64) error {
 	h.fs.mu.Lock()
 	defer h.fs.mu.Unlock()
@@ -113,7 +115,7 @@ func (h *file) Allocate(off, length int64) error {
 	return h.fs.do(op)
 }
 
-// Discard writes zeros: the disk keeps no account of blocks, and has no more room afterwards.
+// Discard writes zeros. The disk does not track blocks, so no space is freed.
 func (h *file) Discard(off, length int64) error {
 	size, err := h.Size()
 	if err != nil || off >= size {
@@ -132,7 +134,8 @@ func (h *file) Sync() error {
 	return h.fs.do(h.op(Sync))
 }
 
-// Map returns the bytes of the file themselves: what is written later shows, until the file grows. See the package.
+// Map returns the file's own bytes, so the mapping reflects later writes until the file grows. See
+// the package documentation.
 func (h *file) Map(length int64) (vfs.Mapping, error) {
 	h.fs.mu.Lock()
 	defer h.fs.mu.Unlock()

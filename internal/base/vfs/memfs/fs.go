@@ -15,23 +15,23 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// FS is a disk in memory. It implements vfs.FS. Names are cleaned; "db" and "/db" are the same.
+// FS is an in-memory vfs.FS. Names are cleaned, so "db" and "/db" are the same.
 type FS struct {
-	dieAt        int // -1: never
+	dieAt        int // operation at which the power is cut; -1 for never
 	onPowerCut   func()
 	recording    bool
 	crashless    bool
-	sizeBytesMax int64 // 0: no bound
+	sizeBytesMax int64 // 0 means no limit
 
-	mu       sync.RWMutex // guards all below, and all nodes; not the bytes that are mapped
+	mu       sync.RWMutex // guards the fields below and all nodes, but not mapped bytes
 	disk     *disk
 	ops      []Op
 	opCount  int
-	inFlight *Op // the operation that power was cut in
+	inFlight *Op // the operation during which the power was cut
 	recorded recording
 }
 
-// New returns an empty disk.
+// New returns an empty file system.
 func New(opts ...Option) *FS {
 	f := configured(opts)
 	f.disk = newDisk(true, !f.crashless)
@@ -47,36 +47,38 @@ func configured(opts []Option) *FS {
 	return f
 }
 
-// OpCount is the number of operations done that changed the disk: the number that the next one will have.
+// OpCount returns the number of mutating operations so far, which is also the sequence number of
+// the next one.
 func (f *FS) OpCount() int {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return f.opCount
 }
 
-// Ops returns the operations done, oldest first. A disk that does not record forgets the oldest of very many; one made with
-// WithoutCrashes has none.
+// Ops returns the mutating operations so far, oldest first. Without Record, the oldest are dropped
+// when there are very many. With WithoutCrashes, none are kept.
 func (f *FS) Ops() []Op {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return slices.Clone(f.ops)
 }
 
-// SetSizeBytesMax changes how much fits on the disk; 0 means no bound. What is there stays, even when it is more.
+// SetSizeBytesMax sets the capacity of the disk; 0 means no limit. Existing data is kept even if it
+// exceeds the new capacity.
 func (f *FS) SetSizeBytesMax(n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.sizeBytesMax = n
 }
 
-// UsedBytes is the length of all files together.
+// UsedBytes returns the total size of all files.
 func (f *FS) UsedBytes() int64 {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return f.disk.used
 }
 
-// do numbers op, logs it and applies it, unless there is no power.
+// do assigns op its sequence number, applies it and logs it. It fails if the power has been cut.
 func (f *FS) do(op Op) error {
 	op.Seq = f.opCount
 	if f.inFlight == nil && op.Seq == f.dieAt {
@@ -150,7 +152,8 @@ func (f *FS) create(name string) (*node, error) {
 	return f.disk.nodes[id], nil
 }
 
-// MkdirAll implements vfs.FS. Each directory that was missing is an operation.
+// MkdirAll creates dir and its missing parents. Each directory that it creates counts as one
+// operation.
 func (f *FS) MkdirAll(dir string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -195,7 +198,7 @@ func (f *FS) remove(n *node) error {
 	return err
 }
 
-// RemoveAll implements vfs.FS. What lies deeper goes first, in order of name.
+// RemoveAll removes name and everything below it, depth first and in name order.
 func (f *FS) RemoveAll(name string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -218,7 +221,8 @@ func (f *FS) removeTree(n *node) error {
 	return f.remove(n)
 }
 
-// forget lets go of a file that nobody can reach any more. A recording may come back to it.
+// releaseIfUnreachable frees a node that is neither linked nor open. A recording has its own nodes,
+// so it can still replay operations on the file.
 func (f *FS) forget(n *node) {
 	if n.parent == nil && n.handles == 0 && n != f.disk.root {
 		delete(f.disk.nodes, n.id)
@@ -337,7 +341,7 @@ type lock struct {
 	once sync.Once
 }
 
-// Close gives the lock back. More than once is no error.
+// Close releases the lock. It may be called more than once.
 func (l *lock) Close() error {
 	l.once.Do(func() {
 		l.fs.mu.Lock()
@@ -362,7 +366,7 @@ func (f *FS) find(name string) (*node, error) {
 	return at, nil
 }
 
-// clean is name from the root, without "/" in front.
+// clean returns the path of name from the root, without a leading slash.
 func clean(name string) string {
 	return strings.TrimPrefix(path.Clean("/"+name), "/")
 }
@@ -379,7 +383,8 @@ func pathError(verb, name string, err error) error {
 	return &fs.PathError{Op: verb, Path: name, Err: err}
 }
 
-// free is how much more fits on the disk; below zero when the bound was lowered beneath what is there.
+// free returns the free space on the disk. It is negative if the capacity was lowered below the
+// space in use.
 func (f *FS) free() int64 {
 	if f.sizeBytesMax == 0 {
 		return math.MaxInt64

@@ -22,13 +22,13 @@ func TestSizeBytesMax_RefusesWhatDoesNotFit(t *testing.T) {
 	}
 	n, err := f.WriteAt(fill('n', 8192), 8192)
 	full(err)
-	if n != 4096 { // a full disk takes what fits, in whole blocks
+	if n != 4096 { // a full disk accepts the whole blocks that fit
 		t.Errorf("wrote %d bytes, want 4096", n)
 	}
 	full(f.Truncate(20_000))
 	full(f.Allocate(0, 20_000))
-	write(t, f, fill('x', 8192), 0) // overwriting needs no room
-	other := create(t, disk, "g")   // nor does a name
+	write(t, f, fill('x', 8192), 0) // overwriting needs no space
+	other := create(t, disk, "g")   // neither does creating a file
 	n, err = other.WriteAt([]byte("x"), 0)
 	full(err)
 	if n != 0 {
@@ -36,11 +36,11 @@ func TestSizeBytesMax_RefusesWhatDoesNotFit(t *testing.T) {
 	}
 	disk.SetSizeBytesMax(0)
 	write(t, f, fill('n', 8192), 8192)
-	disk.SetSizeBytesMax(1) // what is there stays
+	disk.SetSizeBytesMax(1) // existing data is kept
 	must(t, f.Truncate(4096))
 	must(t, disk.Remove("g"))
 	disk.SetSizeBytesMax(0)
-	write(t, other, fill('g', 4096), 0) // a removed file is nobody's
+	write(t, other, fill('g', 4096), 0) // a removed file does not count as used space
 	if got := disk.UsedBytes(); got != 4096 {
 		t.Errorf("got %d bytes used, want 4096", got)
 	}

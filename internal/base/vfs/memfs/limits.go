@@ -1,12 +1,13 @@
 package memfs
 
 const (
-	// opsKeptMax bounds the log of a disk that does not record (a count): above it the older half is forgotten.
+	// opsKeptMax limits the number of operations logged without Record. When it is exceeded, the
+	// older half is dropped.
 	opsKeptMax = 1 << 16
 
-	// sectorBytes is what disks write whole or not at all.
+	// sectorBytes is the unit that a disk writes atomically.
 	sectorBytes = 512
 
-	// blockBytes is what an operating system writes back at a time.
+	// blockBytes is the unit in which an operating system writes back cached data.
 	blockBytes = 4096
 )

@@ -1,38 +1,38 @@
 package memfs
 
-// node is a file or a directory, as it is now and as it was last made durable.
+// A node is a file or a directory, with both its current and its durable state.
 type node struct {
 	id    int
 	isDir bool
 
-	parent *node  // where it stands now; nil for the root, and once removed
-	name   string // its last name in parent
+	parent *node  // current parent; nil for the root and after removal
+	name   string // most recent name in parent
 
-	names   map[string]*node // a directory's entries now
-	durable map[string]*node // and those that survive a power cut
+	names   map[string]*node // current entries of a directory
+	durable map[string]*node // entries that survive a power cut
 
-	size    int64   // a file's length now
-	now     content // its bytes now; empty on a disk that only crashes
-	synced  content // its durable bytes, but for writes
-	writes  []write // what has happened to it since, oldest first
-	handles int     // open files, to know when a removed one can be forgotten
+	size    int64   // current length of a file
+	now     content // current bytes; empty unless the disk is readable
+	synced  content // durable bytes, not counting the elements of writes
+	writes  []write // changes that are not in synced, oldest first
+	handles int     // number of open handles; a removed node is freed at zero
 	locked  bool
 }
 
-// write is a change of a file that synced does not hold yet.
+// A pendingWrite is a change to a file that is not yet part of node.synced.
 type write struct {
 	off    int64
-	data   []byte // nil for a change of length only
-	size   int64  // the file's length after it
-	cuts   bool   // it made the file shorter
-	forced bool   // it went through: durable, though earlier ones may not be
+	data   []byte // nil if only the length changes
+	size   int64  // length of the file after the change
+	cuts   bool   // the change made the file shorter
+	forced bool   // a write-through write: durable, although earlier writes may not be
 }
 
 func newDirectory(id int) *node {
 	return &node{id: id, isDir: true, names: map[string]*node{}, durable: map[string]*node{}}
 }
 
-// path is the node's place from the root, without "/" in front.
+// path returns the path of n from the root, without a leading slash.
 func (n *node) path() string {
 	if n.parent == nil || n.parent.parent == nil {
 		return n.name
@@ -40,7 +40,7 @@ func (n *node) path() string {
 	return n.parent.path() + "/" + n.name
 }
 
-// change is what op does to n, as a write that is not durable yet.
+// change returns the effect of op on n.
 func (n *node) change(op *Op) write {
 	switch op.Kind {
 	case Write:
@@ -54,7 +54,7 @@ func (n *node) change(op *Op) write {
 	}
 }
 
-// applyNow makes w visible to readers.
+// applyToCurrent makes w visible to readers.
 func (n *node) applyNow(w write) {
 	if w.data != nil {
 		n.now.write(w.data, w.off)
@@ -64,7 +64,8 @@ func (n *node) applyNow(w write) {
 	}
 }
 
-// keep notes w for the next sync or power cut. When nothing is waiting, what went through is durable at once.
+// addPending records w for the next sync or power cut. If no writes are pending, a write-through
+// write is applied to the durable bytes immediately.
 func (n *node) keep(w write, through bool) {
 	if through && len(n.writes) == 0 {
 		n.synced.write(w.data, w.off)
@@ -74,7 +75,7 @@ func (n *node) keep(w write, through bool) {
 	n.writes = append(n.writes, w)
 }
 
-// sync makes all that has happened to the file durable.
+// sync makes all changes to the file durable.
 func (n *node) sync() {
 	for _, w := range n.writes {
 		if w.data != nil {

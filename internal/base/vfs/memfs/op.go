@@ -2,10 +2,10 @@ package memfs
 
 import "fmt"
 
-// Kind says what an operation does to the disk.
+// A Kind identifies the type of an operation.
 type Kind uint8
 
-// The kinds of operations that change a disk, or what a power cut would leave of it.
+// The kinds of operations that change a disk or its durable state.
 const (
 	Create Kind = iota + 1
 	Write
@@ -31,21 +31,21 @@ func (k Kind) String() string {
 	return "unknown"
 }
 
-// Op is one operation that changed the disk.
+// An Op is one mutating operation.
 type Op struct {
-	Seq        int // its number, from 0
+	Seq        int // sequence number, starting at 0
 	Kind       Kind
-	Name       string // path from the root, without "/" in front
-	NewName    string // of Rename
-	Off, Bytes int64  // of Write and Allocate; of Truncate, Bytes is the new length
-	Through    bool   // a Write that was durable when it returned
+	Name       string // path from the root, without a leading slash
+	NewName    string // for Rename
+	Off, Bytes int64  // range for Write and Allocate; for Truncate, Bytes is the new length
+	Through    bool   // the Write was durable when it returned
 
-	node, dir, newDir int    // numbers of the file and of the directories whose entries change
+	node, dir, newDir int    // IDs of the file and of the directories whose entries change
 	entry, newEntry   string // names in dir and newDir
-	data              []byte // of Write; kept by the operation, never changed
+	data              []byte // for Write; immutable
 }
 
-// String returns the operation without its number, in one line that fits a golden file.
+// String returns a one-line description without the sequence number, suitable for golden files.
 func (o Op) String() string {
 	switch o.Kind {
 	case Write:

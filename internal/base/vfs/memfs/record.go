@@ -2,16 +2,19 @@ package memfs
 
 import "github.com/rookerydb/rookery/internal/base/invariant"
 
-// recording is a run that can be repeated up to any of its operations.
+// A recording is the state for replaying a run up to any of its operations.
 type recording struct {
 	start *disk // the disk before the first operation
-	disk  *disk // after the first done operations
+	disk  *disk // the disk after the first done operations
 	done  int
 }
 
-// CrashAt returns the disk that a power cut during operation op leaves: those before it are done, op itself is done, undone
-// or done in part. With op equal to OpCount, power is cut when all is done. Needs Record. Going through the operations in
-// rising order costs each only once; going back starts again from the first. Like AfterCrash otherwise.
+// CrashAt is like AfterCrash but cuts the power during operation op of the recorded run. All
+// earlier operations have run, and op itself may be complete, absent or partly done. If op equals
+// OpCount, the power is cut after the last operation. f must have been created with Record.
+//
+// Calls with ascending op replay each operation only once. A call with a lower op replays from the
+// beginning.
 func (f *FS) CrashAt(op int, mode CrashMode, seed uint64, opts ...Option) *FS {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -37,11 +40,12 @@ func (f *FS) crashAtLocked(at int, mode CrashMode, seed uint64, opts []Option) *
 
 func (r *recording) rewind() {
 	r.done = 0
-	r.disk = crash{disk: r.start}.image(false, true) // nothing is pending at the start: a plain copy, with equal numbers
+	// nothing is pending at the start, so this is a plain copy with the same IDs
+	r.disk = crash{disk: r.start}.image(false, true)
 }
 
-// start begins the recording, if one is wanted, with the disk as it is. From then on what a power cut leaves is known from
-// the recording, and need not be kept up to date on the disk itself.
+// startRecording starts recording from the disk's current state, if Record was given. From then on,
+// the durable state is derived from the recording, so the disk itself no longer maintains it.
 func (f *FS) start() {
 	if !f.recording {
 		return

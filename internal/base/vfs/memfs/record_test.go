@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-// workload does a bit of everything and stops at the first error.
+// workload runs a mix of operations, and stops at the first error.
 func workload(disk vfs.FS) error {
 	steps := []func() error{
 		func() error { return disk.MkdirAll("db/journals") },
@@ -142,8 +142,8 @@ func TestAfterCrash_ImagesAreIndependent(t *testing.T) {
 	}
 }
 
-// Every crash point of WriteFileDurable leaves the old bytes or the new ones, and the new ones once it returned. To trust this,
-// the same check must catch writers that leave out a step.
+// A crash at any point of WriteFileDurable leaves the old or the new contents, and the new contents
+// once it has returned. To validate the check itself, it must also catch writers that omit a step.
 func TestWriteFileDurable_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	if got := brokenAt(t, vfs.WriteFileDurable); got != "" {

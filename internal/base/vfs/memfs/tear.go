@@ -1,14 +1,16 @@
 package memfs
 
-// plan says what happened to one file in a power cut.
+// A crashPlan determines what happens to one file in a power cut.
 //
-// Lengths change in order, so the crash falls at one place among them. Cutting a file throws its blocks away with
-// the length: what came before a cut that did not happen stays, and nothing that came after it is there.
+// Changes of length reach the disk in order, so the crash preserves some prefix of them. Shrinking
+// a file discards its blocks together with the length. If a shrink is lost, the data written before
+// it may therefore survive, but nothing written after it does.
 type plan struct {
-	hi   int   // no write from here on left anything
-	size int64 // the length that is left
+	hi   int   // no write with this index or a higher one survives
+	size int64 // length of the file after the crash
 
-	unitBytes int64 // what is there or not as a whole
+	unitBytes int64 // size of the units that survive or are lost as a whole
+	// keepChance is the probability, in 256ths, that a unit was written back after its last write.
 	keepOf256 uint64
 	all, none bool
 	seed      dice
@@ -29,8 +31,9 @@ func (c crash) plan(n *node, writes []write) plan {
 	return p
 }
 
-// drawLength chooses how many of the writes had their effect on the length. A forced write makes the cuts before it
-// durable: its own length goes through, and lengths are logged in order.
+// drawLength chooses how many of the writes have taken effect on the file's length. A write-through
+// write makes all earlier shrinks durable, because its own length is durable and changes of length
+// are journaled in order.
 func (p *plan) drawLength(writes []write) int {
 	low, cut := 0, 0
 	for i, w := range writes {
@@ -48,13 +51,14 @@ func (p *plan) drawLength(writes []write) int {
 		return len(writes)
 	}
 	roll := p.seed.roll(rollLength, p.node, 0)
-	if roll&1 == 0 { // more often than not everything: else most images of growing files are short
+	if roll&1 == 0 { // favor the full length; otherwise most images of growing files would be short
 		return len(writes)
 	}
 	return low + int((roll>>1)%uint64(len(writes)-low+1))
 }
 
-// firstCut is the place of the first cut at or after from, or the end.
+// firstShrink returns the index of the first shrinking write at or after from, or len(writes) if
+// there is none.
 func firstCut(writes []write, from int) int {
 	for i := from; i < len(writes); i++ {
 		if writes[i].cuts {
@@ -64,7 +68,8 @@ func firstCut(writes []write, from int) int {
 	return len(writes)
 }
 
-// sizeAfter is the length after the first upTo writes, but at least the end of what was forced since the last cut.
+// sizeAfter returns the length of the file after the first upTo writes. The result covers at least
+// the write-through writes since the last shrink.
 func sizeAfter(size int64, writes []write, upTo, hi int) int64 {
 	var forcedEnd int64
 	for i, w := range writes[:hi] {
@@ -81,7 +86,8 @@ func sizeAfter(size int64, writes []write, upTo, hi int) int64 {
 	return max(size, forcedEnd)
 }
 
-// writeSome writes those units of w, the i-th write, that got to the disk.
+// writeSurvivingUnits copies to left those units of w, the write with index i, that reached the
+// disk.
 func (p *plan) writeSome(left *content, w write, i int) {
 	if p.none {
 		return
@@ -101,8 +107,8 @@ func (p *plan) writeSome(left *content, w write, i int) {
 	}
 }
 
-// reached says whether the unit got to the disk at or after write i. Each unit was last written back at some moment: after
-// the last write, or before any of them.
+// unitSurvives reports whether the unit was written back at or after write i. Each unit was last
+// written back either after the final write or just before a randomly chosen one.
 func (p *plan) reached(unit int64, i int) bool {
 	roll := p.seed.roll(rollUnit, p.node, unit)
 	if roll&255 < p.keepOf256 {
@@ -111,10 +117,12 @@ func (p *plan) reached(unit int64, i int) bool {
 	return i < int((roll>>8)%uint64(p.hi))
 }
 
-// dice gives chance that depends on nothing but the seed and what is asked, in any order.
+// seededRand is a stateless source of pseudorandom numbers. Each result depends only on the seed
+// and the arguments, not on the order of the calls.
 type dice uint64
 
-// What a roll is for, so that equal numbers of different things do not fall together.
+// The purposes of draws. They keep draws for different purposes independent even if the other
+// arguments are equal.
 const (
 	rollEntries = iota + 1
 	rollChance
@@ -122,8 +130,8 @@ const (
 	rollUnit
 )
 
-// roll mixes its arguments by the finaliser of SplitMix64 (Steele, Lea and Flood, "Fast splittable pseudorandom number
-// generators", 2014).
+// draw hashes the seed and the arguments with the SplitMix64 finalizer (Steele, Lea and Flood,
+// "Fast splittable pseudorandom number generators", 2014).
 func (d dice) roll(purpose, node int, unit int64) uint64 {
 	x := uint64(d)
 	for _, part := range [...]uint64{uint64(purpose), uint64(node), uint64(unit)} {

@@ -1,2 +1,3 @@
-// Package vfstest is the one suite that every file system has to pass. Start at Run.
+// Package vfstest is the conformance suite that every implementation of vfs.FS must pass. Start at
+// [Run].
 package vfstest

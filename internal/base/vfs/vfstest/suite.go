@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Run tests the file system that open gives, anew for each case, with an empty directory in it.
+// Run runs the conformance suite. It calls open for each case, to get the file system and an empty
+// directory in it.
 func Run(t *testing.T, open func(t testing.TB) (fsys vfs.FS, dir string)) {
 	t.Helper()
 	cases := []struct {
@@ -45,7 +46,7 @@ func Run(t *testing.T, open func(t testing.TB) (fsys vfs.FS, dir string)) {
 	}
 }
 
-// disk is the file system under test, with helpers that end the test at an error.
+// disk is the file system under test, with helpers that fail the test on an error.
 type disk struct {
 	*testing.T
 	vfs.FS
@@ -65,11 +66,11 @@ func (d *disk) open(name string, mode vfs.Mode) vfs.File {
 	d.Helper()
 	f, err := d.Open(d.path(name), mode)
 	d.must(err)
-	d.Cleanup(func() { _ = f.Close() }) // closing twice is an error that does not matter here
+	d.Cleanup(func() { _ = f.Close() }) // the test may have closed it already
 	return f
 }
 
-// put makes the file called name with content.
+// put creates the named file with the given content.
 func (d *disk) put(name, content string) {
 	d.Helper()
 	f := d.open(name, vfs.Write|vfs.Create)
@@ -154,7 +155,7 @@ func readBack(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.write(f, "world", 7)
 	d.write(f, "hello", 0)
-	d.write(f, "", 100) // writing nothing does not grow
+	d.write(f, "", 100) // an empty write does not extend the file
 	d.wantFile("file", "hello\x00\x00world")
 	d.wantSize(f, 12)
 	d.must(f.Sync())
@@ -251,7 +252,7 @@ func mapping(d *disk) {
 	d.must(d.Remove(d.path("file")))
 	d.want(string(m.Bytes()[vfs.AlignBytes:][:6]), "aftere")
 	d.must(m.Close())
-	d.must(m.Close()) // a second time is no error
+	d.must(m.Close()) // closing twice is not an error
 }
 
 func mapBeyond(d *disk) {
@@ -277,14 +278,14 @@ func writeThrough(d *disk) {
 	for i := range p {
 		p[i] = byte(i % 251)
 	}
-	for _, off := range []int64{vfs.AlignBytes, 3 * vfs.AlignBytes} { // the second one grows the file
+	for _, off := range []int64{vfs.AlignBytes, 3 * vfs.AlignBytes} { // the second write extends the file
 		n, err := f.WriteAt(p, off)
 		d.must(err)
 		d.want(n, len(p))
 	}
 	d.wantSize(f, 5*vfs.AlignBytes)
 	got := make([]byte, 100)
-	_, err := f.ReadAt(got, vfs.AlignBytes+7) // reading knows no alignment
+	_, err := f.ReadAt(got, vfs.AlignBytes+7) // reads need no alignment
 	d.must(err)
 	d.want(bytes.Equal(got, p[7:107]), true)
 	m, err := f.Map(5 * vfs.AlignBytes)

@@ -1,7 +1,9 @@
-// Package watchfs notices that a disk hangs, while it does: whoever waits for the disk cannot say so.
+// Package watchfs wraps a file system in order to detect disk stalls while they last. The goroutine
+// that is blocked on the disk cannot report the stall itself.
 //
-// Start at New. It times the operations that a commit waits for: writes to files opened with vfs.WriteThrough, and Allocate. It does not time Sync, which takes
-// as long as there is data to flush.
+// Start at [New]. The package times the operations that a commit waits for: writes to files opened
+// with vfs.WriteThrough, and Allocate. It does not time Sync, whose duration depends on the amount
+// of data to flush.
 package watchfs
 
 import (
@@ -11,24 +13,27 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// byteTime is the extra time that a write gets for each byte: 10 MB/s, which every working disk exceeds.
+// timePerByte is the extra time that a write is allowed for each byte. It corresponds to 10 MB/s,
+// which any working disk exceeds.
 const byteTime = 100 * time.Nanosecond
 
-// FS is a file system on another one. It implements vfs.FS.
+// FS is a vfs.FS that wraps another one and times its operations.
 type FS struct {
 	vfs.FS
 	limit   time.Duration
-	overdue atomic.Int64              // operations that are running, and late
-	lateAt  atomic.Pointer[time.Time] // when the last late one ended
+	overdue atomic.Int64              // number of running operations that have exceeded their limit
+	lateAt  atomic.Pointer[time.Time] // when the last overdue operation finished
 }
 
-// New returns inner with a watch: an operation hangs when it takes longer than limit.
+// New returns an FS that wraps inner. An operation counts as stalled when it takes longer than
+// limit, plus an allowance for its size.
 func New(inner vfs.FS, limit time.Duration) *FS { return &FS{FS: inner, limit: limit} }
 
-// Hangs reports whether an operation hangs now. It never waits.
+// Stalled reports whether an operation is currently stalled. It never blocks.
 func (f *FS) Hangs() bool { return f.overdue.Load() > 0 }
 
-// HungWithin reports whether an operation hangs now, or did so less than d ago. It never waits.
+// StalledWithin reports whether an operation is currently stalled, or was stalled less than d ago.
+// It never blocks.
 func (f *FS) HungWithin(d time.Duration) bool {
 	if f.Hangs() {
 		return true
@@ -37,10 +42,11 @@ func (f *FS) HungWithin(d time.Duration) bool {
 	return at != nil && time.Since(*at) < d
 }
 
-// FreeBytes is that of the inner file system; see vfs.FreeBytes.
+// FreeBytes returns the free space of the wrapped file system; see vfs.FreeBytes.
 func (f *FS) FreeBytes(dir string) (int64, bool) { return vfs.FreeBytes(f.FS, dir) }
 
-// begin starts the clock of an operation, which end stops.
+// begin starts the timer for an operation on the given number of bytes. The caller must pass the
+// timer to end.
 func (f *FS) begin(bytes int) *time.Timer {
 	return time.AfterFunc(f.limit+time.Duration(bytes)*byteTime, func() { f.overdue.Add(1) })
 }
@@ -52,7 +58,7 @@ func (f *FS) end(clock *time.Timer) {
 	}
 }
 
-// Open implements vfs.FS.
+// Open opens the named file. If the file is writable, its durable writes and allocations are timed.
 func (f *FS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	inner, err := f.FS.Open(name, mode)
 	if err != nil || mode&(vfs.Write|vfs.WriteThrough) == 0 {

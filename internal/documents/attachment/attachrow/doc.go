@@ -1,4 +1,6 @@
-// Package attachrow is what metadata say of attachments: the lists of documents and of revisions.
+// Package attachrow encodes and parses the attachment lists in the metadata of documents and
+// revisions.
 //
-// Start at ParseList (list.go). The package is pure: salvage, which has no tables left, reads lists with the same code as the store.
+// Start at ParseList (list.go). The package does not access storage, so salvage, which works
+// without tables, can read lists with the same code as the store.
 package attachrow

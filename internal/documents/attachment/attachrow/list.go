@@ -7,17 +7,18 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/blob/blobrow"
 )
 
-// Attachment is a content under its name.
+// Attachment is a named reference to a content.
 type Attachment struct {
-	Name         string // as it was given; others that differ only in casing mean the same
-	ContentType  string // as it was given; may be empty
+	Name         string // as given; names are compared case-insensitively
+	ContentType  string // as given; may be empty
 	Hash         blobrow.Hash
 	Length       int64
-	Etag         int64 // 0 where it is held by a revision
+	Etag         int64 // 0 for an attachment of a revision
 	ChangeVector string
 }
 
-// AppendList appends a list of these attachments, in their order; nothing for none.
+// AppendList appends the attachments as a JSON list, in the given order. It appends nothing if
+// there are none.
 func AppendList(dst []byte, attachments []Attachment) []byte {
 	for i := range attachments {
 		dst = attachments[i].AppendEntry(append(dst, "[,"[min(i, 1)]))
@@ -28,7 +29,7 @@ func AppendList(dst []byte, attachments []Attachment) []byte {
 	return dst
 }
 
-// AppendEntry appends a as an entry of a list.
+// AppendEntry appends a as one element of an attachment list.
 func (a *Attachment) AppendEntry(dst []byte) []byte {
 	dst = jsondoc.AppendString(append(dst, `{"Name":`...), a.Name)
 	dst = append(append(dst, `,"Hash":"`...), a.Hash.String()...)
@@ -37,7 +38,8 @@ func (a *Attachment) AppendEntry(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// ParseList reads a list; an empty one is of no attachments. It is false for anything else.
+// ParseList parses an attachment list, and reports whether it is well formed. Empty input means no
+// attachments.
 func ParseList(list []byte) ([]Attachment, bool) {
 	if len(list) == 0 {
 		return nil, true

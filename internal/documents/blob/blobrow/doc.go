@@ -1,5 +1,6 @@
-// Package blobrow is how contents lie in rows: the pieces of a stream, and what they are called by.
+// Package blobrow defines the row format of blob chunks and the hash that identifies a content.
 //
-// Start at format.go; the page docs/format/blob.md says the same. The package is pure: it reads rows that it is given and knows of no table, so that salvage, which has no
-// tables left, puts contents together with the same code as the store.
+// Start at format.go; docs/format/blob.md describes the same format. The package only decodes the
+// rows that it is given and does not access tables, so salvage, which works without tables, can
+// reassemble contents with the same code as the store.
 package blobrow

@@ -8,11 +8,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// A piece of a stream is a row:
+// Each chunk of a stream is one row:
 //
-//	field  bytes  what
-//	    0     12  number of the stream, and place among its pieces in 4 bytes, big-endian
-//	    1      …  content: ChunkBytes, fewer only in the last chunk
+//	field  bytes  content
+//	    0     12  stream number (8 bytes) and chunk index (4 bytes), big-endian
+//	    1      …  data: ChunkBytes bytes, or fewer in the last chunk
 const (
 	ChunkKind = 4
 
@@ -21,22 +21,23 @@ const (
 	ChunkFields    = 2
 )
 
-// ChunkBytes is how much of a stream one row holds: with its headers it fills 32 pages.
+// ChunkBytes is the number of content bytes in one chunk row. With its headers, the row fills 32
+// pages.
 const ChunkBytes = 32*8192 - 128
 
-// Chunk is one piece of a stream. Data lies where its row lies.
+// Chunk is one chunk of a stream. Data points into the row that it was decoded from.
 type Chunk struct {
-	Number uint64 // of the stream
-	Place  uint32 // among its chunks, from 0
+	Number uint64 // the stream number
+	Place  uint32 // the zero-based position in the stream
 	Data   []byte
 }
 
-// AppendChunkKey appends the key of the chunk of a stream at a place.
+// AppendChunkKey appends the key of the chunk with the given stream number and index.
 func AppendChunkKey(dst []byte, number uint64, place uint32) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(dst, number), place)
 }
 
-// DecodeChunk reads a row of kind ChunkKind. It is false for one that no store writes.
+// DecodeChunk decodes a row of kind ChunkKind, and reports whether the row is valid.
 func DecodeChunk(r *row.Row) (c Chunk, ok bool) {
 	if r.Fields() != ChunkFields || len(r.Field(FieldChunkKey)) != 12 {
 		return c, false
@@ -46,13 +47,13 @@ func DecodeChunk(r *row.Row) (c Chunk, ok bool) {
 	return c, len(c.Data) > 0 && len(c.Data) <= ChunkBytes
 }
 
-// Hash is the SHA-256 of a content.
+// Hash is the SHA-256 hash of a content.
 type Hash [sha256.Size]byte
 
-// String returns the hash as clients know it: base64, 44 characters.
+// String returns the hash in the form that clients use: 44 characters of base64.
 func (h Hash) String() string { return base64.StdEncoding.EncodeToString(h[:]) }
 
-// ParseHash reads what String wrote; false when text is anything else.
+// ParseHash parses the output of Hash.String, and reports whether text is valid.
 func ParseHash(text string) (h Hash, ok bool) {
 	b, err := base64.StdEncoding.Strict().DecodeString(text)
 	if err != nil || len(b) != len(h) {

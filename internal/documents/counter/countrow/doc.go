@@ -1,7 +1,9 @@
-// Package countrow is what a counter is, and how groups of counters lie in rows.
+// Package countrow defines the state of a counter and the row format of counter groups.
 //
-// Start at Parts (part.go): what each copy of the database has added, and how two versions of that merge. Group (group.go, format.go) is the neighbours of one
-// document's list of names, in one row. The page docs/format/counter.md describes the same.
+// Start at Parts (part.go), which holds each replica's contribution to a counter and merges two
+// versions of it. A Group (group.go, format.go) is a contiguous range of one document's counters,
+// stored in one row. docs/format/counter.md describes the same format.
 //
-// The package is pure: it reads rows that it is given and knows of no table, so that salvage, which has no tables left, reads counters with the same code as the store.
+// The package only decodes the rows that it is given and does not access tables, so salvage, which
+// works without tables, can read counters with the same code as the store.
 package countrow

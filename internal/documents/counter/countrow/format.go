@@ -5,23 +5,26 @@ import (
 	"math"
 )
 
-// A group is a row of the table "counters"; integers in its fields are big-endian, so that they sort:
+// A group is a row of the table "counters". Fixed-size integers are big-endian, so that they sort
+// correctly:
 //
-//	field  bytes  what
-//	    0  2…769  lower-case id of the document, then a zero byte
-//	    1  0…768  the lowest name that the group can have, in lower case; the first group of a document has none
-//	    2      8  etag of the newest change
-//	    3      …  change vector of all that is in the group, as text
+//	field  bytes  content
+//	    0  2…769  lower-case document ID, then a zero byte
+//	    1  0…768  lowest lower-case name that the group covers; empty in a document's first group
+//	    2      8  etag of the last change
+//	    3      …  change vector of the whole group, as text
 //	    4      …  the counters
 //
-// The last field begins with the copies that the group knows, then come the counters in the order of their names in lower case. Numbers
-// are varints: 7 bits a byte, lowest first; signed ones zigzag. A text has its length before it.
+// The last field starts with the replicas that the group refers to, followed by the counters in the
+// order of their lower-case names. Numbers are varints (7 bits per byte, least significant first),
+// zigzag-encoded if signed. A string is prefixed with its length.
 //
-//	copies    number of them, then each as a text
-//	counter   bytes of what follows, name as a text, parts up to the end
-//	part      number of its copy, from 0; First; Last - First; Sum, signed; Removed - First + 1, or 0 for none; if not 0, RemovedSum, signed
+//	replicas  count, then each ID as a string
+//	counter   length of the rest, name as a string, then parts up to the end
+//	part      zero-based replica index; First; Last - First; Sum, signed;
+//	          Removed - First + 1, or 0 for none; if not 0, RemovedSum, signed
 //
-// The page docs/format/counter.md says the same.
+// docs/format/counter.md describes the same format.
 const (
 	Kind = 7
 
@@ -33,16 +36,16 @@ const (
 	Fields        = 5
 )
 
-// Group is what the last field of a row has, not taken apart further than needed.
+// Group is the last field of a group row. Its entries stay encoded until they are needed.
 type Group struct {
 	Copies  []string
 	Entries []byte
 }
 
-// Entry is one counter in a group.
+// Entry is one counter in a group, with its parts still encoded.
 type Entry struct{ Name, Parts []byte }
 
-// AppendGroup appends g as a field.
+// AppendGroup appends the encoding of g.
 func AppendGroup(dst []byte, g *Group) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(g.Copies)))
 	for _, id := range g.Copies {
@@ -51,7 +54,8 @@ func AppendGroup(dst []byte, g *Group) []byte {
 	return append(dst, g.Entries...)
 }
 
-// Decode takes a field apart; the entries lie in it. known is an id that is in memory already.
+// Decode decodes field into g, and reports whether the replica list is valid. g.Entries points into
+// field. A replica ID that equals internedID reuses that string, which saves an allocation.
 func (g *Group) Decode(field []byte, known string) bool {
 	n, field, ok := uvarint(field)
 	g.Copies = g.Copies[:0]
@@ -68,7 +72,7 @@ func (g *Group) Decode(field []byte, known string) bool {
 	return ok
 }
 
-// NextEntry takes the counter that src begins with.
+// NextEntry decodes the counter at the start of src.
 func NextEntry(src []byte) (e Entry, rest []byte, ok bool) {
 	body, rest, ok := text(src)
 	if ok {
@@ -77,7 +81,7 @@ func NextEntry(src []byte) (e Entry, rest []byte, ok bool) {
 	return e, rest, ok
 }
 
-// AppendEntry appends a counter. Copies that the group does not know yet are added to it.
+// AppendEntry appends the encoding of a counter. It adds any new replicas to g.Replicas.
 func (g *Group) AppendEntry(dst []byte, name string, parts Parts) []byte {
 	body := appendText(make([]byte, 0, len(name)+16+32*len(parts)), name)
 	for i := range parts {
@@ -106,7 +110,7 @@ func (g *Group) copyNumber(id string) int {
 	return len(g.Copies) - 1
 }
 
-// DecodeParts takes the parts of a counter apart. What is not as AppendEntry writes it is refused.
+// DecodeParts decodes the parts of a counter. ok is false if AppendEntry cannot have written src.
 func (g *Group) DecodeParts(src []byte) (parts Parts, ok bool) {
 	parts = make(Parts, 0, len(g.Copies))
 	for len(src) > 0 {

@@ -7,15 +7,17 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 )
 
-// Place is where a counter is among the entries of its group, or belongs.
+// Position is the byte range of a counter in Group.Entries, or the offset at which it would be
+// inserted.
 type Place struct {
-	Start, End int // equal when it is not there
+	Start, End int // equal if the counter does not exist
 	Entry
 }
 
-// Find looks for the counter with this lower-case name. It is false for damaged entries.
+// Find returns the position of the counter with the given lower-case name. It returns false if the
+// entries are corrupt.
 func (g *Group) Find(key []byte) (Place, bool) {
-	var buf [128]byte // longer names take memory from the heap
+	var buf [128]byte // longer names are allocated on the heap
 	for rest := g.Entries; len(rest) > 0; {
 		start := len(g.Entries) - len(rest)
 		e, after, ok := NextEntry(rest)
@@ -33,12 +35,13 @@ func (g *Group) Find(key []byte) (Place, bool) {
 	return Place{Start: len(g.Entries), End: len(g.Entries)}, true
 }
 
-// Put stores a counter at its place.
+// Put inserts or replaces a counter at the given position.
 func (g *Group) Put(at Place, name string, parts Parts) {
 	g.Entries = slices.Replace(g.Entries, at.Start, at.End, g.AppendEntry(nil, name, parts)...)
 }
 
-// Middle is where the second half of the entries begins; 0 when there is but one.
+// Middle returns the offset at which the second half of the entries starts, or 0 if there is only
+// one entry.
 func (g *Group) Middle() int {
 	for rest := g.Entries; len(rest) > 0; {
 		at := len(g.Entries) - len(rest)

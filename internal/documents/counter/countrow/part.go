@@ -8,36 +8,39 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Part is what one copy of the database has added to a counter, and what of that deletes have removed. Only that copy adds to it.
+// Part records what one replica has added to a counter, and how much of that was removed by
+// deletes. Only that replica adds to the part.
 //
-// An addition is known by the etag that it had on its copy. Etags only grow, so of two versions of a part the one with the larger Last is
-// the newer one. First says where Sum begins: at the addition after a delete.
+// An addition is identified by its etag on that replica. Etags only grow, so the version of a part
+// with the larger Last is the newer one. Sum starts at First, the first addition after the part was
+// last deleted completely.
 type Part struct {
-	Copy        string // tag of the node and id of the database: A-2ZYfAzcv8Ee+U/12oFmTJQ
-	First, Last int64  // etags of the first and the last addition in Sum
+	Copy        string // the replica, as node tag and database ID: A-2ZYfAzcv8Ee+U/12oFmTJQ
+	First, Last int64  // the etags of the first and the last addition in Sum
 	Sum         int64
-	Removed     int64 // Last as the newest delete saw it, which is never below First; 0: no delete saw any of Sum
+	Removed     int64 // Last as the newest delete saw it, never below First; 0 if no delete has seen any of Sum
 	RemovedSum  int64 // Sum as that delete saw it
 }
 
-// lives says whether there is an addition that no delete has seen.
+// isLive reports whether the part has an addition that no delete has seen.
 func (p *Part) lives() bool { return p.Last > p.Removed }
 
-// Parts are a counter: one part for each copy, in the order of Copy. It is there as long as one of them lives.
+// Parts is the state of a counter: one part for each replica, sorted by Copy. The counter exists as
+// long as any part is live.
 type Parts []Part
 
-// Live says whether the counter is there; a deleted one is remembered for merges.
+// Live reports whether the counter exists. A deleted counter keeps its parts, for merges.
 func (c Parts) Live() bool {
 	return slices.ContainsFunc(c, func(p Part) bool { return p.lives() })
 }
 
-// Total is the value: the sum of what was added and not removed. When copies have passed the bounds of 64 bits together it is the
-// bound, and exact is false.
+// Total returns the value of the counter: the sum of all additions that were not removed. If the
+// parts of several replicas together overflow 64 bits, the total saturates and exact is false.
 func (c Parts) Total() (total int64, exact bool) { return c.totalWith(0) }
 
-// totalWith is the total as it would be with delta added.
+// totalWith is like Total, but adds delta.
 func (c Parts) totalWith(delta int64) (total int64, exact bool) {
-	high, low := delta>>32, delta&math.MaxUint32 // halves, so that no number of parts overflows
+	high, low := delta>>32, delta&math.MaxUint32 // sum the two halves separately, so that the sums cannot overflow
 	add := func(n, sign int64) {
 		high += sign * (n >> 32)
 		low += sign * (n & math.MaxUint32)
@@ -58,7 +61,8 @@ func (c Parts) totalWith(delta int64) (total int64, exact bool) {
 	return high<<32 | low&math.MaxUint32, true
 }
 
-// Of returns what the copies have added that is not removed, by copy. A value that passes 64 bits is the bound.
+// ByReplica yields the value of each live part with its replica ID. A value that overflows 64 bits
+// saturates.
 func (c Parts) Of(yield func(copyID string, value int64) bool) {
 	for i := range c {
 		if value, _ := c[i : i+1].Total(); c[i].lives() && !yield(c[i].Copy, value) {
@@ -67,12 +71,13 @@ func (c Parts) Of(yield func(copyID string, value int64) bool) {
 	}
 }
 
-// find returns where the part of a copy is, or belongs.
+// find returns the index of a replica's part, or the index at which it would be inserted.
 func (c Parts) find(copyID string) (i int, ok bool) {
 	return slices.BinarySearchFunc(c, copyID, func(p Part, id string) int { return strings.Compare(p.Copy, id) })
 }
 
-// Fits says whether delta can be added on a copy. A value beyond the bounds may come nearer to them.
+// Fits reports whether a replica can add delta without overflow. If the total is already out of
+// range, a delta toward the range is allowed.
 func (c Parts) Fits(copyID string, delta int64) bool {
 	if i, ok := c.find(copyID); ok && c[i].lives() {
 		if sum := c[i].Sum + delta; (sum > c[i].Sum) != (delta > 0) && delta != 0 {
@@ -83,7 +88,8 @@ func (c Parts) Fits(copyID string, delta int64) bool {
 	return exact || delta == 0 || (total > 0) != (delta > 0)
 }
 
-// Add adds delta, which fits, on a copy, as its write with that etag.
+// Add adds delta to a replica's part, as the write with the given etag. The caller must have
+// checked delta with Fits.
 func (c Parts) Add(copyID string, delta, etag int64) Parts {
 	i, ok := c.find(copyID)
 	if !ok {
@@ -98,14 +104,15 @@ func (c Parts) Add(copyID string, delta, etag int64) Parts {
 	return c
 }
 
-// Remove deletes the counter, as far as this copy has seen it.
+// Remove deletes all additions that c contains. Concurrent additions on other replicas survive.
 func (c Parts) Remove() {
 	for i := range c {
 		c[i].Removed, c[i].RemovedSum = c[i].Last, c[i].Sum
 	}
 }
 
-// Merge returns the counter that knows all that c and other know. It commutes, associates and may be repeated.
+// Merge returns the counter that includes all additions and deletes of c and other. It is
+// commutative, associative and idempotent.
 func (c Parts) Merge(other Parts) Parts {
 	merged := slices.Clone(c)
 	for _, p := range other {
@@ -118,7 +125,8 @@ func (c Parts) Merge(other Parts) Parts {
 	return merged
 }
 
-// mergePart takes the newer sum and the later delete. A delete from before the sum began has no say in it.
+// mergePart combines the newer sum with the later delete. It ignores a delete from before the first
+// addition in that sum.
 func mergePart(a, b Part) Part {
 	newer, removed := a, a
 	if b.Last > a.Last && !planted.Is(planted.LoseMerged) {
@@ -134,7 +142,7 @@ func mergePart(a, b Part) Part {
 	return newer
 }
 
-// Problem says what no counter can be, or "".
+// Problem describes why c is invalid, or returns "" if it is valid.
 func (c Parts) Problem() string {
 	for i := range c {
 		if i > 0 && c[i-1].Copy >= c[i].Copy {
@@ -150,7 +158,7 @@ func (c Parts) Problem() string {
 	return ""
 }
 
-// Problem says what no version of a part can be, or "".
+// problem describes why p is invalid, or returns "" if it is valid.
 func (p *Part) problem() string {
 	switch {
 	case p.Copy == "":

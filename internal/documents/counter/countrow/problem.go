@@ -11,10 +11,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// NameBytesMax bounds a name in bytes of UTF-8. In lower case it can be half as long again, and must fit a key beside the document's id.
+// NameBytesMax limits the length of a name in UTF-8. The lower-case form can be 50% longer, and
+// must fit into a key together with the document ID.
 const NameBytesMax = 512
 
-// Problem says what is wrong with the row of a group, or "": what no store of counters can have written. Its checksum is not looked at.
+// Problem describes why r is not a valid group row, or returns "" if it is valid. It does not
+// verify the checksum.
 func Problem(r *row.Row) string {
 	if r.Kind() != Kind || r.Fields() != Fields {
 		return fmt.Sprintf("a row of kind %d with %d fields is no group of counters", r.Kind(), r.Fields())

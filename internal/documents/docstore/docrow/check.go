@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Problem says what is wrong with the row of a document, tombstone, revision or version in conflict, or "": what no Put or Delete can have written. Its
-// checksum and the body are not looked at.
+// Problem validates the row of a document, tombstone, revision or conflicting version. It returns
+// the reason why no Put or Delete could have written the row, or "" if the row is valid. It checks
+// neither the checksum nor the body.
 func Problem(r *row.Row) string {
 	if n := r.Fields(); n != TombstoneFields && n != DocumentFields {
 		return fmt.Sprintf("it has %d fields", n)
@@ -45,7 +46,8 @@ func Problem(r *row.Row) string {
 	return ""
 }
 
-// LengthProblem says which of the fields of fixed form cannot be read, or "".
+// LengthProblem checks that the etag, time and flags fields can be decoded. It returns a
+// description of the problem, or "".
 func LengthProblem(r *row.Row) string {
 	etag, ticks := len(r.Field(FieldEtag)), len(r.Field(FieldTime))
 	if etag != 8 || ticks != 8 {
@@ -57,7 +59,8 @@ func LengthProblem(r *row.Row) string {
 	return ""
 }
 
-// BodyProblem says why a body that jsondoc.Check accepted is no document's, or "".
+// BodyProblem returns the reason why a body that has passed jsondoc.Check is not a valid document,
+// or "".
 func BodyProblem(d jsondoc.Doc) string {
 	root := d.Root()
 	if root.Kind() != jsondoc.Object {
@@ -69,9 +72,10 @@ func BodyProblem(d jsondoc.Doc) string {
 	return ""
 }
 
-// IDProblem says what no id may have in it, or "". Control characters have no place in names that go into URLs, headers,
-// logs and lists: there they are accidents or forgeries. The backslash is refused because clients and proxies turn it into
-// a slash.
+// IDProblem returns the reason why id has invalid characters, or "". Control characters are
+// rejected because IDs appear in URLs, headers, logs and lists, where such characters are either
+// mistakes or injection attempts. The backslash is rejected because clients and proxies turn it
+// into a slash.
 func IDProblem(id string) string {
 	for i := range len(id) {
 		switch c := id[i]; {
@@ -87,7 +91,8 @@ func IDProblem(id string) string {
 	return ""
 }
 
-// KeyProblem says why a key, up to its first zero byte, is no document's in the rows of what belongs to it, or "": the id in lower case, then that byte.
+// KeyProblem validates the start of the key of an extension row, which must be a lowercase document
+// ID followed by a zero byte. It returns a description of the problem, or "".
 func KeyProblem(key []byte) string {
 	id, _, closed := bytes.Cut(key, []byte{0})
 	if !closed || len(id) == 0 || len(id) > 3*IDBytesMax/2 || !utf8.Valid(id) || IDProblem(string(id)) != "" || !bytes.Equal(AppendFolded(nil, id), id) {

@@ -1,8 +1,10 @@
-// Package docrow is what the fields of a stored document or tombstone mean, and how a document is printed for clients.
+// Package docrow defines the fields of stored documents and tombstones, and renders documents as
+// JSON for clients.
 //
-// Start at the table of fields in format.go; Problem (check.go) says what is wrong with a row, AppendJSON (json.go) prints
-// a document. The page docs/format/document.md describes the same.
+// Start at the field layout in format.go, which docs/format/document.md also describes. Problem
+// (check.go) validates a row, and Document.AppendJSON (json.go) renders a document.
 //
-// The package is pure: it reads rows that it is given and knows of no table, so that salvage, which has no tables left,
-// reads documents with the same code as the store.
+// The package only decodes the rows that it is given. It knows nothing about tables and has no
+// state, so package salvage, which has no intact tables to read from, decodes documents with the
+// same code as the store.
 package docrow

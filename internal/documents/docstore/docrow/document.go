@@ -8,30 +8,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Document is one stored document.
+// Document is a stored document.
 type Document struct {
-	ID           string // with the casing it was created with
+	ID           string // in the casing that it was created with
 	Etag         int64
 	ChangeVector string
-	LastModified time.Time // UTC, to 100 ns
+	LastModified time.Time // UTC, with a precision of 100 ns
 	Flags        Flags
-	Extensions   Extensions // lie in a page, as Data does
-	Collection   string     // with the casing the collection was created with; EmptyCollection for none
-	// Data is the body with the client's metadata, without the server's. It may lie in a page: valid until the transaction
-	// ends or writes, copy to keep.
+	Extensions   Extensions // may point into a page, like Data
+	Collection   string     // in the casing that the collection was created with; EmptyCollection if there is none
+	// Data is the body, including the client's metadata but not the server's. It may point into a
+	// page, and is then valid only until the transaction ends or writes. Copy it to keep it.
 	Data jsondoc.Doc
 }
 
-// Tombstone is what is left of a deleted document, so that others can learn of the delete.
+// Tombstone records the deletion of a document, so that consumers of the change feed can see it.
 type Tombstone struct {
 	ID           string
 	Etag         int64
 	ChangeVector string
-	DeletedAt    time.Time // UTC, to 100 ns
+	DeletedAt    time.Time // UTC, with a precision of 100 ns
 	Collection   string
 }
 
-// Decode reads a row of a document in which Problem finds nothing. Data is the body as it is stored, unchecked.
+// Decode decodes a document row that has passed Problem. Data is the body as stored, and is not
+// validated.
 func Decode(r *row.Row) Document {
 	flags, extensions, _ := DecodeFlags(r.Field(FieldFlags))
 	return Document{
@@ -46,5 +47,5 @@ func Decode(r *row.Row) Document {
 	}
 }
 
-// Etag returns the etag of a document's or tombstone's row in which Problem finds nothing.
+// Etag returns the etag of a document or tombstone row that has passed Problem.
 func Etag(r *row.Row) int64 { return int64(binary.BigEndian.Uint64(r.Field(FieldEtag))) }

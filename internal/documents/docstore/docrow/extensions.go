@@ -2,37 +2,41 @@ package docrow
 
 import "encoding/binary"
 
-// Extensions are the lists in the metadata of what a document has besides its body. Each is the text of a JSON array; nil
-// stands for none, and goes with the flag that is not set. They lie where the row lies. Revisions have JSON objects in the place of the last two,
-// from names to what there was.
+// Extensions holds the metadata lists of a document's attachments, counters and time series. Each
+// list is the text of a JSON array. A list is nil if and only if its flag is not set. Decoded lists
+// point into the row's memory.
+//
+// In a revision, Counters and TimeSeries are JSON objects instead, which map each name to a
+// snapshot of its state.
 type Extensions struct {
-	Attachments []byte // @attachments: {"Name", "Hash", "ContentType", "Size"}, by name
+	Attachments []byte // @attachments: {"Name", "Hash", "ContentType", "Size"} objects, sorted by name
 	Counters    []byte // @counters: names
 	TimeSeries  []byte // @timeseries: names
 }
 
-// extension is one of the lists: its flag, and its key in the metadata of a document and in that of a revision.
+// extension describes one of the lists: its flag, and its metadata key in documents and in
+// revisions.
 type extension struct {
 	flag       Flags
 	key        string
 	inRevision string
 }
 
-// extensions are the lists in the order in which they are stored and printed.
+// extensions describes the lists, in the order in which they are stored and rendered.
 var extensions = [...]extension{
 	{HasAttachments, `"@attachments":`, `"@attachments":`},
 	{HasCounters, `"@counters":`, `"@counters-snapshot":`},
 	{HasTimeSeries, `"@timeseries":`, `"@timeseries-snapshot":`},
 }
 
-// HasExtensions are the flags that a list goes with.
+// HasExtensions is the set of flags that are accompanied by a list.
 const HasExtensions = HasAttachments | HasCounters | HasTimeSeries
 
 func (e *Extensions) lists() [len(extensions)]*[]byte {
 	return [...]*[]byte{&e.Attachments, &e.Counters, &e.TimeSeries}
 }
 
-// Flags are those of the lists that are there.
+// Flags returns the flags of the lists that are not nil.
 func (e *Extensions) Flags() Flags {
 	var f Flags
 	for i, list := range e.lists() {
@@ -43,8 +47,8 @@ func (e *Extensions) Flags() Flags {
 	return f
 }
 
-// AppendFlags appends the field of a row with the flags and, for each that says so, its list. Flags that speak of lists are
-// taken from e, whatever f says.
+// AppendFlags appends a row's flags field: the flags, followed by each list of e that is not nil.
+// The HasExtensions bits are derived from e, and ignored in f.
 func AppendFlags(dst []byte, f Flags, e Extensions) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, uint32(f&^(HasExtensions|HasOrigin)|e.Flags()))
 	for _, list := range e.lists() {
@@ -56,7 +60,8 @@ func AppendFlags(dst []byte, f Flags, e Extensions) []byte {
 	return dst
 }
 
-// DecodeFlags reads what AppendFlags and WithOrigin wrote. It is false when the field is anything else.
+// DecodeFlags decodes a field written by AppendFlags and WithOrigin. ok is false if the field is
+// malformed.
 func DecodeFlags(field []byte) (f Flags, e Extensions, ok bool) {
 	if len(field) < flagsBytes {
 		return 0, Extensions{}, false
@@ -74,12 +79,13 @@ func DecodeFlags(field []byte) (f Flags, e Extensions, ok bool) {
 	return f, e, len(rest) == 0
 }
 
-// Is tells whether the field has one of the flags, which may be the store's own.
+// HasAnyFlag reports whether an encoded flags field has any of the given flags, which may include
+// internal ones.
 func Is(field []byte, flags Flags) bool {
 	return len(field) >= flagsBytes && Flags(binary.BigEndian.Uint32(field))&flags != 0
 }
 
-// decode reads the lists that f announces from rest, and returns the bytes after them.
+// decode reads from rest the lists whose flags are set in f, and returns the bytes after them.
 func (e *Extensions) decode(f Flags, rest []byte) ([]byte, bool) {
 	for i, list := range e.lists() {
 		if f&extensions[i].flag == 0 {
@@ -95,7 +101,8 @@ func (e *Extensions) decode(f Flags, rest []byte) ([]byte, bool) {
 	return rest, true
 }
 
-// append appends the lists as members of the metadata of a document with these flags, each with a comma behind.
+// append appends the lists as metadata properties of a document with flags f. Each property is
+// followed by a comma.
 func (e *Extensions) append(dst []byte, f Flags) []byte {
 	for i, list := range e.lists() {
 		if *list != nil {

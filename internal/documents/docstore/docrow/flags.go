@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Flags say what a document has besides its body, and where it comes from.
+// Flags records which extensions a document has and where it comes from.
 type Flags uint32
 
-// The flags. Their values are part of the format.
+// The values of the flags are part of the disk format.
 const (
 	HasRevisions Flags = 1 << iota
 	Revision
@@ -21,28 +21,31 @@ const (
 	FromReplication
 	FromClusterTransaction
 	Reverted
-	Artificial // nobody wrote the document: it was made of others
-	FromIndex  // by an index
+	Artificial // derived from other documents, not written by a user
+	FromIndex  // created by an index
 )
 
-// Flags that are the store's own: DecodeFlags leaves them out, and nobody sees them.
+// These flags are internal to the store. DecodeFlags omits them, and clients never see them.
 const (
-	// Dated is set in the row of a document whose metadata names a time at which something is to happen to it.
+	// Dated is set on a document whose metadata schedules an action, such as its expiration.
 	Dated Flags = 1 << 31
-	// First is set in the row of a revision that keeps the state in which its document was created: before that there was none.
+	// First is set on the revision of a document's initial version: the document did not exist
+	// before it.
 	First Flags = 1 << 30
-	// Forced is set in the row of a revision that somebody asked for, and no policy.
+	// Forced is set on a revision that was requested explicitly, not created by a policy.
 	Forced Flags = 1 << 29
 
-	// Late is set in the row of a revision that was made when the document had changed since, and of a document or tombstone that two versions became. Copies that have all writes in its change vector
-	// may still lack it.
+	// Late is set on a row that a replica may lack even though it has all writes in the row's
+	// change vector. Such a row is a revision that was created after the document had changed
+	// again, or a document or tombstone that resulted from merging two versions.
 	Late Flags = 1 << 28
 
-	// Begins is set in the first row with flags that a command writes, where there are other copies: they are to see all that it wrote at once.
+	// Begins is set on the first row with a flags field that a command writes, if the database has
+	// other replicas. They must apply all writes of the command atomically.
 	Begins Flags = 1 << 27
 
-	// HasOrigin is set in the row of a document, tombstone or conflicting version whose field of
-	// flags ends with an Origin.
+	// HasOrigin is set on a document, tombstone or conflicting version whose flags field ends with
+	// an Origin.
 	HasOrigin Flags = 1 << 26
 
 	// Cleanup is never stored. It marks a change, on its way to another cluster, that completes a
@@ -52,7 +55,7 @@ const (
 	own = Dated | First | Forced | Late | Begins | HasOrigin | Cleanup
 )
 
-// AllFlags returns the flags in a field, also those that are the store's own.
+// AllFlags returns the flags of an encoded flags field, including the internal ones.
 func AllFlags(field []byte) Flags {
 	if len(field) < flagsBytes {
 		return 0
@@ -60,14 +63,15 @@ func AllFlags(field []byte) Flags {
 	return Flags(binary.BigEndian.Uint32(field))
 }
 
-// flagNames are the words of @flags, by bit.
+// flagNames holds the names used in @flags, indexed by bit.
 var flagNames = [...]string{
 	"HasRevisions", "Revision", "DeleteRevision", "HasAttachments", "HasCounters", "HasTimeSeries", "Conflicted",
 	"Resolved", "FromReplication", "FromClusterTransaction", "Reverted",
 	"Artificial", "FromIndex",
 }
 
-// Append appends the names of the flags that are set, ", " between them: nothing for zero.
+// Append appends the names of the flags that are set, separated by ", ". It appends nothing if f is
+// zero.
 func (f Flags) Append(dst []byte) []byte {
 	start := len(dst)
 	for bit, name := range flagNames {
@@ -85,7 +89,7 @@ func (f Flags) Append(dst []byte) []byte {
 // String returns the names as Append writes them.
 func (f Flags) String() string { return string(f.Append(nil)) }
 
-// ParseFlags reads what Append wrote. Words that are no flags are passed over.
+// ParseFlags parses the output of Append. It ignores unknown names.
 func ParseFlags(text string) (f Flags) {
 	for word := range strings.SplitSeq(text, ",") {
 		word = strings.TrimSpace(word)

@@ -5,8 +5,9 @@ import (
 	"unicode/utf8"
 )
 
-// AppendFolded appends s in the form in which ids and collections are compared: each character in lower case by
-// Unicode's simple mapping (UnicodeData.txt), which has no language and never makes two characters of one.
+// AppendFolded appends s in the case-folded form in which IDs and collection names are compared.
+// Each character is lowercased with Unicode's simple mapping (UnicodeData.txt), which does not
+// depend on the language and never expands one character into two.
 func AppendFolded[S string | []byte](dst []byte, s S) []byte {
 	for i := range len(s) {
 		c := s[i]
@@ -21,8 +22,8 @@ func AppendFolded[S string | []byte](dst []byte, s S) []byte {
 	return dst
 }
 
-// appendFoldedRunes is AppendFolded from the first character on that is not ASCII. Bytes that are not UTF-8 become U+FFFD;
-// no stored id has that from them, because such ids are refused.
+// appendFoldedRunes is the slow path of AppendFolded, from the first non-ASCII character on.
+// Invalid UTF-8 becomes U+FFFD. That never happens to a stored ID, because such IDs are rejected.
 func appendFoldedRunes(dst []byte, s string) []byte {
 	for _, r := range s {
 		dst = utf8.AppendRune(dst, unicode.ToLower(r))

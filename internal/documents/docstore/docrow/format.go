@@ -1,23 +1,30 @@
 package docrow
 
-// Rows of documents and of tombstones have the same first eight fields; integers are big-endian, so that they sort:
+// Document and tombstone rows share their first eight fields. Integers are big-endian, so that they
+// sort correctly.
 //
-//	field  bytes  what
-//	    0  1…768  id in lower case: the primary key
-//	    1  1…512  id as given
+//	field  bytes  content
+//	    0  1…768  lowercase ID: the primary key
+//	    1  1…512  ID as given
 //	    2      8  etag
 //	    3      …  change vector as text
-//	    4      8  time of the write: 100 ns since 1970, signed
-//	    5    4…  flags; then for each of HasAttachments, HasCounters and HasTimeSeries that is set the length of its list as a
-//	             varint, and the list
-//	    6  2…769  collection in lower case, then a zero byte
-//	    7  1…512  collection as first written
-//	    8      …  documents only: the body, encoded by jsondoc; or what that became when it was compressed, see package zdict
+//	    4      8  time of the write, in 100 ns since 1970, signed
+//	    5     4…  flags; then, for each of HasAttachments, HasCounters and HasTimeSeries that
+//	              is set, the length of its list as a varint, and the list
+//	    6  2…769  lowercase collection name, then a zero byte
+//	    7  1…512  collection name as first written
+//	    8      …  documents only: the body, encoded by jsondoc and possibly compressed
+//	              (see package zdict)
 //
-// Rows of revisions have the fields of documents. Their first one ends in a zero byte, as in the primary key the etag stands behind it. Rows of revisions that were removed have, behind that byte, 16 bytes of the
-// SHA-256 hash of the revision's change vector. In the place of the body are that vector, a zero byte, a time of 8 bytes and another change vector: older revisions of states in that are gone, too.
+// Revision rows have the same fields as document rows. Their first field ends in a zero byte,
+// because the etag follows it in the primary key.
 //
-// The page docs/format/document.md says the same.
+// In the row of a removed revision, that zero byte is followed by 16 bytes of the SHA-256 hash of
+// the revision's change vector. The body of such a row holds that vector, a zero byte, an 8-byte
+// time and a second change vector. Older revisions of versions that the second vector contains are
+// removed too.
+//
+// See also docs/format/document.md.
 const (
 	FieldKey           = 0
 	FieldID            = 1
@@ -33,7 +40,7 @@ const (
 	DocumentFields  = 9
 )
 
-// flagsBytes is where the lists begin in their field.
+// flagsBytes is the size of the flags. The lists follow them in the same field.
 const flagsBytes = 4
 
 // The row kinds.
@@ -45,15 +52,16 @@ const (
 	RemovedKind   = 11
 )
 
-// Names in a document that the server reads.
+// Names of the document properties that the server interprets.
 const (
 	MetadataName   = "@metadata"
 	CollectionName = "@collection"
 )
 
-// EmptyCollection is where documents are that name no collection.
+// EmptyCollection is the collection of documents that do not name one.
 const EmptyCollection = "@empty"
 
-// IDBytesMax bounds an id as given, in bytes of UTF-8, which is what clients expect. Its lower-case form can be half as long
-// again (two bytes become three, as in Ⱥ and ⱥ) and must fit the indexes, a collection and an etag beside it.
+// IDBytesMax limits the UTF-8 length of an ID as given, and is the limit that clients expect. The
+// lowercase form can be 50% longer (Ⱥ has two bytes, ⱥ has three), and must fit into an index key
+// together with a collection name and an etag.
 const IDBytesMax = 512

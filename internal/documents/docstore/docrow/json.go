@@ -6,11 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/instant"
 )
 
-// AppendJSON appends the document as clients read it: the stored text, with the server's own keys put into its metadata
-// behind the client's. It allocates nothing beyond dst.
+// AppendJSON appends the document as clients read it: the stored text, with the server's metadata
+// properties inserted after the client's. It allocates only to grow dst.
 func (d Document) AppendJSON(dst []byte) []byte { return d.AppendJSONWith(dst, nil) }
 
-// AppendJSONWith is AppendJSON with more members behind those of the server's metadata: their text, each with a comma in front.
+// AppendJSONWith is like AppendJSON, but adds extra after the server's metadata. extra is the JSON
+// text of further properties, each preceded by a comma.
 func (d Document) AppendJSONWith(dst, more []byte) []byte {
 	text := d.Data.Text()
 	meta, ok := d.Data.Root().Field(MetadataName)
@@ -29,10 +30,11 @@ func (d Document) AppendJSONWith(dst, more []byte) []byte {
 	return append(dst, text[end:]...)
 }
 
-// AppendMetadataOnly appends the document as AppendJSON would, if metadata were all there is in it.
+// AppendMetadataOnly is like AppendJSON, but omits all properties except @metadata.
 func (d Document) AppendMetadataOnly(dst []byte) []byte { return d.AppendMetadataOnlyWith(dst, nil) }
 
-// AppendMetadataOnlyWith is to AppendMetadataOnly what AppendJSONWith is to AppendJSON.
+// AppendMetadataOnlyWith is like AppendMetadataOnly, but adds extra properties as AppendJSONWith
+// does.
 func (d Document) AppendMetadataOnlyWith(dst, more []byte) []byte {
 	meta, _ := d.Data.Root().Field(MetadataName)
 	dst = append(dst, `{"@metadata":`...)
@@ -40,7 +42,8 @@ func (d Document) AppendMetadataOnlyWith(dst, more []byte) []byte {
 	return append(dst, '}')
 }
 
-// AppendNamedMetadata is AppendMetadataOnly for scripts, queries and indexes: they compare collections, and to them a document without one is of @empty.
+// AppendNamedMetadata is like AppendMetadataOnly, but gives a document without a collection the
+// collection @empty. It is for scripts, queries and indexes, which compare collection names.
 func (d Document) AppendNamedMetadata(dst []byte) []byte {
 	var collection []byte
 	if own, _ := d.Data.Root().Field(MetadataName); d.Collection == EmptyCollection {
@@ -53,7 +56,8 @@ func (d Document) AppendNamedMetadata(dst []byte) []byte {
 
 var noCollection = []byte(`,"` + CollectionName + `":"` + EmptyCollection + `"`)
 
-// appendMetadata appends the object that holds own, the client's metadata (null: none), the server's, and more.
+// appendMetadata appends the metadata object: the properties of clientMeta (null if there are
+// none), then the server's, then extra.
 func (d Document) appendMetadata(dst []byte, own jsondoc.Value, more []byte) []byte {
 	dst = append(dst, '{')
 	if own.Len() > 0 {
@@ -63,7 +67,7 @@ func (d Document) appendMetadata(dst []byte, own jsondoc.Value, more []byte) []b
 	}
 	dst = d.Extensions.append(dst, d.Flags)
 	dst = append(dst, `"@change-vector":"`...)
-	dst = append(dst, d.ChangeVector...) // letters, digits and signs that JSON takes as they are
+	dst = append(dst, d.ChangeVector...) // has no characters that need escaping in JSON
 	if d.Flags != 0 {
 		dst = append(dst, `","@flags":"`...)
 		dst = d.Flags.Append(dst)
@@ -76,7 +80,8 @@ func (d Document) appendMetadata(dst []byte, own jsondoc.Value, more []byte) []b
 	return append(dst, '}')
 }
 
-// JSONParts returns what AppendJSONWith appends, in three parts: before and after lie in the document, and between is appended to buf.
+// JSONParts returns the output of AppendJSONWith in three parts. before and after point into the
+// document, and between is appended to buf.
 func (d Document) JSONParts(buf, more []byte) (before, between, after []byte) {
 	text := d.Data.Text()
 	meta, ok := d.Data.Root().Field(MetadataName)

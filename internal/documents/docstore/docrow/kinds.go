@@ -1,7 +1,8 @@
 package docrow
 
-// belongings are the kinds of rows that belong to documents, or keep their past, by what they hold. Each stands here so that no two tables take
-// one number, and so that salvage can say what it found.
+// extensionKinds describes the row kinds that hold a document's extensions or its other versions.
+// They are listed in one place so that no two tables use the same number, and so that salvage can
+// report what it found.
 var belongings = map[uint8]string{
 	RevisionKind: "revisions",
 	4:            "chunks of attachments",
@@ -13,7 +14,8 @@ var belongings = map[uint8]string{
 	21:           "deleted ranges of time series",
 }
 
-// Belonging says what rows of a kind hold that belong to documents; false for documents, tombstones, and kinds that nobody has.
+// DescribeExtensionKind describes what rows of the given kind hold. ok is false for documents,
+// tombstones and unknown kinds.
 func Belonging(kind uint8) (what string, ok bool) {
 	what, ok = belongings[kind]
 	return what, ok

@@ -16,7 +16,7 @@ type Origin struct {
 	Tentative bool
 }
 
-// An encoded origin is one byte of options, Ticks, and the text of Vector.
+// An encoded origin consists of an options byte, Ticks (8 bytes) and the text of Vector.
 const (
 	originTentative = 1
 	offOriginTicks  = 1

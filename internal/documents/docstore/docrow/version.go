@@ -6,14 +6,16 @@ import (
 	"github.com/rookerydb/rookery/internal/base/instant"
 )
 
-// Version is one of the states of a document in conflict. Its row is that of a document, whose first field ends in a zero byte; it has no Data where the document was deleted.
+// Version is one of the conflicting versions of a document. It is stored as a document row whose
+// first field ends in a zero byte. A version that is a deletion has no Data.
 type Version struct {
 	Document
 	Deleted bool
 	Origin  Origin
 }
 
-// AppendJSON appends the version as clients read it, and as it stands in dumps: Doc is null where the document was deleted.
+// AppendJSON appends the version in the form used in responses and dumps. Doc is null for a
+// deletion.
 func (v *Version) AppendJSON(dst []byte) []byte {
 	dst = jsondoc.AppendString(append(dst, `{"Id":`...), v.ID)
 	dst = jsondoc.AppendString(append(dst, `,"Collection":`...), v.Collection)

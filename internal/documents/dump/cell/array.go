@@ -9,27 +9,28 @@ import (
 // arrayDepthMax is PostgreSQL's limit for the dimensions of an array.
 const arrayDepthMax = 6
 
-// array walks an array as PostgreSQL writes it: {1,NULL,"a b",{2,3}}.
+// arrayParser parses an array in PostgreSQL's notation, such as {1,NULL,"a b",{2,3}}.
 type array struct {
 	rest     []byte
-	elements Kinds // what to write them as; 0 writes nothing
+	elements Kinds // the kind to convert the elements to; 0 only classifies them
 	out      []byte
 	met      Kinds
 }
 
-// classifyArray returns the kinds of an array's elements, or Word.
+// classifyArray returns the kinds of an array's elements, or Word if the cell is not an array.
 func classifyArray(cell []byte) Kinds {
 	a := array{rest: cell}
 	if !a.list(1) || len(a.rest) > 0 {
 		return Word
 	}
-	if a.met&^Several == 0 { // nothing but NULL
+	if a.met&^Several == 0 { // all elements are NULL
 		return a.met | NullArray
 	}
 	return a.met
 }
 
-// Elements returns what the elements of arrays of these kinds have in common: NumberArray, BooleanArray or TextArray.
+// Elements returns the common element kind of arrays with the kinds k: NumberArray, BooleanArray or
+// TextArray.
 func Elements(k Kinds) Kinds {
 	if k &= NumberArray | BooleanArray | TextArray; k == NumberArray || k == BooleanArray {
 		return k
@@ -37,7 +38,8 @@ func Elements(k Kinds) Kinds {
 	return TextArray
 }
 
-// AppendArray appends an array of PostgreSQL as one of JSON. elements is what Elements returns for kinds that include those of the cell.
+// AppendArray appends a PostgreSQL array as a JSON array. elements must be the result of Elements
+// for a set of kinds that includes the cell's.
 func AppendArray(dst, cell []byte, elements Kinds) (_ []byte, ok bool) {
 	a := array{rest: cell, elements: elements, out: dst}
 	if !a.list(1) || len(a.rest) > 0 {
@@ -100,7 +102,7 @@ func (a *array) quoted() bool {
 }
 
 func (a *array) bare() bool {
-	n := bytes.IndexAny(a.rest, ",{}\" \\\t\r\n") // PostgreSQL quotes elements with any of these
+	n := bytes.IndexAny(a.rest, ",{}\" \\\t\r\n") // PostgreSQL quotes elements that contain any of these
 	if n <= 0 {
 		return false
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// Callers copy cells into documents by their kind, so the kinds must agree with the parser, and all conversions must be JSON.
+// Callers copy cells into documents based on their kind, so the kinds must agree with the JSON
+// parser, and every conversion must produce valid JSON.
 func FuzzCell(f *testing.F) {
 	for _, seed := range []string{
 		"-1.5e-7", "12e4567", "1.", "007", "1.234,5", "($1,234.50)", "\u2212.5", "31 Jan 2024 1:05 pm", "2024-02-29T23:59:59.5+05:30", "0001-01-01 00:00:00+01", "12/31/2024",

@@ -8,18 +8,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/instant"
 )
 
-// date is a cell in its parts. Of the kind EitherFirst, day is the first number.
+// date is a parsed date cell. If kind is EitherFirst, day holds the first number.
 type date struct {
 	kind                 Kinds
 	year, month, day     int
 	timed, zoned         bool
 	hour, minute, second int
-	fraction             []byte // with its point
+	fraction             []byte // including the decimal point
 	offset               int    // seconds east of UTC
 }
 
-// AppendDate appends a date as a string of JSON in ISO 8601. first is DayFirst or MonthFirst; with 0, only dates that can be read in one way are taken.
-// A date that is in ISO 8601 already stays as it is. Another one with a time zone becomes UTC, so that dates sort as strings.
+// AppendDate appends a date as a JSON string in ISO 8601. first is DayFirst or MonthFirst, or 0 to
+// accept only unambiguous dates. A date that is already in ISO 8601 is unchanged. Any other date
+// with a time zone is converted to UTC, so that dates sort as strings.
 func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
 	d, ok := parseDate(cell)
 	switch {
@@ -40,7 +41,7 @@ func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
 	}
 	start := len(dst)
 	dst = append(at.AppendFormat(dst, "2006-01-02T15:04:05"), d.fraction...)
-	if d.zoned { // as clients write instants: with seven digits
+	if d.zoned { // use seven fractional digits, as clients do
 		if d.fraction == nil {
 			dst = append(dst, '.')
 		}
@@ -52,7 +53,7 @@ func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
 	return append(dst, '"'), true
 }
 
-// scanner takes a date apart. After a part was missing, failed stays set.
+// scanner parses a date. failed is set once an expected part is missing, and stays set.
 type scanner struct {
 	rest   []byte
 	failed bool
@@ -67,7 +68,7 @@ func (s *scanner) number(least, most int) (value int) {
 	return value
 }
 
-// take consumes one of the characters, and returns it; else 0.
+// accept consumes and returns the next byte if it is in oneOf. Otherwise it returns 0.
 func (s *scanner) take(oneOf string) byte {
 	if len(s.rest) == 0 || strings.IndexByte(oneOf, s.rest[0]) < 0 {
 		return 0
@@ -93,7 +94,8 @@ func (s *scanner) word() []byte {
 	return word
 }
 
-// monthOf returns the number of a month by its English name or the first three letters of that; else 0.
+// monthOf returns the number of the month with the given English name or three-letter abbreviation,
+// or 0.
 func monthOf(name []byte) int {
 	for m := time.January; m <= time.December && len(name) >= 3; m++ {
 		if full := m.String(); name[0]|0x20 == full[0]|0x20 && (strings.EqualFold(string(name), full[:3]) || strings.EqualFold(string(name), full)) {
@@ -103,7 +105,7 @@ func monthOf(name []byte) int {
 	return 0
 }
 
-// parseDate reads a date with a year of four digits: of two, the century would be a guess.
+// parseDate parses a date with a four-digit year. With two digits, the century would be a guess.
 func parseDate(cell []byte) (d date, ok bool) {
 	if len(cell) < len("1/1/2024") {
 		return d, false
@@ -186,7 +188,8 @@ func (s *scanner) time(d *date) {
 	}
 }
 
-// zone reads what follows the time of day, and reports whether that is an offset without minutes.
+// zone parses the time zone or AM/PM after the time of day. It reports whether that is an offset
+// without minutes.
 func (s *scanner) zone(d *date) (hoursOnly bool) {
 	if sign := s.take("+-"); sign != 0 {
 		d.zoned, d.offset = true, 3600*s.number(2, 2)
@@ -194,7 +197,7 @@ func (s *scanner) zone(d *date) (hoursOnly bool) {
 			s.take(":")
 			d.offset += 60 * s.number(2, 2)
 		}
-		if s.take(":") != 0 { // local mean time, before there were zones
+		if s.take(":") != 0 { // seconds occur in local mean time, which predates time zones
 			d.offset += s.number(2, 2)
 		}
 		if s.failed = s.failed || d.offset >= 24*3600; sign == '-' {

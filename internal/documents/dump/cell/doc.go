@@ -1,7 +1,9 @@
-// Package cell tells what a cell of a table looks like, and converts it to JSON.
+// Package cell classifies CSV cells and converts them to JSON.
 //
-// Classify (kind.go) sorts a cell by its text alone. It decides nothing: 50667 is a number in one column and a postal code in another, so package dump
-// collects the kinds of a column and chooses its type. The Append functions then convert one cell to that type, or report that they cannot.
+// Classifier.Classify (kind.go) classifies a cell by its text alone, and does not choose a type:
+// 50667 is a number in one column and a postal code in another. Package dump collects the kinds of
+// a column's cells and chooses the column's type. The Append functions then convert one cell to
+// that type, or report that they cannot.
 //
-// Everything here is pure. A Classifier serves one goroutine at a time.
+// The functions have no side effects. A Classifier is not safe for concurrent use.
 package cell

@@ -6,14 +6,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Kinds is a set of things that cells look like.
+// Kinds is a set of cell kinds. A kind describes what a cell's text looks like.
 type Kinds uint64
 
-// The kinds. A cell has one of them, and may have Several or Quoted besides.
+// The kinds. A cell has one of them, and may additionally have MultiElement or Quoted.
 const (
 	Word   Kinds = 1 << iota // none of the others
-	Quoted                   // for callers: the cell has quotes that it does not need
-	Code                     // for callers: digits in a column whose name says that they are no quantity
+	Quoted                   // set by callers: the cell has quotes that it does not need
+	Code                     // set by callers: digits in a column whose name suggests codes, not quantities
 
 	LeadingZero // 01234
 	LongDigits  // 16 digits or more, which clients that use floating point would round
@@ -44,15 +44,15 @@ const (
 	EitherFirst  // 01/02/2024
 	SpelledDate  // 2024/01/31, 31 Jan 2024
 
-	Structure   // an array or object of JSON
-	EmptyBraces // {}, an object or an array of PostgreSQL
+	Structure   // a JSON array or object
+	EmptyBraces // {}, which is a JSON object or a PostgreSQL array
 	JSONString  // "12", with the quotes
 
 	NumberArray  // {1,2}
 	BooleanArray // {t,f}
 	TextArray    // {a,b}
 	NullArray    // {NULL}
-	Several      // of an array: it has a comma, so it is no {placeholder}
+	Several      // the array has a comma, so it is not a {placeholder}
 
 	Bytea // \xdeadbeef
 	Null  // null
@@ -65,25 +65,25 @@ const (
 	Dates      = ISODate | SQLTime | PostgresTime | LocalDates
 	Booleans   = Boolean | SheetBoolean
 	Arrays     = NumberArray | BooleanArray | TextArray | NullArray | Several
-	// JSONNumbers are numbers of JSON as they stand.
+	// JSONNumbers are the kinds that are valid JSON numbers as they are.
 	JSONNumbers = Integer | Fraction | PointOrGroup | LongDigits | Exponent
-	// Formatted numbers are written for people.
+	// Formatted are the kinds of numbers that are formatted for display.
 	Formatted = CommaOrGroup | CommaFraction | PointGroups | CommaGroups | SpaceGroups | Amount
 )
 
-// Has reports whether k has one of some.
+// Has reports whether k and other have a kind in common.
 func (k Kinds) Has(some Kinds) bool { return k&some != 0 }
 
-// Within reports whether k has something, and nothing but all.
+// Within reports whether k is a non-empty subset of other.
 func (k Kinds) Within(all Kinds) bool { return k != 0 && k&^all == 0 }
 
-// Classifier has the memory that Classify needs. The zero value is ready.
+// Classifier classifies cells, and holds reusable buffers. The zero value is ready to use.
 type Classifier struct {
 	parser  jsondoc.Parser
 	scratch []byte
 }
 
-// Classify returns what a cell that is not empty looks like. Spaces around it do not count.
+// Classify returns the kind of a non-empty cell. Surrounding spaces are ignored.
 func (c *Classifier) Classify(cell []byte) Kinds {
 	cell = Trim(cell)
 	if len(cell) == 0 {
@@ -115,7 +115,7 @@ func (c *Classifier) Classify(cell []byte) Kinds {
 	return classifyWord(cell)
 }
 
-// shortBytesMax is longer than any date, and any number that is written for people.
+// shortBytesMax exceeds the length of any date or formatted number.
 const shortBytesMax = 48
 
 func classifyWord(cell []byte) Kinds {
@@ -158,7 +158,7 @@ func (c *Classifier) classifyNested(cell []byte) Kinds {
 	return Word
 }
 
-// IsJSON reports whether a cell is a value of JSON, with nothing around it.
+// IsJSON reports whether a cell is a JSON value without surrounding white space.
 func (c *Classifier) IsJSON(cell []byte) bool {
 	if len(cell) == 0 {
 		return false
@@ -171,7 +171,7 @@ func (c *Classifier) IsJSON(cell []byte) bool {
 	if last := cell[len(cell)-1]; last == ' ' || last == '\t' || last == '\n' || last == '\r' {
 		return false
 	}
-	const keptBytesMax = 4 << 20 // one huge cell must not hold memory for good
+	const keptBytesMax = 4 << 20 // larger buffers are released
 	doc, err := c.parser.Append(c.scratch[:0], cell)
 	if c.scratch = doc; cap(doc) > keptBytesMax {
 		*c = Classifier{}
@@ -179,7 +179,7 @@ func (c *Classifier) IsJSON(cell []byte) bool {
 	return err == nil
 }
 
-// Trim returns a cell without the spaces around it.
+// Trim returns a cell without surrounding spaces.
 func Trim(cell []byte) []byte {
 	for len(cell) > 0 && cell[0] == ' ' {
 		cell = cell[1:]
@@ -190,7 +190,7 @@ func Trim(cell []byte) []byte {
 	return cell
 }
 
-// ParseBoolean reads the words and digits that tables use for true and false, in any case.
+// ParseBoolean parses the words and digits that tables use for true and false, ignoring case.
 func ParseBoolean(cell []byte) (value, ok bool) {
 	switch string(bytes.ToLower(cell)) {
 	case "true", "t", "yes", "y", "on", "1", "wahr", "vrai", "verdadero":
@@ -201,7 +201,8 @@ func ParseBoolean(cell []byte) (value, ok bool) {
 	return false, false
 }
 
-// Formula returns the text of ="01234", the formula that keeps a spreadsheet from changing it.
+// Formula extracts the text from a formula such as ="01234", which keeps a spreadsheet from
+// converting that text.
 func Formula(cell []byte) (text []byte, ok bool) {
 	if len(cell) < len(`=""`) || cell[0] != '=' || cell[1] != '"' || cell[len(cell)-1] != '"' {
 		return cell, false

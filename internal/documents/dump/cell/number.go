@@ -12,11 +12,12 @@ import (
 // minusSign is U+2212, which typesetters and some spreadsheets put before negative numbers.
 var minusSign = []byte("\u2212")
 
-// groupMarks stand between groups of three digits, besides the one of comma and point that is not the decimal mark.
+// groupMarks are the thousands separators other than the comma and the point.
 var groupMarks = [][]byte{[]byte(" "), []byte("'"), []byte("\u00a0"), []byte("\u202f"), []byte("\u2019")}
 
-// AppendNumber appends the number of JSON that a cell stands for which was written for people: with the given decimal mark and, where
-// its writer liked, digits in groups of three. ok is false if it is none; a zero in front makes a text, such as a postal code.
+// AppendNumber converts a formatted number to a JSON number and appends it. The cell uses the given
+// decimal separator, and may group its digits in threes. ok is false if the cell is not such a
+// number. A leading zero marks a text, such as a postal code.
 func AppendNumber(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 	before := len(dst)
 	fail := func() ([]byte, bool) { return dst[:before], false }
@@ -53,7 +54,7 @@ func AppendNumber(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 	return dst, true
 }
 
-// groupMark returns the mark that text begins with, or nil.
+// groupMark returns the thousands separator that text starts with, or nil.
 func groupMark(text []byte, decimal byte) []byte {
 	if c := text[0]; c != decimal && (c == ',' || c == '.') {
 		return text[:1]
@@ -65,12 +66,14 @@ func groupMark(text []byte, decimal byte) []byte {
 	return groupMarks[i]
 }
 
-// classifyJSONNumber returns the kind of a number of JSON, or of digits with a zero in front; else 0.
+// classifyJSONNumber returns the kind of a JSON number or of digits with a leading zero. For any
+// other cell it returns 0.
 func classifyJSONNumber(cell []byte) Kinds {
 	kind := classifyDigits(cell)
-	const surelyFinite = 200 // bytes, with two digits in the exponent
+	const surelyFinite = 200 // a number up to this length is finite if its exponent has at most two digits
 	if n := len(cell); kind.Has(JSONNumbers) && (n > surelyFinite || kind != Integer && n > 4 && countDigits(cell[n-3:]) == 3 && bytes.ContainsAny(cell, "eE")) {
-		if _, err := jsondoc.Parse(cell); err != nil { // 12e4567 is too large for a document, and rather a hash
+		// 12e4567 is too large for a document, and is probably a hash
+		if _, err := jsondoc.Parse(cell); err != nil {
 			return 0
 		}
 	}
@@ -78,7 +81,7 @@ func classifyJSONNumber(cell []byte) Kinds {
 }
 
 func classifyDigits(cell []byte) Kinds {
-	const digitsMax = 15 // all integers of that length fit into a float64
+	const digitsMax = 15 // all integers of this length are exact in a float64
 	digits := cell
 	if cell[0] == '-' {
 		digits = cell[1:]
@@ -115,7 +118,7 @@ func classifyDigits(cell []byte) Kinds {
 		return 0
 	}
 	if rest = rest[1:]; len(rest) > 0 && (rest[0] == '+' || rest[0] == '-') {
-		kind, rest = Fraction, rest[1:] // programs write the sign, and codes have none
+		kind, rest = Fraction, rest[1:] // programs write the exponent's sign, but codes have none
 	}
 	if len(rest) == 0 || countDigits(rest) < len(rest) {
 		return 0
@@ -123,7 +126,7 @@ func classifyDigits(cell []byte) Kinds {
 	return kind
 }
 
-// classifyFormatted returns the kind of a number that is written for people, or 0.
+// classifyFormatted returns the kind of a formatted number, or 0.
 func classifyFormatted(cell []byte) Kinds {
 	var scratch [shortBytesMax + 2]byte
 	_, point := AppendNumber(scratch[:0], cell, '.')
@@ -146,7 +149,7 @@ func classifyFormatted(cell []byte) Kinds {
 		}
 		return PointGroups
 	}
-	if cell[0] == '+' || cell[0] == '0' { // phone numbers
+	if cell[0] == '+' || cell[0] == '0' { // probably a phone number
 		return 0
 	}
 	for _, decimal := range []byte{'.', ','} {
@@ -157,8 +160,9 @@ func classifyFormatted(cell []byte) Kinds {
 	return 0
 }
 
-// AppendAmount is AppendNumber for a cell that is known to be a number. It also takes a currency symbol, a plus, a minus at the end or parentheses
-// in its place, an exponent, and zeros in front or none before the decimal separator.
+// AppendAmount is a more lenient AppendNumber, for a cell that is known to be a number. It also
+// accepts a currency symbol, a plus sign, a trailing minus sign or parentheses for negative
+// numbers, an exponent, leading zeros, and a missing zero before the decimal separator.
 func AppendAmount(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 	cell, negative := undress(cell)
 	if len(cell) == 0 || !isDigit(cell[0]) && cell[0] != decimal {
@@ -189,7 +193,7 @@ func AppendAmount(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 	return number, true
 }
 
-// undress takes the currency symbol and one sign from around a number.
+// trimSignAndCurrency removes the currency symbol and one sign from around a number.
 func undress(cell []byte) (digits []byte, negative bool) {
 	trim := func(b []byte) []byte {
 		return bytes.TrimFunc(b, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Sc, r) })

@@ -5,20 +5,23 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Dialect is how one database writes documents. It appends the converted text of v to c.text, and fills in d.
+// Dialect converts a value in the export format of one database. It appends the converted text of v
+// to c.text, and fills in d.
 type Dialect func(c *Converter, v jsondoc.Value, d *Document) error
 
-// Document is what became of a value. Its memory is the Converter's, until the next call.
+// Document is the result of converting a value. It points into the Converter's buffers, and is
+// valid until the next call to Convert.
 type Document struct {
-	Doc jsondoc.Doc // nil if the value is no document, such as a deleted row; the Log says so
-	// ID is in Doc's metadata too. Empty: the value has no key, or it has an ID of Rookery.
+	Doc jsondoc.Doc // nil if the value yields no document, as for a deleted row; the Log has the reason
+	// ID is the ID derived from the value's key, and is also set in Doc's metadata. It is empty if
+	// the value has no key, or already has a Rookery ID.
 	ID string
-	// Unique says that the ID is unique beyond its table or collection, as an ObjectId is.
+	// Unique reports that the ID is unique beyond its table or collection, as an ObjectId is.
 	Unique      bool
 	Attachments []Attachment
 }
 
-// Attachment is one whose content was inside of the document.
+// Attachment is an attachment whose content was inline in the document.
 type Attachment struct {
 	Name, ContentType string
 	Data              []byte
@@ -28,20 +31,20 @@ func invalid(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }
 
-// FileError says that a value shows the whole file to be of no use.
+// FileError reports a value that shows that the whole file cannot be imported.
 type FileError struct{ Msg string }
 
 func (e *FileError) Error() string { return e.Msg }
 
 func (e *FileError) Kind() fault.Kind { return fault.Invalid }
 
-// Converter converts the documents of one file. It serves one goroutine.
+// Converter converts the documents of one file. It is not safe for concurrent use.
 type Converter struct {
 	Dialect Dialect
 	Log     *Log
-	// Keys are the paths whose values make the ID, in place of the dialect's key.
+	// Keys lists the paths whose values form the ID, instead of the dialect's key.
 	Keys []string
-	// NoIDs leaves the IDs to the caller: keys stay where they are.
+	// NoIDs leaves the IDs to the caller. The keys then remain in the documents.
 	NoIDs bool
 
 	parser    jsondoc.Parser
@@ -51,10 +54,10 @@ type Converter struct {
 
 const metadata = "@metadata"
 
-// Convert converts an object. name is the key that the file gives it from outside, or empty. Errors: fault.Invalid, *FileError, and
-// *jsondoc.SyntaxError for a result that is too large.
+// Convert converts an object. name is the key that the file gives it from outside, or empty.
+// Errors: fault.Invalid, *FileError, and *jsondoc.SyntaxError for a result that is too large.
 func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error) {
-	const keptBytesMax = 4 << 20 // one huge document must not hold memory for good
+	const keptBytesMax = 4 << 20 // larger buffers are released
 	if cap(c.text) > keptBytesMax {
 		c.text, c.doc, c.scratch, c.parser = nil, nil, nil, jsondoc.Parser{}
 	}
@@ -81,7 +84,7 @@ func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error
 	return d, err
 }
 
-// takesKey reports whether the dialect's own key becomes the ID.
+// usesDialectKey reports whether the dialect's own key becomes the ID.
 func (c *Converter) takesKey() bool { return !c.NoIDs && len(c.Keys) == 0 }
 
 func (c *Converter) parse() (_ jsondoc.Doc, err error) {
@@ -89,7 +92,7 @@ func (c *Converter) parse() (_ jsondoc.Doc, err error) {
 	return c.doc, err
 }
 
-// withID returns doc, which was parsed from c.text, with an ID.
+// withID returns doc with the given ID in its metadata. doc must have been parsed from c.text.
 func (c *Converter) withID(doc jsondoc.Doc, id string) (jsondoc.Doc, error) {
 	if _, ok := doc.Root().Field(metadata); ok {
 		return jsondoc.Set(doc, []string{metadata, "@id"}, jsondoc.AppendString(nil, id))
@@ -100,20 +103,20 @@ func (c *Converter) withID(doc jsondoc.Doc, id string) (jsondoc.Doc, error) {
 	return c.parse()
 }
 
-// separate appends a comma, unless an object or array has just begun.
+// appendComma appends a comma, unless an object or array has just been opened.
 func (c *Converter) separate() {
 	if last := c.text[len(c.text)-1]; last != '{' && last != '[' {
 		c.text = append(c.text, ',')
 	}
 }
 
-// name begins a property.
+// appendName starts a property.
 func (c *Converter) name(name jsondoc.Value) {
 	c.separate()
 	c.text = append(name.AppendJSON(c.text), ':')
 }
 
-// each appends an object or array like v, with values as convert appends them.
+// appendEach appends the object or array v, and calls convert to append each of its values.
 func (c *Converter) each(v jsondoc.Value, convert func(*Converter, jsondoc.Value) error) error {
 	raw := v.Raw()
 	c.text = append(c.text, raw[0])
@@ -132,13 +135,14 @@ func (c *Converter) each(v jsondoc.Value, convert func(*Converter, jsondoc.Value
 	return nil
 }
 
-// Plain is the dialect that converts nothing: only the name of a value, or Keys, give it an ID.
+// Plain is the dialect that converts nothing. A value gets an ID only from its name or from Keys.
 func Plain(c *Converter, v jsondoc.Value, _ *Document) error {
 	c.text = v.AppendJSON(c.text)
 	return nil
 }
 
-// Postgres is the dialect of rows, from row_to_json or from CSV: the column id is the key.
+// Postgres is the dialect for PostgreSQL rows, from row_to_json or from CSV. The column id is the
+// key.
 func Postgres(c *Converter, v jsondoc.Value, d *Document) error {
 	c.text = v.AppendJSON(c.text)
 	if own, _ := v.Path(metadata + ".@id"); !c.takesKey() || own.Str() != "" {
@@ -155,13 +159,13 @@ func Postgres(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// has reports whether an object has a field of this kind.
+// hasKind reports whether object v has the named field, with a value of the given kind.
 func has(v jsondoc.Value, name string, kind jsondoc.Kind) bool {
 	field, ok := v.Field(name)
 	return ok && field.Kind() == kind
 }
 
-// textOf returns the string in a field; empty if there is none.
+// stringField returns the string in the named field, or "" if there is none.
 func textOf(v jsondoc.Value, name string) string {
 	field, _ := v.Field(name)
 	return field.Str()

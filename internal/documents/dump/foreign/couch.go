@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Couch is the dialect of CouchDB: documents, or the rows of _all_docs and _changes.
+// Couch is the dialect for CouchDB. It accepts documents, and the rows of _all_docs and _changes.
 func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 	if _, isDocument := v.Field("_id"); isDocument || !isCouchRow(v) {
 		return c.couchDocument(v, d)
@@ -64,7 +64,7 @@ func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
 			c.Log.Count(Finding{What: "_rev fields removed (Rookery has change vectors instead)"})
 			continue
 		case `"_revisions"`, `"_revs_info"`, `"_local_seq"`, `"_deleted_conflicts"`:
-			continue // they describe _rev
+			continue // these only describe _rev
 		case `"_conflicts"`:
 			c.Log.CountNamed(Finding{"documents in conflict of which only the winning revision was imported", "to keep the others, resolve the conflicts in CouchDB first"}, id)
 			continue
@@ -83,7 +83,8 @@ func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// couchAttachments takes the attachments that have a content. Stubs stay in the document, to show what is missing.
+// couchAttachments moves the attachments that have content into d. Stubs remain in the document, to
+// show what is missing.
 func (c *Converter) couchAttachments(field, list jsondoc.Value, d *Document) error {
 	stubs := false
 	for i := range list.Len() {
@@ -112,7 +113,8 @@ func (c *Converter) couchAttachments(field, list jsondoc.Value, d *Document) err
 	return nil
 }
 
-// IsCouch reports whether these first values of a file are CouchDB's documents or rows: each has a revision, such as 1-967a00df….
+// IsCouch reports whether the first values of a file are CouchDB documents or rows, all of which
+// have a revision such as 1-967a00df….
 func IsCouch(sample []jsondoc.Value) bool {
 	for _, v := range sample {
 		if doc, ok := v.Field("doc"); ok && isCouchRow(v) {

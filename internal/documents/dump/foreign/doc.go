@@ -1,9 +1,13 @@
-// Package foreign converts what other databases export into documents and items of Rookery, one parsed value at a time.
+// Package foreign converts the exports of other databases into Rookery documents and items, one
+// parsed value at a time.
 //
-// Start at Converter.Convert (converter.go). Each database has a file with its Dialect and with the function that recognizes it;
-// raven.go converts the items of RavenDB's dumps; shape.go says why a document may really be many. Whatever is changed or left out is
-// counted in a Log (log.go), whose sentences users read. docs/format/dump.md has the tables of conversions.
+// Start at Converter.Convert (converter.go). Each database has a file with its Dialect and the
+// function that detects it. raven.go converts the items of RavenDB dumps, and shape.go detects a
+// document that is probably a list of documents. Everything that is changed or skipped is counted
+// in a Log (log.go), whose messages are shown to users. The conversions are tabulated in
+// docs/format/dump.md.
 //
-// A conversion depends on nothing but the value and the options, so an import that is resumed gives the same documents. How a file is
-// cut into values is the job of package dump.
+// A conversion depends only on the value and the options, so a resumed import produces the same
+// documents. Splitting a file into values is the job of package dump. The package starts no
+// goroutines and takes no locks.
 package foreign

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Dynamo is the dialect of DynamoDB JSON: items, alone or inside {"Item":…}.
+// Dynamo is the dialect for DynamoDB JSON. It accepts items, either bare or wrapped in {"Item":…}.
 func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
 	if item, ok := exportedItem(v); ok {
 		v = item
@@ -29,8 +29,8 @@ func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// dynamoID takes the key only by the names that leave no doubt: the file does not say which attributes it has, and with half of a
-// key, items would overwrite each other.
+// dynamoID derives the ID only from attributes whose names are unambiguous. The file does not
+// declare the table's key, and with only half of a key, items would overwrite each other.
 func (c *Converter) dynamoID(item jsondoc.Value, d *Document) {
 	for _, names := range [][2]string{{"PK", "SK"}, {"pk", "sk"}} {
 		if partition, sort := keyAttribute(item, names[0]), keyAttribute(item, names[1]); partition != "" && sort != "" {
@@ -49,13 +49,14 @@ func keyAttribute(item jsondoc.Value, name string) string {
 	return ""
 }
 
-// exportedItem returns the item in a line of an export. An item whose only attribute is called Item is not such a line.
+// exportedItem unwraps the item in a line of an export, and reports whether v is such a line. A
+// bare item whose only attribute is named Item is not.
 func exportedItem(v jsondoc.Value) (jsondoc.Value, bool) {
 	item, _ := v.Field("Item")
 	return item, v.Len() == 1 && item.Kind() == jsondoc.Object && (typeOf(item) == "" || IsDynamoItem(item))
 }
 
-// typeOf returns the type of an attribute value; empty if v is none.
+// typeOf returns the type tag of an attribute value, or "" if v is not an attribute value.
 func typeOf(v jsondoc.Value) string {
 	if v.Kind() != jsondoc.Object || v.Len() != 1 {
 		return ""
@@ -121,12 +122,12 @@ func IsDynamoItem(v jsondoc.Value) bool {
 	return v.Kind() == jsondoc.Object && v.Len() > 0
 }
 
-// IsDynamo reports whether these first values of a file are lines of DynamoDB's export.
+// IsDynamo reports whether the first values of a file are lines of a DynamoDB export.
 func IsDynamo(sample []jsondoc.Value) bool {
 	for _, v := range sample {
 		item, ok := exportedItem(v)
 		if keys, _ := v.Field("Keys"); !ok && has(v, "Metadata", jsondoc.Object) {
-			item, ok = keys, true // of an incremental export, which Dynamo refuses
+			item, ok = keys, true // an incremental export, which Dynamo rejects
 		}
 		if !ok || !IsDynamoItem(item) {
 			return false

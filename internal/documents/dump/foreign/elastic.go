@@ -2,7 +2,8 @@ package foreign
 
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
-// Elastic is the dialect of Elasticsearch and OpenSearch: hits, whose _source is the document. Other values are documents as they are.
+// Elastic is the dialect for Elasticsearch and OpenSearch. For a search hit, the document is its
+// _source. Other values are imported unchanged.
 func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 	if !isHit(v) {
 		if has(v, "_index", jsondoc.String) && has(v, "_id", jsondoc.String) {
@@ -15,7 +16,7 @@ func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 	c.Log.Count(Finding{What: "documents taken from _source"})
 	if id := textOf(v, "_id"); id != "" && c.takesKey() {
 		d.ID = idPart(id, false)
-		if index := textOf(v, "_index"); index != "" { // a file can have several indexes
+		if index := textOf(v, "_index"); index != "" { // a file can contain several indexes
 			d.ID, d.Unique = idPart(index, true)+"/"+d.ID, true
 		}
 		c.Log.Count(Finding{What: "IDs made of _index and _id"})
@@ -25,7 +26,7 @@ func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 
 func isHit(v jsondoc.Value) bool { return has(v, "_source", jsondoc.Object) }
 
-// IsElastic reports whether these first values of a file are hits.
+// IsElastic reports whether the first values of a file are search hits.
 func IsElastic(sample []jsondoc.Value) bool {
 	for _, v := range sample {
 		if !isHit(v) || !has(v, "_index", jsondoc.String) || !has(v, "_id", jsondoc.String) {
@@ -35,7 +36,8 @@ func IsElastic(sample []jsondoc.Value) bool {
 	return len(sample) > 0
 }
 
-// BulkAction reads the line that comes before a document in the body of a _bulk request. verb is empty if v is no such line.
+// BulkAction parses the action line that precedes a document in the body of a _bulk request. verb
+// is empty if v is not an action.
 func BulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
 	if v.Kind() != jsondoc.Object || v.Len() != 1 {
 		return "", target
@@ -50,7 +52,8 @@ func BulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
 	return "", target
 }
 
-// AppendHit appends the hit that a bulk action and the text of its document make.
+// AppendHit combines the target of a bulk action and the text of its document into a search hit,
+// and appends it.
 func AppendHit(dst []byte, target jsondoc.Value, source []byte) []byte {
 	key, _ := target.Field("_id")
 	id, _ := keyText(key)

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// keyText returns a scalar as part of an ID; false for null and the empty string.
+// keyText returns the text of a scalar for use in an ID. It returns false for null and the empty
+// string.
 func keyText(v jsondoc.Value) (string, bool) {
 	switch v.Kind() {
 	case jsondoc.String:
@@ -19,7 +20,8 @@ func keyText(v jsondoc.Value) (string, bool) {
 	}
 }
 
-// idPart percent-encodes what no ID may contain. In one part of several it encodes slashes too, so that different keys stay different.
+// escapeID percent-encodes the characters that are invalid in an ID. For a part of a composite key
+// it also encodes slashes and percent signs, so that different keys yield different IDs.
 func idPart(text string, ofSeveral bool) string {
 	encoded := func(r rune) bool { return r < ' ' || r == 0x7f || r == '\\' || ofSeveral && (r == '/' || r == '%') }
 	if !strings.ContainsFunc(text, encoded) {
@@ -36,7 +38,8 @@ func idPart(text string, ofSeveral bool) string {
 	return string(id)
 }
 
-// closed percent-encodes a last / or |. An ID that ends with one asks the server for a new ID, so each save of the document would add a copy.
+// escapeTrailingSeparator percent-encodes a trailing / or |. An ID with such an ending asks the
+// server to generate an ID, so each save of the document would create a copy.
 func closed(id string) string {
 	if last := len(id) - 1; last >= 0 && (id[last] == '/' || id[last] == '|') {
 		return fmt.Sprintf("%s%%%02X", id[:last], id[last])
@@ -44,7 +47,8 @@ func closed(id string) string {
 	return id
 }
 
-// idOf returns the ID for a key: its text, or for an object or array that of its values, joined by slashes.
+// idOf returns the ID for a key: the text of a scalar, or the values of an object or array joined
+// by slashes.
 func idOf(key jsondoc.Value) string {
 	if key.Kind() != jsondoc.Object && key.Kind() != jsondoc.Array {
 		text, _ := keyText(key)
@@ -61,7 +65,8 @@ func idOf(key jsondoc.Value) string {
 	return strings.Join(parts, "/")
 }
 
-// idAt returns the ID that the values at some paths make. A field whose name has a dot comes before a path.
+// idFromPaths returns the ID formed by the values at the given paths. A field whose name contains a
+// dot takes precedence over a nested path.
 func idAt(doc jsondoc.Value, paths []string) (string, error) {
 	parts := make([]string, len(paths))
 	for i, path := range paths {

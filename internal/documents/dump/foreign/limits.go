@@ -1,13 +1,13 @@
 package foreign
 
-// Bounds. They shorten messages, and refuse nothing.
+// These limits only shorten messages. They never cause input to be rejected.
 const (
-	// findingsMax bounds the sentences of a Log: some are made of names in the file.
+	// findingsMax limits the messages of a Log, some of which contain names from the file.
 	findingsMax = 100
-	// examplesMax bounds the names in one sentence.
+	// examplesMax limits the names in one message.
 	examplesMax = 5
-	// shownBytesMax bounds a name or value in a message.
+	// shownBytesMax limits the length of a name or value in a message.
 	shownBytesMax = 64
-	// shapeDepthMax is how deep in a document a list of documents is looked for.
+	// shapeDepthMax limits how deep ShapeOf searches a document for a list of documents.
 	shapeDepthMax = 4
 )

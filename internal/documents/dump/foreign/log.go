@@ -7,27 +7,28 @@ import (
 	"strings"
 )
 
-// Finding is one kind of thing that was changed or left out. Findings that are equal are counted together.
+// Finding describes one kind of change or omission during a conversion. Equal findings are counted
+// together.
 type Finding struct {
 	What   string // in the plural, such as "dates converted to strings"
-	Remedy string // what the user can do; with one, the finding is a warning
+	Remedy string // what the user can do; if it is set, the finding is a warning
 }
 
-// Log counts findings, in the order in which they first came up. The zero value is ready.
+// Log counts findings, in the order of their first occurrence. The zero value is ready to use.
 type Log struct {
 	entries []logEntry
 }
 
 type logEntry struct {
 	Finding
-	count    int64 // 0: What is a whole sentence
+	count    int64 // 0 if What is a complete sentence that needs no count
 	examples []string
 }
 
-// Count counts a finding.
+// Count counts one occurrence of a finding.
 func (l *Log) Count(f Finding) { l.entry(f).count++ }
 
-// CountNamed counts a finding, and keeps the names of the first ones.
+// CountNamed is like Count, and also keeps the first few names as examples.
 func (l *Log) CountNamed(f Finding, name string) {
 	e := l.entry(f)
 	e.count++
@@ -36,7 +37,7 @@ func (l *Log) CountNamed(f Finding, name string) {
 	}
 }
 
-// Say adds a finding that has no count, once.
+// Add adds a finding that has no count. Repeated calls add it only once.
 func (l *Log) Say(f Finding) { l.entry(f) }
 
 func (l *Log) entry(f Finding) *logEntry {
@@ -54,7 +55,8 @@ func (l *Log) entry(f Finding) *logEntry {
 
 var others = Finding{"other items that were skipped", "compare the counts with the source"}
 
-// Append appends a sentence for each finding to the notes or the warnings.
+// Append appends a message for each finding, to warnings if the finding has a Remedy, and otherwise
+// to notes.
 func (l *Log) Append(notes, warnings []string) (_, _ []string) {
 	for _, e := range l.entries {
 		text := e.What
@@ -75,7 +77,7 @@ func (l *Log) Append(notes, warnings []string) (_, _ []string) {
 	return notes, warnings
 }
 
-// Quote returns s in quotes, short enough for a message.
+// Quote returns s in quotes, shortened to fit into a message.
 func Quote(s string) string {
 	if len(s) > shownBytesMax {
 		return strconv.Quote(strings.ToValidUTF8(s[:shownBytesMax], "")) + "…"

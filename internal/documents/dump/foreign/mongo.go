@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Mongo is the dialect of MongoDB's Extended JSON: canonical, relaxed and legacy.
+// Mongo is the dialect for MongoDB's Extended JSON, in its canonical, relaxed and legacy forms.
 func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 	c.text = append(c.text, '{')
 	for i := range v.Len() {
@@ -25,7 +25,8 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 			return invalid("_id is %s, which gives no ID", value.Raw())
 		}
 		c.Log.Count(Finding{What: "IDs taken from _id"})
-		if _, own := v.Field(metadata); d.Unique && !own { // any other key has a type or parts that its ID does not tell
+		// other keys are kept, because the ID does not preserve their type or parts
+		if _, own := v.Field(metadata); d.Unique && !own {
 			c.text = c.text[:before]
 		}
 	}
@@ -45,7 +46,7 @@ func (c *Converter) mongoID(key []byte) (id string, unique bool) {
 
 func isObjectID(s string) bool { return len(s) == 24 && isHex(s) }
 
-// extended appends a value without its type wrappers.
+// appendExtended appends a value without its type wrappers.
 func (c *Converter) extended(v jsondoc.Value) error {
 	if !mayBeExtended(v) {
 		c.text = v.AppendJSON(c.text)
@@ -66,7 +67,8 @@ func mayBeExtended(v jsondoc.Value) bool {
 	return v.Len() > 0 && bytes.Contains(v.Raw(), []byte(`{"$`))
 }
 
-// reference appends a DBRef as the ID that its target gets when it is imported into the collection of that name.
+// appendDBRef appends a DBRef as the ID that its target gets when it is imported into the named
+// collection.
 func (c *Converter) reference(collection string, key jsondoc.Value) error {
 	start := len(c.text)
 	if err := c.extended(key); err != nil {
@@ -84,7 +86,8 @@ func (c *Converter) reference(collection string, key jsondoc.Value) error {
 	return nil
 }
 
-// wrapperOf returns the type that an object stands for. Objects with other fields beside the wrapper's are data, such as stored queries.
+// wrapperOf returns the name of the type wrapper that v is. An object with additional fields is
+// ordinary data, such as a stored query.
 func wrapperOf(v jsondoc.Value) (name string, ok bool) {
 	switch {
 	case v.Kind() != jsondoc.Object:
@@ -108,7 +111,7 @@ func HasExtendedJSON(v jsondoc.Value) bool {
 	if !mayBeExtended(v) {
 		return false
 	}
-	if name, ok := wrapperOf(v); ok && name != "$regex" && name != "$code" { // those two are common in other data
+	if name, ok := wrapperOf(v); ok && name != "$regex" && name != "$code" { // these two are common in other data
 		return true
 	}
 	for inner := range v.Items() {
@@ -119,7 +122,8 @@ func HasExtendedJSON(v jsondoc.Value) bool {
 	return false
 }
 
-// IsMongo reports whether these first documents of a file are mongoexport's: _id alone does not tell.
+// IsMongo reports whether the first documents of a file come from mongoexport. An _id alone is not
+// enough: some document must also have a type wrapper.
 func IsMongo(sample []jsondoc.Value) bool {
 	typed := false
 	for _, v := range sample {

@@ -6,7 +6,8 @@ import (
 	"sync"
 )
 
-// shellValue finds strings, to pass over them, and what old versions of mongoexport and the shell write that is not JSON.
+// shellValue matches the non-JSON values that the shell and old versions of mongoexport write. It
+// also matches strings, so that their content is skipped.
 var shellValue = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[+-]?(?:NaN|Infinity)\b|\b(ObjectId|ISODate|NumberLong|NumberInt|NumberDecimal|UUID)\(\s*"?([^"()\\\s]*)"?\s*\)`)
 })
@@ -15,7 +16,8 @@ var shellWrappers = map[string]string{
 	"": "$numberDouble", "ObjectId": "$oid", "ISODate": "$date", "NumberLong": "$numberLong", "NumberInt": "$numberInt", "NumberDecimal": "$numberDecimal", "UUID": "$uuid",
 }
 
-// FromShell returns a text that did not parse with Extended JSON in place of NaN, ObjectId("…") and their like; nil if it has none.
+// FromShell replaces shell notation such as NaN and ObjectId("…") with Extended JSON, in a text
+// that failed to parse. It returns nil if the text has no such notation.
 func FromShell(text []byte) []byte {
 	changed := false
 	out := shellValue().ReplaceAllFunc(text, func(found []byte) []byte {

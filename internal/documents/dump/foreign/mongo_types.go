@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// unwrap appends the value that a type wrapper of Extended JSON stands for.
+// unwrap appends the value that an Extended JSON type wrapper represents.
 func (c *Converter) unwrap(name string, wrapper jsondoc.Value) error {
 	v, _ := wrapper.Field(name)
 	ok := false
@@ -62,7 +62,8 @@ const (
 	expressions = "regular expressions converted to strings of the form /pattern/options"
 )
 
-// put appends a string and counts it. It is always true, to stand behind a condition.
+// appendString appends a string, and counts the conversion that what describes. It always returns
+// true, so that it can follow a condition with &&.
 func (c *Converter) put(text, what string) bool {
 	c.text = jsondoc.AppendString(c.text, text)
 	c.Log.Count(Finding{What: what})
@@ -80,7 +81,8 @@ func (c *Converter) typedNumber(v jsondoc.Value) bool {
 	return c.number(text)
 }
 
-// date takes a text, or milliseconds since 1970 with or without a wrapper.
+// appendDate converts a date given as a string, or as milliseconds since 1970 with or without a
+// wrapper. It reports whether v is a valid date.
 func (c *Converter) date(v jsondoc.Value) bool {
 	if v.Kind() == jsondoc.String {
 		for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05", time.DateOnly} {

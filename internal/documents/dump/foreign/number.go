@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// number appends a decimal number with all its digits, in JSON's spelling: no plus sign, no leading zeros, digits on both sides of the
-// point. It reports false, and appends nothing, for any other text.
+// appendNumber appends a decimal number with all of its digits, in JSON syntax: no plus sign, no
+// leading zeros, and digits on both sides of the point. For any other text it appends nothing and
+// returns false.
 func (c *Converter) number(text string) bool {
 	sign, rest := cutSign(text)
 	whole, rest := cutDigits(rest)
@@ -17,7 +18,7 @@ func (c *Converter) number(text string) bool {
 	if whole == "" && fraction == "" || rest != "" && !isExponent(rest) {
 		return false
 	}
-	if _, err := strconv.ParseFloat(text, 64); err != nil { // no document can have it
+	if _, err := strconv.ParseFloat(text, 64); err != nil { // too large for a document
 		return c.put(text, "numbers beyond 1.8e308 converted to strings")
 	}
 	if whole = strings.TrimLeft(whole, "0"); whole == "" {

@@ -8,10 +8,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// The items of a RavenDB server's dump that differ from Rookery's. Each function is a Dialect, and goes by the shape of the item: one
-// that has Rookery's shape stays as it is.
+// This file converts the items of a RavenDB server's dump that differ from Rookery's. Each
+// converter is a Dialect that goes by the structure of the item, and leaves an item in Rookery's
+// form unchanged.
 
-// RavenIndex takes the definition out of {"Type":…,"Definition":…}.
+// RavenIndex extracts the definition from {"Type":…,"Definition":…}.
 func RavenIndex(c *Converter, v jsondoc.Value, d *Document) error {
 	definition, ok := v.Field("Definition")
 	switch {
@@ -26,7 +27,8 @@ func RavenIndex(c *Converter, v jsondoc.Value, d *Document) error {
 	return Plain(c, definition, d)
 }
 
-// RavenValue converts an identity or a compare-exchange value whose Value is JSON inside of a string.
+// RavenValue converts an identity or a compare-exchange value whose Value is JSON encoded as a
+// string.
 func RavenValue(c *Converter, v jsondoc.Value, d *Document) error {
 	if !has(v, "Value", jsondoc.String) {
 		return Plain(c, v, d)
@@ -40,7 +42,8 @@ func RavenValue(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// RavenTombstone converts that of a document, and skips those of attachments and revisions.
+// RavenTombstone converts the tombstone of a document, and skips the tombstones of attachments and
+// revisions.
 func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
 	switch kind := textOf(v, "Type"); {
 	case !has(v, "Key", jsondoc.String):
@@ -54,8 +57,9 @@ func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// RavenCounters adds up the parts of each counter in a group: @vals has a value and an etag for each node, or a string if the counter was
-// deleted, and @names has the names as they were written.
+// RavenCounters sums the per-node values of each counter in a group. For each counter, @vals has a
+// value and an etag per node, or a string if the counter was deleted. @names has the names in their
+// original casing.
 func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 	if has(v, "Counters", jsondoc.Object) {
 		return Plain(c, v, d)
@@ -107,7 +111,8 @@ func sumOfParts(parts jsondoc.Value) (int64, bool) {
 	return total.Int64(), total.IsInt64()
 }
 
-// RavenSeries skips a segment of a time series, whose entries are in a binary format that is not documented.
+// RavenSeries skips a time series segment, because its entries are in an undocumented binary
+// format.
 func RavenSeries(c *Converter, v jsondoc.Value, d *Document) error {
 	if has(v, "Entries", jsondoc.Array) {
 		return Plain(c, v, d)
@@ -119,7 +124,7 @@ func RavenSeries(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// RavenDeletedRange skips a deleted range, as the time series that it belongs to is skipped.
+// RavenDeletedRange skips a deleted range, because its time series is skipped too.
 func RavenDeletedRange(c *Converter, v jsondoc.Value, d *Document) error {
 	if has(v, "From", jsondoc.Number) {
 		return Plain(c, v, d)
@@ -137,8 +142,9 @@ func ravenOwner(v jsondoc.Value) string {
 	return ""
 }
 
-// RavenBlob reports whether raw bytes follow an item, and how many; negative if the item does not say. With a hash they are the content
-// of an attachment, without one a segment of a time series.
+// RavenBlob reports whether raw bytes follow an item, and returns their size, which is negative if
+// the item does not declare it. If hash is set, the bytes are the content of an attachment.
+// Otherwise they are a time series segment.
 func RavenBlob(v jsondoc.Value) (hash string, size int64, follows bool) {
 	length, follows := v.Field("@raven-blob-size")
 	if kind, _ := v.Path(metadata + ".@export-type"); kind.Str() == "Attachment" {

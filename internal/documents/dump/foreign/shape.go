@@ -8,17 +8,20 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// RootPath is the path of a file's own object, when its properties are the documents.
+// RootPath is the path of a file's top-level object, for files in which its properties are the
+// documents.
 const RootPath = "."
 
-// Shape is why the first document of a file may really be many.
+// Shape explains why the first document of a file is probably not meant as a single plain document.
 type Shape struct {
 	Finding
-	// Sure says that it holds also when more documents follow: without it, a list inside of a document is ordinary data.
+	// Certain reports that the finding also applies if more documents follow. Otherwise, a list
+	// inside one of several documents is ordinary data.
 	Sure bool
 }
 
-// ShapeOf looks at the first document of a file that is not converted. It reports false if nothing is suspect.
+// ShapeOf inspects the first document of a file that is not being converted. It returns false if
+// nothing is suspicious.
 func ShapeOf(v jsondoc.Value) (Shape, bool) {
 	if verb, _ := BulkAction(v); verb != "" {
 		return Shape{Finding{"the file looks like an Elasticsearch bulk request, whose action lines are not documents", `set the origin to "elasticsearch"`}, true}, true
@@ -46,7 +49,8 @@ func ShapeOf(v jsondoc.Value) (Shape, bool) {
 	return Shape{Finding{what, "to import each as its own document, set the path to " + strings.Join(paths, " or ")}, sure}, true
 }
 
-// lists finds arrays of objects, and objects of similar objects, that are not inside of such a one.
+// findLists calls found for each outermost array of objects, and each outermost object whose values
+// are similar objects.
 func lists(v jsondoc.Value, path string, depth int, found func(path string, list jsondoc.Value)) {
 	switch {
 	case isList(v) && path == "":
@@ -83,14 +87,15 @@ func isList(v jsondoc.Value) bool {
 	return false
 }
 
-// envelopeNames are what APIs put around a page of results, in lower case and without underscores.
+// envelopeNames are the properties that APIs put around a page of results, in lowercase and without
+// underscores.
 var envelopeNames = []string{
 	"data", "results", "records", "rows", "features", "hits", "value", "documents", "docs",
 	"meta", "links", "next", "previous", "page", "pages", "perpage", "pagination", "total", "totalpages", "totalrows", "count", "offset", "limit", "cursor", "nextcursor", "hasmore",
 	"took", "timedout", "shards", "scrollid", "aggregations", "@odata.context", "@odata.nextlink", "crs", "bbox",
 }
 
-// isEnvelope reports whether an object has nothing but a page of results and what describes the page.
+// isEnvelope reports whether an object contains only a page of results and its paging information.
 func isEnvelope(v jsondoc.Value) bool {
 	if textOf(v, "type") == "FeatureCollection" {
 		return true

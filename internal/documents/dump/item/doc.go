@@ -1,5 +1,7 @@
-// Package item is the text of items in dumps that belong to documents and are long: counters and time series, in pieces.
+// Package item encodes the dump items for a document's counters and time series, which are split
+// into several items if they are large.
 //
-// Start at Counters and Series. Whoever writes a dump fills a piece, takes its text and begins the next one; how pieces are read is package transfer's affair, and the
-// page docs/format/dump.md says what they hold. The package is pure.
+// Start at Counters and Series. A dump writer fills one until it is full, appends its text, and
+// continues with the next item. Package transfer reads these items, and docs/format/dump.md
+// specifies them. The package does no I/O and has no shared state.
 package item

@@ -8,13 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// Bounds of one piece: far below what an item may be, and enough that its beginning costs nothing.
+// These limits keep an item far below the maximum item size, yet large enough that its header is
+// negligible.
 const (
 	CountersMax = 1024
 	EntriesMax  = 4096
 )
 
-// Owner is the document that an item belongs to.
+// Owner identifies the document that an item belongs to.
 type Owner struct{ ID, Collection string }
 
 func (o *Owner) append(dst []byte) []byte {
@@ -22,14 +23,14 @@ func (o *Owner) append(dst []byte) []byte {
 	return jsondoc.AppendString(append(dst, `,"Collection":`...), o.Collection)
 }
 
-// Counters is a piece of the counters of a document.
+// Counters builds an item with some of a document's counters.
 type Counters struct {
 	Owner Owner
 	text  []byte
 	n     int
 }
 
-// Add adds a counter, and reports whether the piece is full.
+// Add adds a counter, and reports whether the item is full.
 func (c *Counters) Add(name string, total int64) (full bool) {
 	if c.n == 0 {
 		c.text = append(c.Owner.append(c.text[:0]), `,"Counters":{`...)
@@ -42,16 +43,16 @@ func (c *Counters) Add(name string, total int64) (full bool) {
 	return c.n >= CountersMax
 }
 
-// Len returns how many counters the piece has.
+// Len returns the number of counters in the item.
 func (c *Counters) Len() int { return c.n }
 
-// Append appends the text of the piece, which has a counter at least, and empties it.
+// Append appends the text of the item, which must not be empty, and resets c for the next item.
 func (c *Counters) Append(dst []byte) []byte {
 	c.n = 0
 	return append(append(dst, c.text...), "}}"...)
 }
 
-// Series is a piece of a time series.
+// Series builds an item with consecutive entries of a time series.
 type Series struct {
 	Owner Owner
 	Name  string
@@ -60,10 +61,11 @@ type Series struct {
 	last  timeseries.Instant
 }
 
-// Full reports whether the piece should end before an entry at that time: entries of one time stay together.
+// Full reports whether the item should end before an entry at the given time. Entries with the same
+// time stay in one item.
 func (s *Series) Full(at timeseries.Instant) bool { return s.n >= EntriesMax && at != s.last }
 
-// Add adds an entry: the time in milliseconds since 1970, the tag, the values.
+// Add adds an entry, encoded as its time in milliseconds since 1970, its tag and its values.
 func (s *Series) Add(entry *timeseries.Entry) {
 	if s.n == 0 {
 		s.text = jsondoc.AppendString(append(s.Owner.append(s.text[:0]), `,"Name":`...), s.Name)
@@ -81,16 +83,16 @@ func (s *Series) Add(entry *timeseries.Entry) {
 	s.n++
 }
 
-// Len returns how many entries the piece has.
+// Len returns the number of entries in the item.
 func (s *Series) Len() int { return s.n }
 
-// Append appends the text of the piece, which has an entry at least, and empties it.
+// Append appends the text of the item, which must not be empty, and resets s for the next item.
 func (s *Series) Append(dst []byte) []byte {
 	s.n = 0
 	return append(append(dst, s.text...), "]}"...)
 }
 
-// appendFloat appends a number, or a string for what JSON has no number for.
+// appendFloat appends v as a number, or as a string if it is NaN or infinite.
 func appendFloat(dst []byte, v float64) []byte {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return strconv.AppendQuote(dst, strconv.FormatFloat(v, 'g', -1, 64))
@@ -98,7 +100,8 @@ func appendFloat(dst []byte, v float64) []byte {
 	return strconv.AppendFloat(dst, v, 'g', -1, 64)
 }
 
-// DeletedRange is a time of a series from which all entries were deleted, both ends included.
+// DeletedRange is a time range of a series in which all entries were deleted. Both ends are
+// inclusive.
 type DeletedRange struct {
 	Owner    Owner
 	Name     string

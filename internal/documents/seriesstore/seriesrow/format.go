@@ -7,33 +7,35 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// What time series are on disk. The page docs/format/timeseries.md says the same. Integers are big-endian.
+// This is the disk format of time series; see also docs/format/timeseries.md. Integers are
+// big-endian.
 //
-// The place of a series is the lower-case id of its document, a zero byte, its lower-case name, and a zero byte: neither has control characters.
+// A series key consists of the lowercase document ID, a zero byte, the lowercase series name, and a
+// zero byte. Neither IDs nor names contain control characters.
 //
-// The table of segments:
+// The segments table:
 //
-//	field  bytes  what
-//	    0      …  place of the series; the primary key is this and the next
+//	field  bytes  content
+//	    0      …  series key; the primary key is this field and the next
 //	    1     8…  key of the segment; see timeseries.AppendKey
 //	    2      8  etag
 //	    3      …  change vector as text
 //	    4      …  the segment
 //
-// The table of deleted ranges:
+// The deleted ranges table:
 //
-//	field  bytes  what
-//	    0      …  place of the series; the primary key is this and the next
+//	field  bytes  content
+//	    0      …  series key; the primary key is this field and the next
 //	    1      8  etag
 //	    2      …  change vector as text
-//	    3      8  first time deleted, as in keys of segments
-//	    4      8  last time deleted; behind it, in 4 bytes, the round up to which entries were deleted, if that is not 0
+//	    3      8  first deleted time, encoded as in segment keys
+//	    4      8  last deleted time; followed by the highest deleted round in 4 bytes, unless that is 0
 const (
 	SegmentKind = 20
 	DeletedKind = 21
 
 	FieldPlace  = 0
-	FieldKey    = 1 // of segments
+	FieldKey    = 1 // fields 1 to 4 of a segment row
 	FieldEtag   = 2
 	FieldVector = 3
 	FieldData   = 4
@@ -43,21 +45,21 @@ const (
 	FieldFrom          = 3
 	FieldTo            = 4
 
-	Fields = 5 // of both
+	Fields = 5 // number of fields in both kinds of rows
 
 	instantBytes = 8
 	roundBytes   = 4
 )
 
-// AppendDocument appends what the places of all series of a document begin with.
+// AppendDocument appends the common prefix of the keys of all of a document's series.
 func AppendDocument(dst, document []byte) []byte { return append(append(dst, document...), 0) }
 
-// AppendPlace appends the place of a series.
+// AppendSeriesKey appends the key of a series.
 func AppendPlace(dst, document []byte, name string) []byte {
 	return append(append(AppendDocument(dst, document), timeseries.Identity(name)...), 0)
 }
 
-// DecodeRange reads the first and the last time of a deleted range, from FieldFrom and FieldTo.
+// DecodeRange decodes the first and last time of a deleted range from FieldFrom and FieldTo.
 func DecodeRange(from, to []byte) (first, last timeseries.Instant, err error) {
 	a, err := timeseries.DecodeKey(from)
 	if err != nil {
@@ -67,7 +69,8 @@ func DecodeRange(from, to []byte) (first, last timeseries.Instant, err error) {
 	return a.At, b.At, err
 }
 
-// AppendLast appends the last time of a deleted range, and the round up to which it deletes, as FieldTo has them.
+// AppendLast appends the content of FieldTo: the last time of a deleted range, and the highest
+// round that it deletes.
 func AppendLast(dst []byte, last timeseries.Instant, round uint32) []byte {
 	dst = timeseries.AppendKey(dst, timeseries.Key{At: last})
 	if round > 0 {
@@ -76,7 +79,7 @@ func AppendLast(dst []byte, last timeseries.Instant, round uint32) []byte {
 	return dst
 }
 
-// DecodeRound reads the round of a deleted range from FieldTo.
+// DecodeRound decodes the round of a deleted range from FieldTo.
 func DecodeRound(to []byte) uint32 {
 	if len(to) != instantBytes+roundBytes {
 		return 0
@@ -84,7 +87,7 @@ func DecodeRound(to []byte) uint32 {
 	return binary.BigEndian.Uint32(to[instantBytes:])
 }
 
-// SplitPlace takes a place apart; false when it is none.
+// SplitSeriesKey splits a series key into its parts. ok is false if the key is malformed.
 func SplitPlace(place []byte) (document, name string, ok bool) {
 	document, rest, ok := strings.Cut(string(place), "\x00")
 	name, end, closed := strings.Cut(rest, "\x00")

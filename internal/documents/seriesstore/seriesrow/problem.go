@@ -11,10 +11,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// nameBytesMax bounds the lower-case name of a series, which may be half as long again as the name, with that of a policy behind it.
+// nameBytesMax limits the lowercase name of a series, including a policy suffix. Lowercasing can
+// make a name 50% longer.
 const nameBytesMax = 3 * (timeseries.NameBytesMax + timeseries.PolicyNameBytesMax) / 2
 
-// SegmentProblem says what is wrong with the row of a segment, or "": what no store of time series can have written. Its checksum is not looked at.
+// SegmentProblem validates a segment row. It returns the reason why no store could have written the
+// row, or "" if the row is valid. It does not verify the checksum.
 func SegmentProblem(r *row.Row) string {
 	if why := problem(r, SegmentKind, FieldEtag, FieldVector); why != "" {
 		return why
@@ -34,7 +36,7 @@ func SegmentProblem(r *row.Row) string {
 	return ""
 }
 
-// DeletedProblem is SegmentProblem for the row of a deleted range.
+// DeletedProblem is like SegmentProblem, for the row of a deleted range.
 func DeletedProblem(r *row.Row) string {
 	if why := problem(r, DeletedKind, FieldDeletedEtag, FieldDeletedVector); why != "" {
 		return why

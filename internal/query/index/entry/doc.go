@@ -1,7 +1,8 @@
-// Package entry is what a map makes of a document: rows of an index, before anything is looked up or stored.
+// Package entry defines index entries: the output of a map, before it is analyzed or stored.
 //
-// Entry (entry.go) is one row, Options (options.go) say how a field of it is indexed. Every kind of definition ends in these types,
-// and all that stores rows begins with them. Map (map.go) is what a definition becomes once it is compiled, whatever language it is written in.
+// Entry (entry.go) is one index entry, and Options (options.go) specifies how one of its fields is
+// indexed. Every kind of definition produces these types, and all code that stores entries consumes
+// them. Map (map.go) is a compiled map, independent of the language that it was written in.
 //
-// It knows neither documents nor indexes, and decides nothing.
+// The package contains only types. It depends on neither documents nor indexes.
 package entry

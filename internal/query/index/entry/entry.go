@@ -2,21 +2,24 @@ package entry
 
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
-// Entry is one row of an index. Its memory belongs to whoever made it, and may be used again for the next document: copy what is to be kept.
+// Entry is one index entry, the equivalent of a Lucene Document. Its memory belongs to the Map that
+// produced it and may be reused for the next item, so a consumer must copy anything that it keeps.
 type Entry struct {
-	Fields []Field // each name once
-	Boost  float64 // factor of the row's scores; 0 means 1
+	Fields []Field // no duplicate names
+	Boost  float64 // multiplies the entry's scores; 0 means 1
 }
 
-// Field is a field of a row. A field that the document does not have is not there; one that is null is.
+// Field is a field of an entry. A field that the document lacks is omitted; a null field is
+// present.
 type Field struct {
 	Name string
-	// Value is what is indexed. An array gives each of its items, however deep; an object is one value.
+	// Value is the value to index. An array is flattened at any depth; an object is a single value.
 	Value jsondoc.Value
-	// More are further values, where a path leads to several. Fields that are stored have none.
+	// More holds further values, if a path leads to several. It is empty for stored fields.
 	More []jsondoc.Value
-	// Spatial says that Value is a place: a text in WKT, or an array of latitude and longitude, in degrees.
+	// Spatial reports that Value is a location: a WKT string, or an array of latitude and longitude
+	// in degrees.
 	Spatial bool
-	Boost   float64  // factor of scores that come from this field; 0 means 1
-	Options *Options // of a field whose name the map made up; nil: those that the index has for the name
+	Boost   float64  // multiplies the scores from this field; 0 means 1
+	Options *Options // set for a dynamic field; nil means the index's options for the name
 }

@@ -6,60 +6,70 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Map makes rows of items: one compiled map of a definition. It serves one goroutine at a time.
+// Map is one compiled map of a definition, which turns items into entries. It is not safe for
+// concurrent use.
 type Map interface {
-	// Source says which items it wants. It is always the same.
+	// Source returns the items that the map reads. The result never changes.
 	Source() Source
-	// Fields are the names that its rows can have, in the order of the definition.
+	// Fields returns the field names that entries can have, in the order of the definition.
 	Fields() []string
-	// Dynamic says that rows can have other fields too, whose names the map makes up; they come with Options.
+	// Dynamic reports whether entries can also have fields whose names the map computes. Such
+	// fields carry their own Options.
 	Dynamic() bool
-	// Map returns the rows of item, which may be none. They are valid until the next call, or until item is not valid any more.
-	// An error is the item's: it is kept for people to read, and the item has no rows.
+	// Map returns the entries for item, which may be none. They are valid until the next call, or
+	// until item becomes invalid. An error is specific to the item: it is stored as an indexing
+	// error, and the item has no entries.
 	Map(ctx context.Context, item Item, world World) ([]Entry, error)
-	// Close gives back what the map holds, such as a runtime for scripts.
+	// Close releases the resources of the map, such as a script runtime.
 	Close()
 }
 
-// Kind is a kind of items.
+// Kind is the kind of items that a map reads.
 type Kind uint8
 
-// The kinds.
+// Kinds of items.
 const (
 	Documents  Kind = iota
-	Counters        // of documents: one item for each counter
-	TimeSeries      // of documents: one item for each stored segment
+	Counters        // one item per counter
+	TimeSeries      // one item per stored segment
 )
 
-// Source says what a map is given.
+// Source selects the items that a map reads.
 type Source struct {
 	Kind       Kind
-	Collection string // in any case; empty: all documents
-	Name       string // of the counters or time series, in any case; empty: all
+	Collection string // case-insensitive; empty for all documents
+	Name       string // name of the counter or time series, case-insensitive; empty for all
 }
 
-// Item is what a map looks at. Its memory is valid until the call has returned, and so is all that comes from a World.
+// Item is the input of a map. Its memory, like everything that a MapContext returns, is valid until
+// the call to Map returns.
 type Item struct {
-	ID string // of the document, as it was given
-	// Value is the document's body, with the metadata that its writer gave it.
+	ID string // document ID in its original casing
+	// Value is the body of the document, with the metadata that the client supplied.
 	//
-	// A counter is an object with Value, Name and DocumentId. A segment of a time series is one with DocumentId, Name, Start, End, Count, and Entries,
-	// each with Timestamp, Value, Values and Tag; Min, Max and Sum are arrays with a number for each value. Times are texts in UTC with seven digits of a second.
+	// A counter is an object with Value, Name and DocumentId. A time series segment is an object
+	// with DocumentId, Name, Start, End, Count, Entries, Min, Max and Sum. Each of its Entries has
+	// Timestamp, Value, Values and Tag. Min, Max and Sum are arrays with one number for each value
+	// of an entry. Times are UTC strings with seven fractional digits.
 	Value jsondoc.Value
 }
 
-// World is what a map can look at besides its item, on the same snapshot. What it read is remembered, missing things too, so that the item is mapped again
-// when that changes. Errors are not the item's: a map returns them as they are.
+// MapContext gives a map access to data other than its item, from the same snapshot. Reads are
+// tracked, including reads of missing data, so that the item is mapped again when that data
+// changes. Errors are not specific to the item, and a map must return them unchanged.
 type World interface {
-	// Load returns a document, if it is there and in that collection. An empty collection is any.
+	// Load returns a document if it exists and is in the collection. An empty collection matches
+	// any.
 	Load(id, collection string) (Item, bool, error)
-	// Peek is Load of which nothing is remembered.
+	// Peek is like Load, but is not tracked.
 	Peek(id, collection string) (Item, bool, error)
-	// CompareExchange returns the value that the cluster has for key.
+	// CompareExchange returns the compare-exchange value for key.
 	CompareExchange(key string) (jsondoc.Value, bool, error)
-	// Metadata returns the whole metadata of a document that the map has seen: @collection, @id, @last-modified, @change-vector, @flags, and
-	// where it has some, @attachments, @counters and @timeseries, as clients see them.
+	// Metadata returns the full metadata of a document that the map has seen, as clients see it:
+	// @collection, @id, @last-modified, @change-vector, @flags and, if present, @attachments,
+	// @counters and @timeseries.
 	Metadata(id string) (jsondoc.Value, error)
-	// Attachment returns a content that a document has under that name. One that is too long to be looked at is the item's error.
+	// Attachment returns the content of a document's attachment. An attachment that is too large to
+	// load is an error of the item.
 	Attachment(id, name string) (content []byte, found bool, err error)
 }

@@ -1,40 +1,41 @@
 package entry
 
-// Indexing says what becomes of the texts of a field.
+// Indexing specifies how the strings of a field become terms.
 type Indexing uint8
 
-// The ways to index a text.
+// Indexing modes.
 const (
-	Default Indexing = iota // one term, in lower case
-	Exact                   // one term, as it stands
-	Search                  // the terms that an analyzer finds
-	No                      // none: the field can only be read
+	Default Indexing = iota // one lowercase term
+	Exact                   // one term, unchanged
+	Search                  // the terms that an analyzer produces
+	No                      // no terms: the field can only be read
 )
 
-// Options say how a field is indexed. The zero value is Default, not stored.
+// Options specifies how a field is indexed. The zero value means Default indexing without storage.
 type Options struct {
 	Indexing Indexing
-	Analyzer string // of Search; empty is the one that is usual for it
-	// Stored keeps the values, to be read from the index as they were.
+	Analyzer string // for Search; empty means the default analyzer
+	// Stored stores the original values, so that they can be read from the index.
 	Stored bool
-	// Positions keeps where in the text each term stands, for phrases, nearness and highlights.
+	// Positions stores the position of each term, for phrases, proximity and highlighting.
 	Positions bool
-	// Suggestions keeps what is needed to find terms that are spelt like another.
+	// Suggestions enables the lookup of terms with a similar spelling.
 	Suggestions bool
-	Spatial     *Spatial // of fields with places; nil is geography with defaults
+	Spatial     *Spatial // for spatial fields; nil means geographic coordinates with default settings
 }
 
-// Spatial says how places of a field are indexed.
+// Spatial specifies how a spatial field is indexed.
 type Spatial struct {
 	Cartesian  bool // a plane instead of the Earth
-	Miles      bool // distances without a unit are miles, not kilometres
-	BoxesOnly  bool // shapes are compared by the boxes around them
-	Level      int  // of the smallest cells; 0 is the default
+	Miles      bool // distances without a unit are in miles rather than kilometers
+	BoxesOnly  bool // shapes are compared by their bounding boxes
+	Level      int  // level of the smallest cells; 0 means the default
 	MinX, MaxX float64
 	MinY, MaxY float64
 }
 
-// Named returns what definitions call Default, Exact, Search, No or Highlighting.
+// ParseIndexing returns the options for an indexing mode in a definition: Default, Exact, Search,
+// No or Highlighting.
 func Named(indexing string) (o Options, ok bool) {
 	switch indexing {
 	case "", "Default":

@@ -1,5 +1,6 @@
 package entry
 
-// Version is raised whenever the same definition makes other entries of the same documents, or an index keeps other terms of them. Indexes of another version
-// are built anew, and answer until that is done.
+// Version must be incremented whenever the same definition and documents produce different entries
+// or different terms. An index of another version is rebuilt, and serves queries until the rebuild
+// has finished.
 const Version = 4

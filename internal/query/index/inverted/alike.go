@@ -11,25 +11,26 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// Spelling is a way to tell how alike two words are spelt.
+// StringDistance is a measure of how similarly two words are spelled.
 type Spelling uint8
 
-// The ways.
+// The supported measures.
 const (
 	Levenshtein Spelling = iota
 	JaroWinkler
 	NGram
 )
 
-// Likeness says which terms are like another.
+// FuzzyOptions configures Reader.Suggest.
 type Likeness struct {
 	Spelling Spelling
-	Least    float64 // how alike they must be: 1 is the same word, 0 anything
-	Most     int     // how many are wanted; 0 means 15
-	Popular  bool    // the most frequent first, instead of the most alike
+	Least    float64 // 1 accepts only the same word, and 0 accepts anything
+	Most     int     // maximum number of terms to return; 0 means 15
+	Popular  bool    // order by frequency first, rather than by similarity
 }
 
-// Alike returns the terms of a field that are spelt like a word, but for the word itself, the best first. It looks at all terms.
+// Suggest returns the terms of a field that are spelled similarly to word, best first, excluding
+// word itself. It scans all terms of the field.
 func (r *Reader) Alike(ctx context.Context, field, word string, like Likeness) ([]Term, error) {
 	s := newSearch(ctx, r, 0)
 	f, err := s.field(field)
@@ -60,7 +61,8 @@ func (r *Reader) Alike(ctx context.Context, field, word string, like Likeness) (
 	return best.terms(), texts.err()
 }
 
-// tooLong says whether texts of so many characters differ by more than is allowed.
+// lengthsDifferTooMuch reports whether strings of a and b characters cannot reach the minimum
+// Levenshtein similarity.
 func tooLong(a, b int, least float64) bool {
 	return float64(max(a, b)-min(a, b)) > (1-least)*float64(min(a, b))+1e-9
 }
@@ -81,7 +83,7 @@ type alike struct {
 	how float64
 }
 
-// alikes keeps the best.
+// topSuggestions keeps the best suggestions seen so far.
 type alikes struct {
 	order func(a, b alike) int
 	most  int

@@ -2,13 +2,15 @@ package inverted
 
 import "errors"
 
-// values is a condition on single values of a field, that can be asked for a value and for the rows that have such ones.
+// termMatcher is a condition on the individual terms of a field. It can test one term, or collect
+// all rows with a matching term.
 type values interface {
 	has(term []byte) bool
 	gather(s *search, g *gather) error
 }
 
-// valuesOf returns q as a condition on values; nil if it is something else, or if no row has the field.
+// termMatcherFor returns q as a termMatcher. It returns nil if q is another kind of query, or if no
+// row has the field.
 func (s *search) valuesOf(q Query) (v values, f *Field, err error) {
 	switch q := q.(type) {
 	case Range:
@@ -28,7 +30,8 @@ func (s *search) valuesOf(q Query) (v values, f *Field, err error) {
 	return nil, nil, err
 }
 
-// and begins with what is cheap, and ends as soon as nothing is left.
+// and evaluates a conjunction. It starts with the cheapest operands and stops evaluating once no
+// rows remain.
 func (s *search) and(terms []Query) (set, error) {
 	var rows set
 	some := false
@@ -55,11 +58,11 @@ func (s *search) and(terms []Query) (set, error) {
 	return rows, nil
 }
 
-// What a condition costs when it is asked for all its rows.
+// Cost classes for evaluating a query over the whole index.
 const (
 	cheap = iota
 	dear
-	late // none of it is wanted before others have left little
+	late // evaluated last, when the other operands have left few rows
 )
 
 func costOf(q Query) int {
@@ -72,7 +75,8 @@ func costOf(q Query) int {
 	return dear
 }
 
-// among returns those of rows for which q holds.
+// filterRows returns the subset of rows that match q. For a termMatcher, it scans terms only as
+// long as that is cheaper than reading the record of each row.
 func (s *search) among(rows set, q Query) (set, error) {
 	if not, ok := q.(Not); ok {
 		others, err := s.among(rows, not.Term)
@@ -86,7 +90,7 @@ func (s *search) among(rows set, q Query) (set, error) {
 		others, err := s.rowsOf(q)
 		return rows.and(others), err
 	}
-	const rowCost = 8 // a look at a row costs as much as so many terms
+	const rowCost = 8 // reading a record costs as much as scanning this many terms
 	s.allowed = rows.count * rowCost
 	g := newGather(s.size)
 	err = v.gather(s, g)
@@ -97,10 +101,12 @@ func (s *search) among(rows set, q Query) (set, error) {
 	return rows.and(g.set()), err
 }
 
-// errDearer ends a condition that has looked at more terms than are worth it: it is cheaper to look at the rows that are left.
+// errRecordsCheaper aborts a term scan that has become more expensive than reading the records of
+// the remaining rows.
 var errDearer = errors.New("dearer than a look at the rows")
 
-// lookedAt returns the rows that have such a value, by a look at each of them.
+// filterByRecords returns the subset of rows that have a matching term, by reading the record of
+// each row.
 func (s *search) lookedAt(rows set, f *Field, v values) (set, error) {
 	var some []uint32
 	for row := range rows.all() {

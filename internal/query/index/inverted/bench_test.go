@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// orders are documents to be indexed: a thousand companies, totals and times that are nearly all different, a hundred countries.
+// orders holds documents to index, with 1,000 companies, 100 countries, and nearly unique totals
+// and times.
 type orders struct {
 	ids  []string
 	docs []jsondoc.Doc
@@ -37,7 +38,7 @@ func newOrders(b *testing.B, count int) *orders {
 	return o
 }
 
-// put gathers the document i with the first so many fields.
+// put buffers document i with the given number of fields.
 func (o *orders) put(b *testing.B, w *inverted.Writer, i, fields int) {
 	b.Helper()
 	var all [4]entry.Field
@@ -79,7 +80,7 @@ func build(b *testing.B, env *storage.Env, w *inverted.Writer, o *orders, batch,
 	}
 }
 
-// One operation is a document of an index that is built from nothing, on a disk.
+// BenchmarkBuild measures the documents per second of a full index build on disk.
 func BenchmarkBuild(b *testing.B) {
 	o := newOrders(b, 400_000)
 	for _, fields := range []int{1, 2, 3} {
@@ -101,7 +102,8 @@ func BenchmarkBuild(b *testing.B) {
 	}
 }
 
-// One operation is a document that is added, or written again with another total, among 200,000.
+// BenchmarkChange measures adding one document, or rewriting it with a different total, in an index
+// of 200,000.
 func BenchmarkChange(b *testing.B) {
 	o := newOrders(b, 300_000)
 	const known = 200_000
@@ -147,7 +149,8 @@ func BenchmarkChange(b *testing.B) {
 	}
 }
 
-// One operation is a document with a text of 30 words, of 20,000 that there are, in an index of full text.
+// BenchmarkBuildFullText measures indexing documents of 30 words from a vocabulary of 20,000 in a
+// full-text field.
 func BenchmarkBuildFullText(b *testing.B) {
 	random := rand.New(rand.NewPCG(1, 2))
 	common := rand.NewZipf(random, 1.1, 8, 20_000)

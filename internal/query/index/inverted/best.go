@@ -11,25 +11,31 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Most who search want the few rows that fit best of very many. A word that most rows have gives little, so rows that have nothing else cannot come in
-// any more once there are some with better words. They are passed over without a look at their numbers: WAND (Broder and others, "Efficient Query
-// Evaluation using a Two-Level Retrieval Process", 2003), for 64 rows at a time, as sets are bitmaps.
+// Most searches want only the top k of very many matches. A term that most rows contain contributes
+// little to a score, so once k rows with rarer terms have been found, rows with only common terms
+// cannot enter the top k. They are skipped without reading their term frequencies or lengths. This
+// is WAND (Broder et al., "Efficient Query Evaluation using a Two-Level Retrieval Process", 2003),
+// applied to 64 rows at a time because the sets are bitmaps.
+//
+// Each clause has an upper bound on the score that it can give a row. The invariant is that a row
+// is skipped only if the sum of the bounds of its clauses is below the kth best score so far, so
+// pruning never changes the result.
 
-// fit is a row and how well it fits.
+// scoredRow is a row with its score.
 type fit struct {
 	score float64
 	row   uint32
 	known bool
 }
 
-// compare puts the best first.
+// compare orders rows by descending score, and then by row number.
 func (a fit) compare(b fit) int {
 	switch {
 	case a.score > b.score:
 		return -1
 	case a.score < b.score:
 		return 1
-	case a.score != b.score || a.score == 0: // as appendScore has it
+	case a.score != b.score || a.score == 0: // NaN or zero: order them exactly as appendScore does
 		var x, y [8]byte
 		if c := bytes.Compare(appendScore(x[:0], a.score), appendScore(y[:0], b.score)); c != 0 {
 			return c
@@ -38,7 +44,8 @@ func (a fit) compare(b fit) int {
 	return cmp.Compare(a.row, b.row)
 }
 
-// usualPage is how many rows are looked for first when nobody says how many will be taken. Tests do with few, to meet what comes behind.
+// defaultTopK is the number of rows to find in the first pass if the caller gives no estimate. It
+// is small in tests, to exercise the later passes.
 func usualPage() int {
 	if invariant.Enabled {
 		return 2
@@ -46,14 +53,15 @@ func usualPage() int {
 	return 128
 }
 
-// ranked yields the rows, the best first; those that fit equally well by their numbers. So many are likely to be taken; 0: nobody knows.
+// ranked yields the rows by descending score, with ties in row order. expected is the number of
+// rows that the caller will probably take, or 0 if unknown. Taking more causes further passes.
 func (c *scoring) ranked(likely int) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
 		n := likely
 		if n <= 0 {
 			n = usualPage()
 		}
-		for left := c.rows.count; left > 0; n *= 8 { // who takes more takes many
+		for left := c.rows.count; left > 0; n *= 8 { // a caller that takes more than expected usually takes many
 			n = min(n, heapRowsMax())
 			best, err := c.bestBehind(c.last, n)
 			if err != nil {
@@ -72,7 +80,8 @@ func (c *scoring) ranked(likely int) iter.Seq2[uint32, error] {
 	}
 }
 
-// bestBehind returns the first n rows behind last, or the first of all if that is not known.
+// topAfter returns the best n rows that rank after last, or the best n overall if last is not
+// valid.
 func (c *scoring) bestBehind(last fit, n int) ([]fit, error) {
 	best := make([]fit, 0, min(c.rows.count, 2*n))
 	hopes := c.newHopes()
@@ -92,7 +101,7 @@ func (c *scoring) bestBehind(last fit, n int) ([]fit, error) {
 		for low := range rows.all() {
 			next := fit{c.scores[low], at*windowRows + low, true}
 			if next.score < hopes.least.score && hopes.least.known {
-				continue // nearly always
+				continue // the common case
 			}
 			if hopes.least.known && next.compare(hopes.least) > 0 || last.known && next.compare(last) <= 0 {
 				continue
@@ -111,15 +120,16 @@ func firstOf(best []fit, n int) []fit {
 	return best[:min(n, len(best))]
 }
 
-// hopes tells which rows may still be among the best.
+// topKPruner skips rows that can no longer reach the top k results.
 type hopes struct {
-	least  fit     // the last of the best so far; unknown while there are too few
-	parts  []*part // those that can give most; the others can give rest together
+	least  fit     // the kth best row so far; not valid until enough rows were seen
+	parts  []*part // the clauses with the highest bounds; the bounds of the others sum to restMax
 	rest   float64
-	enough []uint // smallest sets of parts, a bit for each, that can give a row more than least
+	enough []uint // minimal subsets of clauses, as bit masks, whose bounds can exceed the threshold
 }
 
-// hopesParts is how many parts are told apart: there are up to 20 smallest sets of 6.
+// prunerClausesMax limits the clauses that are tracked individually. Six clauses have at most 20
+// minimal subsets.
 const hopesParts = 6
 
 func (c *scoring) newHopes() *hopes {
@@ -137,7 +147,7 @@ func (c *scoring) newHopes() *hopes {
 	return h
 }
 
-// raise says that the last of the best is now another one.
+// raiseThreshold sets a new kth best row and recomputes the minimal sufficient subsets.
 func (h *hopes) raise(least fit) {
 	h.least, h.enough = least, h.enough[:0]
 	for parts := range uint(1) << len(h.parts) {
@@ -151,9 +161,10 @@ func (h *hopes) raise(least fit) {
 	}
 }
 
-// suffice says whether a row that has only these parts can be better than the least. One that is as good is not: it comes behind.
+// canCompete reports whether a row that matches only this subset of clauses can score above the
+// threshold. An equal score is not enough, because the later row loses the tie.
 func (h *hopes) suffice(parts uint) bool {
-	const rounding = 1 + 1e-9 // sums may be that much greater, depending on who adds
+	const rounding = 1 + 1e-9 // allows for rounding differences that depend on the order of addition
 	most := h.rest
 	for ; parts != 0; parts &= parts - 1 {
 		most += h.parts[bits.TrailingZeros(parts)].most
@@ -161,7 +172,8 @@ func (h *hopes) suffice(parts uint) bool {
 	return h.least.score <= 0 || math.IsNaN(h.least.score) || most*rounding > h.least.score
 }
 
-// keep removes the rows without hope from those of the window that the parts are in.
+// prune removes the non-competitive rows from rows, which must belong to the current window of the
+// clauses.
 func (h *hopes) keep(rows *window) {
 	if len(h.enough) == 1 && h.enough[0] == 0 {
 		return

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// drawWords appends words that come as unevenly as those of a language.
+// drawWords appends words with a Zipf distribution, as in natural language.
 func drawWords(dst []byte, seed uint64, count int) []byte {
 	often := rand.NewZipf(rand.New(rand.NewPCG(1, seed)), 1.1, 4, 30_000)
 	for range count {
@@ -21,7 +21,7 @@ func drawWords(dst []byte, seed uint64, count int) []byte {
 	return dst
 }
 
-// One operation is a search for the ten of 100,000 texts, each of 100 words, that fit best to some words.
+// BenchmarkSearchBest measures a top-10 search for a few words in 100,000 texts of 100 words each.
 func BenchmarkSearchBest(b *testing.B) {
 	env, w := openBench(b)
 	const count = 100_000

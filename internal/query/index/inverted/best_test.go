@@ -16,11 +16,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ranking is an index of texts, and what it knows, to find scores by the formula alone, row by row.
+// ranking is a full-text index with a model of its rows, which computes scores row by row from the
+// BM25 formula.
 type ranking struct {
 	x     *index
 	rows  []rankedRow
-	words int // of all texts
+	words int // total length of all texts
 }
 
 type rankedRow struct {
@@ -31,7 +32,7 @@ type rankedRow struct {
 	boost, ofField float64
 }
 
-// newRanking has rows enough for several windows, with some words in nearly all of them and some in few.
+// newRanking indexes enough rows for several windows, with both very common and rare words.
 func newRanking(t *testing.T, boosted bool) *ranking {
 	t.Helper()
 	r := &ranking{x: newIndex(t)}
@@ -92,7 +93,7 @@ func (r *ranking) holds(row *rankedRow, q inverted.Query) bool {
 	panic("no such query")
 }
 
-// rarity returns what each row gets for which q holds.
+// idf returns the inverse document frequency of q.
 func (r *ranking) rarity(q inverted.Query) float64 {
 	n := 0.0
 	for _, row := range r.rows {
@@ -103,10 +104,10 @@ func (r *ranking) rarity(q inverted.Query) float64 {
 	return math.Log(1 + (float64(len(r.rows))-n+0.5)/(n+0.5))
 }
 
-// worth is what a row gets for a single condition.
+// clauseScore returns the score that one clause gives a row.
 type worth func(row *rankedRow) float64
 
-// parts returns what is added up, in that order.
+// clauses returns the clauses of q in the order in which their scores are added.
 func (r *ranking) parts(q inverted.Query, factor float64) (all []worth) {
 	switch q := q.(type) {
 	case inverted.Equal:
@@ -171,7 +172,8 @@ func (r *ranking) drawQuery(t *rapid.T, depth int) inverted.Query {
 	return inverted.Search{Field: "text", Text: strings.Join(words, " ")}
 }
 
-// However many are asked for, the rows come in the order of their scores, which are those of the formula to the last bit, and none is missing.
+// However many hits are expected or taken, they come in score order, none is missing, and the
+// scores equal the formula bit for bit.
 func TestSearch_RanksByTheFormula(t *testing.T) {
 	for _, boosted := range []bool{false, true} {
 		t.Run(fmt.Sprintf("boosted=%t", boosted), func(t *testing.T) {

@@ -7,21 +7,25 @@ import (
 	"math/bits"
 )
 
-// The rows that have a term are kept in blocks: of 8,192 numbers that follow each other, those that have it. So a change writes one
-// small value again, a rare term costs one small entry, and a frequent one is read in big steps.
+// The posting list of a term is stored in blocks. Each block covers 8,192 consecutive row numbers
+// and lists those that have the term. An update thus rewrites one small value, a rare term costs
+// one small entry, and a frequent term is read in large steps.
 //
-// Up to 511 rows stand as a sorted list, two bytes each; more as a bitmap of 1,024 bytes. docs/adr/0034-inverted-index.md says what other sizes cost.
+// A block with up to 511 rows is a sorted list of two bytes per row, and a larger one is a bitmap
+// of 1,024 bytes. docs/adr/0034-inverted-index.md compares other sizes.
 const (
 	blockBits   = 13
 	blockRows   = 1 << blockBits
 	bitmapBytes = blockRows / 8
 	listRowsMax = bitmapBytes/2 - 1
 
-	// fullBlock is all there is of a block with all its rows: most fields are in every row.
+	// fullBlock is the one-byte encoding of a block that contains all of its rows. It is common,
+	// because most fields are present in every row.
 	fullBlock = 0xFF
 )
 
-// change says that a row gets a term, or has it no more. Changes sort by their rows.
+// postingChange adds a row to a posting list or removes it. Changes sort by row, with a removal
+// before an addition.
 type change uint64
 
 func comes(row uint32) change { return change(row)<<1 | 1 }
@@ -32,8 +36,9 @@ func (c change) comes() bool   { return c&1 != 0 }
 func (c change) block() uint32 { return c.row() >> blockBits }
 func (c change) low() uint16   { return uint16(c.row() & (blockRows - 1)) }
 
-// appendBlock appends old, a block, after changes, which are sorted and all of that block. Where one row comes and goes, it is there
-// afterwards. Nothing is appended when no row is left.
+// appendBlock appends the block that results from applying changes to old. The changes must be
+// sorted and belong to that block. A row that is both removed and added is present afterwards.
+// Nothing is appended if the block becomes empty.
 func appendBlock(dst, old []byte, changes []change) []byte {
 	if isLarge(old) || len(old)/2+len(changes) > listRowsMax {
 		return appendLargeBlock(dst, old, changes)
@@ -41,7 +46,7 @@ func appendBlock(dst, old []byte, changes []change) []byte {
 	for i := 0; i < len(changes); {
 		c := changes[i]
 		for i++; i < len(changes) && changes[i].row() == c.row(); i++ {
-			c = changes[i] // the one that comes is behind the one that goes
+			c = changes[i] // the addition sorts after the removal and wins
 		}
 		for len(old) > 0 && binary.LittleEndian.Uint16(old) < c.low() {
 			dst, old = append(dst, old[0], old[1]), old[2:]
@@ -56,7 +61,7 @@ func appendBlock(dst, old []byte, changes []change) []byte {
 	return append(dst, old...)
 }
 
-// isLarge says whether a stored block is none of the lists, which have two bytes for each row.
+// isBitmapBlock reports whether a stored block is a bitmap or a full block, rather than a list.
 func isLarge(block []byte) bool { return len(block) == bitmapBytes || len(block) == 1 }
 
 func appendLargeBlock(dst, old []byte, changes []change) []byte {
@@ -73,7 +78,7 @@ func appendLargeBlock(dst, old []byte, changes []change) []byte {
 	return rows.appendTo(dst)
 }
 
-// bitmap has a bit for each row of a block.
+// bitmap has one bit for each row of a block.
 type bitmap [blockRows / 64]uint64
 
 // add adds the rows of a stored block.
@@ -96,7 +101,7 @@ func (b *bitmap) add(block []byte) {
 	}
 }
 
-// appendTo appends the rows as they are stored.
+// appendTo appends the rows in their stored encoding.
 func (b *bitmap) appendTo(dst []byte) []byte {
 	count := 0
 	for _, word := range b {
@@ -119,7 +124,7 @@ func (b *bitmap) appendTo(dst []byte) []byte {
 	return dst
 }
 
-// lowest returns the first row of a stored block.
+// firstInBlock returns the first row of a stored block, relative to the start of the block.
 func lowest(block []byte) uint16 {
 	if !isLarge(block) {
 		return binary.LittleEndian.Uint16(block)
@@ -134,7 +139,7 @@ func lowest(block []byte) uint16 {
 	return 0
 }
 
-// checkBlock says what is wrong with a stored block, or "".
+// checkBlock describes what is wrong with a stored block, or returns "" if it is valid.
 func checkBlock(block []byte) string {
 	switch {
 	case isLarge(block):

@@ -1,7 +1,7 @@
 package inverted
 
-// boundsOf returns a range in which a field has a value in all rows for which q holds; nil if nothing is known. A walk in the order of the field begins and
-// ends there.
+// boundsOf returns a range such that every row that matches q has a value of f within it, or nil if
+// no such range is known. A scan in the order of f can start and end at these bounds.
 func boundsOf(q Query, f *Field) *interval {
 	r := &interval{field: f}
 	if f.isFullText() || !r.narrow(q) {
@@ -10,7 +10,8 @@ func boundsOf(q Query, f *Field) *interval {
 	return r
 }
 
-// narrow takes over the bounds that q sets, as long as they are of one kind, and says whether there are any. It need not find the narrowest.
+// narrow adopts the bounds that q implies, as long as they are of one kind, and reports whether r
+// has any bounds. It need not find the tightest ones.
 func (r *interval) narrow(q Query) bool {
 	switch q := q.(type) {
 	case And:
@@ -44,7 +45,8 @@ func (r *interval) take(other *interval) {
 	}
 }
 
-// keys returns where the terms of one kind in the range begin and end. Long ones that begin like a bound are all inside.
+// keyRange returns the keys between which the terms of one kind in the range are stored. It
+// includes all long terms that share their key prefix with a bound.
 func (r *interval) keys(mark byte) (from, to []byte) {
 	from, to = keyOf(r.field.number, []byte{mark}), keyOf(r.field.number, []byte{mark + 1})
 	if r.low != nil {

@@ -12,12 +12,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Rows come in the same order when the query has a range on the field that orders them, though the walk then begins in the middle.
+// The order is the same if the query has a range on the sort field, although the scan then starts
+// in the middle.
 func TestSearch_OrderedByTheFieldOfARange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x, m := newIndex(t), model{}
 		defer func() { x.close(t) }()
-		arrays := rapid.Bool().Draw(t, "arrays") // one is enough, and the walk goes all the way
+		arrays := rapid.Bool().Draw(t, "arrays") // a single array disables the bounds of the scan
 		for i := range 40 {
 			id, row := fmt.Sprintf("D/%d", i), map[string]any{"row": i, "b": i % 3}
 			if value := rapid.SampledFrom(values()); arrays {
@@ -50,7 +51,8 @@ func TestSearch_OrderedByTheFieldOfARange(t *testing.T) {
 	})
 }
 
-// The first page costs no more than the count of the matches, whichever way it is ordered and wherever the range lies.
+// The first page costs no more than counting the matches, in either direction and wherever the
+// range is.
 func TestSearch_BeginsAPageAtTheRange(t *testing.T) {
 	const rows = 4000
 	x := newIndex(t)

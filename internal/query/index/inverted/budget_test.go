@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A search that would take too long ends, with an error that can be told apart; and so does one that nobody waits for.
+// A search that is too expensive fails with a *BudgetError, and a canceled one fails with the
+// context's error.
 func TestSearch_EndsWithItsBudget(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)

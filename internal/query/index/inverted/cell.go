@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// appendCell appends what the record of a row has of one field: see docs/format/inverted.md.
+// appendFieldData appends one field of a row's record to the arena; see docs/format/inverted.md.
 func (w *Writer) appendCell(f *Field, v *entry.Field) error {
 	flags := uint64(0)
 	body := w.flush.scratch[:0]
@@ -41,7 +41,7 @@ func (w *Writer) appendCell(f *Field, v *entry.Field) error {
 		for _, more := range v.More {
 			body = appendTerms(body, more, f.exact)
 		}
-		if len(body) == start { // an empty array: the field is there all the same
+		if len(body) == start { // an empty array: the field still exists
 			body = append(body, markWordless)
 		}
 	}
@@ -52,7 +52,7 @@ func (w *Writer) appendCell(f *Field, v *entry.Field) error {
 	return err
 }
 
-// appendTerms appends the terms of v; of an array those of its items, however deep.
+// appendTerms appends the terms of v, flattening arrays at any depth.
 func appendTerms(dst []byte, v jsondoc.Value, exact bool) []byte {
 	if v.Kind() != jsondoc.Array {
 		return appendTerm(dst, v, exact)

@@ -9,10 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Check walks over the whole index and yields everything that is not as Flush leaves it: rows whose terms do not lead to them, terms that
-// lead to other rows, documents that do not know their rows. It goes on after each.
+// Check verifies the whole index and yields every inconsistency, such as a row that is missing from
+// the posting list of one of its terms, a posting for a row without that term, or a document with
+// the wrong rows. It continues after each error.
 //
-// What trees are made of is storage's to check.
+// The structure of the trees themselves is checked by package storage.
 func Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{yield: yield, fields: map[uint16]*Field{rowField: {}}, lengths: map[uint16]lengths{}}
@@ -30,17 +31,17 @@ func Check(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// checker is one run of Check.
+// checker holds the state of one Check.
 type checker struct {
 	*Reader
 	yield   func(error) bool
 	stopped bool
 
 	fields map[uint16]*Field
-	// As the rows tell:
-	pairs   int                // of a row and a term that it has
-	counts  int                // numbers that rows have
-	lengths map[uint16]lengths // of the fields of full text
+	// Expected totals, computed from the records.
+	pairs   int                // pairs of a row and one of its terms
+	counts  int                // stored term frequencies and field lengths
+	lengths map[uint16]lengths // by full-text field
 }
 
 func (c *checker) report(err error) {
@@ -64,7 +65,8 @@ func (c *checker) checkFields() {
 	}
 }
 
-// checkRows takes each row, and looks for it among the rows of its document and of its terms.
+// checkRows verifies that each row is listed under its document and in the posting list of each of
+// its terms.
 func (c *checker) checkRows() {
 	cursor := c.rows.Cursor()
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
@@ -149,7 +151,7 @@ func (c *checker) checkCell(row uint32, f *Field, cell *cell) {
 	}
 }
 
-// expectCount looks for the number that a row has at a term.
+// expectCount verifies the count that is stored for a row under a term.
 func (c *checker) expectCount(row uint32, field uint16, term []byte, n int) {
 	c.counts++
 	block := count{row: row}.block()
@@ -163,7 +165,7 @@ func (c *checker) expectCount(row uint32, field uint16, term []byte, n int) {
 	c.wrong("row", "%d lacks its number %d in field %d at %q", row, n, field, term)
 }
 
-// expect looks for a row among those that have the term.
+// expectPosting verifies that a row is in the posting list of a term.
 func (c *checker) expect(row uint32, field uint16, term []byte) {
 	c.pairs++
 	stored, _, err := c.terms.Get(appendBlockNumber(keyOfTerm(field, term), row>>blockBits))
@@ -175,7 +177,8 @@ func (c *checker) expect(row uint32, field uint16, term []byte) {
 	}
 }
 
-// checkTerms counts what terms lead to: when each row is found by all that it has, only the number can be wrong.
+// checkTerms counts the postings. checkRows has found every expected posting, so an extra one shows
+// up as a wrong total.
 func (c *checker) checkTerms() {
 	found, counts := 0, 0
 	cursor := c.terms.Cursor()

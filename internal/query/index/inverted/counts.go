@@ -5,23 +5,25 @@ import (
 	"iter"
 )
 
-// Scores need numbers of rows: how many words a text has, and how often a word stands in it where that is more than once. They stand in
-// blocks of their own, of 512 rows, so that a change writes little: a sorted list, three bytes for each row that has a number.
+// Scoring needs two kinds of counts per row: the length of a field in words, and the frequency of a
+// term if it is greater than one. Counts are stored in separate blocks of 512 rows, so that an
+// update writes little. A block is a sorted list with three bytes for each row that has a count.
 const (
 	countBlockBits = 9
 	countBytes     = 3
-	countMax       = 1<<(8*countBytes-countBlockBits) - 1 // more than that counts as that
+	countMax       = 1<<(8*countBytes-countBlockBits) - 1 // larger counts are clamped
 )
 
-// count is the number of a row.
+// countEntry is the count of one row.
 type count struct {
 	row uint32
-	n   int // 0: it has none
+	n   int // 0 means that no count is stored
 }
 
 func (c count) block() uint32 { return c.row >> countBlockBits }
 
-// appendCounts appends old, a block, after changes, which are sorted and all of that block.
+// appendCounts appends the block that results from applying changes to old. The changes must be
+// sorted and belong to that block.
 func appendCounts(dst, old []byte, changes []count) []byte {
 	for _, c := range changes {
 		low := c.row & (1<<countBlockBits - 1)
@@ -41,7 +43,7 @@ func appendCounts(dst, old []byte, changes []count) []byte {
 
 func lowOfCount(b []byte) uint32 { return (uint32(b[0]) | uint32(b[1])<<8) & (1<<countBlockBits - 1) }
 
-// countsIn yields the numbers of a stored block.
+// countsIn yields the counts in a stored block.
 func countsIn(block uint32, stored []byte) iter.Seq[count] {
 	return func(yield func(count) bool) {
 		for ; len(stored) >= countBytes; stored = stored[countBytes:] {
@@ -53,7 +55,8 @@ func countsIn(block uint32, stored []byte) iter.Seq[count] {
 	}
 }
 
-// lengths is how many words the rows of a field have together.
+// lengthStats holds the number of rows that have a full-text field, and their total length in
+// words.
 type lengths struct{ rows, words int64 }
 
 func (l lengths) mean() float64 { return float64(l.words) / float64(max(l.rows, 1)) }

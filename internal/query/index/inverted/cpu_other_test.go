@@ -4,5 +4,5 @@ package inverted_test
 
 import "time"
 
-// cpuTime is the time, where nobody tells what the process has used of processors.
+// cpuTime falls back to the wall clock on platforms that do not report the CPU time of a process.
 func cpuTime() time.Duration { return time.Duration(time.Now().UnixNano()) }

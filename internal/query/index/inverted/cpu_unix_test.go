@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// cpuTime is what the process has used of processors. Clocks tell little where others are at work.
+// cpuTime returns the CPU time that the process has used. The wall clock is unreliable on a busy
+// machine.
 func cpuTime() time.Duration {
 	var u syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)

@@ -8,15 +8,17 @@ import (
 	"strconv"
 )
 
-// decade is a range of values without their sign, from included and to not, whose texts have equally many digits before the point: there
-// texts sort as values do. In an odd one they have exponents, and sort otherwise.
+// decade is a range [from, to) of absolute values that have the same number of digits before the
+// decimal point. Within a decade, numbers sort the same by text as by value. The exception is a
+// decade that is written in scientific notation, whose texts sort differently.
 type decade struct {
 	from, to float64
 	digits   int
 	odd      bool
 }
 
-// makeDecades returns all there are. Zero has one of its own, as odd ones are next to it.
+// makeDecades returns all decades. Zero has its own, because its neighbor is in scientific
+// notation.
 func makeDecades() []decade {
 	all := []decade{
 		{from: 0, to: math.SmallestNonzeroFloat64, digits: 1},
@@ -31,7 +33,7 @@ func makeDecades() []decade {
 	return append(all, decade{from: exponentFrom, to: math.Inf(1), odd: true})
 }
 
-// numberRuns returns the runs of a field's numbers; see runs.
+// numberRuns returns the sorted runs for the numbers of a field; see searcher.runs.
 func (s *search) numberRuns(f *Field, from []byte, back bool) ([]*run, error) {
 	least, greatest, ok, err := s.numbersOf(f)
 	if !ok || err != nil {
@@ -40,7 +42,7 @@ func (s *search) numberRuns(f *Field, from []byte, back bool) ([]*run, error) {
 	var runs []*run
 	odd := &run{s: s, f: f, back: back, walk: &walk{}}
 	for _, negative := range []bool{true, false} {
-		low, high := least, greatest // of the values without their sign
+		low, high := least, greatest // bounds of the absolute values
 		if negative {
 			low, high = greatest.negated(), least.negated()
 		}
@@ -64,7 +66,7 @@ func (s *search) numberRuns(f *Field, from []byte, back bool) ([]*run, error) {
 	return append(runs, odd), nil
 }
 
-// take puts what other gives into the list, but for what is below from.
+// bufferFrom appends to r.buffered the terms of other whose text is at least from.
 func (r *run) take(other *run, from []byte) error {
 	for other.next() {
 		if bytes.Compare(other.text, from) >= 0 {
@@ -74,7 +76,8 @@ func (r *run) take(other *run, from []byte) error {
 	return other.walk.err
 }
 
-// numbersOf returns the least and the greatest number of a field; ok is false when it has none.
+// numberRange returns the smallest and the largest number in a field. ok is false if it has no
+// numbers.
 func (s *search) numbersOf(f *Field) (least, greatest number, ok bool, err error) {
 	from, to := keyOf(f.number, []byte{markNumber}), keyOf(f.number, []byte{markNumber + 1})
 	first, last := s.walk(from, to, false), s.walk(from, to, true)
@@ -86,7 +89,8 @@ func (s *search) numbersOf(f *Field) (least, greatest number, ok bool, err error
 	return least, greatest, ok, nil
 }
 
-// walkDecade walks over the numbers of a decade from start on, the least without its sign first, or backwards.
+// iterateDecade returns an iterator over the numbers of a decade from start on, by ascending
+// absolute value, or in reverse.
 func (s *search) walkDecade(f *Field, d decade, negative, back bool, start number) *walk {
 	key := func(n number) []byte { return keyOf(f.number, appendNumber([]byte{markNumber}, n)) }
 	from, to := start, floatNumber(d.to)
@@ -99,7 +103,8 @@ func (s *search) walkDecade(f *Field, d decade, negative, back bool, start numbe
 	return s.walk(key(from), key(to), back)
 }
 
-// start returns a number of the decade, without its sign, that is not behind the first one whose text is not below text; and near it.
+// start returns an absolute value at which to start a scan of the decade for texts that are at
+// least text. It is close to the first such number, and never after it.
 func (d *decade) start(text []byte, negative bool) number {
 	first := floatNumber(d.from)
 	if negative && len(text) > 0 {
@@ -111,7 +116,7 @@ func (d *decade) start(text []byte, negative bool) number {
 		}
 		text = text[1:]
 	}
-	n := 0 // bytes that a number of the decade can begin with
+	n := 0 // length of the prefix of text that a number in the decade can start with
 	for n < len(text) && d.mayHave(n, text[n]) {
 		n++
 	}
@@ -124,7 +129,7 @@ func (d *decade) start(text []byte, negative bool) number {
 	return d.padded(text[:n], n < len(text) && text[n] > d.greatestAt(n))
 }
 
-// mayHave says whether the i-th byte of a number in the decade, without its sign, can be c.
+// allowsByte reports whether byte i of an unsigned number in the decade can be c.
 func (d *decade) mayHave(i int, c byte) bool {
 	if i == d.digits {
 		return c == '.'
@@ -139,11 +144,12 @@ func (d *decade) greatestAt(i int) byte {
 	return '9'
 }
 
-// padded returns the least number that begins with digits, or with above the first one behind all that do.
+// padded returns the smallest number that starts with digits or, if above is set, the first number
+// after all of those.
 func (d *decade) padded(digits []byte, above bool) number {
-	const exactDigits = 15 // float64 has so many for sure
+	const exactDigits = 15 // a float64 always has this many exact digits
 	if len(digits) > d.digits && d.digits > exactDigits {
-		digits = digits[:d.digits] // without the fraction, which could round an integer up
+		digits = digits[:d.digits] // drop the fraction, which could round an integer up
 	}
 	if len(digits) > d.digits {
 		n, _ := parseNumber(digits)

@@ -7,31 +7,34 @@ import (
 	"slices"
 )
 
-// dictionary gives numbers to the terms that change in a batch, so that only different ones are sorted: of words and frequent values there are far
-// fewer than of rows that have them. Terms lie in the arena of the Writer.
+// dictionary interns the terms that change in a batch, so that only distinct terms have to be
+// sorted. For words and frequent values, there are far fewer distinct terms than postings. The
+// bytes of the terms are in the Writer's arena.
 type dictionary struct {
 	terms []knownTerm
-	slots []uint32 // a hash table: the number of a term and 1, or 0
+	slots []uint32 // open-addressing hash table: a term's number plus 1, or 0 if empty
 }
 
 type knownTerm struct {
-	head, tail uint64 // the first and the last bytes of the term: all of most, so that these are compared without a look at the arena
+	head, tail uint64 // first and last 8 bytes; they cover most terms, which avoids reading the arena
 	term       span
 	hash       uint32
-	events     uint32 // of the batch that are about it; then where the next one belongs
+	events     uint32 // number of changes to the term; writeValues reuses it as a write position
 }
 
-// termSeed is secret: terms are what users write, and who knew the hash could give all of them one slot. No order depends on it.
+// termSeed is random because users control the terms: with a known hash, an attacker could make
+// them all collide. No ordering depends on the seed.
 var termSeed = maphash.MakeSeed()
 
-const slotsLeast = 64 // a power of two, as all lengths of slots
+const slotsLeast = 64 // len(slots) is always a power of two
 
 func (d *dictionary) reset() {
 	d.terms, d.slots = d.terms[:0], d.slots[:min(len(d.slots), slotsLeast)]
 	clear(d.slots)
 }
 
-// number returns the number of a term, a new one if it has none yet, and counts the event.
+// intern returns the number of a term, assigning a new one if necessary, and counts one change to
+// it.
 func (d *dictionary) number(arena []byte, at span) uint32 {
 	if 2*len(d.terms) >= len(d.slots) {
 		d.grow()
@@ -53,7 +56,7 @@ func (d *dictionary) number(arena []byte, at span) uint32 {
 	return d.slots[i] - 1
 }
 
-// tailOf returns the last eight bytes of a term; 0 when it has no more than eight, which headOf has.
+// tailOf returns the last eight bytes of a term, or 0 if headOf already covers the whole term.
 func tailOf(term []byte) uint64 {
 	if len(term) <= 8 {
 		return 0
@@ -61,7 +64,7 @@ func tailOf(term []byte) uint64 {
 	return binary.LittleEndian.Uint64(term[len(term)-8:])
 }
 
-// grow doubles the table.
+// grow doubles the hash table.
 func (d *dictionary) grow() {
 	size := max(slotsLeast, 2*len(d.slots))
 	d.slots = slices.Grow(d.slots, size-len(d.slots))[:size]
@@ -76,7 +79,7 @@ func (d *dictionary) grow() {
 	}
 }
 
-// sorted returns the numbers of all terms in the order of the terms.
+// sorted returns the numbers of all terms, in term order.
 func (d *dictionary) sorted(numbers []uint32, arena []byte) []uint32 {
 	numbers = numbers[:0]
 	for n := range d.terms {

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// termsIn lays terms into an arena.
+// termsIn copies terms into an arena.
 func termsIn(terms []string) (arena []byte, spans []span) {
 	for _, term := range terms {
 		spans = append(spans, span{uint32(len(arena)), uint32(len(term))})
@@ -19,7 +19,8 @@ func termsIn(terms []string) (arena []byte, spans []span) {
 	return arena, spans
 }
 
-// Terms differ in one byte anywhere, also between the first and the last eight, or in their length alone.
+// The terms differ in a single byte at any position, including between the first and the last
+// eight, or only in length.
 func TestDictionary_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		terms := rapid.SliceOfN(rapid.StringMatching(`\x00{0,10}[\x00ab]{1,2}\x00{0,10}`), 0, 300).Draw(t, "terms")
@@ -37,7 +38,8 @@ func TestDictionary_MatchesMap(t *testing.T) {
 	})
 }
 
-// Whoever knows the hash function can write values that all want one slot, so that each takes as many steps as there are values. These do so for plain XXH3.
+// An attacker who knows the hash function can write values that all map to one slot, so that each
+// insert probes all earlier values. These terms collide under unseeded XXH3.
 func TestDictionary_WithstandsACollisionFlood(t *testing.T) {
 	const count, slots = 1000, 2048
 	var terms []string
@@ -63,7 +65,8 @@ func TestDictionary_WithstandsACollisionFlood(t *testing.T) {
 	}
 }
 
-// BenchmarkDictionary numbers the 500,000 words of a batch, which are distributed like those of a language, with the dictionary and with a built-in map.
+// BenchmarkDictionary interns a batch of 500,000 Zipf-distributed words, with the dictionary and
+// with a built-in map.
 func BenchmarkDictionary(b *testing.B) {
 	words, zipf := make([]string, 500_000), rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.1, 1, 100_000)
 	for i := range words {

@@ -5,15 +5,15 @@ import (
 	"encoding/binary"
 )
 
-// fieldChanges are the changes of one field in a batch.
+// fieldChanges holds the posting changes of one field in a batch.
 type fieldChanges struct {
 	terms            dictionary
 	events           []termChange
 	present, several []change
 	boosted          []change
 
-	lengths []count // of full text
-	total   lengths // what is added to all lengths, or taken
+	lengths []count // new field lengths, for full-text fields
+	total   lengths // the change to the field's length statistics
 }
 
 func (c *fieldChanges) reset() {
@@ -21,12 +21,12 @@ func (c *fieldChanges) reset() {
 	*c = fieldChanges{terms: c.terms, events: c.events[:0], present: c.present[:0], several: c.several[:0], boosted: c.boosted[:0], lengths: c.lengths[:0]}
 }
 
-// some says whether anything changes.
+// hasChanges reports whether the field has any changes.
 func (c *fieldChanges) some() bool {
 	return len(c.events)+len(c.present)+len(c.boosted)+len(c.several) > 0
 }
 
-// noteLength notes how many words a row has, or had.
+// recordLength records that a row gains or loses a field with the given number of words.
 func (c *fieldChanges) noteLength(event change, words int) {
 	if event.comes() {
 		c.lengths = append(c.lengths, count{event.row(), words})
@@ -37,16 +37,16 @@ func (c *fieldChanges) noteLength(event change, words int) {
 	c.total.rows, c.total.words = c.total.rows-1, c.total.words-int64(words)
 }
 
-// termChange says which row gets which term, or loses it.
+// termChange adds a row to the posting list of a term, or removes it.
 type termChange struct {
-	term  uint32 // its number in the dictionary
+	term  uint32 // the term's number in the dictionary
 	event change
 }
 
-// compareRows finds out what changes between the records that the trees have and those that were gathered.
+// diffRows computes the posting changes between the stored records and the buffered ones.
 func (f *flush) compareRows() {
 	for i := range f.changed {
-		if f.changed[i].some() { // of thousands of fields most have rested
+		if f.changed[i].some() { // an index may have thousands of fields, most of them unchanged
 			f.changed[i].reset()
 		}
 	}
@@ -97,7 +97,7 @@ func appendChanges(dst []change, rows []uint32, event func(uint32) change) []cha
 	return dst
 }
 
-// record returns the record of a row that there must be, in its page.
+// record returns the stored record of a row that must exist. The result points into a page.
 func (f *flush) record(row uint32) []byte {
 	if f.err != nil {
 		return nil
@@ -110,7 +110,8 @@ func (f *flush) record(row uint32) []byte {
 	return record
 }
 
-// compareRecords notes what changes for a row. Either record may be nil: the row is new, or gone. off is where fresh lies in the arena.
+// diffRecords records the changes to one row. old is nil for a new row, and fresh is nil for a
+// deleted one. off is the offset of fresh in the arena.
 func (f *flush) compareRecords(row uint32, old, fresh []byte, off uint32) {
 	if f.err != nil {
 		return
@@ -131,7 +132,7 @@ func (f *flush) compareRecords(row uint32, old, fresh []byte, off uint32) {
 	f.compareFields(row, &was, &is, off+uint32(len(fresh)-len(is.fields)))
 }
 
-// noteBoosts notes that a row has boosts, or had. Most have none.
+// recordBoosts records that a row gains or loses the boosts in r. Most rows have none.
 func (f *flush) noteBoosts(event change, r *record) {
 	some := r.boost != 0
 	for rest := r.fields; len(rest) > 0 && f.err == nil; {
@@ -146,7 +147,8 @@ func (f *flush) noteBoosts(event change, r *record) {
 	}
 }
 
-// compareFields notes what changes in each field. off is where those of is lie in the arena.
+// diffFields records the changes to each field of a row. off is the offset of newRecord.fields in
+// the arena.
 func (f *flush) compareFields(row uint32, was, is *record, off uint32) {
 	for rest := is.fields; len(rest) > 0; {
 		c, after, err := cutField(rest)
@@ -177,12 +179,13 @@ func (f *flush) compareFields(row uint32, was, is *record, off uint32) {
 	}
 }
 
-// enter notes that a row gets the terms of a cell, which lie in the arena at off.
+// addTerms records that a row gains the terms of c, which are in the arena at off.
 func (f *flush) enter(row uint32, c *cell, off uint32) {
 	f.noteTerms(comes(row), c, off)
 }
 
-// leave notes that a row loses the terms of a cell. They lie in a page, and are copied.
+// removeTerms records that a row loses the terms of c. They point into a page, so it copies them to
+// the arena.
 func (f *flush) leave(row uint32, c *cell) {
 	if len(c.terms) == 0 {
 		return
@@ -206,7 +209,7 @@ func (f *flush) noteTerms(event change, c *cell, off uint32) {
 		}
 		at := span{off, uint32(len(term))}
 		off += at.bytes
-		if term[0] == markShape { // its cells lead to it
+		if term[0] == markShape { // a shape has no postings; it is found through its grid cells
 			rest = after
 			continue
 		}
@@ -229,7 +232,7 @@ func (f *flush) noteTerms(event change, c *cell, off uint32) {
 	}
 }
 
-// headOf returns the first eight bytes of a term as a number that sorts like them.
+// headOf returns the first eight bytes of a term as an integer with the same sort order.
 func headOf(term []byte) uint64 {
 	if len(term) >= 8 {
 		return binary.BigEndian.Uint64(term)

@@ -1,11 +1,18 @@
-// Package inverted keeps the rows of one index, found by what their fields hold.
+// Package inverted is an inverted index on B+trees: it stores the entries of one index and finds
+// them by the values of their fields.
 //
-// Start at Writer.Put (writer.go) and Writer.Flush (flush.go) for what is written, and at Reader.Search (result.go) for what is found. A Writer
-// gathers the rows of a batch of documents without any transaction, and then changes the trees of one write transaction in the order of their
-// keys; a Reader answers on one snapshot.
+// Start at Writer.Put (writer.go) and Writer.Flush (flush.go) for the write path, and at
+// Reader.Search (result.go) for the read path. A Writer buffers the entries of a batch of documents
+// outside any transaction, and then updates the trees of one write transaction in key order. A
+// Reader searches one snapshot.
 //
-// Each value of a field is a term (term.go), and a term leads to the rows that have it (block.go). Each row has a record (record.go) with its
-// terms, so that it can be changed exactly, and put in order. What a value equals, and how values sort, is docs/querying.md.
+// Each index entry is stored as a row with a 32-bit number, which corresponds to a Lucene document
+// and its doc ID. One database document can have several rows. Each value of a field is encoded as
+// a term (term.go), and each term has a posting list of the rows that contain it (block.go). Each
+// row also has a record (record.go) with all of its terms. This forward index lets an update remove
+// exactly the old postings, and provides the values for sorting. docs/querying.md defines how
+// values compare and sort.
 //
-// It knows nothing of documents, definitions and queries as people write them. It locks nothing and starts no goroutine.
+// The package knows nothing about stored documents, index definitions or RQL. It takes no locks and
+// starts no goroutines.
 package inverted

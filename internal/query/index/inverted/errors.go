@@ -6,23 +6,22 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// FormatError reports stored bytes that this package cannot have written.
+// FormatError reports stored data that is not in the format of this package.
 type FormatError struct{ What, Why string }
 
-// Kind implements the fault package's contract.
 func (*FormatError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *FormatError) Error() string { return fmt.Sprintf("index: %s: %s", e.What, e.Why) }
 
 var errTerm = &FormatError{What: "term", Why: "it is none that there can be"}
 
-// RowError reports a row of a document that an index cannot take. Nothing of the document was gathered.
+// RowError reports an entry of a document that cannot be indexed. Nothing of the document was
+// buffered.
 type RowError struct {
 	ID, Field, Why string
-	TooLarge       bool // tells a bound from a contradiction
+	TooLarge       bool // a limit was exceeded, as opposed to invalid data
 }
 
-// Kind implements the fault package's contract.
 func (e *RowError) Kind() fault.Kind {
 	if e.TooLarge {
 		return fault.TooLarge
@@ -37,23 +36,21 @@ func (e *RowError) Error() string {
 	return fmt.Sprintf("field %q of document %q cannot be indexed: %s", e.Field, e.ID, e.Why)
 }
 
-// BudgetError reports a query that was ended because it had looked at more terms than one may.
+// BudgetError reports a search that was aborted because it scanned too many terms.
 type BudgetError struct{ Terms int }
 
-// Kind implements the fault package's contract.
 func (*BudgetError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *BudgetError) Error() string {
 	return fmt.Sprintf("the query was ended after it had looked at %d terms of the index: give it narrower bounds, fewer values, or the beginning of a text", e.Terms)
 }
 
-// QueryError reports a query that the index cannot answer.
+// QueryError reports a query that the index cannot evaluate.
 type QueryError struct {
 	Field string
 	Why   string
 }
 
-// Kind implements the fault package's contract.
 func (*QueryError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *QueryError) Error() string {

@@ -9,7 +9,7 @@ import (
 // TermOf returns the term of a value.
 func TermOf(v jsondoc.Value) []byte { return appendTerm(nil, v, false) }
 
-// Walk reads all of a record.
+// DecodeRecord decodes every part of a record.
 func Walk(record []byte) error {
 	r, err := decodeRecord(record)
 	if err != nil {
@@ -37,14 +37,14 @@ func Walk(record []byte) error {
 	return nil
 }
 
-// ChangeBlock returns a block after rows came and went.
+// ChangeBlock returns old with rows removed and added.
 func ChangeBlock(old []byte, gone, come []uint32) []byte {
 	changes := appendChanges(appendChanges(nil, gone, goes), come, comes)
 	slices.Sort(changes)
 	return appendBlock(nil, old, changes)
 }
 
-// RowsOfBlock returns the rows of block 0, and what is wrong with it.
+// RowsOfBlock returns the rows of block 0 and the result of checkBlock.
 func RowsOfBlock(stored []byte) (rows []uint32, wrong string) {
 	g := newGather(blockRows)
 	g.addBlock(0, stored)
@@ -52,7 +52,8 @@ func RowsOfBlock(stored []byte) (rows []uint32, wrong string) {
 	return slices.Collect(s.all()), checkBlock(stored)
 }
 
-// ChangeCounts returns a block of numbers after some were set; 0 takes one away.
+// ChangeCounts returns a block of counts after setting some of them. A count of 0 removes the
+// entry.
 func ChangeCounts(old []byte, set map[uint32]int) []byte {
 	var changes []count
 	for row, n := range set {
@@ -62,7 +63,7 @@ func ChangeCounts(old []byte, set map[uint32]int) []byte {
 	return appendCounts(nil, old, changes)
 }
 
-// Counts returns the numbers of block 0.
+// Counts returns the counts in block 0.
 func Counts(stored []byte) map[uint32]int {
 	all := map[uint32]int{}
 	for c := range countsIn(0, stored) {
@@ -71,10 +72,10 @@ func Counts(stored []byte) map[uint32]int {
 	return all
 }
 
-// EagerTotalCache returns one that serves an index of any size.
+// EagerTotalCache returns a TotalCache that is active for an index of any size.
 func EagerTotalCache() *TotalCache { return &TotalCache{eager: true} }
 
-// KnowsTotal says whether r would not have to count the rows.
+// HasCachedTotal reports whether r has a valid cached total for q.
 func (r *Reader) KnowsTotal(q Equal) bool {
 	f, err := r.Field(q.Field)
 	if f == nil || err != nil {

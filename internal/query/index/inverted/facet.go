@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// Bucket is those rows of a result that have a value in common.
+// Bucket summarizes the matching rows that have one value in common.
 type Bucket struct {
-	Text string // of the value, as the index compares it
-	Null bool   // instead of a text: the value is null, or there is none
+	Text string // the value as the index compares it
+	Null bool   // the value is null or missing; Text is unused
 	Rows int
-	Sums []Sum // of the fields that were asked for, in their order
+	Sums []Sum // one for each requested field, in order
 }
 
-// Sum is what the numbers of a field come to. Least and Greatest mean nothing when Count is 0.
+// Aggregate holds statistics over the numbers of a field. Min and Max are undefined if Count is 0.
 type Sum struct {
 	Count           int
 	Total           float64
 	Least, Greatest float64
-	lost            float64 // what Total lacks for being rounded (Neumaier, 1974)
+	lost            float64 // accumulated rounding error of Total (Neumaier, 1974)
 }
 
-// Mean returns the average, 0 of nothing.
+// Mean returns the average, or 0 if Count is 0.
 func (s *Sum) Mean() float64 { return s.Total / float64(max(1, s.Count)) }
 
 func (s *Sum) add(x float64) {
@@ -40,8 +40,9 @@ func (s *Sum) add(x float64) {
 	s.Total = total
 }
 
-// Buckets returns a bucket for each distinct value that the matching rows have in a field, in the order of the texts, and before them one for rows
-// without a value, if there are some. A row with several values is in several. Each has the sums of the fields called sums.
+// Buckets returns one bucket for each distinct value of field among the matching rows, sorted by
+// text. If any rows have no value, a bucket for them comes first. A row with several values is in
+// several buckets. Each bucket has aggregates for the fields named in sums.
 func (r *Result) Buckets(field string, sums ...string) ([]Bucket, error) {
 	f, err := r.search.field(field)
 	if err != nil {
@@ -64,7 +65,7 @@ func (r *Result) Buckets(field string, sums ...string) ([]Bucket, error) {
 	return c.all(), nil
 }
 
-// Bucket returns the matching rows for which q holds, as one bucket without a text.
+// Bucket returns one bucket, without a text, for the matching rows that also match q.
 func (r *Result) Bucket(q Query, sums ...string) (Bucket, error) {
 	c, err := r.search.newCounter(sums)
 	if err != nil {
@@ -86,7 +87,7 @@ func (r *Result) Bucket(q Query, sums ...string) (Bucket, error) {
 	return b, nil
 }
 
-// countValues counts by a walk over the terms, where many rows match.
+// countByTerms counts by scanning the terms of the field, which is cheaper if many rows match.
 func (s *search) countValues(f *Field, rows set) ([]Bucket, error) {
 	w := walker{search: s, rows: rows, order: ordering{{Order: Order{By: ByText}, field: f}}}
 	several, err := s.marked(markSeveral, f.number)
@@ -98,7 +99,7 @@ func (s *search) countValues(f *Field, rows set) ([]Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A row that has null beside other values is missing there.
+	// withoutValue omits rows that have null in addition to other values.
 	nulls, err := s.having(f.number, []byte{markNull})
 	if err != nil {
 		return nil, err
@@ -122,13 +123,13 @@ func (s *search) countValues(f *Field, rows set) ([]Bucket, error) {
 	return all, texts.err()
 }
 
-// counter puts rows into buckets by a look at each.
+// facetCollector assigns rows to buckets by reading the record of each row.
 type counter struct {
 	*search
-	sums    []*Field // nil for those that no row has
+	sums    []*Field // nil for a field that no row has
 	buckets map[string]*Bucket
 	null    *Bucket
-	into    []*Bucket // of the row that is looked at
+	into    []*Bucket // buffer for the buckets of the current row
 }
 
 func (s *search) newCounter(sums []string) (*counter, error) {
@@ -143,7 +144,8 @@ func (s *search) newCounter(sums []string) (*counter, error) {
 	return c, nil
 }
 
-// addRows puts rows into the buckets of the values that they have in by; without that, all into one.
+// addRows adds each row to the buckets for its values in the field by. If by is nil, all rows go
+// into one bucket.
 func (c *counter) addRows(rows set, by *Field) error {
 	for row := range rows.all() {
 		r, err := c.look(row)
@@ -161,7 +163,7 @@ func (c *counter) addRows(rows set, by *Field) error {
 	return nil
 }
 
-// bucketsOf returns the buckets that a row belongs to, each once.
+// bucketsOf returns the buckets that a row belongs to, without duplicates.
 func (c *counter) bucketsOf(r *record, by *Field) (into []*Bucket, err error) {
 	into = c.into[:0]
 	var terms []byte
@@ -205,7 +207,7 @@ func (c *counter) bucket(text []byte, ok bool) *Bucket {
 	return b
 }
 
-// addRow adds a row, and its numbers, to buckets.
+// addRow adds a row and its numbers to the given buckets.
 func (c *counter) addRow(r *record, into []*Bucket) error {
 	for _, b := range into {
 		b.Rows++
@@ -233,7 +235,7 @@ func (c *counter) addRow(r *record, into []*Bucket) error {
 	return nil
 }
 
-// all returns the buckets in their order.
+// sortedBuckets returns the buckets in order, with the compensation applied to their totals.
 func (c *counter) all() []Bucket {
 	all := make([]Bucket, 0, len(c.buckets)+1)
 	if c.null != nil {

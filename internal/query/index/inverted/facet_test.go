@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// buckets counts by a look at each row.
+// buckets computes the expected buckets by scanning all rows.
 func (m model) buckets(q inverted.Query, field string, sums []string) []inverted.Bucket {
 	all := map[string]*inverted.Bucket{}
 	for _, row := range m.rows() {
@@ -128,7 +128,8 @@ func TestBuckets_MatchALookAtEachRow(t *testing.T) {
 	})
 }
 
-// hasHuge says whether numbers were added that leave nothing of others, whatever the order.
+// hasHuge reports whether a sum includes numbers so large that they absorb the others in any order
+// of addition.
 func hasHuge(buckets []inverted.Bucket) bool {
 	return slices.ContainsFunc(buckets, func(b inverted.Bucket) bool {
 		return slices.ContainsFunc(b.Sums, func(s inverted.Sum) bool { return math.Max(-s.Least, s.Greatest) > 1e15 })

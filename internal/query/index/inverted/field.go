@@ -10,34 +10,34 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// Field is a name that rows of an index have values under.
+// Field describes a field of the index.
 type Field struct {
 	Name    string
 	Options entry.Options
-	Arrays  bool // rows had arrays there; it stays when they are gone
+	Arrays  bool // some row has had an array in this field; never reset
 
 	number   uint16
-	analyzer *text.Analyzer // of full text only
-	exact    bool           // letters' case counts
+	analyzer *text.Analyzer // only for full-text fields
+	exact    bool           // comparisons are case-sensitive
 }
 
-// Options of a field, as they are stored.
+// Flags in the stored form of a field.
 const (
 	optionStored = 1 << iota
 	optionPositions
 	optionSuggestions
-	optionSpatial // more about it follows
-	optionArrays  // none of the definition
+	optionSpatial // the spatial options follow
+	optionArrays  // Field.Arrays, which is not part of the definition
 )
 
-// Options of places, as they are stored.
+// Flags in the stored form of the spatial options.
 const (
 	spatialCartesian = 1 << iota
 	spatialMiles
 	spatialBoxes
 )
 
-// takes says whether a value can stand beside those that f has.
+// isCompatible reports whether the options of v agree with those of f.
 func (f *Field) takes(v *entry.Field) bool {
 	a, b := &f.Options, v.Options
 	if v.Spatial != (a.Spatial != nil) || b == nil {
@@ -48,7 +48,8 @@ func (f *Field) takes(v *entry.Field) bool {
 
 func (f *Field) isFullText() bool { return f.Options.Indexing == entry.Search }
 
-// prepare finds out what the options mean. The error is of the one who gave them.
+// prepare derives the analyzer and the case sensitivity from the options. An error means that the
+// options are invalid.
 func (f *Field) prepare() error {
 	f.exact = f.Options.Indexing == entry.Exact
 	if !f.isFullText() {
@@ -68,7 +69,8 @@ func (f *Field) prepare() error {
 	return nil
 }
 
-// appendSought appends the term that a value of a query is compared by: as the field would have it, but for full text, which has words.
+// appendQueryTerm appends the term for a value in a query. It is encoded like an indexed value,
+// except that a string for a full-text field is taken as a single word.
 func (f *Field) appendSought(dst []byte, v jsondoc.Value) []byte {
 	if f.isFullText() && v.Kind() == jsondoc.String {
 		return appendPlainTerm(dst, v.Bytes(nil), f.exact)
@@ -76,7 +78,7 @@ func (f *Field) appendSought(dst []byte, v jsondoc.Value) []byte {
 	return appendTerm(dst, v, f.exact)
 }
 
-// appendField appends what the fields tree has of f.
+// appendField appends the encoding of f in the fields tree.
 func appendField(dst []byte, f *Field) []byte {
 	var flags byte
 	for i, on := range []bool{f.Options.Stored, f.Options.Positions, f.Options.Suggestions, f.Options.Spatial != nil, f.Arrays} {

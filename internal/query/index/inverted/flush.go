@@ -12,39 +12,40 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// flush is the memory of one Flush, which the next one uses again.
+// flushState holds the working memory of a Flush. The next Flush reuses it.
 type flush struct {
 	w   *Writer
 	tx  storage.TxID
-	err error // the first one; the steps after it do nothing
+	err error // the first error; once it is set, the remaining steps do nothing
 
 	fields, ids, rows, terms *btree.Tree
 	freeRows                 *btree.FixedTree
 
-	docs    []replacement // by id, each once
-	numbers []uint32      // of the rows of w.records
-	same    []bool        // which of w.records are as the trees have them
-	old     []uint32      // rows that documents had
-	gone    []uint32      // rows that are no more
-	free    []uint32      // numbers of rows that were gone before; the first so many are taken
+	docs    []replacement // sorted by ID, without duplicates
+	numbers []uint32      // row numbers; parallel to w.records
+	same    []bool        // parallel to w.records: the stored record is identical
+	old     []uint32      // backing array for the previous rows of the documents
+	gone    []uint32      // rows that this flush deletes
+	free    []uint32      // reusable numbers of rows deleted earlier; the first freeUsed are taken
 	taken   int
-	next    uint32 // the first number that no row has had
+	next    uint32 // the lowest row number that was never used
 	changed []fieldChanges
 
 	scratch, value, key []byte
 	changes             []change
 	counts              []count
-	events              []change // of all terms of a field
-	inOrder             []uint32 // numbers of terms
+	events              []change // the changes to all terms of one field
+	inOrder             []uint32 // dictionary numbers, in term order
 }
 
-// replacement is a document whose rows are replaced: those of pending for old.
+// replacement is a document whose old rows are replaced by the buffered ones.
 type replacement struct {
 	pending
 	old []uint32
 }
 
-// Flush brings the trees to what was gathered, and forgets it. After an error the transaction must be dropped, and the Writer too.
+// Flush applies the buffered changes to the trees and clears the buffer. After an error, the caller
+// must discard both the transaction and the Writer.
 func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f := &w.flush
 	f.begin(w, tx)
@@ -81,7 +82,7 @@ func (f *flush) begin(w *Writer, tx *storage.WriteTx) {
 	f.old, f.gone = f.old[:0], f.gone[:0]
 }
 
-// saveFields writes the names that the trees do not know yet, and what is new of others.
+// saveFields writes the new fields and the changed ones.
 func (f *flush) saveFields() {
 	w := f.w
 	for _, field := range slices.Concat(w.byNumber[w.known:], w.changed) {
@@ -92,7 +93,7 @@ func (f *flush) saveFields() {
 	w.known, w.changed = len(w.byNumber), nil
 }
 
-// sortDocuments puts the documents in the order of their ids. Of those that were put twice only the last call is left.
+// sortDocuments sorts the documents by ID. Of several Puts for one document, it keeps the last.
 func (f *flush) sortDocuments() {
 	w := f.w
 	f.docs = f.docs[:0]
@@ -105,11 +106,12 @@ func (f *flush) sortDocuments() {
 	f.docs = slices.CompactFunc(f.docs, func(a, b replacement) bool { return bytes.Equal(w.at(a.id), w.at(b.id)) })
 }
 
-// placeRows gives each record the number of a row: the one that the document had in its place, else a new one. It goes by the ids, and
-// writes which rows the documents have on the way.
+// assignRowNumbers gives each record a row number. The nth record of a document reuses the number
+// of its previous nth row, and otherwise gets a new one. It processes the documents in ID order and
+// updates the ids tree as it goes.
 func (f *flush) placeRows() {
 	for i := range f.numbers {
-		f.numbers[i] = dropped // unless a document has it
+		f.numbers[i] = dropped // until it is assigned below
 	}
 	f.findFree()
 	known := f.err == nil && f.ids.State().Entries > 0
@@ -135,10 +137,10 @@ func (f *flush) placeRows() {
 	f.takeFree()
 }
 
-// dropped is the number of records that were replaced in the same batch.
+// unassignedRow is the row number of a record that a later Put in the same batch has replaced.
 const dropped = RowsMax
 
-// findRows looks up which rows a document has.
+// findRows looks up the current rows of a document.
 func (f *flush) findRows(doc *replacement, id []byte) {
 	stored, found, err := f.ids.Get(id)
 	if f.err = err; !found || err != nil {
@@ -149,7 +151,7 @@ func (f *flush) findRows(doc *replacement, id []byte) {
 	doc.old = f.old[start:len(f.old):len(f.old)]
 }
 
-// writeID writes which rows a document has.
+// writeID stores the row numbers of a document.
 func (f *flush) writeID(id []byte, rows []uint32) {
 	if len(rows) == 0 {
 		_, f.err = f.ids.Delete(id)
@@ -162,7 +164,7 @@ func (f *flush) writeID(id []byte, rows []uint32) {
 	f.err = f.ids.Put(id, f.value)
 }
 
-// appendRows appends the row numbers that the ids tree has for a document.
+// appendRows decodes a value of the ids tree and appends its row numbers.
 func appendRows(dst []uint32, rows []byte) ([]uint32, error) {
 	if len(rows) == 0 || len(rows)%4 != 0 {
 		return dst, &FormatError{What: "rows of a document", Why: "a length that there is not"}
@@ -173,7 +175,8 @@ func appendRows(dst []uint32, rows []byte) ([]uint32, error) {
 	return dst, nil
 }
 
-// findFree finds numbers for new rows: those of rows that are gone, as many as may be needed, and the first one that no row has had.
+// loadFreeRows loads as many free row numbers as the batch may need, and finds the lowest number
+// that was never used.
 func (f *flush) findFree() {
 	f.free, f.taken, f.next = f.free[:0], 0, 0
 	if f.err != nil {
@@ -206,7 +209,7 @@ func (f *flush) newNumber() uint32 {
 	return f.next - 1
 }
 
-// takeFree removes the numbers from the free ones that have a row now.
+// removeUsedFreeRows removes the reused row numbers from the free tree.
 func (f *flush) takeFree() {
 	for _, row := range f.free[:f.taken] {
 		if f.err == nil {
@@ -215,7 +218,7 @@ func (f *flush) takeFree() {
 	}
 }
 
-// writeRows writes the records that are not the same as before, in the order of their numbers, and removes those of rows that are gone.
+// writeRows writes the changed records in row order, and then deletes the removed rows.
 func (f *flush) writeRows() {
 	if f.err != nil {
 		return
@@ -239,7 +242,7 @@ func (f *flush) writeRows() {
 	}
 }
 
-// order returns which records are to be written, by the numbers of their rows.
+// recordsToWrite returns the indexes of the records that must be written, sorted by row number.
 func (f *flush) order() []uint32 {
 	order := make([]uint32, 0, len(f.numbers))
 	for i, number := range f.numbers {

@@ -5,7 +5,7 @@ import (
 	"unicode/utf8"
 )
 
-// appendFolded appends text in lower case, letter by letter. Bytes that are not UTF-8 become U+FFFD.
+// appendFolded appends text in lowercase, rune by rune. Invalid UTF-8 becomes U+FFFD.
 func appendFolded(dst, text []byte) []byte {
 	for i := 0; i < len(text); {
 		c := text[i]

@@ -1,40 +1,42 @@
 package inverted
 
-// Five trees hold an index. docs/format/inverted.md describes their bytes.
+// An index consists of five trees. docs/format/inverted.md describes their encoding.
 const (
-	fieldsName = "inverted/fields" // name of a field -> its number and options
-	idsName    = "inverted/ids"    // id of a document -> numbers of its rows
-	rowsName   = "inverted/rows"   // number of a row -> the document's id, and terms and stored value of each field
-	termsName  = "inverted/terms"  // field, term, block -> rows of the block that have the term
-	freeName   = "inverted/free"   // numbers of rows that are free again
+	fieldsName = "inverted/fields" // field name -> field number and options
+	idsName    = "inverted/ids"    // document ID -> row numbers
+	rowsName   = "inverted/rows"   // row number -> record: document ID, and each field's terms and stored value
+	termsName  = "inverted/terms"  // field, term, block number -> posting block
+	freeName   = "inverted/free"   // row numbers that can be reused
 )
 
-// The first byte of a term. Values sort by their marker first. Terms with the first five markers have the number of a field behind them and belong to field 0, so that what
-// each change touches lies together.
+// Markers, which are the first byte of a term. Values sort by marker first. The first five markers
+// form meta terms, which describe a whole field: the marker is followed by the field's number, and
+// the term is stored under metaField, so that the keys that every update touches are adjacent.
 const (
-	markPresent  byte = 0x01 // rows that have any value in a field; of field 0: all rows
-	markSeveral  byte = 0x02 // rows that have several values in a field; of field 0: rows of documents that have several
-	markBoosted  byte = 0x03 // rows with a boost in a field; of field 0: rows with any
-	markLength   byte = 0x04 // how many words rows have in a field of full text
-	markTotal    byte = 0x05 // how many they have together
+	markPresent  byte = 0x01 // rows with any value in the field; for metaField, all rows
+	markSeveral  byte = 0x02 // rows with several values; for metaField, rows of documents with several rows
+	markBoosted  byte = 0x03 // rows with a boost in the field; for metaField, rows with any boost
+	markLength   byte = 0x04 // each row's length in words, in a full-text field
+	markTotal    byte = 0x05 // the total length of all rows in a full-text field
 	markNull     byte = 0x10
-	markWordless byte = 0x18 // nothing to compare: an empty array, or in full text a text without any word
+	markWordless byte = 0x18 // nothing to compare: an empty array, or full text without any words
 	markNumber   byte = 0x30
 	markText     byte = 0x40
-	markPlace    byte = 0x50 // the smallest cell of a point, and its coordinates
-	markCell     byte = 0x51 // a cell around a part of a shape
-	markShape    byte = 0x52 // a shape as a text; only records have it
+	markPlace    byte = 0x50 // the leaf grid cell of a point, and its coordinates
+	markCell     byte = 0x51 // a grid cell that covers part of a shape
+	markShape    byte = 0x52 // a shape as WKT; stored only in records
 )
 
-// escapedZero follows a zero byte inside a text; see package sortkey.
+// escapedZero follows each zero byte inside a string; see package sortkey.
 const escapedZero = 0xFF
 
 const (
-	rowField = 0 // the number that stands for no field
+	rowField = 0 // the reserved field number for meta terms
 
-	fieldBytes = 2 // of a field's number in keys
-	blockBytes = 3 // of a block's number
+	fieldBytes = 2 // size of a field number in a key
+	blockBytes = 3 // size of a block number in a key
 
-	// countsFlag in the number of a block says that it has a number for each row; see counts.go.
+	// countsFlag is set in the number of a block that holds counts rather than postings; see
+	// counts.go.
 	countsFlag = 1 << 23
 )

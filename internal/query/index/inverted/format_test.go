@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The example of docs/format/inverted.md is what is written.
+// The example in docs/format/inverted.md matches the bytes that are written.
 func TestFormat_RecordIsAsDescribed(t *testing.T) {
 	page, err := os.ReadFile("../../../../docs/format/inverted.md")
 	if err != nil {
@@ -48,7 +48,7 @@ func TestFormat_RecordIsAsDescribed(t *testing.T) {
 	})
 }
 
-// Terms sort as values do, and none begins another.
+// Terms sort like their values, and no term is a prefix of another.
 func TestTerm_SortsLikeItsValue(t *testing.T) {
 	number := rapid.OneOf(rapid.Int64().AsAny(), rapid.Int64Range(1<<53-9, 1<<53+9).AsAny(), rapid.Float64().AsAny(), rapid.Float64Range(-20, 20).AsAny(), rapid.SampledFrom(values()))
 	rapid.Check(t, func(t *rapid.T) {
@@ -111,7 +111,7 @@ func TestCounts_MatchAMap(t *testing.T) {
 	})
 }
 
-// Whatever the bytes are, reading them ends, with an error or without.
+// Decoding any input terminates without a panic.
 func FuzzRecord(f *testing.F) {
 	x := newIndex(f)
 	x.put(f, "a", doc(f, map[string]any{"a": []any{"x", 1, nil, "a\x00b", int64(1)<<60 + 1}, "text": []any{"the red fox", "", nil, 7}, "row": map[string]any{"a": 1}}))
@@ -127,7 +127,7 @@ func FuzzRecord(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, record []byte) { _ = inverted.Walk(record) })
 }
 
-// A block with all its rows takes one byte, and gives each of them back.
+// A block that contains all of its rows takes one byte and decodes to every row.
 func TestBlock_Full(t *testing.T) {
 	all := make([]uint32, 8192)
 	for i := range all {
@@ -146,7 +146,7 @@ func TestBlock_Full(t *testing.T) {
 	}
 }
 
-// More rows than one block has, some of which go again.
+// The index has more rows than fit in one block, and some of them are then deleted.
 func TestSearch_SeveralBlocks(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)

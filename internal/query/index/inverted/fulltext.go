@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// withWords returns the rows that have any of the words, or every one.
+// searchWords returns the rows that contain any of the words, or all of them if q.AllWords is set.
 func (s *search) withWords(f *Field, q *Search) (set, error) {
 	if !f.isFullText() {
 		return set{}, notFullText(f)
@@ -37,7 +37,7 @@ func notFullText(f *Field) error {
 	return &QueryError{Field: f.Name, Why: "it is not indexed for full text: give it the option Indexing: Search"}
 }
 
-// withWord returns the rows that have a word, a part of one, or a phrase.
+// searchWord returns the rows that contain a word, a wildcard match or a phrase.
 func (s *search) withWord(f *Field, w *text.Word) (set, error) {
 	g := newGather(s.size)
 	sought := w.Terms[0].Text
@@ -56,7 +56,7 @@ func (s *search) withWord(f *Field, w *text.Word) (set, error) {
 	return s.placed(f, terms, func(places []place) bool { return hasPhrase(places, w.Terms) })
 }
 
-// partOf returns the pattern of a word with * at an end.
+// wildcardPattern returns the pattern for a word with * at one or both ends.
 func partOf(f *Field, w *text.Word) *pattern {
 	sought := w.Terms[0].Text
 	switch {
@@ -68,7 +68,7 @@ func partOf(f *Field, w *text.Word) *pattern {
 	return &pattern{field: f, fits: func(word []byte) bool { return bytes.Contains(word, sought) }}
 }
 
-// placed returns the rows that have all terms, in places that fit.
+// withPositions returns the rows that contain all terms at positions that satisfy accept.
 func (s *search) placed(f *Field, terms [][]byte, fits func([]place) bool) (set, error) {
 	rows, err := s.withAll(f, terms)
 	if err != nil {
@@ -98,7 +98,7 @@ func (s *search) placed(f *Field, terms [][]byte, fits func([]place) bool) (set,
 	return listSet(some), nil
 }
 
-// withAll returns the rows that have all terms.
+// withAllTerms returns the rows that contain all terms.
 func (s *search) withAll(f *Field, terms [][]byte) (rows set, err error) {
 	for i, term := range terms {
 		some, err := s.having(f.number, term)
@@ -115,7 +115,8 @@ func (s *search) withAll(f *Field, terms [][]byte) (rows set, err error) {
 	return rows, nil
 }
 
-// hasPhrase says whether the words of a phrase stand somewhere as far from each other as in the phrase.
+// hasPhrase reports whether the terms of the phrase occur in one value at the same relative
+// positions.
 func hasPhrase(places []place, phrase []text.Term) bool {
 	has := func(want place) bool { return slices.Contains(places, want) }
 	if len(places) > 16 {
@@ -125,7 +126,7 @@ func hasPhrase(places []place, phrase []text.Term) bool {
 		}
 		has = func(want place) bool { return all[want] }
 	}
-	// A word that stands in the phrase twice is known by its first place there.
+	// A term that occurs twice in the phrase is identified by its first index.
 	first := func(i int) int {
 		return slices.IndexFunc(phrase, func(t text.Term) bool { return bytes.Equal(t.Text, phrase[i].Text) })
 	}
@@ -144,7 +145,8 @@ func hasPhrase(places []place, phrase []text.Term) bool {
 	return false
 }
 
-// near returns the rows with a text that has all words, with few others among them.
+// searchProximity returns the rows with a value that contains all words, with at most q.Distance
+// other words among them.
 func (s *search) near(f *Field, q *Near) (set, error) {
 	if !f.isFullText() {
 		return set{}, notFullText(f)
@@ -164,9 +166,10 @@ func (s *search) near(f *Field, q *Near) (set, error) {
 	return s.placed(f, terms, func(places []place) bool { return isNear(places, len(terms), q.Distance) })
 }
 
-// isNear says whether so many words stand in one text with at most distance others between the first and the last.
+// withinDistance reports whether all of the words occur in one value with at most distance other
+// words between the first and the last.
 func isNear(places []place, words, distance int) bool {
-	inside, different := make([]int, words), 0 // how often each word is among the places from start to the last one seen
+	inside, different := make([]int, words), 0 // frequency of each word in the window from start to p
 	start := 0
 	for i, p := range places {
 		if places[start].text != p.text {

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// drawTexts draws what the field text has: few words, many times, among them dropped ones, addresses, and words too long for a key.
+// drawTexts draws a value for the field "text" from a small vocabulary, which includes stop words,
+// an email address, and words too long for a key.
 func drawTexts(t *rapid.T) any {
 	word := rapid.SampledFrom([]string{"red", "Red", "fox", "foxes", "hen", "the", "of", "ox", "ana@mail.example", "é", strings.Repeat("long", 80), strings.Repeat("long", 80) + "er"})
 	line := rapid.Custom(func(t *rapid.T) any { return strings.Join(rapid.SliceOfN(word, 0, 9).Draw(t, "words"), " ") })
@@ -43,7 +44,7 @@ func drawTextQuery(t *rapid.T) inverted.Query {
 	return q
 }
 
-// hasText answers the queries that are about words.
+// matchesText evaluates the full-text and fuzzy queries.
 func (r modelRow) hasText(q inverted.Query) bool {
 	switch q := q.(type) {
 	case inverted.Similar:
@@ -119,7 +120,7 @@ func hasWord(line []text.Term, w text.Word) bool {
 	return false
 }
 
-// areNear tries each piece of the line that is short enough.
+// areNear tries every window of the line that is short enough.
 func areNear(line []text.Term, wanted map[string]bool, distance int) bool {
 	for i := range line {
 		found := map[string]bool{}

@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// sorted is a row with the key that it sorts by.
+// sortEntry is a row with its sort key.
 type sorted struct {
-	head uint64 // the first bytes of key
+	head uint64 // the first bytes of key, for fast comparisons
 	key  []byte
 	row  uint32
 }
@@ -23,8 +23,8 @@ func (a *sorted) compare(b *sorted) int {
 	return cmp.Or(bytes.Compare(a.key, b.key), cmp.Compare(a.row, b.row))
 }
 
-// heapRowsMax is how many rows are put in order at once. Whoever takes more of a larger answer has all of it looked through again. Tests do
-// with few, to meet it often.
+// heapRowsMax is the number of rows that are sorted in one pass. A caller that takes more rows
+// causes another pass over all matches. The limit is small in tests, to exercise that often.
 func heapRowsMax() int {
 	if invariant.Enabled {
 		return 8
@@ -32,10 +32,11 @@ func heapRowsMax() int {
 	return 1 << 15
 }
 
-// heap gives rows in their order, one at a time: whoever takes a page pays for a page, after one look at each row.
+// sortHeap is a min-heap of rows. After the sort key of each row has been computed, a caller pays
+// only for the rows that it pops.
 type heap []sorted
 
-// heaped yields the rows of a set in the order that o tells, by a look at each of them.
+// sortByHeap yields rows in the order o, by computing the sort key of each row.
 func (s *search) heaped(rows set, o ordering) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
 		var last *sorted
@@ -55,12 +56,13 @@ func (s *search) heaped(rows set, o ordering) iter.Seq2[uint32, error] {
 	}
 }
 
-// heapBehind returns the first rows behind last, or the first of all if it is nil: heapRowsMax, if there are so many.
+// heapAfter returns a heap of the first rows that sort after last, or the first rows overall if
+// last is nil. It has at least heapRowsMax rows, if that many remain.
 func (s *search) heapBehind(last *sorted, rows set, o ordering) (heap, error) {
 	rowsMax := heapRowsMax()
 	h := make(heap, 0, min(rows.count, 2*rowsMax))
 	var arena, key []byte
-	var most *sorted // nothing above it is needed any more
+	var most *sorted // rows that sort after it are not needed in this pass
 	for row := range rows.all() {
 		var err error
 		if key, err = s.appendKey(key[:0], row, o); err != nil {
@@ -74,7 +76,7 @@ func (s *search) heapBehind(last *sorted, rows set, o ordering) (heap, error) {
 		if h = append(h, next); len(h) == 2*rowsMax {
 			h = h.first(rowsMax)
 			arena, most = nil, &sorted{}
-			for i := range h { // lets go of the others' keys
+			for i := range h { // compact the arena, releasing the keys of dropped rows
 				arena, h[i].key = keep(arena, h[i].key)
 			}
 			*most = h[len(h)-1]
@@ -89,20 +91,21 @@ func (s *search) heapBehind(last *sorted, rows set, o ordering) (heap, error) {
 	return h, nil
 }
 
-// keep copies key to the end of the arena. What was copied before stays where it is when the arena moves on.
+// copyToArena appends key to the arena and returns the copy. Earlier copies stay valid if the arena
+// is reallocated.
 func keep(arena, key []byte) (_, kept []byte) {
 	start := len(arena)
 	arena = append(arena, key...)
 	return arena, arena[start:len(arena):len(arena)]
 }
 
-// first returns the first n rows.
+// smallest sorts h and returns its first n rows.
 func (h heap) first(n int) heap {
 	slices.SortFunc(h, func(a, b sorted) int { return a.compare(&b) })
 	return h[:n]
 }
 
-// pop removes the first row.
+// pop removes and returns the smallest row.
 func (h *heap) pop() sorted {
 	old := *h
 	first, last := old[0], len(old)-1
@@ -112,7 +115,7 @@ func (h *heap) pop() sorted {
 	return first
 }
 
-// sink moves the i-th row down to its place.
+// siftDown restores the heap order below index i.
 func (h heap) sink(i int) {
 	for {
 		least := i

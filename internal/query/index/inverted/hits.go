@@ -8,13 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// Hits yields the rows that match, in order. It ends at its first error. It can be walked over once.
+// Hits yields the matching rows in order. It stops at the first error, and can be iterated only
+// once.
 func (r *Result) Hits() iter.Seq2[Hit, error] { return r.HitsFrom(0) }
 
-// HitsFrom is Hits without the first start rows that match. Documents among those do not come again, and are counted as repeated when they would.
-// Passing over rows costs little, where documents have one each.
+// HitsFrom is like Hits, but skips the first start matching rows. Later rows of the skipped
+// documents are not yielded either, and count as duplicates. Skipping is cheap if each document has
+// one row.
 //
-// The records of rows are looked up together, but none ahead of Request.Likely.
+// Records are looked up in batches, but never ahead of Request.ExpectedHits.
 func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 	return func(yield func(Hit, error) bool) {
 		g := hitGroups.Get().(*hitGroup)
@@ -35,7 +37,7 @@ func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 			}
 			found := foundRow{row: row, at: at, several: several, score: 1}
 			if r.scores != nil && at >= start {
-				found.score, found.err = r.scores.of(row) // now, while it is the one that was ranked last: later it would be computed again
+				found.score, found.err = r.scores.of(row) // cached only while this is the last ranked row
 			}
 			g.rows = append(g.rows, found)
 			if (len(g.rows) == len(g.room) || at >= r.likely-1 && r.likely > 0) && !g.yield(yield) {
@@ -46,11 +48,11 @@ func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 	}
 }
 
-// hitGroup is rows on their way to being hits.
+// hitBatch collects rows so that their records can be looked up together.
 type hitGroup struct {
 	result *Result
 	start  int
-	seen   map[string]bool // documents with several rows
+	seen   map[string]bool // the documents with several rows that were already seen
 	rows   []foundRow
 
 	room    [btree.LookupsMax]foundRow
@@ -59,11 +61,11 @@ type hitGroup struct {
 
 type foundRow struct {
 	row     uint32
-	key     [4]byte // of its record
-	at      int     // its place among all that match
-	several bool    // its document has others
+	key     [4]byte // key of the row's record
+	at      int     // position among all matching rows
+	several bool    // the row's document has other rows
 	score   float64
-	err     error // of the score
+	err     error // error from computing the score
 }
 
 var hitGroups = sync.Pool{New: func() any { return new(hitGroup) }}
@@ -73,7 +75,8 @@ func (g *hitGroup) release() {
 	hitGroups.Put(g)
 }
 
-// yield hands on the hits of the rows, and empties the group. It is false when no more are wanted, and after an error.
+// flush yields the hits for the collected rows and empties the batch. It returns false if the
+// consumer stopped or an error occurred.
 func (g *hitGroup) yield(yield func(Hit, error) bool) bool {
 	r, rows := g.result, g.rows
 	g.rows = g.rows[:0]
@@ -106,7 +109,8 @@ func (g *hitGroup) record(i int, row uint32) (record, error) {
 	return g.result.search.record(row)
 }
 
-// isFirst notes a row of a document that has several, and says whether it is the hit of that document.
+// isFirst records a row of a document with several rows, and reports whether it is yielded as that
+// document's hit.
 func (g *hitGroup) isFirst(id string, at int) bool {
 	if g.seen == nil {
 		g.seen = map[string]bool{}
@@ -119,7 +123,7 @@ func (g *hitGroup) isFirst(id string, at int) bool {
 	return !again && at >= g.start
 }
 
-// hit tells what is known of a row.
+// hit builds the Hit for a row.
 func (r *Result) hit(found *foundRow, id string, of *record) (Hit, error) {
 	hit, err := Hit{Row: uint64(found.row), ID: id, Score: found.score}, found.err
 	if r.distance != nil && err == nil {

@@ -6,8 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// onID returns the rows for which q holds, a condition on FieldID; ok is false for conditions on anything else. An id is a text in lower case
-// and nothing but a text: it is no instant, and no number is equal to it.
+// searchID returns the rows that match q if q is a condition on FieldID; otherwise ok is false. An
+// ID is always compared as a lowercase string: it is never parsed as a date, and no number equals
+// it.
 func (s *search) onID(q Query) (rows set, ok bool, err error) {
 	switch q := q.(type) {
 	case Exists:
@@ -65,7 +66,8 @@ func (s *search) idsLike(q *Match) (set, error) {
 	})
 }
 
-// gatherIDs returns the rows of the documents whose ids fit, from an id on, for as long as there may be more.
+// collectIDs scans the document IDs starting at from, and returns the rows of those that match
+// accepts. It stops when match reports that no more can follow.
 func (s *search) gatherIDs(from []byte, fits func(id []byte) (fits, more bool)) (set, error) {
 	g := newGather(s.size)
 	var rows []uint32

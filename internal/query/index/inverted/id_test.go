@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Every row has the id of its document, which is a text and nothing else.
+// Every row has the ID of its document, which is always compared as a string.
 func TestSearch_ByID(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)

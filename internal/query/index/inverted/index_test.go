@@ -14,16 +14,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// options are those of the tests' fields: row tells rows apart.
+// options returns the field options for tests. The stored field "row" distinguishes rows.
 func options() map[string]entry.Options {
 	return map[string]entry.Options{"exact": {Indexing: entry.Exact}, "text": {Indexing: entry.Search}, "row": {Indexing: entry.No, Stored: true}}
 }
 
-// index is an index in an environment of its own.
+// index is a test index in its own environment.
 type index struct {
 	*storagetest.Env
 	w     *inverted.Writer
-	parts bool // each row is put as a part of its document
+	parts bool // put each row as a separate extension item of its document
 }
 
 func newIndex(t rapid.TB) *index {
@@ -50,7 +50,7 @@ func (x *index) reopen(t rapid.TB) {
 	x.newWriter(t)
 }
 
-// close checks what is there and closes it.
+// close checks the index and closes it.
 func (x *index) close(t rapid.TB) {
 	t.Helper()
 	x.check(t)
@@ -71,7 +71,7 @@ func (x *index) flush(t rapid.TB) {
 	x.MustUpdate(t, x.w.Flush)
 }
 
-// put gathers rows of a document, each an object of its fields.
+// put buffers the rows of a document. Each row is an object of its fields.
 func (x *index) put(t rapid.TB, id string, rows ...jsondoc.Doc) {
 	t.Helper()
 	var err error
@@ -92,7 +92,7 @@ func (x *index) put(t rapid.TB, id string, rows ...jsondoc.Doc) {
 	}
 }
 
-// rowsMax is how many rows of a document tests put at most, where these are parts.
+// rowsMax is the most rows per document that tests put as extension items.
 const rowsMax = 3
 
 func entriesOf(rows []jsondoc.Doc) []entry.Entry {

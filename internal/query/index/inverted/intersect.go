@@ -1,6 +1,6 @@
 package inverted
 
-// intersect returns the rows of documents that have some row for each term.
+// intersect returns the rows of the documents that have a matching row for each query in terms.
 func (s *search) intersect(terms []Query) (rows set, err error) {
 	if len(terms) == 0 {
 		return s.rowsOf(All{})
@@ -24,7 +24,8 @@ func (s *search) intersect(terms []Query) (rows set, err error) {
 	return rows, nil
 }
 
-// withSiblings returns rows and all others of their documents. several are the rows that have others beside them.
+// withSiblings returns rows together with all other rows of their documents. multiRow holds the
+// rows whose documents may have others.
 func (s *search) withSiblings(rows, several set) (set, error) {
 	some := rows.and(several)
 	if some.count == 0 {

@@ -7,15 +7,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// markOf returns the term that tells of a field as a whole, which belongs to rowField.
+// metaTerm returns the meta term with the given marker for a field. It is stored under metaField.
 func markOf(mark byte, field uint16) []byte { return []byte{mark, byte(field >> 8), byte(field)} }
 
-// marked returns the rows that have a mark for a field.
+// rowsWithMeta returns the rows that have the meta term with the given marker for a field.
 func (s *search) marked(mark byte, field uint16) (set, error) {
 	return s.having(rowField, markOf(mark, field))
 }
 
-// keyOfTerm returns the beginning of the keys of a term, which may be long.
+// postingKeyPrefix returns the prefix of the keys of a term's blocks. It truncates a long term.
 func keyOfTerm(field uint16, term []byte) []byte {
 	key := keyOf(field, term)
 	if isLong(term) {
@@ -24,12 +24,12 @@ func keyOfTerm(field uint16, term []byte) []byte {
 	return key
 }
 
-// gatherTerm adds the rows that have a term to g.
+// collectTerm adds the rows that have a term to g.
 func (s *search) gatherTerm(g *gather, field uint16, term []byte) error {
 	return s.gatherAt(g, keyOfTerm(field, term))
 }
 
-// gatherAt is gatherTerm by the beginning of the term's keys.
+// collectPostings is like collectTerm, but takes the term's key prefix.
 func (s *search) gatherAt(g *gather, key []byte) error {
 	for b, err := range s.blocksAt(key) {
 		if err != nil {
@@ -40,8 +40,9 @@ func (s *search) gatherAt(g *gather, key []byte) error {
 	return s.spend(lookCost)
 }
 
-// gatherKeys adds the rows of all keys from one to another, a leaf at a time: half of an index is often looked at so. Of long terms only the
-// beginning stands in keys; fits decides about them.
+// collectKeyRange adds the rows of all keys in [from, to) to g. It reads a leaf at a time, because
+// a range often covers half of the index. Keys hold only a prefix of a long term, so match decides
+// whether such a term is included.
 func (s *search) gatherKeys(g *gather, f *Field, from, to []byte, fits func(term []byte) bool) error {
 	cursor := s.terms.Cursor()
 	var leaf [256]btree.Pair
@@ -74,7 +75,8 @@ func (s *search) gatherKeys(g *gather, f *Field, from, to []byte, fits func(term
 	return cursor.Err()
 }
 
-// gatherNumbers adds the rows with a number whose text fits, from a text on, for as long as there may be more.
+// collectNumbers adds the rows that have a number whose text match accepts. It starts at the text
+// from, and ends each run when match reports that no more can follow.
 func (s *search) gatherNumbers(g *gather, f *Field, from []byte, fits func(text []byte) (fits, more bool)) error {
 	runs, err := s.numberRuns(f, from, false)
 	for _, r := range runs {
@@ -94,7 +96,8 @@ func (s *search) gatherNumbers(g *gather, f *Field, from []byte, fits func(text 
 	return err
 }
 
-// wholeTerm returns a long term as a whole: a row that has it knows it. cut is what keys have of it.
+// fullTerm recovers a long term from the record of a row that has it. truncated is the term's form
+// in keys.
 func (s *search) wholeTerm(f *Field, cut []byte, row uint32) ([]byte, error) {
 	record, err := s.look(row)
 	if err != nil {

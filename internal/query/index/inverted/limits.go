@@ -1,30 +1,39 @@
 package inverted
 
 const (
-	// IDBytesMax bounds ids: those of documents have 512 bytes at most, half as many again in lower case, and some behind them name a part.
+	// IDBytesMax limits the length of an ID. A document ID has at most 512 bytes, lowercasing can
+	// add half as many again, and the ID of an extension item has a suffix.
 	IDBytesMax = 512*3/2 + 64
-	// FieldsMax bounds the names that fields of one index can have, those that maps make up among them: their numbers have two bytes.
+	// FieldsMax limits the number of fields in an index, including dynamic ones. Field numbers have
+	// two bytes.
 	FieldsMax = 1<<16 - 1
-	// FieldNameBytesMax bounds the name of a field.
+	// FieldNameBytesMax limits the length of a field name.
 	FieldNameBytesMax = 512
-	// RowsMax bounds the rows of an index: their numbers have four bytes.
+	// RowsMax limits the number of rows in an index. Row numbers have four bytes.
 	RowsMax = 1<<32 - 1
-	// BatchBytesMax bounds what a Writer gathers. Above it Put refuses; flush long before.
+	// BatchBytesMax limits the data that a Writer buffers. Put fails above this limit, so callers
+	// should flush long before.
 	BatchBytesMax = 1 << 30
-	// keptBytesMax bounds the memory that a Writer keeps from one batch to the next.
+	// retainedBytesMax limits the memory that a Writer retains from one batch to the next.
 	keptBytesMax = 32 << 20
-	// arenaBytesMax bounds that and the terms that it replaces: offsets have 32 bits, and int may have no more.
+	// arenaBytesMax limits the buffered data plus the old terms that it replaces. Offsets have 32
+	// bits, and so may int.
 	arenaBytesMax = 1<<31 - 1 - 64<<20
 
-	// TermsMax bounds the terms that one search looks at, when its Request does not: 100 million, some five seconds.
+	// TermsMax is the default limit on the terms that one search scans. It corresponds to about
+	// five seconds.
 	TermsMax = 100_000_000
-	// PatternBytesMax bounds a regular expression. Matching takes time in proportion to the pattern times the text.
+	// PatternBytesMax limits the length of a regular expression. Matching takes time proportional
+	// to the length of the pattern times the length of the text.
 	PatternBytesMax = 1000
 
-	// totalSlots is how many totals an index with totalRowsMin rows or more remembers: 64 KiB, and the terms. In a smaller one counting costs less than a lookup in a tree.
+	// totalSlots is the number of totals in a TotalCache, which take 64 KiB plus their terms. The
+	// cache is used only for an index with at least totalRowsMin rows; in a smaller one, counting
+	// costs less than a tree lookup.
 	totalSlots   = 4096
 	totalRowsMin = 16 * blockRows
 
-	// termBytesMax is the longest term that stands in keys as a whole. Longer ones are cut, and compared in the rows that have them.
+	// termBytesMax is the length of the longest term that is stored whole in keys. Longer terms are
+	// truncated, and compared by reading the records of their rows.
 	termBytesMax = 256
 )

@@ -7,14 +7,14 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// pattern is a Match as its field sees it.
+// pattern is a Match or Fuzzy query, prepared for its field.
 type pattern struct {
 	field  *Field
-	prefix []byte // what texts begin with; nil: they may begin with anything
+	prefix []byte // the prefix of all matching texts; nil if there is none
 	fits   func(text []byte) bool
 }
 
-// matchCost is what trying a pattern on a term takes from the budget: as long as a walk over so many.
+// matchCost is the budget cost of testing a pattern on one term, in scanned terms.
 const matchCost = 8
 
 func newPattern(f *Field, q *Match) (*pattern, error) {
@@ -41,7 +41,7 @@ func newPattern(f *Field, q *Match) (*pattern, error) {
 	return p, nil
 }
 
-// newLikeness returns the pattern of texts that are spelt like another.
+// newFuzzyPattern returns a pattern that matches texts spelled similarly to q.Text.
 func newLikeness(f *Field, q *Similar) *pattern {
 	sought := []byte(q.Text)
 	if !f.exact {
@@ -64,14 +64,14 @@ func compile(f *Field, pattern string) (*regexp.Regexp, error) {
 	return re, nil
 }
 
-// has says whether a value has a text that fits.
+// matches reports whether the text of a term matches the pattern.
 func (p *pattern) has(term []byte) bool {
 	var buf [64]byte
 	s, ok := textOfTerm(buf[:0], term)
 	return ok && p.fits(s)
 }
 
-// gather adds the rows that have a text that fits.
+// collect adds the rows that have a matching text to g.
 func (p *pattern) gather(s *search, g *gather) error {
 	from, to := keyOf(p.field.number, []byte{markText}), keyOf(p.field.number, []byte{markText + 1})
 	if p.prefix != nil {
@@ -89,7 +89,7 @@ func (p *pattern) gather(s *search, g *gather) error {
 }
 
 func (p *pattern) gatherTexts(s *search, g *gather, from, to []byte) error {
-	if p.prefix != nil { // the keys tell all, but for long texts
+	if p.prefix != nil { // the key range decides, except for long terms
 		return s.gatherKeys(g, p.field, from, to, p.has)
 	}
 	w := s.walk(from, to, false)

@@ -13,13 +13,13 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// model is an index that looks at each row: docs/querying.md, read slowly.
-type model map[string][]jsondoc.Doc // by id in lower case; each row is an object of its fields
+// model is a naive index that scans every row. It is a literal implementation of docs/querying.md.
+type model map[string][]jsondoc.Doc // by lowercase ID; each row is an object of its fields
 
 type modelRow struct {
 	id     string
 	fields jsondoc.Value
-	all    []jsondoc.Doc // rows of the document
+	all    []jsondoc.Doc // all rows of the same document
 }
 
 func (m model) rows() []modelRow {
@@ -32,7 +32,7 @@ func (m model) rows() []modelRow {
 	return all
 }
 
-// search returns the ids of the documents with a row that matches, and how many such rows there are.
+// search returns the IDs of the documents with a matching row, and the number of matching rows.
 func (m model) search(q inverted.Query) (ids []string, rows int) {
 	for _, row := range m.rows() {
 		if row.holds(q) {
@@ -44,7 +44,7 @@ func (m model) search(q inverted.Query) (ids []string, rows int) {
 	return slices.Compact(ids), rows
 }
 
-// has says whether the row has the field. An empty array is there, too.
+// has reports whether the row has the field. An empty array counts as present.
 func (r modelRow) has(field string) bool {
 	_, ok := r.fields.Field(field)
 	return ok
@@ -106,7 +106,7 @@ func (r modelRow) holds(q inverted.Query) bool {
 	return r.hasText(q)
 }
 
-// isExact says which fields of the tests count the case of letters.
+// isExact reports whether a test field is case-sensitive.
 func isExact(field string) bool { return field == "exact" }
 
 func isInside(v jsondoc.Value, q *inverted.Range) bool {
@@ -146,7 +146,7 @@ func fits(v jsondoc.Value, q *inverted.Match) bool {
 	return regexp.MustCompile(pattern).MatchString(text)
 }
 
-// compareAs compares v with w, a value of a query, as the kind of w tells.
+// compareAs compares v with w, a value from a query, according to the kind of w.
 func compareAs(v, w jsondoc.Value, exact bool) (c int, ok bool) {
 	switch w.Kind() {
 	case jsondoc.Null:
@@ -193,7 +193,7 @@ func textOf(v jsondoc.Value, exact bool) (string, bool) {
 	return strings.ToLower(text), true
 }
 
-// numberText writes a number as encoding/json does, which follows JavaScript.
+// numberText formats a number as encoding/json does, which follows JavaScript.
 func numberText(v jsondoc.Value) string {
 	if value := valueOf(v); value.IsInt() && value.Num().IsInt64() {
 		return value.Num().String()
@@ -203,7 +203,7 @@ func numberText(v jsondoc.Value) string {
 	return string(text)
 }
 
-// compareRows compares two rows as the orders tell.
+// compareRows compares two rows by the given orders.
 func compareRows(a, b modelRow, orders []inverted.Order) int {
 	for _, o := range orders {
 		c := compareBy(a, b, o)
@@ -236,7 +236,7 @@ func compareBy(a, b modelRow, o inverted.Order) int {
 	textA, valueA, okA := first(a)
 	textB, valueB, okB := first(b)
 	switch {
-	case okA != okB && o.Nulls != inverted.NullsUsual: // which Descending does not turn around
+	case okA != okB && o.Nulls != inverted.NullsUsual: // an explicit null order is not reversed by Descending
 		c := cmp.Compare(btoi(okA), btoi(okB))
 		if (o.Nulls == inverted.NullsFirst) == o.Descending {
 			c = -c
@@ -269,7 +269,7 @@ func truncated(value *big.Rat) *big.Rat {
 
 var pieces = regexp.MustCompile(`[0-9]+|[^0-9]`)
 
-// compareAlphaNumeric compares piece by piece: a run of digits is one.
+// compareAlphaNumeric compares strings token by token, where a run of digits is one token.
 func compareAlphaNumeric(a, b string) int {
 	as, bs := pieces.FindAllString(a, -1), pieces.FindAllString(b, -1)
 	for i := range min(len(as), len(bs)) {

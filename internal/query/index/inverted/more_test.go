@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A path that leads to several values gives a field with more than one, which are found all the same.
+// A path that leads to several values gives a field with More, and each of its values can be found.
 func TestPut_FieldWithMoreValues(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)

@@ -10,17 +10,17 @@ import (
 	"github.com/rookerydb/rookery/internal/base/sortkey"
 )
 
-// exactBelow is where float64 begins to leave out whole numbers: 2 to the power of 53.
+// exactBelow is the magnitude from which a float64 cannot represent every integer.
 const exactBelow = 1 << 53
 
-// Where the texts of numbers have exponents: as JavaScript writes them.
+// Numbers outside these magnitudes are written with an exponent, as in JavaScript.
 const (
 	exponentBelow = 1e-6
 	exponentFrom  = 1e21
 )
 
-// number is a value exactly: whole numbers of 64 bits, and all of float64. It is the nearest float64, and what a whole number has
-// more than that: from -512 to 512, and 0 below exactBelow.
+// number represents any int64 or float64 exactly, as the nearest float64 plus an integer residual.
+// The residual is between -512 and 512, and is 0 below exactBelow.
 type number struct {
 	near float64
 	rest int16
@@ -31,7 +31,7 @@ func intNumber(i int64) number {
 	if -exactBelow <= i && i <= exactBelow {
 		return number{near: near}
 	}
-	if near == math.MaxInt64+1 { // one more than int64 can have
+	if near == math.MaxInt64+1 { // rounded up beyond the range of int64
 		return number{near, int16(i - math.MaxInt64 - 1)}
 	}
 	return number{near, int16(i - int64(near))}
@@ -39,14 +39,14 @@ func intNumber(i int64) number {
 
 func floatNumber(f float64) number {
 	if f == 0 {
-		f = 0 // of -0, too
+		f = 0 // normalize -0
 	}
 	return number{near: f}
 }
 
 // numberOf returns the value of a JSON number.
 func numberOf(v jsondoc.Value) number {
-	if bytes.IndexByte(v.Raw(), '.') < 0 { // parsing would tell too, but with an allocation
+	if bytes.IndexByte(v.Raw(), '.') < 0 { // avoids the allocation of a failed integer parse
 		if i, ok := v.Int64(); ok {
 			return intNumber(i)
 		}
@@ -67,7 +67,7 @@ func (n number) compare(m number) int {
 
 func (n number) negated() number { return number{floatNumber(-n.near).near, -n.rest} }
 
-// whole returns n without its fraction.
+// truncated returns n without its fraction.
 func (n number) whole() number {
 	if math.Abs(n.near) < exactBelow {
 		return floatNumber(math.Trunc(n.near))
@@ -75,7 +75,7 @@ func (n number) whole() number {
 	return n
 }
 
-// int64 returns n if it is a whole number of 64 bits.
+// int64 returns n if it is an integer that fits in an int64.
 func (n number) int64() (int64, bool) {
 	switch {
 	case n.near == math.MaxInt64+1 && n.rest < 0:
@@ -86,7 +86,7 @@ func (n number) int64() (int64, bool) {
 	return int64(n.near) + int64(n.rest), true
 }
 
-// appendText appends the shortest text of n.
+// appendText appends the shortest representation of n.
 func (n number) appendText(dst []byte) []byte {
 	if i, ok := n.int64(); ok {
 		return strconv.AppendInt(dst, i, 10)
@@ -101,7 +101,8 @@ func (n number) appendText(dst []byte) []byte {
 	return dst
 }
 
-// appendNumber appends n so that it sorts like its value: eight bytes, and two more where float64 is not exact.
+// appendNumber appends an order-preserving encoding of n: eight bytes, plus two for the residual if
+// the magnitude is at least exactBelow.
 func appendNumber(dst []byte, n number) []byte {
 	dst = sortkey.AppendFloat64(dst, n.near)
 	if math.Abs(n.near) < exactBelow {
@@ -110,10 +111,10 @@ func appendNumber(dst []byte, n number) []byte {
 	return binary.BigEndian.AppendUint16(dst, uint16(int(n.rest)+restMiddle))
 }
 
-// restMiddle is what stands for a rest of 0.
+// residualBias is the encoded value of a zero residual.
 const restMiddle = 1 << 15
 
-// decodeNumber reads what appendNumber wrote at the front of src.
+// decodeNumber decodes the output of appendNumber at the start of src.
 func decodeNumber(src []byte) (n number, rest []byte, err error) {
 	near, rest, err := sortkey.DecodeFloat64(src)
 	if err != nil || math.Abs(near) < exactBelow {
@@ -125,7 +126,7 @@ func decodeNumber(src []byte) (n number, rest []byte, err error) {
 	return number{near, int16(int(binary.BigEndian.Uint16(rest)) - restMiddle)}, rest[2:], nil
 }
 
-// parseNumber returns the number that text tells.
+// parseNumber parses text as a number.
 func parseNumber(text []byte) (n number, ok bool) {
 	if i, err := strconv.ParseInt(string(text), 10, 64); err == nil {
 		return intNumber(i), true

@@ -9,10 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// The commonest question is for one value of one field, in no order, and for a page of the rows. Their number follows from the lengths of the term's blocks, and only
-// the blocks of the page have to be read: no set of all rows is made.
+// The most common query asks for one page of the rows with one value in one field, in no particular
+// order. The total follows from the sizes of the term's blocks, and only the blocks of the page
+// have to be decoded, so this fast path builds no set of all matches.
 
-// oneTerm answers such a request; nil when it is another one, or when scores or repeated documents make the rows depend on each other.
+// searchSingleTerm runs q on the fast path. It returns nil if q is another kind of request, or if
+// scores or duplicate documents make the rows depend on each other.
 func (s *search) oneTerm(q *Request) (*Result, error) {
 	equal, ok := q.Query.(Equal)
 	if !ok || len(q.Order) > 0 || equal.Field == FieldID {
@@ -39,7 +41,7 @@ func (s *search) oneTerm(q *Request) (*Result, error) {
 	return &Result{Total: total, search: s, likely: q.Likely, term: key, rows: s.rowsAt(key)}, s.spend(lookCost)
 }
 
-// totalAt returns how many rows have the term whose keys begin with key.
+// countPostings returns the number of rows of the term with the given key prefix.
 func (s *search) totalAt(key []byte) (int, error) {
 	rows, ok := s.totals.find(key, s.at)
 	if ok {
@@ -52,13 +54,14 @@ func (s *search) totalAt(key []byte) (int, error) {
 		}
 		rows, blocks = rows+countOf(b.rows), blocks+1
 	}
-	if blocks > 1 { // unique values would push out those that cost
+	if blocks > 1 { // caching rare terms would evict the ones that are expensive to count
 		s.totals.keep(key, s.at, rows)
 	}
 	return rows, nil
 }
 
-// rowsArePlain says that no row is boosted, and none stands for the same document as another one unless that is wanted.
+// rowsAreIndependent reports whether no row is boosted and no duplicate documents have to be
+// removed.
 func (s *search) rowsArePlain(repeated bool) (bool, error) {
 	if !repeated {
 		if parts, err := s.hasParts(); parts || err != nil || s.Rows() != s.Documents() {
@@ -71,7 +74,8 @@ func (s *search) rowsArePlain(repeated bool) (bool, error) {
 	return true, nil
 }
 
-// blocksAt yields the blocks of the term whose keys begin with key, in their order. It ends at its first error.
+// postingBlocks yields the blocks of the term with the given key prefix, in order. It stops at the
+// first error.
 func (s *search) blocksAt(key []byte) iter.Seq2[block, error] {
 	return func(yield func(block, error) bool) {
 		cursor := s.terms.Cursor()
@@ -93,7 +97,7 @@ func (s *search) blocksAt(key []byte) iter.Seq2[block, error] {
 	}
 }
 
-// rowsAt yields the rows of that term in the order of their numbers.
+// postings yields the rows of the term with the given key prefix, in ascending order.
 func (s *search) rowsAt(key []byte) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
 		for b, err := range s.blocksAt(key) {
@@ -108,7 +112,7 @@ func (s *search) rowsAt(key []byte) iter.Seq2[uint32, error] {
 	}
 }
 
-// each yields the rows of the block, and says whether more are wanted.
+// each yields the rows of the block. It returns false if the consumer stopped.
 func (b block) each(yield func(uint32, error) bool) bool {
 	base := b.number << blockBits
 	if !isLarge(b.rows) {
@@ -131,7 +135,7 @@ func (b block) each(yield func(uint32, error) bool) bool {
 	return true
 }
 
-// countOf returns how many rows a stored block has.
+// blockCardinality returns the number of rows in a stored block.
 func countOf(block []byte) (n int) {
 	switch len(block) {
 	case 1:
@@ -145,7 +149,7 @@ func countOf(block []byte) (n int) {
 	return len(block) / 2
 }
 
-// all returns the rows that match as a set, which is made now if the search did without.
+// matchSet returns the matching rows as a set, building it now if the search took the fast path.
 func (r *Result) all() (set, error) {
 	if r.term == nil {
 		return r.found, nil

@@ -13,14 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/sortkey"
 )
 
-// ordering is a list of Order, prepared for a search.
+// ordering is a list of Orders, prepared for one search.
 type ordering []orderKey
 
 type orderKey struct {
 	Order
-	field  *Field    // nil when no row has it
-	scores *scoring  // of ByScore
-	bounds *interval // of the field's values in all rows; nil if nothing is known. Only the first order has them
+	field  *Field    // nil if no row has the field
+	scores *scoring  // for ByScore
+	bounds *interval // bounds of the field's values in the matches, if known; only for the first key
 }
 
 func (s *search) ordering(orders []Order) (ordering, error) {
@@ -51,7 +51,8 @@ func (s *search) ordering(orders []Order) (ordering, error) {
 	return all, nil
 }
 
-// inOrder yields the rows of a set as the orders tell; those that are equal in all of them by their numbers.
+// sortRows yields rows in the order o, with ties in row order. It scans the terms of the first key
+// if many rows match, and otherwise sorts them in a heap.
 func (s *search) inOrder(rows set, o ordering) iter.Seq2[uint32, error] {
 	switch {
 	case len(o) == 0:
@@ -68,7 +69,7 @@ func (s *search) inOrder(rows set, o ordering) iter.Seq2[uint32, error] {
 	return s.heaped(rows, o)
 }
 
-// appendKey appends bytes that sort as the orders put the row.
+// appendKey appends the row's sort key, whose bytewise order is the order o.
 func (s *search) appendKey(dst []byte, row uint32, o ordering) ([]byte, error) {
 	var r record
 	err := s.spend(1)
@@ -104,7 +105,8 @@ func (o ordering) needsRecord() bool {
 	return slices.ContainsFunc(o, func(o orderKey) bool { return o.field != nil || o.By == ByID })
 }
 
-// Rows without a value sort before those with one; rows without a place are infinitely far.
+// The first byte of a sort key. Rows without a value sort first; rows without a location are
+// infinitely far away.
 const (
 	withoutValue = 0
 	withValue    = 1
@@ -141,7 +143,7 @@ func (o *orderKey) appendKey(dst []byte, row uint32, r *record) ([]byte, error) 
 	return append(dst, withoutValue), nil
 }
 
-// hasValue says whether a key that appendKey has made is that of a row with a value.
+// hasValue reports whether a key from appendKey belongs to a row that has a value.
 func (o *orderKey) hasValue(key []byte) bool {
 	switch {
 	case o.By == ByDistance:
@@ -159,7 +161,7 @@ func randomOf(seed string, row uint32) uint64 {
 	return xxh3.HashSeed(key[:], xxh3.HashString(seed))
 }
 
-// appendTermKey appends what a value sorts by, if it has that.
+// appendTermKey appends the sort key for a term. ok is false if the term has none in this order.
 func (o *orderKey) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error) {
 	if o.By == ByLong || o.By == ByDouble {
 		n, ok := numberOfTerm(term)
@@ -193,8 +195,8 @@ func (o *orderKey) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error
 	return appendPlainTerm(dst, text, true), true, nil
 }
 
-// appendAlphaNumeric appends text so that runs of digits sort as whole numbers: a digit, then how many there are without leading zeros,
-// then these.
+// appendAlphaNumeric appends a key for text in which runs of digits sort as integers. A run is
+// encoded as '0', the number of its digits without leading zeros, and those digits.
 func appendAlphaNumeric(dst, text []byte) []byte {
 	for len(text) > 0 {
 		if text[0]-'0' > 9 {

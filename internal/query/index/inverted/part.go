@@ -2,22 +2,24 @@ package inverted
 
 import "bytes"
 
-// Rows may be of parts of documents, such as one counter of many: parts are put and deleted by themselves, so that a change of one costs only its rows. Their ids are that of the
-// document, a zero byte, and what names the part. Whoever searches hears of documents alone. An index has either documents or parts of them.
+// Rows may belong to extension items of a document, such as one of its counters. Each item is put
+// and deleted on its own, so that changing it rewrites only its own rows. The ID of an item is the
+// document ID, a zero byte, and a suffix that identifies the item. Search results report only
+// document IDs. An index holds either documents or extension items, never both.
 
-// documentOf cuts what names a part off an id.
+// documentOf returns id without the suffix of an extension item.
 func documentOf(id []byte) []byte {
 	document, _, _ := bytes.Cut(id, []byte{0})
 	return document
 }
 
-// hasParts says whether rows are of parts of documents.
+// hasExtensionItems reports whether the rows belong to extension items.
 func (r *Reader) hasParts() (bool, error) {
 	c := r.ids.Cursor()
 	return c.First() && bytes.IndexByte(c.Key(), 0) >= 0, c.Err()
 }
 
-// appendRowsOf appends the rows of a document, or of all its parts. id is in lower case.
+// appendRowsOf appends the rows of a document, or of all its extension items. id must be lowercase.
 func (r *Reader) appendRowsOf(dst []uint32, id []byte) ([]uint32, error) {
 	stored, ok, err := r.ids.Get(id)
 	if err != nil {
@@ -36,7 +38,7 @@ func (r *Reader) appendRowsOf(dst []uint32, id []byte) ([]uint32, error) {
 	return dst, c.Err()
 }
 
-// severals returns the rows whose documents can have others.
+// multiRowDocuments returns the rows whose documents may have other rows.
 func (s *search) severals() (set, error) {
 	parts, err := s.hasParts()
 	switch {

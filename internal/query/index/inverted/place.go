@@ -10,16 +10,16 @@ import (
 	"github.com/rookerydb/rookery/internal/query/geo"
 )
 
-// Lengths of terms that tell of places.
+// Lengths of spatial terms.
 const (
 	placeBytes = 1 + 8 + 8 + 8
 	cellBytes  = 1 + 8 + 1
 )
 
-// space returns where the places of a field lie.
+// space returns the space of a spatial field.
 func (f *Field) space() geo.Space { return geo.Space{Plane: f.Options.Spatial.Cartesian} }
 
-// grid returns the cells that the places of a field are found by.
+// grid returns the grid by which a spatial field is indexed.
 func (f *Field) grid() geo.Grid {
 	if o := f.Options.Spatial; o.MinX < o.MaxX && o.MinY < o.MaxY {
 		return geo.Grid{Box: geo.Box{MinX: o.MinX, MinY: o.MinY, MaxX: o.MaxX, MaxY: o.MaxY}}
@@ -27,8 +27,8 @@ func (f *Field) grid() geo.Grid {
 	return geo.Earth()
 }
 
-// appendPlaces appends the terms of a place: a text in WKT, or latitude and longitude in an array; of another array those of its items. A point
-// without one of its numbers is no place.
+// appendSpatialTerms appends the terms for v, which is a WKT string, a [latitude, longitude] array,
+// or an array of such values. A point with a missing coordinate has no terms.
 func (f *Field) appendPlaces(dst []byte, v jsondoc.Value) ([]byte, error) {
 	switch v.Kind() {
 	case jsondoc.Null:
@@ -63,7 +63,7 @@ func (f *Field) appendPlaces(dst []byte, v jsondoc.Value) ([]byte, error) {
 	}
 }
 
-// isPoint says whether an array is latitude and longitude, of which some may be null.
+// isPoint reports whether an array is a latitude and a longitude, either of which may be null.
 func isPoint(v jsondoc.Value) bool {
 	if v.Len() != 2 {
 		return false
@@ -81,7 +81,7 @@ func (f *Field) appendPoint(dst []byte, p geo.Point) ([]byte, error) {
 	return binary.BigEndian.AppendUint64(dst, math.Float64bits(p.Y)), nil
 }
 
-// pointOf returns the point that a term tells.
+// pointOf decodes the point in a markPoint term.
 func pointOf(term []byte) geo.Point {
 	return geo.Point{X: math.Float64frombits(binary.BigEndian.Uint64(term[9:])), Y: math.Float64frombits(binary.BigEndian.Uint64(term[17:]))}
 }
@@ -99,7 +99,9 @@ func appendCell(dst []byte, c geo.Cell) []byte {
 	return append(binary.BigEndian.AppendUint64(append(dst, markCell), c.First), byte(c.Level))
 }
 
-// placed returns a shape as it lies in the space of the field: with radii in kilometres, unless that is a plane; and boxes alone, where these are compared.
+// normalizeShape converts a shape to the space of the field. On the Earth, it splits the shape at
+// the antimeridian and converts radii to kilometers. If the field compares bounding boxes, it
+// replaces the shape with them.
 func (f *Field) placed(s *geo.Shape, unit Unit) *geo.Shape {
 	o := f.Options.Spatial
 	if !o.Cartesian {
@@ -114,7 +116,7 @@ func (f *Field) placed(s *geo.Shape, unit Unit) *geo.Shape {
 	return s
 }
 
-// shapeOf returns the shape that a term tells: of a point, or as a record has it. Others tell none.
+// shapeOf decodes the shape in a markPoint or markShape term. It returns nil for other terms.
 func (f *Field) shapeOf(term []byte) (*geo.Shape, error) {
 	switch term[0] {
 	case markPlace:

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// writeTerms changes the tree of terms, in the order of its keys.
+// writeTerms updates the terms tree, in key order.
 func (f *flush) writeTerms() {
 	for _, mark := range []struct {
 		mark    byte
@@ -33,11 +33,12 @@ func (f *flush) writeTerms() {
 	}
 }
 
-// writeValues changes the terms of a field. With counts it notes how often rows have them.
+// writeValues updates the posting lists of one field. If counts is set, it also updates the term
+// frequencies.
 func (f *flush) writeValues(prefix []byte, c *fieldChanges, counts bool) {
 	f.inOrder = c.terms.sorted(f.inOrder, f.w.arena)
 	next := uint32(0)
-	for _, n := range f.inOrder { // events are put in the order of their terms by counting
+	for _, n := range f.inOrder { // a counting sort groups the changes by term
 		term := &c.terms.terms[n]
 		term.events, next = next, next+term.events
 	}
@@ -65,7 +66,9 @@ func (f *flush) writeValues(prefix []byte, c *fieldChanges, counts bool) {
 	}
 }
 
-// net sets changes to what the changes of one term come to, and counts to the rows that have it several times, or had.
+// netChanges reduces the sorted changes of one term to their net effect. It sets f.changes to the
+// postings to add or remove, and f.counts to the frequencies that change and are or were greater
+// than one.
 func (f *flush) net(events []change) {
 	f.changes, f.counts = f.changes[:0], f.counts[:0]
 	for i := 0; i < len(events); {
@@ -89,6 +92,7 @@ func (f *flush) net(events []change) {
 	}
 }
 
+// storedFrequency returns the count to store for a term frequency. A frequency of 1 is implicit.
 func oneIsNone(n int) int {
 	if n == 1 {
 		return 0
@@ -96,7 +100,7 @@ func oneIsNone(n int) int {
 	return n
 }
 
-// writeBlocks changes the rows of the term that prefix ends with.
+// writeBlocks applies changes to the posting list of the term with the given key prefix.
 func (f *flush) writeBlocks(prefix []byte, changes []change) {
 	if len(changes) > 0 {
 		f.w.totals.current().change(prefix, f.tx)
@@ -113,7 +117,7 @@ func (f *flush) writeBlocks(prefix []byte, changes []change) {
 	}
 }
 
-// writeCounts changes the numbers that rows have at a term.
+// writeCounts applies changes to the counts of the term with the given key prefix.
 func (f *flush) writeCounts(prefix []byte, changes []count) {
 	for len(changes) > 0 && f.err == nil {
 		block, n := changes[0].block(), 1
@@ -127,7 +131,7 @@ func (f *flush) writeCounts(prefix []byte, changes []count) {
 	}
 }
 
-// writeLengths changes how many words rows have in a field of full text.
+// writeLengths updates the row lengths and the length statistics of a full-text field.
 func (f *flush) writeLengths(number uint16, c *fieldChanges) {
 	if len(c.lengths) == 0 || f.err != nil {
 		return
@@ -144,7 +148,7 @@ func (f *flush) writeLengths(number uint16, c *fieldChanges) {
 	f.replace(old)
 }
 
-// lookUp returns what stands at a block of a term, and leaves its key for replace.
+// loadBlock returns a stored block of a term, and leaves its key in f.key for storeBlock.
 func (f *flush) lookUp(prefix []byte, block uint32) (old []byte) {
 	if f.err != nil {
 		return nil
@@ -154,7 +158,7 @@ func (f *flush) lookUp(prefix []byte, block uint32) (old []byte) {
 	return old
 }
 
-// replace puts value in the place of old; nothing, where it is empty.
+// storeBlock replaces old with f.value, or deletes the block if f.value is empty.
 func (f *flush) replace(old []byte) {
 	switch {
 	case f.err != nil:

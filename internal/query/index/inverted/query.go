@@ -2,125 +2,131 @@ package inverted
 
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
-// FieldID is a field that every row has without being given it: the id of its document, as a text.
+// FieldID is an implicit field of every row, which holds the ID of its document as a string.
 const FieldID = "id()"
 
-// Query is a condition on rows. Fields are names of the index. Values compare as docs/querying.md says.
+// Query is a condition on rows. Fields are named as in the index, and values compare as
+// docs/querying.md specifies.
 //
-// The types of this file are all there are.
+// The types in this file are the only queries that a Reader can evaluate.
 type Query interface{ query() }
 
-// All holds for every row.
+// All matches every row.
 type All struct{}
 
-// None holds for no row.
+// None matches no row.
 type None struct{}
 
-// And holds where all terms do; without terms it is All.
+// And matches the rows that match all of Terms. Without terms it is equivalent to All.
 type And struct{ Terms []Query }
 
-// Or holds where any term does; without terms it is None.
+// Or matches the rows that match any of Terms. Without terms it is equivalent to None.
 type Or struct{ Terms []Query }
 
-// Not holds where its term does not.
+// Not matches the rows that do not match Term.
 type Not struct{ Term Query }
 
-// Equal holds for rows that have Value in Field. An array in Value is the array as a whole.
+// Equal matches the rows that have Value in Field. An array in Value is compared as a whole.
 type Equal struct {
 	Field string
 	Value jsondoc.Value
 }
 
-// Range holds for rows that have one value within the bounds. A nil bound is open. Both bounds must be of one kind: numbers, or texts.
+// Range matches the rows that have a value within the bounds. A nil bound leaves that side
+// unbounded. The bounds must both be numbers or both be strings.
 type Range struct {
 	Field     string
 	Low, High *jsondoc.Value
-	LowOpen   bool // Low itself is outside
+	LowOpen   bool // Low itself is excluded
 	HighOpen  bool
 }
 
-// Exists holds for rows that have any value in Field, null among them.
+// Exists matches the rows that have any value in Field, including null.
 type Exists struct{ Field string }
 
-// Pattern tells the kinds of Match apart.
+// Pattern is the kind of a Match.
 type Pattern uint8
 
-// The patterns.
+// Kinds of patterns.
 const (
 	Prefix Pattern = iota
 	Suffix
 	Infix
-	Regex // RE2 syntax, found anywhere
+	Regex // RE2 syntax, unanchored
 )
 
-// Match holds for rows with a text in Field that fits.
+// Match matches the rows with a value in Field whose text matches the pattern.
 type Match struct {
 	Field   string
 	Pattern Pattern
 	Text    string
 }
 
-// Search holds for rows that have words of Text in Field, as its analyzer cuts them.
+// Search is a full-text query. It matches the rows whose Field contains the words that the field's
+// analyzer produces from Text.
 type Search struct {
 	Field string
 	Text  string
-	Every bool // every word, not any
+	Every bool // require all words rather than any
 }
 
-// Near is a Search for rows that have all words at most Distance positions from each other.
+// Proximity is a Search that requires all words in one value, with at most Distance other words
+// among them.
 type Near struct {
 	Search   Search
 	Distance int
 }
 
-// Similar holds for rows with a term in Field that is spelt like Text: Similarity is 1 for the same, 0 for anything.
+// Fuzzy matches the rows with a term in Field that is spelled similarly to Text. A Similarity of 1
+// accepts only the same text, and 0 accepts anything.
 type Similar struct {
 	Field      string
 	Text       string
 	Similarity float64
 }
 
-// Relation is how places of a field lie to a shape.
+// Relation is the spatial relation between an indexed shape and the query shape.
 type Relation uint8
 
-// The relations.
+// Spatial relations.
 const (
-	Within     Relation = iota // all of the place is in the shape
-	Contains                   // all of the shape is in the place
-	Intersects                 // they have something in common
-	Disjoint                   // no place of the row has anything in common with it
+	Within     Relation = iota // the indexed shape is entirely within the query shape
+	Contains                   // the indexed shape contains the entire query shape
+	Intersects                 // the shapes have a point in common
+	Disjoint                   // none of the row's shapes intersects the query shape
 )
 
-// Unit is what distances are in.
+// Unit is a unit of distance.
 type Unit uint8
 
-// The units. On a plane there are none.
+// Units of distance. They do not apply to a Cartesian plane.
 const (
-	UnitOfField Unit = iota // kilometres, unless the field's options say miles
+	UnitOfField Unit = iota // kilometers, unless the field's options specify miles
 	Kilometres
 	Miles
 )
 
-// Spatial holds for rows with a place in Field that lies so to the shape: a text in WKT, or without one what is at most Radius from a point.
+// Spatial matches the rows with a shape in Field that has the given relation to the query shape.
+// The query shape is WKT or, if that is empty, the circle of Radius around a point.
 type Spatial struct {
 	Field               string
 	Relation            Relation
 	WKT                 string
 	Latitude, Longitude float64
 	Radius              float64
-	Unit                Unit // of Radius, and of circles in WKT
+	Unit                Unit // applies to Radius and to circles in WKT
 }
 
-// Intersect holds for rows of documents that have, for each term, some row where it holds.
+// Intersect matches the rows of the documents that have a matching row for each of Terms.
 type Intersect struct{ Terms []Query }
 
-// Boost multiplies the scores that Term gives.
+// Boost multiplies the scores of Term by Factor.
 type Boost struct {
 	Term   Query
 	Factor float64
 }
 
-// IDs holds for the rows of these documents.
+// IDs matches the rows of the given documents.
 type IDs struct{ IDs []string }
 
 func (All) query()       {}

@@ -2,10 +2,10 @@ package inverted
 
 import "bytes"
 
-// interval is a Range as its field sees it: what lies between two terms.
+// termRange is a Range query, prepared for its field: the terms between two bounds.
 type interval struct {
 	field             *Field
-	low, high         []byte // nil: open
+	low, high         []byte // nil if unbounded
 	lowOpen, highOpen bool
 	buf               []byte
 }
@@ -21,7 +21,8 @@ func newInterval(f *Field, q *Range) *interval {
 	return r
 }
 
-// has says whether a value lies in the range. Where the bounds are texts, a number has the text that it is written with.
+// matches reports whether a term is in the range. If the bounds are strings, a number is compared
+// by its text.
 func (r *interval) has(term []byte) bool {
 	switch {
 	case r.isOpen():
@@ -52,7 +53,7 @@ func (r *interval) hasTerm(term []byte) bool {
 	return r.high == nil || !r.isBehind(term)
 }
 
-// isBehind says whether a term lies behind the range.
+// isAbove reports whether a term is above the upper bound.
 func (r *interval) isBehind(term []byte) bool {
 	if r.high == nil {
 		return false
@@ -61,7 +62,7 @@ func (r *interval) isBehind(term []byte) bool {
 	return c > 0 || c == 0 && r.highOpen
 }
 
-// gather adds the rows that have a value in the range.
+// collect adds the rows that have a value in the range to g.
 func (r *interval) gather(s *search, g *gather) error {
 	switch {
 	case r.isOpen():
@@ -82,7 +83,7 @@ func (r *interval) gather(s *search, g *gather) error {
 	})
 }
 
-// gatherKind adds the rows with terms of one kind in the range.
+// collectKind adds the rows that have a term with the given marker in the range.
 func (r *interval) gatherKind(s *search, g *gather, mark byte) error {
 	from, to := r.keys(mark)
 	return s.gatherKeys(g, r.field, from, to, r.hasTerm)

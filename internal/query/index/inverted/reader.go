@@ -8,16 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// Reader answers on what one transaction sees. Making one costs little; it needs no end of its own. Several goroutines may use it.
+// Reader searches the index as one transaction sees it. It is cheap to create, needs no Close, and
+// is safe for concurrent use.
 type Reader struct {
 	fields, ids, rows, terms btree.View
-	size                     uint32 // all rows have numbers below it
+	size                     uint32 // all row numbers are less than this
 
-	totals *totalTable // nil: each one is counted
+	totals *totalTable // nil if totals are not cached
 	at     storage.TxID
 }
 
-// NewReader returns a Reader of the index that tx sees, which may be empty.
+// NewReader returns a Reader for the index in tx, which may be empty.
 func NewReader(tx storage.Tx) (*Reader, error) {
 	r := &Reader{}
 	for _, tree := range []struct {
@@ -33,13 +34,13 @@ func NewReader(tx storage.Tx) (*Reader, error) {
 	return r, last.Err()
 }
 
-// Rows is the number of rows.
+// RowCount returns the number of rows.
 func (r *Reader) Rows() int { return int(r.rows.Entries()) }
 
-// Documents is the number of documents that have rows.
+// DocumentCount returns the number of documents that have rows.
 func (r *Reader) Documents() int { return int(r.ids.Entries()) }
 
-// Fields returns the fields that rows have, or once had, by their names.
+// Fields returns every field that any row has or ever had, sorted by name.
 func (r *Reader) Fields() ([]*Field, error) { return readFields(r.fields) }
 
 func fieldsOf(tx storage.Tx) ([]*Field, error) {
@@ -60,7 +61,7 @@ func readFields(view btree.View) ([]*Field, error) {
 	return fields, cursor.Err()
 }
 
-// Field returns the field of that name; nil when no row ever had one.
+// Field returns the field with the given name, or nil if no row ever had it.
 func (r *Reader) Field(name string) (*Field, error) {
 	if name == "" || len(name) > FieldNameBytesMax {
 		return nil, nil
@@ -72,8 +73,8 @@ func (r *Reader) Field(name string) (*Field, error) {
 	return decodeField([]byte(name), stored)
 }
 
-// Stored returns the value that a row has in a field, as it was given; ok is false when it has none, or when the field does not store its
-// values. It lies in a page: valid until the transaction ends.
+// Stored returns the original value of a field in a row. ok is false if the row has no value, or
+// the field is not stored. The value points into a page and is valid until the transaction ends.
 func (r *Reader) Stored(row uint64, field string) (v jsondoc.Value, ok bool, err error) {
 	if field == "" || len(field) > FieldNameBytesMax {
 		return v, false, nil
@@ -93,7 +94,7 @@ func (r *Reader) Stored(row uint64, field string) (v jsondoc.Value, ok bool, err
 	return c.stored.Root(), true, nil
 }
 
-// record returns what is known of a row that there must be.
+// record returns the record of a row that must exist.
 func (r *Reader) record(row uint32) (record, error) {
 	var key [4]byte
 	binary.BigEndian.PutUint32(key[:], row)

@@ -7,30 +7,31 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// A record is what the rows tree has of a row: the id of its document, its boost, and each field with its terms in the order of the
-// document. So what must leave the trees of terms is known when the document changes, and rows can be put in order.
+// A record is the value of a row in the rows tree: the ID of its document, its boost, and each
+// field with its terms in document order. It is the forward index, which identifies the postings to
+// remove when the document changes and provides the values for sorting.
 type record struct {
 	id     []byte
 	boost  float64 // 0 means 1
-	fields []byte  // to be cut by cutField
+	fields []byte  // encoded fields; decode with cutField
 }
 
-// cell is what one row has in one field.
+// fieldData is one field of a record.
 type cell struct {
 	field  uint16
 	boost  float64     // 0 means 1
-	stored jsondoc.Doc // nil when the field does not keep its values
-	terms  []byte      // to be cut by cutTerm; of full text one for each word, in their order
-	places []byte      // of full text: where the words stand; see words.go
-	whole  []byte      // all of it as it lies in the record
+	stored jsondoc.Doc // nil if the field is not stored
+	terms  []byte      // decode with cutTerm; for full text, one term per word, in order
+	places []byte      // for full text: the positions of the terms; see analyzed_field.go
+	whole  []byte      // the complete encoding of the field
 }
 
-// Flags of a record, and of a cell beside the number of its field.
+// Flags of a record, and of a field. A field's flags are packed with its number.
 const (
 	flagBoost  = 1
 	flagStored = 2
 	flagWords  = 4
-	cellFlags  = 3 // bits
+	cellFlags  = 3 // number of bits for the flags
 )
 
 func appendRecordHead(dst, id []byte, boost float64) []byte {
@@ -61,7 +62,7 @@ func decodeRecord(src []byte) (r record, err error) {
 
 var errRecord = &FormatError{What: "row", Why: "it ends early"}
 
-// cutBytes splits a length and so many bytes off.
+// cutBytes splits a length-prefixed byte string off src.
 func cutBytes(src []byte) (b, rest []byte, err error) {
 	n, size := binary.Uvarint(src)
 	if size <= 0 || n > uint64(len(src)-size) {
@@ -81,7 +82,7 @@ func cutBoost(src []byte, flags byte) (boost float64, rest []byte, err error) {
 	return math.Float64frombits(binary.LittleEndian.Uint64(src)), src[8:], nil
 }
 
-// cutField splits the fields of a record after the first one.
+// cutField decodes the first of the encoded fields of a record and returns the rest.
 func cutField(fields []byte) (c cell, rest []byte, err error) {
 	head, size := binary.Uvarint(fields)
 	if size <= 0 || head>>cellFlags > FieldsMax {
@@ -111,7 +112,7 @@ func cutField(fields []byte) (c cell, rest []byte, err error) {
 	return c, rest, nil
 }
 
-// cell returns what the record has in a field; ok is false when it has nothing there.
+// field returns the data of a field. ok is false if the record does not have it.
 func (r *record) cell(field uint16) (c cell, ok bool, err error) {
 	for rest := r.fields; len(rest) > 0; {
 		if c, rest, err = cutField(rest); err != nil {

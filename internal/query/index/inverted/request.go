@@ -1,66 +1,71 @@
 package inverted
 
-// By says what an Order looks at.
+// SortType specifies what an Order sorts by.
 type By uint8
 
-// The orders.
+// Sort types.
 const (
-	ByText By = iota // numbers by how they are written
-	ByLong           // numbers without their fraction
+	ByText By = iota // by text, including the text of numbers
+	ByLong           // by number, ignoring the fraction
 	ByDouble
-	ByAlphaNumeric // runs of digits count as numbers
-	ByScore        // the best first
-	ByRandom       // the same for the same Seed
-	ByDistance     // from Latitude and Longitude
-	ByID           // of the document
-	ByKey          // what Key makes of the value
-	ByValue        // numbers by their value, and behind them the others by their text
+	ByAlphaNumeric // by text, with runs of digits compared as numbers
+	ByScore        // by descending score
+	ByRandom       // pseudo-random; the same for the same Seed
+	ByDistance     // by distance from Latitude and Longitude
+	ByID           // by document ID
+	ByKey          // by the key that Key computes from the value
+	ByValue        // numbers by value, followed by all other values by text
 )
 
-// Nulls says where rows without a value come.
+// Nulls specifies where rows without a value are sorted.
 type Nulls uint8
 
-// The orders of nulls.
+// Positions of rows without a value.
 const (
-	NullsUsual Nulls = iota // first, with Descending last
+	NullsUsual Nulls = iota // first, or last if Descending is set
 	NullsFirst
 	NullsLast
 )
 
-// Order is one ordering. Rows without a value come first; Descending turns all around.
+// Order is one sort key. By default, rows without a value come first, and Descending reverses the
+// whole order.
 type Order struct {
 	Nulls      Nulls
 	By         By
-	Field      string // of all but ByScore, ByRandom and ByID
+	Field      string // unused for ByScore, ByRandom and ByID
 	Descending bool
 	Seed       string
 	Latitude   float64
 	Longitude  float64
 	Miles      bool
-	RoundTo    float64 // distances are made multiples of it before they are compared; 0 leaves them
+	RoundTo    float64 // distances are rounded down to a multiple of this before comparing; 0 disables rounding
 	Key        KeyOf
 }
 
-// KeyOf appends bytes to dst that sort as rows shall which have the value: a JSON text, as the index compares it. The search ends with its error.
+// SortKeyFunc appends to dst a key that sorts bytewise in the desired order. value is the JSON text
+// of a value as the index compares it. An error aborts the search.
 type KeyOf func(dst, value []byte) ([]byte, error)
 
-// Request is what is asked of a Reader.
+// Request describes a search.
 type Request struct {
 	Query Query
-	Order []Order // the first decides; none is any order, the best first if Query has scores
-	// Repeated leaves a document in the answer once for each of its rows that match; else only the first counts.
+	Order []Order // in order of precedence; if empty, by score if Query has scores, and otherwise unspecified
+	// KeepDuplicates returns a document once for each of its matching rows, rather than only for
+	// the first.
 	Repeated bool
-	// Likely is how many hits will be taken, as far as known: the best of so many are found faster. All can be taken anyway. 0: nobody knows.
+	// ExpectedHits is the number of hits that the caller will probably take, or 0 if unknown. It
+	// speeds up finding that many top hits, but does not limit the result.
 	Likely int
-	// TermsMax bounds the terms that are walked over; each value that is looked up, and each row, counts as 16. 0 is the default of the same name. Above it,
-	// the search ends with a *BudgetError.
+	// TermsMax limits the number of terms that the search scans; each lookup of a term or a row
+	// counts as 16. Zero means the constant TermsMax. A search that exceeds the limit fails with a
+	// *BudgetError.
 	TermsMax int
 }
 
-// Hit is a row of the answer.
+// Hit is one matching row.
 type Hit struct {
-	Row      uint64 // names the row within its snapshot, for Reader.Stored
-	ID       string // of the document, in lower case
+	Row      uint64 // identifies the row within its snapshot, for Reader.Stored
+	ID       string // lowercase document ID
 	Score    float64
-	Distance float64 // of the first Order that is ByDistance, in its unit; infinite for a row without a place
+	Distance float64 // for the first ByDistance order, in its unit; infinite if the row has no location
 }

@@ -6,25 +6,29 @@ import (
 	"slices"
 )
 
-// Result is the answer to a Request. It reads on while hits are taken, so its Reader's transaction must be open; it serves one goroutine.
+// Result is the result of a Request. It reads lazily as hits are taken, so the transaction of its
+// Reader must stay open. It is not safe for concurrent use.
 type Result struct {
-	// Total is the number of rows that match: more than there are hits where documents have several rows.
+	// Total is the number of matching rows. It can exceed the number of hits if documents have
+	// several rows.
 	Total int
 
 	search   *search
-	found    set    // see all
-	term     []byte // where found was not needed so far: the beginning of the keys of the one term that the rows have
+	found    set    // see matchSet
+	term     []byte // on the single-term fast path, until matches is built: the term's key prefix
 	likely   int
-	scores   *scoring  // nil: all fit equally well
-	distance *orderKey // the first order by distance
+	scores   *scoring  // nil if all rows have the same score
+	distance *orderKey // the first ByDistance order
 	rows     iter.Seq2[uint32, error]
-	several  set // rows of documents with several; empty when repetitions count
+	several  set // matching rows of documents with several rows; empty with KeepDuplicates
 	repeated int
 }
 
-// Search finds the rows that match, and puts them in order as hits are taken. ctx must live as long.
+// Search finds the matching rows. They are sorted lazily as hits are taken, so ctx must stay valid
+// until then.
 //
-// *QueryError when the index cannot answer that, *BudgetError when it would take too much.
+// The error is a *QueryError if the index cannot evaluate the request, or a *BudgetError if it is
+// too expensive.
 func (r *Reader) Search(ctx context.Context, q Request) (*Result, error) {
 	s := newSearch(ctx, r, q.TermsMax)
 	if result, err := s.oneTerm(&q); result != nil || err != nil {
@@ -63,7 +67,8 @@ func (r *Reader) Search(ctx context.Context, q Request) (*Result, error) {
 	return result, nil
 }
 
-// scored finds the scores of the result, if they tell rows apart or are asked for, and returns the order, in which they come when there is no other.
+// attachScorer creates the scorer of r if scores differ between rows or are requested. It returns
+// the ordering to use, which is by score if o is empty and there are scores.
 func (s *search) scored(r *Result, q Query, rows set, o ordering) (ordering, error) {
 	wanted := hasScores(q) || slices.ContainsFunc(o, func(o orderKey) bool { return o.By == ByScore })
 	if !wanted && len(o) == 0 {
@@ -89,10 +94,12 @@ func (s *search) scored(r *Result, q Query, rows set, o ordering) (ordering, err
 	return o, nil
 }
 
-// Repeated is how many rows were passed over so far because a hit before had the same document.
+// Duplicates returns the number of rows skipped so far because an earlier hit had the same
+// document.
 func (r *Result) Repeated() int { return r.repeated }
 
-// Part returns what a part of the condition gives to the score of a row that matches. It is nil when there are no scores.
+// ClauseScorer returns a function that computes the contribution of the clause q to the score of a
+// matching row. It returns nil if the result has no scores.
 func (r *Result) Part(q Query) (func(row uint64) (float64, error), error) {
 	if r.scores == nil {
 		return nil, nil

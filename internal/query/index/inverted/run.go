@@ -5,29 +5,31 @@ import (
 	"slices"
 )
 
-// run gives the terms of a field that have a text, in the order of these texts, from one part of the field. Numbers are stored in
-// the order of their values, but those with equally many digits before the point sort the same as texts: so all numbers are some runs,
-// and none has to be stored twice.
+// sortedRun iterates over one range of a field's terms in the order of their texts. Numbers are
+// stored in numeric order, but numbers with the same count of integer digits sort the same by text.
+// The numbers of a field therefore form a few sorted runs, which can be merged, and no number has
+// to be stored a second time as text.
 type run struct {
-	text   []byte // valid until the next call of next
+	text   []byte // valid until the next call to next
 	blocks []block
 
 	s     *search
 	f     *Field
 	walk  *walk
-	back  bool   // the greatest text comes first; walk may go the other way
-	ahead bool   // walk stands on a term that was not given yet
-	list  []item // come before what walk has, already in order
+	back  bool   // descending by text; terms may iterate in the opposite direction
+	ahead bool   // terms is positioned on a term that has not been returned yet
+	list  []item // sorted terms to return before those of the iterator
 	buf   []byte
 }
 
-// item is a term whose place could not be told from its key.
+// bufferedTerm is a term whose position in text order cannot be derived from its key.
 type item struct {
 	text   []byte
 	blocks []block
 }
 
-// next moves to the next term; false at the end, and after an error, which walk.err tells.
+// next advances to the next term. It returns false at the end, or after an error, which is in
+// r.terms.err.
 func (r *run) next() bool {
 	if len(r.list) > 0 {
 		r.text, r.blocks, r.list = r.list[0].text, r.list[0].blocks, r.list[1:]
@@ -62,7 +64,8 @@ func (r *run) advance() bool {
 	return r.walk.err == nil && r.walk.next()
 }
 
-// sortLong puts the long terms that begin like this one into the list: their keys do not tell their order.
+// bufferLongTerms buffers and sorts the long terms that share the current term's prefix. Their keys
+// end in a hash, and so are not in order.
 func (r *run) sortLong() bool {
 	begin := r.walk.term[:termBytesMax]
 	for {
@@ -94,7 +97,8 @@ func (r *run) sortList() {
 	})
 }
 
-// runs returns the runs of a field, with the texts that are not below from (all, if it is empty), or all of them backwards.
+// runs returns the sorted runs of a field. They cover the texts that are at least from, or all
+// texts if from is empty or reverse is set.
 func (s *search) runs(f *Field, from []byte, back bool) ([]*run, error) {
 	texts, err := s.textRun(f, from, back)
 	if err != nil {
@@ -114,7 +118,8 @@ func (s *search) textRun(f *Field, from []byte, back bool) (*run, error) {
 	return r, r.skip(from)
 }
 
-// skip passes over what is below from: what begins like it, but is shorter or was not compared as a whole.
+// skipBelow skips the terms whose text is less than from. The initial seek is approximate, because
+// it may have used only a prefix of from.
 func (r *run) skip(from []byte) error {
 	if len(from) == 0 || r.back {
 		return nil

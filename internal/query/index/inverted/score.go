@@ -10,47 +10,49 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// Scores follow BM25 (Robertson and Zaragoza, "The Probabilistic Relevance Framework", 2009, section 3.5): a word counts for more the fewer rows
-// have it, the more often it stands in the text, and the shorter that is. Scores of all conditions that a row fulfils are added. A condition that is
-// no search counts as a word that each row has once.
+// Scores follow BM25 (Robertson and Zaragoza, "The Probabilistic Relevance Framework", 2009,
+// section 3.5). A term scores higher the fewer rows contain it, the more often it occurs in the
+// field, and the shorter the field is. The score of a row is the sum over all clauses that it
+// matches. A clause that is not a full-text search scores like a term that occurs once in each of
+// its rows.
 const (
-	saturation = 1.2  // k1: how soon a word that is repeated counts for no more
-	shortness  = 0.75 // b: how much the length of a text matters
+	saturation = 1.2  // controls how quickly repeated occurrences of a term saturate
+	shortness  = 0.75 // controls how much the length of the field matters
 )
 
-// scoring adds up the scores of a set of rows: of one window at a time, when somebody asks for one of them.
+// scorer computes the scores of a set of rows lazily, one window at a time.
 type scoring struct {
 	*search
 	rows    windowed
-	boosted windowed // rows with a boost as a whole
-	parts   []part   // in the order in which they are added
+	boosted windowed // rows with a row-level boost
+	parts   []part   // in the order in which their scores are added
 
-	window uint32 // which one scores are of
-	whole  bool   // all rows of the window have theirs
+	window uint32 // the window that scores belongs to
+	whole  bool   // scores is filled for all rows of the window
 	scores [windowRows]float64
-	last   fit // the last that ranked has yielded
+	last   fit // the row that ranked yielded last
 }
 
-// part is what one word gives to the rows that have it, or one condition that is no search.
+// clauseScorer scores one word of a search, or one clause that is not a full-text search.
 type part struct {
 	rows   windowed
-	here   window // of rows, in the window of the scoring
+	here   window // the subset of rows in the scorer's current window
 	weight float64
-	often  *numbers // that rows have the word
-	sizes  *sizes   // of the texts; nil: each row gets the weight as it is
+	often  *numbers // term frequencies
+	sizes  *sizes   // length normalization; if nil, each row scores exactly weight
 	field  *Field
 	boosts windowed // rows with a boost in the field
-	most   float64  // no row gets more
+	most   float64  // upper bound on the score of any row
 }
 
-// sizes is how many words rows have in a field.
+// fieldNorms computes the length normalization of a field from the length of each row.
 type sizes struct {
 	*numbers
 	mean  float64
-	norms [256]float64 // normOf the first numbers: most texts have fewer words than that
+	norms [256]float64 // normOf for small lengths, which covers most rows
 }
 
-// hasScores says whether some rows can fit better than others.
+// hasScores reports whether q can give different scores to different rows.
 func hasScores(q Query) bool {
 	switch q := q.(type) {
 	case Search, Near, Similar, Boost:
@@ -65,7 +67,7 @@ func hasScores(q Query) bool {
 	return false
 }
 
-// score returns the scores of rows, for all of which q holds.
+// newScorer returns a scorer for q over rows, all of which must match q.
 func (s *search) score(q Query, rows set) (*scoring, error) {
 	c := &scoring{search: s, rows: windowed{set: rows}}
 	boosted, err := s.marked(markBoosted, rowField)
@@ -76,7 +78,7 @@ func (s *search) score(q Query, rows set) (*scoring, error) {
 	return c, c.add(q, rows, 1)
 }
 
-// of returns the score of a row, 0 of one that is none of the rows.
+// scoreOf returns the score of a row, or 0 if it is not among the scorer's rows.
 func (c *scoring) of(row uint32) (float64, error) {
 	if c.last.known && c.last.row == row {
 		return c.last.score, nil
@@ -92,7 +94,8 @@ func (c *scoring) of(row uint32) (float64, error) {
 	return c.scores[row%windowRows], nil
 }
 
-// add adds the parts of what q gives to the rows within, for which the conditions around it hold.
+// add adds the clauses of q. They apply only to the rows in within, which match the enclosing
+// conditions.
 func (c *scoring) add(q Query, within set, factor float64) error {
 	switch q := q.(type) {
 	case nil, All, None, Not:
@@ -132,7 +135,8 @@ func (c *scoring) addEach(terms []Query, within set, factor float64) error {
 	return nil
 }
 
-// addAny adds what each of the terms gives where it holds. One that is a single condition sees to that itself.
+// addAny adds the operands of a disjunction, each only for the rows that it matches. A conjunction
+// must be restricted here; a single clause restricts itself.
 func (c *scoring) addAny(terms []Query, within set, factor float64) error {
 	for _, q := range terms {
 		inside := within
@@ -150,7 +154,7 @@ func (c *scoring) addAny(terms []Query, within set, factor float64) error {
 	return nil
 }
 
-// fieldOf returns the field that a single condition is about; nil when it is about none.
+// fieldOf returns the field of a single clause, or nil if it has none.
 func (c *scoring) fieldOf(q Query) (*Field, error) {
 	name := ""
 	switch q := q.(type) {
@@ -168,12 +172,12 @@ func (c *scoring) fieldOf(q Query) (*Field, error) {
 	return c.field(name)
 }
 
-// rarity is what a word is worth that so many rows have.
+// idf returns the inverse document frequency of a term that occurs in the given number of rows.
 func (c *scoring) rarity(rows int) float64 {
 	return math.Log(1 + (float64(c.Rows()-rows)+0.5)/(float64(rows)+0.5))
 }
 
-// addWords adds a part for each word of a search.
+// addWords adds a clause for each word of a search.
 func (c *scoring) addWords(f *Field, sought string, within set, factor float64) error {
 	sizes, err := c.sizesOf(f)
 	if err != nil {
@@ -192,7 +196,7 @@ func (c *scoring) addWords(f *Field, sought string, within set, factor float64) 
 	return nil
 }
 
-// addPart adds a part, and finds out how much it can give.
+// addClause adds a clause and computes the upper bound of its score.
 func (c *scoring) addPart(p part) error {
 	if p.field != nil {
 		boosts, err := c.marked(markBoosted, p.field.number)
@@ -212,7 +216,7 @@ func (c *scoring) addPart(p part) error {
 	return nil
 }
 
-// enter moves to a window, whose scores are not known yet.
+// moveToWindow moves to window n without computing its scores.
 func (c *scoring) enter(n uint32) {
 	c.window, c.whole = n, false
 	for i := range c.parts {
@@ -220,7 +224,7 @@ func (c *scoring) enter(n uint32) {
 	}
 }
 
-// fill finds the scores of some rows of the window.
+// scoreWindow computes the scores of the given rows of the current window.
 func (c *scoring) fill(rows *window) error {
 	clear(c.scores[:])
 	for i := range c.parts {
@@ -245,7 +249,7 @@ func (c *scoring) fill(rows *window) error {
 	return nil
 }
 
-// fillPart adds what a part gives to some rows of the window.
+// scoreClause adds the contribution of one clause to the scores of the given rows.
 func (c *scoring) fillPart(p *part, rows *window) error {
 	common := p.here.both(rows)
 	if common == (window{}) {
@@ -272,7 +276,8 @@ func (c *scoring) fillPart(p *part, rows *window) error {
 	return nil
 }
 
-// fillBoosted is fillPart where rows have boosts. The part is in those of rows that are common.
+// scoreBoostedClause is like scoreClause for a field with boosts. common is the subset of rows that
+// match the clause.
 func (c *scoring) fillBoosted(p *part, common, rows *window) error {
 	if err := p.load(c.window, rows); err != nil {
 		return err
@@ -299,7 +304,7 @@ func (c *scoring) fillBoosted(p *part, common, rows *window) error {
 	return nil
 }
 
-// load reads what is to be known of a word in some rows of a window.
+// load reads the term frequencies and field lengths for the given rows of window n.
 func (p *part) load(n uint32, rows *window) error {
 	if p.sizes == nil {
 		return nil
@@ -307,13 +312,13 @@ func (p *part) load(n uint32, rows *window) error {
 	return errors.Join(p.often.load(n, rows), p.sizes.load(n, rows))
 }
 
-// saturated returns how much a row has of the word, for the length of its text: less than 1 + saturation.
+// tfFactor returns the BM25 term frequency factor of a row, which is less than 1 + bm25K1.
 func (p *part) saturated(low uint32) float64 {
 	n := float64(max(1, p.often.of[low]))
 	return n * (saturation + 1) / (n + p.sizes.norm(low))
 }
 
-// norm returns what the text of a row has against each of its words.
+// norm returns the BM25 length normalization of a row.
 func (s *sizes) norm(low uint32) float64 {
 	words := max(1, int(s.of[low]))
 	if words < len(s.norms) {
@@ -326,7 +331,7 @@ func (s *sizes) normOf(words int) float64 {
 	return saturation * (1 - shortness + shortness*float64(words)/s.mean)
 }
 
-// sizesOf reads how many words rows have in a field.
+// normsOf returns the length normalization for a field.
 func (s *search) sizesOf(f *Field) (*sizes, error) {
 	stored, _, err := s.terms.Get(appendBlockNumber(keyOf(rowField, markOf(markTotal, f.number)), countsFlag))
 	if err != nil {
@@ -340,7 +345,8 @@ func (s *search) sizesOf(f *Field) (*sizes, error) {
 	return all, err
 }
 
-// oftenOf reads how often rows have a word. Parts of words and phrases count once.
+// frequenciesOf returns a reader for the frequencies of a word. Wildcards and phrases always have a
+// frequency of 1.
 func (s *search) oftenOf(f *Field, w *text.Word) *numbers {
 	if len(w.Terms) == 1 && !w.Begins && !w.Ends {
 		return s.numbersAt(f.number, appendPlainTerm(nil, w.Terms[0].Text, true))
@@ -348,7 +354,7 @@ func (s *search) oftenOf(f *Field, w *text.Word) *numbers {
 	return &numbers{}
 }
 
-// appendScore appends a score so that the best sorts first.
+// appendScore appends a sort key for a score, with the highest score first.
 func appendScore(dst []byte, score float64) []byte {
 	return sortkey.AppendFloat64(dst, -score)
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// best returns the ids of the documents that match, the best first, with + before those that fit as well as the one before.
+// rankedIDs returns the IDs of the matching documents in order. An ID is prefixed with + if its
+// score equals the previous one.
 func (x *index) best(t *testing.T, q inverted.Query, orders ...inverted.Order) string {
 	t.Helper()
 	var ids []string
@@ -57,22 +58,22 @@ func TestSearch_BestFirst(t *testing.T) {
 			t.Errorf("%+v: got %s, want %s", q, got, want)
 		}
 	}
-	// A short text before a long one, and a word that stands there twice before one that stands there once.
+	// A short text ranks above a long one, and two occurrences of a word rank above one.
 	f(search("fox"), "short twice once")
-	// Rare words count for more than frequent ones.
+	// Rare words score higher than frequent ones.
 	f(search("owl cow"), "owl other none once +twice")
 	f(search("fox hen"), "once other short twice")
-	// A boost turns that around, and does nothing to what it is not about.
+	// A boost can reverse that, and does not affect other clauses.
 	f(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.Boost{Term: search("owl"), Factor: 9}}}, "other +owl short twice once")
-	// What is under And counts only where all of it holds.
+	// The clauses of an And score only where the whole And matches.
 	f(inverted.Or{Terms: []inverted.Query{search("fox"), inverted.And{Terms: []inverted.Query{search("hen"), search("owl")}}}}, "other short twice once")
-	// Without a search all fit equally, unless the score is asked for.
+	// Without a search, all rows have the same score unless scores are requested.
 	f(inverted.Exists{Field: "b"}, x.best(t, inverted.All{}))
 	f(search("fox"), "once twice short", inverted.Order{By: inverted.ByScore, Descending: true})
 	f(search("fox"), "short once twice", inverted.Order{By: inverted.ByLong, Field: "a"})
 }
 
-// Boosts that a map gives put rows first in all answers without an order.
+// Index-time boosts rank rows first in every query without an explicit order.
 func TestSearch_BoostedRows(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)

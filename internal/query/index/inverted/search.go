@@ -9,18 +9,19 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// search is one search under way.
+// searcher holds the state of one search.
 type search struct {
 	*Reader
 	ctx    context.Context //nolint:containedctx // lives as long as the call that it is given to
-	left   int             // of the budget
+	left   int             // the unspent part of budget
 	budget int
-	// allowed is how many terms a condition may look at while there is a cheaper way; 0: there is none.
+	// scanAllowance is the number of terms that a scan may still read before a cheaper plan takes
+	// over. It is 0 if there is no such plan; see filterRows.
 	allowed int
-	fields  map[string]*Field // that were looked up; nil for those that are not there
+	fields  map[string]*Field // cache by name; nil for a field that does not exist
 }
 
-// newSearch returns a search that may look at so many terms; 0 is the default.
+// newSearcher returns a searcher with a budget of termsMax terms, or TermsMax if that is 0.
 func newSearch(ctx context.Context, r *Reader, termsMax int) *search {
 	if termsMax == 0 {
 		termsMax = TermsMax
@@ -28,7 +29,7 @@ func newSearch(ctx context.Context, r *Reader, termsMax int) *search {
 	return &search{Reader: r, ctx: ctx, left: termsMax, budget: termsMax}
 }
 
-// spend takes n terms from the budget, and asks now and then whether anybody still waits.
+// spend charges n terms to the budget, and periodically checks for cancellation.
 func (s *search) spend(n int) error {
 	const askEvery = 1 << 12
 	if s.allowed > 0 {
@@ -47,10 +48,10 @@ func (s *search) spend(n int) error {
 	return nil
 }
 
-// lookCost is what finding a term or a row takes from the budget: as long as a walk over so many terms.
+// lookupCost is the budget cost of looking up a term or a record, in scanned terms.
 const lookCost = 16
 
-// look returns what is known of a row that there must be.
+// loadRecord returns the record of a row that must exist, and charges the lookup to the budget.
 func (s *search) look(row uint32) (record, error) {
 	if err := s.spend(lookCost); err != nil {
 		return record{}, err
@@ -58,7 +59,7 @@ func (s *search) look(row uint32) (record, error) {
 	return s.record(row)
 }
 
-// field returns the field of that name, or nil when no row ever had one.
+// field returns the field with the given name, or nil if no row ever had it.
 func (s *search) field(name string) (*Field, error) {
 	if f, ok := s.fields[name]; ok {
 		return f, nil
@@ -77,7 +78,7 @@ func (s *search) field(name string) (*Field, error) {
 	return f, nil
 }
 
-// rowsOf returns the rows for which q holds.
+// rowsOf returns the rows that match q.
 func (s *search) rowsOf(q Query) (set, error) {
 	if rows, ok, err := s.onID(q); ok {
 		return rows, err
@@ -121,7 +122,7 @@ func (s *search) rowsOf(q Query) (set, error) {
 	return set{}, &QueryError{Why: fmt.Sprintf("an index cannot answer %T", q)}
 }
 
-// inField calls find with the field, unless no row has it.
+// inField calls find with the named field. If no row has the field, it returns the empty set.
 func (s *search) inField(name string, find func(*Field) (set, error)) (set, error) {
 	f, err := s.field(name)
 	if f == nil || err != nil {
@@ -130,7 +131,7 @@ func (s *search) inField(name string, find func(*Field) (set, error)) (set, erro
 	return find(f)
 }
 
-// having returns the rows that have a term.
+// rowsWithTerm returns the rows that have a term.
 func (s *search) having(field uint16, term []byte) (set, error) {
 	g := newGather(s.size)
 	err := s.gatherTerm(g, field, term)
@@ -147,7 +148,8 @@ func (s *search) or(terms []Query) (set, error) {
 	return g.set(), nil
 }
 
-// gatherQuery adds the rows of q. Values of one field are by far the most common, and need no sets of their own.
+// collectQuery adds the rows that match q to g. Equal is by far the most common operand of Or, and
+// is collected without an intermediate set.
 func (s *search) gatherQuery(g *gather, q Query) error {
 	if equal, ok := q.(Equal); ok && equal.Field != FieldID {
 		f, err := s.field(equal.Field)
@@ -168,7 +170,7 @@ func (s *search) not(q Not) (set, error) {
 	if inner, ok := q.Term.(Not); ok {
 		return s.rowsOf(inner.Term)
 	}
-	const rowsATerm = 100 // that are gone through in the time of a term
+	const rowsATerm = 100 // rows that can be processed in the time of one term
 	if err := s.spend(int(s.size / rowsATerm)); err != nil {
 		return set{}, err
 	}
@@ -210,7 +212,8 @@ func (s *search) equal(f *Field, v jsondoc.Value) (set, error) {
 	return g.set(), err
 }
 
-// gatherEqual adds the rows that have a value equal to v. A text is equal to a number that is written so.
+// collectEqual adds the rows that have a value equal to v. A string also equals the number that has
+// the same text.
 func (s *search) gatherEqual(g *gather, f *Field, v jsondoc.Value) error {
 	term := f.appendSought(nil, v)
 	if err := s.gatherTerm(g, f.number, term); err != nil || term[0] != markText {
@@ -222,9 +225,10 @@ func (s *search) gatherEqual(g *gather, f *Field, v jsondoc.Value) error {
 	return nil
 }
 
-// numberWrittenSo returns the term of the number whose text is that of term, if there is one.
+// numberWithText returns the term of the number whose text equals that of a string term, if there
+// is such a number.
 func numberWrittenSo(term []byte) (number []byte, ok bool) {
-	const digitsMax = 32 // more than any number needs: 23, or 21 zeros and a sign
+	const digitsMax = 32 // more than any number needs: 23 characters, or 21 zeros and a sign
 	if len(term) > digitsMax || term[1] != '-' && term[1]-'0' > 9 {
 		return nil, false
 	}

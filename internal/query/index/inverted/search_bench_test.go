@@ -17,7 +17,8 @@ func valueOfText(b *testing.B, text string) jsondoc.Value {
 	return doc.Root()
 }
 
-// One operation is a search for the first page of 25 among 100,000 orders, transaction and all.
+// BenchmarkSearch measures a search for the first 25 hits among 100,000 orders, including the
+// transaction.
 func BenchmarkSearch(b *testing.B) {
 	env, w := openBench(b)
 	build(b, env, w, newOrders(b, 100_000), 16384, 4)

@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// values are few, so that many rows have the same, and next to the places where something changes.
+// values returns a small set of values, so that many rows share them. They cluster around the
+// boundaries of the encodings.
 func values() []any {
 	long := strings.Repeat("long ", 60)
 	all := []any{
@@ -133,7 +134,8 @@ func drawOrders(t *rapid.T) []inverted.Order {
 	}), 0, 3).Draw(t, "orders")
 }
 
-// Whatever is written, in whatever batches, each search finds what a look at each row finds, in order.
+// After any sequence of writes and batches, every search finds the same rows as a full scan, in the
+// right order.
 func TestSearch_MatchesALookAtEachRow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		x, m := newIndex(t), model{}
@@ -167,7 +169,7 @@ func TestSearch_MatchesALookAtEachRow(t *testing.T) {
 				}
 				x.flush(t)
 			},
-			"again": func(t *rapid.T) { // the same rows: nothing may change
+			"again": func(t *rapid.T) { // rewriting the same rows must change nothing
 				for id, rows := range m {
 					x.put(t, id, rows...)
 				}

@@ -8,21 +8,23 @@ import (
 	"slices"
 )
 
-// set is a set of rows: a sorted list while it is small, else a bitmap over all rows. A set is not changed once it is made.
+// rowSet is an immutable set of rows. It is a sorted list while it is sparse, and otherwise a
+// bitmap over all rows.
 type set struct {
 	list  []uint32
-	bits  []uint64 // nil: it is a list
+	bits  []uint64 // nil if the set is a list
 	count int
 }
 
-// listShare is which part of all rows a list may have: 32 bits for a number in a list take as much as 32 rows in a bitmap.
+// listDensityDivisor limits a list to 1/32 of all rows. At that density, the 32-bit numbers of a
+// list take as much memory as a bitmap.
 const listShare = 32
 
-// gather collects rows into a set.
+// rowSetBuilder collects rows into a rowSet, like Lucene's DocIdSetBuilder.
 type gather struct {
-	size   uint32 // rows have numbers below it
+	size   uint32 // all row numbers are less than this
 	list   []uint32
-	sorted bool // the list ascends so far
+	sorted bool // list is strictly ascending so far
 	bits   []uint64
 }
 
@@ -31,7 +33,7 @@ func newGather(size uint32) *gather { return &gather{size: size, sorted: true} }
 // add adds a row.
 func (g *gather) add(row uint32) {
 	if row >= g.size {
-		return // nobody wrote it; Check reports it
+		return // the posting is corrupt; Check reports it
 	}
 	if g.bits != nil {
 		g.bits[row/64] |= 1 << (row % 64)
@@ -68,7 +70,7 @@ func (g *gather) addBlock(block uint32, rows []byte) {
 	}
 }
 
-// addList adds rows of a block that begins with the row base.
+// addList adds the rows of a list block whose first row number is base.
 func (g *gather) addList(base uint32, rows []byte) {
 	if len(rows) < 2 {
 		return
@@ -76,7 +78,7 @@ func (g *gather) addList(base uint32, rows []byte) {
 	last := base | uint32(binary.LittleEndian.Uint16(rows[len(rows)-2:]))
 	switch {
 	case last >= g.size:
-		return // nobody wrote it; Check reports it
+		return // the posting is corrupt; Check reports it
 	case g.bits == nil && len(g.list)+len(rows)/2 > int(g.size)/listShare:
 		g.spread()
 	case g.bits == nil && len(g.list) > 0 && g.list[len(g.list)-1] >= base:
@@ -92,7 +94,7 @@ func (g *gather) addList(base uint32, rows []byte) {
 	}
 }
 
-// addCommon adds the rows of a block that are in s, too.
+// addIntersection adds the rows of b that are also in s.
 func (g *gather) addCommon(b block, s *set) {
 	base := b.number << blockBits
 	if !isLarge(b.rows) {
@@ -139,7 +141,7 @@ func (g *gather) addSet(s set) {
 	}
 }
 
-// spread goes from a list to a bitmap.
+// toBitmap converts the list to a bitmap.
 func (g *gather) spread() {
 	g.bits = make([]uint64, (g.size+63)/64)
 	for _, row := range g.list {
@@ -148,7 +150,7 @@ func (g *gather) spread() {
 	g.list = nil
 }
 
-// set returns what was gathered.
+// build returns the collected set.
 func (g *gather) set() set {
 	if g.bits == nil && !g.sorted && len(g.list) > int(g.size/64)/8 {
 		g.spread() // cheaper than sorting
@@ -181,7 +183,7 @@ func (s *set) has(row uint32) bool {
 	return ok
 }
 
-// all yields the rows in the order of their numbers.
+// all yields the rows in ascending order.
 func (s *set) all() iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
 		for _, row := range s.list {
@@ -233,7 +235,9 @@ func (s set) combine(t set, op func(a, b uint64) uint64) set {
 	return set{bits: both, count: countBits(both)}
 }
 
-// filter returns the rows of the list among s and t that the other has, or has not. With both a list it walks the shorter one.
+// filter returns the intersection of s and t if keepCommon is set, and otherwise the rows of s that
+// are not in t. For an intersection, one set must be a list, and filter iterates over the shorter
+// list. For a difference, s must be a list.
 func (s set) filter(t set, wanted bool) set {
 	if wanted && (s.bits != nil || t.bits == nil && len(t.list) < len(s.list)) {
 		s, t = t, s
@@ -257,7 +261,8 @@ func (s set) filter(t set, wanted bool) set {
 	return listSet(rows)
 }
 
-// gallop returns how many rows of the list are below row, looking near its beginning first.
+// gallop returns the number of rows in list that are less than row. It uses an exponential search,
+// which is fast if the result is small.
 func gallop(list []uint32, row uint32) int {
 	end := 1
 	for end <= len(list) && list[end-1] < row {

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/geo"
 )
 
-// region is a Spatial as its field sees it.
+// spatialFilter is a Spatial query, prepared for its field.
 type region struct {
 	field    *Field
 	relation Relation
@@ -33,7 +33,8 @@ func notSpatial(f *Field) error {
 	return &QueryError{Field: f.Name, Why: "it has no places: make them with CreateSpatialField or spatial.point"}
 }
 
-// has says whether a place lies as wanted.
+// matchesShape reports whether an indexed shape has the requested relation. For Disjoint it tests
+// for intersection, and searchSpatial takes the complement.
 func (r *region) has(place *geo.Shape) bool {
 	switch r.relation {
 	case Within:
@@ -52,7 +53,7 @@ func (r *region) hasPoint(p geo.Point) bool {
 	return r.space.Has(r.shape, p)
 }
 
-// inRegion returns the rows that have a place in a region.
+// searchSpatial returns the rows that match a Spatial query.
 func (s *search) inRegion(f *Field, q *Spatial) (set, error) {
 	r, err := newRegion(f, q)
 	if err != nil {
@@ -74,7 +75,8 @@ func (s *search) inRegion(f *Field, q *Spatial) (set, error) {
 	return some.without(nulls).without(g.set()), err
 }
 
-// gatherPoints adds the rows with a point in the region. Keys tell where it is.
+// collectPoints adds the rows with a matching point. The term of a point holds its coordinates, so
+// no record is read.
 func (s *search) gatherPoints(g *gather, r *region, cells []geo.Cell) error {
 	for _, c := range cells {
 		from, to := s.placeKey(r.field, markPlace, c.First), s.placeKey(r.field, markPlace, c.Last())
@@ -100,10 +102,12 @@ func (s *search) placeKey(f *Field, mark byte, cell uint64) []byte {
 	return keyOf(f.number, key)
 }
 
-// gatherShapes adds the rows with a shape that lies as wanted. Their cells lie in those of the region, or around them; records have the shapes.
+// collectShapes adds the rows with a matching shape. The candidates are the rows with a cell that
+// is inside or an ancestor of one of the query's cells. Each candidate is verified against the
+// shapes in its record.
 func (s *search) gatherShapes(g *gather, r *region, cells []geo.Cell) error {
 	if w := s.walk(keyOf(r.field.number, []byte{markCell}), keyOf(r.field.number, []byte{markCell + 1}), false); !w.next() {
-		return w.err // the usual case: there are points only
+		return w.err // the common case: the field has only points
 	}
 	candidates := newGather(s.size)
 	for _, c := range cells {
@@ -136,7 +140,7 @@ func (s *search) gatherShapes(g *gather, r *region, cells []geo.Cell) error {
 	return nil
 }
 
-// shapesOf returns the places of a row.
+// shapesOf returns the shapes of a row.
 func (s *search) shapesOf(f *Field, row uint32) (shapes []*geo.Shape, err error) {
 	record, err := s.look(row)
 	if err != nil {
@@ -145,7 +149,7 @@ func (s *search) shapesOf(f *Field, row uint32) (shapes []*geo.Shape, err error)
 	return f.shapesIn(&record, math.MaxInt)
 }
 
-// shapesIn returns the places that a record has in a field, so many at most.
+// shapesIn returns at most limit shapes that a record has in the field.
 func (f *Field) shapesIn(r *record, most int) (shapes []*geo.Shape, err error) {
 	c, _, err := r.cell(f.number)
 	if err != nil {
@@ -167,7 +171,8 @@ func (f *Field) shapesIn(r *record, most int) (shapes []*geo.Shape, err error) {
 	return shapes, nil
 }
 
-// distance returns how far the first place of a row is from that of the order, in its unit; infinitely far when the row has none. Of a shape the middle counts.
+// distance returns the distance from the order's point to the row's first shape, in the order's
+// unit. It uses the center of a shape, and is infinite if the row has none.
 func (o *orderKey) distance(r *record) (float64, error) {
 	if o.field == nil {
 		return math.Inf(1), nil

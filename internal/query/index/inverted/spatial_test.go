@@ -18,13 +18,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// putPlace gathers a document with a place.
+// putLocation buffers a document with one spatial field.
 func (x *index) putPlace(t rapid.TB, id string, place any, options *entry.Options) error {
 	t.Helper()
 	return x.w.Put(id, []entry.Entry{{Fields: []entry.Field{{Name: "place", Value: doc(t, place).Root(), Spatial: true, Options: options}}}})
 }
 
-// Fields may have shapes compared by the boxes around them. And shapes go over the line of 180 degrees where that is shorter.
+// A field can compare shapes by their bounding boxes, and a shape crosses the antimeridian where
+// that is shorter.
 func TestSearch_BoxesAndSeam(t *testing.T) {
 	f := func(boxes bool, place, sought string, want int) {
 		t.Helper()
@@ -62,7 +63,7 @@ func TestSearch_BoxesAndSeam(t *testing.T) {
 	}
 }
 
-// Whatever places there are, those that lie as wanted are found, the nearest first.
+// For any set of shapes, a search finds exactly those with the requested relation, nearest first.
 func TestSearch_PlacesMatchALookAtEach(t *testing.T) {
 	coordinate := func(t *rapid.T, name string, most float64) float64 {
 		return rapid.OneOf(rapid.Float64Range(-most, most), rapid.Map(rapid.IntRange(-5, 5), func(i int) float64 { return float64(i) })).Draw(t, name)
@@ -157,7 +158,7 @@ func TestSearch_PlacesInOtherUnits(t *testing.T) {
 			t.Errorf("%v of unit %d: got %s, want %s", radius, unit, got, want)
 		}
 	}
-	f(72, inverted.Kilometres, "here near") // a degree of longitude is 71.5 km there, or 44.4 miles
+	f(72, inverted.Kilometres, "here near") // at this latitude, a degree of longitude is 71.5 km or 44.4 miles
 	f(71, inverted.Kilometres, "here")
 	f(45, inverted.UnitOfField, "here near")
 	f(44, inverted.Miles, "here")

@@ -7,14 +7,15 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// Word is a term of one text, and what is known of it.
+// TermStats is a term of one text with its frequencies.
 type Word struct {
 	Text  string
-	Times int // that it stands in the text
-	Rows  int // that have it, in the whole index
+	Times int // number of occurrences in the text
+	Rows  int // number of rows in the index that contain the term
 }
 
-// WordsOf returns the words that a document has in a field, in the order of their texts. Of plain fields these are whole values.
+// DocumentTerms returns the terms that a document has in a field, sorted by text. For a field that
+// is not full-text, these are whole values.
 func (r *Reader) WordsOf(id, field string) ([]Word, error) {
 	f, err := r.Field(field)
 	if f == nil || err != nil || id == "" || len(id) > IDBytesMax {
@@ -47,7 +48,8 @@ func (r *Reader) WordsOf(id, field string) ([]Word, error) {
 	return r.words(f, times)
 }
 
-// WordsIn returns the words of a text as a field of full text would have it; nothing for other fields.
+// AnalyzeText returns the terms that a full-text field would produce from s. It returns nil for
+// other fields.
 func (r *Reader) WordsIn(field, s string) ([]Word, error) {
 	f, err := r.Field(field)
 	if f == nil || err != nil || !f.isFullText() {
@@ -60,7 +62,7 @@ func (r *Reader) WordsIn(field, s string) ([]Word, error) {
 	return r.words(f, times)
 }
 
-// words looks up how many rows have each term.
+// termStats looks up the document frequency of each term.
 func (r *Reader) words(f *Field, times map[string]int) ([]Word, error) {
 	all := make([]Word, 0, len(times))
 	for term, n := range times {
@@ -82,11 +84,12 @@ func (r *Reader) words(f *Field, times map[string]int) ([]Word, error) {
 	return all, nil
 }
 
-// Mark is a place in a text, in bytes.
+// TextRange is a range of byte offsets in a text.
 type Mark struct{ Start, End int }
 
-// Marks returns where a text has words that q looks for in a field of full text, in their order: what is to be highlighted. Of phrases each word
-// counts, wherever it stands.
+// MatchOffsets returns the ranges of s that hold words which q searches for in a full-text field,
+// in order. They are the ranges to highlight. Each word of a phrase matches on its own, wherever it
+// occurs.
 func (r *Reader) Marks(field, s string, q Query) ([]Mark, error) {
 	f, err := r.Field(field)
 	if f == nil || err != nil || !f.isFullText() {
@@ -98,7 +101,7 @@ func (r *Reader) Marks(field, s string, q Query) ([]Mark, error) {
 		if !slices.ContainsFunc(sought, func(w text.Word) bool { return isOf(t.Text, &w) }) {
 			continue
 		}
-		if last := len(marks) - 1; last >= 0 && t.Start < marks[last].End { // pieces of one word
+		if last := len(marks) - 1; last >= 0 && t.Start < marks[last].End { // overlapping tokens of the same word
 			marks[last].End = max(marks[last].End, t.End)
 			continue
 		}
@@ -107,7 +110,7 @@ func (r *Reader) Marks(field, s string, q Query) ([]Mark, error) {
 	return marks, nil
 }
 
-// soughtIn appends the words that q looks for in a field.
+// appendSearchWords appends the words that q searches for in a field.
 func soughtIn(words []text.Word, f *Field, q Query) []text.Word {
 	switch q := q.(type) {
 	case Search:
@@ -135,7 +138,7 @@ func soughtInAll(words []text.Word, f *Field, terms []Query) []text.Word {
 	return words
 }
 
-// isOf says whether a term of a text is one that a word looks for.
+// matchesWord reports whether a term of the text matches a search word.
 func isOf(term []byte, w *text.Word) bool {
 	if w.Begins || w.Ends {
 		return partOf(nil, w).fits(term)

@@ -10,12 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/sortkey"
 )
 
-// A term is what a value is looked up by: a marker and the value, so written that bytes sort as values do, null before numbers
-// before texts, and that no term is the beginning of another. format.go has the markers.
+// A term is the form in which a value is indexed: a marker (see format.go) followed by the encoded
+// value. The encoding preserves order, with null before numbers before strings, and no term is a
+// prefix of another.
 //
-// Two values are equal when their terms are.
+// Two values are equal if their terms are equal.
 
-// appendTerm appends the term of a value that is no array. Exact keeps the case of letters.
+// appendTerm appends the term of v, which must not be an array. Unless exact is set, text is
+// lowercased.
 func appendTerm(dst []byte, v jsondoc.Value, exact bool) []byte {
 	switch v.Kind() {
 	case jsondoc.Null:
@@ -25,12 +27,12 @@ func appendTerm(dst []byte, v jsondoc.Value, exact bool) []byte {
 	case jsondoc.String:
 		var buf [64]byte
 		return appendTextTerm(dst, v.Bytes(buf[:0]), exact)
-	default: // true, false and objects
+	default: // booleans and objects
 		return appendPlainTerm(dst, v.Raw(), exact)
 	}
 }
 
-// appendTextTerm appends the term of a text, which may name an instant.
+// appendTextTerm appends the term of a string. A date is first converted to its canonical form.
 func appendTextTerm(dst, text []byte, exact bool) []byte {
 	var buf [instant.TextBytes]byte
 	if at, ok := instant.AppendCanonical(buf[:0], text); ok {
@@ -39,7 +41,7 @@ func appendTextTerm(dst, text []byte, exact bool) []byte {
 	return appendPlainTerm(dst, text, exact)
 }
 
-// appendPlainTerm appends the term of a text as it stands.
+// appendPlainTerm appends the term of a string without checking for a date.
 func appendPlainTerm(dst, text []byte, exact bool) []byte {
 	dst = append(dst, markText)
 	start := len(dst)
@@ -48,13 +50,13 @@ func appendPlainTerm(dst, text []byte, exact bool) []byte {
 	} else {
 		dst = appendFolded(dst, text)
 	}
-	if bytes.IndexByte(dst[start:], 0) < 0 { // nearly always
+	if bytes.IndexByte(dst[start:], 0) < 0 { // the common case: nothing to escape
 		return sortkey.AppendString(dst, "")
 	}
 	return sortkey.AppendString(dst[:start], bytes.Clone(dst[start:]))
 }
 
-// cutTerm splits terms after the first one.
+// cutTerm splits the first term off a sequence of terms.
 func cutTerm(terms []byte) (term, rest []byte, err error) {
 	if len(terms) == 0 {
 		return nil, nil, errTerm
@@ -89,7 +91,8 @@ func cutTerm(terms []byte) (term, rest []byte, err error) {
 	return nil, nil, errTerm
 }
 
-// textOfTerm returns the text of a term, in place where it can; ok is false when it has none.
+// textOfTerm returns the text of a term, without copying if possible. ok is false if the term has
+// no text.
 func textOfTerm(buf, term []byte) (text []byte, ok bool) {
 	switch term[0] {
 	case markNumber:
@@ -105,7 +108,7 @@ func textOfTerm(buf, term []byte) (text []byte, ok bool) {
 	return nil, false
 }
 
-// numberOfTerm returns the number of a term, if it has one.
+// numberOfTerm returns the number in a term, if it is a number term.
 func numberOfTerm(term []byte) (n number, ok bool) {
 	if term[0] != markNumber {
 		return n, false
@@ -114,10 +117,11 @@ func numberOfTerm(term []byte) (n number, ok bool) {
 	return n, err == nil
 }
 
-// isLong says whether a term cannot stand in a key as it is.
+// isLong reports whether a term is too long to be stored whole in a key.
 func isLong(term []byte) bool { return len(term) > termBytesMax }
 
-// appendShort appends what stands for a long term in keys: its first bytes, and a hash of the whole.
+// appendTruncated appends the form of a long term in keys: its first bytes and a hash of the whole
+// term.
 func appendShort(dst, term []byte) []byte {
 	dst = append(dst, term[:termBytesMax]...)
 	hash := xxh3.Hash128(term).Bytes()

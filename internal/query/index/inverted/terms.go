@@ -7,17 +7,17 @@ import (
 	"math/bits"
 )
 
-// Term is a value that rows have in a field, as the index compares it.
+// Term is a value in a field, in the form in which the index compares it.
 type Term struct {
-	Text string // of null NullText
-	Rows int    // that have it
+	Text string // NullText for null
+	Rows int    // number of rows that have the term
 }
 
-// NullText is how lists of terms show null; clients know it.
+// NullText represents null in lists of terms. Clients depend on this value.
 const NullText = "NULL_VALUE"
 
-// Terms yields the terms of a field: null first, the others in the order of their texts, numbers too. With after they begin behind that
-// text. It ends at its first error.
+// Terms yields the terms of a field: null first, and then all others, including numbers, in text
+// order. If after is not empty, it starts after that text. It stops at the first error.
 func (r *Reader) Terms(ctx context.Context, field, after string) iter.Seq2[Term, error] {
 	return func(yield func(Term, error) bool) {
 		s := newSearch(ctx, r, 0)
@@ -56,7 +56,7 @@ func (s *search) listTerms(f *Field, after string, yield func(Term) bool) error 
 	return all.err()
 }
 
-// rowsIn returns how many rows a stored block has.
+// rowsIn returns the number of rows in a stored block.
 func rowsIn(rows []byte) int {
 	switch len(rows) {
 	case 1:

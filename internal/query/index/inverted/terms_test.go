@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// terms lists the texts of a field by a look at each row.
+// terms lists the terms of a field by scanning all rows.
 func (m model) terms(field, after string) []inverted.Term {
 	rows := map[string]int{}
 	nulls := 0
@@ -73,7 +73,7 @@ func wantTerms(t *rapid.T, x *index, m model) {
 	})
 }
 
-// library is an index with a few texts.
+// newSampleIndex returns an index with a few texts.
 func library(t *testing.T) *index {
 	t.Helper()
 	x := newIndex(t)
@@ -114,7 +114,7 @@ func TestReader_Alike(t *testing.T) {
 		})
 	}
 	f("text", "fux", inverted.Likeness{Least: 0.5}, "fox2 fix1")
-	f("text", "FOX", inverted.Likeness{Least: 0.5}, "fix1") // not the word itself
+	f("text", "FOX", inverted.Likeness{Least: 0.5}, "fix1") // the word itself is excluded
 	f("text", "fix", inverted.Likeness{Least: 0.5, Popular: true, Most: 1}, "fox2")
 	f("a", "hero", inverted.Likeness{Least: 0.5}, "heron1 hens1")
 	f("text", "foxe", inverted.Likeness{Spelling: inverted.JaroWinkler, Least: 0.9}, "foxes1 fox2")
@@ -166,7 +166,7 @@ func TestReader_Marks(t *testing.T) {
 	f("The Red fox", inverted.Search{Field: "other", Text: "fox"}, "The Red fox")
 }
 
-// The greatest whole number of 64 bits has no next one to begin at.
+// The largest int64 has no successor at which the scan could start.
 func TestReader_TermsBehindTheGreatestNumber(t *testing.T) {
 	x := newIndex(t)
 	defer x.close(t)

@@ -5,17 +5,19 @@ import (
 	"errors"
 )
 
-// texts goes over all terms of a field that have a text, in the order of their texts, or backwards. What is written alike, as the number 7
-// and the text "7" are, comes together.
+// textIterator merges the sorted runs of a field, to iterate over all terms that have a text in
+// ascending or descending text order. Terms with the same text, such as the number 7 and the string
+// "7", are returned together.
 type texts struct {
-	text   []byte // valid until the next call of next
+	text   []byte // valid until the next call to next
 	blocks []block
 
-	runs []*run // those that stand on a term
+	runs []*run // the runs that are positioned on a term
 	all  []*run
 }
 
-// textsFrom returns the texts that are not below from (all, if it is empty), or all of them backwards.
+// iterateTexts returns an iterator over the texts that are at least from, or over all texts if from
+// is empty or reverse is set.
 func (s *search) textsFrom(f *Field, from []byte, back bool) (*texts, error) {
 	runs, err := s.runs(f, from, back)
 	if err != nil {
@@ -30,7 +32,8 @@ func (s *search) textsFrom(f *Field, from []byte, back bool) (*texts, error) {
 	return t, nil
 }
 
-// next moves to the next text; false at the end, and after an error, which err returns.
+// next advances to the next text. It returns false at the end, or after an error, which err
+// returns.
 func (t *texts) next() bool {
 	if len(t.runs) == 0 {
 		return false
@@ -56,7 +59,8 @@ func (t *texts) next() bool {
 	return t.err() == nil
 }
 
-// count returns how many rows have the text. One may have it as a number and as a text.
+// count returns the number of rows with the current text. A row that has it both as a number and as
+// a string counts once.
 func (t *texts) count(size uint32) int {
 	g, n := newGather(size), 0
 	for i, b := range t.blocks {

@@ -8,43 +8,49 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Counting the rows of a term reads all its blocks, while a page of them needs the first few. So a large index remembers the totals that were asked for, each until its term changes.
+// Counting the rows of a term reads all of its blocks, whereas a page of results needs only the
+// first few. A large index therefore caches requested totals, each until its term changes.
 //
-// Before a transaction commits, the Writer puts its number into the slot of each term that it changes. A total that was counted on one snapshot holds for another one if that number is
-// after neither. Terms that share a slot are only counted more often.
+// Before a transaction commits, the Writer stores the transaction's ID in the slot of each term
+// that it changes. A total that was counted in one snapshot is valid for another if the slot's ID
+// is not newer than either snapshot. Terms that share a slot invalidate each other, which costs
+// only a recount.
 
-// TotalCache is shared by the Writers and Readers of one open environment. Its zero value is ready, and takes no memory while the index is small.
+// TotalCache caches the number of rows per term. It is shared by the Writers and Readers of one
+// open environment. The zero value is ready to use, and takes no memory while the index is small.
 type TotalCache struct {
 	table atomic.Pointer[totalTable]
-	eager bool // for tests: no index is too small
+	eager bool // for tests: cache regardless of the size of the index
 }
 
 type totalTable struct {
-	since storage.TxID // changes up to it were not noted
+	since storage.TxID // changes up to this transaction were not recorded
 	slots [totalSlots]totalSlot
 }
 
 type totalSlot struct {
-	changed atomic.Uint64 // the last transaction that has changed a term of the slot, or is about to
+	changed atomic.Uint64 // the last transaction that changed a term in this slot, or is about to
 	total   atomic.Pointer[total]
 }
 
 type total struct {
-	key  string // as of keyOfTerm
+	key  string // from postingKeyPrefix
 	rows int
-	at   storage.TxID // of the snapshot that it was counted on
+	at   storage.TxID // the snapshot in which the rows were counted
 }
 
-// Cache has w tell c what it changes. tx is what w was made of. From then on all Writers of the environment must do so.
+// UseCache makes w invalidate entries of c. tx is the transaction that w was created from. From
+// then on, every Writer of the environment must use c.
 func (w *Writer) Cache(c *TotalCache, tx storage.Tx) {
 	w.totals = c
 	c.open(tx)
 }
 
-// Cache has r use c. tx is what r was made of.
+// UseCache makes r use c. tx is the transaction that r was created from.
 func (r *Reader) Cache(c *TotalCache, tx *storage.ReadTx) { r.totals, r.at = c.current(), tx.ID() }
 
-// open makes the table if the index has become large enough. No transaction after tx has begun.
+// open allocates the table once the index is large enough. No transaction after tx may have
+// started.
 func (c *TotalCache) open(tx storage.Tx) {
 	if c == nil || c.current() != nil {
 		return
@@ -63,27 +69,27 @@ func (c *TotalCache) current() *totalTable {
 
 func (t *totalTable) slot(key []byte) *totalSlot { return &t.slots[xxh3.Hash(key)%totalSlots] }
 
-// change notes that a transaction changes the rows of a term.
+// invalidate records that a transaction changes the rows of a term.
 func (t *totalTable) change(key []byte, by storage.TxID) {
 	if t != nil {
 		t.slot(key).changed.Store(uint64(by))
 	}
 }
 
-// find returns how many rows a term has in a snapshot, if that is known.
+// get returns the number of rows that a term has in a snapshot, if a valid total is cached.
 func (t *totalTable) find(key []byte, at storage.TxID) (rows int, ok bool) {
 	if t == nil {
 		return 0, false
 	}
 	slot := t.slot(key)
-	known := slot.total.Load() // before changed, which then has all that known has seen
+	known := slot.total.Load() // load it first, so that changed covers every change that it has seen
 	if known == nil || known.key != string(key) || !t.isUnchangedAfter(slot, min(at, known.at)) {
 		return 0, false
 	}
 	return known.rows, true
 }
 
-// keep remembers a total, unless it may be outdated already.
+// put caches a total, unless it may already be outdated.
 func (t *totalTable) keep(key []byte, at storage.TxID, rows int) {
 	if t == nil {
 		return

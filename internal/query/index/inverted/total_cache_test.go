@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Rows in two blocks move between three values, in commits, in parts of a batch, and in transactions that are dropped. Old and new snapshots share the cache, and each has its own totals.
+// Rows in two blocks move between three values, through commits, detached chunks and rolled-back
+// transactions. Old and new snapshots share the cache, and each must see its own totals.
 func TestTotalCache_HoldsForEachSnapshot(t *testing.T) {
 	const documents, values, seed = 8300, 3, 1
 	t.Log("seed", seed)
@@ -92,7 +93,7 @@ func dropFlush(t *testing.T, x *index) {
 	}
 }
 
-// cachedTotal returns how many rows have a value in the field a, and whether the cache knew that.
+// cachedTotal returns the number of rows with a value in field a, and whether the total was cached.
 func cachedTotal(t *testing.T, tx *storage.ReadTx, cache *inverted.TotalCache, value int) (total int, known bool) {
 	t.Helper()
 	r, err := inverted.NewReader(tx)

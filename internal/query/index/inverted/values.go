@@ -1,12 +1,13 @@
 package inverted
 
-// Values are what a row has in one field, as the index compares it: the words of full text, in their order.
+// FieldTerms holds the terms of one field of a row. For a full-text field, these are its words in
+// order.
 type Values struct {
 	Field string
-	Texts []string // null is NullText
+	Texts []string // NullText for null
 }
 
-// Values returns what a row has, by the names of its fields.
+// RowTerms returns the terms of a row, sorted by field name.
 func (r *Reader) Values(row uint64) ([]Values, error) {
 	fields, err := r.Fields()
 	if err != nil {

@@ -7,32 +7,33 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// walk goes over the terms of one field that lie between two, in their order or backwards.
+// termIterator iterates over a range of the terms of one field, in ascending or descending order,
+// like Lucene's TermsEnum.
 type walk struct {
-	term   []byte  // as it stands in keys; valid as long as the transaction
-	blocks []block // of the rows that have it, in any order; valid until the next call of next
+	term   []byte  // in its key form; valid until the transaction ends
+	blocks []block // the term's posting blocks, in any order; valid until the next call to next
 
 	cursor   btree.Cursor
-	from, to []byte // keys: the first that counts, and the first that does not any more
+	from, to []byte // the key range [from, to)
 	back     bool
 	err      error
 }
 
-// block is a stored block; see block.go.
+// postingBlock is a stored block of a posting list; see block.go.
 type block struct {
 	number uint32
 	rows   []byte
 }
 
-// keyOf returns the beginning of the keys that a term has in a field. Given the beginning of a term, it is where the terms that begin so
-// begin.
+// fieldKey returns the key prefix for a term in a field. Given a prefix of a term, it returns the
+// key at which the terms with that prefix start.
 func keyOf(field uint16, term []byte) []byte {
 	key := binary.BigEndian.AppendUint16(make([]byte, 0, fieldBytes+len(term)+blockBytes), field)
 	return append(key, term...)
 }
 
-// behind returns what sorts behind all keys that begin with key. No text has such a byte, and no block such a number; the hash of a long
-// term is shorter.
+// prefixEnd returns a key that sorts after all keys that start with key. No text contains the byte
+// 0xFF, no block number consists of it, and the hash of a long term is shorter than the suffix.
 func behind(key []byte) []byte {
 	return append(bytes.Clone(key), "\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF"...)
 }
@@ -48,7 +49,8 @@ func (r *Reader) walk(from, to []byte, back bool) *walk {
 	return w
 }
 
-// next moves to the next term; false at the end, and after an error, which err tells.
+// next advances to the next term. It returns false at the end, or after an error, which is in
+// w.err.
 func (w *walk) next() bool {
 	w.term, w.blocks = nil, w.blocks[:0]
 	for ; w.cursor.Valid(); w.step() {
@@ -91,12 +93,12 @@ func (w *walk) isInside(key []byte) bool {
 
 func blockNumber(b []byte) uint32 { return uint32(b[0])<<16 | uint32(b[1])<<8 | uint32(b[2]) }
 
-// firstRow returns a row that has the term.
+// firstRow returns some row that has the current term.
 func (w *walk) firstRow() uint32 {
 	return w.blocks[0].number<<blockBits | uint32(lowest(w.blocks[0].rows))
 }
 
-// firstRow returns the first row that an entry of the terms tree leads to.
+// firstRow returns the first row in an entry of the terms tree.
 func firstRow(key, value []byte) uint32 {
 	return blockNumber(key[len(key)-blockBytes:])<<blockBits | uint32(lowest(value))
 }

@@ -8,11 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Where many rows match, they are put in order by a walk over the terms of the field: the first page is there after a few of them. Where few
-// match, most terms lead to none, and a look at each row is cheaper.
+// If many rows match, they are sorted by scanning the terms of the sort field in order, like an
+// index scan in PostgreSQL: the first page is complete after a few terms. If few rows match, most
+// terms have no matching row, and reading the record of each match is cheaper.
 
-// isWorthWalking says whether so many rows are many. A page of the walk takes about 25 x all rows / count steps over terms, of which six
-// cost as much as a look at a row.
+// prefersTermScan reports whether a term scan is the cheaper way to process count matches. One page
+// of the scan reads about 25 × all rows / count terms, and six terms cost as much as one record.
 func (s *search) isWorthWalking(count int) bool {
 	const least = 256
 	if invariant.Enabled { // tests have few rows
@@ -21,12 +22,13 @@ func (s *search) isWorthWalking(count int) bool {
 	return count > least && count > 4*s.Rows()/count
 }
 
-// canWalk says whether there are terms, or ids, in that order.
+// canScan reports whether terms or IDs are stored in this order.
 func (o *orderKey) canWalk() bool {
 	return o.By == ByID || o.field != nil && (o.By == ByValue || o.By == ByText || o.By == ByLong || o.By == ByDouble)
 }
 
-// walked yields the rows of a set by groups of the first order, each in the order that the others tell.
+// sortByScan yields rows in groups with equal values of the first sort key. Each group is sorted by
+// the remaining keys.
 func (s *search) walked(rows set, o ordering) iter.Seq2[uint32, error] {
 	return func(yield func(uint32, error) bool) {
 		w := walker{search: s, rows: rows, order: o, yield: yield}
@@ -36,6 +38,7 @@ func (s *search) walked(rows set, o ordering) iter.Seq2[uint32, error] {
 	}
 }
 
+// orderedScan holds the state of sortByScan.
 type walker struct {
 	*search
 	rows    set
@@ -43,7 +46,7 @@ type walker struct {
 	yield   func(uint32, error) bool
 	stopped bool
 
-	several set // rows that have several values in the field: they count at their first one only
+	several set // matches with several values in the field; each is emitted only at its first value
 	key     []byte
 }
 
@@ -57,7 +60,7 @@ func (w *walker) run() error {
 		return err
 	}
 	w.several = several.and(w.rows)
-	if w.several.count > 0 { // they sort by their first value, which need not be the one that matches
+	if w.several.count > 0 { // such rows sort by their first value, which need not be the matching one
 		first.bounds = nil
 	}
 	steps, complete := w.steps()
@@ -79,7 +82,8 @@ func (w *walker) run() error {
 	return nil
 }
 
-// steps returns the parts of the walk over values. What bounds exclude is left out: they are not complete then, and no row is without a value.
+// steps returns the phases of the scan over values. If the bounds restrict the scan, complete is
+// false, and every match has a value.
 func (w *walker) steps() (steps []func() error, complete bool) {
 	first := &w.order[0]
 	numbersOnly := first.bounds != nil && first.bounds.hasNumbers()
@@ -103,9 +107,10 @@ func (w *walker) giveWithoutValue() error {
 	return w.give(without)
 }
 
-// give yields rows that are equal in the first order.
+// emit yields rows that are equal in the first sort key, sorted by the remaining keys.
 func (w *walker) give(rows set) error {
-	if rows.count == 1 || len(w.order) == 1 { // nothing to put in order: most terms, when a page lies deep
+	// nothing to sort; this is the case for most terms on the way to a deep page
+	if rows.count == 1 || len(w.order) == 1 {
 		for row := range rows.all() {
 			if w.stopped = !w.yield(row, nil); w.stopped {
 				return nil
@@ -124,8 +129,8 @@ func (w *walker) give(rows set) error {
 	return nil
 }
 
-// giveGroup yields those rows of a group that match, and that have no value of another group before theirs. key is what the first order has for
-// the group.
+// emitGroup yields the matching rows in blocks, except those whose first value belongs to another
+// group. key is the group's value of the first sort key.
 func (w *walker) giveGroup(key []byte, blocks []block) error {
 	if err := w.spend(1); err != nil {
 		return err
@@ -138,7 +143,7 @@ func (w *walker) giveGroup(key []byte, blocks []block) error {
 	return w.give(rows.without(late))
 }
 
-// common returns the rows in blocks that match.
+// matchingRows returns the rows in blocks that match the query.
 func (w *walker) common(blocks []block) set {
 	g := newGather(w.size)
 	for _, b := range blocks {
@@ -147,7 +152,7 @@ func (w *walker) common(blocks []block) set {
 	return g.set()
 }
 
-// filter returns those of rows that sort by a key which fits.
+// filterByKey returns the subset of rows whose first sort key satisfies accept.
 func (w *walker) filter(rows set, fits func(key []byte) bool) (set, error) {
 	var some []uint32
 	for row := range rows.all() {
@@ -165,7 +170,8 @@ func (w *walker) filter(rows set, fits func(key []byte) bool) (set, error) {
 	return listSet(some), nil
 }
 
-// withoutValue returns the rows that have nothing to sort by: no value, or of other kinds only.
+// withoutValue returns the matches that have nothing to sort by: no value at all, or only values of
+// other kinds.
 func (w *walker) withoutValue() (set, error) {
 	f := w.order[0].field
 	present, err := w.marked(markPresent, f.number)
@@ -215,7 +221,7 @@ func (w *walker) walkTexts() error {
 	return texts.err()
 }
 
-// walkPlainTexts leaves out numbers.
+// scanStrings is like scanTexts, but skips numbers.
 func (w *walker) walkPlainTexts() error {
 	first := &w.order[0]
 	from, to := w.keys(markText)
@@ -230,7 +236,7 @@ func (w *walker) walkPlainTexts() error {
 	return texts.walk.err
 }
 
-// keys returns where the terms of one kind begin and end that rows can have.
+// keyRange returns the range of keys in which matches can have terms with the given marker.
 func (w *walker) keys(mark byte) (from, to []byte) {
 	first := &w.order[0]
 	if first.bounds != nil && first.bounds.hasNumbers() == (mark == markNumber) {
@@ -244,7 +250,7 @@ func (w *walker) walkNumbers() error {
 	from, to := w.keys(markNumber)
 	numbers := w.walk(from, to, first.Descending)
 	var key, last []byte
-	var blocks []block // of numbers that are equal as the order has them
+	var blocks []block // blocks of consecutive numbers with the same sort key
 	for !w.stopped && numbers.next() {
 		var err error
 		if key, _, err = first.appendTermKey(key[:0], numbers.term); err != nil {
@@ -270,7 +276,7 @@ func (w *walker) walkIDs() error {
 	if w.order[0].Descending {
 		first, next = ids.Last, ids.Prev
 	}
-	var rows []uint32 // of one document, or of the parts of one
+	var rows []uint32 // the rows of one document, or of all its extension items
 	var document []byte
 	for ok := first(); ok && !w.stopped; ok = next() {
 		err := w.spend(1)
@@ -291,7 +297,7 @@ func (w *walker) walkIDs() error {
 	return w.giveRows(rows)
 }
 
-// giveRows yields those of some rows that match.
+// emitMatching yields those of the given rows that match the query.
 func (w *walker) giveRows(rows []uint32) error {
 	g := newGather(w.size)
 	for _, row := range rows {

@@ -8,15 +8,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// windowRows is how many rows are looked at together to find their scores: those whose numbers stand in one block.
+// windowRows is the number of rows that are scored together. It equals the number of rows in a
+// block of counts.
 const windowRows = 1 << countBlockBits
 
-// window has a bit for each row of a window.
+// window has one bit for each row of a window.
 type window [windowRows / 64]uint64
 
 func (w *window) has(low uint32) bool { return w[low/64]&(1<<(low%64)) != 0 }
 
-// both returns the rows that are in v, too.
+// and returns the rows that are in both w and v.
 func (w *window) both(v *window) (common window) {
 	for i := range w {
 		common[i] = w[i] & v[i]
@@ -24,7 +25,7 @@ func (w *window) both(v *window) (common window) {
 	return common
 }
 
-// all yields the rows, counted from the first one of the window.
+// all yields the rows as offsets from the start of the window.
 func (w *window) all() iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
 		for i, word := range w {
@@ -37,13 +38,13 @@ func (w *window) all() iter.Seq[uint32] {
 	}
 }
 
-// windowed is a set that is looked at window by window.
+// windowedSet reads a rowSet one window at a time.
 type windowed struct {
 	set
-	at int // in the list: all before it lie before the window that was asked for last
+	at int // index in list; all earlier rows precede the last requested window
 }
 
-// of returns the rows of a window. Going upwards costs least.
+// window returns the rows in window n. Ascending access is the cheapest.
 func (w *windowed) of(n uint32) (rows window) {
 	if w.bits != nil {
 		copy(rows[:], w.bits[min(int(n)*len(rows), len(w.bits)):])
@@ -57,7 +58,7 @@ func (w *windowed) of(n uint32) (rows window) {
 	return rows
 }
 
-// next returns the first window from n on that may have rows; false if none has.
+// next returns the first window from n on that may have rows, or false if there is none.
 func (w *windowed) next(n uint32) (uint32, bool) {
 	if w.bits != nil {
 		return n, int(n)*windowRows < 64*len(w.bits)
@@ -69,7 +70,7 @@ func (w *windowed) next(n uint32) (uint32, bool) {
 	return w.list[w.at] / windowRows, true
 }
 
-// seek moves to the first row of the list in a window, or behind it.
+// seek moves to the first row in list that is in or after window n.
 func (w *windowed) seek(n uint32) {
 	first := n * windowRows
 	if w.at > 0 && w.list[w.at-1] >= first {
@@ -78,30 +79,30 @@ func (w *windowed) seek(n uint32) {
 	w.at += gallop(w.list[w.at:], first)
 }
 
-// numbers reads the numbers that rows have at a term, window by window.
+// countReader reads the counts that are stored under a term, one window at a time.
 type numbers struct {
-	of [windowRows]uint16 // of the rows that were asked for; 0: it has none
+	of [windowRows]uint16 // valid for the requested rows; 0 if a row has no count
 
-	key    []byte // of the term, and the block that was asked for last; nil: no row has a number
-	window uint32 // that was asked for last
-	rows   window // of it
+	key    []byte // key of the last requested block; nil if no row has a count
+	window uint32 // the last requested window
+	rows   window // the requested rows in that window
 	loaded bool
-	cursor btree.Cursor // at its block, or the first entry behind that
+	cursor btree.Cursor // positioned on that window's block, or on the next entry
 }
 
-// numbersAt returns the numbers of a term.
+// newCountReader returns a reader for the counts of a term.
 func (s *search) numbersAt(field uint16, term []byte) *numbers {
 	return &numbers{key: appendBlockNumber(keyOfTerm(field, term), countsFlag), cursor: s.terms.Cursor()}
 }
 
-// load reads the numbers of some rows of a window. Going upwards costs least.
+// load reads the counts of the given rows of a window. Ascending access is the cheapest.
 func (n *numbers) load(number uint32, rows *window) error {
 	if n.key == nil || n.loaded && n.window == number && n.rows == *rows {
 		return nil
 	}
 	stored, err := n.find(number)
 	n.window, n.rows, n.loaded = number, *rows, err == nil
-	const searchCost = 8 // finding one number takes as long as reading so many
+	const searchCost = 8 // searching for one count costs as much as decoding this many
 	if countBits(rows[:])*searchCost < len(stored)/countBytes {
 		for low := range rows.all() {
 			n.of[low] = numberIn(stored, low)
@@ -116,7 +117,9 @@ func (n *numbers) load(number uint32, rows *window) error {
 	return err
 }
 
-// numberIn finds the number of a row in a stored block; 0 if it has none. When all rows have one it stands at the place of the row, and when few lack one near there.
+// countIn returns the count of a row in a stored block, or 0 if it has none. If all rows have a
+// count, its index equals the row's offset; each missing count can move it down by one, which
+// bounds the binary search.
 func numberIn(stored []byte, low uint32) uint16 {
 	count := len(stored) / countBytes
 	from, to := max(0, int(low)-(windowRows-count)), min(int(low), count-1)
@@ -134,7 +137,8 @@ func numberIn(stored []byte, low uint32) uint16 {
 	return uint16(stored[from*countBytes+1])>>1 | uint16(stored[from*countBytes+2])<<7
 }
 
-// find returns the stored numbers of a window. Most often they are those that stand behind the last ones.
+// findBlock returns the stored counts of a window. They are usually in the entry after the previous
+// one, which needs no seek.
 func (n *numbers) find(window uint32) ([]byte, error) {
 	c, upwards := &n.cursor, n.loaded && n.window < window
 	n.key = appendBlockNumber(n.key[:len(n.key)-blockBytes], window|countsFlag)

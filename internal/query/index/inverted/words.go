@@ -8,15 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// words is what a field of full text has of a value: a term for each word, in their order, and where they stand. Their terms are those of plain
-// texts, so that ranges, patterns and orderings see single words. null is a term of its own.
+// analyzedField is the analyzed form of a full-text field: one term per word, in order, and their
+// positions. The terms are encoded like plain strings, so ranges, patterns and orderings see
+// individual words. Null is a term of its own.
 type words struct {
 	terms []byte
-	// places has a number for each term: twice as many words as it stands behind the one before, and one more for the first of a text.
+	// positions has one uvarint per term: the position increment times two, plus one for the first
+	// term of a value.
 	places []byte
 }
 
-// read takes the words of all values of a field; of an array, those of its items.
+// analyze analyzes all values of a field, flattening arrays.
 func (w *words) read(a *text.Analyzer, f *entry.Field) {
 	w.terms, w.places = w.terms[:0], w.places[:0]
 	w.add(a, f.Value)
@@ -59,14 +61,15 @@ func (w *words) addText(a *text.Analyzer, s []byte) {
 	}
 }
 
-// place is where a word stands that is looked for.
+// termPosition is an occurrence of a query term in a field.
 type place struct {
-	text     int // which text of the field, from 1
-	position int // in the text
-	wanted   int // which of the words it is
+	text     int // which value of the field, counting from 1
+	position int // position in that value
+	wanted   int // index of the query term
 }
 
-// placesOf returns where a cell has wanted words, in the order of the texts.
+// positionsOf appends the occurrences in c of the terms for which indexOf returns a non-negative
+// index, in document order.
 func placesOf(dst []place, c *cell, wanted func(term []byte) int) ([]place, error) {
 	at := place{}
 	places := c.places

@@ -9,19 +9,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Writer gathers the rows of documents, and brings the trees of an index to what it gathered: Put and Delete, then Flush.
+// Writer buffers the rows of documents and applies them to the trees of an index. Call Put and
+// Delete, and then Flush.
 //
-// It lives as long as its index is open, and keeps its memory from batch to batch. It remembers which fields the trees know: when the
-// transaction of a Flush does not commit, make a new Writer. It serves one goroutine at a time.
+// A Writer lives as long as its index is open, and reuses its memory from batch to batch. It
+// remembers which fields are stored in the trees, so the caller must create a new Writer if the
+// transaction of a Flush does not commit. It is not safe for concurrent use.
 type Writer struct {
 	declared map[string]entry.Options
 	fields   map[string]*Field
-	byNumber []*Field // the first is nil: number 0 stands for no field
-	known    int      // of byNumber, how many the trees have
-	changed  []*Field // that the trees are to have anew
+	byNumber []*Field // the first is nil, because number 0 is metaField
+	known    int      // how many of byNumber are stored in the trees
+	changed  []*Field // stored fields that must be rewritten
 
-	arena   []byte    // ids, then records
-	docs    []pending // in the order of the calls
+	arena   []byte    // holds the IDs and records
+	docs    []pending // in call order
 	records []span
 
 	totals *TotalCache // may be nil
@@ -31,18 +33,18 @@ type Writer struct {
 	flush  flush
 }
 
-// span is a piece of the arena.
+// span is a range of the arena.
 type span struct{ off, bytes uint32 }
 
-// pending is a document whose rows are to be replaced.
+// pendingDoc is a buffered document whose rows will be replaced.
 type pending struct {
 	id    span
-	first uint32 // of its records
-	count uint32 // 0: the document has no rows any more
+	first uint32 // index of its first record
+	count uint32 // number of records; 0 deletes the document
 }
 
-// NewWriter returns a Writer for the index that tx sees. Options has those of fields whose values come without; fields that are not in
-// it have the zero Options.
+// NewWriter returns a Writer for the index in tx. options applies to the fields whose entries carry
+// no options; a field that is not in the map gets the zero Options.
 func NewWriter(tx storage.Tx, options map[string]entry.Options) (*Writer, error) {
 	w := &Writer{declared: options, fields: map[string]*Field{}, byNumber: []*Field{nil}}
 	all, err := fieldsOf(tx)
@@ -60,14 +62,16 @@ func NewWriter(tx storage.Tx, options map[string]entry.Options) (*Writer, error)
 	return w, nil
 }
 
-// Bytes is how much memory the gathered rows take. Half of what is written is a good measure for when to flush.
+// Bytes returns the memory used by the buffered rows. It is about half of what Flush will write,
+// and a good measure for deciding when to flush.
 func (w *Writer) Bytes() int { return len(w.arena) }
 
-// Documents is how many documents were gathered.
+// DocumentCount returns the number of buffered documents.
 func (w *Writer) Documents() int { return len(w.docs) }
 
-// Cut moves what was gathered to another Writer, which can be flushed while this one gathers more: in the transaction of this one's next Flush, and before that. part is
-// what the last Cut returned, now flushed, or nil.
+// Detach moves the buffered documents to another Writer, which can be flushed while w buffers more.
+// It must be flushed in the same transaction as w's next Flush, and before it. chunk is the flushed
+// result of the previous Detach, to be reused, or nil.
 func (w *Writer) Cut(part *Writer) *Writer {
 	if part == nil {
 		part = &Writer{}
@@ -76,17 +80,19 @@ func (w *Writer) Cut(part *Writer) *Writer {
 	part.docs, w.docs = w.docs, part.docs
 	part.records, w.records = w.records, part.records
 	part.totals = w.totals
-	part.byNumber, part.known = slices.Clip(w.byNumber), len(w.byNumber) // fields are saved by w, which may still change them
+	// w saves the fields, since it may still change them
+	part.byNumber, part.known = slices.Clip(w.byNumber), len(w.byNumber)
 	return part
 }
 
-// Delete has all rows of a document removed.
+// Delete buffers the removal of all rows of a document.
 func (w *Writer) Delete(id string) error { return w.Put(id, nil) }
 
-// Put has all rows of a document replaced by entries, of which it keeps nothing. Of several calls for one document the last one
-// counts.
+// Put buffers the replacement of all rows of a document with entries. It does not retain entries.
+// If a document is put several times, the last call wins.
 //
-// A *RowError says that the document cannot be indexed; then nothing of it was gathered, and it has the rows that it had.
+// A *RowError means that the document cannot be indexed. Nothing is then buffered, and the document
+// keeps its rows.
 func (w *Writer) Put(id string, entries []entry.Entry) error {
 	arena, records := len(w.arena), len(w.records)
 	if err := w.gather(id, entries); err != nil {
@@ -137,7 +143,7 @@ func (w *Writer) appendRecord(lower span, id string, e *entry.Entry) error {
 	return nil
 }
 
-// field returns the field that a value belongs to, a new one if there is none of its name.
+// field returns the Field for v, creating it if there is none with that name.
 func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 	f, ok := w.fields[v.Name]
 	if ok && (v.Options == nil && !v.Spatial || f.takes(v)) {

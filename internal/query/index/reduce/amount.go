@@ -8,29 +8,32 @@ import (
 	"strconv"
 )
 
-// amount is a decimal number, exactly: digits × 10^exponent. So sums do not depend on the order of their parts, a part that was added can be taken away again,
-// and 0.1 and 0.2 make 0.3. The zero value is 0. The same number may have several forms.
+// decimal is an exact decimal number, digits × 10^exponent. Exact arithmetic means that a sum does
+// not depend on the order of its terms, that a term can be subtracted again without error, and that
+// 0.1 + 0.2 is 0.3. The zero value is 0. One number may have several representations.
 type amount struct {
 	digits   int64
 	exponent int32
-	wide     *big.Int // in place of digits, where they do not fit; never changed
+	wide     *big.Int // replaces digits if they overflow an int64; immutable
 }
 
 const (
-	// digitsMax is how many digits a number may have to be taken as written; others count as the float64 nearest to them.
+	// digitsMax is the most digits with which a number is taken exactly. A longer number is rounded
+	// to the nearest float64.
 	digitsMax = 40
-	// exponentMax is more than any exponent can be, and than the bytes of any digits, as numbers beyond float64 are not taken.
+	// exponentMax exceeds any valid exponent, and the byte length of any valid digits, because
+	// numbers outside the range of float64 are rejected.
 	exponentMax = 1000
-	// numberBytes is a good size for the text of an amount.
+	// numberBytes is a buffer size that fits the text of most decimals.
 	numberBytes = 48
 )
 
-// powers are those of ten that an int64 holds.
+// powersOfTen holds the powers of ten that fit in an int64.
 var powers = [...]int64{
 	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
 }
 
-// parseAmount reads a number of JSON.
+// parseDecimal parses a JSON number.
 func parseAmount(text []byte) amount {
 	var a amount
 	i, digits, point := 0, 0, 0
@@ -48,7 +51,7 @@ func parseAmount(text []byte) amount {
 			}
 			a.digits = 10*a.digits + int64(c-'0')
 			a.exponent -= int32(point)
-		default: // the exponent; jsondoc takes none whose number is out of the range of float64, but those of 0 and of tiny numbers
+		default: // the exponent; jsondoc allows an extreme one only for zero and for tiny numbers
 			e, err := strconv.Atoi(string(text[i+1:]))
 			if a.digits == 0 || err != nil || e < -400 || e > 400 {
 				return parseWide(text)
@@ -63,9 +66,9 @@ func parseAmount(text []byte) amount {
 	return a
 }
 
-// parseWide is parseAmount for numbers with many digits, or whose exponents are beyond what matters.
+// parseWide is the slow path of parseDecimal, for numbers with many digits or an extreme exponent.
 func parseWide(text []byte) amount {
-	f, _ := strconv.ParseFloat(string(text), 64) // what is out of its range has become the end of it
+	f, _ := strconv.ParseFloat(string(text), 64) // an out-of-range number saturates
 	if f == 0 {
 		return amount{}
 	}
@@ -90,11 +93,12 @@ func parseWide(text []byte) amount {
 	return narrow(wide, int32(exponent))
 }
 
-// narrow returns digits × 10^exponent, without wide if that can be.
+// decimalFromBig returns digits × 10^exponent, using the int64 form if possible.
 func narrow(digits *big.Int, exponent int32) amount {
 	ten, rest := big.NewInt(10), new(big.Int)
 	for !digits.IsInt64() {
-		if digits.BitLen()-4*int(digits.TrailingZeroBits()) > 64 { // each zero at the end is a factor of 2, and less than 4 bits
+		// each trailing decimal zero needs a factor of 2 and saves less than 4 bits
+		if digits.BitLen()-4*int(digits.TrailingZeroBits()) > 64 {
 			return amount{exponent: exponent, wide: digits}
 		}
 		shorter, _ := new(big.Int).QuoRem(digits, ten, rest)
@@ -167,8 +171,9 @@ func (a amount) big() *big.Int {
 	return big.NewInt(a.digits)
 }
 
-// appendText appends a as a number of JSON, the same for all its forms. Sums beyond the range of float64 stay at the end of it, as JSON readers take no more; what needs
-// more than digitsMax digits is rounded to the nearest float64.
+// appendText appends a as a JSON number. The text is the same for all representations of a. A sum
+// outside the range of float64 is clamped to it, because JSON parsers accept no more, and a number
+// with more than digitsMax digits is rounded to the nearest float64.
 func (a amount) appendText(dst []byte) []byte {
 	var buf [numberBytes]byte
 	var digits []byte
@@ -190,7 +195,7 @@ func (a amount) appendText(dst []byte) []byte {
 	return appendDecimal(dst, digits, exponent)
 }
 
-// appendRounded appends the float64 nearest to digits × 10^exponent, in the form of appendDecimal.
+// appendRounded appends the float64 nearest to digits × 10^exponent, in the format of appendDigits.
 func appendRounded(dst, digits []byte, exponent int) []byte {
 	f, _ := strconv.ParseFloat(string(digits)+"e"+strconv.Itoa(exponent), 64)
 	text := strconv.AppendFloat(nil, min(f, math.MaxFloat64), 'e', -1, 64)
@@ -198,9 +203,10 @@ func appendRounded(dst, digits []byte, exponent int) []byte {
 	return appendDecimal(dst, strconv.AppendInt(nil, a.digits, 10), int(a.exponent))
 }
 
-// appendDecimal appends digits × 10^exponent as JavaScript writes numbers: plainly where that is short.
+// appendDigits appends digits × 10^exponent in the style of JavaScript, without an exponent if that
+// is short enough.
 func appendDecimal(dst, digits []byte, exponent int) []byte {
-	point := len(digits) + exponent // where it stands, seen from the first digit
+	point := len(digits) + exponent // position of the decimal point, relative to the first digit
 	switch {
 	case digits[0] == '0':
 		return append(dst, '0')
@@ -227,8 +233,10 @@ func appendDecimal(dst, digits []byte, exponent int) []byte {
 	return strconv.AppendInt(append(dst, 'e'), int64(point-1), 10)
 }
 
-// appendAmount appends a for decodeAmount: twice the exponent, and one more if wide; then the digits as a varint, or their number of bytes, twice and one
-// more if negative, and the bytes of their magnitude, big-endian.
+// appendEncodedDecimal appends the stored form of a, which decoder.decimal reads. It starts with a
+// varint of twice the exponent, plus one for a wide number. A narrow number continues with its
+// digits as a varint. A wide number continues with a uvarint of twice its byte length, plus one if
+// it is negative, and then its big-endian magnitude.
 func appendAmount(dst []byte, a amount) []byte {
 	if a.wide == nil {
 		return binary.AppendVarint(binary.AppendVarint(dst, 2*int64(a.exponent)), a.digits)
@@ -245,7 +253,7 @@ func appendAmount(dst []byte, a amount) []byte {
 func (d *decoder) amount() amount {
 	head := d.int()
 	if head>>1 < -exponentMax || head>>1 > exponentMax {
-		d.fail() // adding to it could take forever
+		d.fail() // arithmetic on such a number could take forever
 		return amount{}
 	}
 	a := amount{exponent: int32(head >> 1)}

@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// orders are 1,024 documents of companies.
+// orders returns 1,024 orders that are spread over the given number of companies.
 func orders(b *testing.B, companies int) []jsondoc.Value {
 	b.Helper()
 	random := rand.New(rand.NewPCG(1, 1))
@@ -37,7 +37,8 @@ func rowsOf(doc jsondoc.Value, one jsondoc.Value) []entry.Entry {
 	return []entry.Entry{{Fields: []entry.Field{{Name: "K", Value: company}, {Name: "Count", Value: one}, {Name: "Sum", Value: weight}, {Name: "Max", Value: weight}}}}
 }
 
-// cpuTime is what the process has used: the clock says little on a machine with other work.
+// cpuTime returns the CPU time that the process has used. The wall clock is unreliable on a busy
+// machine.
 func cpuTime() time.Duration {
 	var u syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
@@ -51,7 +52,7 @@ func flush(b *testing.B, e *storagetest.Env, w flusher) {
 	}))
 }
 
-// BenchmarkTotals_Build: new documents, in batches.
+// BenchmarkTotals_Build measures adding new documents in batches.
 func BenchmarkTotals_Build(b *testing.B) {
 	for _, batch := range []int{1, 50, 5000} {
 		b.Run(fmt.Sprintf("batch=%d", batch), func(b *testing.B) {
@@ -70,7 +71,7 @@ func BenchmarkTotals_Build(b *testing.B) {
 	}
 }
 
-// BenchmarkRows_Build is the same with rows and a function.
+// BenchmarkRows_Build is like BenchmarkTotals_Build, with stored rows and a reduce function.
 func BenchmarkRows_Build(b *testing.B) {
 	e, w, docs, one := storagetest.NewEnv(b), reduce.NewRows(&sums{}), orders(b, 800), parse(b, "1")
 	b.ReportAllocs()
@@ -84,7 +85,7 @@ func BenchmarkRows_Build(b *testing.B) {
 	b.ReportMetric(float64(cpuTime()-start)/float64(n), "cpu-ns/op")
 }
 
-// BenchmarkRows_Update changes one document of a group, in a transaction of its own.
+// BenchmarkRows_Update measures changing one document of a group in its own transaction.
 func BenchmarkRows_Update(b *testing.B) {
 	for _, size := range []int{10, 10_000, 1_000_000} {
 		b.Run(fmt.Sprintf("group=%d", size), func(b *testing.B) {

@@ -6,18 +6,20 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Group names a group for as long as it has rows. Later ones have higher numbers.
+// GroupID identifies a group for as long as it has rows. Groups that are created later have higher
+// IDs.
 type Group uint64
 
-// String returns the name under which an index keeps the result: the number in decimal, behind a letter that says how many digits it has. So names
-// have the order of the numbers, and results that are found one after the other lie beside each other.
+// String returns the name under which an index stores the group's result: a letter that encodes the
+// number of digits, followed by the ID in decimal. Names therefore sort like IDs, so results that
+// are found consecutively are also stored next to each other.
 func (g Group) String() string {
 	text := strconv.AppendUint([]byte{'a'}, uint64(g), 10)
 	text[0] += byte(len(text) - 2)
 	return string(text)
 }
 
-// ParseGroup reads what String returned.
+// ParseGroupID parses the output of GroupID.String.
 func ParseGroup(s string) (Group, bool) {
 	if len(s) < 2 || int(s[0]) != 'a'+len(s)-2 {
 		return 0, false
@@ -26,10 +28,10 @@ func ParseGroup(s string) (Group, bool) {
 	return Group(n), err == nil && n != 0
 }
 
-// Change says what has become of a group.
+// Change reports the new result of a group.
 type Change struct {
 	Group Group
-	Key   []byte      // the same for the same group in every index of its definition; valid as long as Row
-	Row   jsondoc.Doc // the new result; nil when there is none any more
-	Err   error       // why there is none, though the group has rows: the function failed. It is tried again when the group changes
+	Key   []byte      // the same for this group in every index with the same definition; valid as long as Row
+	Row   jsondoc.Doc // the new result; nil if there is none
+	Err   error       // set if the group has rows but the function failed; retried when the group next changes
 }

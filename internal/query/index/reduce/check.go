@@ -6,8 +6,9 @@ import (
 	"iter"
 )
 
-// Check reads everything, and yields what is not as a Writer leaves it: each row that a document gave is in its group once, totals are those of the documents,
-// nodes are in order and none is lost. Whether results are right only the function can tell.
+// Check reads all data and yields every inconsistency. It verifies that each row of a document is
+// in its group exactly once, that totals match the documents, and that all nodes are in order and
+// reachable. It does not verify the results themselves, which would require the reduce function.
 func (v View) Check() iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{view: v, yield: yield, given: map[Group]*given{}}
@@ -17,7 +18,7 @@ func (v View) Check() iter.Seq[error] {
 			c.report(documentsTree, group, "documents have rows of a group that is not there")
 		}
 		if c.entries > 0 || v.groups.Entries() > 0 {
-			c.entries++ // the last numbers
+			c.entries++ // the entry for the ID counters
 		}
 		if c.entries != v.groups.Entries() {
 			c.report(groupsTree, 0, fmt.Sprintf("%d entries, of which groups have %d", v.groups.Entries(), c.entries))
@@ -25,19 +26,19 @@ func (v View) Check() iter.Seq[error] {
 	}
 }
 
-// checker is one run of Check.
+// checker holds the state of one Check.
 type checker struct {
 	view    View
 	yield   func(error) bool
 	stopped bool
-	given   map[Group]*given // by documents, to groups that were not looked at yet
-	entries uint64           // of groupsTree, that were reached
+	given   map[Group]*given // from documentsTree, for the groups that are not checked yet
+	entries uint64           // entries of groupsTree that were reached
 }
 
-// given is what documents gave to a group.
+// contributions sums up what the documents have contributed to one group.
 type given struct {
 	rows   int
-	digest uint64 // of the numbers of the documents
+	digest uint64 // order-independent hash of the document numbers
 	totals []amount
 	count  int64
 }
@@ -52,7 +53,8 @@ func (c *checker) fail(err error) {
 	}
 }
 
-// mix makes sums of document numbers tell which ones they were (the finalizer of SplitMix64).
+// mix is the finalizer of SplitMix64. A sum of mixed document numbers identifies the set of
+// documents.
 func mix(x uint64) uint64 {
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
@@ -152,7 +154,8 @@ func (c *checker) compareRows(r numbered, want *given) {
 	}
 }
 
-// readNode adds the rows below a node to found, and returns the highest document number there. last is the one before the node.
+// readNode adds the rows under a node to found, and returns the highest document number in it. last
+// is the highest number before the node.
 func (c *checker) readNode(group Group, level uint8, src []byte, found *given, last uint64) uint64 {
 	items, err := decodeItems(level, src)
 	if c.fail(err); err != nil || c.stopped {

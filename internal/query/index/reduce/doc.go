@@ -1,12 +1,20 @@
-// Package reduce keeps what the documents of each group make together, so that a change costs a few steps however large its group is.
+// Package reduce maintains the results of a map-reduce index incrementally, so that a change costs
+// only a few steps however large its group is.
 //
-// A map has made rows of documents; rows with one key are a group, and a function makes one row of them, the result. RowWriter (row_writer.go) keeps
-// the rows of a group as a tree whose nodes have a result each (tree.go), for functions that can only be given rows. TotalsWriter (totals_writer.go)
-// counts and adds, which can be undone: it keeps no rows, only what each document gave. Both gather a batch, and Writer.Flush (writer.go) brings
-// it into the trees of one write transaction, in the order of their keys, and tells which results are new and which groups are gone. View (view.go) reads, and Guide (way.go) tells
-// how a result comes from rows.
+// A map turns documents into map results, which this package calls rows. Rows with the same key
+// form a group, and a reduce function combines them into one result. There are two writers:
+//   - RowWriter (row_writer.go) supports any reduce function. It stores the rows of each group in a
+//     tree whose nodes each cache a partial result (tree.go).
+//   - TotalsWriter (totals_writer.go) computes counts and sums. These can be undone by subtraction,
+//     so it stores no rows, only the contribution of each document.
 //
-// docs/adr/0035-map-reduce.md says why it is so; format.go and docs/format/reduce.md, how it lies on disk.
+// Both buffer a batch. Writer.Flush (writer.go) applies the batch to the trees of one write
+// transaction in key order, and reports the changed and deleted results. View (view.go) reads
+// results, and Inspector (tree_path.go) shows how a result derives from its rows.
 //
-// It knows nothing of documents, definitions, or the index that finds the results. It takes no locks and starts no goroutine.
+// docs/adr/0035-map-reduce.md explains the design. format.go and docs/format/reduce.md describe the
+// storage format.
+//
+// The package knows nothing about stored documents, index definitions or the inverted index that
+// searches the results. It takes no locks and starts no goroutines.
 package reduce

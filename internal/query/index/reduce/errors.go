@@ -6,14 +6,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CorruptError reports what this package cannot have written. The index must be built anew.
+// CorruptError reports stored data that is not in the format of this package. The index must be
+// rebuilt.
 type CorruptError struct {
 	Tree  string
-	Group Group // 0 when none is meant
+	Group Group // 0 if the error concerns no particular group
 	Why   string
 }
 
-// Kind implements the fault package's contract.
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {

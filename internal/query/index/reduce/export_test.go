@@ -2,7 +2,8 @@ package reduce
 
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
-// Canonical returns a number of JSON as totals write it, from its stored form.
+// Canonical round-trips a JSON number through its stored form, and returns it as a sum would be
+// written.
 func Canonical(number []byte) string {
 	d := decoder{src: appendAmount(nil, parseAmount(number))}
 	a := d.amount()
@@ -18,13 +19,13 @@ func Added(a, b, c []byte) string {
 	return string(parseAmount(a).plus(x).plus(parseAmount(b)).plus(x.negative()).appendText(nil))
 }
 
-// KeyOf returns the key that v is.
+// KeyOf returns the group key for v.
 func KeyOf(v jsondoc.Value) []byte { return AppendKey(nil, v) }
 
 // KeyText returns the JSON text of a key.
 func KeyText(key []byte) (text, rest []byte, err error) { return appendKeyText(nil, key) }
 
-// DecodeAll reads b as everything that is stored.
+// DecodeAll runs every decoder on b.
 func DecodeAll(b []byte) {
 	_, _ = decodeRecord(b)
 	_, _ = decodeItems(0, b)

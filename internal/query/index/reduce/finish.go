@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// finishGroups brings every group of the batch up to date, in the order of their numbers, and tells what has changed.
+// finishGroups updates every group of the batch in ID order, and calls changed for each one whose
+// result has changed.
 func (w *Writer) finishGroups(ctx context.Context, changed func(Change) error) error {
 	order := make([]int, 0, len(w.groups.all))
 	for i, g := range w.groups.all {
@@ -31,7 +32,8 @@ func (w *Writer) finishGroups(ctx context.Context, changed func(Change) error) e
 	return nil
 }
 
-// finishGroup returns what has become of a group, and whether that is news.
+// finishGroup updates one group. It returns the group's new state and reports whether the caller
+// must be notified of it.
 func (w *Writer) finishGroup(ctx context.Context, i int) (c Change, news bool, err error) {
 	g := &w.groups.all[i]
 	key := appendGroup(w.scratch.key[:0], g.number)
@@ -40,7 +42,7 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (c Change, news bool, e
 	if err != nil {
 		return c, false, err
 	}
-	stored = append(w.scratch.groups[:0], stored...) // the keeper may change the tree
+	stored = append(w.scratch.groups[:0], stored...) // copy the value: the aggregator may modify the tree
 	w.scratch.groups = stored
 	r := record{key: g.key}
 	if found {
@@ -68,7 +70,7 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (c Change, news bool, e
 	return c, failed != nil || !bytes.Equal(before, r.result), err
 }
 
-// forget removes a group that has no rows any more.
+// deleteGroup deletes a group that has no rows left.
 func (w *Writer) forget(number, key []byte) error {
 	if _, err := w.store.groups.Delete(number); err != nil {
 		return err

@@ -6,32 +6,38 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// How groups lie on disk; docs/format/reduce.md says the same. Numbers without a stated length are unsigned varints; "bytes" have their length in front.
+// The storage format, which docs/format/reduce.md also describes. Numbers without a stated size are
+// uvarints, and "bytes" are prefixed with their length.
 //
-// Tree reduce-documents: the id of a document leads to
+// The tree reduce-documents maps a document ID to:
 //
-//	number of the document, from 1; 0 where only totals are kept
-//	for each group that it gives a row to, by their numbers:
-//	  number of the group
-//	  bytes: what it gave to the totals of the group; empty where rows are kept
+//	document number, starting at 1; 0 if only totals are stored
+//	for each group that the document contributes to, in ID order:
+//	  group ID
+//	  bytes: the contribution to the group's totals; empty if rows are stored
 //
-// Tree reduce-keys: the key of a group, or its beginning and hash (key.go), leads to the number of the group in 8 bytes, big-endian.
+// The tree reduce-keys maps the key of a group, or its prefix and hash (key.go), to the group ID in
+// 8 bytes, big-endian.
 //
-// Tree reduce-groups: the number of a group in 8 bytes, big-endian, leads to
+// The tree reduce-groups maps a group ID in 8 bytes, big-endian, to:
 //
 //	bytes: the key
-//	bytes: the result, a document; empty when the function failed
-//	the totals (totals.go), or the root of the tree of rows: its level in one byte, and its items
+//	bytes: the result as a document; empty if the function failed
+//	the totals (totals.go), or the root of the row tree: its level in one byte, then its items
 //
-// Behind the number of the group, the number of a node in 8 bytes, big-endian, leads to the items of another node of that tree. Level 0 has rows,
-// others the results of the nodes below. An item is:
+// A group ID followed by a node ID in 8 bytes, big-endian, maps to the items of another node of
+// that group's tree. The items at level 0 are rows, and those at higher levels are the results of
+// child nodes. An item consists of:
 //
-//	number of the document; of a node, one that is not above the documents in it, and above those of the node before
-//	number of the node; not at level 0
-//	bytes: the row or result, a document; several rows of a document (several.go): the byte 1, then each in bytes of its own, their result first; empty when
-//	  the function failed
+//	document number; for a child node, a number that is at most those of its
+//	  documents and greater than those of the previous child
+//	node ID; omitted at level 0
+//	bytes: the row or result as a document; empty if the function failed.
+//	  For several rows of one document (multi_row.go): the byte 1, then their
+//	  result and each row, all as bytes
 //
-// Group 0 does not exist. Its number leads to the last numbers that were given to a document, a group, and a node.
+// There is no group 0. Its key maps to the last document number, group ID and node ID that were
+// assigned.
 const (
 	documentsTree = "reduce-documents"
 	keysTree      = "reduce-keys"
@@ -52,11 +58,11 @@ func appendBytes(dst, b []byte) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(b))), b...)
 }
 
-// record is the value of a group.
+// record is the value of a group in groupsTree.
 type record struct {
 	key    []byte
 	result jsondoc.Doc
-	state  []byte // of whoever keeps the rows
+	state  []byte // owned by the aggregator
 }
 
 func appendRecord(dst []byte, r record) []byte {
@@ -73,7 +79,8 @@ func decodeRecord(src []byte) (record, error) {
 	return r, d.end(groupsTree)
 }
 
-// decoder reads the parts of a value. After the first that is not there, everything is zero.
+// decoder reads the fields of a value in order. After the first truncated field, all reads return
+// zero.
 type decoder struct {
 	src []byte
 	bad bool
@@ -114,7 +121,7 @@ func (d *decoder) more() bool { return len(d.src) > 0 }
 
 func (d *decoder) fail() { d.src, d.bad = nil, true }
 
-// end returns an error if something was missing in a value of tree.
+// end returns an error if a value of the named tree was truncated.
 func (d *decoder) end(tree string) error {
 	if d.bad {
 		return &CorruptError{Tree: tree, Why: "a value that ends too early"}
@@ -124,7 +131,7 @@ func (d *decoder) end(tree string) error {
 
 func appendUint(dst []byte, x uint64) []byte { return binary.AppendUvarint(dst, x) }
 
-// numbers are the last ones that were given.
+// idCounters holds the last assigned document number, group ID and node ID.
 type numbers struct{ document, group, node uint64 }
 
 func appendNumbers(dst []byte, n numbers) []byte {

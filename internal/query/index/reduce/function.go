@@ -6,12 +6,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Function is what a definition says about rows. Rows are objects.
+// Function is the reduce of an index definition. Rows are JSON objects.
 //
-// Results are given to Reduce again, with others but never alone, in any grouping and order; it must come to the same in the end. Of a small group it gets all rows at once.
+// Results are passed to Reduce again, in any grouping and order, though never alone. The final
+// result must not depend on that. For a small group, Reduce receives all rows at once.
 type Function interface {
-	// AppendKey appends to dst the values that rows of one group share, as many for each row. Numbers are the same when their values are.
+	// AppendKey appends the values of the row's group key to dst. It must append the same number of
+	// values for every row. Numbers are compared by value.
 	AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error)
-	// Reduce appends to dst, as a document, the row that rows of one group make; there is at least one. It keeps neither rows nor dst.
+	// Reduce combines one or more rows of a group and appends the result to dst as a document. It
+	// must not retain rows or dst.
 	Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error)
 }

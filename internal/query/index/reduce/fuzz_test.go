@@ -31,10 +31,11 @@ func TestCanonical(t *testing.T) {
 	f("123456789012345678901234567890", "123456789012345678901234567890")
 	f("1.7976931348623157e308", "1.7976931348623157e308")
 	f("5e-324", "5e-324")
-	f("0.1000000000000000055511151231257827021181583404541015625", "0.1") // more digits than count
+	f("0.1000000000000000055511151231257827021181583404541015625", "0.1") // more than digitsMax digits
 }
 
-// FuzzAmount: numbers keep their value, each has one text, and what was added can be taken away.
+// FuzzAmount checks that a decimal keeps its value and has one canonical text, and that adding and
+// subtracting a number restores it.
 func FuzzAmount(f *testing.F) {
 	for _, s := range []string{"0", "-1.50", "1e300", "-2.5e-300", "12345678901234567890.125", "999999999999999999", "9223372036854775807"} {
 		f.Add(s, "0.1")
@@ -71,7 +72,7 @@ func exact(number string) *big.Rat {
 	return r
 }
 
-// FuzzKey: a key gives back a value that makes the same key.
+// FuzzKey checks that a key decodes to a value with the same key.
 func FuzzKey(f *testing.F) {
 	for _, s := range []string{`null`, `[1.0,"a\u0000b",[],{"x":1}]`, `"é\ud800"`, `-2.50`, `true`} {
 		f.Add([]byte(s))
@@ -93,7 +94,7 @@ func FuzzKey(f *testing.F) {
 	})
 }
 
-// FuzzDecode: whatever is stored, it is read or refused.
+// FuzzDecode checks that any stored bytes are decoded or rejected without a panic.
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte{3, 1, 2, 3, 0, 5, 1})
 	f.Add([]byte("\x01\x03abc\x80\x80\x80\x80\x80\x80\x80\x80\x80\x80\x01"))

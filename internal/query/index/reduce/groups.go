@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// groups are those that a batch has to do with, found by key while documents are put, and by number when their rows of before are taken away.
+// groupTable holds the groups that a batch touches. They are looked up by key while documents are
+// put, and by ID when the previous rows of documents are removed.
 type groups struct {
 	all      []group
 	byKey    map[string]int
@@ -13,14 +14,14 @@ type groups struct {
 	keys     arena
 }
 
-// group is one of them.
+// group is an entry of a groupTable.
 type group struct {
-	key    []byte // nil when only its number is known
-	number Group  // 0 until it was looked up
-	used   bool   // a row of the batch is its
+	key    []byte // nil if only the ID is known
+	number Group  // 0 until it has been looked up
+	used   bool   // a row of the batch belongs to the group
 }
 
-// keyed returns the place of the group with that key.
+// indexByKey returns the index of the group with the given key, adding the group if necessary.
 func (g *groups) keyed(key []byte) int {
 	if i, ok := g.byKey[string(key)]; ok {
 		return i
@@ -31,7 +32,7 @@ func (g *groups) keyed(key []byte) int {
 	return len(g.all) - 1
 }
 
-// numbered returns the place of the group with that number.
+// indexByID returns the index of the group with the given ID, adding the group if necessary.
 func (g *groups) numbered(n Group) int {
 	if i, ok := g.byNumber[n]; ok {
 		return i
@@ -54,7 +55,8 @@ func decodeGroup(src []byte) (Group, bool) {
 	return Group(binary.BigEndian.Uint64(src)), true
 }
 
-// emptied returns s without elements, to be used again: for small batches, which come often. The memory of large ones is let go.
+// resetSlice empties s for reuse, which benefits frequent small batches. It releases the memory of
+// a large slice.
 func emptied[T any](s []T) []T {
 	const most = 4096
 	if cap(s) > most {
@@ -64,13 +66,13 @@ func emptied[T any](s []T) []T {
 	return s[:0]
 }
 
-// arena keeps copies of short byte slices until it is reset.
+// arena holds copies of short byte slices until it is reset.
 type arena struct {
 	block []byte
-	first []byte // is used again
+	first []byte // the first block, which reset reuses
 }
 
-// arenaBytes is how much is allocated at once.
+// arenaBytes is the size of an arena block.
 const arenaBytes = 64 << 10
 
 func (a *arena) keep(b []byte) []byte {
@@ -78,7 +80,8 @@ func (a *arena) keep(b []byte) []byte {
 	return a.take(append(dst, b...))
 }
 
-// room returns an empty slice to append n bytes or more to. What it becomes is given to take, before room is called again.
+// reserve returns an empty slice with a capacity of at least n. The caller appends to it and must
+// pass the result to commit before calling reserve again.
 func (a *arena) room(n int) []byte {
 	if cap(a.block)-len(a.block) < n {
 		a.block = make([]byte, 0, max(n, arenaBytes))
@@ -89,7 +92,8 @@ func (a *arena) room(n int) []byte {
 	return a.block[len(a.block):]
 }
 
-// take keeps b, which is what room returned with something appended, be it there or moved.
+// commit makes b permanent. b is the slice from reserve after appending, whether or not that has
+// reallocated it.
 func (a *arena) take(b []byte) []byte {
 	free := a.block[len(a.block):cap(a.block)]
 	if len(b) > 0 && len(free) > 0 && &free[0] == &b[0] {

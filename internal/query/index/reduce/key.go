@@ -8,18 +8,19 @@ import (
 	"github.com/rookerydb/rookery/internal/base/sortkey"
 )
 
-// Markers beside those of sortkey, for what only keys of groups have.
+// Markers for values that only group keys can have, in addition to those of package sortkey.
 const (
-	arrayMark  = 0x50 // the number of items in 4 bytes and the items follow
-	objectMark = 0x60 // the JSON text follows as a string
+	arrayMark  = 0x50 // followed by the item count in 4 bytes, and the items
+	objectMark = 0x60 // followed by the JSON text as a string
 )
 
-// keyBytesMax is how long a key is found by its own bytes, so that groups whose keys are near each other lie together; one more byte would be found
-// by its beginning and a hash that nobody can make two keys for. The tree takes four times as much, but fewer keys in a page.
+// keyBytesMax is the length of the longest key that is stored whole, which keeps groups with
+// similar keys together. A longer key is stored as a prefix and a collision-resistant hash. The
+// tree would accept keys four times as long, but fewer would fit in a page.
 const keyBytesMax = 480
 
-// AppendKey appends v as a part of a key: the same bytes for values that make one group. Texts are the same when their letters are, case included;
-// numbers, when their values are.
+// AppendKey appends v as one component of a group key. Values that belong to the same group have
+// the same encoding. Strings are compared case-sensitively, and numbers by value.
 func AppendKey(dst []byte, v jsondoc.Value) []byte {
 	switch v.Kind() {
 	case jsondoc.Bool:
@@ -45,12 +46,12 @@ func AppendKey(dst []byte, v jsondoc.Value) []byte {
 	return sortkey.AppendNull(dst)
 }
 
-// appendArray begins an array of n parts.
+// appendArray appends the header of an array with n items.
 func appendArray(dst []byte, n int) []byte {
 	return binary.BigEndian.AppendUint32(append(dst, arrayMark), uint32(n))
 }
 
-// appendKeyText appends the JSON text of the first part of key, and returns what follows that part.
+// appendKeyText appends the first component of key as JSON, and returns the rest of the key.
 func appendKeyText(dst, key []byte) (text, rest []byte, err error) {
 	if len(key) > 0 && key[0] == arrayMark {
 		return appendArrayText(dst, key[1:])
@@ -94,7 +95,7 @@ func appendArrayText(dst, key []byte) (text, rest []byte, err error) {
 	return append(dst, ']'), rest, nil
 }
 
-// findable returns what key is found by in keysTree. It may append to buf[:0].
+// lookupKey returns the form of key in keysTree. It may append to buf[:0].
 func findable(buf, key []byte) []byte {
 	if len(key) <= keyBytesMax {
 		return key

@@ -1,10 +1,12 @@
 package reduce
 
-// Bounds of what one document and one group may cost.
+// Limits on the cost of one document and one group.
 const (
-	// rowsMax is how many rows totals make of one document. Arrays in two keys that have nothing to do with each other multiply: two of
-	// 1,000 items reach it, and a second is lost on such a document.
+	// rowsMax limits the rows that a TotalsWriter produces from one document. Keys on unrelated
+	// arrays produce a cross product: two arrays of 1,000 items about reach the limit, and such a
+	// document takes a second.
 	rowsMax = 1 << 20
-	// resultBytesMax is the longest result of a function. One that only collects its rows would be written whole with each of them.
+	// resultBytesMax limits the size of a reduce result. A function that only collects its rows
+	// would otherwise rewrite an ever larger result for each row.
 	resultBytesMax = 16 << 20
 )

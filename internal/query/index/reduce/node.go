@@ -7,12 +7,12 @@ import (
 
 // item is an entry of a node.
 type item struct {
-	number uint64 // of the document; of a node, the lowest below it when it was written
-	node   uint64 // names the node below; 0 at level 0
-	data   []byte // the row, or several (several.go); of a node its result; empty when the function failed
+	number uint64 // document number; for a child node, its lowest when it was written
+	node   uint64 // ID of the child node; 0 at level 0
+	data   []byte // one or several rows (multi_row.go), or the child's result; empty if the function failed
 }
 
-// itemBytes is about what an item takes beside its data.
+// itemBytes is the approximate size of an item without its data.
 const itemBytes = 8
 
 func size(items []item) int {
@@ -54,7 +54,7 @@ func decodeItems(level uint8, src []byte) ([]item, error) {
 	return items, d.end(groupsTree)
 }
 
-// child is a node that its parent is about to hold. Its items are nil unless they were loaded.
+// child is a node whose parent is being rebuilt. items is nil unless it was loaded.
 type child struct {
 	item
 	items  []item
@@ -62,7 +62,8 @@ type child struct {
 	shrunk bool
 }
 
-// joinSmall joins children that have become small with their neighbours, so that there are never many of them.
+// mergeSmall merges children that have shrunk below nodeBytesMin with a neighbor, so that small
+// nodes do not accumulate.
 func (t *trees) joinSmall(level uint8, children []child) ([]child, error) {
 	for i := 0; i < len(children) && len(children) > 1; {
 		if c := children[i]; !c.shrunk || size(c.items) >= nodeBytesMin {
@@ -80,7 +81,7 @@ func (t *trees) joinSmall(level uint8, children []child) ([]child, error) {
 	return children, nil
 }
 
-// join returns one node with what two neighbours hold, and removes the second.
+// merge returns one node with the items of two adjacent nodes, and deletes the second.
 func (t *trees) join(level uint8, a, b child) (child, error) {
 	for _, c := range [...]*child{&a, &b} {
 		if !c.loaded {
@@ -95,7 +96,8 @@ func (t *trees) join(level uint8, a, b child) (child, error) {
 	return a, t.drop(b.node)
 }
 
-// keep writes the children that were changed, in nodes of the right size, and returns what their parent holds. A child without items goes.
+// writeChildren writes the changed children, splitting them into nodes of the right size, and
+// returns the new items of their parent. It deletes children without items.
 func (t *trees) keep(level uint8, children []child) ([]item, error) {
 	items := make([]item, 0, len(children)+1)
 	for i, c := range children {
@@ -108,7 +110,8 @@ func (t *trees) keep(level uint8, children []child) ([]item, error) {
 				return nil, err
 			}
 		}
-		// New documents have the highest numbers: the last node is left full behind them, others are cut in equal parts.
+		// New documents have the highest numbers, so the last child is split into full nodes. Other
+		// children are split evenly.
 		for rest, node, n := c.items, c.node, 0; len(rest) > 0; rest, node = rest[n:], 0 {
 			n = cut(rest, i == len(children)-1)
 			it, err := t.write(level, node, rest[:n])
@@ -121,7 +124,7 @@ func (t *trees) keep(level uint8, children []child) ([]item, error) {
 	return items, nil
 }
 
-// cut returns how many of items the next node takes.
+// splitPoint returns the number of items that go into the next node.
 func cut(items []item, fill bool) int {
 	all, room := size(items), nodeBytesMax
 	if all <= nodeBytesMax {
@@ -139,7 +142,8 @@ func cut(items []item, fill bool) int {
 	return len(items)
 }
 
-// fitRoot puts levels on a root that has outgrown room, and takes those away that are not needed any more.
+// fitRoot adds levels while the root is larger than capacity, and removes levels that are no longer
+// needed.
 func (t *trees) fitRoot(level uint8, items []item, room int) (uint8, []item, error) {
 	for size(items) > room && len(items) > nodeItemsMin {
 		var err error
@@ -161,7 +165,7 @@ func (t *trees) fitRoot(level uint8, items []item, room int) (uint8, []item, err
 	return level, items, nil
 }
 
-// load returns the items of a node. They lie in t.memory.
+// load returns the items of a node. Their data is in t.memory.
 func (t *trees) load(level uint8, node uint64) ([]item, error) {
 	t.key = appendNode(t.key[:0], t.group, node)
 	value, ok, err := t.tree.Get(t.key)
@@ -174,7 +178,7 @@ func (t *trees) load(level uint8, node uint64) ([]item, error) {
 	return decodeItems(level, t.memory.keep(value))
 }
 
-// write writes a node, a new one if its name is 0, and returns what its parent holds of it.
+// write writes a node, allocating an ID if node is 0, and returns the item for its parent.
 func (t *trees) write(level uint8, node uint64, items []item) (item, error) {
 	if node == 0 {
 		t.last.node++

@@ -19,7 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// sums groups by K, and makes Count, Sum and Max of N. Rows with Bad make it fail.
+// sums is a reduce function that groups by K and computes Count, Sum and Max. It fails for rows
+// with a field named Bad.
 type sums struct {
 	calls, rows int
 	tired       func(rows []jsondoc.Value) bool
@@ -61,7 +62,7 @@ func number(r jsondoc.Value, name string) int64 {
 	return n
 }
 
-// thing is a document of the tests: a row for each item, of a group and a number.
+// testDocument has one row for each item, with a group key and a number.
 type thing []struct {
 	key string
 	n   int
@@ -95,13 +96,13 @@ func must(t interface {
 	}
 }
 
-// flusher is what both writers are.
+// flusher is the common interface of both writers.
 type flusher interface {
 	Delete(id string)
 	Flush(ctx context.Context, tx *storage.WriteTx, changed func(reduce.Change) error) error
 }
 
-// follower holds what changes say, as an index does.
+// resultTracker applies the reported changes to a copy of the results, as an index does.
 type follower map[reduce.Group]string
 
 func (f follower) flush(t rapid.TB, e *storagetest.Env, w flusher) {
@@ -126,7 +127,7 @@ func (f follower) flush(t rapid.TB, e *storagetest.Env, w flusher) {
 	}))
 }
 
-// check compares what was told, what is stored, and want, and looks for damage.
+// check compares the reported results with the stored ones and with want, and runs View.Check.
 func (f follower) check(t rapid.TB, e *storagetest.Env, want []string) {
 	t.Helper()
 	must(t, e.View(func(tx *storage.ReadTx) error {
@@ -153,7 +154,7 @@ func (f follower) check(t rapid.TB, e *storagetest.Env, want []string) {
 	}
 }
 
-// fromScratch reduces all rows of all things at once.
+// fromScratch reduces all rows of all documents at once.
 func fromScratch(things map[string]thing) (results []string) {
 	byKey := map[string][]jsondoc.Value{}
 	for _, th := range things {
@@ -179,7 +180,7 @@ func fromScratch(things map[string]thing) (results []string) {
 	return results
 }
 
-// Whatever happens to documents, results are those of reducing all rows at once.
+// After any sequence of changes, the results equal a reduce over all rows at once.
 func TestRows_EqualRecomputation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := storagetest.NewEnv(t)
@@ -226,7 +227,8 @@ func TestRows_EqualRecomputation(t *testing.T) {
 	})
 }
 
-// A function that fails for some rows only once, as one does that took too long, leaves no hole: with the next change of the group it is tried again there.
+// A transient failure of the function for some rows, such as a timeout, leaves no permanent gap:
+// the next change to the group retries the failed node.
 func TestRows_TriesAgain(t *testing.T) {
 	f := &sums{}
 	e, w, told := storagetest.NewEnv(t), reduce.NewRows(f), follower{}
@@ -254,7 +256,8 @@ func TestRows_TriesAgain(t *testing.T) {
 	told.check(t, e, fromScratch(things))
 }
 
-// averages is a plain average, as people write it: wrong for its own results, whose weights it does not know.
+// averages is a naive average, as users often write it. It is wrong when applied to its own
+// results, because it ignores their weights.
 type averages struct{ sums }
 
 func (*averages) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
@@ -268,7 +271,8 @@ func (*averages) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]
 	return p.Append(dst, fmt.Appendf(nil, `{"K":%s,"Count":%d,"Sum":%d}`, key.Raw(), count, sum/count))
 }
 
-// Of a small group the function gets all rows at once, however many documents they come from; and what it makes of one document is not given to it alone.
+// The function receives all rows of a small group at once, from however many documents, and never
+// receives the result for one document alone.
 func TestRows_OfSmallGroupsAreReducedOnce(t *testing.T) {
 	e, w, told := storagetest.NewEnv(t), reduce.NewRows(&averages{}), follower{}
 	defer e.MustClose(t)

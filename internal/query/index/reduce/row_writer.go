@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// RowWriter takes rows that a map made of documents, and keeps them with what a function makes of each group.
+// RowWriter stores the map results of documents, and the result of a reduce function for each
+// group.
 type RowWriter struct {
 	Writer
 	trees trees
@@ -17,7 +18,7 @@ type RowWriter struct {
 	text  []byte
 }
 
-// NewRows returns a writer of rows for f.
+// NewRowWriter returns a RowWriter that reduces with f.
 func NewRows(f Function) *RowWriter {
 	w := &RowWriter{trees: trees{function: f}}
 	w.keeper = &w.trees
@@ -25,9 +26,11 @@ func NewRows(f Function) *RowWriter {
 	return w
 }
 
-// Put replaces what the document gave before by rows. Of their fields, names and values count. id is in lower case and kept; rows are not.
+// Put replaces the previous rows of a document with rows, using only the names and values of their
+// fields. id must be lowercase and is retained; rows is not.
 //
-// Rows of one document with the same key are reduced at once. An error of the function is that of the document, which is as it was before then.
+// Rows of one document with the same key are reduced immediately. If the function fails, Put
+// returns its error, and the document keeps its previous rows.
 func (w *RowWriter) Put(ctx context.Context, id string, rows []entry.Entry) error {
 	from := len(w.rows)
 	err := w.putRows(rows)
@@ -61,7 +64,7 @@ func (w *RowWriter) putRows(rows []entry.Entry) error {
 	return nil
 }
 
-// document returns a row as an object. It lies in w.data.
+// document encodes an entry as an object, which is stored in w.data.
 func (w *RowWriter) document(e entry.Entry) (jsondoc.Doc, error) {
 	text := append(w.text[:0], '{')
 	for i, f := range e.Fields {
@@ -77,7 +80,7 @@ func (w *RowWriter) document(e entry.Entry) (jsondoc.Doc, error) {
 	return w.data.take(doc), err
 }
 
-// joinRows makes one of the rows that a document has for the same group; see several.go.
+// combineRows combines the rows that a document has for the same group into one; see multi_row.go.
 func (w *RowWriter) joinRows(ctx context.Context, from int) error {
 	rows := w.rows[from:]
 	slices.SortStableFunc(rows, func(a, b row) int { return a.group - b.group })

@@ -2,13 +2,18 @@ package reduce
 
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
-// A document can give several rows to one group. Their result is made at once, and kept in their place; the rows stay beside it as long as the group is small. So a function
-// sees all rows of a small group together, and never a result alone: many that are not made for their own results, such as plain averages, are right for these.
+// A document can contribute several rows to one group. They are reduced immediately, and their
+// result takes their place. While the group is small, the original rows are stored next to that
+// result. A function therefore sees all rows of a small group together, and never a lone result.
+// This makes many functions that cannot re-reduce their own output, such as a plain average,
+// correct for small groups.
 
-// severalMark begins what a document gives that has several rows. That of one row is the row itself, which begins as every document does.
+// multiRowMark is the first byte of an item that holds several rows. An item with one row is just
+// that row, which starts like any jsondoc.Doc.
 const severalMark = 0x01
 
-// appendSeveral appends a result with the rows that it was made of; without rows when they are too long to stay.
+// appendMultiRow appends a result with the rows that it was reduced from. It omits the rows if they
+// are too large to store.
 func appendSeveral(dst []byte, result jsondoc.Doc, rows []row) []byte {
 	dst = appendBytes(append(dst, severalMark), result)
 	length := len(result)
@@ -24,7 +29,8 @@ func appendSeveral(dst []byte, result jsondoc.Doc, rows []row) []byte {
 	return dst
 }
 
-// several takes data of an item apart: the row, or the result of several. rows are these, as far as they are there.
+// splitMultiRow splits the data of an item. one is the single row or, if isResult is set, the
+// result of several rows. rows then holds those rows, if they are stored.
 func several(data []byte) (one jsondoc.Doc, rows decoder, isResult bool) {
 	if len(data) == 0 || data[0] != severalMark {
 		return data, decoder{}, false
@@ -34,7 +40,8 @@ func several(data []byte) (one jsondoc.Doc, rows decoder, isResult bool) {
 	return one, rows, true
 }
 
-// leaveResults takes the rows out of items that have their result. It changes items.
+// stripRows removes the original rows from multi-row items, leaving their results. It modifies
+// items in place.
 func leaveResults(items []item) {
 	for i, it := range items {
 		if _, rows, _ := several(it.data); rows.more() {

@@ -8,31 +8,35 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Totals say what is counted and added, and by what. Results are objects with a field for each name; names must differ.
+// Totals defines a reduce that counts and sums by key. Each result is an object with one field for
+// each name, so the names must be distinct.
 type Totals struct {
 	Keys  []Key  // at least one
-	Count string // the field with the number of rows; empty: there is none
+	Count string // name of the field with the row count; empty for none
 	Sums  []Sum
 }
 
-// Key is a path by whose values documents are grouped, as jsondoc.Value.Walk takes it.
+// Key is a path by whose values documents are grouped, in the syntax of jsondoc.Value.Walk.
 //
-// An array on the way makes a row of each item. Keys that lead through the same array take their values from the same item. Where there is nothing, the
-// key is null. Whole takes all that is at the path as one array, which is the key.
+// An array on the path produces one row per item. Keys that pass through the same array take their
+// values from the same item. A missing value gives a null key. If Whole is set, all values at the
+// path form one array, which is the key.
 type Key struct {
 	Name, Path string
 	Whole      bool
 }
 
-// Sum adds the numbers at a path, and passes over everything else. Where a key makes rows of an array's items, it adds those of the item.
+// Sum adds the numbers at a path and ignores other values. If a key produces one row per array
+// item, a path through that array sums only the row's item.
 type Sum struct{ Name, Path string }
 
-// Of a group, the state in its record is the number of rows, then the amounts of Sums. What a document gives has the same form.
+// The state in a group's record is the row count followed by one decimal for each Sum. The
+// contribution of a document has the same encoding.
 
-// totals is the keeper of groups of which only totals are kept.
+// totalsAggregator is the aggregator for groups that store only totals.
 type totals struct {
 	def    Totals
-	counts []int64  // by group
+	counts []int64  // by group index
 	sums   []amount // len(def.Sums) for each group
 	parser jsondoc.Parser
 	text   []byte
@@ -64,7 +68,7 @@ func (t *totals) replace(group int, _ uint64, old, data []byte) error {
 	return nil
 }
 
-// add adds what d has to the notes of a group, or takes it away.
+// add adds the totals in d to the pending totals of a group, or subtracts them.
 func (t *totals) add(group int, d *decoder, away bool) {
 	n := int64(d.uint())
 	if away {
@@ -109,7 +113,7 @@ func appendTotals(dst []byte, count int64, sums []amount) []byte {
 	return dst
 }
 
-// render makes the result of a group. It is valid until the next.
+// render builds the result of a group. The result is valid until the next call.
 func (t *totals) render(key []byte, count int64, sums []amount) (jsondoc.Doc, error) {
 	text, separator := t.text[:0], byte('{')
 	name := func(s string) {

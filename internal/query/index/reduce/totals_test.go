@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// totalsOf is what is wanted of totals in the form of their definition.
+// totalsOf returns a definition with the given key paths, a count, and a sum for each of sums.
 func totalsOf(keys []string, sums ...string) reduce.Totals {
 	def := reduce.Totals{Count: "Count"}
 	for _, k := range keys {
@@ -50,25 +50,27 @@ func TestTotals(t *testing.T) {
 		told.check(t, e, want)
 	}
 
-	// Values are the same when they are written otherwise; letters' case counts. What is not there is null.
+	// Numbers group by value regardless of notation, strings are case-sensitive, and a missing
+	// value is null.
 	f(totalsOf([]string{"K"}),
 		[]string{`{"K":1}`, `{"K":1.0}`, `{"K":10e-1}`, `{"K":"1"}`, `{"K":"a"}`, `{"K":"A"}`, `{"K":null}`, `{}`, `{"K":true}`, `{"K":{"b":1}}`},
 		`{"K":1,"Count":3}`, `{"K":"1","Count":1}`, `{"K":"a","Count":1}`, `{"K":"A","Count":1}`, `{"K":null,"Count":2}`,
 		`{"K":true,"Count":1}`, `{"K":{"b":1},"Count":1}`)
 
-	// Sums are exact, and pass over what is not a number.
+	// Sums are exact and ignore values that are not numbers.
 	f(totalsOf([]string{"K"}, "N"),
 		[]string{`{"N":0.1}`, `{"N":0.2}`, `{"N":"5"}`, `{"N":null}`, `{}`, `{"N":[1,2,[3]]}`, `{"K":1,"N":9007199254740993}`, `{"K":1,"N":9223372036854775807}`, `{"K":1,"N":1e-3}`},
 		`{"K":null,"Count":6,"sum(N)":6.3}`, `{"K":1,"Count":3,"sum(N)":9232379236109516800.001}`)
 
-	// Items of an array count one by one, and sums with them; several keys come from the same item.
+	// Each array item counts as one row with its own sums, and several keys come from the same
+	// item.
 	f(totalsOf([]string{"Lines[].P", "Lines[].Q"}, "Lines[].N", "Freight"),
 		[]string{`{"Freight":10,"Lines":[{"P":"a","Q":1,"N":1},{"P":"a","Q":2,"N":2},{"P":"a","Q":1,"N":4}]}`, `{"Freight":5,"Lines":[]}`, `{"Freight":7,"Lines":{"P":"a","Q":2,"N":8}}`},
 		`{"Lines[].P":"a","Lines[].Q":1,"Count":2,"sum(Lines[].N)":5,"sum(Freight)":20}`,
 		`{"Lines[].P":"a","Lines[].Q":2,"Count":2,"sum(Lines[].N)":10,"sum(Freight)":17}`,
 		`{"Lines[].P":null,"Lines[].Q":null,"Count":1,"sum(Lines[].N)":0,"sum(Freight)":5}`)
 
-	// Arrays that have nothing to do with each other multiply.
+	// Unrelated arrays produce a cross product.
 	f(totalsOf([]string{"A", "B.C"}), []string{`{"A":[1,2],"B":{"C":["x",["y"]]}}`},
 		`{"A":1,"B.C":"x","Count":1}`, `{"A":1,"B.C":"y","Count":1}`, `{"A":2,"B.C":"x","Count":1}`, `{"A":2,"B.C":"y","Count":1}`)
 
@@ -78,7 +80,8 @@ func TestTotals(t *testing.T) {
 		`{"Tags":["a",2],"K":1,"n":2}`, `{"Tags":[2,"a"],"K":1,"n":1}`, `{"Tags":null,"K":1,"n":1}`)
 }
 
-// Totals of documents that come, change and go are those of the documents that are there, to the last digit.
+// After any sequence of puts and deletes, the totals exactly equal those of the remaining
+// documents.
 func TestTotals_EqualRecomputation(t *testing.T) {
 	numbers := []string{"1", "0.1", "-2.75", "1e300", "-1e300", "1e-300", "123456789012345678901234567890", "9223372036854775807", "-0.0", "3.0e2", `"x"`}
 	rapid.Check(t, func(t *rapid.T) {
@@ -138,7 +141,7 @@ func TestTotals_EqualRecomputation(t *testing.T) {
 	})
 }
 
-// totalsFromScratch adds everything anew, in fractions.
+// totalsFromScratch recomputes all totals with exact fractions.
 func totalsFromScratch(things map[string]jsondoc.Value) (results []string) {
 	type group struct {
 		count        int
@@ -182,7 +185,7 @@ func float(r *big.Rat) string {
 	return strconv.FormatFloat(f+0, 'g', -1, 64)
 }
 
-// rounded is a result of totals in the form of totalsFromScratch.
+// rounded converts a result to the format of totalsFromScratch.
 func rounded(t *rapid.T, result string) string {
 	doc, err := jsondoc.Parse([]byte(result))
 	must(t, err)

@@ -8,34 +8,35 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// TotalsWriter takes documents, and keeps Totals of them.
+// TotalsWriter maintains Totals over documents.
 type TotalsWriter struct {
 	Writer
 	totals totals
-	steps  []step          // the ways to all keys, parents first
-	at     []jsondoc.Value // where each step stands, behind the document itself
+	steps  []step          // the path segments of all keys, parents first
+	at     []jsondoc.Value // the document, followed by the current value of each step
 	meta   jsondoc.Value
 	keys   []place
 	sums   []place
 	key    []byte
 }
 
-// step is a field on the way to a key. Several keys may share it.
+// step is one segment of the path to a key. Several keys may share it.
 type step struct {
-	parent int // its place in at
+	parent int // index of the parent's value in bound
 	name   string
 }
 
-// place is where values are: at a path from a place in at. Keys that are not Whole have no path left.
+// valueSource locates values: a path relative to an element of bound. For a key that is not Whole,
+// the path is empty.
 type place struct {
 	from int
 	path string
 }
 
-// metadataName is a field of each document of which there is more than its body has.
+// metadataName is the field whose full value is not in the body of a document.
 const metadataName = "@metadata"
 
-// NewTotals returns a writer of totals.
+// NewTotalsWriter returns a TotalsWriter for def.
 func NewTotals(def Totals) *TotalsWriter {
 	w := &TotalsWriter{totals: totals{def: def}}
 	w.keeper = &w.totals
@@ -55,7 +56,7 @@ func NewTotals(def Totals) *TotalsWriter {
 	return w
 }
 
-// step returns the place of the step called name behind parent, and makes it if it is not there.
+// step returns the index in bound of the named step under parent, adding the step if necessary.
 func (w *TotalsWriter) step(parent int, name string) int {
 	i := slices.Index(w.steps, step{parent, name})
 	if i < 0 {
@@ -65,7 +66,7 @@ func (w *TotalsWriter) step(parent int, name string) int {
 	return i + 1
 }
 
-// begin returns where a path begins: at the document, or its metadata.
+// pathRoot returns the start of a path: the document or its metadata.
 func (w *TotalsWriter) begin(path string) place {
 	if name, rest := jsondoc.CutPath(path); name == metadataName {
 		return place{from: w.step(0, name), path: rest}
@@ -73,7 +74,7 @@ func (w *TotalsWriter) begin(path string) place {
 	return place{path: path}
 }
 
-// alongKeys goes from a place along its path for as long as keys do.
+// followKeySteps advances p along its path for as long as it shares steps with the keys.
 func (w *TotalsWriter) alongKeys(p place) place {
 	for p.path != "" {
 		name, rest := jsondoc.CutPath(p.path)
@@ -86,8 +87,9 @@ func (w *TotalsWriter) alongKeys(p place) place {
 	return p
 }
 
-// Put replaces what the document gave before, and returns how many rows it gives now: one, unless arrays lead to keys. id is in lower case and kept; doc is not. meta is its whole
-// metadata, if paths lead there; else the zero Value will do.
+// Put replaces what the document gave before, and returns how many rows it gives now: one, unless
+// arrays lead to keys. id is in lower case and kept; doc is not. meta is its whole metadata, if
+// paths lead there; else the zero Value will do.
 //
 // fault.TooLarge when the arrays of the document make too many rows: then it is as it was before.
 func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err error) {
@@ -104,7 +106,8 @@ func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err er
 	return rows, nil
 }
 
-// follow makes all rows for which the steps before i stand where they do. The document's rows begin at from.
+// expand emits the rows for every combination of values of the steps from i on, with the earlier
+// steps bound. The rows of the document start at index from.
 func (w *TotalsWriter) follow(i, from int) error {
 	if i == len(w.steps) {
 		return w.row(from)
@@ -122,7 +125,8 @@ func (w *TotalsWriter) follow(i, from int) error {
 	return w.follow(i+1, from)
 }
 
-// each puts step i at v, or one by one at its items, and says whether there was anything.
+// bindEach binds step i to v, or to each of its items in turn, and expands the remaining steps. It
+// reports whether there was any value.
 func (w *TotalsWriter) each(i int, v jsondoc.Value, from int) (some bool, err error) {
 	if v.Kind() != jsondoc.Array {
 		w.at[i+1] = v
@@ -138,7 +142,7 @@ func (w *TotalsWriter) each(i int, v jsondoc.Value, from int) (some bool, err er
 	return some, nil
 }
 
-// row makes a row of where the steps stand.
+// emitRow adds a row for the current values of the steps.
 func (w *TotalsWriter) row(from int) error {
 	if len(w.rows)-from == rowsMax {
 		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)
@@ -160,7 +164,7 @@ func (w *TotalsWriter) row(from int) error {
 	return nil
 }
 
-// appendWhole appends all values at path as one array; null when there is none.
+// appendWhole appends all values at path as one array, or null if there are none.
 func appendWhole(dst []byte, doc jsondoc.Value, path string) []byte {
 	n := 0
 	doc.Walk(path, func(jsondoc.Value) bool { n++; return true })
@@ -182,7 +186,7 @@ func sum(v jsondoc.Value, path string) (total amount) {
 	return total
 }
 
-// joinRows makes one row of those that a document has for the same group.
+// combineRows sums the rows that a document has for the same group into one.
 func (w *TotalsWriter) joinRows(from int) {
 	rows := w.rows[from:]
 	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.group, b.group) })

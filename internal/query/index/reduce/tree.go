@@ -11,21 +11,25 @@ import (
 )
 
 const (
-	// nodeBytesMax is how much the items of a node may take. A change costs a reduce of one node on each level: small nodes have few rows, large ones few
-	// levels. Values of this size also stay beside others in pages, of which they are at most a quarter.
+	// nodeBytesMax limits the total size of a node's items. A change costs one reduce of one node
+	// per level, so small nodes mean few rows per reduce and large nodes mean few levels. A value
+	// of this size also takes at most a quarter of a page, and so is stored inline.
 	nodeBytesMax = 1900
-	// nodeBytesMin is where a node that has lost items is joined with its neighbour.
+	// nodeBytesMin is the size below which a node that has shrunk is merged with a neighbor.
 	nodeBytesMin = nodeBytesMax / 4
-	// nodeItemsMin is how many items a node has room for, however large they are: else levels would not end.
+	// nodeItemsMin is the number of items that a node accepts regardless of their size. Without it,
+	// large items would add levels forever.
 	nodeItemsMin = 4
-	// resultBytesUsual is enough for most results; longer ones are moved once.
+	// resultBytesHint is enough for most results. A longer one is reallocated once.
 	resultBytesUsual = 512
 )
 
-// trees is the keeper of groups whose rows are kept, each in a tree of nodes.
+// treeAggregator is the aggregator for groups that store their rows, each group in a tree of nodes.
 //
-// Nodes of level 0 hold rows by the number of their document; each node above holds the result of each node below it, and the root's result is the group's. So a
-// change costs one call of the function a level. All changes of a batch go down together, and what did not change the result of a node ends there.
+// Nodes at level 0 hold rows ordered by document number. Each higher node holds the result of each
+// of its children, and the result of the root is the result of the group. A change therefore costs
+// one call of the function per level. All changes of a batch descend the tree together, and
+// propagation stops at a node whose result is unchanged.
 type trees struct {
 	function Function
 	changes  []change
@@ -33,24 +37,24 @@ type trees struct {
 	parser   jsondoc.Parser
 	values   []jsondoc.Value
 	state    []byte
-	calls    int // of the function, to be measured
+	calls    int // number of calls of the function, for measurements
 
-	// Of the group that is being finished.
+	// The following fields belong to the group that is being finished.
 	tree   *btree.Tree
 	last   *numbers
 	ctx    context.Context //nolint:containedctx // of one call of finish
 	group  Group
 	key    []byte
 	value  []byte
-	memory arena // of items, whose pages change
+	memory arena // holds copies of items, because their pages may change
 	failed error // the first error of the function
 }
 
-// change is what becomes of a document's row in a group.
+// rowChange replaces the row of one document in a group.
 type change struct {
 	group    int
 	document uint64
-	row      jsondoc.Doc // nil: it goes
+	row      jsondoc.Doc // nil deletes the row
 }
 
 func (*trees) recalls() bool { return false }
@@ -66,7 +70,7 @@ func (t *trees) replace(group int, document uint64, _, data []byte) error {
 	return nil
 }
 
-// of returns the changes of a group, in the order of their documents.
+// changesOf returns the changes to a group, ordered by document number.
 func (t *trees) of(group int) []change {
 	byGroup := func(c change, group int) int { return cmp.Compare(c.group, group) }
 	if !t.ordered {
@@ -94,7 +98,7 @@ func (t *trees) finish(ctx context.Context, s *store, group int, number Group, r
 	if err != nil {
 		return false, nil, err
 	}
-	// What the record has besides must find room in the page as well.
+	// The root shares its value with the key and the result, which must also fit.
 	room := max(nodeBytesMax-len(r.key)-len(r.result), nodeBytesMin)
 	if level == 0 && size(items) > room {
 		leaveResults(items)
@@ -111,7 +115,7 @@ func (t *trees) finish(ctx context.Context, s *store, group int, number Group, r
 	return true, t.failed, err
 }
 
-// change returns what a node of that level holds after changes.
+// apply returns the items of a node at the given level after applying changes.
 func (t *trees) change(level uint8, items []item, changes []change) ([]item, error) {
 	if level == 0 {
 		return mergeRows(items, changes), nil
@@ -135,7 +139,7 @@ func (t *trees) change(level uint8, items []item, changes []change) ([]item, err
 	return t.keep(level-1, children)
 }
 
-// changeChild goes down where something changes, and where the function failed the last time.
+// applyToChild descends into a child if it has changes, or if the function failed for it last time.
 func (t *trees) changeChild(level uint8, it item, changes []change) (child, error) {
 	if len(changes) == 0 && len(it.data) > 0 {
 		return child{item: it}, nil
@@ -154,7 +158,7 @@ func (t *trees) changeChild(level uint8, it item, changes []change) (child, erro
 	return child{item: it, items: items, loaded: true, shrunk: size(items) < size(before)}, nil
 }
 
-// mergeRows returns rows after changes; both are in the order of documents.
+// mergeRows applies changes to rows. Both must be ordered by document number.
 func mergeRows(rows []item, changes []change) []item {
 	merged := make([]item, 0, len(rows)+len(changes))
 	for _, c := range changes {
@@ -173,7 +177,9 @@ func mergeRows(rows []item, changes []change) []item {
 	return append(merged, rows...)
 }
 
-// reduceItems returns the result of a node; nil when the function fails for it, or has failed below it. The only result in a node is its own, too. It lies in t.memory, or where items do.
+// reduceItems returns the result of a node, or nil if the function fails for it or has failed for
+// one of its children. If the only item is already a result, it is returned as is. The result is in
+// t.memory or aliases items.
 func (t *trees) reduceItems(level uint8, items []item) (jsondoc.Doc, error) {
 	t.values = t.values[:0]
 	for _, it := range items {
@@ -201,7 +207,7 @@ func (t *trees) reduceItems(level uint8, items []item) (jsondoc.Doc, error) {
 	return result, nil
 }
 
-// reduce calls the function for t.values.
+// reduce calls the function on t.values.
 func (t *trees) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) {
 	t.calls++
 	result, err := t.function.Reduce(ctx, memory.room(resultBytesUsual), t.values)

@@ -9,10 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// View reads results as they are in one transaction. Documents that it returns lie in its pages. It may be used by several goroutines if the transaction may.
+// View reads the results as one transaction sees them. The documents that it returns point into the
+// transaction's pages. It is safe for concurrent use if the transaction is.
 type View struct{ documents, keys, groups btree.View }
 
-// NewView returns the view of tx. Where nothing was written, it is empty.
+// NewView returns a View of tx. It is empty if nothing has been written.
 func NewView(tx storage.Tx) View {
 	var v View
 	v.documents, _ = tx.Tree(documentsTree)
@@ -21,13 +22,14 @@ func NewView(tx storage.Tx) View {
 	return v
 }
 
-// Groups is how many groups there are, those for which the function failed among them.
+// GroupCount returns the number of groups, including those for which the function failed.
 func (v View) Groups() int { return int(v.keys.Entries()) }
 
-// Documents is how many documents have rows.
+// DocumentCount returns the number of documents that have rows.
 func (v View) Documents() int { return int(v.documents.Entries()) }
 
-// Result returns the result of a group; false when there is none. *CorruptError, and errors of storage.
+// Result returns the result of a group, or false if there is none. The error is a *CorruptError or
+// a storage error.
 func (v View) Result(g Group) (jsondoc.Doc, bool, error) {
 	var key [groupBytes]byte
 	value, ok, err := v.groups.Get(appendGroup(key[:0], g))
@@ -38,7 +40,8 @@ func (v View) Result(g Group) (jsondoc.Doc, bool, error) {
 	return r.result, len(r.result) > 0, err
 }
 
-// Finder returns a function that does the same as Result, and is quicker where groups are asked for in the order of their numbers. It serves one goroutine.
+// Finder returns a function that is equivalent to Result, but faster if groups are requested in ID
+// order. The function is not safe for concurrent use.
 func (v View) Finder() func(Group) (jsondoc.Doc, bool, error) {
 	cursor := v.groups.Cursor()
 	var key [groupBytes]byte
@@ -54,7 +57,8 @@ func (v View) Finder() func(Group) (jsondoc.Doc, bool, error) {
 	}
 }
 
-// Results yields all groups after the one given, in the order of their numbers, with their results; nil where the function failed. It ends at its first error.
+// Results yields the groups with IDs greater than after, in ID order. Change.Row is nil if the
+// function failed. It stops at the first error.
 func (v View) Results(after Group) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		for r, err := range v.records(after) {
@@ -65,7 +69,7 @@ func (v View) Results(after Group) iter.Seq2[Change, error] {
 	}
 }
 
-// numbered is a record with its group.
+// groupRecord is a record with the ID of its group.
 type numbered struct {
 	record
 	group Group

@@ -7,51 +7,56 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Way is how the result of a group comes from rows, for people who ask that. What it has lies in pages: it is valid as long as the transaction.
+// TreePath shows how the result of a group derives from its rows, for debugging. Its data points
+// into pages and is valid until the transaction ends.
 type Way struct {
-	Key    []byte      // JSON: an array with what the rows of the group share
-	Result jsondoc.Doc // nil: the function failed
-	Given  []byte      // JSON: the row of the document that was asked for; nil for none
-	Nodes  []Node      // from the root down; none where only totals are kept
+	Key    []byte      // the group key as a JSON array
+	Result jsondoc.Doc // nil if the function failed
+	Given  []byte      // the row of the requested document as JSON; nil if no document was requested
+	Nodes  []Node      // from the root down; empty if only totals are stored
 
 	key []byte
 }
 
-// Node is a part of the tree of a group.
+// Node is a node in the tree of a group.
 type Node struct {
-	Level  int // 0 has rows of documents, the others have results of the nodes below them
+	Level  int // level 0 holds rows; higher levels hold the results of their children
 	Items  []NodeItem
-	Chosen int // through which the way goes on; -1: it ends here
+	Chosen int // index of the item through which the path continues; -1 if it ends here
 }
 
-// NodeItem is a row, or the result of a node below.
+// NodeItem is a row, or the result of a child node.
 type NodeItem struct {
-	Number   uint64      // of the document; of a node, of one that is in it. WayTo finds the way by it
-	Document string      // whose row it is, in lower case; empty for nodes, and where it takes too long to find
-	Value    jsondoc.Doc // of a document with several rows, their result; nil: the function failed
-	Rows     int         // below it, or 1; 0 where it takes too long to count them
+	Number   uint64      // document number, or one in the child node; can be passed to Inspector.PathToGroup
+	Document string      // lowercase ID of the row's document; empty for a child node or if too costly to find
+	Value    jsondoc.Doc // the row or result (also for several rows of a document); nil if the function failed
+	Rows     int         // rows under the item, or 1 for a row; 0 if too costly to count
 }
 
-// Guide finds ways. It serves one goroutine, for a moment.
+// Inspector computes TreePaths. It is meant to be short-lived and is not safe for concurrent use.
 type Guide struct {
 	View   View
-	Totals *Totals // of groups that keep nothing else
+	Totals *Totals // set if the groups store only totals
 
 	counted int
-	rows    map[uint64][]*NodeItem // by numbers, whose documents are to be found
+	rows    map[uint64][]*NodeItem // items whose document IDs are still needed, by document number
 }
 
 const (
-	// countedMax is how many nodes one Guide reads to count rows: some milliseconds.
+	// countedNodesMax limits the nodes that one Inspector reads to count rows, which takes a few
+	// milliseconds.
 	countedMax = 2000
-	// namedMax is how many documents it looks at to find the ids of rows. Only ids lead to numbers, not the reverse.
+	// scannedDocumentsMax limits the documents that are scanned to find the IDs of rows. IDs map to
+	// document numbers, but there is no reverse mapping.
 	namedMax = 200_000
 )
 
-// From returns the ways from a document to all results that it has a part in. id is in lower case.
+// PathsFromDocument returns the paths from a document to the results that it contributes to, at
+// most pathsMax. id must be lowercase.
 func (g *Guide) From(id string) (ways []Way, err error) {
 	c := g.View.documents.Cursor()
-	for ok := c.Seek([]byte(id)); ok && documentOf(c.Key()) == id; ok = c.Next() { // one, or each of its parts
+	// the document, or each of its extension items
+	for ok := c.Seek([]byte(id)); ok && documentOf(c.Key()) == id; ok = c.Next() {
 		d := decoder{src: c.Value()}
 		for number := d.uint(); d.more() && len(ways) < waysMax; {
 			group, data := Group(d.uint()), d.bytes()
@@ -77,16 +82,18 @@ func (g *Guide) From(id string) (ways []Way, err error) {
 	return ways, g.name()
 }
 
-// documentOf returns the id of a document. An index of its parts has the hash of one behind a zero byte.
+// documentOf returns the document ID in a key. For an extension item, a zero byte and a hash follow
+// the ID.
 func documentOf(key []byte) string {
 	id, _, _ := bytes.Cut(key, []byte{0})
 	return string(id)
 }
 
-// waysMax is how many ways From returns: a document can have rows in a million groups.
+// pathsMax limits the paths that PathsFromDocument returns. A document can have rows in a million
+// groups.
 const waysMax = 64
 
-// give notes what the document with a number gives to the group of w.
+// setMapResult sets w.MapResult to the contribution of the document with the given number.
 func (g *Guide) give(w *Way, number uint64, data []byte) (err error) {
 	if g.Totals != nil {
 		w.Given, err = g.Totals.row(w.key, data)
@@ -101,7 +108,9 @@ func (g *Guide) give(w *Way, number uint64, data []byte) (err error) {
 	return nil
 }
 
-// To returns the way to the result of the group that has a key; false when there is none. With the number of an item it goes through that, else it ends at the root.
+// PathToGroup returns the path to the result of the group with the given key, or false if there is
+// no such group. If through is the Number of an item, the path leads through that item; if it is 0,
+// the path has only the root.
 func (g *Guide) To(key []jsondoc.Value, through uint64) (w Way, ok bool, err error) {
 	var k []byte
 	for _, v := range key {
@@ -118,7 +127,7 @@ func (g *Guide) To(key []jsondoc.Value, through uint64) (w Way, ok bool, err err
 	return w, ok, err
 }
 
-// First returns the first groups, with no way.
+// FirstGroups returns the keys and results of the first count groups, without nodes.
 func (g *Guide) First(count int) (ways []Way, err error) {
 	if count == 0 {
 		return nil, nil
@@ -138,7 +147,7 @@ func (g *Guide) First(count int) (ways []Way, err error) {
 	return ways, nil
 }
 
-// keyText returns the parts of a key as a JSON array.
+// keyText returns the components of a key as a JSON array.
 func keyText(key []byte) (text []byte, err error) {
 	text = []byte{'['}
 	for len(key) > 0 {
@@ -152,7 +161,8 @@ func keyText(key []byte) (text []byte, err error) {
 	return append(text, ']'), nil
 }
 
-// way returns the way from the root of a group to the rows with a number; 0 for the root alone.
+// path returns the path from the root of a group to the leaf for the document number through, or
+// only the root if through is 0.
 func (g *Guide) way(group Group, through uint64) (w Way, ok bool, err error) {
 	value, ok, err := g.View.groups.Get(appendGroup(nil, group))
 	if err != nil || !ok {
@@ -223,7 +233,7 @@ func (g *Guide) node(group Group, level uint8, items []item) (Node, error) {
 	return n, nil
 }
 
-// count returns how many rows are below a node; 0 when that takes too long.
+// countRows returns the number of rows under a node, or 0 if counting would exceed countedNodesMax.
 func (g *Guide) count(group Group, level uint8, node uint64) (rows int, err error) {
 	if g.counted++; g.counted > countedMax {
 		return 0, nil
@@ -246,7 +256,7 @@ func (g *Guide) count(group Group, level uint8, node uint64) (rows int, err erro
 	return rows, nil
 }
 
-// name finds the documents of rows.
+// resolveDocumentIDs fills in the document IDs of the items in g.unresolved.
 func (g *Guide) name() error {
 	c := g.View.documents.Cursor()
 	looked := 0
@@ -263,7 +273,8 @@ func (g *Guide) name() error {
 	return c.Err()
 }
 
-// row returns what a document gave to a group with these totals, in the form of a result.
+// contributionJSON returns a document's contribution to a group with these totals, in the form of a
+// result.
 func (t *Totals) row(key, data []byte) ([]byte, error) {
 	d := decoder{src: data}
 	count, sums := int64(d.uint()), make([]amount, len(t.Sums))

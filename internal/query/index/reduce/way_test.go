@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// On every way each result is that of what is below it, and counts are those of the rows.
+// On every path, each result equals the reduce of the items below it, and the row counts match.
 func TestGuide_ExplainsResults(t *testing.T) {
 	e, told, w := storagetest.NewEnv(t), follower{}, reduce.NewRows(&sums{})
 	defer e.MustClose(t)
@@ -64,7 +64,8 @@ func TestGuide_ExplainsResults(t *testing.T) {
 	}))
 }
 
-// checkWay compares each result on a way with those below it. The last node has a row of document.
+// checkPath compares each result on a path with the items below it. The last node must have a row
+// of document.
 func checkWay(t *testing.T, way *reduce.Way, document string) {
 	t.Helper()
 	above := way.Result

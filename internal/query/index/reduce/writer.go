@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// Writer is what RowWriter and TotalsWriter share: it gathers what documents give to groups, and brings it to the disk in batches. It serves one goroutine
-// at a time.
+// Writer is the common part of RowWriter and TotalsWriter. It buffers the contributions of
+// documents to groups and writes them in batches. It is not safe for concurrent use.
 type Writer struct {
 	keeper    keeper
 	documents []document
@@ -20,51 +20,56 @@ type Writer struct {
 	data      arena
 	groups    groups
 	bytes     int
-	store     store // of the transaction of Flush
+	store     store // valid during Flush
 	scratch   struct{ key, value, groups []byte }
 }
 
-// keeper keeps the rows of groups, each in its own way. Groups are named by their place in Writer.groups.
+// aggregator is the strategy by which the state of groups is maintained. It identifies a group by
+// its index in Writer.groups.
 type keeper interface {
-	// replace notes that a document gives data to a group in place of old. Either may be nil: it gives nothing.
+	// replace records that a document contributes data to a group instead of old. Either may be nil
+	// for no contribution.
 	replace(group int, document uint64, old, data []byte) error
-	// finish brings what was noted into r, which is a group's record, and says whether the group has rows still. An error of failed is that of
-	// the function, and leaves no result.
+	// finish applies the recorded changes to r, the record of a group, and reports whether the
+	// group still has rows. reduceErr is an error of the reduce function, which leaves the group
+	// without a result.
 	finish(ctx context.Context, s *store, group int, number Group, r *record) (alive bool, failed, err error)
-	// reset forgets everything that was noted.
+	// reset discards all recorded changes.
 	reset()
-	// recalls says that old is needed, and has to be kept with the document.
+	// needsOldData reports whether replace needs old, which must then be stored with the document.
 	recalls() bool
 }
 
-// document is one that was put or deleted: rows[from:to] are its own, each of another group.
+// document is a buffered put or delete. Its rows are rows[from:to], each in a different group.
 type document struct {
 	id       string
 	from, to int
 }
 
-// row is what a document gives to a group.
+// row is the contribution of a document to one group.
 type row struct {
-	group int // its place in Writer.groups
+	group int // index in Writer.groups
 	data  []byte
 }
 
-// store is what a Writer changes in one transaction.
+// store holds the trees and counters that a Writer updates in one transaction.
 type store struct {
 	documents, keys, groups *btree.Tree
 	last                    numbers
 }
 
-// Delete takes away all that the document gave. id is in lower case, here and wherever documents are put.
+// Delete removes all contributions of a document. id must be lowercase, as for Put.
 func (w *Writer) Delete(id string) { w.add(id, len(w.rows)) }
 
-// Bytes is about how much memory the batch takes until now.
+// Bytes returns the approximate memory used by the current batch.
 func (w *Writer) Bytes() int { return w.bytes }
 
-// Flush brings the batch into tx, and calls changed for each group whose result is another than before, in the order of their numbers. Change.Row is valid
-// during the call. Of several states of a document the last counts. The batch is empty afterwards, whatever happens.
+// Flush writes the batch to tx, and calls changed for each group whose result has changed, in ID
+// order. Change.Row is valid only during the call. If a document was put several times, the last
+// call wins. The batch is empty afterwards, even after an error.
 //
-// Errors of the function are told by Change. Others are those of storage, ctx and changed, and *CorruptError; the transaction must be dropped then.
+// Errors of the reduce function are reported in Change.Err. Flush itself returns errors of storage,
+// ctx and changed, and *CorruptError; the caller must then discard the transaction.
 func (w *Writer) Flush(ctx context.Context, tx *storage.WriteTx, changed func(Change) error) error {
 	defer w.reset()
 	if err := w.open(tx); err != nil {
@@ -84,7 +89,7 @@ func (w *Writer) Flush(ctx context.Context, tx *storage.WriteTx, changed func(Ch
 	return w.store.groups.Put(lastNumbers[:], appendNumbers(nil, w.store.last))
 }
 
-// add ends what is gathered for a document: its rows begin at from.
+// add buffers a document whose rows start at index from.
 func (w *Writer) add(id string, from int) {
 	w.documents = append(w.documents, document{id: id, from: from, to: len(w.rows)})
 	w.bytes += len(id) + 64
@@ -116,10 +121,10 @@ func (w *Writer) open(tx *storage.WriteTx) (err error) {
 	return err
 }
 
-// lastNumbers is the key under which they are.
+// idCountersKey is the key of the idCounters in groupsTree.
 var lastNumbers [groupBytes]byte
 
-// sortDocuments puts them in the order of their ids, and leaves the last of each.
+// sortDocuments sorts the buffered documents by ID, and keeps only the last of each.
 func (w *Writer) sortDocuments() {
 	slices.SortStableFunc(w.documents, func(a, b document) int { return strings.Compare(a.id, b.id) })
 	kept := w.documents[:0]
@@ -131,7 +136,8 @@ func (w *Writer) sortDocuments() {
 	w.documents = kept
 }
 
-// numberGroups finds the groups that rows were gathered for, and gives numbers to new ones, in the order of their keys.
+// assignGroupIDs looks up the groups of the buffered rows in key order, and assigns IDs to new
+// groups.
 func (w *Writer) numberGroups() error {
 	used := make([]int, 0, len(w.groups.all))
 	for _, d := range w.documents {
@@ -173,7 +179,8 @@ func (w *Writer) numberGroup(i int) error {
 	return nil
 }
 
-// replaceRows compares what each document gave with what it gives now, and keeps the latter.
+// replaceRows compares the stored contributions of each document with the buffered ones, and stores
+// the latter.
 func (w *Writer) replaceRows(ctx context.Context) error {
 	for i, d := range w.documents {
 		if i%1024 == 0 && ctx.Err() != nil {
@@ -218,7 +225,8 @@ func (w *Writer) replaceDocument(d document) error {
 	return w.store.documents.Put(key, value)
 }
 
-// replaceAll goes through the rows that a document gave and those that it gives, both in the order of their groups, and returns what to keep of the latter.
+// diffRows merges the old and the new rows of a document, both ordered by group ID, and passes the
+// differences to the aggregator. It returns the new value for documentsTree.
 func (w *Writer) replaceAll(document uint64, old *decoder, rows []row) ([]byte, error) {
 	value := appendUint(w.scratch.value[:0], document)
 	recalls := w.keeper.recalls()
@@ -243,7 +251,8 @@ func (w *Writer) replaceAll(document uint64, old *decoder, rows []row) ([]byte, 
 	return value, err
 }
 
-// passOld takes rows away that a document gave to groups before to, and returns what it gave to that one. 0 is behind all groups.
+// removeOldRows removes a document's old rows from the groups before to, and returns its old
+// contribution to the group to. If to is 0, it removes all remaining rows.
 func (w *Writer) passOld(document uint64, old *decoder, to Group) ([]byte, error) {
 	for old.more() {
 		rest := old.src

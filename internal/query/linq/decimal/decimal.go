@@ -7,14 +7,16 @@ import (
 )
 
 const (
-	// ScaleMax is how many digits there can be behind the point.
+	// ScaleMax is the maximum number of digits after the decimal point.
 	ScaleMax = 28
-	// digitsOfFloat is how many digits tell a float64 exactly. A rounded result with fewer is refused.
+	// float64Digits is the number of digits that identify a float64 exactly. A rounded result with
+	// fewer significant digits is rejected.
 	digitsOfFloat = 17
 )
 
-// Decimal is a number: high and low are its digits as an integer of 96 bits, of which scale stand behind the point. It never has zeros at the end behind the point, so that equal numbers
-// are equal values. The zero value is 0.
+// Decimal is a decimal number. high and low form a 96-bit coefficient, and scale is the number of
+// its digits after the decimal point. The fraction never has trailing zeros, so equal numbers
+// compare equal with ==. The zero value is 0.
 type Decimal struct {
 	low      uint64
 	high     uint32
@@ -22,7 +24,7 @@ type Decimal struct {
 	negative bool
 }
 
-// Int64 returns d as n / 10^scale, if n is so small.
+// Int64 returns d as n / 10^scale. ok is false if the coefficient does not fit in an int64.
 func (d Decimal) Int64() (n int64, scale int, ok bool) {
 	if d.high != 0 || d.low > 1<<63-1 {
 		return 0, 0, false
@@ -33,19 +35,19 @@ func (d Decimal) Int64() (n int64, scale int, ok bool) {
 	return n, int(d.scale), true
 }
 
-// Parts returns what d is made of, for FromParts.
+// Parts returns the components of d, for FromParts.
 func (d Decimal) Parts() (low uint64, high uint32, scale uint8, negative bool) {
 	return d.low, d.high, d.scale, d.negative
 }
 
-// FromParts returns the number that Parts told.
+// FromParts is the inverse of Parts.
 func FromParts(low uint64, high uint32, scale uint8, negative bool) Decimal {
 	return Decimal{low, high, scale, negative}
 }
 
 func (d Decimal) words() words { return words{low: d.low, mid: uint64(d.high)} }
 
-// aligned returns the digits of d and e at the same scale.
+// aligned returns the coefficients of d and e, converted to a common scale.
 func aligned(d, e Decimal) (x, y words, scale int) {
 	x, y, scale = d.words(), e.words(), int(max(d.scale, e.scale))
 	return x.shifted(scale - int(d.scale)), y.shifted(scale - int(e.scale)), scale
@@ -57,7 +59,7 @@ func (d Decimal) Neg() Decimal {
 	return d
 }
 
-// Cmp returns -1, 0 or 1: whether d is less than e, equal, or greater.
+// Cmp returns -1, 0 or 1 if d is less than, equal to or greater than e.
 func (d Decimal) Cmp(e Decimal) int {
 	if d.negative != e.negative {
 		if d.negative {
@@ -72,7 +74,7 @@ func (d Decimal) Cmp(e Decimal) int {
 	return x.compare(y)
 }
 
-// Add returns d + e. ok is false if that is too large.
+// Add returns d + e. ok is false on overflow.
 func (d Decimal) Add(e Decimal) (sum Decimal, ok bool) {
 	x, y, scale := aligned(d, e)
 	switch {
@@ -84,7 +86,8 @@ func (d Decimal) Add(e Decimal) (sum Decimal, ok bool) {
 	return fit(x.minus(y), scale, d.negative, false)
 }
 
-// Mul returns d * e. ok is false if that is too large, or so small that a float64 tells more of it.
+// Mul returns d * e. ok is false on overflow, or if the product is so small that a float64 would be
+// more precise.
 func (d Decimal) Mul(e Decimal) (product Decimal, ok bool) {
 	x := d.words()
 	p := x.times(e.low)
@@ -95,7 +98,8 @@ func (d Decimal) Mul(e Decimal) (product Decimal, ok bool) {
 	return fit(p, int(d.scale)+int(e.scale), d.negative != e.negative, false)
 }
 
-// Quo returns d / e, which is not 0. ok is false if that is too large, or so small that a float64 tells more of it.
+// Quo returns d / e; e must not be 0. ok is false on overflow, or if the quotient is so small that
+// a float64 would be more precise.
 func (d Decimal) Quo(e Decimal) (quotient Decimal, ok bool) {
 	x, y := d.words(), e.words()
 	scale, negative := int(d.scale)-int(e.scale), d.negative != e.negative
@@ -103,7 +107,8 @@ func (d Decimal) Quo(e Decimal) (quotient Decimal, ok bool) {
 		return quoWide(x, y, scale, negative)
 	}
 	q, rest := x.quo(y.low)
-	for rest != 0 && q.bits() <= bitsMax { // 19 more digits, until there is one to round by
+	// Compute 19 more digits at a time, until there is a spare digit to round by.
+	for rest != 0 && q.bits() <= bitsMax {
 		high, low := bits.Mul64(rest, powers[chunk])
 		var more uint64
 		more, rest = bits.Div64(high, low, y.low)
@@ -112,20 +117,25 @@ func (d Decimal) Quo(e Decimal) (quotient Decimal, ok bool) {
 	return fit(q, scale, negative, rest != 0)
 }
 
-// quoWide is Quo for divisors of more than 64 bits.
+// quoWide implements Quo for divisors wider than 64 bits.
 func quoWide(x, y words, scale int, negative bool) (Decimal, bool) {
-	shift := max(0, y.bits()-x.bits()+bitsMax+2)*30103/100000 + 1 // digits that make the quotient longer than 96 bits
+	// Scale x by enough digits to make the quotient wider than 96 bits. 30103/100000 approximates
+	// log10(2).
+	shift := max(0, y.bits()-x.bits()+bitsMax+2)*30103/100000 + 1
 	n := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(shift)), nil)
 	rest := new(big.Int)
 	n.QuoRem(n.Mul(n, x.big()), y.big(), rest)
 	return fit(wordsOf(n), scale+shift, negative, rest.Sign() != 0)
 }
 
-// Rem returns what is left of d when e, which is not 0, is taken away as often as it fits. It has the sign of d.
+// Rem returns the remainder of the truncated division d / e; e must not be 0. The result has the
+// sign of d.
 func (d Decimal) Rem(e Decimal) Decimal {
 	x, y, scale := aligned(d, e)
 	rest := new(big.Int).Rem(x.big(), y.big())
-	r, _ := fit(wordsOf(rest), scale, d.negative, false) // less than both, with the digits of one
+	// This cannot fail: the remainder is no larger than either operand and has the scale of one of
+	// them.
+	r, _ := fit(wordsOf(rest), scale, d.negative, false)
 	return r
 }
 

@@ -46,7 +46,7 @@ func TestDecimal_CalculatesLikeDotNet(t *testing.T) {
 	f("19.99 * 1.19", "23.7881")
 	f("-1.5 * 0", "0")
 	f("1234567890.123456789 * 987654321.987654321", "1219326312467611632.3609205901")
-	f("0.0000000000001 * 0.0000000000000001", "refused") // 1e-29, which a float64 has
+	f("0.0000000000001 * 0.0000000000000001", "refused") // 1e-29, which a float64 can represent
 	f("1 / 3", "0.3333333333333333333333333333")
 	f("2 / 3", "0.6666666666666666666666666667")
 	f("10 / 3", "3.3333333333333333333333333333")
@@ -108,17 +108,17 @@ func TestParse_TakesWhatFits(t *testing.T) {
 	f("1x", "refused")
 }
 
-// ratOf returns the number that d is.
+// ratOf returns d as a rational number.
 func ratOf(d decimal.Decimal) *big.Rat {
 	r, _ := new(big.Rat).SetString(d.String())
 	return r
 }
 
-// Each result is the nearest that there is: half a unit of its last digit is the most that it is off.
+// Every result is correctly rounded: its error is at most half a unit of its last digit.
 func TestDecimal_MatchesRationalNumbers(t *testing.T) {
 	number := rapid.Custom(func(t *rapid.T) decimal.Decimal {
 		d := decimal.FromParts(rapid.Uint64().Draw(t, "low"), rapid.Uint32().Draw(t, "high"), rapid.Uint8Range(0, decimal.ScaleMax).Draw(t, "scale"), rapid.Bool().Draw(t, "negative"))
-		d, _ = decimal.Parse(d.String()) // without zeros at the end
+		d, _ = decimal.Parse(d.String()) // removes trailing zeros
 		return d
 	})
 	rapid.Check(t, func(t *rapid.T) {
@@ -133,7 +133,8 @@ func TestDecimal_MatchesRationalNumbers(t *testing.T) {
 			}
 			_, _, scale, _ := got.Parts()
 			off := new(big.Rat).Sub(ratOf(got), want)
-			size := max(0, 28-len(strings.TrimLeft(strings.Split(got.String(), ".")[0], "-0"))) // digits that fit behind the point at least
+			// the minimum number of fractional digits that fit
+			size := max(0, 28-len(strings.TrimLeft(strings.Split(got.String(), ".")[0], "-0")))
 			half := new(big.Rat).SetFrac(big.NewInt(1), new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(max(size, int(scale)))), nil))
 			if off.Abs(off).Add(off, off).Cmp(half) > 0 {
 				t.Fatalf("%s %s %s: got %s, want %s", a, sign, b, got, want.FloatString(40))

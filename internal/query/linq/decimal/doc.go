@@ -1,8 +1,12 @@
-// Package decimal calculates as .NET does with its decimal type: an integer of 96 bits and a scale of up to 28, so 28 or 29 digits.
+// Package decimal implements the arithmetic of .NET's decimal type: a 96-bit integer with a scale
+// of up to 28, which gives 28 or 29 significant digits.
 //
-// Start at Decimal (decimal.go). Sums and products are exact as long as they fit, and rounded once, half to even, where they don't (fit.go). What a float64 could tell more
-// precisely, because it is very large or small, is refused, so that the caller takes that.
+// Start at Decimal (decimal.go). Sums and products are exact if they fit. Otherwise they are
+// rounded once, half to even (fit.go). An operation fails if its result is so large or so small
+// that a float64 would represent it more precisely; the caller then falls back to float64.
 //
-// Package linq keeps numbers of up to 18 digits in 64 bits and needs this one for longer ones only. It is written for that: no operation but a division by more than 64 bits allocates,
-// where libraries (cockroachdb/apd, shopspring/decimal) allocate for each result and take three times as long.
+// Package linq keeps numbers of up to 18 digits in 64 bits and uses this package only for longer
+// ones. The package is tuned for that use: only division by a divisor wider than 64 bits allocates,
+// whereas cockroachdb/apd and shopspring/decimal allocate for every result and take three times as
+// long.
 package decimal

@@ -1,31 +1,33 @@
 package decimal
 
-// bitsMax is how long the digits of a number can be.
+// bitsMax is the maximum width of a coefficient.
 const bitsMax = 96
 
-// Rounding says where a number goes that lies between two others.
+// Rounding is a rounding mode.
 type Rounding uint8
 
-// The ways to round, as .NET has them.
+// The rounding modes of .NET.
 const (
-	ToEven       Rounding = iota // to the nearest; from the middle to the one with an even last digit
-	AwayFromZero                 // to the nearest; from the middle to the greater one without its sign
+	ToEven       Rounding = iota // to nearest, ties to even
+	AwayFromZero                 // to nearest, ties away from zero
 	ToZero
-	Down // to the lower one
+	Down // toward negative infinity
 	Up
 )
 
-// side is where a number lies between its neighbours.
+// discarded classifies the digits that truncation removed, relative to half a unit of the last
+// remaining digit.
 type side uint8
 
 const (
 	exact side = iota
-	below      // the middle
+	below      // greater than zero, less than half
 	middle
 	above
 )
 
-// cut returns w without its last digits, and where those lay. more says that something stood behind them.
+// truncate removes the given number of trailing digits from w, and classifies them. sticky is true
+// if nonzero digits after those of w have been discarded already.
 func (w words) cut(digits int, more bool) (words, side) {
 	at := exact
 	if more {
@@ -49,7 +51,8 @@ func (w words) cut(digits int, more bool) (words, side) {
 	return w, at
 }
 
-// raises says whether the number with digits w, which goes on behind them, is rounded away from zero.
+// roundsAway reports whether mode r rounds a number away from zero, given its truncated coefficient
+// w and the digits that were dropped.
 func (r Rounding) raises(w words, at side, negative bool) bool {
 	switch r {
 	case ToEven:
@@ -65,7 +68,9 @@ func (r Rounding) raises(w words, at side, negative bool) bool {
 	}
 }
 
-// fit returns w / 10^scale, rounded to what a Decimal holds. more says that w goes on behind its last digit.
+// fit returns w / 10^scale, rounded half to even to the precision of a Decimal. sticky is true if
+// the exact value has further nonzero digits after those of w. fit returns false on overflow, or if
+// rounding leaves fewer than float64Digits digits.
 func fit(w words, scale int, negative, more bool) (Decimal, bool) {
 	if scale < 0 {
 		if w.bits()-scale*4 > 192 && w != (words{}) {
@@ -75,7 +80,7 @@ func fit(w words, scale int, negative, more bool) (Decimal, bool) {
 	}
 	drop := max(0, scale-ScaleMax)
 	if over := w.bits() - bitsMax; over > 0 {
-		drop = max(drop, (over-1)*30103/100000+1) // at least; one more may be needed
+		drop = max(drop, (over-1)*30103/100000+1) // a lower bound; one more digit may be needed
 	}
 	kept, at := w, exact
 	for drop > 0 {
@@ -93,7 +98,7 @@ func fit(w words, scale int, negative, more bool) (Decimal, bool) {
 	return tidy(kept, scale, negative), true
 }
 
-// tidy returns w / 10^scale without zeros at the end.
+// normalize returns w / 10^scale with the trailing zeros of the fraction removed.
 func tidy(w words, scale int, negative bool) Decimal {
 	for scale > 0 && w.low&1 == 0 {
 		shorter, rest := w.quo(10)
@@ -108,7 +113,7 @@ func tidy(w words, scale int, negative bool) Decimal {
 	return Decimal{low: w.low, high: uint32(w.mid), scale: uint8(scale), negative: negative}
 }
 
-// Round returns d with no more than so many digits behind the point.
+// Round returns d rounded to at most the given number of decimal places.
 func (d Decimal) Round(places int, how Rounding) (Decimal, bool) {
 	drop := int(d.scale) - places
 	if drop <= 0 {

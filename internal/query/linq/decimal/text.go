@@ -2,7 +2,7 @@ package decimal
 
 import "strconv"
 
-// Append appends d as JSON writes it: 12.5, without an exponent.
+// Append appends d as a JSON number without an exponent, such as 12.5.
 func (d Decimal) Append(dst []byte) []byte {
 	if d.negative {
 		dst = append(dst, '-')
@@ -31,7 +31,7 @@ func (d Decimal) Append(dst []byte) []byte {
 	return append(dst, digits[point:]...)
 }
 
-// appendPadded appends n with zeros before it, so that it has so many digits.
+// appendPadded appends n, padded with leading zeros to the given number of digits.
 func appendPadded(dst []byte, n uint64, digits int) []byte {
 	for digits--; digits > 0 && n < powers[digits]; digits-- {
 		dst = append(dst, '0')
@@ -41,7 +41,8 @@ func appendPadded(dst []byte, n uint64, digits int) []byte {
 
 func (d Decimal) String() string { return string(d.Append(nil)) }
 
-// Parse returns the number that s is, as JSON writes it. ok is false if it is too large, so small that a float64 tells more of it, or no number.
+// Parse parses a number in JSON syntax. ok is false if s is not a number, is too large, or is so
+// small that a float64 would be more precise.
 func Parse(s string) (d Decimal, ok bool) {
 	var w words
 	i, scale, point, more, any := 0, 0, false, false, false
@@ -59,7 +60,7 @@ func Parse(s string) (d Decimal, ok bool) {
 			break
 		}
 		any = true
-		if w.bits() > 128 { // more than any Decimal keeps
+		if w.bits() > 128 { // w already has more digits than a Decimal keeps.
 			more = more || c != '0'
 			if !point {
 				scale--

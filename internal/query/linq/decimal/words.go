@@ -5,10 +5,13 @@ import (
 	"math/bits"
 )
 
-// words is an integer of 192 bits: room for a product, and for a number at the scale of another. It is a struct and not an array so that it stays in registers.
+// uint192 is an unsigned 192-bit integer, wide enough for the product of two coefficients, or for
+// one coefficient converted to the scale of another. It is a struct rather than an array so that
+// the compiler keeps it in registers.
 type words struct{ low, mid, high uint64 }
 
-// chunk is how many digits are shifted or cut at a time: a power of ten that 64 bits hold.
+// chunkDigits is the number of digits that are added or removed in one step. 10^chunkDigits is the
+// largest power of ten that fits in 64 bits.
 const chunk = 19
 
 var powers = func() (p [chunk + 1]uint64) {
@@ -45,14 +48,14 @@ func (w words) plus(v words) words {
 	return words{low, mid, w.high + v.high + carry}
 }
 
-// minus returns w - v, which is not below 0.
+// sub returns w - v. v must not exceed w.
 func (w words) minus(v words) words {
 	low, borrow := bits.Sub64(w.low, v.low, 0)
 	mid, borrow := bits.Sub64(w.mid, v.mid, borrow)
 	return words{low, mid, w.high - v.high - borrow}
 }
 
-// times returns w * by, which has no more than 192 bits.
+// mul returns w * factor. The product must fit in 192 bits.
 func (w words) times(by uint64) words {
 	over1, low := bits.Mul64(w.low, by)
 	over2, mid := bits.Mul64(w.mid, by)
@@ -60,7 +63,7 @@ func (w words) times(by uint64) words {
 	return words{low, mid, w.high*by + over2 + carry}
 }
 
-// shifted returns w with so many zeros behind it.
+// mulPow10 returns w * 10^digits.
 func (w words) shifted(digits int) words {
 	for digits > chunk {
 		w, digits = w.times(powers[chunk]), digits-chunk
@@ -71,7 +74,7 @@ func (w words) shifted(digits int) words {
 	return w
 }
 
-// quo returns w / v, and the rest.
+// quo returns the quotient and the remainder of w / v.
 func (w words) quo(v uint64) (q words, rest uint64) {
 	if w.high != 0 {
 		q.high, rest = w.high/v, w.high%v
@@ -89,7 +92,7 @@ func (w words) big() *big.Int {
 	return n.Or(n.Lsh(n, 64), new(big.Int).SetUint64(w.low))
 }
 
-// wordsOf returns n, which is not below 0 and has no more than 192 bits.
+// uint192FromBig converts n, which must be non-negative and fit in 192 bits.
 func wordsOf(n *big.Int) words {
 	word := func(at uint) uint64 {
 		part := new(big.Int).Rsh(n, at)

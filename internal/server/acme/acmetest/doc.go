@@ -1,2 +1,3 @@
-// Package acmetest runs Pebble, the test authority of Let's Encrypt, with its DNS server on loopback. "make acme" builds both.
+// Package acmetest runs Pebble, the test certificate authority of Let's Encrypt, and its DNS server
+// on loopback. "make acme" builds both programs.
 package acmetest

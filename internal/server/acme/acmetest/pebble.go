@@ -21,7 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// hook passes a request on to the DNS server, whose fields have other names, and notes it in a file.
+// hookScript is the DNS hook. It appends each request to a log file, renames its fields for the
+// test DNS server, and forwards it there.
 const hook = `#!/bin/sh
 read -r request
 echo "$request" >>"$0.log"
@@ -29,11 +30,12 @@ case $request in *SetTxt*) verb=set ;; *) verb=clear ;; esac
 echo "$request" | sed 's/"Name":"\([^"]*\)"/"Host":"\1."/' | curl -fsS --noproxy '*' -d @- "$1/$verb-txt"
 `
 
-// Pebble is a running authority. For it, every name has the address 127.0.0.1. Its profiles are "6", "45" and "90", by days.
+// Pebble is a running test CA. It resolves every name to 127.0.0.1. Its profiles are "6", "45" and
+// "90", named after the certificate lifetime in days.
 type Pebble struct {
 	Directory, CAPath string
 	Resolver          string
-	HTTPAddress       string // where it asks for HTTP-01
+	HTTPAddress       string // where Pebble sends HTTP-01 challenge requests
 	Hook              program.Program
 
 	tb                 testing.TB
@@ -41,7 +43,8 @@ type Pebble struct {
 	client             *http.Client
 }
 
-// Start starts an authority that ends with the test. It skips the test unless ROOKERY_PEBBLE names the directory with the programs.
+// Start starts a CA that is stopped when the test ends. It skips the test unless ROOKERY_PEBBLE
+// names the directory that holds Pebble's programs.
 func Start(tb testing.TB) *Pebble {
 	tb.Helper()
 	if os.Getenv("ROOKERY_PEBBLE") == "" {
@@ -79,7 +82,8 @@ func Start(tb testing.TB) *Pebble {
 	return p
 }
 
-// Await returns when done says so: other processes and loops on a timer tell nobody when they are ready.
+// Await polls done until it returns true, and fails the test after a minute. It is for other
+// processes and timer-driven loops, which offer no event to wait for.
 func Await(tb testing.TB, what string, done func() bool) {
 	tb.Helper()
 	for limit := time.After(time.Minute); !done(); {
@@ -91,12 +95,12 @@ func Await(tb testing.TB, what string, done func() bool) {
 	}
 }
 
-// Settings order names with the DNS hook.
+// Settings returns the settings that order a certificate for names from p, using the DNS hook.
 func (p *Pebble) Settings(names ...string) config.ACME {
 	return config.ACME{Enabled: true, Directory: p.Directory, CAPath: p.CAPath, Names: names, Profile: "90", Hook: p.Hook, Resolvers: []string{p.Resolver}, DNSTimeout: time.Minute}
 }
 
-// Arguments are Settings for the command line of a server.
+// Arguments returns the equivalent of Settings as command-line arguments for a server.
 func (p *Pebble) Arguments(names ...string) []string {
 	const prefix = "--Security.Certificate."
 	return []string{
@@ -106,25 +110,25 @@ func (p *Pebble) Arguments(names ...string) []string {
 	}
 }
 
-// Orders counts the orders that Pebble has accepted.
+// Orders returns the number of orders that Pebble has accepted.
 func (p *Pebble) Orders() int { return p.count("pebble.log", "Added order") }
 
-// HookCalls counts the calls of the hook that contain text.
+// HookCalls returns the number of requests to the DNS hook that contained text.
 func (p *Pebble) HookCalls(text string) int { return p.count("hook.log", text) }
 
-// Roots returns what clients have to trust.
+// Roots returns the root certificates that verify the certificates that p issues.
 func (p *Pebble) Roots() *x509.CertPool {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(p.send(http.MethodGet, p.admin+"/roots/0", nil))
 	return roots
 }
 
-// SetTXT adds a record.
+// SetTXT adds a TXT record to the DNS server.
 func (p *Pebble) SetTXT(name, value string) {
 	p.send(http.MethodPost, p.dnsAPI+"/set-txt", map[string]string{"Host": name + ".", "Value": value})
 }
 
-// SetWindow changes when the authority wants a certificate renewed.
+// SetWindow sets the renewal window that the CA suggests for c.
 func (p *Pebble) SetWindow(c *x509.Certificate, start, end time.Time) {
 	window := fmt.Sprintf(`{"suggestedWindow":{"start":%q,"end":%q}}`, start.Format(time.RFC3339), end.Format(time.RFC3339))
 	p.send(http.MethodPost, p.admin+"/set-renewal-info/", map[string]string{"Certificate": string(cert.PEM(c)), "ARIResponse": window})
@@ -148,9 +152,11 @@ func (p *Pebble) run(name string, args ...string) {
 	log, err := os.Create(filepath.Join(p.dir, name+".log"))
 	must(p.tb, err)
 	cmd := exec.CommandContext(p.tb.Context(), filepath.Join(os.Getenv("ROOKERY_PEBBLE"), name), args...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PEBBLE_VA_NOSLEEP=1", "PEBBLE_AUTHZREUSE=0"}, log, log // it goes on rejecting one nonce in 20
+	// Pebble still rejects one nonce in 20
+	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PEBBLE_VA_NOSLEEP=1", "PEBBLE_AUTHZREUSE=0"}, log, log
 	must(p.tb, cmd.Start())
-	p.tb.Cleanup(func() { _, _ = cmd.Wait(), log.Close() }) // the test's context has killed it
+	// the canceled test context has already killed the process
+	p.tb.Cleanup(func() { _, _ = cmd.Wait(), log.Close() })
 }
 
 func (p *Pebble) write(name string, data []byte) string {
@@ -160,7 +166,7 @@ func (p *Pebble) write(name string, data []byte) string {
 }
 
 func (p *Pebble) count(file, text string) int {
-	data, _ := os.ReadFile(filepath.Join(p.dir, file)) // it may not exist yet
+	data, _ := os.ReadFile(filepath.Join(p.dir, file)) // the file may not exist yet
 	return bytes.Count(data, []byte(text))
 }
 

@@ -32,7 +32,7 @@ func (n *Node) Dial(t *testing.T) *RawConn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil { // so that a defect cannot hang the test
+	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil { // so that a bug cannot hang the test
 		t.Fatal(err)
 	}
 	return &RawConn{t, conn, bufio.NewReader(conn)}

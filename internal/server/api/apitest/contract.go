@@ -23,12 +23,16 @@ import (
 
 // RoundTrip is a request and its response. The recorder of test/e2e writes it as JSON.
 type RoundTrip struct {
-	Method, Target string // Target is path and query
-	Type, Body     string
-	Status         int
-	AnswerType     string
-	Answer         string
-	BodyCut, Cut   bool // a body was not kept, or is compressed
+	Method, Target string // Target is the path and query
+	// Type and Body are the content type and body of the request.
+	Type, Body string
+	Status     int
+	// AnswerType and Answer are the content type and body of the response.
+	AnswerType string
+	Answer     string
+	// BodyCut and Cut are set if the request body or the response body, respectively, was not
+	// recorded in full or is compressed. Such a body is not checked.
+	BodyCut, Cut bool
 }
 
 // Contract checks requests and responses against the OpenAPI document. A request may have
@@ -38,7 +42,7 @@ type Contract struct {
 	doc      map[string]any
 	requests *jsonschema.Compiler
 	answers  *jsonschema.Compiler
-	seen     map[string]bool // routes that have given a good answer
+	seen     map[string]bool // routes that have returned a successful response
 }
 
 // NewContract returns the contract of all routes.
@@ -59,7 +63,9 @@ func NewContract() (*Contract, error) {
 	return c, err
 }
 
-// compiler reads the document; closed objects have no other members than those that they list.
+// newCompiler returns a schema compiler for the OpenAPI document in text. If strict is set, objects
+// may have only the properties that their schema lists. Otherwise, enum values match
+// case-insensitively.
 func compiler(text []byte, closed bool) (*jsonschema.Compiler, error) {
 	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
 	if err != nil {
@@ -75,6 +81,8 @@ func compiler(text []byte, closed bool) (*jsonschema.Compiler, error) {
 	return c, c.AddResource("openapi.json", doc)
 }
 
+// closeObjects forbids additional properties in every object schema in v that lists properties and
+// does not set additionalProperties itself.
 func closeObjects(v any) {
 	switch v := v.(type) {
 	case []any:
@@ -91,7 +99,7 @@ func closeObjects(v any) {
 	}
 }
 
-// foldLists lets the texts of every list of values be written in any case.
+// foldEnumCase replaces every enum in v with a case-insensitive pattern of its string values.
 func foldLists(v any) {
 	switch v := v.(type) {
 	case []any:
@@ -176,7 +184,7 @@ func (c *Contract) checkQuery(op map[string]any, query string) (problems []strin
 	return problems
 }
 
-// fits tells whether a value of a query string has the type that s says.
+// matchesSchema reports whether the query parameter value v has the type that schema s requires.
 func fits(s map[string]any, v string) bool {
 	switch s["type"] {
 	case "integer":
@@ -196,7 +204,7 @@ func (c *Contract) checkBody(op map[string]any, pointer string, x *RoundTrip) []
 	}
 	content, ok := lookup(op, "requestBody", "content").(map[string]any)
 	if !ok {
-		return nil // it is not read
+		return nil // the route ignores the body
 	}
 	return validate(c.requests, "the body of the request", content, pointer+"/requestBody/content", x.Type, x.Body)
 }
@@ -218,14 +226,14 @@ func (c *Contract) checkAnswer(op map[string]any, pointer string, x *RoundTrip) 
 	return validate(c.answers, "the answer", content, pointer+"/responses/"+status+"/content", x.AnswerType, x.Answer)
 }
 
-// validate holds a body against the schema of its media type, when that has one.
+// validate checks a body against the schema of its media type, if there is one.
 func validate(c *jsonschema.Compiler, what string, content map[string]any, pointer, contentType, body string) []string {
 	media, _, _ := mime.ParseMediaType(contentType)
 	known, ok := content[media].(map[string]any)
 	if !ok && content["*/*"] != nil {
 		return nil
 	}
-	if !ok { // clients do not always say what they send
+	if !ok { // Clients do not always send the right Content-Type.
 		media = "application/json"
 		if known, ok = content[media].(map[string]any); !ok && contentType == "" && len(content) > 0 {
 			return nil
@@ -255,7 +263,7 @@ func escapePointer(s string) string {
 	return url.PathEscape(strings.ReplaceAll(strings.ReplaceAll(s, "~", "~0"), "/", "~1"))
 }
 
-// lookup walks down a JSON object.
+// lookup returns the value at path in nested JSON objects, or nil if there is none.
 func lookup(v any, path ...string) any {
 	for _, name := range path {
 		m, ok := v.(map[string]any)
@@ -288,10 +296,10 @@ func (c *Contract) SeenCount() int {
 
 var sharedContract = sync.OnceValues(NewContract)
 
-// checkRoundTrip holds what a test asks, and what it is answered, against the OpenAPI document.
+// checkRoundTrip fails the test if a request or its response deviates from the OpenAPI document.
 func checkRoundTrip(t testing.TB, x *RoundTrip) {
 	t.Helper()
-	if t.Name() == "TestMultiGet_BrokenElementsFailAlone" { // answers 200 to requests that are wrong on purpose
+	if t.Name() == "TestMultiGet_BrokenElementsFailAlone" { // That test gets 200 for deliberately invalid requests.
 		return
 	}
 	c, err := sharedContract()

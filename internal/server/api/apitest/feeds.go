@@ -58,7 +58,8 @@ func (n *Node) GetArchive(path string) map[string]string {
 	return files
 }
 
-// StartWithFastFeeds is Start with feeds that are quick to send and quick to drop a client.
+// StartWithFastFeeds is like Start, but its feeds have short batch and ping intervals and a short
+// write timeout.
 func StartWithFastFeeds(t testing.TB) *Node {
 	t.Helper()
 	return StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o api.Options) *api.Handler {

@@ -143,7 +143,8 @@ func StartWithShops(t *testing.T) *Node {
 	return n
 }
 
-// AwaitStarted is like AwaitOperation for the operation of db1 whose ID is in the response begun.
+// AwaitStarted is like AwaitOperation for an operation of db1. started is the response that
+// contains its ID.
 func (n *Node) AwaitStarted(begun Response) Response {
 	n.T.Helper()
 	id, _ := begun.Get(n.T, "OperationId").(float64)
@@ -155,8 +156,8 @@ func (n *Node) AwaitStarted(begun Response) Response {
 	}
 }
 
-// LeaseSnapshot leases a snapshot of db1, and returns the header that selects it and the name of
-// its state.
+// LeaseSnapshot opens a snapshot of db1. It returns the name and value of the header that selects
+// the snapshot, and the snapshot's State property.
 func (n *Node) LeaseSnapshot() (header []string, state string) {
 	n.T.Helper()
 	a := n.Want(http.StatusCreated, "POST", SnapshotsPath, "")

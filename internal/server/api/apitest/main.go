@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// Main runs the tests of a package and returns the exit code. If all tests ran, it also fails for
-// each of routes that never responded with success, unless exempt lists it as "METHOD path".
+// Main runs the tests of a package and returns the exit code. If all tests ran, it also fails if
+// one of routes never returned a successful response, unless exempt lists that route as "METHOD
+// path".
 func Main(m *testing.M, routes []web.Route, exempt ...string) int {
 	code := m.Run()
 	if code != 0 || !ranAllTests() {

@@ -33,7 +33,7 @@ type Node struct {
 	Server       *server.Server
 	Log          *slog.Logger // the handler's logger
 	ClockOffset  atomic.Int64 // nanoseconds by which the node's clock is ahead of real time
-	CloseMayFail bool         // Close may fail, because the test has broken the disk
+	CloseMayFail bool         // set by a test that breaks the disk, to ignore an error from Server.Close
 }
 
 // Start starts a node with one empty database, db1.
@@ -51,7 +51,8 @@ func StartOn(t testing.TB, disk vfs.FS) *Node {
 // StartWith is like StartOn, but calls newHandler to create the handler, and applies settings.
 func StartWith(t testing.TB, disk vfs.FS, newHandler func(api.Options) *api.Handler, settings ...string) *Node {
 	t.Helper()
-	given := append([]string{"--DataDir=data", "--Security.AllowedHosts=h;node;other"}, settings...) // so do connections of tests call it
+	// These are the host names that tests send on raw connections.
+	given := append([]string{"--DataDir=data", "--Security.AllowedHosts=h;node;other"}, settings...)
 	cfg, _, err := config.Parse(given, nil, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +154,7 @@ func (n *Node) Want(status int, method, path, body string, headers ...string) Re
 	return a
 }
 
-// Options and Handler let the tests of a subject package configure the API without importing
+// Options and Handler let the tests of a feature package configure the API without importing
 // package api, which is a layer above them.
 type (
 	Options = api.Options
@@ -169,10 +170,9 @@ func NewWithFeedTiming(o api.Options, batchInterval, pingInterval, writeTimeout 
 	return api.New(o)
 }
 
-// What these routes do is tested with whole nodes, in package node and under test/. This holds their good answers against their descriptions.
-
 // WantAsAdmin sends a request to a full node as its administrator, and checks the response as
-// Node.Want does.
+// Node.Want does. It is for routes whose behavior is tested in package node and under test/, and
+// only checks that their successful responses match their descriptions.
 func WantAsAdmin(t *testing.T, n *nodetest.Node, status int, method, path, body string) Response {
 	t.Helper()
 	x := &RoundTrip{Method: method, Target: path, Body: body, Status: status, Answer: n.Want(n.Admin, status, method, path, body)}

@@ -100,7 +100,7 @@ func (v RemoteClient) WantRefused(class string, m *mistake.Mistake, method, path
 	return a
 }
 
-// WantUnknown checks that authentication fails with the error code m.
+// WantUnauthenticated checks that authentication fails with the error code m.
 func (v RemoteClient) WantUnknown(m *mistake.Mistake) {
 	v.t.Helper()
 	v.WantRefused("Authentication", m, "GET", WhoAmIPath, "")
@@ -143,7 +143,8 @@ func (v RemoteClient) SignIn(key string) (studio RemoteClient, cookie *http.Cook
 	return v.WithHeaders("Cookie", cookie.Name+"="+cookie.Value), cookie
 }
 
-// CreateAPIKey creates an API key. members are further JSON fields of the request.
+// CreateAPIKey creates an API key. properties holds additional JSON properties for the request
+// body.
 func (n *Node) CreateAPIKey(members string) (id, key string) {
 	a := n.Want(http.StatusCreated, "POST", APIKeysPath, `{"Account":"shop",`+members+`}`)
 	return a.Get(n.T, "Id").(string), a.Get(n.T, "Key").(string)

@@ -88,7 +88,8 @@ func (n *Node) RegisterCertificate(after time.Duration, clearance, permissions s
 	return c
 }
 
-// StatusWithCertificate sends a request as if it came over TLS with a certificate, which may be nil.
+// StatusWithCertificate sends a request as if it came over TLS with a certificate, which may be
+// nil.
 func (n *Node) StatusWithCertificate(h http.Handler, who *x509.Certificate, method, path, body string) int {
 	req, w := httptest.NewRequestWithContext(n.T.Context(), method, path, strings.NewReader(body)), httptest.NewRecorder()
 	if req.TLS = new(tls.ConnectionState); who != nil {

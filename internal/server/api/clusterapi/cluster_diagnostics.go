@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getClusterLog shows how far this node's Raft log reaches. It shows no entries, which hold users' data.
+// getClusterLog returns the index range of this node's Raft log and the applied index. It returns
+// no entries, because they contain user data.
 func (h *handler) getClusterLog(r *web.Request) error {
 	c := h.server.Cluster()
 	lead, applied := c.Leadership(), c.State().Index
@@ -35,7 +36,8 @@ type pingResult struct {
 	Error        string `json:",omitempty"`
 }
 
-// pingNodes connects to the other nodes. The parameters only choose among them: a request cannot make the server connect anywhere else.
+// pingNodes tests the connection to the other nodes. The parameters only select among the cluster's
+// nodes, so a request cannot make the server connect to an arbitrary address.
 func (h *handler) pingNodes(r *web.Request) error {
 	c, tag, nodeURL := h.server.Cluster(), r.Params.Get("node"), strings.TrimRight(r.Params.Get("url"), "/")
 	nodes := slices.DeleteFunc(slices.Clone(c.State().Nodes), func(n state.Node) bool {

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/membership"
 )
 
-// getClusterTopology lists the nodes, who leads, and how this node is connected to the others.
+// getClusterTopology returns the nodes, the leader, and the state of this node's connections to its
+// peers.
 func (h *handler) getClusterTopology(r *web.Request) error {
 	st, lead := h.server.Cluster().State(), h.server.Cluster().Leadership()
 	r.Str(`{"Topology":{"TopologyId":`)
@@ -71,7 +72,8 @@ func writePeerStatus(r *web.Response, i int, p cluster.Peer) {
 	r.Str(`}`)
 }
 
-// nodeMap writes the JSON object from tags to addresses of the nodes with some role.
+// writeNodeMap writes a JSON object that maps tags to URLs, for the nodes whose role satisfies
+// include.
 func (h *handler) nodeMap(r *web.Request, st *state.State, has func(state.Role) bool) {
 	r.Str(`{`)
 	first := true
@@ -90,7 +92,7 @@ func (h *handler) nodeMap(r *web.Request, st *state.State, has func(state.Role) 
 	r.Str(`}`)
 }
 
-// roleName returns the role of a node as clients know it.
+// roleName returns the name that clients use for the role of a node, or "None" for an unknown tag.
 func roleName(st *state.State, tag string) string {
 	n, ok := st.Node(tag)
 	switch {
@@ -102,7 +104,7 @@ func roleName(st *state.State, tag string) string {
 	return string(n.Role)
 }
 
-// clusterStatus says in a few words how things stand.
+// clusterStatus returns a short description of the cluster's leadership.
 func clusterStatus(st *state.State, lead cluster.Leadership) string {
 	switch {
 	case len(st.Nodes) == 1:
@@ -113,7 +115,7 @@ func clusterStatus(st *state.State, lead cluster.Leadership) string {
 	return "node " + lead.Leader + " leads"
 }
 
-// putNode lets a node join.
+// putNode adds a node to the cluster.
 func (h *handler) putNode(r *web.Request) error {
 	nodeURL := r.Params.Get("url")
 	if nodeURL == "" {
@@ -127,7 +129,7 @@ func (h *handler) putNode(r *web.Request) error {
 	return h.memberResult(r, result, err)
 }
 
-// moveNode says where a node is now.
+// moveNode changes the URL of a node.
 func (h *handler) moveNode(r *web.Request) error {
 	tag, nodeURL := r.Params.Get("nodeTag"), r.Params.Get("url")
 	if tag == "" || nodeURL == "" {
@@ -182,10 +184,12 @@ func nodeTagParam(r *web.Request) (string, error) {
 	return tag, nil
 }
 
-// wantsNoAnswer tells whether an official client asks: where these expect an empty answer, they fail at any other.
+// expectsEmptyResponse reports whether the request comes from an official client. On routes where
+// these clients expect an empty response, they fail if it has a body.
 func wantsNoAnswer(r *web.Request) bool { return r.Header["Raven-Client-Version"] != nil }
 
-// memberResult tells what became of a change of members, and which databases have left the cluster with a node.
+// writeMemberResult writes the result of a membership change, including the databases that left the
+// cluster with a removed node. If err is not nil, it returns err instead.
 func (h *handler) memberResult(r *web.Request, result cluster.MemberResult, err error, warnings ...string) error {
 	if err != nil {
 		return err
@@ -210,13 +214,13 @@ func (h *handler) memberResult(r *web.Request, result cluster.MemberResult, err 
 	return nil
 }
 
-// bootstrapCluster does nothing: a node is a cluster of one from its first start.
+// bootstrapCluster does nothing, because a node is a single-node cluster from its first start.
 func (h *handler) bootstrapCluster(r *web.Request) error {
 	r.NoContent()
 	return nil
 }
 
-// awaitIndex answers when this node has applied the cluster's log up to an index.
+// awaitIndex responds once this node has applied the Raft log up to the given index.
 func (h *handler) awaitIndex(r *web.Request) error {
 	index, err := r.Int64Param("index")
 	if err != nil {
@@ -248,7 +252,7 @@ func (h *handler) startElection(r *web.Request) error {
 	return nil
 }
 
-// putReplica puts a copy of a database on another node.
+// putReplica adds a replica of a database on another node.
 func (h *handler) putReplica(r *web.Request) error {
 	return h.changeGroup(r, func(name string) (state.Command, error) {
 		if mentor := r.Params.Get("mentor"); mentor != "" {
@@ -285,7 +289,8 @@ func (h *handler) reorderMembers(r *web.Request) error {
 	return err
 }
 
-// modifyTopology puts a database on the nodes that the body names, and on no others. New replicas become members when they have all data.
+// modifyTopology places a database on exactly the nodes listed in the body. New replicas become
+// members once they have caught up.
 func (h *handler) modifyTopology(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -319,6 +324,8 @@ func (h *handler) modifyTopology(r *web.Request) error {
 	return nil
 }
 
+// changeGroup proposes a change to the database group that the name parameter selects, and writes
+// the resulting topology.
 func (h *handler) changeGroup(r *web.Request, command func(name string) (state.Command, error)) error {
 	name := r.Params.Get("name")
 	if name == "" {

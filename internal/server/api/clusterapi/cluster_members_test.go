@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// startMember starts a node that connects to others. Each needs a seed of its own.
+// startMember starts a node that can connect to other nodes. Each node needs a different seed.
 func startMember(t *testing.T, seed uint64) *apitest.Node {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
@@ -31,16 +31,16 @@ func startMember(t *testing.T, seed uint64) *apitest.Node {
 	served := make(chan struct{})
 	go func() {
 		defer close(served)
-		_ = n.Server.Cluster().Serve(l) // it ends with l
+		_ = n.Server.Cluster().Serve(l) // returns when l is closed
 	}()
 	t.Cleanup(func() {
-		_ = l.Close() // nobody connects any more
+		_ = l.Close() // makes Serve return
 		<-served
 	})
 	return n
 }
 
-// until waits for the cluster to decide what is wanted, as n sees it.
+// waitForState waits until the cluster state on n satisfies done. what describes the condition.
 func until(n *apitest.Node, what string, is func(*state.State) bool) {
 	n.T.Helper()
 	for {
@@ -56,7 +56,8 @@ func until(n *apitest.Node, what string, is func(*state.State) bool) {
 	}
 }
 
-// TestCluster_Members lets a node join, change its part in the cluster and in a database, and go, as an operator does it.
+// TestCluster_Members takes a node through its life cycle as an operator would: it joins, changes
+// its role in the cluster and in a database group, and is removed.
 func TestCluster_Members(t *testing.T) {
 	t.Parallel()
 	a, b := startMember(t, 1), startMember(t, 2)
@@ -87,7 +88,7 @@ func TestCluster_Members(t *testing.T) {
 	until(a, "B has db1", members(2))
 	a.Want(http.StatusCreated, "POST", "/admin/databases/reorder?name=db1", `{"MembersOrder":["B","A"]}`)
 	until(a, "B comes first", func(s *state.State) bool { d, _ := s.Database("db1"); return d.Topology.Members[0] == "B" })
-	for i := range 20 { // what a client wanted on two nodes is on both when it is answered
+	for i := range 20 { // A write that waits for replication is on both nodes when the response arrives.
 		a.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor="+[]string{"1", "majority"}[i%2], fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"both/%d","Document":{}}]}`, i))
 		b.Want(http.StatusOK, "GET", fmt.Sprintf("%s?id=both/%d", apitest.DocsPath, i), "")
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
-// clusterMetrics are the whole cluster, as this node knows it. Sizes are bytes.
+// clusterMetrics describes the whole cluster as this node sees it. Sizes are in bytes.
 type clusterMetrics struct {
 	NodeTag   string
 	Leader    *string
@@ -35,11 +35,11 @@ type clusterNode struct {
 	LastHeard *time.Time
 	AwaySince *time.Time
 	Draining  bool
-	Error     *string // why it does not respond, or cannot be understood
+	Error     *string // why the node does not respond, or its report cannot be decoded
 	Started   *time.Time
 	Version   string
 	Problems  []peers.Problem
-	Unreached []string // the nodes that it cannot connect to
+	Unreached []string // tags of the nodes that this node cannot connect to
 	Load      nodeLoad
 }
 
@@ -73,16 +73,17 @@ type clusterReplica struct {
 type clusterLink struct {
 	From, To     string
 	Connected    bool
-	Pending      int64 // changes that To lacks
-	PendingBytes int64 // their size, about
+	Pending      int64 // number of changes that To has not received
+	PendingBytes int64 // approximate size of the pending changes
 	LagInMs      int64
-	Reason       *string // why To lags
+	Reason       *string // why To is lagging
 }
 
-// reasonTimeout bounds the search for the reason why a node does not respond: it asks the raft loop, which may wait for a disk.
+// peerStatusTimeout limits the time spent finding out why a node does not respond. That requires a
+// call into the Raft loop, which may be blocked on the disk.
 const reasonTimeout = 500 * time.Millisecond
 
-// getClusterStatus tells how the whole cluster is.
+// getClusterStatus returns the status of all nodes and databases, and recent events.
 func (h *handler) getClusterStatus(r *web.Request) error {
 	o := h.monitor.ClusterOverview()
 	told := clusterMetrics{NodeTag: h.server.NodeTag(), Leader: web.NilIfEmpty(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{}}
@@ -116,7 +117,8 @@ func (h *handler) getClusterStatus(r *web.Request) error {
 	return r.JSON(told)
 }
 
-// explainSilence says of nodes that do not respond why this node has no connection to them, if it knows.
+// addConnectionErrors sets the Error of each unresponsive node to the reason why this node cannot
+// connect to it, if that is known.
 func (h *handler) explainSilence(ctx context.Context, nodes []clusterNode) {
 	if !slices.ContainsFunc(nodes, func(n clusterNode) bool { return !n.Responds }) {
 		return
@@ -132,7 +134,8 @@ func (h *handler) explainSilence(ctx context.Context, nodes []clusterNode) {
 	}
 }
 
-// databaseIn returns a database with what the nodes of its group say of it.
+// databaseStatus combines the topology of d with the status that its nodes report for their
+// replicas.
 func databaseIn(o *monitor.ClusterOverview, d *state.Database) clusterDatabase {
 	told := clusterDatabase{
 		Name: d.Name, Disabled: d.Disabled, Members: append([]string{}, d.Topology.Members...), Promotables: append([]string{}, d.Topology.Promotables...),
@@ -145,7 +148,7 @@ func databaseIn(o *monitor.ClusterOverview, d *state.Database) clusterDatabase {
 		n, _ := o.Node(tag)
 		i := slices.IndexFunc(n.Record.Databases, func(r peers.Database) bool { return r.Name == d.Name })
 		if i < 0 {
-			continue // it has not been heard, or does not have it open
+			continue // The node has not reported, or does not have the database open.
 		}
 		replica := n.Record.Databases[i]
 		told.Replicas = append(told.Replicas, clusterReplica{Node: tag, LastEtag: replica.Etag, Documents: replica.Documents})
@@ -160,7 +163,8 @@ func databaseIn(o *monitor.ClusterOverview, d *state.Database) clusterDatabase {
 	return told
 }
 
-// reasonOf says why a replica lags behind the one on a node; empty when it does not, or only waits for its turn.
+// lagReason explains why the target of link l lags behind the replica on node from. It returns ""
+// if the target is up to date or is only waiting for its turn.
 func reasonOf(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, l peers.Link) string {
 	to, _ := o.Node(l.To)
 	switch {

@@ -5,7 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getUpgrade tells which builds the nodes run, and whether the cluster version can be raised.
+// getUpgrade returns the build that each node runs, and whether the cluster version can be raised.
 func (h *handler) getUpgrade(r *web.Request) error {
 	return r.JSON(h.withBuilds(h.server.Cluster().CheckUpgrade(r.HTTP.Context())))
 }
@@ -19,7 +19,7 @@ func (h *handler) finishUpgrade(r *web.Request) error {
 	return r.JSON(u)
 }
 
-// withBuilds names the builds that tell their version only by gossip.
+// withBuilds fills in the build of nodes that report their version only through gossip.
 func (h *handler) withBuilds(u cluster.Upgrade) cluster.Upgrade {
 	o := h.monitor.ClusterOverview()
 	for i := range u.Nodes {

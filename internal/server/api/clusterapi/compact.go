@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
-// postCompact begins to compact a database of this node.
+// postCompact starts an operation that compacts a database on this node.
 func (h *handler) postCompact(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -48,7 +48,8 @@ func (h *handler) postCompact(r *web.Request) error {
 	return nil
 }
 
-// compaction is what is to be compacted: of a database its documents, some of its indexes, or both.
+// compactionRequest specifies what to compact in a database: its documents, some of its indexes, or
+// both.
 type compaction struct {
 	database  string
 	documents bool
@@ -74,16 +75,16 @@ func readCompaction(body jsondoc.Value) (c compaction, err error) {
 	return c, nil
 }
 
-// compactionProgress is what is told of a compaction on its way.
+// compactionProgress is the progress report of a running compaction.
 type compactionProgress struct {
 	Message                  string
 	TreeName                 string
-	GlobalProgress           uint64 // entries
+	GlobalProgress           uint64 // number of entries copied
 	GlobalTotal              uint64
 	BytesBefore, BytesCopied int64
 }
 
-// compactionResult is what is told of one that has completed.
+// compactionResult is the result of a completed compaction.
 type compactionResult struct {
 	Message                                           string
 	SizeBeforeCompactionInMb, SizeAfterCompactionInMb int64
@@ -118,7 +119,8 @@ func (h *handler) compact(ctx context.Context, c compaction, report func(any)) (
 	return told, h.compactIndexes(ctx, c)
 }
 
-// compactIndexes has indexes built in new files; as they were they go on to answer until then.
+// compactIndexes starts rebuilding the indexes side by side, in new files. The old indexes keep
+// serving queries until the new ones have caught up.
 func (h *handler) compactIndexes(ctx context.Context, c compaction) error {
 	db, err := h.server.Database(ctx, c.database)
 	if err != nil {

@@ -8,30 +8,33 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// Test drivers of official clients form a cluster, and break it, with scripts for the administrator's console. A node knows the few that they send, does what they
-// mean, and refuses all others.
+// The test drivers of official clients form and break clusters by sending scripts to the admin
+// console. The node recognizes the few statements that they send, emulates their effect, and
+// rejects all others.
 
-// ConsolePath is the path of the administrator's console, the only route that a silenced node
-// serves.
+// ConsolePath is the path of the admin console. It is the only route that a node still serves after
+// a script has silenced it.
 const ConsolePath = "/admin/console"
 
-// consoleStatement is a statement that scripts may have.
+// consoleStatement is a statement that the console supports.
 type consoleStatement struct {
 	shape string
 	do    func(h *handler, r *web.Request, args []string) error
-	// result is what "return" gives, as JSON.
+	// result is the JSON value that a "return" statement produces.
 	result string
 }
 
 var consoleStatements = []consoleStatement{
 	{shape: `server.ServerStore.EnsureNotPassiveAsync(null, VALUE).Wait()`, do: (*handler).consoleBootstrap},
-	{shape: `server.ServerStore.ValidateFixedPort = false`, do: doNothing}, // nodes never ask for fixed ports
+	{shape: `server.ServerStore.ValidateFixedPort = false`, do: doNothing}, // Nodes never require fixed ports.
 	{shape: `server.ServerStore.AddNodeToClusterAsync(VALUE, VALUE, BOOL, BOOL, server.ServerStore.ServerShutdown).Wait()`, do: (*handler).consoleAddNode},
 	{shape: `server.ServerStore.WaitForTopology(VALUE, server.ServerStore.ServerShutdown).Wait()`, do: (*handler).consoleAwaitTopology},
 	{shape: `server.ServerStore.Cluster.WaitForIndexNotification(VALUE).Wait()`, do: (*handler).consoleAwaitIndex},
-	{shape: `return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, do: doNothing, result: "true"}, // there are no licenses
+	// There are no licenses.
+	{shape: `return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, do: doNothing, result: "true"},
 	{shape: `server.Dispose()`, do: (*handler).consoleStop},
-	{shape: `server.ServerStore.InitializationCompleted.Reset(true)`, do: doNothing}, // comes with the next one
+	// Drivers send this together with the next statement.
+	{shape: `server.ServerStore.InitializationCompleted.Reset(true)`, do: doNothing},
 	{shape: `server.ServerStore.Initialized = false`, do: (*handler).consoleSilence},
 	{shape: `var leader = server.ServerStore.Engine.CurrentLeader`, do: doNothing},
 	{shape: `if (leader) leader.StepDown()`, do: (*handler).consoleStepDown},
@@ -39,7 +42,8 @@ var consoleStatements = []consoleStatement{
 
 func doNothing(*handler, *web.Request, []string) error { return nil }
 
-// postConsole does what a script means. It reads the whole script first: one that has a statement which nobody knows does nothing.
+// postConsole emulates a script. It matches all statements before it runs any, so a script with an
+// unsupported statement has no effect.
 func (h *handler) postConsole(r *web.Request) error {
 	ofServer, err := r.BoolParam("serverScript")
 	if err != nil {
@@ -92,7 +96,8 @@ func (h *handler) postConsole(r *web.Request) error {
 	return nil
 }
 
-// consoleBootstrap makes sure that the node is in a cluster. It is from its first start, as node A.
+// consoleBootstrap emulates bootstrapping a cluster. A node is already node A of its own cluster
+// from its first start, so this only checks the requested tag.
 func (h *handler) consoleBootstrap(_ *web.Request, args []string) error {
 	if own := h.server.NodeTag(); args[0] != own && len(h.server.Cluster().State().Nodes) == 1 {
 		return &web.InvalidError{What: "the tag of the first node", Value: args[0], Want: own + ", as which it has started"}
@@ -113,7 +118,8 @@ func (h *handler) consoleAddNode(r *web.Request, args []string) error {
 	return err
 }
 
-// consoleAwaitTopology waits until the node has heard from its cluster: one that has just joined knows only itself.
+// consoleAwaitTopology waits until the node has applied an entry of its cluster's log. A node that
+// has just joined knows only about itself.
 func (h *handler) consoleAwaitTopology(r *web.Request, _ []string) error {
 	return h.server.AwaitIndex(r.HTTP.Context(), 1)
 }
@@ -130,7 +136,7 @@ func (h *handler) consoleStepDown(r *web.Request, _ []string) error {
 	return h.server.Cluster().StepDown(r.HTTP.Context())
 }
 
-// consoleStop ends the process, as it would end by itself when an operator stops it.
+// consoleStop shuts the process down in the same way as when an operator stops it.
 func (h *handler) consoleStop(*web.Request, []string) error {
 	if h.stop == nil {
 		return &web.UnsupportedError{What: "server.Dispose() on a node that is part of a program", Hint: "end the program"}
@@ -139,7 +145,8 @@ func (h *handler) consoleStop(*web.Request, []string) error {
 	return nil
 }
 
-// consoleSilence has the node refuse all other requests from now on, until it is started again. It stays in the cluster.
+// consoleSilence makes the node reject all requests except console scripts until it is restarted.
+// The node stays in the cluster.
 func (h *handler) consoleSilence(*web.Request, []string) error {
 	h.log.Warn("the node answers no requests until it is restarted: a script for the console says so")
 	h.env.Silenced.Store(true)
@@ -149,7 +156,6 @@ func (h *handler) consoleSilence(*web.Request, []string) error {
 // SilencedError reports a request to a node that a console script has silenced.
 type SilencedError struct{}
 
-// Kind implements the fault package's contract.
 func (e *SilencedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *SilencedError) Error() string {

@@ -10,28 +10,28 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// A script for the console is a list of statements from a table. None is ever run as code: it is compared with the table word by word, so that blanks, the kind of
-// quotes and arguments may differ.
+// Console scripts are never executed as code. Each statement is tokenized and compared with the
+// patterns in consoleStatements, so whitespace, the style of quotes and the arguments may vary.
 
-// word is a piece of a script.
+// token is a lexical token of a script.
 type word struct {
 	text  string
-	value bool // a string or a number, without its quotes
+	value bool // the token is a string or a number; text excludes the quotes
 }
 
-// Words that stand for an argument in the shape of a statement.
+// Placeholders for arguments in a statement pattern.
 const (
 	anyValue = "VALUE" // a string or a number
 	anyBool  = "BOOL"  // true or false
 )
 
-// statement is one with the text that it was read from.
+// statement is a tokenized statement with its source text.
 type statement struct {
 	words []word
 	text  string
 }
 
-// readStatements splits a script at its semicolons, and each statement into words.
+// readStatements splits a script into statements at semicolons, and tokenizes each statement.
 func readStatements(script string) (list []statement, err error) {
 	var words []word
 	begin, rest := script, script
@@ -74,7 +74,7 @@ func nextWord(text string) (w word, rest string, err error) {
 	return word{text: text[:end], value: text[0] >= '0' && text[0] <= '9'}, text[end:], nil
 }
 
-// scriptWords holds the words of each shape in the table.
+// patternTokens returns the tokenized pattern of each entry in consoleStatements.
 var scriptWords = sync.OnceValue(func() [][]word {
 	shapes := make([][]word, len(consoleStatements))
 	for i, s := range consoleStatements {
@@ -87,7 +87,8 @@ var scriptWords = sync.OnceValue(func() [][]word {
 	return shapes
 })
 
-// matchStatement returns the place of a statement in the table, and its arguments; -1 when it is not there.
+// matchStatement returns the index of the entry in consoleStatements that matches tokens, and the
+// statement's arguments. The index is -1 if no entry matches.
 func matchStatement(words []word) (at int, args []string) {
 	at = slices.IndexFunc(scriptWords(), func(shape []word) bool {
 		args = args[:0]

@@ -14,7 +14,7 @@ const console = "/admin/console?serverScript=true"
 
 func scriptBody(script string) string { return `{"Script":` + strconv.Quote(script) + `}` }
 
-// Test drivers form clusters with these scripts. What they do to several nodes, test/e2e shows.
+// Test drivers form clusters with these scripts. test/e2e covers their effect on several nodes.
 func TestConsole_KnowsTheScriptsOfTestDrivers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -31,7 +31,7 @@ func TestConsole_KnowsTheScriptsOfTestDrivers(t *testing.T) {
 	f(fmt.Sprintf(`server.ServerStore.Cluster.WaitForIndexNotification("%v").Wait()`, index), nil)
 }
 
-// A script that has one unknown statement does nothing at all.
+// A script with one unsupported statement has no effect at all.
 func TestConsole_RefusesOtherScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -45,7 +45,7 @@ func TestConsole_RefusesOtherScripts(t *testing.T) {
 	f(http.StatusNotImplemented, silence+`return 1 + 1`, "return 1 + 1")
 	f(http.StatusNotImplemented, silence+`server.ServerStore.ValidateFixedPort = true`, "ValidateFixedPort = true is not supported")
 	f(http.StatusNotImplemented, silence+`server.Dispose`, "server.Dispose")
-	f(http.StatusNotImplemented, `server.Dispose()`, "end the program") // the node is part of this test
+	f(http.StatusNotImplemented, `server.Dispose()`, "end the program") // the node is embedded in the test process
 	f(http.StatusBadRequest, silence+`server.ServerStore.EnsureNotPassiveAsync(null, "A`, "string")
 	f(http.StatusBadRequest, `server.ServerStore.EnsureNotPassiveAsync(null, "B").Wait()`, "as which it has started")
 	f(http.StatusBadRequest, `server.ServerStore.Cluster.WaitForIndexNotification("x").Wait()`, "RaftCommandIndex")

@@ -23,7 +23,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/dbrecord"
 )
 
-// getDatabases lists the names of the databases, in their order.
+// getDatabases returns a page of the databases that the caller may read, in sorted order.
 func (h *handler) getDatabases(r *web.Request) error {
 	start, err := r.IntParam("start", 0)
 	if err != nil {
@@ -86,7 +86,8 @@ func writeDatabaseEntry(r *web.Response, db *state.Database, backups []byte) {
 // Promotables and rehabs do not count, since they lack data.
 func survivesNodeLoss(db *state.Database) bool { return len(db.Topology.Members) > 1 }
 
-// getDatabaseRecord answers with a database's record; 404, which clients read as null, when there is none.
+// getDatabaseRecord returns the record of a database. If there is none, it responds with 404, which
+// clients turn into null.
 func (h *handler) getDatabaseRecord(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -108,7 +109,7 @@ func writeDatabaseRecord(r *web.Response, db *state.Database) {
 	r.Buf = server.WithRedactedTasks(db).AppendRecord(r.Buf, indexes)
 }
 
-// getOwnRecord answers with the record of the database in the path.
+// getOwnRecord returns the record of the database named in the path.
 func (h *handler) getOwnRecord(r *web.Request) error {
 	db, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
@@ -118,7 +119,8 @@ func (h *handler) getOwnRecord(r *web.Request) error {
 	return nil
 }
 
-// putDatabase creates a database, or, with the etag of a record in the header, changes its record.
+// putDatabase creates a database. If the ETag header holds the etag of a record, it updates that
+// record instead.
 func (h *handler) putDatabase(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -153,11 +155,13 @@ func (h *handler) putDatabase(r *web.Request) error {
 	return h.putResult(r, name, result, checked.Warnings...)
 }
 
-// checkRecord completes a request for dbrecord.Check with the record that is replaced, and runs it.
+// checkRecord validates a database record with dbrecord.Check. It first adds to check the server's
+// settings, the validation callbacks and, for an update, the stored record.
 func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.Result, error) {
 	if etag, updates := recordEtag(r.Header); updates {
 		stored, ok := h.server.Cluster().State().Database(check.Name)
-		if !ok || stored.Etag != etag { // the client may have read the record on a node that is ahead
+		// The client may have read the record from a node that is ahead of this one.
+		if !ok || stored.Etag != etag {
 			ctx, cancel := context.WithTimeout(r.HTTP.Context(), h.server.Config().Cluster.OperationTimeout)
 			defer cancel()
 			if err := h.server.Cluster().Barrier(ctx); err != nil {
@@ -166,7 +170,8 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 			stored, ok = h.server.Cluster().State().Database(check.Name)
 		}
 		if !ok || stored.Etag != etag {
-			return dbrecord.Result{}, nil // the cluster refuses the update, unless it is a repeated request
+			// The cluster will reject the update, unless it is a retry of one that was applied.
+			return dbrecord.Result{}, nil
 		}
 		check.Stored, check.Shown = stored, server.WithRedactedTasks(stored)
 		check.ShownIndexes = index.ShownMembers(stored.Field("Indexes"))
@@ -185,9 +190,11 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 	return dbrecord.Check(check)
 }
 
-// definitionChecker returns a function that validates the definitions in record as their own routes do.
+// definitionChecker returns a function that validates the definitions in record as their own routes
+// do.
 func (h *handler) definitionChecker(ctx context.Context, record []byte) func(property, name string, value []byte) error {
-	// Indexes can use the server-wide analyzers and those of the record. Malformed ones are left out.
+	// Indexes can use the server-wide analyzers and those of the record. Malformed ones are left
+	// out.
 	var own struct{ Analyzers map[string]state.Code }
 	analyzers := map[string]state.Code{}
 	_ = json.Unmarshal(record, &own)
@@ -220,19 +227,20 @@ func (h *handler) definitionChecker(ctx context.Context, record []byte) func(pro
 	}
 }
 
-// logIgnored logs the parts of a record that have no effect: client libraries do not show warnings.
+// logIgnored logs the parts of a record that have no effect, because client libraries do not show
+// warnings.
 func (h *handler) logIgnored(database string, warnings []string) {
 	if len(warnings) > 0 {
 		h.log.Warn("parts of a database record have no effect", "db", database, "warnings", warnings)
 	}
 }
 
-// putResult tells what became of a created or changed database.
+// writeDatabaseResult writes the response for a database that was created or changed.
 func (h *handler) putResult(r *web.Request, name string, result cluster.Result, warnings ...string) error {
 	st := h.server.Cluster().State()
 	db, ok := st.Database(name)
 	if !ok {
-		return &state.DatabaseMissingError{Name: name} // deleted again meanwhile
+		return &state.DatabaseMissingError{Name: name} // deleted in the meantime
 	}
 	r.Status = http.StatusCreated
 	r.IntField(`{"RaftCommandIndex":`, int64(result.Index))
@@ -253,7 +261,8 @@ func (h *handler) putResult(r *web.Request, name string, result cluster.Result, 
 	return nil
 }
 
-// recordEtag reads the etag of a record; clients that create send none, or the word undefined.
+// recordEtag returns the record etag in the ETag header, and whether there is one. To create a
+// database, clients send no header or the word "undefined".
 func recordEtag(header http.Header) (uint64, bool) {
 	n, err := strconv.ParseUint(web.Unquote(web.FirstValue(header["Etag"])), 10, 64)
 	return n, err == nil && n > 0
@@ -279,7 +288,7 @@ func (h *handler) deleteDatabases(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	index := int64(-1) // when a lock kept all of them
+	index := int64(-1) // stays -1 if lock modes prevented every deletion
 	for _, o := range result.Outcomes {
 		if o.Done {
 			index = int64(result.Index)
@@ -297,8 +306,9 @@ func (h *handler) deleteDatabases(r *web.Request) error {
 	return nil
 }
 
-// confirmationWait reads TimeToWaitForConfirmation: a number of milliseconds (or, far above any sense for them, of nanoseconds,
-// as one client counts), or a time span; 0 when there is none.
+// confirmationWait reads the property TimeToWaitForConfirmation, and returns 0 if it is absent. The
+// value is a time span or a number of milliseconds. One client sends nanoseconds, so a number that
+// is implausibly large for milliseconds is read as nanoseconds.
 func confirmationWait(v jsondoc.Value) time.Duration {
 	const nanosecondsFrom = 100_000_000
 	f, ok := v.Field("TimeToWaitForConfirmation")
@@ -319,7 +329,7 @@ func confirmationWait(v jsondoc.Value) time.Duration {
 	return time.Duration(n) * time.Millisecond
 }
 
-// namesField reads an array of texts that must not be empty.
+// namesField reads a property that must be a non-empty array of strings.
 func namesField(v jsondoc.Value, name string) ([]string, error) {
 	f, err := web.ArrayField(v, name, "names")
 	if err != nil {
@@ -345,6 +355,7 @@ func nodesField(v jsondoc.Value) ([]string, error) {
 	return nil, &web.InvalidError{What: "property FromNodes of the body", JSON: web.Truncate(string(f.Raw())), Want: "node tags"}
 }
 
+// stringItems returns the items of list, which must all be strings. name is used in errors.
 func texts(list jsondoc.Value, name string) ([]string, error) {
 	out := make([]string, 0, list.Len())
 	for item := range list.Items() {
@@ -360,7 +371,8 @@ func (h *handler) enableDatabases(r *web.Request) error { return h.setDisabled(r
 
 func (h *handler) disableDatabases(r *web.Request) error { return h.setDisabled(r, true) }
 
-// setDisabled opens or closes databases for use. One that does not exist fails alone.
+// setDisabled disables or enables databases. A database that does not exist fails without affecting
+// the others.
 func (h *handler) setDisabled(r *web.Request, disabled bool) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -393,7 +405,8 @@ func (h *handler) setDisabled(r *web.Request, disabled bool) error {
 	return nil
 }
 
-// setDatabaseLock protects databases from deletion, or not: all of those named, or none.
+// setDatabaseLock sets the lock mode, which protects against deletion, of the named databases. It
+// changes all of them or none.
 func (h *handler) setDatabaseLock(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -417,7 +430,8 @@ func (h *handler) setDatabaseLock(r *web.Request) error {
 	return nil
 }
 
-// putSettings replaces the settings of a database; they take effect when it is opened the next time, except for the write concern, which does at once.
+// putSettings replaces the settings of a database. They take effect the next time the database is
+// loaded, except for the write concern, which applies immediately.
 func (h *handler) putSettings(r *web.Request) error {
 	settings, err := r.ReadRawObject()
 	if err != nil {
@@ -441,7 +455,8 @@ func (h *handler) putSettings(r *web.Request) error {
 	return nil
 }
 
-// clipWarnings joins warnings for a header, which proxies limit to a few KiB.
+// joinWarnings joins warnings into a header value. It truncates the result, because proxies limit
+// headers to a few KiB.
 func clipWarnings(warnings []string) string {
 	const bytesMax = 2 << 10
 	text := strings.Join(warnings, "; ")
@@ -451,7 +466,7 @@ func clipWarnings(warnings []string) string {
 	return text
 }
 
-// putClientConfiguration replaces what the clients of a database are told.
+// putClientConfiguration replaces the client configuration of a database.
 func (h *handler) putClientConfiguration(r *web.Request) error {
 	configuration, err := r.ReadRawObject()
 	if err != nil {
@@ -467,7 +482,7 @@ func (h *handler) putClientConfiguration(r *web.Request) error {
 	return nil
 }
 
-// backupSummary is what the list of databases tells of the backups of each.
+// backupSummary is the backup status of one database in the list of databases.
 type backupSummary struct {
 	HasSchedule bool
 	LastProven  *time.Time

@@ -54,7 +54,7 @@ func TestDatabases_LifeCycle(t *testing.T) {
 
 	n.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["Shop"],"HardDelete":true,"FromNodes":null,"TimeToWaitForConfirmation":null}`)
 	n.Want(http.StatusServiceUnavailable, "GET", "/databases/Shop/docs?id=a", "").WantError(t, "DatabaseDoesNotExistException", "Shop")
-	// the name is free again, and nothing of the old database is left
+	// The name can be reused, and no data of the old database remains.
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 	n.Want(http.StatusNotFound, "GET", "/databases/Shop/docs?id=a", "")
 	for _, bad := range []string{"a%2Fb", "a:b", "..", "con", strings.Repeat("n", 129), "ends."} {

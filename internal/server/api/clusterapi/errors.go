@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// noRecordError reports a database that is asked for by name and is not there: to clients the record is null then.
+// noRecordError reports a request for the record of a database that does not exist. Clients turn it
+// into a null record.
 type noRecordError struct{ name string }
 
 func (e *noRecordError) Kind() fault.Kind { return fault.NotFound }

@@ -13,14 +13,16 @@ import (
 
 const (
 	eventsPageSize = 100
-	// statusEvents is how many events the status of the cluster comes with.
+	// statusEventsMax is the maximum number of events included in the cluster status.
 	statusEvents = 200
 )
 
-// eventPage is a part of this node's event log.
+// eventPage is one page of this node's event log.
 type eventPage struct {
 	NodeTag string
-	Started time.Time // numbers above Saved are given again after a crash, so who follows the log has to know of one
+	// Started is the server's start time. Event numbers above Saved are reused after a crash, so a
+	// client that follows the log needs to detect restarts.
+	Started time.Time
 	Last    uint64
 	Saved   uint64
 	Error   *string
@@ -82,7 +84,8 @@ func eventQuery(r *web.Request) (eventlog.Query, error) {
 	return q, nil
 }
 
-// wordAmong returns the word that a parameter names, whatever its case.
+// parseEnum returns the element of values that equals text, ignoring case. param names the query
+// parameter in errors.
 func wordAmong[W ~string](param, text string, words []W) (W, error) {
 	names := make([]string, len(words))
 	for i, w := range words {

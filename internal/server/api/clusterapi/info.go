@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getRoot tells a person with a browser where he is.
+// getRoot identifies the product and lists useful links, for a person who opens the server's URL in
+// a browser.
 func (h *handler) getRoot(r *web.Request) error {
 	r.Str(`{"Product":"Rookery"`)
 	if !r.IsAnonymous() {
@@ -21,7 +22,7 @@ func (h *handler) getRoot(r *web.Request) error {
 	return nil
 }
 
-// getBuildVersion answers in the shape that clients know.
+// getBuildVersion returns the server version in the format that clients expect.
 func (h *handler) getBuildVersion(r *web.Request) error {
 	writeBuildInfo(r.Response)
 	r.Buf = r.Buf[:len(r.Buf)-1]
@@ -41,7 +42,7 @@ func writeBuildInfo(r *web.Response) {
 	r.Str(`,"CommitHash":"rookery","FullVersion":"` + web.CompatibleVersion + `"}`)
 }
 
-// getHealth says that the database is open and takes writes.
+// getHealth succeeds if the database is open and accepts writes.
 func (h *handler) getHealth(r *web.Request) error {
 	if err := h.monitor.DiskProblem(); err != nil {
 		return err
@@ -53,7 +54,7 @@ func (h *handler) getHealth(r *web.Request) error {
 	return nil
 }
 
-// writeGigabytes appends a number of bytes in the unit that clients know.
+// writeGigabytes appends a size in GiB, the unit that clients expect.
 func writeGigabytes(r *web.Response, bytes int64) {
 	r.Str(strconv.FormatFloat(float64(bytes)/(1<<30), 'f', 1, 64))
 }

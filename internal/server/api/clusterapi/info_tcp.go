@@ -14,13 +14,16 @@ import (
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 )
 
-// getInfoTCP tells workers and other nodes where to connect to this node. Clients also use it as a health check.
+// getInfoTCP returns the TCP address at which workers and other nodes can reach this node. Clients
+// also use it as a health check.
 func (h *handler) getInfoTCP(r *web.Request) error {
 	h.tellPort(r, h.subscriptions.OwnWorkerPort(localAddr(r)))
 	return nil
 }
 
-// getRemoteTaskTCP tells a worker where the owner of its subscription is, so that it needs no redirect. What is wrong with the subscription, it is told over TCP.
+// getRemoteTaskTCP returns the TCP address of the node that owns a subscription, so that the worker
+// needs no redirect. Problems with the subscription itself are reported later, over the TCP
+// connection.
 func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 	database := r.Params.Get("database")
 	if database == "" {
@@ -44,7 +47,8 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 	return nil
 }
 
-// tellPort leaves Urls empty: clients try those first, and hide their errors.
+// writeWorkerPort writes the connection details of p. It leaves Urls empty, because clients try
+// those addresses first and swallow their errors.
 func (h *handler) tellPort(r *web.Request, p subscriptions.WorkerPort) {
 	r.Str(`{"Url":`)
 	if p.Address == "" {
@@ -67,8 +71,9 @@ func (h *handler) tellPort(r *web.Request, p subscriptions.WorkerPort) {
 	r.Str(`}`)
 }
 
-// addressFor returns the address of a port as this client reaches it. Without public addresses, a node does not know its name in a container or behind NAT,
-// but the request does.
+// addressFor returns the address at which this client can reach p. Without public URLs in its
+// settings, a node in a container or behind NAT does not know its external name, so it uses the
+// Host header of the request.
 func (h *handler) addressFor(r *web.Request, p subscriptions.WorkerPort) string {
 	settings := h.server.Config()
 	if p.NodeTag != h.server.NodeTag() || settings.PublicURL != "" || settings.PublicTCPURL != "" || r.HTTP.Host == "" {
@@ -86,7 +91,8 @@ func (h *handler) addressFor(r *web.Request, p subscriptions.WorkerPort) string 
 	return p.Address
 }
 
-// localAddr is this node's end of the connection; nil for a request that came by none.
+// localAddr returns the local address of the request's connection, or nil if the request did not
+// arrive over a connection.
 func localAddr(r *web.Request) net.Addr {
 	local, _ := r.HTTP.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	return local

@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/logbook"
 )
 
-// A node without a leader says so with a status after which clients ask another node.
+// A node without a leader responds with a status that makes clients fail over.
 func TestCluster_WithoutALeader(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()
@@ -40,7 +40,7 @@ func TestCluster_WithoutALeader(t *testing.T) {
 	}
 }
 
-// A client may set the nodes of a database as a whole; the only one that there is stays.
+// A client can replace the list of a database's nodes, but cannot remove the only replica.
 func TestModifyTopology(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -30,7 +30,7 @@ func (h *handler) resumeNode(r *web.Request) error {
 	return h.getDrain(r)
 }
 
-// getDrain says how far the drain of a node is.
+// getDrain returns the progress of draining a node.
 func (h *handler) getDrain(r *web.Request) error {
 	tag, err := nodeTagParam(r)
 	if err != nil {
@@ -43,7 +43,8 @@ func (h *handler) getDrain(r *web.Request) error {
 	return r.JSON(progress)
 }
 
-// replaceNode keeps the place of a node that is down for an empty one.
+// replaceNode removes a node that is down, and reserves its tag, role and databases for an empty
+// replacement node.
 func (h *handler) replaceNode(r *web.Request) error {
 	removal, err := readRemoval(r)
 	if err != nil {

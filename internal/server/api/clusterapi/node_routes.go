@@ -10,7 +10,8 @@ import (
 
 const eventShape = `{Number: int, At: time, Kind: string, Severity: 'Info' | 'Good' | 'Warning', Node?: string, Database?: string, Term?: int, Count?: int, Text: string}`
 
-// updateReasons are the parameters by which clients tell why they ask for a topology.
+// withUpdateReasonParams appends to params the query parameters with which clients indicate why
+// they request a topology.
 func updateReasons(before ...openapi.Param) []openapi.Param {
 	for reason := range strings.FieldsSeq(`first-topology-update refresh-topology-header timer-callback
 		handle-server-not-responsive handle-unsuccessful-response watch-topology-change topology-change-notification`) {

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
-// getDecisions lists what the observer has decided, newest first.
+// getDecisions lists the observer's decisions, newest first.
 func (h *handler) getDecisions(r *web.Request) error {
 	type decision struct {
 		Index, Term     uint64
@@ -37,7 +37,7 @@ func (h *handler) getDecisions(r *web.Request) error {
 	}{web.NilIfEmpty(lead.Leader), lead.Term, now.ObserverSuspended(), list})
 }
 
-// suspendObserver stops the observer from changing database groups, or lets it go on.
+// suspendObserver suspends or resumes the observer's changes to database groups.
 func (h *handler) suspendObserver(r *web.Request) error {
 	suspended, err := switchParam(r, "value")
 	if err != nil {
@@ -50,13 +50,13 @@ func (h *handler) suspendObserver(r *web.Request) error {
 	return nil
 }
 
-// setDynamicDistribution says whether lost replicas of a database are replaced.
+// setDynamicDistribution sets whether the observer replaces lost replicas of a database.
 func (h *handler) setDynamicDistribution(r *web.Request) error {
 	name, param := r.Params.Get("name"), "enabled"
 	if name == "" {
 		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
 	}
-	if !r.Params.Has(param) && r.Params.Has("enable") { // clients differ
+	if !r.Params.Has(param) && r.Params.Has("enable") { // Clients differ in the name of the parameter.
 		param = "enable"
 	}
 	enabled, err := switchParam(r, param)
@@ -70,7 +70,7 @@ func (h *handler) setDynamicDistribution(r *web.Request) error {
 	return nil
 }
 
-// switchParam is BoolParam for a parameter that has no default.
+// requiredBoolParam is like Request.BoolParam, but returns an error if the parameter is missing.
 func switchParam(r *web.Request, name string) (bool, error) {
 	if r.Params.Get(name) == "" {
 		return false, &web.InvalidError{What: "parameter " + name, Want: "true or false"}
@@ -78,7 +78,8 @@ func switchParam(r *web.Request, name string) (bool, error) {
 	return r.BoolParam(name)
 }
 
-// getMaintenanceStats tells what the observer decides by: how each node is, and each replica on it.
+// getMaintenanceStats returns the input to the observer's decisions: the status of each node and of
+// each replica on it.
 func (h *handler) getMaintenanceStats(r *web.Request) error {
 	type replica struct {
 		Role                string
@@ -135,12 +136,12 @@ func replicaStatus(o *monitor.ClusterOverview, d *state.Database, tag string) (s
 	return observer.StatusOf(d, tag, &n.Record)
 }
 
-// catchingUp is a promotable or a rehab in the status of the cluster.
+// catchUpStatus describes a promotable or rehab replica in the cluster status.
 type catchingUp struct {
 	Node, Role       string
 	Mentor, Replaces *string
 	Status           state.ReplicaStatus
-	Reason           *string // why it was demoted
+	Reason           *string // why the replica was demoted
 }
 
 func catchingUpIn(o *monitor.ClusterOverview, d *state.Database) []catchingUp {

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
-// namedOperation returns the operation of the parameter id. One that the caller may not see is missing.
+// requestedOperation returns the operation that the id parameter selects. An operation that the
+// caller may not see is reported as missing.
 func (h *handler) namedOperation(r *web.Request) (operation.Status, error) {
 	id, err := r.OperationID()
 	if err != nil {
@@ -23,7 +24,8 @@ func (h *handler) namedOperation(r *web.Request) (operation.Status, error) {
 	return s, err
 }
 
-// getNextOperationID gives out an id for work that the client will send with it.
+// getNextOperationID reserves an operation ID, which the client sends with the request that starts
+// the operation.
 func (h *handler) getNextOperationID(r *web.Request) error {
 	r.IntField(`{"Id":`, int64(h.server.Operations().Reserve(r.OperationScope())))
 	r.Str(`,"NodeTag":`)
@@ -32,7 +34,7 @@ func (h *handler) getNextOperationID(r *web.Request) error {
 	return nil
 }
 
-// getOperationState tells how far an operation is, or how it ended.
+// getOperationState returns the progress or the outcome of an operation.
 func (h *handler) getOperationState(r *web.Request) error {
 	s, err := h.namedOperation(r)
 	if err != nil {
@@ -44,7 +46,7 @@ func (h *handler) getOperationState(r *web.Request) error {
 	return render.OperationState(h.env, r, s)
 }
 
-// getOperations lists the operations that run or ended lately, the oldest first.
+// getOperations lists running and recently finished operations, oldest first.
 func (h *handler) getOperations(r *web.Request) error {
 	r.Str(`{"Results":[`)
 	list := h.server.Operations().List(r.OperationScope())
@@ -84,7 +86,8 @@ func (h *handler) operationEntry(r *web.Request, s operation.Status) error {
 	return nil
 }
 
-// killOperation asks an operation to end. Whether it did is told by its state.
+// killOperation requests the cancellation of an operation. The operation's state shows whether it
+// took effect.
 func (h *handler) killOperation(r *web.Request) error {
 	s, err := h.namedOperation(r)
 	if err == nil {
@@ -99,11 +102,14 @@ func (h *handler) killOperation(r *web.Request) error {
 	return nil
 }
 
-// backupOperation is namedOperation for one that is missing on this node: the owner of a backup task may have it.
+// backupOperation is the fallback for when requestedOperation fails with lookupErr. An operation
+// that is missing on this node may be a backup on the node that owns the backup task, so it looks
+// there, and cancels the operation if cancel is set. It returns lookupErr if that is another kind
+// of error, or if the caller is not an administrator of the request's database.
 func (h *handler) backupOperation(r *web.Request, missing error, cancels bool) (operation.Status, error) {
 	if r.DB == nil || !web.IsError[*operation.MissingError](missing) || !r.Caller.May(access.AdminDatabase, r.DBName) {
 		return operation.Status{}, missing
 	}
-	id, _ := r.OperationID() // it was looked for
+	id, _ := r.OperationID() // requestedOperation has already validated the ID
 	return h.backups.Operation(r.HTTP.Context(), r.DBName, id, cancels)
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
-// start begins an operation of database db1, or of the server.
+// startOperation starts an operation of database, or of the server if database is empty, and
+// returns its ID.
 func start(n *apitest.Node, database string, work operation.Work) string {
 	n.T.Helper()
 	id, err := n.Server.Operations().Start(operation.Spec{Database: database, Kind: "Test", Description: "of a test"}, work)
@@ -59,7 +60,8 @@ func TestCompact_BuildsIndexesInNewFiles(t *testing.T) {
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"pad":"x"}`)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[{"Name":"ByPad","Maps":["from d in docs select new { d.pad }"]}]}`)
-	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "") // so the new one does not take its place yet
+	// so that the replacement is not swapped in yet
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "")
 	a := n.Want(http.StatusAccepted, "POST", "/admin/compact", `{"DatabaseName":"db1","Documents":false,"Indexes":["bypad"]}`)
 	n.AwaitOperation("/operations", a.Get(t, "OperationId")).WantField(t, "Completed", "Status")
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes?namesOnly=true", "").WantField(t, "ReplacementOf/ByPad", "Results", 1)
@@ -67,7 +69,7 @@ func TestCompact_BuildsIndexesInNewFiles(t *testing.T) {
 		WantError(t, "IndexDoesNotExistException", "ByTotal")
 }
 
-// Requests during a compaction are sent away with a time to come back.
+// Requests during a compaction are rejected with a Retry-After header.
 func TestCompact_RequestsMeanwhileAreToldToComeBack(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -87,7 +89,8 @@ func TestCompact_RequestsMeanwhileAreToldToComeBack(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 }
 
-// holdCompaction begins a compaction that goes on when release is closed, and then gives its outcome.
+// holdCompaction starts a compaction that blocks until release is closed. Its result is then sent
+// on outcome.
 func holdCompaction(n *apitest.Node, name string) (release chan struct{}, outcome chan error) {
 	release, outcome = make(chan struct{}), make(chan error, 1)
 	begun := make(chan struct{})
@@ -137,7 +140,7 @@ func TestOperations_EndsAsClientsReadThem(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", path+"/state?id=1", "")
 }
 
-// wantEnd waits until the operation has ended so.
+// wantFinalStatus waits for an operation to end, and checks that its status is want.
 func wantEnd(n *apitest.Node, path, id, want string) {
 	n.T.Helper()
 	for {

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getDatabaseTopology tells a client which nodes hold a database. It is the first request of every client.
+// getDatabaseTopology returns the nodes that host a database. It is the first request of every
+// client.
 func (h *handler) getDatabaseTopology(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -24,7 +25,8 @@ func (h *handler) getDatabaseTopology(r *web.Request) error {
 	}
 	r.IntField(`{"Etag":`, int64(st.DatabaseTopologyEtag(db)))
 	r.Str(`,"Nodes":[`)
-	for i, tag := range slices.Concat(db.Topology.Members, db.Topology.Rehabs) { // clients use a rehab only when no member responds
+	// Clients use a rehab only if no member responds.
+	for i, tag := range slices.Concat(db.Topology.Members, db.Topology.Rehabs) {
 		if i > 0 {
 			r.Str(`,`)
 		}
@@ -42,8 +44,8 @@ func (h *handler) getDatabaseTopology(r *web.Request) error {
 	return nil
 }
 
-// nodeURL is the address of a node. Our own is the one by which this client came, unless a public one is set: clients
-// compare it with the address they were given.
+// nodeURL returns the URL of a node. For this node it is the URL that the client used, unless a
+// public URL is set, because clients compare it with the URL that they were configured with.
 func (h *handler) nodeURL(r *web.Request, st *state.State, tag string) string {
 	if tag == h.server.NodeTag() {
 		return h.env.BaseURL(r)
@@ -52,8 +54,8 @@ func (h *handler) nodeURL(r *web.Request, st *state.State, tag string) string {
 	return n.URL
 }
 
-// getClientConfiguration answers with what clients shall do. The etag comes first and nothing stands between: clients
-// look for it in the text.
+// getClientConfiguration returns the client configuration of a database. Etag must be the first
+// property, with no whitespace, because clients search for it in the raw text.
 func (h *handler) getClientConfiguration(r *web.Request) error {
 	st := h.server.Cluster().State()
 	db, ok := st.Database(r.DBName)

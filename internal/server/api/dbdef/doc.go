@@ -1,5 +1,5 @@
-// Package dbdef validates and saves the definitions in a database record that several subject
-// packages of the HTTP API change: indexes and policies.
+// Package dbdef validates and saves the parts of a database record that several feature packages of
+// the HTTP API change: index definitions and policies.
 //
 // Start at SaveIndexes and CheckPolicy. The package has no state, goroutines or locks.
 package dbdef

@@ -14,15 +14,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// The kinds of definitions that are members of a database's record.
-
-// PolicyFields maps the name of each policy's file to its field in the database record.
+// PolicyFields maps the name of each policy's definition file, without ".json", to its property in
+// the database record.
 var PolicyFields = map[string]string{
 	"revisions": "Revisions", "conflict-revisions": "RevisionsForConflicts", "conflict-resolution": "ConflictSolverConfig", "expiration": "Expiration", "refresh": "Refresh",
 	"time-series": "TimeSeries", "compression": "DocumentsCompression",
 }
 
-// CheckPolicy validates the policy that has this name in PolicyFields, and returns it in normal form.
+// CheckPolicy validates the policy that has this name in PolicyFields, and returns it in normal
+// form.
 func CheckPolicy(env *web.Env, name string, text []byte) (_ []byte, err error) {
 	switch PolicyFields[name] {
 	case "Revisions":

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// attachmentName reads which attachment the URL is about.
+// attachmentParams reads the document ID and the attachment name from the query string.
 func attachmentName(r *web.Request) (id, name string, err error) {
 	if id, err = needID(r); err != nil {
 		return "", "", err
@@ -24,7 +24,7 @@ func attachmentName(r *web.Request) (id, name string, err error) {
 	return id, name, err
 }
 
-// putAttachment attaches the request's body, of any length, to a document.
+// putAttachment stores the request body, of any length, as an attachment of a document.
 func (h *handler) putAttachment(r *web.Request) error {
 	id, name, err := attachmentName(r)
 	if err != nil {
@@ -51,7 +51,7 @@ func (h *handler) putAttachment(r *web.Request) error {
 	return nil
 }
 
-// writeAttachmentDetails appends an object with all that is known of an attachment.
+// writeAttachmentDetails appends the metadata of an attachment as a JSON object.
 func writeAttachmentDetails(r *web.Response, documentID string, a *bundle.Attachment) {
 	r.Str(`{"ChangeVector":`)
 	r.Quote(a.ChangeVector)
@@ -67,7 +67,7 @@ func writeAttachmentDetails(r *web.Response, documentID string, a *bundle.Attach
 	r.Str(`}`)
 }
 
-// deleteAttachment removes an attachment; a missing one is no error.
+// deleteAttachment deletes an attachment. It succeeds even if the attachment does not exist.
 func (h *handler) deleteAttachment(r *web.Request) error {
 	id, name, err := attachmentName(r)
 	if err != nil {
@@ -80,7 +80,7 @@ func (h *handler) deleteAttachment(r *web.Request) error {
 	return nil
 }
 
-// getAttachment answers with the content of an attachment, or a range of it.
+// getAttachment responds with the content of an attachment, or a range of it.
 func (h *handler) getAttachment(r *web.Request) error {
 	id, name, err := attachmentName(r)
 	if err != nil {
@@ -89,7 +89,7 @@ func (h *handler) getAttachment(r *web.Request) error {
 	return sendAttachment(r, attachmentRef{id: id, name: name})
 }
 
-// postAttachment is getAttachment that can ask for what a revision holds.
+// postAttachment is like getAttachment, but the body can select the attachment of a revision.
 func (h *handler) postAttachment(r *web.Request) error {
 	id, name, err := attachmentName(r)
 	if err != nil {
@@ -106,14 +106,15 @@ func (h *handler) postAttachment(r *web.Request) error {
 	return sendAttachment(r, ref)
 }
 
-// attachmentRef calls an attachment of a document, or of one of its revisions.
+// attachmentRef identifies an attachment of a document or of one of its revisions.
 type attachmentRef struct {
 	id, name   string
 	ofRevision bool
-	vector     string // of the revision
+	vector     string // identifies the revision, if ofRevision is set
 }
 
-// attachmentRefOf reads the members Type and ChangeVector, which say whose attachment is meant.
+// parseAttachmentRef reads the properties Type and ChangeVector of v, which select the document or
+// one of its revisions.
 func attachmentRefOf(v jsondoc.Value, id, name string) (attachmentRef, error) {
 	ref := attachmentRef{id: id, name: name}
 	typ, err := web.StringField(v, "Type")
@@ -131,7 +132,7 @@ func attachmentRefOf(v jsondoc.Value, id, name string) (attachmentRef, error) {
 	return ref, &web.InvalidError{What: "property Type", Value: typ, Want: "Document or Revision"}
 }
 
-// find looks the attachment up.
+// find looks up the attachment. ok is false if it does not exist.
 func (ref *attachmentRef) find(tx *storage.ReadTx, store *bundle.Store) (a bundle.Attachment, ok bool, err error) {
 	if ref.ofRevision {
 		return store.AttachmentOfRevision(tx, ref.id, ref.name, ref.vector)
@@ -139,13 +140,15 @@ func (ref *attachmentRef) find(tx *storage.ReadTx, store *bundle.Store) (a bundl
 	return store.Attachment(tx, ref.id, ref.name)
 }
 
-// An attachment can be a page. A browser that opens it runs none of its scripts: they would speak with the server as the one who looks at them.
+// An attachment can be an HTML page. These header values keep a browser from running its scripts,
+// which could otherwise call the server with the viewer's credentials.
 var (
 	noSniff          = []string{"nosniff"}
 	attachmentPolicy = []string{"script-src 'none'; object-src 'none'; base-uri 'none'; form-action 'none'"}
 )
 
-// sendAttachment answers with a content, or with 404. The standard library knows what is to be said of ranges and conditions.
+// sendAttachment responds with the content of an attachment, or with 404. http.ServeContent handles
+// ranges and conditional requests.
 func sendAttachment(r *web.Request, ref attachmentRef) error {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "an attachment inside multi_get", Hint: "POST attachments/bulk answers with many"}
@@ -165,7 +168,7 @@ func sendAttachment(r *web.Request, ref attachmentRef) error {
 		return nil
 	}
 	content, err := r.DB.OpenContent(a.Hash)
-	if fault.Of(err) == fault.NotFound { // it went since then
+	if fault.Of(err) == fault.NotFound { // deleted since the lookup
 		return &noAttachmentError{id: ref.id, name: ref.name}
 	}
 	if err != nil {
@@ -177,12 +180,12 @@ func sendAttachment(r *web.Request, ref attachmentRef) error {
 	r.CopyHeaders()
 	header := r.Writer.Header()
 	header["X-Content-Type-Options"], header["Content-Security-Policy"] = noSniff, attachmentPolicy
-	header["Content-Type"] = nil // an empty one is not guessed
+	header["Content-Type"] = nil // nil keeps net/http from guessing a type
 	if a.ContentType != "" {
 		header["Content-Type"] = []string{a.ContentType}
 	}
 	wanted := r.HTTP.Header.Get("Range")
-	if !strings.HasPrefix(wanted, "bytes=") { // RFC 9110, 14.2: one in other units is as good as none
+	if !strings.HasPrefix(wanted, "bytes=") { // A range in an unknown unit is ignored (RFC 9110, section 14.2).
 		r.HTTP.Header.Del("Range")
 	}
 	r.HeadersSent = true
@@ -195,7 +198,8 @@ func sendAttachment(r *web.Request, ref attachmentRef) error {
 	return content.Err()
 }
 
-// rangeWriter passes an answer on, unless it is the standard library's text about a range that cannot be had.
+// rangeWriter forwards a response, but suppresses the plain-text 416 response of http.ServeContent,
+// so that the caller can return a JSON error instead.
 type rangeWriter struct {
 	http.ResponseWriter
 	refused bool

@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// postAttachments answers with many attachments as one stream of parts: first a JSON object that says of each what it is, null where there is none, then a part
-// for each that is there.
+// postAttachments returns several attachments in one multipart response. The first part is a JSON
+// object that lists the metadata of each requested attachment, or null if it does not exist. One
+// part for each existing attachment follows.
 func (h *handler) postAttachments(r *web.Request) error {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "attachments inside multi_get"}
@@ -23,7 +24,7 @@ func (h *handler) postAttachments(r *web.Request) error {
 		return err
 	}
 	found := make([]*bundle.Attachment, len(refs))
-	if err := r.View(func(tx *storage.ReadTx) error { // one state for all
+	if err := r.View(func(tx *storage.ReadTx) error { // Look up all attachments in one snapshot.
 		for i := range refs {
 			a, ok, err := refs[i].find(tx, r.DB.Store())
 			if err != nil {
@@ -72,7 +73,7 @@ func (h *handler) postAttachments(r *web.Request) error {
 	return parts.Close()
 }
 
-// readAttachmentRefs reads the list of what is asked for.
+// readAttachmentRefs reads the list of requested attachments from the body.
 func readAttachmentRefs(r *web.Request) ([]attachmentRef, error) {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -122,7 +123,8 @@ func writePart(parts *multipart.Writer, name, contentType string, write func(io.
 	return write(w)
 }
 
-// copyContent writes the content of a. Where it went since it was looked up the answer breaks off: its place was announced.
+// copyContent writes the content of a to w. If the content was deleted since the lookup, it returns
+// an error, which aborts the response: the first part has already listed the attachment.
 func copyContent(r *web.Request, w io.Writer, a *bundle.Attachment) error {
 	content, err := r.DB.OpenContent(a.Hash)
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Many attachments come as one stream: what each is, then the contents of those that are there.
+// A bulk request returns one stream: the metadata of each attachment, then the contents of those
+// that exist.
 func TestAttachments_ManyAtOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

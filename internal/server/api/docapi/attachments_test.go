@@ -15,11 +15,11 @@ import (
 
 const attachments = "/databases/db1/attachments"
 
-// form builds a multipart body with the commands and then the contents.
+// multipartBatch builds a multipart body with the commands, followed by the attachment contents.
 func form(commands string, contents ...string) (body, contentType string) {
 	var b bytes.Buffer
 	w := multipart.NewWriter(&b)
-	_ = w.WriteField("main", `{"Commands":[`+commands+`]}`) // a buffer takes all
+	_ = w.WriteField("main", `{"Commands":[`+commands+`]}`) // writes to a bytes.Buffer cannot fail
 	for _, c := range contents {
 		_ = w.WriteField("any name", c)
 	}
@@ -27,7 +27,7 @@ func form(commands string, contents ...string) (body, contentType string) {
 	return b.String(), w.FormDataContentType()
 }
 
-// A form that makes no sense stores nothing, and its error says why.
+// A malformed form stores nothing, and the error gives the reason.
 func TestBulkDocs_RefusesOddForms(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -45,8 +45,8 @@ func TestBulkDocs_RefusesOddForms(t *testing.T) {
 	body, contentType = form(commands, "x", "y")
 	f(400, bad, "more parts than its 1", body, contentType)
 	body, contentType = form(commands, strings.Repeat("long", 300_000))
-	f(400, bad, "read request body", body[:len(body)-90], contentType) // cut in the content
-	f(400, bad, "form-data", body[:20], contentType)                   // and in the head of the first part
+	f(400, bad, "read request body", body[:len(body)-90], contentType) // truncated in the content
+	f(400, bad, "form-data", body[:20], contentType)                   // truncated in the first part's header
 	f(400, bad, "no boundary", body, "multipart/form-data")
 	f(400, bad, "no first part", body, "multipart/form-data; boundary=other")
 	f(400, bad, "not main", strings.Replace(body, `"main"`, `"other"`, 1), contentType)
@@ -55,7 +55,7 @@ func TestBulkDocs_RefusesOddForms(t *testing.T) {
 	f(500, "DocumentDoesNotExistException", "nobody", body, contentType)
 }
 
-// A copy takes no name that is in use, and its error says so.
+// A copy cannot overwrite an existing attachment, and the error says so.
 func TestBulkDocs_CopiesOntoNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -65,7 +65,7 @@ func TestBulkDocs_CopiesOntoNothing(t *testing.T) {
 		WantError(t, "ConcurrencyException", "but was expected not to be there")
 }
 
-// An attachment can name a document of the same batch whose id the server completes.
+// An attachment can refer to a document of the same batch whose ID the server completes.
 func TestBulkDocs_AttachesToCompletedIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -79,7 +79,7 @@ func TestBulkDocs_AttachesToCompletedIDs(t *testing.T) {
 	}
 }
 
-// What others have attached may be a page with scripts.
+// An attachment uploaded by another user may be a page with scripts.
 func TestAttachments_RunNothingInABrowser(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -92,7 +92,7 @@ func TestAttachments_RunNothingInABrowser(t *testing.T) {
 	}
 }
 
-// Parts of a content are as RFC 9110 has them; one that cannot be had is an error like others.
+// Range requests follow RFC 9110. An unsatisfiable range gets the usual JSON error.
 func TestAttachments_Ranges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -115,7 +115,7 @@ func TestAttachments_Ranges(t *testing.T) {
 	f(416, "bytes=4-2", "bytes=4-2")
 }
 
-// Many attachments come as one stream: what they are, and then the contents of those that are there.
+// A bulk response has one part with the metadata, and one part for each attachment that exists.
 func TestAttachments_ComeTogether(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// The commands of a batch that are about attachments.
+// This file decodes the attachment commands of a batch.
 
-// attachmentMembers reads what all of them have.
+// attachmentFields reads the properties that all attachment commands share.
 func attachmentMembers(v jsondoc.Value) (id, name string, expected docstore.Expected, err error) {
 	if id, err = neededMember(v, "Id", "the document ID"); err != nil {
 		return
@@ -22,7 +22,8 @@ func attachmentMembers(v jsondoc.Value) (id, name string, expected docstore.Expe
 	return
 }
 
-// decodePutAttachment reads an AttachmentPUT, whose content is a part of the form behind the commands.
+// decodePutAttachment decodes an AttachmentPUT. Its content is in a later part of the multipart
+// body, which readContents reads.
 func (b *bulk) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) {
 	id, name, expected, err := attachmentMembers(v)
 	if err != nil {
@@ -42,7 +43,7 @@ func (b *bulk) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeAttachedResult(r, "AttachmentPUT", &c.Out) }}, nil
 }
 
-// decodeDeleteAttachment reads an AttachmentDELETE.
+// decodeDeleteAttachment decodes an AttachmentDELETE.
 func (*bulk) decodeDeleteAttachment(v jsondoc.Value) (bulkCommand, error) {
 	id, name, expected, err := attachmentMembers(v)
 	c := &database.DeleteAttachment{DocumentID: id, Name: name, Expected: expected}
@@ -59,7 +60,7 @@ func (*bulk) decodeDeleteAttachment(v jsondoc.Value) (bulkCommand, error) {
 	}}, err
 }
 
-// takeMembers reads what is copied or moved, and where to.
+// copyMoveFields reads the source and the destination of an attachment copy or move.
 func takeMembers(v jsondoc.Value) (in bundle.TakeAttachment, err error) {
 	if in.DocumentID, in.Name, in.Expected, err = attachmentMembers(v); err != nil {
 		return in, err
@@ -71,14 +72,14 @@ func takeMembers(v jsondoc.Value) (in bundle.TakeAttachment, err error) {
 	return in, err
 }
 
-// decodeCopyAttachment reads an AttachmentCOPY.
+// decodeCopyAttachment decodes an AttachmentCOPY.
 func (*bulk) decodeCopyAttachment(v jsondoc.Value) (bulkCommand, error) {
 	in, err := takeMembers(v)
 	c := &database.CopyAttachment{In: in}
 	return bulkCommand{c, func(r *web.Response) { writeAttachedResult(r, "AttachmentCOPY", &c.Out) }}, err
 }
 
-// decodeMoveAttachment reads an AttachmentMOVE.
+// decodeMoveAttachment decodes an AttachmentMOVE.
 func (*bulk) decodeMoveAttachment(v jsondoc.Value) (bulkCommand, error) {
 	in, err := takeMembers(v)
 	c := &database.MoveAttachment{In: in}
@@ -95,7 +96,7 @@ func (*bulk) decodeMoveAttachment(v jsondoc.Value) (bulkCommand, error) {
 	}}, err
 }
 
-// writeAttachedResult tells of an attachment in the place where it is now.
+// writeAttachedResult writes the result of a put or a copy, which describes the new attachment.
 func writeAttachedResult(r *web.Response, typ string, a *bundle.Attached) {
 	r.Str(`{"Type":`)
 	r.Quote(typ)
@@ -106,7 +107,8 @@ func writeAttachedResult(r *web.Response, typ string, a *bundle.Attached) {
 	writeAttached(r, a)
 }
 
-// writeAttached appends what all results that attached something have in common, with the end of the object.
+// writeAttachedFields appends the properties that the results of put, copy and move share, and
+// closes the JSON object.
 func writeAttached(r *web.Response, a *bundle.Attached) {
 	r.Str(`,"ChangeVector":`)
 	r.Quote(a.ChangeVector)

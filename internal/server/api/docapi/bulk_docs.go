@@ -12,32 +12,35 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// bulkCommand is one entry of Commands: what it runs, and how its outcome is told, once it has one.
+// bulkCommand is a decoded entry of a batch's Commands: the database command, and a function that
+// writes its result after it has run.
 type bulkCommand struct {
 	run    database.Command
 	answer func(r *web.Response)
 }
 
-// bulk is what the entries of one batch share while they are read.
+// bulkRequest holds the state of one bulk_docs request while its commands are decoded and run.
 type bulk struct {
 	h      *handler
 	r      *web.Request
 	memory *bulkMemory
 
-	completed map[string]*database.Put // by an id that the server completes: the last put of it, which later commands mean when they name it
+	// generatedPuts maps an ID that the server completes, such as "users/", to the last put with
+	// that ID. A later command that uses the same ID refers to that put's document.
+	completed map[string]*database.Put
 
-	form     *multipart.Reader // behind the commands; nil when the body is JSON alone
-	contents []*bundle.Content // of the attachments that are put, in the order of the form's parts
+	form     *multipart.Reader // positioned after the commands; nil if the body is plain JSON
+	contents []*bundle.Content // contents of the AttachmentPUT commands, in the order of the form's parts
 	uploads  *database.Uploads
 }
 
-// bulkKind is a type of command: its name, in any casing, and what reads such an entry.
+// bulkKind is a type of batch command, with its case-insensitive name and its decoder.
 type bulkKind struct {
 	name   string
 	decode func(b *bulk, v jsondoc.Value) (bulkCommand, error)
 }
 
-// newBulkKinds are the types of commands that a batch can have.
+// newBulkKinds returns the types of commands that a batch can contain.
 func newBulkKinds() []bulkKind {
 	return []bulkKind{
 		{"PUT", (*bulk).decodePut},
@@ -57,7 +60,7 @@ func newBulkKinds() []bulkKind {
 	}
 }
 
-// postBulkDocs runs a batch of commands as one transaction: all of them, or none.
+// postBulkDocs runs a batch of commands atomically, in one transaction.
 func (h *handler) postBulkDocs(r *web.Request) error {
 	memory, _ := bulkMemories.Get().(*bulkMemory)
 	b := &bulk{h: h, r: r, memory: memory, completed: map[string]*database.Put{}, uploads: r.DB.NewUploads()}
@@ -105,11 +108,14 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 	if err := b.run(commands, reads, hasRead, &waiting); err != nil {
 		return err
 	}
-	b.memory.release() // not after an error: somebody may still be at work for a client that has gone
+	// Only on success: after an error, such as a client disconnect, the write may still be using
+	// the buffers.
+	b.memory.release()
 	return nil
 }
 
-// run commits commands, waits for what the client has asked for, and answers.
+// run commits commands, waits for the replicas and indexes that the client requested, and writes
+// the response.
 func (b *bulk) run(commands []bulkCommand, reads database.ReadSet, hasRead bool, waiting *batchWait) error {
 	r := b.r
 	once, err := readOnce(r, func(kept *web.Response) { writeBatchResults(kept, commands) })
@@ -152,7 +158,7 @@ func writeBatchResults(r *web.Response, commands []bulkCommand) {
 	r.Str(`]}`)
 }
 
-// decodeCommands reads the entries of Commands.
+// decodeCommands decodes the entries of the property Commands.
 func (b *bulk) decodeCommands(body jsondoc.Value) ([]bulkCommand, error) {
 	list, err := web.ArrayField(body, "Commands", "commands")
 	if err != nil {
@@ -169,7 +175,7 @@ func (b *bulk) decodeCommands(body jsondoc.Value) ([]bulkCommand, error) {
 	return commands, nil
 }
 
-// decodeCommand reads one entry of "Commands".
+// decodeCommand decodes one entry of Commands.
 func (b *bulk) decodeCommand(v jsondoc.Value) (bulkCommand, error) {
 	if v.Kind() != jsondoc.Object {
 		return bulkCommand{}, &web.InvalidError{What: "a command", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object"}
@@ -189,7 +195,7 @@ func (b *bulk) decodeCommand(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{}, &web.InvalidError{What: "property Type", Value: typ, Want: "one of " + b.h.bulkKindNames()}
 }
 
-// bulkKindNames lists the types of commands for an error.
+// bulkKindNames lists the command types for an error message.
 func (h *handler) bulkKindNames() string {
 	names := make([]string, len(h.bulkKinds))
 	for i, k := range h.bulkKinds {

@@ -60,7 +60,8 @@ func TestBulkDocs_DeletesByPrefix(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfDocuments")
 }
 
-// One guilty command among many at once fails alone; what shared its transaction is stored.
+// When one of many concurrent batches is rejected, the others that were merged into the same
+// transaction are still stored.
 func TestBulkDocs_GuiltyCommandFailsAlone(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -74,7 +75,8 @@ func TestBulkDocs_GuiltyCommandFailsAlone(t *testing.T) {
 			if i == 37 {
 				id, expect = "taken", `"A:99-x"`
 			}
-			// The first put of each batch is good, so that the guilty one fails after it has changed something.
+			// The first put of each batch is valid, so that the rejected batch fails after it has
+			// made a change.
 			body := fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"first/%d","Document":{}},{"Type":"PUT","Id":%q,"ChangeVector":%s,"Document":{}}]}`, i, id, expect)
 			req, err := http.NewRequestWithContext(t.Context(), "POST", n.URL+apitest.BulkDocsPath, strings.NewReader(body))
 			if err != nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// The commands of a batch that are about documents themselves.
+// This file decodes the document commands of a batch.
 
-// decodePut reads a PUT.
+// decodePut decodes a PUT.
 func (b *bulk) decodePut(v jsondoc.Value) (bulkCommand, error) {
 	strategy, err := web.StringField(v, "ForceRevisionCreationStrategy")
 	if err != nil {
@@ -43,7 +43,7 @@ func (b *bulk) decodePut(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writePutResult(r, c) }}, nil
 }
 
-// decodeDelete reads a DELETE, of one document or of all with a prefix.
+// decodeDelete decodes a DELETE of one document, or of all documents with an ID prefix.
 func (*bulk) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
 	id, err := web.StringField(v, "Id")
 	if err != nil {
@@ -70,7 +70,7 @@ func (*bulk) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeDeleteResult(r, c.ID, c.Out.Existed, c.Out.ChangeVector) }}, nil
 }
 
-// decodeSaveRevision reads a ForceRevisionCreation.
+// decodeSaveRevision decodes a ForceRevisionCreation.
 func (*bulk) decodeSaveRevision(v jsondoc.Value) (bulkCommand, error) {
 	id, err := web.StringField(v, "Id")
 	if err == nil && id == "" {
@@ -80,13 +80,15 @@ func (*bulk) decodeSaveRevision(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeRevisionResult(r, c) }}, err
 }
 
-// expectedMember reads "ChangeVector": null and absent mean no check.
+// expectedField reads the property ChangeVector as a concurrency check. If it is null or absent,
+// there is no check.
 func expectedMember(v jsondoc.Value) (docstore.Expected, error) {
 	cv, given, err := web.LookupStringField(v, "ChangeVector")
 	return expectedOf(cv, given), err
 }
 
-// Members of results beyond those that stand here would come back as metadata of the document.
+// writePutResult writes the result of a PUT. Do not add properties to it: clients would send them
+// back as metadata of the document.
 
 func writePutResult(r *web.Response, c *database.Put) {
 	r.Str(`{"Type":"PUT","@id":`)
@@ -118,7 +120,7 @@ func writeDeleteResult(r *web.Response, id string, existed bool, changeVector st
 	r.Str(`}`)
 }
 
-// writeVersion appends the members that say in which version a document is.
+// writeVersion appends the change vector, modification time and flags of a written document.
 func writeVersion(r *web.Response, w *database.Written) {
 	r.Str(`,"@change-vector":`)
 	r.Quote(w.ChangeVector)

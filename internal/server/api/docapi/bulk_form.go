@@ -11,10 +11,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// A batch with contents comes as multipart/form-data (RFC 7578): the part "main" with the commands, then a part for each AttachmentPUT, in the order of
-// the commands. The names of these parts mean nothing.
+// A batch with attachment contents is sent as multipart/form-data (RFC 7578). The first part, named
+// "main", holds the commands. One part follows for each AttachmentPUT, in the order of the
+// commands; the names of these parts are ignored.
 
-// readBody reads the commands: the whole body, or the first part of a form.
+// readBody parses the JSON object that holds the commands: the whole body, or the first part of a
+// form.
 func (b *bulk) readBody() (jsondoc.Value, error) {
 	mediaType, params, err := mime.ParseMediaType(web.FirstValue(b.r.Header["Content-Type"]))
 	if err != nil || mediaType != "multipart/form-data" {
@@ -53,7 +55,8 @@ func (b *bulk) readBody() (jsondoc.Value, error) {
 	return b.memory.parseObject(text)
 }
 
-// readContents reads the parts with contents, of any length, into the database.
+// readContents streams the remaining parts of the form, which may have any length, into the
+// database as attachment contents.
 func (b *bulk) readContents() error {
 	if b.form == nil {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// A command that says something else than its writer can have meant is refused, with its place, and nothing is written.
+// An invalid command is rejected with its position in the batch, and nothing is written.
 func TestBulkDocs_RefusesOddCommands(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -97,7 +97,7 @@ func TestBulkDocs_TakesWhatClientsSend(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=waiting", "")
 }
 
-// Later commands see what earlier ones of the same batch did.
+// Later commands see the effects of earlier commands in the same batch.
 func TestBulkDocs_SameIDTwice(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -113,7 +113,8 @@ func TestBulkDocs_SameIDTwice(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
 	f(409, put(3, `,"ChangeVector":"`+first+`"`)).WantError(t, "ConcurrencyException", first)
 	second := strings.Trim(n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "").Header.Get("ETag"), `"`)
-	f(409, put(3, `,"ChangeVector":"`+second+`"`)+","+put(4, `,"ChangeVector":"`+second+`"`)) // the first put made it another
+	// the first put changes the change vector
+	f(409, put(3, `,"ChangeVector":"`+second+`"`)+","+put(4, `,"ChangeVector":"`+second+`"`))
 	f(409, put(3, "")+","+put(4, `,"ChangeVector":""`))
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
 
@@ -123,7 +124,8 @@ func TestBulkDocs_SameIDTwice(t *testing.T) {
 	a.WantField(t, false, "Results", 3, "Deleted")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=a", "")
 
-	// another collection needs a delete before, in the same batch if need be
+	// Moving a document to another collection requires a delete first, which may be in the same
+	// batch.
 	inOrders := `{"Type":"PUT","Id":"a","Document":{"@metadata":{"@collection":"Orders"}}}`
 	f(201, `{"Type":"PUT","Id":"a","Document":{"@metadata":{"@collection":"Users"}}}`)
 	f(400, inOrders).WantError(t, "DocumentCollectionMismatchException", "Users")

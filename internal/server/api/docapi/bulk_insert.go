@@ -16,8 +16,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
-// postBulkInsert stores what comes in the body for as long as it comes. It is an operation, which can be watched and killed, and answers at the
-// end of the array: clients end their request when they have the answer, not before.
+// postBulkInsert stores a stream of commands of any length from the request body. It runs as an
+// operation, so it can be watched and canceled. It responds as soon as the JSON array ends, without
+// waiting for the end of the body, because clients finish their request only after they receive the
+// response.
 func (h *handler) postBulkInsert(r *web.Request) error {
 	b, err := h.bulkInsert(r)
 	if err != nil {
@@ -30,7 +32,8 @@ func (h *handler) postBulkInsert(r *web.Request) error {
 	return nil
 }
 
-// bulkInsert returns the stream, to be ended after the answer, and how it went.
+// runBulkInsert runs a bulk insert to its end. It returns the bulkInsert even on error; the caller
+// must call cleanup after it has responded.
 func (h *handler) bulkInsert(r *web.Request) (*bulkInsert, error) {
 	b := &bulkInsert{
 		h: h, r: r, db: r.DB, full: make(chan *insertBatch), waiting: make(chan *insertBatch, 1), free: make(chan *insertBatch, 2),
@@ -51,12 +54,14 @@ func (h *handler) bulkInsert(r *web.Request) (*bulkInsert, error) {
 		return b, err
 	}
 	spec := r.OperationSpec("BulkInsert", "Bulk insert into "+r.OperationScope())
-	// The context of the request ends as soon as its connection does, but what came until then is to be stored: the reader sees that end, too.
+	// The request's context is canceled as soon as the connection closes, but the commands received
+	// until then must still be stored. The reader notices the closed connection by itself.
 	_, err = operations.Run(context.WithoutCancel(r.HTTP.Context()), id, spec, web.AsLoad(r.DB, b.run))
 	return b, err
 }
 
-// end reads what the client still sends, and gives back what batches hold.
+// cleanup waits for the reader, discards whatever the client still sends, and releases the
+// resources of all batches.
 func (b *bulkInsert) end() {
 	b.r.ExtendReadDeadline()
 	b.reading.Wait()
@@ -66,32 +71,40 @@ func (b *bulkInsert) end() {
 	}
 }
 
-// bulkInsert is one stream of commands on its way into a database. One goroutine reads and decodes the next batch while the one before runs, and the one
-// before that is written. A batch is handed over when it is full; one that waits for the client is taken from it.
+// bulkInsert streams the commands of one request into a database.
+//
+// It is a pipeline of three stages. The reader goroutine (read) decodes commands into one batch
+// while the previous batch is being applied, and the batch before that is being written to disk.
+// The handler's goroutine (storeAll) submits the batches in order.
+//
+// The reader hands a batch over when it is full. While the reader is blocked on the client, it
+// leaves its partly filled batch in partial, where storeAll can take it on a timer. That way, the
+// commands of a slow client are stored without much delay.
 type bulkInsert struct {
 	h             *handler
 	r             *web.Request
 	db            *database.DB
 	body          io.Reader
 	skipUnchanged bool
-	separator     byte // of ids that the server completes
+	separator     byte // separator for IDs that the server completes
 
-	full    chan *insertBatch // to be stored next; closed at the end of the stream
-	waiting chan *insertBatch // what came so far, while the reader waits for more; capacity 1, as there is one reader
-	free    chan *insertBatch // to be filled again; capacity 2: beside the one that is filled, one runs and one is written
-	stopped chan struct{}     // closed when nothing more will be stored
-	reading sync.WaitGroup    // the reader
+	full chan *insertBatch // batches that are ready to be stored; closed at the end of the stream
+	// the current batch while the reader waits for the client; capacity 1, as there is one reader
+	waiting chan *insertBatch
+	free    chan *insertBatch // batches for reuse; capacity 2, for the one being applied and the one being written
+	stopped chan struct{}     // closed when no more batches will be stored
+	reading sync.WaitGroup    // waits for the reader goroutine
 
-	filling *insertBatch   // the reader's, unless it lies in waiting
-	batches []*insertBatch // all that were made: four at most
-	readErr error          // why the stream ended; to be read when full is closed
+	filling *insertBatch   // the batch being filled; owned by the reader, except while it is in partial
+	batches []*insertBatch // all allocated batches, at most four
+	readErr error          // the error that ended the stream; valid once full is closed
 
 	done insertProgress
 }
 
-// insertProgress is what is told of a bulk insert, on its way and at its end.
+// insertProgress is the progress report and the final result of a bulk insert.
 type insertProgress struct {
-	Total                int64 // commands that are stored
+	Total                int64 // number of commands stored
 	BatchCount           int64
 	LastProcessedID      string `json:"LastProcessedId"`
 	DocumentsProcessed   int64
@@ -100,7 +113,7 @@ type insertProgress struct {
 	TimeSeriesProcessed  int64
 }
 
-// run is the work of the operation. What was stored stays, whatever happens then.
+// run is the body of the operation. Batches that were stored are not rolled back if it fails later.
 func (b *bulkInsert) run(ctx context.Context, report func(any)) (any, error) {
 	report(b.done)
 	b.reading.Go(b.read)
@@ -112,11 +125,12 @@ func (b *bulkInsert) run(ctx context.Context, report func(any)) (any, error) {
 	return b.done, nil
 }
 
-// storeAll stores batches until the stream ends, or something ends it.
+// storeAll stores batches until the stream ends, a batch fails, the database closes or ctx is
+// canceled.
 func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 	look := time.NewTicker(insertWaitMax)
 	defer look.Stop()
-	var last *storing // begun, and not counted yet
+	var last *storing // submitted, but not yet counted
 	for {
 		var batch *insertBatch
 		select {
@@ -140,7 +154,7 @@ func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 		next := b.begin(ctx, batch, last)
 		if err := b.finish(ctx, last, report); err != nil {
 			if next != nil {
-				_ = next.begun.Wait() // it fails with the one before
+				_ = next.begun.Wait() // fails because prev failed
 			}
 			return err
 		}
@@ -148,14 +162,15 @@ func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 	}
 }
 
-// storing is a batch on its way into one transaction.
+// inflightBatch is a batch that has been submitted to the database as one transaction.
 type storing struct {
 	batch *insertBatch
 	all   database.Batch
 	begun *database.Begun
 }
 
-// done is closed when it has ended; never, for none.
+// done returns a channel that is closed when the batch has committed or failed. If s is nil, it
+// returns a nil channel, which blocks forever.
 func (s *storing) done() <-chan struct{} {
 	if s == nil {
 		return nil
@@ -163,7 +178,8 @@ func (s *storing) done() <-chan struct{} {
 	return s.begun.Done()
 }
 
-// begin has a batch stored if the last one is, and run while that is written. It is nil when there is nothing to store.
+// submit starts storing batch without waiting for it. The batch can be applied while prev is being
+// written, but is stored only if prev succeeds. submit returns nil if batch is nil or empty.
 func (b *bulkInsert) begin(ctx context.Context, batch *insertBatch, last *storing) *storing {
 	if batch == nil {
 		return nil
@@ -181,8 +197,9 @@ func (b *bulkInsert) begin(ctx context.Context, batch *insertBatch, last *storin
 	return s
 }
 
-// finish waits for a batch, if there is one, and counts it. When one of its commands is refused, those before it are stored all the same, so that it
-// can be said where the stream stands.
+// finish waits for s, which may be nil, and adds it to the progress. If one of its commands is
+// rejected, finish stores the commands before it in a new transaction, so that the client can rely
+// on everything up to the failed command being stored.
 func (b *bulkInsert) finish(ctx context.Context, s *storing, report func(any)) error {
 	if s == nil {
 		return nil
@@ -208,7 +225,7 @@ func (b *bulkInsert) finish(ctx context.Context, s *storing, report func(any)) e
 	return batch.places[failed].wrap(err)
 }
 
-// giveBack lets the reader fill a batch again.
+// recycle resets a batch and makes it available to the reader.
 func (b *bulkInsert) giveBack(batch *insertBatch) {
 	batch.reset()
 	select {
@@ -227,9 +244,9 @@ func (p *insertProgress) add(batch *insertBatch, n int) {
 	p.LastProcessedID = batch.places[n-1].id
 }
 
-// BulkInsertError reports why a bulk insert ended, and how much of it was stored.
+// BulkInsertError reports why a bulk insert failed, and how many commands were stored.
 type BulkInsertError struct {
-	stored int64 // commands
+	stored int64 // number of commands
 	err    error
 }
 
@@ -249,7 +266,8 @@ func (e *BulkInsertError) Error() string {
 
 func (e *BulkInsertError) Unwrap() error { return e.err }
 
-// read decodes the commands of the stream into batches. It ends with the stream, and soon after stopped.
+// read decodes the stream into batches and sends them on b.full. It returns at the end of the
+// stream, on an error, or soon after b.stopped is closed.
 func (b *bulkInsert) read() {
 	defer close(b.full)
 	b.filling = b.nextBatch()
@@ -278,7 +296,8 @@ func (b *bulkInsert) read() {
 	}
 }
 
-// Read implements io.Reader for the stream: while it waits for the client, what came so far may be stored.
+// Read reads from the request body. While it blocks, the current batch is offered on b.partial so
+// that it can be stored. b.filling may therefore be a different batch when Read returns.
 func (b *bulkInsert) Read(p []byte) (int, error) {
 	b.waiting <- b.filling
 	n, err := b.body.Read(p)
@@ -295,7 +314,8 @@ func (b *bulkInsert) Read(p []byte) (int, error) {
 	}
 }
 
-// errStopped ends the reader when nothing more will be stored. Nobody is told.
+// errStopped makes the reader exit once no more batches will be stored. It never reaches the
+// client.
 var errStopped = errors.New("the bulk insert has ended")
 
 func (b *bulkInsert) nextBatch() *insertBatch {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// BenchmarkBulkInsert stores documents of 1 KB, 10,000 in a request, on a disk in memory.
+// BenchmarkBulkInsert stores 1 KB documents, 10,000 per request, on an in-memory disk.
 func BenchmarkBulkInsert(b *testing.B) {
 	n := apitest.Start(b)
 	line := strings.Repeat(`{"Product":"products/17-A","PricePerUnit":12.5,"Quantity":6},`, 14)

@@ -13,18 +13,20 @@ import (
 	"github.com/rookerydb/rookery/internal/server/bulkinsert"
 )
 
-// insertBatch is commands that are stored together. Its memory is used again.
+// insertBatch holds the commands of a bulk insert that are stored in one transaction. Its buffers
+// are reused.
 type insertBatch struct {
 	commands []database.Command
-	places   []insertPlace  // of each command
-	puts     []database.Put // those of commands that are; never grows, as commands point into it
-	data     []byte         // where the documents of puts lie
-	parser   jsondoc.Parser
-	bytes    int                 // that the commands carry
-	uploads  []*database.Uploads // of attachments, to be closed when the batch is stored or given up
+	places   []insertPlace // parallel to commands
+	// backing array for the puts in commands; never reallocated, because commands point into it
+	puts    []database.Put
+	data    []byte // backing buffer for the documents of puts
+	parser  jsondoc.Parser
+	bytes   int                 // total size of the commands
+	uploads []*database.Uploads // attachment uploads, closed when the batch is stored or discarded
 }
 
-// insertPlace says where a command stood in its stream.
+// insertPosition identifies a command within its stream, for errors and progress reports.
 type insertPlace struct {
 	no   int
 	off  int64
@@ -36,7 +38,7 @@ func (p *insertPlace) wrap(err error) error {
 	return fmt.Errorf("command %d of the stream (%s of %q, byte %d): %w", p.no, p.kind, p.id, p.off, err)
 }
 
-// insertKind is what a command of a bulk insert writes.
+// insertKind is the type of a bulk insert command.
 type insertKind uint8
 
 const (
@@ -46,12 +48,12 @@ const (
 	insertsAttachment
 )
 
-// String names the kind as the commands do.
+// String returns the name that commands of this kind have in their Type property.
 func (k insertKind) String() string {
 	return [...]string{"PUT", "Counters", "TimeSeriesBulkInsert", "AttachmentPUT"}[k]
 }
 
-// count returns where commands of the kind are counted.
+// counter returns the field of p that counts commands of this kind.
 func (k insertKind) count(p *insertProgress) *int64 {
 	return [...]*int64{&p.DocumentsProcessed, &p.CountersProcessed, &p.TimeSeriesProcessed, &p.AttachmentsProcessed}[k]
 }
@@ -60,12 +62,13 @@ func newInsertBatch() *insertBatch {
 	return &insertBatch{puts: make([]database.Put, 0, insertCountMax), data: make([]byte, 0, insertBytesMax+insertBytesMax/4)}
 }
 
-// isFull says that the batch is to be stored.
+// isFull reports whether the batch has reached its count or size limit.
 func (b *insertBatch) isFull() bool {
 	return len(b.commands) >= insertCountMax || b.bytes >= insertBytesMax
 }
 
-// reset empties the batch, and lets go of what a huge document needed.
+// reset empties the batch and closes its uploads. It drops the data buffer if a huge document made
+// it grow.
 func (b *insertBatch) reset() {
 	for _, u := range b.uploads {
 		u.Close()
@@ -87,7 +90,7 @@ func (b *insertBatch) add(c bulkinsert.Command, kind insertKind, id string, run 
 	b.places = append(b.places, insertPlace{no: c.No, off: c.Off, id: id, kind: kind})
 }
 
-// decode adds a command to the batch that is being filled.
+// decode decodes c and adds it to the current batch. It first tries the fast path for puts.
 func (b *bulkInsert) decode(in *bulkinsert.Reader, c bulkinsert.Command) error {
 	if id, document, ok := cutPut(c.Text); ok && b.put(c, string(id), document) == nil {
 		return nil
@@ -103,7 +106,7 @@ func (b *bulkInsert) decode(in *bulkinsert.Reader, c bulkinsert.Command) error {
 	return nil
 }
 
-// decodeObject is decode for commands that are not written as the clients write a PUT.
+// decodeObject is the general path of decode, for any command that cutPut cannot handle.
 func (b *bulkInsert) decodeObject(in *bulkinsert.Reader, c bulkinsert.Command, v jsondoc.Value) error {
 	typ, err := web.StringField(v, "Type")
 	if err != nil {
@@ -132,7 +135,7 @@ func (b *bulkInsert) decodeObject(in *bulkinsert.Reader, c bulkinsert.Command, v
 	return &web.InvalidError{What: "property Type", Value: typ, Want: "PUT, Counters, TimeSeriesBulkInsert, AttachmentPUT or HeartBeat"}
 }
 
-// put adds a document.
+// put adds a document put to the current batch.
 func (b *bulkInsert) put(c bulkinsert.Command, id string, document []byte) error {
 	batch := b.filling
 	start := len(batch.data)
@@ -148,13 +151,14 @@ func (b *bulkInsert) put(c bulkinsert.Command, id string, document []byte) error
 	return nil
 }
 
-// How the clients write a PUT: an id, and the document to the end.
+// Clients serialize a PUT as putPrefix, the ID, putInfix, the document and a closing brace.
 var (
 	putBegins = []byte(`{"Id":"`)
 	putGoesOn = []byte(`","Type":"PUT","Document":`)
 )
 
-// cutPut takes a PUT apart without parsing it, if it is written as the clients write it. Whether the document is one is for others to see.
+// cutPut extracts the ID and the document from a PUT without parsing it, if the command has the
+// exact layout that clients use. It does not validate the document.
 func cutPut(text []byte) (id, document []byte, ok bool) {
 	rest, ok := bytes.CutPrefix(text, putBegins)
 	if !ok {
@@ -168,8 +172,9 @@ func cutPut(text []byte) (id, document []byte, ok bool) {
 	return rest[:n], document[:max(0, len(document)-1)], ok
 }
 
-// parseLenient parses a command. In ids and names clients escape nothing but quotes, so control characters and single backslashes
-// are taken for what they are where the text is no JSON otherwise.
+// parseLenient parses a command. Clients escape only quotes in IDs and names, so if text is not
+// valid JSON, parseLenient tries again with control characters and stray backslashes taken
+// literally.
 func parseLenient(text []byte) (jsondoc.Doc, error) {
 	doc, err := jsondoc.Parse(text)
 	if err == nil {
@@ -181,7 +186,8 @@ func parseLenient(text []byte) (jsondoc.Doc, error) {
 	return nil, err
 }
 
-// escapeStrings escapes control characters in strings, and backslashes that begin no escape.
+// escapeStrings returns a copy of text in which control characters inside strings are escaped, as
+// are backslashes that do not start an escape sequence.
 func escapeStrings(text []byte) []byte {
 	out := make([]byte, 0, len(text)+16)
 	quoted := false

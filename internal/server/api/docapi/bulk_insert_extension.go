@@ -10,9 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/bulkinsert"
 )
 
-// The commands of a bulk insert that write what belongs to documents.
+// This file decodes the bulk insert commands for document extensions: counters, time series and
+// attachments.
 
-// putCounters changes counters, with the command that a batch has, too.
+// putCounters adds a Counters command, which has the same format as in bulk_docs.
 func (b *bulkInsert) putCounters(c bulkinsert.Command, id string, v jsondoc.Value) error {
 	counters, ok := v.Field("Counters")
 	if !ok {
@@ -25,7 +26,8 @@ func (b *bulkInsert) putCounters(c bulkinsert.Command, id string, v jsondoc.Valu
 	return err
 }
 
-// putSeries appends to a time series. Entries are arrays here: milliseconds since 1970, how many values, the values, and perhaps a tag.
+// putSeries adds a command that appends to a time series. In a bulk insert, each entry is an array:
+// the Unix time in milliseconds, the number of values, the values, and an optional tag.
 func (b *bulkInsert) putSeries(c bulkinsert.Command, id string, v jsondoc.Value) error {
 	series, ok := v.Field("TimeSeries")
 	if !ok || series.Kind() != jsondoc.Object {
@@ -82,7 +84,8 @@ func decodeShortEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
 	return e, true
 }
 
-// putAttachment attaches the bytes that follow the command in the stream. What is long is written to the database as it comes.
+// putAttachment adds an attachment whose content follows the command in the stream as raw bytes.
+// Long content is written to the database as it arrives.
 func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, id string, v jsondoc.Value) error {
 	name, err := neededMember(v, "Name", "the attachment's name")
 	if err != nil {
@@ -106,7 +109,7 @@ func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, 
 		uploads.Close()
 		return err
 	}
-	b.filling.uploads = append(b.filling.uploads, uploads) // another batch, perhaps, than before the content was read
+	b.filling.uploads = append(b.filling.uploads, uploads) // Reading the content may have replaced b.filling.
 	b.filling.add(c, insertsAttachment, id, &database.PutAttachment{In: bundle.PutAttachment{
 		DocumentID: id, Name: name, ContentType: contentType, Expected: docstore.Any(), Content: content,
 	}})

@@ -18,7 +18,7 @@ import (
 
 const insert = "/databases/db1/bulk_insert"
 
-// ids returns the ids of all documents, in their order.
+// allDocumentIDs returns the IDs of all documents, sorted.
 func ids(n *apitest.Node) []string {
 	n.T.Helper()
 	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith=&pageSize=100000&metadataOnly=true", "")
@@ -54,7 +54,8 @@ func TestBulkInsert_StoresDocuments(t *testing.T) {
 	n.CheckStorage()
 }
 
-// What came before a command that is refused is stored; the client learns which one it was, from the answer and from the operation.
+// The commands before a rejected one are stored. Both the response and the operation's state
+// identify the rejected command.
 func TestBulkInsert_ErrorsTellWhere(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -83,7 +84,7 @@ func TestBulkInsert_ErrorsTellWhere(t *testing.T) {
 	f(400, "BadRequestException", `{}`, `begins with a bracket`)
 }
 
-// The answer comes with the end of the array, though the client keeps its request open.
+// The response is sent when the array ends, even though the client keeps its request open.
 func TestBulkInsert_AnswersAtTheEndOfTheArray(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -99,12 +100,12 @@ func TestBulkInsert_AnswersAtTheEndOfTheArray(t *testing.T) {
 	silent := f(204, "["+insertPut("a")+"]")
 	f(400, "["+insertPut("a")+",7")
 	f(400, "["+insertPut("b")+`,{"Id":"b","Type":"PUT","Document":{"@metadata":{"@collection":"Others"}}}`+strings.Repeat(" ", 1000))
-	if _, err := silent.Reader.ReadByte(); err != io.EOF { // after a while
+	if _, err := silent.Reader.ReadByte(); err != io.EOF { // blocks until the server closes the idle connection
 		t.Errorf("the connection of a client that says nothing is not closed: %v", err)
 	}
 }
 
-// Who goes on to send after the answer is not stopped, and can use the connection again.
+// A client that keeps sending after the response is not blocked, and can reuse the connection.
 func TestBulkInsert_ReadsWhatComesAfterTheAnswer(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -113,14 +114,15 @@ func TestBulkInsert_ReadsWhatComesAfterTheAnswer(t *testing.T) {
 	c.Send(fmt.Sprintf("%x\r\n%s\r\n", len(body), body))
 	c.Want(http.StatusBadRequest, "POST")
 	chunk := fmt.Sprintf("%x\r\n%s\r\n", 1<<20, strings.Repeat("x", 1<<20))
-	for range 30 { // more than all buffers on the way hold
+	for range 30 { // more than the socket buffers can hold
 		c.Send(chunk)
 	}
 	c.Send("0\r\n\r\nGET /build/version HTTP/1.1\r\nHost: h\r\n\r\n")
 	c.Want(http.StatusOK, "GET")
 }
 
-// openInsert begins a bulk insert whose body stays open, and returns the connection and the id of its operation.
+// openInsert starts a bulk insert whose body stays open. It returns the connection and the
+// operation ID.
 func openInsert(n *apitest.Node, t *testing.T, query string) (c *apitest.RawConn, id string) {
 	t.Helper()
 	c, id = n.Dial(t), n.NextOperationID()
@@ -128,7 +130,7 @@ func openInsert(n *apitest.Node, t *testing.T, query string) (c *apitest.RawConn
 	return c, id
 }
 
-// awaitDocument asks until the document is there.
+// awaitDocument polls until the document exists.
 func awaitDocument(n *apitest.Node, id string) {
 	n.T.Helper()
 	for n.Do("GET", apitest.DocsPath+"?id="+id, "").Status != http.StatusOK {
@@ -138,14 +140,15 @@ func awaitDocument(n *apitest.Node, id string) {
 	}
 }
 
-// A connection that breaks off anywhere leaves all commands that came whole, and nothing of the next.
+// If the connection breaks at any byte, all complete commands are stored, and nothing of the
+// incomplete one.
 func TestBulkInsert_CutAnywhereLeavesWholeCommands(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)
 	parts := []string{"[", insertPut("a") + ",", `{"Type":"HeartBeat"}`, insertPut("b"), "," + insertPut("c"), "]"}
 	stream := strings.Join(parts, "")
-	ends := map[string]int{ // of the commands in the stream
+	ends := map[string]int{ // the offset at which each command ends
 		"a": len(parts[0]+parts[1]) - 1, "b": len(strings.Join(parts[:4], "")), "c": len(stream) - 1,
 	}
 	for cut := range len(stream) {
@@ -182,7 +185,8 @@ func mustFloat(t *testing.T, text string) float64 {
 	return f
 }
 
-// What came is stored though the client says nothing more; and an operation that is killed answers its client at once.
+// Received commands are stored even if the client then goes idle. Canceling the operation sends the
+// response immediately.
 func TestBulkInsert_KillEndsASilentOne(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -199,7 +203,7 @@ func TestBulkInsert_KillEndsASilentOne(t *testing.T) {
 	}
 }
 
-// A database that is being closed does not wait for a client that may stay for ever.
+// Closing a database does not wait for a client that could keep its stream open forever.
 func TestBulkInsert_EndsWithItsDatabase(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -244,7 +248,8 @@ func TestBulkInsert_Compressed(t *testing.T) {
 	}
 }
 
-// What belongs to documents comes in the same stream: raw bytes behind their command, and no commas where clients leave them out.
+// Document extensions can be sent in the same stream. Attachment contents follow their command as
+// raw bytes, and commas are optional where clients omit them.
 func TestBulkInsert_StoresWhatBelongsToDocuments(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -8,17 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// bulkMemory is what the documents of one batch lie in until it is stored. The next batch uses it again: fresh memory for each would cost as much as
-// reading them.
+// bulkBuffers holds the parsed request and the documents of one batch until it is stored. It is
+// pooled, because allocating new buffers for each batch would cost as much as parsing it.
 type bulkMemory struct {
 	parser    jsondoc.Parser
-	body      []byte // the whole request
-	documents []byte // those of its PUT commands
+	body      []byte // the parsed request body
+	documents []byte // the documents of the PUT commands
 }
 
 var bulkMemories = sync.Pool{New: func() any { return new(bulkMemory) }}
 
-// parseObject parses a text that is a JSON object.
+// parseObject parses text, which must be a JSON object, into m.body.
 func (m *bulkMemory) parseObject(text []byte) (jsondoc.Value, error) {
 	body, err := m.parser.Append(m.body[:0], text)
 	if err != nil {
@@ -28,22 +28,25 @@ func (m *bulkMemory) parseObject(text []byte) (jsondoc.Value, error) {
 	return web.RootObject(body)
 }
 
-// document returns v, a part of the request, as a document.
+// document copies v, a value in the request body, into m.documents and returns it as a document.
 func (m *bulkMemory) document(v jsondoc.Value) jsondoc.Doc {
 	start := len(m.documents)
-	if start == 0 && len(m.body) > web.PooledBytesMax { // to grow by steps would copy a large batch several times
+	// Growing step by step would copy a large batch several times.
+	if start == 0 && len(m.body) > web.PooledBytesMax {
 		m.documents = make([]byte, 0, len(m.body))
 	}
-	m.documents = m.parser.AppendValue(m.documents, v) // those before may stay in older memory
+	// If this reallocates, earlier documents stay valid in the old array.
+	m.documents = m.parser.AppendValue(m.documents, v)
 	return m.documents[start:len(m.documents):len(m.documents)]
 }
 
-// release gives the memory to the next batch. Nobody may look at the request any more.
+// release returns m to the pool, unless its buffers are too large. Nothing parsed from the request
+// may be used afterwards.
 func (m *bulkMemory) release() {
 	if cap(m.body) > web.PooledBytesMax || cap(m.documents) > web.PooledBytesMax {
 		return
 	}
-	if invariant.Enabled { // who does all the same shall fail loudly
+	if invariant.Enabled { // Make any use after release fail visibly.
 		clear(m.body)
 		clear(m.documents)
 	}

@@ -12,17 +12,18 @@ import (
 	"github.com/rookerydb/rookery/internal/server/membership"
 )
 
-// replicaWait says how many other nodes must have a batch before it is answered.
+// replicaWait specifies how many other nodes must have a batch before the response is sent.
 type replicaWait struct {
 	membership *membership.Service
 	nodes      int
 	most       time.Duration
-	throws     bool // it is an error when they take longer
+	throws     bool // a timeout is an error
 
-	position changevector.Entry // of the batch; zero: all that this replica has
+	position changevector.Entry // position of the batch; zero means everything that this replica has
 }
 
-// readReplicaWait reads for how many nodes a batch is to wait. More than there are is refused, unless the client does not want to know.
+// readReplicaWait reads the parameters that make a batch wait for replication. Requesting more
+// nodes than the database has is an error, unless the client has turned off timeout errors.
 func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	most, err1 := r.TimeSpanParam("waitForReplicasTimeout")
 	throws, err2 := r.BoolParam("throwOnTimeoutInWaitForReplicas")
@@ -39,7 +40,7 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 		return w, err
 	}
 	if strings.EqualFold(wanted, "majority") {
-		w.nodes = (others + 1) / 2 // with this one they are more than half
+		w.nodes = (others + 1) / 2 // with this node, a majority
 		return w, nil
 	}
 	if w.nodes, err = strconv.Atoi(cmp.Or(wanted, "1")); err != nil || w.nodes < 0 {
@@ -54,7 +55,7 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	return w, nil
 }
 
-// await waits until enough nodes have what was written.
+// await waits until enough nodes have the batch.
 func (w *replicaWait) await(r *web.Request) error {
 	if w.nodes == 0 {
 		return nil
@@ -65,6 +66,7 @@ func (w *replicaWait) await(r *web.Request) error {
 	if err == nil || !w.throws {
 		return nil
 	}
-	// Also if the database has closed: its 503 would make the client send the committed batch to the next node.
+	// Report a timeout even if the database was closed. The 503 for that error would make the
+	// client send the committed batch again to another node.
 	return &replicasLateError{wanted: w.nodes, have: have, most: w.most}
 }

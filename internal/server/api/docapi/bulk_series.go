@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// The commands of a batch that are about time series.
+// This file decodes the time series commands of a batch.
 
-// decodeSeries reads a TimeSeries, with appends or with increments.
+// decodeSeries decodes a TimeSeries or TimeSeriesWithIncrements command.
 func (*bulk) decodeSeries(v jsondoc.Value) (bulkCommand, error) {
 	id, err := neededMember(v, "Id", "the document ID")
 	if err != nil {
@@ -26,7 +26,7 @@ func (*bulk) decodeSeries(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeSeriesResult(r, "TimeSeries", id, c.Out) }}, nil
 }
 
-// decodeSeriesCopy reads a TimeSeriesCopy.
+// decodeSeriesCopy decodes a TimeSeriesCopy.
 func (*bulk) decodeSeriesCopy(v jsondoc.Value) (bulkCommand, error) {
 	c := &database.CopySeries{}
 	for name, member := range map[string]*string{
@@ -42,7 +42,8 @@ func (*bulk) decodeSeriesCopy(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeSeriesResult(r, "TimeSeriesCopy", c.In.TargetID, c.Out) }}, err
 }
 
-// neededMember reads a text that must not be empty.
+// requiredStringField reads a string property that must not be empty. want describes the expected
+// value in the error.
 func neededMember(v jsondoc.Value, name, want string) (string, error) {
 	text, err := web.StringField(v, name)
 	if err == nil && text == "" {
@@ -66,8 +67,10 @@ func writeSeriesResult(r *web.Response, typ, id string, out bundle.SeriesChanged
 	r.Str(`}`)
 }
 
-// writeDocumentMoved tells which version of its document a command has left, and from which it has made that; previous is empty when it made none. Who had that previous version can go
-// on with the new one, and miss nothing that others have written.
+// writeDocumentChangeVectors appends the document's change vector after a command and, if the
+// command created a new version, the change vector before it. previous is empty otherwise. A client
+// that holds the previous version can adopt the new change vector without missing another client's
+// write.
 func writeDocumentMoved(r *web.Response, previous, now string) {
 	r.Str(`,"DocumentChangeVector":`)
 	r.Quote(now)

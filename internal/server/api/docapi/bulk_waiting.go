@@ -15,13 +15,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// batchWait says for what a batch waits between its commit and its answer.
+// batchWait specifies what a batch waits for between its commit and its response.
 type batchWait struct {
 	replicas replicaWait
 	indexes  indexWait
 }
 
-// await waits for nodes, then for the indexes of this one. collections are those that were written; nil stands for all.
+// await waits for replication, and then for the indexes on this node. collections lists the
+// collections that the batch wrote; nil means all.
 func (w *batchWait) await(r *web.Request, collections []string) error {
 	if err := w.replicas.await(r); err != nil {
 		return err
@@ -29,15 +30,16 @@ func (w *batchWait) await(r *web.Request, collections []string) error {
 	return w.indexes.await(r, collections)
 }
 
-// indexWait says for which indexes a batch waits between its commit and its answer.
+// indexWait specifies which indexes must catch up with a batch before the response is sent.
 type indexWait struct {
-	most   time.Duration  // 0: for none
-	throws bool           // it is an error when they take longer
-	named  []*index.Index // nil: for those that follow what was written
+	most   time.Duration  // 0 means do not wait
+	throws bool           // a timeout is an error
+	named  []*index.Index // nil means the indexes that cover the written collections
 }
 
-// checkWaiting reads what a batch is to wait for between its commit and its answer. Wrong values are refused before anything is written, and
-// so is what can never come: copies on more nodes than there are.
+// readBatchWait reads the parameters that make a batch wait for replicas and indexes. It runs
+// before anything is written, so that invalid values and impossible requests, such as more replicas
+// than exist, are rejected up front.
 func (h *handler) checkWaiting(r *web.Request) (w batchWait, err error) {
 	most, err1 := r.TimeSpanParam("waitForIndexesTimeout")
 	throws, err2 := r.BoolParam("waitForIndexThrow")
@@ -61,7 +63,8 @@ func (h *handler) checkWaiting(r *web.Request) (w batchWait, err error) {
 	return w, nil
 }
 
-// await waits until indexes have what was written in these collections; nil stands for all.
+// await waits until the indexes have processed the writes to collections; nil means all
+// collections.
 func (w indexWait) await(r *web.Request, collections []string) error {
 	if w.most == 0 {
 		return nil
@@ -74,7 +77,8 @@ func (w indexWait) await(r *web.Request, collections []string) error {
 	defer cancel()
 	var late []string
 	for _, x := range list {
-		if x.Wait(ctx) != nil && ctx.Err() != nil { // one that has failed or was removed has nothing to wait for
+		// An index that has failed or was removed does not count as stale.
+		if x.Wait(ctx) != nil && ctx.Err() != nil {
 			late = append(late, x.Name())
 		}
 	}
@@ -84,7 +88,8 @@ func (w indexWait) await(r *web.Request, collections []string) error {
 	return nil
 }
 
-// writtenIn returns the collections in which commands have written; nil when not all can tell.
+// writtenCollections returns the collections that commands wrote to. It returns nil, meaning
+// unknown, if any command is not a put.
 func writtenIn(commands []database.Command) []string {
 	collections := []string{}
 	for _, cmd := range commands {
@@ -99,7 +104,7 @@ func writtenIn(commands []database.Command) []string {
 	return collections
 }
 
-// indexWaitError reports a batch that is committed, and indexes that have not taken it in in time.
+// indexWaitError reports that a batch was committed, but some indexes did not catch up in time.
 type indexWaitError struct {
 	names []string
 	most  time.Duration
@@ -108,6 +113,6 @@ type indexWaitError struct {
 func (e *indexWaitError) Kind() fault.Kind { return fault.Timeout }
 
 func (e *indexWaitError) Error() string {
-	// Programs look for "could not verify that".
+	// Client programs match the phrase "could not verify that".
 	return fmt.Sprintf("the batch was written, but could not verify that all indexes were updated within %v; stale indexes: %s", e.most, strings.Join(e.names, ", "))
 }

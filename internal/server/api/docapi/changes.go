@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
-// getChanges is a WebSocket on which a client says what it watches, and is told of it.
+// getChanges serves the changes WebSocket, on which a client subscribes to changes and receives
+// notifications.
 func (h *handler) getChanges(r *web.Request) error {
 	f := changesFeed{
 		handler: h,
@@ -21,25 +22,30 @@ func (h *handler) getChanges(r *web.Request) error {
 	return h.env.ServeWebSocket(r, f.listen, f.run)
 }
 
-// changesFeed is one client that watches a database. What it has to be told is queued in its subscription by whoever causes it.
+// changesFeed is the connection of one client that watches a database. The goroutine that causes a
+// change queues the notification in the feed's subscription.
 type changesFeed struct {
 	handler      *handler
 	db           *database.DB
 	operations   *operation.Registry
 	pace         web.FeedTiming
 	subscription *changes.Subscription
-	list         []changes.Change // reused
-	message      web.Request      // reused; its reply is the message, its header that of the client
+	list         []changes.Change // reused buffer
+	// message is reused for every outgoing message. Its response buffer holds the text; its headers
+	// and caller are copied from the client's request.
+	message web.Request
 }
 
-// greeting is the first message. Clients wait for it before they cache answers for long, and use what it names.
+// capabilitiesMessage is the first message on the socket. Clients wait for it before they enable
+// aggressive caching, and use the features that it lists.
 const greeting = `[{"TopologyChange":true,"AggressiveCachingChange":true}]`
 
-// run sends until the client goes, is too slow, or the database is closed. Nothing was confirmed before it joins, so nothing is
-// missed.
+// run sends notifications until the client disconnects or falls too far behind, or the database
+// closes. No watch command is confirmed before the subscription has joined, so the client misses no
+// change after a confirmation.
 func (f *changesFeed) run(ctx context.Context, conn *websocket.Conn) {
 	if web.WriteMessage(ctx, conn, []byte(greeting), f.pace) != nil {
-		return // the client has gone
+		return // the client has disconnected
 	}
 	f.db.Changes().Join(f.subscription)
 	defer f.db.Changes().Leave(f.subscription)
@@ -49,7 +55,8 @@ func (f *changesFeed) run(ctx context.Context, conn *websocket.Conn) {
 	told.Run(ctx, conn, f.pace)
 }
 
-// sendNew sends all that waits. A client that was too slow is told so, and gets no more.
+// sendPending sends all queued changes. If the client was too slow and changes were lost, it
+// returns an error that closes the socket with that reason.
 func (f *changesFeed) sendNew(tell web.SendFunc) error {
 	for {
 		list, err := f.subscription.Take(f.list)
@@ -66,7 +73,7 @@ func (f *changesFeed) sendNew(tell web.SendFunc) error {
 	}
 }
 
-// send sends list in as many messages as it takes.
+// sendChanges sends list, split into messages of about changesMessageBytes.
 func (f *changesFeed) send(tell web.SendFunc, list []changes.Change) error {
 	f.message.Reset()
 	for _, c := range list {
@@ -82,7 +89,7 @@ func (f *changesFeed) send(tell web.SendFunc, list []changes.Change) error {
 	return f.flush(tell)
 }
 
-// flush sends the message that is being made, unless it is empty.
+// flush sends the current message, unless it is empty.
 func (f *changesFeed) flush(tell web.SendFunc) error {
 	if len(f.message.Buf) == 0 {
 		return nil
@@ -93,7 +100,7 @@ func (f *changesFeed) flush(tell web.SendFunc) error {
 	return err
 }
 
-// sendProgress tells how the operations stand that the client watches.
+// sendProgress sends the state of each running operation that the client watches.
 func (f *changesFeed) sendProgress(tell web.SendFunc) error {
 	if !f.subscription.WatchesOperations() {
 		return nil

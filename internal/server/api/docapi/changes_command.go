@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// listen carries out the commands of the client until it goes, or sends what makes no sense. Then the connection is closed with the
-// reason: an answer of type Error would end a Node.js process that does not expect it.
+// listen runs the client's commands until it disconnects or sends an invalid one. An invalid
+// command closes the connection with a reason, rather than producing a message of type Error, which
+// would crash a Node.js process that does not handle it.
 func (f *changesFeed) listen(ctx context.Context, conn *websocket.Conn) error {
 	conn.SetReadLimit(commandBytesMax)
 	for {
@@ -33,7 +34,8 @@ func (f *changesFeed) listen(ctx context.Context, conn *websocket.Conn) error {
 	}
 }
 
-// readCommand reads {"CommandId":1,"Command":"watch-doc","Param":"users/1","Params":[…]}.
+// readCommand parses a command such as
+// {"CommandId":1,"Command":"watch-doc","Param":"users/1","Params":[…]}.
 func readCommand(text []byte) (changes.Command, error) {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
@@ -74,7 +76,7 @@ func commandID(root jsondoc.Value) (int64, error) {
 	return n, nil
 }
 
-// paramMember reads Param: a text, or the number of an operation.
+// paramField reads the property Param, which is a string or a numeric operation ID.
 func paramMember(root jsondoc.Value) (string, error) {
 	if f, ok := root.Field("Param"); ok {
 		if n, ok := f.Int64(); ok {
@@ -84,7 +86,7 @@ func paramMember(root jsondoc.Value) (string, error) {
 	return web.StringField(root, "Param")
 }
 
-// paramsMember reads Params: a list of texts.
+// paramsField reads the property Params, an optional array of strings.
 func paramsMember(root jsondoc.Value) ([]string, error) {
 	f, ok := root.Field("Params")
 	if !ok || f.Kind() == jsondoc.Null {

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// TestChanges_TellWhatBecomesOfAnIndex: from its definition to its end, its priority and lock mode too.
+// Index events are reported from creation to deletion, including changes of priority and lock mode.
 func TestChanges_TellWhatBecomesOfAnIndex(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)
@@ -30,7 +30,8 @@ func TestChanges_TellWhatBecomesOfAnIndex(t *testing.T) {
 	f(http.StatusNoContent, "DELETE", "indexes?name=Users/ByName", "", "IndexRemoved Users/ByName")
 }
 
-// TestChanges_TellWhoCachesAnswers that something has changed, once for all that was written together, and not what.
+// A client that caches aggressively gets one notification for each transaction, without details of
+// what changed.
 func TestChanges_TellWhoCachesAnswers(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)

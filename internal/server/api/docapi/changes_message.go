@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 )
 
-// append appends one change to the message: an array, whose end comes when it is sent.
+// appendChange appends one change to the current message. A message is a JSON array, which flush
+// closes.
 func (f *changesFeed) append(c changes.Change) error {
 	switch c := c.(type) {
 	case changes.Document:
@@ -26,7 +27,7 @@ func (f *changesFeed) append(c changes.Change) error {
 	case changes.Operation:
 		s, err := f.operations.Status(f.db.Name(), operation.ID(c.ID))
 		if err != nil || s.StartedAt.IsZero() {
-			return nil // there is none, or it has ended long ago, or nothing but its id is known yet
+			return nil // The operation is unknown, ended long ago, or has only had its ID reserved.
 		}
 		return f.appendOperation(s)
 	case changes.Outdated:
@@ -39,7 +40,7 @@ func (f *changesFeed) append(c changes.Change) error {
 	return nil
 }
 
-// begin begins an element of the array with text.
+// beginElement starts a new array element with text.
 func (f *changesFeed) begin(text string) {
 	if len(f.message.Buf) == 0 {
 		f.message.Str(`[`)
@@ -82,7 +83,8 @@ func (f *changesFeed) appendTimeSeries(c changes.TimeSeries) {
 	f.appendOwner(c.DocumentID, c.Collection, c.ChangeVector)
 }
 
-// appendOwner ends a change of what belongs to a document.
+// appendDocumentFields appends the properties that identify the document of a counter or time
+// series change, and closes the element.
 func (f *changesFeed) appendOwner(id, collection, changeVector string) {
 	f.member(`,"DocumentId":`, id)
 	f.member(`,"CollectionName":`, collection)
@@ -90,7 +92,7 @@ func (f *changesFeed) appendOwner(id, collection, changeVector string) {
 	f.message.Str(`}}`)
 }
 
-// appendBound appends the first or last instant of a range; null when it has none.
+// appendBound appends one end of a time range, or null if t is zero.
 func (f *changesFeed) appendBound(t time.Time) {
 	if t.IsZero() {
 		f.message.Str(`null`)
@@ -101,7 +103,7 @@ func (f *changesFeed) appendBound(t time.Time) {
 	f.message.Str(`"`)
 }
 
-// appendOperation appends how an operation stands.
+// appendOperation appends the state of an operation, if the caller may see it.
 func (f *changesFeed) appendOperation(s operation.Status) error {
 	if !f.message.CanSeeOperation(s) {
 		return nil

@@ -29,7 +29,7 @@ const changesPath = "/databases/db1/changes"
 type watcher struct {
 	t    testing.TB
 	conn *websocket.Conn
-	last int // command
+	last int // ID of the last command sent
 	got  []string
 }
 
@@ -50,7 +50,7 @@ func newWatcher(n *apitest.Node) *watcher {
 	return &watcher{t: n.T, conn: conn}
 }
 
-// send sends a text as it is.
+// send sends text verbatim.
 func (w *watcher) send(text string) {
 	w.t.Helper()
 	if err := w.conn.Write(w.t.Context(), websocket.MessageText, []byte(text)); err != nil {
@@ -73,7 +73,7 @@ func (w *watcher) do(command string, names ...string) {
 	w.until(fmt.Sprintf("Confirm %d", w.last))
 }
 
-// message is what the server sends.
+// message is one element of the JSON arrays that the server sends.
 type message struct {
 	Type      string
 	CommandId int //nolint:revive // the name on the wire
@@ -102,7 +102,7 @@ func (m message) String() string {
 	return m.Type
 }
 
-// read reads one message of the server, all of its elements.
+// read reads one WebSocket message and appends all of its elements to w.got.
 func (w *watcher) read(ctx context.Context) error {
 	_, text, err := w.conn.Read(ctx)
 	if err != nil {
@@ -118,7 +118,7 @@ func (w *watcher) read(ctx context.Context) error {
 	return nil
 }
 
-// until reads until this was among what came.
+// readUntil reads messages until element has been received.
 func (w *watcher) until(element string) {
 	w.t.Helper()
 	for !slices.Contains(w.got, element) {
@@ -128,7 +128,8 @@ func (w *watcher) until(element string) {
 	}
 }
 
-// want compares all that came before the confirmation of a last command, without other confirmations.
+// want sends a final command and waits for its confirmation. It then compares everything received
+// so far, except confirmations, with want.
 func (w *watcher) want(want ...string) {
 	w.t.Helper()
 	w.do("watch-topology-change")
@@ -144,7 +145,8 @@ func (w *watcher) want(want ...string) {
 	}
 }
 
-// end reads until the connection is closed, and returns how.
+// readUntilClosed reads until the server closes the connection, and returns the close status and
+// reason.
 func (w *watcher) end() (status websocket.StatusCode, reason string) {
 	w.t.Helper()
 	for {
@@ -158,11 +160,11 @@ func (w *watcher) end() (status websocket.StatusCode, reason string) {
 	}
 }
 
-// TestChanges_EveryRoadOfAWriteIsTold: put, delete, batch, a batch that fails, a delete by prefix, ids for clients.
+// This covers a put, a delete, a batch, a failed batch, a delete by prefix and a HiLo request.
 func TestChanges_EveryRoadOfAWriteIsTold(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)
-	n.Put("users/0", "Users") // its answer is there before the watch, so it is not told
+	n.Put("users/0", "Users") // completes before the watch starts, so it is not reported
 	w := newWatcher(n)
 	w.do("watch-docs")
 	n.Put("users/1", "Users")
@@ -183,8 +185,8 @@ func TestChanges_EveryRoadOfAWriteIsTold(t *testing.T) {
 	)
 }
 
-// TestChanges_ToldWhatIsWatched: by id, prefix and collection, without regard to case, once for several watches, and no more after
-// the watch has ended.
+// Watches by ID, prefix and collection are case-insensitive. A change that matches several watches
+// is reported once, and nothing is reported for a watch that has ended.
 func TestChanges_ToldWhatIsWatched(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)
@@ -227,7 +229,8 @@ func TestChanges_ToldWhatIsWatched(t *testing.T) {
 	w.want()
 }
 
-// TestChanges_InTheOrderOfCommits: many writers, whose batches overtake each other, and every watcher hears the same order.
+// With many concurrent writers whose batches overtake each other, every watcher sees the changes in
+// commit order.
 func TestChanges_InTheOrderOfCommits(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)
@@ -260,7 +263,8 @@ func TestChanges_InTheOrderOfCommits(t *testing.T) {
 	}
 }
 
-// TestChanges_OperationsShowTheirProgress: one operation of three is watched, from before its end; and all of them by another.
+// One client watches one of three operations while it runs; another watches all operations of the
+// database.
 func TestChanges_OperationsShowTheirProgress(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)
@@ -284,7 +288,7 @@ func TestChanges_OperationsShowTheirProgress(t *testing.T) {
 	start("other")
 	id := start("db1")
 	one.do("watch-operation", fmt.Sprint(id))
-	for range 3 { // again and again while it runs
+	for range 3 { // progress is sent repeatedly while the operation runs
 		one.got = nil
 		one.until("operation InProgress half <nil>")
 	}
@@ -293,7 +297,7 @@ func TestChanges_OperationsShowTheirProgress(t *testing.T) {
 	all.until("operation Completed half whole")
 	one.got = nil
 	one.do("unwatch-operation", fmt.Sprint(id))
-	one.do("watch-operation", fmt.Sprint(id)) // who comes late is told how it ended
+	one.do("watch-operation", fmt.Sprint(id)) // a late watcher gets the final state
 	one.until("operation Completed half whole")
 	one.got = nil
 	one.do("watch-operation", "1")
@@ -301,7 +305,8 @@ func TestChanges_OperationsShowTheirProgress(t *testing.T) {
 	one.want()
 }
 
-// TestChanges_WhatIsNoCommandEndsTheConnection: with a status and a reason, and without a message of type Error.
+// An invalid command closes the connection with a status and a reason, and without a message of
+// type Error.
 func TestChanges_WhatIsNoCommandEndsTheConnection(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)
@@ -338,7 +343,7 @@ func TestChanges_WhatIsNoCommandEndsTheConnection(t *testing.T) {
 	n.WantSockets(0)
 }
 
-// TestChanges_WatchesHaveABound: 4096 are good, one more ends the connection.
+// A connection can have 4096 watches; one more closes it.
 func TestChanges_WatchesHaveABound(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)
@@ -350,7 +355,7 @@ func TestChanges_WatchesHaveABound(t *testing.T) {
 		}
 	}
 	w.until("Confirm 4096")
-	w.send(`{"CommandId":4097,"Command":"watch-doc","Param":"users/1"}`) // has it already
+	w.send(`{"CommandId":4097,"Command":"watch-doc","Param":"users/1"}`) // a duplicate does not count
 	w.until("Confirm 4097")
 	w.send(`{"CommandId":4098,"Command":"watch-doc","Param":"users/x"}`)
 	if status, reason := w.end(); status != websocket.StatusPolicyViolation || !strings.Contains(reason, "4096 watches") {
@@ -358,7 +363,8 @@ func TestChanges_WatchesHaveABound(t *testing.T) {
 	}
 }
 
-// TestChanges_WhoIsTooSlowIsTold: a client that does not read holds up no write, and learns that it has missed something.
+// A client that does not read blocks no writes. It is disconnected with a reason that says it has
+// missed changes.
 func TestChanges_WhoIsTooSlowIsTold(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)
@@ -370,7 +376,7 @@ func TestChanges_WhoIsTooSlowIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	long := changes.Document{Act: changes.Put, ID: strings.Repeat("x", 1<<20)}
-	for range 64 { // more than the system, a message and the queue hold
+	for range 64 { // more than the socket buffers, one message and the queue can hold
 		db.Changes().Publish([]changes.Change{long})
 	}
 	n.Put("a", "")
@@ -386,7 +392,7 @@ func TestChanges_WhoIsTooSlowIsTold(t *testing.T) {
 	n.WantSockets(1)
 }
 
-// TestChanges_WhoIsGoneIsDropped: a client that answers no ping takes no room for long.
+// A client that does not respond to pings is soon dropped.
 func TestChanges_WhoIsGoneIsDropped(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -396,7 +402,8 @@ func TestChanges_WhoIsGoneIsDropped(t *testing.T) {
 	n.Put("a", "")
 }
 
-// startPatientNode is apitest.StartWithFastFeeds for clients that do not read, and so answer no ping, for a while.
+// startWithLongFeedTimeouts is like apitest.StartWithFastFeeds, but tolerates clients that do not
+// read for a while, and therefore do not respond to pings.
 func startPatientNode(t testing.TB) *apitest.Node {
 	t.Helper()
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o apitest.Options) *apitest.Handler {
@@ -404,7 +411,8 @@ func startPatientNode(t testing.TB) *apitest.Node {
 	})
 }
 
-// TestChanges_EndWithTheDatabase: who watches a database that is disabled or deleted is told so, and refused afterwards.
+// Disabling or deleting a database closes its watchers with a reason, and new connections are
+// rejected.
 func TestChanges_EndWithTheDatabase(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)
@@ -432,7 +440,8 @@ func TestChanges_EndWithTheDatabase(t *testing.T) {
 	n.WantSockets(0)
 }
 
-// TestChanges_RefusesOtherHandshakes as all WebSockets do, and counts among them.
+// The changes route rejects invalid handshakes like every other WebSocket route, and counts toward
+// the limit on open WebSockets.
 func TestChanges_RefusesOtherHandshakes(t *testing.T) {
 	t.Parallel()
 	n := startPatientNode(t)

@@ -17,25 +17,26 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// clusterBatch is a batch with the transaction mode ClusterWide: one decision of the cluster.
+// clusterBatch is a batch with the transaction mode ClusterWide. It is committed as one Raft
+// command.
 type clusterBatch struct {
-	separator byte // of ids
+	separator byte // separator for IDs that the server completes
 	cmd       values.Transaction
-	seen      []string // change vectors in which the caller knows the documents of cmd; empty where it knows none
+	seen      []string // for each document in cmd, the change vector that the client loaded; empty if none
 	answers   []func(*clusterOutcome) error
 }
 
-// clusterOutcome is what the answers to a cluster-wide batch are told from.
+// clusterOutcome holds what is needed to write the results of a committed cluster-wide batch.
 type clusterOutcome struct {
 	*web.Response
 	index  uint64
-	vector string // of documents that have nothing but this transaction in theirs
+	vector string // change vector of a document that only this transaction has written
 	at     time.Time
 	tx     *storage.ReadTx
 	store  *docstore.Store
 }
 
-// clusterKind is a type of command of cluster-wide batches.
+// clusterKind is a type of command in a cluster-wide batch, with its decoder.
 type clusterKind struct {
 	name   string
 	decode func(b *clusterBatch, v jsondoc.Value) error
@@ -81,7 +82,8 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	})
 }
 
-// decisionVector is the change vector of what was written at an index of the cluster's log.
+// transactionChangeVector returns the change vector of a write by the cluster-wide transaction at
+// the given Raft index.
 func (h *handler) decisionVector(r *web.Request, index uint64) string {
 	return docstore.DecisionTag + ":" + strconv.FormatUint(index, 10) + "-" + render.CompareExchangeVector(h.env, r)
 }
@@ -119,7 +121,8 @@ func (b *clusterBatch) decodeCommand(v jsondoc.Value) error {
 	return &web.InvalidError{What: "property Type", Value: typ, Want: "one of " + strings.Join(names, ", ") + " in a cluster-wide transaction"}
 }
 
-// id reads the id of a document or the key of a value. Such names are complete: nobody could say what a number would be on another node.
+// readID reads the ID of a document or the key of a compare-exchange value. It rejects IDs that the
+// server would have to complete, because another node could generate a different number.
 func (b *clusterBatch) id(v jsondoc.Value) (string, error) {
 	id, err := web.StringField(v, "Id")
 	if err != nil {
@@ -134,7 +137,9 @@ func (b *clusterBatch) id(v jsondoc.Value) (string, error) {
 	return id, nil
 }
 
-// seenVector reads OriginalChangeVector. A ChangeVector has no meaning here: a caller who gives one expects something that is not looked at.
+// readOriginalChangeVector reads the property OriginalChangeVector. It rejects ChangeVector, which
+// cluster-wide transactions do not check, so that a client cannot rely on a check that never
+// happens.
 func (b *clusterBatch) seenVector(v jsondoc.Value) (string, error) {
 	if _, given, err := web.LookupStringField(v, "ChangeVector"); given || err != nil {
 		if err == nil {
@@ -154,7 +159,8 @@ func (b *clusterBatch) decodePut(v jsondoc.Value) error {
 	if err != nil {
 		return err
 	}
-	own := bulk{memory: new(bulkMemory), completed: map[string]*database.Put{}} // the cluster's log may hold the text longer than the request lasts
+	// Not pooled: the Raft log may reference the document after the request has ended.
+	own := bulk{memory: new(bulkMemory), completed: map[string]*database.Put{}}
 	put, err := own.decodePut(v)
 	if err != nil {
 		return err
@@ -244,8 +250,9 @@ func (b *clusterBatch) addExchange(typ string, x values.ExchangeWrite) {
 	})
 }
 
-// written returns what the transaction has made of a document. When something else has written it since, the change vector is one that is
-// older than that: who takes it for granted will learn of the other write.
+// written returns the version of a document that the transaction wrote. If another write has
+// replaced it since, the result has an older change vector than that write, so a client that relies
+// on it will detect the other write.
 func (o *clusterOutcome) written(id string) (database.Written, error) {
 	doc, ok, err := o.store.Get(o.tx, id)
 	w := database.Written{
@@ -260,7 +267,8 @@ func (o *clusterOutcome) written(id string) (database.Written, error) {
 	return w, err
 }
 
-// isOurs reports whether a change vector is of the transaction, or of a later write over it.
+// includesTransaction reports whether changeVector belongs to this transaction or to a later write
+// on top of it.
 func (o *clusterOutcome) isOurs(changeVector string) bool {
 	return strings.Contains(changeVector, o.vector)
 }
@@ -286,14 +294,15 @@ func ViewWithGuards(env *web.Env, r *web.Request, ids []string, clusterWide bool
 	})
 }
 
-// leftGuard is the guard of a document that is not there.
+// orphanedGuard is the atomic guard of a document that does not exist.
 type leftGuard struct {
-	id     string // as it was asked for
+	id     string // as spelled in the request
 	index  uint64
 	vector string
 }
 
-// ofMissing returns the guards that are left of ids that were not found: with them the session can write such documents anew.
+// orphaned returns the guards that remain for those of ids that were not found. The session needs
+// them to create these documents again. g may be nil.
 func (g *LoadGuards) ofMissing(found []render.LoadedDocument, ids []string) (left []leftGuard) {
 	if g == nil {
 		return nil
@@ -306,7 +315,9 @@ func (g *LoadGuards) ofMissing(found []render.LoadedDocument, ids []string) (lef
 	return left
 }
 
-// writeGuardIncludes appends guards as members of the included compare-exchange values. Clients look for the id behind the prefix as they have it.
+// writeGuardIncludes appends guards as properties of the included compare-exchange values. The key
+// is the guard prefix followed by the ID as the client spelled it, because clients look it up that
+// way.
 func writeGuardIncludes(r *web.Response, left []leftGuard) {
 	for i, g := range left {
 		if i > 0 {

@@ -24,7 +24,8 @@ func describeCollection(r *web.Request, name string, o schema.Options) (d *schem
 	return d, err
 }
 
-// getSchema answers with the fields of a collection: their types, how many documents have them, and some values.
+// getSchema returns the fields of a collection, with their types, the number of documents that have
+// them, and sample values.
 func (h *handler) getSchema(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -60,7 +61,8 @@ func (h *handler) getSchema(r *web.Request) error {
 	}{d.Collection, d.Documents, d.Sampled, d.Truncated, fields})
 }
 
-// getCollectionFields answers with the fields that documents of a collection have, or any documents, for completion. Its sample is small, as somebody is typing.
+// getCollectionFields returns the fields of the documents in a collection, or of all documents, for
+// autocompletion. It uses a small sample, because the user is waiting while typing.
 func (h *handler) getCollectionFields(r *web.Request) error {
 	d, err := describeCollection(r, r.Params.Get("collection"), schema.Options{Sample: sampledDocuments, Metadata: true})
 	if err != nil {
@@ -81,6 +83,6 @@ func (h *handler) getCollectionFields(r *web.Request) error {
 	return r.JSON(struct {
 		DocumentsSampled int
 		Fields           []field
-		IsCut            bool // there are more fields
+		IsCut            bool // the list of fields is truncated
 	}{d.Sampled, fields, d.Truncated})
 }

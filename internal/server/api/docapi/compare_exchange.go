@@ -12,9 +12,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getCompareExchange answers with the compare-exchange values of the given keys, or with those whose keys begin with startsWith, in the order
-// of the keys. Of several given keys, those without a value have the index -1; one that was asked for alone is left out. So are they all for clients of version 4, which fail
-// on an entry without a value.
+// getCompareExchange returns the compare-exchange values with the given keys, or those whose keys
+// begin with startsWith, in the order of the keys.
+//
+// If several keys are requested, a missing one is returned with the index -1. A missing key is
+// omitted if it is the only one requested, and always for version 4 clients, which fail on an entry
+// without a value.
 func (h *handler) getCompareExchange(r *web.Request) error {
 	start, err := r.IntParam("start", 0)
 	if err != nil {
@@ -35,7 +38,8 @@ func (h *handler) getCompareExchange(r *web.Request) error {
 	})
 }
 
-// exchangeOf yields the values of those of keys that have one; with missing, also the other keys, without Value.
+// lookupExchanges yields the values of the keys that exist. If includeMissing is set, it also
+// yields an entry without a Value for each other key.
 func exchangeOf(v *values.View, keys []string, missing bool) iter.Seq2[values.CompareExchange, error] {
 	return func(yield func(values.CompareExchange, error) bool) {
 		for _, key := range keys {
@@ -76,8 +80,8 @@ func (h *handler) exchangeListing(r *web.Request, list iter.Seq2[values.CompareE
 	return nil
 }
 
-// putCompareExchange stores a value if the one that is there has the given index; index 0 says that there is none. Where that is not so
-// the answer tells of the value that is there.
+// putCompareExchange stores a value if the current one has the given index; index 0 means that none
+// may exist. If the comparison fails, the response contains the current value.
 func (h *handler) putCompareExchange(r *web.Request) error {
 	key, index, err := exchangeKey(r)
 	if err != nil {
@@ -98,7 +102,8 @@ func (h *handler) putCompareExchange(r *web.Request) error {
 	return h.changeExchange(r, cmd)
 }
 
-// exchangeValue takes the parts of a value: "Object", null when it is missing, and "@metadata", nil when it is missing, null or empty.
+// splitExchangeValue returns the properties Object and @metadata of a compare-exchange value.
+// object is JSON null if it is absent. metadata is nil if it is absent, null or empty.
 func exchangeValue(v jsondoc.Value) (object, metadata json.RawMessage, err error) {
 	object = json.RawMessage(`null`)
 	if f, ok := v.Field("Object"); ok {
@@ -118,7 +123,8 @@ func exchangeValue(v jsondoc.Value) (object, metadata json.RawMessage, err error
 	return object, json.RawMessage(f.Raw()), nil
 }
 
-// onlyMetadata refuses a value that somebody has given as it is: without "Object" around it, it would be lost.
+// checkOnlyMetadata returns an error if v has any property other than @metadata. It catches a value
+// that was sent without the "Object" wrapper, which would otherwise be lost silently.
 func onlyMetadata(v jsondoc.Value) error {
 	for name := range v.Fields() {
 		if name != "@metadata" {
@@ -128,7 +134,7 @@ func onlyMetadata(v jsondoc.Value) error {
 	return nil
 }
 
-// deleteCompareExchange removes a value if it has the given index.
+// deleteCompareExchange deletes a value if it has the given index.
 func (h *handler) deleteCompareExchange(r *web.Request) error {
 	key, index, err := exchangeKey(r)
 	if err != nil {
@@ -137,7 +143,7 @@ func (h *handler) deleteCompareExchange(r *web.Request) error {
 	return h.changeExchange(r, values.DeleteCompareExchange{Name: r.DBName, Key: key, Index: index})
 }
 
-// exchangeKey reads the parameters key and index.
+// exchangeParams reads the query parameters key and index.
 func exchangeKey(r *web.Request) (key string, index uint64, err error) {
 	if key = r.Params.Get("key"); key == "" {
 		return "", 0, &web.InvalidError{What: "parameter key", Want: "the key of a compare-exchange value"}
@@ -149,14 +155,15 @@ func exchangeKey(r *web.Request) (key string, index uint64, err error) {
 	return key, uint64(n), err
 }
 
-// changeExchange proposes cmd and answers with what became of it. Clients read Value as an object also where there is none.
+// proposeExchange proposes cmd to the cluster and writes its outcome. Value is an object even if
+// there is no value, because clients read it as one.
 func (h *handler) changeExchange(r *web.Request, cmd state.Command) error {
 	result, err := h.server.ProposeValues(r.HTTP.Context(), r.RaftRequestID(), cmd)
 	if err != nil {
 		return err
 	}
 	out := result.Exchange
-	if out == nil { // the request id was used for a request of another kind before
+	if out == nil { // The request ID was already used for a different kind of request.
 		return &web.InvalidError{What: "parameter raft-request-id", Value: r.RaftRequestID(), Want: "a unique ID for each request"}
 	}
 	r.IntField(`{"Index":`, int64(out.Index))
@@ -172,9 +179,12 @@ func (h *handler) changeExchange(r *web.Request, cmd state.Command) error {
 	return nil
 }
 
-// exchangeIncludes appends the compare-exchange values to whose keys the paths of the found documents lead, each once, as members from key to
-// value; first says that no member stands before them. A key without one has the index -1, so that clients need not ask again. Atomic guards are left out: clients take one among
-// included values for an error.
+// writeExchangeIncludes appends the compare-exchange values whose keys appear at paths in the found
+// documents. Each value is written once, as a property named by its key. first indicates that the
+// enclosing object has no properties yet.
+//
+// A missing key is written with the index -1, so that clients need not request it again. Atomic
+// guards are omitted, because clients treat one among the included values as an error.
 func (h *handler) exchangeIncludes(r *web.Request, found []render.LoadedDocument, paths []string, first bool) error {
 	vector, seen := render.CompareExchangeVector(h.env, r), map[string]bool{}
 	return h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
@@ -203,7 +213,7 @@ func (h *handler) exchangeIncludes(r *web.Request, found []render.LoadedDocument
 	})
 }
 
-// textsAt yields the texts to which paths lead in documents.
+// stringsAt yields the strings at paths in the found documents.
 func textsAt(found []render.LoadedDocument, paths []string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for i := range found {

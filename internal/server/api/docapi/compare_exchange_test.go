@@ -182,20 +182,20 @@ func TestIdentities_CompleteIDs(t *testing.T) {
 		t.Errorf("the batch took %d decisions, want 1", after-before)
 	}
 
-	// A document under the next id is not overwritten; the number is passed over.
+	// A document that already has the next ID is not overwritten; that number is skipped.
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"kept":true,"@metadata":{"@collection":"Users"}}`)
 	if got := ids(user); got != "users/4" {
 		t.Errorf("id: %s", got)
 	}
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/3", "").WantField(t, true, "Results", 0, "kept")
 
-	// A batch that fails leaves a gap.
+	// A failed batch leaves a gap in the numbers.
 	n.Want(http.StatusConflict, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+user+`,{"Type":"PUT","Id":"x","ChangeVector":"","Document":{}}]}`)
 	if got := ids(user); got != "users/6" {
 		t.Errorf("id after a gap: %s", got)
 	}
 
-	// The separator of the client configuration.
+	// IDs use the separator from the client configuration.
 	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":"}`)
 	if got := ids(user + `,{"Type":"PUT","Id":"a/","Document":{}}`); got != "users:7 a/" {
 		t.Errorf("with another separator: %s", got)
@@ -207,7 +207,8 @@ func TestIdentities_CompleteIDs(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%7C", `{"@metadata":{"@collection":"Users"}}`).WantField(t, "users/8", "Id")
 }
 
-// More documents in the way than attempts are a conflict, and none of them is touched.
+// If the ID is taken on every attempt, the put fails with a conflict, and no existing document is
+// changed.
 func TestIdentities_GivesUpOnTakenIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -5,12 +5,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getCompressionConfiguration answers with the configuration as it was put.
+// getCompressionConfiguration returns the compression configuration as it was stored.
 func (h *handler) getCompressionConfiguration(r *web.Request) error {
 	return h.recordField(r, "DocumentsCompression")
 }
 
-// postCompressionConfiguration replaces which documents are compressed with dictionaries, for all writes that begin after the answer.
+// postCompressionConfiguration replaces the configuration that selects documents for dictionary
+// compression. It applies to all writes that start after the response.
 func (h *handler) postCompressionConfiguration(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {

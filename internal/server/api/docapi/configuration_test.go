@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// What is put into a configuration comes back, and there is none before.
+// Each configuration is null at first, and can be read back after it is stored.
 func TestConfigurations_ComeBack(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

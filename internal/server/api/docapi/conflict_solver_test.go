@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// awaitResolved waits until a document is in conflict no more.
+// awaitResolved waits until a document is no longer in conflict.
 func awaitResolved(n *apitest.Node, id string) {
 	n.T.Helper()
 	db, err := n.Server.Database(n.T.Context(), "db1")
@@ -39,7 +39,8 @@ func awaitResolved(n *apitest.Node, id string) {
 	}
 }
 
-// TestConflictSolver resolves conflicts that are there, and those that come: by the script of their collection, or to the latest version.
+// TestConflictSolver checks that the configuration applies to existing and future conflicts. They
+// are resolved by the script of their collection, or else to the latest version.
 func TestConflictSolver(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -73,7 +74,8 @@ func TestConflictSolver(t *testing.T) {
 		t.Errorf("the script has made %v", got)
 	}
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=carts/2", "")
-	for _, id := range []string{"carts/3", "others/1"} { // where the script fails, and where there is none
+	// The script fails for the first, and the second has no script.
+	for _, id := range []string{"carts/3", "others/1"} {
 		if got := items(id); len(got) != 1 || got[0] != "a" {
 			t.Errorf("%s has %v, want its latest version", id, got)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// getConflicts answers with the versions of a document in conflict, or with the versions of all such documents.
+// getConflicts returns the conflicting versions of one document, or of all documents.
 func (h *handler) getConflicts(r *web.Request) error {
 	id := r.Params.Get("docId")
 	start, size, err := r.Page()
@@ -44,7 +44,9 @@ func (h *handler) getConflicts(r *web.Request) error {
 			}
 			largest = v.Etag
 			n++
-			v.LastModified = docstore.RankTime(&v) // the time of the body, by which a person compares versions
+			// Show when the body was written, which is the time that a person needs to compare
+			// versions.
+			v.LastModified = docstore.RankTime(&v)
 			r.Buf = v.AppendJSON(r.Buf)
 		}
 		r.IntField(`],"LargestEtag":`, largest)
@@ -56,7 +58,7 @@ func (h *handler) getConflicts(r *web.Request) error {
 	})
 }
 
-// postConflictSolver replaces how conflicts are resolved.
+// postConflictSolver replaces the conflict resolution configuration.
 func (h *handler) postConflictSolver(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -89,12 +91,14 @@ func (h *handler) postConflictSolver(r *web.Request) error {
 	return nil
 }
 
-// getConflictRevisionsConfiguration answers with the configuration as it was put.
+// getConflictRevisionsConfiguration returns the revisions configuration for conflicts as it was
+// stored.
 func (h *handler) getConflictRevisionsConfiguration(r *web.Request) error {
 	return h.recordField(r, "RevisionsForConflicts")
 }
 
-// postConflictRevisionsConfiguration replaces for which versions of documents that were in conflict there are revisions.
+// postConflictRevisionsConfiguration replaces the configuration that decides which conflicting
+// versions are kept as revisions.
 func (h *handler) postConflictRevisionsConfiguration(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {

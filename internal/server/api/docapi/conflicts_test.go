@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// TestConflicts_AreSeenAndDecided by who has nothing but HTTP.
+// Conflicts can be inspected and resolved with plain HTTP requests.
 func TestConflicts_AreSeenAndDecided(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -40,7 +40,8 @@ func TestConflicts_AreSeenAndDecided(t *testing.T) {
 	n.Want(http.StatusOK, "GET", revisions+"/count?id=users/1", "").WantField(t, 2.0, "RevisionsCount")
 }
 
-// TestConflicts_LeaveRevisionsAsConfigured or, without a configuration, as the test above shows.
+// Resolving a conflict keeps revisions as configured. TestConflicts_CanBeListedAndResolved covers
+// the default.
 func TestConflicts_LeaveRevisionsAsConfigured(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// What is put comes back byte for byte: numbers keep their text, strings their characters, properties their order.
+// A document is returned byte for byte: numbers keep their notation, strings their characters, and
+// properties their order.
 func TestPutDocument_KeepsContent(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -37,7 +38,8 @@ func TestPutDocument_KeepsContent(t *testing.T) {
 	n.CheckStorage()
 }
 
-// A text that is no document is refused with where and why, and what was there stays.
+// An invalid document is rejected with the position and the reason, and the stored document is
+// unchanged.
 func TestPutDocument_RefusesBadContent(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -77,7 +79,7 @@ func TestPutDocument_RefusesBadContent(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`, "Content-Encoding", "identity", "Content-Type", "text/plain;charset=UTF-16")
 }
 
-// What the server owns in the metadata is taken from nobody; all else is kept as it is.
+// Metadata properties that the server owns are ignored in a put. All others are stored unchanged.
 func TestPutDocument_Metadata(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -101,7 +103,8 @@ func TestPutDocument_Metadata(t *testing.T) {
 		}
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{"@metadata":{"@collection":"USERS"}}`)
-	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=c", "").WantField(t, "Users", "Results", 0, "@metadata", "@collection") // the first casing wins
+	// the first casing wins
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=c", "").WantField(t, "Users", "Results", 0, "@metadata", "@collection")
 	n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=c", `{"@metadata":{"@collection":"Orders"}}`).
 		WantError(t, "DocumentCollectionMismatchException", `"Users"`)
 }

@@ -12,12 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// allCounters asks for every counter where a name could stand.
+// allCounters is the pseudo counter name that selects all counters of a document.
 const allCounters = "@all_counters"
 
-// includeCounters returns an object from the id of each found document to its counters with these names, null for those that are missing;
-// nothing when no names are given. It is made before the answer is, as its etag has to tell of it: documents do not change with
-// the values of their counters.
+// includeCounters returns a JSON object that maps the ID of each found document to its counters
+// with these names, with null for a missing counter. It returns nil if names is empty.
+//
+// The object is built before the response, because the response's ETag must cover it: a document's
+// change vector does not change with the values of its counters.
 func includeCounters(tx storage.Tx, store *bundle.Store, found []render.LoadedDocument, names []string) ([]byte, error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -49,7 +51,7 @@ func includeCounters(tx storage.Tx, store *bundle.Store, found []render.LoadedDo
 	return text.Buf, nil
 }
 
-// textEtag is what text adds to an etag; nothing for none.
+// etagSuffix returns a hash of text to append to an ETag, or "" if text is empty.
 func textEtag(text []byte) string {
 	if len(text) == 0 {
 		return ""

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getCounters answers with the counters of a document that are asked for by name, null for those that are missing; or with all.
+// getCounters returns the named counters of a document, with null for a missing one. Without names,
+// it returns all of them.
 func (h *handler) getCounters(r *web.Request) error {
 	id := r.Params.Get("docId")
 	if id == "" {
@@ -31,11 +32,12 @@ func (h *handler) getCounters(r *web.Request) error {
 	})
 }
 
-// counterActs are the types of operations that clients know.
+// counterOpKinds maps the lower-case operation types that clients send to counter operations.
 var counterActs = map[string]counter.Act{"get": counter.Get, "increment": counter.Increment, "put": counter.Put, "delete": counter.Delete}
 
-// postCounters runs operations on counters of any documents as one transaction. Those that only ask take no part in writing: clients send
-// them here when the names do not fit into a URL.
+// postCounters runs counter operations on any number of documents in one transaction. A request
+// with only Get operations bypasses the write queue; clients send one when the counter names do not
+// fit in a URL.
 func (h *handler) postCounters(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -97,7 +99,7 @@ func changesCounters(c *database.ChangeCounters) bool {
 	return false
 }
 
-// decodeCounterOps reads a document's id with operations on its counters.
+// decodeCounterOps decodes a document ID with a list of operations on its counters.
 func decodeCounterOps(v jsondoc.Value) (*database.ChangeCounters, error) {
 	if v.Kind() != jsondoc.Object {
 		return nil, &web.InvalidError{What: "operations on counters", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object with DocumentId and Operations"}
@@ -153,11 +155,11 @@ func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 	return op, nil
 }
 
-// counterList appends counters to an array in the reply.
+// counterList appends counters to a JSON array in the response.
 type counterList struct {
 	*web.Response
-	full bool // with the value of each copy of the database
-	some bool // there is one already
+	full bool // include the value of each replica
+	some bool // the array already has an element
 }
 
 func (l *counterList) comma() {
@@ -167,7 +169,8 @@ func (l *counterList) comma() {
 	l.some = true
 }
 
-// find appends the counters with these names, null for a missing one; without names all there are.
+// appendStored appends the stored counters with these names, with null for a missing one. If names
+// is empty, it appends all counters of the document.
 func (l *counterList) find(tx storage.Tx, store *bundle.Store, id string, names []string) (err error) {
 	before, some := len(l.Buf), l.some
 	l.comma()
@@ -178,7 +181,7 @@ func (l *counterList) find(tx storage.Tx, store *bundle.Store, id string, names 
 	return err
 }
 
-// outcomes appends what each operation of a command left, in their order. Deletes leave nothing to tell.
+// appendOutcomes appends the result of each operation of c, in order. Deletes have no result.
 func (l *counterList) outcomes(c *database.ChangeCounters) {
 	for i, op := range c.Ops {
 		out := &c.Out.Outcomes[i]
@@ -193,7 +196,8 @@ func (l *counterList) outcomes(c *database.ChangeCounters) {
 	}
 }
 
-// outcome appends the counter that an operation of a command was about, by the name that it is called there.
+// appendOutcome appends the counter that operation i of c affected, with the name spelled as in the
+// operation.
 func (l *counterList) outcome(c *database.ChangeCounters, i int) {
 	named := c.Out.Outcomes[i].Counter
 	named.Name = c.Ops[i].Name
@@ -205,7 +209,7 @@ func (l *counterList) counter(id string, c *counter.Counter) {
 	l.Buf = bundle.AppendCounter(l.Buf, id, c, l.full)
 }
 
-// decodeCounters reads a Counters command of a batch.
+// decodeCounters decodes a Counters command of a batch.
 func (*bulk) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
 	counters, ok := v.Field("Counters")
 	if !ok {
@@ -215,7 +219,8 @@ func (*bulk) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeCountersResult(r, c) }}, err
 }
 
-// writeCountersResult lists each counter that is there after the command, as it is then.
+// writeCountersResult writes the result of a Counters command. It lists each affected counter that
+// still exists once, with its final value.
 func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
 	r.Str(`{"Type":"Counters","Id":`)
 	r.Quote(c.Out.ID)

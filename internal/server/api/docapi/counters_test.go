@@ -16,7 +16,8 @@ func TestCounters_AnswerInOrder(t *testing.T) {
 		{"Type":"increment","CounterName":"likes"},{"Type":"Delete","CounterName":"none"},{"Type":"Get","CounterName":"none"},{"Type":"Put","CounterName":"b","Delta":-7}`))
 	a.WantField(t, 3.0, "Counters", 0, "TotalValue")
 	a.WantField(t, 4.0, "Counters", 1, "TotalValue")
-	a.WantField(t, "likes", "Counters", 1, "CounterName") // as asked: clients look for the name that they know
+	// spelled as requested, because clients look it up that way
+	a.WantField(t, "likes", "Counters", 1, "CounterName")
 	a.WantField(t, nil, "Counters", 2)
 	a.WantField(t, -7.0, "Counters", 3, "TotalValue")
 
@@ -30,7 +31,7 @@ func TestCounters_AnswerInOrder(t *testing.T) {
 	if none := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/9", ""); none.Body != `{"Counters":[]}` {
 		t.Errorf("got %s", none.Body)
 	}
-	// Asking by POST is no write, and needs no document.
+	// A POST that only reads is not a write, and does not require the document to exist.
 	asked := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/9", `{"Type":"Get","CounterName":"likes"}`))
 	if asked.Body != `{"Counters":[null]}` {
 		t.Errorf("got %s", asked.Body)
@@ -66,7 +67,7 @@ func TestCounters_RefuseWhatMakesNoSense(t *testing.T) {
 	}
 }
 
-// A batch tells of each counter once, as it is after the command.
+// A batch result lists each counter once, with its value after the command.
 func TestBulkDocs_ChangesCounters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -81,7 +82,8 @@ func TestBulkDocs_ChangesCounters(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, vector, "Results", 0, "@metadata", "@change-vector")
 }
 
-// The etag of an answer with counters tells of their values, which documents do not.
+// The ETag of a response with included counters changes with their values, although the documents
+// do not change.
 func TestGetDocuments_IncludesCounters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

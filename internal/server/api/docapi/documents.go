@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getDocuments serves the three readings of GET docs: by ids, by prefix, all of them newest first.
+// getDocuments serves the three forms of GET docs: load by ID, list by ID prefix, and list all
+// documents, newest first.
 func (h *handler) getDocuments(r *web.Request) error {
 	switch {
 	case r.Params.Has("id"):
@@ -28,7 +29,7 @@ func (h *handler) getDocuments(r *web.Request) error {
 	return h.listNewest(r)
 }
 
-// postDocuments loads by ids like getDocuments, for lists that do not fit into a URL.
+// postDocuments loads documents by ID like getDocuments, for lists of IDs that do not fit in a URL.
 func (h *handler) postDocuments(r *web.Request) error {
 	ids, err := PostedIDs(r)
 	if err != nil {
@@ -61,7 +62,8 @@ func PostedIDs(r *web.Request) ([]string, error) {
 	return ids, nil
 }
 
-// loadDocuments answers with one entry for each id, in their order, null where there is no document.
+// loadDocuments responds with one entry for each ID, in the order requested, with null for a
+// missing document. It also writes the includes that the request selects.
 func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 	metadataOnly, err := r.BoolParam("metadataOnly")
 	if err != nil {
@@ -150,7 +152,8 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 	})
 }
 
-// loadOne is loadDocuments for the commonest request: one id, nothing included. Its etag is the document's change vector.
+// loadOne is the fast path of loadDocuments for the most common request: one ID and no includes.
+// The ETag is the document's change vector.
 func loadOne(r *web.Request, tx *storage.ReadTx, store *docstore.Store, id string, metadataOnly bool) error {
 	doc, ok, err := render.GetDocument(tx, store, id)
 	if err != nil {
@@ -182,7 +185,7 @@ func loadOne(r *web.Request, tx *storage.ReadTx, store *docstore.Store, id strin
 	return nil
 }
 
-// listByPrefix answers with the documents whose ids begin with a prefix, in the order of their ids.
+// listByPrefix responds with the documents whose IDs begin with a prefix, ordered by ID.
 func (h *handler) listByPrefix(r *web.Request) error {
 	q := r.PrefixQuery()
 	var err error
@@ -195,14 +198,14 @@ func (h *handler) listByPrefix(r *web.Request) error {
 	}
 	return r.View(func(tx *storage.ReadTx) error {
 		docs := r.DB.Store().ByPrefix(tx, q)
-		if q.Limit == 0 { // to the store that means all
+		if q.Limit == 0 { // The store treats a limit of 0 as unlimited.
 			docs = render.SkipTake(docs, 0, 0)
 		}
 		return writeListing(r, tx, docs, metadataOnly)
 	})
 }
 
-// listNewest answers with all documents, the last written first.
+// listNewest responds with a page of all documents, most recently written first.
 func (h *handler) listNewest(r *web.Request) error {
 	start, size, err := r.Page()
 	if err != nil {
@@ -217,16 +220,17 @@ func (h *handler) listNewest(r *web.Request) error {
 	})
 }
 
-// headDocument tells whether a document exists, and its change vector.
+// headDocument responds with a status that shows whether a document exists, and with its change
+// vector as the ETag.
 func (h *handler) headDocument(r *web.Request) error {
 	id, err := needID(r)
 	if err != nil {
 		return err
 	}
-	return h.loadDocuments(r, []string{id}) // so that all headers are those of GET
+	return h.loadDocuments(r, []string{id}) // so that the headers match those of GET
 }
 
-// putDocument stores one document under the id in the URL.
+// putDocument stores one document under the ID in the URL.
 func (h *handler) putDocument(r *web.Request) error {
 	if !r.Params.Has("id") {
 		return &web.InvalidError{What: "parameter id", Want: "the document ID (empty to generate one)"}
@@ -252,7 +256,7 @@ func (h *handler) putDocument(r *web.Request) error {
 	return nil
 }
 
-// deleteDocument removes one document; a missing one is no error.
+// deleteDocument deletes one document. It succeeds even if the document does not exist.
 func (h *handler) deleteDocument(r *web.Request) error {
 	id, err := needID(r)
 	if err != nil {
@@ -266,7 +270,7 @@ func (h *handler) deleteDocument(r *web.Request) error {
 	return nil
 }
 
-// needID returns the parameter id, which must not be empty.
+// requiredID returns the query parameter id, which must not be empty.
 func needID(r *web.Request) (string, error) {
 	id := r.Params.Get("id")
 	if id == "" {
@@ -275,8 +279,9 @@ func needID(r *web.Request) (string, error) {
 	return id, nil
 }
 
-// readExpected turns If-Match into what the document must be like for the write to happen. "If-Match: *" asks that there be one, "If-None-Match: *" that there be
-// none, as in HTTP.
+// readExpected converts the conditional headers of r into the precondition of a write. If-Match
+// normally holds a change vector. As in standard HTTP, "If-Match: *" requires that the document
+// exists, and "If-None-Match: *" that it does not.
 func readExpected(r *web.Request) docstore.Expected {
 	cv, ok := r.IfMatch()
 	switch {
@@ -288,7 +293,8 @@ func readExpected(r *web.Request) docstore.Expected {
 	return expectedOf(cv, ok)
 }
 
-// expectedOf follows the clients: nothing given means no check, an empty vector that the document must not exist.
+// expectedFromChangeVector returns the precondition that clients mean by cv. If no change vector is
+// present, there is no check; an empty one requires that the document does not exist.
 func expectedOf(cv string, given bool) docstore.Expected {
 	switch {
 	case !given:

@@ -59,7 +59,7 @@ func TestGetDocuments_AnswersByConditionAndOrder(t *testing.T) {
 	with := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?&include=ref&include=list[].r&id=b", "")
 	with.WantField(t, 1.0, "Includes", "a", "v")
 	with.WantField(t, 3.0, "Includes", "c", "v")
-	// what was asked for itself is not repeated
+	// A document that was requested directly is not included again.
 	both := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?&include=ref&id=b&id=a", "")
 	both.WantField(t, nil, "Includes", "a")
 
@@ -92,7 +92,7 @@ func TestGetDocuments_ByPrefix(t *testing.T) {
 	f("startsWith=users%2F&startAfter=users/10", "users/2", "Users/3")
 	f("startsWith=nothing")
 	f("startsWith=users%2F&pageSize=0")
-	// without ids and prefix: the last written first
+	// Without IDs or a prefix, the most recently written documents come first.
 	f("start=0&pageSize=2", "orders/1", "Users/3")
 	f("start=4&pageSize=2", "users/1")
 }

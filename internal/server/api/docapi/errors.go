@@ -20,7 +20,7 @@ func (e *IncompleteIDError) Error() string {
 	return fmt.Sprintf("Document id %s cannot end with '|' or '%c' as part of cluster transaction", e.id, e.separator)
 }
 
-// replicasError reports a write that has to reach more nodes than hold the database.
+// tooFewReplicasError reports a write that is required to reach more nodes than host the database.
 type replicasError struct{ wanted, others int }
 
 func (e *replicasError) Kind() fault.Kind { return fault.Timeout }
@@ -32,7 +32,8 @@ func (e *replicasError) Error() string {
 	return fmt.Sprintf("the batch must be replicated to %s, but this database is on only %s: nothing was written", otherNodes(e.wanted), otherNodes(e.others))
 }
 
-// replicasLateError reports a batch that is committed here, and that too few other nodes have confirmed in time.
+// replicationTimeoutError reports that a batch was committed on this node, but too few other nodes
+// confirmed it in time.
 type replicasLateError struct {
 	wanted, have int
 	most         time.Duration
@@ -51,7 +52,8 @@ func otherNodes(n int) string {
 	return fmt.Sprintf("%d other nodes", n)
 }
 
-// noAttachmentError reports an attachment that is asked for and is not there: to clients it is null then.
+// noAttachmentError reports a request for an attachment that does not exist. Clients turn it into
+// null.
 type noAttachmentError struct{ id, name string }
 
 func (e *noAttachmentError) Kind() fault.Kind { return fault.NotFound }

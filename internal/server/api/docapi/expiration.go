@@ -6,20 +6,22 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
 )
 
-// getExpirationConfiguration answers with the configuration as it was put.
+// getExpirationConfiguration returns the expiration configuration as it was stored.
 func (h *handler) getExpirationConfiguration(r *web.Request) error {
 	return h.recordField(r, "Expiration")
 }
 
-// postExpirationConfiguration replaces how documents are deleted whose @expires has passed.
+// postExpirationConfiguration replaces the configuration for deleting documents whose @expires time
+// has passed.
 func (h *handler) postExpirationConfiguration(r *web.Request) error {
 	return h.putSchedule(r, docstore.Expiration, "Expiration")
 }
 
-// getRefreshConfiguration answers with the configuration as it was put.
+// getRefreshConfiguration returns the refresh configuration as it was stored.
 func (h *handler) getRefreshConfiguration(r *web.Request) error { return h.recordField(r, "Refresh") }
 
-// postRefreshConfiguration replaces how documents are touched whose @refresh has passed.
+// postRefreshConfiguration replaces the configuration for rewriting documents whose @refresh time
+// has passed.
 func (h *handler) postRefreshConfiguration(r *web.Request) error {
 	return h.putSchedule(r, docstore.Refresh, "Refresh")
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getNextHiLo gives a client a range of numbers to make ids from.
+// getNextHiLo reserves a HiLo range, from which the client generates document IDs.
 func (h *handler) getNextHiLo(r *web.Request) error {
 	tag := r.Params.Get("tag")
 	if tag == "" {
@@ -25,8 +25,9 @@ func (h *handler) getNextHiLo(r *web.Request) error {
 	if separator == "" {
 		separator = "/"
 	}
-	lastRangeAt, _ := instant.Parse(r.Params.Get("lastRangeAt")) // the zero time when it is none
-	// The tag comes first: it may wait for the HiLo documents of other replicas.
+	lastRangeAt, _ := instant.Parse(r.Params.Get("lastRangeAt")) // zero if absent or invalid
+	// Get the tag before taking the range, because HiLoTag may wait for the HiLo documents of other
+	// replicas.
 	serverTag, err := h.server.HiLoTag(r.HTTP.Context(), r.DB.Name())
 	if err != nil {
 		return err
@@ -50,7 +51,7 @@ func (h *handler) getNextHiLo(r *web.Request) error {
 	return nil
 }
 
-// putReturnHiLo takes back the unused end of a range.
+// putReturnHiLo releases the unused end of a HiLo range.
 func (h *handler) putReturnHiLo(r *web.Request) error {
 	for _, name := range [...]string{"end", "last"} {
 		if r.Params.Get(name) == "" {
@@ -70,7 +71,8 @@ func (h *handler) putReturnHiLo(r *web.Request) error {
 		return &web.InvalidError{What: "parameter tag", Want: "the ID prefix of a collection, such as users"}
 	}
 	if len(h.server.Cluster().State().Nodes) > 1 {
-		// Another node may have issued the range, even one whose replica is gone by now.
+		// Ignore the request: another node may have issued the range, even one whose replica has
+		// since been removed.
 		r.NoContent()
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// postNextIdentity takes one number from an identity.
+// postNextIdentity increments an identity and returns its new value.
 func (h *handler) postNextIdentity(r *web.Request) error {
 	name, err := identityName(r)
 	if err != nil {
@@ -25,7 +25,8 @@ func (h *handler) postNextIdentity(r *web.Request) error {
 	return nil
 }
 
-// postSeedIdentity says which number an identity has given last; without force only upwards.
+// postSeedIdentity sets the latest value of an identity. Without force, it can only increase the
+// value.
 func (h *handler) postSeedIdentity(r *web.Request) error {
 	name, err := identityName(r)
 	if err != nil {
@@ -53,7 +54,8 @@ func (h *handler) postSeedIdentity(r *web.Request) error {
 	return nil
 }
 
-// firstNumber is the one number of a result; 0 when a request id was used for a request of another kind before.
+// firstNumber returns the single number in result. It returns 0 if there is none, which happens
+// when the request ID was already used for a different kind of request.
 func firstNumber(result cluster.Result) int64 {
 	if len(result.Numbers) == 0 {
 		return 0
@@ -61,7 +63,7 @@ func firstNumber(result cluster.Result) int64 {
 	return result.Numbers[0]
 }
 
-// identityName reads the parameter name; the "|" at its end may be left out.
+// identityName reads the parameter name, and appends the trailing "|" if the client omitted it.
 func identityName(r *web.Request) (string, error) {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -73,7 +75,7 @@ func identityName(r *web.Request) (string, error) {
 	return name, nil
 }
 
-// getIdentities lists all identities with the number that each has given last.
+// getIdentities lists all identities with their latest values.
 func (h *handler) getIdentities(r *web.Request) error {
 	r.Str(`{`)
 	err := h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {

@@ -45,7 +45,7 @@ func TestIDs_CompletedByTheServer(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%7C", `{}`).WantField(t, "users/1", "Id")
 }
 
-// An id that no document can have is refused by a write, and found by no read.
+// An invalid ID is rejected by a put, and treated as a missing document by reads.
 func TestIDs_Unfit(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -73,7 +73,7 @@ func TestIDs_Unfit(t *testing.T) {
 	n.Want(http.StatusBadRequest, "DELETE", apitest.DocsPath+"?id=", "").WantError(t, "BadRequestException", "parameter id")
 }
 
-// quoted is the JSON string of an escaped id.
+// jsonStringFromQuery converts a URL-escaped ID to a JSON string.
 func quoted(id string) string {
 	text, err := url.QueryUnescape(id)
 	if err != nil {

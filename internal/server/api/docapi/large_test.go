@@ -11,19 +11,20 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Clients that take their time with a large document do not keep a copy of it each, and get all of it.
+// The server does not hold a copy of a large document for each slow client, and every client still
+// receives all of it.
 func TestLargeDocuments_TakeNoMemoryForSlowClients(t *testing.T) {
 	// Not parallel: it measures the heap.
 	if testing.Short() {
 		t.Skip("sends a document of 16 MiB nine times")
 	}
-	const size, clients = 16 << 20, 3 // more than the system keeps for a connection
+	const size, clients = 16 << 20, 3 // larger than the socket buffers
 	n := apitest.Start(t)
 	text := strings.Repeat("0123456789abcdef", size/16)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"Text":"`+text+`","@metadata":{"Mine":1}}`)
 	heap := func() uint64 {
 		runtime.GC()
-		runtime.GC() // what the first has found in pools
+		runtime.GC() // the second cycle frees the contents of sync.Pools
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		return m.HeapAlloc
@@ -41,7 +42,8 @@ func TestLargeDocuments_TakeNoMemoryForSlowClients(t *testing.T) {
 			answers = append(answers, resp) //nolint:bodyclose // it is, above
 		}
 		now := heap()
-		for tries := 0; now > before+size && tries < 300; tries++ { // until the server has filled what the system keeps, and waits
+		// Retry until the server has filled the socket buffers and blocks.
+		for tries := 0; now > before+size && tries < 300; tries++ {
 			now = heap()
 		}
 		if now > before+size {

@@ -4,36 +4,45 @@ import "time"
 
 // Limits of requests and responses.
 const (
-	// leaseSecondsDefault is how long a snapshot is kept unless its client says otherwise: some loads and a save, with people's patience
-	// for all of it. What a client that died leaves is held for so long.
+	// leaseSecondsDefault is the default lifetime of a snapshot. It is enough for a few loads and a
+	// save, in about the time that a user is willing to wait. The snapshot of a crashed client is
+	// held for this long.
 	leaseSecondsDefault = 10
-	// attachmentsCountMax bounds the attachments in one answer: their details are gathered before the first goes out.
+	// attachmentsCountMax is the maximum number of attachments in one response. Their metadata is
+	// collected in memory before the first one is sent.
 	attachmentsCountMax = 4096
-	// replicasWaitDefault is how long a batch waits for other nodes when its client does not say.
+	// replicasWaitDefault is how long a batch waits for replication if the client sets no timeout.
 	replicasWaitDefault = 15 * time.Second
-	// insertBytesMax and insertCountMax bound the documents of a bulk insert that are stored together, of which there are three batches in memory: more
-	// of them would make larger journal records, and not be quicker.
+	// insertBytesMax and insertCountMax limit the size of one batch of a bulk insert, which keeps
+	// three batches in memory. Larger batches would produce larger journal records without being
+	// faster.
 	insertBytesMax = 2 << 20
 	insertCountMax = 4096
-	// insertWaitMax is about how long what came of a bulk insert waits to be stored when nothing more comes.
+	// insertWaitMax is roughly how long the received commands of a bulk insert wait to be stored
+	// while the client sends nothing more.
 	insertWaitMax = 100 * time.Millisecond
-	// commandBytesMax bounds a command on the WebSocket of changes: two names of 512 bytes, each of them escaped.
+	// commandBytesMax is the maximum size of a command on the changes WebSocket. It allows for two
+	// fully escaped names of 512 bytes.
 	commandBytesMax = 8 << 10
-	// changesBytes is about how long a message with changes gets: what waits besides comes in the next one.
+	// changesMessageBytes is the approximate maximum size of a message on the changes WebSocket.
+	// Further changes go into the next message.
 	changesBytes = 64 << 10
-	// previewColumnsMax bounds the columns of a table of documents, and previewBytesMax each value in it: a cell shows less.
+	// previewColumnsMax is the maximum number of columns in a preview, and previewBytesMax is the
+	// maximum size of each value, which is more than a table cell can show.
 	previewColumnsMax = 128
 	previewBytesMax   = 256
-	// sampledDocuments is how many documents are looked at for the names of their fields, for completion.
+	// completionSampleSize is the number of documents that are sampled to autocomplete field names.
 	sampledDocuments = 64
 )
 
-// Going back in time.
+// Limits and defaults for reverting documents and deleting revisions.
 const (
-	// revertedMax bounds the documents that one request reverts, or whose revisions it deletes.
+	// revertDocumentsMax is the maximum number of documents that one request can revert, or whose
+	// revisions it can delete.
 	revertedMax = 1024
-	// revertWindow is how long before its point in time a revert searches when nobody says.
+	// revertWindowDefault is the default for how far before its target time a revert keeps scanning
+	// revisions.
 	revertWindow = 96 * time.Hour
-	// windowSecondsMax bounds what may be said: a hundred years.
+	// revertWindowSecondsMax caps the window that a request can set, at 100 years.
 	windowSecondsMax = 100 * 366 * 24 * 60 * 60
 )

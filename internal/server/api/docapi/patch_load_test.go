@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Scripts that do all they can to keep the node busy, while others read and write.
+// Scripts that try to exhaust the node must not stall other clients' reads and writes.
 func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
 	tiertest.Medium(t)
 	// Not parallel: it loads all cores and measures response times.
@@ -31,7 +31,8 @@ func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
 	for i, script := range hostile {
 		attackers.Go(func() {
 			for range rounds {
-				// alone, where it runs ahead; and behind a put, where the writer has to run it
+				// A lone patch runs before it enters the write queue. After a put in the same
+				// batch, the writer itself has to run it.
 				n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=victim", `{"Patch":{"Script":"`+script+`"}}`)
 				n.Want(http.StatusInternalServerError, "POST", bulkDocs, fmt.Sprintf(
 					`{"Commands":[{"Type":"PUT","Id":"new/%d","Document":{}},{"Type":"PATCH","Id":"new/%d","Patch":{"Script":"%s"}}]}`, i, i, script))
@@ -73,10 +74,11 @@ func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
 	n.CheckStorage()
 }
 
-// patience is far more than a write takes beside these scripts, and far less than they would run for.
+// latencyMax is far longer than a write takes alongside these scripts, and far shorter than the
+// scripts would run without limits.
 const patience = 5 * time.Second
 
-// BenchmarkPatch is b.N patches over HTTP, 100 in a request, from 8 clients, on documents of 1 KB.
+// BenchmarkPatch runs b.N patches on 1 KB documents over HTTP, 100 per request, from 8 clients.
 func BenchmarkPatch(b *testing.B) {
 	run := func(name, script string) {
 		b.Run(name, func(b *testing.B) {
@@ -111,7 +113,7 @@ func BenchmarkPatch(b *testing.B) {
 	run("engine", `this.value = args.v + 0`)
 }
 
-// uniqueNames numbers the properties of text.
+// uniqueNames replaces each "A property" in text with a numbered name.
 func uniqueNames(text string) string {
 	parts := strings.Split(text, `"A property"`)
 	for i := range parts[1:] {

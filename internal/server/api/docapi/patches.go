@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// patchDocument runs a script on one document, or tells what it would do.
+// patchDocument applies a script or a JSON Patch to one document. With test=true it only reports
+// what the patch would do.
 func (h *handler) patchDocument(r *web.Request) error {
 	id, err := needID(r)
 	if err != nil {
@@ -59,7 +60,7 @@ func (h *handler) patchDocument(r *web.Request) error {
 	return nil
 }
 
-// readPatch reads what a body or command says of scripts.
+// readPatch reads the scripts or the JSON Patch from v, a request body or a batch command, into p.
 func (h *handler) readPatch(r *web.Request, v jsondoc.Value, p *patch.Request) (err error) {
 	if p.Change, err = changeMember(v, "Patch"); err != nil {
 		return err
@@ -75,7 +76,7 @@ func (h *handler) readPatch(r *web.Request, v jsondoc.Value, p *patch.Request) (
 	return err
 }
 
-// readJSONPatch reads {"Operations":[…]}, operations of RFC 6902.
+// readJSONPatch reads {"Operations":[…]}, a list of RFC 6902 operations.
 func readJSONPatch(v jsondoc.Value, c *patch.Change) (err error) {
 	f, ok := v.Field("Operations")
 	if !ok {
@@ -85,7 +86,8 @@ func readJSONPatch(v jsondoc.Value, c *patch.Change) (err error) {
 	return err
 }
 
-// changeMember reads {"Script":…,"Values":{…}}; the zero value when it was not sent.
+// scriptField reads a property of the form {"Script":…,"Values":{…}}. It returns the zero value if
+// the property is absent or null.
 func changeMember(v jsondoc.Value, name string) (c patch.Change, err error) {
 	f, ok := v.Field(name)
 	switch {
@@ -108,7 +110,7 @@ func changeMember(v jsondoc.Value, name string) (c patch.Change, err error) {
 	return c, nil
 }
 
-// decodeJSONPatch reads a JsonPatch of a batch.
+// decodeJSONPatch decodes a JsonPatch command of a batch.
 func (*bulk) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
 	c, err := patchCommand(v)
 	if err != nil {
@@ -121,7 +123,7 @@ func (*bulk) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writePatchResult(r, "JsonPatch", c) }}, readJSONPatch(f, &c.In.Change)
 }
 
-// decodePatch reads a PATCH of a batch.
+// decodePatch decodes a PATCH command of a batch.
 func (b *bulk) decodePatch(v jsondoc.Value) (bulkCommand, error) {
 	c, err := patchCommand(v)
 	if err == nil {
@@ -139,7 +141,8 @@ func (b *bulk) decodePatch(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writePatchResult(r, "PATCH", c) }}, nil
 }
 
-// patchCommand reads what all patches of one document have.
+// newPatchCommand returns a patch command with the properties that all single-document patches
+// share: Id, ChangeVector and ReturnDocument.
 func patchCommand(v jsondoc.Value) (*database.Patch, error) {
 	id, err := web.StringField(v, "Id")
 	if err != nil {
@@ -156,7 +159,7 @@ func patchCommand(v jsondoc.Value) (*database.Patch, error) {
 	return c, err
 }
 
-// decodeBatchPatch reads a BatchPATCH: one script for many documents.
+// decodeBatchPatch decodes a BatchPATCH, which runs one script on many documents.
 func (b *bulk) decodeBatchPatch(v jsondoc.Value) (bulkCommand, error) {
 	var all patch.Request
 	if err := b.h.readPatch(b.r, v, &all); err != nil {

@@ -31,7 +31,7 @@ func TestPatch_TellsWhatBecameOfTheDocument(t *testing.T) {
 	f("users/2", `{"Patch":{"Script":"this.v = 1","Values":{}},"PatchIfMissing":null}`, "DocumentDoesNotExist", `null`)
 	f("users/2", `{"Patch":{"Script":"this.v = 1"},"PatchIfMissing":{"Script":"this.v = args.a","Values":{"a":7}}}`, "Created", `{"v":7`)
 
-	// change vectors
+	// A stale change vector fails the patch, or skips it if the client requests that.
 	old := `"A:1-x"`
 	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=users/1", `{"Patch":{"Script":"this.v = 2"}}`, "If-Match", old).WantError(t, "ConcurrencyException", "users/1")
 	s := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=users/1&skipPatchIfChangeVectorMismatch=true", `{"Patch":{"Script":"this.v = 2"}}`, "If-Match", old)
@@ -102,7 +102,7 @@ func TestBulk_PatchesSeeWhatWasBefore(t *testing.T) {
 	got.WantField(t, 16.0, "Results", 1, "v")
 	got.WantField(t, nil, "Results", 2)
 
-	// one that is not as expected, and nothing is patched
+	// If one change vector does not match, no document is patched.
 	cv, _ := got.Get(t, "Results", 0, "@metadata", "@change-vector").(string)
 	n.Want(http.StatusConflict, "POST", bulkDocs, `{"Commands":[{"Type":"BatchPATCH","Patch":{"Script":"this.v = 0"},
 		"Ids":[{"Id":"c/1","ChangeVector":"`+cv+`"},{"Id":"c/2","ChangeVector":"`+cv+`"}]}]}`).WantError(t, "ConcurrencyException", "c/2")
@@ -165,7 +165,8 @@ func TestPatch_ChangesWhatBelongsToDocuments(t *testing.T) {
 		t.Helper()
 		return n.Want(status, "PATCH", apitest.DocsPath+"?id="+id, `{"Patch":{"Script":"`+script+`"},"PatchIfMissing":{"Script":"`+script+`"}}`)
 	}
-	// a document that is new gets its series in the same patch, and its newest change vector is told
+	// A patch can create a document and its time series together, and returns the final change
+	// vector.
 	a := run(http.StatusOK, "a", `this.v = 1; const s = timeseries(this, 'HR'); s.append('2024-01-01', 60, 'watch'); s.append(new Date(Date.UTC(2024, 0, 2)), [61, 1.5])`)
 	a.WantField(t, "Created", "Status")
 	a.WantField(t, "HR", "ModifiedDocument", "@metadata", "@timeseries", 0)
@@ -198,7 +199,7 @@ func TestPatch_ChangesWhatBelongsToDocuments(t *testing.T) {
 	n.CheckStorage()
 }
 
-// TestPatch_MovesADocumentToAnotherCollection by the way that RavenDB documents: delete it, and put it again.
+// This uses the method that RavenDB documents: delete the document, and put it again.
 func TestPatch_MovesADocumentToAnotherCollection(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

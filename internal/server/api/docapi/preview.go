@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getPreview answers with a page of a table of documents, the last written first: those of a collection, or all. Long values are cut, so that a page is
-// small whatever the documents are.
+// getPreview returns one page of a table of documents, most recently written first, from one
+// collection or from all. Long values are truncated, so that a page is small regardless of the size
+// of the documents.
 func (h *handler) getPreview(r *web.Request) error {
 	start, size, err := r.Page()
 	if err != nil {
@@ -58,7 +59,8 @@ func (h *handler) getPreview(r *web.Request) error {
 	})
 }
 
-// countIn returns the number of documents in a collection, in any casing; of all when it is empty.
+// countDocuments returns the number of documents in a collection, whose name is case-insensitive.
+// If collection is empty, it counts all documents.
 func countIn(tx storage.Tx, store *docstore.Store, collection string) (int64, error) {
 	if collection == "" {
 		stats, err := store.Stats(tx)
@@ -76,14 +78,14 @@ func countIn(tx storage.Tx, store *docstore.Store, collection string) (int64, er
 	return 0, nil
 }
 
-// preview is a table of documents in the making.
+// previewTable holds the state of a preview while its rows are written.
 type preview struct {
-	columns   []string // paths that are asked for; none: what the documents have
-	available []string // paths of the fields that documents have, in the order in which they came
-	cut       []string // reused
+	columns   []string // requested field paths; if empty, each document's own fields are shown
+	available []string // paths of the fields seen so far, in order of first appearance
+	cut       []string // paths of the truncated values in the current row; reused
 }
 
-// row appends a document.
+// writeRow appends the row for doc.
 func (p *preview) row(r *web.Response, doc *docstore.Document) {
 	r.Str(`{"Id":`)
 	r.Quote(doc.ID)
@@ -98,7 +100,7 @@ func (p *preview) row(r *web.Response, doc *docstore.Document) {
 	n := 0
 	root := doc.Data.Root()
 	for name, value := range root.Fields() {
-		if name == "@metadata" { // what there is to know of it stands in the row; more can be asked for
+		if name == "@metadata" { // The row already has the main metadata; the rest can be requested as columns.
 			continue
 		}
 		path := schema.QuoteName(name)
@@ -124,7 +126,8 @@ func (p *preview) row(r *web.Response, doc *docstore.Document) {
 	r.Str(`]}`)
 }
 
-// cell appends a value: of a long text its beginning, null for a long object or array.
+// writeCell appends one value. A long string is truncated, and a long object or array is replaced
+// with null.
 func (p *preview) cell(r *web.Response, i int, path string, value jsondoc.Value) {
 	r.Comma(i)
 	r.Quote(path)

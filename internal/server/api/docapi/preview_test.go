@@ -80,7 +80,7 @@ func TestFields_TellsWhatDocumentsHave(t *testing.T) {
 	if got := n.Want(http.StatusOK, "GET", studio+"fields", "").Body; got != `{"DocumentsSampled":0,"Fields":[],"IsCut":false}` {
 		t.Errorf("of an empty database: %s", got)
 	}
-	for i := range 200 { // the oldest has what others do not have, and so has the newest
+	for i := range 200 { // The oldest and the newest document each have fields that no other has.
 		text := `{"Name":"a","@metadata":{"@collection":"Users"}}`
 		switch i {
 		case 0:
@@ -108,7 +108,8 @@ func TestFields_TellsWhatDocumentsHave(t *testing.T) {
 	n.Want(http.StatusOK, "GET", studio+"fields?collection=orders", "").WantField(t, 1.0, "DocumentsSampled")
 }
 
-// An object whose names are data, such as ids, must not make the answer endless.
+// An object whose property names are data, such as IDs, must not make the response grow without
+// limit.
 func TestFields_HasABound(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

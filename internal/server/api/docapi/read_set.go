@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// decodeReadSet reads the member ReadSet of a batch: what the client has read before. given is false when there is none.
+// decodeReadSet decodes the property ReadSet of a batch, which lists what the client read before
+// writing. present is false if there is none.
 func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, given bool, err error) {
 	v, ok := body.Field("ReadSet")
 	if !ok || v.Kind() == jsondoc.Null {
@@ -38,8 +39,8 @@ func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, 
 	return reads, true, err
 }
 
-// maySave refuses a write that names a snapshot and does not say what it has read: it would look safe and check nothing. The
-// snapshot must be there still.
+// checkSnapshotWrite rejects a write that names a snapshot but has no read set, because it would
+// look safe while checking nothing. It also checks that the snapshot is still open.
 func maySave(r *web.Request, hasReadSet bool) error {
 	switch {
 	case r.SnapshotToken == "":
@@ -50,7 +51,8 @@ func maySave(r *web.Request, hasReadSet bool) error {
 	return r.DB.ViewLease(r.SnapshotToken, func(*storage.ReadTx) error { return nil })
 }
 
-// readDocuments reads the documents of a read set. One without a change vector was looked for and not there.
+// decodeReadSetDocuments decodes the documents of a read set. An entry without a change vector
+// means that the client found the document missing.
 func readDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
 	list, err := web.OptionalArrayField(v, "Documents")
 	if err != nil {
@@ -77,7 +79,8 @@ func readDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
 	return documents, nil
 }
 
-// stateMember reads the state that was read; one of another copy says nothing here.
+// decodeStateEtag returns the etag in the property State of a read set. Etags of another replica
+// are meaningless here, so such a state is reported as a snapshot that has ended.
 func stateMember(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 	name, err := web.StringField(v, "State")
 	if err != nil {
@@ -94,9 +97,11 @@ func stateMember(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 	return etag, nil
 }
 
-// WriteMoved appends to an error body the parts of a read set that have changed.
+// WriteReadSetConflict appends to an error body the parts of a read set that have changed.
 func WriteMoved(r *web.Request, e *database.MovedError) {
-	if len(e.Documents) > 0 { // as for a single document that moved, for clients that know only that
+	// Repeat the first document at the top level, for clients that only understand a conflict on a
+	// single document.
+	if len(e.Documents) > 0 {
 		first := e.Documents[0]
 		movedDocument(r, `,`, first)
 	}

@@ -40,7 +40,7 @@ func TestGetDocuments_Pages(t *testing.T) {
 	f("?startsWith=P/&startAfter=P/28", 1)
 	f("?startsWith=p/&startAfter=zzz", 0)
 	f("?startsWith=", 25)
-	f("?startsWith=q&startsWith=p/", 0) // the first counts
+	f("?startsWith=q&startsWith=p/", 0) // the first value wins
 	f("?STARTSWITH=p/&PageSize=3", 3)
 	refuse := func(query, part string) {
 		t.Helper()
@@ -84,7 +84,7 @@ func TestGetDocuments_Includes(t *testing.T) {
 			a.WantField(t, id, "Includes", id, "@metadata", "@id")
 		}
 	}
-	f("include=one", "b") // by its stored casing
+	f("include=one", "b") // keyed by the stored spelling of the ID
 	f("include=many", "b", "c", "d")
 	f("include=many[]", "b", "c", "d")
 	f("include=self")
@@ -94,9 +94,9 @@ func TestGetDocuments_Includes(t *testing.T) {
 	f("include=%27a.b%27.c&include=one&include=one", "b", "d")
 	f("include=no&include=n&include=empty&include=obj&include=lone&include=nothing&include=&include=.&include=[]&include=one.next&include")
 	f("include='&include=''&include='a&include=a.b.c&include=" + strings.Repeat("x.", 2000))
-	// a missing document with includes is still missing
+	// A missing document is still 404 when includes are requested.
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=zzz&include=one", "")
-	// the etag follows what is included
+	// The ETag changes when an included document changes.
 	one := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&include=one", "").Header.Get("ETag")
 	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=a&include=one", "", "If-None-Match", one)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{"v":2}`)
@@ -123,11 +123,11 @@ func TestConditions(t *testing.T) {
 		f(http.StatusConflict, "PUT", "If-Match", wrong)
 		f(http.StatusConflict, "DELETE", "If-Match", wrong)
 	}
-	f(http.StatusConflict, "PUT", "If-None-Match", "*") // HTTP's way to ask that there be none
+	f(http.StatusConflict, "PUT", "If-None-Match", "*") // requires that the document does not exist
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{}`, "If-None-Match", "*")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{}`, "If-Match", `""`)
 	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=missing", "", "If-Match", `""`)
-	for _, method := range []string{"PUT", "DELETE"} { // "*" asks that there be one
+	for _, method := range []string{"PUT", "DELETE"} { // "If-Match: *" requires that the document exists.
 		n.Want(http.StatusConflict, method, apitest.DocsPath+"?id=missing", `{}`, "If-Match", "*").WantError(t, "ConcurrencyException", "missing does not exist")
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{}`, "If-Match", "*")
@@ -140,7 +140,7 @@ func TestConditions(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=b", "", "Known-Raft-Index", `"1"`)
 }
 
-// TestHead_HasTheHeadersOfGet for what is there and what is not.
+// HEAD returns the same headers as GET, for both existing and missing resources.
 func TestHead_HasTheHeadersOfGet(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -17,8 +17,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// writeListing answers with a sequence of documents. Its etag changes with every write to the database: coarse, but known
-// before the first document is read, so that the answer can flow.
+// writeListing responds with a sequence of documents. Its ETag changes with every write to the
+// database. That is coarse, but it is known before the first document is read, so the response can
+// be streamed.
 func writeListing(r *web.Request, tx *storage.ReadTx, docs iter.Seq2[docstore.Document, error], metadataOnly bool) error {
 	stats, err := r.DB.Store().Stats(tx)
 	if err != nil {
@@ -35,8 +36,9 @@ func writeListing(r *web.Request, tx *storage.ReadTx, docs iter.Seq2[docstore.Do
 	return nil
 }
 
-// resolveIncludes loads the documents to which the given paths of the found ones refer, each once, those already found
-// left out. Values that are no ids and ids of missing documents are passed over.
+// resolveIncludes loads the documents that the found documents reference at paths. It returns each
+// one once, and omits those that are already in found. Values that are not IDs, and IDs of missing
+// documents, are skipped.
 func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, paths []string) ([]render.LoadedDocument, error) {
 	if len(paths) == 0 {
 		return nil, nil
@@ -84,7 +86,8 @@ func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.Loaded
 	return related, nil
 }
 
-// etagOf is a hash over the change vectors of all that is returned, missing documents included.
+// combinedEtag returns a hash of the IDs and change vectors of all returned documents. Missing
+// documents also affect the hash.
 func etagOf(groups ...[]render.LoadedDocument) string {
 	h := xxh3.New()
 	for _, group := range groups {

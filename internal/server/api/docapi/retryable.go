@@ -12,7 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// readOnce reads the ID of a write; nil if it has none. respond renders the response when the write has run.
+// readIdempotency reads the write ID that makes a request safe to retry, and returns nil if there
+// is none. After the write has run, respond is called to render the response that is stored in its
+// receipt.
 func readOnce(r *web.Request, respond func(*web.Response)) (*database.Once, error) {
 	if r.Header[web.WriteIDHeader] == nil {
 		return nil, nil
@@ -29,7 +31,9 @@ func readOnce(r *web.Request, respond func(*web.Response)) (*database.Once, erro
 		ID:    receipt.ID{Writer: writer, Number: number},
 		Tried: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
 		Respond: func() ([]byte, error) {
-			// The write has its time now. If the client still waits, that is earlier than the time of any retry.
+			// The write has been timestamped by now. If the client is still waiting, it has not
+			// retried yet, so this timestamp is earlier than that of any retry. Otherwise, roll the
+			// write back.
 			if ctx.Err() != nil || web.PeerClosed(conn) {
 				return nil, &abandonedError{}
 			}
@@ -40,7 +44,7 @@ func readOnce(r *web.Request, respond func(*web.Response)) (*database.Once, erro
 	}, nil
 }
 
-// respondOnce answers a write with its receipt.
+// respondWithReceipt responds to a write with the response stored in its receipt.
 func respondOnce(r *web.Request, o *database.Once) error {
 	if o.Out.Response == nil {
 		return &responseLostError{id: o.ID}
@@ -50,7 +54,8 @@ func respondOnce(r *web.Request, o *database.Once) error {
 	return nil
 }
 
-// abandonedError reports a write that was rolled back because its client has gone, probably to another node.
+// abandonedError reports a write that was rolled back because its client disconnected, probably to
+// retry on another node.
 type abandonedError struct{}
 
 func (*abandonedError) Kind() fault.Kind { return fault.Unavailable }
@@ -59,7 +64,8 @@ func (*abandonedError) Error() string {
 	return "the client closed the connection, so the write was not applied"
 }
 
-// responseLostError reports the retry of a write whose response was too large for its receipt.
+// responseLostError reports the retry of a write whose response was too large to store in its
+// receipt.
 type responseLostError struct{ id receipt.ID }
 
 func (*responseLostError) Kind() fault.Kind { return fault.TooLarge }

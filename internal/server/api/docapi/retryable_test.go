@@ -67,7 +67,8 @@ func TestWriteID_Refusals(t *testing.T) {
 	n.Want(http.StatusRequestEntityTooLarge, "POST", apitest.BulkDocsPath, addOne, writeID, "w/1").WantError(t, "BadRequestException", "was applied earlier")
 }
 
-// A node that was paused reads a request whose client has long gone to another node.
+// This simulates a node that resumes after a pause, and reads a request whose client has long since
+// failed over.
 func TestWriteID_AnAbandonedWriteIsRolledBack(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS != "linux" {
@@ -84,7 +85,7 @@ func TestWriteID_AnAbandonedWriteIsRolledBack(t *testing.T) {
 	n.Want(http.StatusOK, "GET", numbered, "").WantField(t, 0.0, "Results", 0, "N")
 }
 
-// withClosedConn returns the context of a request whose connection the other side has closed.
+// withClosedConn returns a request context whose connection the peer has closed.
 func withClosedConn(t *testing.T) context.Context {
 	t.Helper()
 	other := httptest.NewServer(nil)
@@ -93,6 +94,6 @@ func withClosedConn(t *testing.T) context.Context {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	_, _ = conn.Read(make([]byte, 1)) // returns when the close has arrived
+	_, _ = conn.Read(make([]byte, 1)) // blocks until the peer's close arrives
 	return web.WithConn(t.Context(), conn)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/history"
 )
 
-// postRevertDocuments brings documents to states that revisions keep, all or none.
+// postRevertDocuments atomically reverts documents to the given revisions.
 func (h *handler) postRevertDocuments(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -36,7 +36,7 @@ func (h *handler) postRevertDocuments(r *web.Request) error {
 	return nil
 }
 
-// revertProgress is what is told of a database on its way back, and when it is there.
+// revertProgress is the progress report and the final result of a point-in-time revert.
 type revertProgress struct {
 	ScannedRevisions, ScannedDocuments, RevertedDocuments int64
 	Warnings                                              map[string]string
@@ -46,7 +46,8 @@ func progressOfRevert(d history.Reverted) revertProgress {
 	return revertProgress{ScannedRevisions: d.Revisions, ScannedDocuments: d.Documents, RevertedDocuments: d.Changed, Warnings: map[string]string{}}
 }
 
-// postRevert begins to bring a database, or some of its collections, to a point in time.
+// postRevert starts an operation that reverts a database, or some of its collections, to a point in
+// time.
 func (h *handler) postRevert(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -74,13 +75,15 @@ func (h *handler) postRevert(r *web.Request) error {
 	})
 }
 
-// removalProgress is what is told of revisions that go.
+// removalProgress is the progress report and the final result of enforcing the revisions
+// configuration.
 type removalProgress struct {
 	ScannedDocuments, RemovedRevisions int64
 	Warnings                           map[string]string
 }
 
-// postEnforceRevisions begins to remove all revisions that the configuration does not keep, or those of some collections.
+// postEnforceRevisions starts an operation that deletes the revisions that the configuration does
+// not retain, in all collections or in the given ones.
 func (h *handler) postEnforceRevisions(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -103,7 +106,8 @@ func (h *handler) postEnforceRevisions(r *web.Request) error {
 	})
 }
 
-// deleteRevisions removes revisions of the documents that the body names: all, those of a time, or those with some change vectors.
+// deleteRevisions deletes revisions of the documents listed in the body: all of them, those in a
+// time range, or those with the given change vectors.
 func (h *handler) deleteRevisions(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -128,7 +132,8 @@ func (h *handler) deleteRevisions(r *web.Request) error {
 	}
 	n, err := history.Delete(r.HTTP.Context(), r.DB, ids, states)
 	if err == nil {
-		err = r.DB.TrackCommitted(r.HTTP.Context()) // an earlier attempt may have left nothing to delete
+		// Apply the write concern even if an earlier attempt left nothing to delete.
+		err = r.DB.TrackCommitted(r.HTTP.Context())
 	}
 	if err != nil {
 		return err
@@ -138,7 +143,7 @@ func (h *handler) deleteRevisions(r *web.Request) error {
 	return nil
 }
 
-// dateMember reads a time; fallback when it was not sent.
+// dateField reads a date property. It returns fallback if the property is absent or empty.
 func dateMember(v jsondoc.Value, name string, fallback time.Time) (time.Time, error) {
 	text, err := web.StringField(v, name)
 	if err != nil || text == "" {

@@ -11,8 +11,10 @@ import (
 
 func wantsRevisions(p web.Params) bool { return p.Has("revisions") || p.Has("revisionsBefore") }
 
-// includeRevisions loads the revisions that the found documents name, by change vectors below the paths of "revisions", each once; and those of
-// the documents themselves that were in force at the date of "revisionsBefore". What is not there is left out.
+// includeRevisions loads the revisions to include with the found documents. The parameter
+// "revisions" lists paths at which the documents hold change vectors; each revision referenced that
+// way is returned once. The parameter "revisionsBefore" adds the revision of each found document
+// that was current at that date. Missing revisions are omitted.
 func includeRevisions(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, p web.Params) ([]render.IncludedRevision, error) {
 	if !wantsRevisions(p) {
 		return nil, nil
@@ -69,7 +71,7 @@ func revisionsInForce(tx storage.Tx, store *docstore.Store, found []render.Loade
 	return list, nil
 }
 
-// states are the revisions as documents, for their etag.
+// revisionDocuments returns the included revisions as documents, for computing the ETag.
 func states(list []render.IncludedRevision) []render.LoadedDocument {
 	found := make([]render.LoadedDocument, len(list))
 	for i := range list {

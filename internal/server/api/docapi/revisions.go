@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getRevisions serves the three readings of GET revisions: by change vectors, at a date, or all of a document, newest first.
+// getRevisions serves the three forms of GET revisions: load by change vector, load as of a date,
+// and list all revisions of a document, newest first.
 func (h *handler) getRevisions(r *web.Request) error {
 	metadataOnly, err := r.BoolParam("metadataOnly")
 	if err != nil {
@@ -36,7 +37,8 @@ func (h *handler) getRevisions(r *web.Request) error {
 	return revisionsOf(r, id, metadataOnly)
 }
 
-// revisionsAt answers with one entry for each change vector, in their order, null where no revision keeps that state.
+// loadRevisionsByChangeVector responds with one entry for each change vector, in the order
+// requested, with null if there is no such revision.
 func revisionsAt(r *web.Request, vectors []string, metadataOnly bool) error {
 	return r.View(func(tx *storage.ReadTx) error {
 		store := r.DB.Store()
@@ -58,7 +60,7 @@ func revisionsAt(r *web.Request, vectors []string, metadataOnly bool) error {
 	})
 }
 
-// revisionBefore answers with the newest revision that is not from after a date.
+// loadRevisionBefore responds with the newest revision that was written at or before a date.
 func revisionBefore(r *web.Request, id, before string, metadataOnly bool) error {
 	at, err := instant.ParseDate(before)
 	if err != nil {
@@ -80,7 +82,7 @@ func revisionBefore(r *web.Request, id, before string, metadataOnly bool) error 
 	})
 }
 
-// revisionsOf answers with a page of the revisions of a document, and with how many it has.
+// listRevisions responds with a page of a document's revisions and their total number.
 func revisionsOf(r *web.Request, id string, metadataOnly bool) error {
 	start, size, err := r.Page()
 	if err != nil {
@@ -100,7 +102,8 @@ func revisionsOf(r *web.Request, id string, metadataOnly bool) error {
 	})
 }
 
-// getRevisionsBin answers with the deletes of documents that are not there any more, newest first.
+// getRevisionsBin returns the delete revisions of documents that are currently deleted, newest
+// first.
 func (h *handler) getRevisionsBin(r *web.Request) error {
 	start, size, err := r.Page()
 	if err != nil {
@@ -112,7 +115,7 @@ func (h *handler) getRevisionsBin(r *web.Request) error {
 			return &web.InvalidError{What: "parameter etag", Value: text, Want: "an integer"}
 		}
 	}
-	if etag <= 0 { // which no revision has: clients begin with it
+	if etag <= 0 { // No revision has such an etag; clients send 0 for the first page.
 		etag = math.MaxInt64
 	}
 	return r.View(func(tx *storage.ReadTx) error {
@@ -124,7 +127,7 @@ func (h *handler) getRevisionsBin(r *web.Request) error {
 	})
 }
 
-// getRevisionCount answers with the number of revisions of a document.
+// getRevisionCount returns the number of revisions of a document.
 func (h *handler) getRevisionCount(r *web.Request) error {
 	id, err := needID(r)
 	if err != nil {
@@ -138,7 +141,7 @@ func (h *handler) getRevisionCount(r *web.Request) error {
 	})
 }
 
-// revisionResults appends the results; total below zero is left out.
+// writeRevisions writes the response body for found. TotalResults is omitted if total is negative.
 func revisionResults(r *web.Request, found []render.LoadedDocument, metadataOnly bool, total int64) error {
 	r.Str(`{"Results":[`)
 	for i := range found {
@@ -157,7 +160,8 @@ func revisionResults(r *web.Request, found []render.LoadedDocument, metadataOnly
 	return nil
 }
 
-// collect reads a sequence of documents, which lie in the snapshot, to its end.
+// collectDocuments reads docs into a slice. The documents point into the snapshot, and are valid
+// until its transaction ends.
 func collect(docs func(yield func(docstore.Document, error) bool)) ([]render.LoadedDocument, error) {
 	var found []render.LoadedDocument
 	for d, err := range docs {
@@ -169,12 +173,13 @@ func collect(docs func(yield func(docstore.Document, error) bool)) ([]render.Loa
 	return found, nil
 }
 
-// getRevisionsConfiguration answers with the configuration as it was put.
+// getRevisionsConfiguration returns the revisions configuration as it was stored.
 func (h *handler) getRevisionsConfiguration(r *web.Request) error {
 	return h.recordField(r, "Revisions")
 }
 
-// postRevisionsConfiguration replaces which revisions are kept, for all writes that begin after the answer.
+// postRevisionsConfiguration replaces the revisions configuration. It applies to all writes that
+// start after the response.
 func (h *handler) postRevisionsConfiguration(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {
@@ -186,7 +191,7 @@ func (h *handler) postRevisionsConfiguration(r *web.Request) error {
 	return h.putRecordField(r, "Revisions", text)
 }
 
-// recordField answers with a member of the database's record, null when it has none.
+// writeRecordField responds with a property of the database record, or with null if it is not set.
 func (h *handler) recordField(r *web.Request, name string) error {
 	record, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
@@ -200,7 +205,8 @@ func (h *handler) recordField(r *web.Request, name string) error {
 	return nil
 }
 
-// putRecordField replaces a member of the database's record, and answers with the index of the change.
+// putRecordField replaces a property of the database record, and responds with the Raft index of
+// the change.
 func (h *handler) putRecordField(r *web.Request, name string, value []byte) error {
 	if len(value) == 0 {
 		value = []byte("null")

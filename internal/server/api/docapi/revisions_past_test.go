@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Of a document that was there before revisions were on, the state before its first change becomes the first revision, with all that belonged to it then, whatever changes it.
+// For a document that existed before revisions were enabled, the first change of any kind saves the
+// previous version as a revision, with the extensions that it had then.
 func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 	t.Parallel()
 	const (
@@ -60,7 +61,8 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 	}
 }
 
-// So it is when revisions were off for a while; and a state that has its revision gets no second one.
+// The same applies after revisions were disabled for a while. A version that already has a revision
+// does not get a second one.
 func TestRevisions_KeepWhatChangedWhileTheyWereOff(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -116,7 +116,7 @@ func TestRevisions_RefusesConfigurationsThatContradict(t *testing.T) {
 func TestRevisions_HugeAgeKeepsAll(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	// In 64 bits of nanoseconds, the first age wraps around to 84 ns.
+	// As a 64-bit count of nanoseconds, the first age would overflow to 84 ns.
 	for i, age := range []string{"213503.23:34:33.7095517", "365000.00:00:00", "10675199.02:48:05.4775807"} {
 		n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{"MinimumRevisionAgeToKeep":"`+age+`"}}`)
 		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"age":"`+age+`"}`)

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// postSnapshot leases the newest state.
+// postSnapshot opens a leased snapshot of the latest committed state.
 func (h *handler) postSnapshot(r *web.Request) error {
 	length, err := leaseLength(r)
 	if err != nil {
@@ -26,7 +26,7 @@ func (h *handler) postSnapshot(r *web.Request) error {
 	return nil
 }
 
-// putSnapshot makes a lease last longer.
+// putSnapshot extends the lease of a snapshot.
 func (h *handler) putSnapshot(r *web.Request) error {
 	length, err := leaseLength(r)
 	if err := cmp.Or(err, needSnapshot(r)); err != nil {
@@ -40,7 +40,7 @@ func (h *handler) putSnapshot(r *web.Request) error {
 	return nil
 }
 
-// deleteSnapshot ends a lease.
+// deleteSnapshot closes a snapshot.
 func (h *handler) deleteSnapshot(r *web.Request) error {
 	if err := needSnapshot(r); err != nil {
 		return err
@@ -52,7 +52,7 @@ func (h *handler) deleteSnapshot(r *web.Request) error {
 	return nil
 }
 
-// needSnapshot refuses a request that names no snapshot.
+// requireSnapshot returns an error if the request has no snapshot header.
 func needSnapshot(r *web.Request) error {
 	if r.SnapshotToken == "" {
 		return &web.InvalidError{What: "header " + web.SnapshotHeader, Want: "the token of a snapshot"}
@@ -60,7 +60,7 @@ func needSnapshot(r *web.Request) error {
 	return nil
 }
 
-// leaseLength reads how long a snapshot shall be kept.
+// leaseDuration reads the requested lifetime of a snapshot.
 func leaseLength(r *web.Request) (time.Duration, error) {
 	most := int(database.LeaseMax / time.Second)
 	seconds, err := r.IntParam("seconds", leaseSecondsDefault)
@@ -82,7 +82,8 @@ func writeSnapshot(r *web.Request, l database.Lease) {
 	r.Str(`}`)
 }
 
-// stateName is how a state is called outside. Etags are a copy's own, so its id belongs to it.
+// formatState returns the string that identifies a committed state to clients. Etags are local to a
+// replica, so it includes the replica's database ID.
 func stateName(db *database.DB, etag int64) string {
 	return strconv.FormatInt(etag, 10) + "-" + db.ID()
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Whatever is read with the token of a snapshot is as it was when the snapshot began.
+// Every read with a snapshot token sees the state at the time the snapshot was opened.
 func TestSnapshot_EveryReadSeesIt(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -53,7 +53,8 @@ func TestSnapshot_EveryReadSeesIt(t *testing.T) {
 	}
 }
 
-// A token that stands for nothing any more is an error everywhere, never a read of the newest state.
+// A token of an unknown, closed or expired snapshot is an error on every route, and never falls
+// back to the latest state.
 func TestSnapshot_OverIsAnError(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -86,7 +87,8 @@ func TestSnapshot_OverIsAnError(t *testing.T) {
 	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...)
 	n.ClockOffset.Add(int64(20 * time.Second))
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", expired...)
-	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...) // but not beyond 30 s after it began
+	// capped at 30 s after the snapshot was opened
+	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...)
 	n.ClockOffset.Add(int64(time.Second))
 	over(expired)
 
@@ -96,7 +98,7 @@ func TestSnapshot_OverIsAnError(t *testing.T) {
 	over(closed)
 }
 
-// What cannot read a snapshot refuses the header.
+// Routes that cannot read from a snapshot reject the header.
 func TestSnapshot_RefusedWhereItMeansNothing(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -124,7 +126,8 @@ func TestSnapshot_RefusedWhereItMeansNothing(t *testing.T) {
 	a.WantField(t, 400.0, "Results", 0, "StatusCode")
 }
 
-// A save happens only when all that it names as read is still so; the answer tells everything that is not.
+// A batch commits only if nothing in its read set has changed. Otherwise, the error lists
+// everything that has.
 func TestBulkDocs_ReadSet(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -164,10 +167,12 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=X/1", `{}`)
 	save(http.StatusConflict, `{"State":"`+state+`","Prefixes":["x/"]}`).WantField(t, "x/", "Moved", "Prefixes", 0)
-	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=out", "") // none of those that were refused wrote anything
+	// None of the rejected batches wrote anything.
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=out", "")
 
 	_, copied, _ := strings.Cut(state, "-")
-	a = save(http.StatusConflict, `{"State":"999-`+copied+`","Prefixes":["y/"],"Collections":["none"]}`) // read before an older copy was put back
+	// as if the replica's files had been replaced by an older copy since the read
+	a = save(http.StatusConflict, `{"State":"999-`+copied+`","Prefixes":["y/"],"Collections":["none"]}`)
 	a.WantField(t, "y/", "Moved", "Prefixes", 0)
 	a.WantField(t, "none", "Moved", "Collections", 0)
 
@@ -184,7 +189,7 @@ func TestBulkDocs_ReadSet(t *testing.T) {
 	n.CheckStorage()
 }
 
-// Where pages are read into memory, a snapshot is the same.
+// Snapshots behave the same when pages are read into memory instead of being mapped.
 func TestSnapshot_WithoutMapping(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Storage.ForceUsing32BitsPager=true")

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getTimeSeries answers with the entries of one series from one time to another, or a page of them.
+// getTimeSeries returns the entries of one time series in a time range, or a page of them.
 func (h *handler) getTimeSeries(r *web.Request) error {
 	q, err := readSeriesQuery(r)
 	if err != nil {
@@ -39,7 +39,8 @@ func (h *handler) getTimeSeries(r *web.Request) error {
 	})
 }
 
-// getTimeSeriesRanges answers with any number of ranges, each of one series, and pages over all of them together.
+// getTimeSeriesRanges returns any number of ranges from the time series of one document. Paging
+// applies across all ranges.
 func (h *handler) getTimeSeriesRanges(r *web.Request) error {
 	q, err := readSeriesQuery(r)
 	if err != nil {
@@ -67,7 +68,8 @@ func (h *handler) getTimeSeriesRanges(r *web.Request) error {
 	})
 }
 
-// getTimeSeriesStats answers with how many entries each series of a document has, and from when to when.
+// getTimeSeriesStats returns the number of entries and the first and last timestamp of each time
+// series of a document.
 func (h *handler) getTimeSeriesStats(r *web.Request) error {
 	id, err := needDocument(r)
 	if err != nil {
@@ -123,7 +125,7 @@ func (h *handler) postTimeSeries(r *web.Request) error {
 	return nil
 }
 
-// needDocument returns the parameter docId, which must not be empty.
+// requiredDocID returns the query parameter docId, which must not be empty.
 func needDocument(r *web.Request) (string, error) {
 	id := r.Params.Get("docId")
 	if id == "" {
@@ -132,12 +134,12 @@ func needDocument(r *web.Request) (string, error) {
 	return id, nil
 }
 
-// seriesQuery is what the readings of series have in common.
+// seriesQuery holds the parameters that all time series reads share.
 type seriesQuery struct {
 	id                     string
-	start, left            int // entries to pass over, and to return, that are still ahead
+	start, left            int // entries still to skip and still to return; reduced as ranges are written
 	paged                  bool
-	full                   bool // with what each node added to an incremental series
+	full                   bool // include each node's contribution to an incremental series
 	withDocument, withTags bool
 }
 
@@ -160,7 +162,8 @@ func readSeriesQuery(r *web.Request) (q seriesQuery, err error) {
 	return q, nil
 }
 
-// seriesWant is a range that somebody asks for. Open ends are the first and the last time there is.
+// requestedRange is a time range of one series. An open end is represented by timeseries.InstantMin
+// or timeseries.InstantMax.
 type seriesWant struct {
 	name     string
 	from, to timeseries.Instant
@@ -178,14 +181,16 @@ func parseInstant(what, text string, open timeseries.Instant) (timeseries.Instan
 	if text == "" {
 		return open, nil
 	}
-	at, err := instant.ParseDate(strings.ReplaceAll(text, " ", "+")) // an offset of a client that does not escape
+	// Some clients do not escape the "+" of a UTC offset.
+	at, err := instant.ParseDate(strings.ReplaceAll(text, " ", "+"))
 	if err != nil {
 		return 0, &web.InvalidError{What: what, Value: text, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}
 	return timeseries.InstantOf(at), nil
 }
 
-// wantedRanges reads triples of name, from and to, and puts those of one series together, in the order of their first one.
+// parseRanges reads the repeated parameters name, from and to. It groups the ranges by series, in
+// order of first appearance.
 func wantedRanges(p web.Params) ([][]seriesWant, error) {
 	var list []seriesWant
 	for i, q := range p {

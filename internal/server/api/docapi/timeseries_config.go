@@ -9,12 +9,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getTimeSeriesConfiguration answers with the configuration, policies in the order in which they work.
+// getTimeSeriesConfiguration returns the time series configuration, with the policies in the order
+// in which they are applied.
 func (h *handler) getTimeSeriesConfiguration(r *web.Request) error {
 	return h.recordField(r, "TimeSeries")
 }
 
-// postTimeSeriesConfiguration replaces the configuration.
+// postTimeSeriesConfiguration replaces the time series configuration.
 func (h *handler) postTimeSeriesConfiguration(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {
@@ -31,7 +32,8 @@ func (h *handler) postTimeSeriesConfiguration(r *web.Request) error {
 	return h.putSeriesConfiguration(r, c)
 }
 
-// putTimeSeriesPolicy puts one policy, the raw one by its name, in place of that of the same name.
+// putTimeSeriesPolicy adds a policy, or replaces the one with the same name. The raw policy is
+// recognized by its reserved name.
 func (h *handler) putTimeSeriesPolicy(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {
@@ -49,7 +51,7 @@ func (h *handler) putTimeSeriesPolicy(r *web.Request) error {
 	})
 }
 
-// deleteTimeSeriesPolicy takes one policy out; one that is not there is no error.
+// deleteTimeSeriesPolicy deletes a policy. It succeeds even if the policy does not exist.
 func (h *handler) deleteTimeSeriesPolicy(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -61,7 +63,7 @@ func (h *handler) deleteTimeSeriesPolicy(r *web.Request) error {
 	})
 }
 
-// postTimeSeriesNames gives names to the values of a series.
+// postTimeSeriesNames sets the names of the values of a time series.
 func (h *handler) postTimeSeriesNames(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {
@@ -80,7 +82,7 @@ func (h *handler) postTimeSeriesNames(r *web.Request) error {
 	})
 }
 
-// changeCollection changes the policies of the collection that the URL names.
+// updateCollectionPolicies applies change to the policies of the collection named in the URL.
 func (h *handler) changeCollection(r *web.Request, change func(*timeseries.CollectionConfiguration) error) error {
 	name := r.Params.Get("collection")
 	if name == "" {
@@ -99,7 +101,8 @@ func (h *handler) changeCollection(r *web.Request, change func(*timeseries.Colle
 	})
 }
 
-// changeSeriesConfiguration changes the configuration as it is. Requests of this node do so one after the other.
+// updateSeriesConfiguration applies change to the current configuration and saves it. A lock
+// serializes this read-modify-write among the requests on this node.
 func (h *handler) changeSeriesConfiguration(r *web.Request, change func(*timeseries.Configuration) error) error {
 	if err := h.env.LockConfiguration(r); err != nil {
 		return err

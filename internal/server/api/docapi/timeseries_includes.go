@@ -11,17 +11,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// allSeries stands for the names of all series of a document.
+// allSeries is the pseudo series name that selects all time series of a document.
 const allSeries = "@all_timeseries"
 
-// seriesInclude asks for a part of a series of each document that is loaded: between two times, the last time units, or the last entries.
+// seriesInclude selects the part of a time series to include with each loaded document: a time
+// range, the most recent period, or the most recent entries.
 type seriesInclude struct {
 	seriesWant
-	last  timeseries.TimeValue // 0: not asked for
-	count int                  // 0: not asked for
+	last  timeseries.TimeValue // length of the most recent period; zero if unused
+	count int                  // number of most recent entries; zero if unused
 }
 
-// parseSeriesIncludes reads the three forms of asking for series with documents. Each begins with a name, and its other parameters follow.
+// parseSeriesIncludes reads the three forms of time series includes. Each starts with a parameter
+// that names the series, followed by its other parameters.
 func parseSeriesIncludes(p web.Params) (list []seriesInclude, err error) {
 	for i, q := range p {
 		var decode func(name string, rest web.Params) (seriesInclude, error)
@@ -66,7 +68,8 @@ func decodeCountInclude(name string, rest web.Params) (seriesInclude, error) {
 	return seriesInclude{seriesWant: seriesWant{name: name}, count: n}, err
 }
 
-// lastOf reads how many of the last ones are asked for.
+// parseLastCount checks that the parameter typeParam is "Last", and returns the positive integer in
+// the parameter valueParam.
 func lastOf(rest web.Params, typ, value string) (int, error) {
 	if t := rest.Get(typ); !strings.EqualFold(t, "Last") {
 		return 0, &web.InvalidError{What: "parameter " + typ, Value: t, Want: "Last"}
@@ -78,7 +81,8 @@ func lastOf(rest web.Params, typ, value string) (int, error) {
 	return int(n), nil
 }
 
-// writeSeriesIncludes appends the series that were asked for as an object from document to name to ranges.
+// writeSeriesIncludes appends the included time series as an object that maps document IDs to
+// series names to ranges.
 func writeSeriesIncludes(r *web.Request, tx *storage.ReadTx, found []render.LoadedDocument, includes []seriesInclude) error {
 	r.Str(`,"TimeSeriesIncludes":{`)
 	first := true
@@ -104,7 +108,7 @@ func writeSeriesIncludes(r *web.Request, tx *storage.ReadTx, found []render.Load
 	return nil
 }
 
-// seriesOfIncludes says which ranges of a document's series are meant, those of one series together.
+// resolveSeriesIncludes converts includes to time ranges for one document, grouped by series.
 func seriesOfIncludes(r *web.Request, tx *storage.ReadTx, id string, includes []seriesInclude) ([][]seriesWant, error) {
 	var list []seriesWant
 	for _, include := range includes {
@@ -129,7 +133,8 @@ func seriesOfIncludes(r *web.Request, tx *storage.ReadTx, id string, includes []
 	return groupByName(list), nil
 }
 
-// lastPart finds out where the last entries that are asked for begin.
+// resolveRange returns the time range that include selects in one series. For the most recent
+// period or entries, it looks up where they begin.
 func lastPart(r *web.Request, tx *storage.ReadTx, id, name string, include seriesInclude) (seriesWant, error) {
 	want := include.seriesWant
 	want.name = name
@@ -149,7 +154,7 @@ func lastPart(r *web.Request, tx *storage.ReadTx, id, name string, include serie
 	return want, err
 }
 
-// groupByName puts the ranges of one series together, in the order of their first one.
+// groupByName groups ranges by series, in order of first appearance.
 func groupByName(list []seriesWant) (groups [][]seriesWant) {
 	place := map[string]int{}
 	for _, w := range list {

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// seriesGroups appends an object from name to ranges. It ends where the page is full: nothing can be said of ranges that were not looked at.
+// writeSeriesGroups appends an object that maps series names to ranges. It stops when the page is
+// full, because nothing is known about the ranges that were not read.
 func seriesGroups(r *web.Request, tx *storage.ReadTx, q *seriesQuery, groups [][]seriesWant) error {
 	r.Str(`{`)
 	for i, group := range groups {
@@ -40,7 +41,8 @@ func seriesGroups(r *web.Request, tx *storage.ReadTx, q *seriesQuery, groups [][
 	return nil
 }
 
-// seriesRange appends one range, as far as q leaves room.
+// writeSeriesRange appends the entries of one range that fall within the page, and advances the
+// paging state in q.
 func seriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, want seriesWant) error {
 	view, _, ok, err := r.DB.Store().Series(tx, q.id, want.name)
 	if err != nil {
@@ -77,8 +79,9 @@ func seriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, want series
 	return nil
 }
 
-// known returns the part of a range of which the entries written are all there are. Clients keep them, and do not ask for that part again. Where a page has no entries, the part
-// lies between those around it.
+// coveredRange returns the part of rng for which the written entries are complete. Clients cache
+// the entries and do not request that part again, so it must exclude any entry that paging left
+// out. For an empty page, it is the gap between the neighboring entries.
 func (w *seriesWriter) known(view timeseries.View, want seriesWant, skipped, total int) (seriesWant, error) {
 	part := want
 	var err error
@@ -97,7 +100,7 @@ func (w *seriesWriter) known(view timeseries.View, want seriesWant, skipped, tot
 	return part, err
 }
 
-// timeOfEntry returns the time of the entry at a place in a range, which has one there.
+// timeOfEntry returns the timestamp of the entry at offset within rng. That entry must exist.
 func timeOfEntry(view timeseries.View, want seriesWant, place int) (at timeseries.Instant, err error) {
 	for e, err := range view.Page(want.from, want.to, place, 1) {
 		return e.At, err
@@ -131,7 +134,7 @@ func (w *seriesWriter) entries(view timeseries.View, want seriesWant) error {
 	return nil
 }
 
-// sums appends entries with what each node added.
+// writeSums appends the entries of an incremental series, with each node's contribution.
 func (w *seriesWriter) sums(view timeseries.View, want seriesWant) error {
 	place := 0
 	for sum, err := range view.Sums(want.from, want.to) {
@@ -186,7 +189,8 @@ func (w *seriesWriter) nodeValues(nodes map[string][]float64) {
 	w.Str(`}`)
 }
 
-// includes appends the document of the series and those that tags name, as far as there are any.
+// writeIncludes appends the series' own document and the documents whose IDs appear as tags, as
+// requested. Missing documents are skipped.
 func (w *seriesWriter) includes(tx *storage.ReadTx) error {
 	ids := make([]string, 0, len(w.tags)+1)
 	if w.q.withDocument {
@@ -213,7 +217,8 @@ func writeInstant(r *web.Response, name string, at timeseries.Instant) {
 	r.Quote(at.String())
 }
 
-// decodeSeriesChange reads what is to be done with one series, as a request of its own and a batch have it.
+// decodeSeriesChange decodes the appends, increments and deletes for one series. The format is the
+// same in a standalone request and in a batch.
 func decodeSeriesChange(id string, v jsondoc.Value) (in bundle.SeriesChange, err error) {
 	in.ID = id
 	if in.Name, err = web.StringField(v, "Name"); err != nil {
@@ -239,7 +244,7 @@ func decodeSeriesChange(id string, v jsondoc.Value) (in bundle.SeriesChange, err
 	return in, nil
 }
 
-// decodeSeriesRange reads From and To; null and absent are open.
+// decodeSeriesRange decodes the properties From and To. A null or absent one leaves that end open.
 func decodeSeriesRange(v jsondoc.Value) (r bundle.SeriesRange, err error) {
 	from, err := web.StringField(v, "From")
 	if err != nil {
@@ -300,7 +305,8 @@ func decodeSeriesEntry(v jsondoc.Value) (e timeseries.Entry, err error) {
 	return e, nil
 }
 
-// seriesNumber reads a value: a number, null, as which clients write NaN, or one of the texts of numbers.
+// decodeSeriesValue decodes one value of an entry: a number, null (which clients send for NaN), or
+// the string for NaN or an infinity.
 func seriesNumber(v jsondoc.Value) (float64, bool) {
 	switch v.Kind() {
 	case jsondoc.Null:

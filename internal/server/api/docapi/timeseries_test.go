@@ -71,7 +71,8 @@ func TestTimeSeries_RangesPageOverAll(t *testing.T) {
 	inc.WantField(t, "TC:INC", "Entries", 0, "Tag")
 }
 
-// Clients keep what they have read, and take From and To for the part of the series that they know.
+// Clients cache the entries that they read, and treat From and To as the range that their cache
+// covers.
 func TestTimeSeries_PagesTellWhichPartTheyAre(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -91,10 +92,10 @@ func TestTimeSeries_PagesTellWhichPartTheyAre(t *testing.T) {
 	)
 	f(HR+"&start=1&pageSize=1", entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":3}`)
 	f(HR+"&start=1&to=2024-01-01T00:01:30Z", entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:30.0000000Z","TotalResults":2}`)
-	// beyond the end
+	// Pages that start beyond the last entry.
 	f(HR+"&start=20", `{"Entries":[],"From":"2024-01-01T00:02:00.0010000Z","To":null,"TotalResults":3}`)
 	f("?docId=users/1&name=INC:a&start=20", `{"Entries":[],"From":"2024-01-01T00:01:00.0010000Z","To":null,"TotalResults":1}`)
-	// no size
+	// Pages of size zero.
 	f(HR+"&pageSize=0", `{"Entries":[],"From":null,"To":"1969-12-31T23:59:59.9990000Z","TotalResults":3}`)
 	f(HR+"&start=1&pageSize=0", `{"Entries":[],"From":"1970-01-01T00:00:00.0010000Z","To":"2024-01-01T00:00:59.9990000Z","TotalResults":3}`)
 	f("/ranges"+HR+"&from=&to=&pageSize=0", `{"Id":"users/1","Values":{}}`)
@@ -102,7 +103,7 @@ func TestTimeSeries_PagesTellWhichPartTheyAre(t *testing.T) {
 		`{"Id":"users/1","Values":{"HR":[`+entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":1}]}}`)
 }
 
-// Clients have append and delete for rolled up series, too.
+// Clients can also append to and delete from rollup series.
 func TestTimeSeries_TakesWhatClientsRolledUp(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -2,7 +2,8 @@ package monitorapi
 
 import "github.com/rookerydb/rookery/internal/server/api/web"
 
-// getChangeFeed answers with who follows the changes of a database, how far they are, and what they hold back.
+// getChangeFeed lists the consumers of a database's change feed, with their positions and the
+// number of tombstones that each keeps from being purged.
 func (h *handler) getChangeFeed(r *web.Request) error {
 	consumers, err := r.DB.Consumers()
 	if err != nil {

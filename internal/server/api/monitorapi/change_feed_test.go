@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// TestChangeFeed_ListsConsumers with what they hold back, and why.
+// TestChangeFeed_ListsConsumers checks that each consumer is listed with the number of tombstones
+// that it holds back and with its status.
 func TestChangeFeed_ListsConsumers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

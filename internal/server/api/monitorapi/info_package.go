@@ -14,10 +14,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// infoFile is a file of a package for those who look for trouble: what it holds, in words, and the route whose answer it is.
+// infoFile describes a file in a debug package: its name, a description of its contents, and the
+// route whose response it holds.
 type infoFile struct{ name, holds, route string }
 
-// infoOfNode and infoOfDatabase tell no document, and no secret: a record of a database, which may hold passwords, is not among them.
+// nodeInfoFiles and databaseInfoFiles must expose no documents and no secrets. That is why the
+// database record, which may hold passwords, is not included.
 var infoOfNode = []infoFile{
 	{"version.json", "server version", "/build/version"},
 	{"node.json", "node, operating system and CPU", "/cluster/node-info"},
@@ -52,7 +54,8 @@ var infoOfDatabase = []infoFile{
 	{"time-series.json", "time series configuration", "/timeseries/config"},
 }
 
-// getInfoPackage answers with an archive of all that somebody needs who looks for trouble from afar: of the node and its databases, or of those that are named.
+// getInfoPackage returns the debug package, a ZIP archive for remote troubleshooting. It covers the
+// node and all open databases, or the databases named in the request.
 func (h *handler) getInfoPackage(r *web.Request) error {
 	names := r.Params.All("database")
 	if len(names) == 0 {
@@ -72,12 +75,12 @@ func (h *handler) getInfoPackage(r *web.Request) error {
 	})
 }
 
-// getDatabaseInfoPackage does so for the database in the path alone.
+// getDatabaseInfoPackage returns the debug package of only the database in the path.
 func (h *handler) getDatabaseInfoPackage(r *web.Request) error {
 	return h.infoPackage(r, r.DB.Name(), func(p *infoPackage) { p.answers("", "/databases/"+url.PathEscape(r.DB.Name()), infoOfDatabase) })
 }
 
-// queriesWithoutValues are the queries that run, without what their parameters are.
+// queriesWithoutValues returns the running queries without their parameter values.
 func (h *handler) queriesWithoutValues() []render.DatabaseQueries {
 	list := render.ListRunningQueries(h.env, "")
 	for _, db := range list {
@@ -88,7 +91,8 @@ func (h *handler) queriesWithoutValues() []render.DatabaseQueries {
 	return list
 }
 
-// infoPackage answers with an archive, or with a list of what would be in it.
+// serveInfoPackage responds with the archive that fill builds, or with only a list of its files if
+// the parameter list is set. subject becomes part of the file name.
 func (h *handler) infoPackage(r *web.Request, of string, fill func(*infoPackage)) error {
 	p := infoPackage{handler: h, outer: r}
 	listed, err := r.BoolParam("list")
@@ -108,18 +112,20 @@ func (h *handler) infoPackage(r *web.Request, of string, fill func(*infoPackage)
 	return p.archive.Close()
 }
 
-// infoPackage is an archive in the making. What cannot be told is in it as an error; only the client that goes ends it.
+// infoPackage is a debug package that is being written. If a file cannot be produced, its error is
+// written in place of the contents. Only a client disconnect aborts the archive.
 type infoPackage struct {
 	handler *handler
 	outer   *web.Request
-	archive *zip.Writer // nil: files are only listed
+	archive *zip.Writer // nil if files are only listed
 	listed  []listedFile
 	err     error
 }
 
 type listedFile struct{ Name, Holds string }
 
-// answers puts in what routes below a path answer.
+// addRoutes adds a file below dir for each entry of list, with the response of the route at
+// pathPrefix + route.
 func (p *infoPackage) answers(dir, below string, list []infoFile) {
 	for _, file := range list {
 		p.file(dir+file.name, file.holds, func(w io.Writer) error {
@@ -153,7 +159,8 @@ func (p *infoPackage) file(name, holds string, write func(io.Writer) error) {
 	}
 }
 
-// askInside returns the answer of a route to a GET with the permission of the outer request.
+// dispatchGet runs an internal GET request for target with the credentials of outer, and returns
+// the response body.
 func (h *handler) askInside(outer *web.Request, target string) ([]byte, error) {
 	path, query, _ := strings.Cut(target, "?")
 	path, err := url.PathUnescape(path)

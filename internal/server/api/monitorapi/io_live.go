@@ -6,24 +6,25 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// getLiveIOMetrics feeds a WebSocket with the events of a database's environments: first those that are remembered, then new
-// ones as they come.
+// getLiveIOMetrics streams the I/O events of a database's environments over a WebSocket: first the
+// buffered events, then new ones as they occur.
 //
-// A feed asks the recorders; they do not know of it. A client that is too slow is told how many events it missed.
+// The feed polls the recorders, which do not know about it. If the client is too slow, a message
+// reports how many events it missed.
 func (h *handler) getLiveIOMetrics(r *web.Request) error {
 	f := ioFeed{db: r.DB, seen: map[*iometrics.Recorder]uint64{}}
 	return h.env.ServeFeed(r, &web.Feed{Poll: f.sendNew, KeepAlive: f.signOfLife, Done: r.DB.Closing(), CloseReason: web.DatabaseClosing})
 }
 
-// ioFeed is what one client has been told.
+// ioFeed tracks which I/O events one client has received.
 type ioFeed struct {
 	db      *database.DB
-	seen    map[*iometrics.Recorder]uint64 // the sequence of the last event that was sent
-	events  []iometrics.Event              // reused
-	message web.Response                   // reused
+	seen    map[*iometrics.Recorder]uint64 // sequence number of the last event sent
+	events  []iometrics.Event              // reused buffer
+	message web.Response                   // reused buffer
 }
 
-// sendNew sends all events that the client does not have, in as many messages as it takes.
+// sendNew sends all events that the client has not received yet, in as many messages as needed.
 func (f *ioFeed) sendNew(tell web.SendFunc) error {
 	for f.collect(false) {
 		if err := tell(f.message.Buf); err != nil {
@@ -33,10 +34,12 @@ func (f *ioFeed) sendNew(tell web.SendFunc) error {
 	return nil
 }
 
-// collect makes a message of the next events; false when there are none. It tells of environments without events, too, when quiet is
-// set: what hangs leaves none.
+// collect builds a message from the next events, and reports whether there were any. If includeIdle
+// is set, it also lists environments without new events, because an operation that hangs produces
+// no event.
 func (f *ioFeed) collect(quiet bool) (some bool) {
-	seen := make(map[*iometrics.Recorder]uint64, len(f.seen)) // anew, so that environments that are gone are forgotten
+	// A new map drops the environments that no longer exist.
+	seen := make(map[*iometrics.Recorder]uint64, len(f.seen))
 	f.message.Reset()
 	f.message.Str(`{"Environments":[`)
 	count, room := 0, feedEventsMax
@@ -44,7 +47,7 @@ func (f *ioFeed) collect(quiet bool) (some bool) {
 		after := f.seen[env.IO]
 		seen[env.IO] = after
 		if room == 0 {
-			continue // the next message has its events
+			continue // its events go into the next message
 		}
 		events, lost := env.IO.Since(after, room, f.events[:0])
 		f.events = events
@@ -68,7 +71,8 @@ func (f *ioFeed) collect(quiet bool) (some bool) {
 	return some
 }
 
-// signOfLife tells the client what is running, if there is nothing else.
+// keepAlive sends a message even if there are no new events, so that the client sees the operations
+// in progress.
 func (f *ioFeed) signOfLife(tell web.SendFunc) error {
 	f.collect(true)
 	return tell(f.message.Buf)

@@ -21,7 +21,7 @@ import (
 
 const livePath = "/databases/db1/debug/io-metrics/live"
 
-// liveMessage is what a feed sends.
+// liveMessage is one message of the live I/O feed.
 type liveMessage struct {
 	Environments []struct {
 		Name, Type string
@@ -35,13 +35,13 @@ type liveMessage struct {
 	}
 }
 
-// viewer is a client of a feed. It checks that no event is missing or comes twice.
+// liveClient reads the live I/O feed and checks that no event is missing or duplicated.
 type viewer struct {
 	conn  *websocket.Conn
 	last  uint64
 	lost  uint64
-	bytes int64 // of journal writes
-	quiet int   // messages without events
+	bytes int64 // total size of the journal writes seen
+	quiet int   // consecutive messages without events
 	hangs string
 }
 
@@ -90,8 +90,9 @@ func (v *viewer) next(ctx context.Context) error {
 	return nil
 }
 
-// watch reads beside the test until all up to an event were seen, whose sequence may be set meanwhile. Signs of life make it
-// look again when no more events come.
+// watch reads in a goroutine until it has seen the event with sequence number last. The test may
+// set last later; 0 means not set yet. Keep-alive messages make the goroutine check last again when
+// no more events arrive.
 func (v *viewer) watch(ctx context.Context, last *atomic.Uint64) <-chan error {
 	done := make(chan error, 1)
 	go func() {
@@ -104,7 +105,8 @@ func (v *viewer) watch(ctx context.Context, last *atomic.Uint64) <-chan error {
 	return done
 }
 
-// TestLive_EveryClientSeesEveryEvent: clients that come early, late and in the middle, beside one that never reads.
+// TestLive_EveryClientSeesEveryEvent connects clients before, during and after the writes, along
+// with one client that never reads.
 func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -148,7 +150,8 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 		}
 		_ = v.conn.CloseNow()
 	}
-	// The deaf one does not answer pings and is dropped; it finds that out when it looks.
+	// The stalled client does not answer pings, so the server drops it. The client notices that
+	// once it reads.
 	n.WantSockets(0)
 	if _, err := io.Copy(io.Discard, deaf); err != nil && !strings.Contains(err.Error(), "reset") {
 		t.Errorf("the connection was not closed: %v", err)
@@ -156,7 +159,8 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=after", `{}`)
 }
 
-// TestLive_ShowsWhatHangs: an operation that does not end leaves no event; the signs of life tell of it.
+// TestLive_ReportsStalledOperation checks that keep-alive messages list an operation that never
+// finishes, and so produces no event.
 func TestLive_ShowsWhatHangs(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
@@ -170,7 +174,7 @@ func TestLive_ShowsWhatHangs(t *testing.T) {
 	}
 }
 
-// TestLive_EndsWithTheDatabase: who watches a database that is closed is told so.
+// TestLive_EndsWhenDatabaseCloses checks that the client is notified when the database closes.
 func TestLive_EndsWithTheDatabase(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
@@ -186,7 +190,8 @@ func TestLive_EndsWithTheDatabase(t *testing.T) {
 	n.WantSockets(0)
 }
 
-// TestLive_IsOneWay: a client that talks is not listened to.
+// TestLive_RejectsClientMessages checks that the server closes the feed if the client sends a
+// message.
 func TestLive_IsOneWay(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
@@ -204,7 +209,8 @@ func TestLive_IsOneWay(t *testing.T) {
 	n.WantSockets(0)
 }
 
-// TestLive_RefusesOtherHandshakes: what is no WebSocket, and a page of another server.
+// TestLive_RejectsInvalidHandshakes covers requests that are not WebSocket handshakes, and
+// handshakes from a page of another origin.
 func TestLive_RefusesOtherHandshakes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
@@ -230,7 +236,8 @@ func TestLive_RefusesOtherHandshakes(t *testing.T) {
 	n.WantSockets(0)
 }
 
-// TestLive_HasABound: more clients than that are refused with a good answer, and let in when others have gone.
+// TestLive_LimitsOpenSockets checks that a client over the limit gets a clear error, and that
+// clients are accepted again after others have disconnected.
 func TestLive_HasABound(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// getIOMetrics answers with what the environments of a database did with their disks: figures by kind and by minute, and the
-// newest events, file by file. With format=file it is an export to keep.
+// getIOMetrics returns the disk I/O of a database's environments: totals by kind of operation and
+// by minute, and the most recent events for each file. With format=file, it returns an export for
+// download instead.
 func (h *handler) getIOMetrics(r *web.Request) error {
 	switch format := r.Params.Get("format"); strings.ToLower(format) {
 	case "", "json":
@@ -43,7 +44,8 @@ func (h *handler) ioMetrics(r *web.Request) error {
 	return nil
 }
 
-// environmentIO appends the figures of one environment, and its newest events, limit of them at most.
+// writeEnvironmentIO appends the I/O metrics of one environment, with at most limit of its most
+// recent events.
 func environmentIO(r *web.Request, env database.Environment, limit int) error {
 	last := env.IO.Last()
 	events, _ := env.IO.Since(last-min(last, uint64(limit)), limit, nil)
@@ -74,7 +76,7 @@ func environmentIO(r *web.Request, env database.Environment, limit int) error {
 	return nil
 }
 
-// writeEnvironmentHead begins an object that speaks of env.
+// writeEnvironmentHead opens a JSON object with the name and type of env. The caller must close it.
 func writeEnvironmentHead(r *web.Response, env database.Environment) {
 	r.Str(`{"Name":`)
 	r.Quote(env.Name)
@@ -82,7 +84,7 @@ func writeEnvironmentHead(r *web.Response, env database.Environment) {
 	r.Quote(env.Type)
 }
 
-// byFile sorts events into those of each file, in the order in which the files were first used.
+// groupByFile groups events by file, in order of each file's first event.
 func byFile(events []iometrics.Event) [][]iometrics.Event {
 	place := map[string]int{}
 	var files [][]iometrics.Event
@@ -124,14 +126,14 @@ func writeIOTotals(r *web.Response, list []iometrics.Totals) {
 	r.Str(`]`)
 }
 
-// writeDurations appends the sum of count durations, their average and the longest, in milliseconds.
+// writeDurations appends the sum, the average and the maximum of count durations, in milliseconds.
 func writeDurations(r *web.Response, sum, longest time.Duration, count uint64) {
 	writeDuration(r, `,"Duration":`, sum)
 	writeDuration(r, `,"AverageDuration":`, sum/time.Duration(cmp.Or(count, 1)))
 	writeDuration(r, `,"MaxDuration":`, longest)
 }
 
-// writeHistogram appends the places of h that are not empty.
+// writeHistogram appends the non-empty buckets of h.
 func writeHistogram(r *web.Response, h *iometrics.Histogram) {
 	r.Str(`,"Histogram":[`)
 	first := true
@@ -183,7 +185,7 @@ func writeIORunning(r *web.Response, list []iometrics.Running) {
 	r.Str(`]`)
 }
 
-// exportIOMetrics answers with an export; see docs/format/iometrics.md.
+// exportIOMetrics responds with an export file in the format of docs/format/iometrics.md.
 func (h *handler) exportIOMetrics(r *web.Request) error {
 	taken := h.now().UTC()
 	r.ContentType = "application/x-ndjson"
@@ -205,13 +207,13 @@ func (h *handler) exportIOMetrics(r *web.Request) error {
 	return nil
 }
 
-// writeDuration appends a name, with the punctuation around it, and d in milliseconds.
+// writeDuration appends name, which includes its JSON punctuation, followed by d in milliseconds.
 func writeDuration(r *web.Response, name string, d time.Duration) {
 	r.Str(name)
 	r.Buf = iometrics.AppendMilliseconds(r.Buf, d)
 }
 
-// writeTime appends a name, with the punctuation around it, and an instant in UTC.
+// writeTime appends name, which includes its JSON punctuation, followed by t in UTC.
 func writeTime(r *web.Response, name string, t time.Time) {
 	r.Str(name)
 	r.Buf = iometrics.AppendTime(r.Buf, t)

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// recorder is that of db1's documents.
+// recorder returns the I/O recorder of db1's documents environment.
 func recorder(n *apitest.Node) *iometrics.Recorder {
 	n.T.Helper()
 	db, err := n.Server.Database(n.T.Context(), "db1")
@@ -24,13 +24,14 @@ func recorder(n *apitest.Node) *iometrics.Recorder {
 	return db.Environments()[0].IO
 }
 
-// TestIOMetrics_AreThoseOfTheRecorder: a put is a journal write, in the figures and among the events of its file.
+// TestIOMetrics_MatchRecorder checks that a put appears as a journal write, both in the totals and
+// in the events of the journal file.
 func TestIOMetrics_AreThoseOfTheRecorder(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
 	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics", "")
-	last, _ := a.Get(t, "Environments", 0, "LastSequence").(float64) // the next journal may be made meanwhile
+	last, _ := a.Get(t, "Environments", 0, "LastSequence").(float64) // the next journal may be created concurrently
 	a.WantField(t, "db1", "Database")
 	a.WantField(t, "A", "Node")
 	a.WantField(t, "documents", "Environments", 0, "Name")
@@ -63,11 +64,12 @@ func TestIOMetrics_AreThoseOfTheRecorder(t *testing.T) {
 	n.Want(http.StatusServiceUnavailable, "GET", "/databases/none/debug/io-metrics", "")
 }
 
-// TestIOMetrics_FileComesBackAsItWas: what is exported is what the recorder has, to the nanosecond.
+// TestIOMetrics_ExportRoundTrips checks that an export contains exactly the recorder's events, with
+// nanosecond precision.
 func TestIOMetrics_FileComesBackAsItWas(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	for range 2000 { // more than is held back before the answer flows
+	for range 2000 { // enough to exceed the response buffer, so the response is streamed
 		recorder(n).Begin(iometrics.Sync, "a file with a \"long\" name, to make the answer long", 12345).Done(errors.New("full"))
 	}
 	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?format=file", "")
@@ -80,7 +82,7 @@ func TestIOMetrics_FileComesBackAsItWas(t *testing.T) {
 	}
 	events, lost := recorder(n).Since(0, iometrics.EventsMax, nil)
 	if n := len(got.Environments[0].Events); n >= 2000 && n <= len(events) {
-		events = events[:n] // the next journal may be made meanwhile
+		events = events[:n] // the next journal may have been created since
 	}
 	want := []iometrics.Environment{{Name: "documents", Type: "Documents", Path: "data/Databases/db1", Lost: lost, Events: events}}
 	if diff := cmp.Diff(want, got.Environments); diff != "" || got.Database != "db1" || got.Node != "A" {
@@ -88,7 +90,8 @@ func TestIOMetrics_FileComesBackAsItWas(t *testing.T) {
 	}
 }
 
-// TestPerfMetrics_CountTransactionsAndBatches: two puts are two of each.
+// TestPerfMetrics_CountTransactionsAndBatches checks that two puts count as two transactions and
+// two batches.
 func TestPerfMetrics_CountTransactionsAndBatches(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -106,7 +109,8 @@ func TestPerfMetrics_CountTransactionsAndBatches(t *testing.T) {
 	a.WantField(t, 0.0, "Queue", "Waiting")
 }
 
-// TestTransactionInfo_ListsWhatIsOpen: a reader that stays is seen with what it sees.
+// TestTransactionInfo_ListsOpenTransactions checks that an open read transaction is listed with the
+// ID of its snapshot.
 func TestTransactionInfo_ListsWhatIsOpen(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -134,7 +138,8 @@ func TestTransactionInfo_ListsWhatIsOpen(t *testing.T) {
 	}
 }
 
-// TestPerformanceHints_TellOfASlowDisk: none while all is well; one when a write took too long, also in the statistics.
+// TestPerformanceHints_ReportSlowIO checks that there are no hints at first, and that a slow I/O
+// operation produces a hint and is counted in the statistics.
 func TestPerformanceHints_TellOfASlowDisk(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -5,7 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// getJobs answers with how the background jobs of a database stand on this node.
+// getJobs returns the state of a database's background jobs on this node.
 func (h *handler) getJobs(r *web.Request) error {
 	states, err := h.server.Jobs(r.HTTP.Context(), r.DB.Name())
 	if err != nil {

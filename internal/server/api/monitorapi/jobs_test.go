@@ -19,7 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/logbook"
 )
 
-// TestJobs_TellTheirRuns in a bubble, without a network: the time of a run is known there.
+// TestJobs_ReportRuns runs in a synctest bubble, without a network, so that the time of each run is
+// deterministic.
 func TestJobs_TellTheirRuns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -2,15 +2,18 @@ package monitorapi
 
 // Limits of requests and responses.
 const (
-	// feedEventsMax bounds the events in one message of a feed, to about 350 KB.
+	// feedEventsMax is the maximum number of events in one feed message, which is then about 350
+	// KB.
 	feedEventsMax = 2048
 
-	// watchedRequestsMax is how many requests are kept for those who watch, watchedTextBytes how much of a URL or a query, and watchedBatch how many one message
-	// tells of, or how many log lines.
+	// watchedRequestsMax is the number of requests buffered for traffic watchers. watchedTextBytes
+	// is the length at which their URLs and queries are truncated. watchedBatch is the maximum
+	// number of requests or log lines in one message.
 	watchedRequestsMax = 4096
 	watchedTextBytes   = 2048
 	watchedBatch       = 512
-	// requestHistorySeconds is how far back the sums of requests are told, and requestSumsMax how many are kept: 27 for each of these seconds, in 600 KB.
+	// requestHistorySeconds is how far back the traffic history reaches. requestSumsMax is the
+	// number of aggregates that it keeps: 27 for each of those seconds, in 600 KB.
 	requestHistorySeconds = 300
 	requestSumsMax        = 8192
 )

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/logbook"
 )
 
-// logConfiguration is what clients read and write. Lines go to standard error, whose keeper decides how long they stay: what is said of retention is kept and told, and
-// that is all.
+// logConfiguration is the log configuration that clients read and write. Logs go to standard error,
+// so their retention is up to the program that collects them. The retention properties are stored
+// and returned, but have no effect.
 type logConfiguration struct {
 	CurrentMode   string
 	Mode          string
@@ -22,7 +23,7 @@ type logConfiguration struct {
 	Compress      bool
 }
 
-// getLogConfiguration tells what is logged.
+// getLogConfiguration returns the log configuration.
 func (h *handler) getLogConfiguration(r *web.Request) error {
 	var c logConfiguration
 	if said := h.logging.Load(); said != nil {
@@ -40,7 +41,7 @@ func (h *handler) getLogConfiguration(r *web.Request) error {
 	return r.JSON(c)
 }
 
-// postLogConfiguration changes it until the node is started anew.
+// postLogConfiguration changes the log configuration until the server restarts.
 func (h *handler) postLogConfiguration(r *web.Request) error {
 	var in struct {
 		Mode          string
@@ -69,16 +70,17 @@ func (h *handler) postLogConfiguration(r *web.Request) error {
 	return nil
 }
 
-// logLine is a line as it is told.
+// logLine is a log line as it is sent to clients.
 type logLine struct {
 	At    time.Time
 	Level string
 	Text  string
 }
 
-// getLogWatch tells on a WebSocket what is logged, with what is remembered first, whatever the level is.
+// getLogWatch streams log lines over a WebSocket, starting with the buffered ones, regardless of
+// the log level.
 func (h *handler) getLogWatch(r *web.Request) error {
-	_, seen := h.logs.Lines().Since(0, 0, nil) // begins with the oldest that is there
+	_, seen := h.logs.Lines().Since(0, 0, nil) // Start at the oldest buffered line.
 	var list []logbook.Line
 	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(tell web.SendFunc) error {
 		for {
@@ -102,7 +104,7 @@ func (h *handler) getLogWatch(r *web.Request) error {
 	}})
 }
 
-// getLogDownload answers with an archive of the remembered lines, from one time up to another.
+// getLogDownload returns a ZIP archive with the buffered log lines in a time range.
 func (h *handler) getLogDownload(r *web.Request) error {
 	from, err := timeParam(r, "from", time.Time{})
 	if err != nil {
@@ -137,13 +139,14 @@ func (h *handler) writeLog(w io.Writer, from, to time.Time) error {
 	return nil
 }
 
-// setAttachment says what the answer is, and under which name to keep it.
+// setDownloadHeaders marks the response as a download with the given content type and file name.
 func setAttachment(r *web.Response, contentType, name string) {
 	r.ContentType = contentType
 	r.SetHeader("Content-Disposition", `attachment; filename="`+name+`"`)
 }
 
-// timeParam reads a time; fallback when it is absent or empty.
+// timeParam reads a time from a query parameter. It returns fallback if the parameter is absent or
+// empty.
 func timeParam(r *web.Request, name string, fallback time.Time) (time.Time, error) {
 	text := r.Params.Get(name)
 	if text == "" {

@@ -9,11 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
-// memoryPart is a part of a memory report as it is shown.
+// memoryPart is one line of the memory breakdown in a response.
 type memoryPart struct {
 	name     string
 	bytes    int64
-	inMemory bool // counts as resident, but for what was not touched
+	inMemory bool // counts as resident, except for untouched pages
 }
 
 func memoryParts(m memory.Report) []memoryPart {
@@ -31,7 +31,7 @@ func memoryParts(m memory.Report) []memoryPart {
 	}
 }
 
-// getMemoryStats tells where the memory of this process is.
+// getMemoryStats returns a breakdown of the memory usage of this process.
 func (h *handler) getMemoryStats(r *web.Request) error {
 	report := h.monitor.MemoryReport()
 	r.IntField(`{"Resident":`, report.ResidentBytes)

@@ -53,7 +53,7 @@ func TestStatsHistory_TellsHowTheProcessStood(t *testing.T) {
 	machine := memory.Look(os.DirFS("/"))
 	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
 	a := n.Want(http.StatusOK, "GET", "/admin/stats/history", "")
-	a.WantField(t, nil, "Results", 0, "Process") // a share since the moment before, which there is none
+	a.WantField(t, nil, "Results", 0, "Process") // CPU usage is relative to the previous sample, and there is none
 	heap, _ := a.Get(t, "Results", 0, "Heap").(float64)
 	goroutines, _ := a.Get(t, "Results", 0, "Goroutines").(float64)
 	if heap < 1<<16 || goroutines < 2 {

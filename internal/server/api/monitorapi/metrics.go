@@ -17,7 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// nodeMetrics are how a node does, as it is told. Rates are averages over Interval; durations are milliseconds, sizes bytes.
+// nodeMetrics is one sample of a node's metrics, as it is sent to clients. Rates are averaged over
+// Interval. Durations are in milliseconds, and sizes in bytes.
 type nodeMetrics struct {
 	Time      time.Time
 	Interval  float64
@@ -31,7 +32,7 @@ type nodeMetrics struct {
 
 type processorMetrics struct {
 	Cores            int
-	Process, Machine *float64 // share of all cores, 0 to 1; nil where the system does not tell
+	Process, Machine *float64 // fraction of all cores, from 0 to 1; nil if the OS does not report it
 }
 
 type memoryMetrics struct {
@@ -40,12 +41,13 @@ type memoryMetrics struct {
 	Parts                      []partMetrics
 }
 
-// runtimeMetrics are of the program's own making: counts since its start, but for goroutines.
+// runtimeMetrics holds metrics of the Go runtime. Collections and Paused are totals since the
+// process started.
 type runtimeMetrics struct {
 	Goroutines  int
 	Heap        int64
-	Collections int64   // of garbage
-	Paused      float64 // while the program stood still for them
+	Collections int64   // number of garbage collections
+	Paused      float64 // total time of garbage collection pauses
 }
 
 type partMetrics struct {
@@ -56,11 +58,12 @@ type partMetrics struct {
 type requestMetrics struct {
 	Running                          int64
 	Total                            uint64
-	Unsecured                        uint64 // of Total, on a secured node: without TLS
+	Unsecured                        uint64 // on a secured node, how many of Total did not use TLS
 	PerSecond, FailedPerSecond       float64
 	ReceivedPerSecond, SentPerSecond float64
 	AverageDuration                  float64
-	// Bounds that the shares of durations do not reach, powers of two of a microsecond.
+	// Latency percentiles. Each is the upper bound of a histogram bucket, which is a power of two
+	// microseconds.
 	P50, P95, P99 float64
 }
 
@@ -73,35 +76,36 @@ type ioMetricsSummary struct {
 type databaseMetrics struct {
 	Name         string
 	Documents    int64
-	Size         int64 // on disk
+	Size         int64 // bytes on disk
 	Indexes      int
 	StaleIndexes int
 	IndexErrors  int
-	Queries      int // that run
+	Queries      int // number of running queries
 
 	LastProvenRestore *time.Time // when a restore drill last passed
 	UnprotectedSec    *float64   // nil without a continuous backup
 }
 
-// metricsCache makes nodeMetrics for all who watch: they share a reading, so that many cost no more than one.
+// metricsCache holds the latest sample of nodeMetrics. All clients share it, so many watchers cost
+// no more than one.
 type metricsCache struct {
-	mu      sync.Mutex // guards what follows, and is held while figures are made
+	mu      sync.Mutex // guards the fields below, and is held while a sample is taken
 	at      time.Time
 	text    []byte
-	number  uint64 // of readings
+	number  uint64 // number of samples taken
 	before  requestTotals
 	times   monitor.CPUTimes
 	volumes map[iometrics.Kind]iometrics.Totals
 }
 
-// getNodeMetrics tells how the node does.
+// getNodeMetrics returns the current metrics of the node.
 func (h *handler) getNodeMetrics(r *web.Request) error {
 	text, _, err := h.readMetrics()
 	r.Raw(text)
 	return err
 }
 
-// getLiveNodeMetrics tells it on a WebSocket, again and again.
+// getLiveNodeMetrics streams the metrics of the node over a WebSocket.
 func (h *handler) getLiveNodeMetrics(r *web.Request) error {
 	var told uint64
 	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(tell web.SendFunc) error {
@@ -114,7 +118,8 @@ func (h *handler) getLiveNodeMetrics(r *web.Request) error {
 	}})
 }
 
-// readMetrics returns the newest reading, which nobody may change, and its number. It makes one when the last one is old.
+// readMetrics returns the latest sample as JSON, with its sequence number. It takes a new sample if
+// the cached one is older than the feeds' batch interval. The caller must not modify text.
 func (h *handler) readMetrics() (text []byte, number uint64, err error) {
 	f := &h.metrics
 	f.mu.Lock()
@@ -157,7 +162,7 @@ func runtimeOf(r memory.Reading) runtimeMetrics {
 	return runtimeMetrics{Goroutines: r.Goroutines, Heap: r.HeapBytes, Collections: r.Collections, Paused: web.Milliseconds(r.Paused)}
 }
 
-// sampleMetrics are what is remembered of a moment.
+// sampleMetrics is one entry in the history of process samples.
 type sampleMetrics struct {
 	Time                time.Time
 	Resident, Available int64
@@ -165,7 +170,7 @@ type sampleMetrics struct {
 	runtimeMetrics
 }
 
-// getStatsHistory tells how the process stood in the last half hour.
+// getStatsHistory returns the CPU and memory usage of the process over the last 30 minutes.
 func (h *handler) getStatsHistory(r *web.Request) error {
 	told := struct{ Results []sampleMetrics }{[]sampleMetrics{}}
 	var before monitor.CPUTimes
@@ -210,7 +215,8 @@ func (f *metricsCache) requests(told *requestMetrics, t *Traffic, seconds float6
 	told.P50, told.P95, told.P99 = web.Milliseconds(now.histogram.Below(0.5)), web.Milliseconds(now.histogram.Below(0.95)), web.Milliseconds(now.histogram.Below(0.99))
 }
 
-// io tells what databases did with their disks. What a database did that has been closed meanwhile is left out.
+// sampleIO computes the disk I/O rates of the open databases since the previous sample. The I/O of
+// a database that was closed in the meantime is omitted.
 func (f *metricsCache) io(told *nodeMetrics, open []*database.DB, seconds float64) {
 	now := map[iometrics.Kind]iometrics.Totals{}
 	for _, db := range open {
@@ -246,7 +252,7 @@ func (h *handler) databaseMetrics(open []*database.DB) ([]databaseMetrics, error
 	for _, db := range open {
 		s, err := db.Stats()
 		if err != nil {
-			continue // it is being closed
+			continue // the database is closing
 		}
 		d := databaseMetrics{
 			Name: db.Name(), Documents: s.Documents.Documents, Size: db.DiskBytes(), Queries: queries[db.Name()],
@@ -267,11 +273,11 @@ func (h *handler) databaseMetrics(open []*database.DB) ([]databaseMetrics, error
 	return list, nil
 }
 
-// progressMetrics are how far a database is.
+// progressMetrics describes the write and indexing progress of a database.
 type progressMetrics struct {
 	CountOfDocuments int64
 	LastEtag         int64
-	Indexed          int64 // documents that its indexes have mapped since it was loaded
+	Indexed          int64 // documents mapped by the indexes since the database was loaded
 	WritesQueued     int
 	Indexes          []indexProgress
 }
@@ -284,11 +290,12 @@ type indexProgress struct {
 	Entries         int
 	Errors          int
 	MappedPerSecond float64
-	Waiting         int64  // documents and tombstones that it has not seen, 100,000 of a collection at most
-	Failure         string // why it works no more; empty while it does
+	Waiting         int64  // documents and tombstones to index, capped at 100,000 per collection
+	Failure         string // the error that stopped the index; empty if there is none
 }
 
-// getLiveStats tells on a WebSocket how far a database and its indexes are, whenever that changes.
+// getLiveStats sends the progress of a database and its indexes over a WebSocket whenever it
+// changes.
 func (h *handler) getLiveStats(r *web.Request) error {
 	db := r.DB
 	var last []byte
@@ -333,7 +340,7 @@ func progressOf(db *database.DB) (progressMetrics, error) {
 	return p, nil
 }
 
-// addBackupMetrics adds to the metrics of a database.
+// addBackupMetrics fills in LastProvenRestore and UnprotectedSec, if the database has backup tasks.
 func (h *handler) addBackupMetrics(to *databaseMetrics) {
 	now := h.server.Cluster().State()
 	if d, ok := now.Database(to.Name); ok && len(d.Backups) > 0 {

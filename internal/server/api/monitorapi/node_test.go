@@ -43,7 +43,7 @@ func TestTrafficWatch_TellsEveryRequest(t *testing.T) {
 	}
 }
 
-// wantWatchers waits until so many watch the traffic.
+// waitForWatchers waits until the traffic watch has want clients.
 func wantWatchers(n *apitest.Node, want int64) {
 	n.T.Helper()
 	for n.Handler.TrafficWatchers() != want {
@@ -152,7 +152,7 @@ func TestSettings_TellWhereTheyComeFrom(t *testing.T) {
 	}
 }
 
-// What a database may have of its own acts when it is opened the next time.
+// Settings that a database overrides take effect the next time that it is loaded.
 func TestSettings_OfADatabaseAct(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -177,7 +177,7 @@ func TestSettings_OfADatabaseAct(t *testing.T) {
 	n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=a", twenty).WantError(t, "JavaScriptException", "10 steps")
 }
 
-// The package must hold all it promises, and neither a document nor a secret.
+// The debug package must contain every file that it lists, and no document or secret.
 func TestInfoPackage_HasAllButDocumentsAndSecrets(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getPerfMetrics answers with the figures of a database's transactions, and of the batches of commands that they carried.
+// getPerfMetrics returns metrics about a database's transactions and the batches of commands that
+// they committed, and the recorded write stalls.
 func (h *handler) getPerfMetrics(r *web.Request) error {
 	s, err := r.DB.Stats()
 	if err != nil {
@@ -47,7 +48,7 @@ func (h *handler) getPerfMetrics(r *web.Request) error {
 	return nil
 }
 
-// writeBatchRun begins an object that speaks of a batch.
+// writeBatchRun opens a JSON object that describes a batch. The caller must close it.
 func writeBatchRun(r *web.Response, run database.BatchRun) {
 	writeTime(r, `{"Start":`, run.Start)
 	writeDuration(r, `,"Duration":`, run.Duration)
@@ -56,7 +57,7 @@ func writeBatchRun(r *web.Response, run database.BatchRun) {
 	r.IntField(`,"Size":`, int64(run.Bytes))
 }
 
-// getTransactionInfo answers with the transactions that are open in the environments of a database.
+// getTransactionInfo lists the open transactions in the environments of a database.
 func (h *handler) getTransactionInfo(r *web.Request) error {
 	r.Str(`{"Environments":[`)
 	for i, env := range r.DB.Environments() {
@@ -95,7 +96,8 @@ func writeTransaction(r *web.Response, tx storage.Transaction) {
 	r.Str(`}`)
 }
 
-// getPerformanceHints answers with what an operator should look into: for each environment whose disk was slow one hint.
+// getPerformanceHints returns problems that an operator should investigate: one hint for each
+// environment that has had slow disk operations.
 func (h *handler) getPerformanceHints(r *web.Request) error {
 	r.Str(`{"Results":[`)
 	hints := 0

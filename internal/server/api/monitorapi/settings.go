@@ -9,31 +9,33 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// effectiveSetting is a setting with the value in force, and where that comes from.
+// effectiveSetting is a setting with its effective value and the source of that value.
 type effectiveSetting struct {
 	Key         string
-	Value       string // of a secret: ***
+	Value       string // "***" for a secret
 	Default     string
-	Source      string // Default, Environment, File, CommandLine, DatabaseRecord
-	Name        string // of the variable or the file; empty otherwise
+	Source      string // Default, Environment, File, CommandLine or DatabaseRecord
+	Name        string // name of the environment variable or file; empty for other sources
 	Description string
-	Acts        bool   // false: it is accepted, and has no effect in this version
-	OfDatabases bool   // a database may have its own value
-	Class       string // Local, Loud or Silent: what happens if it is wrong on one node
+	Acts        bool   // false if the setting is accepted but has no effect in this version
+	OfDatabases bool   // a database can override the setting
+	Class       string // Local, Loud or Silent: the consequence of a wrong value on one node
 }
 
-// getNodeSettings tells the settings of the node.
+// getNodeSettings returns the settings of the node.
 func (h *handler) getNodeSettings(r *web.Request) error {
 	return r.JSON(struct{ Settings []effectiveSetting }{effectiveSettings(h.server.Config())})
 }
 
-// getDatabaseSettings tells those of the node with what the record of the database says in place of them.
+// getDatabaseSettings returns the settings of the node, with the overrides from the database record
+// applied.
 func (h *handler) getDatabaseSettings(r *web.Request) error {
 	record, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
 	}
-	c, _ := h.server.Config().OfDatabase(record.Settings) // what cannot be read has no effect, and is told as that
+	// An invalid value is ignored, and is reported below as having no effect.
+	c, _ := h.server.Config().OfDatabase(record.Settings)
 	list := effectiveSettings(c)
 	for key, value := range record.Settings {
 		if value == "" {
@@ -45,7 +47,8 @@ func (h *handler) getDatabaseSettings(r *web.Request) error {
 			list = append(list, effectiveSetting{Key: key, Class: config.Local.String()})
 		}
 		if list[i].Source != sourceRecord {
-			list[i].Value, list[i].Source, list[i].Name, list[i].Acts = config.Shown(key, value), sourceRecord, "", false // it obeys the node's
+			// the node's value applies instead
+			list[i].Value, list[i].Source, list[i].Name, list[i].Acts = config.Shown(key, value), sourceRecord, "", false
 		}
 	}
 	slices.SortFunc(list, func(a, b effectiveSetting) int { return strings.Compare(a.Key, b.Key) })
@@ -57,7 +60,7 @@ const sourceRecord = "DatabaseRecord"
 func effectiveSettings(c config.Config) []effectiveSetting {
 	sources := [...]string{
 		config.Default: "Default", config.Environment: "Environment", config.File: "File", config.CommandLine: "CommandLine", config.Record: sourceRecord,
-		config.Program: "CommandLine", // what begins the node says it
+		config.Program: "CommandLine", // set by the embedding program, which starts the node
 	}
 	var list []effectiveSetting
 	for e := range c.Entries() {

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getStats answers with the figures of one database.
+// getStats returns the statistics of one database.
 func (h *handler) getStats(r *web.Request) error {
 	if _, err := writeStats(r); err != nil {
 		return err
@@ -21,7 +21,8 @@ func (h *handler) getStats(r *web.Request) error {
 	return nil
 }
 
-// getDetailedStats is getStats with the counts that are dearer to find in other systems.
+// getDetailedStats is like getStats, but adds the counts that are more expensive to compute in
+// other systems.
 func (h *handler) getDetailedStats(r *web.Request) error {
 	s, err := writeStats(r)
 	if err != nil {
@@ -38,7 +39,8 @@ func (h *handler) getDetailedStats(r *web.Request) error {
 	})
 }
 
-// writeStats appends the figures without the closing brace. What this version does not keep counts as 0, which is the truth.
+// writeStats appends the database statistics as a JSON object, without the closing brace. Features
+// that this version does not have are reported as 0.
 func writeStats(r *web.Request) (database.Stats, error) {
 	s, err := r.DB.Stats()
 	if err != nil {
@@ -84,12 +86,12 @@ func writeStats(r *web.Request) (database.Stats, error) {
 	return s, nil
 }
 
-// getCollectionStats answers with the number of documents in each collection.
+// getCollectionStats returns the number of documents in each collection.
 func (h *handler) getCollectionStats(r *web.Request) error {
 	return writeCollections(r, func(c docstore.CollectionStats) { r.Int(c.Documents) })
 }
 
-// getDetailedCollectionStats adds the bytes that each collection takes.
+// getDetailedCollectionStats is like getCollectionStats, but adds the size of each collection.
 func (h *handler) getDetailedCollectionStats(r *web.Request) error {
 	return writeCollections(r, func(c docstore.CollectionStats) {
 		r.Str(`{"Name":`)
@@ -109,7 +111,8 @@ func (h *handler) getDetailedCollectionStats(r *web.Request) error {
 	})
 }
 
-// writeCollections appends the totals and, for each collection that has documents, what one writes.
+// writeCollections appends the total counts and an object with a property for each collection that
+// has documents. It calls writeValue to append the value of that property.
 func writeCollections(r *web.Request, one func(docstore.CollectionStats)) error {
 	return r.View(func(tx *storage.ReadTx) error {
 		list, err := r.DB.Store().Collections(tx)
@@ -145,7 +148,7 @@ func writeCollections(r *web.Request, one func(docstore.CollectionStats)) error 
 	})
 }
 
-// humane writes a size as people read it: 72 MBytes.
+// formatSize formats n bytes for people to read, for example "72 MBytes".
 func humane(n int64) string {
 	units := [...]string{"Bytes", "KBytes", "MBytes", "GBytes", "TBytes"}
 	f, i := float64(n), 0

@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getDatabaseHistory tells how far a database was in the last minutes.
+// getDatabaseHistory returns the samples of a database's counters from the last few minutes: its
+// last etag, the number of documents indexed and its size on disk.
 func (h *handler) getDatabaseHistory(r *web.Request) error {
 	type sample struct {
 		Time                    time.Time

@@ -9,31 +9,31 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// environmentReport is the report of one environment of a database.
+// environmentReport is the storage report of one of a database's storage environments.
 type environmentReport struct {
 	Name   string
-	Type   string // Documents or Index
+	Type   string // "Documents" or "Index"
 	Report storageReport
 }
 
-// storageReport is a storage.Report as it is told.
+// storageReport is the JSON form of a storage.Report.
 type storageReport struct {
 	DataFile   dataFileReport
 	Journals   []fileReport
-	TempFiles  []fileReport // copies of encrypted pages on their way to the data file
+	TempFiles  []fileReport // images of encrypted pages that are being written to the data file
 	Structures []structureReport
-	// TotalBytes is the length of all files.
+	// TotalBytes is the combined length of all files.
 	TotalBytes, HeaderBytes, UnflushedBytes int64
 }
 
 type dataFileReport struct {
-	AllocatedSpaceInBytes    int64 // its length
-	UsedSpaceInBytes         int64 // pages of structures, bitmaps, and those reserved
-	FreeSpaceInBytes         int64 // pages that will be used again
-	PreallocatedSpaceInBytes int64 // pages that were never used
-	BeyondFileInBytes        int64 // of those used, what is still in memory and journals only
-	BitmapBytes              int64 // of those used
-	ReservedBytes            int64 // of those used
+	AllocatedSpaceInBytes    int64 // length of the data file
+	UsedSpaceInBytes         int64 // pages of structures, bitmap pages and reserved pages
+	FreeSpaceInBytes         int64 // freed pages that will be reused
+	PreallocatedSpaceInBytes int64 // pages that have never been used
+	BeyondFileInBytes        int64 // part of the used space that is only in memory and journals so far
+	BitmapBytes              int64 // part of the used space that holds bitmaps
+	ReservedBytes            int64 // part of the used space that is reserved
 }
 
 type fileReport struct {
@@ -48,16 +48,18 @@ type structureReport struct {
 	BranchPages, LeafPages, SectionPages, OverflowPages uint64
 	PageCount                                           uint64
 	AllocatedSpaceInBytes                               int64
-	UsedSpaceInBytes                                    *int64      `json:",omitempty"` // with details, as what follows
-	Density                                             *float64    `json:",omitempty"`
-	Rows                                                *rowsReport `json:",omitempty"`
+	// This field and the following ones are set only if details were requested.
+	UsedSpaceInBytes *int64      `json:",omitempty"`
+	Density          *float64    `json:",omitempty"`
+	Rows             *rowsReport `json:",omitempty"`
 }
 
 type rowsReport struct {
 	RowBytes, DeadBytes, FreeBytes, UnmadeBytes, OtherBytes uint64
 }
 
-// getStorageReport tells what takes the disk space of a database: of all its environments, or of those with a name.
+// getStorageReport reports what uses the disk space of a database. It covers all storage
+// environments, or only the environments that match the parameter "name".
 func (h *handler) getStorageReport(r *web.Request) error {
 	details, err := r.BoolParam("details")
 	if err != nil {
@@ -65,8 +67,9 @@ func (h *handler) getStorageReport(r *web.Request) error {
 	}
 	name := r.Params.Get("name")
 	told := struct {
-		Results           []environmentReport
-		ConflictRevisions struct{ Count, SizeInBytes int64 } `json:",omitzero"` // a part of the table of revisions
+		Results []environmentReport
+		// The conflict revisions are part of the revisions table.
+		ConflictRevisions struct{ Count, SizeInBytes int64 } `json:",omitzero"`
 		HeldTombstones    []heldTombstones                   `json:",omitempty"`
 	}{Results: []environmentReport{}}
 	if err := r.View(func(tx *storage.ReadTx) (err error) {
@@ -90,7 +93,7 @@ func (h *handler) getStorageReport(r *web.Request) error {
 		}
 		report, err := env.Report(details, r.HTTP.Context().Err)
 		if _, gone := errors.AsType[*storage.ClosedError](err); gone && env.Type == "Index" {
-			continue // removed or replaced meanwhile
+			continue // the index was deleted or replaced concurrently
 		}
 		if err != nil {
 			return fmt.Errorf("report of %s: %w", env.Name, err)
@@ -100,9 +103,9 @@ func (h *handler) getStorageReport(r *web.Request) error {
 	return r.JSON(told)
 }
 
-// heldTombstones says for whom tombstones stay.
+// heldTombstones counts the tombstones that cannot be purged because of one consumer.
 type heldTombstones struct {
-	For   string // a consumer of the change feed
+	For   string // name of the change feed consumer
 	Count int64
 }
 
@@ -148,5 +151,6 @@ func toldStructure(in storage.StructureReport, details bool) structureReport {
 	return out
 }
 
-// catalogTitle stands for the tree of all names, which has none itself.
+// catalogDisplayName is the name shown for the catalog, the tree that lists all other structures.
+// The catalog itself has no name.
 const catalogTitle = "@catalog"

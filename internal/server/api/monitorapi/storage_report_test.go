@@ -41,7 +41,8 @@ func TestStorageReport(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/storage/report?details=perhaps", "")
 }
 
-// Each index is an environment of its own: it is told of wherever those are, and can be asked for alone.
+// Each index has its own storage environment. It appears wherever environments are listed, and its
+// report can be requested by name.
 func TestEnvironments_AreThoseOfIndexesToo(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)

@@ -20,39 +20,40 @@ import (
 type Traffic struct {
 	running   atomic.Int64
 	watchers  atomic.Int64
-	Unsecured atomic.Uint64 // requests that came to a secured node without TLS
+	Unsecured atomic.Uint64 // requests that reached a secured node without TLS
 	watched   *tail.Log[exchange]
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	totals  requestTotals
 	seconds requestHistory
 }
 
-// requestTotals are figures of requests that have ended.
+// requestTotals holds the cumulative statistics of finished requests.
 type requestTotals struct {
-	count, failed  uint64 // failed: with a status from 500 on, or broken off
-	received, sent int64  // bytes of bodies
+	count, failed  uint64 // failed counts 5xx and aborted responses
+	received, sent int64  // body bytes
 	time           time.Duration
 	histogram      iometrics.Histogram
 }
 
-// exchange is a request that has ended, with its answer. Members are named as tools for this protocol know them.
+// requestRecord describes a finished request and its response. The JSON properties have the names
+// that existing tools for this protocol expect.
 type exchange struct {
 	TimeStamp           time.Time
 	RequestID           uint64 `json:"RequestId"`
 	HTTPMethod          string `json:"HttpMethod"`
 	ElapsedMilliseconds float64
 	ResponseStatusCode  int
-	RequestURI          string `json:"RequestUri"` // path and query
+	RequestURI          string `json:"RequestUri"` // path and query string
 	DatabaseName        string
-	CustomInfo          string // the text of a query
-	IsCut               bool   `json:",omitempty"` // there is more of RequestURI or CustomInfo
+	CustomInfo          string // RQL text, if the request is a query
+	IsCut               bool   `json:",omitempty"` // RequestURI or CustomInfo was truncated
 	ClientIP            string
-	RequestSizeInBytes  int64 // 0 when it was not announced
+	RequestSizeInBytes  int64 // 0 if the request had no Content-Length
 	ResponseSizeInBytes int64
 }
 
-// NewTraffic returns a Traffic that has counted nothing.
+// NewTraffic returns a Traffic with all counters at zero.
 func NewTraffic() *Traffic {
 	return &Traffic{watched: tail.New[exchange](watchedRequestsMax), seconds: newRequestHistory()}
 }
@@ -66,7 +67,7 @@ func (t *Traffic) Begin() time.Time {
 	return time.Now()
 }
 
-// End records a finished request. whole is false if its response was aborted.
+// End records a finished request. completed is false if its response was aborted.
 func (t *Traffic) End(r *web.Request, begun time.Time, whole bool) {
 	took := time.Since(begun)
 	t.running.Add(-1)
@@ -86,7 +87,9 @@ func (t *Traffic) End(r *web.Request, begun time.Time, whole bool) {
 	})
 }
 
-// withoutSecrets masks the parameters that are secrets by their names, and options of an export that have a key. No route takes these, but clients send them.
+// redactQuery masks the secrets in a query string: parameters whose names mark them as secret, and
+// export options that contain an encryption key. No route accepts such parameters, but clients send
+// them anyway.
 func withoutSecrets(query string) string {
 	parts := strings.Split(query, "&")
 	for i, part := range parts {
@@ -98,6 +101,8 @@ func withoutSecrets(query string) string {
 	return strings.Join(parts, "&")
 }
 
+// count adds a finished request to the totals and to the per-second history, and returns the ID of
+// the request.
 func (t *Traffic) count(r *web.Request, ended time.Time, took time.Duration, whole bool) (id uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -108,21 +113,21 @@ func (t *Traffic) count(r *web.Request, ended time.Time, took time.Duration, who
 	}
 	t.totals.received += max(0, r.ContentLength)
 	t.totals.sent += r.SentBytes
-	if !r.Hijacked { // a WebSocket lasts as long as somebody watches
+	if !r.Hijacked { // a WebSocket's lifetime is up to the client and is not a latency
 		t.totals.time += took
 		t.totals.histogram.Add(took)
 	}
 	return t.totals.count
 }
 
-// now returns the figures up to now.
+// currentTotals returns a copy of the totals.
 func (t *Traffic) now() requestTotals {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.totals
 }
 
-// clipTo returns the beginning of s, between characters.
+// truncateUTF8 returns at most the first maxBytes bytes of s, cut at a character boundary.
 func clipTo(s string, most int) string {
 	if len(s) <= most {
 		return s
@@ -130,7 +135,8 @@ func clipTo(s string, most int) string {
 	return strings.ToValidUTF8(s[:most], "")
 }
 
-// getTrafficWatch tells on a WebSocket of every request from now on: of one database when its name is given as resourceName.
+// getTrafficWatch streams a record of every request that finishes from now on over a WebSocket. The
+// parameter "resourceName" restricts the stream to one database.
 func (h *handler) getTrafficWatch(r *web.Request) error {
 	only := r.Params.Get("resourceName")
 	t := h.traffic
@@ -165,7 +171,7 @@ func (h *handler) getTrafficWatch(r *web.Request) error {
 	}})
 }
 
-// sendJSON sends a value.
+// sendJSON sends the JSON encoding of value as one message.
 func sendJSON(tell web.SendFunc, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {

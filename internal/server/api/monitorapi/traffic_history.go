@@ -8,26 +8,28 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// requestGroup is what requests have in common that are added up. It has nothing that a caller can make up, so there are only so many.
+// requestGroup is the key by which requests are aggregated. It contains no value that a client can
+// choose freely, so the number of groups is bounded.
 type requestGroup struct {
-	route    *web.Route // nil when there is none
-	database string     // empty unless it exists
+	route    *web.Route // nil if no route matched
+	database string     // empty unless the database exists
 	status   int
 }
 
-// requestSum is of the requests of a group that ended in one second.
+// requestSum aggregates the requests of one group that finished in the same second.
 type requestSum struct {
 	requestGroup
-	second                int64 // since 1970
+	second                int64 // Unix time
 	count, received, sent int64
 	time                  time.Duration
 }
 
-// requestHistory has the sums of the last seconds in which there were requests. Its owner guards it.
+// requestHistory holds the sums of the most recent seconds in which requests finished. It is not
+// safe for concurrent use; Traffic.mu guards it.
 type requestHistory struct {
 	second  int64
-	current []requestSum         // of that second
-	places  map[requestGroup]int // in current
+	current []requestSum         // sums of the current second
+	places  map[requestGroup]int // index into current
 	past    *tail.Log[requestSum]
 }
 
@@ -35,9 +37,10 @@ func newRequestHistory() requestHistory {
 	return requestHistory{places: map[requestGroup]int{}, past: tail.New[requestSum](requestSumsMax)}
 }
 
-// add counts a request that has ended.
+// add counts a finished request.
 func (h *requestHistory) add(r *web.Request, ended time.Time, took time.Duration) {
-	// A request may get the lock after one that ended in the next second. Only a clock that was set back goes back further.
+	// A request may acquire the lock after a request that finished in the next second, and is then
+	// counted in that later second. A larger step backward means that the clock was set back.
 	if second := ended.Unix(); second > h.second || second < h.second-1 {
 		for _, sum := range h.current {
 			h.past.Add(sum)
@@ -63,7 +66,8 @@ func (h *requestHistory) add(r *web.Request, ended time.Time, took time.Duration
 	}
 }
 
-// sums returns all that are kept, oldest first, and the first second of which none was dropped; 0 if none was at all.
+// sums returns all retained sums, oldest first. completeFrom is the first second from which no sums
+// have been dropped, or 0 if none have been dropped at all.
 func (h *requestHistory) sums() (list []requestSum, whole int64) {
 	list, lost := h.past.Since(0, requestSumsMax, nil)
 	if lost > 0 {
@@ -72,7 +76,8 @@ func (h *requestHistory) sums() (list []requestSum, whole int64) {
 	return append(list, h.current...), whole
 }
 
-// history returns the sums, and the ID of the last request that they include.
+// history returns the results of requestHistory.sums, and the ID of the last request that the sums
+// include.
 func (t *Traffic) history() (list []requestSum, whole int64, last uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -80,7 +85,8 @@ func (t *Traffic) history() (list []requestSum, whole int64, last uint64) {
 	return list, whole, t.totals.count
 }
 
-// toldSum has the names of exchange for what both have.
+// requestSumResponse is the JSON form of a requestSum. The properties that it shares with
+// requestRecord have the same names.
 type toldSum struct {
 	Time                time.Time
 	DatabaseName        string
@@ -93,7 +99,8 @@ type toldSum struct {
 	ElapsedMilliseconds float64
 }
 
-// getTrafficHistory tells how many requests ended in each of the last seconds: of one database when its name is given as resourceName.
+// getTrafficHistory returns the number of requests that finished in each of the most recent
+// seconds. The parameter "resourceName" restricts the result to one database.
 func (h *handler) getTrafficHistory(r *web.Request) error {
 	seconds, err := r.IntParam("seconds", requestHistorySeconds)
 	if err != nil {

@@ -43,7 +43,7 @@ func TestTrafficHistory_AddsUpRequests(t *testing.T) {
 	want := map[string]int{"db1 PUT /databases/{db}/docs 201": 1, "db1 GET /databases/{db}/docs 200": 2, "db1 GET /databases/{db}/docs 404": 1}
 	f("?resourceName=DB1", want)
 
-	// Names that callers make up are not kept.
+	// The names of databases that do not exist are not recorded.
 	n.Want(http.StatusServiceUnavailable, "GET", "/databases/one/docs?id=a", "")
 	n.Want(http.StatusServiceUnavailable, "GET", "/databases/two/docs?id=a", "")
 	f("?resourceName=db1", want)
@@ -52,7 +52,7 @@ func TestTrafficHistory_AddsUpRequests(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", "/admin/traffic-history?seconds=many", "")
 }
 
-// A server without a Machine, as this one, samples nothing.
+// A server without Options.Machine, such as this one, takes no samples.
 func TestHistories_MayBeEmpty(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -16,7 +16,7 @@ func TestRequestHistory_SaysWhatItHasDropped(t *testing.T) {
 		}
 	}
 	add(100, 200, 200)
-	add(99, 200) // got the lock late
+	add(99, 200) // a request that acquired the lock late
 	if list, whole := h.sums(); len(list) != 1 || list[0].count != 3 || list[0].second != 100 || whole != 0 {
 		t.Errorf("one second: %+v, whole from %d", list, whole)
 	}

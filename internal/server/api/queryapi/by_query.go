@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// changedByQuery is what is told of a change by query when it is done.
+// byQueryResult is the result of a completed patch or delete by query.
 type changedByQuery struct {
 	Total         int64
 	ShouldPersist bool
@@ -19,14 +19,15 @@ type changedByQuery struct {
 	Hints         []schema.Hint     `json:",omitempty"`
 }
 
-// changedDocument is what is told of one document.
+// documentResult is the outcome for one document.
 type changedDocument struct {
 	ID           string `json:"Id"`
 	ChangeVector string
 	Status       string
 }
 
-// readUpdate reads the query, and how far its script may go.
+// readUpdate reads and plans the update query in the body, and applies the parameter that lifts the
+// step limit of its script.
 func (h *handler) readUpdate(r *web.Request) (u *executor.Update, err error) {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -48,7 +49,7 @@ func (h *handler) readUpdate(r *web.Request) (u *executor.Update, err error) {
 	return u, err
 }
 
-// patchByQuery begins to run a script on all documents that a query finds.
+// patchByQuery starts an operation that runs a script on every document that a query matches.
 func (h *handler) patchByQuery(r *web.Request) error {
 	u, err := h.readUpdate(r)
 	if err != nil {
@@ -57,7 +58,8 @@ func (h *handler) patchByQuery(r *web.Request) error {
 	return h.startByQuery(r, &u.Change, "UpdateByQuery")
 }
 
-// testByQuery tells how many documents a script would be run on, and what it would do to one of them.
+// testByQuery is a dry run of patchByQuery. It returns the number of documents that would be
+// patched, and the effect of the script on one of them.
 func (h *handler) testByQuery(r *web.Request) error {
 	u, err := h.readUpdate(r)
 	if err != nil {
@@ -85,7 +87,7 @@ func (h *handler) testByQuery(r *web.Request) error {
 	return nil
 }
 
-// deleteByQuery begins to delete all documents that a query finds.
+// deleteByQuery starts an operation that deletes every document that a query matches.
 func (h *handler) deleteByQuery(r *web.Request) error {
 	in, err := ReadQueryFromBody(r)
 	if err != nil {
@@ -99,7 +101,8 @@ func (h *handler) deleteByQuery(r *web.Request) error {
 	return h.startByQuery(r, c, "DeleteByQuery")
 }
 
-// startByQuery reads how the documents are to be changed, and begins.
+// startByQuery reads the options that patches and deletes by query share into c, and starts the
+// operation.
 func (h *handler) startByQuery(r *web.Request, c *executor.Change, kind string) (err error) {
 	if c.AllowStale, err = r.BoolParam("allowStale"); err != nil {
 		return err
@@ -133,7 +136,7 @@ func (h *handler) startByQuery(r *web.Request, c *executor.Change, kind string) 
 	})
 }
 
-// staleError adds what the client can do.
+// staleError adds advice for the client to the message of an executor.StaleError.
 type staleError struct{ *executor.StaleError }
 
 func (e *staleError) Error() string {

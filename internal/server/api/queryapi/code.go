@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// Analyzers and sorters are code that databases have by name. Each kind has the same routes, for one database and for all of them.
+// Analyzers and sorters are named pieces of code (state.Code). Both kinds have the same routes, for
+// one database and server-wide, so they share their handlers.
 
 func (h *handler) getAnalyzers(r *web.Request) error { return h.getCode(r, state.Analyzers) }
 func (h *handler) getSorters(r *web.Request) error   { return h.getCode(r, state.Sorters) }
@@ -29,6 +30,8 @@ func (h *handler) putSorters(r *web.Request) error {
 	})
 }
 
+// getCode lists the analyzers or sorters that the database can use, including the server-wide ones.
+// On a server-wide route it lists only those.
 func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 	list, err := h.executor.Code(r.DBName, kind)
 	if err != nil {
@@ -49,7 +52,7 @@ func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
 	return r.JSON(map[state.CodeKind][]code{kind: told})
 }
 
-// postAnalyzerTest tells which terms the code of an analyzer makes of a text.
+// postAnalyzerTest returns the terms that an analyzer's code produces for a text.
 func (h *handler) postAnalyzerTest(r *web.Request) error {
 	var in struct{ Name, Code, Text string }
 	if err := r.DecodeBody(&in, "an object with Code and Text"); err != nil {
@@ -71,7 +74,8 @@ func (h *handler) postAnalyzerTest(r *web.Request) error {
 	}{terms, more})
 }
 
-// putCode puts code that check finds nothing wrong with: all of a request or nothing.
+// putCode stores the analyzers or sorters in the body. If check rejects any of them, it stores
+// none.
 func (h *handler) putCode(r *web.Request, kind state.CodeKind, check func(state.Code) error) error {
 	var in map[state.CodeKind][]state.Code
 	want := "an object with " + string(kind) + ", an array of objects with Name and Code"

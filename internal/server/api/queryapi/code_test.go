@@ -30,7 +30,8 @@ func TestSorters(t *testing.T) {
 	missing()
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/sorters", apitest.SizesSorter)
 	order("shirts/0", "shirts/2", "shirts/1", "shirts/3", "shirts/4")
-	// another one orders otherwise, and clients do not go on with the answer before
+	// Replacing the sorter changes the order, and invalidates the response that clients have
+	// cached.
 	const again = `{"Query":"from Shirts order by custom(Size, 'Sizes')"}`
 	etag := n.Want(http.StatusOK, "POST", apitest.QueriesPath, again).Header.Get("ETag")
 	n.Want(http.StatusNotModified, "POST", apitest.QueriesPath, again, "If-None-Match", etag)
@@ -39,7 +40,7 @@ func TestSorters(t *testing.T) {
 	order("shirts/2", "shirts/0")
 	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/admin/sorters?name=Sizes", "")
 	missing()
-	// those of all databases
+	// Server-wide sorters work too.
 	n.Want(http.StatusCreated, "PUT", "/admin/sorters", apitest.SizesSorter)
 	order("shirts/0", "shirts/2", "shirts/1", "shirts/3", "shirts/4")
 	n.Want(http.StatusOK, "GET", "/databases/db1/sorters", "").WantField(t, "Sizes", "Sorters", 0, "Name")
@@ -77,13 +78,13 @@ func TestAnalyzers(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", put)
 	finds(2, "ZOE")
 	finds(1, "angst*")
-	// the index follows another one
+	// The index is rebuilt when its analyzer is replaced.
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"folded","Code":"{\"Tokenizer\":\"Whitespace\",\"Filters\":[\"LowerCase\"]}"}]}`)
 	settled(n)
 	finds(1, "ZOE")
 	n.Want(http.StatusOK, "GET", "/databases/db1/analyzers", "").WantField(t, "folded", "Analyzers", 0, "Name")
 
-	// without it, it goes on until it is built anew
+	// After the analyzer is deleted, the index keeps working until it is reset.
 	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/admin/analyzers?name=Folded", "")
 	finds(1, "zoe")
 	n.Want(http.StatusOK, "RESET", "/databases/db1/indexes?name=I", "")
@@ -92,7 +93,7 @@ func TestAnalyzers(t *testing.T) {
 	if got, _ := errors.Get(t, "Results", 0, "Errors", 0, "Error").(string); got == "" {
 		t.Errorf("no error is listed: %s", errors.Body)
 	}
-	// and works again with one for all databases
+	// A server-wide analyzer with that name makes the index work again.
 	n.Want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
 	settled(n)
 	finds(2, "zoe")
@@ -114,7 +115,7 @@ func TestAnalyzers(t *testing.T) {
 	n.Want(http.StatusBadRequest, "DELETE", "/databases/db1/admin/analyzers", ``)
 }
 
-// settled waits until no index waits to replace another one.
+// waitForReplacement waits until no side-by-side index is left to replace the only index.
 func settled(n *apitest.Node) {
 	n.T.Helper()
 	for {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// freshnessMember reads WaitForNonStaleResults and its timeout: milliseconds, or a span like 00:00:15.
+// readFreshness reads the properties WaitForNonStaleResults and WaitForNonStaleResultsTimeout. The
+// timeout is a number of milliseconds or a time span such as 00:00:15.
 func freshnessMember(body jsondoc.Value) (f executor.Freshness, err error) {
 	if f.Wanted, err = web.BoolField(body, "WaitForNonStaleResults"); err != nil {
 		return f, err
@@ -20,7 +21,8 @@ func freshnessMember(body jsondoc.Value) (f executor.Freshness, err error) {
 	return f, err
 }
 
-// spanOf reads a length of time as clients write them; executor.WaitDefault for none.
+// timeoutFromJSON converts the JSON value of a timeout: milliseconds or a time span. It returns
+// executor.WaitDefault if the value is absent or null.
 func spanOf(name string, v jsondoc.Value, sent bool) (time.Duration, error) {
 	switch n, whole := v.Int64(); {
 	case !sent || v.IsNull():
@@ -35,7 +37,7 @@ func spanOf(name string, v jsondoc.Value, sent bool) (time.Duration, error) {
 	return 0, web.FieldError(name, v, "milliseconds or a time span such as 00:00:15, up to one day")
 }
 
-// spanText reads a length of time in the URL: milliseconds, or a span like 00:00:15.
+// parseTimeout parses a timeout in a URL parameter: milliseconds, or a time span such as 00:00:15.
 func spanText(name, text string) (time.Duration, error) {
 	if n, err := time.ParseDuration(text + "ms"); err == nil && n >= 0 && n <= executor.WaitMax {
 		return n, nil

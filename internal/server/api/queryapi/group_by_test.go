@@ -47,10 +47,10 @@ func TestQueries_GroupBy(t *testing.T) {
 		"Auto/Orders/ByCountReducedByShipTo.City", `{"City":null,"N":1}`, `{"City":"Ulm","N":2}`)
 	f("from Orders group by array(Lines[].Product) where sum(Freight) > 2 order by sum(Freight) select key() as P",
 		"Auto/Orders/ByCountAndFreightReducedByArray(Lines[].Product)", `{"P":["a"]}`, `{"P":["b","a"]}`)
-	// counts and sums are ordered as numbers by the names that select gives them, too
+	// Counts and sums also sort numerically when they are referenced by their select aliases.
 	f("from Orders group by Lines[].Product order by Q desc select key() as P, sum(Lines[].Quantity) as Q",
 		"Auto/Orders/ByCountAndLines[].QuantityReducedByLines[].Product", `{"P":"b","Q":11}`, `{"P":"a","Q":8}`)
-	// fields of documents that the keys refer to
+	// A query can select fields of the documents that the group keys refer to.
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=companies/2", `{"Name":"Blue","@metadata":{"@collection":"Companies"}}`)
 	f("from Orders group by Company order by count() load Company as c select c.Name, count() as N", byCompany, `{"Name":"Blue","N":1}`, `{"Name":null,"N":2}`)
 }

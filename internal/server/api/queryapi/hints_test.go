@@ -55,7 +55,7 @@ func TestHints_NameWhatWasMeant(t *testing.T) {
 	f("from Shops as s select { c: s.Ctiy }", "Ctiy>City")
 	f("from Shops where spatial.within(spatial.point(Size, Lng), spatial.circle(1, 0, 0))", "Lng>")
 	f("from @all_docs where Nmae = 'Ada'", "Nmae>Name")
-	// no mistakes
+	// Correct queries get no hints.
 	f("from shops where City = 'nowhere' and Closed = null and Opened.Year = 1 and exists(Tags) and '@metadata.@id' = 'x' select 'a.b', Lines.Price, id()", "")
 	f("from Shops as s select s.Owner as Boss include Boss", "")
 	f("from Shops group by City where Total > 1 order by Count select City, sum(Size) as Total", "")
@@ -110,14 +110,14 @@ func TestHints_FollowTheDocuments(t *testing.T) {
 	n.Put("shops/10", "Shops")
 	f(0, 1)
 	f(0, 1, before...)
-	f(1, 0, during...) // although the newest documents are proven not to have it
+	f(1, 0, during...) // even though the latest documents are known to lack the field
 	n.AdvanceClock(time.Second)
 	f(0, 1)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/1", `{"Late":1,"@metadata":{"@collection":"Shops"}}`)
 	f(1, 0)
 }
 
-// BenchmarkQuery_Repeated runs one query again and again, with and without mistakes.
+// BenchmarkQuery_Repeated runs the same query repeatedly, with and without unknown names in it.
 func BenchmarkQuery_Repeated(b *testing.B) {
 	n := apitest.Start(b)
 	for i := range 1000 {

@@ -13,13 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// While a client does not read, what others write cannot leave the journals. Who that is can be seen, and it ends when it is too much.
+// While a client does not read, its snapshot keeps later writes in the journals. The reader is
+// listed in the transaction info, and its stream is aborted once it retains too much.
 func TestStreams_EndWhenTheyHoldBackTheDisk(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Storage.MaxHeldBackInMb=16")
 	letters, chance := make([]byte, 1<<20), rand.New(rand.NewPCG(5, 6))
-	store := func(id string) { // other letters each time, which hardly compress
+	store := func(id string) { // new random letters each time, which barely compress
 		t.Helper()
 		for i := range letters {
 			letters[i] = 'A' + byte(chance.IntN(26))

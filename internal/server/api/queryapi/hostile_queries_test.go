@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Whatever is asked ends, with an answer or with an error that says which bound it passed; and meanwhile others are answered.
+// Every query terminates, either with results or with an error that names the limit that it
+// exceeded. Other queries are served in the meantime.
 func TestQueries_HostileOnesEndWhileOthersAreAnswered(t *testing.T) {
 	tiertest.Medium(t)
 	// Not parallel: it loads all cores and measures response times.
@@ -50,7 +51,7 @@ func TestQueries_HostileOnesEndWhileOthersAreAnswered(t *testing.T) {
 	}
 }
 
-// fillWords stores documents with thousands of different texts.
+// fillWords stores documents with thousands of distinct strings.
 func fillWords(t *testing.T, n *apitest.Node) {
 	t.Helper()
 	const documents, batch = 4000, 1000
@@ -68,11 +69,12 @@ type hostileQuery struct {
 	name, text string
 	params     map[string]any
 	start      int
-	status     int    // 0: it is answered
-	says       string // the error, among others
+	status     int    // expected status; 0 means 200
+	says       string // expected substring of the error
 }
 
-// hostileQueries returns queries that cost much, or would without bounds. A bound that is missing shows with a hundred thousand values, too.
+// hostileQueries returns queries that are expensive, or would be without limits. A hundred thousand
+// values are enough to expose a missing limit.
 func hostileQueries() []hostileQuery {
 	const many = 100_000
 	texts, numbers := make([]string, many), make([]int, many)

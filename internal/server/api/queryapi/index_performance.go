@@ -10,14 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// indexPerformance is what an index did last. Durations are milliseconds.
+// indexPerformance describes the most recent batches of an index. Durations are in milliseconds.
 type indexPerformance struct {
 	Name        string
-	Lost        uint64 // batches that are known no more, of those behind what was asked for
+	Lost        uint64 // requested batches that are no longer in the history
 	Performance []batchPerformance
 }
 
-// batchPerformance are the figures of a batch, or of several small ones.
+// batchPerformance holds the statistics of one indexing batch, or of several small ones combined.
 type batchPerformance struct {
 	ID                                              uint64 `json:"Id"`
 	Batches                                         int
@@ -36,7 +36,8 @@ type stepPerformance struct {
 	Operations   []stepPerformance
 }
 
-// performanceAfter returns what an index did after a batch, in limit entries at most.
+// performanceAfter returns at most limit entries of an index's batch history, starting after the
+// entry with sequence number after.
 func performanceAfter(x index.Listed, after uint64, limit int) indexPerformance {
 	list, lost := x.Batches(after, limit, nil)
 	told := indexPerformance{Name: x.Definition().Name, Lost: lost, Performance: []batchPerformance{}}
@@ -65,7 +66,7 @@ func performanceOf(id uint64, s *index.BatchStats) batchPerformance {
 	return told
 }
 
-// getIndexPerformance answers with what indexes did in their last batches.
+// getIndexPerformance returns the statistics of the most recent batches of the requested indexes.
 func (h *handler) getIndexPerformance(r *web.Request) error {
 	list, err := namedIndexes(r)
 	if err != nil {
@@ -82,12 +83,13 @@ func (h *handler) getIndexPerformance(r *web.Request) error {
 	return nil
 }
 
-// getLiveIndexPerformance tells it on a WebSocket: first what is known, then what comes, also of indexes that are made later.
+// getLiveIndexPerformance streams batch statistics over a WebSocket: first the existing history,
+// then each new batch. It includes indexes that are created later.
 func (h *handler) getLiveIndexPerformance(r *web.Request) error {
 	names := slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" })
 	told := map[*index.Index]uint64{}
 	return h.env.ServeFeed(r, &web.Feed{Done: r.DB.Closing(), CloseReason: web.DatabaseClosing, Poll: func(tell web.SendFunc) error {
-		seen := make(map[*index.Index]uint64, len(told)) // anew, so that indexes that are gone are forgotten
+		seen := make(map[*index.Index]uint64, len(told)) // rebuilt on each poll, to drop deleted indexes
 		news := []indexPerformance{}
 		for _, x := range r.DB.Indexes().All() {
 			if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, x.Definition().Name) }) {

@@ -10,14 +10,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// trialRequest is a definition that somebody wants to see at work.
+// dryRunRequest is a request to test an index definition on a sample of documents.
 type trialRequest struct {
 	definition *index.Definition
 	of         index.Sample
-	query      *executor.Query // nil: none
+	query      *executor.Query // nil if the request has no query
 }
 
-// postIndexTest makes an index of some documents, and answers with what it holds. Nothing is stored.
+// postIndexTest builds a temporary index from a sample of documents and returns its contents.
+// Nothing is stored.
 func (h *handler) postIndexTest(r *web.Request) error {
 	in, err := h.trialInBody(r)
 	if err != nil {
@@ -72,7 +73,8 @@ func (h *handler) trialInBody(r *web.Request) (in trialRequest, err error) {
 	return in, err
 }
 
-// writeTrial appends what maps and reduce have made. The object stays open.
+// writeDryRun appends the results of the maps and the reduce as a JSON object, without the closing
+// brace.
 func writeTrial(r *web.Request, t *index.Trial) error {
 	r.IntField(`{"Documents":`, int64(t.Documents))
 	r.Str(`,"EndedBy":`)
@@ -103,7 +105,7 @@ func writeTrial(r *web.Request, t *index.Trial) error {
 	return nil
 }
 
-// writeList appends JSON texts as an array.
+// writeRawArray appends a JSON array of already encoded values.
 func writeList(r *web.Response, texts [][]byte) {
 	r.Str(`[`)
 	for i, text := range texts {
@@ -113,7 +115,8 @@ func writeList(r *web.Response, texts [][]byte) {
 	r.Str(`]`)
 }
 
-// queryTrial runs the query that came with a definition on what was made of it.
+// queryDryRun runs the query of a dryRunRequest against the temporary index, and appends its
+// result.
 func (h *handler) queryTrial(r *web.Request, t *index.Trial, q *executor.Query) error {
 	begun := h.now()
 	q.Source.Index = executor.Given(t.Reading)

@@ -21,7 +21,7 @@ func TestIndexTest_ShowsWhatADefinitionMakes(t *testing.T) {
 	a.WantField(t, "users/2", "MapResults", 0, "Document")
 	a.WantField(t, "Bob", "MapResults", 0, "Rows", 0, "name")
 	a.WantField(t, "Bob", "ReduceResults", 1, "name")
-	a.WantField(t, "users/1", "Errors", 0, "Document") // its age is 0
+	a.WantField(t, "users/1", "Errors", 0, "Document") // its age is 0, so the map divides by zero
 	a.WantField(t, 3.0, "QueryResults", "TotalResults")
 	a.WantField(t, false, "QueryResults", "IsStale")
 

@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// putIndexes puts definitions. One that means what is there changes nothing; a changed one is built beside the old one, which answers until then.
+// putIndexes creates or updates index definitions. A definition that is equivalent to the existing
+// one changes nothing. A changed index is built side by side with the old one, which serves queries
+// until it is replaced.
 func (h *handler) putIndexes(r *web.Request) error {
 	list, err := readDefinitions(r)
 	if err != nil {
@@ -35,7 +37,7 @@ func (h *handler) putIndexes(r *web.Request) error {
 	return nil
 }
 
-// readDefinitions reads a body with definitions.
+// readDefinitions reads the index definitions in the request body.
 func readDefinitions(r *web.Request) ([]*index.Definition, error) {
 	text, err := r.ReadBody()
 	if err != nil {
@@ -44,7 +46,7 @@ func readDefinitions(r *web.Request) ([]*index.Definition, error) {
 	return dbdef.ParseIndexes(text)
 }
 
-// getIndexes answers with one definition, or with a page of all, or of their names.
+// getIndexes returns one index definition, or a page of all definitions or of their names.
 func (h *handler) getIndexes(r *web.Request) error {
 	namesOnly, err := r.BoolParam("namesOnly")
 	if err != nil {
@@ -77,7 +79,7 @@ func (h *handler) getIndexes(r *web.Request) error {
 	return nil
 }
 
-// deleteIndex removes an index; one that is not there is no error.
+// deleteIndex deletes an index. It succeeds even if the index does not exist.
 func (h *handler) deleteIndex(r *web.Request) error {
 	name, err := indexName(r)
 	if err != nil {
@@ -102,7 +104,7 @@ func indexName(r *web.Request) (string, error) {
 	return name, nil
 }
 
-// resetIndex has an index built anew.
+// resetIndex rebuilds an index, in place or side by side.
 func (h *handler) resetIndex(r *web.Request) error {
 	name, err := indexName(r)
 	if err != nil {
@@ -125,7 +127,8 @@ func (h *handler) resetIndex(r *web.Request) error {
 	return nil
 }
 
-// postIndexChanged says whether a definition means something else than what is there.
+// postIndexChanged reports whether a definition differs in meaning from the existing definition
+// with that name.
 func (h *handler) postIndexChanged(r *web.Request) error {
 	text, err := r.ReadBody()
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// postIndexLock says what becomes of changed definitions of indexes.
+// postIndexLock sets the lock mode of indexes, which determines how changes to their definitions
+// are handled.
 func (h *handler) postIndexLock(r *web.Request) error {
 	var in struct {
 		IndexNames []string
@@ -23,7 +24,7 @@ func (h *handler) postIndexLock(r *web.Request) error {
 	})
 }
 
-// postIndexPriority says how indexes share the machine.
+// postIndexPriority sets the priority of indexes, which determines how they share the machine.
 func (h *handler) postIndexPriority(r *web.Request) error {
 	var in struct {
 		IndexNames []string
@@ -38,10 +39,10 @@ func (h *handler) postIndexPriority(r *web.Request) error {
 	})
 }
 
-// postEnableIndex lets an index work again.
+// postEnableIndex enables an index.
 func (h *handler) postEnableIndex(r *web.Request) error { return h.setIndexState(r, index.StateNormal) }
 
-// postDisableIndex has an index do nothing until it is enabled.
+// postDisableIndex disables an index, so that it does no work until it is enabled again.
 func (h *handler) postDisableIndex(r *web.Request) error {
 	return h.setIndexState(r, index.StateDisabled)
 }
@@ -51,7 +52,7 @@ func (h *handler) setIndexState(r *web.Request, state index.State) error {
 	if err != nil {
 		return err
 	}
-	if _, err := r.BoolParam("clusterWide"); err != nil { // one node is the cluster
+	if _, err := r.BoolParam("clusterWide"); err != nil { // only validated: the change is always cluster-wide
 		return err
 	}
 	return h.changeDefinitions(r, []string{name}, func(d *index.Definition) { d.State = state }, func(a *index.Automatic) error {
@@ -60,7 +61,9 @@ func (h *handler) setIndexState(r *web.Request, state index.State) error {
 	})
 }
 
-// changeDefinitions changes the definitions of indexes in one decision. Requests of this node do so one after the other.
+// changeDefinitions modifies the definitions of the named indexes in one cluster command. It calls
+// change for static indexes and changeAutomatic for auto-indexes. The configuration lock serializes
+// such requests on this node.
 func (h *handler) changeDefinitions(r *web.Request, names []string, change func(*index.Definition), changeAutomatic func(*index.Automatic) error) error {
 	if len(names) == 0 {
 		return &web.InvalidError{What: "property IndexNames", Want: "at least one name"}
@@ -86,7 +89,7 @@ func (h *handler) changeDefinitions(r *web.Request, names []string, change func(
 		}
 		changed := *d
 		change(&changed)
-		again, err := index.ParseDefinition(changed.JSON()) // what was changed may be a word that there is not
+		again, err := index.ParseDefinition(changed.JSON()) // rejects an unknown lock mode or priority
 		if err != nil {
 			return err
 		}
@@ -108,11 +111,13 @@ func (h *handler) postStopIndexes(r *web.Request) error {
 	return pauseIndexes(r, (*index.Index).Pause, (*index.Set).Pause)
 }
 
-// postStartIndexes lets one index go on, or all.
+// postStartIndexes resumes one index, or all, on this node.
 func (h *handler) postStartIndexes(r *web.Request) error {
 	return pauseIndexes(r, (*index.Index).Resume, (*index.Set).Resume)
 }
 
+// applyToIndexes calls one with the index in the parameter "name", or all with the database's index
+// set if the parameter is absent.
 func pauseIndexes(r *web.Request, one func(*index.Index), all func(*index.Set)) error {
 	name := r.Params.Get("name")
 	if name == "" {

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getIndexStatus says of all indexes whether they work.
+// getIndexStatus reports for each index whether it is running, paused or disabled.
 func (h *handler) getIndexStatus(r *web.Request) error {
 	set := r.DB.Indexes()
 	r.Str(`{"Status":`)
@@ -32,12 +32,12 @@ func (h *handler) getIndexStatus(r *web.Request) error {
 	return nil
 }
 
-// namedIndexes returns the indexes that the parameters name; all when they name none.
+// namedIndexes returns the indexes in the "name" parameters, or all indexes if there are none.
 func namedIndexes(r *web.Request) ([]index.Listed, error) {
 	return r.DB.Indexes().Named(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
 }
 
-// getIndexStats answers with the figures of one index, or of all.
+// getIndexStats returns the statistics of the requested indexes, by default of all.
 func (h *handler) getIndexStats(r *web.Request) error {
 	list, err := namedIndexes(r)
 	if err != nil {
@@ -105,7 +105,8 @@ func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 	r.Str(`}`)
 }
 
-// writeTextOrNull appends a member with a text, or null for none.
+// writeStringOrNull appends name, which includes its JSON punctuation, and value. It appends null
+// for an empty value.
 func writeTextOrNull(r *web.Response, name, value string) {
 	r.Str(name)
 	if value == "" {
@@ -115,7 +116,7 @@ func writeTextOrNull(r *web.Response, name, value string) {
 	}
 }
 
-// getIndexErrors lists the documents that could not be indexed.
+// getIndexErrors lists the indexing errors of the requested indexes.
 func (h *handler) getIndexErrors(r *web.Request) error {
 	list, err := namedIndexes(r)
 	if err != nil {
@@ -155,7 +156,7 @@ func writeFailures(r *web.Response, list []index.Failure) {
 	r.Str(`]`)
 }
 
-// deleteIndexErrors forgets these lists.
+// deleteIndexErrors clears the indexing errors of the requested indexes.
 func (h *handler) deleteIndexErrors(r *web.Request) error {
 	list, err := namedIndexes(r)
 	if err != nil {
@@ -170,7 +171,7 @@ func (h *handler) deleteIndexErrors(r *web.Request) error {
 	return nil
 }
 
-// getIndexTerms lists what a field has, in order.
+// getIndexTerms lists the terms of an index field in sorted order.
 func (h *handler) getIndexTerms(r *web.Request) error {
 	name, err := indexName(r)
 	if err != nil {
@@ -204,9 +205,11 @@ func (h *handler) getIndexTerms(r *web.Request) error {
 	return nil
 }
 
-// arraysMarker ends the names of fields that clients know to tell, with the term true, that another field has arrays.
+// isArraySuffix ends the name of a pseudo-field that clients know: "X_IsArray" has the term "true"
+// if field X contains arrays.
 const arraysMarker = "_IsArray"
 
+// writeTerms appends at most limit terms of field, separated by commas.
 func writeTerms(r *web.Request, rows *inverted.Reader, field string, most int) error {
 	n := 0
 	if most == 0 {

@@ -47,7 +47,8 @@ func TestIndexes_PutReadAndDelete(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/indexes?name=Users/ByName", "")
 }
 
-// A field that the index cannot have is told, before there are rows as well; fields that documents name are not known before.
+// A query on a field that the index cannot have fails, even before the index has entries. Dynamic
+// fields, whose names come from documents, cannot be checked in advance.
 func TestIndexes_FieldsThatAreNotThere(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -118,7 +119,8 @@ func TestIndexes_States(t *testing.T) {
 	}
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["Users/ByName"],"Mode":"LockedError"}`)
 	n.Want(http.StatusConflict, "PUT", "/databases/db1/indexes", changed)
-	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`) // nothing else than what is there
+	// the definition is unchanged
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
 	n.Want(http.StatusBadRequest, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["None"],"Mode":"Unlock"}`).
 		WantField(t, "Raven.Client.Exceptions.Documents.Indexes.IndexDoesNotExistException", "Type")
 }
@@ -130,7 +132,8 @@ func TestIndexes_ChangedDefinitionTakesThePlaceOfTheOld(t *testing.T) {
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
 	apitest.WaitForIndex(n, "Users/ByName")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+strings.Replace(apitest.UsersByName, "* 2", "* 3", 1)+`]}`)
-	for n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").Get(t, "CountOfIndexes") != 1.0 { // the old one is there until the new one has all documents
+	// The old index exists until the new one has caught up.
+	for n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").Get(t, "CountOfIndexes") != 1.0 {
 	}
 	apitest.WaitForIndex(n, "Users/ByName")
 	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=Users/ByName&field=Double", "").WantField(t, "3", "Terms", 1)
@@ -155,7 +158,8 @@ func TestIndexes_BatchesWaitForThem(t *testing.T) {
 	n.Want(http.StatusCreated, "POST", short+"&waitForIndexThrow=false", put(100))
 	n.Want(http.StatusInternalServerError, "POST", short+"&waitForIndexThrow=true", put(101)).
 		WantError(t, "RavenTimeoutException", "was written, but could not verify that all indexes were updated within 1ms; stale indexes: Users/ByName")
-	n.Want(http.StatusCreated, "POST", short, `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}]}`) // nothing that the index follows
+	// no collection that the index covers
+	n.Want(http.StatusCreated, "POST", short, `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}]}`)
 	n.Want(http.StatusBadRequest, "POST", batch+"&waitForSpecificIndex=None", put(102)).WantError(t, "IndexDoesNotExistException", "None")
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/docs?id=users/102", "")
 }
@@ -192,7 +196,8 @@ func TestIndexes_RefuseWhatCannotRun(t *testing.T) {
 	f(`{"Name":"Auto/I","Maps":["from u in docs.Users select new { u.A }"]}`, "reserved for auto-indexes")
 }
 
-// Money that a definition has calculated comes with all of its digits, also where they are more than a double has.
+// Decimals that an index computes are returned with all their digits, even if a float64 cannot hold
+// that many.
 func TestIndexes_SelectExactDecimals(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -2,19 +2,22 @@ package queryapi
 
 // Limits of requests and responses.
 const (
-	// analyzedBytesMax bounds the text on which an analyzer is tested, and analyzedTermsMax the terms that are told: people read them.
+	// analyzedBytesMax limits the text on which an analyzer is tested, and analyzedTermsMax limits
+	// the terms in the response. Both are small because the output is for people to read.
 	analyzedBytesMax = 64 << 10
 	analyzedTermsMax = 1000
 )
 
-// trialDocuments is with how many documents a definition is tested when nobody says.
+// dryRunDocumentsDefault is the number of documents on which an index definition is tested, unless
+// the request specifies one.
 const trialDocuments = 100
 
-// mapReduceResults bounds the results that one answer lists, and mapReduceBytesMax each row that is shown: people look at them.
+// mapReduceResultsMax limits the reduce results in one response, and mapReduceBytesMax limits the
+// size of each value shown. Both are small because the output is for people to read.
 const (
 	mapReduceResults  = 100
 	mapReduceBytesMax = 4 << 10
 )
 
-// termsMax bounds the terms of a field that one answer lists.
+// termsMax limits the terms of a field in one response.
 const termsMax = 65_536

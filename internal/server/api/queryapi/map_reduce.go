@@ -8,7 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getMapReduce tells how results of an index come from documents: from one of them to the results that it has a part in, or down from a result. Without either it lists results.
+// getMapReduce shows how the results of a map-reduce index derive from documents. It returns the
+// paths in the reduce tree from one document up to the results that it contributes to, or from one
+// result down. If the request names neither, it lists results.
 func (h *handler) getMapReduce(r *web.Request) error {
 	name, err := indexName(r)
 	if err != nil {
@@ -47,7 +49,8 @@ func (h *handler) getMapReduce(r *web.Request) error {
 	return nil
 }
 
-// writeTreePaths finds what the parameters ask for.
+// findTreePaths returns the paths in the reduce tree that the parameter "docId" or "key" selects.
+// Without either, it returns the first results.
 func writeTreePaths(r *web.Request, g *reduce.Guide) ([]reduce.Way, error) {
 	if id := r.Params.Get("docId"); id != "" {
 		return g.From(string(docstore.Folded(id)))
@@ -83,7 +86,8 @@ func writeTreePaths(r *web.Request, g *reduce.Guide) ([]reduce.Way, error) {
 	return []reduce.Way{way}, nil
 }
 
-// restoreCasing writes the IDs in ways as their documents have them: the index knows them only in lower case.
+// restoreCasing replaces the document IDs in paths with the IDs as stored, because the index has
+// them only in lower case.
 func restoreCasing(tx storage.Tx, store *docstore.Store, ways []reduce.Way) (err error) {
 	for _, w := range ways {
 		for _, n := range w.Nodes {
@@ -124,7 +128,8 @@ func writeTreePath(r *web.Response, w *reduce.Way) {
 	r.Str(`]}`)
 }
 
-// writeShown appends a member with a row, or null where there is none or one that is too long.
+// writeValueOrNull appends name, which includes its JSON punctuation, and row. It appends null if
+// row is empty or longer than mapReduceBytesMax.
 func writeShown(r *web.Response, name string, row []byte) {
 	r.Str(name)
 	if len(row) == 0 || len(row) > mapReduceBytesMax {

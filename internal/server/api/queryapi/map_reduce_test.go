@@ -28,7 +28,7 @@ func TestMapReduce_TellsHowResultsComeAbout(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", path+"Users/ByName", "").WantError(t, "BadRequestException", "a map-reduce index")
 	n.Want(http.StatusNotFound, "GET", path+"None", "")
 
-	// IDs are told as they were written.
+	// IDs are returned in their original case.
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+url.QueryEscape("Users/Ärger-A"), `{"name":"Cy","@metadata":{"@collection":"Users"}}`)
 	apitest.WaitForIndex(n, "Names")
 	for _, asked := range []string{"&docId=" + url.QueryEscape("users/ärger-a"), "&through=1&key=" + url.QueryEscape(`["Cy"]`)} {

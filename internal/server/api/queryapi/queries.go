@@ -32,7 +32,7 @@ func ReadQueryFromBody(r *web.Request) (in executor.Question, err error) {
 	return readQuery(body)
 }
 
-// readQuery reads a query and what is sent with it.
+// readQuery reads the query text, its parameters and its options from a request body.
 func readQuery(body jsondoc.Value) (in executor.Question, err error) {
 	text, err := web.StringField(body, "Query")
 	if err != nil {
@@ -92,7 +92,7 @@ func ReadQueryFromURL(r *web.Request) (in executor.Question, err error) {
 	return in, err
 }
 
-// reads is what the queries of a request read.
+// querySource returns the database, snapshot and index from which the queries of r read.
 func reads(r *web.Request) executor.Source {
 	return executor.Source{DB: r.DB, View: r.View, Past: r.SnapshotToken != "", Index: r.QueryIndex}
 }
@@ -103,7 +103,8 @@ func PlanQuery(env *web.Env, r *web.Request, in executor.Question) (*executor.Qu
 	return env.Executor.Query(reads(r), in)
 }
 
-// viewQueried runs fn on what a query reads. Its rows may go out while it runs, until somebody kills it.
+// withQueryView calls fn with the snapshots that q reads. fn may stream results to the client.
+// Killing the query interrupts a write that is blocked on the client.
 func viewQueried(r *web.Request, q *executor.Query, fn func(executor.View) error) error {
 	q.Unblock = r.Interrupt
 	err := q.View(r.HTTP.Context(), func(v executor.View) error {
@@ -117,7 +118,7 @@ func viewQueried(r *web.Request, q *executor.Query, fn func(executor.View) error
 	return err
 }
 
-// runQuery parses, plans and runs on one snapshot.
+// runQuery parses and plans a query, runs it on one snapshot, and writes the response.
 func (h *handler) runQuery(r *web.Request, in executor.Question) error {
 	metadataOnly, err := r.BoolParam("metadataOnly")
 	if err != nil {
@@ -188,20 +189,21 @@ func writeHints(r *web.Response, list []schema.Hint) {
 	r.Str(`}]`)
 }
 
-// queryTimes are when the steps of a query ended.
+// queryTimes holds the start time of a query and the times at which its steps ended.
 type queryTimes struct{ begun, planned, opened, searched, ended time.Time }
 
-// writeTimings appends how long the steps took, as a tree.
+// writeTimings appends the property Timings, a tree with the duration of each step.
 func writeTimings(r *web.Request, t *queryTimes) {
 	took := func(name string, from, to time.Time) {
 		r.Quote(name)
 		r.IntField(`:{"DurationInMs":`, to.Sub(from).Milliseconds())
 	}
-	r.IntField(`,"Timings":{"DurationInMs":`, max(1, t.ended.Sub(t.begun).Milliseconds())) // clients take 0 for nothing
+	// clients treat 0 as missing
+	r.IntField(`,"Timings":{"DurationInMs":`, max(1, t.ended.Sub(t.begun).Milliseconds()))
 	r.Str(`,"Timings":{`)
 	took("Optimizer", t.begun, t.planned)
 	r.Str(`,"Timings":null},`)
-	took("Staleness", t.planned, t.opened) // waiting for an index is part of it
+	took("Staleness", t.planned, t.opened) // includes the wait for the index
 	r.Str(`,"Timings":null},`)
 	took("Query", t.opened, t.ended)
 	r.Str(`,"Timings":{`)
@@ -211,7 +213,8 @@ func writeTimings(r *web.Request, t *queryTimes) {
 	r.Str(`,"Timings":null}}}}}`)
 }
 
-// writeExplanation tells what answers the query, and of each automatic index why it does not, or that it does.
+// writeExplanation writes which index would serve the query, and for each auto-index the reason why
+// it would or would not.
 func writeExplanation(r *web.Request, q *executor.Query) error {
 	answers, list, err := q.Explain(r.HTTP.Context())
 	if err != nil {
@@ -231,7 +234,8 @@ func writeExplanation(r *web.Request, q *executor.Query) error {
 	return nil
 }
 
-// queryResult appends the rows first, so that they can flow, and what is known of all of them after. The object stays open.
+// writeQueryResult appends a query result as a JSON object, without the closing brace. The results
+// come first, so that they can be streamed; the totals and includes follow.
 func (h *handler) queryResult(r *web.Request, tx *storage.ReadTx, result *query.Result, metadataOnly bool, begun time.Time) error {
 	r.Str(`{"Results":[`)
 	if err := writeRows(r.Response, result, metadataOnly); err != nil {
@@ -270,17 +274,19 @@ func (h *handler) queryResult(r *web.Request, tx *storage.ReadTx, result *query.
 	return h.queryIncludes(r, result)
 }
 
-// writeIndexTime appends a time as clients read it of an index: in UTC, without saying so.
+// writeIndexTime appends t in the format that clients expect for index timestamps: UTC, without a
+// zone designator.
 func writeIndexTime(r *web.Response, t time.Time) {
 	r.Str(`"`)
 	r.Buf = instant.Append(r.Buf, t)
-	r.Buf[len(r.Buf)-1] = '"' // in place of the Z
+	r.Buf[len(r.Buf)-1] = '"' // overwrite the Z
 }
 
-// writeRows appends the rows of a query with commas between, and lets what is there flow.
+// writeRows appends the results of a query, separated by commas, and flushes the response as it
+// fills.
 func writeRows(r *web.Response, result *query.Result, metadataOnly bool) error {
 	first := true
-	var row query.Row // one for all: a row is large, and AppendRow takes its address
+	var row query.Row // reused, because a Row is large and AppendRow takes its address
 	for next, err := range result.Rows() {
 		if err != nil {
 			return err

@@ -19,15 +19,15 @@ func TestQueries_MakeTheirIndexes(t *testing.T) {
 	a.WantField(t, "Ada", "Includes", "people/1", "Name")
 	a.WantField(t, "Auto/Shops/ByCityAndSize", "IndexName")
 	a.WantField(t, false, "IsStale")
-	// one that has less to look at is answered by the same index
+	// A query on fewer fields uses the same index.
 	b := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from shops where Size > 10"}`)
 	b.WantField(t, 2.0, "TotalResults")
 	b.WantField(t, "Auto/Shops/ByCityAndSize", "IndexName")
-	// one that has more widens it
+	// A query on more fields widens the index.
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where Tags = 'b' and Size > 10"}`).WantField(t, "Auto/Shops/ByCityAndSizeAndTags", "IndexName")
 	n.Want(http.StatusOK, "GET", "/databases/db1/admin/record", "").WantField(t, "Auto/Shops/ByCityAndSize", "AutoIndexes", "Auto/Shops/ByCityAndSize", "Name")
 
-	// nothing has changed, then something has
+	// The response is cached until a document changes.
 	const again = `{"Query":"from Shops where Size > 10","WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:00:15"}`
 	etag := n.Want(http.StatusOK, "POST", apitest.QueriesPath, again).Header.Get("ETag")
 	n.Want(http.StatusNotModified, "POST", apitest.QueriesPath, again, "If-None-Match", etag)
@@ -37,7 +37,7 @@ func TestQueries_MakeTheirIndexes(t *testing.T) {
 	c.WantField(t, false, "IsStale")
 }
 
-// An index that a query has made answers the same when it is asked by its name.
+// An auto-index returns the same results when a query names it explicitly.
 func TestQueries_NameTheIndexThatWasMade(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
@@ -83,17 +83,17 @@ func TestQueries_ExplainWithoutMakingAnIndex(t *testing.T) {
 	f("from index 'Auto/Shops/ByCity'", "Auto/Shops/ByCity", "the query names it")
 	f("from Others where City = 'x'", "collection/Others", "the query needs no index: there are no documents")
 	n.Want(http.StatusOK, "POST", explain, `{"Query":"from Shops where City = 'y' and Absent = 1"}`).WantField(t, "Auto/Shops/ByCity", "IndexName")
-	none("from People where Name = 'x'", `null`) // indexes of other collections were never a choice
+	none("from People where Name = 'x'", `null`) // indexes of other collections are not candidates
 
 	entries := n.Want(http.StatusOK, "POST", apitest.QueriesPath+"?debug=entries", `{"Query":"from Shops where City = 'Ulm' and Tags = 'a'"}`)
 	entries.WantField(t, "ulm", "Results", 0, "City")
 	entries.WantField(t, "b", "Results", 0, "Tags", 1)
 	n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath+"?debug=entries", `{"Query":"from Shops"}`)
-	// filter looks at the documents, whatever is shown of them
+	// The filter clause reads the documents, even if the query returns index entries.
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath+"?debug=entries", `{"Query":"from Shops as s where City = 'Ulm' load s.Owner as o filter o.Name = 'ada'"}`).WantField(t, 1.0, "TotalResults")
 }
 
-// Documents without a place came first, as if they were where the distance is measured from.
+// Documents without a location must sort last, not as if they were at distance zero.
 func TestQueries_NearestFirst(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
@@ -132,7 +132,8 @@ func TestQueries_WhatIndexesCannotAnswer(t *testing.T) {
 	lazy.WantField(t, "shops/1", "Results", 1, "Result", "Results", 0, "@metadata", "@id")
 }
 
-// What an index has not seen yet does not decide what is found; but each document is given as it is now, and the answer says that it may lack some.
+// Changes that the index has not processed yet do not affect which documents match. But each
+// document is returned in its current version, and the response is marked as stale.
 func TestQueries_OfAStaleIndex(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
@@ -150,7 +151,8 @@ func TestQueries_OfAStaleIndex(t *testing.T) {
 	}
 }
 
-// What an index answers on a leased snapshot is that of then, alone and in a bundle, whatever was written since.
+// A query on a leased snapshot returns the results as of that snapshot, regardless of later writes.
+// This holds inside a multi_get too.
 func TestQueries_OfASnapshot(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
@@ -175,7 +177,8 @@ func TestQueries_OfASnapshot(t *testing.T) {
 	f("from Shops where Size = 8")
 }
 
-// TestQueries_EtagStaysWhenNothingWasWritten: also when the index commits something else than rows, such as how far it is, or that its errors are forgotten.
+// TestQueries_EtagIsStableWithoutWrites checks that the result etag stays the same even if the
+// index commits something other than entries, such as its progress or the clearing of its errors.
 func TestQueries_EtagStaysWhenNothingWasWritten(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -217,23 +220,24 @@ func TestPatchByQuery(t *testing.T) {
 		"QueryParameters":{"who":"people/1","all":["people/1","shops/1"]}}}`)).WantField(t, "Completed", "Status")
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/2", "").WantField(t, "Ada2", "Results", 0, "Owned")
 
-	// whole collections, and pages of them
+	// A patch can cover a whole collection, or a page of it.
 	b := n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops order by id() limit 1 update { put('copies/', this); }"}}`))
 	b.WantField(t, 1.0, "Result", "Total")
 
-	// a script that takes long is stopped, unless the request says otherwise
+	// A long-running script is stopped, unless the request lifts the step limit.
 	const long = `{"Query":{"Query":"from Shops update { for (let i = 0; i < 20000; i++); }"}}`
 	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, long)).WantField(t, "Faulted", "Status")
 	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath+"?ignoreMaxStepsForScript=true", long)).WantField(t, "Completed", "Status")
 
-	// what a script throws is told with its place in the query
+	// An exception in the script is reported with its position in the query.
 	c := n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops update { throw 5; }"}}`))
 	c.WantField(t, "Faulted", "Status")
 	c.WantField(t, "Raven.Client.Exceptions.Documents.Patching.JavaScriptException", "Result", "Type")
 	n.Want(http.StatusBadRequest, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops"}}`).WantError(t, "InvalidQueryException", "update")
 }
 
-// A document that changes between the search and its turn is changed all the same. Its script sees it as it is then, so nothing is lost.
+// A document that changes between the search and its patch is patched anyway. The script sees its
+// current version, so no update is lost.
 func TestPatchByQuery_OfWhatMatchesNoMore(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
@@ -273,13 +277,14 @@ func TestPatchByQuery_IsTestedWithoutWriting(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/1", "").WantField(t, 7.0, "Results", 0, "Size")
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=x/1", "")
 
-	// as many as the operation would change, not as many as match
+	// The total counts the documents that the operation would change, not all matches.
 	n.Want(http.StatusOK, "PATCH", test, `{"Query":{"Query":"from Shops limit 2, 5 update { this.a = 1 }"}}`).WantField(t, 1.0, "TotalResults")
 	n.Want(http.StatusInternalServerError, "PATCH", test, `{"Query":{"Query":"from Shops\nupdate { throw 5; }"}}`).WantError(t, "JavaScriptException", "5")
 	n.Want(http.StatusBadRequest, "PATCH", test, `{"Query":{"Query":"from Shops group by City update { this.a = 1 }"}}`).WantError(t, "BadRequestException", "map-reduce index")
 }
 
-// TestPatchByQuery_BoundsItsTransactions changes documents that are too large to be written together.
+// TestPatchByQuery_LimitsTransactionSize patches documents that are too large to be written
+// together.
 func TestPatchByQuery_BoundsItsTransactions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -316,7 +321,7 @@ func TestDeleteByQuery(t *testing.T) {
 	a.WantField(t, "Completed", "Status")
 	a.WantField(t, 2.0, "Result", "Total")
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from @all_docs"}`).WantField(t, 2.0, "TotalResults")
-	// slow enough to be stopped, and the rest stays
+	// This operation is slow enough to be canceled before it has deleted the remaining documents.
 	b := n.Want(http.StatusAccepted, "DELETE", apitest.QueriesPath+"?maxOpsPerSec=1&allowStale=true", `{"Query":"from @all_docs"}`)
 	id, _ := b.Get(t, "OperationId").(float64)
 	n.Want(http.StatusNoContent, "POST", fmt.Sprintf("/databases/db1/operations/kill?id=%.0f", id), "")

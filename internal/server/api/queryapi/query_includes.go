@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// queryIncludes appends what comes with the rows of a query, as members of which the first is Includes. All rows must have been read.
+// writeIncludes appends everything that a query includes, as JSON properties. The first is
+// Includes, with no comma before it. The caller must have read all results of the query.
 func (h *handler) queryIncludes(r *web.Request, result *query.Result) error {
 	related, err := result.Includes()
 	if err != nil {
@@ -48,7 +49,8 @@ func (h *handler) queryIncludes(r *web.Request, result *query.Result) error {
 	return nil
 }
 
-// queriedCounters appends counters by document, and the names that were asked for.
+// writeCounterIncludes appends the included counters by document, and the counter names that were
+// requested.
 func queriedCounters(r *web.Request, result *query.Result) (err error) {
 	r.Str(`,"CounterIncludes":`)
 	if r.Buf, err = result.AppendCounters(r.Buf, r.FlushBuf); err != nil {
@@ -59,7 +61,8 @@ func queriedCounters(r *web.Request, result *query.Result) (err error) {
 	return nil
 }
 
-// queriedValues appends compare-exchange values by key; one that is missing has no value, so that clients know.
+// writeCompareExchangeIncludes appends the included compare-exchange values by key. A missing key
+// is listed with a null value, so that clients know that it does not exist.
 func (h *handler) queriedValues(r *web.Request, keys []string) error {
 	vector := render.CompareExchangeVector(h.env, r)
 	r.Str(`,"CompareExchangeValueIncludes":{`)

@@ -8,12 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getRunningQueries tells what runs: in the database of the path, or in all of them.
+// getRunningQueries lists the running queries of the database in the path, or of all databases if
+// the path has none.
 func (h *handler) getRunningQueries(r *web.Request) error {
 	return r.JSON(struct{ Results []render.DatabaseQueries }{render.ListRunningQueries(h.env, r.OperationScope())})
 }
 
-// getLiveRunningQueries tells it on a WebSocket, as long as anything runs.
+// getLiveRunningQueries streams the list of running queries over a WebSocket. While no query is
+// running, it sends the empty list only once.
 func (h *handler) getLiveRunningQueries(r *web.Request) error {
 	f := web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing}
 	scope := r.OperationScope()
@@ -36,7 +38,7 @@ func (h *handler) getLiveRunningQueries(r *web.Request) error {
 	return h.env.ServeFeed(r, &f)
 }
 
-// killQuery ends a query that runs.
+// killQuery kills a running query.
 func (h *handler) killQuery(r *web.Request) error {
 	text := r.Params.Get("id")
 	id, err := strconv.ParseInt(text, 10, 64)

@@ -17,7 +17,8 @@ import (
 
 const runningPath = "/databases/db1/debug/queries/running"
 
-// wantRunning waits until so many queries run in db1, and returns what is told of them.
+// waitForRunning waits until want queries are running in db1, and returns the response that lists
+// them.
 func wantRunning(n *apitest.Node, want int) apitest.Response {
 	n.T.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -60,10 +61,11 @@ func TestRunningQueries_AreToldAndKilled(t *testing.T) {
 	wantRunning(n, 0)
 }
 
-// stuckClient takes nothing: a write waits until its deadline has passed.
+// stalledClient is an http.ResponseWriter for a client that never reads. Write blocks until the
+// write deadline is set to a time in the past.
 type stuckClient struct {
 	header  http.Header
-	waits   chan struct{} // closed when the first write waits
+	waits   chan struct{} // closed when the first write blocks
 	over    chan struct{} // closed when the deadline is in the past
 	waiting sync.Once
 	ending  sync.Once
@@ -85,7 +87,7 @@ func (c *stuckClient) SetWriteDeadline(t time.Time) error {
 	return nil
 }
 
-// A client that reads nothing must not keep a killed query, and its snapshot, alive.
+// A client that does not read must not keep a killed query and its snapshot alive.
 func TestRunningQueries_KillOneWhoseClientDoesNotRead(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

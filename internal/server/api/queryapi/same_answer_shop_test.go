@@ -24,9 +24,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// TestSameAnswer_Shops asks for all that queries can do beside finding documents: what select, load, filter and include make of them, groups, facets and
-// places, and the rows of indexes that were defined. The answers were worked out without a database. On the way databases close and open again, and the node
-// loses its power while indexes are at work.
+// TestSameAnswer_Shops compares query results with a model that computes them without a database.
+// It covers everything that queries do besides finding documents: select, load, filter and include,
+// grouping, facets, spatial queries, and the entries of static indexes. Between queries, databases
+// are reloaded, and the node loses power while indexes are running.
 func TestSameAnswer_Shops(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -39,7 +40,8 @@ func TestSameAnswer_Shops(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
 		s := openShop(t, n, fmt.Sprintf("shop%d", databases))
-		if rapid.IntRange(0, 4).Draw(t, "index by index") < 4 { // else each question may need a wider index, which is dear
+		// otherwise each query may widen the index, which is slow
+		if rapid.IntRange(0, 4).Draw(t, "index by index") < 4 {
 			s.answer(t, &shoptest.Question{Text: shoptest.Everything, Params: "{}", Size: 1})
 		}
 		for range rapid.IntRange(1, 4).Draw(t, "rounds") {
@@ -65,7 +67,7 @@ func TestSameAnswer_Shops(t *testing.T) {
 	})
 }
 
-// serveShops opens a node without a listener.
+// openShopNode opens a node without a listener.
 func serveShops(t rapid.TB, disk vfs.FS) (n *apitest.Node, stop func()) {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
@@ -84,7 +86,7 @@ func serveShops(t rapid.TB, disk vfs.FS) (n *apitest.Node, stop func()) {
 	}
 }
 
-// shop is a database, and what it should answer.
+// shopDatabase is a database together with the model that predicts its query results.
 type shop struct {
 	library
 	should shoptest.Shop
@@ -97,7 +99,7 @@ func openShop(t rapid.TB, n *apitest.Node, name string) *shop {
 	return s
 }
 
-// round changes documents, and defines an index now and then.
+// mutate changes documents, and sometimes defines an index.
 func (s *shop) round(t *rapid.T) {
 	t.Helper()
 	s.write(t, s.should.Change(t))
@@ -120,7 +122,7 @@ func (s *shop) write(t rapid.TB, writes []shoptest.Write) {
 	s.want(t, http.StatusCreated, "POST", "/databases/"+s.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
 }
 
-// define puts an index.
+// putIndex creates or updates an index.
 func (s *shop) define(t rapid.TB, d shoptest.Definition) {
 	t.Helper()
 	fields := map[string]any{}
@@ -134,7 +136,7 @@ func (s *shop) define(t rapid.TB, d shoptest.Definition) {
 	s.want(t, http.StatusCreated, "PUT", "/databases/"+s.name+"/admin/indexes", string(text))
 }
 
-// answer asks a question.
+// runQuery runs q against the database and returns its results.
 func (s *shop) answer(t rapid.TB, q *shoptest.Question) shoptest.Got {
 	t.Helper()
 	size := q.Size

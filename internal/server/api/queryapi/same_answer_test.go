@@ -17,8 +17,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// TestSameAnswer_WholeDatabases asks databases as clients do, and looks at each document beside. Indexes make and widen themselves on the way;
-// documents change, databases close and open again, and answers come in pages. Questions about fields that no document has are asked again when documents may have them.
+// TestSameAnswer_WholeDatabases queries databases through the API, and compares the results with a
+// model that evaluates the query on each document. Along the way, auto-indexes are created and
+// widened, documents change, databases are reloaded, and results are read in pages. Queries on
+// fields that no document has are repeated after changes that may have added the fields.
 func TestSameAnswer_WholeDatabases(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	t.Parallel()
@@ -30,7 +32,7 @@ func TestSameAnswer_WholeDatabases(t *testing.T) {
 		l := &library{node: n, name: fmt.Sprintf("library%d", databases), shelf: querytest.Shelf{}}
 		body := fmt.Sprintf(`{"DatabaseName":%q}`, l.name)
 		l.want(t, http.StatusCreated, "PUT", "/admin/databases?name="+l.name, body)
-		l.ask(t, l.shelf.Question(t)) // of a collection that does not exist
+		l.ask(t, l.shelf.Question(t)) // the collection does not exist yet
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
 			l.change(t)
 			if rapid.IntRange(0, 2).Draw(t, "reopen") == 2 {
@@ -49,16 +51,17 @@ func TestSameAnswer_WholeDatabases(t *testing.T) {
 	})
 }
 
-// library is a database whose documents the test knows.
+// modelDatabase is a database together with a model of its documents.
 type library struct {
 	node  *apitest.Node
 	name  string
 	shelf querytest.Shelf
-	// hinted are the questions that got hints since the last change.
+	// hinted holds the queries that have received hints since the last change.
 	hinted []querytest.Question
 }
 
-// want asks the node without a connection, and fails this run unless it answers with the status.
+// want calls the node's handler directly and returns the response body. It fails the current run
+// unless the response has the given status.
 func (l *library) want(t rapid.TB, status int, method, path, body string) string {
 	t.Helper()
 	recorder := httptest.NewRecorder()
@@ -77,11 +80,11 @@ func (l *library) reopen(t rapid.TB) {
 	}
 }
 
-// change writes and deletes some documents in one transaction.
+// mutateDocuments writes and deletes some documents in one transaction.
 func (l *library) change(t *rapid.T) {
 	t.Helper()
 	var commands []string
-	written := map[string]bool{} // one transaction has each document once
+	written := map[string]bool{} // each document appears only once per transaction
 	for range rapid.IntRange(1, 8).Draw(t, "changes") {
 		id := fmt.Sprint("things/", rapid.IntRange(1, 12).Draw(t, "id"))
 		if written[id] {
@@ -99,9 +102,11 @@ func (l *library) change(t *rapid.T) {
 	l.want(t, http.StatusCreated, "POST", "/databases/"+l.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
 }
 
-// ask reads all pages of an answer, and holds them against the documents. It begins again when another index goes on, as it may after a question
-// that widened one: rows that are equal in all orderings have an order of their own in each index. An index that takes the place of one with its name has another
-// IndexTimestamp.
+// checkQuery reads all pages of a query's results and compares them with the model.
+//
+// It starts over if a page comes from a different index, which can happen after a query has widened
+// one: results that tie on all sort keys are ordered differently by each index. A replacement index
+// with the same name is recognized by its IndexTimestamp.
 func (l *library) ask(t *rapid.T, q querytest.Question) {
 	t.Helper()
 	size := rapid.SampledFrom([]int{1000, 1, 3}).Draw(t, "page size")
@@ -151,7 +156,8 @@ func (l *library) ask(t *rapid.T, q querytest.Question) {
 	l.shelf.Check(t, q, ids)
 }
 
-// checkHints fails if a hint is not true, or if the index has the field that no document ever has.
+// checkHints fails the test if a hint is wrong, or if the index covers the field "Gone", which no
+// document ever has.
 func (l *library) checkHints(t *rapid.T, q querytest.Question, hints []schema.Hint, index string) {
 	t.Helper()
 	if strings.Contains(index, "Gone") {

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// An index of counters or time series answers with its own rows: there is no document that looks like them. What is changed by such a query is documents.
+// An index of counters or time series returns its own entries, because no document corresponds to
+// them. A patch by such a query still changes documents.
 func TestQueries_OfCountersAndTimeSeriesFindTheirRows(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

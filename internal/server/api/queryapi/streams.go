@@ -13,21 +13,21 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// Streams answer with as many documents as there are, in bounded memory and from one snapshot. How long a client may take is
-// bounded where the answer flows: see web.Response.FlushIfFull.
+// A stream returns any number of documents from one snapshot, in bounded memory. The time that a
+// client may take to read it is limited when the response is flushed; see web.Response.FlushIfFull.
 
-// streamFormat is how the rows of a stream are written.
+// streamFormat is the output format of a stream.
 type streamFormat uint8
 
 const (
-	streamJSON  streamFormat = iota // one object, whose last member Results has the rows
-	streamLines                     // one object a line: what is known of all rows, then each row as the member Item
-	streamCSV                       // a table with a header
-	streamArray                     // an array of the rows, to be kept in a file
-	streamPlain                     // one row a line, to be kept in a file
+	streamJSON  streamFormat = iota // one object, with the results last, in the property Results
+	streamLines                     // one object per line: the statistics, then each result as the property Item
+	streamCSV                       // CSV with a header row
+	streamArray                     // a bare array of results, for saving to a file
+	streamPlain                     // one bare result per line, for saving to a file
 )
 
-// readStreamFormat reads the parameter format.
+// readStreamFormat reads the parameter "format" and sets the matching content type.
 func readStreamFormat(r *web.Request) (streamFormat, error) {
 	text := r.Params.Get("format")
 	switch strings.ToLower(text) {
@@ -48,8 +48,8 @@ func readStreamFormat(r *web.Request) (streamFormat, error) {
 	return 0, &web.InvalidError{What: "parameter format", Value: text, Want: "json, jsonl, csv, array or lines"}
 }
 
-// getDocumentStream streams the documents whose ids begin with a prefix, in the order of their ids; or all, in the order of their last writes,
-// when an etag is given to begin after.
+// getDocumentStream streams the documents with an ID prefix, sorted by ID. If the parameter
+// "fromEtag" is present, it instead streams all documents written after that etag, in etag order.
 func (h *handler) getDocumentStream(r *web.Request) error {
 	format, err := readStreamFormat(r)
 	if err != nil {
@@ -102,7 +102,7 @@ func (h *handler) getDocumentStream(r *web.Request) error {
 	})
 }
 
-// postQueryStream streams the rows of the query in the body.
+// postQueryStream streams the results of the query in the body.
 func (h *handler) postQueryStream(r *web.Request) error {
 	in, err := ReadQueryFromBody(r)
 	if err != nil {
@@ -111,7 +111,7 @@ func (h *handler) postQueryStream(r *web.Request) error {
 	return h.streamQuery(r, in)
 }
 
-// getQueryStream streams the rows of the query in the URL.
+// getQueryStream streams the results of the query in the URL.
 func (h *handler) getQueryStream(r *web.Request) error {
 	in, err := ReadQueryFromURL(r)
 	if err != nil {
@@ -152,7 +152,7 @@ func (h *handler) streamQuery(r *web.Request, in executor.Question) error {
 	})
 }
 
-// writeRowArray appends the rows of a query as an array.
+// writeRowArray appends the results of a query as a JSON array.
 func writeRowArray(r *web.Response, result *query.Result) error {
 	r.Str(`[`)
 	err := writeRows(r, result, false)
@@ -160,14 +160,15 @@ func writeRowArray(r *web.Response, result *query.Result) error {
 	return err
 }
 
-// describedRows appends what is known of a result, its rows, and what comes with them, as one object.
+// writeResultObject appends the statistics, the results and the includes of a query as one JSON
+// object.
 func (h *handler) describedRows(r *web.Request, v executor.View, result *query.Result) error {
 	streamStats(r, `{`, result)
 	r.Str(`,"Results":`)
 	if err := writeRowArray(r.Response, result); err != nil {
 		return err
 	}
-	if result.HasIncludes() { // clients that ask for none take nothing behind the rows
+	if result.HasIncludes() { // clients that request no includes accept nothing after the results
 		r.Str(`,`)
 		if err := h.queryIncludes(r, result); err != nil {
 			return err
@@ -177,7 +178,8 @@ func (h *handler) describedRows(r *web.Request, v executor.View, result *query.R
 	return nil
 }
 
-// describedLines is describedRows with a line for each part.
+// writeResultLines is like writeResultObject, but writes the statistics, each result and the
+// includes on separate lines.
 func (h *handler) describedLines(r *web.Request, v executor.View, result *query.Result, took time.Duration) error {
 	streamStats(r, `{"Stats":{`, result)
 	r.IntField(`,"DurationInMs":`, took.Milliseconds())
@@ -193,7 +195,8 @@ func (h *handler) describedLines(r *web.Request, v executor.View, result *query.
 	return err
 }
 
-// streamStats appends what is known of a result before its rows, in the order in which clients read it.
+// writeStreamStats appends prefix and the statistics that precede the results of a stream, in the
+// order in which clients read them.
 func streamStats(r *web.Request, begin string, result *query.Result) {
 	r.Str(begin)
 	r.IntField(`"ResultEtag":`, result.Etag)
@@ -206,7 +209,7 @@ func streamStats(r *web.Request, begin string, result *query.Result) {
 	writeIndexTime(r.Response, result.IndexedAt)
 }
 
-// writeLines appends a line for each document.
+// writeDocumentLines appends one line for each document.
 func writeLines(r *web.Response, docs iter.Seq2[docstore.Document, error], again web.RereadFunc) error {
 	for doc, err := range docs {
 		if err != nil {
@@ -223,7 +226,8 @@ func writeLines(r *web.Response, docs iter.Seq2[docstore.Document, error], again
 	return nil
 }
 
-// writeRowLines appends a line for each row of a query, between begin and end.
+// writeRowLines appends each result of a query between prefix and suffix. The suffix must end the
+// line.
 func writeRowLines(r *web.Response, result *query.Result, begin, end string) error {
 	for row, err := range result.Rows() {
 		if err != nil {

@@ -8,8 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// writeCSV answers with a table. each calls its argument with the text of every row, and may be called twice: a header stands in front of the rows, and
-// what they have is not known before they were seen. So a table of any length takes no memory. The parameters field name the columns instead.
+// writeCSV writes the response as CSV. forEach must call its argument with the JSON text of every
+// row.
+//
+// forEach may be called twice. The header precedes the rows, but the columns are not known until
+// all rows have been seen, so a first pass collects them. This way, memory use does not depend on
+// the number of rows. The "field" parameters can name the columns instead.
 func writeCSV(r *web.Request, each func(take func(row []byte) error) error) error {
 	columns, err := dump.ColumnsOf(r.Params.All("field")...)
 	if err != nil {
@@ -37,7 +41,7 @@ func writeCSV(r *web.Request, each func(take func(row []byte) error) error) erro
 		if columns, err = dump.ColumnsOf(names...); err != nil || len(names) == 0 {
 			return err
 		}
-	} else if spreadsheet == nil { // whether strings need quotes to keep their type depends on all of them
+	} else if spreadsheet == nil { // whether strings need quotes to keep their type depends on all values
 		if err := each(parsed(func(doc jsondoc.Doc) error { columns.NoteValues(doc); return nil })); err != nil {
 			return err
 		}
@@ -58,7 +62,7 @@ func writeCSV(r *web.Request, each func(take func(row []byte) error) error) erro
 	return out.Close()
 }
 
-// runRows runs the query and calls take with each row.
+// forEachRow runs the query and calls emit with the JSON text of each result.
 func runRows(v executor.View, take func(row []byte) error) error {
 	result, err := v.Run()
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 
 const streamed = "/databases/db1/streams"
 
-// lineIDs returns the ids of documents that stand one a line, below the member item unless that is empty.
+// lineIDs returns the document IDs in a JSON Lines response. If item is not empty, each document is
+// in the property with that name.
 func lineIDs(a apitest.Response, t *testing.T, item string) (ids []string) {
 	t.Helper()
 	for line := range strings.Lines(a.Body) {
@@ -89,7 +90,8 @@ func TestStreams_AsTables(t *testing.T) {
 	if got := n.Want(http.StatusOK, "GET", streamed+"/queries?format=csv&spreadsheet=true&field=@id&field=Of&query="+url.QueryEscape("from Users order by Name limit 1"), "").Body; !strings.HasPrefix(got, "\ufeff'@id,Of\r\nusers/a,\"{\"\"City") {
 		t.Errorf("for a spreadsheet: got %q", got)
 	}
-	// Unquoted, 7 would come back as text like the cell beside it.
+	// Without quotes around the strings, 7 would be imported as a string, like the other cell of
+	// its column.
 	if got := n.Want(http.StatusOK, "GET", streamed+"/queries?format=csv&field=V&query="+url.QueryEscape("from Users as u order by u.Name select { V: u.Name == 'Bob' ? 7 : 'x' }"), "").Body; got != "\"V\"\n\"x\"\n7\n" {
 		t.Errorf("a column of two types: got %q", got)
 	}
@@ -114,7 +116,7 @@ func TestStreams_OfQueries(t *testing.T) {
 	if !strings.HasPrefix(a.Body, `{"Stats":{"ResultEtag":`) {
 		t.Errorf("no stats: %s", a.Body)
 	}
-	// files to keep have nothing around the rows
+	// The formats for files have no envelope around the results.
 	lines, array := n.Want(http.StatusOK, "GET", streamed+"/queries?format=lines&query=from+Users", ""), n.Want(http.StatusOK, "GET", streamed+"/queries?format=array&query=from+Users", "")
 	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(lines, t, "")); diff != "" {
 		t.Error(diff)
@@ -126,7 +128,7 @@ func TestStreams_OfQueries(t *testing.T) {
 	a.WantField(t, 2.0, "TotalResults")
 	a.WantField(t, "users/2", "Results", 0, "@metadata", "@id")
 	n.Want(http.StatusBadRequest, "POST", streamed+"/queries?format=jsonl", `{"Query":"from"}`).WantError(t, "InvalidQueryException", "line 1")
-	// what is included comes last, when all rows are known
+	// The includes come last, when all results are known.
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"boss":"users/1","@metadata":{"@collection":"Users"}}`)
 	const included = `{"Query":"from Users where id() = 'users/3' select boss include boss"}`
 	a = n.Want(http.StatusOK, "POST", streamed+"/queries?format=jsonl", included)

@@ -12,8 +12,8 @@ var (
 	DecimalParam     = openapi.Param{"decimal", "'.' | ','", "decimal separator for spreadsheets; a comma makes the semicolon the default delimiter"}
 )
 
-// ReadCSVOptions reads the options for writing CSV for a spreadsheet. It returns nil for exact CSV.
-// isCSV says whether the request asks for CSV.
+// ReadCSVOptions reads the options for writing CSV for a spreadsheet. It returns nil if the request
+// does not ask for the spreadsheet form. isCSV is true if the requested format is CSV.
 func ReadCSVOptions(r *web.Request, isCSV bool) (*dump.SpreadsheetOptions, error) {
 	wanted, err := r.BoolParam("spreadsheet")
 	mark := r.Params.Get("decimal")

@@ -63,7 +63,7 @@ func Document(r *web.Response, f *LoadedDocument, metadataOnly bool) error {
 	case f.Conflicted:
 		r.Str(`{"@metadata":{"@id":`)
 		r.Quote(f.Doc.ID)
-		r.Str(`,"@change-vector":`) // without one clients refuse the whole answer
+		r.Str(`,"@change-vector":`) // clients reject the whole response without it
 		r.Quote(f.Doc.ChangeVector)
 		r.Str(`,"@conflict":true}}`)
 	case metadataOnly:
@@ -74,7 +74,7 @@ func Document(r *web.Response, f *LoadedDocument, metadataOnly bool) error {
 	return r.FlushIfFull()
 }
 
-// Includes appends the included documents as an object from id to document.
+// Includes appends the included documents as an object that maps IDs to documents.
 func Includes(r *web.Response, related []LoadedDocument) error {
 	r.Str(`{`)
 	for i := range related {

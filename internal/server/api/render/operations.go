@@ -25,7 +25,8 @@ func OperationState(env *web.Env, r *web.Request, s operation.Status) error {
 	return nil
 }
 
-// stateName spells Canceled as the asking client does: clients of version 4 wait for ever for the other spelling.
+// stateName returns the name of s as the requesting client spells it. Version 4 clients expect a
+// double l in Canceled, and otherwise wait forever.
 func stateName(r *web.Request, s operation.State) string {
 	if s == operation.Canceled && strings.HasPrefix(web.FirstValue(r.Header["Raven-Client-Version"]), "4.") {
 		return "Cancelled"
@@ -33,7 +34,7 @@ func stateName(r *web.Request, s operation.State) string {
 	return s.String()
 }
 
-// operationFault appends an error as the result of an operation.
+// writeOperationError appends err as the result of a failed operation.
 func operationFault(env *web.Env, r *web.Request, err error) {
 	a := env.Dispatcher.StatusFor(err)
 	message := err.Error()

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// queryShownBytes limits the text and the parameters that are shown of a running query.
+// shownQueryBytesMax limits the text and the parameters that are shown for a running query.
 const queryShownBytes = 16 << 10
 
 // DatabaseQueries is the JSON form of the queries that are running in one database.
@@ -20,7 +20,7 @@ type DatabaseQueries struct {
 
 type runningQuery struct {
 	QueryID      int64   `json:"QueryId"`
-	IndexName    *string // nil: not known yet
+	IndexName    *string // nil if not known yet
 	StartTime    time.Time
 	DurationInMs int64
 	IsStreaming  bool
@@ -30,7 +30,7 @@ type runningQuery struct {
 type queryInfo struct {
 	Query           string
 	QueryParameters json.RawMessage
-	IsCut           bool // there is more of the text, or there are parameters that are not told
+	IsCut           bool // the text was truncated, or the parameters were omitted
 }
 
 // ListRunningQueries returns the running queries of a database, or of all databases if the name is

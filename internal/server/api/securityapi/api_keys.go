@@ -17,17 +17,17 @@ type apiKeyRequest struct {
 	ID, Account, Name, NotAfter string
 	SecurityClearance           access.Clearance
 	Permissions                 map[string]access.Level
-	Key                         string // only to refuse it
+	Key                         string // decoded only to reject it
 }
 
 func (k *apiKeyRequest) grant() access.Grant {
 	return access.Grant{Clearance: k.SecurityClearance, Databases: k.Permissions}
 }
 
-// apiKeyDefinition is an API key as it is listed.
+// apiKeyDefinition is the JSON form of an API key in responses.
 type apiKeyDefinition struct {
 	ID                            string `json:"Id"`
-	Key                           string `json:",omitempty"` // only when it is created
+	Key                           string `json:",omitempty"` // set only in the response that creates the key
 	Account, Name                 string
 	SecurityClearance             access.Clearance
 	Permissions                   map[string]access.Level
@@ -47,7 +47,7 @@ func defineAPIKey(k security.APIKey, text string) apiKeyDefinition {
 	}
 }
 
-// apiKeys returns the keys for the caller of r.
+// apiKeys returns the API key registry, acting on behalf of the caller of r.
 func (h *handler) apiKeys(r *web.Request) (*security.Keys, error) {
 	if err := h.checkHasKeys(); err != nil {
 		return nil, err
@@ -80,7 +80,8 @@ func (h *handler) postAPIKey(r *web.Request) error {
 		return &security.RequestError{Why: "anyone on the network could read the new API key: create it at the server's https address"}
 	}
 	until, err := time.Parse(time.RFC3339, in.NotAfter)
-	if in.NotAfter != "" && (err != nil || until.IsZero() || until.UTC().Year() > 9999) { // zero would mean never; JSON has no later years
+	// zero would mean no expiry; JSON cannot encode later years
+	if in.NotAfter != "" && (err != nil || until.IsZero() || until.UTC().Year() > 9999) {
 		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(in.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
 	}
 	created, text, err := keys.Create(r.HTTP.Context(), security.APIKey{Grant: in.grant(), Account: in.Account, Name: in.Name, NotAfter: until.UTC()})

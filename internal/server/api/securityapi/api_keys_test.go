@@ -19,14 +19,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// forged returns a well-formed key with the ID of another one.
+// forgeKey returns a well-formed key that has the given ID but a different secret.
 func forged(id string) string {
 	key := login.NewKey()
 	key.ID, _ = login.ParseID(id)
 	return key.Text()
 }
 
-// The cases share a node, as its first start takes long.
+// The subtests share one node, because the first start of a secured node is slow.
 func TestAPIKeys(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
@@ -102,7 +102,8 @@ func keysExpire(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	n.AdvanceClock(16 * time.Minute)
 	second.WantUnknown(mistake.KeyExpired)
 	v.WantLoginFailure(mistake.KeyExpired, key)
-	v.WantLoginFailure(mistake.KeyRefused, forged(strings.Split(key, "-")[1])) // only its holder learns that it has expired
+	// only a caller with the real key learns that it has expired
+	v.WantLoginFailure(mistake.KeyRefused, forged(strings.Split(key, "-")[1]))
 
 	path, body, _ := v.LoginRequest(key)
 	n.AdvanceClock(24 * time.Hour)
@@ -189,7 +190,7 @@ func keysBecomeSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a t
 	studio.Cert = n.RegisterCertificate(0, "Operator", "")
 	studio.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "certificate", "Via")
 	studio.Cert = nil
-	for range 70 { // more than are listed
+	for range 70 { // more sign-outs than the server records for one key
 		n.AdvanceClock(time.Second)
 		other, _ := v.SignIn(key)
 		other.Want(204, "DELETE", "/studio-session", "")
@@ -203,7 +204,7 @@ func keysBecomeSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a t
 	studio.WantUnknown(mistake.SessionOver)
 }
 
-// The node's http address is open, and does not take keys.
+// The node's http address is unsecured, and does not accept API keys.
 func keysNeedTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	token := n.NewRemoteClient(t).Token(key)
@@ -215,7 +216,8 @@ func keysNeedTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	plain.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "unsecured", "Via")
 }
 
-// A flood fills the places of those that wait, so that one of it gets 429. That shows the delay without a clock.
+// A flood of requests fills the queue of delayed callers, so one of them gets 429. This shows that
+// failures are delayed without measuring time.
 func keysAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	stranger := nodetest.Stranger(t, time.Now()).Leaf
@@ -245,7 +247,8 @@ func keysAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // a tes
 		if got := <-statuses; got != http.StatusTooManyRequests {
 			t.Errorf("%s: the first response to a flood is %d", name, got)
 		}
-		v.WithToken(v.Token(key)).Want(200, "GET", apitest.WhoAmIPath, "") // a valid key at the same address
+		// a valid key from the same address still works
+		v.WithToken(v.Token(key)).Want(200, "GET", apitest.WhoAmIPath, "")
 		hangUp()
 		for range flood - 1 {
 			<-statuses
@@ -288,7 +291,7 @@ func keysEndStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
 	feed := dial(app)
 	n.AdvanceClock(time.Hour)
 	app.WantUnknown(mistake.BearerExpired)
-	for range 2 { // when the second has ended, a whole check has seen the expired token
+	for range 2 { // Once the second feed has ended, a complete recheck has run since the token expired.
 		studio, _ := v.SignIn(key)
 		younger := dial(studio)
 		studio.Want(204, "DELETE", "/studio-session", "")

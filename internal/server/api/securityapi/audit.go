@@ -11,7 +11,8 @@ import (
 
 const auditPageSize = 100
 
-// auditResult is an entry as the API has it: with all of its members, and without the chain.
+// auditResult is the JSON form of an audit entry. It always has all properties, and omits the hash
+// chain.
 type auditResult struct {
 	Number                                              uint64
 	Time, Caller, Credential, Via, From, Action, Target string
@@ -65,7 +66,8 @@ func (h *handler) getAuditVerification(r *web.Request) error {
 	})
 }
 
-// getAuditAnchors lists the anchors of all nodes, so that the files of one can be verified without trusting it.
+// getAuditAnchors lists the audit anchors of all nodes, so that a node's audit files can be
+// verified without trusting that node.
 func (h *handler) getAuditAnchors(r *web.Request) error {
 	type result struct {
 		NodeTag string

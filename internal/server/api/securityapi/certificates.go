@@ -34,7 +34,8 @@ func (c *certificateRequest) grant() access.Grant {
 	return access.Grant{Clearance: c.SecurityClearance, Databases: c.Permissions}
 }
 
-// certificateDefinition is a certificate as the protocol describes it.
+// certificateDefinition is the JSON form of a client certificate, as the client protocol defines
+// it.
 type certificateDefinition struct {
 	Name, Thumbprint     string
 	SecurityClearance    access.Clearance
@@ -44,7 +45,7 @@ type certificateDefinition struct {
 	Certificate          []byte `json:",omitempty"`
 }
 
-// certificates returns the registry for the caller of r.
+// certificates returns the certificate registry, acting on behalf of the caller of r.
 func (h *handler) certificates(r *web.Request, requestID string) (*security.Registry, error) {
 	sec, err := h.securityFor("client certificates")
 	if err != nil {
@@ -53,7 +54,8 @@ func (h *handler) certificates(r *web.Request, requestID string) (*security.Regi
 	return sec.Registry(r.Caller, requestID), nil
 }
 
-// securityFor returns the node's security, or says that a feature needs it.
+// requireSecurity returns the node's security service. On an unsecured server it returns an error
+// that names the feature that needs security.
 func (h *handler) securityFor(feature string) (*security.Service, error) {
 	if h.server.Security() == nil {
 		return nil, &web.UnsupportedError{What: "the use of " + feature + " on an unsecured server", Hint: "start the server with --secure"}
@@ -75,9 +77,11 @@ func readCertificateRequest(r *web.Request) (c certificateRequest, err error) {
 	return c, nil
 }
 
-// postCertificate creates and registers a certificate, and answers with its files.
+// postCertificate creates and registers a client certificate, and returns its files in a ZIP
+// archive.
 func (h *handler) postCertificate(r *web.Request) error {
-	registry, err1 := h.certificates(r, "") // a repeated request has another key, which has to be registered as well
+	// No request ID: a retry generates a new key pair, which must be registered too.
+	registry, err1 := h.certificates(r, "")
 	in, err2 := readCertificateRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
@@ -100,7 +104,8 @@ func (h *handler) postCertificate(r *web.Request) error {
 	return registry.Put(r.HTTP.Context(), in.Name, pair.Leaf, in.grant())
 }
 
-// certificateArchive packs a pair in the forms that the official clients expect. The password only protects the PFX file.
+// certificateArchive returns a ZIP archive with the certificate and its key in the formats that the
+// official clients expect. The password protects only the PFX file.
 func certificateArchive(pair *cert.Pair, password string) ([]byte, error) {
 	pfx, err := pair.PFX(password)
 	if err != nil {
@@ -126,7 +131,7 @@ func certificateArchive(pair *cert.Pair, password string) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// putCertificate registers a certificate that somebody else has issued.
+// putCertificate registers a client certificate that was issued elsewhere.
 func (h *handler) putCertificate(r *web.Request) error {
 	registry, err1 := h.certificates(r, r.RaftRequestID())
 	in, err2 := readCertificateRequest(r)
@@ -202,7 +207,8 @@ func permissionsOf(g access.Grant) map[string]access.Level {
 	return g.Databases
 }
 
-// getWhoAmI tells callers what they may do, and operators where the node asks for no credentials.
+// getWhoAmI returns the caller's identity and permissions. For operators, it also lists the URLs at
+// which the node requires no credentials.
 func (h *handler) getWhoAmI(r *web.Request) error {
 	c, open := &r.Caller, []string{}
 	if settings := h.server.Config(); c.May(access.Operate, "") && settings.PlainIsOpen() && !settings.Embedded {

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// Roles of the nodes that a join token lets in.
+// Roles that a join token gives to the nodes that join with it.
 const (
 	memberRole  = "Member"
 	watcherRole = "Watcher"
@@ -49,7 +49,8 @@ func (h *handler) postJoinToken(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	self, _ := h.server.Cluster().State().Node(h.server.NodeTag()) // the caller may have come by localhost
+	// The join command needs the node's cluster URL; the caller may have used localhost.
+	self, _ := h.server.Cluster().State().Node(h.server.NodeTag())
 	out := describeToken(made)
 	out["Token"], out["Command"] = token, security.JoinCommand(self.URL, token)
 	r.Status = http.StatusCreated
@@ -78,7 +79,8 @@ func (h *handler) deleteJoinToken(r *web.Request) error {
 	return sec.RevokeJoinToken(r.HTTP.Context(), r.Params.Get("id"))
 }
 
-// getAuthority shows how far a rotation has come.
+// getAuthority lists the cluster's certificate authorities and the certificate of each node, which
+// shows the progress of a rotation.
 func (h *handler) getAuthority(r *web.Request) error {
 	sec, err := h.securityFor("a certificate authority")
 	if err != nil {

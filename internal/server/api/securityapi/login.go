@@ -9,10 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/login"
 )
 
-// credentialBytesMax bounds the bodies that strangers can send.
+// credentialBytesMax limits the request bodies of unauthenticated callers.
 const credentialBytesMax = 1 << 10
 
-// checkHasKeys refuses the routes of API keys on a node that has none.
+// checkKeysSupported returns an error on an unsecured server, which has no API keys.
 func (h *handler) checkHasKeys() error {
 	if h.server.Security() == nil {
 		return &web.UnsupportedError{What: "the use of API keys on an unsecured server", Hint: "start the server with --secure, or connect without a key"}
@@ -27,7 +27,7 @@ func (h *handler) checkMayLogIn(r *web.Request) error {
 	return h.env.CheckKeysAllowed(r.HTTP)
 }
 
-// getLoginKey answers with the public key to which clients encrypt their logins.
+// getLoginKey returns the public key with which clients encrypt their login messages.
 func (h *handler) getLoginKey(r *web.Request) error {
 	if err := h.checkMayLogIn(r); err != nil {
 		return err
@@ -40,7 +40,7 @@ func (h *handler) getLoginKey(r *web.Request) error {
 	return r.JSON(map[string]any{"PublicKey": public})
 }
 
-// postLogin turns the proof of an API key into a token.
+// postLogin exchanges proof of possession of an API key for a bearer token.
 func (h *handler) postLogin(r *web.Request) error {
 	if err := h.checkMayLogIn(r); err != nil {
 		return err
@@ -50,7 +50,8 @@ func (h *handler) postLogin(r *web.Request) error {
 		return err
 	}
 	response, caller, err := h.server.Security().Login(r.HTTP.Context(), r.HTTP.RemoteAddr, r.Params.Get("origin"), message)
-	if errors.Is(err, login.ErrStale) { // no failure: the client gets the new key without asking for it
+	// Not a failed login: the client used an outdated login key, and gets the new one right away.
+	if errors.Is(err, login.ErrStale) {
 		r.Status = http.StatusMisdirectedRequest
 		return h.getLoginKey(r)
 	}
@@ -63,7 +64,8 @@ func (h *handler) postLogin(r *web.Request) error {
 	return nil
 }
 
-// readCredential is readBody for callers who are not known yet: it takes little, and decompresses nothing.
+// readCredential is like web.Request.ReadBody, but for unauthenticated callers: it reads at most
+// credentialBytesMax bytes and does not decompress them.
 func readCredential(r *web.Request) ([]byte, error) {
 	if r.Body == nil {
 		return nil, nil

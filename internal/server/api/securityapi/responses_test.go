@@ -27,7 +27,8 @@ func TestDescriptions_OfServerCertificates(t *testing.T) {
 	apitest.WantAsAdmin(t, n, http.StatusNoContent, "POST", "/admin/certificates/replace-cluster-cert", fmt.Sprintf(`{"Certificate":%q}`, base64.StdEncoding.EncodeToString(serverPFX(t))))
 }
 
-// serverPFX returns a certificate for another address than the tests connect to, so that they still get that of the node.
+// serverPFX returns a certificate for an address other than the one that the tests connect to, so
+// that the tests are still served the node's own certificate.
 func serverPFX(t *testing.T) []byte {
 	t.Helper()
 	must := func(err error) {

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// No route returns the value of a secret.
+// This file has the routes of the secret store. None of them returns the value of a secret.
 
 // putStoredSecret creates or replaces a secret, whose value is the body.
 func (h *handler) putStoredSecret(r *web.Request) error {

@@ -8,10 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// keyBytes is the length of a database's key.
+// keyBytes is the length of a database's encryption key.
 const keyBytes = 32
 
-// postSecret keeps a key for an encrypted database that is to be made.
+// postSecret stores the encryption key for a database that has yet to be created.
 func (h *handler) postSecret(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -37,7 +37,7 @@ func (h *handler) postSecret(r *web.Request) error {
 	return nil
 }
 
-// getNewSecret answers with a new key, which is kept nowhere.
+// getNewSecret generates an encryption key and returns it without storing it.
 func (h *handler) getNewSecret(r *web.Request) error {
 	key := new([keyBytes]byte)
 	defer clear(key[:])

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// startEncrypting opens a node that may make encrypted databases without TLS.
+// startWithEncryption starts a node that allows encrypted databases without TLS.
 func startEncrypting(t *testing.T) *apitest.Node {
 	t.Helper()
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler,
@@ -42,11 +42,11 @@ func TestSecrets_MakeAnEncryptedDatabase(t *testing.T) {
 		t.Error("the record shows the key")
 	}
 	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=Secret", made.Body).WantError(t, "ConcurrencyException", "exists")
-	// the record comes back as it was read, with its Encrypted, and cannot lose it
+	// The record can be written back with Encrypted unchanged, but encryption cannot be turned off.
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Secret", `{"Encrypted":true}`, "ETag", record.RecordETag(t))
 	n.Want(http.StatusBadRequest, "PUT", "/admin/databases?name=Secret", `{"Encrypted":false}`, "ETag",
 		n.Want(http.StatusOK, "GET", "/admin/databases?name=Secret", "").RecordETag(t)).WantError(t, "BadRequestException", "cannot be changed")
-	// without a key given before, one is made
+	// If no key was stored beforehand, the server generates one.
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Other", `{"Encrypted":true}`)
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Plain", `{"Encrypted":false}`)
 	n.Want(http.StatusOK, "GET", "/admin/databases?name=Plain", "").WantField(t, false, "Encrypted")
@@ -69,7 +69,8 @@ func TestSecrets_RefuseWhatIsNoKey(t *testing.T) {
 	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=a", good+"\n")
 }
 
-// TestSecrets_NotInTheClear: a server without TLS gives and takes no keys unless somebody accepts that.
+// TestSecrets_RequireTLSByDefault checks that a server without TLS neither returns nor accepts
+// encryption keys unless a setting allows it.
 func TestSecrets_NotInTheClear(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// securedForCertificates returns the security of a node that has TLS.
+// requireTLS returns the node's security service, or an error if the server is unsecured and so has
+// no server certificate.
 func (h *handler) securedForCertificates() (*security.Service, error) {
 	if sec := h.server.Security(); sec != nil {
 		return sec, nil
@@ -37,7 +38,9 @@ func (h *handler) refreshServerCertificate(r *web.Request) error {
 		return &security.RequestError{Why: "there is nothing to reload: set Security.Certificate.Path or Security.Certificate.Load.Exec"}
 	}
 	if err := sec.Refresh(r.HTTP.Context()); err != nil {
-		return &security.RequestError{Why: err.Error()} // also for a program that fails: a 503 would send clients to another node
+		// A request error even if the program failed, because a 503 would send clients to another
+		// node.
+		return &security.RequestError{Why: err.Error()}
 	}
 	r.NoContent()
 	return nil

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// postStudioSession turns an API key into a cookie. The key itself is in the body, so no setting allows this without TLS.
+// postStudioSession exchanges an API key for a session cookie. The body contains the key itself, so
+// TLS is required regardless of the settings.
 func (h *handler) postStudioSession(r *web.Request) error {
 	if err := h.checkHasKeys(); err != nil {
 		return err
@@ -24,7 +25,9 @@ func (h *handler) postStudioSession(r *web.Request) error {
 		return err
 	}
 	var in struct{ Key string }
-	_ = json.Unmarshal(body, &in) // a body without a key is refused like a wrong key; the decoder's message could quote a part of it
+	// A body without a key is rejected like a wrong key. The decoder's error could quote part of
+	// the key.
+	_ = json.Unmarshal(body, &in)
 	value, caller, err := h.server.Security().SignIn(r.HTTP.Context(), r.HTTP.RemoteAddr, in.Key)
 	if r.Caller = caller; err != nil {
 		return err
@@ -33,7 +36,8 @@ func (h *handler) postStudioSession(r *web.Request) error {
 	return nil
 }
 
-// deleteStudioSession signs out. The browser loses its cookie even if the cluster cannot store that.
+// deleteStudioSession signs out. It deletes the browser's cookie even if the cluster fails to
+// record the sign-out.
 func (h *handler) deleteStudioSession(r *web.Request) error {
 	if r.NoContent(); h.server.Security() == nil {
 		return nil
@@ -47,7 +51,8 @@ func (h *handler) deleteStudioSession(r *web.Request) error {
 	return nil
 }
 
-// setSessionCookie answers with a cookie. maxAge is that of http.Cookie: 0 keeps it until the browser closes, -1 deletes it.
+// setSessionCookie sets the session cookie and status 204. maxAge is as in http.Cookie: 0 keeps the
+// cookie until the browser closes, and -1 deletes it.
 func (h *handler) setSessionCookie(r *web.Request, value string, maxAge int) {
 	cookie := http.Cookie{
 		Name: h.server.Security().SessionCookie(), Value: value, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
-// backupSourceMembers are the properties that name a backup and a point in it.
+// backupSourceProperties describes the properties that identify a backup and a restore point in it.
 const backupSourceMembers = `Type?: 'Local' | 'S3' | 'Azure' | 'Sftp' | null, BackupLocation?: string | null, Settings?: object | null,
 	FromTask?: {Database: string, TaskId: int, Target?: string | null} | null, BackupEncryptionSettings?: {Key?: string | null, EncryptionMode?: string | null} | null,
 	SourceDatabase?: string | null, PointInTime?: string | null, Transaction?: int | null, Timeline?: string | null, LastFileNameToRestore?: string | null, OrEarlier?: bool | null`
@@ -109,7 +109,8 @@ func (h *handler) backupRoutes() []web.Route {
 			Responses: started,
 		},
 		{
-			// This handler and the next check access to the database in their parameters.
+			// This handler and the next one check the caller's access to the database named in
+			// their parameters.
 			Method: "GET", Path: "/periodic-backup", Permission: access.AnyUser,
 			Handler:   h.getBackupTask,
 			Summary:   "Returns the definition of a backup task. It needs the permission to administer the database.",

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// backupMetrics are one backup task, as this server's own route tells it.
+// backupMetrics is the JSON form of a backup task in Rookery's own backup route.
 type backupMetrics struct {
 	TaskID                                         uint64 `json:"TaskId"`
 	Name                                           string
@@ -32,7 +32,7 @@ type backupMetrics struct {
 	Verification                                   *schedule.Verification
 }
 
-// getBackups tells how the backups of a database stand.
+// getBackups returns the status of all backup tasks of a database.
 func (h *handler) getBackups(r *web.Request) error {
 	all, err := h.backups.Status(r.HTTP.Context(), r.DBName)
 	if err != nil {
@@ -54,7 +54,7 @@ func (h *handler) getBackups(r *web.Request) error {
 				told.RetryAt = web.NilIfZero(ahead.RetryAt)
 			}
 		}
-		if told.State == job.Active && told.LastError != nil { // the owner has yet to save that
+		if told.State == job.Active && told.LastError != nil { // the owner has not saved the failure yet
 			told.State = job.Failing
 		}
 	}
@@ -66,13 +66,14 @@ func (h *handler) getBackups(r *web.Request) error {
 	}{h.now().UTC(), web.NilIfZero(all.LastProven), all.Warnings, tasks})
 }
 
-// getPeriodicBackupStatus tells how a task stands, as official clients read it.
+// getPeriodicBackupStatus returns the status of a backup task in the format of the official
+// clients.
 func (h *handler) getPeriodicBackupStatus(r *web.Request) error {
 	all, t, err := h.namedBackup(r, access.ReadDatabase)
 	if err != nil && !web.IsError[*state.BackupMissingError](err) {
 		return err
 	}
-	var status map[string]any // stays null until a backup has ended
+	var status map[string]any // null until the first backup has finished or failed
 	if err == nil && (t.Status.Last != nil || t.Status.Error != nil) {
 		status = periodicStatusOf(all.Record, t)
 	}
@@ -118,7 +119,8 @@ func periodicTargetOf(t schedule.Target) map[string]any {
 	if t.LastIncremental != nil {
 		told["IncrementalBackupDurationInMs"] = t.LastIncremental.Duration.Milliseconds()
 	}
-	told["IncrementalBackupDurationIsMs"] = told["IncrementalBackupDurationInMs"] // as some clients spell it
+	// some clients expect this misspelling
+	told["IncrementalBackupDurationIsMs"] = told["IncrementalBackupDurationInMs"]
 	switch file, last := t.LocalFile(), t.Newest(); {
 	case file != nil:
 		told["BackupDirectory"], told["FileName"], told["TempFolderUsed"] = file.BackupDirectory, file.FileName, false
@@ -135,7 +137,7 @@ func isEncrypted(d *state.Database, t definition.Task) bool {
 	return t.EncryptionMode(d.Encrypted) != definition.NoEncryption
 }
 
-// ongoingBackup returns a backup task in the form of the routes for ongoing tasks.
+// backupAsOngoingTask returns a backup task in the format of the ongoing task routes.
 func (h *handler) ongoingBackup(d *state.Database, t backups.Task) map[string]any {
 	s, shown, now := &t.Status, backups.RedactedBackup(d, t.Backup), h.now()
 	owner, _ := h.server.Cluster().State().Node(t.Task.Owner.Tag)

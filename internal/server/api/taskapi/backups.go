@@ -18,12 +18,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// The routes that define and run backups. Those that tell how they stand are in backup_status.go.
+// This file has the routes that define and run backups. The status routes are in backup_status.go.
 
-// backupDefinitionBytesMax is room for a definition that excludes thousands of databases.
+// backupDefinitionBytesMax limits a backup definition. It is large enough for one that excludes
+// thousands of databases.
 const backupDefinitionBytesMax = 1 << 20
 
-// readBackupTask reads the body. Its errors do not quote that, since it has credentials.
+// readBackupTask reads the backup definition in the body. Its errors never quote the body, which
+// contains credentials.
 func readBackupTask(r *web.Request) (definition.Task, error) {
 	text, err := r.ReadBody()
 	defer clear(text)
@@ -35,7 +37,7 @@ func readBackupTask(r *web.Request) (definition.Task, error) {
 	}
 	task, err := definition.Parse(text)
 	if err == nil && r.Audit != nil {
-		for _, to := range task.Enabled() { // where the data goes is what an auditor wants to know
+		for _, to := range task.Enabled() { // the audit log must show where the data goes
 			r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + strconv.Quote(web.Truncate(to.Location())))
 		}
 	}
@@ -46,7 +48,7 @@ func backupChange(r *web.Request) backups.ChangeOptions {
 	return backups.ChangeOptions{RequestID: r.RaftRequestID(), ByOperator: r.Caller.May(access.Operate, "")}
 }
 
-// backupID reads the parameter taskId.
+// readBackupRef reads the parameter "taskId".
 func backupID(r *web.Request) (taskconfig.Ref, error) {
 	text := r.Params.Get("taskId")
 	id, err := strconv.ParseUint(text, 10, 63)
@@ -56,7 +58,8 @@ func backupID(r *web.Request) (taskconfig.Ref, error) {
 	return taskconfig.Ref{ID: id}, nil
 }
 
-// namedDatabase reads the database of a route that has it in a parameter, and refuses a caller who lacks a permission for it.
+// namedDatabase reads a database name from the parameter param, for routes that have none in their
+// path. It returns an error if the caller lacks the permission on that database.
 func namedDatabase(r *web.Request, param string, needs access.Permission) (string, error) {
 	name := r.Params.Get(param)
 	if name == "" {
@@ -87,7 +90,7 @@ func changedBackup(r *web.Request, done taskconfig.Result) error {
 	}{done.Name, done.ID, done.Index})
 }
 
-// getBackupTask returns a definition.
+// getBackupTask returns the definition of a backup task, with its secrets redacted.
 func (h *handler) getBackupTask(r *web.Request) error {
 	all, task, err := h.namedBackup(r, access.AdminDatabase)
 	if err != nil {
@@ -96,7 +99,8 @@ func (h *handler) getBackupTask(r *web.Request) error {
 	return r.JSON(backups.RedactedBackup(all.Record, task.Backup))
 }
 
-// namedBackup returns the task in the parameters name and taskId.
+// namedBackup returns the task that the parameters "name" (the database) and "taskId" identify,
+// along with all backups of that database.
 func (h *handler) namedBackup(r *web.Request, needs access.Permission) (all backups.Status, task backups.Task, err error) {
 	name, err := namedDatabase(r, "name", needs)
 	if err != nil {
@@ -112,7 +116,7 @@ func (h *handler) namedBackup(r *web.Request, needs access.Permission) (all back
 	return all, task, err
 }
 
-// getBackupLimits tells what this node allows a definition.
+// getBackupLimits returns the backup targets that this node allows.
 func (h *handler) getBackupLimits(r *web.Request) error {
 	return r.JSON(struct {
 		LocalRootPath       *string
@@ -121,7 +125,7 @@ func (h *handler) getBackupLimits(r *web.Request) error {
 	}{web.NilIfEmpty(h.server.Config().Backup.LocalRoot), []target.Kind{target.Local, target.S3, target.Azure, target.SFTP}, nil})
 }
 
-// startBackup runs a task now.
+// startBackup runs a backup task immediately. The backup is full unless isFullBackup is false.
 func (h *handler) startBackup(r *web.Request) error {
 	full, err := r.BoolParam("isFullBackup")
 	if err != nil {
@@ -158,7 +162,7 @@ func backupStarted(r *web.Request, node string, id operation.ID) error {
 	}{node, node, id})
 }
 
-// backUpOnce makes a full backup that belongs to no task.
+// backUpOnce starts a one-time full backup that belongs to no task.
 func (h *handler) backUpOnce(r *web.Request) error {
 	text := r.Params.Get("operationId")
 	reserved, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)
@@ -176,7 +180,7 @@ func (h *handler) backUpOnce(r *web.Request) error {
 	return backupStarted(r, h.server.NodeTag(), id)
 }
 
-// delayBackup postpones the backup that a task is making.
+// delayBackup postpones the running backup of a task.
 func (h *handler) delayBackup(r *web.Request) error {
 	name, err := namedDatabase(r, "database", access.AdminDatabase)
 	if err != nil {
@@ -198,7 +202,7 @@ func (h *handler) delayBackup(r *web.Request) error {
 	return nil
 }
 
-// tryBackup tries a definition of a database, or a server-wide one.
+// testBackup tests a backup definition, either for one database or server-wide.
 func (h *handler) tryBackup(r *web.Request) error {
 	task, err := readBackupTask(r)
 	if err != nil {
@@ -261,7 +265,7 @@ func (h *handler) switchServerWideBackup(r *web.Request) error {
 	if _, err := h.backups.SetServerWideDisabled(r.HTTP.Context(), name, disable, backupChange(r)); err != nil {
 		return err
 	}
-	r.NoContent() // some clients fail on a body
+	r.NoContent() // some clients fail if the response has a body
 	return nil
 }
 

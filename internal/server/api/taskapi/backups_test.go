@@ -16,7 +16,7 @@ const (
 	putBackup  = "/databases/db1/admin/periodic-backup"
 	getBackups = "/databases/db1/admin/backups"
 	backupKey  = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
-	// rarely is February 29 when that is a Sunday, so that no test meets it.
+	// rareSchedule runs only when February 29 is a Sunday, so that no test triggers it.
 	rarely = `"FullBackupFrequency":"0 0 29 2 */7","LocalSettings":{"FolderPath":"backups"}`
 )
 
@@ -25,7 +25,7 @@ func startBackupNode(t *testing.T) *apitest.Node {
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Backup.LocalRootPath=/safe")
 }
 
-// backedUp waits for the operation that a request begins.
+// runBackup sends a request that starts an operation, and waits for the operation to complete.
 func backedUp(n *apitest.Node, path, body string) apitest.Response {
 	n.T.Helper()
 	id := n.Want(http.StatusOK, "POST", path, body).Get(n.T, "OperationId")
@@ -52,7 +52,7 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	n.Want(http.StatusOK, "GET", status, "").WantField(t, true, "Status", "IsEncrypted")
 	n.Want(http.StatusConflict, "POST", "/admin/backup-task/delay?database=db1&duration=01:00:00&"+task, "")
 
-	// A definition, and the record that has it, are read and put back.
+	// The definition and the database record that contains it can be read and written back.
 	record := n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "")
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1", record.Body, "ETag", fmt.Sprint(record.Get(t, "Etag")))
 	record = n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "")
@@ -62,7 +62,8 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	}
 	shown := n.Want(http.StatusOK, "GET", "/periodic-backup?name=db1&"+task, "").Body
 	n.Want(http.StatusCreated, "POST", putBackup, strings.Replace(shown, `😀/%`, "new", 1)).WantField(t, id, "TaskId")
-	backedUp(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+task, "").WantField(t, "Incremental", "Result", "Kind") // so the key is the same
+	// an incremental backup shows that the key is unchanged
+	backedUp(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+task, "").WantField(t, "Incremental", "Result", "Kind")
 
 	for _, path := range []string{
 		getBackups, status, "/databases", "/admin/stats", "/databases/db1/tasks", "/databases/db1/tasks/status", "/databases/db1/admin/record", "/databases/db1/admin/periodic-backup/config",
@@ -107,7 +108,7 @@ func TestBackups_RefuseBadDefinitions(t *testing.T) {
 	backedUp(n, "/databases/db1/admin/backup", `{"SkipDrill":true,`+rarely+`}`).WantField(t, "Local", "Result", "Targets", 0, "Target")
 }
 
-// Earlier releases stored this member and did nothing with it.
+// Earlier releases stored the property PeriodicBackups in the record without acting on it.
 func TestBackups_InARecordAreKeptAndDoNotRun(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)

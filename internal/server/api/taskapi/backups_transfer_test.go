@@ -21,7 +21,8 @@ func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 			t.Errorf("got %s, want %q", report, note)
 		}
 	}
-	f("db2", strings.Replace(file, "***", backupKey, 1), "was imported disabled") // as other servers write it
+	// other servers export the key itself
+	f("db2", strings.Replace(file, "***", backupKey, 1), "was imported disabled")
 	got := n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "")
 	got.WantField(t, true, "Tasks", 0, "Disabled")
 	got.WantField(t, "0 0 29 2 */7", "Tasks", 0, "Definition", "FullBackupFrequency")

@@ -16,7 +16,8 @@ import (
 
 const connectionTypesWanted = "Raven, Sql, Olap, ElasticSearch or Queue"
 
-// readConnectionString reads the body, and returns nil if there is none. Its errors do not quote that, since it has credentials.
+// readConnectionString reads the connection string in the body. It returns nil if the body is
+// empty. Its errors never quote the body, which contains credentials.
 func readConnectionString(r *web.Request) (*connection.String, error) {
 	text, err := r.ReadBody()
 	defer clear(text)
@@ -27,13 +28,13 @@ func readConnectionString(r *web.Request) (*connection.String, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.Audit != nil && c.Validate() == nil { // where the data goes is what an auditor wants to know
+	if r.Audit != nil && c.Validate() == nil { // the audit log must show where the data goes
 		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Type=" + string(c.Type) + " Target=" + strconv.Quote(web.Truncate(c.Location())))
 	}
 	return &c, nil
 }
 
-// connectionType reads the parameter type, which may be missing.
+// connectionType reads the parameter "type". It returns "" if the parameter is absent.
 func connectionType(r *web.Request) (string, error) {
 	text := r.Params.Get("type")
 	of, ok := connection.ParseType(text)
@@ -43,7 +44,8 @@ func connectionType(r *web.Request) (string, error) {
 	return string(of), nil
 }
 
-// namedConnection reads which stored string a request is about. The type may be left out where only one has the name.
+// namedConnection returns the name and type of the stored connection string that the request refers
+// to. The request may omit the type if only one connection string has the name.
 func (h *handler) namedConnection(r *web.Request, param string) (name state.ConnectionName, err error) {
 	if name.Name = cmp.Or(r.Params.Get(param), r.Params.Get("name")); name.Name == "" {
 		return name, &web.InvalidError{What: "parameter " + param, Want: "the name of a connection string"}
@@ -85,7 +87,8 @@ func (h *handler) putConnectionString(r *web.Request) error {
 	return r.JSON(struct{ RaftCommandIndex uint64 }{result.Index})
 }
 
-// connectionUse is what Rookery tells of a connection string besides.
+// connectionUsage holds the information about a connection string that Rookery returns in addition
+// to its definition.
 type connectionUse struct {
 	Name, Type string
 	Target     taskTarget
@@ -115,7 +118,7 @@ func (h *handler) getConnectionStrings(r *web.Request) error {
 	for _, c := range d.ConnectionStrings {
 		if !isOther(c.Type, c.Name) {
 			shown := ongoing.RedactedConnection(d, c)
-			driver, _ := shown.Driver() // it is stored nevertheless
+			driver, _ := shown.Driver() // it is stored, and so listed, even without a known driver
 			uses = append(uses, connectionUse{c.Name, c.Type, taskTarget{web.NilIfEmpty(driver), shown.Location()}, append([]string{}, d.UsersOf(c.ConnectionName)...), c.ServerWide})
 		}
 	}

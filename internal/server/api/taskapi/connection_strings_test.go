@@ -23,7 +23,8 @@ const (
 		"Transforms":[{"Name":"t","Collections":["Orders"],"Script":"loadToOrders({})"}]}`
 )
 
-// telltale is a destination that connects to nothing, and repeats its secret in all that it says.
+// leakyDestination is an ETL destination that connects to nothing, and includes its secret in every
+// error and report.
 type telltale struct {
 	load.Destination
 	o     load.Options
@@ -51,7 +52,7 @@ func startWithTelltale(t *testing.T, settings ...string) (n *apitest.Node, begun
 	if err != nil {
 		t.Fatal(err)
 	}
-	texts := make(chan string, 64) // more than a test makes attempts
+	texts := make(chan string, 64) // more than the number of attempts in any test
 	driver := func(o load.Options) (load.Destination, error) { return telltale{o: o, begun: texts}, nil }
 	o := server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Drivers: load.Drivers{load.PostgreSQL: driver, load.Rookery: driver}}
 	return apitest.StartWithOptions(t, apitest.NewHandler, o), texts
@@ -99,7 +100,7 @@ func TestOngoingTasks_LifeCycle(t *testing.T) {
 	first := n.Do("PUT", db+"/admin/etl", warehouseTask).Get(t, "TaskId")
 	<-begun
 	n.Want(http.StatusOK, "PUT", connectionStrings, strings.Replace(warehouse, "hunter2", "hunter3", 1))
-	for text := range begun { // the task starts again with the new password
+	for text := range begun { // the task restarts with the new password
 		if strings.HasSuffix(text, "hunter3") {
 			break
 		}
@@ -136,7 +137,7 @@ func TestRecord_ShowsOngoingTasksAndTakesThemBack(t *testing.T) {
 	const record = "/admin/databases?name=db1"
 	n, _ := startWithTelltale(t)
 	kept := state.PutRecordFields{Name: "db1", Fields: []byte(`{"SqlEtls":[{"Name":"old"}],"SqlConnectionStrings":{"old":{"FactoryName":"Npgsql","ConnectionString":"Password=of old"}}}`)}
-	if _, err := n.Server.PutRecordFields(t.Context(), "", kept); err != nil { // as an earlier release did
+	if _, err := n.Server.PutRecordFields(t.Context(), "", kept); err != nil { // as an earlier release stored them
 		t.Fatal(err)
 	}
 	putBack := func(status int, from, to string) (stored *state.Database) {
@@ -156,7 +157,8 @@ func TestRecord_ShowsOngoingTasksAndTakesThemBack(t *testing.T) {
 	n.Do("PUT", "/databases/db1/admin/etl", warehouseTask)
 	before := putBack(http.StatusConflict, "loadToOrders({})", "loadToOrders(this)")
 	putBack(http.StatusBadRequest, "Host=db", "Host=elsewhere")
-	putBack(http.StatusCreated, `"Novel":{"a":1}`, `"MentorName":null`) // as a client with types does
+	// typed clients drop unknown properties and add null ones
+	putBack(http.StatusCreated, `"Novel":{"a":1}`, `"MentorName":null`)
 	after := putBack(http.StatusCreated, "", "")
 	if got, want := state.MustMarshal([]any{after.Ongoing, after.ConnectionStrings}), state.MustMarshal([]any{before.Ongoing, before.ConnectionStrings}); string(got) != string(want) {
 		t.Errorf("got %s, want %s", got, want)

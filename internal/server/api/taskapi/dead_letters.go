@@ -76,7 +76,8 @@ func (d deadLetterHandler) change(r *web.Request, apply func(deadletter.List, de
 	if err != nil {
 		return err
 	}
-	// Wait for the write concern even if nothing changed: an earlier attempt may have done the work.
+	// Wait for the write concern even if nothing changed: an earlier attempt may have done the
+	// work.
 	if err := r.DB.TrackCommitted(r.HTTP.Context()); err != nil {
 		return err
 	}
@@ -165,7 +166,7 @@ func deadLetterStateParam(r *web.Request) (deadletter.State, error) {
 	return "", &web.InvalidError{What: "parameter state", Value: text, Want: "Dead or Retrying"}
 }
 
-// writeSubscriptionLetters writes a page in the format of the subscription routes.
+// writeSubscriptionDeadLetters writes a page in the format of the subscription routes.
 func writeSubscriptionLetters(r *web.Request, page []deadletter.Entry, total int) error {
 	r.IntField(`{"TotalResults":`, int64(total))
 	r.Str(`,"Results":[`)
@@ -192,7 +193,7 @@ func writeDeadLetter(r *web.Response, e *deadletter.Entry) {
 	r.Str(`}`)
 }
 
-// scriptLetter is the JSON form of a dead letter of an ETL task or a queue sink.
+// scriptDeadLetter is the JSON form of a dead letter of an ETL task or a queue sink.
 type scriptLetter struct {
 	ID                      string `json:"Id"`
 	Transform, ChangeVector string
@@ -203,7 +204,7 @@ type scriptLetter struct {
 	FailedAt                time.Time
 }
 
-// writeScriptLetters writes a page in the format of the ETL and queue sink routes.
+// writeScriptDeadLetters writes a page in the format of the ETL and queue sink routes.
 func writeScriptLetters(r *web.Request, page []deadletter.Entry, total int) error {
 	results := make([]scriptLetter, len(page))
 	for i, e := range page {

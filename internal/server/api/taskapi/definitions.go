@@ -13,14 +13,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
-// deployment is the definitions of a database, as one request reads and changes them. Its changes have no request ID, which stands for one decision: the whole is idempotent.
+// deployment reads and changes the definitions of a database on behalf of one request. Its changes
+// carry no Raft request ID, because an ID identifies a single command and a deployment may issue
+// many. Instead, the deployment as a whole is idempotent.
 type deployment struct {
 	*handler
 	r      *web.Request
 	record *state.Database
 }
 
-// definitionKinds returns the kinds in the order in which they are applied: what others rely on comes first.
+// definitionKinds returns the kinds of definitions in the order in which they are applied: each
+// kind comes before the kinds that depend on it.
 func (h *handler) definitionKinds(r *web.Request) ([]*deploy.Kind, error) {
 	record, err := h.server.Record(r.HTTP.Context(), r.DBName)
 	if err != nil {
@@ -42,6 +45,8 @@ func (h *handler) getDefinitions(r *web.Request) error {
 	return r.JSON(struct{ Definitions []deploy.File }{files})
 }
 
+// postDefinitions compares the files in the body with the database's definitions, and applies the
+// differences. It applies nothing in a dry run, or if any change is refused.
 func (h *handler) postDefinitions(r *web.Request) error {
 	dryRun, dryErr := r.BoolParam("dryRun")
 	prune, pruneErr := r.BoolParam("prune")
@@ -51,7 +56,8 @@ func (h *handler) postDefinitions(r *web.Request) error {
 	}
 	var in struct{ Definitions []deploy.File }
 	switch {
-	case json.Unmarshal(text, &in) != nil || in.Definitions == nil: // not quoted, as a file may have a secret by mistake
+	case json.Unmarshal(text, &in) != nil || in.Definitions == nil:
+		// The error does not quote the body, because a file may contain a secret by mistake.
 		return &web.InvalidError{What: "the request body", Want: "an object with Definitions, an array of objects with File and Definition"}
 	case len(in.Definitions) > deploy.FilesMax:
 		return &web.InvalidError{What: "the length of Definitions", Value: strconv.Itoa(len(in.Definitions)), Want: "at most " + strconv.Itoa(deploy.FilesMax)}
@@ -83,7 +89,8 @@ func (h *handler) postDefinitions(r *web.Request) error {
 	}{plan, plan.ID(), applies})
 }
 
-// auditPlan says in the audit log what changes, as the routes of the single definitions would.
+// auditPlan adds the changes of plan to the audit entry, as the routes for the individual
+// definitions would.
 func auditPlan(r *web.Request, plan deploy.Plan) {
 	if r.Audit == nil {
 		return

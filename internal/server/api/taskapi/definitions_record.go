@@ -14,6 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
+// policies returns the kind for the settings that are fields of the database record, such as
+// expiration and revisions.
 func (d deployment) policies() *deploy.Kind {
 	return &deploy.Kind{
 		Name: "Setting", Folder: "settings", NamedByFile: true,
@@ -60,7 +62,8 @@ func (d deployment) sorters() *deploy.Kind {
 	})
 }
 
-// code has what is the database's own, and not the server's.
+// code returns the kind for analyzers or sorters. It covers only the database's own, not the
+// server-wide ones.
 func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *deploy.Kind {
 	read := func(text []byte) (c state.Code, err error) {
 		if json.Unmarshal(text, &c) != nil || c.Code == "" {
@@ -91,7 +94,7 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 		Apply: func(c *deploy.Change) error {
 			cmd := state.PutCode{Name: d.record.Name, Kind: kind, Remove: []string{c.Name}}
 			if c.Action != deploy.Delete {
-				code, _ := read(c.Text()) // Normal has read it
+				code, _ := read(c.Text()) // Normal has already parsed this text
 				cmd.Put, cmd.Remove = state.MustMarshal(map[string]state.Code{code.Name: code}), nil
 			}
 			_, err := d.server.PutCode(d.r.HTTP.Context(), "", cmd)
@@ -100,7 +103,8 @@ func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *dep
 	}
 }
 
-// indexes has those that somebody wrote. A lock belongs to the environment: it is how an administrator keeps deployments from an index.
+// indexes returns the kind for static indexes. The lock mode is local to an environment, because
+// administrators use it to protect an index from deployments.
 func (d deployment) indexes() *deploy.Kind {
 	set := d.r.DB.Indexes()
 	return &deploy.Kind{
@@ -108,7 +112,8 @@ func (d deployment) indexes() *deploy.Kind {
 		Defaults: map[string]string{"Priority": string(index.PriorityNormal), "DeploymentMode": string(index.DeployParallel)},
 		List: func() (list []deploy.Stored, _ error) {
 			var all map[string]json.RawMessage
-			_ = json.Unmarshal(d.record.Field("Indexes"), &all) // what came with a record may be anything
+			// a record that a client supplied may contain anything
+			_ = json.Unmarshal(d.record.Field("Indexes"), &all)
 			for _, text := range all {
 				if def, err := index.ParseDefinition(text); err == nil {
 					list = append(list, deploy.Stored{Name: def.Name, Text: def.Shown()})
@@ -127,7 +132,7 @@ func (d deployment) indexes() *deploy.Kind {
 		Apply: func(c *deploy.Change) error {
 			cmd := state.PutIndexes{Name: d.record.Name, Remove: []string{c.Name}}
 			if c.Action != deploy.Delete {
-				def, _ := index.ParseDefinition(c.Text()) // Normal has read it
+				def, _ := index.ParseDefinition(c.Text()) // Normal has already parsed this text
 				if err := set.Check(def); err != nil {
 					return &dbdef.CompileError{Name: def.Name, Cause: err}
 				}
@@ -142,7 +147,7 @@ func (d deployment) indexes() *deploy.Kind {
 func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
 	var old *index.Definition
 	if c.Old != nil {
-		old, _ = index.ParseDefinition(c.Old.Text) // List has written it
+		old, _ = index.ParseDefinition(c.Old.Text) // List produced this text
 		switch old.LockMode {
 		case index.LockIgnore:
 			c.Action, c.Note = deploy.Locked, "the index is locked, and stays as it is"
@@ -155,11 +160,12 @@ func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
 	if c.Action == deploy.Delete {
 		return nil
 	}
-	def, _ := index.ParseDefinition(c.Text()) // Normal has read it
+	def, _ := index.ParseDefinition(c.Text()) // Normal has already parsed this text
 	if old != nil && !old.SameRows(def) {
 		c.Note = "it is built side by side; the old index answers until the new one has caught up"
 	}
-	for name, field := range def.Fields { // an analyzer that comes with the same plan is not there yet
+	// An analyzer that the same plan creates does not exist yet, so validate with a built-in one.
+	for name, field := range def.Fields {
 		if slices.ContainsFunc(all, func(o *deploy.Change) bool { return o.Kind == "Analyzer" && strings.EqualFold(o.Name, field.Analyzer) }) {
 			field.Analyzer = "StandardAnalyzer"
 			def.Fields[name] = field

@@ -19,18 +19,22 @@ import (
 )
 
 var (
+	// taskLocalProperties and taskInitialProperties are the values of deploy.Kind.Local and
+	// deploy.Kind.Initial for tasks.
 	localOfTasks   = []string{"TaskId", "Disabled", "MentorNode", "PinToMentorNode", "CreatedAt"}
 	initialOfTasks = []string{"Disabled"}
 )
 
-// startDisabled is for a new task whose definition says where data goes: a copy of production must not write to the places of the original by itself.
+// startDisabled disables a task that c creates. It is for tasks whose definition contains their
+// destination: a copy of a production database must not start writing to the original's
+// destinations on its own. The note asks the user to check what.
 func startDisabled(c *deploy.Change, what string) {
 	if c.Action == deploy.Create {
 		c.Wanted["Disabled"], c.Note = true, "it starts disabled: check "+what+" for this environment, then resume it"
 	}
 }
 
-// subscriptionFile is what a file has of a subscriptionState.
+// subscriptionFile is the part of a subscriptionState that a definition file contains.
 type subscriptionFile struct {
 	Name, Query                                  string
 	Disabled, Deletes, Delayed                   bool
@@ -48,7 +52,9 @@ func (d deployment) subscriptionText(def state.Subscription) []byte {
 	})
 }
 
-// hideWebhook keeps an address out of files unless the webhook is signed, and the address plain. Otherwise knowing it is all that the receiver asks for.
+// redactWebhook hides the path of a webhook's URL in exported files, unless the webhook is signed
+// and the URL has neither a query nor user info. In all other cases the URL may be the only
+// credential that the receiver requires.
 func hideWebhook(o deploy.Object) {
 	hook, _ := o["Webhook"].(deploy.Object)
 	address, _ := hook["Url"].(string)
@@ -57,7 +63,8 @@ func hideWebhook(o deploy.Object) {
 	}
 }
 
-// subscriptionIn reads a file. A hidden address stands for the one that the subscription has, if that is at the same host.
+// parseSubscription parses the definition file of a subscription. A redacted webhook URL is
+// replaced with the URL of the existing subscription, provided that both have the same origin.
 func (d deployment) subscriptionIn(name string, text []byte) (state.Subscription, error) {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
@@ -96,7 +103,7 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 			if c.Action == deploy.Delete {
 				return nil
 			}
-			def, _ := d.subscriptionIn(c.Name, c.Text()) // Normal has read it
+			def, _ := d.subscriptionIn(c.Name, c.Text()) // Normal has already parsed this text
 			if def.Webhook != nil {
 				startDisabled(c, "the address and the secret of its webhook")
 			}
@@ -122,7 +129,8 @@ func (d deployment) subscriptionKind() *deploy.Kind {
 	}
 }
 
-// backups has the database's own. Server-wide ones belong to the cluster.
+// backups returns the kind for the database's own backup tasks. Server-wide tasks belong to the
+// cluster and are not included.
 func (d deployment) backupKind() *deploy.Kind {
 	change := func(c *deploy.Change, checkOnly bool) (err error) {
 		by := backups.ChangeOptions{ByOperator: d.r.Caller.May(access.Operate, ""), CheckOnly: checkOnly}
@@ -130,7 +138,7 @@ func (d deployment) backupKind() *deploy.Kind {
 			_, err = d.backups.Delete(d.r.HTTP.Context(), d.record.Name, taskconfig.Ref{Name: c.Name}, by)
 			return err
 		}
-		task, _ := definition.Parse(c.Text()) // Normal has read it
+		task, _ := definition.Parse(c.Text()) // Normal has already parsed this text
 		_, err = d.backups.Put(d.r.HTTP.Context(), d.record.Name, task, by)
 		return err
 	}
@@ -168,7 +176,8 @@ func (d deployment) ongoingKinds() []*deploy.Kind {
 	}
 }
 
-// ongoing has the tasks of some types, which are those of ETL if there are several.
+// ongoing returns the kind for ongoing tasks of the given types. If there are several types, they
+// must be the ETL types.
 func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Kind {
 	read := func(text []byte) (_ ongoing.Change, err error) {
 		kind := types[0]
@@ -203,7 +212,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 			if other, taken := d.record.OngoingByName(c.Name); taken && c.Old == nil {
 				return &state.OngoingConflictError{Name: other.Name, Why: "exists with the type " + other.Kind + ": delete it first, or choose another name"}
 			}
-			change, _ := read(c.Text()) // Normal has read it
+			change, _ := read(c.Text()) // Normal has already parsed this text
 			return d.ongoing.Check(d.record, change)
 		},
 		Apply: func(c *deploy.Change) (err error) {

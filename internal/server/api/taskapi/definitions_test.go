@@ -14,7 +14,8 @@ import (
 
 const definitionsPath = "/databases/db1/admin/definitions"
 
-// filesOf returns the body for files, which are given as path and text in turn.
+// definitionsBody returns a request body with definition files, which are given as alternating
+// paths and contents.
 func filesOf(pairs ...string) string {
 	var files []string
 	for i := 0; i < len(pairs); i += 2 {
@@ -23,7 +24,8 @@ func filesOf(pairs ...string) string {
 	return `{"Definitions":[` + strings.Join(files, ",") + `]}`
 }
 
-// deploy posts files, and compares the start of each change's action, file and note. It returns the ID of the plan.
+// deploy posts definition files, and checks that the action, file and note of each change start
+// with the corresponding element of want. It returns the ID of the plan.
 func deploy(n *apitest.Node, params, body string, applied bool, want ...string) string {
 	n.T.Helper()
 	var told struct {

@@ -2,7 +2,7 @@ package taskapi
 
 import "github.com/rookerydb/rookery/internal/base/fault"
 
-// noTaskError reports a task that is asked for and is not there: to clients it is null then.
+// taskNotFoundError reports that a requested task does not exist. Clients return null in that case.
 type noTaskError struct{ why string }
 
 func (e *noTaskError) Kind() fault.Kind { return fault.NotFound }

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
-// putETL creates a task, or replaces the one with the ID in the URL. That in the body does not count: clients send back what they have read.
+// putETL creates an ETL task, or replaces the one with the ID in the URL. The ID in the body is
+// ignored, because clients send back the definition that they have read.
 func (h *handler) putETL(r *web.Request) error {
 	var id uint64
 	if text := r.Params.Get("id"); text != "" {

@@ -26,7 +26,7 @@ func salesTask(script, more string) string {
 	return `{"Name":"sales","ConnectionStringName":"dw","Transforms":[{"Name":"main","Collections":["Orders"],"Script":"` + script + `"}]` + more + `}`
 }
 
-// startETLNode starts a node whose connection string "dw" leads to a store in memory.
+// startETLNode starts a node whose connection string "dw" points to an in-memory store.
 func startETLNode(t *testing.T) (*apitest.Node, *loadtest.Store) {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
@@ -43,7 +43,7 @@ func putOrderForETL(n *apitest.Node, number int, bad bool) {
 	n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=orders/", number), fmt.Sprintf(`{"Bad":%t,"@metadata":{"@collection":"Orders"}}`, bad))
 }
 
-// awaitETL returns the first answer that has all parts.
+// awaitETL polls path, and returns the first response that contains all parts.
 func awaitETL(n *apitest.Node, path string, parts ...string) apitest.Response {
 	n.T.Helper()
 	for patience := time.After(time.Minute); ; {
@@ -104,7 +104,8 @@ func TestETL_GoesOnWithAnotherScriptAfterItHasPaused(t *testing.T) {
 	id := n.Want(http.StatusOK, "PUT", etlPath, salesTask(pickyScript, "")).Get(t, "TaskId")
 	awaitETL(n, etlStats, `"Status":"Paused"`, "20 of the last 20 documents failed")
 	awaitETL(n, "/admin/cluster/events", "ETL task sales paused itself")
-	n.Want(http.StatusOK, "PUT", fmt.Sprint(etlPath, "?id=", id), salesTask("", `,"Disabled":true`)) // as the client has read it
+	// a client sends back the Disabled that it has read
+	n.Want(http.StatusOK, "PUT", fmt.Sprint(etlPath, "?id=", id), salesTask("", `,"Disabled":true`))
 	awaitETL(n, etlStats, `"Processed":20`, `"DeadLetters":0`)
 }
 

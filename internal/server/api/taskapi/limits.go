@@ -4,22 +4,26 @@ import "time"
 
 // Limits of requests and responses.
 const (
-	// heartbeatEvery is the time between two empty lines to a worker. Clients count on it.
+	// heartbeatInterval is the time between two heartbeats (empty lines) in a worker's stream.
+	// Clients rely on it.
 	heartbeatEvery = time.Second
-	// lastLineWait is how long a worker whose stream has ended may take to read the rest.
+	// streamCloseTimeout is how long a worker may take to read the remaining data after its stream
+	// has ended.
 	lastLineWait = time.Second
-	// pollWaitMax bounds how long a request for a batch waits: nobody notices meanwhile that its host has vanished.
+	// pollWaitMax limits how long a poll for a batch waits, because the server cannot detect during
+	// the wait that the worker's host has disappeared.
 	pollWaitMax = 5 * time.Minute
-	// deadLettersPageMax bounds a page of dead letters, which is made in memory.
+	// deadLettersPageMax limits a page of dead letters, which is built in memory.
 	deadLettersPageMax = 10_000
-	// silenceMax is how long the client of an import that was killed may say nothing. One that sends on hears why it ended: after a read that was interrupted nothing can be read, and the
-	// connection breaks.
+	// canceledImportGrace is how long a read from the client may still block after an import was
+	// canceled. A client that keeps sending gets the error response. Interrupting the read at once
+	// would prevent that: nothing can be read after an interrupted read, so the connection breaks.
 	silenceMax = time.Second
-	// drainTimeMax is how long the rest of a file is read whose import has ended with an error.
+	// drainTimeMax limits how long the rest of the body is read after an import has failed.
 	drainTimeMax = 30 * time.Second
 )
 
-// How many items a try of a subscription returns.
+// The default and the maximum number of items that a dry run of a subscription returns.
 const (
 	trialItemsDefault = 10
 	trialItemsMax     = 1024

@@ -14,9 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
-// What is told of ETL, queue sinks and external replication, whatever their kind.
+// This file builds the responses that describe ETL tasks, queue sinks and external replication,
+// independent of their kind.
 
-// ongoingMetrics are what such a task has beyond taskMetrics.
+// ongoingMetrics holds the properties that an ongoing task has in addition to taskMetrics.
 type ongoingMetrics struct {
 	TaskID           uint64 `json:"TaskId"`
 	ConnectionString *string
@@ -49,13 +50,15 @@ func newOngoingMetrics(t ongoing.Status) *ongoingMetrics {
 	return told
 }
 
-// ongoingInfo returns a task in the form that official clients read.
+// ongoingInfo returns an ongoing task in the format of the official clients.
 func (h *handler) ongoingInfo(r *web.Request, d *state.Database, def state.OngoingTask) map[string]any {
 	now := h.server.Cluster().State()
 	t := h.ongoing.Status(now, d, def)
 	owner, _ := now.Node(t.Status.Owner.Tag)
 	configuration := ongoing.TaskJSON(d, def)
-	if r.Header["Raven-Client-Version"] != nil { // official clients know it by the type of the task, and the one for Node.js throws when it is told
+	// Official clients derive EtlType from the task type, and the Node.js client throws if it is
+	// present.
+	if r.Header["Raven-Client-Version"] != nil {
 		m := taskdef.MembersOf(configuration)
 		delete(m, "EtlType")
 		configuration = state.MustMarshal(m)
@@ -83,11 +86,12 @@ func (h *handler) ongoingInfo(r *web.Request, d *state.Database, def state.Ongoi
 	return told
 }
 
-// stateOfScripts returns the TaskState of a task that is enabled.
+// taskStateFromScripts returns the TaskState of an enabled task, which depends on whether none,
+// some or all of its scripts are disabled.
 func stateOfScripts(configuration []byte) string {
 	type script struct{ Disabled bool }
 	var def struct{ Transforms, Scripts []script }
-	_ = json.Unmarshal(configuration, &def) // other kinds have none
+	_ = json.Unmarshal(configuration, &def) // other kinds of tasks have no scripts
 	switch all := slices.Concat(def.Transforms, def.Scripts); {
 	case !slices.Contains(all, script{Disabled: true}):
 		return "Enabled"
@@ -97,7 +101,8 @@ func stateOfScripts(configuration []byte) string {
 	return "Disabled"
 }
 
-// addDestination adds the members in which clients read where a task's connection string leads.
+// addDestination adds the properties in which clients expect the destination of a task's connection
+// string.
 func addDestination(told map[string]any, d *state.Database, def state.OngoingTask) {
 	if def.ConnectionString.Type == "" {
 		return
@@ -123,7 +128,7 @@ func addDestination(told map[string]any, d *state.Database, def state.OngoingTas
 	}
 }
 
-// getTaskHistory lists the last definitions of an ongoing task.
+// getTaskHistory lists the most recent definitions of an ongoing task.
 func (h *handler) getTaskHistory(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {

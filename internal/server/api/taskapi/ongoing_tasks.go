@@ -12,14 +12,16 @@ import (
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
 
-// The routes for what official clients call ongoing tasks. Subscriptions and backups are among them, besides those that the cluster's state calls so.
+// This file has the routes for "ongoing tasks" as the official clients use the term. That includes
+// subscriptions and backups, in addition to the tasks that the cluster state calls ongoing
+// (state.OngoingTask).
 
-// otherTaskTypes are the types that clients know besides.
+// unsupportedTaskTypes are the task types that clients know and this version does not have.
 var otherTaskTypes = []string{"SnowflakeEtl", "EmbeddingsGeneration", "GenAi"}
 
 const taskTypesWanted = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, Replication, PullReplicationAsHub or PullReplicationAsSink"
 
-// ongoingTask is a subscription in the form of these routes.
+// subscriptionTask is the JSON form of a subscription in the ongoing task routes.
 type ongoingTask struct {
 	TaskID                                              uint64 `json:"TaskId"`
 	TaskType, TaskName, TaskState, TaskConnectionStatus string
@@ -34,7 +36,9 @@ type responsibleNode struct {
 	ResponsibleNode *string
 }
 
-// taskRef reads which task a request is about. Clients that name it send a parameter for the ID too, with nothing or "undefined" in it.
+// readTaskRef reads the ID or name of the task that a request refers to. An invalid ID is ignored,
+// because clients that refer to a task by name also send the ID parameter, empty or with the value
+// "undefined".
 func taskRef(r *web.Request, idParam string) (ref taskconfig.Ref, err error) {
 	switch kind := r.Params.Get("type"); {
 	case web.ContainsFold(otherTaskTypes, kind):
@@ -167,7 +171,7 @@ func (h *handler) ongoingTasks(r *web.Request, ref taskconfig.Ref) ([]ongoingTas
 	return tasks, nil
 }
 
-// switchOngoingTask enables or disables a task.
+// toggleOngoingTask enables or disables a task.
 func (h *handler) switchOngoingTask(r *web.Request) error {
 	ref, err := taskRef(r, "key")
 	if err != nil {
@@ -192,7 +196,7 @@ func (h *handler) switchOngoingTask(r *web.Request) error {
 		return h.tellChangedTask(r, done.ID, done.Index)
 	}
 	if ref.ID != 0 {
-		ref.Name = "" // it would be a new name
+		ref.Name = "" // together with an ID, a name would rename the subscription
 	}
 	keep := func(old state.Subscription) (state.Subscription, error) { return old, nil }
 	done, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, subscriptions.Change{Ref: ref, Define: keep, Disabled: &disable}, false)
@@ -235,6 +239,8 @@ func (h *handler) deleteOngoingTask(r *web.Request) error {
 	return h.tellChangedTask(r, done.ID, done.Index)
 }
 
+// writeChangedTask writes the response to a change of a task: its ID, the Raft index of the change,
+// and the node that owns the task, if any.
 func (h *handler) tellChangedTask(r *web.Request, id, index uint64) error {
 	now, owner := h.server.Cluster().State(), ""
 	if d, ok := now.Database(r.DBName); ok {

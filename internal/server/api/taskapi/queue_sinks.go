@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// putQueueSink creates a sink, or replaces the one with the ID in the URL. That in the body does not count: clients send back what they have read.
+// putQueueSink creates a queue sink, or replaces the one with the ID in the URL. The ID in the body
+// is ignored, because clients send back the definition that they have read.
 func (h *handler) putQueueSink(r *web.Request) error {
 	text, err := r.ReadBody()
 	if err != nil {
@@ -59,7 +60,8 @@ func (h *handler) tryQueueSink(r *web.Request) error {
 		return err
 	}
 	m := consume.Message{Queue: body.Queue, ID: body.ID, Key: body.Key, Headers: body.Headers, Time: h.now(), Body: body.Message, Tombstone: body.Tombstone}
-	if text := ""; json.Unmarshal(body.Message, &text) == nil { // else it is the JSON itself
+	// a JSON string holds the message text; any other JSON value is the message itself
+	if text := ""; json.Unmarshal(body.Message, &text) == nil {
 		m.Body = []byte(text)
 	}
 	trial, err := h.ongoing.TestQueueSink(r.HTTP.Context(), r.DBName, queuesink.Options{DB: r.DB, Definition: def}, body.Script, m)

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// handedBroker gives a sink the messages that a test hands it.
+// fakeBroker delivers the messages that a test sends on its channel to a queue sink.
 type handedBroker struct {
 	messages chan string
 	acks     chan struct{}

@@ -12,10 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// replayBufferBytes are read from a recording at once.
+// replayBufferBytes is the size of the buffer for reading a recording.
 const replayBufferBytes = 64 << 10
 
-// postStartRecording begins to write the commands of a database to a file beside it.
+// postStartRecording starts recording the database's write commands to a file in its directory.
 func (h *handler) postStartRecording(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -32,7 +32,7 @@ func (h *handler) postStartRecording(r *web.Request) error {
 	return nil
 }
 
-// postStopRecording ends it.
+// postStopRecording stops the recording.
 func (h *handler) postStopRecording(r *web.Request) error {
 	if err := r.DB.StopRecording(); err != nil {
 		return err
@@ -41,8 +41,8 @@ func (h *handler) postStopRecording(r *web.Request) error {
 	return nil
 }
 
-// postReplay runs the commands of a recording, which is the body, or the first file in it. It is read as it comes, so that
-// its length has no bound.
+// postReplay runs the commands of a recording, which is either the body or the first file in a
+// multipart body. The recording is streamed, so its size is not limited.
 func (h *handler) postReplay(r *web.Request) error {
 	if _, err := r.Int64Param("operationId"); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (h *handler) postReplay(r *web.Request) error {
 	return nil
 }
 
-// recordingName returns the file that was sent.
+// openRecording returns a reader of the recording in the request.
 func recordingName(r *web.Request) (io.Reader, error) {
 	if r.Body == nil {
 		return nil, &web.InvalidError{What: "the request body", Want: "a recording"}
@@ -89,7 +89,8 @@ func recordingName(r *web.Request) (io.Reader, error) {
 	}
 }
 
-// bodyReader tells a body that breaks off from the end of what it holds.
+// bodyReader reports a failed or truncated request body as a *web.BodyReadError, so that it is not
+// mistaken for the end of the recording.
 type bodyReader struct{ content io.Reader }
 
 func (b bodyReader) Read(p []byte) (int, error) {

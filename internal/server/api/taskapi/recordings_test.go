@@ -15,7 +15,8 @@ import (
 
 const transactions = "/databases/db1/admin/transactions"
 
-// TestRecordings_AreReplayedElsewhere: what one database recorded gives another one the same documents, sent as it is or as a form.
+// TestRecordings_ReplayIntoAnotherDatabase checks that replaying a recording produces the same
+// documents in another database, whether it is sent as the body or in a multipart form.
 func TestRecordings_AreReplayedElsewhere(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())

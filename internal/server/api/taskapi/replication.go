@@ -2,7 +2,8 @@ package taskapi
 
 import "github.com/rookerydb/rookery/internal/server/api/web"
 
-// getReplication tells how this node's copy of a database is linked with the others.
+// getReplication returns the status of the replication links between this node's replica of a
+// database and the other replicas.
 func (h *handler) getReplication(r *web.Request) error {
 	links, err := h.server.Replication(r.HTTP.Context(), r.DBName)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 )
 
-// sinkCertificateDaysMax is a hundred years.
+// sinkCertificateDaysMax limits the validity of a generated sink certificate to a hundred years.
 const sinkCertificateDaysMax = 36_500
 
 func hubName(r *web.Request) (string, error) {
@@ -26,7 +26,8 @@ func hubName(r *web.Request) (string, error) {
 	return name, nil
 }
 
-// putHubAccess registers a certificate for one hub. Errors do not quote the body, which may have a key by mistake.
+// putHubAccess registers a certificate for one hub. Its errors never quote the body, which may
+// contain a private key by mistake.
 func (h *handler) putHubAccess(r *web.Request) error {
 	hub, err1 := hubName(r)
 	text, err2 := r.ReadBody()
@@ -95,7 +96,8 @@ func (h *handler) getHubAccesses(r *web.Request) error {
 	return r.JSON(map[string]any{"Results": results, "TotalResults": len(all)})
 }
 
-// generateSinkCertificate creates a certificate that may do nothing until it is registered. The server does not keep its key.
+// generateSinkCertificate creates a certificate, which has no permissions until it is registered.
+// The server does not keep its private key.
 func (h *handler) generateSinkCertificate(r *web.Request) error {
 	days, err := r.IntParam("validDays", 0)
 	if err != nil || days > sinkCertificateDaysMax {

@@ -14,8 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
 )
 
-// connectReplication becomes the connection of another cluster's external replication or sink. The table of routes asks for no permission, since the certificate of a sink
-// has none: Server.Admit decides, now and for as long as the connection lasts.
+// connectReplication upgrades the request to the WebSocket of another cluster's external
+// replication or sink. The route requires no permission, because a sink's certificate has none.
+// Instead, ongoing.Service.Admit authorizes the peer, at the start and for as long as the
+// connection lasts.
 func (h *handler) connectReplication(r *web.Request) error {
 	if err := web.CheckSocketRequest(r); err != nil {
 		return err
@@ -35,12 +37,12 @@ func (h *handler) connectReplication(r *web.Request) error {
 		return r.JSON(map[string]any{"Message": answer.Why, "Urls": answer.URLs})
 	}
 	r.Writer.Header().Set(dial.AnswerHeader, admission.Answer.Header())
-	r.Hijacked = true // Accept answers a handshake that it refuses
+	r.Hijacked = true // Accept writes the response if it rejects the handshake
 	socket, err := websocket.Accept(r.Writer, r.HTTP, &websocket.AcceptOptions{CompressionMode: websocket.CompressionDisabled})
 	if err != nil {
 		return nil
 	}
-	if h.server.AuditLog() != nil { // data leaves or comes in bulk
+	if h.server.AuditLog() != nil { // audited because the connection moves data in bulk
 		e := r.AuditEntry()
 		e.Outcome, e.Status = audit.Succeeded, http.StatusSwitchingProtocols
 		h.server.Audit(e)
@@ -71,7 +73,8 @@ func (h *handler) applicantOf(r *web.Request) (a ongoing.InboundPeer, err error)
 	return a, nil
 }
 
-// callerOfStream returns a function that tells who sends r, as their credentials stand then.
+// streamAuthenticator returns a function that authenticates the sender of r. Each call checks the
+// credentials against their current state.
 func (h *handler) callerOfStream(r *web.Request) func() (access.Caller, error) {
 	asked := r.HTTP
 	if h.env.IsUnsecured(asked) {

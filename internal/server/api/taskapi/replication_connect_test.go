@@ -10,13 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// startWithLoopback starts a node whose tasks can connect to the servers of tests, and to nothing else.
+// startWithLoopback starts a node whose tasks can connect only to test servers on the loopback
+// address.
 func startWithLoopback(t *testing.T) *apitest.Node {
 	t.Helper()
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1")
 }
 
-// awaitAnswer asks until the response has a part.
+// awaitResponse polls path until the response contains part.
 func awaitAnswer(n *apitest.Node, path, part string) apitest.Response {
 	n.T.Helper()
 	for limit := time.Now().Add(time.Minute); ; <-time.After(2 * time.Millisecond) {

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 )
 
-// The routes that define replication between clusters. Those for the certificates of sinks are in replication_access.go.
+// This file has the routes that define replication between clusters. The routes for the
+// certificates of sinks are in replication_access.go.
 
 func (h *handler) putExternalReplication(r *web.Request) error {
 	return h.putReplicationTask(r, state.ReplicationKind, "Watcher")
@@ -27,7 +28,9 @@ func (h *handler) putSink(r *web.Request) error {
 	return h.putReplicationTask(r, state.SinkKind, "PullReplicationAsSink")
 }
 
-// putReplicationTask creates or replaces a task whose definition is the body, or a member of it. Errors do not quote the body, which may have a key.
+// putReplicationTask creates or replaces a replication task. The definition is in the named
+// property of the body, or is the whole body if property is empty. Errors never quote the body,
+// which may contain a private key.
 func (h *handler) putReplicationTask(r *web.Request, kind, member string) error {
 	text, err := r.ReadBody()
 	defer clear(text)
@@ -45,7 +48,8 @@ func (h *handler) putReplicationTask(r *web.Request, kind, member string) error 
 		return err
 	}
 	if sent := memberOf(text, ongoing.SinkCertificateProperty); sent != nil && change.Secrets[ongoing.SinkCertificateProperty] == "" {
-		change.Secrets[ongoing.SinkCertificateProperty] = "" // null removes it, and one that is left out stays
+		// null removes the certificate; omitting the property keeps it
+		change.Secrets[ongoing.SinkCertificateProperty] = ""
 	}
 	auditReplicationTarget(r, h.server.Cluster().State(), change.ConnectionString)
 	change.RequestID = r.RaftRequestID()
@@ -56,10 +60,11 @@ func (h *handler) putReplicationTask(r *web.Request, kind, member string) error 
 	return h.tellChangedTask(r, done.ID, done.Index)
 }
 
-// memberOf returns a member of a JSON object, in any case; nil if there is none.
+// jsonProperty returns the value of a property of a JSON object, or nil if there is none. Names
+// match case-insensitively, and an exact match takes precedence.
 func memberOf(text []byte, name string) json.RawMessage {
 	var all map[string]json.RawMessage
-	_ = json.Unmarshal(text, &all) // what is no object has no members
+	_ = json.Unmarshal(text, &all) // a value that is not an object has no properties
 	for key, value := range all {
 		if key == name || all[name] == nil && strings.EqualFold(key, name) {
 			return value
@@ -68,7 +73,7 @@ func memberOf(text []byte, name string) json.RawMessage {
 	return nil
 }
 
-// auditReplicationTarget records where the data goes.
+// auditReplicationTarget adds the destination of the connection string to the audit entry.
 func auditReplicationTarget(r *web.Request, now *state.State, connectionString string) {
 	if d, ok := now.Database(r.DBName); ok && r.Audit != nil {
 		if stored, ok := d.ConnectionString(state.ConnectionName{Type: "Raven", Name: connectionString}); ok {
@@ -77,7 +82,7 @@ func auditReplicationTarget(r *web.Request, now *state.State, connectionString s
 	}
 }
 
-// connectedSink is a sink in the form of a task of its hub.
+// connectedSink is the JSON form of a connected sink, which is presented as a task of its hub.
 type connectedSink struct {
 	TaskID                                              uint64 `json:"TaskId"`
 	TaskType, TaskName, TaskState, TaskConnectionStatus string
@@ -91,7 +96,7 @@ type connectedSink struct {
 	Lag, HeldTombstones                                 int64
 }
 
-// getHub returns the definition of a hub, and its sinks on all nodes.
+// getHub returns the definition of a hub, and the sinks that are connected to it on any node.
 func (h *handler) getHub(r *web.Request) error {
 	ref := taskconfig.Ref{Kind: state.HubKind, Name: r.Params.Get("name")}
 	if ref.ID, _ = strconv.ParseUint(r.Params.Get("key"), 10, 63); ref.ID == 0 && ref.Name == "" {
@@ -131,13 +136,14 @@ func (h *handler) putServerWideReplication(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if r.Audit != nil { // the addresses have been checked, and have no credentials
+	if r.Audit != nil { // the URLs have been validated and contain no credentials
 		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + web.Truncate(string(memberOf(text, "TopologyDiscoveryUrls"))))
 	}
 	return changedBackup(r, done)
 }
 
-// isAboutReplication tells the two types of server-wide tasks apart. Without a type, it is a backup.
+// isReplicationRequest reports whether a request for a server-wide task refers to a replication.
+// Otherwise, or if it has no type, it refers to a backup.
 func isAboutReplication(r *web.Request) bool {
 	return strings.EqualFold(r.Params.Get("type"), state.ReplicationKind)
 }
@@ -162,7 +168,7 @@ func (h *handler) switchServerWideTask(r *web.Request) error {
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
-	r.NoContent() // some clients fail on a body
+	r.NoContent() // some clients fail if the response has a body
 	_, err := h.ongoing.SetServerWideDisabled(r.HTTP.Context(), r.RaftRequestID(), name, disable)
 	return err
 }

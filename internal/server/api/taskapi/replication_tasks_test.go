@@ -100,7 +100,7 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 		t.Helper()
 		n.Want(http.StatusNoContent, "PUT", hubAccesses+"?name=stores", fmt.Sprintf(`{"Name":"one","CertificateBase64":%q,"AllowedHubToSinkPaths":["a/*"]}`, base64.StdEncoding.EncodeToString(c.Raw)))
 	}
-	// An admitted request fails a step later, as it lacks the key of a WebSocket.
+	// An admitted request still fails in the next step, because it has no WebSocket key.
 	f := func(who *x509.Certificate, query, refusal string) {
 		t.Helper()
 		a := n.DoTLS(n.Handler, apitest.WithCertificate(who), "GET", "/replication/connect?"+query, "", "Upgrade", "websocket")
@@ -131,7 +131,8 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	f(writer, open+"SinkToHub", "")
 	f(admin, stores+"HubToSink", "it filters")
 
-	// Whoever registers the certificate of a user at a hub, or revokes it there, changes nothing else about that user.
+	// Registering a user's certificate at a hub, or revoking it there, does not affect the user's
+	// other permissions.
 	grant(admin)
 	n.Want(http.StatusOK, "GET", hubAccesses+"?name=stores&pageSize=1", "").WantField(t, 2.0, "TotalResults")
 	for _, c := range []*x509.Certificate{sink, admin} {
@@ -146,7 +147,7 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	grant(expired)
 	f(expired, stores+"HubToSink", "certificate-expired")
 
-	grant(sink) // a new hub of the same name is another one
+	grant(sink) // a new hub with the same name does not inherit the access
 	n.Want(http.StatusOK, "DELETE", "/databases/db1/admin/tasks?type=PullReplicationAsHub&taskName=stores", "")
 	n.Want(http.StatusOK, "PUT", hubTasks, `{"Name":"stores"}`)
 	f(sink, stores+"HubToSink", "refuses these credentials")

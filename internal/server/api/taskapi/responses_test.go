@@ -45,10 +45,10 @@ func TestDescriptions_OfWorkers(t *testing.T) {
 
 func TestDescriptions_OfTheReplicationSocket(t *testing.T) {
 	t.Parallel()
-	apitest.Start(t).OpenSocket("/replication/connect?database=db1") // it fails unless the socket opens
+	apitest.Start(t).OpenSocket("/replication/connect?database=db1") // fails the test unless the socket opens
 }
 
-// A server without a Machine, such as this one, takes no samples.
+// A server without Options.Machine, such as this one, takes no samples.
 func TestSubscriptionHistory_MayBeEmpty(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

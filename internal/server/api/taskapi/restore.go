@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 
-// postRestorePoints lists what can be restored from a location.
+// postRestorePoints lists the restore points in a backup location.
 func (h *handler) postRestorePoints(r *web.Request) error {
 	source, err := pointsSource(r)
 	if err != nil {
@@ -22,11 +22,12 @@ func (h *handler) postRestorePoints(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = b.Close() }() // it was only read
+	defer func() { _ = b.Close() }() // read-only, so the error does not matter
 	return r.JSON(b.Points())
 }
 
-// pointsSource reads our form of the request, or RavenDB's, whose body is the settings of a target.
+// readPointsSource reads the backup location of a request for restore points. It accepts Rookery's
+// format, and RavenDB's, which has a parameter "type" and the settings of a target as its body.
 func pointsSource(r *web.Request) (s restore.Source, err error) {
 	if s.Type = r.Params.Get("type"); s.Type == "" {
 		err = readRestoreRequest(r, &s)
@@ -42,7 +43,7 @@ func pointsSource(r *web.Request) (s restore.Source, err error) {
 	return restore.Source{BackupLocation: local.FolderPath}, nil
 }
 
-// postRestore begins to restore a database on this node.
+// postRestore starts an operation that restores a database on this node.
 func (h *handler) postRestore(r *web.Request) error {
 	var wanted backups.RestoreRequest
 	if err := readRestoreRequest(r, &wanted); err != nil {
@@ -56,7 +57,7 @@ func (h *handler) postRestore(r *web.Request) error {
 	return nil
 }
 
-// resumeRestoredTasks switches on what a restore has left off.
+// resumeRestoredTasks enables the tasks that a restore left disabled.
 func (h *handler) resumeRestoredTasks(r *web.Request) error {
 	result, err := h.server.Propose(r.HTTP.Context(), r.RaftRequestID(), state.ResumeTasks{Name: r.DBName})
 	if err != nil {
@@ -72,9 +73,11 @@ func (h *handler) resumeRestoredTasks(r *web.Request) error {
 	}{result.Index, resumed})
 }
 
-// readRestoreRequest reads a body that names a backup. Its errors quote no value, as there are secrets among them.
+// readRestoreRequest decodes a body that identifies a backup. Its errors never quote a value,
+// because some values are secrets.
 //
-// A property that is not known is refused unless it is empty: with a misspelled PointInTime, the newest point would be restored.
+// An unknown property is rejected unless its value is empty. Otherwise, a misspelled PointInTime
+// would silently restore the newest point.
 func readRestoreRequest(r *web.Request, into any) error {
 	text, err := r.ReadBody()
 	defer clear(text)

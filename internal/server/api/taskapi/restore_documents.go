@@ -11,10 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// previewedMax is how many documents of a collection a preview shows.
+// previewDocumentsMax limits the documents of a collection that a preview shows.
 const previewedMax = 25
 
-// postRestoreDocuments shows documents of a backup, or begins to bring them back.
+// postRestoreDocuments previews documents in a backup, or starts an operation that restores them.
 func (h *handler) postRestoreDocuments(r *web.Request) error {
 	var wanted backups.DocumentsRequest
 	if err := readRestoreRequest(r, &wanted); err != nil {
@@ -75,7 +75,9 @@ func writePreview(r *web.Request, wanted *backups.DocumentsRequest, backup, curr
 
 func isConflict(err error) bool { return web.IsError[*docstore.InConflictError](err) }
 
-// previewedIDs returns the documents to show, and how many of those that are wanted the backup has. So it has fetched them before the answer begins.
+// previewIDs returns the IDs of the documents to show, and the number of requested documents that
+// the backup contains. It reads the documents, so they have been fetched from the backup before the
+// response begins.
 func previewedIDs(wanted *backups.DocumentsRequest, backup *database.DB) (ids []string, total int64, err error) {
 	store := backup.Store()
 	for _, id := range wanted.IDs {

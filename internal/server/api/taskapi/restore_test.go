@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Whole nodes are tested in test/backup. This holds the routes against their descriptions.
+// Package test/backup tests restores with complete nodes. This test checks the routes against their
+// descriptions.
 func TestRestore_ListsPointsRestoresAndResumes(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/sampledata"
 )
 
-// notEmptyError refuses sample data in a database that somebody uses.
+// notEmptyError reports an attempt to add sample data to a database that already has documents.
 type notEmptyError struct{ documents int64 }
 
 func (e *notEmptyError) Kind() fault.Kind { return fault.Invalid }
@@ -24,8 +24,8 @@ func (e *notEmptyError) Error() string {
 	return fmt.Sprintf("the database already has %d documents: you can add sample data only to an empty database", e.documents)
 }
 
-// postSampleData fills an empty database with the sample set, in one transaction, and defines indexes on it after. Revisions, where asked for, are those of the
-// documents with pictures.
+// postSampleData fills an empty database with the sample data in one transaction, and then creates
+// its indexes. If revisions are requested, it saves one for each document that has a picture.
 func (h *handler) postSampleData(r *web.Request) error {
 	kinds := r.Params.All("operateOnTypes")
 	withRevisions, withIndexes := false, len(kinds) == 0

@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// getSubscriptionHistory tells the same of a subscription.
+// getSubscriptionHistory returns the recent samples of a subscription's deliveries and lag.
 func (h *handler) getSubscriptionHistory(r *web.Request) error {
 	ref, err := subscriptionRef(r, "name")
 	if err != nil {
@@ -36,7 +36,7 @@ func (h *handler) getSubscriptionHistory(r *web.Request) error {
 	}{h.now().UTC(), web.NilIfEmpty(owner), results})
 }
 
-// lagAt tells a lag as it was at a time.
+// lagAt returns the JSON form of lag, with its age measured at the given time.
 func lagAt(lag job.Lag, at time.Time) *subscriptionLag {
 	told := &subscriptionLag{Documents: lag.Items, AtLeast: lag.More}
 	if !lag.Since.IsZero() {

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 )
 
-// subscriptionState is a subscription as routes and exports tell it.
+// subscriptionState is the JSON form of a subscription in responses and exports.
 type subscriptionState struct {
 	SubscriptionID                        uint64 `json:"SubscriptionId"`
 	SubscriptionName, Query               string
@@ -38,7 +38,8 @@ type webhookState struct {
 	Timeout                        *string
 }
 
-// stateOf returns s as the caller may see it.
+// newSubscriptionState returns the JSON form of s. It redacts the webhook URL unless the caller is
+// a database administrator.
 func stateOf(r *web.Request, s subscriptions.Subscription) subscriptionState {
 	t, p := s.Status.Task, s.Status.Progress
 	told := subscriptionState{
@@ -57,10 +58,11 @@ func stateOf(r *web.Request, s subscriptions.Subscription) subscriptionState {
 	return told
 }
 
-// hiddenPath stands for the path and query of a webhook, which are often a credential.
+// redactedPath replaces the path and query of a webhook URL, which often contain a credential.
 const hiddenPath = "/***"
 
-// clientTime returns a time in the one form that all official clients read; nil for none.
+// clientTime formats a time in the one format that all official clients can parse. It returns nil
+// for the zero time.
 func clientTime(at time.Time) *string {
 	if at.IsZero() {
 		return nil
@@ -68,7 +70,7 @@ func clientTime(at time.Time) *string {
 	return new(at.UTC().Format("2006-01-02T15:04:05.0000000Z"))
 }
 
-// clientSpan returns a length of time as [d.]hh:mm:ss[.fffffff]; nil for none.
+// clientSpan formats a duration as [d.]hh:mm:ss[.fffffff]. It returns nil for 0.
 func clientSpan(d time.Duration) *string {
 	if d == 0 {
 		return nil
@@ -76,14 +78,17 @@ func clientSpan(d time.Duration) *string {
 	return new(timespan.Format(d))
 }
 
-// givenMembers reads the members of an object into what is there: one that is absent or null leaves its place alone. The first error stays.
+// propertyReader reads the properties of a JSON object into existing variables. A property that is
+// absent or null leaves its variable unchanged. The first error is kept in err, and later reads do
+// nothing.
 type givenMembers struct {
 	object jsondoc.Value
-	prefix string // before names in errors
+	prefix string // prepended to property names in errors
 	err    error
 }
 
-// find returns a member that was sent.
+// lookup returns a property, and reports whether it is present and not null. It returns false after
+// an error.
 func (m *givenMembers) find(name string) (jsondoc.Value, bool) {
 	v, ok := m.object.Field(name)
 	return v, ok && !v.IsNull() && m.err == nil
@@ -130,7 +135,8 @@ func (m *givenMembers) span(name string, into *time.Duration) {
 	}
 }
 
-// defineSubscription returns def with what a body says of its query and options.
+// mergeSubscription returns def with the query and the options that body sets. The other fields are
+// unchanged.
 func defineSubscription(body jsondoc.Value, def state.Subscription) (state.Subscription, error) {
 	m := givenMembers{object: body}
 	m.text("Query", &def.Query)
@@ -147,9 +153,9 @@ func defineSubscription(body jsondoc.Value, def state.Subscription) (state.Subsc
 	return def, m.err
 }
 
-// readWebhook reads a whole webhook; nil when the object says nothing.
+// readWebhook reads a complete webhook definition. It returns nil for an empty object.
 func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
-	if v.Kind() != jsondoc.Object { // a text is likely the address, which errors do not quote
+	if v.Kind() != jsondoc.Object { // a string is probably the URL, which errors must not quote
 		return nil, &state.InvalidCommandError{Field: "Webhook", Why: `is not an object such as {"Url": "https://example.com/hook"}`}
 	}
 	var w state.Webhook
@@ -171,7 +177,7 @@ func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 	return &w, nil
 }
 
-// subscriptionChange reads what the body of a request to create or update asks for.
+// parseSubscriptionChange parses the body of a request that creates or updates a subscription.
 func subscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.Change, error) {
 	c := subscriptions.Change{Define: func(old state.Subscription) (state.Subscription, error) {
 		def, err := defineSubscription(body, old)
@@ -204,7 +210,9 @@ func subscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.Chang
 	return c, m.err
 }
 
-// mayChange keeps webhooks to administrators: they make the server send documents to any address, and sign them.
+// checkWebhookPermission returns an error if any of the definitions has a webhook and the caller is
+// not a database administrator. A webhook makes the server sign documents and send them to an
+// arbitrary address.
 func mayChange(r *web.Request, definitions ...state.Subscription) error {
 	for _, def := range definitions {
 		if def.Webhook == nil {

@@ -11,7 +11,8 @@ func (h *handler) subscriptionRoutes() []web.Route {
 	const changed = "{Name: string, SubscriptionId: int, RaftCommandIndex: int}"
 	return web.InGroup("Subscriptions", []web.Route{
 		{
-			// Creating, updating or deleting a subscription with a webhook needs access.AdminDatabase.
+			// Creating, updating or deleting a subscription with a webhook needs
+			// access.AdminDatabase.
 			Method: "PUT", Path: "/databases/{db}/subscriptions", Permission: access.WriteDatabase,
 			Handler:   h.putSubscription,
 			Summary:   "Creates a subscription. If the name has the same query and options already, nothing changes.",

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// subscriptionStatus is a subscription with what it does right now.
+// subscriptionStatus is the JSON form of a subscription together with its current activity.
 type subscriptionStatus struct {
 	subscriptionState
 	Owner                           *string
@@ -76,7 +76,7 @@ func statusOf(r *web.Request, s *subscriptions.LiveStatus, now time.Time) subscr
 	for _, e := range s.Served.Errors {
 		told.Errors = append(told.Errors, subscriptionFailure{e.At.UTC(), e.Node, e.ID, e.Message})
 	}
-	// The saved error outlasts its node.
+	// Include the saved error, which outlives the node that reported it.
 	if last := s.Status.Progress.LastError; last.Message != "" && !slices.ContainsFunc(told.Errors, func(e subscriptionFailure) bool { return e.Message == last.Message }) {
 		told.Errors = append(told.Errors, subscriptionFailure{At: last.At, Node: last.Node, Message: last.Message})
 		slices.SortStableFunc(told.Errors, func(a, b subscriptionFailure) int { return b.At.Compare(a.At) })
@@ -84,7 +84,8 @@ func statusOf(r *web.Request, s *subscriptions.LiveStatus, now time.Time) subscr
 	return told
 }
 
-// summaryOf says in a word how a subscription stands, and why where that is not plain.
+// summarizeState returns a one-word state of a subscription, and the reason for that state unless
+// it is obvious.
 func summaryOf(s *subscriptions.LiveStatus) (state, reason string) {
 	owner, p := s.Status.Owner, s.Status.Progress
 	switch {
@@ -112,7 +113,8 @@ func summaryOf(s *subscriptions.LiveStatus) (state, reason string) {
 	return "Idle", ""
 }
 
-// getSubscriptionConnections lists the workers of a subscription as official clients ask for them.
+// getSubscriptionConnections lists the workers of a subscription in the format of the official
+// clients.
 func (h *handler) getSubscriptionConnections(r *web.Request) error {
 	ref, err := subscriptionRef(r, "name")
 	if err != nil {

@@ -12,13 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
 
-// transferredSubscriptions implements transfer.Subscriptions with the rights of a request.
+// subscriptionTransfer exports and imports subscriptions with the permissions of a request's
+// caller. It implements transfer.Subscriptions.
 type transferredSubscriptions struct {
 	service *subscriptions.Service
 	request *web.Request
 }
 
-// All implements transfer.Subscriptions.
+// All yields the JSON form of each subscription of the database.
 func (t transferredSubscriptions) All(ctx context.Context) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		list, err := t.service.Find(ctx, t.request.DBName, taskconfig.Ref{})
@@ -34,7 +35,8 @@ func (t transferredSubscriptions) All(ctx context.Context) iter.Seq2[[]byte, err
 	}
 }
 
-// Put implements transfer.Subscriptions. One that exists gets the definition, and keeps its position. Preferred nodes are those of another cluster, and are left out.
+// Put imports one subscription. An existing subscription gets the new definition and keeps its
+// position. The preferred node is ignored, because it refers to another cluster.
 func (t transferredSubscriptions) Put(ctx context.Context, item jsondoc.Value) (notes []string, err error) {
 	var name, from string
 	var disabled bool
@@ -49,7 +51,8 @@ func (t transferredSubscriptions) Put(ctx context.Context, item jsondoc.Value) (
 	if err != nil {
 		return nil, err
 	}
-	if def.Webhook != nil && !disabled { // a copy of a database must not call the receivers of the original by itself
+	// a copy of a database must not start calling the original's webhooks on its own
+	if def.Webhook != nil && !disabled {
 		notes, disabled = append(notes, "has a webhook and was disabled: check its address and secret, then enable it"), true
 	}
 	c := subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Disabled: &disabled}

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// putSubscription creates a subscription. With the parameter id, it changes that one.
+// putSubscription creates a subscription, or updates the one in the parameter "id".
 func (h *handler) putSubscription(r *web.Request) error {
 	c, _, err := readSubscriptionChange(r)
 	if err != nil {
@@ -79,7 +79,8 @@ func changedSubscription(r *web.Request, done subscriptions.Result) error {
 	}{done.Name, done.ID, done.Index})
 }
 
-// deleteSubscription succeeds for one that is gone already, so that a request can be repeated.
+// deleteSubscription deletes a subscription. It succeeds even if the subscription does not exist,
+// so that the request can be retried.
 func (h *handler) deleteSubscription(r *web.Request) error {
 	ref, err := subscriptionRef(r, "taskName")
 	if err != nil {
@@ -93,7 +94,8 @@ func (h *handler) deleteSubscription(r *web.Request) error {
 	return nil
 }
 
-// subscriptionFilter reads the parameter id, and the one that has a name. Both may be missing.
+// subscriptionFilter reads the parameter "id" and the name in the parameter nameParam. Both are
+// optional.
 func subscriptionFilter(r *web.Request, nameParam string) (taskconfig.Ref, error) {
 	text := r.Params.Get("id")
 	id, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)
@@ -103,7 +105,7 @@ func subscriptionFilter(r *web.Request, nameParam string) (taskconfig.Ref, error
 	return taskconfig.Ref{ID: id, Name: r.Params.Get(nameParam)}, nil
 }
 
-// subscriptionRef is subscriptionFilter for a request that must select one.
+// subscriptionRef is like subscriptionFilter, but requires an ID or a name.
 func subscriptionRef(r *web.Request, nameParam string) (taskconfig.Ref, error) {
 	ref, err := subscriptionFilter(r, nameParam)
 	if err == nil && ref == (taskconfig.Ref{}) {
@@ -124,7 +126,7 @@ func (h *handler) getSubscriptionState(r *web.Request) error {
 	return r.JSON(stateOf(r, list[0]))
 }
 
-// getSubscriptions lists subscriptions by name.
+// getSubscriptions lists subscriptions, sorted by name.
 func (h *handler) getSubscriptions(r *web.Request) error {
 	start, startErr := r.IntParam("start", 0)
 	size, sizeErr := r.IntParam("pageSize", state.SubscriptionsMax)
@@ -171,7 +173,7 @@ func (h *handler) dropSubscriptionWorkers(r *web.Request) error {
 	return nil
 }
 
-// trySubscription answers with what a subscription would deliver. It moves nothing.
+// dryRunSubscription returns the items that a subscription would deliver. It changes no position.
 func (h *handler) trySubscription(r *web.Request) error {
 	size, err := r.IntParam("pageSize", trialItemsDefault)
 	if err != nil {

@@ -107,7 +107,7 @@ func TestSubscriptions_AreUpdated(t *testing.T) {
 	subscriptionState(n, "1000")
 }
 
-// Updates of different options at the same time all take effect.
+// Concurrent updates of different options all take effect.
 func TestSubscriptions_LoseNoUpdate(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// taskMetrics are one task, as routes tell it.
+// taskMetrics is the JSON form of a task's status.
 type taskMetrics struct {
 	Database, Name, Kind string
 	Key                  uint64
@@ -51,7 +51,7 @@ func (h *handler) taskMetrics(d *state.Database, s job.TaskStatus) taskMetrics {
 		told.LastError = &p.LastError
 	}
 	if t.IsOngoing() {
-		told.Position = nil // unless its kind can show it
+		told.Position = nil // set below if the task's kind can display its position
 	}
 	if def, _ := d.OngoingByName(t.Name); def.Task() == t.TaskName {
 		ongoing := h.ongoing.Describe(d, def, s)
@@ -115,7 +115,8 @@ func (h *handler) assignTask(r *web.Request) error {
 	return h.changeTask(r, server.TaskChange{Assign: &state.Assignment{Mentor: node, Pinned: pin}})
 }
 
-// changeTask answers with the task as it stands after the change.
+// changeTask applies change to the task in the parameter "name", and responds with the task's new
+// status.
 func (h *handler) changeTask(r *web.Request, change server.TaskChange) error {
 	name := r.Params.Get("name")
 	if name == "" {

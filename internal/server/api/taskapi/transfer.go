@@ -20,10 +20,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// Export and import are operations whose file is the answer, or the body, of a request: clients reserve an id, send the request with it, and ask for the state until it is
-// Completed.
+// Exports and imports are operations whose file is the response or the body of a request. A client
+// reserves an operation ID, sends the request with that ID, and polls the operation's state until
+// it is Completed.
 
-// postExport exports by the options in the body.
+// postExport exports the database with the options in the body.
 func (h *handler) postExport(r *web.Request) error {
 	options, err := r.ReadBody()
 	if err != nil {
@@ -32,15 +33,17 @@ func (h *handler) postExport(r *web.Request) error {
 	return h.export(r, options)
 }
 
-// getExport exports by the options in the URL: a browser writes the answer to a file as it comes.
+// getExport exports the database with the options in the URL, so that a browser can stream the
+// response to a file.
 func (h *handler) getExport(r *web.Request) error {
 	return h.export(r, []byte(r.Params.Get("options")))
 }
 
-// readableRecordParts are the parts of a database's record that routes show to every reader. Only administrators export any other, such as connection strings.
+// readableRecordParts are the parts of a database record that other routes show to every reader.
+// Only administrators can export the remaining parts, such as connection strings.
 var readableRecordParts = []string{"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", "Analyzers", "Sorters"}
 
-// export answers with the database as a file.
+// export streams the database as a file in the response.
 func (h *handler) export(r *web.Request, options []byte) (err error) {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "an export inside multi_get"}
@@ -72,14 +75,16 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 		defer interrupt(ctx, r.Conn.SetDeadline, 0)()
 		result, err := transfer.Export(ctx, r.DB, h.executor.InCluster(r.DB), out, o, report)
 		if err == nil {
-			err = http.NewResponseController(r.Writer).Flush() // Completed means that the client has it
+			// the operation must not complete before the whole file has been sent
+			err = http.NewResponseController(r.Writer).Flush()
 		}
 		return result, err
 	})
 	return err
 }
 
-// exportWriter sends the head of the answer before its first byte: until then an error can still be the answer.
+// exportWriter delays the response headers until the first write. Until then, an error response can
+// still be sent instead.
 type exportWriter struct {
 	request *web.Request
 	form    dump.Form
@@ -102,7 +107,8 @@ func (e *exportWriter) Write(p []byte) (int, error) {
 	return e.request.Writer.Write(p)
 }
 
-// postImport writes a file into the database: the body, or a part of a form, before which the part "importOptions" may come.
+// postImport imports a file into the database. The file is either the body, or a part of a
+// multipart form, optionally preceded by the part "importOptions".
 func (h *handler) postImport(r *web.Request) error {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "an import inside multi_get"}
@@ -123,7 +129,8 @@ func (h *handler) postImport(r *web.Request) error {
 		work = web.AsLoad(r.DB, work)
 	}
 	var result any
-	if o.DryRun && !r.Params.Has("operationId") { // previews are many, and would crowd out the operations that changed something
+	// Previews are frequent, and would push the operations that changed data out of the list.
+	if o.DryRun && !r.Params.Has("operationId") {
 		result, err = work(r.HTTP.Context(), func(transfer.Report) {})
 	} else {
 		result, err = h.transfer(r, "DatabaseImport", work)
@@ -137,15 +144,18 @@ func (h *handler) postImport(r *web.Request) error {
 	return r.JSON(result)
 }
 
-// drainImport reads what is left of the body for a while. Many clients look for an answer only when they have sent all, and take a connection that is closed before for a server that is down.
+// drainImport discards the rest of the body, for at most drainTimeMax. Many clients read the
+// response only after they have sent everything, and assume that the server is down if the
+// connection closes earlier.
 func drainImport(r *web.Request) {
 	deadline := time.Now().Add(drainTimeMax)
 	if http.NewResponseController(r.Writer).SetReadDeadline(deadline) == nil {
-		_, _ = io.Copy(io.Discard, r.Body) // whatever comes of it, there is an answer already
+		_, _ = io.Copy(io.Discard, r.Body) // the response is already determined
 	}
 }
 
-// importForm returns the file that is sent, and the text of the options.
+// openImportFile returns a reader of the file in the request, and the JSON text of the import
+// options, if any.
 func importForm(r *web.Request) (file io.Reader, options []byte, err error) {
 	body, err := r.BodyStream()
 	if err != nil {
@@ -164,7 +174,7 @@ func importForm(r *web.Request) (file io.Reader, options []byte, err error) {
 		if err != nil {
 			return nil, nil, web.WrapFormError("it has no part with a file", err)
 		}
-		if part.FormName() != "importOptions" { // clients call the file by different names
+		if part.FormName() != "importOptions" { // clients use different names for the file part
 			return &formFile{file: web.ClientReader{Reader: part}, form: form}, options, nil
 		}
 		if options, err = io.ReadAll(io.LimitReader(part, dump.OptionsBytesMax+1)); err != nil {
@@ -173,14 +183,14 @@ func importForm(r *web.Request) (file io.Reader, options []byte, err error) {
 	}
 }
 
-// formFile is the file in a form. What comes behind it, such as options, would come too late: then the file ends with an error.
+// formFile reads the file part of a multipart form. If another part follows, Read returns an error
+// instead of io.EOF, because options that arrive after the file are too late to apply.
 type formFile struct {
 	file io.Reader
 	form *multipart.Reader
 	end  error
 }
 
-// Read implements io.Reader.
 func (f *formFile) Read(p []byte) (n int, err error) {
 	if f.end != nil {
 		return 0, f.end
@@ -195,7 +205,7 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 	return n, f.end
 }
 
-// importOptions puts together what the form and the parameters say.
+// importOptions combines the options from the form with the URL parameters.
 func (h *handler) importOptions(r *web.Request, text []byte) (o transfer.ImportOptions, err error) {
 	o.Now, o.Subscriptions = h.now(), transferredSubscriptions{h.subscriptions, r}
 	if o.Options, err = transferOptions(r, text); err != nil {
@@ -205,7 +215,8 @@ func (h *handler) importOptions(r *web.Request, text []byte) (o transfer.ImportO
 	return o, err
 }
 
-// transferOptions reads what clients send as options. Parameters take the place of their members.
+// transferOptions parses the options of an export or import. URL parameters override the
+// corresponding properties.
 func transferOptions(r *web.Request, text []byte) (o dump.Options, err error) {
 	if o = dump.DefaultOptions(); len(text) > 0 {
 		if o, err = dump.ParseOptions(text); err != nil {
@@ -229,7 +240,7 @@ func transferOptions(r *web.Request, text []byte) (o dump.Options, err error) {
 	return o, nil
 }
 
-// fileForm reads what the file is made of.
+// readFileFormat reads the parameters "format" and "delimiter".
 func fileForm(r *web.Request) (form dump.Form, delimiter byte, err error) {
 	forms := map[string]dump.Form{"": dump.AnyForm, "dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "csv": dump.CSV}
 	name := r.Params.Get("format")
@@ -249,7 +260,8 @@ func fileForm(r *web.Request) (form dump.Form, delimiter byte, err error) {
 	return form, delimiter, nil
 }
 
-// readCompression reads how an export is compressed; otherwise as its options say.
+// readCompression reads the parameter "compression". It returns fallback if the parameter is
+// absent.
 func readCompression(r *web.Request, otherwise dump.Compression) (dump.Compression, error) {
 	switch name := r.Params.Get("compression"); strings.ToLower(name) {
 	case "":
@@ -265,7 +277,8 @@ func readCompression(r *web.Request, otherwise dump.Compression) (dump.Compressi
 	}
 }
 
-// transfer runs work as the operation whose id the client has reserved, or as one that nobody asked for. It ends early when the client goes.
+// runTransfer runs work as an operation and waits for it. It uses the operation ID that the client
+// has reserved, or reserves one itself. The operation is canceled if the client disconnects.
 func (h *handler) transfer(r *web.Request, kind string, work func(context.Context, func(transfer.Report)) (transfer.Report, error)) (result any, err error) {
 	operations, spec := h.server.Operations(), r.OperationSpec(kind, r.DB.Name())
 	id, err := r.Int64Param("operationId")
@@ -278,14 +291,16 @@ func (h *handler) transfer(r *web.Request, kind string, work func(context.Contex
 	return operations.Run(r.HTTP.Context(), operation.ID(id), spec, func(ctx context.Context, report func(any)) (any, error) {
 		done, err := work(ctx, func(p transfer.Report) { report(p) })
 		if err != nil {
-			report(done) // its mark is where to go on
+			report(done) // the report contains the marker from which to resume
 		}
 		return done, err
 	})
 }
 
-// interrupt ends reading or writing of the connection when ctx has ended for a while, until the function that it returns is called.
+// interruptOnCancel arranges for blocked reads or writes of the connection to fail once ctx has
+// been done for the grace period, by calling setDeadline. Calling stop undoes the arrangement.
 func interrupt(ctx context.Context, setDeadline func(time.Time) error, while time.Duration) (stop func()) {
-	ended := context.AfterFunc(ctx, func() { _ = setDeadline(time.Now().Add(while)) }) // a connection without deadlines ends by itself
+	// fails only for connections without deadlines, which end on their own
+	ended := context.AfterFunc(ctx, func() { _ = setDeadline(time.Now().Add(while)) })
 	return func() { ended() }
 }

@@ -19,7 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// picture is all that a database holds, a line a thing, but for what a copy cannot have: its etags and change vectors.
+// describeDatabase returns the entire content of a database, one line per item. It omits etags and
+// change vectors, which differ in a copy.
 func picture(n *apitest.Node, name string) []string {
 	n.T.Helper()
 	db, err := n.Server.Database(n.T.Context(), name)
@@ -108,7 +109,7 @@ func picture(n *apitest.Node, name string) []string {
 	return lines
 }
 
-// fill gives db1 something of every kind.
+// fillDatabase adds items of every type to db1.
 func fill(n *apitest.Node) {
 	n.T.Helper()
 	const db = "/databases/db1"
@@ -170,7 +171,7 @@ func TestTransfer_CopiesEverything(t *testing.T) {
 	done.WantField(t, 5.0, "Items", "Attachments", "WrittenCount")
 	done.WantField(t, 2.0, "Items", "Conflicts", "WrittenCount")
 
-	// The same again changes nothing, wherever the import begins.
+	// Importing the same file again changes nothing, whether from the start or from the marker.
 	mark, _ := done.Get(t, "Mark").(string)
 	for _, from := range []string{"", mark} {
 		n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?resume="+from, file.Body)
@@ -197,7 +198,9 @@ func TestExport_TakesItsOptionsFromTheURL(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/smuggler/export?options={", "")
 }
 
-// A file that ends anywhere, or has a wrong byte anywhere, is an error with its place or a good file; never a defect, and what was written before is whole.
+// A file that is truncated or corrupted at any byte either imports successfully or fails with an
+// error that gives the position. It never causes an internal error, and the data written before the
+// error stays intact.
 func TestTransfer_SurvivesBrokenFiles(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -218,7 +221,7 @@ func TestTransfer_SurvivesBrokenFiles(t *testing.T) {
 			t.Fatalf("another byte %d: status %d: %s", i, bad.Status, bad.Body)
 		}
 	}
-	picture(n, "db2") // checks the store
+	picture(n, "db2") // checks the store's consistency
 	newDatabase(n, "db3")
 	n.Want(http.StatusOK, "POST", "/databases/db3/smuggler/import", file)
 	if diff := cmp.Diff(picture(n, "db1"), picture(n, "db3")); diff != "" {
@@ -226,7 +229,7 @@ func TestTransfer_SurvivesBrokenFiles(t *testing.T) {
 	}
 }
 
-// fillLittle gives db1 one of each kind of item that a file has, so that the file is short.
+// fillMinimal adds one item of each type to db1, so that its export is short.
 func fillLittle(n *apitest.Node) {
 	n.T.Helper()
 	n.Want(http.StatusOK, "POST", "/databases/db1/admin/revisions/config", `{"Default":{}}`)
@@ -239,7 +242,8 @@ func fillLittle(n *apitest.Node) {
 	n.Want(http.StatusOK, "PUT", "/databases/db1/cmpxchg?key=k&index=0", `{"Object":1}`)
 }
 
-// An import that stops at each item in turn goes on behind it, and ends with the same database.
+// The import is made to fail at each item in turn and is resumed from its marker. The final
+// database equals the original.
 func TestTransfer_GoesOnWhereItStopped(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
@@ -292,7 +296,8 @@ func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
 	f(200, "@id,@collection\n", "export?format=csv&collections=Nobody", "")
 	f(400, "not a valid marker", "import?resume=x", "{}")
 	f(400, "line 2, column 6: item 1 (Documents): expected a value", "import", "{\"a\":1}\n{\"a\":tru}\n")
-	f(400, `column \"@id\": is listed twice (rename or skip column #2)"`, "import", "@id,@id\n1,2\n") // and nothing of going on behind what was written
+	// the closing quote shows that no advice to resume follows
+	f(400, `column \"@id\": is listed twice (rename or skip column #2)"`, "import", "@id,@id\n1,2\n")
 	f(400, "idPrefix", "import?idPrefix=users", "{}")
 	f(400, "no part with a file", "import", "--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
 	f(400, `part \"importOptions\" comes after the file`, "import", "--x\r\nContent-Disposition: form-data; name=file\r\n\r\n{\"@metadata\":{\"@id\":\"late\"}}\r\n"+
@@ -307,7 +312,8 @@ func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
 	f(200, `index \"x\" was skipped: cannot create index \"x\": it has no map`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x"}]}`)
 }
 
-// A record as others write it: what can run here comes over, beside what is there, and the report names the rest.
+// The database record is in the format that other servers export. Analyzers and sorters that can
+// run here are added to the existing ones, and the report names the rest.
 func TestTransfer_TakesAnalyzersAndSorters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -331,7 +337,7 @@ func TestTransfer_TakesAnalyzersAndSorters(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", kind, diff)
 		}
 	}
-	// only what was asked for
+	// Only the requested parts of the record are imported.
 	n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import?operateOnTypes=DatabaseRecord", "--x\r\nContent-Disposition: form-data; name=importOptions\r\n\r\n"+
 		`{"OperateOnDatabaseRecordType":["Sorters"]}`+"\r\n--x\r\nContent-Disposition: form-data; name=file\r\n\r\n"+file+"\r\n--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
 	wantNames("Analyzers")
@@ -356,7 +362,8 @@ func TestTransfer_TakesAnalyzersAndSorters(t *testing.T) {
 	}
 }
 
-// Whoever still sends when an import is killed can send all, and then hears why it ended.
+// A client that is still sending when its import is canceled can finish sending, and then receives
+// the reason.
 func TestImport_AnswersWhoSendsOnWhenItIsKilled(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -367,7 +374,7 @@ func TestImport_AnswersWhoSendsOnWhenItIsKilled(t *testing.T) {
 	for !strings.Contains(n.Want(http.StatusOK, "GET", "/databases/db1/operations", "").Body, `"DatabaseImport"`) {
 	}
 	n.Want(http.StatusNoContent, "POST", "/databases/db1/operations/kill?id="+id, "")
-	for range 300 { // more than the buffers of a connection take
+	for range 300 { // more than the connection's buffers hold
 		c.SendChunk(lines)
 	}
 	c.Send("0\r\n\r\n")
@@ -376,7 +383,8 @@ func TestImport_AnswersWhoSendsOnWhenItIsKilled(t *testing.T) {
 	}
 }
 
-// A document of which the file has no content of an attachment, as salvage writes them, comes without it, and the report says so.
+// If the file lacks the content of an attachment, as files from salvage do, the document is
+// imported without the attachment and the report has a note.
 func TestTransfer_LeavesOutWhatDidNotCome(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -394,7 +402,8 @@ func TestTransfer_LeavesOutWhatDidNotCome(t *testing.T) {
 	n.CheckStorage()
 }
 
-// TestTransfer_TellsOfDeletedRanges before the entries, so that what was written again since is there.
+// TestTransfer_IncludesDeletedRanges checks that deleted time series ranges are transferred before
+// the entries, so that entries written after the deletion survive.
 func TestTransfer_TellsOfDeletedRanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -425,7 +434,7 @@ func TestTransfer_TellsOfDeletedRanges(t *testing.T) {
 	if diff := cmp.Diff(entries("db1"), entries("db2")); diff != "" || len(entries("db1")) != 2 {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	newDatabase(n, "db3") // where there is nothing to delete
+	newDatabase(n, "db3") // a database with nothing to delete
 	n.Want(http.StatusOK, "POST", "/databases/db3/smuggler/import?"+kinds, file).WantField(t, 0.0, "ProblemCount")
 	n.Want(http.StatusBadRequest, "POST", "/databases/db3/smuggler/import?"+kinds, `{"BuildVersion":1,"TimeSeriesDeletedRanges":[{"Id":"a","Name":"x"}]}`).WantError(t, "BadRequestException", "From and To")
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// streamSubscription makes the client a worker for as long as it reads the answer.
+// streamSubscription connects the client as a worker, and streams batches to it for as long as it
+// reads the response.
 func (h *handler) streamSubscription(r *web.Request) error {
 	options, err := workerOptions(r)
 	if err != nil {
@@ -23,7 +24,8 @@ func (h *handler) streamSubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := r.ReadBody(); err != nil { // net/http only watches for the end of a connection after the body
+	// net/http detects a closed connection only after the body has been read
+	if _, err := r.ReadBody(); err != nil {
 		return err
 	}
 	return h.atOwner(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
@@ -38,24 +40,28 @@ func (h *handler) streamSubscription(r *web.Request) error {
 	})
 }
 
-// workerStream sends the batches of one worker, as lines.
+// workerStream sends the batches of one worker as JSON Lines.
 type workerStream struct {
 	r         *web.Request
 	worker    *subscription.Worker
-	explicit  bool // else a batch is acknowledged when it is written
+	explicit  bool // if false, a batch is acknowledged as soon as it is written
 	control   *http.ResponseController
 	conn      net.Conn // may be nil
 	lastBatch string
 
-	// writing has an element while lines are written, so that no heartbeat gets into one. It is no mutex, as a write may wait for long.
+	// writeLock holds an element while lines are being written, so that a heartbeat cannot land in
+	// the middle of one. It is a channel rather than a mutex because a write may block for a long
+	// time.
 	writing chan struct{}
 }
 
-// run returns why the stream has ended. The worker is closed then.
+// run delivers batches until the stream ends, and returns the reason. It closes the worker before
+// it returns.
 func (s *workerStream) run(ctx context.Context) error {
 	defer s.worker.Close()
 	s.r.ContentType = "application/x-ndjson"
-	s.r.SetHeader("Cache-Control", "no-store, no-transform") // proxies that compress or buffer would hold lines back
+	// proxies that compress or buffer would delay the lines
+	s.r.SetHeader("Cache-Control", "no-store, no-transform")
 	s.r.SetHeader("X-Accel-Buffering", "no")
 	s.r.BeginStream(-1)
 
@@ -78,13 +84,13 @@ func (s *workerStream) run(ctx context.Context) error {
 		err = context.Cause(ctx)
 	}
 	if web.IsError[*subscription.ClosedError](err) {
-		s.worker.Release(s.lastBatch) // no document is to blame when the server stops
+		s.worker.Release(s.lastBatch) // a server shutdown must not count as a failure of the documents
 	}
 	return err
 }
 
 func (s *workerStream) step(ctx context.Context) error {
-	batch, err := s.worker.Next(ctx) // after the last one is acknowledged
+	batch, err := s.worker.Next(ctx) // waits until the previous batch is acknowledged
 	if err != nil {
 		return err
 	}
@@ -92,7 +98,7 @@ func (s *workerStream) step(ctx context.Context) error {
 	if err := s.send(batch); err != nil || s.explicit {
 		return err
 	}
-	if web.PeerClosed(s.conn) { // the first write to a closed connection succeeds
+	if web.PeerClosed(s.conn) { // the first write to a closed connection still succeeds
 		return errWorkerGone
 	}
 	if err := s.worker.Ack(ctx, batch.ID, nil); !web.IsError[*subscription.BatchExpiredError](err) {
@@ -103,7 +109,7 @@ func (s *workerStream) step(ctx context.Context) error {
 
 var errWorkerGone = errors.New("the worker's connection is lost")
 
-// send writes a batch, in parts if it is long, and flushes once.
+// send writes a batch, in several writes if it is large, and flushes once at the end.
 func (s *workerStream) send(batch *subscription.Batch) error {
 	s.writing <- struct{}{}
 	defer func() { <-s.writing }()
@@ -134,7 +140,8 @@ func (s *workerStream) send(batch *subscription.Batch) error {
 	return s.flush()
 }
 
-// writeLine appends a line with one member, unless its value is nil.
+// writeLine appends a line with an object of one property, unless value is nil. prefix opens the
+// object and names the property.
 func writeLine(r *web.Response, begin string, value []byte) {
 	if value != nil {
 		r.Str(begin)
@@ -148,7 +155,7 @@ func (s *workerStream) write() error {
 	n, err := r.Writer.Write(r.Buf)
 	r.SentBytes += int64(n)
 	if r.Buf = r.Buf[:0]; cap(r.Buf) > web.PooledBytesMax {
-		r.Buf = nil // one large document must not weigh on the stream for good
+		r.Buf = nil // do not keep the buffer of one large document for the life of the stream
 	}
 	if err != nil {
 		return errWorkerGone
@@ -170,7 +177,9 @@ func (s *workerStream) heartbeat() error {
 	return s.flush()
 }
 
-// beat sends empty lines: the worker sees that the node lives, and a host that has vanished leaves them unanswered.
+// sendHeartbeats writes an empty line every heartbeatInterval. The lines show the worker that the
+// node is alive. They also reveal a host that has disappeared, because it leaves them
+// unacknowledged.
 func (s *workerStream) beat(ctx context.Context, end context.CancelCauseFunc) {
 	ticker := time.NewTicker(heartbeatEvery)
 	defer ticker.Stop()
@@ -186,7 +195,9 @@ func (s *workerStream) beat(ctx context.Context, end context.CancelCauseFunc) {
 	}
 }
 
-// watch ends the stream when the worker's host is silent, and breaks off a write that outlasts the stream, unless written is closed in time. It never writes, as a write may hang.
+// watch ends the stream if the worker's host stops responding. After the stream has ended for
+// another reason, watch interrupts any blocked write, unless writesDone is closed within
+// streamCloseTimeout. It never writes itself, because a write may block.
 func (s *workerStream) watch(ctx context.Context, end context.CancelCauseFunc, written <-chan struct{}) {
 	ticker := time.NewTicker(heartbeatEvery / 2)
 	defer ticker.Stop()
@@ -211,12 +222,14 @@ func (s *workerStream) watch(ctx context.Context, end context.CancelCauseFunc, w
 	}
 }
 
-// lastLine tells a worker that is still there why its stream ends.
+// writeCloseLine appends a final line with the reason why the stream ended, unless the worker has
+// already disconnected.
 func (h *handler) lastLine(r *web.Request, why error) {
 	if errors.Is(why, errWorkerGone) || r.HTTP.Context().Err() != nil {
 		return
 	}
-	_ = r.Conn.SetDeadline(time.Now().Add(lastLineWait)) // who has none does not wait either
+	// fails only for writers without deadlines, which never block
+	_ = r.Conn.SetDeadline(time.Now().Add(lastLineWait))
 	closed, isClosed := errors.AsType[*subscription.ClosedError](why)
 	r.Str(`{"Closed":`)
 	r.Quote(why.Error())

@@ -14,9 +14,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// Workers over HTTP. One that keeps a connection is in worker_stream.go.
+// This file has the routes for subscription workers that poll over HTTP. Workers that keep a
+// connection open are served in worker_stream.go.
 
-// nextBatch answers with one batch, after acknowledging the one before.
+// nextBatch returns the next batch. It first acknowledges the previous batch if the request names
+// one.
 func (h *handler) nextBatch(r *web.Request) error {
 	options, err := workerOptions(r)
 	if err != nil {
@@ -70,7 +72,8 @@ func writeWholeBatch(r *web.Response, batch *subscription.Batch) error {
 	return nil
 }
 
-// ackBatch answers when the position is saved. A stop waits for it, like for any write.
+// ackBatch acknowledges a batch, and responds once the position is saved. A server shutdown waits
+// for it, as for any write.
 func (h *handler) ackBatch(r *web.Request) error {
 	batch, err := batchParam(r)
 	if err != nil {
@@ -97,7 +100,8 @@ func (h *handler) extendBatch(r *web.Request) error {
 	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Extend(name, batch, by) })
 }
 
-// withHub calls do for the subscription that the request names, and sends the caller on if another node serves it.
+// withHub calls fn for the subscription that the request names. It redirects the client if another
+// node serves the subscription.
 func (h *handler) withHub(r *web.Request, do func(hub *subscription.Hub, name string) error) error {
 	name, err := subscriptionName(r)
 	if err != nil {
@@ -110,7 +114,9 @@ func (h *handler) withHub(r *web.Request, do func(hub *subscription.Hub, name st
 	return h.withOwner(r, err)
 }
 
-// atOwner is withHub for what may wait for long: its context also ends when the server begins to stop, with a *subscription.ClosedError as the cause.
+// withHubUntilShutdown is like withHub, for calls that may block for a long time. The context
+// passed to fn is also canceled when the server begins to shut down, with a
+// *subscription.ClosedError as the cause.
 func (h *handler) atOwner(r *web.Request, do func(ctx context.Context, hub *subscription.Hub, name string) error) error {
 	return h.withHub(r, func(hub *subscription.Hub, name string) error {
 		ctx, cancel := context.WithCancelCause(r.HTTP.Context())
@@ -133,13 +139,14 @@ func (h *handler) atOwner(r *web.Request, do func(ctx context.Context, hub *subs
 // RedirectError reports that a worker must connect to another node, whose address is known.
 type RedirectError struct {
 	error
-	node     string // its URL
-	Location string // of the same request there
+	node     string // base URL of that node
+	Location string // URL of the same request on that node
 }
 
 func (e *RedirectError) Unwrap() error { return e.error }
 
-// withOwner adds the owner's address to an error that names the owner.
+// redirectToOwner wraps err in a *RedirectError if err names another node as the owner and that
+// node's URL is known. Otherwise it returns err.
 func (h *handler) withOwner(r *web.Request, err error) error {
 	elsewhere, ok := errors.AsType[*subscription.ElsewhereError](err)
 	if !ok {
@@ -195,7 +202,8 @@ func batchParam(r *web.Request) (string, error) {
 	return batch, nil
 }
 
-// secondsParam reads whole seconds or a time span; 0 when it is absent.
+// secondsParam reads a parameter that is a whole number of seconds or a time span. It returns 0 if
+// the parameter is absent.
 func secondsParam(r *web.Request, name string) (time.Duration, error) {
 	text := r.Params.Get(name)
 	if seconds, err := strconv.ParseUint(text, 10, 63); err == nil {
@@ -208,7 +216,8 @@ func secondsParam(r *web.Request, name string) (time.Duration, error) {
 	return span, nil
 }
 
-// readFailures reads the body of an acknowledgement, which may be empty. Any other member than Failed is refused: with a typo, failed documents would count as handled.
+// readFailures reads the body of an acknowledgment, which may be empty. It rejects any property
+// other than Failed, because a typo would make failed documents count as processed.
 func readFailures(r *web.Request) (failed []subscription.Failure, err error) {
 	if r.ContentLength == 0 {
 		return nil, nil

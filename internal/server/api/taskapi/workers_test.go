@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// What takes time is tested in package node, in a bubble.
+// Behavior that depends on time is tested in package node, with synctest.
 
 const ofWorkers = "/databases/db1/subscriptions/"
 

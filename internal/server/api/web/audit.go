@@ -13,13 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 
-// The parameters, and members of a body, that say what a request is about. Nothing else gets into the log, as it may be a secret.
+// The URL parameters and body properties that identify the target of a request. Other values may be
+// secrets, and are kept out of the audit log.
 var (
 	targetParams  = strings.Fields("name configurationName transformationName thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId connectionString disable taskId duration hub")
 	targetMembers = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames Thumbprint Id Account SecurityClearance Permissions Role Mode All Into Collection Preview OnlyMissing TaskId ConnectionStringName ExcludedDatabases WithFiltering HubName")
 )
 
-// auditedBodyBytesMax bounds the bodies that are parsed a second time for their target.
+// auditedBodyBytesMax limits the bodies that are parsed a second time to find their target.
 const auditedBodyBytesMax = 4 << 20
 
 // AuditEntry returns an audit entry with the caller, the route and the target of r.
@@ -36,7 +37,8 @@ func (r *Request) AuditEntry() audit.Entry {
 	for _, p := range r.Params {
 		switch name := strings.ToLower(p.Name); {
 		case p.Value == "":
-		case ContainsFold(targetParams, name), name == "id" && !ofDatabase: // the IDs of documents may be encrypted
+		case ContainsFold(targetParams, name), name == "id" && !ofDatabase:
+			// document IDs are omitted because the database may be encrypted
 			target = append(target, p.Name+"="+p.Value)
 		case (name == "id" || name == "key") && r.Route != nil && isAboutTasks(r.Route.Path):
 			target = append(target, p.Name+"="+p.Value)
@@ -50,7 +52,8 @@ func (r *Request) AuditEntry() audit.Entry {
 	return e
 }
 
-// isAboutTasks tells whether the IDs in the parameters of a route are those of subscriptions.
+// isTaskRoute reports whether the IDs in the parameters of a route identify tasks or subscriptions,
+// rather than documents.
 func isAboutTasks(path string) bool {
 	return strings.HasPrefix(path, "/databases/{db}/admin/tasks") || path == "/databases/{db}/subscriptions" || path == "/databases/{db}/subscriptions/drop"
 }
@@ -58,7 +61,8 @@ func isAboutTasks(path string) bool {
 // AuditBody adds the names in the body of an audited request to the target of its entry. A field
 // that occurs twice is recorded twice, because handlers differ in which one they use.
 func (r *Request) AuditBody(text []byte) {
-	if r.Audit == nil || strings.HasPrefix(r.Route.Path, "/admin/secret") { // there the body is the secret
+	// the body of these routes is the secret itself
+	if r.Audit == nil || strings.HasPrefix(r.Route.Path, "/admin/secret") {
 		return
 	}
 	add := func(part string) { r.Audit.Target = strings.TrimSpace(r.Audit.Target + " " + part) }
@@ -90,7 +94,7 @@ func (r *Request) AuditBody(text []byte) {
 	}
 }
 
-// namesIn returns the member Name of each object in a list.
+// listNames returns the Name properties of the objects in list, as a JSON array.
 func namesIn(list jsondoc.Value) string {
 	var names []string
 	for item := range list.Items() {
@@ -113,10 +117,10 @@ func (r *Request) ClientIP() string {
 	return r.HTTP.RemoteAddr
 }
 
-// auditedSource says which backup a request reads, without its secrets.
+// describeRestoreSource describes the backup that a restore request reads, without its secrets.
 func auditedSource(body []byte) string {
 	var s restore.Source
-	_ = json.Unmarshal(body, &s) // the handler refuses what does not fit
+	_ = json.Unmarshal(body, &s) // the handler rejects an invalid body
 	if s.FromTask != nil {
 		return fmt.Sprintf("FromTask=%q/%d", s.FromTask.Database, s.FromTask.TaskID)
 	}

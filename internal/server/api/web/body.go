@@ -20,7 +20,8 @@ func (r *Request) ParseBody(parse func(text []byte) error) error {
 	return err
 }
 
-// parseBodyIn is ParseBody with the text in buf, which grows if it must and never shrinks: long answers need its room after short requests.
+// parseBodyIn is like ParseBody, but reads the body into buf. The buffer grows if necessary and
+// never shrinks, because large responses reuse its capacity after small requests.
 func (r *Request) parseBodyIn(buf *[]byte, parse func(text []byte) error) error {
 	text, err := r.readBodyInto(*buf)
 	if err == nil {
@@ -35,7 +36,7 @@ func (r *Request) parseBodyIn(buf *[]byte, parse func(text []byte) error) error 
 	return err
 }
 
-// readBodyInto is readBody with memory that is used if it is large enough.
+// readBodyInto is like ReadBody, but reuses the memory of buf if it is large enough.
 func (r *Request) readBodyInto(room []byte) ([]byte, error) {
 	text, err := r.receiveBody(room)
 	if err == nil {
@@ -78,14 +79,15 @@ type ClientReader struct{ io.Reader }
 
 func (s ClientReader) Read(p []byte) (int, error) {
 	n, err := s.Reader.Read(p)
-	if err != nil && err != io.EOF { // a wrapped one is a failure of something else
+	if err != nil && err != io.EOF { // not errors.Is: a wrapped io.EOF is a failure of something else
 		err = &BodyReadError{Cause: err}
 	}
 	return n, err
 }
 
-// readSized reads a body of announced length. Who announces much gets the memory as the bytes come: at most eight times of what
-// came already, so that copying costs little and lying gains little.
+// readSized reads a body with a known Content-Length. Memory for a large body is allocated as the
+// data arrives, up to eight times the amount received so far. This keeps copying cheap, and a
+// client cannot claim much memory by announcing a false length.
 func (r *Request) readSized(in io.Reader, room []byte) ([]byte, error) {
 	length := int(r.ContentLength)
 	b := room[:0:min(length, cap(room))]
@@ -95,7 +97,7 @@ func (r *Request) readSized(in io.Reader, room []byte) ([]byte, error) {
 	for {
 		n, err := io.ReadFull(in, b[len(b):cap(b)])
 		b = b[:len(b)+n]
-		if errors.Is(err, io.EOF) { // between two steps
+		if errors.Is(err, io.EOF) { // the body ended exactly between two reads
 			err = io.ErrUnexpectedEOF
 		}
 		if err != nil {
@@ -110,7 +112,7 @@ func (r *Request) readSized(in io.Reader, room []byte) ([]byte, error) {
 	}
 }
 
-// ReadAll reads in, which is the body or a part of it, to its end. It reuses the memory of room.
+// ReadAll reads in, which is the body or a part of it, to its end. It reuses the memory of buf.
 func (r *Request) ReadAll(in io.Reader, room []byte) ([]byte, error) {
 	b, most := room[:0], r.BodyBytesMax()
 	if cap(b) < bodyBytesUnknown {
@@ -134,7 +136,8 @@ func (r *Request) ReadAll(in io.Reader, room []byte) ([]byte, error) {
 	}
 }
 
-// grow returns b in memory of size bytes, when the bodies of all requests leave room for it.
+// grow returns a copy of b with capacity size. It first acquires the memory from the receive budget
+// that all requests share.
 func (r *Request) grow(b []byte, size int) ([]byte, error) {
 	if err := r.holdText(int64(size)); err != nil {
 		return nil, err
@@ -169,8 +172,9 @@ func RootObject(doc jsondoc.Doc) (jsondoc.Value, error) {
 	return root, nil
 }
 
-// Members of a body. One that is absent or null is as if it had not been sent; one of another kind than asked for is an
-// error, because taking it for absent would do something else than the caller meant.
+// The following functions read the fields of a request body. A field that is null is treated as
+// absent. A field of the wrong type is an error, because ignoring it would do something that the
+// client did not intend.
 
 // StringField returns a string field of v, or "" if it is absent.
 func StringField(v jsondoc.Value, name string) (string, error) {
@@ -245,7 +249,7 @@ func Truncate(s string) string {
 // WrapFormError returns the error for a failure to read a multipart body, and names the part.
 func WrapFormError(where string, err error) error {
 	if IsError[*BodyReadError](err) {
-		return err // the connection, not the form
+		return err // the connection failed; the form is not at fault
 	}
 	return &FormError{Reason: where + ": " + err.Error()}
 }

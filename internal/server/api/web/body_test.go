@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// The room that a body is read into serves answers next: a short request must not cut it.
+// The buffer for a body is reused for responses, so a short request must not reduce its capacity.
 func TestParseBody_LeavesAllTheRoom(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ room, body, want int }{{100, 10, 100}, {100, 100, 100}, {10, 100, 100}, {100, 0, 100}} {

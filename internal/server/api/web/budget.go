@@ -14,10 +14,10 @@ import (
 type RequestBudget struct {
 	all int64
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	taken   int64
 	waiting int
-	more    chan struct{} // closed when some was given back
+	more    chan struct{} // closed and replaced whenever memory is released
 }
 
 // NewParseBudget returns the budget for large bodies, which take many times their length in memory
@@ -42,7 +42,7 @@ func (b *RequestBudget) Acquire(ctx context.Context, n int64) (int64, error) {
 	return n, nil
 }
 
-// waitLocked waits without the lock until room was given back.
+// waitLocked waits until some memory is released. It unlocks b.mu while it waits.
 func (b *RequestBudget) waitLocked(ctx context.Context) error {
 	more := b.more
 	b.waiting++
@@ -88,8 +88,10 @@ func (r *Request) ReserveParseMemory(n int) (err error) {
 	return err
 }
 
-// What clients send lies in memory before anybody parses it. The bodies of all requests share a part of the memory that the server plans with: one that grows
-// beyond it waits for others to end, and is refused when they don't, as they may wait for each other.
+// A request body occupies memory before it is parsed. The bodies of all requests share the receive
+// budget, a fraction of the server's memory. A body that needs more than is free waits for other
+// requests to finish. The wait has a timeout, after which the request is rejected, because several
+// growing bodies may be waiting for each other.
 
 // BodyBytesMax returns the size of the largest body that the node accepts.
 func (r *Request) BodyBytesMax() int64 {
@@ -109,7 +111,8 @@ func NewReceiveBudget(memoryBytes int64) *RequestBudget {
 	return &RequestBudget{all: one * bodiesAtOnce, more: make(chan struct{})}
 }
 
-// holdText counts the memory of a body that has grown to n bytes. It is given back when the request has its answer.
+// reserveReceiveMemory acquires memory from the receive budget for a body that has grown to n
+// bytes. The memory is released when the request ends.
 func (r *Request) holdText(n int64) error {
 	if r.ReceiveBudget == nil || n <= r.ReceiveBytes {
 		return nil
@@ -121,7 +124,8 @@ func (r *Request) holdText(n int64) error {
 	return err
 }
 
-// textWaitMax is how long a body waits for others: a client that sends has nothing to do meanwhile.
+// receiveWaitMax limits how long a body waits for the receive budget. The client is stalled in the
+// meantime.
 const textWaitMax = 10 * time.Second
 
 // BodyMemoryError reports that the bodies of other requests left no memory for this one.

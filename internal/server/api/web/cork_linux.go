@@ -6,7 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cork has the system keep what does not fill a packet, until it is called with false. net/http sends the first 4 KiB of a response by themselves, and each packet wakes the client.
+// cork sets or clears TCP_CORK, which makes the kernel hold back data that does not fill a packet.
+// Without it, net/http sends the first 4 KiB of a response separately, and each packet wakes up the
+// client.
 func cork(conn net.Conn, on bool) {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
@@ -17,6 +19,7 @@ func cork(conn net.Conn, on bool) {
 		value = 1
 	}
 	if raw, err := tcp.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_CORK, value) }) // without it the same bytes arrive
+		// only an optimization, so errors are ignored
+		_ = raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_CORK, value) })
 	}
 }

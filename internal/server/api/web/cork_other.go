@@ -4,5 +4,5 @@ package web
 
 import "net"
 
-// cork does nothing here: each write is sent at once.
+// cork does nothing on this platform; each write is sent immediately.
 func cork(net.Conn, bool) {}

@@ -19,7 +19,7 @@ type ErrorStatus struct {
 	Type string
 }
 
-// CallWithRecover calls answer and turns a panic into a *PanicError, so that the client gets a
+// CallWithRecover calls handle and turns a panic into a *PanicError, so that the client gets a
 // response and the log gets the stack.
 func CallWithRecover(r *Request, answer func(*Request) error) (err error) {
 	defer func() {

@@ -7,27 +7,28 @@ import (
 	"time"
 )
 
-// Most requests are read to their end before they are answered. Those whose body may be endless are answered while the client still sends,
-// or waits with its body open.
+// Most requests are read completely before the response is sent. A request whose body may be
+// unbounded can get its response while the client is still sending, or is waiting with the body
+// open.
 
 // RespondEarly sends the response while the client may still be sending. The caller must then call
 // DrainBody: some clients read the response only after they have sent everything.
 func (r *Request) RespondEarly() {
 	control := http.NewResponseController(r.Writer)
-	_ = control.EnableFullDuplex() // who cannot has read the body already
+	_ = control.EnableFullDuplex() // a writer that does not support this has read the body already
 	r.Send(false)
 	r.Hijacked = true
-	_ = control.Flush() // fails where there is no connection
+	_ = control.Flush() // fails if there is no connection
 }
 
-// ExtendReadDeadline gives the client answerReadMax to send more. It returns false if there is no
-// connection.
+// ExtendReadDeadline gives the client drainIdleTimeout to send more. It returns false if there is
+// no connection.
 func (r *Request) ExtendReadDeadline() bool {
 	return http.NewResponseController(r.Writer).SetReadDeadline(time.Now().Add(answerReadMax)) == nil
 }
 
 // DrainBody discards the rest of the body, so that the connection can be reused. It closes the
-// connection if nothing arrives for answerReadMax.
+// connection if nothing arrives for drainIdleTimeout.
 func (r *Request) DrainBody() {
 	if r.Body == nil {
 		return

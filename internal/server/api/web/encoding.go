@@ -13,12 +13,14 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// A request body may be compressed, as its header Content-Encoding says (RFC 9110, section 8.4). Routes read it uncompressed, and notice nothing.
+// A request body may be compressed, as declared by its Content-Encoding header (RFC 9110, section
+// 8.4). Decompression is transparent to handlers.
 
-// zstdWindowMax is the memory that a frame may ask for: 8 MB is the most that HTTP allows (RFC 9659).
+// zstdWindowMax limits the window that a zstd frame may require. HTTP allows at most 8 MB (RFC
+// 9659).
 const zstdWindowMax = 8 << 20
 
-// decompressors has each encoding that is understood, by its name.
+// decompressors maps the name of each supported encoding to its decoder.
 var decompressors = map[string]func(io.Reader) (io.Reader, error){
 	"gzip":   gunzip,
 	"x-gzip": gunzip,
@@ -30,8 +32,9 @@ var decompressors = map[string]func(io.Reader) (io.Reader, error){
 
 func gunzip(in io.Reader) (io.Reader, error) { return gzip.NewReader(in) }
 
-// inflate reads the format of zlib, which the encoding "deflate" means, and the bare data that many programs send all the same. The first two bytes
-// tell (RFC 1950, section 2.2).
+// inflate decodes the encoding "deflate". It accepts the zlib format, which the name stands for,
+// and also raw DEFLATE data, which many programs send instead. The first two bytes identify a zlib
+// header (RFC 1950, section 2.2).
 func inflate(in io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReader(in)
 	head, err := buffered.Peek(2)
@@ -44,7 +47,7 @@ func inflate(in io.Reader) (io.Reader, error) {
 	return flate.NewReader(buffered), nil
 }
 
-// encodings returns those of the body, in the order in which they were applied.
+// encodings returns the content encodings of the body, in the order in which they were applied.
 func (r *Request) encodings() (list []string, err error) {
 	for _, header := range r.Header["Content-Encoding"] {
 		for name := range strings.SplitSeq(header, ",") {
@@ -63,7 +66,8 @@ func (r *Request) encodings() (list []string, err error) {
 	return list, nil
 }
 
-// plainBody returns the body that in sends, uncompressed. packed says that its length is not the one that was announced.
+// decompressBody returns a reader of the decompressed data of in. If compressed is true, the length
+// of that data is not the Content-Length.
 func (r *Request) plainBody(in io.Reader) (body io.Reader, packed bool, err error) {
 	body = in
 	if len(r.Header["Content-Encoding"]) == 0 {
@@ -76,7 +80,8 @@ func (r *Request) plainBody(in io.Reader) (body io.Reader, packed bool, err erro
 	return body, len(list) > 0, err
 }
 
-// compressedBody uncompresses what in gives. It reads nothing before it is read.
+// decompressingReader decompresses the data of in. It does not read from in before the first call
+// to Read.
 type compressedBody struct {
 	in       io.Reader
 	encoding string
@@ -87,7 +92,7 @@ type compressedBody struct {
 func (c *compressedBody) Read(p []byte) (n int, err error) {
 	if c.out == nil && c.err == nil {
 		if c.out, c.err = decompressors[c.encoding](c.in); errors.Is(c.err, io.EOF) {
-			c.err = io.ErrUnexpectedEOF // nothing at all is no compressed text
+			c.err = io.ErrUnexpectedEOF // empty input is not valid compressed data
 		}
 	}
 	if c.err != nil {

@@ -49,7 +49,7 @@ func (e *UnsupportedError) Error() string {
 	return text
 }
 
-// bodyTooLargeError reports a request body past the bound.
+// bodyTooLargeError reports a request body that exceeds the size limit.
 type bodyTooLargeError struct{ bytes, most int64 }
 
 func (e *bodyTooLargeError) Kind() fault.Kind { return fault.TooLarge }
@@ -90,7 +90,8 @@ func (e *PanicError) Error() string {
 	return fmt.Sprintf("internal server error: %v", e.value)
 }
 
-// slowReaderError reports a client that took its time with a long answer while the snapshot behind it was in the way of writes.
+// slowReaderError reports a client that read a large response too slowly, while other requests
+// needed the memory that the response or its snapshot retained.
 type slowReaderError struct{ waited time.Duration }
 
 func (e *slowReaderError) Kind() fault.Kind { return fault.Unavailable }

@@ -16,15 +16,16 @@ func ParsePairs(raw string) [][2]string {
 	return pairs
 }
 
-// ParseBodyIn reads body into buf. It returns the buffer that is left for the response, and the text
-// that was read.
+// ParseBodyIn reads body into buf. It returns the buffer that is left for the response, and the
+// text that was read.
 func ParseBodyIn(buf []byte, body string) (left []byte, text string, err error) {
 	r := Request{Body: strings.NewReader(body), ContentLength: int64(len(body))}
 	err = r.parseBodyIn(&buf, func(b []byte) error { text = string(b); return nil })
 	return buf, text, err
 }
 
-// ServeWithIdleTimeout returns a handler that calls serve with the idle timeout that all routes have.
+// ServeWithIdleTimeout returns a handler that calls serve with the idle timeout that all routes
+// have.
 func ServeWithIdleTimeout(timeout time.Duration, serve func(w io.Writer, body io.Reader)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		in := IdleTimeoutReader{in: r.Body, w: w, timeout: timeout}

@@ -88,7 +88,7 @@ func (env *Env) ServeFeed(r *Request, f *Feed) error {
 	return env.ServeWebSocket(r, listenForEnd, func(ctx context.Context, conn *websocket.Conn) { f.Run(ctx, conn, env.FeedTiming) })
 }
 
-// ping finds out whether the client is still there.
+// ping checks that the client is still responding.
 func ping(ctx context.Context, conn *websocket.Conn, p FeedTiming) error {
 	ctx, cancel := context.WithTimeout(ctx, p.WriteTimeout)
 	defer cancel()

@@ -18,7 +18,8 @@ func PeerClosed(conn net.Conn) (closed bool) {
 		return true
 	}
 	err = raw.Control(func(fd uintptr) {
-		n, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0) // it is only interrupted when there is no event
+		// poll is interrupted only if there is no event
+		n, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
 		closed = n > 0
 	})
 	return closed || err != nil

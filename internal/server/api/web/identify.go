@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// Only the connection and the credentials say who a caller is and where they are. Headers such as X-Forwarded-For and X-Forwarded-Proto are never read:
-// anybody can send them.
+// A caller's identity and address come only from the connection and the credentials. Headers such
+// as X-Forwarded-For and X-Forwarded-Proto are never read, because any client can set them.
 
 // IsUnsecured reports whether r may do everything without credentials. A request with a token never
 // may: it gets the permissions of its key, or none.
@@ -45,10 +45,11 @@ func (env *Env) Identify(r *http.Request, needs access.Permission) (access.Calle
 	}
 	caller, err := sec.Identify(r.TLS.PeerCertificates)
 	switch {
-	case err == nil || needs == access.Anyone: // an old cookie does not lock out a valid certificate
+	case err == nil || needs == access.Anyone: // an expired cookie must not lock out a valid certificate
 	case hasCookie:
 		return sec.IdentifySession(r.Context(), r.RemoteAddr, cookie)
-	case mistake.Of(err) == mistake.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil: // what came by no socket is from this process
+	case mistake.Of(err) == mistake.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil:
+		// a request without a socket comes from this process
 		sec.DelayUnknown(r.Context(), r.RemoteAddr, r.TLS.PeerCertificates[0])
 	}
 	return caller, err

@@ -15,21 +15,22 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// A client may be as slow as it likes, but has to go on: one that takes or sends nothing at all for a while (Http.StalledClientTimeoutInSec) would keep
-// memory, snapshots and its connection for ever.
+// A client may be arbitrarily slow, but it must make progress. A client that reads or sends nothing
+// for Http.StalledClientTimeoutInSec is disconnected, because it would otherwise hold memory,
+// snapshots and its connection forever.
 
 // IdleTimeoutWriter writes a response, and fails if the client reads nothing for Timeout.
 type IdleTimeoutWriter struct {
 	http.ResponseWriter
 	Request *http.Request
-	Timeout time.Duration // without progress
-	stopped atomic.Bool   // somebody has set a deadline that must stay
+	Timeout time.Duration // longest time without progress
+	stopped atomic.Bool   // SetDeadline has set a deadline that must not be extended
 }
 
 // Unwrap returns the underlying writer, for http.ResponseController.
 func (w *IdleTimeoutWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// conn is the connection of the request; nil when there is none.
+// conn returns the connection of the request, or nil if there is none.
 func (w *IdleTimeoutWriter) conn() net.Conn {
 	conn, _ := w.Request.Context().Value(ConnKey{}).(net.Conn)
 	return conn
@@ -64,11 +65,12 @@ func (w *IdleTimeoutWriter) Write(p []byte) (n int, err error) {
 	}
 }
 
-// watch moves the deadline on as long as the client takes something, until stop is called. What it takes may be seen in the system's queue only, which
-// holds megabytes.
+// watchProgress extends the write deadline whenever the client has read something, until stop is
+// called. It polls the kernel's send queue: the queue holds megabytes, so a write can stay blocked
+// for a long time while a slow client is still reading.
 func (w *IdleTimeoutWriter) watch(control *http.ResponseController, conn net.Conn) (stop func()) {
 	left, _ := queued(conn)
-	var mu sync.Mutex // guards all below
+	var mu sync.Mutex // guards timer, stopped and lastQueued
 	var timer *time.Timer
 	ended, every := false, w.Timeout/4
 	mu.Lock()
@@ -93,9 +95,11 @@ func (w *IdleTimeoutWriter) watch(control *http.ResponseController, conn net.Con
 	}
 }
 
-// extend gives the client the whole time again, unless somebody ends the write.
+// extendDeadline restarts the idle timeout. If SetDeadline was called concurrently to end the
+// write, it expires the deadline instead.
 func (w *IdleTimeoutWriter) extend(control *http.ResponseController) {
-	_ = control.SetWriteDeadline(time.Now().Add(w.Timeout)) // who has none does not wait either
+	// fails only for writers without deadlines, which never block
+	_ = control.SetWriteDeadline(time.Now().Add(w.Timeout))
 	if w.stopped.Load() {
 		_ = control.SetWriteDeadline(time.Unix(1, 0))
 	}
@@ -108,10 +112,10 @@ func (w *IdleTimeoutWriter) SetDeadline(at time.Time) error {
 	return http.NewResponseController(w.ResponseWriter).SetWriteDeadline(at)
 }
 
-// resume lets be written what follows SetDeadline.
+// resume undoes SetDeadline, so that later writes can succeed.
 func (w *IdleTimeoutWriter) resume() {
 	w.stopped.Store(false)
-	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Time{}) // as in extend
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Time{}) // as in extendDeadline
 }
 
 // ConnKey is the context key of a request's net.Conn.
@@ -120,7 +124,7 @@ type ConnKey struct{}
 // WithConn returns a context that carries conn, for http.Server.ConnContext. The connection shows
 // whether a client is still reading.
 func WithConn(ctx context.Context, conn net.Conn) context.Context {
-	if outer, ok := conn.(interface{ NetConn() net.Conn }); ok { // such as TLS
+	if outer, ok := conn.(interface{ NetConn() net.Conn }); ok { // unwrap connections such as TLS
 		return WithConn(ctx, outer.NetConn())
 	}
 	return context.WithValue(ctx, ConnKey{}, conn)
@@ -129,9 +133,9 @@ func WithConn(ctx context.Context, conn net.Conn) context.Context {
 // IdleTimeoutReader reads a request body, and fails if the client sends nothing for timeout.
 type IdleTimeoutReader struct {
 	in      io.Reader
-	w       http.ResponseWriter // nil: there is no connection
-	timeout time.Duration       // without progress
-	set     bool                // there is a deadline to be taken back
+	w       http.ResponseWriter // nil if there is no connection
+	timeout time.Duration       // longest time without progress
+	set     bool                // Done must clear the read deadline
 }
 
 // WithIdleTimeout wraps in, which is the body of r or a part of it. The caller must call Done on
@@ -146,12 +150,13 @@ func (r *Request) WithIdleTimeout(in io.Reader) IdleTimeoutReader {
 
 func (p *IdleTimeoutReader) Read(b []byte) (int, error) {
 	if p.w != nil {
-		p.set = http.NewResponseController(p.w).SetReadDeadline(time.Now().Add(p.timeout)) == nil // who has none does not wait either
+		// fails only for readers without deadlines, which never block
+		p.set = http.NewResponseController(p.w).SetReadDeadline(time.Now().Add(p.timeout)) == nil
 	}
 	n, err := p.in.Read(b)
 	if err != nil && errors.Is(err, os.ErrDeadlineExceeded) {
 		err = &stalledError{what: "sent nothing of the request body", most: p.timeout}
-		p.set = false // nobody shall wait for the rest either
+		p.set = false // keep the expired deadline, so that the server does not wait for the rest of the body
 	}
 	return n, err
 }
@@ -160,11 +165,11 @@ func (p *IdleTimeoutReader) Read(b []byte) (int, error) {
 // while the handler runs.
 func (p *IdleTimeoutReader) Done() {
 	if p.set {
-		_ = http.NewResponseController(p.w).SetReadDeadline(time.Time{}) // it could be set before
+		_ = http.NewResponseController(p.w).SetReadDeadline(time.Time{}) // setting it succeeded before
 	}
 }
 
-// stalledError reports a client that does not go on.
+// stalledError reports a client that made no progress within the idle timeout.
 type stalledError struct {
 	what string
 	most time.Duration

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// oneConn is a listener with a single connection.
+// singleConnListener is a listener that accepts a single connection.
 type oneConn struct {
 	conn   chan net.Conn
 	closed chan struct{}
@@ -38,8 +38,8 @@ func (l *oneConn) Close() error {
 
 func (l *oneConn) Addr() net.Addr { return &net.UnixAddr{} }
 
-// talkPatiently runs talk with a connection to a server whose clients may stand still for two minutes, by a clock that does not wait. served tells what serve has
-// returned.
+// runWithIdleTimeout calls client with a connection to a server that has an idle timeout of two
+// minutes, in a synctest bubble. The channel served receives the result of serve.
 func talkPatiently(t *testing.T, serve func(w io.Writer, body io.Reader) error, talk func(conn net.Conn, served <-chan error)) {
 	t.Helper()
 	synctest.Test(t, func(*testing.T) {
@@ -58,7 +58,8 @@ func talkPatiently(t *testing.T, serve func(w io.Writer, body io.Reader) error, 
 	})
 }
 
-// A client that reads a little now and then gets all of a long answer; one that stops is cut off.
+// A client that reads a little from time to time receives all of a large response. A client that
+// stops reading is disconnected.
 func TestClients_MayBeSlowButNotStandStill(t *testing.T) {
 	t.Parallel()
 	const size = 100_000
@@ -98,7 +99,7 @@ func TestClients_MayBeSlowButNotStandStill(t *testing.T) {
 	})
 }
 
-// The same for what a client sends.
+// A client that sends its body slowly is served. A client that stops sending gets an error.
 func TestClients_MaySendSlowly(t *testing.T) {
 	t.Parallel()
 	serve := func(_ io.Writer, body io.Reader) error {

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A large document goes to the client in pieces, as it is read: a copy for each client that takes its time would fill the memory. What had to be made
-// for an answer is counted until it has gone out.
+// A large document is sent to the client in pieces, because keeping a copy for each slow client
+// would exhaust memory. Memory that was allocated for a response counts against the ResponseBudget
+// until the data has been sent.
 
 // ResponseBudget counts the memory of large responses that clients have not read yet.
 type ResponseBudget struct {
@@ -43,7 +44,7 @@ func (t *LargeText) Len() (n int) {
 	return n
 }
 
-// appendFrom appends up to n bytes that come after the first off.
+// appendFrom appends up to n bytes of the text, starting at offset off.
 func (t *LargeText) appendFrom(dst []byte, off, n int) []byte {
 	for _, part := range t.parts {
 		if off >= len(part) {
@@ -56,8 +57,8 @@ func (t *LargeText) appendFrom(dst []byte, off, n int) []byte {
 	return dst
 }
 
-// RereadFunc reads the document id again from the response's snapshot, and adds the fields in more
-// to its metadata.
+// RereadFunc reads the document id again from the response's snapshot, and adds the fields in
+// extraMetadata to its metadata.
 type RereadFunc func(id string, more []byte) (*LargeText, error)
 
 // RereadFrom returns a RereadFunc that reads from store in tx.
@@ -100,8 +101,8 @@ func (r *Response) AppendRow(result *query.Result, row *query.Row, again RereadF
 }
 
 // StreamLarge sends the buffer and then text, in pieces. Most large documents are stored
-// compressed, so text has its own memory. StreamLarge holds it weakly: the collector may free it
-// while a slow client reads a piece, and again then restores it.
+// compressed, so text has its own memory. StreamLarge holds it through a weak pointer: the garbage
+// collector may free it while a slow client reads a piece, and reread then restores it.
 func (r *Response) StreamLarge(text *LargeText, id string, more []byte, again RereadFunc) error {
 	all, kept := text.Len(), weak.Make(text)
 	text = nil
@@ -118,7 +119,9 @@ func (r *Response) StreamLarge(text *LargeText, id string, more []byte, again Re
 	return nil
 }
 
-// appendPiece is a function of its own, so that nobody keeps the text when it returns.
+// appendPiece appends the piece of the text that starts at off, rereading the text if it was
+// collected. It is a separate function so that no strong reference to the text remains after it
+// returns.
 func appendPiece(dst []byte, kept *weak.Pointer[LargeText], off, all int, again func() (*LargeText, error)) ([]byte, error) {
 	text := kept.Value()
 	if text == nil {
@@ -143,7 +146,8 @@ func (r *Response) BeginStream(length int) {
 	}
 }
 
-// hold counts n bytes that were made for this answer until the function it returns is called.
+// trackMemory counts n bytes of this response against the budget until release is called. Small
+// amounts are not counted.
 func (r *Response) hold(n int) (let func()) {
 	if n < heldBytesMin || r.Budget == nil {
 		return func() {}
@@ -156,7 +160,8 @@ func (r *Response) hold(n int) (let func()) {
 	}
 }
 
-// isInTheWay tells whether others need what this answer keeps: a snapshot, or memory.
+// underMemoryPressure reports whether other requests need what this response retains: its snapshot
+// or its buffer memory.
 func (r *Response) isInTheWay() bool {
 	return r.Source != nil && r.Source.MemoryIsTight() || r.held > 0 && r.Budget.taken.Load() > r.Budget.all
 }

@@ -7,36 +7,45 @@ const (
 
 	// BodyBytesMax limits a request body: the largest document, plus the batch around it.
 	BodyBytesMax = 512 << 20
-	// LargeBodyBytes is the size from which a body needs the parse budget, which is 1/bodyRoomShare
-	// of the server's memory. A body of many small values takes 13 times its size when parsed, so
-	// all such bodies together leave more than half of the memory.
+	// LargeBodyBytes is the size from which a body needs the parse budget, which is
+	// 1/parseMemoryShare of the server's memory. A body of many small values takes 13 times its
+	// size when parsed, so all such bodies together leave more than half of the memory.
 	LargeBodyBytes = 16 << 20
 	bodyRoomShare  = 32
-	// bodyBytesAhead is how much memory a body gets on the strength of its announced length alone; the rest when it comes.
+	// bodyPreallocBytes is the most memory that is allocated for a body based on its Content-Length
+	// alone. The rest is allocated as the data arrives.
 	bodyBytesAhead = 1 << 20
-	// bodyBytesUnknown is the memory that a body of unknown length begins with.
+	// bodyInitialBytes is the initial buffer size for a body of unknown length.
 	bodyBytesUnknown = 4 << 10
-	// bodyMemoryShare is which part of the server's memory one body may have, as text; it is parsed and written besides. Bodies that are being received have
-	// that of bodiesAtOnce together.
+	// The raw text of one body may take 1/bodyMemoryShare of the server's memory; parsing and
+	// writing it take more on top of that. All bodies that are being received share a budget of
+	// concurrentLargestBodies times that amount.
 	bodyMemoryShare = 8
 	bodiesAtOnce    = 2
-	// encodingsMax is how often a body may be compressed: each is another reader.
+	// encodingsMax limits how many times a body may be compressed, because each encoding needs its
+	// own decoder.
 	encodingsMax = 2
-	// writeStepBytes is how much of an answer is sent at a time, and blindStepBytes the same where only that shows whether a client goes on.
+	// writeChunkBytes is the amount of a response that is written at a time. unwatchedChunkBytes
+	// replaces it if the send queue cannot be inspected, so that a completed write is the only sign
+	// of the client's progress.
 	writeStepBytes = 256 << 10
 	blindStepBytes = 16 << 10
-	// heldBytesMin is from which size on an answer that was made in memory is counted, and answerMemoryShare which part of the server's memory such answers may
-	// have before slow clients are cut off.
+	// trackedBytesMin is the size from which a buffered response counts against the response
+	// budget. Once such responses take more than 1/responseMemoryShare of the server's memory, slow
+	// clients are disconnected.
 	heldBytesMin      = 1 << 20
 	answerMemoryShare = 8
-	// raftIndexWaitMax is how long a request waits for the node to know what its client has seen. A client that
-	// has seen what never was here, because the data was replaced, must get an answer.
+	// raftIndexWaitMax limits how long a request waits for the node to apply a Raft index that the
+	// client has seen. The node may never reach that index, for example because its data was
+	// replaced, and the client must still get a response.
 	raftIndexWaitMax = 15 * time.Second
 	// SocketsMax limits the WebSockets of a node. Each has two goroutines, and uses half a megabyte
 	// when its client is slow.
 	SocketsMax = 256
-	// flowWaitTight is how long a long answer may have waited for its client altogether when memory for page versions runs short.
+	// slowReaderWaitMax limits the total time that a large response may wait for its client when
+	// memory for page versions or responses is low.
 	flowWaitTight = 5 * time.Second
-	// answerReadMax is how long a client that has its answer may send nothing, and keep its request open.
+	// drainIdleTimeout is how long a client that has received its response may keep the request
+	// open without sending anything.
 	answerReadMax = 5 * time.Second
 )

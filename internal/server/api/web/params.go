@@ -15,7 +15,8 @@ type QueryParam struct {
 	Name, Value string
 }
 
-// Params are the parameters of a request in the order in which they were sent, repeated names included.
+// Params are the parameters of a request in the order in which they were sent, repeated names
+// included.
 type Params []QueryParam
 
 // ParseParams decodes a query string as clients write it: it may begin with "&", and contain names
@@ -56,7 +57,7 @@ func (p Params) Get(name string) string {
 	return v
 }
 
-// lookup is get that tells absent from empty.
+// lookup is like Get, but distinguishes an absent parameter from an empty one.
 func (p Params) lookup(name string) (string, bool) {
 	for _, q := range p {
 		if strings.EqualFold(q.Name, name) {
@@ -104,7 +105,7 @@ func ParseOptionalSpan(text string) (time.Duration, bool) {
 // RaftRequestID returns the ID that makes a repeated cluster command take effect only once.
 func (r *Request) RaftRequestID() string { return r.Params.Get("raft-request-id") }
 
-// pageSizeDefault is how many documents a listing has when the client does not say.
+// pageSizeDefault is the page size of a list if the client specifies none.
 const pageSizeDefault = 25
 
 // PrefixQuery reads the parameters that select documents by ID prefix.

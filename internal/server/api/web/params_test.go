@@ -28,12 +28,12 @@ func TestParseParams(t *testing.T) {
 	f("&first-topology-update", "first-topology-update", "")
 	f("id=", "id", "")
 	f("=a", "", "a")
-	f("id=b&include=x&id=a", "id", "b", "include", "x", "id", "a") // the order is kept
+	f("id=b&include=x&id=a", "id", "b", "include", "x", "id", "a") // the order is preserved
 	f("id=a=b==", "id", "a=b==")
-	f("id=a;b&x;y=1", "id", "a;b", "x;y", "1") // a semicolon is no separator
+	f("id=a;b&x;y=1", "id", "a;b", "x;y", "1") // a semicolon is not a separator
 	f("id=users%2F2+x%2By", "id", "users/2 x+y")
 	f("id=a b", "id", "a b")
-	f("id=%zz+1", "id", "%zz 1") // what is no escape stays
+	f("id=%zz+1", "id", "%zz 1") // an invalid escape is kept as is
 	f("id=%4", "id", "%4")
 	f("id=%", "id", "%")
 	f("id=%C3%A9&id=é", "id", "é", "id", "é")
@@ -41,7 +41,8 @@ func TestParseParams(t *testing.T) {
 	f("include=lines[].product&x=?", "include", "lines[].product", "x", "?")
 }
 
-// FuzzParseParams checks that parameters come out in their order, that escaping them brings them back, and that nothing panics.
+// FuzzParseParams checks that parsing never panics, and that escaping and parsing the result again
+// yields the same parameters in the same order.
 func FuzzParseParams(f *testing.F) {
 	for _, seed := range []string{"", "?&id=", "&id=a;b&x", "id=%zz&id=%2", "a=b=c&=&&", "id=users%2F1+x", "%00=%ff"} {
 		f.Add(seed)
@@ -61,7 +62,7 @@ func FuzzParseParams(f *testing.F) {
 	})
 }
 
-// escape writes every byte as an escape.
+// escape percent-encodes every byte of s.
 func escape(s string) string {
 	const digits = "0123456789ABCDEF"
 	var out strings.Builder

@@ -6,13 +6,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// showsQueue says whether queued knows anything of conn.
+// canInspectSendQueue reports whether sendQueueBytes works for conn.
 func showsQueue(conn net.Conn) bool {
 	_, isTCP := conn.(*net.TCPConn)
 	return isTCP
 }
 
-// queued returns how many bytes the system still holds for the other side of conn, which has not confirmed them. ok is false when nobody knows.
+// sendQueueBytes returns the number of bytes in the kernel's send queue for conn that the peer has
+// not acknowledged. ok is false if the number is unavailable.
 func queued(conn net.Conn) (n int, ok bool) {
 	tcp, isTCP := conn.(*net.TCPConn)
 	if !isTCP {

@@ -6,5 +6,6 @@ import "net"
 
 func showsQueue(net.Conn) bool { return false }
 
-// queued would return how many bytes the system still holds for the other side of conn: here nobody knows.
+// sendQueueBytes always returns false, because the kernel's send queue cannot be inspected on this
+// platform.
 func queued(net.Conn) (n int, ok bool) { return 0, false }

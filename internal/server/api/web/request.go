@@ -58,10 +58,12 @@ func (r *Request) NotModified(etag string) bool {
 	return true
 }
 
-// hasTag tells whether a header names etag: alone, with or without quotes, in a list, or by "*".
+// matchesETag reports whether an If-None-Match header matches etag. The header may contain the tag
+// alone, with or without quotes, or in a list, or it may be "*".
 func hasTag(header []string, etag string) bool {
 	for _, value := range header {
-		if value == "*" || Unquote(strings.TrimPrefix(value, "W/")) == etag { // proxies that compress make it weak
+		// proxies that compress a response make its tag weak
+		if value == "*" || Unquote(strings.TrimPrefix(value, "W/")) == etag {
 			return true
 		}
 		for {

@@ -15,10 +15,12 @@ import (
 // it, and it is sent with its length.
 const FlushBytes = 256 << 10
 
-// quickBytes is how much of an answer the system keeps for any client: nobody waits for it.
+// nonBlockingWriteBytes is the amount of a response that the kernel buffers for any client, so that
+// writing it never blocks.
 const quickBytes = 16 << 10
 
-// corkBytes is the length from which net/http sends an answer in two writes at least, and keeps nothing of it back.
+// corkBytes is the size from which net/http sends a response in at least two writes, and leaves
+// none of it in its own buffer.
 const corkBytes = 8 << 10
 
 // PooledBytesMax is the capacity of the largest buffer that is kept for reuse.
@@ -113,8 +115,11 @@ func (r *Response) FlushIfFull() error {
 	return r.flow()
 }
 
-// flow writes what is there to a client that takes it. What is sent is read from a snapshot, which holds back memory and disk: so a client
-// that takes nothing is cut off, and one that keeps its snapshot waiting for long when others need the memory.
+// flushBuffer writes Buf to the client and empties it.
+//
+// The response is read from a snapshot, which retains memory and disk space while the write blocks.
+// Therefore a client is disconnected if it reads nothing, or if it has kept the snapshot waiting
+// for a long time and other requests need the memory.
 func (r *Response) flow() error {
 	defer r.hold(len(r.Buf))()
 	r.showHolding()
@@ -123,14 +128,16 @@ func (r *Response) flow() error {
 	return err
 }
 
-// showHolding lists the request among those that keep a state: from now on it waits for its client.
+// registerSnapshotHolder adds the request to the database's list of snapshot holders, because from
+// now on it keeps its snapshot open while it waits for the client.
 func (r *Response) showHolding() {
 	if asked := r.Conn.Request; asked != nil && !r.Holding.IsShown() {
 		r.Holding.Show(asked.Method+" "+asked.URL.Path+" from "+asked.RemoteAddr, r.StartedAt, r.Interrupt)
 	}
 }
 
-// flowing is flow for a part of the answer, whose head has gone out.
+// writeChunks writes data to the client in chunks, and checks after each one whether the response
+// must be aborted. The headers must have been written.
 func (r *Response) flowing(part []byte) error {
 	for len(part) > 0 {
 		begun := time.Now()
@@ -157,7 +164,7 @@ func (r *Response) flowing(part []byte) error {
 // Interrupt aborts a write that is waiting for the client. It may be called from any goroutine.
 func (r *Response) Interrupt() {
 	if r.Writer != nil {
-		_ = r.Conn.SetDeadline(time.Unix(1, 0)) // who has none does not wait either
+		_ = r.Conn.SetDeadline(time.Unix(1, 0)) // fails only for writers without deadlines, which never block
 	}
 }
 
@@ -179,8 +186,10 @@ func (r *Response) Send(head bool) {
 	if head || len(r.Buf) == 0 {
 		return
 	}
-	// An error here means that the client has gone, or is cut off; there is nobody left to tell.
-	if len(r.Buf) >= corkBytes && r.Conn.Request.ProtoMajor == 1 { // in HTTP/2 others share the connection
+	// Write errors are ignored below: the client has gone or was disconnected, so they cannot be
+	// reported.
+	// HTTP/2 shares the connection with other requests
+	if len(r.Buf) >= corkBytes && r.Conn.Request.ProtoMajor == 1 {
 		conn := r.Conn.conn()
 		cork(conn, true)
 		defer cork(conn, false)
@@ -189,7 +198,7 @@ func (r *Response) Send(head bool) {
 		_ = r.flow()
 		return
 	}
-	n, _ := r.Conn.ResponseWriter.Write(r.Buf) // the system takes it at once
+	n, _ := r.Conn.ResponseWriter.Write(r.Buf) // does not block, so it needs no deadline
 	r.SentBytes += int64(n)
 }
 

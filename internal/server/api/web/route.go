@@ -10,14 +10,14 @@ import (
 // every request and response against them. Package openapi defines the notation of types.
 type Route struct {
 	Method     string
-	Path       string // matched case-insensitively; {db} stands for one path segment
+	Path       string // matched case-insensitively; {db} matches one path segment
 	Permission access.Permission
 	Handler    func(*Request) error
 
 	Group     string          // the OpenAPI tag; see InGroup
 	Summary   string          // one sentence
 	Query     []openapi.Param // parameters of the query string
-	Headers   []string        // request headers beyond those that every route accepts
+	Headers   []string        // request headers in addition to the ones that every route accepts
 	Bodies    []string        // accepted bodies: a JSON type, "text/plain string", or a media type
 	Responses []string        // a status, then the body if there is one: "200 Results", "204"
 }

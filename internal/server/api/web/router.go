@@ -11,7 +11,9 @@ const databasePrefix = "/databases/"
 type Router struct {
 	exact    map[string]*Route // method + lower-case path
 	database map[string]*Route // method + lower-case path after /databases/{db}
-	methods  map[string]string // of every lower-case path that has a route ("{db}" stands before a rest): with commas between them
+	// methods maps each lower-case path that has a route to its comma-separated methods. The keys
+	// of database routes start with "{db}".
+	methods map[string]string
 }
 
 // NewRouter returns a router for list. It panics if a route declares no permission.

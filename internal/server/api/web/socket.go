@@ -14,9 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// ServeWebSocket upgrades r to a WebSocket, and calls talk while listen runs in a second goroutine.
-// Their context ends when listen returns: with the connection's error if the client has gone, or
-// with a *CloseError to send to the client. talk must return then.
+// ServeWebSocket upgrades r to a WebSocket, and calls write while read runs in a second goroutine.
+// Their context ends when read returns: with the connection's error if the client has gone, or with
+// a *CloseError to send to the client. write must return then.
 //
 // The handler returns the result of ServeWebSocket. An error before the upgrade gets the usual
 // error response; after it, the connection is closed.
@@ -31,7 +31,7 @@ func (env *Env) ServeWebSocket(r *Request, listen func(context.Context, *websock
 		return &socketsBusyError{open: cap(env.sockets)}
 	}
 	r.Writer.Header()["Raven-Server-Version"] = serverVersion
-	r.Hijacked = true // Accept answers a handshake that it refuses
+	r.Hijacked = true // Accept writes the response if it rejects the handshake
 	conn, err := websocket.Accept(r.Writer, r.HTTP, &websocket.AcceptOptions{CompressionMode: websocket.CompressionDisabled})
 	if err != nil {
 		return nil
@@ -56,19 +56,21 @@ type CloseError struct {
 
 func (e *CloseError) Error() string { return e.Reason }
 
-// closeWith closes conn with a reason, of which a frame takes 123 bytes.
+// closeWith closes conn with a status and a reason. It truncates the reason to the 123 bytes that
+// fit in a close frame.
 func closeWith(conn *websocket.Conn, status websocket.StatusCode, why string) {
 	const whyBytesMax = 123
 	if len(why) > whyBytesMax {
 		why = strings.ToValidUTF8(why[:whyBytesMax], "")
 	}
-	_ = conn.Close(status, why) // who has gone need not be told
+	_ = conn.Close(status, why) // the error does not matter if the client has already gone
 }
 
-// listenForEnd answers pings until the client goes, and returns why it listens no more: on these WebSockets a client has only to
-// listen.
+// waitForDisconnect reads from conn, which answers pings, until the client disconnects, and returns
+// the reason. It is for WebSockets on which only the server sends, so a message from the client
+// results in a *CloseError.
 func listenForEnd(ctx context.Context, conn *websocket.Conn) error {
-	_, _, err := conn.Read(ctx) // 32 KiB at most, by default
+	_, _, err := conn.Read(ctx) // the default read limit is 32 KiB
 	if err == nil {
 		return &CloseError{Status: websocket.StatusPolicyViolation, Reason: "this route only sends"}
 	}
@@ -87,7 +89,7 @@ func CheckSocketRequest(r *Request) error {
 	}
 	origin := FirstValue(r.Header["Origin"])
 	if origin == "" {
-		return nil // no browser
+		return nil // not a browser
 	}
 	if u, err := url.Parse(origin); err != nil || !strings.EqualFold(u.Host, r.HTTP.Host) {
 		return &OriginError{What: "open a WebSocket of", Origin: origin, Host: r.HTTP.Host}
@@ -104,7 +106,7 @@ func (e *OriginError) Error() string {
 	return fmt.Sprintf("a page of %q may not %s %q", e.Origin, e.What, e.Host)
 }
 
-// socketsBusyError reports that no more WebSockets are served at the moment.
+// socketsBusyError reports that the limit of open WebSockets has been reached.
 type socketsBusyError struct{ open int }
 
 func (e *socketsBusyError) Kind() fault.Kind { return fault.Unavailable }

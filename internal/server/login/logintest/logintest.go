@@ -1,4 +1,5 @@
-// Package logintest is the client's side of a login, step by step, for tests of the server.
+// Package logintest implements the individual steps of the client side of a login, for tests of the
+// server.
 package logintest
 
 import (
@@ -14,7 +15,8 @@ import (
 	"testing"
 )
 
-// Request returns a login request of key for a server, and a function that takes the token out of the response.
+// Request returns a login request for the API key, encrypted to the server's public key, and a
+// function that extracts the token from the response.
 func Request(tb testing.TB, key string, server []byte, origin string) (message []byte, token func(response []byte) string) {
 	tb.Helper()
 	const label = "rookery login 1 request"
@@ -37,7 +39,7 @@ func Request(tb testing.TB, key string, server []byte, origin string) (message [
 	}
 }
 
-// Seal encrypts the content of a request to a server, as anybody can.
+// Seal encrypts the content of a request to the server's public key, which requires no credentials.
 func Seal(tb testing.TB, server, content []byte) []byte {
 	tb.Helper()
 	to, err := hpke.DHKEM(ecdh.X25519()).NewPublicKey(server)

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node"
 )
 
-// Token creates a join token. body is that of the request.
+// Token creates a join token, with body as the request body.
 func (n *Node) Token(body string) string {
 	n.tb.Helper()
 	var made struct{ Token string }
@@ -16,7 +16,8 @@ func (n *Node) Token(body string) string {
 	return made.Token
 }
 
-// Invite starts a node in dir that asks n to let it in, and does not wait for that. change may be nil.
+// StartJoining starts a node in dir that joins the cluster of n with token. It does not wait for
+// the join to finish. If change is not nil, it modifies the node's options.
 func (n *Node) Invite(dir, token string, change func(*node.Options), settings ...string) *Node {
 	n.tb.Helper()
 	other, err := TryStart(n.tb, dir, change, append(settings, "--Cluster.Join="+n.URL, "--Cluster.Token="+token)...)
@@ -25,7 +26,8 @@ func (n *Node) Invite(dir, token string, change func(*node.Options), settings ..
 	return other
 }
 
-// Grow adds nodes to the cluster of n, and returns all when each knows that they vote and have told of their certificates.
+// Grow adds count nodes to the cluster of n, and returns n and the new nodes. It waits until each
+// of them knows that all are voters and have reported their certificates.
 func (n *Node) Grow(more int) []*Node {
 	n.tb.Helper()
 	nodes, token := []*Node{n}, n.Token("{}")
@@ -38,7 +40,8 @@ func (n *Node) Grow(more int) []*Node {
 	return nodes
 }
 
-// AwaitVoters returns when n knows of so many voters, and that all nodes have a current certificate.
+// AwaitVoters waits until n knows of count voters, and knows that all nodes have a current
+// certificate.
 func (n *Node) AwaitVoters(count int) {
 	n.tb.Helper()
 	n.Await("all nodes vote", func() bool {
@@ -51,7 +54,7 @@ func (n *Node) AwaitVoters(count int) {
 	})
 }
 
-// Await returns when something is true that only a decision of the cluster changes.
+// Await waits until cond returns true. It only reevaluates cond when the cluster state changes.
 func (n *Node) Await(what string, isTrue func() bool) {
 	n.tb.Helper()
 	for limit := time.After(30 * time.Second); ; {
@@ -67,10 +70,11 @@ func (n *Node) Await(what string, isTrue func() bool) {
 	}
 }
 
-// CatchUp returns when n follows all that the cluster has decided.
+// CatchUp waits until n has applied the cluster state that the node with has now.
 func (n *Node) CatchUp(with *Node) {
 	n.tb.Helper()
 	index := with.Server.Cluster().State().Index
 	n.Await("the node has caught up", func() bool { return n.Server.Cluster().State().Index >= index })
-	must(n.tb, n.Server.AwaitIndex(n.tb.Context(), index)) // the server opens databases a moment after it knows of them
+	// the server opens databases shortly after they appear in the state
+	must(n.tb, n.Server.AwaitIndex(n.tb.Context(), index))
 }

@@ -1,2 +1,2 @@
-// Package nodetest starts secured nodes on loopback, inside the process of a test.
+// Package nodetest starts secured nodes on loopback, inside the test's process.
 package nodetest

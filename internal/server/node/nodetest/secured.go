@@ -20,19 +20,19 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// Node is a secured node.
+// Node is a secured node under test.
 type Node struct {
 	*node.Node
 	URL   string
 	Dir   string
 	Admin *cert.Pair
 	Log   *Log
-	Close func() // also called when the test ends
+	Close func() // kills the node; also called when the test ends
 
 	tb testing.TB
 }
 
-// Start starts a node with its data in dir. Settings are written as on the command line.
+// Start starts a node with its data in dir. The settings have the form of command-line arguments.
 func Start(tb testing.TB, dir string, settings ...string) *Node {
 	tb.Helper()
 	n, err := TryStart(tb, dir, nil, settings...)
@@ -40,7 +40,8 @@ func Start(tb testing.TB, dir string, settings ...string) *Node {
 	return n
 }
 
-// TryStart is Start for a node that may refuse to start. change, if there is one, has the last word on its options. Admin is nil on a node that has not founded its cluster.
+// TryStart is like Start, but returns an error if the node refuses to start. If change is not nil,
+// it is called last to modify the options. Admin is nil unless the node created its cluster.
 func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ...string) (*Node, error) {
 	tb.Helper()
 	cfg, _, err := config.Parse(append([]string{"--DataDir=" + dir, "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
@@ -73,7 +74,8 @@ func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ..
 	return n, nil
 }
 
-// Stranger returns a certificate of another authority that is valid for an hour from a time.
+// ForeignCertificate returns a client certificate from an unrelated CA, valid for one hour starting
+// at from.
 func Stranger(tb testing.TB, from time.Time) *cert.Pair {
 	tb.Helper()
 	ca, err := cert.NewAuthority(from)
@@ -85,14 +87,15 @@ func Stranger(tb testing.TB, from time.Time) *cert.Pair {
 	return pair
 }
 
-// Register registers a certificate, and returns it.
+// Register registers a client certificate with the grant g, and returns the certificate.
 func (n *Node) Register(who *cert.Pair, g access.Grant) *cert.Pair {
 	n.tb.Helper()
 	must(n.tb, n.Server.Security().Registry(access.Unsecured(), "").Put(n.tb.Context(), "user", who.Leaf, g))
 	return who
 }
 
-// TLS returns the settings of a client that trusts the node. who may be nil.
+// TLS returns the configuration of a client that trusts the node. If client is nil, it sends no
+// certificate.
 func (n *Node) TLS(who *cert.Pair) *tls.Config {
 	c := &tls.Config{RootCAs: x509.NewCertPool()}
 	c.RootCAs.AddCert(n.Admin.Issuers[0])
@@ -102,7 +105,8 @@ func (n *Node) TLS(who *cert.Pair) *tls.Config {
 	return c
 }
 
-// Want sends a request on a new connection, checks the status, and returns the body. Headers are name, value, name, value …
+// Want sends a request on a new connection, checks the status, and returns the body. The headers
+// are alternating names and values.
 func (n *Node) Want(who *cert.Pair, status int, method, path, body string, headers ...string) string {
 	n.tb.Helper()
 	req, err := http.NewRequestWithContext(n.tb.Context(), method, n.URL+path, strings.NewReader(body))
@@ -120,9 +124,9 @@ func (n *Node) Want(who *cert.Pair, status int, method, path, body string, heade
 	return string(text)
 }
 
-// Log is what a node has logged.
+// Log captures the log output of a node.
 type Log struct {
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	text  strings.Builder
 	grown chan struct{}
 }
@@ -135,7 +139,7 @@ func (l *Log) Write(line []byte) (int, error) {
 	return l.text.Write(line)
 }
 
-// Await returns the log when it contains part.
+// Await waits until the log contains part, and returns the whole log.
 func (l *Log) Await(tb testing.TB, part string) string {
 	tb.Helper()
 	for limit := time.After(time.Minute); ; {

@@ -1,2 +1,3 @@
-// Package compressiontest makes values for tests of compression: documents that look like real ones, and drift.
+// Package compressiontest generates values for compression tests: realistic documents whose
+// vocabulary can drift.
 package compressiontest

@@ -6,20 +6,21 @@ import (
 	"strings"
 )
 
-// Orders makes orders, JSON texts of about 1 KiB. Those of one era share names of fields and words, and have nothing of that
-// in common with those of another: what is trained on one era does not fit the next.
+// Orders generates JSON orders of about 1 KiB. Orders of the same Era share field names and words,
+// and orders of different eras share none, so a dictionary trained on one era does not fit the
+// next.
 type Orders struct {
 	random *rand.Rand
 	Era    int
-	spelt  map[[2]int]string // by era and number
+	spelt  map[[2]int]string // cache, keyed by era and word number
 }
 
-// NewOrders returns the orders of the first era. Equal seeds make equal orders.
+// NewOrders returns a generator that starts in the first era. Equal seeds produce equal orders.
 func NewOrders(seed uint64) *Orders {
 	return &Orders{random: rand.New(rand.NewPCG(seed, 20260101)), spelt: map[[2]int]string{}}
 }
 
-// Next returns a new order, as a slice of its own.
+// Next returns a new order in a newly allocated slice.
 func (o *Orders) Next() []byte {
 	var b strings.Builder
 	r := o.random
@@ -39,13 +40,13 @@ func (o *Orders) Next() []byte {
 	return []byte(b.String())
 }
 
-// word is one of the 64 of this era.
+// word returns one of the era's 64 words at random.
 func (o *Orders) word() string { return o.spell(100+o.random.IntN(64), 2) }
 
-// field is a name of this era.
+// field returns the era's nth field name.
 func (o *Orders) field(n int) string { return o.spell(n, 3) }
 
-// spell makes a word of so many syllables that depends on era and number alone.
+// makeWord returns a word with the given number of syllables that depends only on the era and n.
 func (o *Orders) spell(n, syllables int) string {
 	if word, known := o.spelt[[2]int{o.Era, n}]; known {
 		return word
@@ -69,7 +70,7 @@ func (o *Orders) Many(n int) [][]byte {
 	return all
 }
 
-// Noise returns n bytes that nothing can compress.
+// Noise returns n incompressible bytes.
 func (o *Orders) Noise(n int) []byte {
 	b := make([]byte, n)
 	for i := range b {

@@ -8,24 +8,26 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Sealer encrypts what lies beside an encrypted environment. bound is not encrypted, and must be the same at both ends.
-// Both methods append to dst, and may be called by several goroutines at once.
+// A Sealer encrypts files that are stored next to an encrypted environment. The associated data is
+// not encrypted, and must be the same for Seal and Unseal. Both methods append to dst, and must be
+// safe for concurrent use.
 type Sealer interface {
 	Seal(dst, plain, bound []byte) ([]byte, error)
-	// Unseal returns an error when sealed or bound are not what they were.
+	// Unseal returns an error if sealed or associated has changed.
 	Unseal(dst, sealed, bound []byte) ([]byte, error)
 }
 
-// Copies is what the files beside the environment say.
+// Copies is the decoded contents of a file of dictionary copies.
 type Copies struct {
-	Next         uint32       // no dictionary from this id on was ever made; 0 is as good as 1
-	Dictionaries []Dictionary // by id
+	Next         uint32       // no dictionary with this or a higher ID has ever been created; 0 means 1
+	Dictionaries []Dictionary // in ID order
 }
 
-// CopyNames returns the names of the two files in the directory of an environment.
+// CopyNames returns the names of the two files of copies in an environment's directory.
 func CopyNames() [2]string { return [2]string{"dictionaries.one", "dictionaries.two"} }
 
-// AppendCopies appends the file that holds c, encrypted by sealer unless that is nil. The error is the sealer's.
+// AppendCopies appends the file encoding of c to dst, encrypted with sealer unless that is nil. It
+// only returns errors from sealer.
 func AppendCopies(dst []byte, c Copies, sealer Sealer) ([]byte, error) {
 	body := binary.LittleEndian.AppendUint32(nil, c.Next)
 	body = binary.LittleEndian.AppendUint32(body, uint32(len(c.Dictionaries)))
@@ -57,8 +59,10 @@ func AppendCopies(dst []byte, c Copies, sealer Sealer) ([]byte, error) {
 	return dst, nil
 }
 
-// DecodeCopies reads a whole file. What it returns does not lie in file. *CorruptError; *NewerFormatError; *SealedError when sealer is nil and
-// the file is encrypted, or the other way round.
+// DecodeCopies decodes a whole file. The result does not alias file.
+//
+// It may return a *CorruptError or *NewerFormatError. It returns a *SealedError if the file is
+// encrypted and sealer is nil, or vice versa.
 func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 	if len(file) < copiesHeaderBytes || string(file[:len(copiesMagic)]) != copiesMagic {
 		return Copies{}, badCopies("they do not begin as they must")
@@ -88,7 +92,7 @@ func DecodeCopies(file []byte, sealer Sealer) (Copies, error) {
 	return decodeBody(plain)
 }
 
-// decodeBody keeps body.
+// decodeBody decodes the plaintext body of a file. The result aliases body.
 func decodeBody(body []byte) (Copies, error) {
 	if len(body) < bodyHeaderBytes {
 		return Copies{}, badCopies("the body is too short")
@@ -96,7 +100,7 @@ func decodeBody(body []byte) (Copies, error) {
 	c := Copies{Next: binary.LittleEndian.Uint32(body[bodyNextOff:])}
 	count := binary.LittleEndian.Uint32(body[bodyCountOff:])
 	body = body[bodyHeaderBytes:]
-	for range count { // each takes some of body, so that a false count ends soon
+	for range count { // each iteration consumes input, so a bogus count fails quickly
 		if len(body) < lengthBytes {
 			return Copies{}, badCopies("a dictionary is missing")
 		}
@@ -118,8 +122,8 @@ func decodeBody(body []byte) (Copies, error) {
 	return c, nil
 }
 
-// MergeCopies returns all that both files know, by id. Where they differ, which only a crash between two writes of the
-// files leaves, the one that is further on is believed.
+// MergeCopies returns the union of a and b in ID order. The two files can differ only after a crash
+// between their writes; for an ID that both contain, the one with the higher Next takes precedence.
 func MergeCopies(a, b Copies) Copies {
 	if b.Next > a.Next {
 		a, b = b, a

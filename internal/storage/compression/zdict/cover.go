@@ -2,34 +2,40 @@ package zdict
 
 import "encoding/binary"
 
-// Dictionary content is chosen by the COVER algorithm (Liao, Petri, Moffat, Wirth: Effective Construction of Relative Lempel-Ziv
-// Dictionaries, WWW 2016) with counts of hashes in place of a suffix array, as zstd's fast cover does: the samples are one
-// text in as many parts as the dictionary will have segments; of each part in turn, the segment is taken whose strings occur
-// in most samples, and these strings count no more.
+// The dictionary content is selected with the COVER algorithm (Liao, Petri, Moffat and Wirth,
+// "Effective Construction of Relative Lempel-Ziv Dictionaries", WWW 2016). Like zstd's fastCover,
+// it counts hashes instead of building a suffix array.
 //
-// The builder of the zstd module itself joins frequent strings of six bytes; on documents of 1 KiB its dictionaries leave 4.1, these 5.7.
+// The samples are concatenated and divided into parts. From each part in turn, the algorithm
+// selects the segment whose substrings occur in the most samples. It then sets the counts of these
+// substrings to zero, so that later segments add new content.
+//
+// The zstd module's own builder concatenates frequent 6-byte strings instead. On 1 KiB documents,
+// its dictionaries achieve a ratio of 4.1, and these achieve 5.7.
 
 const (
-	// coverStringBytes is the length of the strings that are counted: near the shortest match that pays.
+	// coverStringBytes is the length of the counted substrings, which is close to the shortest
+	// match that pays off.
 	coverStringBytes = 6
-	// coverHashBits makes tables of half a MiB; the strings of all samples together are about as many.
+	// coverHashBits gives tables of half a MiB, with about as many slots as all samples have
+	// substrings.
 	coverHashBits = 17
-	// hashReadBytes is what is read to hash a string.
+	// hashReadBytes is the number of bytes loaded to hash a substring.
 	hashReadBytes = 8
 )
 
-// cover is the state of one choice.
+// cover holds the state of one run of the algorithm.
 type cover struct {
 	text   []byte
-	counts []uint32 // by hash: samples in which the string occurs and the dictionary does not have it yet
-	window []uint16 // by hash: how often it is in the segment in hand
+	counts []uint32 // by hash: number of samples with the substring, or 0 once it is in the dictionary
+	window []uint16 // by hash: occurrences in the current sliding window
 }
 
-// coverContent returns at most size bytes for a dictionary, the best at the end, where matches are cheapest. Segments have
-// segmentBytes or fewer.
+// coverContent returns up to size bytes of dictionary content, in segments of at most segmentBytes.
+// The best segments come last, where matches are cheapest to encode.
 func coverContent(samples [][]byte, size, segmentBytes int) []byte {
 	c := newCover(samples)
-	parts := max(1, size/segmentBytes/4) // several turns, so that later segments know what earlier ones have
+	parts := max(1, size/segmentBytes/4) // make several passes, so that later segments account for earlier ones
 	partBytes := max(len(c.text)/parts, 10*segmentBytes)
 	parts = max(1, len(c.text)/partBytes)
 	content := make([]byte, size)
@@ -46,13 +52,13 @@ func coverContent(samples [][]byte, size, segmentBytes int) []byte {
 		room -= len(segment)
 		copy(content[room:], segment)
 	}
-	clear(c.text) // it is a copy of values
+	clear(c.text) // the text is a copy of the values
 	return content[room:]
 }
 
 func newCover(samples [][]byte) *cover {
 	c := &cover{counts: make([]uint32, 1<<coverHashBits), window: make([]uint16, 1<<coverHashBits)}
-	last := make([]uint32, 1<<coverHashBits) // the sample that counted last
+	last := make([]uint32, 1<<coverHashBits) // by hash: the last sample that was counted
 	for i, s := range samples {
 		for at := 0; at+hashReadBytes <= len(s); at++ {
 			if h := coverHash(s[at:]); last[h] != uint32(i+1) {
@@ -63,17 +69,17 @@ func newCover(samples [][]byte) *cover {
 		c.text = append(c.text, s...)
 	}
 	for h, n := range c.counts {
-		if n == 1 { // no other sample gains by it
+		if n == 1 { // a substring that occurs in one sample helps no other
 			c.counts[h] = 0
 		}
 	}
 	return c
 }
 
-// best returns the segment of the text between from and to that covers most, and stops counting its strings. Empty when
-// nothing there is worth having.
+// bestSegment returns the highest-scoring segment of text[from:to], and zeroes the counts of its
+// substrings. It returns nil if no segment has a positive score.
 func (c *cover) best(from, to, segmentBytes int) []byte {
-	wide := segmentBytes - coverStringBytes + 1 // strings in a segment
+	wide := segmentBytes - coverStringBytes + 1 // number of substrings in a segment
 	begin, score := from, uint64(0)
 	bestBegin, bestEnd, bestScore := from, from, uint64(0)
 	for at := from; at+hashReadBytes <= to; at++ {
@@ -99,7 +105,8 @@ func (c *cover) best(from, to, segmentBytes int) []byte {
 	return c.take(bestBegin, bestEnd)
 }
 
-// leave takes the string at the start of the window out, and returns what it counted for.
+// evictFromWindow removes the substring that starts at at from the window, and returns the score
+// that the window loses.
 func (c *cover) leave(at int) uint64 {
 	h := coverHash(c.text[at:])
 	if c.window[h]--; c.window[h] == 0 {
@@ -108,7 +115,8 @@ func (c *cover) leave(at int) uint64 {
 	return 0
 }
 
-// take returns the text of the strings from begin to end, without those at the edges that count for nothing.
+// take returns the text of the substrings that start in [begin, end), without worthless substrings
+// at either end, and zeroes their counts.
 func (c *cover) take(begin, end int) []byte {
 	for begin < end && c.counts[coverHash(c.text[begin:])] == 0 {
 		begin++
@@ -122,9 +130,9 @@ func (c *cover) take(begin, end int) []byte {
 	return c.text[begin : end+coverStringBytes-1]
 }
 
-// coverHash is the hash of the string at the start of b, which has hashReadBytes or more.
+// coverHash hashes the substring at the start of b, which must have at least hashReadBytes bytes.
 func coverHash(b []byte) uint32 {
-	const prime6Bytes = 227718039650203 // of zstd's match finders
+	const prime6Bytes = 227718039650203 // the multiplier used by zstd's match finders
 	u := binary.LittleEndian.Uint64(b) << (8 * (hashReadBytes - coverStringBytes))
 	return uint32(u * prime6Bytes >> (64 - coverHashBits))
 }

@@ -7,36 +7,39 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Decoder reads values that were compressed with one dictionary, or with none. Any number of goroutines at once.
+// A Decoder decompresses values that were compressed with one dictionary, or with none. It is safe
+// for concurrent use.
 //
-// It keeps a few decoders of zstd for the next callers, each with about the memory of its dictionary; nothing is allocated
-// for a value once these are warm and dst is long enough.
+// It pools a few zstd decoders, each of which takes about as much memory as the dictionary. Once
+// the pool is warm, decoding does not allocate if dst is large enough.
 type Decoder struct {
 	id    uint32
-	bytes []byte // the dictionary; nil for none
+	bytes []byte // the dictionary, or nil for none
 	idle  chan *unit
 	wipe  bool
 	scrub scrubFrames
 }
 
-// unit is what one caller needs.
+// decoderState holds the resources for one call at a time.
 type unit struct {
 	z       *zstd.Decoder
-	frame   []byte // the value as zstd wants it
-	longest int    // value since the last scrub, in bytes
-	scratch []byte // of scrub, up to a quarter of a MiB
+	frame   []byte // the value, rebuilt as a full zstd frame
+	longest int    // length of the longest value since the last scrub
+	scratch []byte // output buffer for scrub, up to 256 KiB
 }
 
-// DecoderOptions is how a Decoder treats memory.
+// DecoderOptions configures the memory use of a Decoder.
 type DecoderOptions struct {
-	// IdleMax is how many decoders of zstd are kept for next callers. Default 4: more than processors gain nothing.
+	// IdleMax limits the pooled zstd decoders. The default is 4; more than the number of CPUs gains
+	// nothing.
 	IdleMax int
-	// Wipe overwrites what zstd's memory holds of a value before Append returns. It more than doubles the cost of a small value.
+	// Wipe makes Append overwrite the remains of the value in zstd's buffers before it returns.
+	// That more than doubles the cost for a small value.
 	Wipe bool
 }
 
-// NewDecoder returns the decoder of d, nil for none. It keeps a copy of the dictionary. *CorruptError when zstd does not
-// take the dictionary.
+// NewDecoder returns a decoder for dictionary d, which is nil for none. It copies the dictionary.
+// It returns a *CorruptError if zstd rejects the dictionary.
 func NewDecoder(d *Dictionary, opts DecoderOptions) (*Decoder, error) {
 	if opts.IdleMax <= 0 {
 		opts.IdleMax = 4
@@ -68,11 +71,14 @@ func (d *Decoder) newUnit() (*unit, error) {
 	return &unit{z: z}, nil
 }
 
-// ID is the dictionary's, 0 for none.
+// ID returns the dictionary's ID, or 0 for none.
 func (d *Decoder) ID() uint32 { return d.id }
 
-// Append appends the value of stored, which must be plain or of this decoder's dictionary. At most RawBytes of its header
-// and a few bytes more are allocated. dst is returned as it was when there is an error: *CorruptError, *UnknownDictionaryError.
+// Append decompresses stored and appends the value to dst. stored must be plain, from EncodeFast,
+// or compressed with this decoder's dictionary. Append allocates at most a few bytes more than the
+// header's RawBytes.
+//
+// On error it returns dst unchanged, with a *CorruptError or *UnknownDictionaryError.
 func (d *Decoder) Append(dst, stored []byte) ([]byte, error) {
 	h, body, err := DecodeHeader(stored)
 	if err != nil {
@@ -110,12 +116,12 @@ func (d *Decoder) put(u *unit) {
 	}
 	select {
 	case d.idle <- u:
-	default: // enough of them
+	default: // the pool is full
 	}
 }
 
-// Layout of the frame header that is put back (RFC 8878, section 3.1.1.1): single segment, four bytes each for the id of the
-// dictionary, if there is one, and for the length.
+// The frame header that the decoder reconstructs (RFC 8878, section 3.1.1.1) declares a single
+// segment, a 4-byte dictionary ID if there is one, and a 4-byte content size.
 const (
 	frameMagic      = 0xFD2FB528
 	frameHeader     = 0b10_1_0_0_0_00
@@ -137,7 +143,8 @@ func (u *unit) append(dst []byte, h Header, body []byte) ([]byte, error) {
 	}
 	start := len(dst)
 	grown := slices.Grow(dst, h.RawBytes+decodeSlackBytes)
-	// The room ends where it must, so a value that becomes longer than it says is refused, not grown.
+	// The capacity is capped, so a value that expands beyond its declared length fails instead of
+	// growing the buffer.
 	out, err := u.z.DecodeAll(frame, grown[start:start:start+h.RawBytes+decodeSlackBytes])
 	u.longest = max(u.longest, h.RawBytes)
 	if err != nil {

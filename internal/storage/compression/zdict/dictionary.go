@@ -8,17 +8,17 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Dictionary is content that values of one name are compressed with. It never changes.
+// A Dictionary is an immutable zstd dictionary for the values of one name.
 type Dictionary struct {
-	ID      uint32    // from 1, for one environment; no id is ever given twice
-	Name    string    // what it was trained for, a collection, at most NameBytesMax
-	Trained time.Time // whole milliseconds, UTC
-	Samples uint32    // values that it was trained on
-	Ratio   float64   // raw bytes by stored bytes, as measured at training on values that did not train; thousandths
-	Bytes   []byte    // in the format of zstd, 1 to DictionaryBytesMax
+	ID      uint32    // starts at 1 and is never reused within an environment
+	Name    string    // what it was trained for, such as a collection; at most NameBytesMax long
+	Trained time.Time // in UTC, with millisecond precision
+	Samples uint32    // number of values that it was trained on
+	Ratio   float64   // raw size divided by stored size on held-out samples; stored in thousandths
+	Bytes   []byte    // in zstd's format, from 1 to DictionaryBytesMax long
 }
 
-// AppendDictionary appends the record of d.
+// AppendDictionary appends the encoded record of d to dst.
 func AppendDictionary(dst []byte, d Dictionary) []byte {
 	invariant.Assert(len(d.Name) <= NameBytesMax && len(d.Bytes) <= DictionaryBytesMax, "dictionary %d is too large", d.ID)
 	start := len(dst)
@@ -38,7 +38,8 @@ func AppendDictionary(dst []byte, d Dictionary) []byte {
 	return dst
 }
 
-// DecodeDictionary reads a record, which must end where src does. Bytes lie in src; the rest is copied. *CorruptError, *NewerFormatError.
+// DecodeDictionary decodes a record, which must fill src exactly. The result's Bytes alias src; the
+// other fields are copied. It may return a *CorruptError or *NewerFormatError.
 func DecodeDictionary(src []byte) (Dictionary, error) {
 	if len(src) < recordHeaderBytes {
 		return Dictionary{}, badDictionary("it is shorter than its header")
@@ -71,7 +72,7 @@ func DecodeDictionary(src []byte) (Dictionary, error) {
 	return d, nil
 }
 
-// checksum is XXH3-64 of b without the 8 bytes at off.
+// checksum returns the XXH3-64 of b, excluding the 8 bytes at off.
 func checksum(b []byte, off int) uint64 {
 	var h xxh3.Hasher
 	_, _ = h.Write(b[:off]) // never fails

@@ -57,7 +57,8 @@ func TestCopies_KeepEverything(t *testing.T) {
 	f(xorSealer{key: 0x5a})
 }
 
-// With encryption nothing of the samples stands in the file, and a file in clear is not believed.
+// An encrypted file contains no fragments of the samples, and an unencrypted file is rejected when
+// a Sealer is set.
 func TestCopies_AreSealed(t *testing.T) {
 	c := zdict.Copies{Next: 2, Dictionaries: []zdict.Dictionary{trained(t, 1)}}
 	sealed, err := zdict.AppendCopies(nil, c, xorSealer{key: 0x5a})
@@ -114,8 +115,8 @@ func TestMergeCopies_BelievesTheOneFurtherOn(t *testing.T) {
 	}
 }
 
-// FuzzDecodeCopies: no bytes make it panic, and what it accepts is encoded as it was. The checksum is put right, or
-// nothing would come past it.
+// FuzzDecodeCopies checks that DecodeCopies never panics, and that every file it accepts encodes to
+// the same bytes. It fixes the checksum first, because no input would get past it otherwise.
 func FuzzDecodeCopies(f *testing.F) {
 	d := trained(f, 1)
 	d.Bytes = d.Bytes[:64]

@@ -1,9 +1,12 @@
-// Package zdict compresses single values with zstd and dictionaries that were trained on values like them.
+// Package zdict compresses individual values with zstd, using dictionaries trained on similar
+// values.
 //
-// Start at Encoder.Append (encoder.go) and Decoder.Append (decoder.go); what a stored value looks like stands in format.go,
-// how a dictionary is made in train.go. Copies (copies.go) is the file that keeps dictionaries beside the environment, and
-// Set (set.go) reads values with what such a file holds.
+// Start at Encoder.Append (encoder.go) and Decoder.Append (decoder.go). The stored formats are
+// described in format.go, and training is in train.go. Copies (copies.go) is the file format that
+// backs up the dictionaries next to an environment, and Set (set.go) reads values with the
+// dictionaries from such a file.
 //
-// The package is pure: no file, no clock, no chance, no tree. So a tool that salvages a damaged environment may use it as
-// well as the service above, package compression, which decides what is compressed with which dictionary.
+// The package is pure: it uses no files, clock, randomness or trees, and starts no goroutines of
+// its own. It can therefore be used both by package compression, which decides which dictionary
+// compresses which value, and by tools that salvage a corrupt environment.
 package zdict

@@ -8,17 +8,20 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Encoder compresses values with one dictionary, or with none. One goroutine at a time.
+// An Encoder compresses values with one dictionary, or with none. It is not safe for concurrent
+// use.
 //
-// It takes about 0.9 MiB of memory with a dictionary, 1.5 MiB without; nothing is allocated for a value once warm.
+// It takes about 0.9 MiB of memory with a dictionary, and 1.5 MiB without. Once warm, it does not
+// allocate.
 type Encoder struct {
 	id      uint32
 	z       *zstd.Encoder
-	longest int    // value since the last Scrub, in bytes
-	scratch []byte // of Scrub
+	longest int    // length of the longest value since the last Scrub
+	scratch []byte // output buffer for Scrub
 }
 
-// NewEncoder returns the encoder of d, nil for none. *CorruptError when zstd does not take the dictionary.
+// NewEncoder returns an encoder for dictionary d, which is nil for none. It returns a *CorruptError
+// if zstd rejects the dictionary.
 func NewEncoder(d *Dictionary) (*Encoder, error) {
 	e := &Encoder{}
 	options := []zstd.EOption{
@@ -42,7 +45,8 @@ func NewEncoder(d *Dictionary) (*Encoder, error) {
 	return e, nil
 }
 
-// checkID refuses a dictionary whose bytes name another id: zstd would look for that one.
+// checkID rejects a dictionary whose embedded ID differs from d.ID, because zstd uses the embedded
+// one.
 func checkID(d *Dictionary) error {
 	known, err := zstd.InspectDictionary(d.Bytes)
 	if err != nil {
@@ -54,11 +58,11 @@ func checkID(d *Dictionary) error {
 	return nil
 }
 
-// ID is the dictionary's, 0 for none.
+// ID returns the dictionary's ID, or 0 for none.
 func (e *Encoder) ID() uint32 { return e.id }
 
-// Append appends the stored form of value to dst: compressed when that saves an eighth, else plain. The same value always
-// becomes the same bytes. value must not overlap dst.
+// Append appends the stored form of value to dst. It is compressed if that saves at least an
+// eighth, and plain otherwise. The output is deterministic. value must not overlap dst.
 func (e *Encoder) Append(dst, value []byte) []byte {
 	if len(value) < WorthBytesMin || len(value) > RawBytesMax {
 		return AppendPlain(dst, value)
@@ -67,7 +71,8 @@ func (e *Encoder) Append(dst, value []byte) []byte {
 	start := len(dst)
 	dst = e.z.EncodeAll(value, slices.Grow(dst, len(value)+growBytes))
 	body := frameBody(dst[start:], e.id, len(value))
-	// Our header is never longer than the frame's, so the blocks move forward in place.
+	// The stored header is never longer than zstd's frame header, so the blocks can be moved down
+	// in place.
 	head := appendHeader(dst[:start], e.id, len(value))
 	invariant.Assert(len(head)-start+len(body) <= len(dst)-start, "header of a compressed value has %d bytes", len(head)-start)
 	dst = append(head, body...)
@@ -77,7 +82,7 @@ func (e *Encoder) Append(dst, value []byte) []byte {
 	return dst
 }
 
-// frameBody returns the blocks of a frame that the encoder just made.
+// frameBody returns the blocks of a frame that the encoder has just produced.
 func frameBody(frame []byte, id uint32, rawBytes int) []byte {
 	var h zstd.Header
 	err := h.Decode(frame)

@@ -40,7 +40,7 @@ func newDecoder(t testing.TB, d *zdict.Dictionary) *zdict.Decoder {
 	return dec
 }
 
-// xorSealer stands for encryption: it changes every byte, and notices when what it is bound to changed.
+// xorSealer is a fake Sealer. It changes every byte, and detects changes to the associated data.
 type xorSealer struct{ key byte }
 
 func (s xorSealer) Seal(dst, plain, bound []byte) ([]byte, error) {

@@ -6,9 +6,11 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// EncodeFast appends the stored form of value to dst, compressed if that saves an eighth, else plain. It knows no dictionary, takes about a
-// fifth of the time of an Encoder, and saves about half as much: for long values of which nobody has said that they are to be small.
-// The same value always becomes the same bytes. value must not overlap dst.
+// EncodeFast appends the stored form of value to dst. It is compressed with S2 if that saves at
+// least an eighth, and plain otherwise. The output is deterministic. value must not overlap dst.
+//
+// EncodeFast uses no dictionary, takes about a fifth of the time of an Encoder, and saves about
+// half as much. It is meant for long values for which compression was not explicitly requested.
 func EncodeFast(dst, value []byte) []byte {
 	if len(value) < WorthBytesMin || len(value) > RawBytesMax {
 		return AppendPlain(dst, value)
@@ -22,8 +24,9 @@ func EncodeFast(dst, value []byte) []byte {
 	return dst[:start+1+len(block)]
 }
 
-// DecodeFast appends the value of stored to dst, which must be plain or by EncodeFast: such values need no Decoder. dst is returned as it was when
-// there is an error: *CorruptError, *UnknownDictionaryError.
+// DecodeFast decodes stored, which must be plain or from EncodeFast, and appends the value to dst.
+// Such values need no Decoder. On error it returns dst unchanged, with a *CorruptError or
+// *UnknownDictionaryError.
 func DecodeFast(dst, stored []byte) ([]byte, error) {
 	h, body, err := DecodeHeader(stored)
 	switch {

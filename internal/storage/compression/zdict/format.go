@@ -1,38 +1,41 @@
 package zdict
 
-// A stored value. The page docs/format/compression.md says the same of all that stands here:
+// A stored value has one of these formats. All formats in this file are also documented in
+// docs/format/compression.md.
 //
-//	plain       off  bytes  what
+//	plain       off  bytes  field
 //	              0      1  kind, 0xC0
 //	              1      …  the value
 //
-//	compressed  off  bytes  what
+//	compressed  off  bytes  field
 //	              0      1  kind, 0xC1
-//	              1    1…5  id of the dictionary as a varint, 0 for none
+//	              1    1…5  dictionary ID as a varint, 0 for none
 //	              …    1…4  length of the value as a varint, 1 to RawBytesMax
-//	              …      …  the blocks of a zstd frame (RFC 8878), without frame header and checksum
+//	              …      …  the blocks of a zstd frame (RFC 8878), without header and checksum
 //
-//	fast        off  bytes  what
+//	fast        off  bytes  field
 //	              0      1  kind, 0xC2
-//	              1      …  a block of S2, which begins with the length of the value as a varint, 1 to RawBytesMax
+//	              1      …  an S2 block, which starts with the value's length as a varint,
+//	                        1 to RawBytesMax
 //
-// The frame header says nothing that is not here, and would be 5 % of a small document. Kinds differ from the first byte of an
-// encoded document (0xD1), so that either can stand in a field.
+// The zstd frame header is omitted because it adds no information and would take 5% of a small
+// document. The kinds differ from the first byte of an encoded document (0xD1), so a field can hold
+// either.
 const (
 	kindPlain      = 0xC0
 	kindCompressed = 0xC1
 	kindFast       = 0xC2
 )
 
-// A dictionary as it stands in the registry and in copies, integers little-endian:
+// A dictionary record, as stored in the registry and in the copies. Integers are little-endian.
 //
-//	off  bytes  what
+//	off  bytes  field
 //	  0      1  version, 1
 //	  1      3  zero
-//	  4      4  id, from 1
-//	  8      8  time of the training: milliseconds since 1970, signed
-//	 16      4  samples that it was trained on
-//	 20      4  ratio that was measured at training, in thousandths
+//	  4      4  ID, from 1
+//	  8      8  training time in Unix milliseconds, signed
+//	 16      4  number of training samples
+//	 20      4  ratio measured at training, in thousandths
 //	 24      4  length of the name
 //	 28      4  length of the dictionary
 //	 32      8  checksum: XXH3-64 of all other bytes
@@ -52,17 +55,19 @@ const (
 	recordHeaderBytes  = 40
 )
 
-// A file of copies, integers little-endian:
+// A file of copies. Integers are little-endian.
 //
-//	off  bytes  what
+//	off  bytes  field
 //	  0      8  magic "rookdict"
 //	  8      4  version, 1
 //	 12      4  flags: 1 = the body is encrypted
-//	 16      8  length of the body as it stands in the file
+//	 16      8  stored length of the body
 //	 24      8  checksum: XXH3-64 of all other bytes
-//	 32      …  body: next id (4), number of dictionaries (4), then for each the length of its record (4) and the record
+//	 32      …  body: next ID (4), number of dictionaries (4),
+//	            then for each the length of its record (4) and the record
 //
-// Encrypted, the body is what the environment's Sealer made of it, bound to the bytes 0 to 15.
+// An encrypted body is the output of the environment's Sealer, with bytes 0 to 15 as associated
+// data.
 const (
 	copiesMagic   = "rookdict"
 	copiesVersion = 1

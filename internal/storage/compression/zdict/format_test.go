@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestFormat_AgreesWithTheDocument: the offsets in docs/format are those in the code.
+// The offsets in docs/format/compression.md must match the constants in the code.
 func TestFormat_AgreesWithTheDocument(t *testing.T) {
 	text, err := os.ReadFile("../../../../docs/format/compression.md")
 	if err != nil {
@@ -61,7 +61,8 @@ func exampleValue(t *testing.T) []byte {
 	return e.Append(nil, bytes.Repeat([]byte("a"), 64))
 }
 
-// documented are the rows of each table that begins with an offset: offset, bytes, first word of the field.
+// documentedTables returns the rows of each table whose first column is an offset. Each row has the
+// offset, the size, and the first word of the field's description.
 func documented(text string) (tables [][]string) {
 	inside := false
 	for line := range strings.Lines(text) {
@@ -80,7 +81,7 @@ func documented(text string) (tables [][]string) {
 	return tables
 }
 
-// example are the bytes of the example.
+// documentedExample returns the bytes of the example in the document.
 func example(t *testing.T, text string) []byte {
 	t.Helper()
 	_, text, _ = strings.Cut(text, "<!-- example -->\n```text\n")
@@ -97,7 +98,7 @@ func example(t *testing.T, text string) []byte {
 	return all
 }
 
-// thousands writes n with commas.
+// thousands formats n with thousands separators.
 func thousands(n int) string {
 	digits := slices.Collect(strings.SplitSeq(fmt.Sprint(n), ""))
 	for i := len(digits) - 3; i > 0; i -= 3 {

@@ -8,10 +8,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// zstd keeps parts of the last values in memory of its own that cannot be reached from here. What can be done is to have it
-// overwritten: by a text that takes every buffer at least as far as the values did.
+// zstd keeps parts of recent values in internal buffers that this package cannot reach. To erase
+// them, it makes zstd process a dummy text that fills every buffer at least as far as the values
+// did.
 
-// Scrub overwrites what the encoder's memory still holds of values.
+// Scrub overwrites the remains of values in the encoder's buffers.
 func (e *Encoder) Scrub() {
 	if e.longest == 0 {
 		return
@@ -20,7 +21,7 @@ func (e *Encoder) Scrub() {
 	e.longest = 0
 }
 
-// scrub overwrites what the decoder's memory still holds of values.
+// scrub overwrites the remains of values in the decoder's buffers.
 func (u *unit) scrub(frames *scrubFrames) {
 	if u.longest == 0 {
 		return
@@ -34,30 +35,35 @@ func (u *unit) scrub(frames *scrubFrames) {
 	u.longest = 0
 }
 
-// scrubText returns a text for values of n bytes: twice as long and little of it repeated, so that seven eighths are literals;
-// of 64 characters, so that these are packed as well; and one repetition in every 512 bytes, without which zstd would not pack.
+// scrubText returns the dummy text for values of n bytes. It is twice as long and has few
+// repetitions, so that seven eighths of it are literals. It uses only 64 distinct bytes, so that
+// the literals are entropy coded too. It has one repetition per 512 bytes, without which zstd would
+// store it uncompressed.
 func scrubText(n int) []byte {
 	text := make([]byte, max(1<<10, 2*n))
 	state := uint64(0x9E3779B97F4A7C15)
-	for i := range text { // xorshift64 (Marsaglia, Xorshift RNGs, 2003)
+	for i := range text { // xorshift64 (Marsaglia, "Xorshift RNGs", 2003)
 		state ^= state << 13
 		state ^= state >> 7
 		state ^= state << 17
 		text[i] = byte(state>>40) & 63
 	}
-	for end := 512; end <= len(text); end += 512 { // long enough to be found: zstd takes longer steps where it finds nothing
+	// the repetition must be long, because zstd skips ahead where it finds no matches
+	for end := 512; end <= len(text); end += 512 {
 		copy(text[end-64:end], text[end-128:])
 	}
 	return text
 }
 
-// scrubFrames are such texts as zstd frames, one for each power of two, made when first needed.
+// scrubFrames caches dummy texts as zstd frames, one for each power of two. They are created on
+// first use.
 type scrubFrames struct {
 	mu     sync.Mutex
 	frames [bits.UintSize][]byte
 }
 
-// of returns the frame for values of n bytes, and the length of its text. Buffers of a decoder end with the block.
+// frameFor returns the dummy frame for values of n bytes, and its decompressed length. A decoder's
+// buffers hold at most one block, so n is capped at that size.
 func (s *scrubFrames) of(n int) (textBytes int, frame []byte) {
 	class := bits.Len(uint(min(n, blockBytesMax) - 1))
 	text := max(1<<10, 2<<class)

@@ -8,10 +8,11 @@ import (
 	"unsafe"
 )
 
-// marker stands in values at every place, and must not be in memory once they are scrubbed.
+// marker appears throughout the test values, and must not remain in memory after scrubbing.
 const marker = "Top5ecret!"
 
-// Values of many shapes, among them those that make literals, matches, several blocks and raw blocks.
+// markedValues returns values that make zstd produce literals, matches, multiple blocks and raw
+// blocks.
 func markedValues() [][]byte {
 	noise := scrubText(40_000)
 	return [][]byte{
@@ -22,7 +23,8 @@ func markedValues() [][]byte {
 	}
 }
 
-// TestScrub_LeavesNothingOfValues looks through all memory that an encoder and a decoder reach, to the ends of their buffers.
+// TestScrub_LeavesNothingOfValues searches all memory reachable from an encoder and a decoder, up
+// to the capacity of each buffer.
 func TestScrub_LeavesNothingOfValues(t *testing.T) {
 	samples := make([][]byte, 100)
 	for i := range samples {
@@ -76,7 +78,8 @@ func TestScrub_LeavesNothingOfValues(t *testing.T) {
 	}
 }
 
-// find returns the path to a byte slice or array below root that has text in it.
+// find returns the field path of a byte slice or array that is reachable from root and contains
+// text.
 func find(root any, text string) string {
 	w := walker{text: text, seen: map[unsafe.Pointer]bool{}}
 	w.walk(reflect.ValueOf(root), reflect.TypeOf(root).String())
@@ -152,7 +155,7 @@ func (w *walker) walkArray(v reflect.Value, path string) {
 	}
 }
 
-// walkChan takes out what waits in the channel, looks at it, and puts it back.
+// walkChan receives each buffered item of a channel, inspects it, and sends it back.
 func (w *walker) walkChan(v reflect.Value, path string) {
 	if v.IsNil() || !v.CanAddr() {
 		return
@@ -165,7 +168,7 @@ func (w *walker) walkChan(v reflect.Value, path string) {
 	}
 }
 
-// plain says whether values of the type lead nowhere.
+// isScalar reports whether values of type t contain no other values to walk.
 func plain(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Interface, reflect.Struct, reflect.Slice, reflect.Array, reflect.Map, reflect.Chan, reflect.Func:

@@ -1,15 +1,15 @@
 package zdict
 
-// Set reads values of any of its dictionaries. It is what a tool needs that has a file of copies and no environment; the
-// service reads with a cache that is bounded.
+// A Set decompresses values for any of its dictionaries. It is meant for tools that have a file of
+// copies but no environment; the compression service uses a bounded cache instead.
 //
-// Add first, then any number of goroutines may call Append.
+// Once all calls to Add are done, Append is safe for concurrent use.
 type Set struct {
-	plain    *Decoder // of values without dictionary
+	plain    *Decoder // for values without a dictionary
 	decoders map[uint32]*Decoder
 }
 
-// NewSet returns a set that reads values without dictionary.
+// NewSet returns an empty set, which can only read values without a dictionary.
 func NewSet() (*Set, error) {
 	plain, err := NewDecoder(nil, DecoderOptions{})
 	if err != nil {
@@ -18,7 +18,8 @@ func NewSet() (*Set, error) {
 	return &Set{plain: plain, decoders: map[uint32]*Decoder{}}, nil
 }
 
-// Add makes values of d readable. An id that is there already stays as it is. *CorruptError.
+// Add adds dictionary d, unless the set already has its ID. It returns a *CorruptError if d is
+// invalid.
 func (s *Set) Add(d Dictionary) error {
 	if s.decoders[d.ID] != nil {
 		return nil
@@ -31,7 +32,8 @@ func (s *Set) Add(d Dictionary) error {
 	return nil
 }
 
-// Append appends the value of stored to dst. *CorruptError, *UnknownDictionaryError.
+// Append decompresses stored and appends the value to dst. It may return a *CorruptError or
+// *UnknownDictionaryError.
 func (s *Set) Append(dst, stored []byte) ([]byte, error) {
 	h, _, err := DecodeHeader(stored)
 	if err != nil {

@@ -6,25 +6,28 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Trained is a dictionary that was just made, and what it is good for. Sizes are of the samples that were held out: every
-// eighth, which took no part in making it.
+// TrainResult holds a newly trained dictionary and its evaluation. The sizes are measured on the
+// held-out samples: every eighth sample, which is excluded from training.
 type Trained struct {
-	Bytes                               []byte
-	Samples                             int // that took part
-	RawBytes, StoredBytes, CurrentBytes int // held out: raw, stored with this dictionary, with the current one or none
+	Bytes   []byte
+	Samples int // number of samples used for training
+	// size uncompressed, with this dictionary, and with the current one or none
+	RawBytes, StoredBytes, CurrentBytes int
 }
 
-// Ratio is raw bytes by stored bytes of the samples held out.
+// Ratio returns the compression ratio on the held-out samples.
 func (t Trained) Ratio() float64 { return float64(t.RawBytes) / float64(max(1, t.StoredBytes)) }
 
-// holdOutEvery is how many samples there are for one that is held out.
+// holdOutEvery is the number of samples per held-out sample.
 const holdOutEvery = 8
 
-// Train makes a dictionary with that id from samples, whose order must be by chance. current is what is in use, nil for
-// none. Samples longer than SampleBytesMax are cut. Equal samples make equal dictionaries.
+// Train trains a dictionary with the given ID on samples, which must be in random order. current is
+// the dictionary in use, or nil. Samples are truncated to SampleBytesMax. The result is
+// deterministic.
 //
-// It takes about 20 ms and 4 MiB for each 500 KiB of samples. *UntrainableError when the samples have nothing in common,
-// or are fewer than SamplesMin; *CorruptError when current is damaged.
+// Training takes about 20 ms and 4 MiB per 500 KiB of samples. Train returns an *UntrainableError
+// if the samples have nothing in common or are fewer than SamplesMin, and a *CorruptError if
+// current is corrupt.
 func Train(id uint32, samples [][]byte, current *Dictionary) (Trained, error) {
 	if len(samples) < SamplesMin {
 		return Trained{}, &UntrainableError{Err: fmt.Errorf("%d of them, want %d or more", len(samples), SamplesMin)}
@@ -36,7 +39,7 @@ func Train(id uint32, samples [][]byte, current *Dictionary) (Trained, error) {
 	}
 	raw, currentBytes := measure(before, heldOut)
 	var best Trained
-	// Short segments suit values of many shapes, long ones those that are all alike: the samples decide.
+	// Short segments suit varied values, and long segments suit uniform ones, so try both.
 	for _, segmentBytes := range []int{256, 1024} {
 		t, err := trainWith(id, train, heldOut, segmentBytes)
 		if err != nil {
@@ -50,7 +53,7 @@ func Train(id uint32, samples [][]byte, current *Dictionary) (Trained, error) {
 	return best, nil
 }
 
-// divide cuts the samples, and holds every eighth out.
+// splitSamples truncates the samples and holds out every eighth one.
 func divide(samples [][]byte) (train, heldOut [][]byte) {
 	for i, s := range samples {
 		s = s[:min(len(s), SampleBytesMax)]
@@ -79,7 +82,7 @@ func trainWith(id uint32, train, heldOut [][]byte, segmentBytes int) (Trained, e
 	return Trained{Bytes: bytes, Samples: len(train), StoredBytes: stored}, nil
 }
 
-// measure returns how long the values are, and how long e makes them.
+// measure returns the total size of the values before and after e compresses them.
 func measure(e *Encoder, values [][]byte) (raw, stored int) {
 	var b []byte
 	for _, v := range values {

@@ -42,7 +42,7 @@ func TestTrain_MakesTheSameOfTheSame(t *testing.T) {
 	}
 }
 
-// Samples of any kind make a dictionary that works, or a clear error.
+// Any kind of samples must produce either a working dictionary or an *UntrainableError.
 func TestTrain_TakesSamplesOfAnyKind(t *testing.T) {
 	orders := compressiontest.NewOrders(1)
 	many := func(n int, make func(i int) []byte) [][]byte {

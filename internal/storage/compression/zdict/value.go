@@ -2,27 +2,30 @@ package zdict
 
 import "encoding/binary"
 
-// Header is what a stored value says of itself.
+// Header is the decoded header of a stored value.
 type Header struct {
 	Compressed bool
-	Fast       bool   // by EncodeFast; goes with Compressed
-	Dictionary uint32 // 0 for none; always 0 when the value is plain or fast
-	RawBytes   int    // length of the value
+	Fast       bool   // encoded by EncodeFast; implies Compressed
+	Dictionary uint32 // 0 for none, and always 0 for a plain or fast value
+	RawBytes   int    // uncompressed length of the value
 }
 
-// IsCompressed says whether a field that has either a stored value or an encoded document has a compressed value.
+// IsCompressed reports whether field, which holds either a stored value or an encoded document, is
+// a compressed value.
 func IsCompressed(field []byte) bool {
 	return len(field) > 0 && (field[0] == kindCompressed || field[0] == kindFast)
 }
 
-// AppendPlain appends the stored form of value that is not compressed.
+// AppendPlain appends the uncompressed stored form of value to dst.
 func AppendPlain(dst, value []byte) []byte {
 	dst = append(dst, kindPlain)
 	return append(dst, value...)
 }
 
-// DecodeHeader reads the header of a stored value, and returns what follows it: the value itself when it is plain.
-// *CorruptError when it makes no sense. RawBytes is never more than the body could become, and never more than RawBytesMax unless plain.
+// DecodeHeader decodes the header of a stored value and returns the bytes after it, which for a
+// plain value are the value itself. It returns a *CorruptError if the header is malformed.
+//
+// RawBytes never exceeds what the body could expand to, nor RawBytesMax unless the value is plain.
 func DecodeHeader(stored []byte) (h Header, body []byte, err error) {
 	if len(stored) == 0 {
 		return h, nil, badValue("it is empty")

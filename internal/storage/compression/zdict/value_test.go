@@ -61,7 +61,7 @@ func TestValue_IsReadAsItWasWritten(t *testing.T) {
 	f("noise", orders.Noise(5000), false)
 	f("noise longer than a block", orders.Noise(300_000), false)
 	f("long, across blocks", bytes.Repeat(order, 1000), true)
-	if testing.Short() { // what follows needs four times its length, which small machines do not have
+	if testing.Short() { // the remaining cases need four times their size in memory, too much for small machines
 		return
 	}
 	f("as long as may be", make([]byte, zdict.RawBytesMax), true)
@@ -75,7 +75,7 @@ func TestValue_BecomesTheSameBytesEachTime(t *testing.T) {
 	for range 200 {
 		v := orders.Next()
 		first := e.Append(nil, v)
-		e.Append(nil, orders.Next()) // what came between must not matter
+		e.Append(nil, orders.Next()) // encoding another value in between must not affect the output
 		if !bytes.Equal(first, e.Append(nil, v)) || !bytes.Equal(first, again.Append(nil, v)) {
 			t.Fatal("a value became other bytes the second time")
 		}
@@ -158,7 +158,8 @@ func TestDecoder_RefusesWhatIsNotItsOwn(t *testing.T) {
 	}
 }
 
-// A value that says it is longer than its blocks could be, or shorter than they are, costs no memory.
+// A header that declares more than its blocks can expand to, or less than they do, must not cause
+// large allocations.
 func TestDecoder_AllocatesNoMoreThanTheHeaderAllows(t *testing.T) {
 	bomb := newEncoder(t, nil).Append(nil, make([]byte, zdict.RawBytesMax))
 	body := func(stored []byte) []byte {
@@ -184,15 +185,16 @@ func TestDecoder_AllocatesNoMoreThanTheHeaderAllows(t *testing.T) {
 			t.Errorf("%s: %d bytes were allocated, at most %d are right", what, got, mostBytes)
 		}
 	}
-	const fixed = 1 << 20 // of the decoder itself
+	const fixed = 1 << 20 // the decoder's own memory
 	f("a bomb that says it is short", 100, body, fixed)
 	f("a short body that says it is long", zdict.RawBytesMax, body[:40], fixed)
 	f("more than any value may be", zdict.RawBytesMax+1, body, fixed)
 	f("a second frame behind its own", 64, append([]byte{3, 2, 0, 'a'}, secondFrame(t)...), fixed)
-	f("one byte more than it is", zdict.RawBytesMax, body[:len(body)-4], 2*zdict.RawBytesMax+fixed) // the race detector makes two of one
+	// the race detector doubles the allocation
+	f("one byte more than it is", zdict.RawBytesMax, body[:len(body)-4], 2*zdict.RawBytesMax+fixed)
 }
 
-// secondFrame returns a whole zstd frame of many bytes.
+// secondFrame returns a complete zstd frame that expands to 32 MiB.
 func secondFrame(t *testing.T) []byte {
 	t.Helper()
 	e, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1))
@@ -221,7 +223,7 @@ func FuzzDecodeValue(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stored []byte) {
 		h, _, err := zdict.DecodeHeader(stored)
 		if err == nil && h.RawBytes > 8<<20 {
-			return // allowed, and slow
+			return // valid, but slow
 		}
 		got, err := set.Append(nil, stored)
 		if err != nil {

@@ -1,7 +1,9 @@
-// Package row is how a row lies in its section: a header that says what the row is and proves it, then the fields.
+// Package row defines the format of a table row: a header that identifies the row and holds its
+// checksum, followed by the fields.
 //
-// Start at the offset table in format.go, then Append and Decode in row.go. The page docs/format/table.md says the same.
+// Start at the table of offsets in format.go, then read Append and Decode in row.go.
+// docs/format/table.md describes the same format.
 //
-// The package is pure and knows of no page, table or tree, so that a tool that reads a damaged file forward can find rows
-// with nothing else at hand.
+// The package has no I/O or state, and knows nothing about pages, tables or trees. A tool that
+// scans a corrupt file can therefore find rows with this package alone.
 package row

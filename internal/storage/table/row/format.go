@@ -1,19 +1,19 @@
 package row
 
-// A row in its section, all integers little-endian:
+// Layout of a row. All integers are little-endian.
 //
-//	off  bytes  what
+//	off  bytes  field
 //	  0      4  magic "RKRW"
 //	  4      1  version, 1
-//	  5      1  row kind: which table
+//	  5      1  row kind, which identifies the table
 //	  6      1  number of fields
 //	  7      1  zero
-//	  8      8  checksum: XXH3-64 of the bytes from 16 to the row's end, seeded with the bytes 0 to 7 as an integer
-//	 16      …  length of each field, as a varint of 7 bits a byte, lowest first
-//	  …      …  the fields, one behind the other
+//	  8      8  checksum: XXH3-64 of the bytes from 16 to the end, seeded with bytes 0 to 7 as an integer
+//	 16      …  length of each field, as a uvarint
+//	  …      …  the fields, concatenated
 //
-// The row's whole length follows from the lengths, so a reader that finds the magic anywhere can take the row from there.
-// The page docs/format/table.md says the same.
+// The field lengths determine the length of the whole row, so a reader that finds the magic
+// anywhere can decode the row from there. docs/format/table.md describes the same layout.
 const (
 	magic   = 0x57524b52 // "RKRW"
 	version = 1
@@ -26,8 +26,8 @@ const (
 	offChecksum = 8
 )
 
-// HeaderBytes is where the lengths begin: the part of a row that is as long in each.
+// HeaderBytes is the size of the fixed part of a row. The field lengths follow it.
 const HeaderBytes = 16
 
-// Mark is what each row begins with, the magic as text: what to look for where there may be rows.
+// Magic is the string with which every row begins. Tools search for it to find rows.
 const Mark = "RKRW"

@@ -1,9 +1,11 @@
 package row
 
-// Bounds of rows.
+// Limits of rows.
 const (
-	// FieldsMax is how many fields a row may have: their ends stand in an array inside Row, so that reading allocates nothing.
+	// FieldsMax is the maximum number of fields in a row. Row stores their end offsets in an array,
+	// so that parsing does not allocate.
 	FieldsMax = 12
-	// BytesMax bounds a row by what a run of pages holds; ends of fields fit 32 bits then.
+	// BytesMax limits a row to about what a run of pages can hold. It also ensures that field
+	// offsets fit in 32 bits.
 	BytesMax = 508 << 20
 )

@@ -9,21 +9,22 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Row is one stored row. It lies in the bytes that it was parsed from, usually a page: copy to keep.
+// Row is one parsed row. It points into the bytes from which it was parsed, usually a page. Copy
+// them to keep the row longer.
 type Row struct {
 	bytes  []byte
-	ends   [FieldsMax]uint32 // where each field ends in bytes
-	start  uint32            // where the first field begins
+	ends   [FieldsMax]uint32 // offset in bytes of the end of each field
+	start  uint32            // offset of the first field
 	fields uint8
 }
 
-// Kind returns the row kind of the header: which table the row belongs to.
+// Kind returns the row kind in the header, which identifies the row's table.
 func (r *Row) Kind() uint8 { return r.bytes[offKind] }
 
 // Fields returns the number of fields.
 func (r *Row) Fields() int { return int(r.fields) }
 
-// Field returns the bytes of field i in place; it panics when there is no such field.
+// Field returns field i, without copying it. It panics if there is no such field.
 func (r *Row) Field(i int) []byte {
 	end := r.ends[:r.fields][i]
 	start := r.start
@@ -33,13 +34,13 @@ func (r *Row) Field(i int) []byte {
 	return r.bytes[start:end:end]
 }
 
-// Bytes returns the whole row in place, header included.
+// Bytes returns the whole row, including its header, without copying it.
 func (r *Row) Bytes() []byte { return r.bytes }
 
-// FieldBytes returns the length of all fields together.
+// FieldBytes returns the total length of all fields.
 func (r *Row) FieldBytes() int { return len(r.bytes) - int(r.start) }
 
-// Append appends a row made of fields to dst.
+// Append appends a row with the given kind and fields to dst.
 func Append(dst []byte, kind uint8, fields ...[]byte) []byte {
 	invariant.Assert(len(fields) <= FieldsMax, "row with %d fields", len(fields))
 	base := len(dst)
@@ -56,8 +57,9 @@ func Append(dst []byte, kind uint8, fields ...[]byte) []byte {
 	return dst
 }
 
-// Decode takes the row at the beginning of src and verifies all of it, checksum included. It never panics and
-// allocates nothing but its error, a *CorruptError; rest is what follows the row.
+// Decode decodes and fully verifies the row at the start of src, including its checksum. rest is
+// the part of src after the row. Decode never panics, and allocates only for its error, which is a
+// *CorruptError.
 func Decode(src []byte) (r Row, rest []byte, err error) {
 	if why := r.Parse(src); why != "" {
 		return Row{}, src, &CorruptError{Why: why}
@@ -68,10 +70,11 @@ func Decode(src []byte) (r Row, rest []byte, err error) {
 	return r, src[len(r.bytes):], nil
 }
 
-// Checksum returns what the header says of the fields: two rows that have the same are the same row.
+// Checksum returns the checksum stored in the header. Rows with equal checksums can be treated as
+// identical.
 func (r *Row) Checksum() uint64 { return binary.LittleEndian.Uint64(r.bytes[offChecksum:]) }
 
-// Verify compares the checksum in the header with the bytes. The error is a *CorruptError.
+// Verify returns a *CorruptError if the row's bytes do not match the checksum in its header.
 func (r *Row) Verify() error {
 	if want, got := r.Checksum(), checksum(r.bytes); got != want {
 		return &CorruptError{Why: fmt.Sprintf("checksum is %016x, header says %016x", got, want)}
@@ -79,7 +82,8 @@ func (r *Row) Verify() error {
 	return nil
 }
 
-// Parse sets r to the row at the beginning of src, whose checksum it leaves unproven. It returns what is wrong, or "".
+// Parse sets r to the row at the start of src, without verifying its checksum. It returns the
+// reason if the row is malformed, and "" otherwise.
 func (r *Row) Parse(src []byte) (why string) {
 	if len(src) < HeaderBytes {
 		return "shorter than a row's header"
@@ -102,7 +106,7 @@ func (r *Row) Parse(src []byte) (why string) {
 		}
 		off += width
 		total += n
-		r.ends[i] = uint32(total) // relative until start is known
+		r.ends[i] = uint32(total) // relative to start, which is not known yet
 	}
 	if total > uint64(len(src)-off) {
 		return "the fields reach beyond the bytes"
@@ -116,8 +120,9 @@ func (r *Row) Parse(src []byte) (why string) {
 	return ""
 }
 
-// PeekField returns field i of the row that src begins with, though its end be missing and its checksum wrong: what stands
-// where the field should be. Nothing of it is proven. Not ok when there is no such field, or src ends in it.
+// PeekField returns the bytes at the position of field i of the row that starts src, even if the
+// row is truncated or fails its checksum. Nothing is verified. ok is false if there is no such
+// field, or if src ends before the field does.
 func PeekField(src []byte, i int) (field []byte, ok bool) {
 	if len(src) < HeaderBytes || binary.LittleEndian.Uint32(src[offMagic:]) != magic || i >= int(src[offFields]) || src[offFields] > FieldsMax {
 		return nil, false
@@ -142,7 +147,7 @@ func PeekField(src []byte, i int) (field []byte, ok bool) {
 	return field[:length:length], true
 }
 
-// checksum returns what the header of row must say.
+// checksum computes the checksum that belongs in the header of row.
 func checksum(row []byte) uint64 {
 	return xxh3.HashSeed(row[HeaderBytes:], binary.LittleEndian.Uint64(row))
 }

@@ -64,7 +64,7 @@ func TestDecode_RefusesEveryCutRow(t *testing.T) {
 	}
 }
 
-// The page that describes the format has an example; it must be what the code writes.
+// The example in docs/format/table.md must match what Append writes.
 func TestRow_IsAsItsPageSays(t *testing.T) {
 	page, err := os.ReadFile("../../../../docs/format/table.md")
 	if err != nil {

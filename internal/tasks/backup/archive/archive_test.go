@@ -48,7 +48,8 @@ func wantDamage(t *testing.T, err error, name string) {
 	}
 }
 
-// somePages are about as compressible as documents, but for a few that are noise.
+// somePages returns pages that compress about as well as documents. For every fifth seed they are
+// random bytes.
 func somePages(seed uint64, n int) []byte {
 	b := bytes.Repeat([]byte(secretText), n*PageBytes/len(secretText)+1)[:n*PageBytes]
 	noise := rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})
@@ -144,7 +145,7 @@ func TestPart_GivesBackItsPages(t *testing.T) {
 	for seed, packing := range packings {
 		rng, m := rand.New(rand.NewPCG(uint64(seed), 0)), targettest.New()
 		w, reader := NewPartWriter(packing), PartReader{}
-		for round, pages := range []int{1, 150, 8} { // with the same writer and reader
+		for round, pages := range []int{1, 150, 8} { // reuses the writer and the reader
 			want, got := map[storage.PageNo]string{}, map[storage.PageNo]string{}
 			into := func(all map[storage.PageNo]string) func(storage.PageNo, []byte) error {
 				return func(no storage.PageNo, b []byte) error {
@@ -174,7 +175,7 @@ func TestPart_GivesBackItsPages(t *testing.T) {
 	}
 }
 
-// A range of a part has no SHA-256, so each byte must be covered by something else.
+// A range read cannot check the part's SHA-256, so every byte must be covered by another checksum.
 func TestPart_RangesNoticeEachChangedByte(t *testing.T) {
 	for _, packing := range []Packing{{}, {Zstd, goodKey}} {
 		w, m := NewPartWriter(packing), targettest.New()
@@ -274,7 +275,7 @@ func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
 		for tx := range storage.TxID(50) {
 			s.ship(t, 10+tx, 10+tx)
 		}
-		ok(t, s.line.Put(t.Context(), s, packing.Key, time.Time{})) // again
+		ok(t, s.line.Put(t.Context(), s, packing.Key, time.Time{})) // a second Put writes nothing
 		s.SetFile("notes.txt", []byte("a user's"))
 		before := len(s.Calls())
 		c := must(List(t.Context(), s, packing.Key))
@@ -376,7 +377,7 @@ func TestKey_WrongOrMissingIsSaid(t *testing.T) {
 	}
 }
 
-// resealed returns a document that was edited by somebody who knows the format.
+// resealed edits a document and updates its hash, as an attacker who knows the format could.
 func resealed(name string, b []byte, old, with string) []byte {
 	rest := bytes.Replace(b[documentHashed:], []byte(old), []byte(with), 1)
 	return append([]byte(documentStart+documentSum(name, rest)), rest...)

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 )
 
-// BenchmarkPart is one core's rate for pages, with the SHA-256 of the file.
+// BenchmarkPart measures single-core throughput for writing and reading pages, including the file's
+// SHA-256.
 func BenchmarkPart(b *testing.B) {
 	pages := somePages(1, PartPages)
 	for _, packing := range packings {
@@ -43,7 +44,7 @@ func BenchmarkPart(b *testing.B) {
 	}
 }
 
-// BenchmarkList has a week of log files, one every 5 seconds.
+// BenchmarkList lists a week of log files, one for every 5 seconds.
 func BenchmarkList(b *testing.B) {
 	s := newSample(b, Packing{})
 	for tx := range storage.TxID(7 * 24 * 720) {

@@ -14,34 +14,35 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Catalog is what a target holds, as far as its listing and its manifests tell.
+// Catalog describes the contents of a target, as far as its listing and its manifests show them.
 type Catalog struct {
 	Backups    []*Backup    // oldest first
 	Logs       []*LogFolder // oldest first
 	Unreadable []Unreadable
 	Loose      []Loose
-	Other      []target.Object // all else: each chain's README.txt, and what Rookery did not write
+	Other      []target.Object // all other files: each chain's README.txt, and files that Rookery did not write
 }
 
 // Backup is a backup whose manifest was read.
 type Backup struct {
 	Manifest
-	File   Object          // the manifest's
-	Faults []*DamagedError // files that are missing or have the wrong size. Only reading a file shows other damage.
+	File Object // the manifest file
+	// files that are missing or have the wrong size; other damage shows only when a file is read
+	Faults []*DamagedError
 }
 
-// LogFolder is what was shipped of one timeline.
+// LogFolder is the shipped log of one timeline.
 type LogFolder struct {
 	ID       ID
 	Folder   string
-	Timeline *Timeline     // nil if its file is missing or unreadable; the log can be restored without
-	File     Object        // the timeline's; zero if there is none
-	Files    []LogFile     // by First, then Last
-	Cluster  []ClusterFile // by Index
+	Timeline *Timeline     // nil if the timeline file is missing or unreadable; the log can be restored without it
+	File     Object        // the timeline file; zero if there is none
+	Files    []LogFile     // sorted by First, then Last
+	Cluster  []ClusterFile // sorted by Index
 	Faults   []*DamagedError
 }
 
-// Unreadable is a manifest or a timeline's file that cannot be used.
+// Unreadable is a manifest or a timeline file that cannot be used.
 type Unreadable struct {
 	ID       ID
 	Name     string
@@ -49,23 +50,26 @@ type Unreadable struct {
 	Err      error // *DamagedError, *KeyError or *NewerFormatError
 }
 
-// Loose is files of one backup that no manifest names: it still runs, it was interrupted, or its manifest is lost or unreadable.
+// Loose holds the files of one backup that no manifest names. The backup is still running, was
+// interrupted, or has a lost or unreadable manifest.
 type Loose struct {
 	ID     ID
 	Folder string
 	Files  []target.Object
 }
 
-// List reads the listing of a target and each manifest and timeline file in it, and fetches nothing else. The target may be a chain's
-// folder, or have chains at any depth. A file that is damaged or needs another key is not an error: the catalog names it.
+// List lists a target and reads each manifest and timeline file in it, but no other file. The
+// target may be the folder of one chain, or contain chains at any depth. A file that is damaged or
+// needs another key is not an error, and is reported in the catalog.
 func List(ctx context.Context, t target.Target, key *Key) (*Catalog, error) {
 	return list(ctx, t, key, func(string) bool { return true })
 }
 
-// ListOwn is List for one task: it has only the folders that the task has made. A copy of one, in a subfolder or under another name, is
-// somebody else's: the task must not count it, add to it or delete it.
+// ListOwn is like List, but includes only the folders that the task o created. A copy of such a
+// folder, in a subfolder or under another name, does not belong to the task, which must not count
+// it, add to it or delete it.
 func ListOwn(ctx context.Context, t target.Target, key *Key, o Owner) (*Catalog, error) {
-	var last string // names come folder by folder
+	var last string // the listing is grouped by folder
 	var isOwn bool
 	return list(ctx, t, key, func(name string) bool {
 		if folder, _, _ := strings.Cut(name, "/"); folder != last {
@@ -75,7 +79,7 @@ func ListOwn(ctx context.Context, t target.Target, key *Key, o Owner) (*Catalog,
 	})
 }
 
-// lister sorts the names of a listing.
+// lister classifies the names of a listing to build a Catalog.
 type lister struct {
 	Catalog
 	logs      map[string]*LogFolder
@@ -83,7 +87,7 @@ type lister struct {
 	documents []listedDocument
 }
 
-// listedDocument is a manifest, or the file of a timeline.
+// listedDocument is a manifest or a timeline file.
 type listedDocument struct {
 	id     ID
 	name   string
@@ -153,7 +157,8 @@ func (l *lister) addLoose(id ID, folder string, o target.Object) {
 	l.loose[at].Files = append(l.loose[at].Files, o)
 }
 
-// logFolder returns nil if the folder is not a timeline's.
+// logFolder returns the LogFolder for folder, creating it on first use. It returns nil if the
+// folder does not belong to a timeline.
 func (l *lister) logFolder(folder string) *LogFolder {
 	if log, ok := l.logs[folder]; ok {
 		return log
@@ -203,7 +208,8 @@ func (l *lister) readDocuments(ctx context.Context, t target.Target, key *Key) e
 	return cmp.Or(failures...)
 }
 
-// read returns the errors of the target, and notes those of the file.
+// read fetches and decodes the document. It returns errors of the target, and stores errors in the
+// file's content in d.err.
 func (d *listedDocument) read(ctx context.Context, t target.Target, key *Key) error {
 	b, err := fetchDocument(ctx, t, d.name)
 	if isMissing(err) { // retention has deleted it since the listing
@@ -224,7 +230,8 @@ func (d *listedDocument) read(ctx context.Context, t target.Target, key *Key) er
 	return nil
 }
 
-// fetchDocument returns a file whose size and hash only the file knows. Of one that is too long it returns the start.
+// fetchDocument reads a file whose size and hash are not known in advance. It truncates a file that
+// is too long.
 func fetchDocument(ctx context.Context, t target.Target, name string) ([]byte, error) {
 	r, err := t.Get(ctx, name, 0, -1)
 	if err != nil {
@@ -237,7 +244,8 @@ func fetchDocument(ctx context.Context, t target.Target, name string) ([]byte, e
 	return b, nil
 }
 
-// claim takes the files of a backup from the loose ones, and notes those that are not as they were written.
+// claim removes the files of a backup from the loose files, and records a fault for each one that
+// is missing or has the wrong size.
 func (l *lister) claim(ctx context.Context, t target.Target, b *Backup) error {
 	loose := cmp.Or(l.loose[join(b.Folder, string(b.ID))], &Loose{})
 	sizes := make(map[string]int64, len(loose.Files))
@@ -269,7 +277,7 @@ func (l *lister) claim(ctx context.Context, t target.Target, b *Backup) error {
 	return nil
 }
 
-// Exists asks for a file by its name, which is surer than a listing.
+// Exists reports whether a file exists by opening it, which is more reliable than a listing.
 func Exists(ctx context.Context, t target.Target, name string) (bool, error) {
 	r, err := t.Get(ctx, name, 0, -1)
 	if isMissing(err) {
@@ -297,8 +305,8 @@ func (l *lister) sort() {
 	}
 }
 
-// Log returns what was shipped of the timeline with that name, or nil. Of several copies it is the one that reaches furthest, and of
-// those the one with the most files.
+// Log returns the shipped log of the named timeline, or nil. If there are several copies, it
+// returns the one that extends furthest, and among those the one with the most files.
 func (c *Catalog) Log(timeline string) (best *LogFolder) {
 	for _, log := range c.Logs {
 		if log.ID.Short() == timeline && (best == nil || slices.Compare(log.extent(), best.extent()) > 0) {
@@ -322,7 +330,7 @@ func (f *LogFolder) extent() []uint64 {
 // ReadmeName returns the name of the README.txt in a chain's folder.
 func ReadmeName(folder string) string { return join(folder, readmeFile) }
 
-// WithFaults returns a catalog that has these faults in the place of its own.
+// WithFaults returns a copy of the catalog that has the given faults instead of its own.
 func (c *Catalog) WithFaults(faults ...*DamagedError) *Catalog {
 	with := *c
 	with.Backups, with.Logs = nil, nil

@@ -1,13 +1,18 @@
-// Package archive is the format of everything that a backup stores in a target: names, manifests, parts of pages, log files and streams.
+// Package archive defines the format of everything that a backup stores in a target: names,
+// manifests, parts (files of pages), log files and streams.
 //
-// Start at Manifest (manifest.go), which describes one backup, and List (catalog.go), which says what a target holds. The bytes are
-// in format.go and, for readers of files, in docs/format/backup.md.
+// Start at Manifest (manifest.go), which describes one backup, and List (catalog.go), which returns
+// the contents of a target. The byte layouts are in format.go, and are documented in
+// docs/format/backup.md.
 //
-// A file is written once and never changed. The manifest is written last and has the size and SHA-256 of each file of its backup:
-// without it there is no backup. Log files have no manifest. Their names say all that a plan needs, so one listing finds them.
+// A file is written once and never changed. The manifest is written last, and has the size and
+// SHA-256 of each file of its backup; without the manifest the backup does not exist. Log files
+// have no manifest. Their names carry everything that planning a restore needs, so one listing is
+// enough.
 //
-// Whatever comes from a target is checked before it is used: no name leads out of its folder, no length is trusted, and a file that
-// is not what was written gives a *DamagedError with its name.
+// Everything read from a target is validated before use: no name can escape its folder, no length
+// is trusted, and a file that differs from what was written yields a *DamagedError with its name.
 //
-// The package decides nothing about what to restore or delete; package plan does.
+// The package does not decide what to restore or delete; package plan does. It has no locks, and
+// only List and ListOwn start goroutines, which end before they return.
 package archive

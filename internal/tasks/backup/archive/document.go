@@ -10,7 +10,8 @@ import (
 	"strconv"
 )
 
-// A manifest or a timeline file is JSON with a fixed beginning and end, so that each byte is covered by the hash, in all later versions too:
+// A manifest or timeline file is JSON with a fixed beginning and end, so that the hash covers every
+// byte. All later versions keep this envelope:
 //
 //	{"SHA256":"<of the file's own name, a line feed, and all that follows>","Format":1,"Content":{…}}
 const (
@@ -19,7 +20,8 @@ const (
 	documentHashed = len(documentStart) + 2*sha256.Size
 )
 
-// document has Content in clear, or Encrypted: the same as a packed file, behind the file's name and a line feed.
+// document is the envelope of a manifest or timeline file. It has either Content, in clear text, or
+// Encrypted: a packed file that holds the file's name, a line feed and the content.
 type document struct {
 	Content   json.RawMessage
 	Encrypted []byte
@@ -40,7 +42,8 @@ func encodeDocument(name string, v any, key *Key) (Object, []byte, error) {
 	property := "Content"
 	if key != nil {
 		property = "Encrypted"
-		inside, _ = json.Marshal(pack(append([]byte(path.Base(name)+"\n"), inside...), Packing{Key: key}, documentContent)) // bytes always encode
+		// encoding a byte slice cannot fail
+		inside, _ = json.Marshal(pack(append([]byte(path.Base(name)+"\n"), inside...), Packing{Key: key}, documentContent))
 	}
 	rest := fmt.Appendf(nil, "%s%d,%q:%s}\n", documentFormat, Version, property, inside)
 	b := append([]byte(documentStart+documentSum(name, rest)), rest...)

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Damage is the way in which a file is not what was written.
+// Damage is the way in which a file differs from what was written.
 type Damage string
 
 // The kinds of damage.
@@ -16,14 +16,13 @@ const (
 	Changed   Damage = "damaged"
 )
 
-// DamagedError reports a file of a target that is missing, or is not what was written.
+// DamagedError reports a file in a target that is missing or differs from what was written.
 type DamagedError struct {
-	Name   string // within the target; empty for a stream whose name the reader does not know
+	Name   string // name within the target; empty for a stream whose name the reader does not know
 	Damage Damage
 	Detail string
 }
 
-// Kind is Corrupt.
 func (*DamagedError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *DamagedError) Error() string {
@@ -38,13 +37,12 @@ func damaged(name, format string, args ...any) error {
 	return &DamagedError{Name: name, Damage: Changed, Detail: fmt.Sprintf(format, args...)}
 }
 
-// KeyError reports an encrypted file for which no key was given, or another one.
+// KeyError reports an encrypted file for which no key, or the wrong key, was given.
 type KeyError struct {
 	Name          string
-	Needed, Given string // as Key.ID says them; Given is empty if there was no key
+	Needed, Given string // IDs as returned by Key.ID; Given is empty if there was no key
 }
 
-// Kind is Invalid.
 func (*KeyError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *KeyError) Error() string {
@@ -54,13 +52,12 @@ func (e *KeyError) Error() string {
 	return fmt.Sprintf("wrong key: %s was encrypted with key ID %s, but the given key has ID %s", fileWords(e.Name), e.Needed, e.Given)
 }
 
-// NewerFormatError reports a file that a later version wrote.
+// NewerFormatError reports a file that was written by a later version.
 type NewerFormatError struct {
 	Name  string
 	Found int
 }
 
-// Kind is Invalid.
 func (*NewerFormatError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *NewerFormatError) Error() string {
@@ -68,13 +65,12 @@ func (e *NewerFormatError) Error() string {
 		fileWords(e.Name), e.Found, Version)
 }
 
-// TooLargeError reports that a bound of limits.go was passed.
+// TooLargeError reports that a limit in limits.go was exceeded.
 type TooLargeError struct {
 	What string
 	Max  int64
 }
 
-// Kind is TooLarge.
 func (*TooLargeError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *TooLargeError) Error() string {

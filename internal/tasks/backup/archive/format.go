@@ -3,55 +3,56 @@ package archive
 // Version is the format that this code writes, and the latest that it reads.
 const Version = 1
 
-// A packed file is a header and frames. Numbers are little-endian. Magic, version and the header's checksum stay where they are in all
-// later versions.
+// A packed file consists of a header followed by frames. Numbers are little-endian. The magic, the
+// version and the header checksum keep their offsets in all later versions.
 const (
 	magic = "rookbkup"
 
 	versionOff  = 8  // 2 bytes
-	contentOff  = 10 // 1
-	cipherOff   = 11 // 1: a crypt.Algorithm, 0 without encryption
-	keyIDOff    = 16 // 8
-	saltOff     = 24 // 32
-	headSumOff  = 56 // 8: XXH3-64 of all before it
+	contentOff  = 10 // 1 byte
+	cipherOff   = 11 // 1 byte: a crypt.Algorithm, 0 without encryption
+	keyIDOff    = 16 // 8 bytes
+	saltOff     = 24 // 32 bytes
+	headSumOff  = 56 // 8 bytes: XXH3-64 of the preceding bytes
 	headerBytes = 64
 )
 
-// A frame is these fields, and then the stored bytes.
+// A frame consists of these fields, followed by the stored bytes.
 const (
 	frameSumOff    = 0  // 8 bytes: XXH3-64 of the rest of the frame, with the frame's number as the seed
-	storedOff      = 8  // 4
-	rawOff         = 12 // 4
-	codecOff       = 16 // 1
-	flagsOff       = 17 // 1
+	storedOff      = 8  // 4 bytes: length of the stored bytes
+	rawOff         = 12 // 4 bytes: length before compression
+	codecOff       = 16 // 1 byte
+	flagsOff       = 17 // 1 byte
 	frameHeadBytes = 18
 
-	lastFrame = 1 // a flag
+	lastFrame = 1 // flag of a file's last frame
 )
 
-// content is what a packed file holds, so that none is taken for another.
+// contentType identifies what a packed file holds, so that one kind of file is not mistaken for
+// another.
 type content uint8
 
 const (
 	pagesContent content = iota + 1
 	logContent
 	streamContent
-	documentContent // the inside of an encrypted manifest or timeline file
+	documentContent // the payload of an encrypted manifest or timeline file
 )
 
-// How the bytes of one frame are compressed.
+// The codecs with which a frame can be compressed.
 const (
 	storedCodec = iota
 	s2Codec
 	zstdCodec
 )
 
-// A record in a log file is these fields, and then its bytes.
+// A record in a log file consists of these fields, followed by its bytes.
 const (
 	recordTxOff     = 0  // 8 bytes
-	recordHashOff   = 8  // 8
-	recordPrevOff   = 16 // 8
-	recordTimeOff   = 24 // 8: nanoseconds since 1970, 0 if unknown
-	recordLengthOff = 32 // 4
+	recordHashOff   = 8  // 8 bytes
+	recordPrevOff   = 16 // 8 bytes
+	recordTimeOff   = 24 // 8 bytes: nanoseconds since 1970, 0 if unknown
+	recordLengthOff = 32 // 4 bytes
 	recordHeadBytes = 36
 )

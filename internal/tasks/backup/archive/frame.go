@@ -14,17 +14,18 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Compression is how files are compressed.
+// Compression is a compression algorithm for backup files.
 type Compression uint8
 
-// The compressions. S2 is about three times as fast as Zstd, whose files are about a third smaller.
+// The algorithms. S2 is about three times as fast as Zstd, whose files are about a third smaller.
 const (
 	S2 Compression = iota
 	Zstd
 	NoCompression
 )
 
-// Packing says how files are written. The zero value compresses with S2 and does not encrypt.
+// Packing specifies how files are compressed and encrypted. The zero value compresses with S2 and
+// does not encrypt.
 type Packing struct {
 	Compression Compression
 	Key         *Key
@@ -32,7 +33,7 @@ type Packing struct {
 
 var le = binary.LittleEndian
 
-// Both coders keep their tables between calls and start no goroutine.
+// The encoder and the decoder keep their tables between calls, and start no goroutines.
 var (
 	zstdEncoder = sync.OnceValue(func() *zstd.Encoder {
 		e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderCRC(false), zstd.WithWindowSize(FrameBytes))
@@ -46,7 +47,7 @@ var (
 	})
 )
 
-// packer makes the frames of one file.
+// packer encodes the frames of one file.
 type packer struct {
 	compression Compression
 	aead        cipher.AEAD
@@ -64,14 +65,15 @@ func (p *packer) start(dst []byte, packing Packing, c content) []byte {
 	if k := packing.Key; k != nil {
 		h[cipherOff] = byte(crypt.Preferred())
 		copy(h[keyIDOff:], k.id[:])
-		fill(nil, h[saltOff:headSumOff]) // never a seeded source: a salt that came twice would give the contents away
+		fill(nil, h[saltOff:headSumOff]) // never from a seeded source: a repeated salt would reveal the contents
 		p.aead = k.cipherFor(crypt.Preferred(), h[:headSumOff])
 	}
 	le.PutUint64(h[headSumOff:], xxh3.Hash(h[:headSumOff]))
 	return append(dst, h[:]...)
 }
 
-// appendFrame compresses raw, FrameBytes at most, straight into dst, and encrypts it there.
+// appendFrame compresses raw, which has at most FrameBytes, directly into dst, and encrypts it in
+// place.
 func (p *packer) appendFrame(dst, raw []byte, flags byte) []byte {
 	at := len(dst)
 	body := at + frameHeadBytes
@@ -114,7 +116,7 @@ func (p *packer) compress(dst, raw []byte) ([]byte, byte) {
 	return append(dst, raw...), storedCodec
 }
 
-// unpacker opens the frames of one file. It does not change, so goroutines can share it.
+// unpacker decodes the frames of one file. It is immutable, and safe for concurrent use.
 type unpacker struct {
 	name string
 	aead cipher.AEAD
@@ -162,13 +164,13 @@ func (u unpacker) shortened() error {
 	return &DamagedError{Name: u.name, Damage: Shortened, Detail: "it ends before its last frame"}
 }
 
-// frameRoom is the memory for opening frames.
+// frameBuffers holds reusable buffers for decoding frames.
 type frameRoom struct {
 	clear, raw []byte
 	nonce      [crypt.NonceBytes]byte
 }
 
-// open returns the contents of frame number n, with which src begins. They lie in src or in room.
+// open decodes frame number n, which is at the start of src. raw points into src or bufs.
 func (u unpacker) open(room *frameRoom, src []byte, n uint64) (raw, rest []byte, last bool, err error) {
 	length, err := u.frameLength(src)
 	if err != nil {
@@ -214,7 +216,7 @@ func (r *frameRoom) decompress(stored []byte, codec byte, length int) ([]byte, b
 	return nil, false
 }
 
-// appendFrames appends raw as frames, of which the last ends the file.
+// appendFrames appends raw as frames, and marks the last one as the end of the file.
 func (p *packer) appendFrames(dst, raw []byte) []byte {
 	for len(raw) > FrameBytes {
 		dst, raw = p.appendFrame(dst, raw[:FrameBytes], 0), raw[FrameBytes:]
@@ -222,7 +224,8 @@ func (p *packer) appendFrames(dst, raw []byte) []byte {
 	return p.appendFrame(dst, raw, lastFrame)
 }
 
-// openFrames returns the contents of src, which is the frames from number n to the end of a file.
+// openFrames returns the decoded contents of src, which holds the frames from number n to the end
+// of a file.
 func (u unpacker) openFrames(src []byte, n uint64, bytesMax int) ([]byte, error) {
 	var room frameRoom
 	var all []byte
@@ -247,13 +250,14 @@ func (u unpacker) openFrames(src []byte, n uint64, bytesMax int) ([]byte, error)
 	}
 }
 
-// pack returns raw as a whole file.
+// pack encodes raw as a complete packed file.
 func pack(raw []byte, packing Packing, c content) []byte {
 	var p packer
 	return p.appendFrames(p.start(nil, packing, c), raw)
 }
 
-// framer cuts what is written into frames of FrameBytes. Whole frames are not copied.
+// framer splits its input into frames of FrameBytes. Input that fills a whole frame is encoded
+// without being buffered.
 type framer struct {
 	packer
 	pending []byte

@@ -13,7 +13,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// withChecksums repairs the checksums of a packed file, so that the fuzzer gets behind them.
+// withChecksums repairs the checksums of a packed file, so that the fuzzer gets past them.
 func withChecksums(b []byte) []byte {
 	if b = slices.Clone(b); len(b) < headerBytes {
 		return b

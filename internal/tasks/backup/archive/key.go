@@ -18,24 +18,26 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// KeyBytes is the length of a user's key, and of a database's.
+// KeyBytes is the length of a user's key and of a database's key.
 const KeyBytes = crypt.KeyBytes
 
-// What is derived from a user's key, which encrypts nothing itself: the info of HKDF.
+// The HKDF info strings of the keys that are derived from a user's key. The user's key itself
+// encrypts nothing.
 const (
 	rootInfo = "rookery backup 1"
 	fileInfo = "rookery backup file 1"
 	wrapInfo = "rookery backup database key 1"
 )
 
-// Key is the user's key of a backup. It keeps only what is derived from it, so a database's key that is used for backups does not stay
-// in the heap. A nil *Key means no encryption. Many goroutines may use one.
+// Key is the user's encryption key for a backup. It stores only derived key material, so a database
+// key that is also used for backups does not stay on the heap. A nil *Key means no encryption. A
+// Key is safe for concurrent use.
 type Key struct {
 	root [KeyBytes]byte
 	id   [crypt.MasterIDBytes]byte
 }
 
-// NewKey returns the key with these bytes, and does not keep them.
+// NewKey returns the Key for the given bytes. It does not retain b.
 func NewKey(b *[KeyBytes]byte) *Key {
 	k := &Key{}
 	root := derive(b, nil, rootInfo)
@@ -45,7 +47,7 @@ func NewKey(b *[KeyBytes]byte) *Key {
 	return k
 }
 
-// ParseKey reads 32 bytes in base64. Its error never quotes the text.
+// ParseKey parses a key of 32 bytes in base64. Its error never quotes the text.
 func ParseKey(text string) (*Key, error) {
 	b, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
 	defer clear(b)
@@ -56,7 +58,7 @@ func ParseKey(text string) (*Key, error) {
 	return NewKey((*[KeyBytes]byte)(b)), nil
 }
 
-// ID names the key without telling anything about it. That of nil is empty.
+// ID returns an identifier that reveals nothing about the key. The ID of a nil Key is empty.
 func (k *Key) ID() string {
 	if k == nil {
 		return ""
@@ -64,7 +66,7 @@ func (k *Key) ID() string {
 	return hex.EncodeToString(k.id[:])
 }
 
-// Format prints the ID, whatever the verb, so that no log can show the key.
+// Format prints the ID for every verb, so that the key cannot leak into a log.
 func (k *Key) Format(f fmt.State, _ rune) { fmt.Fprint(f, "key ", k.ID()) }
 
 // Wrap returns a database's key, encrypted for Manifest.DatabaseKey.
@@ -74,7 +76,7 @@ func (k *Key) Wrap(databaseKey *[KeyBytes]byte) []byte {
 	return crypt.AppendWrapped(append([]byte(nil), nonce[:]...), &k.root, databaseKey, &nonce, []byte(wrapInfo))
 }
 
-// Unwrap puts the key that Wrap encrypted into databaseKey. The caller clears it after use.
+// Unwrap decrypts the result of Wrap into databaseKey. The caller clears databaseKey after use.
 func (k *Key) Unwrap(databaseKey *[KeyBytes]byte, wrapped []byte) error {
 	const n = crypt.WrapNonceBytes
 	if k == nil || len(wrapped) != n+crypt.WrappedBytes || !crypt.Unwrap(databaseKey, &k.root, (*[n]byte)(wrapped), wrapped[n:], []byte(wrapInfo)) {
@@ -84,7 +86,8 @@ func (k *Key) Unwrap(databaseKey *[KeyBytes]byte, wrapped []byte) error {
 	return nil
 }
 
-// cipherFor returns the cipher of one file. No two files have the same salt, so a nonce has to be unique only within a file.
+// cipherFor returns the cipher of one file. No two files have the same salt, so a nonce has to be
+// unique only within a file.
 func (k *Key) cipherFor(a crypt.Algorithm, salt []byte) cipher.AEAD {
 	key := derive(&k.root, salt, fileInfo)
 	defer clear(key)
@@ -106,7 +109,7 @@ func derive(from *[KeyBytes]byte, salt []byte, info string) []byte {
 	return key
 }
 
-// fill draws from random, or from the system if that is nil or fails.
+// fillRandom fills b from random, or from crypto/rand if random is nil or fails.
 func fill(random io.Reader, b []byte) {
 	if random != nil {
 		if _, err := io.ReadFull(random, b); err == nil {

@@ -13,15 +13,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// LogFile describes a file of journal records that follow each other. All of this is in its name.
+// LogFile describes a file of consecutive journal records. All its fields are encoded in the file's
+// name.
 type LogFile struct {
 	Object
 	First, Last storage.TxID
-	Earliest    time.Time // of all its commits: that of First, unless the clock went back
-	Time        time.Time // of the commit of Last
+	Earliest    time.Time // earliest commit time in the file; the time of First, unless the clock went back
+	Time        time.Time // commit time of Last
 
-	// AfterGap says that no shipped file has the transaction before First, and that none was lost: the log begins here, or begins again.
-	// The shipper sets it before it names the file.
+	// AfterGap is set if the transaction before First was never shipped, as opposed to being in a
+	// lost file: the log begins or restarts here. The shipper sets it before it names the file.
 	AfterGap bool `json:",omitempty"`
 }
 
@@ -44,7 +45,8 @@ func parseLogName(name, base string) (LogFile, bool) {
 	return f, ok && f.First > 0 && f.First <= f.Last
 }
 
-// parseNumbers reads a name that is numbers and the start of a SHA-256, with dashes between them.
+// parseNumbers parses a name that consists of numbers and a SHA-256 prefix, separated by dashes and
+// followed by suffix.
 func parseNumbers(numbers []int64, base, ending string) (sum string, ok bool) {
 	if base, ok = strings.CutSuffix(base, ending); !ok {
 		return "", false
@@ -63,19 +65,20 @@ func parseNumbers(numbers []int64, base, ending string) (sum string, ok bool) {
 
 func isHex(text string) bool { return strings.Trim(text, "0123456789abcdef") == "" }
 
-// LogWriter packs records into log files, one file after the other. Its memory is used again.
+// LogWriter packs records into log files, one file at a time. It reuses its buffers.
 type LogWriter struct {
 	packing  Packing
 	framer   framer
 	file     LogFile
-	hash     uint64 // of the last record
+	hash     uint64 // hash of the last record
 	rawBytes int
 }
 
 // NewLogWriter returns a writer with an empty file.
 func NewLogWriter(p Packing) *LogWriter { return &LogWriter{packing: p} }
 
-// Add packs a record, which must follow the one before it in this file. It does not keep the record's bytes.
+// Add packs a record, which must directly follow the previous one in this file. It does not retain
+// the record's bytes.
 func (w *LogWriter) Add(r storage.LogRecord) error {
 	switch {
 	case len(r.Bytes) > FileBytesMax*3/4-w.rawBytes:
@@ -102,14 +105,14 @@ func (w *LogWriter) Add(r storage.LogRecord) error {
 	return nil
 }
 
-// Bytes returns how much the file has so far, before compression; 0 if it is empty.
+// Bytes returns the uncompressed size of the current file, or 0 if it is empty.
 func (w *LogWriter) Bytes() int { return w.rawBytes }
 
-// Full says whether it is time to finish the file.
+// Full reports whether the file has reached LogBytes and should be finished.
 func (w *LogWriter) Full() bool { return w.rawBytes >= LogBytes }
 
-// Finish ends the file, which must have records. Its name is left for Timeline.LogName or Manifest.TailName. The bytes are valid until
-// the next Add.
+// Finish ends the file, which must not be empty. The caller names it with Timeline.LogName or
+// Manifest.TailName. The bytes are valid until the next Add.
 func (w *LogWriter) Finish() (LogFile, []byte) {
 	invariant.Assert(w.rawBytes > 0, "a log file without records is finished")
 	w.framer.flush(lastFrame)
@@ -117,8 +120,9 @@ func (w *LogWriter) Finish() (LogFile, []byte) {
 	return w.file, w.framer.out
 }
 
-// ReadLogFile fetches a log file, and returns its records after it has compared them with f. If key is not nil, the file must be
-// encrypted: no manifest vouches for a log file, so anybody could have put a plain one in its place.
+// ReadLogFile fetches a log file, checks it against f, and returns its records. If key is not nil,
+// the file must be encrypted: no manifest authenticates a log file, so an attacker could replace it
+// with an unencrypted one.
 func ReadLogFile(ctx context.Context, t target.Target, key *Key, f LogFile) ([]storage.LogRecord, error) {
 	b, err := Fetch(ctx, t, f.Object, nil)
 	if err != nil {
@@ -127,7 +131,8 @@ func ReadLogFile(ctx context.Context, t target.Target, key *Key, f LogFile) ([]s
 	return decodeLog(b, key, f)
 }
 
-// unpackUnlisted opens a whole file that is in no manifest.
+// unpackUnlisted decodes a complete file that no manifest lists. If key is not nil, the file must
+// be encrypted.
 func unpackUnlisted(name string, b []byte, key *Key, c content) ([]byte, error) {
 	u, err := newUnpacker(name, b, key, c)
 	if err != nil {
@@ -168,17 +173,19 @@ func decodeLog(file []byte, key *Key, f LogFile) ([]storage.LogRecord, error) {
 	return records, nil
 }
 
-// Log is a stretch of records, in files that may overlap.
+// Log is a range of consecutive records, stored in files that may overlap.
 type Log struct {
-	After     storage.LogPoint // the records begin behind it
-	Files     []LogFile        // in order
-	UpTo      storage.TxID     // the last record
-	NotAfter  time.Time        // if not zero, the records end earlier: with the last one in the last file that is not later than this
+	After storage.LogPoint // the records begin after this point
+	Files []LogFile        // in order
+	UpTo  storage.TxID     // the last record
+	// NotAfter, if not zero, may end the range before UpTo: at the last record of the last file
+	// that is not later than NotAfter.
+	NotAfter  time.Time
 	Encrypted bool
 }
 
-// Records yields each record once, in order. It fails with a *DamagedError if a file is damaged, if the hashes do not connect, or if the
-// files end early. The caller may keep the records.
+// Records yields each record once, in order. It yields a *DamagedError if a file is damaged, the
+// hash chain is broken, or the files end early. The caller may retain the records.
 func (l Log) Records(ctx context.Context, t target.Target, key *Key) iter.Seq2[storage.LogRecord, error] {
 	return func(yield func(storage.LogRecord, error) bool) {
 		if err := l.each(ctx, t, key, yield); err != nil {
@@ -189,9 +196,9 @@ func (l Log) Records(ctx context.Context, t target.Target, key *Key) iter.Seq2[s
 
 func (l Log) each(ctx context.Context, t target.Target, key *Key, yield func(storage.LogRecord, error) bool) error {
 	if !l.Encrypted {
-		key = nil // the caller's may be that of another backup in the folder
+		key = nil // the caller's key may belong to another backup in the folder
 	}
-	if !l.NotAfter.IsZero() && len(l.Files) > 0 { // first, since an earlier file can reach beyond the end
+	if !l.NotAfter.IsZero() && len(l.Files) > 0 { // find the end first, since an earlier file can extend beyond it
 		records, err := ReadLogFile(ctx, t, key, l.Files[len(l.Files)-1])
 		if err != nil {
 			return err

@@ -17,64 +17,71 @@ import (
 // Kind is the kind of a backup.
 type Kind string
 
-// The kinds.
+// The kinds of backups.
 const (
 	Logical  Kind = "Logical"  // an export
 	Snapshot Kind = "Snapshot" // pages and journal records
 )
 
-// Manifest describes one backup: a full one, or an increment on its parent. A full backup and its increments are a chain, in one folder.
+// Manifest describes one backup: a full backup, or an incremental backup that builds on its parent.
+// A full backup and its incremental backups form a chain, which is stored in one folder.
 //
-// Set Kind, Owner, Database, Node and Encrypted; call StartChain or Follow; name files with PartName and its neighbors, and store
-// them; then call Put. In memory, names begin at the top of the target. In the file they begin at the chain's folder, which can
-// therefore be moved or renamed.
+// To write a backup, set Kind, Owner, Database, Node and Encrypted, and call StartChain or Follow.
+// Name the files with PartName and the related methods, store them, and then call Put.
+//
+// In memory, file names are relative to the root of the target. In the stored manifest they are
+// relative to the chain's folder, which can therefore be moved or renamed.
 type Manifest struct {
 	ID     ID
 	Parent ID     `json:",omitempty"` // empty for a full backup
-	Folder string `json:",omitempty"` // of the chain; empty if that is the top of the target. It is not stored.
+	Folder string `json:",omitempty"` // the chain's folder, empty for the root of the target; not stored
 	Kind   Kind
 	Owner
-	Database  string // its name
+	Database  string // database name
 	Node      string // the tag of the node that made the backup
-	ReplicaID string `json:",omitempty"` // of that node's replica, as in change vectors
-	Timeline  string `json:",omitempty"` // Timeline.Name; each snapshot has one, even if no log is shipped
+	ReplicaID string `json:",omitempty"` // ID of that node's replica, as in change vectors
+	Timeline  string `json:",omitempty"` // Timeline.Name; set for every snapshot, even if no log is shipped
 
-	// Time is when the database was in the state that the backup has. For a snapshot, read the clock just before Export.Tail: then no
-	// transaction after End is earlier than Time.
+	// Time is when the database was in the state that the backup contains. For a snapshot, read the
+	// clock just before Export.Tail, so that no transaction after End is earlier than Time.
 	Time      time.Time
 	Finished  time.Time `json:",omitzero"`
 	KeepUntil time.Time `json:",omitzero"` // the end of the object lock
 
-	Encrypted         bool   // with the user's key
+	Encrypted         bool   // the files are encrypted with the user's key
 	DatabaseEncrypted bool   `json:",omitempty"`
 	DatabaseKey       []byte `json:",omitempty"` // from Key.Wrap
-	Continuous        bool   `json:",omitempty"` // the timeline's log is shipped to the folder beside the chain's
+	Continuous        bool   `json:",omitempty"` // the timeline's log is shipped to a sibling of the chain's folder
 
-	Documents *Environment  `json:",omitempty"` // of a snapshot
-	Indexes   []Environment `json:",omitempty"` // of a snapshot: all that a restore to this backup has
-	Export    *Stream       `json:",omitempty"` // of a logical backup
+	Documents *Environment `json:",omitempty"` // snapshots only
+	// snapshots only: all indexes that a restore to this backup includes
+	Indexes []Environment `json:",omitempty"`
+	Export  *Stream       `json:",omitempty"` // logical backups only
 
 	Cluster      *Stream `json:",omitempty"` // all cluster data, not a delta
 	ClusterIndex uint64  `json:",omitempty"` // orders Cluster among the timeline's files of cluster data
 
 	Counts map[string]int64 `json:",omitempty"`
-	Resume json.RawMessage  `json:",omitempty"` // where the next logical increment begins
+	Resume json.RawMessage  `json:",omitempty"` // where the next incremental logical backup begins
 }
 
-// Environment is what a snapshot has of one storage environment.
+// Environment is a snapshot's copy of one storage environment.
 type Environment struct {
-	Name      string `json:",omitempty"` // an index's folder within the database's Indexes; empty for the documents
+	// the index's folder within the database's Indexes; empty for the documents
+	Name      string `json:",omitempty"`
 	Identity  storage.Identity
 	Header    []byte
-	DataBytes int64 // the length of the data file, for judging whether a restore has room
+	DataBytes int64 // size of the data file, to check whether a restore has enough disk space
 
-	Since      storage.TxID     `json:",omitempty"` // 0 if Parts has all pages; else only newer ones, and the parent has the rest
-	Start, End storage.LogPoint // Header's transaction, and the first one that can be restored
-	Parts      []Part           // a page in a later part replaces that in an earlier one
+	// Since is 0 if Parts has all pages. Otherwise Parts has only the pages written after Since,
+	// and the parent backup has the rest.
+	Since      storage.TxID     `json:",omitempty"`
+	Start, End storage.LogPoint // the transaction of Header, and the first restorable transaction
+	Parts      []Part           // a page in a later part replaces the same page in an earlier one
 	Tail       []LogFile        // the records after Start, up to End
 }
 
-// StartChain makes m a full backup in a new folder. A nil random is the system's.
+// StartChain makes m a full backup in a new folder. If random is nil, it uses crypto/rand.
 func (m *Manifest) StartChain(now time.Time, random io.Reader) {
 	ending := snapshotsEnding
 	if m.Kind == Logical {
@@ -84,7 +91,8 @@ func (m *Manifest) StartChain(now time.Time, random io.Reader) {
 	m.Folder = folderName(m.ID, m.Database, m.Node, ending)
 }
 
-// Follow makes m an increment on parent. Its ID sorts after the parent's, whatever the clock says.
+// Follow makes m an incremental backup on parent. Its ID sorts after the parent's, even if the
+// clock went back.
 func (m *Manifest) Follow(parent *Manifest, now time.Time, random io.Reader) {
 	if least := parent.ID.Time().Add(time.Millisecond); now.Before(least) {
 		now = least
@@ -92,7 +100,7 @@ func (m *Manifest) Follow(parent *Manifest, now time.Time, random io.Reader) {
 	m.ID, m.Parent, m.Folder = NewID(m.Owner, now, random), parent.ID, parent.Folder
 }
 
-// Full says whether the backup needs no other.
+// Full reports whether m is a full backup, which depends on no other.
 func (m *Manifest) Full() bool { return m.Parent == "" }
 
 // Name returns the name of the manifest's own file.
@@ -103,13 +111,13 @@ func (m *Manifest) Name() string {
 	return m.name(officialEnding(m.Kind, m.Full(), m.Encrypted))
 }
 
-// FileName returns the name by which users and official clients know the backup, without its folder: that of a snapshot's manifest, or
-// of a logical backup's export.
+// FileName returns the name by which users and official clients know the backup, without its
+// folder: the name of a snapshot's manifest, or of a logical backup's export.
 func (m *Manifest) FileName() string {
 	return string(m.ID) + officialEnding(m.Kind, m.Full(), m.Encrypted)
 }
 
-// ExportName returns the name for Export.
+// ExportName returns the file name for m.Export.
 func (m *Manifest) ExportName() string { return join(m.Folder, m.FileName()) }
 
 // PartName returns the name for a part of any environment of this backup.
@@ -122,21 +130,22 @@ func (m *Manifest) TailName(f LogFile) string {
 	return m.name(fmt.Sprintf("%s/%d-%d-%s%s", tailEnding, f.First, f.Last, f.SHA256[:sumDigits], logEnding))
 }
 
-// ClusterName returns the name for Cluster. It has the file's hash, so a backup that is resumed can store newer data.
+// ClusterName returns the file name for m.Cluster. The name includes the file's hash, so that a
+// resumed backup can store newer data.
 func (m *Manifest) ClusterName(s Stream) string {
 	return m.name("." + s.SHA256[:sumDigits] + clusterEnding)
 }
 
 func (m *Manifest) name(ending string) string { return join(m.Folder, string(m.ID)+ending) }
 
-// Objects returns all files of this backup but the manifest.
+// Objects returns all files of this backup except the manifest.
 func (m *Manifest) Objects() []Object {
 	var all []Object
 	m.eachObject(func(o *Object) { all = append(all, *o) })
 	return all
 }
 
-// Bytes returns the size of Objects.
+// Bytes returns the total size of Objects.
 func (m *Manifest) Bytes() int64 {
 	var n int64
 	m.eachObject(func(o *Object) { n += o.Size })
@@ -170,7 +179,8 @@ func (m *Manifest) eachObject(visit func(*Object)) {
 	}
 }
 
-// Put stores the manifest and reads it back, which completes the backup. A full backup gets its README.txt first.
+// Put stores the manifest and reads it back, which completes the backup. For a full backup it
+// stores README.txt first.
 func (m *Manifest) Put(ctx context.Context, t target.Target, key *Key) error {
 	o, b, err := m.Encode(key)
 	if err != nil {
@@ -185,7 +195,7 @@ func (m *Manifest) Put(ctx context.Context, t target.Target, key *Key) error {
 	return PutBytes(ctx, t, o, b, m.KeepUntil)
 }
 
-// Encode returns the manifest's file. It refuses a manifest that DecodeManifest would refuse.
+// Encode returns the manifest's file. It rejects a manifest that DecodeManifest would reject.
 func (m *Manifest) Encode(key *Key) (Object, []byte, error) {
 	var stored Manifest // a deep copy, whose names can be changed
 	b, err := json.Marshal(m)
@@ -203,7 +213,8 @@ func (m *Manifest) Encode(key *Key) (Object, []byte, error) {
 	return encodeDocument(m.Name(), &stored, key)
 }
 
-// DecodeManifest reads the file of that name. Errors are *DamagedError, *KeyError and *NewerFormatError.
+// DecodeManifest decodes b, the contents of the named manifest file. Errors are *DamagedError,
+// *KeyError and *NewerFormatError.
 func DecodeManifest(name string, b []byte, key *Key) (*Manifest, error) {
 	m := &Manifest{}
 	encrypted, err := decodeDocument(name, b, key, m)
@@ -220,7 +231,7 @@ func DecodeManifest(name string, b []byte, key *Key) (*Manifest, error) {
 	return m, nil
 }
 
-// check judges a manifest as it is stored.
+// check validates a manifest in its stored form.
 func (m *Manifest) check(encrypted bool) error {
 	switch {
 	case !m.ID.valid() || !m.ID.IsOf(m.Owner) || !m.Full() && (!m.Parent.valid() || m.Parent >= m.ID):
@@ -253,7 +264,8 @@ func (m *Manifest) check(encrypted bool) error {
 	return err
 }
 
-// mayName says whether a file is the backup's own. So no manifest can make a restore read, or retention delete, anything else.
+// ownsName reports whether name is a valid name for a file of this backup. The check ensures that a
+// manifest cannot make a restore read, or retention delete, any other file.
 func (m *Manifest) mayName(name string) bool {
 	first, second, nested := strings.Cut(name, "/")
 	return strings.HasPrefix(first, string(m.ID)+".") && isElement(first) && (!nested || isElement(second))
@@ -281,13 +293,13 @@ func (e *Environment) check(full bool) error {
 	return nil
 }
 
-// TailLog returns the records that make one state of the environment's pages.
+// TailLog returns the records that must be replayed to make the environment's pages consistent.
 func (e *Environment) TailLog(encrypted bool) Log {
 	return Log{After: e.Start, Files: e.Tail, UpTo: e.End.Tx, Encrypted: encrypted}
 }
 
-// Merge returns the environments of the last backup of a chain of snapshots, which begins with the full one. Each has the parts of the
-// earlier backups before its own.
+// Merge returns the environments of the last backup in a chain of snapshots, which must begin with
+// the full backup. In each environment, the parts of the earlier backups precede those of the last.
 func Merge(chain []*Backup) (documents Environment, indexes []Environment, err error) {
 	var before map[string]Environment
 	for _, b := range chain {

@@ -11,14 +11,15 @@ import (
 	"time"
 )
 
-// Owner is the backup task that writes files, and that alone may delete them. Task is 0 for one-time backups.
+// Owner identifies the backup task that writes a file. Only that task may delete it. Task is 0 for
+// one-time backups.
 type Owner struct {
-	DatabaseID string // of the database group: the same on all nodes
+	DatabaseID string // ID of the database group, which is the same on all nodes
 	Task       uint64
 }
 
-// ID names one backup or one timeline: "2026-12-24-02-00-00-123-<owner>-<random>". IDs sort by time. The owner's tag says whose a file
-// is, even if it has no manifest or that cannot be read.
+// ID identifies a backup or a timeline: "2026-12-24-02-00-00-123-<owner>-<random>". IDs sort by
+// time. The owner tag identifies the owner of a file even if its manifest is missing or unreadable.
 type ID string
 
 const (
@@ -34,7 +35,7 @@ const (
 
 var tagEncoding = base32.NewEncoding(alphabet).WithPadding(base32.NoPadding)
 
-// NewID returns an ID that nobody else has. A nil random is the system's.
+// NewID returns a unique ID. If random is nil, it uses crypto/rand.
 func NewID(o Owner, now time.Time, random io.Reader) ID {
 	var b [5]byte
 	fill(random, b[:])
@@ -42,14 +43,14 @@ func NewID(o Owner, now time.Time, random io.Reader) ID {
 	return ID(stamp + "-" + o.Tag() + "-" + tagEncoding.EncodeToString(b[:]))
 }
 
-// Tag returns what stands for the owner in names.
+// Tag returns the short string that represents the owner in names.
 func (o Owner) Tag() string {
 	database := sha256.Sum256([]byte(o.DatabaseID))
 	task := binary.BigEndian.AppendUint32(nil, uint32(o.Task<<12))
 	return tagEncoding.EncodeToString(database[:4])[:databaseTagBytes] + tagEncoding.EncodeToString(task)[:ownerTagBytes-databaseTagBytes]
 }
 
-// Time returns when the ID was made, to the millisecond; zero if it is not an ID.
+// Time returns when the ID was created, to the millisecond, or zero if id is malformed.
 func (id ID) Time() time.Time {
 	if len(id) != idBytes {
 		return time.Time{}
@@ -59,15 +60,15 @@ func (id ID) Time() time.Time {
 	return t
 }
 
-// Short returns the random end of the ID, by which users name a timeline.
+// Short returns the random suffix of the ID, by which users refer to a timeline.
 func (id ID) Short() string { return string(id[min(len(id), randomOff):]) }
 
-// IsOf says whether the ID has the tag of o.
+// IsOf reports whether the ID has the tag of o.
 func (id ID) IsOf(o Owner) bool {
 	return len(id) == idBytes && string(id[ownerTagOff:randomOff-1]) == o.Tag()
 }
 
-// IsOfDatabase says whether the ID has the tag of some task of that database.
+// IsOfDatabase reports whether the ID has the tag of any task of the database.
 func (id ID) IsOfDatabase(databaseID string) bool {
 	return len(id) == idBytes && string(id[ownerTagOff:][:databaseTagBytes]) == Owner{DatabaseID: databaseID}.Tag()[:databaseTagBytes]
 }
@@ -76,7 +77,7 @@ func (id ID) valid() bool {
 	return len(id) == idBytes && strings.Trim(string(id), alphabet+"-") == "" && !id.Time().IsZero()
 }
 
-// cutID splits the name of a file or folder into the ID with which it begins, and the rest.
+// cutID splits the name of a file or folder into its leading ID and the rest.
 func cutID(element string) (id ID, rest string, ok bool) {
 	if len(element) <= idBytes || element[idBytes] != '.' || !ID(element[:idBytes]).valid() {
 		return "", "", false
@@ -84,7 +85,7 @@ func cutID(element string) (id ID, rest string, ok bool) {
 	return ID(element[:idBytes]), element[idBytes:], true
 }
 
-// Endings of names, behind an ID. Those with "ravendb" are what official clients know.
+// Suffixes that follow an ID in names. Official clients recognize the names that contain "ravendb".
 const (
 	logicalManifestEnding = ".manifest"
 	pagesEnding           = ".pages"
@@ -98,18 +99,20 @@ const (
 	readmeFile            = "README.txt"
 )
 
-// folderName is the official name of a chain's folder; a timeline's is like it.
+// folderName returns the name of a chain's folder, in the form that official clients know. A
+// timeline's folder is named the same way.
 func folderName(id ID, database, node, ending string) string {
 	return fmt.Sprintf("%s.ravendb-%s-%s%s", id, plainName(database), plainName(node), ending)
 }
 
-// isFolderOf says whether o could have given a folder its name.
+// isFolderOf reports whether folder has a name that o could have generated.
 func isFolderOf(o Owner, folder string) bool {
 	id, rest, ok := cutID(folder)
 	return ok && id.IsOf(o) && (strings.HasSuffix(rest, snapshotsEnding) || strings.HasSuffix(rest, exportsEnding) || strings.HasSuffix(rest, timelineEnding))
 }
 
-// plainName keeps of a name what every file system and URL takes. It is only a label: the ID makes a folder unique.
+// sanitizeName replaces the characters that some file system or URL does not accept, and truncates
+// the name. The result is only a label: the ID makes a folder unique.
 func plainName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '.' {
@@ -144,13 +147,14 @@ func isManifestEnding(ending string) bool {
 	return false
 }
 
-// isElement says whether name is one element of a path on every system, and leads nowhere else.
+// isSafeElement reports whether name is a single path element on every operating system, and cannot
+// refer to another directory.
 func isElement(name string) bool {
 	return name != "" && len(name) <= nameBytesMax && strings.Trim(name, ". ") != "" &&
 		!strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == '/' || r == '\\' || r == ':' })
 }
 
-// folderOf returns the folder of a name; that of the top is empty.
+// folderOf returns the folder of a name, which is empty at the root of the target.
 func folderOf(name string) string {
 	folder, _ := path.Split(name)
 	return strings.TrimSuffix(folder, "/")
@@ -163,7 +167,7 @@ func join(folder, name string) string {
 	return folder + "/" + name
 }
 
-// nanoseconds stores a time; 0 stands for one that is unknown.
+// nanoseconds encodes a time for storage; 0 means unknown.
 func nanoseconds(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
@@ -178,13 +182,15 @@ func timeOf(nanoseconds int64) time.Time {
 	return time.Unix(0, nanoseconds).UTC()
 }
 
-// FolderID returns the ID with which the name of a chain's or a timeline's folder begins; empty if it has none.
+// FolderID returns the leading ID in the name of a chain's or timeline's folder, or "" if there is
+// none.
 func FolderID(folder string) ID {
 	id, _, _ := cutID(path.Base(folder))
 	return id
 }
 
-// MissingManifest is the error for the manifest of a backup of which only the ID is known.
+// MissingManifest returns the error for the missing manifest of a backup of which only the ID is
+// known.
 func MissingManifest(folder string, id ID) *DamagedError {
 	return &DamagedError{Name: join(folder, string(id)+".*"), Damage: Missing, Detail: "it is the manifest of backup " + string(id)}
 }

@@ -16,14 +16,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// sumDigits is how many digits of its SHA-256 the name of a file has.
+// sumDigits is the number of hex digits of a file's SHA-256 that its name contains.
 const sumDigits = 16
 
-// Object describes a file of a target.
+// Object describes a file in a target.
 type Object struct {
-	Name   string // from the top of the target
+	Name   string // relative to the root of the target
 	Size   int64
-	SHA256 string // hexadecimal; only the first 16 digits for a file that is known by its name alone
+	SHA256 string // hexadecimal; only the first 16 digits for a file that is known only by its name
 }
 
 // Describe returns the description of a file with these bytes.
@@ -37,7 +37,8 @@ func PutBytes(ctx context.Context, t target.Target, o Object, b []byte, keepUnti
 	return PutVerified(ctx, t, o, bytes.NewReader(b), keepUntil)
 }
 
-// PutVerified stores the file that o describes, reads it back and compares it. It is a *DamagedError if the target lost or changed it.
+// PutVerified stores the file that o describes, reads it back and checks it against o. It returns a
+// *DamagedError if the target lost or changed the file.
 func PutVerified(ctx context.Context, t target.Target, o Object, content io.ReaderAt, keepUntil time.Time) error {
 	sum, err := hex.DecodeString(o.SHA256)
 	if err != nil || len(sum) != sha256.Size {
@@ -52,7 +53,8 @@ func PutVerified(ctx context.Context, t target.Target, o Object, content io.Read
 	return nil
 }
 
-// Check reads a file and compares it with o. It needs no key and little memory. Damage is a *DamagedError; other errors are the target's.
+// Check reads a file and checks it against o. It needs no key and little memory. Damage is reported
+// as a *DamagedError; other errors come from the target.
 func Check(ctx context.Context, t target.Target, o Object) error {
 	r, err := Open(ctx, t, o)
 	if err != nil {
@@ -62,7 +64,8 @@ func Check(ctx context.Context, t target.Target, o Object) error {
 	return errors.Join(err, r.Close())
 }
 
-// Fetch returns the bytes of a file after it has compared them with o. It uses buf if that is large enough.
+// Fetch reads a file, checks it against o, and returns its bytes. It uses buf if that is large
+// enough.
 func Fetch(ctx context.Context, t target.Target, o Object, buf []byte) ([]byte, error) {
 	if o.Size < 0 || o.Size > FileBytesMax {
 		return nil, &TooLargeError{What: "bytes in " + fileWords(o.Name), Max: FileBytesMax}
@@ -78,7 +81,8 @@ func Fetch(ctx context.Context, t target.Target, o Object, buf []byte) ([]byte, 
 	return b, nil
 }
 
-// readAll reads to the end. It believes the expected length only as far as that of a usual file; then it waits for the bytes to come.
+// readAll reads r to the end. It preallocates the expected length only up to the size of a typical
+// file, and beyond that grows the buffer as bytes arrive.
 func readAll(r io.Reader, buf []byte, expected int) ([]byte, error) {
 	buf = slices.Grow(buf[:0], min(expected, 2*PartPages*PageBytes)+1)
 	for {
@@ -96,8 +100,9 @@ func readAll(r io.Reader, buf []byte, expected int) ([]byte, error) {
 	}
 }
 
-// Open returns the stored bytes of a file. If they are not those of o, the reader ends with a *DamagedError in the place of io.EOF:
-// trust nothing until it has ended.
+// Open returns a reader of a file's stored bytes. If they do not match o, the reader ends with a
+// *DamagedError instead of io.EOF, so the caller must not trust the bytes before it has read to the
+// end.
 func Open(ctx context.Context, t target.Target, o Object) (io.ReadCloser, error) {
 	r, err := t.Get(ctx, o.Name, 0, -1)
 	if err != nil {
@@ -106,7 +111,8 @@ func Open(ctx context.Context, t target.Target, o Object) (io.ReadCloser, error)
 	return &checkedReader{ReadCloser: r, want: o, hash: sha256.New()}, nil
 }
 
-// missing turns the target's word for a file that is not there into ours.
+// readError converts a target's error for a missing file into a *DamagedError, and adds the file
+// name to other errors.
 func missing(name string, err error) error {
 	if isMissing(err) {
 		return &DamagedError{Name: name, Damage: Missing}
@@ -153,7 +159,7 @@ func (o Object) sizeFault(found int64) *DamagedError {
 	return &DamagedError{Name: o.Name, Damage: damage, Detail: fmt.Sprintf("it has %d bytes, but %d were written", found, o.Size)}
 }
 
-// fetchRange returns a range of a file that is known to have it.
+// fetchRange reads a byte range that the file is known to contain.
 func fetchRange(ctx context.Context, t target.Target, name string, from, length int64) ([]byte, error) {
 	r, err := t.Get(ctx, name, from, length)
 	if err != nil {

@@ -13,18 +13,18 @@ import (
 // Part describes a file of pages.
 type Part struct {
 	Object
-	First, Last storage.PageNo // the lowest and the highest page in it; not all between them are there
+	First, Last storage.PageNo // the lowest and highest page number; pages between them may be absent
 	Pages       int
-	IndexOff    int64 // where its index begins
+	IndexOff    int64 // offset of the part's index
 }
 
-// extent is adjacent pages, which are adjacent in the part too.
+// extent is a run of consecutive pages, which are also consecutive in the part.
 type extent struct {
 	first storage.PageNo
 	pages int
 }
 
-// PartWriter packs pages into parts, one part after the other. Its memory is used again.
+// PartWriter packs pages into parts, one part at a time. It reuses its buffers.
 type PartWriter struct {
 	packing Packing
 	framer  framer
@@ -35,7 +35,8 @@ type PartWriter struct {
 // NewPartWriter returns a writer with an empty part.
 func NewPartWriter(p Packing) *PartWriter { return &PartWriter{packing: p} }
 
-// Add packs whole adjacent pages, of which no is the first, and does not keep the slice. If a page comes twice, the later one counts.
+// Add packs whole consecutive pages, starting with page no. It does not retain the slice. If a page
+// is added twice, the later copy wins.
 func (w *PartWriter) Add(no storage.PageNo, pages []byte) error {
 	n := len(pages) / PageBytes
 	invariant.Assert(n > 0 && len(pages)%PageBytes == 0, "%d bytes are added to a part as pages", len(pages))
@@ -60,8 +61,9 @@ func (w *PartWriter) Add(no storage.PageNo, pages []byte) error {
 // Pages returns how many pages the part has so far.
 func (w *PartWriter) Pages() int { return w.part.Pages }
 
-// Finish ends the part, which must have pages. Its name is left for Manifest.PartName. The bytes are valid until the next Add: to pack
-// while a part is uploaded, take turns between writers.
+// Finish ends the part, which must not be empty. The caller names it with Manifest.PartName. The
+// bytes are valid until the next Add, so to pack while a part is being uploaded, alternate between
+// writers.
 func (w *PartWriter) Finish() (Part, []byte) {
 	invariant.Assert(w.part.Pages > 0, "a part without pages is finished")
 	f := &w.framer
@@ -92,8 +94,8 @@ func (p Part) check() error {
 	return nil
 }
 
-// Stages divides parts, in their order, into groups within which no two have a page in common. The parts of a group can be restored at
-// once; the groups must follow each other.
+// Stages splits parts, keeping their order, into groups within which no two parts share a page. The
+// parts of a group can be restored concurrently; the groups must be restored in order.
 func Stages(parts []Part) [][]Part {
 	var stages [][]Part
 	from := 0
@@ -105,12 +107,12 @@ func Stages(parts []Part) [][]Part {
 	return stages
 }
 
-// PartIndex knows where each page of a part is. Many goroutines may use one.
+// PartIndex locates the pages of a part. It is safe for concurrent use.
 type PartIndex struct {
 	part Part
 	unpacker
 	extents []extent
-	offsets []int64 // of each frame of pages, and of the index
+	offsets []int64 // offset of each frame of pages, followed by the offset of the index
 }
 
 // OpenPart reads the header and the index of a part, with two range requests.
@@ -163,7 +165,8 @@ func decodeIndex(p Part, header, frames []byte, key *Key) (*PartIndex, error) {
 	return x, nil
 }
 
-// Locate says in which frame a page is, and at which byte of that frame's pages. ok is false if the part does not have it.
+// Locate returns the frame that holds a page, and the page's offset within the decoded frame. ok is
+// false if the part does not contain the page.
 func (x *PartIndex) Locate(no storage.PageNo) (frame, off int, ok bool) {
 	before := x.part.Pages
 	for i := len(x.extents) - 1; i >= 0; i-- {
@@ -180,8 +183,9 @@ func (x *PartIndex) Locate(no storage.PageNo) (frame, off int, ok bool) {
 // Frames returns the number of frames that have pages.
 func (x *PartIndex) Frames() int { return x.part.frames() }
 
-// ReadFrames fetches count frames from number first on, or as many as there are, with one range request. It returns the pages of each;
-// the caller may keep them. Each frame is compared with its own checksum, and authenticated if it is encrypted.
+// ReadFrames fetches up to count frames, starting with number first, in one range request. It
+// returns the pages of each frame, which the caller may retain. Each frame is checked against its
+// checksum, and authenticated if it is encrypted.
 func (x *PartIndex) ReadFrames(ctx context.Context, t target.Target, first, count int) ([][]byte, error) {
 	end := min(first+count, x.Frames())
 	b, err := fetchRange(ctx, t, x.name, x.offsets[first], x.offsets[end]-x.offsets[first])
@@ -205,14 +209,16 @@ func (x *PartIndex) openPages(room *frameRoom, b []byte, frame int) (pages, rest
 	return pages, rest, err
 }
 
-// PartReader reads whole parts, one after the other. Its memory is used again. The zero value works.
+// PartReader reads whole parts, one at a time. It reuses its buffers. The zero value is ready to
+// use.
 type PartReader struct {
 	file, pages []byte
 	room        frameRoom
 }
 
-// Read fetches a part, compares its SHA-256, and then gives all its pages to write, in the order in which they were added: adjacent
-// ones together, up to 1 MiB, so a long run can come in several calls. The slice is valid during the call.
+// Read fetches a part, verifies its SHA-256, and then passes all its pages to write in the order in
+// which they were added. Consecutive pages are passed together, up to 1 MiB, so a long run may take
+// several calls. The slice is valid only during the call.
 func (r *PartReader) Read(ctx context.Context, t target.Target, key *Key, p Part, write func(no storage.PageNo, pages []byte) error) error {
 	if err := p.check(); err != nil {
 		return err
@@ -225,7 +231,8 @@ func (r *PartReader) Read(ctx context.Context, t target.Target, key *Key, p Part
 	return r.unpack(b, key, p, write)
 }
 
-// batchBytes is how many adjacent pages are handed on at once: few calls to write them, and still within the processor's cache.
+// batchBytes limits the consecutive pages that are passed on at once. It is large enough to need
+// few writes, and small enough for the CPU cache.
 const batchBytes = 1 << 20
 
 func (r *PartReader) unpack(b []byte, key *Key, p Part, write func(storage.PageNo, []byte) error) error {
@@ -257,7 +264,7 @@ func (r *PartReader) unpack(b []byte, key *Key, p Part, write func(storage.PageN
 	return nil
 }
 
-// openBatch opens frames side by side, as many as r.pages takes.
+// openBatch decodes consecutive frames into r.pages until it is full.
 func (r *PartReader) openBatch(x *PartIndex, b []byte, frame int) (pages, rest []byte, err error) {
 	at := 0
 	for ; at < len(r.pages) && frame < x.Frames(); frame++ {
@@ -265,7 +272,7 @@ func (r *PartReader) openBatch(x *PartIndex, b []byte, frame int) (pages, rest [
 		if pages, b, err = x.openPages(&r.room, b, frame); err != nil {
 			return nil, nil, err
 		}
-		if &pages[0] != &r.pages[at] { // it was not compressed
+		if &pages[0] != &r.pages[at] { // an uncompressed frame is not decoded in place
 			copy(r.pages[at:], pages)
 		}
 		at += len(pages)

@@ -12,14 +12,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Stream describes a file of any length that is read from start to end: the export of a logical backup, or cluster data.
+// Stream describes a file of any length that is read sequentially: the export of a logical backup,
+// or cluster data.
 type Stream struct {
 	Object
-	Packed bool // false if the file is the very bytes that were written
+	Packed bool // false if the file holds the written bytes unchanged
 }
 
-// StreamWriter writes a stream. With neither compression nor a key it stores the bytes as they are, so that the export in a logical
-// backup stays a file that any import reads.
+// StreamWriter writes a stream. Without compression and without a key it stores the bytes
+// unchanged, so that the export of a logical backup remains a file that an ordinary import can
+// read.
 type StreamWriter struct {
 	w      io.Writer
 	hash   hash.Hash
@@ -28,7 +30,7 @@ type StreamWriter struct {
 	err    error
 }
 
-// NewStreamWriter returns a writer that packs into w. End with Finish.
+// NewStreamWriter returns a writer that packs its input into w. The caller must call Finish.
 func NewStreamWriter(w io.Writer, p Packing) *StreamWriter {
 	s := &StreamWriter{w: w, hash: sha256.New()}
 	if s.stream.Packed = p != (Packing{Compression: NoCompression}); s.stream.Packed {
@@ -37,7 +39,7 @@ func NewStreamWriter(w io.Writer, p Packing) *StreamWriter {
 	return s
 }
 
-// Write implements io.Writer.
+// Write appends b to the stream. After an error, all further calls fail.
 func (s *StreamWriter) Write(b []byte) (int, error) {
 	if !s.stream.Packed {
 		s.put(b)
@@ -53,7 +55,8 @@ func (s *StreamWriter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Finish writes what is left, and describes what w has got. The name is left for Manifest.ExportName or Manifest.ClusterName.
+// Finish flushes the stream, and describes the file that was written to w. The caller names it with
+// Manifest.ExportName or Manifest.ClusterName.
 func (s *StreamWriter) Finish() (Stream, error) {
 	if s.stream.Packed {
 		s.framer.flush(lastFrame)
@@ -76,7 +79,8 @@ func (s *StreamWriter) put(b []byte) {
 	}
 }
 
-// OpenStream returns what was written to a stream. A damaged file ends with a *DamagedError in the place of io.EOF, so read to the end.
+// OpenStream returns a reader of the bytes that were written to a stream. A damaged file ends with
+// a *DamagedError instead of io.EOF, so the caller must read to the end.
 func OpenStream(ctx context.Context, t target.Target, key *Key, s Stream) (io.ReadCloser, error) {
 	r, err := Open(ctx, t, s.Object)
 	if err != nil || !s.Packed {
@@ -140,7 +144,7 @@ func (s *streamReader) next() error {
 		return err
 	}
 	s.frames++
-	if last { // the file's hash is compared at its end, and before the last bytes are handed out
+	if last { // Reading the end of the file verifies its hash. Do that before returning the last bytes.
 		var one [1]byte
 		if _, err = io.ReadFull(s.r, one[:]); err == nil {
 			return damaged(s.name, "bytes follow its last frame")
@@ -153,7 +157,8 @@ func (s *streamReader) next() error {
 	return err
 }
 
-// fill reads all of b. It is not io.ReadFull, which would hide the target's own io.ErrUnexpectedEOF among short files.
+// fill reads exactly len(b) bytes. Unlike io.ReadFull, it distinguishes a short file from an
+// io.ErrUnexpectedEOF that the target itself returns.
 func (s *streamReader) fill(b []byte) error {
 	for len(b) > 0 {
 		n, err := s.r.Read(b)

@@ -12,48 +12,50 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Timeline is one history of transactions: that of one replica, from a restore, a compaction or a change of owner to the next.
-// Transactions of two timelines have nothing in common.
+// Timeline is one history of transactions of one replica. It lasts from one restore, compaction or
+// change of owner to the next. The transactions of different timelines are unrelated.
 //
-// Set Owner, Database, Node and Encrypted, and call Start. Before the first log file is shipped, call Put.
+// To create one, set Owner, Database, Node and Encrypted, and call Start. Call Put before shipping
+// the first log file.
 type Timeline struct {
 	ID     ID
-	Folder string `json:",omitempty"` // of its log. It is not stored.
+	Folder string `json:",omitempty"` // the folder of the timeline's log; not stored
 	Owner
 	Database  string
 	Node      string
 	ReplicaID string `json:",omitempty"`
 	Identity  storage.Identity
 	Encrypted bool
-	Reason    string  `json:",omitempty"` // why it began, for people
+	Reason    string  `json:",omitempty"` // human-readable reason why the timeline began
 	Parent    *Branch `json:",omitempty"`
 }
 
-// Branch is the point of another timeline from which a database was restored.
+// Branch is the point in another timeline from which a database was restored.
 type Branch struct {
 	DatabaseID string
 	Timeline   string
 	Point      storage.LogPoint
 }
 
-// Start gives the timeline a new ID and its folder. A nil random is the system's.
+// Start gives the timeline a new ID and its folder. If random is nil, it uses crypto/rand.
 func (l *Timeline) Start(now time.Time, random io.Reader) {
 	l.ID = NewID(l.Owner, now, random)
 	l.Folder = folderName(l.ID, l.Database, l.Node, timelineEnding)
 }
 
-// Name returns what users and manifests call the timeline.
+// Name returns the name by which users and manifests refer to the timeline.
 func (l *Timeline) Name() string { return l.ID.Short() }
 
 // FileName returns the name of the file that Put stores.
 func (l *Timeline) FileName() string { return join(l.Folder, timelineFile) }
 
-// Put stores the timeline's file and reads it back. It does nothing if the file is there.
+// Put stores the timeline file and reads it back. If the file already exists, Put only checks that
+// it can be decoded.
 func (l *Timeline) Put(ctx context.Context, t target.Target, key *Key, keepUntil time.Time) error {
 	if !l.ID.valid() || l.Encrypted != (key != nil) {
 		return fmt.Errorf("BUG: timeline %q is not started, or is wrong about its encryption", l.ID)
 	}
-	// Encrypted twice, it has other bytes, which the target would refuse.
+	// Encrypting the file again would yield different bytes, which the target would reject.
 	if b, err := fetchDocument(ctx, t, l.FileName()); err == nil {
 		_, err = DecodeTimeline(l.FileName(), b, key)
 		return err
@@ -69,7 +71,8 @@ func (l *Timeline) Put(ctx context.Context, t target.Target, key *Key, keepUntil
 	return PutBytes(ctx, t, o, b, keepUntil)
 }
 
-// DecodeTimeline reads the file of that name. Errors are *DamagedError, *KeyError and *NewerFormatError.
+// DecodeTimeline decodes b, the contents of the named timeline file. Errors are *DamagedError,
+// *KeyError and *NewerFormatError.
 func DecodeTimeline(name string, b []byte, key *Key) (*Timeline, error) {
 	l := &Timeline{}
 	encrypted, err := decodeDocument(name, b, key, l)
@@ -83,22 +86,25 @@ func DecodeTimeline(name string, b []byte, key *Key) (*Timeline, error) {
 	return l, nil
 }
 
-// LogName returns the name for a log file. Each day has a folder, so that none gets too many files.
+// LogName returns the name for a log file. Each day has its own folder, so that no folder gets too
+// many files.
 func (l *Timeline) LogName(f LogFile) string {
 	return join(l.Folder, f.Time.UTC().Format(time.DateOnly)+"/"+f.baseName())
 }
 
-// ClusterFile describes a file of cluster data beside the log. All of this is in its name.
+// ClusterFile describes a file of cluster data that is shipped with the log. All its fields are
+// encoded in the file's name.
 type ClusterFile struct {
 	Object
-	Index    uint64       // rises with the cluster's log, and so from file to file
-	Previous uint64       // Index of the timeline's file before this one; 0 for the first
-	Delta    bool         // it has only the changes since Previous
+	Index    uint64       // increases with the cluster's log, and therefore from file to file
+	Previous uint64       // Index of the timeline's previous file; 0 for the first
+	Delta    bool         // the file has only the changes since Previous
 	Time     time.Time    // when the data was read
 	Tx       storage.TxID // the database's last commit, read after Time
 }
 
-// PackCluster returns the file for cluster data that f describes, and f with its Object.
+// PackCluster packs data as the file that f describes. It returns f with its Object filled in, and
+// the file's bytes.
 func (l *Timeline) PackCluster(f ClusterFile, data []byte, p Packing) (ClusterFile, []byte, error) {
 	if len(data) > FileBytesMax*3/4 {
 		return f, nil, &TooLargeError{What: "bytes of cluster data", Max: FileBytesMax * 3 / 4}
@@ -109,7 +115,8 @@ func (l *Timeline) PackCluster(f ClusterFile, data []byte, p Packing) (ClusterFi
 	return f, b, nil
 }
 
-// label is the start of the file's name and of its contents, so that encryption vouches for the name.
+// label returns the common prefix of the file's name and its contents. Repeating it in the contents
+// lets encryption authenticate the name.
 func (f ClusterFile) label() string {
 	return fmt.Sprintf("%016d-%d-%d-%d-%d-", f.Index, f.Previous, digit(f.Delta), f.Tx, nanoseconds(f.Time))
 }
@@ -121,7 +128,8 @@ func parseClusterName(name, base string) (ClusterFile, bool) {
 	return f, ok && n[2] <= 1 && f.Previous < f.Index
 }
 
-// ReadClusterFile returns the data that PackCluster was given. If key is not nil, the file must be encrypted.
+// ReadClusterFile returns the data that was passed to PackCluster. If key is not nil, the file must
+// be encrypted.
 func ReadClusterFile(ctx context.Context, t target.Target, key *Key, f ClusterFile) ([]byte, error) {
 	b, err := Fetch(ctx, t, f.Object, nil)
 	if err != nil {

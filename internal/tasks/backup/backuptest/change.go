@@ -22,13 +22,13 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// The configuration that Fill puts into force, as a database record has it.
+// The configuration that Fill applies, in the format of a database record.
 const (
 	Revisions   = `{"Collections":{"Users":{"MinimumRevisionsToKeep":3},"Orders":{"PurgeOnDelete":true},"Notes":{}}}`
 	Compression = `{"Collections":["Orders"],"CompressRevisions":true}`
 )
 
-// Configure puts Revisions and Compression into force, until the database is closed.
+// Configure applies Revisions and Compression to db until it is closed.
 func Configure(t testing.TB, db *database.DB) {
 	t.Helper()
 	revisions, err := docstore.ParseRevisionPolicies([]byte(Revisions))
@@ -39,7 +39,8 @@ func Configure(t testing.TB, db *database.DB) {
 	db.Store().SetCompressionPolicy(compression)
 }
 
-// Fill configures a database, and gives it some twenty documents with every kind of content.
+// Fill configures a database, and fills it with about twenty documents that have every kind of
+// content.
 func Fill(t testing.TB, db *database.DB, r *rand.Rand) {
 	t.Helper()
 	Configure(t, db)
@@ -60,7 +61,9 @@ func Change(t testing.TB, db *database.DB, r *rand.Rand, n int) {
 	}
 }
 
-// ChangeOnce makes a random change in one transaction; a long attachment takes more. That the change does not fit what is there, as a counter of a deleted document, is no error.
+// ChangeOnce makes a random change in one transaction, or in several for a long attachment. It is
+// not an error if the change does not apply to the current data, such as a counter of a deleted
+// document.
 func ChangeOnce(ctx context.Context, db *database.DB, r *rand.Rand) error {
 	a := author{Rand: r, uploads: db.NewUploads()}
 	defer a.uploads.Close()
@@ -80,13 +83,13 @@ func is[E error](err error) bool {
 	return ok
 }
 
-// ids are few, so that changes meet.
+// ids is a short list, so that changes often hit the same document.
 var ids = []string{
 	"users/1", "users/2", "Users/3", "users/4", "users/Zoë 100%", "users/🐦/<b>", "orders/1", "orders/2", "orders/3", "orders/4", "orders/5",
 	"notes/1", "notes/2", "notes/\"3\"", "things/1", "things/2", "things/3", "loose/1", "loose/2",
 }
 
-// author invents changes.
+// generator generates random changes.
 type author struct {
 	*rand.Rand
 	uploads *database.Uploads
@@ -124,7 +127,7 @@ func (a *author) command(ctx context.Context) (database.Command, error) {
 	}
 }
 
-// collection is mostly the one that the ID says.
+// collection returns the collection that matches the ID's prefix, or occasionally "Things".
 func (a *author) collection(id string) string {
 	if a.IntN(20) == 0 {
 		return "Things"
@@ -161,7 +164,8 @@ func (a *author) putOf(id string) database.Command {
 
 func (a *author) attachmentName() string { return pick(a, "a.txt", "Photo 1%.png") }
 
-// attach uploads one of a few contents, so that documents share them. Now and then it is longer than a chunk of the store and a piece of an export.
+// attach uploads one of a few contents, so that documents share them. Occasionally the content is
+// longer than a chunk of the store and a piece of an export.
 func (a *author) attach(ctx context.Context, id string) (database.Command, error) {
 	size := pick[int64](a, 0, 1, 100, 100, 3000, 3000, 20_000)
 	if a.IntN(16) == 0 {
@@ -183,7 +187,7 @@ func (a *author) count(id string) database.Command {
 	return cmd
 }
 
-// Entries of time series lie in these minutes.
+// The range of minutes in which time series have entries.
 const (
 	firstEntry = timeseries.Instant(1_699_999_200_000)
 	minute     = 60_000
@@ -194,7 +198,8 @@ func (a *author) instant() timeseries.Instant {
 	return firstEntry + timeseries.Instant(a.IntN(minutes))*minute
 }
 
-// measure writes or deletes entries. Values that do not compress give a series several segments.
+// changeSeries writes or deletes time series entries. The values do not compress, so that a series
+// gets several segments.
 func (a *author) measure(id string) database.Command {
 	in := bundle.SeriesChange{ID: id, Name: pick(a, "Pulse", "Pulse", "pulse", "INC:Hits")}
 	from := a.instant()
@@ -218,7 +223,7 @@ func (a *author) measure(id string) database.Command {
 	return &database.ChangeSeries{In: in}
 }
 
-// rollUp applies a policy, which removes old entries without a trace.
+// rollUp applies a policy, which deletes old entries without leaving a deleted range.
 func (a *author) rollUp(id string) (database.Command, error) {
 	const policy = `{"RawPolicy":{"Name":"rawpolicy","RetentionTime":{"Value":14400,"Unit":"Second"}},` +
 		`"Policies":[{"Name":"ByHour","AggregationTime":{"Value":3600,"Unit":"Second"},"RetentionTime":{"Value":36000,"Unit":"Second"}}]}`
@@ -226,7 +231,7 @@ func (a *author) rollUp(id string) (database.Command, error) {
 	return &database.ApplySeriesPolicies{ID: id, Name: "Pulse", Policies: c, Now: a.instant()}, err
 }
 
-// conflict has another replica write or delete the document.
+// conflict simulates a write or a deletion of the document by another replica.
 func (a *author) conflict(id string) database.Command {
 	tag, collection := pick(a, "X", "Y"), a.collection(id)
 	v := docstore.Version{Deleted: a.IntN(4) == 0, Document: docstore.Document{

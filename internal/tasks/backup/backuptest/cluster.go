@@ -17,7 +17,8 @@ import (
 // Record is a database record with the configuration of Fill and the indexes of AddIndexes.
 const Record = `{"Revisions":` + Revisions + `,"DocumentsCompression":` + Compression + `,"Indexes":` + Indexes + `}`
 
-// Cluster opens a cluster of one node in memory, until the test ends. It has databases with these names, and with Record.
+// Cluster opens an in-memory single-node cluster that is closed when the test ends. It creates a
+// database with Record for each name.
 func Cluster(t testing.TB, names ...string) *cluster.Cluster {
 	t.Helper()
 	c, err := cluster.Open(cluster.Options{
@@ -32,7 +33,7 @@ func Cluster(t testing.TB, names ...string) *cluster.Cluster {
 	return c
 }
 
-// Propose has a command decided.
+// Propose commits a command, and fails the test on an error.
 func Propose(t testing.TB, c *cluster.Cluster, cmd state.Command) cluster.Result {
 	t.Helper()
 	result, err := c.Propose(t.Context(), cluster.Proposal{Command: cmd})
@@ -40,7 +41,7 @@ func Propose(t testing.TB, c *cluster.Cluster, cmd state.Command) cluster.Result
 	return result
 }
 
-// ChangeCluster makes n random changes of the compare-exchange values and identities of a database.
+// ChangeCluster makes n random changes to the compare-exchange values and identities of a database.
 func ChangeCluster(t testing.TB, c *cluster.Cluster, name string, r *rand.Rand, n int) {
 	t.Helper()
 	a := &author{Rand: r}
@@ -65,7 +66,8 @@ func ChangeCluster(t testing.TB, c *cluster.Cluster, name string, r *rand.Rand, 
 	}
 }
 
-// ClusterDigest returns the compare-exchange values, but for atomic guards, and the identities of a database.
+// ClusterDigest returns the identities of a database and its compare-exchange values, excluding
+// atomic guards.
 func ClusterDigest(t testing.TB, c *cluster.Cluster, name string) Contents {
 	t.Helper()
 	found := Contents{}

@@ -20,10 +20,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Contents say what a database has: a text for each thing, by its kind and name.
+// Contents describes the contents of a database: it maps the kind and name of each item to a
+// description.
 type Contents map[string]string
 
-// Diff returns the first differences, one a line; empty when there are none.
+// Diff returns the first differences, one per line, or "" if there are none.
 func (got Contents) Diff(want Contents) string {
 	all := maps.Clone(want)
 	if all == nil {
@@ -48,7 +49,7 @@ func (got Contents) Diff(want Contents) string {
 	return strings.Join(lines, "\n")
 }
 
-// Equal ends the test if two digests differ.
+// Equal fails the test immediately if two digests differ.
 func Equal(t testing.TB, got, want Contents) {
 	t.Helper()
 	if diff := got.Diff(want); diff != "" {
@@ -56,14 +57,16 @@ func Equal(t testing.TB, got, want Contents) {
 	}
 }
 
-// Digest checks a database, and returns what every restore keeps: documents, revisions and versions in conflict with their change vectors, times and flags, the bytes of attachments,
-// counters, and the entries of time series. It reads one snapshot.
+// Digest checks a database, and returns the contents that every restore preserves: documents,
+// revisions and conflicting versions with their change vectors, times and flags; the bytes of
+// attachments; counters; and time series entries. It reads a single snapshot.
 func Digest(t testing.TB, db *database.DB) Contents {
 	t.Helper()
 	return digest(t, db, false)
 }
 
-// ExactDigest is Digest with what only a snapshot keeps: etags, tombstones and deleted ranges.
+// ExactDigest is like Digest, but adds what only a snapshot backup preserves: etags, tombstones and
+// deleted ranges.
 func ExactDigest(t testing.TB, db *database.DB) Contents {
 	t.Helper()
 	return digest(t, db, true)
@@ -81,7 +84,7 @@ func digest(t testing.TB, db *database.DB, exact bool) (c Contents) {
 	return c
 }
 
-// DigestOf is Digest or ExactDigest of a snapshot, without the check.
+// DigestOf computes Digest or ExactDigest within tx, without checking the database.
 func DigestOf(t testing.TB, store *bundle.Store, tx storage.Tx, exact bool) Contents {
 	t.Helper()
 	s := survey{t: t, store: store, tx: tx, exact: exact, found: Contents{}, contents: map[blob.Hash]string{}}
@@ -98,7 +101,7 @@ func DigestOf(t testing.TB, store *bundle.Store, tx storage.Tx, exact bool) Cont
 	return s.found
 }
 
-// survey is a digest on its way.
+// digester accumulates a digest.
 type survey struct {
 	t        testing.TB
 	store    *bundle.Store
@@ -126,7 +129,7 @@ func (s *survey) revisions() {
 		must(s.t, err)
 		id := strings.ToLower(d.ID)
 		if counts[id]++; !s.exact {
-			d.Collection = "its body's" // a version that has lost a conflict is filed under the winner's
+			d.Collection = "its body's" // a version that lost a conflict is stored under the winner's collection
 		}
 		key := fmt.Sprintf("revision %d of %s", counts[id], id)
 		s.found[key] = s.state(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
@@ -168,7 +171,7 @@ func (s *survey) parts(id string, attachments []byte) {
 			fmt.Fprintf(h, "\n%d %q", e.At, e.Tag)
 			for _, v := range e.Values {
 				if math.IsNaN(v) {
-					v = math.NaN() // there are many
+					v = math.NaN() // NaN has many bit patterns
 				}
 				fmt.Fprintf(h, " %x", math.Float64bits(v))
 			}
@@ -177,7 +180,8 @@ func (s *survey) parts(id string, attachments []byte) {
 	}
 }
 
-// attachments reads the contents: their hashes are no proof.
+// attachments reads and hashes the contents, because the stored hashes do not prove that the
+// contents are intact.
 func (s *survey) attachments(owner string, text []byte) {
 	list, err := attachment.ParseList(text)
 	must(s.t, err)

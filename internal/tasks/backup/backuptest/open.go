@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// Options returns what opens a small database in the directory called name. Its replica ID is made of the name.
+// Options returns the options for a small database in the directory name. The replica ID is derived
+// from name.
 func Options(fsys vfs.FS, name string) database.Options {
 	return database.Options{
 		Name: name, Dir: name, FS: fsys, NodeTag: "A", DatabaseID: idOf(name), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
@@ -20,7 +21,8 @@ func Options(fsys vfs.FS, name string) database.Options {
 	}
 }
 
-// Open opens a database until the test ends, with Options as the functions have changed them.
+// Open opens a database that is closed when the test ends. It uses Options, as modified by the
+// change functions.
 func Open(t testing.TB, fsys vfs.FS, name string, change ...func(*database.Options)) *database.DB {
 	t.Helper()
 	o := Options(fsys, name)
@@ -37,12 +39,13 @@ func Open(t testing.TB, fsys vfs.FS, name string, change ...func(*database.Optio
 	return db
 }
 
-// Indexes are the definitions of AddIndexes, as a database record has them.
+// Indexes holds the definitions that AddIndexes uses, in the format of a database record.
 const Indexes = `{"Users/ByName":{"Name":"Users/ByName","Maps":["from u in docs.Users select new { u.Name, u.N }"]},` +
 	`"Orders/ByCity":{"Name":"Orders/ByCity","Maps":["from o in docs.Orders select new { o.City, Count = 1 }"],` +
 	`"Reduce":"from r in results group r by r.City into g select new { City = g.Key, Count = g.Sum(x => x.Count) }"}}`
 
-// AddIndexes gives a database that no server runs a map index and a map-reduce index, or opens those that it has.
+// AddIndexes adds a map index and a map-reduce index to a database that runs without a server, or
+// opens them if they exist.
 func AddIndexes(t testing.TB, db *database.DB) {
 	t.Helper()
 	must(t, db.Indexes().Follow([]byte(Indexes), nil))
@@ -63,7 +66,7 @@ func IndexDigest(t testing.TB, db *database.DB) Contents {
 	return c
 }
 
-// idOf returns an ID as change vectors have them.
+// idOf derives from name a database ID in the format of change vectors.
 func idOf(name string) string {
 	sum := sha256.Sum256([]byte(name))
 	return base64.RawStdEncoding.EncodeToString(sum[:16])

@@ -33,7 +33,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// snapshot backs db up in small parts: in full if parent is nil. meanwhile runs between the pages and the tail.
+// snapshot backs up db in small parts, as a full backup if parent is nil. meanwhile runs between
+// copying the pages and the tail.
 func snapshot(t *testing.T, db *database.DB, to *targettest.Memory, parent *archive.Manifest, meanwhile func()) *archive.Manifest {
 	t.Helper()
 	x, err := db.Env().Export()
@@ -76,7 +77,7 @@ func snapshot(t *testing.T, db *database.DB, to *targettest.Memory, parent *arch
 	return m
 }
 
-// newest returns how to open the newest point of a target.
+// newest returns the options that open the newest restore point of a target.
 func newest(t *testing.T, from *targettest.Memory, encryption *storage.Encryption) browse.Options {
 	t.Helper()
 	c, err := archive.List(t.Context(), from, nil)
@@ -100,7 +101,8 @@ func open(t *testing.T, o browse.Options) *browse.Backup {
 	return b
 }
 
-// eachSeed gives a random database, every other one encrypted, and the backup of its present state: a snapshot with an increment.
+// eachSeed calls test for several random databases, every other one encrypted, each with a backup
+// of its current state: a full and an incremental snapshot.
 func eachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup)) {
 	t.Helper()
 	for seed := range uint64(12) {
@@ -129,7 +131,7 @@ func TestOpen_ShowsTheDatabase(t *testing.T) {
 	})
 }
 
-// contents has what a recovery brings back, of the documents that keep accepts.
+// contents returns the data that Recover restores, for the documents that keep accepts.
 func contents(t *testing.T, db *database.DB, keep func(id string) bool) backuptest.Contents {
 	t.Helper()
 	c, store := backuptest.Contents{}, db.Store()
@@ -154,7 +156,8 @@ func contents(t *testing.T, db *database.DB, keep func(id string) bool) backupte
 				for e, err := range series.Page(timeseries.InstantMin, timeseries.InstantMax, 0, -1) {
 					must(t, err)
 					text := fmt.Sprintf("%.6f %s", e.Values, e.Tag)
-					if timeseries.KindOf(r.Name) == timeseries.Incremental { // values that a later increment added stay, as zeros
+					// values that a later increment added remain, as zeros
+					if timeseries.KindOf(r.Name) == timeseries.Incremental {
 						text = strings.ReplaceAll(strings.ReplaceAll(fmt.Sprintf("%.6f", e.Values), "-0.000000", "0.000000"), " 0.000000", "")
 					}
 					c[fmt.Sprintf("entry %d of %s of %s", e.At, strings.ToLower(r.Name), id)] = text
@@ -168,7 +171,7 @@ func contents(t *testing.T, db *database.DB, keep func(id string) bool) backupte
 
 func all(string) bool { return true }
 
-// recoverAll brings back each collection, and adds up the results.
+// recoverAll recovers each collection, and sums the restored documents.
 func recoverAll(t *testing.T, b *browse.Backup, into *database.DB, onlyMissing bool) (sum browse.Result) {
 	t.Helper()
 	var collections []docstore.CollectionStats
@@ -194,7 +197,8 @@ func TestRecover_BringsEverythingBackOnce(t *testing.T) {
 			t.Error("nothing was restored")
 		}
 		got := contents(t, db, inBackup)
-		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "entry ") && want[key] == "" }) // later ones stay
+		// later entries remain
+		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "entry ") && want[key] == "" })
 		backuptest.Equal(t, got, want)
 		backuptest.Equal(t, contents(t, db, func(id string) bool { return !inBackup(id) }), later)
 
@@ -221,7 +225,7 @@ func put(t *testing.T, id, text string) *database.Put {
 	return &database.Put{In: docstore.Put{ID: id, Expected: docstore.Any(), Data: doc}}
 }
 
-// users returns a database with so many documents of 2 KB, and a target with its snapshot.
+// users returns a database with count documents of 2 KB, and a target with its snapshot.
 func users(t *testing.T, count int) (*database.DB, *targettest.Memory) {
 	t.Helper()
 	db, to := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "Shop"), targettest.New()

@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// putBack is the command that gives a document the body, attachments and counters that it has in a backup.
+// recoverCommand is the command that resets a document to the body, attachments and counters that
+// it has in a backup.
 type putBack struct {
 	*saved
 	onlyMissing bool
@@ -25,7 +26,8 @@ type putBack struct {
 	kept, changed bool
 }
 
-// Run implements database.Command.
+// Run writes the backup's version unless the live document is to be kept or is already equal. It
+// saves the replaced version as a revision.
 func (c *putBack) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	there, exists, err := store.Get(tx, c.ID)
 	inConflict := isConflict(err)
@@ -61,14 +63,16 @@ func (c *putBack) write(tx *storage.WriteTx, store *bundle.Store) error {
 		return fault.Errorf(fault.Conflict,
 			"attachment %q of document %q changed during the restore; run the restore again", missing[0].Name, c.ID)
 	}
-	ops, err := c.counterOps(tx, store) // anew: counters go with a document of another collection, and hidden ones come back
+	// Compute the operations again: replacing a document of another collection deletes its
+	// counters, and hidden counters reappear.
+	ops, err := c.counterOps(tx, store)
 	if err != nil || len(ops) == 0 {
 		return err
 	}
 	return (&database.RestoreCounters{ID: c.ID, Ops: ops}).Run(tx, store)
 }
 
-// equals compares body and attachments.
+// equals reports whether live has the same body and attachments as the backup's version.
 func (c *putBack) equals(there *docstore.Document) (bool, error) {
 	attached, err := attachment.ParseList(there.Extensions.Attachments)
 	return bytes.Equal(there.Data.Text(), c.Data.Text()) && slices.EqualFunc(attached, c.attachments, func(a, b bundle.Attachment) bool {
@@ -76,7 +80,7 @@ func (c *putBack) equals(there *docstore.Document) (bool, error) {
 	}), err
 }
 
-// counterOps returns what makes the document's counters those of the backup.
+// counterOps returns the operations that make the document's counters match the backup.
 func (c *putBack) counterOps(tx storage.Tx, store *bundle.Store) (ops []counter.Op, err error) {
 	wanted := make(map[string]int64, len(c.counters))
 	for _, op := range c.counters {
@@ -101,17 +105,18 @@ func (c *putBack) counterOps(tx storage.Tx, store *bundle.Store) (ops []counter.
 	return ops, nil
 }
 
-// SizeBytes implements database.Command.
+// SizeBytes returns the size of the document's body.
 func (c *putBack) SizeBytes() int { return len(c.Data) }
 
-// putEntries is the command that writes entries of a time series, after the putBack of its document.
+// putEntries is the command that writes entries of a time series. It runs after the recoverCommand
+// of its document.
 type putEntries struct {
 	document *putBack
 	name     string
 	entries  []timeseries.Entry
 }
 
-// Run implements database.Command.
+// Run writes the entries that differ from the live series, unless the live document was kept.
 func (c *putEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if c.document.kept {
 		return nil
@@ -125,7 +130,8 @@ func (c *putEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		if timeseries.KindOf(c.name) != timeseries.Incremental {
 			return store.RestoreSeries(tx, c.document.ID, c.name, entries)
 		}
-		// As increments of this replica: the entries of the backup would lose against their own deletes.
+		// Write them as increments of this replica, because the backup's original entries would
+		// lose against their own deletions.
 		_, err := store.ChangeSeries(tx, bundle.SeriesChange{ID: c.document.ID, Name: c.name, Increments: entries})
 		return err
 	})
@@ -135,7 +141,8 @@ func (c *putEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// differences returns the entries that the live series lacks or has otherwise; of an incremental series, what is to be added.
+// differences returns the entries that are missing or different in the live series. For an
+// incremental series, it returns the amounts to add.
 func (c *putEntries) differences(tx storage.Tx, store *bundle.Store) (list []timeseries.Entry, err error) {
 	if len(c.entries) == 0 {
 		return nil, nil
@@ -168,7 +175,7 @@ func (c *putEntries) differences(tx storage.Tx, store *bundle.Store) (list []tim
 	return list, nil
 }
 
-// SizeBytes implements database.Command.
+// SizeBytes returns the size of the equivalent database.RestoreSeries command.
 func (c *putEntries) SizeBytes() int {
 	return (&database.RestoreSeries{ID: c.document.ID, Name: c.name, Entries: c.entries}).SizeBytes()
 }

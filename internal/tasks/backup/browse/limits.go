@@ -1,18 +1,20 @@
 package browse
 
-// Bounds of reading a backup, and of writing its documents.
+// Limits for reading a backup and writing its documents.
 const (
-	// IDsMax is how many documents may be named at once.
+	// IDsMax limits the number of document IDs in one request.
 	IDsMax = 1024
-	// cachedFramesMax is how many frames of pages stay in memory: 64 MiB.
+	// cachedFramesMax limits the frames of pages that are cached in memory to 64 MiB.
 	cachedFramesMax = 1024
-	// aheadFramesMin frames are fetched for one page, as a request costs more than 256 KiB do. While pages are read in order, twice
-	// as many each time, up to aheadFramesMax.
+	// readAheadFramesMin frames are fetched to read one page, because the overhead of a request
+	// exceeds the cost of 256 KiB. While pages are read sequentially, the count doubles with each
+	// request, up to readAheadFramesMax.
 	aheadFramesMin = 4
 	aheadFramesMax = 64
-	// batchBytesMax and batchDocumentsMax bound what is read at once, and what one transaction writes.
+	// batchBytesMax and batchDocumentsMax limit how much is read at once and written in one
+	// transaction.
 	batchBytesMax     = 4 << 20
 	batchDocumentsMax = 256
-	// entriesMax is how many entries of a time series one command writes.
+	// entriesMax limits the time series entries that one command writes.
 	entriesMax = 4096
 )

@@ -15,19 +15,21 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Options says which restore point to open.
+// Options specifies the restore point to open.
 type Options struct {
 	Target target.Target
 	Key    *archive.Key // nil unless the backup is encrypted
 	Path   plan.Path
-	// Database has a scratch directory, which Close removes. The Encryption of a snapshot is the original's. With that of a logical
-	// backup, which may have any key, no document reaches the disk in clear.
+	// Database describes the scratch database, whose directory Close removes. For a snapshot, its
+	// Encryption must be that of the original database. For a logical backup it may have any key,
+	// and keeps documents from reaching the disk in clear text.
 	Database database.Options
-	// Only is what a logical backup is read for. A snapshot has everything.
+	// Only selects the documents to read from a logical backup. A snapshot always has all
+	// documents.
 	Only Selection
 }
 
-// Selection names documents: by their IDs, or a collection.
+// Selection selects documents by ID or by collection.
 type Selection struct {
 	IDs        []string
 	Collection string
@@ -36,14 +38,14 @@ type Selection struct {
 // Backup is a restore point that can be read like a database. It has no indexes.
 type Backup struct {
 	*database.DB
-	Tx   storage.TxID // the last transaction that it has; 0 for a logical backup
+	Tx   storage.TxID // the last transaction included; 0 for a logical backup
 	Time time.Time
 
 	options database.Options
 }
 
-// Open opens a restore point. Reads from it fail once ctx has ended. Errors are those of package archive, of the target and of
-// database.Open; nothing is left in the scratch directory then.
+// Open opens a restore point. Reads from it fail once ctx is done. Errors come from package
+// archive, the target and database.Open; after an error nothing remains in the scratch directory.
 func Open(ctx context.Context, o Options) (*Backup, error) {
 	b := &Backup{options: o.Database, Time: o.Path.Point.Time}
 	if !o.Path.Last().Encrypted {
@@ -89,7 +91,8 @@ func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
 		return err
 	}
 	last := b.Env().LastCommit()
-	if b.Tx = last.Tx; !o.Path.Log.NotAfter.IsZero() && !last.Time.IsZero() { // only the log has told where it ends
+	// the exact end is known only after reading the log
+	if b.Tx = last.Tx; !o.Path.Log.NotAfter.IsZero() && !last.Time.IsZero() {
 		b.Time = last.Time
 	}
 	return nil

@@ -11,23 +11,24 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// pages finds the newest version of a page in the parts of a chain. Its methods may be called by several goroutines.
+// pageReader reads the newest version of a page from the parts of a chain, and caches frames. It is
+// safe for concurrent use.
 type pages struct {
 	ctx    context.Context //nolint:containedctx // the storage engine reads without one
 	target target.Target
 	key    *archive.Key
-	parts  []archive.Part // a page in a later one replaces that in an earlier one
+	parts  []archive.Part // a page in a later part replaces the same page in an earlier one
 
-	mu      sync.Mutex // guards what follows; held during a request, so that no frame is fetched twice
+	mu      sync.Mutex // guards the fields below; held during a request, so that no frame is fetched twice
 	opened  map[int]*openPart
-	frames  map[frameID]*list.Element // of recency
-	recency list.List                 // of *frame; the one used last is in front
+	frames  map[frameID]*list.Element // elements of lru
+	recency list.List                 // holds *frame values, most recently used first
 }
 
 // openPart is a part whose index was fetched.
 type openPart struct {
 	*archive.PartIndex
-	next, ahead int // the frame behind the last request, and how many that had
+	next, ahead int // the frame after the last request, and the read-ahead of that request
 }
 
 type frameID struct{ part, number int }
@@ -41,7 +42,7 @@ func newPages(ctx context.Context, t target.Target, key *archive.Key, parts []ar
 	return &pages{ctx: ctx, target: t, key: key, parts: parts, opened: map[int]*openPart{}, frames: map[frameID]*list.Element{}}
 }
 
-// read fills p with page no. A page that no part has was free: it is zero.
+// read fills p with page no. A page that no part contains was free, and reads as zeros.
 func (s *pages) read(p []byte, no storage.PageNo) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,7 +77,8 @@ func (s *pages) open(i int) (*openPart, error) {
 	return s.opened[i], nil
 }
 
-// frame returns the pages of a frame. One that is not here is fetched with some that follow it.
+// frame returns the pages of a frame. On a cache miss it fetches the frame together with some that
+// follow.
 func (s *pages) frame(part *openPart, id frameID) ([]byte, error) {
 	if e := s.frames[id]; e != nil {
 		s.recency.MoveToFront(e)

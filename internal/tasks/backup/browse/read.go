@@ -15,27 +15,28 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// saved is a document of the backup in memory, with all but the contents of its attachments and the entries of its series.
+// backupDocument is a document of the backup in memory. It has everything except the contents of
+// attachments and the entries of time series.
 type saved struct {
 	docstore.Document
 	attachments []bundle.Attachment
-	counters    []counter.Op // that put them
+	counters    []counter.Op // operations that set the counters
 	series      []string
-	clusterWide bool // a cluster-wide transaction has written it
+	clusterWide bool // the document was written by a cluster-wide transaction
 }
 
-// reader reads the documents of a selection, some at a time.
+// reader reads the documents of a selection in batches.
 type reader struct {
 	db   *database.DB
-	left Selection // IDs that were not read yet
-	etag int64     // of the last document of the collection that was read
+	left Selection // its IDs are the ones not read yet
+	etag int64     // etag of the last document read from the collection
 	done bool
 
 	notFound   []string
 	inConflict int64
 }
 
-// next returns the next documents; there may be none before the reader is done.
+// next returns the next batch of documents. A batch may be empty before the reader is done.
 func (r *reader) next() (list []*saved, err error) {
 	err = r.db.View(func(tx *storage.ReadTx) error {
 		var size int
@@ -118,7 +119,7 @@ func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *saved, err er
 	return s, nil
 }
 
-// distinct returns the IDs without those that name a document again.
+// distinct returns ids without duplicates, ignoring case.
 func distinct(ids []string) (list []string) {
 	seen := map[string]bool{}
 	for _, id := range ids {
@@ -129,7 +130,8 @@ func distinct(ids []string) (list []string) {
 	return list
 }
 
-// entriesOf yields one entry for each time of a series: of an incremental one the sum, without a tag.
+// entriesOf yields one entry for each timestamp of a series. For an incremental series it yields
+// the sum, without a tag.
 func entriesOf(tx storage.Tx, store *bundle.Store, id, name string, from, to timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
 	return func(yield func(timeseries.Entry, error) bool) {
 		series, _, found, err := store.Series(tx, id, name)

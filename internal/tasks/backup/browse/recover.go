@@ -14,10 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Recovery says which documents to bring back.
+// Recovery specifies the documents to recover.
 type Recovery struct {
 	Selection
-	OnlyMissing bool         // documents that exist stay as they are
+	OnlyMissing bool         // leave existing documents unchanged
 	Progress    func(Result) // called after each transaction; may be nil
 	// Guard, if not nil, is called before each transaction with the IDs of its documents that a
 	// cluster-wide transaction had written, so that they get atomic guards again.
@@ -26,27 +26,28 @@ type Recovery struct {
 	HadGuard func(id string) bool
 }
 
-// Result counts the documents of a recovery.
+// Result counts the documents of a recovery by outcome.
 type Result struct {
-	Total     int64    // that were asked for, or that the collection has
-	Restored  int64    // that got a new version, or entries of time series
-	Unchanged int64    // that were as in the backup
-	Kept      int64    // that exist, with OnlyMissing; and those that count IDs, which must never go back
-	Skipped   int64    // that are in conflict in the backup, or the output of an index
+	Total     int64    // requested by ID, or in the collection
+	Restored  int64    // got a new version or time series entries
+	Unchanged int64    // already equal to the backup
+	Kept      int64    // exist, and OnlyMissing is set or they are HiLo documents, which must never go back
+	Skipped   int64    // in conflict in the backup, or the output of an index
 	NotFound  []string // IDs that the backup does not have
 }
 
-// Processed is how many of Total are settled.
+// Processed returns how many of the Total documents have been handled.
 func (r Result) Processed() int64 {
 	return r.Restored + r.Unchanged + r.Kept + r.Skipped + int64(len(r.NotFound))
 }
 
-// Recover writes documents of from into another database as new versions, with the attachments and counters that they had. What they
-// replace becomes a revision. Entries of time series are written over those of the same time; others stay, as no revision would have
-// them. No document is deleted.
+// Recover writes documents of from to another database as new versions, with the attachments and
+// counters that they had. Each replaced version becomes a revision. Time series entries overwrite
+// entries with the same timestamp; other entries remain, since no revision would preserve them. No
+// document is deleted.
 //
-// A document is written whole, but for long time series, which follow it. After an error the result tells what was done, and running
-// it again does the rest.
+// Each document is written atomically, except that long time series follow in later transactions.
+// After an error, the result reports what was done, and running Recover again does the rest.
 func Recover(ctx context.Context, from, into *database.DB, in Recovery) (Result, error) {
 	in.IDs = distinct(in.IDs)
 	r := &recovery{Recovery: in, from: from, into: into, uploads: into.NewUploads(), contents: map[blob.Hash]*bundle.Content{}}
@@ -66,17 +67,17 @@ func Recover(ctx context.Context, from, into *database.DB, in Recovery) (Result,
 	return r.result, err
 }
 
-// recovery is one run of Recover.
+// recovery holds the state of one call to Recover.
 type recovery struct {
 	Recovery
 	from, into *database.DB
 	result     Result
 
-	// Of the next transaction.
+	// The contents of the next transaction.
 	batch    database.Batch
 	bytes    int
 	guarded  []string   // IDs for Recovery.Guard
-	complete []*putBack // documents whose last command it has
+	complete []*putBack // documents whose last command is in batch
 	uploads  *database.Uploads
 	contents map[blob.Hash]*bundle.Content
 }
@@ -126,7 +127,7 @@ func (r *recovery) add(ctx context.Context, d *saved) error {
 	return nil
 }
 
-// current looks at the live document, to spare fetching what it has.
+// current reads the live document, to avoid fetching data that it already has.
 func (r *recovery) current(id string) (exists bool, attached []bundle.Attachment, err error) {
 	err = r.into.View(func(tx *storage.ReadTx) error {
 		d, found, err := r.into.Store().Get(tx, id)
@@ -140,7 +141,7 @@ func (r *recovery) current(id string) (exists bool, attached []bundle.Attachment
 	return exists, attached, err
 }
 
-// upload copies a content ahead of the transaction that attaches it.
+// upload copies the content of an attachment ahead of the transaction that attaches it.
 func (r *recovery) upload(ctx context.Context, h blob.Hash) error {
 	if r.contents[h] != nil {
 		return nil
@@ -152,13 +153,15 @@ func (r *recovery) upload(ctx context.Context, h blob.Hash) error {
 	defer source.Close()
 	content, err := r.uploads.Read(ctx, source)
 	if err == nil {
-		r.contents[h] = &content // under the hash that it has: were it another, the document would not find it
+		// content checks the actual hash: if it differs from h, the document does not find the
+		// content
+		r.contents[h] = &content
 		r.bytes += len(content.Rest)
 	}
 	return err
 }
 
-// content implements bundle.Contents.
+// content returns the uploaded content with hash h. It serves as a bundle.Contents.
 func (r *recovery) content(h blob.Hash) (bundle.Content, bool) {
 	if c := r.contents[h]; c != nil && c.Hash == h {
 		return *c, true
@@ -197,7 +200,7 @@ func (r *recovery) queue(c database.Command) {
 	r.batch.Commands, r.bytes = append(r.batch.Commands, c), r.bytes+c.SizeBytes()
 }
 
-// commit writes what is queued.
+// commit writes the queued commands in one transaction, and updates the result.
 func (r *recovery) commit(ctx context.Context) error {
 	var contents []*bundle.Content
 	for _, c := range r.contents {

@@ -14,22 +14,24 @@ import (
 
 const pageBytes = archive.PageBytes
 
-// remoteFS is a scratch directory whose data file is in a backup. The file of that name on the disk has only the pages that were
-// written since, one behind the other: it is as small as the log's changes, also where files cannot have holes.
+// remoteFS is a scratch directory whose data file is read from a backup. The local file of that
+// name holds only the pages written since, packed one after another. It is therefore only as large
+// as the log's changes, even on file systems without sparse files.
 type remoteFS struct {
 	vfs.FS
 	dataName string
 	backup   *pages
 
-	mu      sync.RWMutex // guards what follows
+	mu      sync.RWMutex // guards the fields below
 	size    int64
 	written map[storage.PageNo]int64 // offsets in the scratch file
 }
 
-// Open implements vfs.FS.
+// Open opens a file. For the data file it returns a *remoteFile.
 func (r *remoteFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
 	f, err := r.FS.Open(name, mode)
-	if err != nil || !strings.HasPrefix(name, r.dataName) { // an assembly has it under a longer name first
+	// storage.Assembly first creates the data file under a longer name
+	if err != nil || !strings.HasPrefix(name, r.dataName) {
 		return f, err
 	}
 	return &remoteFile{remoteFS: r, scratch: f}, nil
@@ -41,7 +43,8 @@ type remoteFile struct {
 	scratch vfs.File
 }
 
-// eachPage calls fn for the pages of p, which belongs at off, and returns how many bytes they were.
+// eachPage calls fn for each page of p, which starts at file offset off, and returns the number of
+// bytes processed.
 func eachPage(p []byte, off int64, fn func(page []byte, no storage.PageNo) error) (n int, err error) {
 	if off%pageBytes != 0 || len(p)%pageBytes != 0 {
 		return 0, fmt.Errorf("BUG: %d bytes at %d of a backup's data file are not whole pages", len(p), off)
@@ -69,7 +72,8 @@ func (f *remoteFile) ReadAt(p []byte, off int64) (int, error) {
 	})
 }
 
-// hideEOF keeps a connection that broke from passing for the end of the file, behind which all pages are zero.
+// hideEOF keeps a broken connection from being mistaken for the end of the file, beyond which all
+// pages read as zeros.
 func hideEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return fmt.Errorf("%s: %w", err.Error(), io.ErrUnexpectedEOF)
@@ -108,7 +112,7 @@ func (f *remoteFile) Allocate(off, length int64) error {
 
 func (f *remoteFile) Close() error { return f.scratch.Close() }
 
-// Sync has nothing to do: no scratch directory outlives its process.
+// Sync does nothing, because a scratch directory does not outlive its process.
 func (*remoteFile) Sync() error { return nil }
 
 func (*remoteFile) Discard(int64, int64) error { return nil }

@@ -21,20 +21,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// Bounds of the compare-exchange values that one decision of the cluster writes.
+// Limits on the compare-exchange values that one cluster command writes.
 const (
 	valuesCountMax = 1024
 	valuesBytesMax = 1 << 20
 )
 
-// Into is a database that is being restored. It has a record with nothing in it and its documents, and none of its tasks runs.
+// ApplyOptions describes the database that is being restored. The database has its documents and an
+// empty record, and none of its tasks is running.
 type Into struct {
 	Cluster Cluster
 	DB      *database.DB
-	// Keys returns keys that seal the progress of tasks, for one use, and Random is fit for their nonces. Nil: the database is not encrypted.
+	// Keys returns the keys that encrypt the progress of tasks, for a single use, and Random
+	// supplies their nonces. Keys is nil if the database is not encrypted.
 	Keys   func() *crypt.Outside
 	Random io.Reader
-	// State has the server-wide analyzers and sorters. Those of the original's cluster that it lacks become the database's own. Nil: it has none.
+	// State supplies this cluster's server-wide analyzers and sorters; nil means none. Any that the
+	// original cluster had and this one lacks are added to the database itself.
 	State       *state.State
 	SkipIndexes bool
 	// Point selects the changes of later captures that are restored; see Data.AddLater.
@@ -43,8 +46,9 @@ type Into struct {
 	OlderNodes bool
 }
 
-// Apply gives a restored database its data. Tasks are paused if they were, and backup schedules always; to pause the others is the caller's. notes tell the user what differs from
-// the original. After an error the database is of no use.
+// Apply writes the data to a restored database. Tasks that were paused stay paused, and backup
+// schedules are always paused; pausing the other tasks is up to the caller. notes describe for the
+// user how the result differs from the original. After an error the database is unusable.
 func (d *Data) Apply(ctx context.Context, into Into) (notes []string, err error) {
 	record, err := into.Cluster.Record()
 	if err != nil {
@@ -84,17 +88,20 @@ type applier struct {
 	name, id string
 	notes    []string
 	found    inventory
-	numbers  map[uint64]uint64 // the new ID of each subscription, and the new Key of each ongoing task, by its old one
+	// maps the old ID of each subscription, and the old Key of each ongoing task, to the new one
+	numbers map[uint64]uint64
 }
 
 func (a *applier) note(format string, args ...any) {
 	a.notes = append(a.notes, fmt.Sprintf(format, args...))
 }
 
-// transactions writes the documents that were decided together with values of the backup. The database skips those that it has.
+// transactions writes the documents of the cluster-wide transactions whose values are in the
+// backup. The database skips transactions that it has already applied.
 func (a *applier) transactions(ctx context.Context) error {
 	list := a.of(transactionKind)
-	slices.SortStableFunc(list, func(a, b entry) int { return cmp.Compare(len(a.Key), len(b.Key)) }) // keys are numbers
+	// keys are decimal numbers, so shorter ones sort first
+	slices.SortStableFunc(list, func(a, b entry) int { return cmp.Compare(len(a.Key), len(b.Key)) })
 	for i := range list {
 		t, err := decode[values.PendingTransaction](&list[i])
 		if err != nil {
@@ -120,7 +127,8 @@ func (a *applier) transactions(ctx context.Context) error {
 	return nil
 }
 
-// releaseHolds lets the tombstones go that a snapshot keeps for the logical backups of the original.
+// releaseHolds releases the tombstones that a snapshot retains for the logical backups of the
+// original database.
 func (a *applier) releaseHolds(ctx context.Context) error {
 	return a.DB.UnfollowAll(ctx, bundle.BackupConsumers, func(string, int64) bool { return true })
 }
@@ -156,7 +164,8 @@ func (a *applier) identities(ctx context.Context) error {
 	return nil
 }
 
-// Member returns a member of the original's record, such as Revisions; nil when it had none.
+// RecordField returns a property of the original's record, such as Revisions, or nil if it had
+// none.
 func (d *Data) Member(member string) json.RawMessage { return d.get(memberKind, member) }
 
 func (a *applier) record(ctx context.Context) error {
@@ -196,7 +205,7 @@ func (a *applier) code(ctx context.Context) error {
 		}
 		for _, text := range there {
 			var have map[string]json.RawMessage
-			_ = json.Unmarshal(text, &have) // what is no object has none
+			_ = json.Unmarshal(text, &have) // a value that is not an object has no entries
 			for known := range have {
 				maps.DeleteFunc(needed, func(name string, _ json.RawMessage) bool { return strings.EqualFold(name, known) })
 			}
@@ -212,7 +221,8 @@ func (a *applier) code(ctx context.Context) error {
 	return nil
 }
 
-// subscriptions go on where they were: positions are made of change vectors, which every restore keeps.
+// subscriptions recreates the subscriptions at their saved positions. Positions consist of change
+// vectors, which every restore preserves.
 func (a *applier) subscriptions(ctx context.Context) error {
 	for _, e := range a.of(subscriptionKind) {
 		def, err := decode[state.Subscription](&e)
@@ -241,7 +251,8 @@ func (a *applier) subscriptions(ctx context.Context) error {
 	return nil
 }
 
-// ongoing tasks go on where they were, like subscriptions, once they have their connection strings.
+// ongoing recreates the ongoing tasks. Like subscriptions, they resume at their saved positions,
+// once the user has recreated their connection strings.
 func (a *applier) ongoing(ctx context.Context) error {
 	for _, e := range a.of(ongoingKind) {
 		old, err := decode[ongoingTask](&e)

@@ -18,42 +18,50 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Source says whose data is captured.
+// Source identifies the database whose cluster data is captured.
 type Source struct {
 	Cluster  *cluster.Cluster
 	Database string
-	// Keys returns keys that open the progress of tasks, for one use. Nil: the database is not encrypted.
+	// Keys returns the keys that decrypt the progress of tasks, for a single use. It is nil if the
+	// database is not encrypted.
 	Keys func() *crypt.Outside
-	// Encrypted says that the backup is: then it also has the members of the record that may hold credentials. Those of backup tasks it never has.
+	// Encrypted is set if the backup is encrypted. The capture then includes the record properties
+	// that may hold credentials. It never includes the credentials of backup tasks.
 	Encrypted bool
-	// ClearText says that the user wants a backup in clear although the database is encrypted.
+	// ClearText is set if the user wants an unencrypted backup of an encrypted database.
 	ClearText bool
-	// Changes, if not nil, supplies the individual changes that a capture lists. The caller discards
-	// them up to Mark.ValuesIndex once the capture is stored.
+	// Changes, if not nil, supplies the individual changes that a capture lists. The caller
+	// discards them up to Mark.ValuesIndex once the capture is stored.
 	Changes *values.Recorder
 }
 
-// Mark is what the next capture has to know of one. It is immutable, and takes some 50 bytes for each compare-exchange value and atomic guard.
+// Mark summarizes a capture, so that the next one can be a delta. It is immutable, and takes about
+// 50 bytes for each compare-exchange value and atomic guard.
 type Mark struct {
-	id, sum                     string
-	index, stateIndex           uint64 // of the last entries of the cluster's log that the values and the state have
+	id, sum string
+	// the last entries of the cluster's log that are reflected in the values and in the state
+	index, stateIndex           uint64
 	small, values, transactions versions
 }
 
-// Index orders the captures of one node: a later one that differs has a higher one. Values and state each know only their own last entry of the cluster's log, and are not read at the
-// same instant, so it is the sum of both.
+// Index orders the captures of one node: a later capture with different data has a higher index. It
+// is the sum of the log indexes of the values and of the state, because each tracks only its own
+// last entry, and the two are not read at the same instant.
 func (m *Mark) Index() uint64 { return m.index + m.stateIndex }
 
 // ValuesIndex returns the last entry of the cluster's log whose effect on values the capture has.
 func (m *Mark) ValuesIndex() uint64 { return m.index }
 
-// versions tell by a number for each entry whether it has changed.
+// versions maps each entry to a number that changes when the entry does.
 type versions map[name]uint64
 
-// Capture writes the data of a database: all of it, or with since what differs from that capture. Transactions up to lastDecision are left out, as the documents of the backup have
-// them. If the state of the documents is fixed before the call, the caller needs Cluster.HoldTransactions: the cluster forgets a transaction soon after all replicas have it.
+// Capture writes the cluster data of a database to w: all of it if since is nil, otherwise the
+// difference from that capture. It omits transactions up to lastClusterTx, which the backup's
+// documents already include. If the state of the documents was fixed before the call, the caller
+// must use Cluster.HoldTransactions, because the cluster discards a transaction soon after all
+// replicas have applied it.
 //
-// *ClearTextError, *state.DatabaseMissingError, and errors of w.
+// Errors are *ClearTextError, *state.DatabaseMissingError, and those of w.
 func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, error) {
 	c := capture{Source: src, out: newEncoder(w), mark: &Mark{}}
 	err := src.view(func(now *state.State, d *state.Database, v *values.View) (err error) {
@@ -89,7 +97,7 @@ func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, 
 	return c.mark, nil
 }
 
-// Changed tells whether a capture may differ from an earlier one. It reads no compare-exchange value.
+// Changed reports whether a new capture may differ from since. It reads no compare-exchange values.
 func Changed(src Source, since *Mark) (changed bool, err error) {
 	err = src.view(func(now *state.State, d *state.Database, v *values.View) error {
 		if changed = since == nil || since.id != d.ID || src.Cluster.ValuesChanged(d.ID) > since.index; changed {
@@ -105,7 +113,8 @@ func Changed(src Source, since *Mark) (changed bool, err error) {
 	return changed, err
 }
 
-// view reads the record after the snapshot of the values is taken, so that it is not the older one.
+// view calls read with the state, the record and the values. It reads the record after taking the
+// snapshot of the values, so that the record is at least as new as the values.
 func (s *Source) view(read func(*state.State, *state.Database, *values.View) error) error {
 	before, err := s.Cluster.State().Find(s.Database)
 	if err != nil {
@@ -121,7 +130,7 @@ func (s *Source) view(read func(*state.State, *state.Database, *values.View) err
 	})
 }
 
-// smallEntries returns all but values and transactions.
+// smallEntries returns all entries except compare-exchange values and transactions.
 func (s *Source) smallEntries(now *state.State, d *state.Database, v *values.View) ([]entry, error) {
 	list, err := recordEntries(d, s.Encrypted)
 	if err != nil {
@@ -207,7 +216,7 @@ func versionsOf(list []entry) versions {
 	return all
 }
 
-// capture is one on its way.
+// capture holds the state of one call to Capture.
 type capture struct {
 	Source
 	out  *encoder
@@ -237,7 +246,8 @@ func (c *capture) begin(d *state.Database, v *values.View, since *Mark) error {
 	return nil
 }
 
-// write writes how a list differs from an earlier one.
+// write writes the entries of list that differ from before, and removals for the ones that no
+// longer exist. It returns the versions of list.
 func (c *capture) write(list []entry, before versions) versions {
 	now := versionsOf(list)
 	for i := range list {

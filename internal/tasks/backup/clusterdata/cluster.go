@@ -8,17 +8,18 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// Cluster is what a cluster keeps for one database. It has the methods of transfer.Cluster.
+// Cluster gives access to the cluster data of one database. It has the same methods as
+// transfer.Cluster.
 type Cluster interface {
 	// Record returns the record of the database.
 	Record() (*state.Database, error)
-	// ViewValues calls read with the compare-exchange values and identities.
+	// ViewValues calls read with a snapshot of the compare-exchange values and identities.
 	ViewValues(read func(*values.View) error) error
-	// Propose has cmd decided, and returns when it is in force here.
+	// Propose commits cmd, and returns once this node has applied it.
 	Propose(ctx context.Context, cmd state.Command) error
 }
 
-// In returns what c keeps for a database.
+// ForDatabase returns the Cluster for one database of c.
 func In(c *cluster.Cluster, database string) Cluster { return inCluster{c, database} }
 
 type inCluster struct {
@@ -26,15 +27,15 @@ type inCluster struct {
 	database string
 }
 
-// Record implements Cluster.
+// Record returns the database's record from the current cluster state.
 func (c inCluster) Record() (*state.Database, error) { return c.cluster.State().Find(c.database) }
 
-// ViewValues implements Cluster.
+// ViewValues calls read with a snapshot of the database's values.
 func (c inCluster) ViewValues(read func(*values.View) error) error {
 	return c.cluster.ViewValues(c.database, read)
 }
 
-// Propose implements Cluster.
+// Propose commits cmd, and discards its result.
 func (c inCluster) Propose(ctx context.Context, cmd state.Command) error {
 	_, err := c.cluster.Propose(ctx, cluster.Proposal{Command: cmd})
 	return err

@@ -31,7 +31,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// shop is a database in a cluster, and its captures.
+// shop is a database in a cluster, with the captures taken of it.
 type shop struct {
 	clusterdata.Source
 	t     testing.TB
@@ -82,7 +82,7 @@ func read(files ...[]byte) (*clusterdata.Data, error) {
 	return clusterdata.Read(readers...)
 }
 
-// restore applies all captures to the database copy of another cluster.
+// restore applies all captures to a database named "copy" in a new cluster.
 func (s *shop) restore(into clusterdata.Into) (*cluster.Cluster, []string) {
 	s.t.Helper()
 	data, err := read(s.files...)
@@ -145,7 +145,8 @@ func TestCapture_DeltaHasOnlyWhatChanged(t *testing.T) {
 	backuptest.Equal(t, backuptest.ClusterDigest(t, c, "copy"), backuptest.ClusterDigest(t, s.Cluster, "shop"))
 }
 
-// Whoever adds to what the cluster keeps for a database decides here what a backup does with it.
+// This test fails when a field is added to the cluster's data for a database, until it is decided
+// whether backups include the field.
 func TestRecord_EachMemberIsCarriedOrLeftOutOnPurpose(t *testing.T) {
 	var members map[string]any
 	must(t, json.Unmarshal((&state.Database{Restore: &state.Restore{}}).AppendRecord(nil, nil), &members))
@@ -217,7 +218,7 @@ func TestApply_WritesPendingTransactions(t *testing.T) {
 	}
 }
 
-// The new IDs of the subscriptions are partly the old ones of others.
+// Some of the subscriptions' new IDs are the old IDs of other subscriptions.
 func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
 	keysOf := func(id string) func() *crypt.Outside {
 		return func() *crypt.Outside { return crypt.NewOutside(&[crypt.KeyBytes]byte{1}, id) }

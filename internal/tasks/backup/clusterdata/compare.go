@@ -8,19 +8,20 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// Comparison is what Compare found.
+// Comparison is the result of Data.Compare.
 type Comparison struct {
-	Values, Identities int // are equal
-	Changed            int // were changed or deleted after the capture, so nothing can be said of them
-	Different          int // values that the capture should have as they are now, or should not have
+	Values, Identities int // number that are equal
+	Changed            int // changed or deleted after the capture, so they cannot be compared
+	Different          int // values that are wrong or missing in the capture, or should not be in it
 }
 
-// Compare holds the data against the cluster as it is now. A value that was last written before the capture must be in it.
+// Compare compares the data with the current cluster. A value that was last written before the
+// capture must be in it.
 func (d *Data) Compare(src Source) (c Comparison, err error) {
 	err = src.view(func(_ *state.State, db *state.Database, v *values.View) error {
 		count, identities, _ := d.Counts()
 		index, err := v.Index()
-		if err != nil || db.ID != d.head.DatabaseID || index < d.head.Index { // it is another log
+		if err != nil || db.ID != d.head.DatabaseID || index < d.head.Index { // the capture is from another log
 			c.Changed = count + identities
 			return err
 		}

@@ -1,11 +1,15 @@
-// Package clusterdata backs up what the cluster keeps for a database: its record, subscriptions and backup schedules, identities, compare-exchange values, and the documents of
-// cluster-wide transactions that the database may lack.
+// Package clusterdata backs up and restores the data that the cluster stores for a database: its
+// record, subscriptions and backup schedules, identities, compare-exchange values, and the
+// documents of cluster-wide transactions that the database may not have applied yet.
 //
-// Start at Capture (capture.go) and Data.Apply (apply.go). All of it is a set of entries, each with a kind, a key and a JSON value (format.go; docs/format/backup.md says
-// the same). A capture has all entries, or those in which it differs from the capture before. record.go says which members of a record are carried.
+// Start at Capture (capture.go) and Data.Apply (apply.go). The data is a set of entries, each with
+// a kind, a key and a JSON value (format.go, documented in docs/format/backup.md). A capture is
+// either full, with all entries, or a delta, with the entries that differ from the previous
+// capture. record.go lists the properties of a database record that are backed up.
 //
-// A capture beside the continuous log also lists the individual changes of values, with which a
-// restore reaches a point between two captures (rollforward.go). documents.go restores atomic guards.
+// A capture that is shipped with the continuous log also lists the individual changes of values,
+// which let a restore reach a point between two captures (rollforward.go). documents.go restores
+// atomic guards.
 //
-// What is written is in clear: the caller compresses and encrypts it.
+// Captures are written in clear text: the caller compresses and encrypts them.
 package clusterdata

@@ -75,7 +75,7 @@ func GuardDocuments(ctx context.Context, c Cluster, db *database.DB) error {
 	return values.RestoreGuards(ctx, record.Name, guards, c.Propose)
 }
 
-// inventory says which cluster-wide transactions the restored documents contain.
+// inventory records which cluster-wide transactions the restored documents contain.
 type inventory struct {
 	// newest has the highest index of each transaction ID. A database has several IDs if the
 	// original was itself restored.

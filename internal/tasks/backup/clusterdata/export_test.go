@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// The lists of a record's members.
+// The lists of database record properties.
 var Carried, Secret, LeftOut = carried, secret, leftOut
 
 // CaptureWithoutGuards returns an empty capture at index, with the head that older versions wrote.
@@ -17,11 +17,12 @@ func CaptureWithoutGuards(decisionID string, index uint64) []byte {
 	out := newEncoder(&file)
 	h := entryOf(headKind, "", head{Version: 1, DecisionID: decisionID, Index: index})
 	out.add(&h)
-	_, _ = out.end() // a buffer does not fail
+	_, _ = out.end() // writing to a bytes.Buffer cannot fail
 	return file.Bytes()
 }
 
-// Digest is the same for the same data, whether it came whole or in parts. Pending transactions do not count: they depend on the state of the documents.
+// Digest returns a hash that is equal for equal data, whether it was read from one capture or
+// several. It ignores pending transactions, which depend on the state of the documents.
 func (d *Data) Digest() string {
 	sum := sha256.New()
 	for _, e := range slices.SortedFunc(maps.Values(d.entries), compare) {

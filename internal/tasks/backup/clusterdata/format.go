@@ -17,56 +17,61 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// version is that of what is written. A reader refuses higher ones.
+// version is the format version that is written. A reader rejects higher versions.
 const version = 1
 
-// kind says what an entry is.
+// kind is the type of an entry.
 type kind string
 
 const (
-	headKind kind = "Head" // first: a head
-	endKind  kind = "End"  // last: its key is the sum of all before
-	goneKind kind = "Gone" // its key is the name of an entry that is no more
+	headKind kind = "Head" // the first entry; its value is a head
+	endKind  kind = "End"  // the last entry; its key is the checksum of all entries before it
+	goneKind kind = "Gone" // its key is the entryID of an entry that was removed
 
-	memberKind          kind = "Record"          // a member of the record
-	omittedKind         kind = "Omitted"         // one that may have credentials, and is not there
-	codeKind            kind = "Code"            // the server-wide analyzers, or sorters
+	memberKind kind = "Record" // a property of the database record
+	// a record property that was omitted because it may hold credentials
+	omittedKind         kind = "Omitted"
+	codeKind            kind = "Code"            // the server-wide analyzers or sorters
 	pausedKind          kind = "Paused"          // a state.TaskName
 	subscriptionKind    kind = "Subscription"    // a state.Subscription
-	progressKind        kind = "Progress"        // of a subscription, as its task has saved it
-	backupKind          kind = "Backup"          // a definition without secrets
+	progressKind        kind = "Progress"        // the progress that a subscription's task has saved
+	backupKind          kind = "Backup"          // a backup definition without its secrets
 	ongoingKind         kind = "Ongoing"         // an ongoingTask
-	ongoingProgressKind kind = "OngoingProgress" // apart from that, since it changes more often
-	identityKind        kind = "Identity"        // the last number
+	ongoingProgressKind kind = "OngoingProgress" // separate from the task, because it changes more often
+	identityKind        kind = "Identity"        // the identity's latest value
 	valueKind           kind = "Value"           // an exchange
 	transactionKind     kind = "Transaction"     // a values.PendingTransaction
 	guardKind           kind = "Guard"           // its key is the lower-case ID of a document with an atomic guard
-	changeKind          kind = "Change"          // a values.Change; it belongs to its capture only, and no delta removes it
+	// a values.Change; it belongs to its capture only, and no delta removes it
+	changeKind kind = "Change"
 )
 
-// entry is a line of a capture.
+// entry is one line of a capture.
 type entry struct {
 	Kind  kind
 	Key   string
 	Value json.RawMessage
 }
 
-// head says whose data follow.
+// head is the header of a capture, and identifies its database.
 type head struct {
 	Version    int
 	Database   string
 	DatabaseID string
-	DecisionID string // of its cluster-wide transactions
-	Index      uint64 // of the cluster's log
-	Base       string `json:",omitempty"` // the sum of the capture before; empty when this one is whole
+	DecisionID string // ID of the database's cluster-wide transactions in change vectors
+	Index      uint64 // index in the cluster's log
+	Base       string `json:",omitempty"` // checksum of the previous capture; empty for a full capture
 
 	// Guards reports whether the capture lists the atomic guards. Older versions left them out.
 	Guards bool `json:",omitempty"`
-	// ChangesAfter is the index after which the capture lists every change. It is nil if it lists none.
+	// ChangesAfter is the index after which the capture lists every change. It is nil if it lists
+	// none.
 	ChangesAfter *uint64 `json:",omitempty"`
 }
 
-// ongoingTask is an ETL, queue sink or replication task without its secrets. No backup has its connection string: a restored copy must not write where the original does before somebody says so.
+// ongoingTask is an ETL, queue sink or replication task without its secrets. Backups have only the
+// name of its connection string, so that a restored copy cannot write to the original's destination
+// until the user allows it.
 type ongoingTask struct {
 	Key              uint64
 	Kind             string
@@ -79,10 +84,11 @@ type ongoingTask struct {
 type exchange struct {
 	Value   json.RawMessage
 	Expires time.Time `json:",omitzero"`
-	Index   uint64    `json:",omitempty"` // in the original's log; older versions left it out
+	Index   uint64    `json:",omitempty"` // index in the original's log; older versions omitted it
 }
 
-// valueName returns an entry without a value that names a compare-exchange value or a guard.
+// valueKeyEntry returns an entry with the kind and key of a compare-exchange value or a guard, but
+// without the value.
 func valueName(key string) entry {
 	if values.IsGuardKey(key) {
 		return guardEntry(key[len(values.GuardPrefix):])
@@ -139,7 +145,8 @@ func decodeChange(e *entry) (values.Change, error) {
 	return c, err
 }
 
-// name tells an entry from all others. Marks keep these in the place of keys, which may be long.
+// entryID is a hash that identifies an entry. A Mark stores these instead of keys, which may be
+// long.
 type name [16]byte
 
 func (e *entry) name() name {
@@ -151,7 +158,7 @@ func (e *entry) name() name {
 	return name(sum[:])
 }
 
-// addTo adds an entry to a sum.
+// addTo adds the entry to a checksum.
 func (e *entry) addTo(h hash.Hash) {
 	for _, part := range [...][]byte{[]byte(e.Kind), []byte(e.Key), e.Value} {
 		h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(part))))
@@ -159,7 +166,7 @@ func (e *entry) addTo(h hash.Hash) {
 	}
 }
 
-// encoder writes entries. The first error of its writer stays, and comes with end.
+// encoder writes entries. The first write error is sticky, and is returned by end.
 type encoder struct {
 	out  *bufio.Writer
 	sum  hash.Hash

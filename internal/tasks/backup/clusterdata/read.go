@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// Data is what a whole capture and those after it say. All of it is in memory. The zero value is ready for Add.
+// Data is the result of applying a full capture and the deltas that follow it. It is held entirely
+// in memory. The zero value is ready for Add.
 type Data struct {
 	head    head
 	sum     string
@@ -27,7 +28,8 @@ type Data struct {
 	gone    map[name]bool
 }
 
-// Read reads a whole capture, and those that followed it in their order. Errors are those of Add.
+// Read reads a full capture and the deltas that follow it, in order. It returns the same errors as
+// Add.
 func Read(captures ...io.Reader) (*Data, error) {
 	d := &Data{}
 	for _, r := range captures {
@@ -38,7 +40,8 @@ func Read(captures ...io.Reader) (*Data, error) {
 	return d, nil
 }
 
-// Add reads the next capture to its end; a whole one replaces all. After an error d is of no use. *DamagedError, *NewerError, and errors of r.
+// Add reads the next capture to its end. A full capture replaces all data. After an error d is
+// unusable. Errors are *DamagedError, *NewerFormatError, and those of r.
 func (d *Data) Add(r io.Reader) error {
 	in, sum := json.NewDecoder(r), sha256.New()
 	for line := 1; ; line++ {
@@ -65,7 +68,8 @@ func (d *Data) Add(r io.Reader) error {
 	}
 }
 
-// explain never quotes the text, which may be that of an encrypted database.
+// decodeError converts a JSON error to a *DamagedError. It never quotes the input, which may come
+// from an encrypted database.
 func explain(line int, err error) error {
 	_, isSyntax := errors.AsType[*json.SyntaxError](err)
 	_, isType := errors.AsType[*json.UnmarshalTypeError](err)
@@ -130,7 +134,7 @@ func (d *Data) Counts() (values, identities, subscriptions int) {
 
 func compare(a, b entry) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key)) }
 
-// of returns the entries of a kind, by key.
+// entriesOf returns the entries of a kind, sorted by key.
 func (d *Data) of(k kind) (list []entry) {
 	for _, e := range d.entries {
 		if e.Kind == k {
@@ -141,12 +145,12 @@ func (d *Data) of(k kind) (list []entry) {
 	return list
 }
 
-// get returns the value of an entry; nil when there is none.
+// get returns the value of an entry, or nil if there is none.
 func (d *Data) get(k kind, key string) json.RawMessage {
 	return d.entries[(&entry{Kind: k, Key: key}).name()].Value
 }
 
-// decode reads the value of an entry.
+// decode unmarshals the value of an entry.
 func decode[T any](e *entry) (value T, err error) {
 	if json.Unmarshal(e.Value, &value) != nil {
 		return value, &DamagedError{Why: fmt.Sprintf("an entry of kind %s cannot be read", e.Kind)}

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// carried are the members of a record that every backup has.
+// includedFields lists the properties of a database record that every backup includes.
 var carried = slices.Concat(indexMembers, []string{
 	"LockMode", "Settings", "Client", "Studio", "ConflictSolverConfig", "DocumentsCompression", "Sorters", "Analyzers",
 	"Revisions", "RevisionsForConflicts", "TimeSeries", "Expiration", "Refresh",
@@ -19,13 +19,14 @@ var carried = slices.Concat(indexMembers, []string{
 
 var indexMembers = []string{"Indexes", "AutoIndexes", "IndexesHistory"}
 
-// secret are those with passwords or private keys. Only encrypted backups have them, and likewise members that this version does not know.
+// secretFields lists the properties that hold passwords or private keys. Only encrypted backups
+// include them. The same applies to properties that this version does not know.
 var secret = []string{
 	"Integrations", "SinkPullReplications",
 	"RavenConnectionStrings", "SqlConnectionStrings", "OlapConnectionStrings", "ElasticSearchConnectionStrings", "QueueConnectionStrings",
 }
 
-// leftOut are those that no backup has, with the reason.
+// excludedFields maps the properties that no backup includes to the reason.
 var leftOut = map[string]string{
 	"DatabaseName":                     "the restore chooses it",
 	"Encrypted":                        "the restore chooses it",
@@ -42,7 +43,8 @@ var leftOut = map[string]string{
 	state.RecordBackups:                "schedules are entries of their own; this text never runs, and may have credentials",
 }
 
-// recordEntries returns the members that say something.
+// recordEntries returns the entries for the record's properties, skipping those that are empty by
+// default.
 func recordEntries(d *state.Database, withSecrets bool) (list []entry, err error) {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(d.AppendRecord(nil, nil), &members); err != nil {
@@ -65,7 +67,7 @@ func recordEntries(d *state.Database, withSecrets bool) (list []entry, err error
 
 func isEmpty(value []byte) bool { return slices.Contains([]string{"null", "{}", "[]"}, string(value)) }
 
-// isPlace tells the settings that say where the files of the original are.
+// isPathSetting reports whether a setting specifies where the original's files are stored.
 func isPlace(setting string) bool {
 	setting = strings.ToLower(setting)
 	return setting == "datadir" || setting == "runinmemory" || strings.HasSuffix(setting, "path")

@@ -23,10 +23,10 @@ import (
 //
 // Values, identities and the documents of transactions are then all as of that index.
 
-// Point says up to when changes are restored. The zero value selects no change.
+// Point is the point up to which changes are restored. The zero value selects no changes.
 type Point struct {
-	BeforeTx storage.TxID // the change was applied before this commit of the replica
-	Time     time.Time    // and not after this time; zero means any time
+	BeforeTx storage.TxID // select changes that were applied before this commit of the replica
+	Time     time.Time    // and no later than this time; zero means any time
 }
 
 func (p Point) includes(m values.Moment) bool {
@@ -34,7 +34,7 @@ func (p Point) includes(m values.Moment) bool {
 }
 
 // AddLater reads a capture that follows the restore point, for the changes that it lists. The
-// caller adds captures in their order. After an error d is unchanged. Errors are those of Add.
+// caller adds captures in order. After an error d is unchanged. It returns the same errors as Add.
 func (d *Data) AddLater(r io.Reader) error {
 	next := &Data{isLater: true}
 	if err := next.Add(r); err != nil {

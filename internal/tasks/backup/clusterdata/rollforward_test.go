@@ -28,7 +28,8 @@ func (s *shop) record() {
 	s.t.Cleanup(s.Changes.Close)
 }
 
-// signUp commits a transaction that writes the documents users/n and orders/n and the value emails/n.
+// signUp commits a transaction that writes the documents users/n and orders/n and the value
+// emails/n.
 func (s *shop) signUp(n int) uint64 {
 	s.t.Helper()
 	body := json.RawMessage(`{}`)

@@ -50,10 +50,11 @@ func TestNext(t *testing.T) {
 	f("30 2 * * *", "Europe/Berlin", "2030-10-26T02:30+02", "2030-10-27T02:30+02 2030-10-28T02:30+01")
 	f("30 2 * * *", "Europe/Berlin", "2030-10-27T02:10+01", "2030-10-28T02:30+01")
 	f("30 * * * *", "Europe/Berlin", "2030-10-27T02:00+02", "2030-10-27T02:30+02 2030-10-27T02:30+01 2030-10-27T03:30+01")
-	f("0 12 * * *", "Pacific/Apia", "2011-12-29T12:00-10", "2011-12-31T00:00+14 2011-12-31T12:00+14") // a whole day was skipped
+	// the zone skipped a whole day
+	f("0 12 * * *", "Pacific/Apia", "2011-12-29T12:00-10", "2011-12-31T00:00+14 2011-12-31T12:00+14")
 }
 
-// Whatever the clocks do, each day has its one run.
+// Each day has exactly one run, even across daylight saving changes.
 func TestNext_RunsOnceADay(t *testing.T) {
 	for _, name := range []string{"America/New_York", "America/Santiago", "Australia/Lord_Howe", "Africa/Casablanca", "Asia/Kathmandu"} {
 		for _, text := range []string{"0 0 * * *", "45 1 * * *", "15 2 * * *", "59 23 * * *"} {

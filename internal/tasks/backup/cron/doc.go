@@ -1,4 +1,6 @@
-// Package cron reads cron expressions, and finds the next time that one names in a time zone.
+// Package cron parses cron expressions, and finds the next time that matches an expression in a
+// time zone.
 //
-// Start at Parse (parse.go) and Schedule.Next (next.go). The syntax is that of crontab(5): minute, hour, day of month, month, day of week. The package asks no clock.
+// Start at Parse (parse.go) and Schedule.Next (next.go). The syntax is that of crontab(5): minute,
+// hour, day of month, month, day of week. The package never reads the clock.
 package cron

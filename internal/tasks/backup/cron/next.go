@@ -2,26 +2,29 @@ package cron
 
 import (
 	"time"
-	_ "time/tzdata" // a small container has no zone files, and any node may have to run a schedule
+	_ "time/tzdata" // small containers have no zone files, and any node may have to run a schedule
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
 const (
-	// searchYears is enough for the rarest day: February 29 falls on each day of the week within 40 years.
+	// searchYears is enough for the rarest day: February 29 falls on each day of the week within 40
+	// years.
 	searchYears = 41
 	allHours    = 1<<24 - 1
 )
 
-// Next returns the first time later than after that s names on the clocks of a zone; zero if there is none.
+// Next returns the first time later than after that matches s in the given zone, or zero if there
+// is none.
 //
-// When the clocks change, a schedule for every hour goes by the time that passes. Any other runs once for each time that it names: one that is skipped runs at the moment of the
-// change, and one that comes twice runs the first time.
+// Across a daylight saving change, a schedule that matches every hour follows elapsed time. Any
+// other schedule runs once for each wall-clock time that it matches: a skipped time runs at the
+// moment of the change, and a repeated time runs at its first occurrence.
 func (s Schedule) Next(after time.Time, zone *time.Location) time.Time {
 	from := after.Add(time.Nanosecond)
-	for t := after.In(zone); ; { // t goes through the periods in which the zone has one offset
+	for t := after.In(zone); ; { // t iterates over the periods in which the zone has a constant offset
 		start, end := t.ZoneBounds()
-		if !end.IsZero() && !end.After(t) { // the time package ends a period a day early at the end of some leap years
+		if !end.IsZero() && !end.After(t) { // package time ends a period a day early at the end of some leap years
 			end = t.Add(time.Hour)
 		}
 		offset := offsetAt(t)
@@ -50,7 +53,8 @@ func offsetAt(t time.Time) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// nextWall returns the first minute from t on that s names, on a clock that never changes.
+// nextWall returns the first minute at or after t that matches s, treating t as a wall-clock time
+// without zone changes.
 func (s Schedule) nextWall(t time.Time) (time.Time, bool) {
 	t = t.Add(time.Minute - time.Nanosecond).Truncate(time.Minute)
 	for last := t.Year() + searchYears; t.Year() <= last; {
@@ -75,7 +79,8 @@ func (s Schedule) hasDay(t time.Time) bool {
 	return ofMonth && ofWeek || s.eitherDay && (ofMonth || ofWeek)
 }
 
-// Zone returns the time zone with an IANA name; UTC for the empty one. "Local" is refused, because nodes may differ in it. The error is of kind fault.Invalid.
+// Zone returns the time zone with an IANA name; UTC for the empty one. "Local" is refused, because
+// nodes may differ in it. The error is of kind fault.Invalid.
 func Zone(name string) (*time.Location, error) {
 	zone, err := time.LoadLocation(name)
 	if err != nil || zone == time.Local || name == "localtime" {

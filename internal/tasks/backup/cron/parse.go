@@ -11,26 +11,27 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// textBytesMax is room for an expression that lists every value of every field.
+// textBytesMax is enough for an expression that lists every value of every field.
 const textBytesMax = 512
 
-// Schedule is a parsed expression. The zero value names no time.
+// Schedule is a parsed expression. The zero value matches no time.
 type Schedule struct {
 	minutes, hours, days, months, weekdays set
-	// eitherDay says that both fields for the day are restricted. As in crontab(5), one match is enough then.
+	// eitherDay is set if both the day of month and the day of week are restricted. As in
+	// crontab(5), a day then needs to match only one of them.
 	eitherDay bool
 }
 
-// set has a bit for each value of a field.
+// bitset has one bit for each value of a field.
 type set uint64
 
 func (s set) has(value int) bool { return s&(1<<value) != 0 }
 
-// field says what one place of an expression takes.
+// field describes the values that one field of an expression accepts.
 type field struct {
 	name      string
 	low, high int
-	names     []string // of the values from low on
+	names     []string // names of the values, starting at low
 }
 
 var fields = [...]field{
@@ -47,21 +48,20 @@ var shortcuts = map[string]string{
 
 const fiveFields = `use minute, hour, day of month, month and day of week, such as "0 2 * * *" for 02:00 every day`
 
-// SyntaxError reports an expression that cannot be used.
+// SyntaxError reports an invalid expression.
 type SyntaxError struct {
 	Text       string
-	Position   int // of the character, from 1
+	Position   int // in characters, starting at 1
 	What, Hint string
 }
 
-// Kind implements the fault package's contract.
 func (e *SyntaxError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("invalid cron expression %q at position %d: %s; %s", e.Text, e.Position, e.What, e.Hint)
 }
 
-// word is a part of an expression, and the byte at which it starts.
+// token is a part of an expression, with its byte offset.
 type word struct {
 	text string
 	at   int
@@ -76,7 +76,8 @@ func (w word) refuse(what, hint string) *SyntaxError {
 	return &SyntaxError{Position: w.at, What: what, Hint: hint}
 }
 
-// Parse reads five fields, or a shortcut such as @daily. An expression that names no day of any year is refused too. The error is a *SyntaxError.
+// Parse parses five fields, or a shortcut such as @daily. It also rejects an expression that
+// matches no day of any year. The error is a *SyntaxError.
 func Parse(text string) (Schedule, error) {
 	if len(text) > textBytesMax {
 		return Schedule{}, &SyntaxError{Text: text[:32] + "…", Position: 1, What: fmt.Sprintf("it is longer than %d bytes", textBytesMax), Hint: fiveFields}
@@ -136,7 +137,8 @@ func (f *field) parseList(list word) (all set, err *SyntaxError) {
 	return all, nil
 }
 
-// parseItem reads *, a value or a range, with or without a step. A value with a step counts up to the last one.
+// parseItem parses *, a value or a range, with an optional step. A single value with a step extends
+// to the field's maximum.
 func (f *field) parseItem(item word) (values set, err *SyntaxError) {
 	span, stepWord, hasStep := item.cut("/")
 	low, high, step := f.low, f.high, 1

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// KeyBytes is the length of a backup's key.
+// KeyBytes is the length of a backup's encryption key.
 const KeyBytes = 32
 
 // The values of BackupType.
@@ -30,22 +30,24 @@ const (
 	UseProvidedKey = "UseProvidedKey"
 )
 
-// Task is a definition with what the cluster keeps beside it: the body of the routes.
+// Task is a definition together with the task properties that the cluster stores. It is the body of
+// the HTTP requests and responses.
 type Task struct {
 	TaskID            uint64 `json:"TaskId"`
 	Name              string
 	Disabled          bool
 	MentorNode        *string
 	PinToMentorNode   bool
-	CreatedAt         any      // only shown
-	ExcludedDatabases []string `json:",omitzero"` // of a server-wide one
+	CreatedAt         any      // output only
+	ExcludedDatabases []string `json:",omitzero"` // for server-wide tasks
 	Definition
 }
 
-// Definition says what a backup task does, when, and where to. It holds secrets: show only what Split returns.
+// Definition specifies what a backup task does, when, and to which targets. It holds secrets: show
+// only the redacted copy that Split returns.
 type Definition struct {
 	BackupType       string
-	BackupUploadMode string `json:",omitempty"` // only kept
+	BackupUploadMode string `json:",omitempty"` // stored, but has no effect
 
 	FullBackupFrequency        *string
 	IncrementalBackupFrequency *string
@@ -62,7 +64,7 @@ type Definition struct {
 	target.Settings
 }
 
-// Retention says which backups stay.
+// Retention specifies which backups are kept.
 type Retention struct {
 	Disabled               bool
 	MinimumBackupAgeToKeep *timespan.Span
@@ -70,23 +72,23 @@ type Retention struct {
 	MinimumChains          int            `json:",omitempty"`
 }
 
-// SnapshotSettings say how files are compressed, and whether a snapshot has the pages of indexes.
+// SnapshotSettings specifies how files are compressed, and whether a snapshot includes the pages of
+// indexes.
 type SnapshotSettings struct {
 	CompressionAlgorithm string `json:",omitempty"`
 	CompressionLevel     string `json:",omitempty"`
 	ExcludeIndexes       bool
 }
 
-// Encryption says with which key backups are encrypted.
+// Encryption specifies the key with which backups are encrypted.
 type Encryption struct {
 	EncryptionMode string
 	Key            string // base64
 }
 
-// InvalidError reports a definition that cannot be used. It never quotes a secret.
+// InvalidError reports an invalid definition. It never quotes a secret.
 type InvalidError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string { return "invalid backup definition: " + e.Why }
@@ -95,11 +97,12 @@ func invalid(format string, args ...any) error {
 	return &InvalidError{Why: fmt.Sprintf(format, args...)}
 }
 
-// Parse reads a task. Properties that it does not know are ignored, because newer clients send some. The error is an *InvalidError.
+// Parse parses a task. It ignores unknown properties, because newer clients send some. The error is
+// an *InvalidError.
 func Parse(text []byte) (t Task, err error) {
 	err = json.Unmarshal(text, &t)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		got, _, _ := strings.Cut(wrong.Value, " ") // the rest would be the value
+		got, _, _ := strings.Cut(wrong.Value, " ") // drop the value itself, which may be a secret
 		if wrong.Field == "" {
 			return t, invalid("it must be a JSON object, not a JSON %s", got)
 		}
@@ -117,7 +120,7 @@ func Parse(text []byte) (t Task, err error) {
 	return t, t.normalize()
 }
 
-// normalize gives each choice its usual spelling.
+// normalize sets defaults, and converts each enumerated value to its canonical spelling.
 func (d *Definition) normalize() error {
 	d.BackupType = cmp.Or(d.BackupType, Logical)
 	err := choose("BackupType", &d.BackupType, Logical, Snapshot)
@@ -127,7 +130,7 @@ func (d *Definition) normalize() error {
 	}
 	switch e := d.BackupEncryptionSettings; {
 	case e == nil:
-	case e.EncryptionMode == "" && e.Key == "": // which is no wish for clear text
+	case e.EncryptionMode == "" && e.Key == "": // empty settings do not mean that the user wants no encryption
 		d.BackupEncryptionSettings = nil
 	default:
 		e.EncryptionMode = cmp.Or(e.EncryptionMode, UseProvidedKey)
@@ -145,7 +148,7 @@ func choose(property string, value *string, choices ...string) error {
 	return nil
 }
 
-// Validate refuses what is wrong even in a task that is disabled.
+// Validate performs the checks that apply even to a disabled task.
 func (d *Definition) Validate() error {
 	_, badTimes := d.Timetable()
 	_, badKey := d.ProvidedKey()
@@ -162,7 +165,7 @@ func (d *Definition) Validate() error {
 	return nil
 }
 
-// ValidateRun is Validate for a backup that is to be made.
+// ValidateRun is like Validate, and also checks that a backup can be taken.
 func (d *Definition) ValidateRun() error {
 	switch err := cmp.Or(d.Validate(), d.Settings.Validate()); {
 	case err != nil:
@@ -175,7 +178,7 @@ func (d *Definition) ValidateRun() error {
 	return nil
 }
 
-// ValidateSchedule is Validate for a task that is enabled.
+// ValidateSchedule is like ValidateRun, and also checks that an enabled task would ever run.
 func (d *Definition) ValidateSchedule() error {
 	if times, err := d.Timetable(); err == nil && times.Full == nil && times.Incremental == nil && !d.Continuous {
 		return invalid(`it would never run: set FullBackupFrequency (such as "0 2 * * *"), IncrementalBackupFrequency or Continuous`)
@@ -183,7 +186,8 @@ func (d *Definition) ValidateSchedule() error {
 	return d.ValidateRun()
 }
 
-// EncryptionMode returns how the backups of a database are encrypted. Those of an encrypted one are in clear only if the definition says so.
+// EncryptionMode returns how the backups of a database are encrypted. Backups of an encrypted
+// database are unencrypted only if the definition explicitly says so.
 func (d *Definition) EncryptionMode(databaseIsEncrypted bool) string {
 	switch {
 	case d.BackupEncryptionSettings != nil:
@@ -194,7 +198,8 @@ func (d *Definition) EncryptionMode(databaseIsEncrypted bool) string {
 	return NoEncryption
 }
 
-// ProvidedKey returns the key of a definition with the mode UseProvidedKey; nil for others.
+// ProvidedKey returns the key of a definition with the mode UseProvidedKey, and nil for other
+// modes.
 func (d *Definition) ProvidedKey() (*[KeyBytes]byte, error) {
 	e := d.BackupEncryptionSettings
 	switch {
@@ -210,7 +215,7 @@ func (d *Definition) ProvidedKey() (*[KeyBytes]byte, error) {
 	return (*[KeyBytes]byte)(key), nil
 }
 
-// TargetKinds names the targets that are enabled.
+// TargetKinds returns the kinds of the enabled targets.
 func (d *Definition) TargetKinds() []string {
 	kinds := []string{}
 	for _, to := range d.Enabled() {
@@ -219,7 +224,8 @@ func (d *Definition) TargetKinds() []string {
 	return kinds
 }
 
-// FreeName returns a name for a task that has none, as official clients expect it.
+// FreeName generates an unused name for a task that has none, in the form that official clients
+// expect.
 func (d *Definition) FreeName(isTaken func(name string) bool) string {
 	base := d.BackupType + " w/o destinations"
 	if kinds := d.TargetKinds(); len(kinds) > 0 {

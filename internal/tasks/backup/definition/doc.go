@@ -1,5 +1,8 @@
-// Package definition is a backup task as people write it: the JSON of official clients, with this server's additions.
+// Package backupdef parses and validates the definition of a backup task: the JSON that official
+// clients send, plus this server's extensions.
 //
-// Start at Parse and Definition.Validate (definition.go). The cluster keeps a definition in two parts, one that may be shown and its secrets (secrets.go). Timetable
-// (timetable.go) says when it is due. Nothing here runs, connects or asks a clock.
+// Start at Parse and Definition.Validate (definition.go). The cluster stores a definition in two
+// parts: a redacted one that may be shown, and its secrets (secrets.go). Timetable (timetable.go)
+// computes when the task is due. The package runs nothing, opens no connections and never reads the
+// clock.
 package definition

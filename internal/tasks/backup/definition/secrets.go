@@ -10,10 +10,10 @@ import (
 
 const keyProperty = "BackupEncryptionSettings.Key"
 
-// Secrets are those of a definition, by the names of their properties.
+// Secrets holds the secrets of a definition, keyed by property name.
 type Secrets map[string]string
 
-// Split returns d with hidden.Mask in the place of each secret, and those.
+// Split returns a copy of d in which each secret is replaced by hidden.Mask, and the secrets.
 func (d Definition) Split() (Definition, Secrets) {
 	secrets := Secrets{}
 	shown, _ := d.mapSecrets(func(property, value string) (string, error) {
@@ -23,7 +23,8 @@ func (d Definition) Split() (Definition, Secrets) {
 	return shown, secrets
 }
 
-// Join undoes Split. A secret that is not there is an *InvalidError: a restored task has none.
+// Join is the inverse of Split. It returns an *InvalidError if a secret is missing, as is the case
+// for a restored task.
 func (d Definition) Join(secrets Secrets) (Definition, error) {
 	return d.mapSecrets(func(property, value string) (string, error) {
 		if secret, ok := secrets[property]; ok {
@@ -33,7 +34,8 @@ func (d Definition) Join(secrets Secrets) (Definition, error) {
 	})
 }
 
-// WithSecretsOf returns d, which was read, changed and sent back, with the secrets of the stored definition where it has hidden.Mask.
+// WithSecretsOf returns d with each hidden.Mask replaced by the secret of the stored definition
+// old. It is for a definition that a client has read, changed and sent back.
 func (d Definition) WithSecretsOf(old Definition, secrets Secrets) (_ Definition, err error) {
 	old, _ = old.mapSecrets(func(property, _ string) (string, error) { return secrets[property], nil })
 	if e := d.BackupEncryptionSettings; e != nil && e.Key == hidden.Mask {
@@ -61,12 +63,15 @@ func (d Definition) mapSecrets(f func(property, value string) (string, error)) (
 	return d, err
 }
 
-// Privileges returns what d asks of the node itself: a folder, a program, a secret of the server. A target that old has just so does not count, since whoever defined it was allowed to.
+// Privileges returns the resources of the node that d uses: folders, programs and server secrets.
+// It skips a target that is unchanged from old, because that target was authorized when it was
+// defined.
 func (d *Definition) Privileges(old *Definition) []connection.Privilege {
 	return connection.TargetPrivileges(d.Settings, old.Settings)
 }
 
-// InDatabase returns a server-wide definition as the administrators of one database see it: with its folder in each target, and without what only operators may know.
+// InDatabase returns a server-wide definition as the administrators of one database see it: with
+// the database's folder in each target, and with the details that only operators may know redacted.
 func (d Definition) InDatabase(folder string) Definition {
 	inside := func(dir *string, script **target.Script) {
 		if *script != nil && (*script).Arguments != "" {
@@ -77,7 +82,7 @@ func (d Definition) InDatabase(folder string) Definition {
 		}
 		*dir += folder
 	}
-	d.Settings = d.Redacted() // which copies all but Local
+	d.Settings = d.Redacted() // copies the settings of all targets except Local
 	if d.Local != nil {
 		d.Local = new(*d.Local)
 		inside(&d.Local.FolderPath, &d.Local.Script)

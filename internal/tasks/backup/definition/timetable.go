@@ -9,16 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/cron"
 )
 
-// Timetable says when a task is due.
+// Timetable holds the times at which a task's full and incremental backups are due.
 type Timetable struct{ Full, Incremental *Times }
 
-// Times are those of one cron expression in a zone. Nil has none.
+// Times is a cron expression in a time zone. A nil *Times matches no time.
 type Times struct {
 	schedule cron.Schedule
 	zone     *time.Location
 }
 
-// Timetable reads the frequencies of d.
+// Timetable parses the backup frequencies of d.
 func (d *Definition) Timetable() (Timetable, error) {
 	zone, err := cron.Zone(d.TimeZone)
 	if err != nil {
@@ -29,7 +29,8 @@ func (d *Definition) Timetable() (Timetable, error) {
 	return Timetable{Full: full, Incremental: incremental}, cmp.Or(badFull, badIncremental)
 }
 
-// ParseTimes reads the cron expression in a property, which may be null or empty.
+// ParseTimes parses the cron expression of a property. It returns nil if the property is null or
+// empty.
 func ParseTimes(property string, text *string, zone *time.Location) (*Times, error) {
 	if text == nil || strings.TrimSpace(*text) == "" {
 		return nil, nil
@@ -41,7 +42,7 @@ func ParseTimes(property string, text *string, zone *time.Location) (*Times, err
 	return &Times{schedule: schedule, zone: zone}, nil
 }
 
-// Next returns the first time later than after; zero if there is none.
+// Next returns the first matching time later than after, or zero if there is none.
 func (t *Times) Next(after time.Time) time.Time {
 	if t == nil {
 		return time.Time{}
@@ -51,12 +52,13 @@ func (t *Times) Next(after time.Time) time.Time {
 
 const day = 24 * time.Hour
 
-// LongestPause returns the longest time without a run in the year and a bit from a time on, or up to a day more; 0 if there are no runs.
+// LongestInterval returns the longest time between two runs in the 14 months after from,
+// overestimated by up to a day. It returns 0 if there are no runs.
 func (t *Times) LongestPause(from time.Time) (longest time.Duration) {
 	for at, end := from, from.AddDate(1, 2, 0); t != nil && at.Before(end); {
 		next := t.Next(at)
 		longest = max(longest, next.Sub(at)+day)
-		at = next.Add(day) // in steps of a day, so that a run each minute costs no more
+		at = next.Add(day) // skip a day at a time, so that frequent schedules cost no more than daily ones
 	}
 	return longest
 }

@@ -83,7 +83,8 @@ func TestWrite_IncrementCostsWhatHasChanged(t *testing.T) {
 	c.wantRestored()
 }
 
-// deleteElsewhere is a delete on another replica, which has not seen the counters and time series.
+// deleteElsewhere simulates a delete on another replica, which has not seen the counters and time
+// series.
 type deleteElsewhere struct{ id string }
 
 func (c deleteElsewhere) Run(tx *storage.WriteTx, store *bundle.Store) error {
@@ -138,7 +139,7 @@ func TestWrite_AsksForAFullBackup(t *testing.T) {
 		c.wantRestored()
 	}
 	f("another replica", func(c *chain) { c.point.Replica = strings.Repeat("B", 22) })
-	f("does not know the last backup", func(c *chain) { c.point.Etag++ }) // as after older files were put back
+	f("does not know the last backup", func(c *chain) { c.point.Etag++ }) // as if older files had been copied back
 	f("no longer known", func(c *chain) { must(t, logical.Release(t.Context(), c.src.DB, func(string) bool { return true })) })
 	f("no longer known", func(c *chain) {
 		cleaner := tombstone.Cleaner{DB: c.src.DB, BackupHeldMax: 1}
@@ -153,7 +154,8 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// While the file is written, writes take all memory for page versions. None is refused, and the backup starts over from a copy.
+// While the file is being written, other writes use up the memory for page versions. None of them
+// is rejected, and the backup starts over from a scratch copy.
 func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes 20 MB")
@@ -176,7 +178,7 @@ func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 		begun := 0
 		c.writer = func(file io.Writer) io.Writer {
 			want = backuptest.Digest(t, c.src.DB)
-			if begun++; begun%2 == 0 { // from the copy: one more round must not be in it
+			if begun++; begun%2 == 0 { // reading from the copy: these writes must not be in the backup
 				write()
 				return file
 			}
@@ -269,7 +271,7 @@ func TestWrite_IsAnExport(t *testing.T) {
 	backuptest.Equal(t, backuptest.ClusterDigest(t, cluster, "copy"), backuptest.ClusterDigest(t, c.src.Cluster, "shop"))
 }
 
-// FuzzRestore wants an error, or a database that passes its check.
+// FuzzRestore checks that a restore either fails or yields a database that passes its check.
 func FuzzRestore(f *testing.F) {
 	c := newChain(f)
 	backuptest.Configure(f, c.src.DB)

@@ -1,7 +1,10 @@
-// Package logical writes and restores logical backups: export files that hold exactly one state of a database, or what has changed since an earlier one.
+// Package logical writes and restores logical backups: export files that hold exactly one state of
+// a database, or the changes since an earlier state.
 //
-// Start at Write (write.go) and Restore (restore.go). What is in the files is package transfer's affair. Here is what it needs of a database that goes on working: tombstones stay
-// until the next backup has them (hold.go), and a state that cannot be kept in memory is read from a scratch copy (scratch.go). docs/adr/0087-logical-backups.md says why.
+// Start at Write (write.go) and Restore (restore.go). Package transfer defines the contents of the
+// files. This package adds what is needed to export a database that is in use: tombstones are
+// retained until the next backup has them (hold.go), and a state that cannot be kept in memory is
+// read from a scratch copy (scratch.go). docs/adr/0087-logical-backups.md has the reasons.
 //
-// The package knows no targets, no encryption and no manifests.
+// The package knows nothing of targets, encryption or manifests.
 package logical

@@ -11,18 +11,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A hold is a consumer of the change feed that stands where the last backup in one target ends. It is in the database's own files, so it also proves that these are the ones that
-// were backed up: older files that were put back have it at another etag.
+// A hold is a consumer of the change feed, positioned at the end of the last backup in one target.
+// It is stored in the database's own files, so it also proves that these are the files that were
+// backed up: if older files are copied back, the hold is at a different etag.
 
-// FullNeededError says that an incremental backup cannot follow a point. Nothing was written.
+// FullNeededError reports that no incremental backup can follow a point. Nothing was written.
 type FullNeededError struct{ Why string }
 
-// Kind implements the fault package's contract.
 func (*FullNeededError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *FullNeededError) Error() string { return "a full backup is needed: " + e.Why }
 
-// Advance moves a hold to the end of a backup that is complete in its target. Only then can an incremental one follow it. A hold that was released meanwhile stays so.
+// Advance moves a hold to the end of a backup that is complete in its target. Only then can an
+// incremental backup follow. A hold that was released in the meantime stays released.
 func Advance(ctx context.Context, db *database.DB, hold string, to Point) error {
 	if to.Replica != db.ID() {
 		return nil
@@ -30,7 +31,8 @@ func Advance(ctx context.Context, db *database.DB, hold string, to Point) error 
 	return unlessDiskIsFull(db.Do(ctx, &advance{name: bundle.BackupConsumers + hold, upto: to.Etag}))
 }
 
-// unlessDiskIsFull lets a backup succeed when it is needed most. The next one is then a full one.
+// ignoreDiskFull lets a backup succeed on a full disk, when it is needed most. The next backup is
+// then a full one.
 func unlessDiskIsFull(err error) error {
 	if _, full := errors.AsType[*storage.DiskFullError](err); full {
 		return nil
@@ -38,12 +40,13 @@ func unlessDiskIsFull(err error) error {
 	return err
 }
 
-// Release drops the holds of which goes says so.
+// Release drops the holds for which shouldRelease returns true.
 func Release(ctx context.Context, db *database.DB, goes func(hold string) bool) error {
 	return db.UnfollowAll(ctx, bundle.BackupConsumers, func(name string, _ int64) bool { return goes(strings.TrimPrefix(name, bundle.BackupConsumers)) })
 }
 
-// register makes the holds that are not there. They keep all until their first Advance.
+// register creates the holds that do not exist yet. A new hold retains all tombstones until its
+// first Advance.
 func register(ctx context.Context, db *database.DB, holds []string) error {
 	var at map[string]int64
 	if err := db.View(func(tx *storage.ReadTx) (err error) {
@@ -78,7 +81,8 @@ func positions(tx storage.Tx, store *bundle.Store) (map[string]int64, error) {
 	return at, nil
 }
 
-// checkFollows refuses an incremental backup of a state that does not tell all that has changed since a point.
+// checkIncremental returns a *FullNeededError unless the state in tx records all changes since
+// after.
 func checkFollows(tx storage.Tx, db *database.DB, holds []string, after *Point) error {
 	switch {
 	case after.IsZero():
@@ -108,13 +112,13 @@ func checkFollows(tx storage.Tx, db *database.DB, holds []string, after *Point) 
 	return nil
 }
 
-// advance is the command of Advance.
+// advanceCommand is the database command behind Advance.
 type advance struct {
 	name string
 	upto int64
 }
 
-// Run implements database.Command.
+// Run moves the hold, and does nothing if it was released.
 func (c *advance) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	_, err := store.TakeIn(tx, c.name, c.upto)
 	if _, released := errors.AsType[*bundle.MissingConsumerError](err); released {
@@ -123,5 +127,5 @@ func (c *advance) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return err
 }
 
-// SizeBytes implements database.Command.
+// SizeBytes returns the length of the hold's name.
 func (c *advance) SizeBytes() int { return len(c.name) }

@@ -37,7 +37,7 @@ func wantError[E error](t *testing.T, err error) {
 func open(t testing.TB, name string, change ...func(*database.Options)) *database.DB {
 	t.Helper()
 	db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), name, change...)
-	must(t, db.Indexes().Follow(nil, nil)) // until then all tombstones stay
+	must(t, db.Indexes().Follow(nil, nil)) // all tombstones are retained until the indexes are known
 	return db
 }
 
@@ -47,7 +47,7 @@ type chain struct {
 	src    logical.Source
 	point  logical.Point
 	files  [][]byte
-	writer func(io.Writer) io.Writer // around each file; nil: none
+	writer func(io.Writer) io.Writer // wraps each file; may be nil
 }
 
 func newChain(t testing.TB, change ...func(*database.Options)) *chain {
@@ -72,7 +72,7 @@ func (c *chain) try() (logical.Result, error) {
 	return r, logical.Advance(c.t.Context(), c.src.DB, c.src.Holds[0], r.Point)
 }
 
-// backUp makes the next backup, and removes all tombstones that it does not hold before.
+// backUp purges all tombstones that are not held, and then takes the next backup.
 func (c *chain) backUp() logical.Result {
 	c.t.Helper()
 	_, err := c.src.DB.CleanTombstones(c.t.Context(), math.MaxInt64)
@@ -85,7 +85,7 @@ func (c *chain) backUp() logical.Result {
 func restore(t testing.TB, o logical.RestoreOptions, files ...[]byte) (*database.DB, error) {
 	t.Helper()
 	db := open(t, "copy")
-	backuptest.Configure(t, db) // no policy may have a say
+	backuptest.Configure(t, db) // the restore must ignore these policies
 	var list []logical.File
 	for _, file := range files {
 		list = append(list, func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(file)), nil })
@@ -101,7 +101,7 @@ func (c *chain) restored(files int) backuptest.Contents {
 	return backuptest.Digest(c.t, db)
 }
 
-// eachSeed runs a test for ROOKERY_BACKUP_DATABASES seeds, or so many.
+// eachSeed runs a test for count seeds, or for ROOKERY_BACKUP_DATABASES seeds if that is set.
 func eachSeed(t *testing.T, count int, test func(t *testing.T, r *rand.Rand)) {
 	t.Helper()
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_BACKUP_DATABASES")); err == nil {
@@ -121,7 +121,7 @@ func TestRestore_EqualsRandomDatabase(t *testing.T) {
 		c.src.Compression = []dump.Compression{dump.Gzip, dump.Zstd}[r.IntN(2)]
 		c.src.DB.Store().SetGrouped(r.IntN(4) == 0)
 		if r.IntN(10) == 0 {
-			c.backUp() // of nothing
+			c.backUp() // a backup of the empty database
 		}
 		backuptest.Fill(t, c.src.DB, r)
 		middle := len(c.files) + 1 + r.IntN(4)
@@ -138,7 +138,8 @@ func TestRestore_EqualsRandomDatabase(t *testing.T) {
 	})
 }
 
-// A writer keeps the digest after each of its changes, by etag. Each backup has to be exactly one of those states.
+// A writer records the digest after each of its changes, by etag. Each backup must equal one of
+// those states.
 func TestWrite_IsOneStateUnderLoad(t *testing.T) {
 	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
 		t.Helper()

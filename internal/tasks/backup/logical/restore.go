@@ -11,41 +11,47 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// File opens a file of a chain, decrypted. It may be called more than once.
+// File opens one file of a chain, and returns its decrypted contents. It may be called more than
+// once.
 type File func() (io.ReadCloser, error)
 
-// RestoreOptions say what is restored. The zero value is all documents with what they have.
+// RestoreOptions selects what is restored. The zero value restores all documents with their
+// extensions.
 type RestoreOptions struct {
-	// IDs and Collection, if one is given, choose documents. Others may come along: those that were in the collection at an earlier backup of the chain. Each file is read twice.
+	// IDs or Collection, if set, selects documents, and makes Restore read each file twice.
+	// Documents that were in the collection at an earlier backup of the chain may be restored too.
 	IDs        []string
 	Collection string
 
-	// Cluster is for files that have no cluster data beside them. It takes what they say of the record, indexes, identities and compare-exchange values, as in an import.
+	// Cluster is for files without accompanying cluster data. It receives the record, indexes,
+	// identities and compare-exchange values that the files contain, as in an import.
 	Cluster       transfer.Cluster
-	Subscriptions transfer.Subscriptions // nil: they are left out
+	Subscriptions transfer.Subscriptions // if nil, subscriptions are skipped
 	SkipIndexes   bool
 
-	Progress func(Progress) // may be nil; it is called by another goroutine, and begins anew with each file
-	Note     func(string)   // is told what was left out; may be nil
+	Progress func(Progress) // may be nil; called from another goroutine, and restarts with each file
+	Note     func(string)   // receives notes about skipped data; may be nil
 }
 
-// FileError says which file of a chain could not be restored.
+// FileError reports the file of a chain that could not be restored.
 type FileError struct {
-	File int // from 0
+	File int // index in the chain, from 0
 	Err  error
 }
 
-// Kind is that of Err.
+// Kind returns the kind of Err.
 func (e *FileError) Kind() fault.Kind { return fault.Of(e.Err) }
 
 func (e *FileError) Unwrap() error { return e.Err }
 
 func (e *FileError) Error() string { return fmt.Sprintf("file %d of the backup: %v", e.File+1, e.Err) }
 
-// Restore writes a full backup and the incremental ones after it into an empty database that nobody else writes to. Documents keep their change vectors, and no policy of the
-// database makes or removes a revision. Exports in the place of backups are imported one after the other.
+// Restore writes a full backup and the incremental backups that follow it into an empty database
+// that has no other writers. Documents keep their change vectors, and the database's policies
+// neither create nor delete revisions. If the files are plain exports and not backups, they are
+// imported in order.
 //
-// Errors are *FileError. After one the database is of no use.
+// Errors are *FileError. After an error the database is unusable.
 func Restore(ctx context.Context, into *database.DB, o RestoreOptions, files ...File) error {
 	each := transfer.RestoreOptions{Cluster: o.Cluster, Subscriptions: o.Subscriptions, SkipIndexes: o.SkipIndexes}
 	if len(o.IDs) > 0 || o.Collection != "" {
@@ -78,7 +84,7 @@ func eachFile(files []File, read func(io.Reader) error) error {
 		r, err := open()
 		if err == nil {
 			if err = read(r); err == nil {
-				_, err = io.Copy(io.Discard, r) // whoever verifies the file does so at its end
+				_, err = io.Copy(io.Discard, r) // a reader that verifies the file reports damage only at its end
 			}
 			err = errors.Join(err, r.Close())
 		}

@@ -12,10 +12,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// copyBytes of pages are read at once.
+// copyBytes is the size of the pages that are read at once.
 const copyBytes = 1 << 20
 
-// writeFromScratch copies the files of the database as a snapshot does, which needs no memory of it, and reads that copy at leisure. The copy of an encrypted database is encrypted.
+// writeFromScratch copies the database's files the way a snapshot does, which does not require the
+// database to retain old pages in memory, and then exports that copy. The copy of an encrypted
+// database is encrypted.
 func (s *Source) writeFromScratch(ctx context.Context, decisionID string, after Point, begin Begin) (r Result, err error) {
 	dir := path.Join(s.TempDir, "logical-"+rand.Text())
 	defer func() { err = errors.Join(err, s.FS.RemoveAll(dir)) }()
@@ -36,7 +38,8 @@ func (s *Source) writeFromScratch(ctx context.Context, decisionID string, after 
 	return r, err
 }
 
-// copyTo calls fixed when the last commit of the copy is known.
+// copyTo copies the database's files to dir. It calls onEnd once the last commit of the copy is
+// known.
 func (s *Source) copyTo(ctx context.Context, dir, decisionID string, fixed func(lastDecision uint64) error) error {
 	x, err := s.DB.Env().Export()
 	if err != nil {

@@ -11,11 +11,14 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// selection is some documents of a chain. A file relies on those before it only for what the same document had, so whoever takes all items of an ID gets it whole.
+// selection selects some documents of a chain. The items of a document depend only on items of the
+// same document in earlier files, so restoring all items with its ID restores it completely.
 type selection struct {
 	collection string
-	ids        map[string]bool            // lower case
-	contents   map[string]map[string]bool // hashes of attachments, by those IDs: they come before the documents that name them
+	ids        map[string]bool // lower case
+	// attachment hashes by lower-case ID; in a file, the contents precede the documents that use
+	// them
+	contents map[string]map[string]bool
 }
 
 func newSelection(ids []string, collection string) *selection {
@@ -26,13 +29,14 @@ func newSelection(ids []string, collection string) *selection {
 	return s
 }
 
-// survey finds the documents of the collection, and the contents that documents need.
+// scan reads one file to find the documents of the collection, and the attachment contents that
+// documents need.
 func (s *selection) survey(ctx context.Context, r io.Reader) error {
 	file, err := dump.Open(r, dump.ReadOptions{Form: dump.Dump, Kinds: dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Conflicts, dump.Tombstones)})
 	if err != nil {
 		return err
 	}
-	defer func() { _ = file.Close() }() // it gives memory back, and has no errors
+	defer func() { _ = file.Close() }() // only releases memory, and cannot fail
 	inCollection := dump.Filter{Kinds: dump.KindsAll, Collections: []string{s.collection}, IncludeExpired: true, IncludeArtificial: true, IncludeArchived: true}
 	for ctx.Err() == nil {
 		item, err := file.Next()
@@ -63,7 +67,7 @@ func (s *selection) need(id string, attachments jsondoc.Value) {
 	}
 }
 
-// keeper returns what tells the items that belong to the selection.
+// filter returns a function that reports whether an item belongs to the selection.
 func (s *selection) keeper() func(*dump.Item) bool {
 	needed := map[string]bool{}
 	for id, hashes := range s.contents {
@@ -80,7 +84,7 @@ func (s *selection) keeper() func(*dump.Item) bool {
 	}
 }
 
-// idOf returns the lower-case ID of the document that an item belongs to; empty for none.
+// idOf returns the lower-case ID of the document that an item belongs to, or "" if there is none.
 func idOf(item *dump.Item) string {
 	path := "Id"
 	if item.Kind == dump.Documents || item.Kind == dump.RevisionDocuments {

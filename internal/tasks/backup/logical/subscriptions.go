@@ -12,10 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 )
 
-// subscriptions writes definitions as an import reads them. They have no positions, which mean nothing after an import: a restore takes those from the cluster data.
+// subscriptions exports subscription definitions in the format that an import reads. It omits their
+// positions, which are meaningless after an import; a restore takes them from the cluster data.
 type subscriptions struct{ cluster clusterdata.Cluster }
 
-// All implements transfer.Subscriptions.
+// All yields the definition of each subscription as JSON.
 func (s subscriptions) All(context.Context) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		d, err := s.cluster.Record()
@@ -39,12 +40,12 @@ func (s subscriptions) All(context.Context) iter.Seq2[[]byte, error] {
 	}
 }
 
-// Put implements transfer.Subscriptions for a backup, which only reads them.
+// Put always fails, because a backup only reads subscriptions.
 func (subscriptions) Put(context.Context, jsondoc.Value) ([]string, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// span returns a length of time as d.hh:mm:ss.fffffff; nil for none.
+// formatSpan formats a duration as d.hh:mm:ss.fffffff, and returns nil for 0.
 func span(d time.Duration) *string {
 	if d == 0 {
 		return nil

@@ -14,51 +14,57 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// Point is where a backup ends. It is stored as JSON, and may name documents. The zero value asks for a full backup.
+// Point is the end of a backup. It is stored as JSON, and may contain document IDs. The zero value
+// requests a full backup.
 type Point = transfer.Position
 
-// Source is what is backed up.
+// Source describes the database to back up.
 type Source struct {
 	DB      *database.DB
 	Cluster *cluster.Cluster
-	// Holds are names, one for each target that gets the file and is to get incremental ones after it. See Advance.
+	// Holds has one name for each target that receives the file and will receive incremental
+	// backups after it. See Advance.
 	Holds []string
-	// Encrypted says that the caller encrypts the file, ClearText that the user wants it in clear. An encrypted database needs one of them.
+	// Encrypted is set if the caller encrypts the file, and ClearText if the user wants it
+	// unencrypted. An encrypted database requires one of them.
 	Encrypted, ClearText bool
 	Compression          dump.Compression // the zero value is gzip, which every importer reads
-	// TempDir on FS takes a copy of the database's files, if one is needed.
+	// TempDir is the directory in FS for a copy of the database's files, if one is needed.
 	FS       vfs.FS
 	TempDir  string
 	Progress func(Progress) // may be nil
 }
 
-// Progress says how far a backup or restore is.
+// Progress describes the progress of a backup or restore.
 type Progress struct {
 	Message string
 	Items   int64
 	Bytes   int64 // before compression
 }
 
-// Counts are of the state that a backup gives.
+// Counts holds the numbers of items in the state that a backup restores to.
 type Counts struct{ Documents, Revisions, Versions int64 }
 
-// Result says what was written.
+// Result describes the backup that was written.
 type Result struct {
 	Point     Point
 	Counts    Counts
-	Items     int64 // in the file
+	Items     int64 // number of items in the file
 	TextBytes int64 // before compression
-	Unchanged bool  // it is incremental, and no document, nor anything of one, was written since the point
-	Scratch   bool  // it was read from a scratch copy
+	Unchanged bool  // the backup is incremental, and no document or extension was written since the point
+	Scratch   bool  // the backup was read from a scratch copy
 }
 
-// Begin returns where a file goes. It is called as soon as the state is chosen, with the last cluster-wide transaction that this is sure to have: the time to capture cluster data.
-// When it is called a second time, what was written is of no use.
+// A BeginFunc returns the writer for the backup file. It is called as soon as the state to export
+// is chosen, with the last cluster-wide transaction that this state is known to include. That is
+// the time to capture cluster data. If it is called a second time, everything written so far must
+// be discarded.
 type Begin func(lastDecision uint64) (io.Writer, error)
 
-// Write writes one state of a database: all of it, or what has changed after a point. The database never waits for it, and refuses nothing because of it.
+// Write exports one state of a database: all of it, or the changes after a point. It never blocks
+// the database, nor causes it to reject writes.
 //
-// *FullNeededError, *clusterdata.ClearTextError, and errors of begin and its writer.
+// Errors are *FullNeededError, *clusterdata.ClearTextError, and those of begin and its writer.
 func Write(ctx context.Context, src Source, after Point, begin Begin) (Result, error) {
 	in := clusterdata.In(src.Cluster, src.DB.Name())
 	record, err := in.Record()
@@ -89,7 +95,7 @@ func Write(ctx context.Context, src Source, after Point, begin Begin) (Result, e
 	return result, err
 }
 
-// write reads db, which is the database or its copy.
+// write exports db, which is the database or its scratch copy.
 func (s *Source) write(ctx context.Context, db *database.DB, after Point, begin Begin) (r Result, err error) {
 	in := clusterdata.In(s.Cluster, s.DB.Name())
 	o := transfer.BackupOptions{After: after, Compression: s.Compression, Subscriptions: subscriptions{in}}

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// choose returns the part of a catalog that w speaks of, which is of one database.
+// filterCatalog returns the part of a catalog that matches w. It fails unless that part belongs to
+// exactly one database.
 func choose(c *archive.Catalog, w Want) (*archive.Catalog, error) {
 	chosen := &archive.Catalog{Logs: c.Logs}
 	for _, u := range c.Unreadable {
@@ -32,7 +33,7 @@ func choose(c *archive.Catalog, w Want) (*archive.Catalog, error) {
 		return nil, nothingFound(c, chosen, w)
 	}
 	for _, u := range chosen.Unreadable {
-		// Somebody who gives a key means a database that it opens.
+		// A user who gives a key means a database that the key decrypts.
 		key, locked := errors.AsType[*archive.KeyError](u.Err)
 		if len(ids) == 1 && !w.isSpecific() && !u.ID.IsOfDatabase(ids[0]) && (!locked || key.Given == "") {
 			return nil, &AmbiguousError{append(words, fmt.Sprintf("one that cannot be read (%v)", u.Err))}
@@ -63,7 +64,8 @@ func (w Want) takesFolder(folder string) bool {
 	return chain == "" || chain == folder || chain == path.Base(folder)
 }
 
-// names says whether LastFileName is that of the backup with this ID. Clients send it with or without its folder.
+// namesBackup reports whether LastFileName names the backup with this ID. Clients send the name
+// with or without its folder.
 func (w Want) names(id archive.ID) bool {
 	base := w.LastFileName[strings.LastIndexAny(w.LastFileName, `/\`)+1:]
 	base, _, _ = strings.Cut(base, ".")

@@ -7,14 +7,13 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// NoPointError reports that what was asked for cannot be restored.
+// NoPointError reports that the requested point cannot be restored.
 type NoPointError struct {
 	Reason        string
-	Cause         error  // the file that is in the way, if one is known
+	Cause         error  // the error of the file that prevents the restore, if one is known
 	Before, After *Point // the nearest restore points, if there are any
 }
 
-// Kind is NotFound.
 func (*NoPointError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *NoPointError) Unwrap() error { return e.Cause }
@@ -33,12 +32,12 @@ func (e *NoPointError) Error() string {
 	return text
 }
 
-// AmbiguousError reports a location with backups of several databases, of which none was chosen.
+// AmbiguousError reports a location that has backups of several databases, when the request does
+// not choose one.
 type AmbiguousError struct {
-	Databases []string // for people
+	Databases []string // human-readable descriptions
 }
 
-// Kind is Invalid.
 func (*AmbiguousError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *AmbiguousError) Error() string {

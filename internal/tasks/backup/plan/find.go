@@ -10,44 +10,50 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// Want is what somebody wants restored. The zero value is the newest point of the only database.
+// Request specifies the point to restore. The zero value requests the newest point of the only
+// database.
 type Want struct {
-	Database string // name or ID; needed if the location has several
-	Chain    string // only backups in this folder
-	Timeline string // only this timeline
+	Database string // name or ID; required if the location has several databases
+	Chain    string // consider only backups in this folder
+	Timeline string // consider only this timeline
 
-	// At most one of these three.
-	Time         time.Time    // the last transaction that is not later
-	Tx           storage.TxID // of Timeline, or else of the newest timeline
-	LastFileName string       // a backup
+	// At most one of these three fields may be set.
+	Time         time.Time    // selects the last transaction at or before this time
+	Tx           storage.TxID // a transaction of Timeline, or else of the newest timeline
+	LastFileName string       // selects a backup by its file name
 
-	// OrEarlier takes the nearest earlier point in the place of a refusal. Path.Notes then says so.
+	// OrEarlier selects the nearest earlier point if the requested one cannot be restored.
+	// Path.Notes then says so.
 	OrEarlier bool
 }
 
-// Path is what a restore reads.
+// Path lists the files that a restore reads to reach a point.
 type Path struct {
-	Backups []*archive.Backup // the full backup and the increments that follow it
-	Point   Point             // if Log.NotAfter is set, Tx is only an upper bound, and the last record tells
+	Backups []*archive.Backup // the full backup and the incremental backups that follow it
+	// if Log.NotAfter is set, Tx is only an upper bound, and the last record read has the actual
+	// value
+	Point Point
 
-	// Of a snapshot.
-	Documents archive.Environment   // with the parts of all Backups, in order; archive.Stages says which can be written at once
-	Indexes   []archive.Environment // likewise, without those whose files are known to be damaged
+	// These fields are set for a snapshot.
+	// has the parts of all Backups, in order; archive.Stages groups them for concurrent writing
+	Documents archive.Environment
+	Indexes   []archive.Environment // merged likewise; omits indexes whose files are known to be damaged
 	Log       archive.Log           // all records of Documents, from its Start to the point
 
-	// Cluster is the cluster data if that comes from beside the log: a whole file, then deltas. If it is empty, take Last().Cluster.
+	// Cluster is the cluster data, if it comes from the files shipped with the log: a full file,
+	// then deltas. If it is empty, use Last().Cluster.
 	Cluster []archive.ClusterFile
-	// LaterCluster are the files of cluster data that follow, which list the changes up to the point.
-	// A restore can do without them, so Objects leaves them out.
+	// LaterCluster holds the files of cluster data that follow, which list the changes up to the
+	// point. They are optional, so Objects omits them.
 	LaterCluster []archive.ClusterFile
-	Want         Want     // that the path was found for
+	Want         Want     // the request for which the path was found
 	Notes        []string // for the user
 }
 
 // Last returns the last of Backups.
 func (p Path) Last() *archive.Backup { return p.Backups[len(p.Backups)-1] }
 
-// Objects returns the files that the restore reads, beside manifests.
+// Objects returns the files that the restore reads, other than manifests.
 func (p Path) Objects() []archive.Object {
 	var all []archive.Object
 	for _, b := range p.Backups {
@@ -74,8 +80,9 @@ func (p Path) Objects() []archive.Object {
 	return all
 }
 
-// Find returns the files for a restore. It refuses with a *NoPointError, an *AmbiguousError, an error of kind fault.Invalid, or the error of a manifest
-// that cannot be read. It knows only what the catalog does: a file of the right size can still turn out to be damaged.
+// Find returns the files for a restore. It refuses with a *NoPointError, an *AmbiguousError, an
+// error of kind fault.Invalid, or the error of a manifest that cannot be read. It knows only what
+// the catalog does: a file of the right size can still turn out to be damaged.
 func Find(c *archive.Catalog, w Want) (Path, error) {
 	if w.Tx != 0 && !w.Time.IsZero() || w.LastFileName != "" && (w.Tx != 0 || !w.Time.IsZero()) {
 		return Path{}, fault.Errorf(fault.Invalid,
@@ -114,17 +121,18 @@ type finder struct {
 	notes   []string
 }
 
-// aim is a point and the way to it.
+// route is a restore point, with the backup and the log files that lead to it.
 type aim struct {
 	link     *link
-	timeline *timeline // nil for the backup alone
+	timeline *timeline // nil if only the backup is restored, without a log
 	point    Point
 	files    []archive.LogFile
-	cut      bool // the point lies within the last of files, and Want.Time says where
+	cut      bool // the point is inside the last of files, at Request.Time
 }
 
 func (f *finder) byName() (aim, *NoPointError) {
-	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return f.want.names(l.ID) })] // choose has seen it
+	// filterCatalog has checked that it exists
+	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return f.want.names(l.ID) })]
 	if l.broken != nil {
 		return aim{}, f.around(l.point().Time, &NoPointError{Reason: "backup " + l.FileName() + " cannot be restored", Cause: l.broken})
 	}
@@ -170,7 +178,7 @@ func (t *timeline) aimAt(tx storage.TxID) (aim, bool) {
 	return at, ok
 }
 
-// aimAt finds the way to a point that is known to have one.
+// routeToPoint returns the route to a point that is known to be restorable.
 func (f *finder) aimAt(p Point) aim {
 	for _, t := range f.timelines {
 		if t.name == p.Timeline {
@@ -182,7 +190,8 @@ func (f *finder) aimAt(p Point) aim {
 	return aim{link: l, point: p}
 }
 
-// obstacle returns a damaged file that lies between a good point and tx, if one is known.
+// blockingFault returns the error of a damaged file between the restorable point before and tx, or
+// nil if none is known.
 func (f *finder) obstacle(t *timeline, before *Point, tx storage.TxID) error {
 	var after storage.TxID
 	if before != nil {
@@ -231,7 +240,8 @@ func (f *finder) byTime() (aim, *NoPointError) {
 	return aim{}, refusal
 }
 
-// fileAt returns the log file with the last transaction that is not later than when; a zero one if there is none.
+// fileAt returns the log file that has the last transaction at or before when, or a zero LogFile if
+// there is none.
 func (t *timeline) fileAt(when time.Time) archive.LogFile {
 	var found archive.LogFile
 	for _, f := range t.log.Files {
@@ -242,7 +252,7 @@ func (t *timeline) fileAt(when time.Time) archive.LogFile {
 	return found
 }
 
-// lastNotAfter returns the last transaction that can be as early as when.
+// lastNotAfter returns the last transaction that may have committed at or before when.
 func (t *timeline) lastNotAfter(when time.Time) storage.TxID {
 	tx := t.fileAt(when).Last
 	for _, l := range t.links {
@@ -253,7 +263,8 @@ func (t *timeline) lastNotAfter(when time.Time) storage.TxID {
 	return tx
 }
 
-// aimAtTime succeeds only if the files prove that no transaction lies between the point and when.
+// routeToTime returns the route to the state at when. It succeeds only if the files prove that no
+// transaction committed between the point and when.
 func (t *timeline) aimAtTime(when time.Time) (aim, bool) {
 	tx, file := t.lastNotAfter(when), t.fileAt(when)
 	exact := slices.ContainsFunc(t.links, func(l *link) bool { return l.end() == tx && !l.since().After(when) })
@@ -270,7 +281,8 @@ func (t *timeline) aimAtTime(when time.Time) (aim, bool) {
 	return at, ok && proven
 }
 
-// aimInto aims at a transaction within a file, which only reading it will find.
+// routeIntoFile returns the route to the state at when, which is inside a log file. The exact
+// transaction is known only once the file is read.
 func (t *timeline) aimInto(file archive.LogFile, when time.Time) (aim, bool) {
 	if !slices.ContainsFunc(t.whole, func(f archive.LogFile) bool { return f.Name == file.Name }) {
 		return aim{}, false
@@ -284,7 +296,7 @@ func (t *timeline) aimInto(file archive.LogFile, when time.Time) (aim, bool) {
 	return aim{}, false
 }
 
-// around gives a refusal the restore points that are nearest to when.
+// withNearest adds the restore points nearest to when to noPoint, and returns it.
 func (f *finder) around(when time.Time, refusal *NoPointError) *NoPointError {
 	consider := func(p Point) {
 		if !p.Time.After(when) && (refusal.Before == nil || !p.Time.Before(refusal.Before.Time)) {
@@ -308,7 +320,8 @@ func (f *finder) around(when time.Time, refusal *NoPointError) *NoPointError {
 	return refusal
 }
 
-// newestPoint returns the latest point that can be restored; nil if there is none. Only between timelines does the clock decide.
+// newestPoint returns the latest restorable point, or nil if there is none. Within a timeline it
+// compares transactions; it uses times only to choose between timelines.
 func (v *view) newestPoint() *Point {
 	var best *Point
 	consider := func(p Point) {
@@ -370,7 +383,8 @@ func (t *timeline) reaches(tx storage.TxID) bool {
 	return i >= 0 && t.reach(t.usable[i]).Tx >= tx
 }
 
-// noteUnfinished tells of what is later than the newest point, but never was a restore point as far as anybody can see.
+// noteUnfinished adds notes about files that are later than the newest point, but apparently never
+// formed a restore point.
 func (f *finder) noteUnfinished(at aim) {
 	for _, loose := range f.catalog.Loose {
 		if loose.ID > at.link.ID && !slices.ContainsFunc(f.links, func(l *link) bool { return l.ID == loose.ID }) {

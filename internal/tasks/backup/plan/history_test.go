@@ -22,18 +22,19 @@ var (
 	shop  = archive.Owner{DatabaseID: "shop-id", Task: 1}
 )
 
-// history is a database with a backup task. It knows the truth, and keeps the catalog that a listing would give.
+// history simulates a database with a backup task. It records the true commit times, and maintains
+// the catalog that a listing would return.
 type history struct {
 	archive.Catalog
 	rng     *rand.Rand
 	random  *rand.ChaCha8
 	now     time.Time
 	owner   archive.Owner
-	commits map[string][]time.Time // of each timeline, by transaction
+	commits map[string][]time.Time // commit times by timeline and transaction
 	line    archive.Timeline
 	shipped storage.TxID
 	last    map[archive.Kind]*archive.Backup
-	index   uint64 // of the last cluster data
+	index   uint64 // index of the last cluster data
 	files   int
 }
 
@@ -44,7 +45,8 @@ func newHistory(seed uint64) *history {
 	return h
 }
 
-// eachSeed runs histories: few under -short, ROOKERY_PLAN_HISTORIES if that is set.
+// eachSeed calls run for a number of seeds: few under -short, and ROOKERY_PLAN_HISTORIES if that is
+// set.
 func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64)) {
 	t.Helper()
 	n := 15 * short
@@ -107,7 +109,8 @@ func (h *history) logFile(o archive.Object, first, last storage.TxID) archive.Lo
 	return archive.LogFile{Object: o, First: first, Last: last, Earliest: slices.MinFunc(times, time.Time.Compare), Time: times[len(times)-1]}
 }
 
-// ship stores what is new, with some transactions that were shipped before.
+// ship adds a log file with the new transactions, and up to overlap transactions that were already
+// shipped.
 func (h *history) ship(again storage.TxID) {
 	if first := h.shipped + 1 - min(again, h.shipped); h.shipped < h.tx() {
 		log := h.log()
@@ -126,7 +129,7 @@ func (h *history) shipCluster(delta bool) {
 	log.Cluster, h.index = append(log.Cluster, f), f.Index
 }
 
-// backup makes one during which so many transactions commit.
+// backup adds a backup, and commits during transactions while it runs.
 func (h *history) backup(kind archive.Kind, full bool, during int) *archive.Backup {
 	h.wait(time.Second)
 	b := &archive.Backup{Manifest: archive.Manifest{Kind: kind, Owner: h.owner, Database: "Shop", Node: "A"}}
@@ -165,7 +168,7 @@ func (h *history) garble(b *archive.Backup) {
 	h.Unreadable = append(h.Unreadable, archive.Unreadable{ID: b.ID, Name: b.Name(), Err: &archive.DamagedError{Name: b.Name(), Damage: archive.Changed}})
 }
 
-// step does something at random. Only a rough history has damage, and clocks that go back.
+// step performs a random action. Damage and clocks that go back occur only if faulty is set.
 func (h *history) step(rough bool) {
 	switch n := h.rng.IntN(40); {
 	case n < 14:
@@ -186,7 +189,7 @@ func (h *history) step(rough bool) {
 	case n == 34: // the target was unreachable for too long
 		h.commit(2)
 		h.shipped = h.tx()
-	case n == 35: // interrupted
+	case n == 35: // an interrupted backup
 		before := h.last[archive.Snapshot]
 		h.lose(h.backup(archive.Snapshot, h.rng.IntN(2) == 0, 1).Name())
 		h.last[archive.Snapshot] = before
@@ -209,7 +212,7 @@ func (h *history) isClusterFile(name string) bool {
 	})
 }
 
-// namesOf returns the files that are there.
+// namesOf returns the names of the files that exist.
 func namesOf(c *archive.Catalog) []string {
 	var all []string
 	for _, b := range c.Backups {
@@ -249,7 +252,7 @@ func present(b *archive.Backup) (files []target.Object) {
 	return files
 }
 
-// without returns the catalog that a listing gives after some files are deleted.
+// without returns the catalog that a listing would return after the named files are deleted.
 func without(c *archive.Catalog, names []string) *archive.Catalog {
 	gone := func(o target.Object) bool { return slices.Contains(names, o.Name) }
 	left := &archive.Catalog{Unreadable: slices.Clone(c.Unreadable), Other: slices.DeleteFunc(slices.Clone(c.Other), gone)}
@@ -286,7 +289,8 @@ func without(c *archive.Catalog, names []string) *archive.Catalog {
 	return left
 }
 
-// slowlyRestorable is the second planner: it tries every snapshot with every log file until nothing new comes of it.
+// bruteForceRestorable is the reference planner: it combines every snapshot with every log file
+// until it finds no more restorable transactions.
 func slowlyRestorable(c *archive.Catalog, timeline string) map[storage.TxID]bool {
 	can := map[storage.TxID]bool{}
 	for _, b := range c.Backups {

@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// Loss is the restore points that depend on a file.
+// Loss lists the restore points that depend on a file.
 type Loss struct {
-	Backups      []string `json:",omitempty"` // by their file names
+	Backups      []string `json:",omitempty"` // file names of the backups
 	Transactions []Range  `json:",omitempty"`
 }
 
@@ -21,7 +21,7 @@ type Range struct {
 	First, Last storage.TxID
 }
 
-// String is empty if nothing is lost.
+// String describes the loss, or returns "" if nothing is lost.
 func (l Loss) String() string {
 	var words []string
 	switch n := len(l.Backups); {
@@ -36,7 +36,8 @@ func (l Loss) String() string {
 	return strings.Join(words, ", ")
 }
 
-// LossOf returns what could be restored if no file of a backup or a log were damaged, but not if this one is.
+// LossOf returns the restore points that the damage f makes unrestorable, assuming that no other
+// file of a backup or log is damaged.
 func LossOf(c *archive.Catalog, f *archive.DamagedError) Loss {
 	before, after := Points(c.WithFaults()), Points(c.WithFaults(f))
 	var loss Loss
@@ -63,7 +64,8 @@ func LossOf(c *archive.Catalog, f *archive.DamagedError) Loss {
 	return loss
 }
 
-// LossOfManifest returns the backups that cannot be restored without the manifest of the backup with this ID.
+// LossOfManifest returns the backups that cannot be restored without the manifest of the backup
+// with this ID.
 func LossOfManifest(c *archive.Catalog, id archive.ID) Loss {
 	lost := []archive.ID{id}
 	loss := Loss{Backups: []string{string(id)}}
@@ -75,7 +77,8 @@ func LossOfManifest(c *archive.Catalog, id archive.ID) Loss {
 	return loss
 }
 
-// LossOfLog returns the transactions that cannot be restored when the log of a timeline lacks first.
+// LossOfLog returns the transactions that cannot be restored because the log of a timeline lacks
+// the transactions from first to last.
 func LossOfLog(c *archive.Catalog, log *archive.LogFolder, first, last storage.TxID) Loss {
 	for _, f := range log.Files {
 		last = max(last, f.Last)

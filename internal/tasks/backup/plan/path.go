@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// path collects the files on the way to a point.
+// path returns the Path with all files that a route needs.
 func (f *finder) path(at aim) (Path, error) {
 	p := Path{Backups: at.link.chain(), Point: at.point, Want: f.want, Notes: f.notes}
 	for _, u := range f.catalog.Unreadable {
@@ -65,8 +65,9 @@ func (f *finder) laterClusterFiles(at aim, p *Path) (files []archive.ClusterFile
 	return files
 }
 
-// clusterFiles returns the newest cluster data that was read before the next transaction, so that no value speaks of a document that the
-// restored database lacks. It returns none if that is the backup's own.
+// clusterFiles returns the files of the newest cluster data that was captured before the
+// transaction that follows the point, so that no value refers to a document that the restored
+// database lacks. It returns no files if the backup's own cluster data is the newest.
 func (f *finder) clusterFiles(at aim) ([]archive.ClusterFile, error) {
 	all, when := at.timeline.log.Cluster, f.want.Time
 	i := len(all) - 1
@@ -95,7 +96,8 @@ func (f *finder) clusterFiles(at aim) ([]archive.ClusterFile, error) {
 	}
 }
 
-// MissingCluster is the error for the file that should be before f. Only the start of its name is known.
+// MissingCluster returns the error for the missing file that should precede f. Only the prefix of
+// its name is known.
 func MissingCluster(log *archive.LogFolder, f archive.ClusterFile) *archive.DamagedError {
 	return &archive.DamagedError{Name: fmt.Sprintf("%s/cluster/%016d-*", log.Folder, f.Previous), Damage: archive.Missing}
 }

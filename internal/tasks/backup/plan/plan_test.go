@@ -94,7 +94,7 @@ func TestFind_WantsOneDatabase(t *testing.T) {
 
 func TestRetain_LetsGoOfWhatTheRuleDoesNotNeed(t *testing.T) {
 	h := newHistory(1)
-	for i := range 30 { // a full backup each week, an increment each day
+	for i := range 30 { // a full backup each week, an incremental one each day
 		h.backup(archive.Snapshot, i%7 == 0, 0)
 		h.shipCluster(false)
 		h.commit(1)
@@ -117,7 +117,7 @@ func TestRetain_LetsGoOfWhatTheRuleDoesNotNeed(t *testing.T) {
 	}
 }
 
-// BenchmarkPlan has a week of log files, one every 5 seconds.
+// BenchmarkPlan plans over a week of log files, one for every 5 seconds.
 func BenchmarkPlan(b *testing.B) {
 	h := newHistory(1)
 	for i := range 7 * day / (5 * time.Second) {

@@ -10,15 +10,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// Point is a state of a database.
+// Point is a restore point: one state of a database.
 type Point struct {
 	Timeline string       `json:",omitempty"` // empty for a logical backup
 	Tx       storage.TxID `json:",omitempty"`
-	Time     time.Time    // a time at which the database was in this state; zero if only the log itself can tell
-	FileName string       `json:",omitempty"` // of the backup that has exactly this state, if there is one
+	// a time at which the database was in this state; zero if only reading the log would show it
+	Time     time.Time
+	FileName string `json:",omitempty"` // the backup that has exactly this state, if there is one
 }
 
-// String has all that is needed to ask for the point.
+// String describes the point with everything that is needed to request it.
 func (p Point) String() string {
 	at := ""
 	if !p.Time.IsZero() {
@@ -32,24 +33,25 @@ func (p Point) String() string {
 
 func timeWords(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
-// Span is the transactions of one timeline from From to To, of which each can be restored. A snapshot without a log is a span of one.
+// Span is a range of transactions of one timeline, from From to To, each of which can be restored.
+// A snapshot without a log is a span of one transaction.
 type Span struct {
 	DatabaseID string
 	From, To   Point
 }
 
-// Gap is a hole in the log of a timeline: nothing between From and To can be restored, but both can.
+// Gap is a hole in the log of a timeline: From and To can be restored, but nothing between them.
 type Gap struct {
 	DatabaseID string
 	From, To   Point
-	Open       bool // no backup has closed it yet: To is the end of the log, and cannot be restored
+	Open       bool // no backup has closed the gap yet; To is the end of the log, and cannot be restored
 }
 
 // Backup is a backup, and whether it can be restored.
 type Backup struct {
 	*archive.Backup
 	Point   Point
-	Problem error // nil if nothing is known against it
+	Problem error // nil if no problem is known
 }
 
 // Timeline is a timeline with at least one snapshot.
@@ -60,16 +62,16 @@ type Timeline struct {
 	Parent         *archive.Branch
 }
 
-// Overview is all restore points of a catalog, the oldest first.
+// Overview lists all restore points of a catalog, oldest first.
 type Overview struct {
 	Backups   []Backup
 	Spans     []Span
 	Gaps      []Gap
 	Timelines []Timeline
-	Problems  []error // each file that is unreadable, missing or of the wrong size
+	Problems  []error // one for each file that is unreadable, missing or of the wrong size
 }
 
-// Points says what can be restored.
+// Points returns the restore points of a catalog.
 func Points(c *archive.Catalog) Overview {
 	v := newView(c)
 	var o Overview
@@ -119,7 +121,8 @@ func (t *timeline) spans() []Span {
 	return spans
 }
 
-// gaps returns the holes behind the start of the log. Between older snapshots there is no log because retention has deleted it.
+// gaps returns the holes after the start of the log. The missing log between older snapshots is not
+// a gap, because retention deleted it.
 func (t *timeline) gaps(spans []Span) []Gap {
 	if len(t.log.Files) == 0 {
 		return nil

@@ -78,7 +78,7 @@ func (h *history) mustOfferGoodPoints(t *testing.T, names []string, err error) {
 	}
 }
 
-// promised returns every point that Points promises.
+// listedPoints returns every point that Points lists as restorable.
 func promised(c *archive.Catalog) []plan.Point {
 	var all []plan.Point
 	o := plan.Points(c)
@@ -217,7 +217,7 @@ func TestRetain_KeepsWhatItPromises(t *testing.T) {
 	}
 }
 
-// mustKeep compares what is left with the rule.
+// mustKeep checks that the remaining files satisfy the rule.
 func (h *history) mustKeep(t *testing.T, left *archive.Catalog, rule plan.Rule, own plan.Own) {
 	t.Helper()
 	names := namesOf(left)

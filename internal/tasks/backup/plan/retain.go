@@ -12,43 +12,56 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// UnfinishedFor is how long files without a manifest stay, and a log without a snapshot.
+// UnfinishedAgeMax is how long retention keeps files without a manifest, and a log without a
+// snapshot.
 const UnfinishedFor = 7 * 24 * time.Hour
 
-// Rule is a retention policy. With neither MinAge nor MinimumChains every chain stays.
+// Rule is a retention policy. If neither MinAge nor MinimumChains is set, every chain is kept.
 type Rule struct {
-	MinAge         time.Duration // a chain stays until its last backup is this old
-	MinimumChains  int           // the newest undamaged chains stay, however old; one always does
-	PointInTimeFor time.Duration // each transaction stays restorable this long, with the chains that it needs; 0: as long as its chain stays
+	MinAge time.Duration // a chain is kept until its last backup is this old
+	// this many of the newest undamaged chains are kept regardless of age; at least one always is
+	MinimumChains int
+	// PointInTimeFor is the recovery window: each transaction stays restorable for this long, with
+	// the chains that it needs. If it is 0, a transaction stays restorable as long as its chain is
+	// kept.
+	PointInTimeFor time.Duration
 }
 
-// Own is the task that applies retention, and what only it knows.
+// TaskInfo identifies the task that applies retention, and has the facts that the catalog does not
+// show.
 type Own struct {
 	archive.Owner
-	Timeline string       // the current one: its newest point stays, and its log even without a snapshot
-	Keep     []archive.ID // backups that stay with their chains: the newest proven one, and those that are running or can be resumed
-	Read     []archive.ID // backups that restores are reading: they stay with their chains, and with the log after them
+	// the current timeline; its newest point is kept, and so is its log, even without a snapshot
+	Timeline string
+	// backups to keep with their chains: the newest that passed a drill, and running or resumable
+	// ones
+	Keep []archive.ID
+	// backups that restores are reading; they are kept with their chains and the log that follows
+	// them
+	Read []archive.ID
 }
 
-// Removal is files that go together: a chain, an unfinished backup, or the start of a log.
+// Removal is a group of files that are deleted together: a chain, an unfinished backup, or the
+// start of a log.
 type Removal struct {
-	What  string   // for people
+	What  string   // human-readable description
 	Files []string // in the order of deletion
 }
 
-// Retention is what may be deleted.
+// Retention is the result of applying a Rule: the files that may be deleted.
 type Retention struct {
-	// Remove is in order. Stop a removal at the first file that cannot be deleted; the others do not depend on it. Wherever deleting
-	// stops, no manifest is left without its files.
+	// Remove lists the removals in order. The caller must stop a removal at the first file that
+	// cannot be deleted; the other removals do not depend on it. Wherever deletion stops, no
+	// manifest is left without its files.
 	Remove   []Removal
-	Warnings []string // what stays although the rule might let it go
+	Warnings []string // explain why files are kept that the rule might have deleted
 }
 
 // chain is the backups in one folder.
 type chain struct {
 	folder     string
 	links      []*link
-	unreadable bool // a manifest in it
+	unreadable bool // the folder has an unreadable manifest
 	kept       bool
 }
 
@@ -62,8 +75,9 @@ type retainer struct {
 	chains  map[string]*chain
 }
 
-// Retain says which files of one task the rule lets go. A chain goes as a whole. One with a manifest that cannot be read is never touched,
-// and a damaged one does not count as one of MinimumChains.
+// Retain returns the files of one task that the rule allows to be deleted. A chain is deleted as a
+// whole. A chain with an unreadable manifest is never touched, and a damaged chain does not count
+// toward MinimumChains.
 func Retain(c *archive.Catalog, rule Rule, own Own, now time.Time) Retention {
 	c = ownPart(c, own.Owner)
 	r := retainer{view: newView(c), catalog: c, rule: rule, own: own, now: now, chains: map[string]*chain{}}
@@ -103,7 +117,7 @@ func ownPart(c *archive.Catalog, o archive.Owner) *archive.Catalog {
 	}
 }
 
-// collectChains returns the chains that have a readable manifest, the oldest first.
+// collectChains returns the chains that have a readable manifest, oldest first.
 func (r *retainer) collectChains() []*chain {
 	var chains []*chain
 	for _, l := range r.links {
@@ -128,7 +142,7 @@ func (r *retainer) keepByRule(chains []*chain) {
 	all := r.rule.MinAge <= 0 && r.rule.MinimumChains <= 0
 	wanted := max(r.rule.MinimumChains, 1)
 	for _, ch := range slices.Backward(chains) {
-		// Until enough undamaged chains are found, damaged ones stay too: they may be all there is.
+		// Until enough undamaged chains are found, keep damaged ones too: they may be all there is.
 		ch.kept = ch.kept || all || wanted > 0 || slices.ContainsFunc(ch.links, func(l *link) bool {
 			return r.rule.MinAge > 0 && r.now.Sub(l.Time) < r.rule.MinAge || l.KeepUntil.After(r.now) || slices.Contains(r.own.Keep, l.ID) || r.isRead(l)
 		})
@@ -143,8 +157,9 @@ func (r *retainer) keepByRule(chains []*chain) {
 	}
 }
 
-// keepForLog keeps the chains that the promised transactions of a timeline need. It returns the snapshot behind which the log is
-// needed; nil if none of it is.
+// keepForLog keeps the chains that are needed to restore a timeline's transactions in the recovery
+// window, and its newest point if withNewest is set. It returns the snapshot after which the log is
+// needed, or nil if none of the log is.
 func (r *retainer) keepForLog(t *timeline, withNewest bool) *link {
 	from := len(t.usable)
 	if withNewest {
@@ -176,7 +191,8 @@ func (r *retainer) isPromised(f archive.LogFile) bool {
 	return r.rule.PointInTimeFor > 0 && r.now.Sub(f.Time) < r.rule.PointInTimeFor
 }
 
-// removeChain deletes the newest manifest first, so that what is left is always a shorter chain.
+// removeChain plans the removal of a chain. The newest manifest goes first, so that an interrupted
+// removal always leaves a valid shorter chain.
 func (r *retainer) removeChain(ch *chain) {
 	var files []string
 	for _, l := range slices.Backward(ch.links) {
@@ -190,12 +206,14 @@ func (r *retainer) removeChain(ch *chain) {
 	r.Remove = append(r.Remove, Removal{What: "the chain " + ch.folder, Files: append(files, archive.ReadmeName(ch.folder))})
 }
 
-// removeUnfinished deletes what interrupted backups, and interrupted deletions, have left.
+// removeUnfinished plans the removal of files left by interrupted backups and interrupted
+// deletions.
 func (r *retainer) removeUnfinished() {
 	staying := map[string]bool{}
 	for _, loose := range r.catalog.Loose {
 		ch := r.chains[loose.Folder]
-		// A backup that a later one builds on has lost its manifest. Somebody may bring that back.
+		// Keep the files of a backup that has lost its manifest if a later backup builds on it: an
+		// operator may put the manifest back.
 		orphaned := ch != nil && ch.kept && (ch.unreadable || slices.ContainsFunc(ch.links, func(l *link) bool { return l.Parent == loose.ID && l.parent == nil }))
 		if orphaned || slices.Contains(r.own.Keep, loose.ID) || (ch == nil || ch.kept) && r.now.Sub(loose.ID.Time()) < UnfinishedFor {
 			staying[loose.Folder] = true
@@ -216,7 +234,8 @@ func (r *retainer) removeUnfinished() {
 	}
 }
 
-// trimLog deletes the start of a log, up to the snapshot from which it is needed; all of it if from is nil.
+// trimLog plans the removal of the start of a log, up to the snapshot from, or of the whole log if
+// from is nil.
 func (r *retainer) trimLog(log *archive.LogFolder, from *link) {
 	if r.mustStayWhole(log, from) {
 		return
@@ -243,7 +262,8 @@ func (r *retainer) trimLog(log *archive.LogFolder, from *link) {
 
 func (r *retainer) mustStayWhole(log *archive.LogFolder, from *link) bool {
 	for _, u := range r.catalog.Unreadable {
-		// The manifest can be the one that the log builds on. The timeline's own file can be of a later format.
+		// An unreadable manifest may be the one that the log builds on. An unreadable timeline file
+		// may have a later format.
 		if u.Timeline && u.ID == log.ID || !u.Timeline && r.mayBuildOn(log, from, u) {
 			return true
 		}
@@ -256,18 +276,19 @@ func (r *retainer) mustStayWhole(log *archive.LogFolder, from *link) bool {
 		return true
 	}
 	if slices.ContainsFunc(r.timelines, func(t *timeline) bool { return t.name == name }) {
-		return r.rule.PointInTimeFor <= 0 && r.hasKeptChain(name) // which is damaged, and may be repaired
+		return r.rule.PointInTimeFor <= 0 && r.hasKeptChain(name) // the kept chain is damaged, but may be repaired
 	}
 	return r.now.Sub(log.ID.Time()) < UnfinishedFor
 }
 
-// mayBuildOn says whether promised transactions could need a backup whose manifest cannot be read.
+// mayBuildOn reports whether transactions that must stay restorable could need the backup with the
+// unreadable manifest u.
 func (r *retainer) mayBuildOn(log *archive.LogFolder, from *link, u archive.Unreadable) bool {
 	if from != nil && u.ID > from.ID {
 		return false
 	}
 	if _, locked := errors.AsType[*archive.KeyError](u.Err); locked && log.Timeline != nil && u.ID < log.ID {
-		return false // it is of an earlier key, and a timeline has only one
+		return false // the backup uses an earlier key, and a timeline has only one key
 	}
 	if r.rule.PointInTimeFor <= 0 {
 		return true
@@ -280,8 +301,8 @@ func (r *retainer) hasKeptChain(timeline string) bool {
 	return slices.ContainsFunc(r.links, func(l *link) bool { return l.Timeline == timeline && r.chains[l.Folder].kept })
 }
 
-// trimCluster deletes the cluster data before the last whole file that is older than all promised points. A delta goes before the file
-// that it builds on.
+// trimCluster plans the removal of the cluster data before the last full file that is older than
+// all points that must stay restorable. A delta is deleted before the file that it builds on.
 func (r *retainer) trimCluster(log *archive.LogFolder, from *link) {
 	files := log.Cluster
 	if from != nil {

@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// view is a catalog, ordered for planning.
+// view is a catalog, indexed for planning.
 type view struct {
 	links     []*link     // oldest first
-	timelines []*timeline // those with a snapshot, oldest first
+	timelines []*timeline // the timelines that have a snapshot, oldest first
 	faults    map[string]*archive.DamagedError
 }
 
@@ -21,22 +21,22 @@ type view struct {
 type link struct {
 	*archive.Backup
 	parent *link
-	broken error // why it cannot be restored
-	heirs  error // why no increment on it can
+	broken error // why the backup cannot be restored; nil if it can
+	heirs  error // why no incremental backup that builds on this one can be restored
 }
 
-// timeline is the snapshots and the log of one timeline.
+// timeline holds the snapshots and the log of one timeline.
 type timeline struct {
 	name   string
-	links  []*link // by their last transaction
-	usable []*link // of these, the ones that can be restored
+	links  []*link // sorted by their last transaction
+	usable []*link // the links that can be restored
 	log    *archive.LogFolder
-	whole  []archive.LogFile // of the log's files, those that have their size
+	whole  []archive.LogFile // the log files that have the right size
 	runs   []run
-	quiet  map[storage.TxID]time.Time // until when a transaction is known to have been the last
+	quiet  map[storage.TxID]time.Time // for a transaction, the time until which it is known to have been the latest
 }
 
-// run is log files without a hole between them.
+// logRun is a sequence of log files without a hole.
 type run struct {
 	first storage.TxID
 	last  archive.LogFile
@@ -82,8 +82,8 @@ func (v *view) note(faults []*archive.DamagedError) {
 	}
 }
 
-// judge finds what keeps a backup from being restored. An increment needs the pages or the export of its parent, and nothing else.
-// Indexes do not count: they can be built again.
+// checkLink sets the errors that prevent a backup from being restored. An incremental backup needs
+// only the pages or the export of its parent. Indexes are ignored, because they can be rebuilt.
 func (v *view) judge(l *link, parentUnreadable error) {
 	switch {
 	case l.Full():
@@ -162,10 +162,10 @@ func later(a, b time.Time) time.Time {
 	return a
 }
 
-// end is the last transaction of a snapshot.
+// end returns the last transaction of a snapshot.
 func (l *link) end() storage.TxID { return l.Documents.End.Tx }
 
-// since is when the database came into the state of the backup, as far as that is known.
+// stateTime returns when the database reached the state of the backup, as far as that is known.
 func (l *link) since() time.Time {
 	if l.Documents == nil || l.Documents.End.Time.IsZero() {
 		return l.Time
@@ -181,7 +181,7 @@ func (l *link) point() Point {
 	return p
 }
 
-// chain returns the backups that a restore to l reads, the full one first.
+// chain returns the backups that a restore to l reads, starting with the full backup.
 func (l *link) chain() []*archive.Backup {
 	var chain []*archive.Backup
 	for ; l != nil; l = l.parent {
@@ -191,13 +191,13 @@ func (l *link) chain() []*archive.Backup {
 	return chain
 }
 
-// base returns the position in usable of the snapshot from which tx is restored best; -1 if all are later. If the log leads to tx from
-// any snapshot, it does so from this one.
+// baseIndex returns the index in usable of the best snapshot from which to restore tx, or -1 if all
+// are later. If the log leads to tx from any snapshot, it does from this one.
 func (t *timeline) base(tx storage.TxID) int {
 	return sort.Search(len(t.usable), func(i int) bool { return t.usable[i].end() > tx }) - 1
 }
 
-// reach returns the last point to which the log leads from a snapshot.
+// furthestPoint returns the last point to which the log leads from a snapshot.
 func (t *timeline) reach(l *link) Point {
 	p := l.point()
 	i := sort.Search(len(t.runs), func(i int) bool { return t.runs[i].last.Last > p.Tx })
@@ -208,7 +208,8 @@ func (t *timeline) reach(l *link) Point {
 	return p
 }
 
-// files returns the fewest whole files that have the transactions after one and up to another; ok is false if there is a hole.
+// files returns the fewest intact log files that cover the transactions in (after, upTo]. ok is
+// false if there is a hole.
 func (t *timeline) files(after, upTo storage.TxID) (files []archive.LogFile, ok bool) {
 	for i := 0; after < upTo; {
 		best := archive.LogFile{Last: after}
@@ -225,7 +226,7 @@ func (t *timeline) files(after, upTo storage.TxID) (files []archive.LogFile, ok 
 	return files, true
 }
 
-// last returns the last transaction that any file of the timeline speaks of, whole or not.
+// last returns the last transaction that any file of the timeline mentions, intact or not.
 func (t *timeline) last() storage.TxID {
 	tx := t.links[len(t.links)-1].end()
 	for _, f := range t.log.Files {

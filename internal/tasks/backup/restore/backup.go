@@ -15,27 +15,29 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Backup is an open location of backups, with what its listing shows. End with Close.
+// Backup is an open backup location, with its catalog. The caller must call Close.
 type Backup struct {
 	Target  target.Target
 	Key     *archive.Key // nil if none was given
 	Catalog *archive.Catalog
 
 	source Source
-	file   string // that the location names, if it does
+	file   string // the file that the location names, if any
 	pin    *pin
 }
 
-// Options says how to reach a Source.
+// Options specifies how to access a Source.
 type Options struct {
 	Open target.Opener
-	// Task returns the target and the key of a backup task, and the ID of its database. Nil: FromTask is refused.
+	// Task returns the target and the key of a backup task, and the ID of its database. If Task is
+	// nil, Source.FromTask is rejected.
 	Task func(ctx context.Context, from TaskSource) (d target.Destination, key *archive.Key, databaseID string, err error)
 	// Pins, if not nil, protects the backup that Find chooses from retention until Close.
 	Pins *Pins
 }
 
-// Open lists the backups that s names, and reads their manifests. A folder that is empty or missing is no error.
+// Open lists the backups at s, and reads their manifests. An empty or missing folder is not an
+// error.
 func Open(ctx context.Context, o Options, s Source) (*Backup, error) {
 	if err := s.check(); err != nil {
 		return nil, err
@@ -74,13 +76,14 @@ func (b *Backup) locate(ctx context.Context, o Options) (d target.Destination, e
 	return d, err
 }
 
-// Close releases the pin and ends the connections to the target.
+// Close releases the pin and closes the connections to the target.
 func (b *Backup) Close() error {
 	b.pin.release()
 	return b.Target.Close()
 }
 
-// Find returns the way to the point that the Source names. Errors are those of plan.Find.
+// Find returns the path to the point that the Source specifies. It returns the same errors as
+// plan.Find.
 func (b *Backup) Find() (plan.Path, error) {
 	at, err := b.source.time()
 	if err != nil {
@@ -96,7 +99,8 @@ func (b *Backup) Find() (plan.Path, error) {
 	return p, err
 }
 
-// lastFile is the backup that the Source names. A location that is a file names it, unless another point is given.
+// lastFile returns the name of the backup that the Source selects, if any. A location that is a
+// file selects that file, unless another point is given.
 func (b *Backup) lastFile() string {
 	if b.source.PointInTime != "" || b.source.Transaction != 0 {
 		return ""
@@ -104,9 +108,11 @@ func (b *Backup) lastFile() string {
 	return cmp.Or(b.source.LastFileNameToRestore, b.file)
 }
 
-// DatabaseKey puts the key with which the pages of an encrypted snapshot are encrypted into key. The caller clears it.
+// DatabaseKey stores in key the key that encrypts the pages of an encrypted snapshot. The caller
+// clears it after use.
 //
-// A backup that is not encrypted itself cannot hold it. Then the key that was given for the backup is taken for it, and only the pages can tell whether that is right.
+// A backup that is not itself encrypted cannot contain that key. In that case the key given for the
+// backup is used, and only reading the pages shows whether it is right.
 func (b *Backup) DatabaseKey(p plan.Path, key *[archive.KeyBytes]byte) error {
 	if wrapped := p.Last().DatabaseKey; len(wrapped) > 0 {
 		return b.Key.Unwrap(key, wrapped)
@@ -117,7 +123,7 @@ func (b *Backup) DatabaseKey(p plan.Path, key *[archive.KeyBytes]byte) error {
 	return ParseKey(key, b.source.BackupEncryptionSettings.Key, "BackupEncryptionSettings.Key")
 }
 
-// ParseKey reads the key in a member of a request. Its error never quotes the text.
+// ParseKey parses the key in the named property of a request. Its error never quotes the text.
 func ParseKey(key *[archive.KeyBytes]byte, text, member string) error {
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
 	defer clear(raw)
@@ -128,7 +134,8 @@ func ParseKey(key *[archive.KeyBytes]byte, text, member string) error {
 	return nil
 }
 
-// ClusterData gives add each file of the cluster data of p: a whole one, then deltas. There is none if the backup was made without a cluster.
+// ClusterData passes each file of p's cluster data to add: a full file, then deltas. There are no
+// files if the backup was taken without a cluster.
 func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reader) error) error {
 	key := b.keyOf(p.Last())
 	for _, f := range p.Cluster {
@@ -150,8 +157,8 @@ func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reade
 	return nil
 }
 
-// LaterClusterData passes each file of p.LaterCluster to add. It skips damaged files, since a restore
-// reports what it lacks without them.
+// LaterClusterData passes each file of p.LaterCluster to add. It skips damaged files, since a
+// restore reports what it lacks without them.
 func (b *Backup) LaterClusterData(ctx context.Context, p plan.Path, add func(io.Reader) error) error {
 	for _, f := range p.LaterCluster {
 		data, err := archive.ReadClusterFile(ctx, b.Target, b.keyOf(p.Last()), f)
@@ -165,8 +172,10 @@ func (b *Backup) LaterClusterData(ctx context.Context, p plan.Path, add func(io.
 	return nil
 }
 
-// Explain returns the error of something that has read from a backup's file. A file's hash is only known at its end: so it reads the rest, and prefers the
-// error that names a damaged file to that of whoever stumbled over the damage.
+// DrainAndCheck reads the rest of the backup file r, and returns the error to report for an
+// operation that read from r and returned err. A file's hash is verified only at its end, and an
+// error that names the damaged file is more useful than the error that the damage caused in the
+// reader.
 func Explain(r io.Reader, err error) error {
 	_, rest := io.Copy(io.Discard, r)
 	if _, damaged := errors.AsType[*archive.DamagedError](rest); damaged || err == nil {
@@ -175,7 +184,8 @@ func Explain(r io.Reader, err error) error {
 	return err
 }
 
-// OpenExport returns the export of one of the logical backups of a path. It ends with an *archive.DamagedError if it is not what was written.
+// OpenExport opens the export of one of a path's logical backups. The reader ends with an
+// *archive.DamagedError if the file differs from what was written.
 func (b *Backup) OpenExport(ctx context.Context, of *archive.Backup) (io.ReadCloser, error) {
 	return archive.OpenStream(ctx, b.Target, b.keyOf(of), *of.Export)
 }

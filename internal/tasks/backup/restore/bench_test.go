@@ -21,8 +21,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// BenchmarkFiles restores a snapshot from a folder, and in turn copies the restored data file, with a sync at the end of both. The sources of both are in the page cache.
-// "of-copy" is the rate of the restore as a part of that of the copy. ROOKERY_RESTORE_DOCUMENTS sets how many orders of about 1 KB the database has.
+// BenchmarkFiles alternately restores a snapshot from a folder and copies the restored data file.
+// Both end with a sync, and both read from the page cache. "of-copy" is the throughput of the
+// restore relative to the copy. ROOKERY_RESTORE_DOCUMENTS sets the number of orders, of about 1 KB
+// each, in the database.
 func BenchmarkFiles(b *testing.B) {
 	count, err := strconv.Atoi(os.Getenv("ROOKERY_RESTORE_DOCUMENTS"))
 	if err != nil {
@@ -69,7 +71,8 @@ func putOrders(b *testing.B, db *database.DB, count int) {
 	}
 }
 
-// copyFile reads and writes each byte: the system's own copy may share the blocks instead.
+// copyFile reads and writes every byte, because the operating system's own copy may share the
+// blocks instead.
 func copyFile(b *testing.B, from, to string) int64 {
 	b.Helper()
 	in, err := os.Open(from)

@@ -1,8 +1,13 @@
-// Package restore reads backups: it finds the one that a request means, and turns a snapshot and its log into the files of a database.
+// Package restore reads backups: it finds the backup that a request refers to, and turns a snapshot
+// and its log into the files of a database.
 //
-// Start at Open (backup.go), which lists a Source, and at Files (files.go). A folder of export files that has no manifests is in exports.go.
-// Pins (pins.go) records the backups that are being read, for retention.
+// Start at Open (backup.go), which lists a Source, and at Files (files.go). exports.go handles
+// folders of export files without manifests. Pins (pins.go) records the backups that are being
+// read, so that retention spares them.
 //
-// There is no second way to recover: Files only writes pages and journal records, and storage.Open makes one state of them, as after a
-// power cut. The package knows nothing of the cluster. Making a database of the files is the server's work.
+// A restore has no recovery code of its own: Files only writes pages and journal records, and
+// storage.Open recovers them to a consistent state, as after a power cut. The package knows nothing
+// of the cluster; the server turns the files into a database.
+//
+// Files starts one goroutine for the log and up to fetchers for the parts, and waits for them.
 package restore

@@ -12,7 +12,7 @@ func Invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }
 
-// listed joins names for an error.
+// joinNames joins up to namedMax names for an error message.
 func listed(names []string) string {
 	text := strings.Join(names[:min(len(names), namedMax)], ", ")
 	if more := len(names) - namedMax; more > 0 {

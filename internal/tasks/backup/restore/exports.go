@@ -10,22 +10,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Export is an export file under the official name of a backup, for which there is no manifest. Other programs write such folders, and so do people.
+// Export is an export file that has the official name of a backup, but no manifest. Other programs
+// write such folders, and users assemble them by hand.
 type Export struct {
 	target.Object
-	Database, Node string    // as the name of its folder tells; may be empty
-	Time           time.Time // as its name tells, taken as UTC; may be zero
+	Database, Node string    // from the name of its folder; may be empty
+	Time           time.Time // from its name, interpreted as UTC; may be zero
 	Full           bool
 	ending         string
 }
 
-// Folder returns the folder of the file within the location; empty if that is the top.
+// Folder returns the file's folder within the location, which is empty at the root.
 func (e *Export) Folder() string {
 	folder, _ := path.Split(e.Name)
 	return strings.TrimSuffix(folder, "/")
 }
 
-// Problem says why the file cannot be restored; nil if nothing is known against it.
+// Problem returns the reason why the file cannot be restored, or nil if none is known.
 func (e *Export) Problem() error {
 	if e.ending == fullExport || e.ending == incrementalExport {
 		return nil
@@ -33,8 +34,9 @@ func (e *Export) Problem() error {
 	return Invalidf("%q cannot be restored: without a manifest of Rookery, only logical backups that are not encrypted can be read", e.Name)
 }
 
-// Exports returns the backup files that no manifest names, the oldest first. Those that Rookery has written count only where no manifest at all is left: beside
-// manifests, they are of backups that never finished.
+// Exports returns the backup files that no manifest names, oldest first. Files that Rookery wrote
+// are included only if the location has no manifests at all; otherwise they belong to backups that
+// never finished.
 func (b *Backup) Exports() []Export {
 	var all []Export
 	files := slices.Clone(b.Catalog.Other)
@@ -50,7 +52,7 @@ func (b *Backup) Exports() []Export {
 		}
 		const stamp = "2006-01-02-15-04-05"
 		e, base := Export{Object: o, Full: !strings.Contains(ending, "incremental"), ending: ending}, path.Base(o.Name)
-		e.Time, _ = time.Parse(stamp, base[:min(len(base), len(stamp))]) // zero if it has none
+		e.Time, _ = time.Parse(stamp, base[:min(len(base), len(stamp))]) // zero if the name has no timestamp
 		e.Database, e.Node = namesOf(path.Base(cmp.Or(e.Folder(), b.Target.Location())))
 		all = append(all, e)
 	}
@@ -58,10 +60,11 @@ func (b *Backup) Exports() []Export {
 	return all
 }
 
-// stem is the name without folder and ending. Stems sort by time, also where a second one of the same second has a number behind.
+// stem returns the name without folder and suffix. Stems sort by time, even if a second file of the
+// same second has a number appended.
 func (e *Export) stem() string { return strings.TrimSuffix(path.Base(e.Name), path.Ext(e.Name)) }
 
-// namesOf reads the name of a chain's folder: "2024-05-01-10-00-00.ravendb-Shop-A-backup".
+// parseFolderName parses the name of a chain's folder: "2024-05-01-10-00-00.ravendb-Shop-A-backup".
 func namesOf(folder string) (database, node string) {
 	_, rest, _ := strings.Cut(folder, ".ravendb-")
 	words := strings.Split(rest, "-")
@@ -71,7 +74,8 @@ func namesOf(folder string) (database, node string) {
 	return strings.Join(words[:len(words)-2], "-"), words[len(words)-2]
 }
 
-// FindExports returns a full export and the increments that follow it, if the Source means those and not a backup with a manifest; else none.
+// FindExports returns a full export and the incremental exports that follow it, if the Source
+// refers to exports. It returns nil if the Source refers to a backup with a manifest.
 func (b *Backup) FindExports() ([]Export, error) {
 	s, c := &b.source, b.Catalog
 	name := b.lastFile()
@@ -104,7 +108,7 @@ func (b *Backup) FindExports() ([]Export, error) {
 	return chainOf(all[:last+1])
 }
 
-// chainOf returns the last export, after those of its folder that it builds on.
+// chainOf returns the last export, preceded by the exports in its folder that it builds on.
 func chainOf(all []Export) (chain []Export, err error) {
 	last := all[len(all)-1]
 	for _, e := range slices.Backward(all) {

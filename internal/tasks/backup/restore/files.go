@@ -20,34 +20,37 @@ type Progress struct {
 	Bytes, TotalBytes int64
 }
 
-// Result says what Files has written.
+// Result describes what Files wrote.
 type Result struct {
 	Progress
 	Point storage.LogPoint // the last transaction
 	Notes []string         // for the user
 }
 
-// Files writes a snapshot and its log, up to the point of p, into dir, which storage.Open or database.Open then opens with the key of the original.
-// To leave the indexes out, clear p.Indexes. progress may be nil; it is called by one goroutine at a time.
+// Files writes a snapshot and its log, up to the point of p, into dir. storage.Open or
+// database.Open can then open dir with the original's key. To skip the indexes, clear p.Indexes.
+// progress may be nil; calls to it are serialized.
 //
-// Each file is compared with its hash before any of it is used: an *archive.DamagedError names the one that is damaged or missing.
-// After an error or a crash, dir has no data file. The caller removes what else is left.
+// Each file is verified against its hash before any of it is used, and an *archive.DamagedError
+// names a file that is damaged or missing. After an error or a crash, dir has no data file. The
+// caller removes any other leftovers.
 func Files(ctx context.Context, t target.Target, p plan.Path, key *archive.Key, fsys vfs.FS, dir string, progress func(Progress)) (Result, error) {
 	return Copy{Target: t, Key: key, FS: fsys, Dir: dir, Progress: progress}.Run(ctx, p)
 }
 
-// Copy is the arguments of Files, and one more.
+// Copy holds the arguments of Files, plus further options.
 type Copy struct {
 	Target   target.Target
 	Key      *archive.Key
 	FS       vfs.FS
 	Dir      string
 	Progress func(Progress)
-	// DropDamagedIndexes leaves out an index whose files are damaged, and says so in the notes. It will be rebuilt from the documents.
+	// DropDamagedIndexes skips an index whose files are damaged, and adds a note. The index will be
+	// rebuilt from the documents.
 	DropDamagedIndexes bool
 }
 
-// Run is Files.
+// Run restores p as Files does.
 func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
 	if len(p.Backups) == 0 || p.Last().Kind != archive.Snapshot {
 		return Result{}, Invalidf("only a snapshot has the files of a database")
@@ -64,7 +67,8 @@ func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
 		run.expect(e.Parts, e.Tail)
 	}
 	var notes []string
-	for _, e := range p.Indexes { // first, so that the documents' data file is the last thing to get its name
+	// indexes first, so that the documents' data file is the last file to get its final name
+	for _, e := range p.Indexes {
 		dir := database.IndexDir(c.Dir, e.Name)
 		_, err := run.environment(ctx, dir, e, e.TailLog(p.Last().Encrypted))
 		if _, damaged := errors.AsType[*archive.DamagedError](err); damaged && c.DropDamagedIndexes {
@@ -81,7 +85,8 @@ func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
 	return Result{Progress: run.done, Point: point, Notes: notes}, nil
 }
 
-// CheckFormat refuses a snapshot that a later version wrote: *storage.NewerFormatError.
+// CheckFormat returns a *storage.NewerFormatError for a snapshot that was written by a later
+// version.
 func CheckFormat(p plan.Path) error {
 	err := p.Documents.Identity.Check()
 	for i := 0; err == nil && i < len(p.Indexes); i++ {
@@ -90,7 +95,8 @@ func CheckFormat(p plan.Path) error {
 	return err
 }
 
-// Room returns how many bytes of disk a restore of p needs at least. Of a logical backup, only its compressed size is known.
+// RequiredBytes returns the minimum disk space that a restore of p needs. For a logical backup,
+// only the compressed size is known.
 func Room(p plan.Path) (bytes int64) {
 	for _, b := range p.Backups {
 		if b.Export != nil && b.Full() {
@@ -106,12 +112,12 @@ func Room(p plan.Path) (bytes int64) {
 	return bytes + p.Documents.DataBytes
 }
 
-// copying is a Copy at work.
+// copier holds the state of one call to Copy.Run.
 type copying struct {
 	Copy
 	readers [fetchers]archive.PartReader
 
-	mu   sync.Mutex // guards done, and orders the calls of Progress
+	mu   sync.Mutex // guards done, and serializes the calls to Progress
 	done Progress
 }
 
@@ -135,7 +141,7 @@ func (c *copying) count(o archive.Object) {
 	}
 }
 
-// environment assembles one environment, and returns its last transaction.
+// writeEnvironment assembles one environment, and returns its last transaction.
 func (c *copying) environment(ctx context.Context, dir string, e archive.Environment, log archive.Log) (last storage.LogPoint, err error) {
 	a, err := storage.NewAssembly(c.FS, dir)
 	if err != nil {
@@ -155,15 +161,15 @@ func (c *copying) environment(ctx context.Context, dir string, e archive.Environ
 		c.pages(ctx, fail, a, parts)
 	}
 	records.Wait()
-	if err := context.Cause(ctx); err != nil { // the first error: the others only say that they were stopped
+	if err := context.Cause(ctx); err != nil { // the first error; later ones only report the cancellation
 		return last, err
 	}
 	return last, a.Finish(e.Header)
 }
 
-// pages writes parts that have no page in common.
+// writePages concurrently writes parts that have no page in common.
 func (c *copying) pages(ctx context.Context, fail func(error), a *storage.Assembly, parts []archive.Part) {
-	waiting := make(chan archive.Part, len(parts)) // has them all from the start
+	waiting := make(chan archive.Part, len(parts)) // filled before the workers start
 	for _, p := range parts {
 		waiting <- p
 	}
@@ -200,7 +206,7 @@ func (c *copying) records(ctx context.Context, a *storage.Assembly, log archive.
 			c.count(left[0].Object)
 		}
 	}
-	for _, f := range left { // the point lies within it
+	for _, f := range left { // the point is inside this file
 		c.count(f.Object)
 	}
 	return last, nil

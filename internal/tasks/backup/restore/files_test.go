@@ -28,7 +28,8 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// snapshot backs env up, in parts of so many pages: in full if parent is nil. meanwhile runs between the pages and the tail.
+// snapshot backs up env in parts of partPages pages, as a full backup if parent is nil. meanwhile
+// runs between copying the pages and the tail.
 func snapshot(t testing.TB, env *storage.Env, to target.Target, parent *archive.Manifest, partPages int, meanwhile func()) *archive.Manifest {
 	t.Helper()
 	x, err := env.Export()
@@ -80,7 +81,8 @@ func newest(t testing.TB, from target.Target) plan.Path {
 	return p
 }
 
-// chain returns a database, and a full snapshot with an increment that end in its present state.
+// chain returns a database, a target with a full and an incremental snapshot of it, and the path to
+// its current state.
 func chain(t *testing.T) (*database.DB, *targettest.Memory, plan.Path) {
 	t.Helper()
 	db, rng, to := backuptest.Open(t, memfs.New(), "Shop"), rand.New(rand.NewPCG(1, 2)), targettest.New()

@@ -1,8 +1,9 @@
 package restore
 
 const (
-	// fetchers is how many parts are fetched at once. Each is held in memory until its hash is known, so this bounds a restore to about 130 MiB beside one log file.
+	// fetchers is the number of parts that are fetched concurrently. Each is held in memory until
+	// its hash is verified, so this limits a restore to about 130 MiB plus one log file.
 	fetchers = 4
-	// namedMax is how many databases or files an error lists.
+	// namedMax limits the databases or files that an error lists.
 	namedMax = 20
 )

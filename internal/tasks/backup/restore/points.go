@@ -11,16 +11,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 )
 
-// Points is what can be restored from a location, as the API tells it. No list is nil.
+// Points lists the restore points of a location, in the form that the API returns. No slice is nil.
 type Points struct {
 	Location  string
 	Databases []*DatabasePoints
 	Problems  []string
 	NeedsKey  bool            // some files are encrypted with a key that was not given
-	List      []OfficialPoint // the newest first
+	List      []OfficialPoint // newest first
 }
 
-// DatabasePoints are the restore points of one database, the oldest first.
+// DatabasePoints lists the restore points of one database, oldest first.
 type DatabasePoints struct {
 	Name      string
 	ID        string `json:"Id"` // empty for export files
@@ -45,14 +45,14 @@ type BackupPoint struct {
 	Problem         string `json:",omitempty"` // why it cannot be restored
 }
 
-// Span is the transactions of a timeline between two points.
+// Span is the range of transactions of a timeline between two points.
 type Span struct {
 	Timeline string
 	From, To Moment
-	Open     bool `json:",omitempty"` // of a gap: no backup has closed it, so To cannot be restored
+	Open     bool `json:",omitempty"` // for a gap: no backup has closed it, so To cannot be restored
 }
 
-// Moment is a transaction, and a time at which it was the last one.
+// SpanBound is one end of a Span: a transaction, and a time at which it was the latest.
 type Moment struct {
 	Transaction uint64
 	Time        time.Time
@@ -65,7 +65,7 @@ type Timeline struct {
 	Parent  *Branch
 }
 
-// Branch is where the database of a timeline was restored from.
+// Branch is the point from which the database of a timeline was restored.
 type Branch struct {
 	DatabaseID  string `json:"DatabaseId"`
 	Timeline    string
@@ -80,7 +80,7 @@ type OfficialPoint struct {
 	FilesToRestore                                int
 }
 
-// Points lists the restore points of the Source's database, or of all if it names none.
+// Points lists the restore points of the Source's database, or of all databases if it names none.
 func (b *Backup) Points() *Points {
 	p := &Points{Location: b.Target.Location(), Databases: []*DatabasePoints{}, Problems: []string{}, List: []OfficialPoint{}}
 	all := plan.Points(b.Catalog)
@@ -109,7 +109,8 @@ func (b *Backup) Points() *Points {
 	return p
 }
 
-// database returns the entry of a database, which it adds if it is new. One without an ID is told by its name.
+// database returns the entry for a database, adding it if necessary. A database without an ID is
+// identified by its name.
 func (p *Points) database(id, name string) *DatabasePoints {
 	for _, d := range p.Databases {
 		if d.ID == id && (id != "" || d.Name == name) {
@@ -142,7 +143,7 @@ func (p *Points) addTimelines(all plan.Overview) {
 
 func (p *Points) addOfficial() {
 	for _, d := range p.Databases {
-		files := map[string]int{} // of each chain, so far
+		files := map[string]int{} // number of files of each chain so far
 		for _, b := range d.Backups {
 			if files[b.Chain]++; b.Full {
 				files[b.Chain] = 1

@@ -10,35 +10,40 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Source says where backups are and which point of them is meant, under the names that requests have. It holds secrets: never log it.
+// Source specifies a backup location and a restore point, with the property names of the API. It
+// holds secrets: never log it.
 type Source struct {
-	Type           string          // Local, the default, S3, Azure or Sftp
-	BackupLocation string          // for Local: a target's folder, a chain's folder, or a file in that
-	Settings       json.RawMessage // for the others, as in a backup's definition
-	FromTask       *TaskSource     // in the place of those three
+	Type           string          // Local (the default), S3, Azure or Sftp
+	BackupLocation string          // for Local: a target's folder, a chain's folder, or a file in a chain's folder
+	Settings       json.RawMessage // for the other types, as in a backup definition
+	FromTask       *TaskSource     // replaces the three fields above
 
 	BackupEncryptionSettings struct{ Key, EncryptionMode string }
 
-	SourceDatabase string // name or ID, where a folder has the backups of several
+	SourceDatabase string // name or ID, if a folder has backups of several databases
 
-	// At most one of these three says which point; without any, it is the newest.
+	// At most one of these three fields selects the point. If none is set, the newest point is
+	// used.
 	PointInTime           string // RFC 3339
 	Transaction           uint64
 	LastFileNameToRestore string
 
-	Timeline string // of Transaction, if there are several
-	// OrEarlier takes the nearest earlier point in the place of one that cannot be restored. The notes of the result then say so.
+	Timeline string // the timeline of Transaction, if there are several
+	// OrEarlier selects the nearest earlier point if the requested one cannot be restored. The
+	// notes of the result then say so.
 	OrEarlier bool
 }
 
-// TaskSource is a target of a backup task, with that task's credentials and key.
+// TaskSource refers to a target of a backup task, which is accessed with that task's credentials
+// and key.
 type TaskSource struct {
 	Database string
 	TaskID   uint64 `json:"TaskId"`
-	Target   string // Local, S3, Azure or Sftp; empty: the task's first
+	Target   string // Local, S3, Azure or Sftp; empty means the task's first target
 }
 
-// Destination returns the folder that s names without FromTask. If s names a file, it returns that file's folder, and its name there.
+// Destination returns the folder that s specifies, ignoring FromTask. If s names a file, it returns
+// the file's folder and the file's name.
 func (s *Source) Destination() (d target.Destination, file string, err error) {
 	var settings any
 	var folder *string
@@ -47,7 +52,7 @@ func (s *Source) Destination() (d target.Destination, file string, err error) {
 		if s.BackupLocation == "" {
 			return d, "", Invalidf("BackupLocation is missing: give the folder of the backups on the server, or Type and Settings for a remote target")
 		}
-		if strings.Contains(s.BackupLocation, "://") { // not quoted: it may have a password
+		if strings.Contains(s.BackupLocation, "://") { // do not quote it: it may contain a password
 			return d, "", Invalidf("BackupLocation is a folder on the server, not a URL: give Type and Settings for a remote target")
 		}
 		d = target.InFolder(filepath.ToSlash(s.BackupLocation))
@@ -79,7 +84,8 @@ func (s *Source) Destination() (d target.Destination, file string, err error) {
 
 func (s *Source) hasSettings() bool { return len(s.Settings) > 0 && string(s.Settings) != "null" }
 
-// cutFile takes the name of a backup's file from the end of a location. here stands for the folder of a name that has none.
+// cutFile removes the name of a backup file from the end of a location, and returns it. If the
+// location has no folder part, it becomes defaultFolder.
 func cutFile(location *string, here string) (file string) {
 	i := strings.LastIndexByte(*location, '/')
 	if file = (*location)[i+1:]; backupEnding(file) == "" {
@@ -93,14 +99,15 @@ func cutFile(location *string, here string) (file string) {
 	return file
 }
 
-// The official endings of backup files, without "encrypted-".
+// The official suffixes of backup files, without "encrypted-".
 const (
 	fullExport        = "full-backup"
 	incrementalExport = "incremental-backup"
 	fullSnapshot      = "snapshot"
 )
 
-// backupEnding returns what follows ".ravendb-" in the name of a backup's file; empty for any other name, also that of a chain's folder.
+// backupSuffix returns the part after ".ravendb-" in the name of a backup file. It returns "" for
+// any other name, including the name of a chain's folder.
 func backupEnding(name string) string {
 	ending, ok := strings.CutPrefix(filepath.Ext(name), ".ravendb-")
 	switch strings.TrimPrefix(ending, "encrypted-") {
@@ -112,7 +119,7 @@ func backupEnding(name string) string {
 	return ""
 }
 
-// check refuses members that contradict each other.
+// check rejects conflicting properties.
 func (s *Source) check() error {
 	points := 0
 	for _, given := range []bool{s.PointInTime != "", s.Transaction != 0, s.LastFileNameToRestore != ""} {
@@ -132,7 +139,7 @@ func (s *Source) check() error {
 	return err
 }
 
-// time returns PointInTime; zero if there is none.
+// time parses PointInTime, and returns zero if it is empty.
 func (s *Source) time() (time.Time, error) {
 	if s.PointInTime == "" {
 		return time.Time{}, nil

@@ -1,8 +1,15 @@
-// Package schedule runs the backup tasks of one open database: it decides when a backup is due, takes requests to run now, and keeps each task's status.
+// Package schedule runs the backup tasks of one open database: it decides when a backup is due,
+// accepts requests to run one now, and maintains each task's status.
 //
-// Start at Set.Run (set.go), which package job calls while this node holds a task. One goroutine then makes that task's backups, drills and verifications, one after the
-// other and each as an operation (task.go); two more run the backup.Runner's continuous log and its checks. How a backup is made is that package's business.
+// Start at Set.Run (set.go), which package job calls while this node owns a task. One goroutine
+// then runs that task's backups, drills and verifications one at a time, each as an operation
+// (task.go). Two more goroutines run the backup.Runner's log shipping and periodic checks. Package
+// backup takes the backups themselves.
 //
-// Status (status.go) is the position of the task in the cluster's state, so the next owner knows which times have had their backup (due.go), and any node can tell how the
-// task stands and what to warn about (warning.go). The package knows no HTTP, no other node and no secret's seal.
+// The Status (status.go) is stored as the task's position in the cluster state. From it, the next
+// owner knows which scheduled times have had their backup (due.go), and any node can report the
+// task's status and warnings (warning.go). The package knows nothing of HTTP, other nodes, or how
+// secrets are encrypted.
+//
+// Set.mu and task.mu are never held together.
 package schedule

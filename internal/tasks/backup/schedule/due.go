@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 )
 
-// Follow returns the status with which a schedule goes on at a time. After a change of the schedule, what has failed is tried again at once.
+// Resume returns the status with which schedule b continues at now. If the definition has changed,
+// a failed backup is retried immediately.
 func (s Status) Follow(b state.Backup, now time.Time) Status {
 	if s.Etag != b.Etag {
 		s.Etag, s.Failures = b.Etag, 0
@@ -25,7 +26,8 @@ func (s Status) Follow(b state.Backup, now time.Time) Status {
 	return s
 }
 
-// mindClock keeps a clock that once was years ahead from stopping all backups until then.
+// resetFutureTimes resets times that are more than futureMax ahead to now. Otherwise a clock that
+// was once years ahead would stop all backups until then.
 func (s *Status) mindClock(now time.Time) {
 	for _, t := range []*time.Time{&s.FullUntil, &s.IncrementalUntil, &s.RetryAt} {
 		if t.Sub(now) > futureMax {
@@ -34,7 +36,8 @@ func (s *Status) mindClock(now time.Time) {
 	}
 }
 
-// Due returns when the next scheduled backup of a kind begins; zero if there is none. It lies in the past when one was missed.
+// Due returns when the next scheduled backup of a kind is due, or zero if there is none. The time
+// is in the past if a backup was missed.
 func (s *Status) Due(times definition.Timetable, kind Kind) time.Time {
 	at := times.Full.Next(s.FullUntil)
 	if kind == Incremental {
@@ -49,7 +52,8 @@ func (s *Status) Due(times definition.Timetable, kind Kind) time.Time {
 	return later(at, s.DelayUntil)
 }
 
-// Next returns the next scheduled backup; at is zero if there is none. However many were missed, it is one, and a full one if any of them was.
+// Next returns the next scheduled backup; at is zero if there is none. Any number of missed backups
+// are replaced by a single one, which is a full backup if any of them was.
 func (s *Status) Next(times definition.Timetable, now time.Time) (kind Kind, at time.Time) {
 	full, incremental := s.Due(times, Full), s.Due(times, Incremental)
 	if incremental.IsZero() || !full.IsZero() && !full.After(later(now, incremental)) {
@@ -58,7 +62,8 @@ func (s *Status) Next(times definition.Timetable, now time.Time) (kind Kind, at 
 	return Incremental, incremental
 }
 
-// serve notes that a backup which began at a time stands for all that were due until then.
+// markDone records that a backup started at began, which covers all backups of its kind that were
+// due until then. A full backup also covers the incremental ones.
 func (s *Status) serve(kind Kind, began time.Time) {
 	s.IncrementalUntil = later(s.IncrementalUntil, began)
 	if kind == Full {
@@ -72,7 +77,8 @@ func (s *Status) serve(kind Kind, began time.Time) {
 	}
 }
 
-// owe notes a backup that is to be made at a time.
+// scheduleRetry records that a backup must be retried at the given time. A pending full backup is
+// not downgraded.
 func (s *Status) owe(kind Kind, at time.Time) {
 	if s.Owed != Full {
 		s.Owed = kind
@@ -80,12 +86,13 @@ func (s *Status) owe(kind Kind, at time.Time) {
 	s.RetryAt = at
 }
 
-// pause returns how long to wait after the failures so far.
+// retryDelay returns the exponential backoff for the consecutive failures so far.
 func (s *Status) pause() time.Duration {
 	return retry.Backoff{Min: retryMin, Max: retryMax}.Delay(s.Failures)
 }
 
-// AfterRunning returns the status as it will be when the backup that runs has succeeded, to tell what comes after that.
+// AfterRunning returns the status as it will be once the running backup has succeeded. Use it to
+// compute the backup that follows.
 func (s Status) AfterRunning() *Status {
 	if s.Running != nil && s.Running.Kind.isBackup() {
 		s.serve(s.Running.Kind, s.Running.Started)

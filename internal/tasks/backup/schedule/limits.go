@@ -3,23 +3,27 @@ package schedule
 import "time"
 
 const (
-	// retryMin and retryMax bound the pause after a scheduled backup has failed, which doubles while it keeps failing.
+	// retryMin and retryMax bound the delay after a scheduled backup has failed. The delay doubles
+	// with each consecutive failure.
 	retryMin = 10 * time.Second
 	retryMax = 30 * time.Minute
-	// sleepMax is the longest wait without a look at the clock, which may be set meanwhile. A task that cannot be opened is tried as often.
+	// sleepMax is the longest sleep before the clock is read again, since it may have been
+	// adjusted. It is also the retry interval for a task that cannot be opened.
 	sleepMax = time.Minute
-	// futureMax is how far ahead a time in a status may lie until it is put down to a wrong clock.
+	// futureMax is how far in the future a time in a status may be before it is attributed to a
+	// wrong clock.
 	futureMax = 24 * time.Hour
-	// saveEvery is how often a status goes into the cluster's log when only figures have moved.
+	// saveEvery is how often a status is written to the cluster's log when only its metrics have
+	// changed.
 	saveEvery = time.Minute
-	// staleAfter is the age of a saved status at which its owner is no longer believed to be at work.
+	// staleAfter is the age of a saved status at which its owner is assumed to have stopped.
 	staleAfter = 3 * saveEvery
-	// unprotectedMax is how far the continuous log may be behind without a warning.
+	// unprotectedMax is how far the continuous log may lag without a warning.
 	unprotectedMax = 10 * time.Second
-	// gapShownFor is how long a gap that is closed stays a warning.
+	// gapWarningPeriod is how long a gap is still reported as a warning after it was closed.
 	gapShownFor = 24 * time.Hour
 
-	// What follows keeps a status with four targets well below state.TaskProgressBytesMax.
+	// These limits keep a status with four targets well below state.TaskProgressBytesMax.
 	drillsMax    = 5
 	gapsMax      = 5
 	damagedMax   = 5

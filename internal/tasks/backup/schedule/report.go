@@ -8,39 +8,40 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// What people and programs are told, as the results of operations and by the routes. All properties are always there.
+// The types in this file are the results of operations and the responses of the API. They always
+// include all their properties.
 
-// Result is what a backup did.
+// Result is the outcome of a backup.
 type Result struct {
 	Kind         Kind
 	DurationInMs int64
 	Targets      []TargetReport
 	Drill        *DrillResult
-	LocalBackup  *LocalFile // as official clients read it
+	LocalBackup  *LocalFile // in the form that official clients read
 }
 
-// LocalFile says where a backup is in a folder of the node.
+// LocalFile is the location of a backup in a local folder of the node.
 type LocalFile struct{ BackupDirectory, FileName string }
 
-// TargetReport is how a target stands.
+// TargetReport is the status of one target.
 type TargetReport struct {
 	Target, Location                           string
 	Folder, FileName                           *string // of the last backup
 	LastFull, LastIncremental, RestorableUntil *time.Time
 	UnprotectedSec                             *float64 // nil without a continuous log
 	Gaps                                       []GapReport
-	Bytes                                      int64 // sent since the owner started the task
+	Bytes                                      int64 // bytes sent since the owner started the task
 	Error                                      *string
 }
 
-// GapReport is a time that cannot be restored to.
+// GapReport is a period that has no restore points.
 type GapReport struct {
 	From   time.Time
 	To     *time.Time
 	Reason string
 }
 
-// Report returns how the targets stand.
+// Report returns the status of each target.
 func (s *Status) Report() []TargetReport {
 	list := make([]TargetReport, len(s.Targets))
 	for i, t := range s.Targets {
@@ -62,7 +63,8 @@ func (s *Status) Report() []TargetReport {
 	return list
 }
 
-// LocalFile returns where the last backup is, if t is a folder and has one.
+// LocalFile returns the location of the last backup, or nil if t is not a local folder or has no
+// backup.
 func (t *Target) LocalFile() *LocalFile {
 	last := t.Newest()
 	if t.Target != string(target.Local) || last == nil {
@@ -76,7 +78,7 @@ func resultOf(made backup.Result, s Status) Result {
 	if made.Full {
 		r.Kind = Full
 	}
-	if len(s.Targets) > 0 { // a folder comes first
+	if len(s.Targets) > 0 { // a local folder is always the first target
 		r.LocalBackup = s.Targets[0].LocalFile()
 	}
 	return r

@@ -11,18 +11,20 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 )
 
-// Runner is what a task needs of a *backup.Runner.
+// Runner is the interface through which a task uses a *backup.Runner.
 type Runner interface {
 	Backup(ctx context.Context, full bool, progress func(backup.Progress)) (backup.Result, error)
 	Drill(ctx context.Context) error
 	Verify(ctx context.Context, budgetBytes int64) (backup.Verification, error)
-	// Beside does what needs no schedule, until ctx ends.
+	// RunBackground does the work that needs no schedule, log shipping and periodic checks, until
+	// ctx is done.
 	Beside(ctx context.Context)
 	Status() backup.Status
 	Close()
 }
 
-// ConfigOf returns what a valid definition asks of a Runner, but for the task's ID, name, key and targets.
+// ConfigOf returns the Runner configuration for a valid definition, without the task's ID, name,
+// key and targets.
 func ConfigOf(d definition.Definition, now time.Time) backup.Config {
 	times, _ := d.Timetable()
 	c := backup.Config{
@@ -49,7 +51,8 @@ func ConfigOf(d definition.Definition, now time.Time) backup.Config {
 	return c
 }
 
-// NewRunner returns a backup.Runner all of whose backups and drills wait for o.Turn, which is required.
+// NewRunner returns a Runner whose backups and drills all wait for o.AcquireSlot, which is
+// required.
 func NewRunner(o backup.Options, c backup.Config) Runner {
 	return &runner{Runner: backup.New(o, c), o: o, c: c}
 }
@@ -85,7 +88,8 @@ func (r *runner) Beside(ctx context.Context) {
 	if !r.c.Continuous {
 		return
 	}
-	if err := r.Ship(ctx); err != nil && ctx.Err() == nil { // it outlasts failures of targets, so it has refused the definition
+	// Ship survives target failures, so it has rejected the definition
+	if err := r.Ship(ctx); err != nil && ctx.Err() == nil {
 		r.o.OnBackup(backup.Result{}, err)
 	}
 }

@@ -15,31 +15,34 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 )
 
-// Options is what a Set needs. All are required.
+// Options holds the dependencies of a Set. All fields are required.
 type Options struct {
 	Database, NodeTag string
 	Now               func() time.Time
 	Logger            *slog.Logger
 	Operations        Operations
-	// Open returns what makes the backups of a schedule, and when they are due. onBackup is told of those that the Runner makes by itself.
+	// Open returns the Runner and the timetable of a schedule. onBackup is called for each backup
+	// that the Runner starts by itself.
 	Open func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (Runner, definition.Timetable, error)
-	// Sweep releases what tasks have left in the database, but for those to keep.
+	// Sweep releases the holds and state that tasks have left in the database, except for the tasks
+	// for which keep returns true.
 	Sweep func(ctx context.Context, keep func(id uint64) bool) error
 }
 
-// Operations are the node's, of one database.
+// Operations is the node's registry of operations, restricted to one database.
 type Operations interface {
 	Reserve() int64
-	// Run does work as the operation with a reserved ID. It returns an error without calling work if that was canceled before, or if too many run.
+	// Run calls work as the operation with a reserved ID. It returns an error without calling work
+	// if the operation was already canceled, or if too many are running.
 	Run(ctx context.Context, id int64, kind Kind, task string, work func(ctx context.Context, report func(any)) (any, error)) error
 	Cancel(id int64)
-	// IsClosing tells whether the node cancels all operations, because it stops.
+	// IsClosing reports whether the node is canceling all operations because it is shutting down.
 	IsClosing() bool
-	// IsWaiting tells whether a reserved ID can still be run.
+	// IsWaiting reports whether a reserved ID can still be run.
 	IsWaiting(id int64) bool
 }
 
-// Hold is this node's hold on a task: a *job.Task.
+// Ownership is this node's ownership of a task. *job.Task implements it.
 type Hold interface {
 	Position() string
 	Advance(position string)
@@ -49,28 +52,28 @@ type Hold interface {
 	Save(ctx context.Context) error
 }
 
-// Set is the backup tasks of one open database. Its methods may be called by any number of goroutines.
+// Set holds the backup tasks of one open database. It is safe for concurrent use.
 type Set struct {
 	o       Options
 	closing context.Context //nolint:containedctx // ends one-time backups and sweeps, which no caller waits for
 	close   context.CancelFunc
-	running sync.WaitGroup // of those
+	running sync.WaitGroup // one-time backups and sweeps
 
-	mu      sync.Mutex // guards what follows
+	mu      sync.Mutex // guards the fields below
 	held    map[uint64]*task
-	changed chan struct{} // closed, and replaced, when held or busy changes
-	busy    bool          // a sweep goes on, and no task may begin
-	swept   []uint64      // what the last sweep has kept; nil: there was none since a task ran
+	changed chan struct{} // closed and replaced when owned or sweeping changes
+	busy    bool          // a sweep is running, and no task may start
+	swept   []uint64      // the IDs that the last sweep kept; nil if a task has started since
 }
 
-// New returns a Set in which no task runs.
+// New returns a Set with no running tasks.
 func New(o Options) *Set {
 	s := &Set{o: o, held: map[uint64]*task{}, changed: make(chan struct{})}
 	s.closing, s.close = context.WithCancel(context.Background())
 	return s
 }
 
-// Close ends one-time backups, and waits for them. It comes before the database is closed.
+// Close cancels one-time backups and waits for them. Call it before the database is closed.
 func (s *Set) Close() {
 	s.mu.Lock()
 	s.close()
@@ -78,7 +81,8 @@ func (s *Set) Close() {
 	s.running.Wait()
 }
 
-// Run follows a schedule until ctx ends. It begins when the Run before with the same ID has returned, as after a change of the name.
+// Run runs a schedule until ctx is done. It first waits for any earlier Run with the same ID to
+// return, which can still be running after a task was renamed.
 func (s *Set) Run(ctx context.Context, b state.Backup, hold Hold) error {
 	t := newTask(&s.o, b, hold)
 	err := s.await(ctx, func() bool {
@@ -105,7 +109,7 @@ func (s *Set) ring() {
 	s.changed = make(chan struct{})
 }
 
-// await calls isDone under the lock, at once and after each change, until it is true.
+// await calls isDone with s.mu held, immediately and after each change, until it returns true.
 func (s *Set) await(ctx context.Context, isDone func() bool) error {
 	for {
 		s.mu.Lock()
@@ -122,8 +126,11 @@ func (s *Set) await(ctx context.Context, isDone func() bool) error {
 	}
 }
 
-// Start has a task run now, and returns the ID of the operation. If another one runs, it waits in line, where requests of one kind share an operation. Start itself waits until this node
-// holds the task with that etag, or a later one: it may have been defined a moment ago. Errors: *NotHeldError, and why the task cannot be opened.
+// Start requests an immediate run of a task, and returns the ID of its operation. If another run is
+// in progress the request is queued, and queued requests of the same kind share one operation.
+// Start waits until this node runs the task with the given etag or a later one, since the task may
+// have been defined a moment ago. It returns a *NotHeldError, or the reason why the task cannot be
+// opened.
 func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, error) {
 	var t *task
 	for ended := t; ; ended = t {
@@ -147,7 +154,8 @@ func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, err
 	}
 }
 
-// IsInLine tells whether an operation is one that Start has returned, and that has not ended.
+// IsPending reports whether an operation that Start returned is still queued, or is the last one
+// that a task took from its queue.
 func (s *Set) IsInLine(operation int64) bool {
 	s.mu.Lock()
 	held := slices.Collect(maps.Values(s.held))
@@ -159,13 +167,15 @@ func (s *Set) IsInLine(operation int64) bool {
 	})
 }
 
-// Delay ends the backup that a task is making, and has it made again after some time. It is false if there is none.
+// Delay cancels the running backup of a task, and schedules it again after the given duration. It
+// returns false if no backup is running.
 func (s *Set) Delay(id uint64, by time.Duration) bool {
 	t := s.find(id)
 	return t != nil && t.delay(by)
 }
 
-// Status returns how a task stands right now, if this node holds it. It saves that where it is news.
+// Status returns the current status of a task, if this node owns it. It also saves the status if it
+// has changed significantly.
 func (s *Set) Status(id uint64) (Status, bool) {
 	if t := s.find(id); t != nil {
 		return t.change(func(*Status) {}), true
@@ -179,11 +189,13 @@ func (s *Set) find(id uint64) *task {
 	return s.held[id]
 }
 
-// Keep releases the journals and tombstones that are held for tasks, but for those that run and those with these IDs. It does not wait, and costs nothing while they stay the same.
+// ReleaseExcept releases the journals and tombstones held for all tasks except the running ones and
+// those in ids. It works in the background, and does nothing while the set of kept tasks is
+// unchanged.
 func (s *Set) Keep(ids []uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	keep := slices.AppendSeq(append([]uint64{0}, ids...), maps.Keys(s.held)) // 0 is that of one-time backups
+	keep := slices.AppendSeq(append([]uint64{0}, ids...), maps.Keys(s.held)) // one-time backups have the ID 0
 	slices.Sort(keep)
 	if keep = slices.Compact(keep); s.busy || slices.Equal(keep, s.swept) || s.closing.Err() != nil {
 		return
@@ -203,7 +215,8 @@ func (s *Set) Keep(ids []uint64) {
 	})
 }
 
-// Once begins a full backup that belongs to no task, as the operation with a reserved ID. It closes the Runner.
+// RunOnce starts a one-time full backup in the background, as the operation with a reserved ID. It
+// closes the Runner.
 func (s *Set) Once(operation int64, r Runner) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -222,15 +235,14 @@ func (s *Set) Once(operation int64, r Runner) {
 			return resultOf(result, status), err
 		})
 		if err != nil {
-			s.o.Operations.Cancel(operation) // in case it has not begun
+			s.o.Operations.Cancel(operation) // in case it never started
 		}
 	})
 }
 
-// NotHeldError reports a task that its owner has not begun to run.
+// NotHeldError reports a task that its owner has not started yet.
 type NotHeldError struct{ Node string }
 
-// Kind implements the fault package's contract.
 func (e *NotHeldError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NotHeldError) Error() string {

@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 )
 
-// world is a task's surroundings in virtual time, which begins at midnight: its hold, the node's operations, and a Runner whose backups take a minute.
+// fixture fakes a task's dependencies in virtual time, which starts at midnight: its ownership, the
+// node's operations, and a Runner whose backups take a minute.
 type world struct {
 	t   *testing.T
 	def state.Backup
@@ -25,8 +26,8 @@ type world struct {
 	mu              sync.Mutex
 	position        string
 	advances        int
-	runs            []string // that have begun
-	failures        int      // of the next backups
+	runs            []string // the backups that have started
+	failures        int      // number of upcoming backups that fail
 	partly, closing bool
 	fenced          bool
 	unopened        error
@@ -48,7 +49,7 @@ func inWorld(t *testing.T, frequencies string, story func(w *world)) {
 	})
 }
 
-// own holds the task until the function is called that it returns.
+// own runs the task until the returned function is called.
 func (w *world) own() (stop func()) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	var running sync.WaitGroup
@@ -57,7 +58,7 @@ func (w *world) own() (stop func()) {
 	return func() { cancel(); running.Wait() }
 }
 
-// until waits for a time of the first day.
+// sleepUntil waits until the given time on the first day.
 func (w *world) until(clock string) {
 	at, _ := time.Parse(time.DateTime, "2000-01-01 "+clock)
 	<-time.After(time.Until(at))
@@ -192,7 +193,7 @@ func TestTask_RunsOnceForEachDueTime(t *testing.T) {
 		stop = w.own() // the next owner
 		w.until("04:00:30")
 		w.want("incremental 01:00:00, full 02:00:00, incremental 03:00:00, full 04:00:00")
-		stop() // in the middle of it
+		stop() // in the middle of the backup
 		stop = w.own()
 		w.until("04:30:00")
 		w.want("full 04:00:30")
@@ -222,7 +223,7 @@ func TestTask_RetriesWithBackoff(t *testing.T) {
 		w.until("03:30:00")
 		w.want("full 02:05:10, full 02:10:30, full 02:21:10, full 02:42:30, full 03:12:30")
 		stop()
-		w.def.Etag++ // somebody has mended it
+		w.def.Etag++ // a user has fixed the definition
 		defer w.own()()
 		w.until("03:59:00")
 		if w.want("full 03:30:00"); w.status().Error != nil {
@@ -262,7 +263,7 @@ func TestTask_IsCanceledDelayedAndRunNow(t *testing.T) {
 		stop()
 		w.with(func() { w.closing, w.fenced = false, false })
 		defer w.own()()
-		w.want("full 04:00:30") // a shutdown skips nothing
+		w.want("full 04:00:30") // a shutdown does not skip the backup
 	})
 }
 
@@ -306,7 +307,7 @@ func TestSet_ReleasesWhatNoTaskNeeds(t *testing.T) {
 			synctest.Wait()
 		}
 		stop := w.own()
-		keep() // it runs yet
+		keep() // the task is still running
 		stop()
 		keep(w.def.ID) // as when the leader is lost for a moment
 		keep()

@@ -10,10 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup"
 )
 
-// Kind is what a run does.
+// Kind is the kind of a run.
 type Kind string
 
-// The kinds.
+// The kinds of runs.
 const (
 	Full        Kind = "Full"
 	Incremental Kind = "Incremental"
@@ -23,25 +23,28 @@ const (
 
 func (k Kind) isBackup() bool { return k == Full || k == Incremental }
 
-// Status is how a task stands, and what its next owner goes on from. It has no secrets. Its slices are replaced, never changed, so a copy is safe to keep.
+// Status is the status of a task, from which its next owner continues. It has no secrets. Its
+// slices are replaced rather than modified, so a copy is safe to retain.
 type Status struct {
-	ID, Etag uint64 // of the schedule that it was last run by
-	Node     string `json:",omitempty"` // that ran it
+	ID, Etag uint64 // identify the schedule under which the task last ran
+	Node     string `json:",omitempty"` // the node that last ran the task
 
-	// The times that the schedule names up to these have had their run.
+	// All scheduled times up to these have had their backup.
 	FullUntil, IncrementalUntil time.Time
-	// Owed is a backup that has failed or was delayed. It is made at RetryAt, or at the next due time if that is earlier.
+	// Owed is the kind of a backup that failed or was delayed. It is retried at RetryAt, or at the
+	// next scheduled time if that is earlier.
 	Owed        Kind      `json:",omitempty"`
 	RetryAt     time.Time `json:",omitzero"`
-	Failures    int       `json:",omitempty"` // in a row
-	DelayUntil  time.Time `json:",omitzero"`  // no scheduled backup begins before
+	Failures    int       `json:",omitempty"` // consecutive failures
+	DelayUntil  time.Time `json:",omitzero"`  // no scheduled backup starts before this time
 	DelayedFrom time.Time `json:",omitzero"`
 
-	LastBackup   time.Time     `json:",omitzero"`  // the newest in any target; package job shows it as the position
-	Last         *Run          `json:",omitempty"` // the last backup that has ended, however
+	// the newest backup in any target; package job shows it as the position
+	LastBackup   time.Time     `json:",omitzero"`
+	Last         *Run          `json:",omitempty"` // the last backup that finished, successfully or not
 	Running      *Run          `json:",omitempty"`
-	Error        *Failure      `json:",omitempty"` // until a backup succeeds
-	Unopened     bool          `json:",omitempty"` // Error is why the task cannot start at all
+	Error        *Failure      `json:",omitempty"` // cleared when a backup succeeds
+	Unopened     bool          `json:",omitempty"` // the task cannot start at all, and Error says why
 	Targets      []Target      `json:",omitempty"`
 	Drills       []DrillResult `json:",omitempty"` // newest first
 	Verification *Verification `json:",omitempty"`
@@ -57,20 +60,20 @@ type Run struct {
 	Progress    Progress
 }
 
-// Progress says how far a run is. Its bytes are of the phase.
+// Progress describes the progress of a run. DoneBytes and TotalBytes refer to the current phase.
 type Progress struct {
 	Phase                            string
 	DoneBytes, TotalBytes, SentBytes int64
 }
 
-// Failure is why a backup has failed.
+// Failure describes a failed backup.
 type Failure struct {
 	At      time.Time
 	Node    string
 	Message string
 }
 
-// Target is what is known of one target.
+// Target is the saved status of one target.
 type Target struct {
 	Target, Location          string
 	LastFull, LastIncremental *backup.Summary `json:",omitempty"`
@@ -84,16 +87,17 @@ type Target struct {
 	LogFailsSince             time.Time       `json:",omitzero"`
 	VerifyError               string          `json:",omitempty"`
 	SentBytes                 int64           `json:",omitempty"`
-	Error                     string          `json:",omitempty"` // of the last backup, else of the log
+	Error                     string          `json:",omitempty"` // error of the last backup, or else of the log
 
-	// UnprotectedSince is the time from which UnprotectedFor counts. It outlives the Runner, which knows
-	// only what its own node has shipped. It is zero unless the task is continuous.
+	// UnprotectedSince is the time from which UnprotectedFor counts. It outlives the Runner, which
+	// knows only what its own node has shipped. It is zero unless the task is continuous.
 	UnprotectedSince time.Time `json:",omitzero"`
-	// runnerKnows is set once the current Runner's knowledge is at least as recent as UnprotectedSince.
+	// runnerCaughtUp is set once the current Runner's knowledge is at least as recent as
+	// UnprotectedSince.
 	runnerKnows bool
 }
 
-// DrillResult is what came of a restore drill in one target.
+// DrillResult is the outcome of a restore drill in one target.
 type DrillResult struct {
 	At           time.Time
 	Target       string
@@ -103,7 +107,7 @@ type DrillResult struct {
 	Error        *string
 }
 
-// Verification is what came of reading a task's files again.
+// Verification is the outcome of verifying a task's files.
 type Verification struct {
 	At           time.Time
 	Ok           bool
@@ -112,7 +116,8 @@ type Verification struct {
 	Error        *string
 }
 
-// ParseStatus reads the position of the task with an ID. One that cannot be read, or is that of an earlier task with the same name, is the beginning.
+// ParseStatus parses the position of the task with the given ID. It returns an initial status if
+// the position is unreadable or belongs to an earlier task of the same name.
 func ParseStatus(position string, id uint64) (s Status) {
 	if json.Unmarshal([]byte(position), &s) != nil || s.ID != id {
 		return Status{ID: id}
@@ -121,11 +126,12 @@ func ParseStatus(position string, id uint64) (s Status) {
 }
 
 func (s *Status) position() string {
-	text, _ := json.Marshal(s) // it has only plain values
+	text, _ := json.Marshal(s) // cannot fail: a Status has only plain values
 	return string(text)
 }
 
-// news is position without the figures that move all the time.
+// fingerprint is like position, but omits the metrics that change constantly. A status is saved
+// immediately when its fingerprint changes.
 func (s Status) news() string {
 	if s.Running != nil {
 		s.Running = &Run{OperationID: s.Running.OperationID}
@@ -139,8 +145,9 @@ func (s Status) news() string {
 	return s.position()
 }
 
-// Unattended returns a status that no Runner keeps true, as it stands at a time. Unless its owner still saves it, nobody is known to ship the log, however well that went when it
-// was saved. isStopped says that this is certain.
+// Extrapolate returns a saved status as of now, for use where no Runner keeps it current. Unless
+// the owner is still saving the status, the log cannot be assumed to be shipped, even if it was up
+// to date when it was saved. isStopped is set if the task is known not to be running.
 func (s Status) Unattended(now time.Time, isStopped bool) Status {
 	s.Targets = slices.Clone(s.Targets)
 	for i := range s.Targets {
@@ -157,15 +164,17 @@ func (s Status) Unattended(now time.Time, isStopped bool) Status {
 		if isStopped || s.Unopened || savedAgo > staleAfter {
 			t.UnprotectedFor = max(t.UnprotectedFor, age)
 			t.Error = cmp.Or(t.Error, "The task is not running, or its node cannot reach the cluster")
-		} else if t.UnprotectedFor >= unprotectedMax { // The owner would have saved the end of that at once.
+		} else if t.UnprotectedFor >= unprotectedMax {
+			// the owner would have saved the status as soon as the log caught up
 			t.UnprotectedFor = max(t.UnprotectedFor, age)
 		}
 	}
 	return s
 }
 
-// unprotectedSince returns the time after which commits may be missing from the target, or zero if that
-// is unknown. RestorableUntil stands in for a task that was not continuous or ran on an older build.
+// unprotectedSince returns the time after which commits may be missing from the target, or zero if
+// that is unknown. It falls back to RestorableUntil for a task that was not continuous or ran on an
+// older build.
 func (t *Target) unprotectedSince() time.Time {
 	if t.UnprotectedSince.IsZero() {
 		return t.RestorableUntil
@@ -173,8 +182,9 @@ func (t *Target) unprotectedSince() time.Time {
 	return t.UnprotectedSince
 }
 
-// unprotectedSinceOfRemoved returns the earliest unprotectedSince of the targets that are no longer among
-// current, or zero. A new target continues from there: replacing a broken target protects nothing yet.
+// unprotectedSinceOfRemoved returns the earliest unprotectedSince of the targets that are no longer
+// among current, or zero. A new target continues from there: replacing a broken target protects
+// nothing yet.
 func (s *Status) unprotectedSinceOfRemoved(current []backup.TargetStatus) (earliest time.Time) {
 	for _, t := range s.Targets {
 		since := t.unprotectedSince()
@@ -214,7 +224,7 @@ func (s *Status) newest(of func(*Target) time.Time) (newest time.Time) {
 	return newest
 }
 
-// TimeOf is zero for no backup.
+// TimeOf returns the time of a backup, or zero if s is nil.
 func TimeOf(s *backup.Summary) time.Time {
 	if s == nil {
 		return time.Time{}
@@ -230,7 +240,8 @@ func (t *Target) Newest() *backup.Summary {
 	return t.LastFull
 }
 
-// observe takes in what a Runner knows. That is only what its own node did, so what earlier owners did in the same place stays.
+// observe merges a Runner's status into s. A Runner knows only what its own node did, so the
+// results of earlier owners for the same target are kept.
 func (s *Status) observe(now backup.Status, at time.Time) {
 	targets := make([]Target, len(now.Targets))
 	for i, is := range now.Targets {
@@ -282,11 +293,13 @@ func (t *Target) observe(is backup.TargetStatus) {
 	}
 }
 
-// observeProtection updates UnprotectedFor and UnprotectedSince. log is nil unless the task is continuous.
+// observeProtection updates UnprotectedFor and UnprotectedSince. log is nil unless the task is
+// continuous.
 //
-// A new Runner may have shipped nothing yet, or may remember only an earlier time when its node owned
-// the task. Until it has caught up, the time that the previous Runner left in the status counts. After
-// that the Runner decides, and it may move the time back when it finds damage in the target.
+// A new Runner may have shipped nothing yet, or may remember only an earlier time when its node
+// owned the task. Until it has caught up, the time that the previous Runner left in the status
+// counts. After that the Runner decides, and it may move the time back when it finds damage in the
+// target.
 func (t *Target) observeProtection(log *backup.LogStatus, now time.Time) {
 	if log == nil {
 		t.UnprotectedFor, t.UnprotectedSince = 0, time.Time{}

@@ -9,8 +9,9 @@ import (
 
 func minute(n int) time.Time { return time.Date(2030, 1, 1, 0, n, 0, 0, time.UTC) }
 
-// reportLog has s observe, at a minute, a Runner with one target. The Runner counts from the minute
-// since. It has shipped the commits up to then, or nothing at all.
+// reportLog makes s observe a Runner with one target at minute now. The Runner counts unprotected
+// time from minute since. It has shipped the commits up to then if shipped is set, and otherwise
+// nothing.
 func reportLog(s *Status, location string, now, since int, shipped bool) {
 	log := &backup.LogStatus{UnprotectedFor: minute(now).Sub(minute(since))}
 	if shipped {

@@ -12,30 +12,30 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 )
 
-// waiting is the phase of a run until its turn on the node has come.
+// phaseWaiting is the phase of a run that is waiting for a backup slot on the node.
 const waiting = "Waiting"
 
-// task is one schedule while this node holds it.
+// task is one schedule while this node owns it.
 type task struct {
 	o      *Options
 	def    state.Backup
 	hold   Hold
-	opened chan struct{} // closed after the first attempt to open it
+	opened chan struct{} // closed after the first attempt to open the task
 	wake   chan struct{} // capacity 1
 
-	mu       sync.Mutex // guards what follows
-	runner   Runner     // nil until it is open, and when it has ended
-	broken   error      // why it is not open
+	mu       sync.Mutex // guards the fields below
+	runner   Runner     // nil until the task is open, and after it has ended
+	broken   error      // why the task could not be opened
 	status   Status
-	told     string // the news that the hold has
+	told     string // fingerprint of the status last passed to ownership.Advance
 	toldAt   time.Time
-	ownSince time.Time // when the Runner was last seen without a backup
+	ownSince time.Time // when the Runner was last seen without a running backup
 	requests []request
-	taken    int64         // the operation of the last one that has left the line
-	delayBy  time.Duration // that the running backup was ended for
+	taken    int64         // operation of the last request taken from the queue
+	delayBy  time.Duration // the delay for which the running backup was canceled
 }
 
-// request is a run that waits.
+// request is a run that is waiting to start.
 type request struct {
 	kind      Kind
 	operation int64
@@ -45,13 +45,14 @@ type request struct {
 func newTask(o *Options, b state.Backup, hold Hold) *task {
 	t := &task{o: o, def: b, hold: hold, opened: make(chan struct{}), wake: make(chan struct{}, 1)}
 	t.status = ParseStatus(hold.Position(), b.ID).Follow(b, t.now())
-	t.status.Node, t.status.Running = o.NodeTag, nil // if there was one, it has died with its owner, and is still due
+	// a run in progress died with the previous owner, and is still due
+	t.status.Node, t.status.Running = o.NodeTag, nil
 	return t
 }
 
 func (t *task) now() time.Time { return t.o.Now().UTC() }
 
-// run is the whole life of a task.
+// run is the main loop of a task. It returns when ctx is done.
 func (t *task) run(ctx context.Context) {
 	runner, times := t.open(ctx)
 	if runner == nil {
@@ -76,7 +77,8 @@ func (t *task) run(ctx context.Context) {
 	runner.Close()
 }
 
-// open tries until it works, since a key or a setting may be all that is missing. The Runner is nil when ctx has ended.
+// open opens the task, and retries until it succeeds, since only a key or a setting may be missing.
+// It returns a nil Runner if ctx is done first.
 func (t *task) open(ctx context.Context) (Runner, definition.Timetable) {
 	tell := sync.OnceFunc(func() { close(t.opened) })
 	defer tell()
@@ -98,7 +100,8 @@ func (t *task) open(ctx context.Context) (Runner, definition.Timetable) {
 	return nil, definition.Timetable{}
 }
 
-// next returns what is to run now, else when something will be.
+// next returns the request to run now. If there is none, r is zero, and at is when the next backup
+// is due.
 func (t *task) next(times definition.Timetable) (r request, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -116,7 +119,8 @@ func (t *task) next(times definition.Timetable) (r request, at time.Time) {
 	return request{kind: kind, operation: t.o.Operations.Reserve(), scheduled: true}, at
 }
 
-// sleep ends at a time, which may be zero, or earlier.
+// sleep waits until the given time, which may be zero, but at most for sleepMax. It returns early
+// if the task is woken.
 func (t *task) sleep(ctx context.Context, until time.Time) {
 	wait := sleepMax
 	if !until.IsZero() {
@@ -131,10 +135,14 @@ func (t *task) sleep(ctx context.Context, until time.Time) {
 	}
 }
 
-// do makes one run, and tells whether it has begun. What is scheduled stays due if not.
+// execute runs one request. It returns false if a scheduled backup could not start, in which case
+// the backup remains due.
 func (t *task) do(held context.Context, runner Runner, r request) (begun bool) {
-	if t.hold.Confirm(held) == nil { // a process that was frozen may be the only one to think that the time has not had its backup
-		_ = t.o.Operations.Run(held, r.operation, r.kind, t.def.Name, func(ctx context.Context, report func(any)) (any, error) { // the operation has the error
+	// Confirm ownership first: a process that was frozen may not know that another node has already
+	// taken this backup.
+	if t.hold.Confirm(held) == nil {
+		// the operation records the error
+		_ = t.o.Operations.Run(held, r.operation, r.kind, t.def.Name, func(ctx context.Context, report func(any)) (any, error) {
 			begun = true
 			return t.work(ctx, held, runner, r, report)
 		})
@@ -145,7 +153,8 @@ func (t *task) do(held context.Context, runner Runner, r request) (begun bool) {
 	return begun || !r.scheduled
 }
 
-// work is an operation. It ends after the cluster has its outcome, so whoever has waited for it finds that on any node.
+// work is the body of an operation. It returns after the outcome is saved in the cluster, so that a
+// client that waited for the operation sees the outcome on any node.
 func (t *task) work(ctx, held context.Context, runner Runner, r request, report func(any)) (result any, err error) {
 	run := Run{Kind: r.kind, OperationID: r.operation, Node: t.o.NodeTag, Started: t.now()}
 	tell := func(p Progress) {
@@ -181,7 +190,8 @@ func (t *task) work(ctx, held context.Context, runner Runner, r request, report 
 		case t.delayBy > 0:
 			s.DelayUntil, s.DelayedFrom = t.now().Add(t.delayBy), run.Started
 			s.owe(r.kind, t.now())
-		case held.Err() == nil && !t.o.Operations.IsClosing() && r.scheduled: // somebody has canceled it, and does not want it to start over
+		case held.Err() == nil && !t.o.Operations.IsClosing() && r.scheduled:
+			// a user canceled the backup, so do not start it again
 			s.serve(r.kind, t.now())
 		}
 	})
@@ -204,13 +214,13 @@ func (t *task) verify(ctx context.Context, runner Runner) (Verification, error) 
 	return v, err
 }
 
-// outcome says in how many targets a backup is.
+// outcome classifies a backup by the number of targets in which it succeeded.
 type outcome int
 
 const (
 	nowhere outcome = iota
 	partial
-	complete // also when the drill after it has failed: another backup would not help, and that has its own warning
+	complete // even if the drill failed: another backup would not help, and drills have their own warning
 )
 
 func outcomeOf(r backup.Result, err error) outcome {
@@ -227,7 +237,7 @@ func outcomeOf(r backup.Result, err error) outcome {
 
 func isMade(t backup.TargetResult) bool { return t.Error == "" && t.Method != "" }
 
-// settle notes a backup that has come to its end.
+// recordBackup updates s for a finished backup, and schedules a retry if a scheduled one failed.
 func (t *task) settle(s *Status, r request, run Run, made backup.Result, err error) {
 	began, outcome := later(run.Started, made.Started), outcomeOf(made, err)
 	if run.Duration = made.Duration; made.Full {
@@ -240,18 +250,21 @@ func (t *task) settle(s *Status, r request, run Run, made backup.Result, err err
 		t.hold.Count(1)
 		return
 	}
-	if t.fail(s, err); !r.scheduled { // whoever asked is told
+	if t.fail(s, err); !r.scheduled { // the requester gets the error, and there is no retry
 		return
 	}
 	s.serve(r.kind, began)
 	s.Failures++
-	if outcome == partial { // so the targets that work do not get a full backup at each retry. One without a chain gets one anyway
+	// Retry incrementally, so that the healthy targets do not get a full backup each time. A target
+	// without a chain gets a full one anyway.
+	if outcome == partial {
 		r.kind = Incremental
 	}
 	s.owe(r.kind, t.now().Add(s.pause()))
 }
 
-// madeByRunner notes a backup that the continuous log has needed. The Runner repeats those by itself.
+// onRunnerBackup records a backup that the Runner took for the continuous log. The Runner retries
+// those by itself.
 func (t *task) madeByRunner(made backup.Result, err error) {
 	if errors.Is(err, context.Canceled) || err == nil && len(made.Targets) == 0 {
 		return
@@ -271,12 +284,14 @@ func (t *task) fail(s *Status, err error) {
 	}
 }
 
-// change changes the status under the lock, adds what the Runner knows, gives the hold what is news, and returns the status.
+// updateStatus merges the Runner's status into t.status and calls update, with t.mu held. It passes
+// the result to the ownership if it has changed significantly or saveEvery has passed, and returns
+// the status to show.
 func (t *task) change(to func(*Status)) Status {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := &t.status
-	var own *backup.Progress // of a backup that the Runner makes by itself
+	var own *backup.Progress // set during a backup that the Runner started by itself
 	if t.runner != nil {
 		now := t.runner.Status()
 		s.observe(now, t.now())
@@ -291,7 +306,7 @@ func (t *task) change(to func(*Status)) Status {
 	if f := s.Failure(t.now()); f != nil {
 		failure = errors.New(f.Message)
 	}
-	t.hold.Report(failure) // which costs nothing while it stays the same
+	t.hold.Report(failure) // cheap while the failure is unchanged
 	shown := *s
 	if s.Unopened {
 		shown = s.Unattended(t.now(), true)
@@ -308,7 +323,7 @@ func (t *task) change(to func(*Status)) Status {
 	return shown
 }
 
-// request puts a run in line. The operation is 0 when the task has ended.
+// enqueue queues a run, and returns its operation ID, or 0 if the task has ended or is not open.
 func (t *task) request(kind Kind) (operation int64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

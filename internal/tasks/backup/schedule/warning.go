@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// WarningKind says what a warning is about.
+// WarningKind is the subject of a warning.
 type WarningKind string
 
 // The kinds of warnings.
@@ -25,19 +25,19 @@ const (
 
 var worstFirst = []WarningKind{Failed, DrillFailed, VerifyFailed, Unprotected, NotRunning, Gap, NoSchedule, NotProven}
 
-// Warning is something about backups that an operator should look into.
+// Warning is a problem with backups that an operator should investigate.
 type Warning struct {
 	Kind   WarningKind
-	TaskID uint64 `json:"TaskId"` // 0: it is about the database
-	Text   string // in sentences
+	TaskID uint64 `json:"TaskId"` // 0 if the warning is about the database
+	Text   string // complete sentences
 }
 
-// SortWarnings puts the worst first.
+// SortWarnings sorts warnings by severity, worst first.
 func SortWarnings(list []Warning) {
 	slices.SortStableFunc(list, func(a, b Warning) int { return slices.Index(worstFirst, a.Kind) - slices.Index(worstFirst, b.Kind) })
 }
 
-// Warnings returns what is wrong with a task that is enabled: one warning of a kind at most.
+// Warnings returns the warnings for an enabled task, at most one of each kind.
 func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 	add := func(kind WarningKind, format string, args ...any) {
 		if !slices.ContainsFunc(list, func(w Warning) bool { return w.Kind == kind }) {
@@ -78,7 +78,8 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 	return list
 }
 
-// Failure returns why the task is failing, or nil. The continuous log may fail for a moment, unless it has never worked.
+// Failure returns why the task is failing, or nil. A brief failure of the continuous log is
+// ignored, unless the target has never had a full backup.
 func (s *Status) Failure(now time.Time) *Failure {
 	if s.Error != nil {
 		return s.Error

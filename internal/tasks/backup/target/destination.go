@@ -11,10 +11,10 @@ import (
 	"strings"
 )
 
-// Kind is a kind of target, as the API names it.
+// Kind is a kind of target, as named in the API.
 type Kind string
 
-// The kinds.
+// The kinds of targets.
 const (
 	Local Kind = "Local"
 	S3    Kind = "S3"
@@ -22,17 +22,19 @@ const (
 	SFTP  Kind = "Sftp"
 )
 
-// Destination is one target of a definition: exactly one of its settings is set. It prints as its Location.
+// Destination is one target of a definition. Exactly one of its settings is set. It prints as its
+// Location.
 type Destination struct {
 	Local *LocalSettings `json:"LocalSettings,omitempty"`
 	S3    *S3Settings    `json:"S3Settings,omitempty"`
 	Azure *AzureSettings `json:"AzureSettings,omitempty"`
 	SFTP  *SFTPSettings  `json:"SftpSettings,omitempty"`
-	// Subfolder lies below the folder of the settings, which a script may only name later.
+	// Subfolder is relative to the folder in the settings. It is separate because a script may
+	// supply that folder later.
 	Subfolder string `json:",omitempty"`
 }
 
-// InFolder returns the destination for a folder of this machine.
+// InFolder returns the destination for a local folder.
 func InFolder(dir string) Destination { return Destination{Local: &LocalSettings{FolderPath: dir}} }
 
 // Sub returns the destination for a folder below d.
@@ -41,7 +43,7 @@ func (d Destination) Sub(dir string) Destination {
 	return d
 }
 
-// Kind tells which settings are set.
+// Kind returns the kind of target whose settings are set.
 func (d Destination) Kind() Kind {
 	switch {
 	case d.S3 != nil:
@@ -54,10 +56,11 @@ func (d Destination) Kind() Kind {
 	return Local
 }
 
-// CanLock says whether Put heeds keepUntil.
+// CanLock reports whether Put honors keepUntil.
 func (d Destination) CanLock() bool { return d.S3 != nil || d.Azure != nil }
 
-// Location is that of the open target, unless a script names another. It has no secrets.
+// Location returns the location that the opened target will have, unless a script supplies another.
+// It contains no secrets.
 func (d Destination) Location() string {
 	location := ""
 	switch {
@@ -79,7 +82,7 @@ func (d Destination) Location() string {
 
 func (d Destination) String() string { return d.Location() }
 
-// LogValue implements slog.LogValuer.
+// LogValue returns the Location, so that logs never show credentials.
 func (d Destination) LogValue() slog.Value { return slog.StringValue(d.Location()) }
 
 // Address returns "host:port".
@@ -87,7 +90,8 @@ func (s *SFTPSettings) Address() string {
 	return net.JoinHostPort(s.Host, strconv.Itoa(cmp.Or(s.Port, 22)))
 }
 
-// Prefix returns a RemoteFolderName as the start of the names in a bucket: empty, or with "/" at its end.
+// Prefix converts a RemoteFolderName to the prefix of object names in a bucket: empty, or ending in
+// "/".
 func Prefix(folder string) string {
 	if folder = strings.Trim(folder, "/"); folder == "" {
 		return ""
@@ -95,8 +99,10 @@ func Prefix(folder string) string {
 	return folder + "/"
 }
 
-// ParseURL reads a location as people type it: a path, s3://BUCKET/FOLDER, azure://ACCOUNT/CONTAINER/FOLDER or sftp://USER@HOST:PORT/FOLDER, where "/~/" starts
-// at the user's home. The folder is taken as it stands, without escapes. The caller adds the credentials: they do not belong in a command line.
+// ParseURL parses a location as users type it: a path, s3://BUCKET/FOLDER,
+// azure://ACCOUNT/CONTAINER/FOLDER or sftp://USER@HOST:PORT/FOLDER, where "/~/" is the user's home
+// directory. The folder is taken literally, without unescaping. The caller adds the credentials,
+// which do not belong on a command line.
 func ParseURL(text string) (Destination, error) {
 	const forms = "use a path, s3://BUCKET/FOLDER, azure://ACCOUNT/CONTAINER/FOLDER or sftp://USER@HOST/FOLDER"
 	scheme, rest, isURL := strings.Cut(text, "://")
@@ -126,7 +132,8 @@ func ParseURL(text string) (Destination, error) {
 		}
 		return Destination{SFTP: &SFTPSettings{Host: u.Hostname(), Port: port, UserName: u.User.Username(), RemoteFolderName: folder}}, nil
 	}
-	return Destination{}, Invalidf("the backup location is not valid: %s, without credentials", forms) // not quoted, for it may have some
+	// do not quote the text: it may contain credentials
+	return Destination{}, Invalidf("the backup location is not valid: %s, without credentials", forms)
 }
 
 func joinLocation(location, dir string) string {

@@ -1,7 +1,11 @@
-// Package target is where backups lie: a folder, a bucket, a container or an SFTP server, behind one interface.
+// Package objstore provides one interface to the places where backups are stored, which are called
+// targets: a local folder, an S3 bucket, an Azure container or an SFTP server.
 //
-// Start at Target (target.go) and Options.Open (open.go). Settings (settings.go) is what a definition says of its targets.
+// Start at Target (target.go) and Options.Open (open.go). Settings (settings.go) holds the target
+// settings of a backup definition.
 //
-// Files are only added and removed, never changed or renamed, so that write-once storage and credentials that cannot delete are enough. The package knows
-// nothing of what the files hold. The clients of remote targets are large: they lie in the packages below this one, and the program hands remote.Connect down.
+// Files are only created and deleted, never modified or renamed, so write-once storage and
+// credentials without delete permission are sufficient. The package knows nothing about the
+// contents of files. The client libraries for remote targets are large, so they live in
+// subpackages, and the program passes remote.Connect in through Options.
 package target

@@ -15,7 +15,7 @@ func (e *MissingError) Error() string {
 	return fmt.Sprintf("backup file %q is missing from %s", e.Name, e.Location)
 }
 
-// ExistsError reports a Put of a name that holds other content.
+// ExistsError reports a Put to a name that already has different content.
 type ExistsError struct{ Location, Name string }
 
 func (e *ExistsError) Kind() fault.Kind { return fault.Conflict }
@@ -24,15 +24,17 @@ func (e *ExistsError) Error() string {
 	return fmt.Sprintf("backup file %q already exists in %s with other content, and backups never overwrite a file", e.Name, e.Location)
 }
 
-// RefusedError reports a call that a target understood and refused: for its credentials, their permissions, or a lock.
+// RefusedError reports a request that a target understood but refused, because of the credentials,
+// their permissions, or a lock.
 type RefusedError struct {
 	Location string
 	Action   string // "write", "read", "list", "delete", "sign in"
-	Name     string // empty if no single file is meant
-	Why      string // with what to do about it
+	Name     string // empty if the request is not about one file
+	Why      string // includes advice on what to do
 }
 
-// Kind is Invalid, not Forbidden: it is the target that refuses, not this server.
+// Kind returns Invalid rather than Forbidden, because the target refused the request and not this
+// server.
 func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RefusedError) Error() string {
@@ -42,7 +44,7 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("%s refused the request to %s %q: %s", e.Location, e.Action, e.Name, e.Why)
 }
 
-// InvalidError reports settings or arguments that cannot work, however often they are tried.
+// InvalidError reports invalid settings or arguments, for which a retry cannot help.
 type InvalidError struct{ Message string }
 
 // Invalidf returns an *InvalidError.
@@ -54,10 +56,11 @@ func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string { return e.Message }
 
-// UnavailableError reports a target that fails now and may work later. Retry does not repeat it: it has been repeated, or it is of a local disk.
+// UnavailableError reports a target that is failing now but may work later. Retry does not retry
+// it: the call has been retried already, or the error comes from a local disk.
 type UnavailableError struct {
 	Location string
-	Attempts int // 0 if it was not repeated
+	Attempts int // 0 if the call was not retried
 	Err      error
 }
 

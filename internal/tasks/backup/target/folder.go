@@ -16,26 +16,29 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Folder is a target in a directory of this machine, which may be a remote file system.
+// Folder is a target in a directory of this machine, which may be on a network file system.
 //
-// A file is written under a temporary name, synced and renamed, so a power cut leaves no half file under a final name. File systems have no portable rename that
-// refuses to replace: of two processes that put different content under one name in the same instant, both may succeed. Reading back finds the loser.
+// A file is written under a temporary name, synced and renamed, so a power cut never leaves a
+// partial file under its final name. There is no portable rename that refuses to replace a file, so
+// if two processes put different content under one name at the same instant, both may succeed. The
+// loser finds out when it reads the file back.
 type Folder struct {
 	fs       vfs.FS
 	location string
 	root     string // ends in "/"
 
-	// namesMu is held while names change: a directory is not used before its creation is durable, nor pruned before its first file is in it.
+	// namesMu is held while directory entries change, so that a directory is neither used before
+	// its creation is durable, nor pruned before its first file is in it.
 	namesMu sync.Mutex
 }
 
-// NewFolder returns the target in dir, which the first Put creates.
+// NewFolder returns the target for dir. The first Put creates the directory.
 func NewFolder(fsys vfs.FS, dir string) *Folder {
 	dir = filepath.ToSlash(filepath.Clean(dir))
 	return &Folder{fs: fsys, location: dir, root: strings.TrimSuffix(dir, "/") + "/"}
 }
 
-// Put implements Target.
+// Put stores a file durably. A folder cannot lock files, so Put ignores the retention time.
 func (f *Folder) Put(ctx context.Context, name string, c Content, _ time.Time) error {
 	if err := errors.Join(CheckName(name), ctx.Err()); err != nil {
 		return err
@@ -51,7 +54,7 @@ func (f *Folder) Put(ctx context.Context, name string, c Content, _ time.Time) e
 			return err
 		}
 	}
-	if err == nil { // also for a file that was there: its writer may have died before this step
+	if err == nil { // also for an existing file, whose writer may have crashed before this step
 		err = f.fs.SyncDir(f.parent(name))
 	}
 	return f.explain(ctx, "write", name, err)
@@ -74,7 +77,7 @@ func (f *Folder) write(ctx context.Context, name string, c Content) error {
 		err = f.publish(temp, f.root+name)
 	}
 	if err != nil {
-		_ = f.remove(temp[len(f.root):]) // or else Sweep will
+		_ = f.remove(temp[len(f.root):]) // if this fails, Sweep deletes it
 	}
 	return err
 }
@@ -88,10 +91,12 @@ func (f *Folder) create(dir, name string) (vfs.File, error) {
 		if err == nil {
 			file, err = f.fs.Open(name, vfs.Write|vfs.Create|vfs.Exclusive)
 		}
-		if errors.Is(err, fs.ErrExist) { // not the file that Put is about
+		// a file is in the way of the directory; Put must not take this for its own file
+		if errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("%s is not a directory", dir)
 		}
-		if again == 0 || !errors.Is(err, fs.ErrNotExist) { // another task that shares the folder has pruned the directory
+		// retry if another task that shares the folder has pruned the directory
+		if again == 0 || !errors.Is(err, fs.ErrNotExist) {
 			return file, err
 		}
 	}
@@ -131,7 +136,7 @@ func (f *Folder) publish(temp, name string) error {
 	return f.fs.Rename(temp, name)
 }
 
-// Get implements Target.
+// Get opens a byte range of a file.
 func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	if err := errors.Join(CheckRange(name, from, length), ctx.Err()); err != nil {
 		return nil, err
@@ -163,7 +168,7 @@ func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.R
 	}, file.Close), nil
 }
 
-// List implements Target.
+// List yields the files under prefix, omitting temporary ones.
 func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return Finished(f.walk(ctx, prefix))
 }
@@ -187,7 +192,7 @@ func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[Object, erro
 	})
 }
 
-// Remove implements Target. It also removes the directories that become empty.
+// Remove deletes a file durably, and prunes directories that become empty.
 func (f *Folder) Remove(ctx context.Context, name string) error {
 	if err := errors.Join(CheckName(name), ctx.Err()); err != nil {
 		return err
@@ -199,7 +204,8 @@ func (f *Folder) remove(name string) error {
 	if info, err := f.fs.Stat(f.root + name); errors.Is(err, fs.ErrNotExist) || info.IsDir {
 		return nil
 	}
-	// Durable at once: retention removes a manifest before its files, and a power cut must not bring back only the manifest.
+	// Make the deletion durable now: retention deletes a manifest before its files, and a power cut
+	// must not bring back the manifest alone.
 	err := f.fs.Remove(f.root + name)
 	if err == nil {
 		err = f.fs.SyncDir(f.parent(name))
@@ -209,13 +215,14 @@ func (f *Folder) remove(name string) error {
 	}
 	f.namesMu.Lock()
 	defer f.namesMu.Unlock()
-	for dir := path.Dir(name); dir != "." && f.fs.Remove(f.root+dir) == nil; { // fails unless it is empty
+	// Remove fails unless the directory is empty
+	for dir := path.Dir(name); dir != "." && f.fs.Remove(f.root+dir) == nil; {
 		dir = path.Dir(dir)
 	}
 	return nil
 }
 
-// Sweep implements Target.
+// Sweep deletes the temporary files of uploads that began before the given time.
 func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
 	for o, err := range f.walk(ctx, "") {
 		if err == nil && IsAbandoned(o.Name, before) {
@@ -228,7 +235,7 @@ func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
 	return nil
 }
 
-// Location implements Target.
+// Location returns the path of the directory.
 func (f *Folder) Location() string { return f.location }
 
 func (*Folder) Close() error { return nil }

@@ -23,7 +23,8 @@ var (
 	storyBytes = target.Bytes(targettest.Random(1, 9000))
 )
 
-// story puts each file and removes the first. It returns how many of these steps were confirmed.
+// runWorkload puts each file and then removes the first. It returns how many of these steps
+// succeeded.
 func story(t *testing.T, disk vfs.FS) (int, error) {
 	t.Helper()
 	folder := target.NewFolder(disk, "/backups")
@@ -38,7 +39,7 @@ func story(t *testing.T, disk vfs.FS) (int, error) {
 	return len(storyNames) + 1, nil
 }
 
-// wantStory expects only whole files, and all confirmed steps.
+// wantWorkload checks that all files are complete, and that all confirmed steps are durable.
 func wantStory(t *testing.T, disk vfs.FS, confirmed int) {
 	t.Helper()
 	folder := target.NewFolder(disk, "/backups")
@@ -67,7 +68,7 @@ func TestFolder_SurvivesPowerCut(t *testing.T) {
 			after := disk.AfterCrash(mode, uint64(op))
 			wantStory(t, after, confirmed)
 
-			// The same uploads go through afterwards, and a sweep leaves nothing else.
+			// The same uploads succeed afterwards, and a sweep leaves no other files.
 			if _, err := story(t, after); err != nil {
 				t.Fatalf("cut at %d, %v: %v", op, mode, err)
 			}

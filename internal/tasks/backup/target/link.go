@@ -17,9 +17,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/program"
 )
 
-// Link is what the client of a remote target works with: where it goes, by which rules, and with which credentials at the moment.
+// Session holds what the client of a remote target needs: the destination, the connection and retry
+// settings, and the current credentials, which it renews.
 type Link struct {
-	// Destination says where the files are, with Subfolder joined to RemoteFolderName. Take credentials from Do.
+	// Destination is the location of the files, with Subfolder joined to RemoteFolderName. Use the
+	// credentials that Do passes, not the ones in here.
 	Destination Destination
 	Policy      outgoing.Policy
 	RootCAs     *x509.CertPool
@@ -30,7 +32,7 @@ type Link struct {
 	defined Destination
 	secrets hidden.Source
 
-	turn    chan struct{} // held to use what follows; unlike a mutex it can be given up on while a program runs
+	turn    chan struct{} // guards the fields below; unlike with a mutex, a waiter can give up while a program runs
 	current credentials
 	refused time.Time // when a refusal last caused a renewal
 }
@@ -50,7 +52,8 @@ func newLink(ctx context.Context, o Options, d Destination) (*Link, error) {
 	return l, err
 }
 
-// Do makes one request with the current credentials. If it ends in a *RefusedError and there may be newer credentials, it is made once more with those.
+// Do calls request with the current credentials. If that returns a *RefusedError and the
+// credentials can be renewed, Do renews them and calls request once more.
 func (l *Link) Do(ctx context.Context, request func(Destination) error) error {
 	used, err := l.credentials(ctx, -1)
 	if err != nil {
@@ -67,7 +70,8 @@ func (l *Link) Do(ctx context.Context, request func(Destination) error) error {
 	return request(fresh.Destination)
 }
 
-// credentials renews them if they are old, or if they are those with the serial number refused.
+// credentials returns the current credentials. It renews them first if they are due for renewal, or
+// if their serial number is refusedSerial; pass -1 if none were refused.
 func (l *Link) credentials(ctx context.Context, refused int) (credentials, error) {
 	if l.defined.script() == nil && l.defined.secretName() == "" {
 		return l.current, ctx.Err()
@@ -86,7 +90,8 @@ func (l *Link) credentials(ctx context.Context, refused int) (credentials, error
 	}
 	fresh, err := l.fetch(ctx)
 	switch {
-	case err != nil && refused < 0 && now.Before(l.current.ends): // they still work, and the program may recover in time
+	case err != nil && refused < 0 && now.Before(l.current.ends):
+		// the old credentials are still valid, and the program may recover before they expire
 		l.current.renewAt = now.Add(renewalPause)
 	case err != nil:
 		return credentials{}, err
@@ -99,7 +104,8 @@ func (l *Link) credentials(ctx context.Context, refused int) (credentials, error
 	return l.current, nil
 }
 
-// fetch completes the definition by its secret and its script.
+// fetch builds credentials from the configured settings, their secret and the output of their
+// script.
 func (l *Link) fetch(ctx context.Context) (credentials, error) {
 	d := l.defined
 	c := credentials{Destination: Destination{Local: clone(d.Local), S3: clone(d.S3), Azure: clone(d.Azure), SFTP: clone(d.SFTP)}}
@@ -133,7 +139,7 @@ func (c *credentials) addSecret(secrets hidden.Source) error {
 		return Invalidf("%sSettings.SecretName: there are no secrets here. Give the credentials themselves", c.Kind())
 	}
 	value, err := secrets.Secret(name)
-	if err != nil { // not wrapped: it would pass for a missing file
+	if err != nil { // not wrapped, so that it is not mistaken for a missing file
 		return Invalidf("%sSettings.SecretName: %v", c.Kind(), err)
 	}
 	switch text := value.Reveal(); {
@@ -162,19 +168,20 @@ func (c *credentials) addOutput(ctx context.Context, s *Script) error {
 		return &UnavailableError{Location: cmp.Or(c.Location(), "the folder"), Err: fmt.Errorf("GetBackupConfigurationScript: %w", err)}
 	}
 	defer clear(output)
-	if !c.addJSON(bytes.TrimPrefix(output, []byte("\ufeff"))) { // PowerShell writes that mark
+	if !c.addJSON(bytes.TrimPrefix(output, []byte("\ufeff"))) { // PowerShell writes a byte order mark
 		return Invalidf("GetBackupConfigurationScript: %q must print one JSON object with members of %sSettings, and optionally Expiration as an RFC 3339 time", s.Exec, c.Kind())
 	}
 	return nil
 }
 
-// addJSON replaces the settings that text has. It returns no error, because that of the decoder may quote a secret.
+// addJSON overrides the settings with the properties in text. It returns no error, because the
+// decoder's error may quote a secret.
 func (c *credentials) addJSON(text []byte) (ok bool) {
-	var more struct { // as a credential_process of the AWS tools prints them
+	var more struct { // the output format of a credential_process for the AWS tools
 		AccessKeyID, SecretAccessKey, SessionToken string
 		Expiration                                 time.Time
 	}
-	c.finish() // so that text cannot change the definition's Script through the pointer
+	c.finish() // clear Script first, so that text cannot modify the definition's Script through the pointer
 	settings := map[Kind]any{Local: c.Local, S3: c.S3, Azure: c.Azure, SFTP: c.SFTP}[c.Kind()]
 	if json.Unmarshal(text, &more) != nil || json.Unmarshal(text, settings) != nil {
 		return false
@@ -185,7 +192,8 @@ func (c *credentials) addJSON(text []byte) (ok bool) {
 	return true
 }
 
-// finish makes the settings stand for themselves.
+// resolve makes the settings self-contained by clearing Script and SecretName. It also takes the
+// expiration time from an Azure SAS token.
 func (c *credentials) finish() {
 	switch {
 	case c.S3 != nil:

@@ -26,7 +26,7 @@ func linkOf(t *testing.T, o target.Options, d target.Destination) (link *target.
 	return link, err
 }
 
-// issuer gives out credentials that are numbered and last ten minutes.
+// issuer issues numbered credentials that are valid for ten minutes.
 type issuer struct {
 	count int
 	down  bool
@@ -61,13 +61,13 @@ func TestLink_RenewsCredentials(t *testing.T) {
 		}
 		refusal := &target.RefusedError{}
 		f(4*time.Minute, nil, "1")
-		f(2*time.Minute, nil, "2") // halfway to their end
+		f(2*time.Minute, nil, "2") // renewed halfway to their expiration
 		f(0, targettest.ErrInjected, "2")
 		f(0, refusal, "23")
-		f(time.Second, refusal, "3") // not for each refusal
+		f(time.Second, refusal, "3") // not renewed for every refusal
 		f(time.Minute, refusal, "34")
 		source.down = true
-		f(9*time.Minute, nil, "4") // they still work
+		f(9*time.Minute, nil, "4") // the old credentials are still valid
 		f(2*time.Minute, nil, "")
 		source.down = false
 		f(0, nil, "5")
@@ -95,7 +95,7 @@ func TestOpen_RunsOnlyAllowedPrograms(t *testing.T) {
 		wantError[*target.InvalidError](t, err, want)
 	}
 
-	// What a program prints is held to the node's rules too.
+	// The node's restrictions also apply to the output of a program.
 	script.Arguments = `'{"FolderPath":"/elsewhere"}'`
 	_, err = o.Open(t.Context(), target.Destination{Local: &target.LocalSettings{Script: script}})
 	wantError[*target.InvalidError](t, err, "Backup.LocalRootPath")

@@ -13,24 +13,27 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Connector opens a target on another machine. remote.Connect is the real one.
+// Connector opens a remote target. Programs use remote.Connect.
 type Connector func(ctx context.Context, link *Link) (Target, error)
 
-// Options are what a node allows its targets, and gives them. The zero value opens any folder of this machine.
+// Options holds a node's restrictions and resources for targets. The zero value opens any local
+// folder.
 type Options struct {
-	FS        vfs.FS          // of folders; nil: that of this machine
-	LocalRoot string          // if set, folders must lie in it, and relative ones start there
-	Programs  []string        // the values that GetBackupConfigurationScript.Exec may have
-	Secrets   hidden.Source   // for SecretName; may be nil
-	Connect   Connector       // nil: only folders
-	Policy    outgoing.Policy // of all connections
-	RootCAs   *x509.CertPool  // nil: those of the system
-	Backoff   Backoff         // of remote targets
-	Stall     time.Duration   // 0: StallDefault
-	PartBytes int64           // of large uploads; 0: PartBytesDefault. S3 takes no less than 5 MiB
+	FS        vfs.FS          // for local folders; nil means the operating system's
+	LocalRoot string          // if set, folders must be inside it, and relative paths start there
+	Programs  []string        // allowed values of GetBackupConfigurationScript.Exec
+	Secrets   hidden.Source   // resolves SecretName; may be nil
+	Connect   Connector       // if nil, only local folders can be opened
+	Policy    outgoing.Policy // applies to all connections
+	RootCAs   *x509.CertPool  // nil means the system's
+	Backoff   Backoff         // for remote targets
+	Stall     time.Duration   // 0 means StallTimeoutDefault
+	// part size of large uploads; 0 means PartBytesDefault, and S3 requires at least 5 MiB
+	PartBytes int64
 }
 
-// Check refuses a destination that is not valid, or that this node does not allow. It runs and contacts nothing.
+// Check rejects a destination that is invalid or that this node does not allow. It runs no script
+// and makes no connection.
 func (o Options) Check(d Destination) error { return cmp.Or(d.Validate(), o.allow(d)) }
 
 func (o Options) allow(d Destination) error {
@@ -61,7 +64,8 @@ func (o Options) folder(dir string) (string, error) {
 	return dir, nil
 }
 
-// Open is an Opener. It runs the destination's script, but connects only when the target is used. Remote targets repeat failed calls by themselves.
+// Open opens a destination, and can be used as an Opener. It runs the destination's script, but
+// connects only when the target is used. Remote targets retry failed calls by themselves.
 func (o Options) Open(ctx context.Context, d Destination) (Target, error) {
 	if err := cmp.Or(d.validate(), o.allow(d)); err != nil {
 		return nil, err

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 )
 
-// Part is a range of a Content.
+// Part is a byte range of a Content.
 type Part struct {
 	No      int // from 0
 	content Content
@@ -17,7 +17,8 @@ type Part struct {
 	Size    int64
 }
 
-// Parts cuts c into parts of partBytes, or larger ones if these would be too many. There is at least one.
+// Parts splits c into parts of partBytes, or into larger ones if there would be more than partsMax.
+// It returns at least one part.
 func (c Content) Parts(partBytes int64) []Part {
 	size := max(partBytes, (c.Size+partsMax-1)/partsMax)
 	var parts []Part
@@ -32,7 +33,8 @@ func (p Part) Reader() *io.SectionReader {
 	return io.NewSectionReader(p.content.ReaderAt, p.from, p.Size)
 }
 
-// MD5 returns the checksum by which S3 and Azure find damage on the way. S3 locks no object without it.
+// MD5 returns the checksum with which S3 and Azure detect corruption in transit. S3 requires it to
+// lock an object.
 func (p Part) MD5() ([]byte, error) {
 	p.content = p.content.Unthrottled()
 	hash := md5.New()
@@ -42,12 +44,14 @@ func (p Part) MD5() ([]byte, error) {
 	return hash.Sum(nil), nil
 }
 
-// ContentError reports that what is to be uploaded cannot be read. Retry does not repeat it.
+// ContentError returns the error for content that cannot be read for an upload. Retry does not
+// retry it.
 func ContentError(err error) error {
 	return &UnavailableError{Location: "the file to upload", Err: fmt.Errorf("%v", err)} //nolint:errorlint // it must not pass for io.EOF
 }
 
-// SendParts calls send for each part, for several at once, and again for one that failed. It ends at the first part that fails for good.
+// SendParts calls send for each part, several at a time, and retries parts that fail. It stops at
+// the first part that fails permanently.
 func (l *Link) SendParts(ctx context.Context, parts []Part, send func(ctx context.Context, p Part, md5 []byte) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

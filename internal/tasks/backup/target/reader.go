@@ -2,7 +2,7 @@ package target
 
 import "io"
 
-// ReadCloser makes a reader of two functions.
+// ReadCloser returns an io.ReadCloser whose Read calls read, and whose Close calls done.
 func ReadCloser(read func(p []byte) (int, error), done func() error) io.ReadCloser {
 	return readCloser{read, done}
 }

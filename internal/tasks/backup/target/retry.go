@@ -13,13 +13,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
-// Backoff says how a failed call is repeated. The zero value makes 6 attempts within about 15 seconds; longer outages are for the task to wait out, which shows them.
+// Backoff specifies how a failed call is retried. The zero value makes 6 attempts within about 15
+// seconds. Longer outages are left to the task, which reports them and tries again later.
 type Backoff struct {
-	Attempts int           // in all
-	First    time.Duration // the longest first pause; each is twice the one before
+	Attempts int           // total number of attempts
+	First    time.Duration // upper bound of the first delay; each later delay is twice as long
 }
 
-// Do calls try until it succeeds, fails for good, or ctx ends. After the last attempt it returns an *UnavailableError.
+// Do calls try until it succeeds, fails permanently, or ctx is done. After the last attempt it
+// returns an *UnavailableError.
 func (b Backoff) Do(ctx context.Context, location string, try func() error) error {
 	for attempt := 1; ; attempt++ {
 		if err := b.after(ctx, location, attempt, try()); !errors.Is(err, errAgain) {
@@ -28,7 +30,8 @@ func (b Backoff) Do(ctx context.Context, location string, try func() error) erro
 	}
 }
 
-// Patient returns twice the attempts, about three minutes by default. It is for the parts of a large upload, where giving up loses much.
+// Extended returns a Backoff with twice the attempts, which last about three minutes by default. It
+// is for the parts of a large upload, where giving up wastes a lot of work.
 func (b Backoff) Patient() Backoff {
 	b.Attempts = 2 * cmp.Or(b.Attempts, attemptsDefault)
 	return b
@@ -36,7 +39,8 @@ func (b Backoff) Patient() Backoff {
 
 var errAgain = errors.New("try again")
 
-// after returns errAgain, after a pause, if the attempt that ended in err is to be repeated.
+// afterAttempt handles an attempt that returned err. If the call should be retried, it sleeps and
+// returns errRetry.
 func (b Backoff) after(ctx context.Context, location string, attempt int, err error) error {
 	switch {
 	case err == nil:
@@ -52,14 +56,15 @@ func (b Backoff) after(ctx context.Context, location string, attempt int, err er
 	return cmp.Or(retry.Sleep(ctx, longest-rand.N(longest/4+1)), errAgain)
 }
 
-// passes says whether err may go away by itself.
+// isTransient reports whether a retry may succeed after err.
 func passes(err error) bool {
 	_, repeated := errors.AsType[*UnavailableError](err)
 	kind := fault.Of(err)
 	return !repeated && (kind == fault.Internal || kind == fault.Timeout || kind == fault.Unavailable)
 }
 
-// Retry returns t with failed calls repeated. A download or a listing that breaks off goes on where it was.
+// Retry returns a target that retries the failed calls of t. An interrupted download or listing
+// resumes where it stopped.
 func Retry(t Target, b Backoff) Target { return retrying{Target: t, backoff: b} }
 
 type retrying struct {
@@ -98,7 +103,7 @@ func (t retrying) List(ctx context.Context, prefix string) iter.Seq2[Object, err
 }
 
 func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
-	var body io.ReadCloser // nil after it broke
+	var body io.ReadCloser // nil after a read error
 	open := func() (err error) {
 		if body == nil {
 			body, err = t.Target.Get(ctx, name, from, length)
@@ -107,7 +112,7 @@ func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.
 	}
 	shut := func() error {
 		if body != nil {
-			_ = body.Close() // only read
+			_ = body.Close() // nothing was written
 		}
 		body = nil
 		return nil
@@ -117,7 +122,8 @@ func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.
 	}
 	ended, location := false, t.Location()
 	return ReadCloser(func(p []byte) (n int, err error) {
-		err = t.backoff.Do(ctx, location, func() error { // each Read has all attempts, so a download that moves at all ends
+		// each Read gets all attempts, so a download that makes any progress finishes
+		err = t.backoff.Do(ctx, location, func() error {
 			if ended {
 				return nil
 			}

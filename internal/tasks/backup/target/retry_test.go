@@ -17,7 +17,8 @@ import (
 func TestRetry_GivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, start := targettest.New(), time.Now()
-		to := target.Retry(target.Retry(m, target.Backoff{}), target.Backoff{}) // attempts do not multiply
+		// nesting does not multiply the attempts
+		to := target.Retry(target.Retry(m, target.Backoff{}), target.Backoff{})
 		m.SetFaults(targettest.From(0, targettest.FailBefore))
 		wantError[*target.UnavailableError](t, to.Remove(t.Context(), "a"), "after 6 attempts", "connection was lost")
 		if took := time.Since(start); len(m.Calls()) != 6 || took < 11*time.Second || took > 16*time.Second {
@@ -41,7 +42,8 @@ func TestRetry_GoesOnWithADownload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, b := targettest.New(), targettest.Random(1, 1<<16)
 		m.SetFile("a", b)
-		m.SetFaults(func(c targettest.Call) targettest.Fault { // more often than there are attempts, but it moves
+		// more failures than attempts, but each one makes progress
+		m.SetFaults(func(c targettest.Call) targettest.Fault {
 			return map[bool]targettest.Fault{true: targettest.FailAfter}[c.No < 12]
 		})
 		r, err := target.Retry(m, target.Backoff{}).Get(t.Context(), "a", 100, 60000)
@@ -50,7 +52,7 @@ func TestRetry_GoesOnWithADownload(t *testing.T) {
 			t.Errorf("got %d bytes, %v", len(got), err)
 		}
 
-		// One that stops moving is an error, not a short file.
+		// A download that stops making progress is an error, not a short file.
 		m.SetFaults(targettest.From(0, targettest.FailAfter))
 		_, err = target.ReadAll(t.Context(), target.Retry(m, target.Backoff{}), "a")
 		wantError[*target.UnavailableError](t, err)

@@ -10,50 +10,53 @@ import (
 	"github.com/rookerydb/rookery/internal/base/hidden"
 )
 
-// Settings are the targets of a definition, under the names that official clients use. They hold secrets: show only what Redacted returns.
+// Settings holds the targets of a definition, with the property names that official clients use. It
+// holds secrets: show only the result of Redacted.
 type Settings struct {
 	Local *LocalSettings `json:"LocalSettings"`
 	S3    *S3Settings    `json:"S3Settings"`
 	Azure *AzureSettings `json:"AzureSettings"`
 	SFTP  *SFTPSettings  `json:"SftpSettings,omitempty"`
 
-	// These are stored, and refused unless they are disabled.
+	// These are stored, but rejected unless they are disabled.
 	GoogleCloud Unsupported `json:"GoogleCloudSettings"`
 	FTP         Unsupported `json:"FtpSettings"`
 	Glacier     Unsupported `json:"GlacierSettings"`
 }
 
-// Script is a program that prints settings as a JSON object, above all credentials. They replace those of the definition.
+// Script is a program that prints settings, mainly credentials, as a JSON object. They override the
+// settings of the definition.
 type Script struct {
 	Exec        string
 	Arguments   string
-	TimeoutInMs int64 // 0: 10 seconds
+	TimeoutInMs int64 // 0 means 10 seconds
 }
 
-// LocalSettings name a folder.
+// LocalSettings specifies a local folder.
 type LocalSettings struct {
 	Disabled   bool
 	Script     *Script `json:"GetBackupConfigurationScript"`
 	FolderPath string
 }
 
-// S3Settings name a folder in a bucket of Amazon S3, or of a service with its API.
+// S3Settings specifies a folder in a bucket of Amazon S3 or a compatible service.
 type S3Settings struct {
 	Disabled         bool
 	Script           *Script `json:"GetBackupConfigurationScript"`
 	BucketName       string
 	RemoteFolderName string
-	AwsRegionName    string // empty: the server is asked
+	AwsRegionName    string // if empty, the region is requested from the server
 	CustomServerURL  string `json:"CustomServerUrl"`
 	ForcePathStyle   bool
 	AwsAccessKey     string
 	AwsSecretKey     string
 	AwsSessionToken  string
-	SecretName       string `json:",omitempty"` // a secret of the server that holds AwsSecretKey, or JSON as a Script prints it
-	ObjectLockMode   string `json:",omitempty"` // "Compliance", the default, or "Governance"
+	// a server secret that holds AwsSecretKey, or JSON as a Script prints it
+	SecretName     string `json:",omitempty"`
+	ObjectLockMode string `json:",omitempty"` // "Compliance", the default, or "Governance"
 }
 
-// AzureSettings name a folder in a container of Azure Blob Storage.
+// AzureSettings specifies a folder in a container of Azure Blob Storage.
 type AzureSettings struct {
 	Disabled         bool
 	Script           *Script `json:"GetBackupConfigurationScript"`
@@ -62,26 +65,27 @@ type AzureSettings struct {
 	AccountName      string
 	AccountKey       string
 	SasToken         string
-	SecretName       string `json:",omitempty"`                // a secret of the server that holds AccountKey or SasToken
-	CustomServerURL  string `json:"CustomServerUrl,omitempty"` // of the account, if it is not https://ACCOUNT.blob.core.windows.net
+	SecretName       string `json:",omitempty"` // a server secret that holds AccountKey or SasToken
+	// the account's URL, if it is not https://ACCOUNT.blob.core.windows.net
+	CustomServerURL string `json:"CustomServerUrl,omitempty"`
 }
 
-// SFTPSettings name a folder on an SSH server.
+// SFTPSettings specifies a folder on an SSH server.
 type SFTPSettings struct {
 	Disabled             bool
 	Script               *Script `json:"GetBackupConfigurationScript"`
 	Host                 string
-	Port                 int    // 0: 22
-	RemoteFolderName     string // without "/" in front, below the user's home
-	HostKeyFingerprint   string // "SHA256:..."; several, with commas between, while a key is replaced
+	Port                 int    // 0 means 22
+	RemoteFolderName     string // relative to the user's home directory, unless it starts with "/"
+	HostKeyFingerprint   string // "SHA256:..."; a comma-separated list while a key is being rotated
 	UserName             string
 	Password             string
 	PrivateKey           string // PEM
 	PrivateKeyPassphrase string
-	SecretName           string `json:",omitempty"` // a secret of the server that holds Password or PrivateKey
+	SecretName           string `json:",omitempty"` // a server secret that holds Password or PrivateKey
 }
 
-// Unsupported are the members of a kind of target that this server cannot write to.
+// Unsupported holds the properties of a kind of target that this server cannot write to.
 type Unsupported map[string]json.RawMessage
 
 func (u Unsupported) enabled() bool { return len(u) > 0 && string(u["Disabled"]) != "true" }
@@ -104,7 +108,8 @@ func (s Settings) Enabled() []Destination {
 	return list
 }
 
-// Validate refuses settings with which a task cannot be switched on. Disabled targets are not looked at, and it is no error if there is none.
+// Validate rejects settings with which a task cannot be enabled. It ignores disabled targets, and
+// accepts settings without any target.
 func (s Settings) Validate() error {
 	const refusal = "%s: backups to %s are not supported. %s, and remove these settings or set Disabled in them"
 	switch {
@@ -123,14 +128,15 @@ func (s Settings) Validate() error {
 	return nil
 }
 
-// Redacted returns a copy with hidden.Mask in the place of each secret.
+// Redacted returns a copy in which each secret is replaced by hidden.Mask.
 func (s Settings) Redacted() Settings {
 	s, _ = s.MapSecrets(func(_, _ string) (string, error) { return hidden.Mask, nil })
 	return s
 }
 
-// WithSecretsOf undoes Redacted for settings that were read, changed and sent back. A secret is kept only for the same server and account: whoever may edit a
-// definition must not be able to send its password elsewhere.
+// WithSecretsOf restores the redacted secrets in settings that a client has read, changed and sent
+// back. A secret is restored only for the same server and account, so that a user who may edit a
+// definition cannot send its password elsewhere.
 func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 	if s.S3 != nil && old.S3 != nil && s.S3.CustomServerURL != old.S3.CustomServerURL {
 		old.S3 = nil
@@ -157,7 +163,8 @@ func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 	})
 }
 
-// MapSecrets returns a copy in which f has replaced each secret that is not empty. member is like "S3Settings.AwsSecretKey".
+// MapSecrets returns a copy in which each non-empty secret is replaced by the result of f. property
+// has the form "S3Settings.AwsSecretKey".
 func (s Settings) MapSecrets(f func(member, value string) (string, error)) (Settings, error) {
 	var first error
 	visit := func(member string, value *string) {
@@ -187,7 +194,7 @@ func (s Settings) MapSecrets(f func(member, value string) (string, error)) (Sett
 			secret := slices.ContainsFunc(members, func(m string) bool { return strings.EqualFold(m, key) })
 			if secret && json.Unmarshal(text, &value) == nil && value != "" {
 				visit(kind+"."+key, &value)
-				u[key], _ = json.Marshal(value) // a string always can be
+				u[key], _ = json.Marshal(value) // encoding a string cannot fail
 			}
 		}
 		return u

@@ -75,7 +75,7 @@ func TestSettings_HideTheirSecrets(t *testing.T) {
 		t.Errorf("%v (-got +want):\n%s", err, diff)
 	}
 
-	// They do not follow a definition to another server.
+	// Secrets are not restored if the definition now names another server.
 	for _, move := range []func(target.Settings){
 		func(s target.Settings) { s.S3.CustomServerURL = "https://other" },
 		func(s target.Settings) { s.Azure.AccountName = "other" },
@@ -108,7 +108,7 @@ func FuzzParseURL(f *testing.F) {
 	}
 	f.Fuzz(func(_ *testing.T, text string) {
 		if d, err := target.ParseURL(text); err == nil {
-			_, _ = d.Location(), d.Validate() // they must not panic
+			_, _ = d.Location(), d.Validate() // must not panic
 		}
 	})
 }

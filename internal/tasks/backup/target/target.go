@@ -14,27 +14,34 @@ import (
 	"unicode/utf8"
 )
 
-// Target holds files by name. Names have "/" between their parts: see CheckName. All methods may be called by several goroutines at once.
+// Target stores files by name. Names are separated by "/"; see CheckName. A Target is safe for
+// concurrent use.
 type Target interface {
-	// Put stores a file whole and durably, or not at all. It never overwrites: if the name exists with the same content it returns nil, otherwise *ExistsError.
-	// After any other error the file may exist. Unless keepUntil is zero, S3 and Azure lock a new file until then; the others cannot.
+	// Put stores a file atomically and durably. It never overwrites: if the name exists, it returns
+	// nil if the content is the same, and otherwise an *ExistsError. After any other error the file
+	// may or may not exist. If keepUntil is not zero, S3 and Azure lock a new file until then; the
+	// other targets cannot.
 	Put(ctx context.Context, name string, c Content, keepUntil time.Time) error
-	// Get reads length bytes at from, or all that follows if length is -1. Where the file ends earlier, so does the reader, without an error. *MissingError if
-	// there is no such file. ctx also governs the reader.
+	// Get opens length bytes at offset from, or the rest of the file if length is -1. If the file
+	// ends earlier, so does the reader, without an error. Get returns a *MissingError if the file
+	// does not exist. ctx also applies to the reader.
 	Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error)
-	// List yields the files whose names start with prefix, at any depth, in no particular order. It ends at its first error.
+	// List yields the files whose names start with prefix, at any depth, in no particular order. It
+	// stops at the first error.
 	List(ctx context.Context, prefix string) iter.Seq2[Object, error]
-	// Remove deletes a file. A missing one is no error; a lock or a missing permission is a *RefusedError.
+	// Remove deletes a file. A missing file is not an error; a lock or a missing permission causes
+	// a *RefusedError.
 	Remove(ctx context.Context, name string) error
-	// Sweep deletes what is left of uploads that began before the given time and never ended, as after a crash. List does not show these.
+	// Sweep deletes the remains of uploads that began before the given time and never finished, for
+	// example because of a crash. List does not show these.
 	Sweep(ctx context.Context, before time.Time) error
-	// Location says where the files are, for people and without secrets: "s3://bucket/folder".
+	// Location returns a human-readable location without secrets, such as "s3://bucket/folder".
 	Location() string
-	// Close ends the connections. No call may be running.
+	// Close closes the connections. No other call may be in progress.
 	Close() error
 }
 
-// Opener opens a destination. Options.Open is the real one.
+// Opener opens a destination. Programs use Options.Open.
 type Opener func(ctx context.Context, d Destination) (Target, error)
 
 // Object is a file in a target.
@@ -43,13 +50,14 @@ type Object struct {
 	Size int64
 }
 
-// Content is what Put stores. It may be read more than once, and by several goroutines.
+// Content is the data that Put stores. It may be read more than once, and concurrently.
 type Content struct {
 	io.ReaderAt
 	Size   int64
 	SHA256 [sha256.Size]byte
-	// Yield, if there is one, pauses while the database is busy, and tells whether it did. A folder calls it between pieces, and then syncs each:
-	// it may share a disk with the journal, whose commits would wait for one long sync.
+	// Yield, if not nil, pauses while the database is busy, and reports whether it did. A Folder
+	// calls it between chunks, and syncs after each pause: the folder may share a disk with the
+	// journal, whose commits would stall behind one long sync.
 	Yield func() bool
 }
 
@@ -71,10 +79,11 @@ func ReadAll(ctx context.Context, t Target, name string) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// Compare is how a Put ends that finds its name taken: nil if the file holds c, else *ExistsError or the error of reading it.
+// CompareExisting finishes a Put that found its name in use. It returns nil if the file holds c,
+// and otherwise an *ExistsError or the read error.
 func Compare(ctx context.Context, t Target, name string, c Content) error {
 	r, err := t.Get(ctx, name, 0, c.Size+1)
-	if _, missing := errors.AsType[*MissingError](err); missing { // worth another attempt
+	if _, missing := errors.AsType[*MissingError](err); missing { // return an error that is retried
 		return fmt.Errorf("the upload of %q was disturbed: somebody else has deleted the file or its parts", name)
 	} else if err != nil {
 		return err
@@ -90,7 +99,8 @@ func Compare(ctx context.Context, t Target, name string, c Content) error {
 	return nil
 }
 
-// CheckName refuses a name that would leave its target, or that not every target can hold. Names may come from a manifest that anybody wrote.
+// CheckName rejects a name that would escape its target, or that some kind of target cannot store.
+// Names may come from an untrusted manifest.
 func CheckName(name string) error {
 	why := ""
 	switch {
@@ -112,7 +122,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-// CheckPrefix refuses a prefix with which no name can start.
+// CheckPrefix rejects a prefix with which no valid name can start.
 func CheckPrefix(prefix string) error {
 	if CheckName(prefix+"x") != nil {
 		return CheckName(prefix)
@@ -120,7 +130,7 @@ func CheckPrefix(prefix string) error {
 	return nil
 }
 
-// CheckRange refuses the arguments of a Get that make no sense.
+// CheckRange validates the arguments of Get.
 func CheckRange(name string, from, length int64) error {
 	if from < 0 || length < -1 || length > 0 && from+length < 0 {
 		return Invalidf("cannot read %d bytes at offset %d of backup file %q", length, from, name)
@@ -128,7 +138,7 @@ func CheckRange(name string, from, length int64) error {
 	return CheckName(name)
 }
 
-// Failed is a listing that has only an error.
+// FailedListing returns a listing that yields only err.
 func Failed(err error) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) { yield(Object{}, err) }
 }

@@ -38,7 +38,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// wantError expects an error of a type, with all parts in it and without the secret of these tests.
+// wantError checks that err has type E, contains all parts, and does not contain the tests' secret.
 func wantError[E error](t *testing.T, err error, parts ...string) {
 	t.Helper()
 	if _, ok := errors.AsType[E](err); !ok || strings.Contains(err.Error(), "hunter2") {

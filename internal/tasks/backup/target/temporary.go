@@ -8,18 +8,20 @@ import (
 	"time"
 )
 
-// inProgress ends the name of a file in a folder or on an SFTP server while it is written.
+// inProgressSuffix marks a file that is still being written to a local folder or an SFTP server.
 const inProgress = ".in-progress"
 
-// TemporaryName returns a name for a file that is being written. It holds the time, since not every file system tells the age of a file.
+// TemporaryName returns a name for a file that is being written. The name includes the time, since
+// not every file system reports the age of a file.
 func TemporaryName(now time.Time) string {
 	return fmt.Sprintf("rookery-%d-%s%s", now.Unix(), rand.Text()[:12], inProgress)
 }
 
-// IsTemporary says whether List hides a file.
+// IsTemporary reports whether name is a temporary file, which List hides.
 func IsTemporary(name string) bool { return strings.HasSuffix(name, inProgress) }
 
-// IsAbandoned says whether the last part of name is a TemporaryName from before the given time.
+// IsAbandoned reports whether the last element of name is a TemporaryName from before the given
+// time.
 func IsAbandoned(name string, before time.Time) bool {
 	rest, ours := strings.CutPrefix(name[strings.LastIndexByte(name, '/')+1:], "rookery-")
 	digits, _, _ := strings.Cut(rest, "-")

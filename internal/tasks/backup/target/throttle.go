@@ -9,10 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
-// Limiter is a rate that any number of targets share. Uploads and downloads each have the whole rate, as on a network link. A nil Limiter limits nothing.
+// Limiter is a bandwidth limit that any number of targets can share. Uploads and downloads each get
+// the full rate, as on a full-duplex link. A nil Limiter imposes no limit.
 type Limiter struct{ up, down pace }
 
-// NewLimiter returns a limiter, or nil if bytesPerSecond is not above 0.
+// NewLimiter returns a limiter, or nil if bytesPerSecond is not positive.
 func NewLimiter(bytesPerSecond int64) *Limiter {
 	if bytesPerSecond <= 0 {
 		return nil
@@ -20,14 +21,15 @@ func NewLimiter(bytesPerSecond int64) *Limiter {
 	return &Limiter{up: pace{bytesPerSecond: bytesPerSecond}, down: pace{bytesPerSecond: bytesPerSecond}}
 }
 
-// burst is how far a transfer may be ahead of its rate. It spares small reads a timer each, and makes up for timers that fire late.
+// burst is how far a transfer may run ahead of its rate. It avoids a timer for each small read, and
+// compensates for timers that fire late.
 const burst = 50 * time.Millisecond
 
 type pace struct {
 	bytesPerSecond int64
 
 	mu   sync.Mutex
-	paid time.Time // when all bytes so far will have been paid for
+	paid time.Time // when all bytes so far would have been transferred at the configured rate
 }
 
 func (p *pace) wait(ctx context.Context, n int) error {
@@ -42,7 +44,8 @@ func (p *pace) wait(ctx context.Context, n int) error {
 	return retry.Sleep(ctx, ahead-burst)
 }
 
-// Throttle returns t with its transfers held to the rate of l. Apply it twice for the rates of a task and of a server.
+// Throttle returns a target that limits the transfers of t to the rate of l. Apply it twice to
+// enforce both a task's and a server's limit.
 func Throttle(t Target, l *Limiter) Target {
 	if l == nil {
 		return t
@@ -86,7 +89,8 @@ func (c pacedContent) ReadAt(p []byte, off int64) (int, error) {
 	return c.from.ReadAt(p, off)
 }
 
-// Unthrottled returns the content for reads that send nothing, such as for a checksum.
+// Unthrottled returns the content without its rate limits, for reads that send nothing, such as
+// computing a checksum.
 func (c Content) Unthrottled() Content {
 	for {
 		paced, ok := c.ReaderAt.(pacedContent)
@@ -97,7 +101,8 @@ func (c Content) Unthrottled() Content {
 	}
 }
 
-// Through returns the content with its bytes read through a wrapper, which does not wait for the rate of a Throttle.
+// Wrap returns the content with its underlying reader wrapped by wrap. Rate limits stay outside the
+// wrapper, so it never sees their waits.
 func (c Content) Through(wrap func(io.ReaderAt) io.ReaderAt) Content {
 	if paced, ok := c.ReaderAt.(pacedContent); ok {
 		paced.from = Content{ReaderAt: paced.from}.Through(wrap).ReaderAt

@@ -8,10 +8,12 @@ import (
 	"time"
 )
 
-// secretsFolder starts the names of the secrets that targets may use. A password goes to whichever server the definition names, so not every secret is offered.
+// secretPrefix is the required prefix of the secrets that targets may use. A password is sent to
+// whichever server the definition names, so other secrets must be out of reach.
 const secretsFolder = "backup/"
 
-// Validate refuses settings that cannot work. What a script may still provide is checked when the target is opened.
+// Validate rejects invalid settings. Settings that a script may supply are checked when the target
+// is opened.
 func (d Destination) Validate() error {
 	err := d.validate()
 	if err == nil && d.SFTP != nil && d.script() == nil && d.SFTP.HostKeyFingerprint == "" {
@@ -21,7 +23,8 @@ func (d Destination) Validate() error {
 	return err
 }
 
-// validate lets a missing host key pass: connecting then tells which one the server has.
+// validate is like Validate, but accepts a missing host key, so that connecting can report the
+// server's key.
 func (d Destination) validate() error {
 	var problem string
 	switch script, secret := d.script(), d.secretName(); {
@@ -49,7 +52,8 @@ func (d Destination) validate() error {
 	return nil
 }
 
-// script returns nil for one without a program, which some clients send.
+// script returns the destination's script, or nil if there is none or it names no program, as some
+// clients send it.
 func (d Destination) script() *Script {
 	var s *Script
 	switch {
@@ -82,7 +86,8 @@ func (d Destination) secretName() string {
 
 const lowerAndDigits = "abcdefghijklmnopqrstuvwxyz0123456789"
 
-// madeOf matters for names that become part of a host name.
+// consistsOf reports whether text has between minLen and maxLen bytes, all in allowed. The check
+// matters for names that become part of a host name.
 func madeOf(text, allowed string, least, most int) bool {
 	return len(text) >= least && len(text) <= most && strings.Trim(text, allowed) == ""
 }
@@ -148,7 +153,7 @@ func (s *SFTPSettings) problem() string {
 	return folderProblem(s.RemoteFolderName)
 }
 
-// Fingerprints returns the host keys that the server may have.
+// Fingerprints returns the fingerprints of the accepted host keys.
 func (s *SFTPSettings) Fingerprints() []string {
 	return strings.FieldsFunc(s.HostKeyFingerprint, func(r rune) bool { return strings.ContainsRune(", \r\n=", r) })
 }

@@ -2,7 +2,8 @@ package target
 
 import "context"
 
-// Wait counts n bytes as downloaded, and returns when the rate allows them. It paces work on what was downloaded, such as a restore drill.
+// Wait counts n bytes as downloaded, and blocks until the rate allows them. It throttles work on
+// downloaded data, such as a restore drill.
 func (l *Limiter) Wait(ctx context.Context, n int) error {
 	if l == nil {
 		return ctx.Err()

@@ -8,14 +8,15 @@ import (
 	"strings"
 )
 
-// Entry is a file or a directory in a directory.
+// Entry is a directory entry.
 type Entry struct {
 	Name  string
 	Size  int64
 	IsDir bool
 }
 
-// Walk is List for targets with directories, temporary files included. readDir gets "" or a name that ends in "/".
+// Walk implements List for targets that have directories, but includes temporary files. readDir
+// receives "" or a name that ends in "/".
 func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry, error)) iter.Seq2[Object, error] {
 	if err := CheckPrefix(prefix); err != nil {
 		return Failed(err)
@@ -28,13 +29,15 @@ func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry,
 			if ctx.Err() != nil {
 				err = ctx.Err()
 			}
-			if err != nil && !errors.Is(err, fs.ErrNotExist) { // retention may have removed it meanwhile
+			// retention may have deleted the directory in the meantime
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				yield(Object{}, err)
 				return
 			}
 			for _, e := range entries {
 				switch name := dir + e.Name; {
-				case !strings.HasPrefix(name, prefix), e.Name == "lost+found": // only root may read that, and a disk for backups has it
+				case !strings.HasPrefix(name, prefix), e.Name == "lost+found":
+					// a dedicated backup disk has this directory, and only root may read it
 				case e.IsDir && strings.Count(name, "/") < depthMax:
 					dirs = append(dirs, name+"/")
 				case !e.IsDir && !yield(Object{Name: name, Size: e.Size}, nil):
@@ -45,7 +48,7 @@ func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry,
 	}
 }
 
-// Finished leaves temporary files out of a listing.
+// SkipTemporary filters temporary files out of a listing.
 func Finished(all iter.Seq2[Object, error]) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
 		for o, err := range all {

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// appendList appends the list of attachments of a document or a revision, if it has one.
+// appendAttachmentList appends the attachment list of a document, revision or conflicting version,
+// if it has one.
 func appendList(lists [][]byte, c *bundle.Change) [][]byte {
 	if c.Kind != bundle.Documents && c.Kind != bundle.Revisions && c.Kind != bundle.Conflicts {
 		return lists
@@ -23,7 +24,8 @@ func appendList(lists [][]byte, c *bundle.Change) [][]byte {
 	return lists
 }
 
-// verifyContents reads the attachments of some lists from the copy. The lists have their SHA-256, and were compared with the database's.
+// verifyContents reads the attachments in lists from the restored copy, and checks them against the
+// SHA-256 in the lists, which were already compared with the database's.
 func (d *drill) verifyContents(ctx context.Context, lists [][]byte) error {
 	for _, text := range lists {
 		list, err := attachment.ParseList(text)
@@ -52,7 +54,7 @@ func (d *drill) verifyContent(ctx context.Context, tx *storage.ReadTx, hash blob
 	if err != nil {
 		return err
 	}
-	if !ok { // a revision from another replica can name a content that never came
+	if !ok { // a revision from another replica can refer to content that never arrived
 		return d.DB.View(func(tx *storage.ReadTx) error {
 			if has, err := d.DB.Store().HasContent(tx, hash); err != nil || !has {
 				return err

@@ -22,57 +22,60 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// DrillOptions says what a drill restores, and where.
+// DrillOptions specifies what a drill restores, and where.
 type DrillOptions struct {
 	Target target.Target
 	Key    *archive.Key
 	Owner  archive.Owner
-	Want   plan.Want // the zero value is the newest point
+	Want   plan.Want // the zero value selects the newest point
 
 	DB      *database.DB       // the running database; the copy is encrypted with its key, if it has one
-	Cluster clusterdata.Source // without its Cluster, cluster data is read but not compared
+	Cluster clusterdata.Source // if its Cluster is nil, cluster data is read but not compared
 
 	FS      vfs.FS
-	TempDir string // the copy is made in ScratchDir below it, and removed whatever happens
+	TempDir string // the copy is created in ScratchDir below this directory, and always removed
 
-	BytesPerSecond   int64 // read from and written to the copy; default DrillBytesPerSecond, negative: no limit
+	// limit for reading and writing the copy; default DrillBytesPerSecond, negative for no limit
+	BytesPerSecond   int64
 	SampleAboveBytes int64 // default SampleAboveBytes
-	Round            int   // which sample is taken: count it up from drill to drill, and 16 of them cover everything
+	Round            int   // selects the sample; increment it for each drill, and 16 drills cover everything
 
 	Now      func() time.Time   // default time.Now
 	Progress func(stage string) // may be nil
 }
 
-// Compared counts what is equal in the restored copy and in the running database.
+// Compared counts the items that are equal in the restored copy and the running database.
 type Compared struct {
 	Documents   int64
-	Other       int64 // revisions, tombstones, conflicts, attachments, counters and time series, as they are stored
-	Attachments int64 // contents that were read, and have their hash
+	Other       int64 // stored rows of revisions, tombstones, conflicts, attachments, counters and time series
+	Attachments int64 // contents that were read and match their hash
 	Values      int   // compare-exchange values
 	Identities  int
 }
 
-// DrillResult is what a drill has shown.
+// DrillResult is the outcome of a drill.
 type DrillResult struct {
-	// Proven says that the point was restored, and that all that was compared is equal. It is false after an error, and if nothing could
-	// be compared.
+	// Proven is set if the point was restored and everything that was compared is equal. It is
+	// false after an error, and if nothing could be compared.
 	Proven  bool
-	Sampled bool   // only a sixteenth was read
-	Summary string // for people: what was proven, or why nothing was
+	Sampled bool   // only a sixteenth of the data was read
+	Summary string // human-readable: what was proven, or why nothing was
 
-	Backup   archive.ID // the last one that the point builds on
-	FileName string     // of that backup
+	Backup   archive.ID // the last backup that the point builds on
+	FileName string     // file name of that backup
 	Point    plan.Point
 
-	Compared     Compared
-	ChangedSince int64 // were changed or deleted after the point, and so not compared; of a logical backup only documents are counted
+	Compared Compared
+	// ChangedSince counts the items that were changed or deleted after the point, and so were not
+	// compared. For a logical backup it counts only documents.
+	ChangedSince int64
 	Notes        []string
 
 	Started  time.Time
 	Duration time.Duration
 }
 
-// drill is one on its way.
+// drill holds the state of one call to Drill.
 type drill struct {
 	DrillOptions
 	DrillResult
@@ -80,12 +83,13 @@ type drill struct {
 	scratch  database.Options
 	limiter  *target.Limiter
 	restored *database.DB
-	verified map[[32]byte]bool // contents of attachments
-	unproven string            // why nothing can be compared
+	verified map[[32]byte]bool // hashes of the attachment contents verified so far
+	unproven string            // why nothing could be compared
 }
 
-// Drill restores a point aside, checks it, and compares it with the running database, which may be written to meanwhile. Errors are
-// *MismatchError, *NoRoomError, and those of the packages plan, archive and target.
+// Drill restores a point to a scratch directory, checks it, and compares it with the running
+// database, which may be written to concurrently. Errors are *MismatchError, *NoSpaceError, and
+// those of the packages plan, archive and objstore.
 func Drill(ctx context.Context, o DrillOptions) (DrillResult, error) {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -93,7 +97,7 @@ func Drill(ctx context.Context, o DrillOptions) (DrillResult, error) {
 	d := &drill{DrillOptions: o, limiter: target.NewLimiter(cmp.Or(o.BytesPerSecond, DrillBytesPerSecond)), verified: map[[32]byte]bool{}}
 	d.Started = o.Now()
 	err := d.run(ctx)
-	if err != nil && ctx.Err() != nil { // a read that was refused looks like damage
+	if err != nil && ctx.Err() != nil { // a canceled read looks like damage
 		err = context.Cause(ctx)
 	}
 	d.Duration = o.Now().Sub(d.Started)
@@ -114,7 +118,7 @@ func (d *drill) run(ctx context.Context) (err error) {
 	}
 	defer func() {
 		if d.restored != nil {
-			_ = d.restored.Close() // it has said what it had to
+			_ = d.restored.Close() // errors of the scratch copy no longer matter
 		}
 		err = errors.Join(err, s.close())
 	}()
@@ -157,13 +161,14 @@ func (d *drill) plan(ctx context.Context) error {
 	if !last.Encrypted {
 		d.Key = nil
 	}
-	if len(last.Faults) > 0 { // of an index, without which a restore would do
+	if len(last.Faults) > 0 { // a damaged index fails the drill, although a restore could rebuild it
 		return last.Faults[0]
 	}
 	return nil
 }
 
-// chooseSample decides between a whole copy and a sample, for which a snapshot needs no room but that of its log.
+// chooseSample decides between a full copy and a sample. A sample of a snapshot needs disk space
+// only for its log.
 func (d *drill) chooseSample(dir string) error {
 	free, known := vfs.FreeBytes(d.FS, dir)
 	withReserve := func(n int64) int64 { return n + n/10 + reserveBytes }
@@ -173,7 +178,7 @@ func (d *drill) chooseSample(dir string) error {
 	} else if d.path.Documents.DataBytes > cmp.Or(d.SampleAboveBytes, SampleAboveBytes) || known && free < withReserve(needed) {
 		d.Sampled, needed = true, 0
 		for _, f := range d.path.Log.Files {
-			needed += 8 * f.Size // as journals, and as pages
+			needed += 8 * f.Size // stored both as journals and as pages
 		}
 	}
 	if known && free < withReserve(needed) {

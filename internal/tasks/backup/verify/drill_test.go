@@ -24,7 +24,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// command is a write of any kind.
+// command adapts a function to database.Command.
 type command func(tx *storage.WriteTx, s *bundle.Store) error
 
 func (c command) Run(tx *storage.WriteTx, s *bundle.Store) error { return c(tx, s) }
@@ -89,7 +89,7 @@ func TestDrill_RaisesNoFalseAlarm(t *testing.T) {
 	}
 }
 
-// keepWriting writes, deletes and purges for a while.
+// keepWriting writes, deletes and purges in the background until stop is called.
 func (f *fixture) keepWriting() (stop func()) {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	rng := rand.New(rand.NewPCG(f.rng.Uint64(), 0))
@@ -133,7 +133,7 @@ func TestDrill_TakesASplitGroupOfCounters(t *testing.T) {
 	}
 }
 
-// The backup is of a twin that has the same replica ID, and differs in one write.
+// The backup is taken of a twin database that has the same replica ID, and differs in one write.
 func TestDrill_FindsWhatDiffers(t *testing.T) {
 	increment := func(by int64) func(*fixture) {
 		return func(f *fixture) {
@@ -215,7 +215,7 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 	f := newFixture(t, 1, false)
 	f.snapshot(true)
-	f.proven() // there is nothing to differ
+	f.proven() // an empty database cannot differ
 	f.store("a", `{}`)
 	f.snapshot(true)
 	other := backuptest.Open(t, f.temp, "other")
@@ -279,7 +279,7 @@ func stopClock(o *database.Options) {
 	o.Now = func() time.Time { return time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC) }
 }
 
-// smallDisk says how much room it has, and has every file that was written to it looked at.
+// smallDisk reports a fixed amount of free space, and passes all written bytes to written.
 type smallDisk struct {
 	vfs.FS
 	free    int64

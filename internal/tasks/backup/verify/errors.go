@@ -13,7 +13,6 @@ type FailedError struct {
 	First    Problem
 }
 
-// Kind is Corrupt.
 func (*FailedError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *FailedError) Error() string {
@@ -23,23 +22,21 @@ func (e *FailedError) Error() string {
 	return fmt.Sprintf("verification of %s found %d damaged or missing files; the first: %s", e.Location, e.Count, e.First.Message)
 }
 
-// MismatchError reports a restored copy that is not what the database was.
+// MismatchError reports a restored copy that differs from the database at the restore point.
 type MismatchError struct{ Reason string }
 
-// Kind is Corrupt.
 func (*MismatchError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *MismatchError) Error() string { return "the restored copy is wrong: " + e.Reason }
 
 func mismatchf(format string, args ...any) error { return &MismatchError{fmt.Sprintf(format, args...)} }
 
-// NoRoomError reports a disk that cannot take the restored copy.
+// NoSpaceError reports that the disk has too little free space for the restored copy.
 type NoRoomError struct {
 	Dir          string
 	Needed, Free int64
 }
 
-// Kind is Unavailable.
 func (*NoRoomError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *NoRoomError) Error() string {

@@ -14,12 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Options says which files are verified. The zero value is all. To pace it, give Files a throttled target.
+// Options selects the files to verify. The zero value selects all. To limit the bandwidth, pass a
+// throttled target to Files.
 type Options struct {
-	Owner *archive.Owner // only those of this task
+	Owner *archive.Owner // if not nil, only the files of this task
 
-	// BudgetBytes, if above 0, ends the reading after about so many bytes. Cursor is that of the report before: reading goes on there.
-	// Manifests, and the presence and size of all files, are verified each time.
+	// BudgetBytes, if positive, stops reading after about that many bytes. Cursor comes from the
+	// previous report, and is where reading resumes. Manifests, and the existence and size of all
+	// files, are verified on every call.
 	BudgetBytes int64
 	Cursor      string
 
@@ -27,34 +29,36 @@ type Options struct {
 	Progress func(bytes, totalBytes int64) // may be nil
 }
 
-// Expect is what the writer knows to have stored. No file speaks of the newest files, so only this can show that they are lost.
+// Expect lists what the writer knows it has stored. No other file refers to the newest files, so
+// this is the only way to detect their loss.
 type Expect struct {
 	Backups      []string // names of manifests
 	Timeline     string
-	Tx           storage.TxID // the last that was shipped to Timeline's log
-	ClusterIndex uint64       // of the last cluster data beside that log
-	// LogSince is the time after which retention deletes no log. If it is zero, a log may begin anywhere.
+	Tx           storage.TxID // the last transaction shipped to Timeline's log
+	ClusterIndex uint64       // index of the last cluster data shipped with that log
+	// LogSince is the time after which retention deletes no log. If it is zero, a log may begin
+	// anywhere.
 	LogSince time.Time
 }
 
-// Problem is a file that is not what was written.
+// Problem describes a file that is missing or differs from what was written.
 type Problem struct {
-	File    string // its name within the target; it ends with "*" if only the start is known
+	File    string // name within the target; ends in "*" if only a prefix is known
 	Damage  archive.Damage
-	Affects plan.Loss // what cannot be restored because of it
-	Message string    // all of this, for people
+	Affects plan.Loss // the restore points that are lost because of it
+	Message string    // human-readable summary of the other fields
 }
 
-// Report is what Files found.
+// Report is the result of Files.
 type Report struct {
 	Location          string
-	Files, TotalFiles int // read by this call, and stored; without manifests
+	Files, TotalFiles int // read by this call, and stored in total; manifests are not counted
 	Bytes, TotalBytes int64
 	Cursor            string // for the next call; empty when the last file has been read
 
 	ProblemCount int
-	Problems     []Problem // the first ProblemsMax
-	Warnings     []string  // what could not be verified, or may be in order
+	Problems     []Problem // the first ProblemsMax problems
+	Warnings     []string  // files that could not be verified, and findings that may be harmless
 }
 
 // Err returns a *FailedError if there are problems.
@@ -65,8 +69,9 @@ func (r *Report) Err() error {
 	return &FailedError{Location: r.Location, Count: r.ProblemCount, First: r.Problems[0]}
 }
 
-// Files verifies what a target holds. Damage is in the report; an error means that the target could not be read, or that the key opens
-// none of its backups. Backups and retention may run meanwhile.
+// Files verifies the files in a target. Damage is listed in the report; an error means that the
+// target could not be read, or that the key decrypts none of its backups. Backups and retention may
+// run concurrently.
 func Files(ctx context.Context, t target.Target, key *archive.Key, o Options) (Report, error) {
 	r := Report{Location: t.Location()}
 	c, err := o.list(ctx, t, key)
@@ -82,7 +87,8 @@ func Files(ctx context.Context, t target.Target, key *archive.Key, o Options) (R
 		return r, err
 	}
 	if len(found)+len(read) > 0 {
-		// A listing is not one moment, and retention may have been at work. Only what a second one confirms is a problem.
+		// A listing is not atomic, and retention may have been running. Report only the problems
+		// that a second listing confirms.
 		if c, err = o.list(ctx, t, key); err != nil {
 			return r, err
 		}
@@ -102,7 +108,7 @@ func (o *Options) list(ctx context.Context, t target.Target, key *archive.Key) (
 	return archive.List(ctx, t, key)
 }
 
-// objects returns all files that have a hash elsewhere, by name.
+// objects returns all files whose hash is recorded in a manifest or in their name, sorted by name.
 func objects(c *archive.Catalog) []archive.Object {
 	var all []archive.Object
 	for _, b := range c.Backups {
@@ -143,7 +149,7 @@ func (r *Report) read(ctx context.Context, t target.Target, c *archive.Catalog, 
 			break
 		}
 		err := archive.Check(ctx, t, file)
-		if _, is := errors.AsType[*archive.DamagedError](err); is { // it may have happened on the way
+		if _, is := errors.AsType[*archive.DamagedError](err); is { // retry, in case the download was at fault
 			err = archive.Check(ctx, t, file)
 		}
 		if damage, is := errors.AsType[*archive.DamagedError](err); is {
@@ -158,7 +164,8 @@ func (r *Report) read(ctx context.Context, t target.Target, c *archive.Catalog, 
 	return found, nil
 }
 
-// confirmed returns what two surveys agree on, and the files that could not be read but are still needed.
+// confirmed returns the findings that both listings show, and the files that failed to read and are
+// still needed.
 func confirmed(c *archive.Catalog, first, second, read []finding) []finding {
 	before, now, needed := namesOf(first), namesOf(second), objects(c)
 	all := slices.DeleteFunc(second, func(f finding) bool { return !before[f.Name] })

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// everything returns a target with each kind of file.
+// newFullFixture returns a fixture whose target has every kind of file.
 func everything(t *testing.T, encrypted bool) *fixture {
 	t.Helper()
 	f := newFixture(t, 1, encrypted)
@@ -43,7 +43,7 @@ func (f *fixture) verify() verify.Report {
 	return must(verify.Files(f.t.Context(), f.target, f.key, verify.Options{Expect: f.expect}))
 }
 
-// spoil returns the bytes of a file after a random fault; nil if it is deleted.
+// corrupt returns the bytes of a file after a random fault, or nil if the fault deletes it.
 func (f *fixture) spoil(b []byte, names []string) []byte {
 	switch at := f.rng.IntN(len(b)); f.rng.IntN(8) {
 	case 0, 1:
@@ -76,7 +76,7 @@ func TestFiles_FindsEachFault(t *testing.T) {
 			if slices.Equal(after, before) {
 				continue
 			}
-			f.target = f.target.Clone() // without its list of calls
+			f.target = f.target.Clone() // drop the recorded calls
 			f.target.SetFile(name, after)
 			r := f.verify()
 			if r.ProblemCount != 1 || r.Err() == nil || !must(path.Match(r.Problems[0].File, name)) || (after == nil) != (r.Problems[0].Damage == archive.Missing) {
@@ -160,7 +160,7 @@ func TestFiles_TellsAGapFromALostFileAndNeedsTheKey(t *testing.T) {
 	f.snapshot(true)
 	for range 2 {
 		f.change(3)
-		f.follow() // the log before is not shipped
+		f.follow() // the log up to here is never shipped
 		f.change(3)
 		f.ship()
 	}

@@ -42,7 +42,8 @@ func ok(t testing.TB, err error) {
 	}
 }
 
-// count returns how often a test repeats: short under -short, else whole, or what the environment variable says.
+// iterations returns the value of the environment variable if it is set, and otherwise short under
+// -short, or normal.
 func count(variable string, short, whole int) int {
 	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
 		return n
@@ -53,7 +54,7 @@ func count(variable string, short, whole int) int {
 	return whole
 }
 
-// fixture is a database, and a plain way to back it up that a test can make go wrong.
+// fixture is a database with a minimal backup writer into which a test can inject errors.
 type fixture struct {
 	t       testing.TB
 	rng     *mathrand.Rand
@@ -68,7 +69,7 @@ type fixture struct {
 	index   uint64
 	last    map[archive.Kind]*archive.Manifest
 	expect  verify.Expect
-	// skip leaves pages out of a snapshot.
+	// skip selects pages to omit from a snapshot.
 	skip func(storage.PageNo) bool
 }
 
@@ -96,7 +97,8 @@ func (f *fixture) source() clusterdata.Source {
 
 func (f *fixture) begin(kind archive.Kind, full bool) *archive.Manifest {
 	m := &archive.Manifest{Kind: kind, Owner: owner, Database: "shop", Node: "A", ReplicaID: f.db.ID(), Encrypted: f.key != nil}
-	now := f.line.ID.Time().Add(time.Duration(len(f.expect.Backups)) * time.Millisecond) // IDs are in order, however fast the test is
+	// keeps the IDs in order, however fast the test runs
+	now := f.line.ID.Time().Add(time.Duration(len(f.expect.Backups)) * time.Millisecond)
 	if full {
 		m.StartChain(now, nil)
 	} else {
@@ -184,7 +186,7 @@ func (f *fixture) logical(full bool) *archive.Manifest {
 	return f.finish(m)
 }
 
-// follow begins the log.
+// startLog starts log shipping at the last commit.
 func (f *fixture) follow() {
 	f.hold = must(f.db.Env().HoldLog("test", f.db.Env().LastCommit()))
 	ok(f.t, f.line.Put(f.t.Context(), f.target, f.key, time.Time{}))
@@ -221,7 +223,7 @@ func (f *fixture) shipCluster() {
 	f.index, f.expect.ClusterIndex = file.Index, file.Index
 }
 
-// drill runs one, and sees to it that it leaves nothing.
+// drill runs a drill, and checks that it leaves no files behind.
 func (f *fixture) drill(change ...func(*verify.DrillOptions)) (verify.DrillResult, error) {
 	f.t.Helper()
 	o := verify.DrillOptions{Target: f.target, Key: f.key, Owner: owner, DB: f.db, Cluster: f.source(), FS: f.temp, TempDir: "temp", BytesPerSecond: -1}
@@ -244,7 +246,7 @@ func (f *fixture) proven(change ...func(*verify.DrillOptions)) verify.DrillResul
 	return r
 }
 
-// change makes random changes, of which some may do nothing, and one that commits for sure.
+// change makes n random changes, some of which may do nothing, and one that is sure to commit.
 func (f *fixture) change(n int) {
 	backuptest.Change(f.t, f.db, f.rng, n)
 	f.store("changed", `{}`)

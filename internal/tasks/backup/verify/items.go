@@ -19,17 +19,19 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// item is something of the running database that a logical backup must have. Its rows are others there, so it is looked up by name.
+// item is a piece of data in the running database that a logical backup must contain. The restored
+// copy has different rows and etags, so an item is looked up by name.
 type item struct {
 	rowPlace
 	id       string
-	name     string // of a counter or a time series; the change vector of a revision or a version in conflict
+	name     string // name of a counter or time series, or change vector of a revision or conflicting version
 	from, to timeseries.Instant
 	sum      xxh3.Uint128
 }
 
-// compareItems compares a restored logical backup that has all up to an etag. The restore itself has compared the numbers of documents,
-// revisions and conflicts with those of the backup, so the copy has none too many.
+// compareItems compares the database with a restored logical backup that ends at etag last. The
+// restore has already checked the numbers of documents, revisions and conflicts against the backup,
+// so the copy has no extra ones.
 func (d *drill) compareItems(ctx context.Context, last int64) error {
 	kinds := bundle.KindsOf(bundle.Documents, bundle.Revisions, bundle.Conflicts, bundle.Counters, bundle.TimeSeries)
 	for after := int64(0); after < last; {
@@ -65,7 +67,8 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 	}
 	key, _, _ := bytes.Cut(c.Row.Field(0), []byte{0}) // both kinds of row begin with the document's ID
 	it.id = string(key)
-	// What a deleted document has left is in no backup, and counts again when the document comes back.
+	// The counters and time series that a deleted document left behind are in no backup, and become
+	// visible again when the document is recreated.
 	doc, ok, err := s.Get(tx, it.id)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 		return items, nil
@@ -95,7 +98,7 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 	return items, nil
 }
 
-// find compares an item with the copy's.
+// compareItem compares an item with its counterpart in the restored copy.
 func (d *drill) find(it *item, last int64) error {
 	var sum xxh3.Uint128
 	err := d.restored.View(func(tx *storage.ReadTx) (err error) {
@@ -117,8 +120,9 @@ func (d *drill) find(it *item, last int64) error {
 	return mismatchf("the database's %s with etag %d is missing in it, or differs", kindWords[it.kind], it.etag)
 }
 
-// seriesChanged says whether a time series has a later segment. In an incremental one, that can have entries at the first or the last
-// time of an earlier segment.
+// seriesChanged reports whether a time series has a segment that was written after the given etag.
+// In an incremental series, such a segment can have entries at the first or last timestamp of an
+// earlier one.
 func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 	upTo, err := lastEtag(d.DB)
 	for err == nil && !changed && after < upTo {
@@ -131,7 +135,7 @@ func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 	return changed, err
 }
 
-// sumIn returns the sum of the item as a database has it; zero if it does not.
+// sumIn returns the hash of the item in the given store, or zero if the store does not have it.
 func (it *item) sumIn(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
 	switch it.kind {
 	case bundle.Counters:
@@ -146,7 +150,7 @@ func (it *item) sumIn(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err err
 		if doc, ok, err := s.RevisionAt(tx, it.name); err != nil || ok && sumOfDocument(it.kind, &doc) == it.sum {
 			return it.sum, err
 		}
-		for doc, err := range s.Revisions(tx, it.id) { // several can have one change vector
+		for doc, err := range s.Revisions(tx, it.id) { // several revisions can have the same change vector
 			if err != nil || sumOfDocument(it.kind, &doc) == it.sum {
 				return it.sum, err
 			}
@@ -180,7 +184,7 @@ func (it *item) sumOfEntries(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, 
 		text = fmt.Appendf(text, "\n%d %q", e.At, e.Tag)
 		for _, v := range e.Values {
 			if math.IsNaN(v) {
-				v = math.NaN() // an export knows only one
+				v = math.NaN() // an export does not preserve the bit patterns of NaN
 			}
 			text = fmt.Appendf(text, " %x", math.Float64bits(v))
 		}
@@ -194,14 +198,16 @@ func (it *item) sumOfEntries(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, 
 func sumOfDocument(kind bundle.Kind, d *docstore.Document) xxh3.Uint128 {
 	h := xxh3.New()
 	fmt.Fprintf(h, "%q %s %d ", strings.ToLower(d.ID), d.ChangeVector, d.LastModified.UnixNano())
-	if kind != bundle.Revisions { // the loser of a conflict is filed under the winner's collection, and by a restore under that of its body
+	// The loser of a conflict is stored under the winner's collection, but a restore stores it
+	// under the collection in its body.
+	if kind != bundle.Revisions {
 		fmt.Fprintf(h, "%q ", strings.ToLower(d.Collection))
 	}
 	if len(d.Data) > 0 {
-		_, _ = h.Write(d.Data.Text()) // a hash takes everything
+		_, _ = h.Write(d.Data.Text()) // writing to a hash cannot fail
 	}
-	if kind != bundle.Conflicts { // theirs change without an etag
-		list, _ := attachment.ParseList(d.Extensions.Attachments) // verifyContents reports one that is invalid
+	if kind != bundle.Conflicts { // the attachments of a conflicting version change without a new etag
+		list, _ := attachment.ParseList(d.Extensions.Attachments) // verifyContents reports an invalid list
 		slices.SortFunc(list, func(a, b attachment.Attachment) int { return strings.Compare(a.Name, b.Name) })
 		for _, a := range list {
 			fmt.Fprintf(h, "%q %q %d %s", a.Name, a.ContentType, a.Length, a.Hash)

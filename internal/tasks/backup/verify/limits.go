@@ -1,17 +1,18 @@
 package verify
 
 const (
-	// ProblemsMax is how many problems a report lists. It counts all.
+	// ProblemsMax limits the problems that a report lists. All of them are counted.
 	ProblemsMax = 100
-	// SampleAboveBytes is the size of a data file above which a drill compares a sample, read straight from the target.
+	// SampleAboveBytes is the data file size above which a drill compares only a sample, which it
+	// reads directly from the target.
 	SampleAboveBytes = 10 << 30
-	// DrillBytesPerSecond is the default pace of a drill.
+	// DrillBytesPerSecond is the default I/O rate limit of a drill.
 	DrillBytesPerSecond = 128 << 20
 
-	samplePart   = 16        // a sample is one of so many windows of etags
-	windowEtags  = 4096      // the longest window
-	visitRows    = 2048      // are read in one visit to a database: about a millisecond
-	visitBytes   = 8 << 20   // of rows or of decrypted pages end a visit earlier
-	contentsMax  = 1 << 20   // hashes of attachments that are remembered as verified; beyond that some are read twice
-	reserveBytes = 256 << 20 // and a tenth of the copy's size stay free, as the database may be on the same disk
+	samplePart   = 16        // a sample is one of this many consecutive windows of etags
+	windowEtags  = 4096      // size of the largest window
+	visitRows    = 2048      // rows that visit reads in one transaction: about a millisecond
+	visitBytes   = 8 << 20   // bytes of rows or decrypted pages at which visit stops earlier
+	contentsMax  = 1 << 20   // attachment hashes remembered as verified; beyond this, some contents are read twice
+	reserveBytes = 256 << 20 // kept free, plus a tenth of the copy's size, as the database may be on the same disk
 )

@@ -20,7 +20,8 @@ var kindWords = map[bundle.Kind]string{
 	bundle.DeletedRanges: "deleted time series range", bundle.RemovedRevisions: "revision tombstone", bundle.Receipts: "receipt",
 }
 
-// visit gives read the changes after one etag and up to another, as many as one short transaction may take. It returns how far it came.
+// visit calls read for the changes with etags in (after, upTo], as many as fit in one short
+// transaction. It returns the etag that it reached.
 func visit(db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*storage.ReadTx, *bundle.Change) error) (reached int64, err error) {
 	reached = upTo
 	err = db.View(func(tx *storage.ReadTx) error {
@@ -43,22 +44,23 @@ func visit(db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*st
 	return reached, err
 }
 
-// rowPlace tells a row from all others of a database.
+// rowID identifies a row within a database.
 type rowPlace struct {
 	etag int64
 	kind bundle.Kind
 }
 
-// rowDigest is what is kept of a row after its transaction.
+// rowDigest summarizes a row, so that it can be compared after its transaction has ended.
 type rowDigest struct {
 	rowPlace
 	sum      xxh3.Uint128
-	id       string          // of a document in the copy, in lower case
-	counters *countrow.Group // compared on their own
+	id       string          // lower-case document ID; set only for documents of the copy
+	counters *countrow.Group // compared separately from sum
 }
 
-// digestOf leaves out the three things that the database changes without a new etag: the flag that says that a document's expiration
-// is tracked, the attachments of a version in conflict, and the counters that leave a group when it is split.
+// digestOf returns the digest of a row. The hash omits the three things that the database changes
+// without a new etag: the flag that marks a document's expiration as tracked, the attachments of a
+// conflicting version, and the counters that move out of a group when it is split.
 func digestOf(h *xxh3.Hasher, c *bundle.Change) rowDigest {
 	d := rowDigest{rowPlace: rowPlace{c.Etag, c.Kind}}
 	h.Reset()
@@ -78,14 +80,14 @@ func digestOf(h *xxh3.Hasher, c *bundle.Change) rowDigest {
 		}
 		var length [4]byte
 		binary.LittleEndian.PutUint32(length[:], uint32(len(field)))
-		_, _ = h.Write(length[:]) // a hash takes everything
+		_, _ = h.Write(length[:]) // writing to a hash cannot fail
 		_, _ = h.Write(field)
 	}
 	d.sum = h.Sum128()
 	return d
 }
 
-// isIn says whether a row of the running database is as the copy has it.
+// matches reports whether d, a row of the running database, matches the row of the copy.
 func (d rowDigest) isIn(copied rowDigest) bool {
 	now, then := d.counters, copied.counters
 	if now == nil || then == nil {
@@ -94,7 +96,7 @@ func (d rowDigest) isIn(copied rowDigest) bool {
 	return d.sum == copied.sum && bytes.Contains(then.Entries, now.Entries) && len(then.Copies) <= len(now.Copies) && slices.Equal(then.Copies, now.Copies[:len(then.Copies)])
 }
 
-// compareRows compares a restored snapshot, whose last etag is last.
+// compareRows compares the database with a restored snapshot that ends at etag last.
 func (d *drill) compareRows(ctx context.Context, last int64) error {
 	if !d.Sampled {
 		return d.compareWindow(ctx, 0, last, last)
@@ -108,7 +110,8 @@ func (d *drill) compareRows(ctx context.Context, last int64) error {
 	return nil
 }
 
-// compareWindow reads the copy first, and never during a visit to the running database: the copy is paced, and may be far away.
+// compareWindow compares the rows with etags in (after, upTo]. It reads the copy first, and never
+// during a transaction on the running database, because the copy is throttled and may be remote.
 func (d *drill) compareWindow(ctx context.Context, after, upTo, last int64) error {
 	h, copied := xxh3.New(), map[rowPlace]rowDigest{}
 	for after < upTo {
@@ -138,7 +141,8 @@ func (d *drill) compareWindow(ctx context.Context, after, upTo, last int64) erro
 	return nil
 }
 
-// take finds a row of the running database among those of the copy, and removes it there.
+// matchRow finds a row of the running database among the rows of the copy, and removes it from
+// copied.
 func (d *drill) take(copied map[rowPlace]rowDigest, row rowDigest) error {
 	then, ok := copied[row.rowPlace]
 	if !ok {
@@ -160,8 +164,9 @@ func (d *drill) count(kind bundle.Kind) {
 	}
 }
 
-// explain judges the rows that only the copy has. A document must have been written or deleted since. Other rows can go without a
-// trace, as revisions do when they are purged, but not without a commit.
+// checkUnmatched checks the rows that only the copy has. A document must have been written or
+// deleted since. Other rows can disappear without a tombstone, as purged revisions do, but not
+// without a commit.
 func (d *drill) explain(left map[rowPlace]rowDigest, last int64) error {
 	d.ChangedSince += int64(len(left))
 	commit := d.restored.Env().LastCommit()
@@ -186,7 +191,7 @@ func (d *drill) explain(left map[rowPlace]rowDigest, last int64) error {
 	return nil
 }
 
-// writtenAfter says whether a document was written or deleted after an etag, or may have been.
+// writtenAfter reports whether a document was, or may have been, written or deleted after etag.
 func writtenAfter(s *bundle.Store, tx storage.Tx, id string, etag int64) (bool, error) {
 	for _, err := range s.Versions(tx, id) {
 		return true, err

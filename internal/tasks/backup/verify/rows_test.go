@@ -9,7 +9,8 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Only documents of older versions get the flag Dated later, so the rows are made by hand.
+// Only documents written by older versions get the Dated flag later, so this test builds the rows
+// by hand.
 func TestDigest_IgnoresOnlyFlagsThatChangeWithoutAnEtag(t *testing.T) {
 	digest := func(kind bundle.Kind, flags docrow.Flags) rowDigest {
 		var fields [docrow.DocumentFields][]byte

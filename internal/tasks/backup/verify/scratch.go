@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// scratch is the directory of a drill. A task always has the same one, so the next drill removes what a crash has left.
+// scratch is the working directory of a drill. A task always uses the same one, so the next drill
+// removes whatever a crash left behind.
 type scratch struct {
 	fs   vfs.FS
 	dir  string
@@ -44,8 +45,8 @@ func (s *scratch) close() error {
 	return errors.Join(s.fs.RemoveAll(s.copyDir()), s.lock.Close(), s.fs.RemoveAll(s.dir))
 }
 
-// pacedFS waits before each read and write. All work of a drill goes through it, also that of code that knows no context, such as
-// storage.Check: an error of wait ends that.
+// throttledFS calls wait before each read and write. All I/O of a drill goes through it, so an
+// error from wait also cancels code that takes no context, such as storage.Check.
 type pacedFS struct {
 	vfs.FS
 	wait func(bytes int) error
@@ -78,5 +79,6 @@ func (f pacedFile) WriteAt(b []byte, off int64) (int, error) {
 	return f.File.WriteAt(b, off)
 }
 
-// Sync does nothing: nobody wants the copy after a crash, and a large sync would hold up the commits of a database on the same disk.
+// Sync does nothing: the copy is not needed after a crash, and a large sync would delay the commits
+// of a database on the same disk.
 func (pacedFile) Sync() error { return nil }

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// finding is a damaged file, and how to find what depends on it.
+// finding is a damaged file, with a function that computes the restore points that depend on it.
 type finding struct {
 	*archive.DamagedError
 	loss func(*archive.Catalog) plan.Loss
@@ -27,12 +27,13 @@ func ofManifest(d *archive.DamagedError, id archive.ID) finding {
 	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfManifest(c, id) }}
 }
 
-// harmless is for a file whose loss takes no backup and no transaction away, or none that can be named.
+// findingWithoutLoss returns the finding for a file whose loss affects no backup or transaction, or
+// none that can be named.
 func harmless(d *archive.DamagedError) finding {
 	return finding{d, func(*archive.Catalog) plan.Loss { return plan.Loss{} }}
 }
 
-// survey returns the damage that shows without reading more than the catalog has.
+// checkCatalog returns the damage that can be detected from the catalog, without reading any files.
 func (e Expect) survey(ctx context.Context, t target.Target, c *archive.Catalog) ([]finding, error) {
 	var found []finding
 	known := map[archive.ID]bool{}
@@ -85,7 +86,8 @@ func (e Expect) surveyLog(c *archive.Catalog, log *archive.LogFolder) []finding 
 		d := &archive.DamagedError{Name: fmt.Sprintf("%s/*/%016d-*", log.Folder, first), Damage: archive.Missing, Detail: fmt.Sprintf("no file has transactions %d to %d", first, last)}
 		found = append(found, finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfLog(c, log, first, last) }})
 	}
-	// Retention deletes the log up to a snapshot that is older than LogSince. So it is needed from the last such one, or else the first.
+	// Retention deletes the log up to a snapshot that is older than LogSince. So the log must exist
+	// from the last such snapshot, or else from the first snapshot.
 	var at storage.TxID
 	started := false
 	for _, b := range c.Backups {
@@ -103,7 +105,7 @@ func (e Expect) surveyLog(c *archive.Catalog, log *archive.LogFolder) []finding 
 		}
 		at = max(at, f.Last)
 	}
-	if len(log.Files) == 0 { // then the newest snapshot can have made all of it superfluous
+	if len(log.Files) == 0 { // the newest snapshot may have made the whole log unnecessary
 		for _, b := range c.Backups {
 			if b.Timeline == log.ID.Short() {
 				at = max(at, b.Documents.End.Tx)

@@ -1,4 +1,6 @@
-// Package cloudevent turns the changes of an ETL batch into CloudEvents 1.0, as Kafka and RabbitMQ get them.
+// Package cloudevent converts the changes of an ETL batch to CloudEvents 1.0, for Kafka and
+// RabbitMQ.
 //
-// Start at Maker.Events (event.go). Events are in binary mode: the body is what the script loaded, and the attributes are headers.
+// Start at Builder.Events (event.go). Events use binary content mode: the body is the object that
+// the script loaded, and the attributes are headers.
 package cloudevent

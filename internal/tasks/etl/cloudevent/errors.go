@@ -13,10 +13,11 @@ func Invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }
 
-// Refusals are the reasons why changes cannot be sent, by their index in the batch.
+// Refusals maps the index of a change in the batch to the reason why it cannot be sent.
 type Refusals map[int]error
 
-// Err returns a *load.RefusedError, or nil if there are none. loaded says that the broker has the other changes.
+// Err returns a *load.RefusedError, or nil if r is empty. loaded is set if the broker has accepted
+// the other changes.
 func (r Refusals) Err(loaded bool) error {
 	if len(r) == 0 {
 		return nil

@@ -14,31 +14,32 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// The types of events, unless a script sets another. Consumers that were written for RavenDB filter by the first.
+// The default event types, which a script can override. Consumers written for RavenDB filter by the
+// first.
 const (
 	PutType    = "ravendb.etl.put"
 	DeleteType = "ravendb.etl.delete"
 )
 
-// ContentType is that of all bodies.
+// ContentType is the content type of all bodies.
 const ContentType = "application/json"
 
 // Event is one message.
 type Event struct {
-	Change     int // index in the batch
+	Change     int // index of the change in the batch
 	Target     string
 	RoutingKey string
 	Body       []byte
-	Delete     bool // Body only names the document
+	Delete     bool // a delete event, whose Body only identifies the document
 	load.Attributes
 }
 
-// Maker makes the events of one transform.
+// Builder builds the events of one transform.
 type Maker struct {
 	source  string
-	suffix  string             // tells the IDs of this transform from those of the task's others
-	deletes []definition.Queue // that get deletes
-	plain   bool               // there is no script: a document goes to the queue of its collection
+	suffix  string             // distinguishes this transform's event IDs from those of the task's other transforms
+	deletes []definition.Queue // the queues that receive deletes
+	plain   bool               // there is no script, so a document goes to the queue named after its collection
 }
 
 // NewMaker returns the maker for a destination. The error is of kind fault.Invalid.
@@ -52,7 +53,7 @@ func NewMaker(o load.Options) (*Maker, error) {
 			return nil, Invalidf("Queues[%d]: use either SendDeletes or DeleteProcessedDocuments: with both, a delete would follow each message", i)
 		}
 		if at := slices.IndexFunc(o.Targets, func(name string) bool { return strings.EqualFold(name, q.Name) }); at >= 0 {
-			q.Name = o.Targets[at] // brokers tell upper from lower case, and definitions do not
+			q.Name = o.Targets[at] // brokers are case-sensitive, but definitions are not
 		} else if !o.AnyTarget {
 			continue
 		}
@@ -63,7 +64,8 @@ func NewMaker(o load.Options) (*Maker, error) {
 	return m, nil
 }
 
-// Events returns the events of a batch in their order; the same batch gives the same ones. check says what a broker has against one. The error is a *load.RefusedError.
+// Events returns the events of a batch in order. It is deterministic. check returns the reason why
+// the broker would reject an event. The error is a *load.RefusedError.
 func (m *Maker) Events(b *load.Batch, check func(*Event) error) ([]Event, error) {
 	events, refused := make([]Event, 0, len(b.Changes)), Refusals{}
 	for i := range b.Changes {
@@ -101,7 +103,7 @@ func (m *Maker) appendDeletes(events []Event, c *load.Change) []Event {
 	return events
 }
 
-// complete fills in what the script has not set, for the nth event of a change.
+// complete fills in the attributes that the script has not set, for the nth event of a change.
 func (m *Maker) complete(e *Event, c *load.Change, nth int) {
 	id := c.ChangeVector + m.suffix
 	if nth > 0 {
@@ -120,10 +122,10 @@ func (e *Event) checkSize() error {
 	return nil
 }
 
-// Header is an attribute as it is sent.
+// Header is an attribute in its wire form.
 type Header struct{ Name, Value string }
 
-// Headers returns the attributes that e has, each with a prefix before its name.
+// Headers returns the non-empty attributes of e, with prefix added to each name.
 func (e *Event) Headers(prefix string) []Header {
 	at := ""
 	if !e.Time.IsZero() {

@@ -41,7 +41,7 @@ func TestEvents(t *testing.T) {
 	f(load.Options{Definition: def, Transform: first}, puts...)
 	f(load.Options{Definition: def, Transform: second}, "a A:1/2%20nd orders/1 put", "a A:1/2%20nd#1 orders/1 put", "b own k put")
 
-	// Deletes go to the queues that want them, of those that the script can name.
+	// Deletes go to the queues that have SendDeletes set and that the script can name.
 	def.Queues = []definition.Queue{{Name: "A", SendDeletes: true}, {Name: "b"}, {Name: "orders", SendDeletes: true}}
 	f(load.Options{Definition: def, Transform: first, Targets: []string{"a", "b"}}, append(puts, "a A:2 orders/2 delete")...)
 	f(load.Options{Definition: def, Transform: definition.Transform{Name: "first"}, AnyTarget: true}, append(puts, "Orders A:2 orders/2 delete")...)

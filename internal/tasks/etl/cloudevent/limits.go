@@ -1,4 +1,5 @@
 package cloudevent
 
-// attributesBytesMax bounds the attributes of an event together. Those of AMQP have to fit into one frame of 128 KiB, or the broker ends the connection.
+// attributesBytesMax limits the total size of an event's attributes. In AMQP they must fit in one
+// frame of 128 KiB, or the broker closes the connection.
 const attributesBytesMax = 32 << 10

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// Check returns an *Error for the first mistake in d. The name of the task is the cluster's to judge.
+// Check returns an *Error for the first problem in d. It does not check the task's name, which the
+// cluster validates.
 func (d *Definition) Check() error {
 	if d.ConnectionStringName == "" {
 		return refuse("ConnectionStringName", "name the connection string of the destination")
@@ -93,7 +94,8 @@ func checkSeconds(member string, seconds *int) error {
 	return nil
 }
 
-// checkNames wants a name for each item that no other has, in any case. member has a %d for the index.
+// checkNames checks that list has at most limit items, and that each has a valid name that is
+// unique, ignoring case. property contains a %d for the index.
 func checkNames[T any](member string, list []T, most int, nameOf func(T) string) error {
 	if len(list) > most {
 		return refuse(member[:strings.LastIndex(member, "[")], "there are %d, and the limit is %d", len(list), most)

@@ -2,7 +2,7 @@ package definition
 
 import "github.com/rookerydb/rookery/internal/tasks/connection"
 
-// Definition says what an ETL task sends, and where.
+// Definition specifies what an ETL task sends, and where.
 type Definition struct {
 	Name                          string
 	EtlType                       connection.Type
@@ -10,40 +10,41 @@ type Definition struct {
 	AllowEtlOnNonEncryptedChannel bool
 	Transforms                    []Transform
 
-	// Of Raven.
+	// For Raven ETL.
 	LoadRequestTimeoutInSec *int
 
-	// Of Sql.
+	// For Sql ETL.
 	Tables              []Table `json:"SqlTables"`
 	QuoteTables         bool
 	ParameterizeDeletes bool
 	ForceQueryRecompile bool
 	CommandTimeout      *int // seconds
 
-	// Of Olap.
-	RunFrequency         string // cron
+	// For Olap ETL.
+	RunFrequency         string // a cron expression
 	Format               string
 	CustomPartitionValue string
 	OlapTables           []Table
 
-	// Of ElasticSearch.
+	// For ElasticSearch ETL.
 	ElasticIndexes []Index
 
-	// Of Queue.
+	// For Queue ETL.
 	BrokerType                    connection.Broker
 	SkipAutomaticQueueDeclaration bool
 	Queues                        []Queue
 }
 
-// Transform is a script with the documents that it runs on. Each has a position of its own.
+// Transform is a script, and the documents that it runs on. Each transform has its own position.
 type Transform struct {
 	Name                string
 	Disabled            bool
 	Collections         []string
 	ApplyToAllDocuments bool
-	Script              string // empty: documents go as they are
+	Script              string // if empty, documents are sent unchanged
 	DocumentIDPostfix   string `json:"DocumentIdPostfix,omitempty"`
-	// Revisions has the script run on each revision, in the place of each document's newest state.
+	// Revisions runs the script on each revision, instead of on the current version of each
+	// document.
 	Revisions bool `json:",omitempty"`
 }
 
@@ -52,22 +53,24 @@ type Table struct {
 	TableName        string
 	DocumentIDColumn string `json:"DocumentIdColumn"`
 	InsertOnlyMode   bool
-	// Columns are types for those of Parquet files, which otherwise follow the values of each batch.
+	// Columns declares the column types of Parquet files, which are otherwise inferred from the
+	// values of each batch.
 	Columns map[string]string `json:",omitempty"`
 }
 
-// Index is an index of Elasticsearch.
+// Index is an Elasticsearch index.
 type Index struct {
 	IndexName          string
 	DocumentIDProperty string `json:"DocumentIdProperty"`
 	InsertOnlyMode     bool
 }
 
-// Queue has the options of a topic or an exchange.
+// Queue holds the options of a topic or an exchange.
 type Queue struct {
 	Name                     string
 	DeleteProcessedDocuments bool
-	// SendDeletes sends an event for each document that is deleted. In RabbitMQ it has the routing key DeleteRoutingKey.
+	// SendDeletes sends an event for each deleted document. In RabbitMQ the event has the routing
+	// key DeleteRoutingKey.
 	SendDeletes      bool   `json:",omitempty"`
 	DeleteRoutingKey string `json:",omitempty"`
 }

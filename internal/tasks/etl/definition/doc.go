@@ -1,4 +1,5 @@
-// Package definition reads the definitions of ETL tasks, as official clients put them.
+// Package etldef parses the definitions of ETL tasks, as official clients send them.
 //
-// Start at Definition (definition.go). Parse (parse.go) fills in what may be left out, and Check (check.go) refuses what cannot work whatever the scripts and the destination say.
+// Start at Definition (definition.go). Parse (parse.go) fills in defaults, and Check (check.go)
+// performs the validation that depends on neither the scripts nor the destination.
 package definition

@@ -1,9 +1,10 @@
 package definition
 
 const (
-	// TransformsMax bounds the transforms of a task. Their positions share the task's progress in the cluster's state, and each has connections of its own.
+	// TransformsMax limits the transforms of a task. Their positions share the task's progress in
+	// the cluster state, and each has its own connections.
 	TransformsMax = 16
-	// CollectionsMax bounds the collections of a transform: each is an index to read from.
+	// CollectionsMax limits the collections of a transform, since each is a separate index to read.
 	CollectionsMax = 64
 	// TargetsMax bounds the tables, indexes and queues that a task declares.
 	TargetsMax = 256

@@ -12,13 +12,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// Error reports a definition that cannot work.
+// Error reports an invalid definition.
 type Error struct {
-	Member string // such as Transforms[0].Collections; empty: the whole
+	Member string // the property, such as Transforms[0].Collections; empty for the whole definition
 	Why    string
 }
 
-// Kind implements the fault package's contract.
 func (e *Error) Kind() fault.Kind { return fault.Invalid }
 
 func (e *Error) Error() string {
@@ -37,7 +36,8 @@ func Types() []connection.Type {
 	return []connection.Type{connection.Raven, connection.SQL, connection.Olap, connection.ElasticSearch, connection.Queue}
 }
 
-// Parse reads a definition, and gives its defaults to what is left out. EtlType may stay empty. The error is an *Error.
+// Parse parses a definition, and fills in defaults for omitted properties. EtlType may remain
+// empty. The error is an *Error.
 func Parse(text []byte) (Definition, error) {
 	d := Definition{QuoteTables: true, ParameterizeDeletes: true}
 	if err := json.Unmarshal(text, &d); err != nil {
@@ -64,7 +64,8 @@ func wordFor(kind string) string {
 	return cmp.Or(words[kind], "an object")
 }
 
-// Schedule returns the cron expression by which the task runs, in UTC. It is empty for one that follows each change.
+// Schedule returns the task's cron expression, in UTC. It is empty for a task that runs
+// continuously.
 func (d *Definition) Schedule() string {
 	if d.EtlType != connection.Olap {
 		return ""
@@ -78,14 +79,14 @@ type TransformMissingError struct {
 	Others []string
 }
 
-// Kind implements the fault package's contract.
 func (e *TransformMissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *TransformMissingError) Error() string {
 	return fmt.Sprintf("transform %.200q does not exist: the task has %s", e.Name, strings.Join(e.Others, ", "))
 }
 
-// Select returns the transform with a name, in any case, or all for the empty one. The error is a *TransformMissingError.
+// Select returns the transform with the given name, ignoring case, or all transforms if name is
+// empty. The error is a *TransformMissingError.
 func (d *Definition) Select(name string) ([]Transform, error) {
 	if name == "" {
 		return d.Transforms, nil

@@ -2,7 +2,8 @@ package drivers
 
 import "github.com/rookerydb/rookery/internal/tasks/etl/load"
 
-// build has a method for each driver that it includes. That stands in a file of its own, which a build tag leaves out:
+// build has one method for each included driver. Each method is in its own file, which a build tag
+// can exclude:
 //
 //	func (build) kafka() load.Driver { return kafka.New }
 type build struct{}

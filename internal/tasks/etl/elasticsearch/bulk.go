@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Load writes before it deletes, so that a search never misses a document that has only changed.
+// Load writes new entries before it deletes outdated ones, so that a search never misses a document
+// that has only changed.
 func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Checkpoint) error {
 	d.version++
 	r, refused := batch.(rendered), map[int]error{}
@@ -37,7 +38,8 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 	return nil
 }
 
-// send writes entries in as few requests as their size allows, and adds those that the server refuses.
+// send writes entries in as few requests as their size allows, and adds the ones that the server
+// rejects to refused.
 func (d *destination) send(ctx context.Context, x index, entries []entry, refused map[int]error) error {
 	var body []byte
 	first := 0
@@ -54,7 +56,7 @@ func (d *destination) send(ctx context.Context, x index, entries []entry, refuse
 			if err := d.bulk(ctx, x, body, entries[first:i+1], refused); err != nil {
 				return err
 			}
-			body, first = nil, i+1 // the transport may still read the old one
+			body, first = nil, i+1 // do not reuse the buffer: the transport may still be reading it
 		}
 	}
 	return nil
@@ -93,14 +95,16 @@ func (d *destination) bulk(ctx context.Context, x index, body []byte, entries []
 	return nil
 }
 
-// remove deletes what a query finds. It does not leave that to _delete_by_query, which takes no version.
+// remove deletes the entries that match a query. It does not use _delete_by_query, which accepts no
+// version.
 func (d *destination) remove(ctx context.Context, x index, query object) error {
 	search := marshal(object{"query": query, "size": hitsMax, "_source": false, "track_total_hits": false})
 	for {
 		var refreshed struct {
 			Shards struct{ Failed int } `json:"_shards"`
 		}
-		if err := d.client.do(ctx, http.MethodPost, x.path("/_refresh"), nil, &refreshed); err != nil { // a search would miss the batch before
+		// otherwise the search could miss the previous batch
+		if err := d.client.do(ctx, http.MethodPost, x.path("/_refresh"), nil, &refreshed); err != nil {
 			return err
 		}
 		if refreshed.Shards.Failed > 0 {

@@ -24,7 +24,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// client makes requests to the first node that answers, and stays with it.
+// client sends requests to the first node that responds, and sticks with that node.
 type client struct {
 	http          *http.Client
 	nodes         []*url.URL
@@ -36,7 +36,8 @@ func invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }
 
-// failure is the server's error for a request, or for an item of one. Nothing else of a response is quoted: the address may be that of another service.
+// serverError is the server's error for a request, or for one item of a bulk request. No other part
+// of a response is quoted, because the address may belong to another service.
 type failure struct {
 	Status   int `json:"-"`
 	Type     string
@@ -55,7 +56,7 @@ func (f *failure) Error() string {
 	return fmt.Sprintf("%.100s: %.*s", f.Type, reasonBytesMax, reason)
 }
 
-// statusOf returns 0 for an error that is no answer of the server.
+// statusOf returns the HTTP status of a server error, or 0 for any other error.
 func statusOf(err error) int {
 	if f, ok := errors.AsType[*failure](err); ok {
 		return f.Status
@@ -95,11 +96,12 @@ func newClient(settings connection.ElasticSettings, node connection.Node) (*clie
 	return c, nil
 }
 
-// addCertificates presents those that have a private key. If there are others, only they are trusted.
+// addCertificates adds the certificates that have a private key as client certificates. If there
+// are others, they replace the trusted authorities.
 func addCertificates(to *tls.Config, list []string) error {
 	trusted := x509.NewCertPool()
 	for i, text := range list {
-		raw, _ := base64.StdEncoding.DecodeString(text) // what is left of a bad one is refused below
+		raw, _ := base64.StdEncoding.DecodeString(text) // invalid base64 is rejected below
 		if authority, err := x509.ParseCertificate(raw); err == nil {
 			trusted.AddCert(authority)
 			to.RootCAs = trusted
@@ -118,7 +120,8 @@ func addCertificates(to *tls.Config, list []string) error {
 	return nil
 }
 
-// do makes a request that may be repeated, and reads the response into result, unless that is nil. path is escaped.
+// do makes an idempotent request, failing over between nodes, and decodes the response into result
+// unless that is nil. path must be escaped.
 func (c *client) do(ctx context.Context, method, path string, body []byte, result any) (err error) {
 	for range c.nodes {
 		err = c.try(ctx, c.nodes[c.current], method, path, body, result)
@@ -135,7 +138,7 @@ func (c *client) try(ctx context.Context, node *url.URL, method, path string, bo
 	if err != nil {
 		return invalidf("the URL of %s cannot be used", node.Host)
 	}
-	request.Header.Set("Content-Type", "application/json") // also right for the lines of a bulk request
+	request.Header.Set("Content-Type", "application/json") // also accepted for the lines of a bulk request
 	if c.authorization != "" {
 		request.Header.Set("Authorization", c.authorization)
 	}
@@ -150,7 +153,7 @@ func (c *client) try(ctx context.Context, node *url.URL, method, path string, bo
 		return fmt.Errorf("%s broke off its response: %w", node.Host, err)
 	case response.StatusCode >= http.StatusMultipleChoices:
 		var told struct{ Error failure }
-		_ = json.Unmarshal(text, &told) // a proxy's page has none
+		_ = json.Unmarshal(text, &told) // a proxy's error page is not JSON
 		told.Error.Status = response.StatusCode
 		if response.StatusCode == http.StatusTooManyRequests {
 			seconds, _ := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16)

@@ -15,13 +15,13 @@ import (
 type destination struct {
 	o       load.Options
 	client  *client
-	indexes map[string]index // that the script can name, by their names in lower case
+	indexes map[string]index // the indexes that the script can name, by lower-case name
 
-	version int64             // of the last batch
-	fields  map[string]string // for each index that has been prepared since Begin, the field by which a document's entries are found
+	version int64             // external version of the last batch
+	fields  map[string]string // for each index prepared since Begin, the field that identifies a document's entries
 }
 
-// New is a load.Driver.
+// New is the load.Driver for Elasticsearch.
 func New(o load.Options) (load.Destination, error) {
 	c, err := newClient(o.Connection.ElasticSettings, o.Node)
 	if err != nil {
@@ -59,7 +59,7 @@ func (d *destination) product(ctx context.Context) (string, error) {
 		Version struct{ Number, Distribution string }
 	}
 	switch err := d.client.do(ctx, http.MethodGet, "/", nil, &root); {
-	case statusOf(err) == http.StatusForbidden: // the task needs no right to monitor the cluster
+	case statusOf(err) == http.StatusForbidden: // the task does not need the privilege to monitor the cluster
 		return "Elasticsearch", nil
 	case err != nil:
 		return "", err
@@ -91,7 +91,8 @@ func (d *destination) Check(ctx context.Context) load.Report {
 	return report
 }
 
-// missingPrivileges is empty, too, where the server does not tell: without security, and in OpenSearch.
+// missingPrivileges returns the privileges that the account lacks on an index. It returns none if
+// the server cannot report them, as without security and in OpenSearch.
 func (d *destination) missingPrivileges(ctx context.Context, x index, isNew bool) []string {
 	needed := []string{"index", "view_index_metadata"}
 	if !x.insertOnly {
@@ -112,6 +113,6 @@ func (d *destination) Close() { d.client.http.CloseIdleConnections() }
 type object = map[string]any
 
 func marshal(o object) []byte {
-	text, _ := json.Marshal(o) // of texts and numbers
+	text, _ := json.Marshal(o) // cannot fail for strings and numbers
 	return text
 }

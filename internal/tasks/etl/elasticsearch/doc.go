@@ -1,8 +1,11 @@
-// Package elasticsearch is the ETL destination for Elasticsearch and OpenSearch. It uses a few requests of the HTTP API that both have.
+// Package elasticsearch is the ETL destination for Elasticsearch and OpenSearch. It uses a few HTTP
+// requests that both support.
 //
-// Start at New (destination.go). render.go names the entries, so that a repeat overwrites them; bulk.go sends them, and removes those that a document no longer makes;
-// index.go prepares an index; client.go makes one request.
+// Start at New (destination.go). render.go gives entries deterministic IDs, so that a repeated
+// batch overwrites them. bulk.go sends them, and removes the entries that a document no longer
+// produces. index.go prepares an index, and client.go makes the requests.
 //
-// Every write has an external version, so a request that arrives late does not undo a newer one. The version is the time at which the owner began, not its term: terms start
-// again in another cluster, whose task would be refused for good.
+// Every write has an external version, so a request that arrives late cannot undo a newer one. The
+// version is based on the time at which the owner began, not on its term: terms start over in
+// another cluster, whose writes would then be rejected forever.
 package elasticsearch

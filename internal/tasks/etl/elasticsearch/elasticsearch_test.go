@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// What a real server makes of the requests is tested in test/etl.
+// Tests against a real server are in test/etl.
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -43,7 +43,8 @@ func order(id string, targets ...string) load.Change {
 	return c
 }
 
-// serve answers the paths that end in a key of answers with its status and body.
+// serve starts a server that responds to each path that ends in a key of responses with that
+// entry's status and body.
 func serve(t *testing.T, answers map[string]string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

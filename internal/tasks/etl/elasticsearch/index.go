@@ -12,7 +12,7 @@ import (
 
 const defaultIDProperty = "DocumentId"
 
-// index is what the definition says of one.
+// index holds the definition's settings for one index.
 type index struct {
 	name       string
 	idProperty string
@@ -21,7 +21,8 @@ type index struct {
 
 func (x index) path(rest string) string { return "/" + url.PathEscape(x.name) + rest }
 
-// newIndex refuses the names that the server does. In a path, some of them would stand for several indexes, or for another request.
+// newIndex rejects the names that the server would reject. In a URL path, some of them would
+// address several indexes, or another endpoint.
 func (d *destination) newIndex(name string) (index, error) {
 	x := index{name: strings.ToLower(name), idProperty: defaultIDProperty}
 	if name == "" || len(x.name) > 255 || strings.ContainsAny(name, `\/*?"<>|,#: `) || strings.ContainsAny(name[:1], "-_+.") {
@@ -35,7 +36,7 @@ func (d *destination) newIndex(name string) (index, error) {
 	return x, nil
 }
 
-// prepare creates an index if it is missing, and returns the field that has the IDs of documents as whole terms.
+// prepare creates an index if it is missing, and returns the keyword field that holds document IDs.
 func (d *destination) prepare(ctx context.Context, x index) (string, error) {
 	if field, ok := d.fields[x.name]; ok {
 		return field, nil
@@ -45,7 +46,8 @@ func (d *destination) prepare(ctx context.Context, x index) (string, error) {
 	switch {
 	case statusOf(err) == http.StatusNotFound:
 		err = d.client.do(ctx, http.MethodPut, x.path(""), marshal(object{"mappings": mapping}), nil)
-		if f, ok := errors.AsType[*failure](err); ok && f.Type == "resource_already_exists_exception" { // by another transform, just now
+		// another transform has just created it
+		if f, ok := errors.AsType[*failure](err); ok && f.Type == "resource_already_exists_exception" {
 			field, err = d.findField(ctx, x)
 		}
 	case err == nil && field == "":
@@ -58,7 +60,8 @@ func (d *destination) prepare(ctx context.Context, x index) (string, error) {
 	return d.fields[x.name], nil
 }
 
-// findField returns the ID property or its subfield, whichever is a keyword. It is empty if the index has no such property yet.
+// findField returns the ID property or its subfield, whichever is a keyword. It returns "" if the
+// index does not have the property yet.
 func (d *destination) findField(ctx context.Context, x index) (string, error) {
 	var told struct {
 		Fields map[string]map[string]struct{}
@@ -75,7 +78,7 @@ func (d *destination) findField(ctx context.Context, x index) (string, error) {
 	switch {
 	case len(told.Fields[x.idProperty]) == 0:
 		return "", nil
-	case x.insertOnly: // nothing is looked up
+	case x.insertOnly: // entries are never looked up
 		return x.idProperty, nil
 	}
 	return "", fmt.Errorf("its field %s is not a keyword, so the entries of a document cannot be found: choose another DocumentIdProperty", x.idProperty)

@@ -3,16 +3,18 @@ package elasticsearch
 import "time"
 
 const (
-	// requestBytes is where a batch is cut into several requests. Servers work best with a few megabytes, and refuse more than 100.
+	// requestBytes is the size at which a batch is split into several requests. Servers work best
+	// with a few megabytes, and reject more than 100.
 	requestBytes = 8 << 20
-	// responseBytesMax bounds what is read of a response.
+	// responseBytesMax limits how much of a response is read.
 	responseBytesMax = 64 << 20
 	// idBytesMax is the server's limit for the ID of an entry.
 	idBytesMax = 512
-	// hitsMax is the server's default limit for the results of a search. It also bounds the lists in a query, which servers limit likewise.
+	// hitsMax is the server's default limit for search results. It also limits the lists in a
+	// query, for which servers have a similar limit.
 	hitsMax = 10_000
-	// reasonBytesMax bounds what an error quotes.
+	// reasonBytesMax limits the server's reason that an error quotes.
 	reasonBytesMax = 500
-	// requestTimeout is longer than the minute for which a server waits for a shard.
+	// requestTimeout is longer than the minute that a server waits for a shard.
 	requestTimeout = 2 * time.Minute
 )

@@ -11,20 +11,20 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// rendered is what a batch does to each index, by its name.
+// rendered holds the operations of a batch, by index name.
 type rendered map[string]*work
 
 type work struct {
 	index
 	entries  []entry
-	replaced map[int]string // the documents whose other entries go, by their place in the batch
+	replaced map[int]string // IDs of the documents whose other entries are deleted, by index in the batch
 }
 
 // entry is one item of a bulk request.
 type entry struct {
-	change int // its place in the batch
+	change int // index of its change in the batch
 	id     string
-	source []byte // nil: it is deleted
+	source []byte // nil for a delete
 }
 
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
@@ -52,7 +52,7 @@ func (r rendered) of(x index) *work {
 }
 
 func (d *destination) render(r rendered, i int, c *load.Change) error {
-	id, indexes := strings.ToLower(c.ID), d.indexes // IDs of documents ignore case, and terms do not
+	id, indexes := strings.ToLower(c.ID), d.indexes // document IDs are case-insensitive, but terms are not
 	if _, ok := indexes[strings.ToLower(c.Collection)]; !ok && d.o.Transform.Script == "" {
 		x, err := d.newIndex(c.Collection)
 		if err != nil {
@@ -88,7 +88,9 @@ func (d *destination) render(r rendered, i int, c *load.Change) error {
 	return nil
 }
 
-// entryID names the n-th entry of a document in an index. The first has the document's ID. The others end in "|", which no such ID does. With a version, it stays beside those of other versions.
+// entryID returns the ID of a document's nth entry in an index, counting from 0. The first entry
+// has the document's ID. The others end in "|", which no document ID does. If version is not empty,
+// the ID includes it, so that the entries of different versions coexist.
 func entryID(document, version string, n int) string {
 	id := document
 	switch {
@@ -104,7 +106,8 @@ func entryID(document, version string, n int) string {
 	return id
 }
 
-// outdated returns the queries for the entries that documents have made before, and no longer make. Each has whole documents.
+// outdated returns queries for the entries that documents produced earlier but no longer produce,
+// skipping refused changes. A document is never split across queries.
 func (w *work) outdated(field string, but map[int]error) (queries []object) {
 	made := map[int][]string{}
 	for _, e := range w.entries {

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Check implements load.Destination. It begins no transaction, which would end the producer of the running task.
+// Check checks the brokers, topics and permissions. It begins no transaction, which would fence the
+// producer of the running task.
 func (d *destination) Check(ctx context.Context) load.Report {
 	client, err := d.client()
 	if err != nil {
@@ -36,7 +37,7 @@ func (d *destination) Check(ctx context.Context) load.Report {
 }
 
 func (d *destination) missingFor(t *kmsg.MetadataResponseTopic) string {
-	told := t.AuthorizedOperations > 0 // older brokers do not tell
+	told := t.AuthorizedOperations > 0 // older brokers do not report them
 	switch err := kerr.ErrorForCode(t.ErrorCode); {
 	case errors.Is(err, kerr.UnknownTopicOrPartition) && d.createsTopics():
 		return fmt.Sprintf("Topic %q does not exist: create it, unless the brokers have auto.create.topics.enable.", nameOf(t))
@@ -48,12 +49,13 @@ func (d *destination) missingFor(t *kmsg.MetadataResponseTopic) string {
 	return ""
 }
 
-// mayTransact is false if the brokers refuse to say who coordinates the transactional ID.
+// mayTransact reports whether the account may use the transactional ID. It finds out by requesting
+// the ID's coordinator.
 func (d *destination) mayTransact(ctx context.Context, client *kgo.Client) bool {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request := kmsg.NewPtrFindCoordinatorRequest()
-	request.CoordinatorKey, request.CoordinatorType = d.transactionalID(), 1 // of transactions
+	request.CoordinatorKey, request.CoordinatorType = d.transactionalID(), 1 // 1 means a transaction coordinator
 	response, err := request.RequestWith(ctx, client)
 	if err == nil {
 		err = kerr.ErrorForCode(response.ErrorCode)

@@ -13,27 +13,27 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// consumer reads all partitions of its topics from the offsets that the sink has stored.
+// consumer reads all partitions of its topics, starting at the offsets that the sink has stored.
 type consumer struct {
 	*settings
 	o consume.Options
 
 	reader   *kgo.Client
 	topics   map[string]*topic
-	markers  []consume.Message // where partitions without a stored offset begin; not yet returned
+	markers  []consume.Message // start positions of partitions without a stored offset, not yet returned
 	lookedAt time.Time
-	warned   bool // of a commit that has failed
+	warned   bool // a failed commit has been logged
 }
 
-// topic is how far the consumer has come in one.
+// topic is the consumer's progress in one topic.
 type topic struct {
 	log        string
 	partitions map[int32]*partition
 }
 
 type partition struct {
-	next, end int64 // the first offset that was not returned; the one behind the last that the broker is known to have
-	committed int64 // to the group
+	next, end int64 // the first offset not yet returned, and the end offset known from the broker
+	committed int64 // the offset last committed to the group
 }
 
 // NewConsumer is the consume.Driver for Kafka.
@@ -52,18 +52,19 @@ func NewConsumer(o consume.Options) (consume.Consumer, error) {
 
 func (c *consumer) readsCommitted() bool { return c.chosen["isolation.level"] != "read_uncommitted" }
 
-// Open implements consume.Consumer.
+// Open connects, and starts reading each partition from its stored offset.
 func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) (err error) {
 	isolation := kgo.ReadUncommitted()
 	if c.readsCommitted() {
 		isolation = kgo.ReadCommitted()
 	}
-	versions := kversion.Stable() // later versions of these two name topics by ID only
+	versions := kversion.Stable() // later versions of these two requests identify topics only by ID
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
 	c.reader, err = c.client(
 		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
-		// An offset that is out of range must fail, so that the next Open reports the missing records.
+		// An offset that is out of range must fail, so that the next Open reports the missing
+		// records.
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxBytes(int32(c.number("fetch.max.bytes", fetchBytesDefault))), kgo.FetchMaxPartitionBytes(int32(c.number("max.partition.fetch.bytes", 1<<20))),
 		kgo.MetadataMinAge(250*time.Millisecond), kgo.MaxVersions(versions),
@@ -75,7 +76,8 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 	return c.look(ctx, stored)
 }
 
-// Receive implements consume.Consumer.
+// Receive returns the next batch of messages, which may be empty. It also checks for new partitions
+// every refreshEvery.
 func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 	if time.Since(c.lookedAt) >= lookEvery {
 		if err := c.look(ctx, nil); err != nil {
@@ -132,7 +134,7 @@ func messageOf(r *kgo.Record, log string) consume.Message {
 	return m
 }
 
-// Close implements consume.Consumer.
+// Close closes the client.
 func (c *consumer) Close() {
 	if c.reader != nil {
 		c.reader.Close()

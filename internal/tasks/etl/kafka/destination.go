@@ -42,7 +42,9 @@ func NewDestination(o load.Options) (load.Destination, error) {
 	return &destination{settings: s, o: o, maker: maker}, nil
 }
 
-// transactionalID is the same on all nodes, so that the broker ends the producer before. The option is only its beginning: tasks that share a connection string must not end each other's.
+// transactionalID returns the producer's transactional ID. It is the same on all nodes, so that the
+// broker fences the previous producer. The transactional.id option is only a prefix, because tasks
+// that share a connection string must not fence each other.
 func (d *destination) transactionalID() string {
 	return cmp.Or(d.chosen["transactional.id"], "rookery") + "-" + d.o.Task
 }
@@ -62,7 +64,7 @@ var codecs = map[string]kgo.CompressionCodec{
 }
 
 func (d *destination) producerOptions() []kgo.Opt {
-	var hasher kgo.PartitionerHasher // nil: murmur2, as Java's producer
+	var hasher kgo.PartitionerHasher // nil means murmur2, as in Java's producer
 	if d.chosen["partitioner"] == "consistent_random" {
 		hasher = func(key []byte, partitions int) int { return int(crc32.ChecksumIEEE(key) % uint32(partitions)) }
 	}
@@ -70,7 +72,7 @@ func (d *destination) producerOptions() []kgo.Opt {
 		kgo.TransactionalID(d.transactionalID()), kgo.TransactionTimeout(d.timeout()),
 		kgo.ProducerBatchMaxBytes(int32(d.messageBytes())), kgo.ProducerBatchCompression(codecs[d.chosen["compression.type"]]),
 		kgo.ProducerLinger(time.Duration(d.number("linger.ms", 5)) * time.Millisecond), kgo.RecordPartitioner(kgo.StickyKeyPartitioner(hasher)),
-		kgo.MetadataMinAge(250 * time.Millisecond), // a topic that was just created is there at the next look
+		kgo.MetadataMinAge(250 * time.Millisecond), // so that a newly created topic is found quickly
 	}
 	if d.createsTopics() {
 		all = append(all, kgo.AllowAutoTopicCreation())
@@ -78,7 +80,8 @@ func (d *destination) producerOptions() []kgo.Opt {
 	return all
 }
 
-// Begin implements load.Destination. The broker knows no terms: it ends the producer that came before, and aborts its open transaction.
+// Begin creates a producer. It ignores the term: the broker fences the previous producer and aborts
+// its open transaction.
 func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) {
 	d.Close()
 	producer, err := d.client(d.producerOptions()...)
@@ -99,7 +102,8 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 	return load.Resume{Guarantee: load.AtLeastOnce}, nil
 }
 
-// within gives work the time of a transaction. It closes the producer when that is over, as records that are in flight heed no context.
+// withTimeout runs work with the transaction timeout. When that expires it closes the producer,
+// because records in flight ignore the context.
 func (d *destination) within(ctx context.Context, work func(context.Context) error) error {
 	limited, cancel := context.WithTimeout(ctx, d.timeout())
 	defer cancel()
@@ -114,7 +118,7 @@ func (d *destination) within(ctx context.Context, work func(context.Context) err
 	return cmp.Or(ctx.Err(), fmt.Errorf("no answer from Kafka within %s", d.timeout()))
 }
 
-// Load implements load.Destination.
+// Load sends the events of a batch in one transaction.
 func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
 	events, _ := r.(rendered)
 	if len(events) == 0 {
@@ -127,7 +131,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	}
 	err := d.within(ctx, func(ctx context.Context) error { return d.transact(ctx, events) })
 	if err != nil {
-		d.Close() // a new producer is the one way to go on that works after every failure
+		d.Close() // a new producer is the only recovery that works after every kind of failure
 	}
 	return d.explain(err)
 }
@@ -147,18 +151,21 @@ func (d *destination) transact(ctx context.Context, events rendered) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, abortTimeout)
 	defer cancel()
-	_ = d.producer.EndTransaction(ctx, kgo.TryAbort) // so that consumers need not wait; else the next producer does it
+	// so that consumers need not wait; if this fails, the next producer aborts it
+	_ = d.producer.EndTransaction(ctx, kgo.TryAbort)
 	return d.blame(results, changes)
 }
 
-// blame says whose fault it is that records have failed. changes has the index of each one's change.
+// classifyFailures returns the error for failed records: a *load.RefusedError if documents are at
+// fault, and otherwise the first other error. changes maps each record to the index of its change.
 func (d *destination) blame(results kgo.ProduceResults, changes map[*kgo.Record]int) error {
 	refused := cloudevent.Refusals{}
 	var other error
 	for _, r := range results {
 		switch topic := r.Record.Topic; {
 		case r.Err == nil:
-		case errors.Is(r.Err, kerr.MessageTooLarge), errors.Is(r.Err, kerr.RecordListTooLarge): // it fails the records around it, too
+		case errors.Is(r.Err, kerr.MessageTooLarge), errors.Is(r.Err, kerr.RecordListTooLarge):
+			// this also fails the neighboring records, so the culprit is unknown
 			return &load.RefusedError{Err: fmt.Errorf("the message is too large for topic %q: send less, or raise max.message.bytes of the topic (%w)", topic, r.Err)}
 		case errors.Is(r.Err, kerr.InvalidRecord):
 			return &load.RefusedError{Err: topicError(topic, "Write", r.Err)}
@@ -171,12 +178,14 @@ func (d *destination) blame(results kgo.ProduceResults, changes map[*kgo.Record]
 	return cmp.Or(refused.Err(false), other)
 }
 
-// isComputed tells a topic whose name comes from a document. If the definition names a missing one, the task waits for it.
+// isComputed reports whether the name of a topic comes from a document. If a missing topic is named
+// in the definition instead, the task waits for it.
 func (d *destination) isComputed(topic string) bool {
 	return !slices.Contains(d.o.Targets, topic) && !slices.Contains(d.o.Transform.Collections, topic)
 }
 
-// explain adds what to do. A fenced producer is no load.ErrFenced: the other one may be a deposed owner's, which the next Begin ends.
+// addHint adds advice to an error. A fenced producer is not reported as load.ErrFenced, because the
+// other producer may belong to a former owner, which the next Begin fences.
 func (d *destination) explain(err error) error {
 	switch {
 	case errors.Is(err, kerr.ProducerFenced), errors.Is(err, kerr.InvalidProducerEpoch):
@@ -187,7 +196,7 @@ func (d *destination) explain(err error) error {
 	return err
 }
 
-// Close implements load.Destination.
+// Close closes the producer.
 func (d *destination) Close() {
 	if d.producer != nil {
 		d.producer.Close()

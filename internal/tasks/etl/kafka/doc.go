@@ -1,7 +1,9 @@
-// Package kafka connects to Kafka in both directions: as the destination of an ETL task, and as the consumer of a queue sink.
+// Package kafka connects to Kafka in both directions: as the destination of an ETL task, and as the
+// consumer of a queue sink.
 //
-// Start at NewDestination (destination.go) or NewConsumer (consumer.go). settings.go reads connection strings, whose options have the names of librdkafka.
-// Why the consumer joins no group, and a fenced producer tries again: docs/adr/0100-message-brokers.md.
+// Start at NewDestination (destination.go) or NewConsumer (consumer.go). settings.go parses
+// connection strings, whose options have the names of librdkafka. docs/adr/0100-message-brokers.md
+// explains why the consumer joins no group, and why a fenced producer retries.
 //
-// The goroutines are those of the library's client, and end with Close.
+// The only goroutines belong to the library's client, and end with Close.
 package kafka

@@ -3,27 +3,33 @@ package kafka
 import "time"
 
 const (
-	// messageBytesDefault is message.max.bytes of librdkafka, which is just below what brokers take by default.
+	// messageBytesDefault is librdkafka's default message.max.bytes, which is just below what
+	// brokers accept by default.
 	messageBytesDefault = 1_000_000
 	// bytesMin and bytesMax bound the sizes that options can set.
 	bytesMin = 1000
 	bytesMax = 64 << 20
-	// fetchBytesDefault bounds what a sink holds of each broker's records, before decompression.
+	// fetchBytesDefault limits the records that a sink buffers from each broker, before
+	// decompression.
 	fetchBytesDefault = 8 << 20
-	// batchOverheadBytes and headerOverheadBytes are the most that the format adds to a record that is alone in its batch, and to each of its headers.
+	// batchOverheadBytes and headerOverheadBytes are the most that the wire format adds to a record
+	// that is alone in its batch, and to each of its headers.
 	batchOverheadBytes  = 128
 	headerOverheadBytes = 6
 	// topicBytesMax is Kafka's limit for the name of a topic.
 	topicBytesMax = 249
 
-	// requestTimeout bounds a question to the brokers with all its retries.
+	// requestTimeout limits a request to the brokers, including retries.
 	requestTimeout = 20 * time.Second
-	// transactionTimeoutDefault bounds a batch. For so long a producer that has died can hold up consumers, unless the next owner ends its transaction.
+	// transactionTimeoutDefault limits the duration of a batch. A crashed producer can block
+	// consumers for this long, unless the next owner aborts its transaction.
 	transactionTimeoutDefault = time.Minute
-	// abortTimeout bounds the abort of a failed transaction. The next producer aborts it otherwise.
+	// abortTimeout limits the abort of a failed transaction. If it expires, the next producer
+	// aborts the transaction.
 	abortTimeout = 2 * time.Second
-	// commitTimeout bounds what a sink waits for the coordinator of its group.
+	// commitTimeout limits how long a sink waits for the coordinator of its group.
 	commitTimeout = 2 * time.Second
-	// lookEvery is how often a consumer asks for new partitions, and so notices brokers that are gone.
+	// refreshEvery is how often a consumer checks for new partitions, which also detects
+	// unreachable brokers.
 	lookEvery = 10 * time.Second
 )

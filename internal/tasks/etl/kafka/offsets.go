@@ -15,19 +15,20 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// place names a partition.
+// topicPartition identifies a partition.
 type place struct {
 	topic     string
 	partition int32
 }
 
-// The times by which ListOffsets asks for the ends of a partition.
+// The special timestamps with which ListOffsets requests the ends of a partition.
 const (
 	latest   = -1
 	earliest = -2
 )
 
-// look begins to read the partitions that are new to the consumer. stored is nil after the first time.
+// refreshPartitions starts reading the partitions that are new to the consumer. stored is nil
+// except on the first call.
 func (c *consumer) look(ctx context.Context, stored map[string]consume.Offsets) error {
 	cluster, err := describe(ctx, c.reader, c.o.Queues)
 	if err != nil {
@@ -35,7 +36,7 @@ func (c *consumer) look(ctx context.Context, stored map[string]consume.Offsets) 
 	}
 	c.lookedAt = time.Now()
 	var added []place
-	unread := map[string]bool{} // topics of which nothing is stored
+	unread := map[string]bool{} // topics without stored offsets
 	for i := range cluster.Topics {
 		described := &cluster.Topics[i]
 		name, log := nameOf(described), logOf(cluster, described)
@@ -62,7 +63,8 @@ func (c *consumer) look(ctx context.Context, stored map[string]consume.Offsets) 
 	return c.assign(ctx, added, stored, unread)
 }
 
-// logOf tells a topic from others of its name: by its ID, or where brokers are too old for that by their cluster's.
+// logIDOf returns an ID that distinguishes a topic from others of the same name: its topic ID, or
+// the cluster ID if the brokers are too old to have topic IDs.
 func logOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
 	switch {
 	case t.TopicID != [16]byte{}:
@@ -73,7 +75,8 @@ func logOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string
 	return "unknown"
 }
 
-// assign decides where partitions begin, and reads them from there. One that is added to a topic later is read whole.
+// assign chooses the start offsets of partitions, and starts reading them. A partition that is
+// added to a topic later is read from its beginning.
 func (c *consumer) assign(ctx context.Context, places []place, stored map[string]consume.Offsets, unread map[string]bool) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -150,8 +153,9 @@ func (c *consumer) listOffsets(ctx context.Context, places []place, when int64) 
 	return offsets, nil
 }
 
-// groupOffsets returns where the group of the connection string stands, so that a sink can take over from another consumer. The default group is never asked: a sink of the same
-// name in another cluster commits there, too.
+// groupOffsets returns the committed offsets of the connection string's consumer group, so that a
+// sink can take over from another consumer. It never reads the default group, because a sink of the
+// same name in another cluster commits there too.
 func (c *consumer) groupOffsets(ctx context.Context, places []place) (map[place]int64, error) {
 	offsets := map[place]int64{}
 	if len(places) == 0 || c.chosen["group.id"] == "" {
@@ -185,7 +189,8 @@ func (c *consumer) groupOffsets(ctx context.Context, places []place) (map[place]
 
 func (c *consumer) group() string { return cmp.Or(c.chosen["group.id"], c.o.Name) }
 
-// Acknowledge implements consume.Consumer. The sink does not depend on the group's offsets, so a commit that fails stops nothing.
+// Acknowledge commits the current offsets to the consumer group. The sink does not depend on those
+// offsets, so a failed commit is only logged.
 func (c *consumer) Acknowledge(ctx context.Context) error {
 	err := c.commit(ctx)
 	if err != nil && !c.warned && ctx.Err() == nil {

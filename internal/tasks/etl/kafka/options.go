@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
 )
 
-// option is what one of the ConnectionOptions may be: one of some words, a number in a range, or else any text.
+// optionSpec describes the valid values of one of the ConnectionOptions: one of a list, a number in
+// a range, or else any string.
 type option struct {
 	words    []string
 	from, to int
@@ -22,7 +23,8 @@ var (
 	milliseconds = option{from: 1000, to: 900_000}
 )
 
-// options are all that are supported. A connection string serves producers and consumers, and each passes over the options of the other.
+// optionSpecs lists the supported options. A connection string serves both producers and consumers,
+// and each ignores the other's options.
 var options = map[string]option{
 	"client.id":           {},
 	"security.protocol":   {words: []string{"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"}},
@@ -54,7 +56,7 @@ var options = map[string]option{
 	"max.partition.fetch.bytes": size,
 }
 
-// aliases are the other names that librdkafka has for options.
+// aliases maps librdkafka's alternative option names to the canonical ones.
 var aliases = map[string]string{
 	"sasl.mechanisms":         "sasl.mechanism",
 	"compression.codec":       "compression.type",
@@ -63,7 +65,7 @@ var aliases = map[string]string{
 	"fetch.message.max.bytes": "max.partition.fetch.bytes",
 }
 
-// hints say what to do in the place of an option.
+// hints maps unsupported options to advice on what to use instead.
 var hints = map[string]string{
 	"bootstrap.servers":        "set BootstrapServers instead",
 	"ssl.ca.location":          "it names a file of the node: put the text of the file into ssl.ca.pem",
@@ -74,10 +76,10 @@ var hints = map[string]string{
 	"sasl.jaas.config":         "use sasl.username and sasl.password",
 }
 
-// chosen are checked options by their main names. Words are in lower case.
+// parsedOptions holds validated options by canonical name. Enumerated values are in lower case.
 type chosen map[string]string
 
-// choose checks options. Its errors quote no value, as any may be a secret.
+// parseOptions validates options. Its errors quote no values, since any of them may be a secret.
 func choose(given map[string]string) (chosen, error) {
 	c := chosen{}
 	for _, spelled := range slices.Sorted(maps.Keys(given)) {
@@ -93,7 +95,7 @@ func choose(given map[string]string) (chosen, error) {
 			return nil, cloudevent.Invalidf("ConnectionOptions: %s is set twice", name)
 		}
 		if o.words != nil {
-			plain := strings.NewReplacer("_", "", "-", "") // Confluent's clients spell SaslSsl and ScramSha256
+			plain := strings.NewReplacer("_", "", "-", "") // Confluent's clients write SaslSsl and ScramSha256
 			at := slices.IndexFunc(o.words, func(w string) bool {
 				return strings.EqualFold(w, value) || w[0] != '-' && strings.EqualFold(plain.Replace(w), value)
 			})
@@ -124,7 +126,7 @@ func hint(name string) string {
 	return "remove it; the options are " + strings.Join(names, ", ")
 }
 
-// number returns an option that is one.
+// number returns the value of a numeric option, or fallback if it is not set.
 func (c chosen) number(name string, otherwise int) int {
 	if n, err := strconv.Atoi(c[name]); err == nil {
 		return n

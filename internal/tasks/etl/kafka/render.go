@@ -9,13 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// headerPrefix stands before the attributes of a CloudEvent, as its binding for Kafka says.
+// headerPrefix precedes the names of CloudEvent attributes, as the Kafka protocol binding
+// specifies.
 const headerPrefix = "ce_"
 
-// rendered is a batch as events. Load makes their records, as the client changes those while it sends them.
+// rendered is a batch as events. Load creates the records, because the client modifies records
+// while it sends them.
 type rendered []cloudevent.Event
 
-// Render implements load.Destination.
+// Render converts a batch to events, and refuses messages that are too large or have an invalid
+// topic.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	events, err := d.maker.Events(b, func(e *cloudevent.Event) error {
 		if n, most := sizeOf(recordOf(e)), d.messageBytes(); n > most {
@@ -34,7 +37,7 @@ func recordOf(e *cloudevent.Event) *kgo.Record {
 	for _, h := range e.Headers(headerPrefix) {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Name, Value: []byte(h.Value)})
 	}
-	if !e.Delete { // a record without a value is a tombstone, by which a compacted topic forgets the key
+	if !e.Delete { // a record without a value is a tombstone, which deletes the key from a compacted topic
 		r.Value, r.Headers = e.Body, append(r.Headers, kgo.RecordHeader{Key: "content-type", Value: []byte(cloudevent.ContentType)})
 	}
 	return r
@@ -48,7 +51,8 @@ func sizeOf(r *kgo.Record) int {
 	return n
 }
 
-// Steps implements load.Rendered. The key of a record is its header ce_partitionkey.
+// Steps returns one step for each record. The key of a record is shown as its ce_partitionkey
+// header.
 func (events rendered) Steps() []load.Step {
 	steps := make([]load.Step, len(events))
 	for i := range events {

@@ -20,13 +20,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
 )
 
-// settings are a connection string that has been checked.
+// settings is a validated connection string.
 type settings struct {
 	chosen
 	node  connection.Node
 	seeds []string
-	tls   *tls.Config    // nil: plain text
-	sasl  sasl.Mechanism // nil: no login
+	tls   *tls.Config    // nil for plain text
+	sasl  sasl.Mechanism // nil for no authentication
 }
 
 func readSettings(k *connection.KafkaSettings, node connection.Node) (s *settings, err error) {
@@ -119,7 +119,7 @@ func (s *settings) readSASL() error {
 	return nil
 }
 
-// client makes a client, which connects when it is first used.
+// client creates a client, which connects on first use.
 func (s *settings) client(more ...kgo.Opt) (*kgo.Client, error) {
 	all := []kgo.Opt{kgo.SeedBrokers(s.seeds...), kgo.Dialer(s.dial), kgo.ClientID(cmp.Or(s.chosen["client.id"], "rookery")), kgo.DisableClientMetrics(), kgo.RequestRetries(3)}
 	if s.sasl != nil {
@@ -128,7 +128,7 @@ func (s *settings) client(more ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(append(all, more...)...)
 }
 
-// dial makes every connection, also to the brokers that other brokers name.
+// dial opens every connection, including those to brokers that other brokers advertise.
 func (s *settings) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -137,10 +137,10 @@ func (s *settings) dial(ctx context.Context, network, address string) (net.Conn,
 		return conn, err
 	}
 	config := s.tls.Clone()
-	config.ServerName, _, _ = net.SplitHostPort(address) // Dial has checked it
+	config.ServerName, _, _ = net.SplitHostPort(address) // Dial has validated the address
 	secured := tls.Client(conn, config)
 	if err := secured.HandshakeContext(ctx); err != nil {
-		_ = conn.Close() // it has failed already
+		_ = conn.Close() // the connection has already failed
 		return nil, err
 	}
 	return secured, nil

@@ -23,12 +23,14 @@ func checkTopic(name string) error {
 	return nil
 }
 
-// describe asks for the partitions of topics and the rights on them. It creates none.
+// describe requests the partitions of topics and the account's permissions on them. It creates no
+// topics.
 func describe(ctx context.Context, client *kgo.Client, topics []string) (*kmsg.MetadataResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request := kmsg.NewPtrMetadataRequest()
-	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{}, true // nil asks for all
+	// nil would request all topics
+	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{}, true
 	for _, name := range topics {
 		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}
@@ -46,7 +48,7 @@ func nameOf(t *kmsg.MetadataResponseTopic) string {
 	return *t.Topic
 }
 
-// topicError says what to do about an error for a topic, on which the account needs a right.
+// topicError adds advice to an error for a topic on which the account needs the given permission.
 func topicError(topic, right string, err error) error {
 	switch {
 	case errors.Is(err, kerr.UnknownTopicOrPartition):

@@ -7,92 +7,100 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Batch is changes in the order of the change feed. A document is in it once, unless the changes are revisions. It holds no memory of a snapshot.
+// Batch is a list of changes in change feed order. It contains each document once, unless the
+// changes are revisions. It does not refer to the memory of a snapshot.
 type Batch struct {
 	Changes []Change
 }
 
-// Change is what a script has made of one version of a document, or of its delete.
+// Change is a script's output for one version of a document, or for its deletion.
 type Change struct {
-	ID           string // of the document, in its own casing
+	ID           string // the document's ID, in its original casing
 	Collection   string
 	ChangeVector string
 	LastModified time.Time
-	Deleted      bool // the document is gone, or has left the collections of the transform
-	Revision     bool // it is one of several versions, and each counts
-	// Replaces says that what earlier versions have made goes first, from all targets that the script can name. A script can decide against it.
+	Deleted      bool // the document was deleted, or has left the transform's collections
+	Revision     bool // the change is one of several revisions, all of which are kept
+	// Replaces is set if the output of earlier versions must be deleted first, from all targets
+	// that the script can name. A script can turn this off.
 	Replaces bool
 	Rows     []Row
 
-	// Counters and Series have changed without their document. Such a change replaces nothing, and is for the document with the same ID. It has that document as a row
-	// if the destination may lack it. A batch may have many such changes of one document, besides the document's own.
+	// Counters and Series hold changes that occurred without a change to their document. Such a
+	// change replaces nothing, and applies to the document with the same ID. It includes that
+	// document as a row if the destination may lack it. A batch may have many such changes for one
+	// document, in addition to the document's own change.
 	Counters []Counter
 	Series   []Series
 }
 
-// Row is one call of loadTo: a row, a document or a message.
+// Row is the output of one call to loadTo: a row, a document or a message.
 type Row struct {
-	Target string      // a table, collection, index, folder, topic or exchange, as the script spells it
+	Target string      // a table, collection, index, folder, topic or exchange, as spelled in the script
 	Body   jsondoc.Doc // an object
 
-	// Blobs are the members of Body that stand for the content of an attachment. Their value in Body is null.
+	// Blobs holds the fields of Body whose value is the content of an attachment. In Body these
+	// fields are null.
 	Blobs map[string]Attachment
-	// Types are those that varchar() and nvarchar() have given to members of Body.
+	// Types holds the column types that varchar() and nvarchar() assigned to fields of Body.
 	Types map[string]ColumnType
 
-	Partitions []Partition // of a Parquet file
-	RoutingKey string      // of RabbitMQ
-	Attributes Attributes  // of a message
+	Partitions []Partition // for a Parquet file
+	RoutingKey string      // for RabbitMQ
+	Attributes Attributes  // for a message
 
-	// For a database that has documents.
+	// For a destination that is a document database.
 	Attachments []Attachment
 	Counters    []Counter
 	Series      []Series
 }
 
-// Attachment is content that is read while it is sent.
+// Attachment is an attachment whose content is streamed while it is sent.
 type Attachment struct {
 	Name, ContentType, Hash string
 	Size                    int64
-	// Open may be called more than once. It returns ErrChanged when the content is gone, as its document has changed since.
+	// Open may be called more than once. It returns ErrChanged if the content no longer exists
+	// because its document has changed.
 	Open func() (io.ReadCloser, error)
 }
 
-// ColumnType is a type of SQL for a text.
+// ColumnType is an SQL string type.
 type ColumnType struct {
 	Name string // varchar or nvarchar
 	Size int
 }
 
-// Partition is one level of folders: Name=Value.
+// Partition is one level of the folder hierarchy: Name=Value.
 type Partition struct{ Name, Value string }
 
-// Attributes are those of a CloudEvent that a script has set. The others are empty.
+// Attributes holds the CloudEvent attributes that a script has set. The others are empty.
 type Attributes struct {
 	ID, Type, Source, PartitionKey, DataSchema, Subject string
 	Time                                                time.Time
 }
 
-// Counter is the value of a counter, which replaces the one at the destination.
+// Counter is the value of a counter, which replaces the value at the destination.
 type Counter struct {
 	Name    string
 	Value   int64
 	Deleted bool
 }
 
-// Series is a change of a time series: first the ranges go, then the entries come.
+// Series is a change to a time series: the ranges are deleted first, and then the entries are
+// written.
 type Series struct {
 	Name    string
 	Deleted []Range
 	Entries []Entry
-	// Missed is for a destination that lacks the series. It returns all its entries, unless they are yet to come as changes. It may be nil.
+	// Missed is for a destination that lacks the series. It returns all entries of the series,
+	// unless they are still to come as changes. It may be nil.
 	Missed func() ([]Entry, error)
 }
 
-// Range is the time from From to To, both included.
+// Range is the period from From to To, inclusive.
 type Range struct{ From, To time.Time }
 
-// Entry is one of a time series.
+// Entry is an entry of a time series.
 type Entry struct {
 	At     time.Time
 	Tag    string

@@ -1,5 +1,6 @@
-// Package load is the border between an ETL task and the system that it writes to.
+// Package load defines the interface between an ETL task and the system that it writes to.
 //
-// Start at Destination (destination.go). batch.go has what scripts make of documents, and errors.go how a destination says whose fault a failure is. Each kind of
-// destination has a package beside this one. Most need a large library, so programs hand them down as Drivers.
+// Start at Destination (destination.go). batch.go defines the output of scripts, and errors.go the
+// errors with which a destination classifies a failure. Each kind of destination has its own
+// package next to this one. Most need a large library, so programs pass them down as Drivers.
 package load

@@ -7,36 +7,38 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// ErrFenced reports that a later owner of the task has been at the destination.
+// ErrFenced reports that a later owner of the task has connected to the destination.
 var ErrFenced = errors.New("a later owner of the task has written to the destination")
 
-// ErrChanged reports that the content of an attachment is gone. The task reads the batch again.
+// ErrChanged reports that the content of an attachment no longer exists. The task reads the batch
+// again.
 var ErrChanged = errors.New("an attachment has changed since its document was read")
 
-// RefusedError reports that a batch fails for what some of its documents hold, and would fail again. The position at the destination has not moved. The task lists
-// these documents as dead letters, and sends the others.
+// RefusedError reports that a batch failed because of the content of some documents, and would fail
+// again. The position at the destination has not moved. The task records these documents as dead
+// letters, and sends the others.
 type RefusedError struct {
-	// Changes has the reasons by the index in Batch.Changes. If it is empty, the task halves the batch until it knows.
+	// Changes maps indexes in Batch.Changes to reasons. If it is empty, the task bisects the batch
+	// to find the documents.
 	Changes map[int]error
-	// Loaded says that the destination has taken all changes but those, so that they need not be sent again.
+	// Loaded is set if the destination has accepted all other changes, so that they need not be
+	// sent again.
 	Loaded bool
 	Err    error
 }
 
-// Kind implements the fault package's contract.
 func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RefusedError) Error() string { return e.Err.Error() }
 
 func (e *RefusedError) Unwrap() error { return e.Err }
 
-// BusyError reports a destination that is overloaded. The task sends smaller batches.
+// BusyError reports an overloaded destination. The task sends smaller batches.
 type BusyError struct {
-	RetryAfter time.Duration // 0: it has not said
+	RetryAfter time.Duration // 0 if the destination did not specify it
 	Err        error
 }
 
-// Kind implements the fault package's contract.
 func (e *BusyError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *BusyError) Error() string { return e.Err.Error() }

@@ -1,4 +1,4 @@
 // Package mysql is the ETL destination for MySQL and MariaDB.
 //
-// Start at New (mysql.go). Package sql has all that other relational databases do alike.
+// Start at New (mysql.go). Package sql has the code that all relational databases share.
 package mysql

@@ -18,11 +18,12 @@ import (
 const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128) CHARACTER SET ascii COLLATE ascii_bin PRIMARY KEY, " +
 	"term bigint NOT NULL, batch bigint NOT NULL, position mediumtext CHARACTER SET utf8mb4 NOT NULL) ENGINE = InnoDB"
 
-// setup has the server refuse what it would cut or replace, and drop an owner that froze with the lock on its position.
+// sessionSetup makes the server reject values that it would otherwise truncate or replace. Its
+// wait_timeout disconnects an owner that has stalled while holding the lock on its position row.
 const setup = "SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ZERO_DATE,NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION', " +
 	"SESSION time_zone = '+00:00', SESSION wait_timeout = 40, SESSION autocommit = 1"
 
-// New implements load.Driver.
+// New is the load.Driver for MySQL and MariaDB.
 func New(o load.Options) (load.Destination, error) {
 	settings, err := syntax.Parse(o)
 	if err != nil {
@@ -35,8 +36,9 @@ func New(o load.Options) (load.Destination, error) {
 		Insert:  func(s *sql.Statement) string { return s.InsertValues(placeholder) },
 		RowsMax: 1000, ParametersMax: 16384,
 		Begin: "START TRANSACTION", Commit: "COMMIT", Rollback: "ROLLBACK",
-		CreatePosition:    createPosition,
-		TryCreatePosition: "PREPARE rookery_check FROM '" + createPosition + "'", // which checks privileges; CREATE cannot be rolled back
+		CreatePosition: createPosition,
+		// PREPARE checks the privileges. A CREATE could not be rolled back.
+		TryCreatePosition: "PREPARE rookery_check FROM '" + createPosition + "'",
 		AddPosition:       "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES (?, 0, 0, '') ON DUPLICATE KEY UPDATE term = term",
 		NoRows:            "FROM DUAL WHERE 1 = 0",
 		Version: "SELECT CONCAT(IF(VERSION() LIKE '%MariaDB%', 'MariaDB ', 'MySQL '), SUBSTRING_INDEX(VERSION(), '-', 1)), " +
@@ -48,7 +50,9 @@ func New(o load.Options) (load.Destination, error) {
 	}, settings, o)
 }
 
-// deleteRows finds rows by the index, and compares once more: the usual collations take "café" for "cafe", and those are two documents.
+// deleteRows returns the DELETE statement and its arguments for the rows of the given documents.
+// The first condition uses the index. The second compares the lower-cased bytes, because the usual
+// collations treat "café" and "cafe" as equal, although they are the IDs of two documents.
 func deleteRows(t *sql.Table, ids []string) (string, []any) {
 	args := make([]any, 2*len(ids))
 	for i, id := range ids {
@@ -63,7 +67,8 @@ func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, addre
 	config.Net, config.Addr, config.DialFunc = "tcp", address.String(), session.DialContext
 	config.User, config.Passwd, config.DBName = s.User, s.Password, s.Database
 	config.TLS, config.AllowFallbackToPlaintext = s.TLSConfig(address.Host), s.TLS == sql.Prefer
-	config.ClientFoundRows, config.MaxAllowedPacket, config.Logger = true, 0, &driver.NopLogger{} // 0: as the server says
+	// A MaxAllowedPacket of 0 means the server's setting.
+	config.ClientFoundRows, config.MaxAllowedPacket, config.Logger = true, 0, &driver.NopLogger{}
 	connector, err := driver.NewConnector(config)
 	if err != nil {
 		return nil, err
@@ -78,7 +83,7 @@ func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, addre
 	}
 	for _, row := range rows {
 		packet, _ := strconv.Atoi(row[0])
-		session.ValueBytesMax = packet - 1024 // the server ends the connection for more
+		session.ValueBytesMax = packet - 1024 // The server closes the connection if a packet is larger.
 	}
 	return session, nil
 }
@@ -98,7 +103,7 @@ func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column
 		if len(row) < 2 {
 			break
 		}
-		declared, _, _ := strings.Cut(row[1], " ") // such as datetime(6), or bigint unsigned
+		declared, _, _ := strings.Cut(row[1], " ") // such as "datetime(6)" or "bigint unsigned"
 		name, size, _ := strings.Cut(declared, "(")
 		digits, _ := strconv.Atoi(strings.TrimSuffix(size, ")"))
 		all = append(all, sql.Column{Name: row[0], Kind: kinds[name], Digits: digits})
@@ -106,7 +111,8 @@ func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column
 	return all, err
 }
 
-// named is the condition for a table in information_schema.
+// tableCondition returns a WHERE condition, with its arguments, that selects t in
+// information_schema.
 func named(t *sql.Table) (string, []any) {
 	if len(t.Parts) == 1 {
 		return "t.table_schema = DATABASE() AND t.table_name = ?", []any{t.Parts[0]}
@@ -138,7 +144,8 @@ func number(err error) uint16 {
 	return 0
 }
 
-// cause goes by the SQLSTATE, and by the number where that says nothing.
+// classifyError classifies err by its SQLSTATE, or by its error number where the SQLSTATE is not
+// specific enough.
 func cause(err error) sql.Cause {
 	e, ok := errors.AsType[*driver.MySQLError](err)
 	if !ok {
@@ -147,10 +154,14 @@ func cause(err error) sql.Cause {
 	switch e.Number {
 	case 1044, 1142, 1143:
 		return sql.Denied
-	case 1118, 1265, 1300, 1364, 1366, 1369, 1411, // a row too large, truncated, not in the character set, no default, a wrong value, a check option
-		1526, 1644, 1906, 3105, 3819, 3854, 3988: // no partition, SIGNAL in a trigger, a generated column, a check constraint, not convertible
+	// row too large, data truncated, not in the character set, no default, wrong value, check
+	// option
+	case 1118, 1265, 1300, 1364, 1366, 1369, 1411,
+		1526, 1644, 1906, 3105, 3819, 3854, 3988:
+		// no partition, SIGNAL in a trigger, generated column, check constraint, not
+		// convertible
 		return sql.BadRow
-	case 1267, 1270, 1271: // an ID that the character set of its column lacks
+	case 1267, 1270, 1271: // an ID with characters that the column's character set lacks
 		return sql.BadRow
 	}
 	if class := string(e.SQLState[:2]); class == "22" || class == "23" {

@@ -7,7 +7,7 @@ import (
 
 const protocol sql.Key = "Protocol"
 
-// syntax is that of MySqlConnector and Connector/NET.
+// syntax describes the connection strings of MySqlConnector and Connector/NET.
 var syntax = sql.Syntax{
 	Example: "Server=db.example.com;Port=3306;Database=dw;User ID=etl;Password=...",
 	Schemes: []string{"mysql", "mariadb"},

@@ -15,17 +15,17 @@ import (
 type kind uint8
 
 const (
-	nothing kind = iota // only nulls so far
+	nothing kind = iota // the column has had only nulls so far
 	boolean
 	integer
 	double
 	timestamp
 	text
-	nested // an object or an array, as JSON
+	nested // an object or an array
 	binary
 )
 
-// kindNames are those that a definition uses.
+// kindNames are the names of the kinds in a task definition.
 var kindNames = [...]string{"null", "boolean", "int64", "double", "timestamp", "string", "json", "binary"}
 
 func (k kind) node() pq.Node {
@@ -68,7 +68,8 @@ func kindOf(v jsondoc.Value) kind {
 	}
 }
 
-// timeOf reads a date with a time and a zone. Without a zone it is no instant, and stays text.
+// parseTimestamp parses a JSON string that has a date, a time and a zone. Without a zone the value
+// does not denote an instant, and remains a string.
 func timeOf(v jsondoc.Value) (time.Time, bool) {
 	raw := v.Raw()
 	if len(raw) < len(`"2006-01-02T15:04:05Z"`) || raw[11] != 'T' {
@@ -78,7 +79,9 @@ func timeOf(v jsondoc.Value) (time.Time, bool) {
 	return t, err == nil
 }
 
-// isExactDouble tells whether v is a number that keeps its digits in a double. Up to 17 with a fraction are what a double is printed with.
+// isExactDouble reports whether v is a number that a double holds without losing digits. A number
+// with a fraction or an exponent qualifies if it has at most 17 significant digits, the most with
+// which a double is printed.
 func isExactDouble(v jsondoc.Value) bool {
 	f, ok := v.Float64()
 	if !ok || math.IsInf(f, 0) {
@@ -96,14 +99,16 @@ func isExactDouble(v jsondoc.Value) bool {
 	return len(digits)-bytes.Count(digits, []byte(".")) <= 17
 }
 
-// column finds the narrowest type that holds all values of a batch without loss.
+// column infers the narrowest type that holds all values of a batch without loss.
 type column struct {
 	name     string
 	kind     kind
 	declared bool
-	inexact  bool // a double would round one of its numbers
+	inexact  bool // a double would round one of the column's numbers
 }
 
+// observe widens the column's type to hold a value of kind k. A declared type is never widened:
+// observe returns an error if the value does not fit it.
 func (c *column) note(k kind, isExact bool) error {
 	isNumber := func(k kind) bool { return k == integer || k == double }
 	if c.declared {
@@ -129,7 +134,7 @@ func (c *column) note(k kind, isExact bool) error {
 	return nil
 }
 
-// value returns v, which is not null, in the column's type.
+// value converts v, which must not be null, to the column's type.
 func (c *column) value(v jsondoc.Value) pq.Value {
 	switch c.kind {
 	case boolean:

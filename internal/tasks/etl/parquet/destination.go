@@ -12,16 +12,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// probe is the file with which Check tries a target. Readers of Parquet pass over names that start with an underscore.
+// probeFileName is the file that Check writes to test a target. Parquet readers skip names that
+// start with an underscore.
 const probe = "_rookery-check"
 
 type destination struct {
 	o       load.Options
-	tables  map[string]layout // those that the definition has, by their names in lower case
-	targets []target.Target   // open after Begin
+	tables  map[string]layout // the tables of the definition, by lower-case name
+	targets []target.Target   // opened by Begin
 }
 
-// New is a load.Driver.
+// New is the load.Driver for Parquet files.
 func New(o load.Options) (load.Destination, error) {
 	if format := o.Definition.Format; format != "" && !strings.EqualFold(format, "Parquet") {
 		return nil, target.Invalidf("Format %q is not supported: use Parquet", format)
@@ -78,7 +79,7 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 func (d *destination) Check(ctx context.Context) load.Report {
 	report := load.Report{Guarantee: load.AtLeastOnce}
 	once := d.o.Files
-	once.Backoff = target.Backoff{Attempts: 1} // somebody waits for the answer
+	once.Backoff = target.Backoff{Attempts: 1} // a user is waiting for the result
 	var places []string
 	for _, place := range d.o.Connection.Enabled() {
 		t, err := once.Open(ctx, place)
@@ -125,7 +126,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, _ load.Checkpoi
 
 func (d *destination) Close() {
 	for _, t := range d.targets {
-		_ = t.Close() // what was put is durable
+		_ = t.Close() // the uploaded files are already durable
 	}
 	d.targets = nil
 }

@@ -17,7 +17,7 @@ import (
 
 const fileNameBytes = len("20060102T150405Z-0123456789abcdef01234567.parquet")
 
-// file is the rows of one partition of a table.
+// file holds the rows of one partition of a table.
 type file struct {
 	name     string
 	content  target.Content
@@ -50,7 +50,7 @@ func (f *file) write(out io.Writer) error {
 	for i, field := range schema.Fields() {
 		places[field.Name()] = i
 	}
-	w := pq.NewWriter(out, schema, pq.Compression(&pq.Snappy)) // which every reader has
+	w := pq.NewWriter(out, schema, pq.Compression(&pq.Snappy)) // every reader supports Snappy
 	values := []pq.Row{make(pq.Row, len(group))}
 	put := func(name string, v pq.Value, definitionLevel int) {
 		i := places[name]
@@ -92,7 +92,7 @@ func read(blob load.Attachment) ([]byte, error) {
 	return content, err
 }
 
-// Steps implements load.Rendered.
+// Steps returns one step for each file, with its schema and rows.
 func (all files) Steps() []load.Step {
 	steps := make([]load.Step, len(all))
 	for i, f := range all {

@@ -1,10 +1,12 @@
 package parquet
 
 const (
-	// columnsMax bounds the columns of a file. Each row costs a value in each of them, so objects that are used as dictionaries would be quadratic.
+	// columnsMax limits the columns of a file. Every row has a value in every column, so objects
+	// that are used as dictionaries would take quadratic space.
 	columnsMax = 1024
-	// blobBytesMax bounds an attachment in a row. A file is made in memory.
+	// blobBytesMax limits the size of an attachment in a row, because files are built in memory.
 	blobBytesMax = 64 << 20
-	// uploadsMax is how many files are written at once: a batch with many partitions would otherwise wait for as many round trips.
+	// uploadsMax is the number of files that are uploaded concurrently. Without concurrency, a
+	// batch would wait for one round trip per partition.
 	uploadsMax = 8
 )

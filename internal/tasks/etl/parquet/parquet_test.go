@@ -60,7 +60,8 @@ func send(t *testing.T, d load.Destination, b *load.Batch) {
 	}
 }
 
-// column returns the type and the values of a column, for each file by its folder.
+// readColumn returns the type and the values of a column in the files under dir, keyed by
+// directory.
 func column(dir, name string) map[string]string {
 	found := map[string]string{}
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, _ error) error {
@@ -137,7 +138,7 @@ func TestPartitions_StayInTheirFolder(t *testing.T) {
 	}
 	b.Changes = append(b.Changes, load.Change{ID: "orders/gone", Deleted: true, Replaces: true}, load.Change{ID: "orders/kept", Deleted: true})
 	send(t, d, b)
-	send(t, d, b) // a repeat adds no file
+	send(t, d, b) // repeating the batch adds no file
 	want := map[string]string{
 		"Sales/year=2026": "STRING orders/0 orders/3", "Sales/year=%2E.%2F..%2Fx": "STRING orders/1", "Sales/year=__HIVE_DEFAULT_PARTITION__": "STRING orders/2",
 		"_deleted/Sales": "STRING orders/gone",

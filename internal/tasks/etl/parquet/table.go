@@ -13,17 +13,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// The columns that each file has besides those of the script.
+// Every file has these columns in addition to the columns from the script.
 const (
 	defaultIDColumn = "_id"
-	secondsColumn   = "_lastModifiedTime" // Unix time, as readers of RavenDB's files expect it
-	timeColumn      = "_lastModified"     // exact enough to tell which of two rows is newer
+	secondsColumn   = "_lastModifiedTime" // Unix time, which readers of RavenDB's files expect
+	timeColumn      = "_lastModified"     // precise enough to decide which of two rows is newer
 )
 
-// deletesFolder has a table of deleted documents for each table. They cannot lie among its rows, as their partition is not known.
+// deletesFolder contains a table of deleted documents for each table. Deletes cannot be stored with
+// the table's rows, because the partition of a deleted document is unknown.
 const deletesFolder = "_deleted"
 
-// layout is what a definition says of a table.
+// tableOptions holds the settings of one table from the task definition.
 type layout struct {
 	idColumn string
 	declared map[string]kind
@@ -44,7 +45,7 @@ func newLayout(t definition.Table) (layout, error) {
 	return l, nil
 }
 
-// table is the rows of a batch that share their columns.
+// table holds the rows of a batch that share one schema.
 type table struct {
 	layout
 	columns    map[string]*column
@@ -56,7 +57,8 @@ type row struct {
 	*load.Row
 }
 
-// Render implements load.Destination.
+// Render groups the rows of b by table and partition, and builds one file in memory for each
+// partition.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	tables, refused := map[string]*table{}, map[int]error{}
 	add := func(folder string, r row) error {
@@ -101,7 +103,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	return all, nil
 }
 
-// tablesOf returns the tables that may have rows of a document.
+// tablesOf returns the tables that may contain rows of the document c.
 func (d *destination) tablesOf(c *load.Change) []string {
 	names := slices.Clone(d.o.Targets)
 	switch {
@@ -127,7 +129,8 @@ func (d *destination) newTable(name string, hasMembers bool) *table {
 	return t
 }
 
-// isOwn tells whether the destination fills a column, whatever the script has put there.
+// isReserved reports whether the destination fills the column itself, ignoring any value from the
+// script.
 func (t *table) isOwn(name string) bool {
 	return name == t.idColumn || name == secondsColumn || name == timeColumn
 }
@@ -174,7 +177,7 @@ func (t *table) note(name string, r row, k kind, isExact bool) error {
 	return t.columns[name].note(k, isExact)
 }
 
-// finalColumns returns the columns of the script, sorted.
+// finalColumns returns the columns from the script, sorted by name.
 func (t *table) finalColumns() []column {
 	columns := make([]column, 0, len(t.columns))
 	for _, name := range slices.Sorted(maps.Keys(t.columns)) {
@@ -183,7 +186,8 @@ func (t *table) finalColumns() []column {
 	return columns
 }
 
-// escape makes a text part of a folder's name, as Hive does, so that readers get the same text back and it cannot lead to another folder.
+// escapePathSegment escapes text for use in a directory name, as Hive does. Readers decode it to
+// the original text, and it cannot refer to another directory.
 func escape(text string) string {
 	var name strings.Builder
 	for i := range len(text) {

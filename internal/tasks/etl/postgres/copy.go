@@ -15,13 +15,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
-// chunkBytes is about what the library sends in one message.
+// chunkBytes is roughly the amount of data that pgconn sends in one message.
 const chunkBytes = 60 << 10
 
-// copyLine reads the context of an error. If the server speaks another language, the task finds the row by halving the batch.
+// copyLine extracts the line and the column from the context of a COPY error. If the server's
+// messages are not in English, the task finds the row by bisecting the batch instead.
 var copyLine = regexp.MustCompile(`(?m)^COPY [^\n]*?, line (\d+)(?:, column ([^\n]*?): )?`)
 
-// Insert writes lines while the server reads them.
+// Insert streams the rows of st to the server with COPY, encoding them while the server reads.
 func (s session) Insert(ctx context.Context, st *sql.Statement, columns []sql.Column) error {
 	from, to := io.Pipe()
 	written := make(chan error, 1)
@@ -45,7 +46,8 @@ func (s session) Insert(ctx context.Context, st *sql.Statement, columns []sql.Co
 	return explain(err)
 }
 
-// opaque keeps the text of an error from the server, to which the library would send it.
+// errorHidingReader replaces read errors with a fixed one, because pgconn sends the text of such an
+// error to the server.
 type opaque struct{ io.Reader }
 
 func (o opaque) Read(b []byte) (int, error) {
@@ -56,7 +58,7 @@ func (o opaque) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// lines writes the text format of COPY.
+// copyEncoder writes rows in the text format of COPY.
 type lines struct {
 	w            io.Writer
 	buf, scratch []byte
@@ -88,7 +90,7 @@ func (l *lines) flush(atLeast int) error {
 	return err
 }
 
-// Write takes the content of a bytea.
+// Write appends b in hexadecimal, as part of a bytea value.
 func (l *lines) Write(b []byte) (int, error) {
 	l.buf = hex.AppendEncode(l.buf, b)
 	return len(b), l.flush(chunkBytes)
@@ -104,7 +106,8 @@ func (l *lines) value(row int, c sql.Column, v sql.Value) (err error) {
 		return nil
 	case c.Kind == sql.Array && v.Kind() == jsondoc.Array:
 		l.scratch = appendArray(l.scratch[:0], v.Value)
-	case c.Kind != sql.Binary && bytes.IndexByte(v.Raw(), '\\') < 0: // JSON escapes all that COPY does
+	case c.Kind != sql.Binary && bytes.IndexByte(v.Raw(), '\\') < 0:
+		// JSON escapes every character that COPY escapes.
 		if l.buf, err = c.Append(l.buf, v.Value); err != nil {
 			return &sql.RowError{Row: row, Err: err}
 		}
@@ -122,7 +125,8 @@ func (l *lines) value(row int, c sql.Column, v sql.Value) (err error) {
 	return nil
 }
 
-// escapes has the letter for each byte that means something to COPY. The server refuses a NUL, and would otherwise end the text there.
+// escapes maps each byte that is special to COPY to the character that follows the backslash. NUL
+// is escaped so that the server rejects it instead of ending the string there.
 var escapes = [256]byte{'\\': '\\', '\t': 't', '\n': 'n', '\r': 'r', 0: '0'}
 
 func appendEscaped[T string | []byte](dst []byte, text T) []byte {
@@ -131,14 +135,15 @@ func appendEscaped[T string | []byte](dst []byte, text T) []byte {
 		if letter := escapes[text[i]]; letter != 0 {
 			dst, start = append(append(dst, text[start:i]...), '\\', letter), i+1
 			if letter == '0' {
-				dst = append(dst, "00"...) // or digits that follow would be a part of it
+				// Pad to three octal digits, or following digits would become part of the escape.
+				dst = append(dst, "00"...)
 			}
 		}
 	}
 	return append(dst, text[start:]...)
 }
 
-// appendArray writes the text of an array type. Objects in it are JSON.
+// appendArray appends array as a PostgreSQL array literal. Objects in it are written as JSON.
 func appendArray(dst []byte, array jsondoc.Value) []byte {
 	dst = append(dst, '{')
 	for i := range array.Len() {

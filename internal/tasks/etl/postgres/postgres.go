@@ -14,14 +14,19 @@ import (
 
 const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128) PRIMARY KEY, term bigint NOT NULL, batch bigint NOT NULL, position text NOT NULL)"
 
-// begin sets all for the transaction alone, so that it works through a pooler.
+// beginTransaction starts a transaction. All its settings are local to the transaction, so that
+// they work through a connection pooler.
 //
-// A table that is being filled has no statistics yet, and the planner would read all of it for each delete. Where no index is left to it, it takes the scan for so
-// costly that it would compile it. A commit that is not flushed could be lost after the cluster has noted its position.
+//   - enable_seqscan is off because a table that is being filled has no statistics yet, and the
+//     planner would scan all of it for each delete.
+//   - jit is off because, when no index can be used, the planner then rates the scan as so costly
+//     that it would compile it.
+//   - synchronous_commit must not be off, because an unflushed commit could be lost after the
+//     cluster has recorded its position.
 const begin = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '60s';
 SELECT set_config('synchronous_commit', 'local', true) WHERE current_setting('synchronous_commit') = 'off'`
 
-// New implements load.Driver.
+// New is the load.Driver for PostgreSQL.
 func New(o load.Options) (load.Destination, error) {
 	settings, err := syntax.Parse(o)
 	if err != nil {
@@ -31,14 +36,16 @@ func New(o load.Options) (load.Destination, error) {
 		Quotes: `""`, CaseSensitive: true, NoNUL: true,
 		Placeholder: func(n int) string { return "$" + strconv.Itoa(n) },
 		Delete: func(t *sql.Table, ids []string) (string, []any) {
-			return fmt.Sprintf("DELETE FROM %s WHERE %s = ANY($1)", t.Quoted, t.QuotedID), []any{ids} // the list takes the column's type, such as citext
+			// The array takes the column's type, such as citext.
+			return fmt.Sprintf("DELETE FROM %s WHERE %s = ANY($1)", t.Quoted, t.QuotedID), []any{ids}
 		},
 		IDsMax: 16384,
 		Insert: func(s *sql.Statement) string { return "COPY " + s.Into() + " FROM STDIN" },
 		Begin:  begin, Commit: "COMMIT", Rollback: "ROLLBACK",
 		CreatePosition: createPosition, TryCreatePosition: createPosition,
 		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES ($1, 0, 0, '') ON CONFLICT DO NOTHING",
-		// No timeout ends a COPY whose client is silent. xmax is the transaction that is changing a row.
+		// No timeout ends a COPY whose client has gone silent. xmax identifies the transaction that
+		// is updating a row.
 		Evict:   "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a, " + sql.PositionTable + " p WHERE a.backend_xid = p.xmax AND p.task = $1 AND p.term <= $2",
 		NoRows:  "WHERE false",
 		Version: "SELECT 'PostgreSQL ' || split_part(current_setting('server_version'), ' ', 1), quote_ident(current_user)",
@@ -49,7 +56,7 @@ func New(o load.Options) (load.Destination, error) {
 	}, settings, o)
 }
 
-// kinds are by the names of types.
+// kinds maps PostgreSQL type names to column kinds.
 var kinds = map[string]sql.Kind{
 	"int2": sql.Integer, "int4": sql.Integer, "int8": sql.Integer, "numeric": sql.Decimal, "date": sql.Date, "timestamp": sql.Timestamp, "bytea": sql.Binary,
 }
@@ -58,7 +65,7 @@ func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column
 	rows, err := s.Query(ctx, `SELECT a.attname, coalesce(b.typname, t.typname), t.typcategory, a.atttypmod
 FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype
 WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`, t.Quoted)
-	if cause(err) == sql.Denied { // the use of the schema
+	if cause(err) == sql.Denied { // no USAGE privilege on the schema
 		return nil, nil
 	}
 	for _, row := range rows {
@@ -81,26 +88,27 @@ WHERE i.indrelid = c.oid AND i.indisvalid AND i.indpred IS NULL AND a.attname = 
 	return len(rows) > 0, err
 }
 
-// cause goes by Appendix A of PostgreSQL's manual.
+// classifyError classifies err by its SQLSTATE. See Appendix A of the PostgreSQL manual.
 func cause(err error) sql.Cause {
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok || len(e.Code) != 5 {
 		return sql.Unavailable
 	}
 	switch e.Code {
-	case "42501", "3F000": // the latter: no schema on the search path may be used
+	case "42501", "3F000": // 3F000 means that no schema on the search path may be used.
 		return sql.Denied
-	case "2200H": // a sequence has run out
+	case "2200H": // a sequence is exhausted
 		return sql.Unavailable
-	case "54000", "54001", "42P10", "428C9": // too large for an index, nested too deeply, a value for a generated column
+	case "54000", "54001", "42P10", "428C9":
+		// too large for an index, nested too deeply, value for a generated column
 		return sql.BadRow
-	case "42601": // types such as tsvector and hstore call a bad value a syntax error
+	case "42601": // Types such as tsvector and hstore report a bad value as a syntax error.
 		if copyLine.MatchString(e.Where) {
 			return sql.BadRow
 		}
 	}
 	switch e.Code[:2] {
-	case "22", "23", "44", "P0": // data, constraints, check options, and what triggers raise
+	case "22", "23", "44", "P0": // data exceptions, constraints, check options, errors raised by triggers
 		return sql.BadRow
 	}
 	return sql.Unavailable

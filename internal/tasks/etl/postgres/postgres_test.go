@@ -34,7 +34,7 @@ func TestRender_FindsTablesAndRefusesRows(t *testing.T) {
 	f(`table Orders: "a\x00" cannot be the name of a column`, `Orders {"a\u0000":1}`)
 	f(`table Orders: "" cannot be the name of a column`, `Orders {"":1}`)
 
-	// A transform deletes from the tables that it can name.
+	// A transform deletes only from the tables that its script can load to.
 	o.AnyTarget, o.Targets, o.Transform.Script = false, []string{"orders"}, "loadToorders({})"
 	f(`DELETE FROM "orders"`)
 	o.Transform.Collections = []string{"Orders"}

@@ -14,12 +14,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
-// blank leaves nothing to the node's environment: the library only takes a configuration that it has parsed, and fills what that lacks from PG* variables and files.
+// baseConfig sets every option, so that none comes from the node's environment. pgconn accepts only
+// a configuration that it has parsed itself, and fills in missing options from PG* variables and
+// files.
 const blank = `host=host port=5432 user=user password=password dbname=database connect_timeout=0 target_session_attrs=any require_auth=''
 sslmode=disable sslrootcert='' sslcert='' sslkey='' sslcertmode=disable sslnegotiation=postgres channel_binding=prefer min_protocol_version=3.0 max_protocol_version=3.0`
 
 const (
-	// messageBytesMax bounds what a server can make the node allocate. The longest answer is a position, or an error that quotes a value.
+	// messageBytesMax limits the memory that a server can make the node allocate. The largest
+	// response is a position, or an error that quotes a value.
 	messageBytesMax = 2 * sql.RowBytesMax
 	closeTimeout    = time.Second
 )
@@ -32,7 +35,8 @@ func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, addre
 		return nil, errors.New("the node's environment has a PGSERVICE that cannot be read: unset it")
 	}
 	config.Host, config.Port, config.Database, config.User, config.Password = address.Host, address.Port, s.Database, s.User, s.Password
-	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil } // the policy does that
+	// The policy resolves the name.
+	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return policy.Dial(ctx, "tcp", address.String())
 	}
@@ -57,7 +61,8 @@ func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, addre
 	return session{conn}, nil
 }
 
-// lastAttempt leaves out that a server has no TLS, if it was asked without as well.
+// lastAttemptError returns the error of the last connection attempt. It omits the error that the
+// server has no TLS when a connection without TLS was tried as well.
 func lastAttempt(err error) error {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return e
@@ -65,7 +70,7 @@ func lastAttempt(err error) error {
 	if all, ok := errors.Unwrap(err).(interface{ Unwrap() []error }); ok {
 		attempts := all.Unwrap()
 		if err = attempts[len(attempts)-1]; errors.Unwrap(err) != nil {
-			return errors.Unwrap(err) // without the address, which the caller adds
+			return errors.Unwrap(err) // Strip the address, which the caller adds.
 		}
 	}
 	return err
@@ -79,7 +84,7 @@ func (s session) Close() {
 
 func (s session) Exec(ctx context.Context, text string, args ...any) (int64, error) {
 	if len(args) == 0 {
-		return 0, explain(s.conn.Exec(ctx, text).Close()) // it may be several statements
+		return 0, explain(s.conn.Exec(ctx, text).Close()) // text may contain several statements
 	}
 	tag, err := s.conn.ExecParams(ctx, text, parameters(args), nil, nil, nil).Close()
 	return tag.RowsAffected(), explain(err)
@@ -102,7 +107,7 @@ func parameters(args []any) [][]byte {
 	for i, arg := range args {
 		switch arg := arg.(type) {
 		case string:
-			texts[i] = append([]byte{}, arg...) // nil would be NULL
+			texts[i] = append([]byte{}, arg...) // nil would mean NULL
 		case int64:
 			texts[i] = strconv.AppendInt(nil, arg, 10)
 		case []string:
@@ -114,7 +119,8 @@ func parameters(args []any) [][]byte {
 	return texts
 }
 
-// explain adds what the server tells besides its message, such as the column or the key.
+// addErrorDetail adds the details that the server sends in addition to its message, such as the
+// column or the key.
 func explain(err error) error {
 	e, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {

@@ -5,7 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
-// The first three are also the names of the server's settings.
+// Keys that are specific to PostgreSQL. The first three are also the names of server settings.
 const (
 	searchPath     sql.Key = "search_path"
 	timeZone       sql.Key = "TimeZone"
@@ -13,7 +13,7 @@ const (
 	channelBinding sql.Key = "Channel Binding"
 )
 
-// syntax is that of Npgsql, and of libpq's URLs.
+// syntax describes the connection strings of Npgsql and the URLs of libpq.
 var syntax = sql.Syntax{
 	Example: "Host=db.example.com;Port=5432;Database=dw;Username=etl;Password=...",
 	Schemes: []string{"postgresql", "postgres"},
@@ -38,7 +38,7 @@ var syntax = sql.Syntax{
 			"": sql.Prefer, "disable": sql.Disable, "allow": sql.Prefer, "prefer": sql.Prefer, "require": sql.Require, "verifyca": sql.VerifyCA, "verifyfull": sql.VerifyFull,
 		})
 		if s.TLS == sql.Require && s.Others[sql.Authority] != "" {
-			s.TLS = sql.VerifyCA // as libpq
+			s.TLS = sql.VerifyCA // as libpq does
 		}
 		return err
 	},

@@ -15,14 +15,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
 )
 
-// address is a connection string that has been checked.
+// address is a validated connection string.
 type address struct {
 	amqp.URI
 	node      connection.Node
 	heartbeat time.Duration
 }
 
-// readAddress quotes nothing of the URL in its errors but the names of parameters, as a password that is not escaped can be anywhere in it.
+// parseAddress parses and validates a connection string. Its errors quote no part of the URL except
+// parameter names, because an unescaped password can end up anywhere in it.
 func readAddress(settings *connection.RabbitMQSettings, node connection.Node) (*address, error) {
 	if settings == nil {
 		settings = &connection.RabbitMQSettings{}
@@ -39,7 +40,7 @@ func readAddress(settings *connection.RabbitMQSettings, node connection.Node) (*
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		switch value := query.Get(name); name {
 		case "heartbeat":
-			seconds, _ := strconv.Atoi(value) // ParseURI has checked it
+			seconds, _ := strconv.Atoi(value) // ParseURI has validated it
 			a.heartbeat = timespan.Of(int64(seconds), time.Second)
 		case "auth_mechanism":
 			if !strings.EqualFold(value, "plain") {

@@ -15,11 +15,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// consumer reads each of its queues on a channel of its own.
+// consumer reads each of its queues on a separate AMQP channel.
 //
-// Closing the connection returns all unacknowledged messages to their queues, and a quorum queue drops
-// a message that has come back too often. So when one queue fails, the consumer drains: it cancels its
-// subscriptions, returns the messages that it holds of the other queues, and only then reports the error.
+// Closing the connection returns all unacknowledged messages to their queues, and a quorum queue
+// drops a message that has been returned too often. So when one queue fails, the consumer drains:
+// it cancels its subscriptions, hands the caller the messages that it holds from the other queues,
+// and only then reports the error.
 type consumer struct {
 	*address
 	o consume.Options
@@ -27,12 +28,13 @@ type consumer struct {
 	session    *session
 	channels   []*amqp.Channel // one for each subscription
 	active     int             // subscriptions whose end Receive has not seen yet
-	failure    error           // not nil while draining
+	failure    error           // non-nil while draining
 	arrived    chan arrival
 	stop       chan struct{}
 	forwarders sync.WaitGroup
 
-	newest     map[string]amqp.Delivery // by queue: the last that was returned and is not acknowledged
+	// for each queue, the last delivery that Receive returned and that is not yet acknowledged
+	newest     map[string]amqp.Delivery
 	hadBacklog bool
 	backlog    int64
 	countedAt  time.Time
@@ -43,12 +45,12 @@ var _ consume.Redeliverer = (*consumer)(nil)
 // consumerTag names a subscription. A tag only has to be unique within its channel.
 const consumerTag = "rookery"
 
-// arrival is a message of a queue, or why there are no more.
+// queueEvent is either a message from a queue or the error that ended the subscription.
 type arrival struct {
 	queue    string
 	delivery amqp.Delivery
 	err      error
-	closed   bool // with err: the channel is closed, so its messages can no longer be acknowledged
+	closed   bool // set with err if the channel is closed, so that its messages can no longer be acknowledged
 }
 
 // NewConsumer is the consume.Driver for RabbitMQ.
@@ -65,7 +67,7 @@ func NewConsumer(o consume.Options) (consume.Consumer, error) {
 	return &consumer{address: a, o: o}, nil
 }
 
-// Open connects, and subscribes to the queues once it has found all of them.
+// Open connects, checks that all queues exist, and then subscribes to them.
 func (c *consumer) Open(ctx context.Context, _ map[string]consume.Offsets) (err error) {
 	if c.session, err = c.connect(ctx, c.o.Name); err != nil {
 		return err
@@ -92,7 +94,7 @@ func (c *consumer) Open(ctx context.Context, _ map[string]consume.Offsets) (err 
 // HadBacklog reports whether messages were waiting in a queue to which Open subscribed.
 func (c *consumer) HadBacklog() bool { return c.hadBacklog }
 
-// queueError explains why a queue cannot be read.
+// queueError converts err to an error that explains why the queue cannot be read.
 func (c *consumer) queueError(queue string, err error) error {
 	switch {
 	case isCode(err, amqp.NotFound):
@@ -115,8 +117,8 @@ func (c *consumer) subscribe(queue string) error {
 	if err := ch.Qos(prefetchMax, 0, false); err != nil {
 		return err
 	}
-	// AMQP has no way to ask for the type of a queue. Priority 0 is the default, so the argument changes
-	// nothing for classic and quorum queues, but a stream refuses it.
+	// AMQP has no way to query the type of a queue. Priority 0 is the default, so the argument
+	// changes nothing for classic and quorum queues, but a stream rejects it.
 	deliveries, err := ch.Consume(queue, consumerTag, false, false, false, false, amqp.Table{"x-priority": int32(0)})
 	if err != nil {
 		return err
@@ -134,20 +136,22 @@ func (c *consumer) subscribe(queue string) error {
 			}
 			select {
 			case c.arrived <- a:
-			case <-c.stop: // what remains is dropped, until the library ends the deliveries
+			case <-c.stop: // Discard the remaining deliveries until the library closes their channel.
 			}
 		}
 	})
 	return nil
 }
 
-// drain records the first failure and cancels the subscriptions. Each ends after its last delivery.
+// drain records the first failure and cancels the subscriptions. Each subscription ends after its
+// last delivery.
 func (c *consumer) drain(ctx context.Context, failure error) {
 	if c.failure != nil {
 		return
 	}
 	c.failure = failure
-	// A cancellation fails only if the channel or the connection closes, which also ends the subscription.
+	// A cancellation fails only if the channel or the connection closes, which also ends the
+	// subscription.
 	_ = c.session.within(ctx, requestTimeout, func() error {
 		for _, ch := range c.channels {
 			_ = ch.Cancel(consumerTag, false)
@@ -156,7 +160,7 @@ func (c *consumer) drain(ctx context.Context, failure error) {
 	})
 }
 
-// Receive implements consume.Consumer.
+// Receive waits for the next batch. The batch may be empty, except while the consumer is draining.
 func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 	for {
 		b, err := c.collect(ctx)
@@ -200,7 +204,7 @@ func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 	return b, nil
 }
 
-// endSubscription handles the last arrival of a queue, while b is being collected.
+// endSubscription handles the last event of a queue while b is being collected.
 func (c *consumer) endSubscription(ctx context.Context, last *arrival, b *consume.Batch) {
 	c.active--
 	c.drain(ctx, last.err)
@@ -210,7 +214,8 @@ func (c *consumer) endSubscription(ctx context.Context, last *arrival, b *consum
 	}
 }
 
-// count returns how many messages wait in each queue, and updates the backlog. It takes no message.
+// countMessages returns the number of messages waiting in each queue, and updates the backlog. It
+// consumes no messages.
 func (c *consumer) count(ctx context.Context) (waiting map[string]int, err error) {
 	c.backlog, c.countedAt = 0, time.Now()
 	waiting = map[string]int{}
@@ -245,7 +250,7 @@ func messageOf(queue string, d *amqp.Delivery) consume.Message {
 	return m
 }
 
-// textsOf returns headers as texts: numbers, lists and tables as JSON.
+// headerStrings converts header values to strings. Numbers, arrays and tables are written as JSON.
 func textsOf(headers amqp.Table) map[string]string {
 	texts := make(map[string]string, len(headers))
 	for name, value := range headers {
@@ -258,7 +263,7 @@ func textsOf(headers amqp.Table) map[string]string {
 			texts[name] = value.UTC().Format(time.RFC3339)
 		default:
 			text, err := json.Marshal(value)
-			if texts[name] = string(text); err != nil { // not a number
+			if texts[name] = string(text); err != nil { // for example, NaN
 				texts[name] = fmt.Sprint(value)
 			}
 		}
@@ -266,12 +271,12 @@ func textsOf(headers amqp.Table) map[string]string {
 	return texts
 }
 
-// Acknowledge implements consume.Consumer.
+// Acknowledge acknowledges all messages that Receive has returned so far.
 func (c *consumer) Acknowledge(ctx context.Context) error {
 	defer clear(c.newest)
 	return c.session.within(ctx, requestTimeout, func() error {
 		for queue, d := range c.newest {
-			if err := d.Ack(true); err != nil { // and all before it on its channel
+			if err := d.Ack(true); err != nil { // also acknowledges all earlier deliveries on the channel
 				return fmt.Errorf("acknowledge the messages of queue %q: %w", queue, err)
 			}
 		}
@@ -279,7 +284,7 @@ func (c *consumer) Acknowledge(ctx context.Context) error {
 	})
 }
 
-// Close implements consume.Consumer.
+// Close closes the connection and waits for the forwarding goroutines.
 func (c *consumer) Close() {
 	if c.session != nil {
 		close(c.stop)

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// route is what a message needs at the broker: an exchange, or for the default exchange a queue.
+// route identifies the object that must exist at the broker for a message: an exchange or, for the
+// default exchange, a queue.
 type route struct{ exchange, queue string }
 
 func routeOf(e *cloudevent.Event) route {
@@ -28,7 +29,7 @@ func (r route) String() string {
 	return fmt.Sprintf("exchange %q", r.exchange)
 }
 
-// find asks whether r is there, which needs no right.
+// checkExists returns an error if r does not exist. It requires no permission.
 func (s *session) find(r route) error {
 	return s.aside(func(ch *amqp.Channel) (err error) {
 		if r.exchange != "" {
@@ -39,7 +40,8 @@ func (s *session) find(r route) error {
 	})
 }
 
-// declare makes a durable queue, or a durable fanout exchange with a queue of the same name. What exists stays as its owner has made it.
+// declare creates a durable queue, or a durable fanout exchange bound to a queue of the same name.
+// Existing queues and exchanges are left unchanged.
 func (s *session) declare(r route) error {
 	if err := s.find(r); !isCode(err, amqp.NotFound) {
 		return err
@@ -54,7 +56,9 @@ func (s *session) declare(r route) error {
 			_, err = ch.QueueDeclare(r.queue, true, false, false, false, nil)
 			return err
 		}
-		const noWait = true // the binding leaves with it, so that a failure hardly comes between them
+		// The binding is sent together with the declaration, so that a failure between them is
+		// unlikely.
+		const noWait = true
 		if err := ch.ExchangeDeclare(r.exchange, amqp.ExchangeFanout, true, false, false, noWait, nil); err != nil {
 			return err
 		}
@@ -62,7 +66,9 @@ func (s *session) declare(r route) error {
 	})
 }
 
-// declareAll sees to the routes of events before the first is sent. The task waits for one that its definition names; one whose name comes from a document is that document's fault.
+// declareAll ensures that the routes of all events exist before the first event is sent. If a route
+// that the task definition names is unavailable, the whole batch fails and the task waits for the
+// route. If the name came from a document, only that document is refused.
 func (d *destination) declareAll(ctx context.Context, events rendered) error {
 	if len(d.declared) > declaredMax {
 		clear(d.declared)
@@ -98,7 +104,8 @@ func (d *destination) declareAll(ctx context.Context, events rendered) error {
 	return refused.Err(false)
 }
 
-// Check implements load.Destination.
+// Check connects to the broker and checks that the account can publish to each exchange of the
+// transform.
 func (d *destination) Check(ctx context.Context) load.Report {
 	s, err := d.connect(ctx, d.o.Source)
 	if err != nil {
@@ -122,7 +129,8 @@ func (d *destination) Check(ctx context.Context) load.Report {
 	return report
 }
 
-// missingFor tries the rights on an exchange without leaving a trace.
+// checkExchangeAccess tests the permissions on an exchange without changing anything at the broker.
+// It returns a description of what is missing, or "" if nothing is.
 func (d *destination) missingFor(s *session, exchange string) (string, error) {
 	var err error
 	if exchange != "" {
@@ -135,7 +143,8 @@ func (d *destination) missingFor(s *session, exchange string) (string, error) {
 	case !exists && d.o.Definition.SkipAutomaticQueueDeclaration:
 		return fmt.Sprintf("Exchange %q does not exist: declare it, or turn off SkipAutomaticQueueDeclaration.", exchange), nil
 	}
-	err = s.aside(func(ch *amqp.Channel) error { // the broker checks the right at once, and routes at a commit that never comes
+	// The broker checks the permission at once, but routes only on commit, which is never sent.
+	err = s.aside(func(ch *amqp.Channel) error {
 		closed := ch.NotifyClose(make(chan *amqp.Error, 1))
 		if err := ch.Tx(); err != nil {
 			return err
@@ -151,7 +160,7 @@ func (d *destination) missingFor(s *session, exchange string) (string, error) {
 	switch {
 	case isCode(err, amqp.AccessRefused):
 		return fmt.Sprintf("The account may not publish to exchange %q: give it the write permission with rabbitmqctl set_permissions.", exchange), nil
-	case isCode(err, amqp.NotFound): // the task declares it
+	case isCode(err, amqp.NotFound): // the task will declare it
 		return "", nil
 	}
 	return "", err

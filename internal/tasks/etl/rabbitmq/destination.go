@@ -14,17 +14,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// destination publishes persistent messages, and waits for their confirms.
+// destination publishes persistent messages and waits for the publisher confirms.
 type destination struct {
 	*address
 	o     load.Options
 	maker *cloudevent.Maker
 
-	session  *session // nil before Begin, and after a failure
+	session  *session // nil before Begin and after a failure
 	channel  *amqp.Channel
-	returned chan amqp.Return // capacity: unconfirmedMax, as the library must not wait for a reader
+	returned chan amqp.Return // has capacity unconfirmedMax, because the library must never block on it
 	closed   chan *amqp.Error
-	declared map[route]error // nil: it is there
+	declared map[route]error // result of declaring each route; nil if it exists
 }
 
 // NewDestination is the load.Driver for RabbitMQ.
@@ -45,7 +45,8 @@ func NewDestination(o load.Options) (load.Destination, error) {
 	return &destination{address: a, o: o, maker: maker}, nil
 }
 
-// Begin implements load.Destination. RabbitMQ has nothing that would shut out an earlier owner.
+// Begin connects and opens a channel in confirm mode. RabbitMQ offers no way to fence a previous
+// owner.
 func (d *destination) Begin(ctx context.Context, _ uint64) (_ load.Resume, err error) {
 	d.Close()
 	if d.session, err = d.connect(ctx, d.o.Source); err != nil {
@@ -66,7 +67,8 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (_ load.Resume, err e
 	return load.Resume{Guarantee: load.AtLeastOnce}, nil
 }
 
-// Load implements load.Destination.
+// Load declares the routes of the batch, publishes its events, and waits for the confirms. Changes
+// whose messages reached no queue are refused.
 func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
 	events, _ := r.(rendered)
 	if len(events) == 0 {
@@ -97,12 +99,12 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 
 var errRejected = errors.New("a message was rejected by RabbitMQ: a queue is at its length limit, or unavailable")
 
-// publish returns when the broker has confirmed all events.
+// publish publishes the events and waits until the broker has confirmed all of them.
 func (d *destination) publish(events rendered) (err error) {
 	confirms := make([]*amqp.DeferredConfirmation, len(events))
 	for i := range events {
 		e := &events[i]
-		const mandatory = true // one that reaches no queue comes back
+		const mandatory = true // the broker returns a message that reaches no queue
 		if confirms[i], err = d.channel.PublishWithDeferredConfirm(e.Target, e.RoutingKey, mandatory, false, publishingOf(e)); err != nil {
 			return reasonOf(d.closed, err)
 		}
@@ -118,7 +120,8 @@ func (d *destination) publish(events rendered) (err error) {
 	return err
 }
 
-// noteReturned notes the events that have reached no queue. A message comes back before its confirm.
+// collectReturned adds the events that reached no queue to unroutable. The broker returns such a
+// message before it confirms it.
 func (d *destination) noteReturned(events rendered, unroutable cloudevent.Refusals) {
 	if len(d.returned) == 0 {
 		return
@@ -137,7 +140,8 @@ func (d *destination) noteReturned(events rendered, unroutable cloudevent.Refusa
 
 var sizeLimit = regexp.MustCompile(`message size \d+ is larger than (?:configured )?max size (\d+)`)
 
-// explain says whose fault it is that publishing has failed.
+// convertError classifies a publishing error: the broker is busy, it refused some of the events, or
+// publishing failed for another reason.
 func (d *destination) explain(err error, events rendered) error {
 	switch {
 	case errors.Is(err, errRejected):
@@ -149,7 +153,7 @@ func (d *destination) explain(err error, events rendered) error {
 	}
 	refused := cloudevent.Refusals{}
 	if told := sizeLimit.FindStringSubmatch(err.Error()); told != nil {
-		most, _ := strconv.Atoi(told[1]) // digits
+		most, _ := strconv.Atoi(told[1]) // the pattern matches only digits
 		for i := range events {
 			if err := checkSize(&events[i], most); err != nil {
 				refused[events[i].Change] = err
@@ -162,7 +166,7 @@ func (d *destination) explain(err error, events rendered) error {
 	return refused.Err(false)
 }
 
-// Close implements load.Destination.
+// Close closes the connection, if there is one.
 func (d *destination) Close() {
 	if d.session != nil {
 		d.session.close()

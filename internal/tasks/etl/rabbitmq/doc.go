@@ -1,6 +1,9 @@
-// Package rabbitmq connects to RabbitMQ, by AMQP 0-9-1, in both directions: as the destination of an ETL task, and as the consumer of a queue sink.
+// Package rabbitmq connects to RabbitMQ over AMQP 0-9-1, both as the destination of an ETL task and
+// as the consumer of a queue sink.
 //
-// Start at NewDestination (destination.go) or NewConsumer (consumer.go). session.go has the connection that both use.
+// Start at NewDestination (destination.go) or NewConsumer (consumer.go). session.go has the
+// connection that both use.
 //
-// The goroutines are those of the library's connection, and one for each queue that a consumer reads. They end with Close.
+// Besides the goroutines of the AMQP library's connection, a consumer runs one goroutine for each
+// queue that it reads. Close stops them all.
 package rabbitmq

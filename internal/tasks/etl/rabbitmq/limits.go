@@ -7,27 +7,31 @@ import (
 )
 
 const (
-	// nameBytesMax is AMQP's limit for the names of exchanges and queues, routing keys and the IDs of messages.
+	// nameBytesMax is the AMQP limit for exchange names, queue names, routing keys and message IDs.
 	nameBytesMax = 255
-	// messageBytesMax is the most that a broker can be set to take. It tells its own limit when a message is over that.
+	// messageBytesMax is the largest message size that a broker can be configured to accept. A
+	// broker reports its own limit when a message exceeds it.
 	messageBytesMax = 128 << 20
-	// unconfirmedMax bounds the messages that wait for their confirms, and so those that can come back.
+	// unconfirmedMax limits the messages that await a confirm, and therefore also the messages that
+	// the broker can return.
 	unconfirmedMax = 1024
-	// declaredMax bounds the exchanges and queues that a destination remembers to exist.
+	// declaredMax limits the cache of exchanges and queues that a destination knows to exist.
 	declaredMax = 4096
-	// prefetchMax bounds the messages of each queue that a sink holds: one batch is stored while the next arrives.
+	// prefetchMax limits the unacknowledged messages that a sink holds from each queue. It lets the
+	// next batch arrive while one batch is being stored.
 	prefetchMax = 2 * consume.BatchMax
 
-	// requestTimeout bounds connecting, declaring and acknowledging.
+	// requestTimeout is the timeout for connecting, declaring and acknowledging.
 	requestTimeout = 20 * time.Second
-	// confirmTimeout bounds the wait for the confirms of unconfirmedMax messages.
+	// confirmTimeout limits the wait for the confirms of unconfirmedMax messages.
 	confirmTimeout = time.Minute
-	// closeTimeout bounds the wait for the broker's goodbye.
+	// closeTimeout limits the wait for the broker to confirm a close.
 	closeTimeout = time.Second
-	// heartbeatDefault lets both sides notice a dead connection within some 30 seconds.
+	// defaultHeartbeat lets both sides detect a dead connection within about 30 seconds.
 	heartbeatDefault = 10 * time.Second
-	// countEvery is how often a consumer asks how many messages wait.
+	// countInterval is how often a consumer queries the number of waiting messages.
 	countEvery = 5 * time.Second
-	// gatherTime is how long a batch waits for more messages after its first.
+	// batchLinger is how long a consumer waits for more messages after the first message of a
+	// batch.
 	gatherTime = 5 * time.Millisecond
 )

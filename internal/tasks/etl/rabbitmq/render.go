@@ -12,16 +12,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// headerPrefix stands before the attributes of a CloudEvent, as its binding for AMQP says. Older producers write olderPrefix.
+// headerPrefix precedes the names of CloudEvents attributes, as the AMQP binding specifies. Older
+// producers use legacyHeaderPrefix.
 const (
 	headerPrefix = "cloudEvents_"
 	olderPrefix  = "cloudEvents:"
 )
 
-// rendered is a batch as events. Their targets are exchanges; the empty one routes to the queue that the routing key names.
+// rendered is a batch converted to events. Their targets are exchanges. The empty target is the
+// default exchange, which routes to the queue that the routing key names.
 type rendered []cloudevent.Event
 
-// Render implements load.Destination.
+// Render converts b to events, and refuses the changes that exceed the limits of AMQP.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	events, err := d.maker.Events(b, func(e *cloudevent.Event) error {
 		if e.Target == "" && e.RoutingKey == "" {
@@ -42,7 +44,7 @@ func checkSize(e *cloudevent.Event, most int) error {
 	return nil
 }
 
-// messageID is the ID of the event, or its hash where AMQP has no room for it.
+// messageID returns the ID of the event, or its hash if the ID is too long for AMQP.
 func messageID(e *cloudevent.Event) string {
 	if len(e.ID) <= nameBytesMax {
 		return e.ID
@@ -59,7 +61,8 @@ func publishingOf(e *cloudevent.Event) amqp.Publishing {
 	return p
 }
 
-// Steps implements load.Rendered. The routing key and the properties of a message stand among its headers.
+// Steps returns one step for each message. The routing key and the message properties are listed
+// among the headers.
 func (events rendered) Steps() []load.Step {
 	steps := make([]load.Step, len(events))
 	for i := range events {

@@ -21,7 +21,7 @@ type session struct {
 	conn   *amqp.Connection
 }
 
-// connect logs in. name is what operators see of the connection.
+// connect opens a connection and logs in. name is the connection name that operators see.
 func (a *address) connect(ctx context.Context, name string) (*session, error) {
 	config := amqp.Config{
 		SASL: []amqp.Authentication{a.PlainAuth()}, Vhost: a.Vhost, Heartbeat: a.heartbeat, ChannelMax: a.ChannelMax, FrameSize: 128 << 10, Locale: "en_US",
@@ -52,7 +52,7 @@ func (a *address) connect(ctx context.Context, name string) (*session, error) {
 		return err
 	})
 	if err != nil {
-		_ = socket.Close() // it has failed already
+		_ = socket.Close() // the connection has already failed
 		return nil, fmt.Errorf("connect to RabbitMQ: %w", err)
 	}
 	return s, nil
@@ -60,18 +60,20 @@ func (a *address) connect(ctx context.Context, name string) (*session, error) {
 
 var errSilent = errors.New("no answer from RabbitMQ")
 
-// within breaks the connection if work is not done in time, as the library heeds no context.
+// withTimeout runs work, and closes the socket if work does not finish within timeout or ctx ends.
+// The AMQP library does not support contexts.
 func (s *session) within(ctx context.Context, timeout time.Duration, work func() error) error {
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	stop := context.AfterFunc(limited, func() { _ = s.socket.Close() }) // the error is the context's
+	stop := context.AfterFunc(limited, func() { _ = s.socket.Close() }) // the context's error is reported instead
 	if err := work(); stop() {
 		return err
 	}
 	return cmp.Or(ctx.Err(), fmt.Errorf("%w within %s", errSilent, timeout))
 }
 
-// aside does something on a channel of its own, since the broker closes a channel on which it refuses something.
+// withTempChannel calls do with a new channel, because the broker closes any channel on which it
+// rejects a request.
 func (s *session) aside(do func(ch *amqp.Channel) error) error {
 	ch, err := s.conn.Channel()
 	if err != nil {
@@ -82,24 +84,25 @@ func (s *session) aside(do func(ch *amqp.Channel) error) error {
 }
 
 func (s *session) close() {
-	_ = s.within(context.Background(), closeTimeout, s.conn.Close) // the broker notices either way
+	_ = s.within(context.Background(), closeTimeout, s.conn.Close) // the broker notices the disconnect either way
 	_ = s.socket.Close()
 }
 
-// isCode tells whether err is the broker's, with a reply code.
+// hasReplyCode reports whether err is an AMQP error with the given reply code.
 func isCode(err error, code int) bool {
 	e, ok := errors.AsType[*amqp.Error](err)
 	return ok && e.Code == code
 }
 
-// reasonOf returns why a channel has ended, from what NotifyClose was given, or else err.
+// closeReason returns the error that closed a channel, or err if there is none. closed is the Go
+// channel that was passed to NotifyClose.
 func reasonOf(closed <-chan *amqp.Error, err error) error {
 	select {
 	case why := <-closed:
 		if why != nil {
 			return why
 		}
-	case <-time.After(closeTimeout): // the library marks a channel as closed before it tells why
+	case <-time.After(closeTimeout): // The library marks a channel as closed before it sends the reason.
 	}
 	return err
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// pipe returns a function that carries all changes from one site to another, in batches of a size.
+// newCopier returns a function that copies all new changes from one database to another, in batches
+// of the given size.
 func pipe(from, to *site, options load.Options) (carry func(size int)) {
 	t := to.t
 	t.Helper()
@@ -53,7 +54,8 @@ func (s *site) count(id, act, name string) {
 	s.commands(fmt.Sprintf(`{"Type":"Counters","Id":%q,"Counters":{"DocumentId":%[1]q,"Operations":[{"Type":%q,"CounterName":%q,"Delta":2}]}}`, id, act, name))
 }
 
-// measure has the day of January as its value.
+// changeSeries applies an operation to the entry on the given day of January 2030. The value of the
+// entry is the day.
 func (s *site) measure(id, name, member string, day int) {
 	s.t.Helper()
 	at := fmt.Sprintf(`"2030-01-%02dT00:00:00Z"`, day)
@@ -113,7 +115,7 @@ func testScript(to *site) {
 		function loadTimeSeriesOfOrdersBehavior(id, name) { return {from: new Date('2030-01-02T00:00:00Z')} }`))
 	from.put("o", "Orders", `"open":false`)
 	from.want(201, "PUT", "/attachments?id=o&name=a", "one")
-	for day := 1; day <= 2; day++ { // first before their document, then alone
+	for day := 1; day <= 2; day++ { // The first changes arrive before their document, the second ones alone.
 		from.count("o", "Increment", "likes")
 		from.count("o", "Increment", "secret")
 		from.measure("o", "heat", "Appends", day)

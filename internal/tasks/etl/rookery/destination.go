@@ -12,18 +12,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-// destination implements load.Destination.
+// destination loads batches into a remote database over HTTP.
 type destination struct {
 	o      load.Options
 	client *remote.Client
 	ids    naming
 
-	nodes  []string // the addresses of the database, in the order of its topology
-	node   string   // the one in use; empty before Begin
-	vector string   // of the position document there
+	nodes  []string // URLs of the database's nodes, in topology order
+	node   string   // the node in use; empty before Begin
+	vector string   // change vector of the position document on node
 }
 
-// New implements load.Driver.
+// New is the load.Driver for Rookery and RavenDB databases.
 func New(o load.Options) (load.Destination, error) {
 	to := o.Connection.RavenSettings
 	if to.Database == "" || len(to.URLs) == 0 {
@@ -39,10 +39,11 @@ func New(o load.Options) (load.Destination, error) {
 	return &destination{o: o, client: client, ids: namingOf(&o)}, nil
 }
 
-// Close implements load.Destination.
+// Close closes the HTTP client.
 func (d *destination) Close() { d.client.Close() }
 
-// Begin implements load.Destination.
+// Begin discovers the nodes of the database, and claims the position for term on the first node
+// that responds. It returns load.ErrFenced if a later term has claimed it.
 func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, error) {
 	d.node = ""
 	if err := d.discover(ctx); err != nil {
@@ -74,7 +75,8 @@ func (d *destination) guarantee() (_ load.Guarantee, note string) {
 	return load.Idempotent, "The destination has several nodes, and each checks the position by itself. After a switch to another node, a batch may be written twice."
 }
 
-// Check implements load.Destination.
+// Check verifies that the database exists, that the credentials may write to it, and that the
+// transform would not read its own output.
 func (d *destination) Check(ctx context.Context) (report load.Report) {
 	err := d.discover(ctx)
 	refused, isRefused := errors.AsType[*remote.RefusedError](err)
@@ -102,7 +104,8 @@ func (d *destination) Check(ctx context.Context) (report load.Report) {
 	return load.Report{Error: err.Error()}
 }
 
-// product is empty if the node does not tell.
+// serverVersion returns the product name and version of a node, or "" if the node does not report
+// them.
 func (d *destination) product(ctx context.Context, node string) string {
 	var build struct{ RookeryVersion, FullVersion string }
 	switch err := d.ask(ctx, http.MethodGet, node+"/build/version", nil, &build); {
@@ -114,7 +117,8 @@ func (d *destination) product(ctx context.Context, node string) string {
 	return ""
 }
 
-// refuseLoop refuses to write to the source what the transform would read again.
+// checkNoLoop returns an error if the destination is the source database itself and the transform
+// would read the documents that it writes.
 func (d *destination) refuseLoop(ctx context.Context) error {
 	if d.o.SourceID == "" || !d.ids.mayKeep() || !strings.HasPrefix(strings.ToLower(d.o.Source), strings.ToLower("/databases/"+d.o.Connection.Database+"/")) {
 		return nil

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// The cases share a node, and each has databases of its own.
+// The cases share one node, and each uses its own databases.
 func TestDestination(t *testing.T) {
 	n := nodetest.Start(t, t.TempDir())
 	for name, test := range map[string]func(*site){
@@ -134,7 +134,7 @@ func testLostResponse(s *site) {
 	s.has(`o Orders{}`)
 }
 
-// A large batch is sent without a look, and meets a document in another collection.
+// A large batch is sent without a lookup, and hits a document that is in another collection.
 func testMoved(s *site) {
 	t := s.t
 	s.commands(`{"Type":"PUT","Id":"o/7","Document":{"@metadata":{"@collection":"Quotes"}}},{"Type":"PUT","Id":"other","Document":{"@metadata":{"@collection":"Quotes"}}}`)

@@ -1,7 +1,11 @@
-// Package rookery is the ETL destination for another Rookery database, or one of RavenDB. It uses only routes that official clients use.
+// Package rookery is the ETL destination for another Rookery or RavenDB database. It uses only
+// routes that the official clients use.
 //
-// Start at destination.Load (load.go): a batch is one request to bulk_docs, whose first command puts the position at its expected change vector (position.go). render.go and parts.go
-// write the commands, look.go asks what the destination has that they must clear away, and nodes.go finds a node. docs/adr/0097-etl-sources-and-scripts.md has the reasons.
+// Start at destination.Load (load.go). A batch is one bulk_docs request, whose first command writes
+// the position on condition that it still has the expected change vector (position.go). render.go
+// and parts.go build the commands, cleanup.go queries the destination for stale data that the
+// commands must delete, and nodes.go finds a node to connect to.
+// docs/adr/0097-etl-sources-and-scripts.md explains the design.
 //
-// Goroutines: one that writes the request, while a batch with attachments is sent.
+// While a batch with attachments is being sent, one goroutine writes the request body.
 package rookery

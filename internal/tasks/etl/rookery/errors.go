@@ -15,12 +15,13 @@ import (
 
 const mismatch = "DocumentCollectionMismatchException"
 
-// isOfType compares the last segment of the type, as official clients do.
+// hasErrorType reports whether the type of e is one of names. Like the official clients, it
+// compares only the last segment of the type name.
 func isOfType(e *remote.RefusedError, names ...string) bool {
 	return slices.Contains(names, e.Type[strings.LastIndexByte(e.Type, '.')+1:])
 }
 
-// isRefusal tells whether a server has answered with one of some types.
+// isServerError reports whether err is an error response with one of the given types.
 func isRefusal(err error, names ...string) bool {
 	refused, ok := errors.AsType[*remote.RefusedError](err)
 	return ok && isOfType(refused, names...)
@@ -34,7 +35,8 @@ func busyOr(e *remote.RefusedError, retryAfter string) error {
 	return &load.BusyError{RetryAfter: time.Duration(seconds) * time.Second, Err: e}
 }
 
-// isOfContent tells whether a batch would fail again for what it holds. RavenDB answers much of that with 500.
+// isContentError reports whether e was caused by the content of the batch, so that a retry would
+// fail again. RavenDB responds to many such errors with status 500.
 func isOfContent(e *remote.RefusedError) bool {
 	return e.Status == http.StatusRequestEntityTooLarge || e.Status == http.StatusBadRequest && e.Type != "" && !isOfType(e, "RouteNotFoundException") ||
 		isOfType(e, mismatch, "CounterOverflowException", "ArgumentException", "ArgumentOutOfRangeException", "InvalidDataException", "NotSupportedException")
@@ -42,7 +44,9 @@ func isOfContent(e *remote.RefusedError) bool {
 
 var entryNumber = regexp.MustCompile(`^entry (\d+) of Commands: `)
 
-// refusal names the change if the server names its command. The first command is the position.
+// refusedError converts e to a *load.RefusedError. It identifies the change if the server's message
+// has the number of its command. The first command of the request writes the position, and is not
+// in c.list.
 func (c *commands) refusal(e *remote.RefusedError) error {
 	refused := &load.RefusedError{Err: e}
 	if m := entryNumber.FindStringSubmatch(e.Message); m != nil {

@@ -31,7 +31,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// site is a database on a real node.
+// testDatabase is a database on a real node.
 type site struct {
 	t    testing.TB
 	node *nodetest.Node
@@ -57,7 +57,7 @@ func (s *site) commands(list string) {
 	s.want(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
 }
 
-// options are those of a transform that reads Orders.
+// options returns the options for a transform that reads Orders and loads into s.
 func (s *site) options(source string, targets ...string) load.Options {
 	pair, err := s.node.Admin.PEM()
 	must(s.t, err)
@@ -70,7 +70,7 @@ func (s *site) options(source string, targets ...string) load.Options {
 	}
 }
 
-// owner is a destination in one term.
+// owner is a destination used by the task's owner in one term.
 type owner struct {
 	load.Destination
 	t  testing.TB
@@ -101,7 +101,7 @@ func (o *owner) send(position string, changes ...load.Change) error {
 	return o.Load(o.t.Context(), rendered, o.at)
 }
 
-// order is a change with a row for each target.
+// order returns a change with one row for each target.
 func order(id, body string, targets ...string) load.Change {
 	doc, _ := jsondoc.Parse([]byte(body))
 	c := load.Change{ID: id, Collection: "Orders", ChangeVector: body, Replaces: true}
@@ -111,7 +111,8 @@ func order(id, body string, targets ...string) load.Change {
 	return c
 }
 
-// has compares the documents with all that belongs to them, a line for each.
+// wantContents checks all documents, with their attachments, counters and time series. Each element
+// of want describes one document.
 func (s *site) has(want ...string) {
 	s.t.Helper()
 	if got, want := s.contents(), strings.Join(want, "\n"); got != want {
@@ -157,7 +158,7 @@ func (s *site) contents() string {
 	return strings.Join(lines, "\n")
 }
 
-// proxy stands before a site, and treats the next batch as the test says.
+// proxy is a reverse proxy in front of a testDatabase. A test can intercept the next batch.
 type proxy struct {
 	url  string
 	next atomic.Pointer[func(w http.ResponseWriter, pass func(w http.ResponseWriter))]

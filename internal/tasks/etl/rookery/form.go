@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// form is the body of a batch with attachments: the commands, then each content, which is read while it is sent.
+// multipartBody is the request body of a batch with attachments: the commands, followed by the
+// content of each attachment. The contents are read while the request is being sent.
 type form struct {
 	reader      *io.PipeReader
 	contentType string
@@ -28,13 +29,14 @@ func startForm(commands io.Reader, contents []load.Attachment) *form {
 		if err == nil {
 			err = buffered.Flush()
 		}
-		_ = writer.CloseWithError(err) // it never fails
+		_ = writer.CloseWithError(err) // never fails
 		f.written <- err
 	}()
 	return f
 }
 
-// end waits for the writer. It returns why a content could not be read.
+// wait stops the writing goroutine and waits for it. It returns the error from reading an
+// attachment, if there was one.
 func (f *form) end() error {
 	_ = f.reader.Close()
 	if err := <-f.written; !errors.Is(err, io.ErrClosedPipe) {

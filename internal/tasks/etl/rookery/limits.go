@@ -3,25 +3,30 @@ package rookery
 import "time"
 
 const (
-	// loadTimeout is the default of LoadRequestTimeoutInSec.
+	// defaultLoadTimeout is the default of LoadRequestTimeoutInSec.
 	loadTimeout = 300 * time.Second
-	// nodeTimeout is how long a node may take for a small request, before the next node is tried.
+	// nodeTimeout is how long a node may take to respond to a small request before the next node is
+	// tried.
 	nodeTimeout = 10 * time.Second
-	// replicasWait is how long a batch waits for a majority of the destination's nodes, as clients write lengths of time.
+	// waitForReplicasTimeout is how long a batch waits for a majority of the destination's nodes,
+	// in the time span format of the clients.
 	replicasWait = "00:00:02"
-	// nodesMax is how many nodes of a topology are tried.
+	// nodesMax limits how many nodes of a topology are tried.
 	nodesMax = 32
-	// claimsMax is how often Begin tries to write the position while an earlier owner still does.
+	// claimAttemptsMax limits the attempts of Begin to write the position while a previous owner is
+	// still writing it.
 	claimsMax = 8
 
-	// lookAlwaysMax is up to how many documents are looked up without first asking whether there is anything to find.
+	// unconditionalLookupMax is the largest number of documents that are looked up without first
+	// checking the destination's statistics for attachments, counters and time series.
 	lookAlwaysMax = 128
-	// lookIDsMax is how many are looked up in one request.
+	// lookupIDsMax limits the documents that one request looks up.
 	lookIDsMax = 2048
-	// responseBytesMax bounds a response that is read into memory.
+	// responseBytesMax limits the size of a response that is read into memory.
 	responseBytesMax = 64 << 20
-	// commandBytesMax bounds the commands of a batch, which grow by time series that the destination lacks. A larger batch is halved.
+	// commandBytesMax limits the size of a batch's commands, which grows when time series that the
+	// destination lacks are sent whole. A larger batch is bisected.
 	commandBytesMax = 256 << 20
-	// idBytesMax is the longest ID that a database takes.
+	// idBytesMax is the length of the longest ID that a database accepts.
 	idBytesMax = 512
 )

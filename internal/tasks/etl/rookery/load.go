@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-// Load implements load.Destination.
+// Load sends the batch and its position in one bulk_docs request. If a document turns out to be in
+// another collection at the destination, Load looks up all documents and tries once more.
 func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
 	rendered, ok := r.(*commands)
 	if !ok || d.node == "" {
@@ -27,7 +28,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	sent, err := d.try(ctx, rendered, at, false)
-	if isRefusal(err, mismatch) { // a document has moved to another collection
+	if isRefusal(err, mismatch) { // A document has moved to another collection.
 		sent, err = d.try(ctx, rendered, at, true)
 	}
 	refused, isRefused := errors.AsType[*remote.RefusedError](err)
@@ -42,7 +43,8 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	return err
 }
 
-// try fits the commands to what the destination has, and sends them. They are nil if it has not come that far.
+// tryLoad adapts the commands to the documents at the destination, and sends them. It returns the
+// commands that it sent, or nil if it failed before sending.
 func (d *destination) try(ctx context.Context, c *commands, at load.Checkpoint, lookAtAll bool) (*commands, error) {
 	has, err := d.look(ctx, c, lookAtAll)
 	if err == nil && has != nil {
@@ -54,10 +56,10 @@ func (d *destination) try(ctx context.Context, c *commands, at load.Checkpoint, 
 	return c, d.post(ctx, d.node, d.opening(at, &d.vector), c)
 }
 
-// post sends a batch, and notes the change vector of the position.
+// postBatch sends a batch, and records the new change vector of the position document.
 func (d *destination) post(ctx context.Context, node string, opening []byte, c *commands) error {
 	address := d.url(node, "/bulk_docs")
-	if len(d.nodes) > 1 { // so that the node which takes over has it
+	if len(d.nodes) > 1 { // Wait for replicas, so that the node that takes over has the batch.
 		address += "?numberOfReplicasToWaitFor=majority&throwOnTimeoutInWaitForReplicas=false&waitForReplicasTimeout=" + replicasWait
 	}
 	body := io.MultiReader(bytes.NewReader(opening), bytes.NewReader(c.text), strings.NewReader(closing))
@@ -84,7 +86,8 @@ func (d *destination) commit(req *http.Request, contentType string) error {
 	vector, err := firstVector(resp.Body)
 	if err == nil {
 		d.vector = vector
-		_, _ = io.CopyN(io.Discard, resp.Body, responseBytesMax) // so that the connection serves again
+		// drain the body, so that the connection can be reused
+		_, _ = io.CopyN(io.Discard, resp.Body, responseBytesMax)
 	}
 	return err
 }

@@ -11,10 +11,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-// A PUT leaves the attachments, counters and time series that a document has, and fails if it is in another collection. Deleting each document first would send all its
-// content again, and leave a tombstone and a revision. So the task looks at the metadata of those documents for which that can matter.
+// A PUT keeps the attachments, counters and time series of an existing document, and fails if that
+// document is in another collection. Deleting each document first would avoid both problems, but
+// would resend all its content and leave a tombstone and a revision. So the task looks up the
+// metadata of the documents that may be affected, and deletes only what is stale.
 
-// document is what the destination has under an ID. Names are in lower case.
+// existingDocument describes what the destination stores under an ID. The map keys are lower-case
+// names.
 type document struct {
 	exists      bool
 	collection  string
@@ -25,12 +28,14 @@ type document struct {
 
 type content struct{ hash, contentType string }
 
-// documents are those that were looked up, by their IDs in lower case.
+// existingDocuments holds the documents that were looked up, by lower-case ID.
 type documents map[string]*document
 
 func fold(name string) string { return string(docstore.Folded(name)) }
 
-// look returns nil if the commands are right as they are.
+// lookUpExisting looks up the documents on which the commands may depend. It returns nil if the
+// commands are correct as they are. If all is true, it looks up the IDs in c.optionalLookups
+// regardless of the destination's statistics.
 func (d *destination) look(ctx context.Context, c *commands, atAll bool) (documents, error) {
 	if atAll = atAll || len(c.plain) <= lookAlwaysMax; !atAll {
 		s, err := d.stats(ctx, d.node)
@@ -61,7 +66,8 @@ func (d *destination) look(ctx context.Context, c *commands, atAll bool) (docume
 	return has, nil
 }
 
-// lookUp adds documents to has. One in conflict stays unknown: to write it resolves that.
+// lookUp adds the documents with the given IDs to existing. A document that is in conflict stays
+// unknown; writing it resolves the conflict.
 func (d *destination) lookUp(ctx context.Context, ids []string, has documents) error {
 	body := []byte(`{"Ids":[`)
 	for _, id := range ids {

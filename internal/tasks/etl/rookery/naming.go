@@ -14,11 +14,14 @@ import (
 
 const noCollection = docrow.EmptyCollection
 
-// naming says which IDs a transform can make. A document that goes to its own collection keeps its ID; others are derived from it.
+// idScheme describes the IDs that a transform can produce. A document that is loaded to its own
+// collection keeps its ID. Documents in other collections get IDs derived from it.
 type naming struct {
-	keepsAll bool     // in any collection
-	keeps    []string // else the collections in which it can keep IDs
-	derives  []string // what stands between an ID and the number of a derived document, for each collection: /lines/
+	keepsAll bool     // IDs may be kept in any collection
+	keeps    []string // otherwise, the collections in which IDs may be kept
+	// for each collection, the text between the source ID and the number of a derived document,
+	// such as "/lines/"
+	derives []string
 }
 
 func namingOf(o *load.Options) naming {
@@ -46,7 +49,9 @@ func (n *naming) mayKeep() bool { return n.keepsAll || len(n.keeps) > 0 }
 
 func (n *naming) keepsIn(collection string) bool { return n.keepsAll || hasName(n.keeps, collection) }
 
-// derivedID returns the ID of a change's so-manyth document in another collection. Where earlier ones stay, those of each version have their own.
+// derivedID returns the ID of the number-th document that a change produces in another collection.
+// If the change does not replace earlier versions, the ID includes a hash of the change vector, so
+// that each version has its own documents.
 func derivedID(id string, c *load.Change, collection string, number int) string {
 	id += infix(collection) + strconv.Itoa(number)
 	if c.Replaces {
@@ -56,7 +61,7 @@ func derivedID(id string, c *load.Change, collection string, number int) string 
 	return id + "-" + hex.EncodeToString(version[:8])
 }
 
-// idProblem says why a document cannot be put under an ID, or is empty.
+// idProblem returns the reason why a document cannot be stored under id, or "" if it can.
 func idProblem(id string) string {
 	switch {
 	case len(id) > idBytesMax:

@@ -17,7 +17,8 @@ import (
 
 var errNoDatabaseServer = errors.New("the response is not that of a database server")
 
-// discover learns the nodes of the database, from the first address that answers: one of the connection string, or a node that it knows already.
+// discover fetches the nodes of the database from the first address that responds. It tries the
+// URLs of the connection string, and then the nodes that it already knows.
 func (d *destination) discover(ctx context.Context) error {
 	var failures []error
 	var tried []string
@@ -37,7 +38,8 @@ func (d *destination) discover(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// topology returns the members first. All owners of a task take the first node that answers, so that they meet at one position.
+// topology returns the nodes of the database, members first. Every owner of a task uses the first
+// node that responds, so that they all read and write the same copy of the position.
 func (d *destination) topology(ctx context.Context, address string) (nodes []string, err error) {
 	var told struct {
 		Nodes []struct{ URL, ServerRole string }
@@ -57,13 +59,15 @@ func (d *destination) topology(ctx context.Context, address string) (nodes []str
 			}
 		}
 	}
-	if len(told.Nodes) == 1 || len(nodes) == 0 { // the server may not know the address by which it is reached, behind a tunnel or a proxy
+	// Behind a tunnel or a proxy, the server may not know the address at which it is reached.
+	if len(told.Nodes) == 1 || len(nodes) == 0 {
 		return d.onlyNode(ctx, address, nodes), nil
 	}
 	return nodes, nil
 }
 
-// onlyNode returns the address that has told the topology, if that has the database.
+// singleNode chooses the address for a database with one node. It prefers address, which returned
+// the topology, provided that the database is hosted there.
 func (d *destination) onlyNode(ctx context.Context, address string, nodes []string) []string {
 	if len(nodes) == 0 || nodes[0] == address {
 		return []string{address}
@@ -78,7 +82,7 @@ func (d *destination) url(node, path string) string {
 	return node + "/databases/" + url.PathEscape(d.o.Connection.Database) + path
 }
 
-// stats is what a replica says of itself.
+// databaseStats is the part of a replica's statistics that the destination needs.
 type stats struct {
 	DatabaseID                                                           string `json:"DatabaseId"`
 	CountOfAttachments, CountOfCounterEntries, CountOfTimeSeriesSegments int64
@@ -88,7 +92,7 @@ func (d *destination) stats(ctx context.Context, node string) (s stats, err erro
 	return s, d.ask(ctx, http.MethodGet, d.url(node, "/stats"), nil, &s)
 }
 
-// ask makes a small request, and reads its response into result, which may be nil.
+// requestJSON makes a small request, and decodes the response into result, which may be nil.
 func (d *destination) ask(ctx context.Context, method, address string, body []byte, result any) error {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
@@ -116,7 +120,8 @@ func (d *destination) fetch(ctx context.Context, method, address string, body []
 	return text, err
 }
 
-// send returns a response that says success. Others are a *remote.RefusedError, within a *load.BusyError if the server is overloaded.
+// send returns the response if it has a 2xx status. Otherwise it returns a *remote.RefusedError,
+// wrapped in a *load.BusyError if the server is overloaded.
 func (d *destination) send(req *http.Request, contentType string) (*http.Response, error) {
 	req.Header.Set("Content-Type", contentType)
 	req.Header.Set("Accept-Encoding", "identity")

@@ -14,7 +14,9 @@ import (
 
 var always = load.Range{From: timeseries.InstantMin.Time(), To: timeseries.InstantMax.Time()}
 
-// clear removes what a document has at the destination, and a row has not. A revision says nothing of counters and time series.
+// deleteStaleParts deletes the attachments, counters and time series that the existing document has
+// and the row does not. For a revision it deletes only attachments, because a revision carries no
+// information about counters and time series.
 func (r *renderer) clear(id string, c *load.Change, row *load.Row, there *document) {
 	for _, name := range others(there.attachments, row.Attachments, func(a *load.Attachment) string { return a.Name }) {
 		r.begin("AttachmentDELETE", c.Collection, id)
@@ -30,14 +32,15 @@ func (r *renderer) clear(id string, c *load.Change, row *load.Row, there *docume
 	}
 	r.counters(id, c.Collection, gone, there)
 	for _, name := range others(there.series, row.Series, func(s *load.Series) string { return s.Name }) {
-		if raw, _, isRollup := timeseries.SplitRollup(name); !isRollup || !slices.ContainsFunc(row.Series, func(s load.Series) bool { return fold(s.Name) == raw }) { // else the destination has made it
+		// Keep the rollups of a series that the row has: the destination created them.
+		if raw, _, isRollup := timeseries.SplitRollup(name); !isRollup || !slices.ContainsFunc(row.Series, func(s load.Series) bool { return fold(s.Name) == raw }) {
 			r.series(id, c.Collection, &load.Series{Name: name, Deleted: []load.Range{always}})
 			delete(there.series, name)
 		}
 	}
 }
 
-// others returns the names that none of a list has, in their order.
+// namesNotIn returns, sorted, the keys of names that are not the name of any element of list.
 func others[V, T any](names map[string]V, list []T, nameOf func(*T) string) []string {
 	if len(names) == 0 {
 		return nil
@@ -49,7 +52,7 @@ func others[V, T any](names map[string]V, list []T, nameOf func(*T) string) []st
 	return slices.Sorted(maps.Keys(left))
 }
 
-// attachments puts those that the destination does not have.
+// putAttachments writes commands for the attachments that the destination does not already have.
 func (r *renderer) attachments(id, collection string, all []load.Attachment, there *document) {
 	for _, a := range all {
 		if there != nil {
@@ -65,7 +68,8 @@ func (r *renderer) attachments(id, collection string, all []load.Attachment, the
 	}
 }
 
-// parts writes counters and time series. A series that the destination lacks is sent whole.
+// putCountersAndSeries writes the commands for counters and time series. A series that the
+// destination lacks is sent whole.
 func (r *renderer) parts(id, collection string, counters []load.Counter, series []load.Series, there *document) error {
 	r.counters(id, collection, counters, there)
 	for _, s := range series {
@@ -108,7 +112,8 @@ func (r *renderer) counters(id, collection string, all []load.Counter, there *do
 	r.text = append(r.text[:len(r.text)-1], "]}}"...)
 }
 
-// series writes a change of a time series. An incremental one can only be added to, so its entries are deleted first.
+// writeSeries writes the command for a change to a time series. An incremental series only supports
+// increments, so the range of the entries is deleted first.
 func (r *renderer) series(id, collection string, s *load.Series) {
 	if len(s.Deleted)+len(s.Entries) == 0 {
 		return
@@ -133,7 +138,7 @@ func (r *renderer) series(id, collection string, s *load.Series) {
 	r.text = append(text, "]}}"...)
 }
 
-// comma appends one before each element but the first.
+// appendComma appends a comma unless i is the index of the first element.
 func comma(dst []byte, i int) []byte {
 	if i > 0 {
 		return append(dst, ',')

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-// position is the document in which the destination keeps how far a transform has come. docs/format/position.md says the same.
+// position is the document in which the destination stores the progress of a transform. Its format
+// is documented in docs/format/position.md.
 type position struct {
 	Source    string
 	Transform string
@@ -30,7 +31,8 @@ type position struct {
 
 func (d *destination) positionID() string { return docstore.EtlCollection + "/" + d.o.Task }
 
-// readPosition returns the zero position if there is none.
+// readPosition reads the position document from node. It returns the zero position if there is
+// none.
 func (d *destination) readPosition(ctx context.Context, node string) (position, error) {
 	var found struct{ Results []position }
 	err := d.ask(ctx, http.MethodGet, d.url(node, "/docs?id="+url.QueryEscape(d.positionID())), nil, &found)
@@ -42,11 +44,12 @@ func (d *destination) readPosition(ctx context.Context, node string) (position, 
 	return found.Results[0], nil
 }
 
-// opening returns the beginning of a batch, up to and with the command that puts the position. That fails unless the document has the expected change vector; nil is any.
+// batchPrefix returns the start of a request body, up to and including the command that writes the
+// position. That command fails unless the document has the expected change vector; nil matches any.
 func (d *destination) opening(at load.Checkpoint, expected *string) []byte {
 	p := position{Source: d.o.Source, Transform: d.o.Transform.Name, Term: at.Term, Batch: at.Number, Position: at.Position}
 	p.Metadata.Collection = docstore.EtlCollection
-	text, _ := json.Marshal(struct { // of texts and numbers
+	text, _ := json.Marshal(struct { // cannot fail for strings and numbers
 		Type         string
 		ID           string `json:"Id"`
 		ChangeVector *string
@@ -57,7 +60,8 @@ func (d *destination) opening(at load.Checkpoint, expected *string) []byte {
 
 const closing = `]}`
 
-// claim writes the term into the position on a node, so that what earlier owners still send there fails, and returns what was there.
+// claim writes term into the position document on node, which fences previous owners: any batch
+// that they still send to that node fails. It returns the position that was stored before.
 func (d *destination) claim(ctx context.Context, node string, term uint64) (at position, err error) {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
@@ -65,7 +69,8 @@ func (d *destination) claim(ctx context.Context, node string, term uint64) (at p
 		at, err = d.readPosition(ctx, node)
 		expected := &at.Metadata.ChangeVector
 		switch {
-		case isRefusal(err, "DocumentConflictException"): // two nodes were written to, and the database keeps conflicts
+		case isRefusal(err, "DocumentConflictException"):
+			// Two nodes were written to, and the database keeps conflicts.
 			expected = nil
 		case err != nil:
 			return at, err
@@ -80,7 +85,8 @@ func (d *destination) claim(ctx context.Context, node string, term uint64) (at p
 	return at, err
 }
 
-// explainConflict returns why the position was not as expected.
+// conflictError returns the error for a position that did not have the expected change vector:
+// load.ErrFenced if a later term has claimed it.
 func (d *destination) explainConflict(ctx context.Context, term uint64, conflict error) error {
 	if at, err := d.readPosition(ctx, d.node); err == nil && at.Term > term {
 		return load.ErrFenced
@@ -88,7 +94,8 @@ func (d *destination) explainConflict(ctx context.Context, term uint64, conflict
 	return fmt.Errorf("the document %s at the destination was changed by someone else: %w", d.positionID(), conflict)
 }
 
-// firstVector reads the change vector of the first result of a batch, and nothing after it.
+// readFirstChangeVector returns the change vector of the first result in a bulk_docs response,
+// without decoding the rest.
 func firstVector(response io.Reader) (string, error) {
 	decoder := json.NewDecoder(io.LimitReader(response, responseBytesMax))
 	for before := json.Token(nil); ; {

@@ -12,25 +12,27 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// commands implements load.Rendered.
+// commands is a batch rendered as bulk_docs commands.
 type commands struct {
 	batch    *load.Batch
-	text     []byte // of all, each with a comma before it
+	text     []byte // JSON of all commands, each preceded by a comma
 	list     []command
-	contents []load.Attachment // in the order of their commands
+	contents []load.Attachment // attachments to send, in the order of their commands
 
 	doubtful []string // IDs whose commands depend on what the destination has
-	plain    []string // IDs of which that is true only if the document there has more than a body, or another collection
+	// IDs whose commands depend on the destination only if the document there has attachments,
+	// counters or time series, or is in another collection
+	plain []string
 }
 
-// command is one in commands.text.
+// command locates one command in commands.text.
 type command struct {
 	kind, target string
 	start        int
 	change       int
 }
 
-// Steps implements load.Rendered.
+// Steps returns one step for each command.
 func (c *commands) Steps() []load.Step {
 	steps := make([]load.Step, len(c.list))
 	for i, cmd := range c.list {
@@ -46,12 +48,14 @@ func (c *commands) Steps() []load.Step {
 // renderer writes the commands of a batch.
 type renderer struct {
 	*commands
-	d      *destination
-	has    documents // what is known of the destination, as the commands so far leave it; nil: nothing
+	d *destination
+	// known state of the destination, updated as commands are written; nil if nothing was looked up
+	has    documents
 	change int
 }
 
-// Render implements load.Destination.
+// Render builds the commands of b without contacting the destination. Load renders them again if
+// they depend on the documents there.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	c, err := d.render(b, nil)
 	if err != nil {
@@ -89,7 +93,7 @@ func (r *renderer) add(c *load.Change) error {
 	id := c.ID + r.d.o.Transform.DocumentIDPostfix
 	if c.Replaces {
 		for _, between := range r.d.ids.derives {
-			if len(id)+len(between) < idBytesMax { // else there are none
+			if len(id)+len(between) < idBytesMax { // otherwise no derived ID can exist
 				r.begin("DELETE", strings.Trim(between, "/"), id+between)
 				r.text = append(r.text, `,"IdPrefixed":true}`...)
 			}
@@ -116,13 +120,15 @@ func (r *renderer) add(c *load.Change) error {
 	}
 	r.doubtful = append(r.doubtful, id)
 	there := r.known(id)
-	if there != nil && !(there.exists && strings.EqualFold(there.collection, c.Collection)) { // the script has left the document out
+	// The script has filtered the document out.
+	if there != nil && !(there.exists && strings.EqualFold(there.collection, c.Collection)) {
 		return nil
 	}
 	return r.parts(id, c.Collection, c.Counters, c.Series, there)
 }
 
-// known is nil if the ID was not looked up.
+// existingFor returns the destination's document with the given ID, or nil if the ID was not looked
+// up.
 func (r *renderer) known(id string) *document {
 	if r.has == nil {
 		return nil
@@ -130,7 +136,7 @@ func (r *renderer) known(id string) *document {
 	return r.has[fold(id)]
 }
 
-// begin writes a command up to its ID.
+// beginCommand writes the start of a command, up to and including its ID.
 func (r *renderer) begin(kind, target, id string) {
 	r.list = append(r.list, command{kind: kind, target: target, start: len(r.text), change: r.change})
 	r.text = jsondoc.AppendString(append(append(append(r.text, `,{"Type":"`...), kind...), `","Id":`...), id)
@@ -143,7 +149,8 @@ func (r *renderer) delete(id, collection string, there *document) {
 	}
 }
 
-// deleteOwn deletes the document that has kept the ID. One in a collection that the transform does not write is another's.
+// deleteOwn deletes the document that has the source's ID. It leaves a document in a collection
+// that the transform does not write, because that belongs to another writer.
 func (r *renderer) deleteOwn(id string, c *load.Change) {
 	r.doubtful = append(r.doubtful, id)
 	collection, there := c.Collection, r.known(id)
@@ -155,7 +162,7 @@ func (r *renderer) deleteOwn(id string, c *load.Change) {
 	}
 }
 
-// putOwn puts the document that keeps the ID.
+// putOwn writes the document that keeps the source's ID.
 func (r *renderer) putOwn(id string, c *load.Change, row *load.Row) error {
 	if len(row.Attachments)+len(row.Series) > 0 {
 		r.doubtful = append(r.doubtful, id)
@@ -184,10 +191,11 @@ func (r *renderer) put(id, collection string, row *load.Row, there *document) er
 	return r.parts(id, collection, row.Counters, row.Series, there)
 }
 
-// ofServer are the members of metadata that say what a document is at its source.
+// serverMetadata lists the metadata properties that describe a document in the source database.
+// They are not copied.
 var ofServer = []string{`"@collection"`, `"@id"`, `"@change-vector"`, `"@last-modified"`, `"@flags"`, `"@attachments"`, `"@counters"`, `"@timeseries"`}
 
-// appendDocument appends a body with the collection in its metadata.
+// appendDocument appends body to dst, with the given collection in its metadata.
 func appendDocument(dst []byte, body jsondoc.Doc, collection string) []byte {
 	text := body.Text()
 	metadata, ok := body.Root().Field("@metadata")

@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// WriteBlob writes the content of an attachment that is meant for c, in the row with this index.
+// WriteBlob writes the content of an attachment for column c to w. If c is not binary, it returns a
+// *RowError with the index row.
 func (c Column) WriteBlob(w io.Writer, row int, blob *load.Attachment) error {
 	if c.Kind != Binary {
 		return &RowError{row, fmt.Errorf("column %q cannot take the attachment %q: it needs a binary type", c.Name, blob.Name)}

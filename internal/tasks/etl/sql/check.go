@@ -10,9 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Check implements load.Destination. It tries statements that match no row, as only the server knows what roles and policies add up to.
+// Check verifies the connection, the tables and the account's privileges. It tests a privilege by
+// running a statement that matches no row, because only the server knows the combined effect of
+// roles and policies.
 func (d *destination) Check(ctx context.Context) load.Report {
-	c := checker{destination: &destination{dialect: d.dialect, catalog: d.catalog, keepCase: d.keepCase, settings: d.settings}} // with a session of its own
+	// a copy with its own session
+	c := checker{destination: &destination{dialect: d.dialect, catalog: d.catalog, keepCase: d.keepCase, settings: d.settings}}
 	defer c.Close()
 	if err := c.run(ctx); err != nil && c.report.Reachable {
 		c.report.Missing = append(c.report.Missing, "The check could not finish: "+err.Error())
@@ -56,7 +59,8 @@ func (c *checker) run(ctx context.Context) error {
 	return nil
 }
 
-// positionTable tells whether the task will have one.
+// checkPositionTable reports whether the task will have a position table: either it exists, or the
+// account may create it.
 func (c *checker) positionTable(ctx context.Context) (bool, error) {
 	has, err := c.hasPositions(ctx)
 	if err != nil {
@@ -87,7 +91,8 @@ func (c *checker) table(ctx context.Context, t *Table) error {
 	}
 	needed = append(needed,
 		privilege{"DELETE", fmt.Sprintf("DELETE FROM %s WHERE 1 = 0", t.Quoted)},
-		privilege{"SELECT", fmt.Sprintf("SELECT %s FROM %s WHERE 1 = 0", t.QuotedID, t.Quoted)}) // the condition of a delete reads it
+		// the WHERE clause of a DELETE reads the ID column
+		privilege{"SELECT", fmt.Sprintf("SELECT %s FROM %s WHERE 1 = 0", t.QuotedID, t.Quoted)})
 	if err := c.needs(ctx, t, needed); err != nil {
 		return err
 	}
@@ -116,7 +121,7 @@ func (c *checker) needs(ctx context.Context, t *Table, privileges []privilege) e
 
 var errTried = errors.New("tried")
 
-// may runs a statement, and rolls it back.
+// isAllowed reports whether the account may run statement. It runs the statement and rolls it back.
 func (c *checker) may(ctx context.Context, statement string) (bool, error) {
 	err := c.transact(ctx, func() error {
 		_, err := c.session.Exec(ctx, statement)

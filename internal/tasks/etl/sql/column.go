@@ -10,28 +10,28 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Column is one of a table, as the server describes it.
+// Column is a column of a table, as the server describes it.
 type Column struct {
 	Name   string
 	Kind   Kind
-	Digits int // of a second, that a Timestamp keeps
+	Digits int // number of fractional-second digits that a Timestamp keeps
 }
 
-// Kind sorts the types of columns by how JSON values are written for them.
+// Kind classifies column types by how JSON values are formatted for them.
 type Kind int
 
-// The kinds.
+// The kinds of columns.
 const (
-	Other     Kind = iota // the server reads the value's text
-	Integer               // also what stands in for a boolean
-	Decimal               // an exact number, which not every server reads with an exponent
-	Date                  // a day
-	Timestamp             // a day and a time, without a zone
+	Other     Kind = iota // the server parses the text of the value
+	Integer               // includes integer types that are used as booleans
+	Decimal               // an exact number; not every server accepts an exponent for it
+	Date                  // a date without a time
+	Timestamp             // a date and a time, without a zone
 	Binary
-	Array // of PostgreSQL
+	Array // a PostgreSQL array
 )
 
-// Append appends the text that the server reads as v, which is not null.
+// Append appends v, which must not be null, in a text form that the server parses for this column.
 func (c Column) Append(dst []byte, v jsondoc.Value) ([]byte, error) {
 	switch kind := v.Kind(); {
 	case kind == jsondoc.String && (c.Kind == Date || c.Kind == Timestamp):
@@ -50,7 +50,9 @@ func (c Column) Append(dst []byte, v jsondoc.Value) ([]byte, error) {
 	return v.AppendJSON(dst), nil
 }
 
-// appendDate writes what documents have in a form that all servers read. They would drop the offset of a time, or refuse it. Other texts are theirs to judge.
+// appendDate converts a date in the format of documents to a form that all servers parse. The
+// servers would otherwise drop the offset of a time, or reject it. Other strings are passed through
+// for the server to validate.
 func (c Column) appendDate(dst []byte, text string) []byte {
 	at, err := instant.Parse(text)
 	switch {
@@ -61,7 +63,8 @@ func (c Column) appendDate(dst []byte, text string) []byte {
 	case at.UTC().Year() > 9999:
 		return append(dst, text...)
 	}
-	// Cut, not rounded: the last instant of the year 9999 is a common "never".
+	// Truncate instead of rounding: the last instant of the year 9999 is commonly used to mean
+	// "never".
 	end := len(dst) + len("2006-01-02T15:04:05")
 	if c.Digits > 0 {
 		end += 1 + min(c.Digits, 7)
@@ -69,7 +72,8 @@ func (c Column) appendDate(dst []byte, text string) []byte {
 	return instant.Append(dst, at)[:end]
 }
 
-// appendNumber writes a number without an exponent. It works on the digits, so none is lost.
+// appendNumber appends a number without an exponent. It operates on the decimal digits, so no
+// precision is lost.
 func (c Column) appendNumber(dst, number []byte) ([]byte, error) {
 	if !bytes.ContainsAny(number, "eE") && (c.Kind == Decimal || bytes.IndexByte(number, '.') < 0) {
 		return append(dst, number...), nil

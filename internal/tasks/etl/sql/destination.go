@@ -12,17 +12,17 @@ import (
 type destination struct {
 	dialect  *Dialect
 	catalog  *catalog
-	keepCase bool // of the names of members
+	keepCase bool // keep the case of property names when they are used as column names
 	task     string
 	settings *Settings
 
-	// Render uses none of these.
-	session    Session // nil: not connected
-	positioned bool    // Begin has found or made PositionTable
-	position   string  // that it should have
+	// Render does not use the following fields.
+	session    Session // nil if not connected
+	positioned bool    // Begin has found or created PositionTable
+	position   string  // the position that PositionTable is expected to have
 }
 
-// New returns a destination for the server that settings lead to.
+// New returns a destination for the server that settings describe. It does not connect.
 func New(dialect *Dialect, settings *Settings, o load.Options) (load.Destination, error) {
 	c, err := newCatalog(dialect, &o)
 	if err != nil {
@@ -34,7 +34,7 @@ func New(dialect *Dialect, settings *Settings, o load.Options) (load.Destination
 	return &destination{dialect: dialect, catalog: c, keepCase: o.Definition.QuoteTables, task: o.Task, settings: settings}, nil
 }
 
-// Close implements load.Destination.
+// Close closes the session, if there is one.
 func (d *destination) Close() {
 	if d.session != nil {
 		d.session.Close()
@@ -42,7 +42,7 @@ func (d *destination) Close() {
 	}
 }
 
-// connect opens a new session with the first host that answers.
+// connect opens a new session with the first host that responds.
 func (d *destination) connect(ctx context.Context) error {
 	d.Close()
 	var errs []error
@@ -61,7 +61,7 @@ func (d *destination) connect(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// transact commits what work does, unless that fails.
+// transact runs work in a transaction. It commits if work succeeds, and rolls back otherwise.
 func (d *destination) transact(ctx context.Context, work func() error) error {
 	_, err := d.session.Exec(ctx, d.dialect.Begin)
 	if err != nil {
@@ -76,16 +76,16 @@ func (d *destination) transact(ctx context.Context, work func() error) error {
 		within, cancel := context.WithTimeout(ctx, rollbackTimeout)
 		defer cancel()
 		if _, err := d.session.Exec(within, d.dialect.Rollback); err != nil {
-			d.session.Close() // which rolls back too, and fails all that follows
+			d.session.Close() // Closing also rolls back, and makes all later statements fail.
 		}
 	}
 	return err
 }
 
-// timed gives each statement of a session its time.
+// timeoutSession applies a timeout to each statement of a session.
 type timed struct {
 	Session
-	limit time.Duration // 0: none
+	limit time.Duration // 0 means no timeout
 }
 
 func (t timed) within(ctx context.Context, run func(context.Context) error) error {

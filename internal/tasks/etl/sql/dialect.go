@@ -2,52 +2,62 @@ package sql
 
 import "context"
 
-// Dialect is what a kind of server does in its own way.
+// Dialect describes the syntax and the behavior that differ between database servers.
 type Dialect struct {
-	Quotes string // the characters that open and close a name
-	// CaseSensitive says that names in quotes differ by their case, and that those without stand for their lower case.
+	Quotes string // the characters that open and close a quoted identifier
+	// CaseSensitive means that quoted identifiers are case-sensitive, and that unquoted identifiers
+	// are folded to lower case.
 	CaseSensitive bool
-	NoNUL         bool // texts cannot hold U+0000
-	// Placeholder returns the text for the n-th parameter, from 1.
+	NoNUL         bool // strings cannot contain U+0000
+	// Placeholder returns the placeholder for the n-th parameter, counting from 1.
 	Placeholder func(n int) string
 
-	// Delete returns the statement that deletes the rows of IDsMax documents at most.
+	// Delete returns the statement that deletes the rows of at most IDsMax documents.
 	Delete func(t *Table, ids []string) (text string, args []any)
 	IDsMax int
-	// Insert returns the statement for the rows of s. These are within RowsMax, ParametersMax and StatementBytesMax, unless RowsMax is 0.
+	// Insert returns the statement that inserts the rows of s. Unless RowsMax is 0, the rows are
+	// within RowsMax, ParametersMax and StatementBytesMax.
 	Insert                 func(s *Statement) string
 	RowsMax, ParametersMax int
 
 	Begin, Commit, Rollback string
-	// CreatePosition makes PositionTable. TryCreatePosition fails as that would, and leaves nothing behind after a rollback.
+	// CreatePosition creates PositionTable. TryCreatePosition fails whenever CreatePosition would,
+	// but has no effect after a rollback.
 	CreatePosition, TryCreatePosition string
-	// AddPosition inserts the row of the task, its one parameter, with the term 0, unless it is there.
+	// AddPosition inserts the task's row with term 0, unless the row exists. Its only parameter is
+	// the task.
 	AddPosition string
-	// Evict, if there is one, ends the transaction that has locked the row of a task (1) whose term is not above a term (2).
+	// Evict, which is optional, terminates the transaction that has locked the row of a task
+	// (parameter 1), if the row's term is at most a given term (parameter 2).
 	Evict string
-	// NoRows ends a SELECT of constants so that it has no result.
+	// NoRows is a suffix that makes a SELECT of constants return no rows.
 	NoRows string
-	// Version returns one row with the server's product and version, and the account as GRANT names it.
+	// Version is a query that returns one row with two columns: the server's product and version,
+	// and the account as it is written in GRANT.
 	Version string
 
 	// Connect opens a session with the server at one address.
 	Connect func(ctx context.Context, address Address) (Session, error)
-	// Columns describes a table. It returns none if the table does not exist, or is hidden from the account.
+	// Columns returns the columns of a table. It returns none if the table does not exist or is
+	// hidden from the account.
 	Columns func(ctx context.Context, s Session, t *Table) ([]Column, error)
-	// Indexed tells whether an index begins with the table's ID column. It is true if there is no telling, as for a view.
+	// HasIDIndex reports whether the table has an index that starts with the ID column. It returns
+	// true if that cannot be determined, as for a view.
 	Indexed func(ctx context.Context, s Session, t *Table) (bool, error)
-	// WithoutTransactions, if there is one, returns the name of the table's storage engine if that cannot roll back.
+	// NonTransactionalEngine, which is optional, returns the name of the table's storage engine if
+	// that engine cannot roll back.
 	WithoutTransactions func(ctx context.Context, s Session, t *Table) (engine string, err error)
 	Cause               func(err error) Cause
 }
 
-// Session is one connection. Its methods end soon after their context.
+// Session is one connection to a server. Its methods return soon after their context ends.
 type Session interface {
-	// Exec returns how many rows the statement has matched.
+	// Exec runs a statement, and returns the number of rows that it matched.
 	Exec(ctx context.Context, text string, args ...any) (int64, error)
-	// Query returns all values as text, and null as "".
+	// Query runs a query, and returns all values as strings. NULL is returned as "".
 	Query(ctx context.Context, text string, args ...any) ([][]string, error)
-	// Insert runs s, with a Column for each of s.Columns. The error is a *RowError if it is known which row is wrong.
+	// Insert runs s. columns has one Column for each of s.Columns. The error is a *RowError if the
+	// failing row is known.
 	Insert(ctx context.Context, s *Statement, columns []Column) error
 	Close()
 }

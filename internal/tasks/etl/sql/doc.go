@@ -1,7 +1,11 @@
-// Package sql is the ETL destination for relational databases, but for what differs between them. It needs no library.
+// Package sql has the code that the ETL destinations for all relational databases share. It depends
+// on no driver library.
 //
-// Start at New (destination.go). Render (render.go) turns a batch into statements, and Load (load.go) runs them in one transaction behind the fence (position.go).
-// The packages postgres, mysql and sqlserver each bring a Dialect and a Session. Why it is so: docs/adr/0099-etl-to-sql.md.
+// Start at New (destination.go). Render (render.go) turns a batch into statements, and Load
+// (load.go) runs them in one transaction, which also updates the position and fences previous
+// owners (position.go). The packages postgres, mysql and sqlserver each provide a Dialect and a
+// Session. docs/adr/0099-etl-to-sql.md explains the design.
 //
-// Only names become part of a statement, and always in quotes (name.go). Values are parameters or lines of COPY.
+// Only identifiers become part of a statement's text, and they are always quoted (name.go). Values
+// are sent as parameters or as COPY data.
 package sql

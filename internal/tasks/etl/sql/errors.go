@@ -13,13 +13,13 @@ func Invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }
 
-// Cause is whose fault an error of the server is.
+// Cause classifies an error from the server.
 type Cause int
 
-// The causes.
+// The causes of errors.
 const (
-	Unavailable Cause = iota // all that may pass, or that an operator has to repair
-	BadRow                   // what a document holds
+	Unavailable Cause = iota // a transient failure, or one that an operator has to fix
+	BadRow                   // the content of a document
 	Denied                   // a missing privilege
 )
 
@@ -33,7 +33,7 @@ func (e *RowError) Error() string { return e.Err.Error() }
 
 func (e *RowError) Unwrap() error { return e.Err }
 
-// refusals collects the first reason for each change.
+// refusals collects the first error of each refused change.
 type refusals struct{ load.RefusedError }
 
 func (r *refusals) add(change int, err error) {
@@ -52,7 +52,8 @@ func (r *refusals) orNil() error {
 	return &r.RefusedError
 }
 
-// hint suggests one of names, or else returns otherwise.
+// suggestName returns a "did you mean" suffix with the element of names that resembles name, or
+// fallback if there is none.
 func hint(name string, names []string, otherwise string) string {
 	if meant := spelling.Meant(name, names...); meant != "" {
 		return fmt.Sprintf(": did you mean %q?", meant)

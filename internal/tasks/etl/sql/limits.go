@@ -3,23 +3,26 @@ package sql
 import "time"
 
 const (
-	// ColumnsMax bounds the members of a row. No server takes much more, and a row has to fit into the 2,100 parameters of SQL Server.
+	// ColumnsMax limits the columns of a row. No server accepts many more, and a row has to fit in
+	// the 2,100 parameters of SQL Server.
 	ColumnsMax = 1600
-	// RowBytesMax bounds a row with its attachments. MySQL and SQL Server get a row from memory, and PostgreSQL reads a line of COPY whole.
+	// RowBytesMax limits the size of a row, including its attachments. Rows for MySQL and SQL
+	// Server are held in memory, and PostgreSQL reads each COPY line whole.
 	RowBytesMax = 256 << 20
-	// nameBytesMax bounds the name of a column.
+	// nameBytesMax limits the length of a column name.
 	nameBytesMax = 255
-	// exponentMax bounds the exponent of a number that is written out in digits.
+	// exponentMax limits the exponent of a number that is expanded to plain digits.
 	exponentMax = 400
-	// hostsMax bounds the hosts of a connection string, which are tried in turn.
+	// hostsMax limits the hosts of a connection string, which are tried in turn.
 	hostsMax = 8
 
-	// StatementBytesMax is where a multi-row INSERT ends, well below the smallest default of MySQL's max_allowed_packet. A larger row goes alone.
+	// StatementBytesMax is the size at which a multi-row INSERT is split. It is well below the
+	// smallest default of MySQL's max_allowed_packet. A larger row gets its own statement.
 	StatementBytesMax = 1 << 20
 
-	// The defaults for what a connection string can set.
+	// Defaults for the timeouts that a connection string can set.
 	connectTimeout = 15 * time.Second
 	commandTimeout = 2 * time.Minute
-	// rollbackTimeout is how long a transaction may take to end before its connection is closed instead.
+	// rollbackTimeout is how long a rollback may take before the connection is closed instead.
 	rollbackTimeout = 10 * time.Second
 )

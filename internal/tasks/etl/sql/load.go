@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Load implements load.Destination.
+// Load runs the statements of a batch and updates the position, in one transaction.
 func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
 	if d.session == nil {
 		return errors.New("not connected to the destination")
@@ -45,7 +45,8 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	return d.blame(err, failed)
 }
 
-// revive replaces a connection that a server or a firewall has dropped while it was idle, which is no failure of the task.
+// reconnectIfDropped replaces a connection that a server or a firewall dropped while it was idle.
+// That does not count as a failure of the task.
 func (d *destination) revive(ctx context.Context) error {
 	_, err := d.session.Exec(ctx, "SELECT 1")
 	if _, busy := errors.AsType[*load.BusyError](err); busy || err == nil {
@@ -55,7 +56,8 @@ func (d *destination) revive(ctx context.Context) error {
 		return err
 	}
 	position, err := d.stored(ctx, "position")
-	if err == nil && position != d.position { // such as on a standby that lacks the last commits
+	// For example, the new server is a standby that lacks the last commits.
+	if err == nil && position != d.position {
 		err = fmt.Errorf("the position in %s has changed since the last batch", PositionTable)
 	}
 	if err != nil {
@@ -64,7 +66,8 @@ func (d *destination) revive(ctx context.Context) error {
 	return err
 }
 
-// blame turns what is the fault of documents into a refusal. s has failed, or else the fence or the commit.
+// convertError returns a *load.RefusedError if err was caused by the content of documents. s is the
+// statement that failed, or nil if the position update or the commit failed.
 func (d *destination) blame(err error, s *Statement) error {
 	if _, own := errors.AsType[*ownError](err); own || err == nil || errors.Is(err, load.ErrFenced) {
 		return err
@@ -86,13 +89,13 @@ func (d *destination) blame(err error, s *Statement) error {
 	return err
 }
 
-// description is the columns of a table.
+// tableSchema holds the columns of a table.
 type description struct {
 	byKey map[string]Column
 	names []string
 }
 
-// missingError says what has to be added to the database.
+// missingError describes a table or column that has to be added to the database.
 type missingError struct{ sentence string }
 
 func (e *missingError) Error() string { return e.sentence }
@@ -124,7 +127,9 @@ func (d *destination) caseHint(name string) string {
 	return " (if its name is in lower case, set QuoteTables to false)"
 }
 
-// match returns the columns of each insert, and refuses all documents with a column that their table lacks. It asks anew for each batch, as tables get altered.
+// resolveColumns returns the columns of each insert statement. It refuses all documents that use a
+// column which their table lacks. It queries the schema for every batch, because tables can be
+// altered at any time.
 func (d *destination) match(ctx context.Context, statements []*Statement) (_ [][]Column, err error) {
 	all, described := make([][]Column, len(statements)), map[*Table]*description{}
 	var refused refusals

@@ -9,36 +9,37 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Table is one of those that a task declares.
+// Table is a table that a task declares.
 type Table struct {
-	Declared   string   // its name in the definition
-	Parts      []string // of its name as the server has it; the last is the table's own
-	IDColumn   string   // likewise
+	Declared   string   // the name as written in the definition
+	Parts      []string // parts of the name as the server stores them; the last is the table name
+	IDColumn   string   // name of the ID column as the server stores it
 	InsertOnly bool
 
-	Quoted, QuotedID string // for statements
+	Quoted, QuotedID string // quoted table and ID column names, for use in statements
 }
 
-// Quote returns a name as a part of a statement.
+// Quote quotes an identifier for use in a statement.
 func (d *Dialect) Quote(name string) string {
 	end := d.Quotes[1:]
 	return d.Quotes[:1] + strings.ReplaceAll(name, end, end+end) + end
 }
 
-// fold returns what a name without quotes stands for. It is quoted even so, which lets a column be called "order".
+// fold returns the identifier that the server would use for name if it were unquoted. The result is
+// still quoted in statements, which allows a column to be called "order".
 func (d *Dialect) fold(name string) string {
 	if !d.CaseSensitive {
 		return name
 	}
 	return strings.Map(func(r rune) rune {
 		if r >= utf8.RuneSelf {
-			return r // as PostgreSQL does in UTF-8
+			return r // PostgreSQL folds only ASCII letters in UTF-8.
 		}
 		return unicode.ToLower(r)
 	}, name)
 }
 
-// key is equal for two names of the same column.
+// columnKey returns a key that is equal for all names that refer to the same column.
 func (d *Dialect) key(column string) string {
 	if d.CaseSensitive {
 		return column
@@ -50,7 +51,7 @@ func validName(name string) bool {
 	return name != "" && len(name) <= nameBytesMax && utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
-// split reads a name such as sales.Orders or "my.schema"."Orders".
+// splitName parses a qualified name such as sales.Orders or "my.schema"."Orders".
 func (d *Dialect) split(name string, keepCase bool) (parts []string, ok bool) {
 	for rest := name; ; {
 		var part string
@@ -74,7 +75,7 @@ func (d *Dialect) split(name string, keepCase bool) (parts []string, ok bool) {
 	}
 }
 
-// cutQuoted reads up to the closing quote, which stands for itself where it is doubled.
+// cutQuoted splits text at the closing quote. A doubled quote is a literal quote character.
 func cutQuoted(text, quote string) (inside, rest string, ok bool) {
 	for {
 		before, after, found := strings.Cut(text, quote)
@@ -103,17 +104,17 @@ func (d *Dialect) table(t definition.Table, keepCase bool) (*Table, error) {
 	}, nil
 }
 
-// catalog has the tables of a task. It never changes.
+// catalog holds the tables of a task. It is immutable.
 type catalog struct {
 	declared []*Table
-	byTarget map[string]*Table // in lower case; nil for a name that tables of two schemas have
-	used     []*Table          // by this transform, in the order of the definition
+	byTarget map[string]*Table // by lower-case name; nil for a name that is ambiguous between schemas
+	used     []*Table          // the tables that this transform uses, in the order of the definition
 }
 
 func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 	c := &catalog{byTarget: map[string]*Table{}}
 	for _, declared := range o.Definition.Tables {
-		declared.InsertOnlyMode = declared.InsertOnlyMode || o.Transform.Revisions // each version has rows of its own
+		declared.InsertOnlyMode = declared.InsertOnlyMode || o.Transform.Revisions // each revision has its own rows
 		t, err := d.table(declared, o.Definition.QuoteTables)
 		if err != nil {
 			return nil, err
@@ -131,7 +132,9 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 	}
 	targets, all := o.Targets, o.AnyTarget
 	if strings.TrimSpace(o.Transform.Script) == "" && len(o.Transform.Collections) > 0 {
-		targets, all = o.Transform.Collections, false // or it would delete what other transforms have made of the same documents
+		// Otherwise it would delete the rows that other transforms produced from the same
+		// documents.
+		targets, all = o.Transform.Collections, false
 	}
 	named := map[*Table]bool{}
 	for _, target := range targets {
@@ -149,7 +152,7 @@ func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 	return c, nil
 }
 
-// find returns the table that a script means.
+// find returns the table that a script's target name refers to.
 func (c *catalog) find(target string) (*Table, error) {
 	t, known := c.byTarget[strings.ToLower(target)]
 	switch {

@@ -12,17 +12,20 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// PositionTable has a row for each transform: task, term, batch and position. A transaction that writes rows holds the lock on it, so owners take turns.
+// PositionTable is the table in which the destination stores progress. It has one row for each
+// transform, with the columns task, term, batch and position. Every transaction that writes data
+// holds the lock on that row, which serializes the owners of a task.
 const PositionTable = "rookery_position"
 
-// evictAfter is how long a new owner lets the former one finish its batch.
+// evictAfter is how long a new owner waits for the previous owner to finish its batch.
 const evictAfter = 5 * time.Second
 
 func (d *Dialect) positions() *Table {
 	return &Table{Declared: PositionTable, Parts: []string{PositionTable}, Quoted: d.Quote(PositionTable)}
 }
 
-// bind replaces each question mark in a statement of ours.
+// bind replaces each question mark in text with the dialect's placeholder. It is only for this
+// package's own statements.
 func (d *Dialect) bind(text string) string {
 	parts := strings.Split(text, "?")
 	for i := 1; i < len(parts); i++ {
@@ -31,7 +34,8 @@ func (d *Dialect) bind(text string) string {
 	return strings.Join(parts, "")
 }
 
-// Begin implements load.Destination.
+// Begin connects, checks that the tables exist, creates PositionTable if possible, and claims the
+// task's row for term. It returns load.ErrFenced if a later term has claimed it.
 func (d *destination) Begin(ctx context.Context, term uint64) (resume load.Resume, err error) {
 	if err := d.connect(ctx); err != nil {
 		return resume, err
@@ -59,7 +63,8 @@ func (d *destination) hasPositions(ctx context.Context) (bool, error) {
 	return len(columns) > 0, err
 }
 
-// makePositions returns false if the table is missing, and the account may not create it.
+// ensurePositionTable creates PositionTable if necessary, and reports whether it exists. It returns
+// false without an error if the account may not create it.
 func (d *destination) makePositions(ctx context.Context) (bool, error) {
 	if has, err := d.hasPositions(ctx); has || err != nil {
 		return has, err
@@ -68,13 +73,14 @@ func (d *destination) makePositions(ctx context.Context) (bool, error) {
 	if err == nil || d.dialect.Cause(err) == Denied {
 		return err == nil, nil
 	}
-	if has, _ := d.hasPositions(ctx); has { // another task was faster
+	if has, _ := d.hasPositions(ctx); has { // Another task created it first.
 		return true, nil
 	}
 	return false, err
 }
 
-// claimOrEvict does not wait for good behind an owner that froze within a batch.
+// claimOrEvict is like claim, but does not wait forever for an owner that has stalled in a batch.
+// If the dialect supports it, it terminates that owner's transaction after evictAfter.
 func (d *destination) claimOrEvict(ctx context.Context, term uint64) (string, error) {
 	if d.dialect.Evict == "" {
 		return d.claim(ctx, term)
@@ -87,11 +93,13 @@ func (d *destination) claimOrEvict(ctx context.Context, term uint64) (string, er
 	if err := d.connect(ctx); err != nil {
 		return "", err
 	}
-	_, _ = d.session.Exec(ctx, d.dialect.Evict, d.task, int64(term)) // without the right to, it waits
+	// If the account lacks the privilege, the claim below just waits.
+	_, _ = d.session.Exec(ctx, d.dialect.Evict, d.task, int64(term))
 	return d.claim(ctx, term)
 }
 
-// claim raises the term. It waits for a batch that is under way, so it also learns what became of a commit whose answer was lost.
+// claim raises the term in the task's row, and returns the stored position. It waits for any batch
+// in progress, so the position also reflects a commit whose response was lost.
 func (d *destination) claim(ctx context.Context, term uint64) (position string, _ error) {
 	err := d.transact(ctx, func() error {
 		if _, err := d.session.Exec(ctx, d.dialect.AddPosition, d.task); err != nil {
@@ -110,7 +118,7 @@ func (d *destination) claim(ctx context.Context, term uint64) (position string, 
 	return position, err
 }
 
-// stored returns a column of the task's row.
+// readPositionColumn returns one column of the task's row in PositionTable.
 func (d *destination) stored(ctx context.Context, column string) (string, error) {
 	rows, err := d.session.Query(ctx, d.dialect.bind("SELECT "+column+" FROM "+PositionTable+" WHERE task = ?"), d.task)
 	if len(rows) == 0 {
@@ -119,7 +127,8 @@ func (d *destination) stored(ctx context.Context, column string) (string, error)
 	return rows[0][0], err
 }
 
-// advance is the first statement of each batch.
+// savePosition updates the task's row. It is the first statement of each batch, and returns
+// load.ErrFenced if a later term has claimed the row.
 func (d *destination) advance(ctx context.Context, at load.Checkpoint) error {
 	if !d.positioned {
 		return nil
@@ -142,15 +151,17 @@ func (d *destination) advance(ctx context.Context, at load.Checkpoint) error {
 	return &ownError{fmt.Errorf("save the position in %s: %w", PositionTable, err)}
 }
 
-// ownError is no document's fault, whatever the server calls it.
+// bookkeepingError is a failure of one of the destination's own statements. It is never attributed
+// to a document, whatever error code the server returned.
 type ownError struct{ error }
 
 func (e *ownError) Unwrap() error { return e.error }
 
-// guarantee says what a repeated batch does to the tables.
+// guarantee returns the delivery guarantee, which depends on what a repeated batch does to the
+// tables. The note explains how to strengthen it.
 func (d *destination) guarantee(ctx context.Context, positioned bool) (_ load.Guarantee, note string, _ error) {
 	var notes []string
-	var exposed []*Table // that keep rows of a batch which is sent again
+	var exposed []*Table // tables that keep the rows of a batch that is sent again
 	if !positioned {
 		exposed = slices.Clone(d.catalog.used)
 		notes = append(notes, "The account may not create the table "+PositionTable+", so a batch can be sent twice and a former owner is not shut out. "+

@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Render implements load.Destination. Deletes come first, from the last table to the first, and then inserts, from the first to the last: so a foreign key holds if
-// the table that it refers to is declared earlier.
+// Render converts a batch to statements. Deletes come first, in reverse order of the tables,
+// followed by inserts in table order. A foreign key therefore holds if the referenced table is
+// declared earlier.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	var ids []string
 	r := renderer{d: d, tables: map[*Table]*inserts{}}
@@ -59,25 +60,26 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 type renderer struct {
 	d      *destination
 	tables map[*Table]*inserts
-	names  []byte // of the row in hand
+	names  []byte // concatenated property names of the current row
 
-	target string // of the last row, with its table
+	target string // target of the previous row; table caches its lookup
 	table  *Table
 }
 
-// inserts are the statements for one table.
+// tableInserts holds the insert statements for one table.
 type inserts struct {
 	statements []*Statement
-	open       map[string]*group // by the names of the members
+	open       map[string]*group // by shape (see renderer.shape)
 }
 
-// group is the statement that takes more rows of a shape.
+// openInsert is the statement that further rows of the same shape are added to.
 type group struct {
 	*Statement
 	bytes int64
 }
 
-// add puts a row into a statement. Rows that are ordered do not overtake others of their table.
+// add adds a row to an insert statement. If ordered is true, the row is inserted after all earlier
+// rows of its table.
 func (r *renderer) add(row Row, ordered bool) (err error) {
 	if r.table == nil || r.target != row.row.Target {
 		if r.table, err = r.d.catalog.find(row.row.Target); err != nil {
@@ -117,7 +119,8 @@ var (
 	errSurrogate = errors.New("the text has half of a surrogate pair, which is not valid Unicode: check where the script cuts it, or use .toWellFormed()")
 )
 
-// inspect notes the names of a row, and returns its size unless it is one that no table takes.
+// validateRow records the shape of a row and returns its size. It returns an error for a row that
+// no table could store.
 func (r *renderer) inspect(row *load.Row) (int64, error) {
 	body, size := row.Body.Root(), int64(len(row.Body.Text()))
 	for _, blob := range row.Blobs {
@@ -132,7 +135,8 @@ func (r *renderer) inspect(row *load.Row) (int64, error) {
 		return 0, fmt.Errorf("the row has %d columns, and the limit is %d", body.Len()+1, ColumnsMax)
 	}
 	r.names = r.names[:0]
-	suspect := bytes.Contains(row.Body.Text(), []byte(`\u`)) // both kinds of character are escapes in a document
+	// A document stores both NUL and lone surrogates as escapes.
+	suspect := bytes.Contains(row.Body.Text(), []byte(`\u`))
 	for i := range body.Len() {
 		name, v := body.Entry(i)
 		if r.names = append(r.names, name.Raw()...); !suspect {
@@ -148,7 +152,7 @@ func (r *renderer) inspect(row *load.Row) (int64, error) {
 	return size, nil
 }
 
-// begin returns an insert without rows, for those with the members of body.
+// newInsert returns an empty insert statement for rows with the same properties as body.
 func (r *renderer) begin(body jsondoc.Value) (*Statement, error) {
 	d, t := r.d.dialect, r.table
 	s := &Statement{Table: t, Columns: []string{t.IDColumn}}

@@ -18,24 +18,25 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Settings are what a connection string says. Libraries get these and never the text, in which they would follow paths and names of services.
+// Settings is a parsed connection string. Driver libraries receive these settings and never the
+// string itself, because they would follow file paths and service names in it.
 type Settings struct {
 	Hosts                          []Address
 	Database, User, Password       string
 	Application                    string
-	ConnectTimeout, CommandTimeout time.Duration // the latter may be 0: none
+	ConnectTimeout, CommandTimeout time.Duration // a CommandTimeout of 0 means no timeout
 	TLS                            TLSMode
-	ServerName                     string // in its certificate, if that is not the host
+	ServerName                     string // name in the server's certificate, if it differs from the host
 	roots                          *x509.CertPool
 
-	Others map[Key]string // all values, for the keys of a provider's own
+	Others map[Key]string // the values of all keys, including provider-specific ones
 }
 
-// Address is where a server listens.
+// Address is the network address of a server.
 type Address struct {
 	Host     string
 	Port     uint16
-	Instance string // of SQL Server; its port is asked for if that is 0
+	Instance string // SQL Server instance name, used to look up the port if Port is 0
 }
 
 func (a Address) String() string {
@@ -45,10 +46,11 @@ func (a Address) String() string {
 	return net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port)))
 }
 
-// Key is what a key of a connection string means, by its name in messages.
+// Key identifies a setting of a connection string, which may have several spellings. Its value is
+// the name that error messages use.
 type Key string
 
-// The keys of all providers.
+// The keys that all providers share.
 const (
 	Host           Key = "Host"
 	Port           Key = "Port"
@@ -61,10 +63,10 @@ const (
 	SSLMode        Key = "SSL Mode"
 	Authority      Key = "Root Certificate"
 
-	Ignored  Key = "ignored"     // it tunes what a task does not use, such as a pool
-	File     Key = "file"        // refused
-	OwnLogin Key = "own login"   // refused unless it is false
-	Foreign  Key = "unsupported" // likewise
+	Ignored  Key = "ignored"     // tunes a feature that tasks do not use, such as pooling
+	File     Key = "file"        // refers to a file on the node; rejected
+	OwnLogin Key = "own login"   // rejected unless its value is false
+	Foreign  Key = "unsupported" // rejected unless its value is false
 )
 
 var commonKeys = map[Key]string{
@@ -76,19 +78,23 @@ var commonKeys = map[Key]string{
 		keepalive enlist persistsecurityinfo cancellationtimeout`,
 }
 
-// Syntax is how the connection strings of a provider are written.
+// Syntax describes the connection strings of a provider.
 type Syntax struct {
 	Example string
-	Schemes []string       // of URLs
-	Keys    map[Key]string // their names besides the common ones, as connection.Pair.Name has them, with blanks between them
-	Port    uint16
-	// NeedsDatabase says that an account has no database by default.
+	Schemes []string // URL schemes
+	// spellings of each key in addition to the common ones, separated by spaces and normalized like
+	// connection.Pair.Name
+	Keys map[Key]string
+	Port uint16
+	// NeedsDatabase means that accounts have no default database.
 	NeedsDatabase bool
-	// Finish reads the provider's own keys, and sets TLS. It may set Hosts.
+	// Finish parses the provider-specific keys and sets Settings.TLS. It may also set
+	// Settings.Hosts.
 	Finish func(s *Settings, o *load.Options) error
 }
 
-// Parse reads the connection string of o. Errors are of kind fault.Invalid, and quote no value: a password may have ended up anywhere.
+// Parse reads the connection string of o. Errors are of kind fault.Invalid, and quote no value: a
+// password may have ended up anywhere.
 func (x *Syntax) Parse(o load.Options) (*Settings, error) {
 	pairs, err := x.pairs(strings.TrimSpace(o.Connection.ConnectionString))
 	if err != nil {
@@ -121,7 +127,8 @@ func (x *Syntax) Parse(o load.Options) (*Settings, error) {
 	return s, nil
 }
 
-// ErrNeedsTLS refuses a connection string that would send an encrypted database in the clear.
+// ErrNeedsTLS is returned for a connection string that would send the data of an encrypted database
+// in the clear.
 var ErrNeedsTLS = connection.Invalidf("ConnectionString turns TLS off, but the database is encrypted: turn it on, or set AllowEtlOnNonEncryptedChannel for the task")
 
 func (x *Syntax) pairs(text string) ([]connection.Pair, error) {
@@ -130,7 +137,7 @@ func (x *Syntax) pairs(text string) ([]connection.Pair, error) {
 		return connection.Pairs(text)
 	}
 	bad := connection.Invalidf("ConnectionString is not a URL such as %s://user:password@host:%d/database: percent-encode special characters", x.Schemes[0], x.Port)
-	// The hosts may be a list, which package url does not read.
+	// The host part may be a list, which package url cannot parse.
 	end := strings.IndexAny(rest+"/", "/?#")
 	start := strings.LastIndexByte(rest[:end], '@') + 1
 	u, err := url.Parse(scheme + "://" + rest[:start] + "host" + rest[end:])
@@ -138,7 +145,8 @@ func (x *Syntax) pairs(text string) ([]connection.Pair, error) {
 		return nil, bad
 	}
 	hosts, err1 := url.PathUnescape(rest[start:end])
-	query, err2 := url.ParseQuery(strings.ReplaceAll(u.RawQuery, "+", "%2B")) // as libpq: a plus is no blank
+	// As in libpq, a plus sign is not a space.
+	query, err2 := url.ParseQuery(strings.ReplaceAll(u.RawQuery, "+", "%2B"))
 	if errors.Join(err1, err2) != nil {
 		return nil, bad
 	}
@@ -181,7 +189,8 @@ func (x *Syntax) values(pairs []connection.Pair) (map[Key]string, error) {
 	return values, nil
 }
 
-// unknownKey does not repeat what may be the rest of a password with a semicolon.
+// unknownKeyError returns the error for the unknown key pairs[i]. It does not quote a key that
+// follows the password, because that may be the rest of a password with a semicolon.
 func unknownKey(pairs []connection.Pair, i int, meanings map[string]Key) error {
 	if i > 0 && meanings[pairs[i-1].Name()] == Password {
 		return connection.Invalidf("ConnectionString has an unknown key after the password: remove it, or put quotes around a password that has a semicolon")
@@ -189,12 +198,13 @@ func unknownKey(pairs []connection.Pair, i int, meanings map[string]Key) error {
 	return connection.Invalidf("ConnectionString has the unknown key %.64q: remove it", pairs[i].Key)
 }
 
-// IsFalse tells whether a value switches something off.
+// IsFalse reports whether value is empty or a spelling of false.
 func IsFalse(value string) bool {
 	return slices.Contains([]string{"", "false", "no", "0"}, strings.ToLower(value))
 }
 
-// Choose returns what the value of a key stands for, in any case and without "-" and "_". The entry "" is the default; advice lists the others.
+// Choose looks up the value of key in choices, ignoring case, "-" and "_". The entry "" is the
+// default. advice lists the valid values for the error message.
 func Choose[T any](s *Settings, key Key, advice string, choices map[string]T) (T, error) {
 	choice, ok := choices[connection.Pair{Key: s.Others[key]}.Name()]
 	if !ok {
@@ -212,7 +222,7 @@ func (s *Settings) readTimeouts() error {
 			return connection.Invalidf("%s must be a number of seconds, 65535 at most", key)
 		case key == CommandTimeout:
 			s.CommandTimeout = time.Duration(seconds) * time.Second
-		case seconds > 0: // the task tries again anyway
+		case seconds > 0: // 0 keeps the default; the task retries anyway.
 			s.ConnectTimeout = time.Duration(seconds) * time.Second
 		}
 	}
@@ -229,7 +239,7 @@ func (s *Settings) readAuthority() error {
 	return nil
 }
 
-// hosts reads a list such as "db1,db2:5433,[::1]".
+// parseHosts parses a list such as "db1,db2:5433,[::1]".
 func (x *Syntax) hosts(list, port string) (all []Address, _ error) {
 	for text := range strings.SplitSeq(list, ",") {
 		a, err := ParseAddress(text, cmp.Or(port, strconv.Itoa(int(x.Port))))
@@ -243,7 +253,7 @@ func (x *Syntax) hosts(list, port string) (all []Address, _ error) {
 	return all, nil
 }
 
-// ParseAddress reads a name or an IP address, which may have a port of its own.
+// ParseAddress parses a host name or an IP address with an optional port. port is the default.
 func ParseAddress(text, port string) (Address, error) {
 	host := strings.TrimSpace(text)
 	if h, p, err := net.SplitHostPort(host); err == nil {

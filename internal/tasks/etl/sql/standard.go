@@ -13,10 +13,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/outgoing"
 )
 
-// Standard is a Session over a driver of database/sql. Its Insert runs Statement.InsertValues.
+// DriverSession is a Session on top of a database/sql driver. Its Insert expects statements built
+// by Statement.InsertValues.
 type Standard struct {
 	Policy outgoing.Policy
-	// ValueBytesMax is what the server takes for one parameter, if it has a limit, which Advice tells how to raise.
+	// ValueBytesMax is the server's limit for the size of one parameter, or 0 if there is none.
+	// ValueLimitHint explains to the user how to raise it.
 	ValueBytesMax int
 	Advice        string
 
@@ -28,7 +30,8 @@ type Standard struct {
 	closed    bool
 }
 
-// DialContext makes the connections of the driver.
+// DialContext is the driver's dial function. It applies Policy, and records the socket so that the
+// session can close it.
 func (s *Standard) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	socket, err := s.Policy.Dial(ctx, network, address)
 	if err != nil {
@@ -37,24 +40,25 @@ func (s *Standard) DialContext(ctx context.Context, network, address string) (ne
 	s.socketsMu.Lock()
 	defer s.socketsMu.Unlock()
 	if s.closed {
-		_ = socket.Close() // nothing was sent
+		_ = socket.Close() // nothing has been sent
 		return nil, net.ErrClosed
 	}
 	s.sockets = append(s.sockets, socket)
 	return socket, nil
 }
 
-// hangUp ends what waits for the server. Not every step of every driver heeds a context.
+// closeSockets interrupts any call that is waiting for the server. Some drivers ignore the context
+// in some steps.
 func (s *Standard) hangUp() {
 	s.socketsMu.Lock()
 	defer s.socketsMu.Unlock()
 	for _, socket := range s.sockets {
-		_ = socket.Close() // the driver may have been faster
+		_ = socket.Close() // the driver may already have closed it
 	}
 	s.sockets, s.closed = nil, true
 }
 
-// Open connects, and runs the statement that sets the session up.
+// Open connects, and runs the statement setup to configure the session.
 func (s *Standard) Open(ctx context.Context, connector driver.Connector, setup string) (err error) {
 	defer context.AfterFunc(ctx, s.hangUp)()
 	s.db = stdsql.OpenDB(connector)
@@ -67,16 +71,16 @@ func (s *Standard) Open(ctx context.Context, connector driver.Connector, setup s
 	return err
 }
 
-// Close implements Session.
+// Close closes the connection and its sockets.
 func (s *Standard) Close() {
 	if s.conn != nil {
-		_ = s.conn.Close() // it is of no use either way
+		_ = s.conn.Close() // the connection is unusable either way
 	}
-	_ = s.db.Close() // likewise
+	_ = s.db.Close() // the same applies to the pool
 	s.hangUp()
 }
 
-// Exec implements Session.
+// Exec runs a statement, and returns the number of rows that the driver reports as affected.
 func (s *Standard) Exec(ctx context.Context, text string, args ...any) (int64, error) {
 	defer context.AfterFunc(ctx, s.hangUp)()
 	result, err := s.conn.ExecContext(ctx, text, args...)
@@ -86,7 +90,7 @@ func (s *Standard) Exec(ctx context.Context, text string, args ...any) (int64, e
 	return result.RowsAffected()
 }
 
-// Query implements Session.
+// Query runs a query, and returns all values as strings.
 func (s *Standard) Query(ctx context.Context, text string, args ...any) (all [][]string, _ error) {
 	defer context.AfterFunc(ctx, s.hangUp)()
 	rows, err := s.conn.QueryContext(ctx, text, args...)
@@ -115,7 +119,7 @@ func (s *Standard) Query(ctx context.Context, text string, args ...any) (all [][
 	return all, rows.Err()
 }
 
-// Insert implements Session.
+// Insert runs st with one parameter for each value that is not null.
 func (s *Standard) Insert(ctx context.Context, st *Statement, columns []Column) error {
 	args := make([]any, 0, len(st.Rows)*len(columns))
 	for row := range st.Rows {
@@ -134,7 +138,8 @@ func (s *Standard) Insert(ctx context.Context, st *Statement, columns []Column) 
 	return err
 }
 
-// argument goes by the column's type, not the value's: SQL Server would convert all rows of a statement to the type of one.
+// argument converts v to a parameter. The Go type depends on the column's type rather than on the
+// value, because SQL Server would convert all rows of a statement to the type of one of them.
 func (s *Standard) argument(row int, c Column, v Value) (_ any, err error) {
 	var text []byte
 	if v.Blob != nil {
@@ -151,7 +156,7 @@ func (s *Standard) argument(row int, c Column, v Value) (_ any, err error) {
 		return nil, &RowError{row, fmt.Errorf("column %q: the value has %d bytes, and the server takes %d: %s", c.Name, len(text), s.ValueBytesMax, s.Advice)}
 	case c.Kind == Binary:
 		return text, nil
-	case c.Kind == Integer: // a BIT of MySQL would take the bytes of a text
+	case c.Kind == Integer: // Given a string, a MySQL BIT column would store its bytes.
 		if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
 			return n, nil
 		}

@@ -9,33 +9,33 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Statement deletes rows of a table, or inserts rows that have the same columns.
+// Statement deletes rows from a table, or inserts rows that all have the same columns.
 type Statement struct {
 	Table *Table
 	Text  string
 
-	args []any // of a delete
+	args []any // parameters of a delete
 
-	Columns []string // of an insert; the first is the ID column
+	Columns []string // columns of an insert; the first is the ID column
 	Rows    []Row
-	quoted  string // the list of Columns
-	members []int  // where each of Columns but the first is in the body of a row
+	quoted  string // Columns, quoted and separated by commas
+	members []int  // for each of Columns[1:], the index of its property in the body of a row
 }
 
-// Row is a row with the document that has made it.
+// Row is a row to insert, with the document that produced it.
 type Row struct {
 	ID     string
 	change int
 	row    *load.Row
 }
 
-// Value is what a row has for a column other than the first.
+// Value is a row's value for a column other than the ID column.
 type Value struct {
 	jsondoc.Value
-	Blob *load.Attachment // in the place of the JSON value
+	Blob *load.Attachment // if not nil, replaces the JSON value
 }
 
-// Value returns what a row has for Columns[column], from 1.
+// Value returns the value of Columns[column] in a row. column must be at least 1.
 func (s *Statement) Value(row, column int) Value {
 	r := s.Rows[row].row
 	name, v := r.Body.Root().Entry(s.members[column-1])
@@ -47,13 +47,14 @@ func (s *Statement) Value(row, column int) Value {
 	return Value{Value: v}
 }
 
-// IsNull reports whether the column gets NULL.
+// IsNull reports whether the value is written as NULL.
 func (v Value) IsNull() bool { return v.Blob == nil && v.Value.IsNull() }
 
-// Into returns the table with its list of columns.
+// Into returns the quoted table name followed by the column list.
 func (s *Statement) Into() string { return s.Table.Quoted + " (" + s.quoted + ")" }
 
-// InsertValues returns a multi-row INSERT. A null is no parameter: that would need a type, and no type fits all columns of SQL Server.
+// InsertValues returns a multi-row INSERT. Nulls are written as literals: a parameter would need a
+// type, and no type fits all columns in SQL Server.
 func (s *Statement) InsertValues(placeholder func(n int) string) string {
 	var b strings.Builder
 	b.WriteString("INSERT INTO " + s.Into() + " VALUES ")
@@ -78,17 +79,17 @@ func (s *Statement) InsertValues(placeholder func(n int) string) string {
 	return b.String()
 }
 
-// Statements are a rendered batch.
+// Statements is a rendered batch.
 type Statements []*Statement
 
-// Steps implements load.Rendered.
+// Steps returns one step for each statement, with its parameters or rows.
 func (r Statements) Steps() []load.Step {
 	steps := make([]load.Step, len(r))
 	for i, s := range r {
 		action, _, _ := strings.Cut(s.Text, " ")
 		steps[i] = load.Step{Action: action, Target: s.Table.Declared, Text: s.Text, Columns: s.Columns}
 		for _, arg := range s.args {
-			text, _ := json.Marshal(arg) // a text, or a list of them
+			text, _ := json.Marshal(arg) // cannot fail for a string or a list of strings
 			steps[i].Parameters = append(steps[i].Parameters, text)
 		}
 		for row := range s.Rows {

@@ -6,19 +6,19 @@ import (
 	"crypto/x509"
 )
 
-// TLSMode says how much a connection insists on TLS.
+// TLSMode specifies whether a connection requires TLS, and how it verifies the server.
 type TLSMode int
 
-// The modes, from the weakest on.
+// The TLS modes, from weakest to strongest.
 const (
 	Disable    TLSMode = iota
-	Prefer             // if the server has it; the certificate is not verified
-	Require            // the certificate is not verified
-	VerifyCA           // a trusted authority has signed it
-	VerifyFull         // and it names the host
+	Prefer             // use TLS if the server supports it; do not verify the certificate
+	Require            // require TLS; do not verify the certificate
+	VerifyCA           // require a certificate signed by a trusted authority
+	VerifyFull         // also require that the certificate names the host
 )
 
-// TLSConfig returns nil if TLS is disabled.
+// TLSConfig returns the TLS configuration for connecting to host, or nil if TLS is disabled.
 func (s *Settings) TLSConfig(host string) *tls.Config {
 	if s.TLS == Disable {
 		return nil
@@ -27,7 +27,8 @@ func (s *Settings) TLSConfig(host string) *tls.Config {
 	if s.TLS == VerifyCA {
 		config.VerifyConnection = func(state tls.ConnectionState) error {
 			o := x509.VerifyOptions{Roots: s.roots, Intermediates: x509.NewCertPool()}
-			for _, c := range state.PeerCertificates[1:] { // a client's handshake has at least one
+			// On the client side there is always at least one certificate.
+			for _, c := range state.PeerCertificates[1:] {
 				o.Intermediates.AddCert(c)
 			}
 			_, err := state.PeerCertificates[0].Verify(o)

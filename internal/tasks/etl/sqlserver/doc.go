@@ -1,4 +1,5 @@
-// Package sqlserver is the ETL destination for Microsoft SQL Server. Its tests talk to a stand-in that knows the protocol and runs no SQL.
+// Package sqlserver is the ETL destination for Microsoft SQL Server. Its tests use a fake server
+// that speaks the protocol but runs no SQL.
 //
-// Start at New (sqlserver.go). Package sql has all that other relational databases do alike.
+// Start at New (sqlserver.go). Package sql has the code that all relational databases share.
 package sqlserver

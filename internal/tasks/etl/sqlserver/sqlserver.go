@@ -19,12 +19,13 @@ import (
 const createPosition = "CREATE TABLE " + sql.PositionTable + " (task nvarchar(128) COLLATE Latin1_General_BIN2 NOT NULL PRIMARY KEY, " +
 	"term bigint NOT NULL, batch bigint NOT NULL, position nvarchar(max) NOT NULL)"
 
-// setup has the server count rows for the fence, refuse what it would cut, and roll back at the first error.
+// sessionSetup makes the server report row counts, which fencing needs, reject values that it would
+// otherwise truncate, and roll back at the first error.
 const setup = "SET NOCOUNT OFF; SET ANSI_WARNINGS ON; SET XACT_ABORT ON; SET IMPLICIT_TRANSACTIONS OFF; SET TEXTSIZE 2147483647"
 
 func placeholder(n int) string { return "@p" + strconv.Itoa(n) }
 
-// New implements load.Driver.
+// New is the load.Driver for SQL Server.
 func New(o load.Options) (load.Destination, error) {
 	settings, err := syntax.Parse(o)
 	if err != nil {
@@ -37,7 +38,7 @@ func New(o load.Options) (load.Destination, error) {
 		},
 		IDsMax: 1000,
 		Insert: func(s *sql.Statement) string { return s.InsertValues(placeholder) },
-		// The server's limits are 1,000 rows and 2,100 parameters, of which sp_executesql takes two.
+		// The server allows 1,000 rows and 2,100 parameters, of which sp_executesql uses two.
 		RowsMax: 1000, ParametersMax: 2000,
 		Begin: "BEGIN TRANSACTION", Commit: "COMMIT TRANSACTION", Rollback: "IF @@TRANCOUNT > 0 ROLLBACK TRANSACTION",
 		CreatePosition: createPosition, TryCreatePosition: createPosition,
@@ -64,7 +65,7 @@ func deleteRows(t *sql.Table, ids []string, recompile bool) (string, []any) {
 	return text, args
 }
 
-// dialer has a HostName, which tells the library to leave the lookup of names to it.
+// dialer has a HostName method, which makes the driver leave name resolution to the dialer.
 type dialer struct {
 	*sql.Standard
 	host string
@@ -84,7 +85,7 @@ func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, addre
 	case s.TLS == sql.Disable:
 		config.Encryption = msdsn.EncryptionDisabled
 	case s.TLS == sql.Prefer:
-		config.Encryption = msdsn.EncryptionOff // the login only, unless the server insists
+		config.Encryption = msdsn.EncryptionOff // Encrypt only the login, unless the server requires more.
 	}
 	session, connector := &sql.Standard{Policy: policy}, mssql.NewConnectorConfig(config)
 	connector.Dialer = dialer{session, address.Host}
@@ -122,20 +123,21 @@ func indexed(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
 	return len(rows) > 0, err
 }
 
-// The numbers of errors, as in sys.messages.
+// Error numbers, as listed in sys.messages.
 var (
 	denied  = []int32{229, 230, 262, 2760}
 	badRows = []int32{
-		206, 220, 232, 235, 241, 242, 244, 245, 248, 257, 293, 295, 296, 8114, 8115, 8169, 13609, // conversions and overflows
-		233, 515, // null
+		// conversions and overflows
+		206, 220, 232, 235, 241, 242, 244, 245, 248, 257, 293, 295, 296, 8114, 8115, 8169, 13609,
+		233, 515, // null not allowed
 		271, 273, 544, // a value for a computed, timestamp or identity column
 		511, 1946, 2628, 8152, // too long
 		547, 550, 2601, 2627, // constraints
-		3609, // a trigger has rolled back
+		3609, // a trigger rolled back the transaction
 	}
 )
 
-// firstUserError is where the numbers of THROW and RAISERROR begin.
+// firstUserError is the first error number for THROW and RAISERROR.
 const firstUserError = 50000
 
 func cause(err error) sql.Cause {
@@ -147,7 +149,8 @@ func cause(err error) sql.Cause {
 		switch {
 		case slices.Contains(denied, one.Number):
 			return sql.Denied
-		case slices.Contains(badRows, one.Number), one.Number >= firstUserError, one.Number >= 9400 && one.Number < 9500: // the last are of XML
+		case slices.Contains(badRows, one.Number), one.Number >= firstUserError, one.Number >= 9400 && one.Number < 9500:
+			// 9400 to 9499 are XML errors.
 			return sql.BadRow
 		}
 	}

@@ -65,7 +65,7 @@ func TestSyntax(t *testing.T) {
 	f(account+"Encrypt=False", "AllowEtlOnNonEncryptedChannel")
 }
 
-// standIn answers statements by how they begin, and notes them. No socket is opened.
+// fakeServer records statements, and replies to them based on their prefix. It opens no socket.
 type standIn struct {
 	mu      sync.Mutex
 	replies map[string]reply
@@ -112,7 +112,8 @@ func (s *standIn) answer(statement string) reply {
 	return reply{count: 1}
 }
 
-// next sets a reply, and returns the statements since the last call.
+// setReply sets the reply for a prefix, and returns the statements received since the previous
+// call.
 func (s *standIn) next(start string, r reply) (seen []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,21 +9,22 @@ import (
 	"unicode/utf16"
 )
 
-// reply is what the stand-in says to a statement.
+// reply is the fake server's response to a statement.
 type reply struct {
 	count  uint64
 	rows   [][]string
-	number int32 // of an error
+	number int32 // 0 for success
 }
 
 var le = binary.LittleEndian
 
-// serve speaks enough of TDS 7.4 ([MS-TDS]) for a login without TLS, batches, and calls of sp_executesql. It runs no SQL: answer gets each statement with its parameters.
+// serve implements enough of TDS 7.4 ([MS-TDS]) for a login without TLS, SQL batches, and calls of
+// sp_executesql. It runs no SQL: it passes each statement, with its parameters, to respond.
 func serve(c net.Conn, answer func(statement string) reply) {
 	defer c.Close()
 	for {
 		var message []byte
-		var header [8]byte // type, status (1: the last packet), length
+		var header [8]byte // type, status (1 marks the last packet), length
 		for header[1]&1 == 0 {
 			if _, err := io.ReadFull(c, header[:]); err != nil {
 				return
@@ -40,9 +41,9 @@ func serve(c net.Conn, answer func(statement string) reply) {
 			out = []byte{0, 0, 11, 0, 6, 1, 0, 17, 0, 1, 255, 16, 0, 0, 0, 0, 0, 2}
 		case 16: // LOGIN7
 			out = reply{}.append([]byte{0xad, 12, 0, 1, 0x74, 0, 0, 4, 1, 'x', 0, 16, 0, 0, 0})
-		case 1: // a batch, behind its headers
+		case 1: // SQL batch; skip its headers
 			out = answer(decode(message[le.Uint32(message):])).append(nil)
-		case 3: // a call: headers, the number of the procedure, flags, and then the statement, its declarations and its parameters
+		case 3: // RPC: headers, procedure number, flags, then the statement, its declarations and its parameters
 			values := parameters(message[le.Uint32(message)+6:])
 			out = answer(values[0] + " <- " + strings.Join(values[2:], " ")).append(nil)
 		}
@@ -103,7 +104,7 @@ func (r reply) append(out []byte) []byte {
 			out = append(le.AppendUint16(out, uint16(len(encode(value)))), encode(value)...)
 		}
 	}
-	status := byte(0x10) // it has a count
+	status := byte(0x10) // the row count is valid
 	if r.number != 0 {
 		token := append(le.AppendUint32(nil, uint32(r.number)), 1, 16, 2, 0, 'n', 0, 'o', 0, 0, 0, 1, 0, 0, 0)
 		out, status = append(le.AppendUint16(append(out, 0xaa), uint16(len(token))), token...), 0x02

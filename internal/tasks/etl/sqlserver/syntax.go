@@ -16,10 +16,10 @@ const (
 	partner        sql.Key = "Failover Partner"
 	authentication sql.Key = "Authentication"
 
-	strict = "strict" // TLS from the first byte on
+	strict = "strict" // value of Encrypt: use TLS from the first byte
 )
 
-// syntax is that of SqlClient.
+// syntax describes the connection strings of SqlClient.
 var syntax = sql.Syntax{
 	Example: "Server=db.example.com,1433;Database=dw;User ID=etl;Password=...",
 	Schemes: []string{"sqlserver", "mssql"},
@@ -52,7 +52,7 @@ func readHosts(s *sql.Settings) error {
 	return nil
 }
 
-// dataSource reads [tcp:]host[\instance][,port].
+// parseDataSource parses [tcp:]host[\instance][,port].
 func dataSource(text, port string) (sql.Address, error) {
 	switch protocol, rest, _ := strings.Cut(text, ":"); strings.ToLower(protocol) {
 	case "tcp":
@@ -75,7 +75,7 @@ func dataSource(text, port string) (sql.Address, error) {
 func readTLS(s *sql.Settings, o *load.Options) (err error) {
 	byDefault := sql.VerifyFull
 	if strings.EqualFold(o.Connection.FactoryName, "System.Data.SqlClient") && !o.RequireTLS {
-		byDefault = sql.Prefer // as that provider has it
+		byDefault = sql.Prefer // the default of that provider
 	}
 	s.TLS, err = sql.Choose(s, encrypt, "True, False or Strict", map[string]sql.TLSMode{
 		"": byDefault, "true": sql.VerifyFull, "yes": sql.VerifyFull, "mandatory": sql.VerifyFull, strict: sql.VerifyFull,

@@ -16,15 +16,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// Result is what a row has become, in memory of its own.
+// Result is the output of a transform for one row. It does not share memory with the transaction.
 type Result struct {
 	Change load.Change
-	Output []string // of console.log and output
+	Output []string // lines written by console.log and output
 	Skip   bool     // there is nothing to send
-	Bytes  int      // about how many will be sent, attachments included
+	Bytes  int      // approximate number of bytes to send, including attachments
 }
 
-// run is the work on one row.
+// run holds the state for transforming one row.
 type run struct {
 	t   *Transformer
 	ctx context.Context //nolint:containedctx // a run is one call of Apply
@@ -33,16 +33,16 @@ type run struct {
 	row *feed.Row
 
 	out       Result
-	isAsking  bool     // a behavior function runs
-	computed  []string // targets, numbered on from those of the Transformer
+	isAsking  bool     // a behavior function is running
+	computed  []string // numbered after Transformer.targets
 	loaded    []loaded
 	bodyBytes int
-	entries   int // that the script has loaded
+	entries   int // number of time series entries that the script has loaded
 
 	scratch
 }
 
-// scratch is the memory of a run that the next one uses again.
+// scratch holds the buffers that are reused from one run to the next.
 type scratch struct {
 	parser jsondoc.Parser
 	parsed []byte
@@ -50,7 +50,8 @@ type scratch struct {
 	rows   []load.Row
 }
 
-// Apply makes a change of a row that was read in tx. The error is an *Error if the document is at fault; the Result has Output then, and says which document it is.
+// Apply transforms a row that was read in tx. If the document causes the failure, the error is an
+// *Error, and the Result still has Output and identifies the document.
 func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx, row *feed.Row) (Result, error) {
 	r, _ := t.runs.Get().(*run)
 	if r == nil {
@@ -80,8 +81,9 @@ func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx,
 	return out, err
 }
 
-// ApplyDocument is Apply for a document that is not stored: JSON with its ID and collection in @metadata. Without those it is of the transform's first collection. It is
-// skipped if the transform does not read its collection.
+// ApplyDocument is like Apply for a document that is not stored. text is JSON with the ID and the
+// collection in @metadata. If they are missing, the document gets a made-up ID and the transform's
+// first collection. The document is skipped if the transform does not read its collection.
 func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx storage.Tx, text []byte, deleted bool) (Result, error) {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
@@ -112,7 +114,8 @@ func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx sto
 	return t.Apply(ctx, db, tx, &row)
 }
 
-// asStored returns a document without what the server adds to its metadata.
+// toStoredForm returns doc as it would be stored in collection, without the metadata properties
+// that the server adds.
 func asStored(doc jsondoc.Doc, collection string) (_ jsondoc.Doc, err error) {
 	for _, name := range []string{"@id", "@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries"} {
 		if doc, err = jsondoc.Remove(doc, []string{docrow.MetadataName, name}); err != nil {
@@ -132,7 +135,8 @@ func (r *run) delete() (err error) {
 
 func (r *run) document() (err error) {
 	change := &r.out.Change
-	if kind := r.t.def.EtlType; r.t.sendsDeletes() && kind != connection.Queue && kind != connection.Olap { // these only add
+	// Queue and OLAP destinations only append.
+	if kind := r.t.def.EtlType; r.t.sendsDeletes() && kind != connection.Queue && kind != connection.Olap {
 		if change.Replaces, err = r.wantsDelete(); err != nil {
 			return err
 		}
@@ -147,7 +151,7 @@ func (r *run) document() (err error) {
 	return err
 }
 
-// load fills rows.
+// buildRows fills r.rows from the document.
 func (r *run) load() error {
 	if r.t.program == nil {
 		return r.addRow(r.row.Collection, r.row.Data)
@@ -159,7 +163,7 @@ func (r *run) load() error {
 	return err
 }
 
-// script runs the program on the document, and returns what that returns.
+// runScript runs the program on the document, and returns the program's return value.
 func (r *run) script(in script.Input) ([]byte, error) {
 	in.Document, in.ID, in.Host, in.Limits, in.Background = r.row.Data, r.row.ID, r, scriptLimits, true
 	in.Nulls, in.Spelled, in.Seed = r.t.hasNulls(), true, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)

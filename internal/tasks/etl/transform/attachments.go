@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// attachments returns those of the row.
+// attachments returns the attachments of the row.
 func (r *run) attachments() (all []load.Attachment, err error) {
 	if r.row.Extensions.Attachments == nil {
 		return nil, nil
@@ -25,7 +25,7 @@ func (r *run) attachments() (all []load.Attachment, err error) {
 	return all, err
 }
 
-// attachment is nil if the row has none of that name.
+// attachment returns the row's attachment with the given name, or nil if there is none.
 func (r *run) attachment(name string) (*load.Attachment, error) {
 	all, err := r.attachments()
 	for i := range all {
@@ -46,7 +46,7 @@ func openContent(db *database.DB, hash blob.Hash) (io.ReadCloser, error) {
 	return &content{Content: c}, nil
 }
 
-// content is one that may be closed twice.
+// attachmentReader wraps a database.Content so that Close is idempotent.
 type content struct {
 	*database.Content
 	isClosed bool

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// A behavior function is one that a script declares and the task calls, to ask whether to send a delete, a counter or a time series.
+// The kinds of behavior functions. A script declares such a function, and the task calls it to
+// decide whether to send a delete, a counter or a time series.
 const (
 	ofDeletes  = "deleteDocuments"
 	ofCounters = "loadCounters"
@@ -22,10 +23,11 @@ const (
 
 var behaviorName = regexp.MustCompile(`^(` + ofDeletes + `|` + ofCounters + `|` + ofSeries + `)(?:Of(.+))?Behavior$`)
 
-// behavior is one of them. Its place in Transformer.behaviors is its number.
+// behavior is a behavior function of the script. It is identified by its index in
+// Transformer.behaviors.
 type behavior struct {
 	of         string
-	collection string // empty: all
+	collection string // empty for all collections
 }
 
 func (t *Transformer) takeBehaviors(found *scan) error {
@@ -70,7 +72,8 @@ func (t *Transformer) checkBehavior(f javascript.Token, b behavior) error {
 	return nil
 }
 
-// behaviorOf returns the number of the function for a collection, or -1. That of the collection goes before that of all.
+// findBehavior returns the index of the behavior function of a kind for a collection, or -1. A
+// function for that collection takes precedence over one for all collections.
 func (t *Transformer) behaviorOf(of, collection string) int {
 	found := -1
 	for i, b := range t.behaviors {
@@ -89,7 +92,9 @@ func (t *Transformer) hasBehavior(of string) bool {
 
 var yes, _ = jsondoc.Parse([]byte("true"))
 
-// ask calls a behavior function with the ID, the collection if it is for all, and one more argument as JSON. Without a function the answer is the default.
+// callBehavior calls a behavior function. The arguments are the document ID, the collection if the
+// function is for all collections, and lastArg, which is JSON. If the script has no such function,
+// it returns true if defaultResult is set, and null otherwise.
 func (r *run) ask(of string, last []byte, byDefault bool) (jsondoc.Value, error) {
 	f := r.t.behaviorOf(of, r.row.Collection)
 	if f < 0 && byDefault {
@@ -114,7 +119,7 @@ func (r *run) ask(of string, last []byte, byDefault bool) (jsondoc.Value, error)
 	return answer.Root(), err
 }
 
-// isTruthy tells what a condition takes for true.
+// isTruthy reports whether JavaScript treats v as true in a condition.
 func isTruthy(v jsondoc.Value) bool {
 	f, isNumber := v.Float64()
 	return !v.IsNull() && string(v.Raw()) != "false" && string(v.Raw()) != `""` && (!isNumber || f != 0)
@@ -133,7 +138,8 @@ func (r *run) wantsCounter(name string) (bool, error) {
 	return isTruthy(answer), err
 }
 
-// wantedOfSeries returns the times of a series that are to be sent.
+// wantedSeriesRange returns the time range of a series to send. ok is false if the series is not
+// sent.
 func (r *run) wantedOfSeries(name string) (wanted span, ok bool, err error) {
 	answer, err := r.ask(ofSeries, jsondoc.AppendString(nil, name), r.t.program == nil)
 	if err != nil || !isTruthy(answer) {
@@ -145,12 +151,12 @@ func (r *run) wantedOfSeries(name string) (wanted span, ok bool, err error) {
 	return wanted, err == nil, err
 }
 
-// span is a time with both its ends.
+// timeRange is a range of time that includes both ends.
 type span struct{ from, to timeseries.Instant }
 
 var always = span{timeseries.InstantMin, timeseries.InstantMax}
 
-// spanOf reads two dates, each of which may be null.
+// parseTimeRange parses two dates. A null date leaves that end of the range open.
 func spanOf(from, to jsondoc.Value) (span, error) {
 	s := always
 	for i, end := range []*timeseries.Instant{&s.from, &s.to} {

@@ -21,18 +21,19 @@ var (
 	readFunctions = []string{
 		"getAttachments", "hasAttachment", "loadAttachment", "getCounters", "hasCounter", "loadCounter", "getTimeSeries", "hasTimeSeries", "loadTimeSeries",
 	}
-	// typeFunctions are those that only one type of ETL has.
+	// typeFunctions maps the functions that exist for only one type of ETL to that type.
 	typeFunctions = map[string]connection.Type{
 		"varchar": connection.SQL, "nvarchar": connection.SQL, "partitionBy": connection.Olap, "noPartition": connection.Olap, "$customPartitionValue": connection.Olap,
 		"addAttachment": connection.Raven, "addCounter": connection.Raven, "addTimeSeries": connection.Raven,
 	}
-	// patchFunctions are in every runtime, and the host of a transform refuses them.
+	// patchFunctions exist in every script runtime, but a transform rejects calls to them.
 	patchFunctions = strings.Fields("put del cmpxchg include incrementCounter deleteCounter counterRaw timeseries attachments attachmentContent")
-	// beforeBrackets are the words of the language that look like calls.
+	// callLikeKeywords are the JavaScript keywords that can precede a parenthesis, and so look like
+	// calls.
 	beforeBrackets = strings.Fields("if for while switch catch function return typeof void delete throw new in of instanceof do else case await yield async super import with default extends")
 )
 
-// refuse returns the error for a place in the script.
+// errorAt returns a *script.ParseError for a token of the script.
 func (t *Transformer) refuse(at javascript.Token, format string, args ...any) error {
 	before := t.transform.Script[:at.Off]
 	column := utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:]) + 1
@@ -46,7 +47,7 @@ func didYouMean(word string, candidates ...string) string {
 	return ""
 }
 
-// checkFunctions refuses calls of what is not there.
+// checkFunctions rejects calls to functions that do not exist or are not available to this task.
 func (t *Transformer) checkFunctions(found *scan) error {
 	for _, name := range slices.Sorted(maps.Keys(typeFunctions)) {
 		isCalled := slices.ContainsFunc(found.calls, func(c javascript.Token) bool { return c.Text == name }) || name[0] == '$' || slices.Contains(addFunctions, name) && !found.own[name]
@@ -80,7 +81,7 @@ func (t *Transformer) checkFunctions(found *scan) error {
 	return nil
 }
 
-// globals returns the names that all scripts have.
+// globals returns the global names that are defined for every script.
 func (t *Transformer) globals() (names []string, err error) {
 	p, err := t.engine.Compile("Object.getOwnPropertyNames(globalThis)", script.Expression)
 	if err != nil {
@@ -93,7 +94,7 @@ func (t *Transformer) globals() (names []string, err error) {
 	return names, json.Unmarshal(result.Returned, &names)
 }
 
-// takeTargets notes where the script loads to.
+// resolveTargets validates and records the targets that the script loads to.
 func (t *Transformer) takeTargets(found *scan) error {
 	if t.anyTarget = found.computed != nil; t.anyTarget && t.isRaven() {
 		return t.refuse(*found.computed, "the collection must be written out, as in loadTo('Orders', ...): the task has to know where to delete what a document has made")
@@ -122,7 +123,8 @@ func (t *Transformer) example() string {
 	return "loadTo('" + name + "', this)"
 }
 
-// declared returns the targets that the definition lists, and its member for them. That is empty if any name will do.
+// declaredTargets returns the targets that the definition lists, and the name of the property that
+// lists them. property is empty if any target is allowed.
 func (t *Transformer) declared() (names []string, member string) {
 	switch {
 	case t.def.EtlType == connection.SQL:
@@ -139,7 +141,7 @@ func (t *Transformer) declared() (names []string, member string) {
 	return nil, ""
 }
 
-// checkTarget refuses a name that the destination cannot have. The error is an *Error.
+// checkTarget returns an *Error if name is not a valid target for the destination.
 func (t *Transformer) checkTarget(name string) error {
 	isDefaultExchange := t.def.EtlType == connection.Queue && t.def.BrokerType == connection.RabbitMQ
 	switch {
@@ -149,7 +151,7 @@ func (t *Transformer) checkTarget(name string) error {
 		return failf("the name of a target has at most %d bytes, and no control characters", targetBytesMax)
 	}
 	names, member := t.declared()
-	isIt := func(declared string) bool { // a table may have its schema before it, and quotes
+	isIt := func(declared string) bool { // A table name may be quoted and qualified with a schema.
 		short := strings.Trim(declared[strings.LastIndexByte(declared, '.')+1:], "\"`[]")
 		return strings.EqualFold(declared, name) || t.def.EtlType == connection.SQL && strings.EqualFold(short, name)
 	}

@@ -13,27 +13,29 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// progressBytes is what the positions of a task's transforms may take together. The rest of its progress is for what the task says of each.
+// allPositionsBytes is the space that the positions of all transforms of a task may use together.
+// The rest of the task's progress record is for the status of each transform.
 const progressBytes = 40 << 10
 
-// Transformer is a transform that is ready to run.
+// Transformer is a compiled transform.
 type Transformer struct {
 	engine    *script.Engine
 	def       definition.Definition
 	transform definition.Transform
 
-	program   *script.Program // nil: documents go as they are
-	quick     []quickLoad     // its statements, if it can do without the engine
+	program   *script.Program // nil if there is no script and documents are sent unchanged
+	quick     []quickLoad     // the script's statements, if they can run without the engine
 	text      script.Mended
 	targets   []string
 	anyTarget bool
 	behaviors []behavior
-	hasMarks  bool // rows may have objects with the marker
+	hasMarks  bool // rows may contain marker objects
 
-	runs sync.Pool // of *run
+	runs sync.Pool // pool of *run
 }
 
-// Compile checks a transform, and prepares it. Its errors are of the kind Invalid or TooLarge, and hold a *script.ParseError where a place in the script is at fault.
+// Compile validates and compiles a transform. Its errors are of kind Invalid or TooLarge. They wrap
+// a *script.ParseError if the problem is at a position in the script.
 func Compile(engine *script.Engine, def definition.Definition, transform definition.Transform) (*Transformer, error) {
 	t := &Transformer{engine: engine, def: def, transform: transform}
 	t.transform.Collections = nil
@@ -55,7 +57,8 @@ func (t *Transformer) prepare() error {
 	if strings.TrimSpace(t.transform.Script) == "" {
 		return t.prepareEmpty()
 	}
-	if _, err := t.engine.Compile(t.transform.Script, script.Function); err != nil { // by itself, so that it cannot close the brackets around it
+	// Compile the script alone first, so that it cannot close the braces of the wrapper.
+	if _, err := t.engine.Compile(t.transform.Script, script.Function); err != nil {
 		return err
 	}
 	found := scanOf(t.transform.Script)
@@ -69,7 +72,8 @@ func (t *Transformer) prepare() error {
 	return nil
 }
 
-// prepareEmpty has each document go to the target with the name of its collection.
+// prepareWithoutScript sets up a transform that sends each document to the target named after its
+// collection.
 func (t *Transformer) prepareEmpty() error {
 	t.targets, t.anyTarget = t.transform.Collections, t.transform.ApplyToAllDocuments
 	if _, member := t.declared(); member != "" && t.anyTarget {
@@ -89,17 +93,17 @@ func (t *Transformer) names(collection string) bool {
 	return slices.ContainsFunc(t.transform.Collections, func(name string) bool { return strings.EqualFold(name, collection) })
 }
 
-// sendsDeletes tells whether the destination hears of documents that are gone.
+// sendsDeletes reports whether deletes are sent to the destination.
 func (t *Transformer) sendsDeletes() bool {
 	switch t.def.EtlType {
 	case connection.Queue:
 		return slices.ContainsFunc(t.def.Queues, func(q definition.Queue) bool { return q.SendDeletes })
 	default:
-		return t.isRaven() || !t.transform.Revisions // a table of revisions keeps the history
+		return t.isRaven() || !t.transform.Revisions // A table of revisions keeps the history.
 	}
 }
 
-// Source returns what the transform reads.
+// Source returns the feed source that the transform reads.
 func (t *Transformer) Source() feed.Source {
 	s := feed.Source{
 		Collections: t.transform.Collections, NoSystem: t.transform.ApplyToAllDocuments, Revisions: t.transform.Revisions,
@@ -111,12 +115,13 @@ func (t *Transformer) Source() feed.Source {
 	return s
 }
 
-// Reads tells whether the documents of a collection are among those of Source.
+// Reads reports whether Source includes the documents of a collection.
 func (t *Transformer) Reads(collection string) bool {
 	return t.names(collection) || t.transform.ApplyToAllDocuments && (!strings.HasPrefix(collection, "@") || collection == docrow.EmptyCollection)
 }
 
-// Targets returns those that are known before a run. isAny says that there may be others.
+// Targets returns the targets that are known before the script runs. isAny reports whether there
+// may be others.
 func (t *Transformer) Targets() (names []string, isAny bool) {
 	return slices.Clone(t.targets), t.anyTarget
 }

@@ -1,8 +1,11 @@
-// Package transform makes of a row of the change feed what an ETL task sends: by a script, or as it is.
+// Package transform converts a row of the change feed into the change that an ETL task sends,
+// either by running a script or by passing the document through.
 //
-// Start at Compile (compile.go) and Transformer.Apply (apply.go). scan.go finds what a script names, and check.go refuses what cannot work. wrap.go puts the functions of functions.js
-// around it; they end in host.go and emit.go. quick.go runs the simplest scripts without the engine.
-// docs/etl-scripts.md is the reference for users, and docs/adr/0097-etl-sources-and-scripts.md has the reasons.
+// Start at Compile (compile.go) and Transformer.Apply (apply.go). scan.go finds the names that a
+// script uses, and check.go rejects scripts that cannot work. wrap.go wraps the script in the
+// functions of functions.js, which call back into host.go and emit.go. fast_path.go runs the
+// simplest scripts without the JavaScript engine. docs/etl-scripts.md is the reference for users,
+// and docs/adr/0097-etl-sources-and-scripts.md explains the design.
 //
-// It knows nothing of batches or connections. A Transformer serves any number of goroutines.
+// The package does not deal with batches or connections. A Transformer is safe for concurrent use.
 package transform

@@ -13,17 +13,19 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// What functions.js emits about the row before. Other numbers are targets.
+// functions.js emits these numbers to set properties of the previous row. All other numbers
+// identify targets.
 const (
 	emitPartitions = -1
 	emitRoutingKey = -2
 	emitAttributes = -3
 )
 
-// nullPartition is what readers of partitioned folders take for null.
+// nullPartition is the partition value that readers of Hive-style directories interpret as null.
 const nullPartition = "__HIVE_DEFAULT_PARTITION__"
 
-// Emit implements script.Emitter.
+// Emit receives the output of loadTo. number is either the index of a target, in which case text is
+// a new row, or one of the emit constants.
 func (r *run) Emit(number int, text []byte) (err error) {
 	if r.isAsking {
 		return failf("a behavior function cannot call loadTo")
@@ -54,7 +56,7 @@ func (r *run) Emit(number int, text []byte) (err error) {
 	return failf("$emit() is not for scripts")
 }
 
-// addRow adds a copy of a body.
+// addRow adds a row with a copy of body.
 func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 	if kind := body.Root().Kind(); kind != jsondoc.Object {
 		return failf("loadTo() takes an object, not %s", withArticle(kind))
@@ -105,7 +107,7 @@ func withArticle(kind jsondoc.Kind) string {
 	}
 }
 
-// scalarText returns a string, a number or a Boolean as a text.
+// scalarString converts a JSON string, number or boolean to a string.
 func scalarText(v jsondoc.Value) (text string, ok bool) {
 	switch v.Kind() {
 	case jsondoc.String:

@@ -6,13 +6,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Error reports a document that fails, and would fail again.
+// Error reports that a document cannot be transformed. A retry would fail in the same way.
 type Error struct {
 	Message      string
-	Line, Column int // in the script, from 1; 0 if it is at no place there
+	Line, Column int // position in the script, starting at 1; 0 if the error has no position
 }
 
-// Kind implements the fault package's contract.
 func (e *Error) Kind() fault.Kind { return fault.Invalid }
 
 func (e *Error) Error() string {

@@ -1,4 +1,4 @@
 package transform
 
-// IsQuick tells whether the script can do without the engine.
+// HasFastPath reports whether the script can run without the engine.
 func (t *Transformer) IsQuick() bool { return t.quick != nil }

@@ -71,7 +71,7 @@ func (s source) do(cmd database.Command) {
 	must(s.t, s.Do(context.Background(), cmd))
 }
 
-// put stores a document, of which members is the text without braces.
+// put stores a document. properties is its JSON without the enclosing braces.
 func (s source) put(id, collection, members string) {
 	s.t.Helper()
 	doc, err := jsondoc.Parse(fmt.Appendf(nil, `{%s,"@metadata":{"@collection":%q}}`, members, collection))
@@ -97,7 +97,8 @@ func (s source) task(def definition.Definition, t definition.Transform) *task {
 	return &task{Transformer: compiled, s: s, cursor: cursor}
 }
 
-// want compares what the rows since the last call become, a line for each.
+// want transforms the rows since the previous call, and compares the results to lines, one for each
+// change.
 func (k *task) want(lines ...string) {
 	t := k.s.t
 	t.Helper()
@@ -119,7 +120,8 @@ func (k *task) want(lines ...string) {
 	}
 }
 
-// describe begins with - for a delete, = for a change that replaces, and + for others.
+// describe formats a change. The prefix is "-" for a delete, "=" for a change that replaces earlier
+// rows, and "+" otherwise.
 func describe(c *load.Change) string {
 	text := map[[2]bool]string{{true, true}: "-", {false, true}: "=", {false, false}: "+"}[[2]bool{c.Deleted, c.Replaces}] + c.ID
 	for _, row := range c.Rows {

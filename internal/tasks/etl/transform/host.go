@@ -13,13 +13,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// call is a call with its arguments.
+// hostCall is a call from the script to a host function.
 type call struct {
 	name string
 	args []script.Value
 }
 
-// arg is null for what is missing.
+// arg returns the i-th argument, or null if it is missing.
 func (c call) arg(i int) jsondoc.Value {
 	if i >= len(c.args) || c.args[i].Doc == nil {
 		return jsondoc.Value{}
@@ -43,10 +43,10 @@ func number(n int64) (script.Value, error) { return value(strconv.AppendInt(nil,
 
 var nullDoc, _ = jsondoc.Parse([]byte("null"))
 
-// null is that, unless there is an error.
+// nullValue returns JSON null together with err, which may be nil.
 func null(err error) (script.Value, error) { return script.Value{Doc: nullDoc}, err }
 
-// Call implements script.Host.
+// Call runs a host function for the script.
 func (r *run) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	c := call{name, args}
 	switch name {
@@ -70,7 +70,8 @@ func (r *run) Call(_ context.Context, name string, args []script.Value) (script.
 	return script.Value{}, &script.NotOfferedError{Name: name}
 }
 
-// list returns a list of the metadata. Where a revision has an object in its place, it returns the names.
+// metadataList returns an array from the document's metadata. A revision may store an object
+// instead of an array; in that case metadataList returns the property names.
 func list(text []byte) (script.Value, error) {
 	if len(text) == 0 {
 		return value([]byte("[]"))
@@ -89,7 +90,7 @@ func list(text []byte) (script.Value, error) {
 	return value(append(names, ']'))
 }
 
-// target returns the number of a name that the script has computed.
+// computedTarget returns the number of a target whose name the script computed at run time.
 func (r *run) target(name string) (script.Value, error) {
 	i := slices.Index(r.computed, name)
 	if i < 0 {
@@ -104,7 +105,8 @@ func (r *run) target(name string) (script.Value, error) {
 	return number(int64(len(r.t.targets) + i))
 }
 
-// ofDocument answers the functions that take any document. The row's own is as the row has it, but for load.
+// callDocumentFunction implements the functions that take any document ID. For the document being
+// transformed they use the version in the row, except load, which always reads the database.
 func (r *run) ofDocument(c call) (_ script.Value, err error) {
 	id, store := c.arg(0).Str(), r.db.Store()
 	doc, ok, isLoad := r.row.Document, !r.row.Deleted, strings.HasSuffix(c.name, "load")
@@ -137,7 +139,8 @@ func metadataOf(doc *docstore.Document) (script.Value, error) {
 	return script.Value{Doc: metadata.Doc()}, err
 }
 
-// ofPart answers the functions that take the name of an attachment, a counter or a time series.
+// callPartFunction implements the functions that take the name of an attachment, a counter or a
+// time series.
 func (r *run) ofPart(c call) (script.Value, error) {
 	name, err := c.text(0)
 	if err != nil {
@@ -172,7 +175,8 @@ func (r *run) ofPart(c call) (script.Value, error) {
 	return r.mark(l)
 }
 
-// add gives a row what was loaded. Its arguments are the number of the row, maybe another name, and what was loaded or null.
+// callAddFunction implements addAttachment, addCounter and addTimeSeries. The arguments are the
+// index of the row, an optional new name, and the loaded part or null.
 func (r *run) add(c call) (err error) {
 	i, ok := c.arg(0).Int64()
 	if !ok || i < 0 || i >= int64(len(r.rows)) || len(c.args) < 2 || len(c.args) > 3 {

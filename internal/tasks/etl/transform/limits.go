@@ -6,23 +6,25 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// Beyond these bounds a document fails.
+// A document fails if it exceeds any of these limits.
 const (
-	// stepsMax and timeMax bound one run of a script. No write waits for it, so they are higher than those of a patch.
+	// stepsMax and timeMax limit one run of a script. They are higher than the limits for a patch,
+	// because no write waits for the script.
 	stepsMax = 1_000_000
 	timeMax  = 10 * time.Second
-	// callsMax bounds the calls that read the database, such as load.
+	// callsMax limits the calls that read the database, such as load.
 	callsMax = 16 << 10
-	// rowsMax and rowBytesMax bound what one document becomes: the calls of loadTo, and the JSON of them all.
+	// rowsMax and rowBytesMax limit the output for one document: the number of loadTo calls, and
+	// the total size of their JSON.
 	rowsMax     = 64 << 10
 	rowBytesMax = 64 << 20
-	// entriesMax bounds the entries of a time series that are read at once: some 60 MB.
+	// entriesMax limits the time series entries that are read at once, to about 60 MB.
 	entriesMax = 1 << 20
-	// targetBytesMax bounds the name of a table, collection, topic and the like.
+	// targetBytesMax limits the name of a target, such as a table, a collection or a topic.
 	targetBytesMax = 255
 )
 
-// keptBytesMax is how much scratch memory stays for the next document.
+// scratchBytesMax limits the scratch memory that is kept for the next document.
 const keptBytesMax = 1 << 20
 
 var scriptLimits = script.Limits{Steps: stepsMax, Time: timeMax, HostCalls: callsMax, ResultBytes: rowBytesMax, MemoryBytes: 2 * rowBytesMax}

@@ -13,20 +13,22 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// loaded is what loadAttachment, loadCounter or loadTimeSeries has found: one of the three. The script holds an object whose marker has its number.
+// loadedPart is the result of loadAttachment, loadCounter or loadTimeSeries. Exactly one field is
+// set. The script holds a marker object, whose marker property is an index into run.loadedParts.
 type loaded struct {
 	attachment *load.Attachment
 	counter    *load.Counter
 	series     *load.Series
 }
 
-// mark returns what stands for something in the script.
+// newMarker records l, and returns the marker object that represents it in the script.
 func (r *run) mark(l loaded) (script.Value, error) {
 	r.loaded = append(r.loaded, l)
 	return value(append(strconv.AppendInt([]byte(`{"`+marker+`":`), int64(len(r.loaded)-1), 10), '}'))
 }
 
-// loadedOf is zero if v stands for nothing.
+// resolveMarker returns the part that v represents, or the zero value if v is not the marker of a
+// loaded part.
 func (r *run) loadedOf(v jsondoc.Value) loaded {
 	mark, _ := v.Field(marker)
 	if i, ok := mark.Int64(); ok && i >= 0 && i < int64(len(r.loaded)) {
@@ -35,7 +37,8 @@ func (r *run) loadedOf(v jsondoc.Value) loaded {
 	return loaded{}
 }
 
-// rewrite appends a body as the destination gets it. Metadata is only for databases of documents.
+// rewriteBody appends body in the form that is sent to the destination. It resolves markers, and
+// drops the metadata unless the destination is a document database.
 func (r *run) rewrite(dst []byte, body jsondoc.Value, row *load.Row, hasMarks bool) (_ []byte, err error) {
 	if _, ok := body.Field(marker); ok {
 		return dst, failf("loadTo() takes an object with members: write {Name: ...} around this")
@@ -59,7 +62,8 @@ func (r *run) rewrite(dst []byte, body jsondoc.Value, row *load.Row, hasMarks bo
 	return append(dst, '}'), nil
 }
 
-// appendColumn appends a member of a body, and notes in the row what JSON cannot say of it.
+// appendColumn appends the value of a top-level property. It records in row the information that
+// JSON cannot express: attachment contents and column types.
 func (r *run) appendColumn(dst []byte, name, v jsondoc.Value, row *load.Row) ([]byte, error) {
 	mark, _ := v.Field(marker)
 	hasBlobs := r.t.def.EtlType == connection.SQL || r.t.def.EtlType == connection.Olap
@@ -85,7 +89,7 @@ func (r *run) appendColumn(dst []byte, name, v jsondoc.Value, row *load.Row) ([]
 	return r.appendResolved(dst, v)
 }
 
-// appendResolved appends a value, with what its marked objects stand for.
+// appendResolved appends v, replacing each marker object with the value that it represents.
 func (r *run) appendResolved(dst []byte, v jsondoc.Value) (_ []byte, err error) {
 	if v.Len() == 0 || !bytes.Contains(v.Raw(), []byte(marker)) {
 		return v.AppendJSON(dst), nil

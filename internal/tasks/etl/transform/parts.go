@@ -12,10 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// entryBytes is about what an entry of a time series, or a counter, takes as JSON.
+// entryBytes is the approximate JSON size of a time series entry or a counter.
 const entryBytes = 64
 
-// addParts gives the row that keeps the ID what goes with it unasked, or by a behavior function.
+// addParts adds attachments, counters and time series to the row that keeps the document's ID: all
+// of them if there is no script, and otherwise the ones that a behavior function selects.
 func (r *run) addParts() (err error) {
 	if own := r.ownRow(); own != nil && r.row.Extensions.Flags() != 0 {
 		if r.t.program == nil {
@@ -44,7 +45,8 @@ func (r *run) count(counters []load.Counter, series []load.Series) {
 	}
 }
 
-// addCounters adds all values: changes that came before the document was there, or while the script left it out, were not sent.
+// addCounters adds the current values of all wanted counters. This covers counter changes that were
+// not sent because they came before the document, or while the script filtered the document out.
 func (r *run) addCounters(own *load.Row) error {
 	for c, err := range r.db.Store().Counters(r.tx, r.row.ID) {
 		isWanted := false
@@ -61,7 +63,8 @@ func (r *run) addCounters(own *load.Row) error {
 	return nil
 }
 
-// addSeries names the series, for a destination that lacks one. They are sent whole only in the place of a change that has failed.
+// addSeries adds the names of the wanted series, so that a destination that lacks one can fetch its
+// entries. A series is sent whole only when the row replaces a change that failed.
 func (r *run) addSeries(own *load.Row) error {
 	for record, err := range r.db.Store().SeriesOf(r.tx, r.row.ID) {
 		if err != nil {
@@ -86,7 +89,8 @@ func (r *run) addSeries(own *load.Row) error {
 	return nil
 }
 
-// part makes a change of counters or a time series that have changed without their document.
+// applyPart builds the change for counters or a time series that changed independently of their
+// document.
 func (r *run) part() error {
 	change, part := &r.out.Change, r.row.Part
 	r.out.Skip = true
@@ -144,7 +148,9 @@ func (r *run) changedSeries() error {
 	return err
 }
 
-// missed returns a load.Series.Missed for a row with an etag.
+// backfillFunc returns the load.Series.Missed function for a row with the given etag. The function
+// returns no entries unless part of the series was written before etag, because later writes still
+// arrive as changes.
 func missed(db *database.DB, id, name string, wanted span, etag int64) func() ([]load.Entry, error) {
 	return func() (all []load.Entry, err error) {
 		err = db.View(func(tx *storage.ReadTx) error {
@@ -160,7 +166,8 @@ func missed(db *database.DB, id, name string, wanted span, etag int64) func() ([
 
 func (s span) times() load.Range { return load.Range{From: s.from.Time(), To: s.to.Time()} }
 
-// counter is nil if the row has none of that name. A revision has the value that it has kept.
+// counter returns the row's counter with the given name, or nil if there is none. For a revision it
+// returns the value stored in the revision.
 func (r *run) counter(name string) (*load.Counter, error) {
 	if kept := r.row.Extensions.Counters; len(kept) == 0 {
 		return nil, nil
@@ -180,7 +187,8 @@ func (r *run) counter(name string) (*load.Counter, error) {
 	return &load.Counter{Name: c.Name, Value: c.Total}, nil
 }
 
-// series is nil if the row has none of that name.
+// series returns the entries within bounds of the row's time series with the given name, or nil if
+// there is no such series.
 func (r *run) series(name string, within span) (*load.Series, error) {
 	_, record, ok, err := r.db.Store().Series(r.tx, r.row.ID, name)
 	if err != nil || !ok {
@@ -194,7 +202,8 @@ func (r *run) series(name string, within span) (*load.Series, error) {
 	return s, err
 }
 
-// entries reads a series. Those of an incremental one are its sums.
+// readEntries reads the entries of a series within bounds. For an incremental series it returns the
+// sums.
 func entries(tx storage.Tx, store *bundle.Store, id, name string, within span) (all []load.Entry, err error) {
 	view, _, ok, err := store.StoredSeries(tx, id, name)
 	if err != nil || !ok || within.from > within.to {
@@ -215,7 +224,7 @@ func entries(tx storage.Tx, store *bundle.Store, id, name string, within span) (
 	return all, err
 }
 
-// appendEntries appends an array of entries as clients read them.
+// appendEntries appends a JSON array of entries, in the format that clients use.
 func appendEntries(dst []byte, all []load.Entry) []byte {
 	dst = append(dst, '[')
 	for i, e := range all {

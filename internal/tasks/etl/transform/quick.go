@@ -9,27 +9,28 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// Many scripts only choose members: loadToOrders({Id: id(this), City: this.ShipTo.City}). Those are carried out on the document's text, without the engine, where that gives the
-// same to the byte. TestApply_QuickIsTheSame holds the two against each other.
+// Many scripts only select properties, as in loadToOrders({Id: id(this), City: this.ShipTo.City}).
+// The fast path evaluates such scripts directly on the document's JSON, without the engine,
+// whenever the output is identical byte for byte. TestApply_FastPathMatchesEngine compares the two.
 
-// quickLoad is one statement.
+// fastLoad is one loadTo statement.
 type quickLoad struct {
 	target  string
-	columns []quickColumn // nil: this
+	columns []quickColumn // nil if the statement loads the whole document
 }
 
 type quickColumn struct {
-	name []byte   // as JSON, with the colon
-	path []string // from this; nil: the ID
+	name []byte   // JSON-encoded, including the colon
+	path []string // property path from this; nil for the document ID
 }
 
-// inherited are the names that all objects have.
+// inheritedProperties are the properties that every JavaScript object has.
 var inherited = strings.Fields("constructor toString toLocaleString valueOf hasOwnProperty isPrototypeOf propertyIsEnumerable __proto__")
 
-// tokens are the rest of a script.
+// tokenStream holds the tokens of a script that have not been parsed yet.
 type tokens []javascript.Token
 
-// take passes over some tokens if the rest begins with them.
+// accept consumes the given tokens if the stream starts with them, and reports whether it did.
 func (ts *tokens) take(texts ...string) bool {
 	if len(*ts) < len(texts) || !slices.EqualFunc((*ts)[:len(texts)], texts, func(t javascript.Token, text string) bool { return t.Text == text }) {
 		return false
@@ -38,7 +39,8 @@ func (ts *tokens) take(texts ...string) bool {
 	return true
 }
 
-// word takes a token of a kind that has no escapes, and returns it without quotes.
+// acceptText consumes a token of the given kind that has no escapes, and returns its text without
+// quotes.
 func (ts *tokens) word(kind javascript.Kind) (text string, ok bool) {
 	if len(*ts) == 0 || (*ts)[0].Kind != kind || strings.Contains((*ts)[0].Text, `\`) {
 		return "", false
@@ -49,7 +51,8 @@ func (ts *tokens) word(kind javascript.Kind) (text string, ok bool) {
 	return text, true
 }
 
-// quickLoads returns the statements of a script that compiles and has only such; nil for others.
+// parseFastPath returns the statements of a script if all of them qualify for the fast path, and
+// nil otherwise. The script must already have compiled.
 func quickLoads(source string) (loads []quickLoad) {
 	for ts := tokens(javascript.Tokens(source)); len(ts) > 0; ts.take(";") {
 		next, ok := ts.load()
@@ -92,7 +95,8 @@ func (ts *tokens) column() (c quickColumn, ok bool) {
 	if !ok {
 		name, _ = ts.word(javascript.String)
 	}
-	if name == "" || name[0]-'0' <= 9 || slices.Contains(inherited, name) || !ts.take(":") { // the language puts numbers first
+	// JavaScript orders numeric keys first.
+	if name == "" || name[0]-'0' <= 9 || slices.Contains(inherited, name) || !ts.take(":") {
 		return c, false
 	}
 	if c.name = append(jsondoc.AppendString(nil, name), ':'); ts.take("id", "(", "this", ")") {
@@ -105,7 +109,8 @@ func (ts *tokens) column() (c quickColumn, ok bool) {
 	return c, ok && len(c.path) > 0
 }
 
-// quick fills rows. It is false, and has added none, where the engine has to do that: also to say where an error is.
+// runFastPath fills r.rows without the engine. It returns false, and adds no rows, if the engine
+// has to run instead. That includes errors, because only the engine can report their position.
 func (r *run) quick() bool {
 	for i := range r.t.quick {
 		l := &r.t.quick[i]
@@ -122,14 +127,15 @@ func (r *run) quick() bool {
 	return true
 }
 
-// choose returns an object in scratch memory.
+// project builds an object with the given columns. The result points into scratch memory.
 func (r *run) choose(columns []quickColumn) (_ jsondoc.Doc, ok bool) {
 	text, root := append(r.text[:0], '{'), r.row.Data.Root()
 	for i := range columns {
 		c := &columns[i]
 		v, exists := root, true
 		for _, name := range c.path {
-			if kind := v.Kind(); kind != jsondoc.Object && kind != jsondoc.Null { // others have members of the language, such as length
+			// Other kinds have built-in properties, such as length.
+			if kind := v.Kind(); kind != jsondoc.Object && kind != jsondoc.Null {
 				return nil, false
 			}
 			v, exists = v.Field(name)
@@ -155,7 +161,8 @@ func (r *run) choose(columns []quickColumn) (_ jsondoc.Doc, ok bool) {
 	return r.parsed, err == nil
 }
 
-// hasNulls tells whether members that are undefined are null, so that all rows of a table have the same columns.
+// undefinedIsNull reports whether undefined properties are written as null, so that all rows of a
+// table have the same columns.
 func (t *Transformer) hasNulls() bool {
 	return t.def.EtlType == connection.SQL || t.def.EtlType == connection.Olap
 }

@@ -9,20 +9,22 @@ import (
 
 const loadPrefix = "loadTo"
 
-// scan is what the tokens of a script tell. They have no scopes: a name that is defined anywhere counts as the script's own everywhere.
+// scriptInfo describes the names that a script uses, based only on its tokens. It ignores scopes: a
+// name that is defined anywhere counts as defined everywhere.
 type scan struct {
-	first     map[string]javascript.Token // where each name stands first, members too
-	uses      map[string]int              // how often it stands there
-	own       map[string]bool             // names that stand elsewhere than before the arguments of a call, so the script may define them
-	calls     []javascript.Token          // of functions, not of methods
-	loaders   []string                    // such as loadToOrders
+	first map[string]javascript.Token // first occurrence of each name, including property names
+	uses  map[string]int              // number of occurrences of each name
+	// names that occur other than as the callee of a call, so the script may define them
+	own       map[string]bool
+	calls     []javascript.Token // function calls, excluding method calls
+	loaders   []string           // names such as loadToOrders
 	targets   []target
 	computed  *javascript.Token  // a loadTo whose target is not a literal
-	functions []javascript.Token // names of those that the script declares outside of all brackets
-	behaviors []javascript.Token // those of them that the task calls
+	functions []javascript.Token // names of the functions that the script declares at the top level
+	behaviors []javascript.Token // the subset of functions that are behavior functions
 }
 
-// target is a name after loadTo.
+// target is the name of a loadTo target, with its position in the script.
 type target struct {
 	name string
 	at   javascript.Token
@@ -56,7 +58,7 @@ func scanOf(source string) *scan {
 			if before.Text == "function" && depths[i] == 0 {
 				s.functions = append(s.functions, t)
 			}
-		case at(i+1).Is("(") && !at(closers[i+1]+1).Is("{"): // else it is a method that is being defined
+		case at(i+1).Is("(") && !at(closers[i+1]+1).Is("{"): // If a brace follows, this is a method definition.
 			s.calls = append(s.calls, t)
 		default:
 			s.own[t.Text] = true
@@ -74,7 +76,8 @@ func scanOf(source string) *scan {
 	return s
 }
 
-// brackets returns, for each token, the one that closes it if it is a bracket, and how many are open before it.
+// matchBrackets returns two values for each token: the index of the matching closing bracket if the
+// token is an opening bracket, and the number of brackets that are open before the token.
 func brackets(tokens []javascript.Token) (closers, depths []int) {
 	closers, depths = make([]int, len(tokens)), make([]int, len(tokens))
 	var open []int
@@ -89,7 +92,8 @@ func brackets(tokens []javascript.Token) (closers, depths []int) {
 	return closers, depths
 }
 
-// addLoad notes a name that begins with loadTo, and is followed by three tokens.
+// addLoad records the name t, which starts with loadTo. The other arguments are the three tokens
+// that follow it.
 func (s *scan) addLoad(t, open, argument, after javascript.Token) {
 	isQuoted := argument.Kind == javascript.String || argument.Kind == javascript.Template && argument.EndsValue
 	switch {

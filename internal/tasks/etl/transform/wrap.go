@@ -16,10 +16,14 @@ import (
 //go:embed functions.js
 var functionsSource string
 
-// marker is the member by which an object in a row is known to stand for something else: an attachment, or a text with its type. No document has it.
+// marker is the property name that identifies a marker object: an object in a row that represents
+// something else, such as an attachment or a string with a column type. The name is random, so no
+// document has it.
 var marker = "$" + rand.Text()
 
-// head returns the one line that stands before a script. It makes the script the body of a function, which calls a behavior function instead if its argument names one.
+// prologue returns the single line that precedes the script. It makes the script the body of a
+// function. If the function's argument selects a behavior function, it calls that instead of
+// running the script.
 func (t *Transformer) head(found *scan) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "const $type=%q,$marker=%q,$adds=%t,$customPartitionValue=", t.def.EtlType, marker, found.mentions(addFunctions...))
@@ -48,12 +52,13 @@ func (t *Transformer) head(found *scan) string {
 	return b.String()
 }
 
-// literal returns a string of JavaScript that is on one line.
+// stringLiteral returns text as a single-line JavaScript string literal.
 func literal(text string) string {
 	return strings.NewReplacer("\u2028", `\u2028`, "\u2029", `\u2029`).Replace(string(jsondoc.AppendString(nil, text)))
 }
 
-// wrap compiles the script with its functions. Members of what is missing are undefined, as in patches.
+// wrap compiles the script together with the ETL functions. As in patches, reading a property of a
+// missing value yields undefined.
 func (t *Transformer) wrap(found *scan) (err error) {
 	head := t.head(found) + "\n"
 	t.text = script.Mended{Original: t.transform.Script, Inserted: script.OptionalChains(t.transform.Script)}
@@ -69,7 +74,8 @@ func (t *Transformer) wrap(found *scan) (err error) {
 
 var framePlace = regexp.MustCompile(`script:(\d+):(\d+)`)
 
-// failure returns an error of a run as an *Error, if the script or the document is at fault.
+// convertError converts the error of a run to an *Error if the script or the document caused it. It
+// also returns the script's output up to the failure.
 func (t *Transformer) failure(err error) (output []string, _ error) {
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
 		e := &Error{Message: thrown.Msg}

@@ -7,94 +7,100 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// Consumer reads the queues of one script. One call is made at a time, and calls end soon after their context. After an error the sink closes it, and begins again with Open.
+// Consumer reads the queues of one script. Its methods are not called concurrently, and must return
+// soon after their context is canceled. After an error, the sink calls Close and starts over with
+// Open.
 type Consumer interface {
-	// Open connects. A broker with offsets goes on from those in stored, by the names of the queues.
+	// Open connects to the broker. A broker with offsets resumes from those in stored, which is
+	// keyed by queue name.
 	Open(ctx context.Context, stored map[string]Offsets) error
-	// Receive waits for messages, and returns at most BatchMax. It also returns, with none, when there were none for some seconds and the broker still answers.
+	// Receive waits for messages and returns at most BatchMax. It returns an empty batch if none
+	// arrived for a few seconds and the broker is still responsive.
 	Receive(ctx context.Context) (Batch, error)
-	// Acknowledge tells the broker that all that Receive has returned is stored.
+	// Acknowledge acknowledges all messages that Receive has returned.
 	Acknowledge(ctx context.Context) error
-	// Close ends the connections. What was not acknowledged comes again.
+	// Close closes the connections. Unacknowledged messages will be redelivered.
 	Close()
 }
 
 // Redeliverer is a Consumer whose broker takes back the unacknowledged messages when the connection
-// ends. The broker may drop a message after too many deliveries, as a quorum queue of RabbitMQ does,
-// so the sink limits how often it reconnects.
+// ends. The broker may drop a message after too many deliveries, as a quorum queue of RabbitMQ
+// does, so the sink limits how often it reconnects.
 type Redeliverer interface {
 	Consumer
-	// HadBacklog reports whether Open found messages waiting, which the broker then began to deliver.
+	// HadBacklog reports whether Open found messages waiting, which the broker then began to
+	// deliver.
 	HadBacklog() bool
 }
 
-// BatchMax bounds the messages of a batch, and so of a transaction.
+// BatchMax limits the messages in a batch, and thus in a transaction.
 const BatchMax = 512
 
-// Batch is messages in the order of their queues or partitions.
+// Batch holds messages in the order of their queues or partitions.
 type Batch struct {
 	Messages []Message
-	Backlog  int64 // about how many more wait at the broker
+	Backlog  int64 // approximate number of further messages at the broker
 	// Redelivered is set if the broker has delivered one of the messages before.
 	Redelivered bool
-	// Draining is set if the consumer has failed, and is returning the messages that it already holds.
-	// Such a batch is never empty, and Receive reports the failure after
-	// the last of them.
+	// Draining is set if the consumer has failed, and is returning the messages that it already
+	// holds. Such a batch is never empty, and Receive reports the failure after the last of them.
 	Draining bool
 }
 
-// Message is one from a broker, in memory of its own.
+// Message is a message from a broker. It does not share memory with the broker's client.
 type Message struct {
-	Queue   string            // or topic
-	ID      string            `json:"Id,omitempty"` // that its producer has given it
-	Source  string            `json:",omitempty"`   // of a CloudEvent, whose ID is unique there only
-	Key     string            `json:",omitempty"`   // of a record of Kafka; in RabbitMQ the routing key
+	Queue   string            // queue or topic name
+	ID      string            `json:"Id,omitempty"` // assigned by the producer
+	Source  string            `json:",omitempty"`   // source of a CloudEvent, whose ID is unique only within it
+	Key     string            `json:",omitempty"`   // the Kafka record key or the RabbitMQ routing key
 	Headers map[string]string `json:",omitempty"`
 	Time    time.Time         `json:",omitzero"`
 	Body    []byte            `json:",omitempty"`
-	// Tombstone says that it is a record of Kafka without a value.
+	// Tombstone marks a Kafka record without a value.
 	Tombstone bool `json:",omitempty"`
 
-	Place *Place `json:",omitempty"` // nil: the broker has no offsets
-	// Marker says that it is no message, and only moves the offset: the end of a transaction, or the place before the first message to be read.
+	Place *Place `json:",omitempty"` // nil if the broker has no offsets
+	// Marker marks an entry that is not a real message and only advances the offset: the end of a
+	// Kafka transaction, or the position before the first message to read.
 	Marker bool `json:"-"`
 }
 
-// Place is where a message lies in its topic.
+// Position locates a message in its topic.
 type Place struct {
-	Log       string // tells the topic from others that had or have its name
+	Log       string // distinguishes the topic from others with the same name, past or present
 	Partition int32
 	Offset    int64
 }
 
-// Offsets say how far a topic has been stored.
+// Offsets records how far a topic has been stored.
 type Offsets struct {
-	Log   string          // as in Place. The offsets of another log mean nothing
-	Next  map[int32]int64 // by partition: the first offset that is not stored
-	Start Start           // counts if Log is empty
+	Log   string          // as in Position; offsets of a different log are meaningless
+	Next  map[int32]int64 // by partition, the first offset that is not stored yet
+	Start Start           // used if Log is empty
 }
 
-// Start says where a topic without stored offsets is read from.
+// Start selects where to begin reading a topic that has no stored offsets.
 type Start string
 
-// The starts.
+// The starting points of a topic.
 const (
-	Configured Start = "" // as the connection string says
+	Configured Start = "" // as set in the connection string
 	Beginning  Start = "beginning"
 	Latest     Start = "latest"
 )
 
-// Options say which consumer to make, and what it may use of the node.
+// Options describes the consumer to create, and the node resources that it may use.
 type Options struct {
-	Connection connection.String // with its secrets
+	Connection connection.String // includes the secrets
 	Queues     []string
-	Name       string // of the sink, for the operators of the broker
+	Name       string // the sink's name, shown to the broker's operators
 
 	connection.Node
 }
 
-// Driver makes a consumer without connecting. Its error says what is wrong with the queues or the connection string, and is of the kind Invalid.
+// Driver creates a consumer without connecting. It returns an error of kind fault.Invalid if the
+// queues or the connection string are invalid.
 type Driver func(o Options) (Consumer, error)
 
-// Drivers are the brokers of a build, by their names in package load.
+// Drivers holds the brokers that a build supports, keyed by their names in package load.
 type Drivers map[string]Driver

@@ -1,4 +1,5 @@
-// Package consume is the border between a queue sink and the broker that it reads from.
+// Package consume defines the interface between a queue sink and its message broker.
 //
-// Start at Consumer (consumer.go). Brokers need large libraries, so programs hand them down as Drivers.
+// Start at Consumer (consumer.go). Broker clients need large libraries, so the main program
+// supplies them as Drivers.
 package consume

@@ -6,14 +6,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// IdentifyStructured takes the ID and the source from the body, if the content type says that it is a CloudEvent in structured mode.
+// IdentifyStructured sets m.ID and m.Source from the body if contentType denotes a CloudEvent in
+// structured mode.
 func (m *Message) IdentifyStructured(contentType string) {
 	if !strings.HasPrefix(strings.ToLower(contentType), "application/cloudevents+json") {
 		return
 	}
 	event, err := jsondoc.Parse(m.Body)
 	if err != nil {
-		return // the sink tells of that
+		return // the sink reports invalid JSON later
 	}
 	if id, _ := event.Root().Field("id"); id.Kind() == jsondoc.String {
 		source, _ := event.Root().Field("source")

@@ -10,45 +10,47 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
-// External sends all changes of a database to the one in its connection string.
+// External defines a task that sends all changes of a database to the database in its connection
+// string.
 type External struct {
 	Delay *timespan.Span `json:"DelayReplicationFor"`
 }
 
-// Hub lets sinks connect.
+// Hub defines a task that accepts connections from sinks.
 type Hub struct {
 	Mode          Mode
-	Delay         *timespan.Span `json:"DelayReplicationFor"` // of what it sends
-	WithFiltering bool           // only registered certificates get in, each with its paths
+	Delay         *timespan.Span `json:"DelayReplicationFor"` // applies to the changes that the hub sends
+	WithFiltering bool           // only registered certificates may connect, each limited to its paths
 
 	PreventDeletionsMode string
-	Certificates         map[string]string // how old clients registered sinks
+	Certificates         map[string]string // how old clients registered sinks; not supported
 }
 
-// PreventDeletions is the PreventDeletionsMode of a hub that applies no deletes of its sinks.
+// PreventDeletions is the PreventDeletionsMode of a hub that ignores deletes from its sinks.
 const PreventDeletions = "PreventSinkToHubDeletions"
 
-// PreventsDeletions tells whether h ignores what its sinks delete.
+// PreventsDeletions reports whether h ignores deletes from its sinks.
 func (h Hub) PreventsDeletions() bool {
 	return strings.EqualFold(h.PreventDeletionsMode, PreventDeletions)
 }
 
-// Sink connects to a hub of the database in its connection string.
+// Sink defines a task that connects to a hub of the database in its connection string.
 type Sink struct {
 	HubName           string
 	HubDefinitionName string // the older name of HubName
 	Mode              Mode
 	AccessName        string
-	Paths             // narrow what the hub allows; none: all of that
+	Paths             // narrows the paths that the hub allows; empty means no further restriction
 
 	Certificate string `json:"CertificateWithPrivateKey"` // PFX or PEM, in base64
 	Password    string `json:"CertificatePassword"`
 }
 
-// ParseExternal reads and checks a definition. The error is of kind fault.Invalid, as for the other kinds.
+// ParseExternal reads and checks a definition. The error is of kind fault.Invalid, as for the other
+// kinds.
 func ParseExternal(text []byte) (e External, err error) { return e, decode(text, &e) }
 
-// ParseHub reads and checks a definition.
+// ParseHub parses and validates a hub definition.
 func ParseHub(text []byte) (Hub, error) {
 	h := Hub{Mode: HubToSink}
 	switch err := decode(text, &h); {
@@ -62,7 +64,8 @@ func ParseHub(text []byte) (Hub, error) {
 	return h, nil
 }
 
-// ParseSink reads and checks a definition. HubName is set whichever name it had.
+// ParseSink parses and validates a sink definition. It sets HubName from either of its two property
+// names.
 func ParseSink(text []byte) (Sink, error) {
 	s := Sink{Mode: HubToSink}
 	if err := decode(text, &s); err != nil {
@@ -82,7 +85,8 @@ func decode(text []byte, into any) error {
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return invalid("%s must not be of the JSON type %s", cmp.Or(e.Field, "the definition"), e.Value)
 	}
-	if e, ok := errors.AsType[*json.SyntaxError](err); ok { // its text quotes the definition, which may have a key
+	// do not wrap err, which quotes the definition and so may reveal a key
+	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return invalid("the definition is not valid JSON at byte %d", e.Offset)
 	}
 	if _, ok := errors.AsType[*timespan.SyntaxError](err); ok {

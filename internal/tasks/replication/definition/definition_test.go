@@ -21,8 +21,10 @@ func TestGrant_IsWhatAllAllow(t *testing.T) {
 	f(definition.Hub{Mode: down}, none, both, down)
 	f(definition.Hub{Mode: down}, none, up, 0)
 	f(definition.Hub{Mode: both, WithFiltering: true}, reads, both, down)
-	f(definition.Hub{Mode: both}, reads, both, down)                  // a hub that stops filtering widens nothing
-	f(definition.Hub{Mode: both, WithFiltering: true}, none, both, 0) // and one that begins to serves nobody without paths
+	// turning filtering off does not widen a certificate's rights
+	f(definition.Hub{Mode: both}, reads, both, down)
+	// turning it on locks out certificates without paths
+	f(definition.Hub{Mode: both, WithFiltering: true}, none, both, 0)
 }
 
 func FuzzParse(f *testing.F) {

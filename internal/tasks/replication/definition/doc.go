@@ -1,4 +1,5 @@
-// Package definition reads the definitions of external replication, hubs and sinks as clients put them, and says what a hub grants a sink.
+// Package definition parses the definitions of external replication tasks, hubs and sinks in the
+// JSON form that clients send, and determines what a hub grants a sink.
 //
-// Start at definition.go, then Hub.Grant (grant.go). It is pure.
+// Start at definition.go, then read Hub.Grant (grant.go). The package does no I/O and has no state.
 package definition

@@ -6,13 +6,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Rights are what a caller may do at a hub.
+// Rights describes what a caller may do at a hub.
 type Rights struct {
 	Mode  Mode
-	Paths // none in a direction of Mode: all documents
+	Paths // if a direction in Mode has no paths, all documents are allowed
 }
 
-// RightsOf returns those of a registered certificate. One with any paths gets only what they list, also if its hub does not ask for filters any more.
+// RightsOf returns the rights of a registered certificate. A certificate that has any paths is
+// limited to them, even if the hub no longer requires filtering.
 func (h Hub) RightsOf(registered Paths) Rights {
 	if m := registered.Directions(); m != 0 || h.WithFiltering {
 		return Rights{Mode: m, Paths: registered}
@@ -20,7 +21,8 @@ func (h Hub) RightsOf(registered Paths) Rights {
 	return Rights{Mode: HubToSink | SinkToHub}
 }
 
-// Grant returns the directions that the hub, the caller's rights and the sink all allow. If there is none, the error is a *ModeError.
+// Grant returns the directions that the hub, the caller's rights and the sink all allow. It returns
+// a *ModeError if there are none.
 func (h Hub) Grant(r Rights, wanted Mode) (Mode, error) {
 	if granted := h.Mode & r.Mode & wanted; granted != 0 {
 		return granted, nil
@@ -28,10 +30,9 @@ func (h Hub) Grant(r Rights, wanted Mode) (Mode, error) {
 	return 0, &ModeError{Hub: h.Mode, Rights: r.Mode, Wanted: wanted}
 }
 
-// ModeError reports a sink that may do nothing of what it asks for.
+// ModeError reports that none of the directions that a sink requests is allowed.
 type ModeError struct{ Hub, Rights, Wanted Mode }
 
-// Kind implements the fault package's contract.
 func (e *ModeError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *ModeError) Error() string {

@@ -1,4 +1,4 @@
 package definition
 
-// hubNameBytesMax is more than the name of any task has.
+// hubNameBytesMax exceeds the length of any task name.
 const hubNameBytesMax = 1024

@@ -5,16 +5,17 @@ import (
 	"strings"
 )
 
-// Mode is the directions in which changes flow between a hub and a sink.
+// Mode is a bit set of the directions in which changes flow between a hub and a sink.
 type Mode uint8
 
-// The directions.
+// The directions of a Mode.
 const (
 	HubToSink Mode = 1 << iota
 	SinkToHub
 )
 
-// ParseMode reads None, HubToSink, SinkToHub, or both with a comma between them. The error is of kind fault.Invalid.
+// ParseMode reads None, HubToSink, SinkToHub, or both with a comma between them. The error is of
+// kind fault.Invalid.
 func ParseMode(text string) (m Mode, err error) {
 	for part := range strings.SplitSeq(text, ",") {
 		switch strings.ToLower(strings.TrimSpace(part)) {
@@ -30,17 +31,17 @@ func ParseMode(text string) (m Mode, err error) {
 	return m, nil
 }
 
-// Has tells whether m includes a direction.
+// Has reports whether m includes a direction.
 func (m Mode) Has(direction Mode) bool { return m&direction != 0 }
 
 func (m Mode) String() string {
 	return [...]string{"None", "HubToSink", "SinkToHub", "HubToSink,SinkToHub"}[m&(HubToSink|SinkToHub)]
 }
 
-// MarshalText implements encoding.TextMarshaler.
+// MarshalText encodes m in the form that ParseMode accepts.
 func (m Mode) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
 
-// UnmarshalJSON leaves m as it is for null.
+// UnmarshalJSON decodes a mode with ParseMode. It leaves m unchanged for null.
 func (m *Mode) UnmarshalJSON(data []byte) (err error) {
 	if string(data) == "null" {
 		return nil

@@ -6,13 +6,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// Paths select documents by their IDs, in any case: each is a whole ID, or a prefix with * after it.
+// Paths selects documents by ID, for each direction. A path is a case-insensitive document ID, or
+// an ID prefix followed by *.
 type Paths struct {
 	HubToSink []string `json:"AllowedHubToSinkPaths"`
 	SinkToHub []string `json:"AllowedSinkToHubPaths"`
 }
 
-// Directions returns those that have paths.
+// Directions returns the directions that have paths.
 func (p Paths) Directions() (m Mode) {
 	if len(p.HubToSink) > 0 {
 		m |= HubToSink
@@ -23,7 +24,8 @@ func (p Paths) Directions() (m Mode) {
 	return m
 }
 
-// Check refuses paths that do not mean what their author thinks. The error is of kind fault.Invalid.
+// Check refuses paths that do not mean what their author thinks. The error is of kind
+// fault.Invalid.
 func (p Paths) Check() error {
 	return cmp.Or(checkPaths("AllowedHubToSinkPaths", p.HubToSink), checkPaths("AllowedSinkToHubPaths", p.SinkToHub))
 }

@@ -17,30 +17,31 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-// Known is what the other cluster has told of itself. Its owner saves it, so that the next one also gets by without the nodes of the connection string.
+// Topology is what the other cluster has reported about itself. The task's owner saves it, so that
+// the next owner can connect even if the nodes in the connection string are unavailable.
 type Known struct {
 	DatabaseID string   `json:",omitempty"`
 	URLs       []string `json:",omitempty"`
-	Last       string   `json:",omitempty"` // the address that worked
+	Last       string   `json:",omitempty"` // the last address that worked
 }
 
-// Dialer connects to one database, for one goroutine.
+// Dialer connects to one database. It is not safe for concurrent use.
 type Dialer struct {
 	Known Known
 
 	to        connection.RavenSettings
 	client    *remote.Client
-	anonymous *remote.Client // without an API key
+	anonymous *remote.Client // like client, but without the API key
 }
 
-// Connection is a stream to a node. The caller closes it.
+// Connection is a byte stream to a node. The caller must close it.
 type Connection struct {
 	net.Conn
 	Answer
 	URL string
 }
 
-// New returns a dialer without connecting. Errors are those of remote.New.
+// New returns a Dialer without connecting. It returns the errors of remote.New.
 func New(to connection.RavenSettings, node connection.Node) (d *Dialer, err error) {
 	d = &Dialer{to: to}
 	d.to.URLs = nil
@@ -55,20 +56,22 @@ func New(to connection.RavenSettings, node connection.Node) (d *Dialer, err erro
 	return d, err
 }
 
-// Close releases what attempts have left open.
+// Close closes the idle connections left by earlier attempts.
 func (d *Dialer) Close() {
 	d.client.Close()
 	d.anonymous.Close()
 }
 
-// attempt is one request to make.
+// attempt is one connection attempt.
 type attempt struct {
 	url  string
-	here bool // the node is to serve although it prefers another
+	here bool // ask the node to serve even though it prefers another
 }
 
-// Connect tries each address once: the one that worked last, those of the connection string, and those that the other cluster has told.
-// query is what the other side's route takes besides the database. The connection ends with ctx. The error is an *UnreachableError.
+// Connect tries each address once, in this order: the last one that worked, those in the connection
+// string, and those learned from the other cluster. query holds the route's parameters other than
+// the database. The connection is closed when ctx is canceled. If all attempts fail, the error is
+// an *UnreachableError.
 func (d *Dialer) Connect(ctx context.Context, query url.Values) (*Connection, error) {
 	var queue []attempt
 	for _, address := range slices.Concat([]string{d.Known.Last}, d.to.URLs, d.Known.URLs) {
@@ -109,7 +112,7 @@ func (d *Dialer) try(ctx context.Context, a attempt, query url.Values) (*Connect
 		q.Set("here", "true")
 	}
 	learned := !slices.Contains(d.to.URLs, a.url)
-	if learned { // behind a tunnel, the other side's own addresses may lead to a database of that name in this network
+	if learned { // Behind a tunnel, a learned address may lead to an unrelated local database with the same name.
 		q.Set("databaseId", d.Known.DatabaseID)
 		patience = learnedTimeout
 	}
@@ -131,7 +134,8 @@ func (d *Dialer) try(ctx context.Context, a attempt, query url.Values) (*Connect
 	return nil, up.err
 }
 
-// upgrade sends one request, and turns each response but the expected one into an error. So no redirect is followed.
+// upgradeTransport sends one WebSocket upgrade request. It turns every unexpected response into an
+// error, so redirects are not followed.
 type upgrade struct {
 	client *remote.Client
 	answer Answer
@@ -150,11 +154,11 @@ func (u *upgrade) RoundTrip(req *http.Request) (*http.Response, error) {
 		return resp, nil
 	case ok && resp.StatusCode == http.StatusMisdirectedRequest:
 		u.err = &elsewhereError{answer}
-	case resp.StatusCode == http.StatusSwitchingProtocols: // its body does not end
+	case resp.StatusCode == http.StatusSwitchingProtocols: // do not read the body, which never ends
 		u.err = &remote.RefusedError{Status: resp.StatusCode}
 	default:
 		u.err = remote.Refusal(resp)
 	}
-	_ = resp.Body.Close() // nothing more is read
+	_ = resp.Body.Close() // the body is no longer needed
 	return nil, u.err
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// fake is a node of the other cluster.
+// fakeNode is a node of the other cluster.
 type fake struct {
 	*httptest.Server
 	answer Answer
@@ -61,7 +61,8 @@ func newDialer(t *testing.T, node connection.Node, urls ...string) *Dialer {
 	return d
 }
 
-// want connects. outcome is the address that is reached, or a part of the error.
+// wantConnect connects and checks the outcome, which is either the address that is reached or a
+// substring of the error.
 func want(t *testing.T, d *Dialer, outcome string) {
 	t.Helper()
 	conn, err := d.Connect(t.Context(), nil)

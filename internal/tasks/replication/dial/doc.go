@@ -1,4 +1,6 @@
-// Package dial makes the connection for replication between clusters: a WebSocket to the public port of a node that has the other database.
+// Package dial opens the connection for replication between clusters: a WebSocket to the public
+// port of a node that hosts the other database.
 //
-// Start at Dialer.Connect. handshake.go has what both sides say before replication begins; ADR 0102 says why.
+// Start at Dialer.Connect. handshake.go defines the HTTP handshake that precedes replication; ADR
+// 0102 gives the rationale.
 package dial

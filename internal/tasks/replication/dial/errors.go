@@ -14,14 +14,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-// UnreachableError reports why no address has led to a database.
+// UnreachableError reports why a database could not be reached at any address.
 type UnreachableError struct {
 	Database string
-	Reasons  []string // of the addresses in the connection string, each with its address
-	Others   []string // of those that the other cluster has told
+	Reasons  []string // "address: error" for each address in the connection string
+	Others   []string // the same for addresses learned from the other cluster
 }
 
-// Kind implements the fault package's contract.
 func (e *UnreachableError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *UnreachableError) Error() string {
@@ -33,7 +32,7 @@ func (e *UnreachableError) Error() string {
 }
 
 func (e *UnreachableError) add(address string, configured bool, err error) {
-	if op, ok := errors.AsType[*net.OpError](err); ok { // without the local port, which differs each time
+	if op, ok := errors.AsType[*net.OpError](err); ok { // omit the local port, which differs on each attempt
 		err = op.Err
 	}
 	if reason := address + ": " + err.Error(); configured {
@@ -43,12 +42,12 @@ func (e *UnreachableError) add(address string, configured bool, err error) {
 	}
 }
 
-// elsewhereError is the answer of a node that names others.
+// misdirectedError is the response of a node that refers the caller to other nodes.
 type elsewhereError struct{ Answer }
 
 func (e *elsewhereError) Error() string { return e.Why }
 
-// attempts returns what to try after the node at an address has answered so.
+// attempts returns the attempts to make after the node at the address from has sent this response.
 func (e *elsewhereError) attempts(from string) (list []attempt) {
 	if e.Otherwise {
 		if len(e.URLs) > 0 {
@@ -67,7 +66,8 @@ var (
 	errOlder   = errors.New("the server is a release of Rookery without replication between clusters: upgrade it, or use an ETL task")
 )
 
-// explain asks a server that has refused what it is, as that may be the reason.
+// explain asks a server that has refused the connection for its product and version, and returns a
+// more helpful error if they are the cause.
 func (d *Dialer) explain(ctx context.Context, address string, refusal *remote.RefusedError, otherwise error) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/build/version", nil)
 	if err != nil {

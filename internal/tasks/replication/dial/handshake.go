@@ -14,31 +14,33 @@ import (
 )
 
 const (
-	// Path is the route that becomes a connection.
+	// Path is the route that is upgraded to a replication connection.
 	Path = "/replication/connect"
-	// AnswerHeader has the Answer, in the response that upgrades and in the one with the status 421.
+	// ResponseHeader carries the Response, both in the upgrade response and with status 421.
 	AnswerHeader = "Rookery-Replication"
 )
 
-// Answer is what a node tells a caller that may connect.
+// Response is the handshake information that a node sends to an authorized caller.
 type Answer struct {
 	DatabaseID string
 	NodeTag    string
-	URLs       []string        // of the nodes that serve this connection, the preferred one first
-	Mode       definition.Mode `json:",omitzero"` // that a hub grants
+	URLs       []string        // the nodes that serve this connection, the preferred one first
+	Mode       definition.Mode `json:",omitzero"` // the directions that a hub grants
 
-	// Why says, with the status 421, why this node does not serve. Otherwise says that it will if the first of URLs cannot be reached.
+	// With status 421, Why is the reason why this node does not serve the connection. Otherwise
+	// indicates that it will serve it if the first of URLs is unreachable.
 	Why       string `json:",omitempty"`
 	Otherwise bool   `json:",omitempty"`
 }
 
-// Header returns a as the value of AnswerHeader.
+// Header encodes a as the value of ResponseHeader.
 func (a Answer) Header() string {
-	text, _ := json.Marshal(a) // it has only texts
+	text, _ := json.Marshal(a) // cannot fail for these field types
 	return base64.RawURLEncoding.EncodeToString(text)
 }
 
-// parseAnswer keeps only the addresses that are as safe as the one that was asked.
+// parseResponse decodes the value of ResponseHeader. It drops malformed addresses and those whose
+// scheme differs from that of the request, so that a response cannot downgrade the connection.
 func parseAnswer(header, scheme string) (a Answer, ok bool) {
 	text, err := base64.RawURLEncoding.DecodeString(header)
 	if err != nil || json.Unmarshal(text, &a) != nil || a.DatabaseID == "" || max(len(a.DatabaseID), len(a.NodeTag), len(a.Why)/2) > textBytesMax {
@@ -51,7 +53,8 @@ func parseAnswer(header, scheme string) (a Answer, ok bool) {
 	return a, true
 }
 
-// Stream returns the bytes of a WebSocket's messages as a connection, for either side. It ends with ctx.
+// Stream adapts a WebSocket to a net.Conn, on either side of the connection. It is closed when ctx
+// is canceled.
 func Stream(ctx context.Context, socket *websocket.Conn) net.Conn {
 	return &stream{Conn: websocket.NetConn(ctx, socket, websocket.MessageBinary), socket: socket}
 }
@@ -61,9 +64,10 @@ type stream struct {
 	socket *websocket.Conn
 }
 
-// Close does not wait for the other side to agree, as a WebSocket would: that may be gone.
+// Close closes the connection without the WebSocket closing handshake, because the other side may
+// be gone.
 func (s *stream) Close() error {
 	err := s.socket.CloseNow()
-	_ = s.Conn.Close() // it stops the timers, and finds the socket closed
+	_ = s.Conn.Close() // only stops the timers; the socket is already closed
 	return err
 }

@@ -3,14 +3,16 @@ package dial
 import "time"
 
 const (
-	// attemptTimeout bounds the attempt at an address of the connection string, with its login.
+	// attemptTimeout limits an attempt at an address from the connection string, including the
+	// login.
 	attemptTimeout = 10 * time.Second
-	// learnedTimeout is that of an address which the other cluster has told. A firewall may drop all packets to it.
+	// learnedTimeout limits an attempt at an address learned from the other cluster. It is short
+	// because a firewall may drop all packets to that address.
 	learnedTimeout = 3 * time.Second
-	// LearnedMax bounds the addresses that are told and remembered.
+	// LearnedMax limits the addresses that a node reports and that a Dialer remembers.
 	LearnedMax = 16
-	// textBytesMax bounds an address, an ID or a tag that the other side tells.
+	// textBytesMax limits an address, an ID or a tag from the other side.
 	textBytesMax = 300
-	// versionBytesMax bounds what is read of a server's version.
+	// versionBytesMax limits how much of a server's version response is read.
 	versionBytesMax = 4 << 10
 )

@@ -1,6 +1,8 @@
-// Package entrytest runs scripts in testdata against compiled maps, whatever language they are written in, and has a small world for them.
+// Package entrytest runs data-driven tests against compiled maps of any language, and provides a
+// fake entry.World for them.
 //
-// A script is a text file of cases: a definition, the items that it is given, and, below "----", the rows that it makes.
+// A script is a text file of cases. Each case has a definition, the items to map and, below "----",
+// the expected entries.
 //
 //	# comment
 //	from u in docs.Users select new { u.Name, City = LoadDocument(u.City, "Cities").Name }
@@ -10,5 +12,6 @@
 //	users/1: Name="Ada" City="Oslo"
 //	====
 //
-// Lines with + are documents that can be loaded, those with > are given to the map. Go test's flag -update writes what stands below the lines anew.
+// Lines that start with + are documents that the map can load, and lines that start with > are the
+// items to map. The test flag -update rewrites the expected output.
 package entrytest

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// Answer gives a case's items to m, and returns the rows as text.
+// RunMap runs m on the items of a case and returns the entries as text.
 func Answer(t testing.TB, m entry.Map, c Case) string {
 	t.Helper()
 	w := &World{}
@@ -31,7 +31,8 @@ func Answer(t testing.TB, m entry.Map, c Case) string {
 	return b.String()
 }
 
-// Print returns the fields of a row with a blank before each: Name="Ada", Place@[1,2], Name^2="Ada" with a weight, Name{exact stored}="Ada" with options.
+// Print formats the fields of an entry, each preceded by a space: Name="Ada", Place@[1,2] for a
+// location, Name^2="Ada" with a boost, and Name{exact stored}="Ada" with options.
 func Print(e entry.Entry) string {
 	var b strings.Builder
 	if e.Boost != 0 {

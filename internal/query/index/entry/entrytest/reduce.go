@@ -9,20 +9,21 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Reducer is what a compiled reduce can do.
+// Reducer is a compiled reduce.
 type Reducer interface {
 	AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error)
 	Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error)
 }
 
-// group is rows with one key.
+// group holds the map results with the same key.
 type group struct {
 	key  string
 	rows []jsondoc.Value
 }
 
-// AnswerReduce gives a case's items to d as rows, and returns keys and results as text. Results must not change when a group is reduced in two parts
-// first, or when its result is reduced alone.
+// RunReduce passes the items of a case to d as map results, and returns the keys and reduce results
+// as text. It also reports if a result changes when the group is first reduced in two halves, or
+// when the result is reduced again on its own.
 func AnswerReduce(t testing.TB, d Reducer, c Case) string {
 	t.Helper()
 	var groups []*group
@@ -78,7 +79,7 @@ func add(groups []*group, key string, row jsondoc.Value) []*group {
 	return append(groups, &group{key, []jsondoc.Value{row}})
 }
 
-// inParts reduces each part, and then the results.
+// rereduce reduces each part, and then reduces their results.
 func inParts(t testing.TB, d Reducer, parts [][]jsondoc.Value) string {
 	t.Helper()
 	var results []jsondoc.Value

@@ -14,13 +14,14 @@ import (
 type Case struct {
 	Comment    string
 	Definition string
-	World      [][2]string // id and text of documents that can be loaded
-	Items      [][2]string // id and text of what the map is given
-	input      string      // the above as it stands in the file
+	World      [][2]string // ID and JSON of the documents that the map can load
+	Items      [][2]string // ID and JSON of the items to map
+	input      string      // the fields above, as written in the file
 	want       string
 }
 
-// Run reads all scripts that pattern finds, and compares what answer says of each case with what stands there.
+// Run runs eval on each case of the scripts that match pattern, and compares its result with the
+// expected output.
 func Run(t *testing.T, pattern string, answer func(t testing.TB, c Case) string) {
 	t.Helper()
 	names, err := filepath.Glob(pattern)
@@ -50,7 +51,8 @@ func Run(t *testing.T, pattern string, answer func(t testing.TB, c Case) string)
 	}
 }
 
-// updating reports whether the test was started with -update, a flag that the test itself declares.
+// updating reports whether the test was started with -update. The calling test package must declare
+// that flag.
 func updating() bool {
 	f := flag.Lookup("update")
 	return f != nil && f.Value.String() == "true"

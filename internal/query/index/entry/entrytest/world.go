@@ -8,17 +8,18 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// World is an entry.World of a few documents, by their ids in lower case.
+// MapContext is a fake entry.World that holds a few documents by lowercase ID.
 //
-// What stands under "cmpxchg/" is a compare-exchange value, what stands under "attachment/" the content of an attachment, as a text.
+// An ID with the prefix "cmpxchg/" holds a compare-exchange value, and an ID with the prefix
+// "attachment/" holds the content of an attachment as a string.
 type World struct {
 	Documents map[string]jsondoc.Doc
-	Loads     []string // what was asked for and will be remembered, in this order
+	Loads     []string // the tracked reads, in order
 }
 
 var _ entry.World = (*World)(nil)
 
-// Add puts a document into the world.
+// Add adds a document.
 func (w *World) Add(t testing.TB, id, text string) {
 	t.Helper()
 	if w.Documents == nil {
@@ -27,7 +28,7 @@ func (w *World) Add(t testing.TB, id, text string) {
 	w.Documents[strings.ToLower(id)] = Parse(t, text)
 }
 
-// Parse returns text as a document.
+// Parse parses text as a document.
 func Parse(t testing.TB, text string) jsondoc.Doc {
 	t.Helper()
 	d, err := jsondoc.Parse([]byte(text))
@@ -37,13 +38,13 @@ func Parse(t testing.TB, text string) jsondoc.Doc {
 	return d
 }
 
-// Load returns a document, and remembers that.
+// Load returns a document and records the read.
 func (w *World) Load(id, collection string) (entry.Item, bool, error) {
 	w.Loads = append(w.Loads, id)
 	return w.Peek(id, collection)
 }
 
-// Peek returns a document if it is in that collection, or has none.
+// Peek returns a document if it is in the collection or has no collection.
 func (w *World) Peek(id, collection string) (entry.Item, bool, error) {
 	d, ok := w.Documents[strings.ToLower(id)]
 	in, has := d.Root().Path("@metadata.@collection")
@@ -60,13 +61,13 @@ func (w *World) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	return d.Root(), ok, nil
 }
 
-// Metadata returns the member @metadata of a document.
+// Metadata returns the @metadata property of a document.
 func (w *World) Metadata(id string) (jsondoc.Value, error) {
 	v, _ := w.Documents[strings.ToLower(id)].Root().Field("@metadata")
 	return v, nil
 }
 
-// Attachment returns the text attachment/<id>/<name>.
+// Attachment returns the string stored as attachment/<id>/<name>.
 func (w *World) Attachment(id, name string) ([]byte, bool, error) {
 	d, ok := w.Documents[strings.ToLower("attachment/"+id+"/"+name)]
 	return []byte(d.Root().Str()), ok, nil

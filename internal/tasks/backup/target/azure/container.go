@@ -20,7 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/transport"
 )
 
-// Container is a folder in a container.
+// Container is a target in a folder of an Azure container.
 type Container struct {
 	link      *target.Link
 	transport *transport.Transport
@@ -28,7 +28,7 @@ type Container struct {
 
 	clientMu sync.Mutex
 	client   *container.Client
-	settings target.AzureSettings // of client
+	settings target.AzureSettings // the settings with which client was created
 }
 
 // New returns the target without connecting to it.
@@ -36,7 +36,8 @@ func New(link *target.Link) *Container {
 	return &Container{link: link, transport: transport.New(link), prefix: target.Prefix(link.Destination.Azure.RemoteFolderName)}
 }
 
-// sender follows no redirect and, unlike an http.Client, puts no URL with its token into an error.
+// sender sends requests without an http.Client, which would follow redirects and put the URL, with
+// its token, into errors.
 type sender struct{ http.RoundTripper }
 
 func (s sender) Do(req *http.Request) (*http.Response, error) { return s.RoundTrip(req) }
@@ -56,7 +57,7 @@ func (c *Container) clientFor(s target.AzureSettings) (*container.Client, error)
 	} else if err == nil {
 		c.client, err = container.NewClientWithSharedKeyCredential(address, key, options)
 	}
-	if err != nil { // it may quote the token
+	if err != nil { // do not return err: it may quote the token
 		return nil, target.Invalidf("AzureSettings: AccountKey, SasToken or CustomServerUrl is not valid")
 	}
 	return c.client, nil
@@ -87,14 +88,14 @@ func (c *Container) stat(ctx context.Context, action, name string) (info blob.Ge
 	return info, err
 }
 
-// Get implements target.Target.
+// Get downloads a byte range of a blob.
 func (c *Container) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	if err := target.CheckRange(name, from, length); err != nil {
 		return nil, err
 	}
 	options := &blob.DownloadStreamOptions{Range: blob.HTTPRange{Offset: from}}
 	if length >= 0 {
-		options.Range.Count = max(length, 1) // 0 would mean all
+		options.Range.Count = max(length, 1) // a Count of 0 would mean the whole blob
 	}
 	var answer blob.DownloadStreamResponse
 	err := c.doBlob(ctx, "read", name, func(b *blockblob.Client) (err error) {
@@ -112,7 +113,7 @@ func (c *Container) Get(ctx context.Context, name string, from, length int64) (i
 	return transport.Range(answer.Body, valueOf(answer.ContentRange), from, length)
 }
 
-// List implements target.Target.
+// List yields the blobs under prefix, fetching them page by page.
 func (c *Container) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
 	if err := target.CheckPrefix(prefix); err != nil {
 		return target.Failed(err)
@@ -142,7 +143,8 @@ func (c *Container) List(ctx context.Context, prefix string) iter.Seq2[target.Ob
 	}
 }
 
-// Remove implements target.Target. It looks for a lock itself: in a container with versions, Azure would hide a locked file instead of refusing.
+// Remove deletes a blob. It checks for a lock itself, because in a versioned container Azure would
+// hide a locked blob instead of refusing.
 func (c *Container) Remove(ctx context.Context, name string) error {
 	if err := target.CheckName(name); err != nil {
 		return err
@@ -165,10 +167,11 @@ func (c *Container) Remove(ctx context.Context, name string) error {
 	return err
 }
 
-// Sweep implements target.Target. Azure discards blocks that were never committed after a week, and has no safe way to do it sooner.
+// Sweep does nothing. Azure discards uncommitted blocks after a week, and has no safe way to do so
+// sooner.
 func (*Container) Sweep(ctx context.Context, _ time.Time) error { return ctx.Err() }
 
-// Location implements target.Target.
+// Location returns the azure:// URL of the folder.
 func (c *Container) Location() string { return c.link.Destination.Location() }
 
 func (c *Container) Close() error { return c.transport.Close() }

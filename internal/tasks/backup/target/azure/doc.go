@@ -1,4 +1,5 @@
-// Package azure is the backup target in a container of Azure Blob Storage. Start at New.
+// Package azure implements a backup target in a container of Azure Blob Storage. Start at New.
 //
-// It uses single requests of the Azure SDK, with the account key or the SAS token of the definition and no other credentials. Repeating them is left to package target.
+// It makes individual requests with the Azure SDK, using only the account key or SAS token of the
+// definition. Package objstore handles retries.
 package azure

@@ -12,13 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/transport"
 )
 
-// These do not leave the package. They are of a kind that is not repeated.
+// These errors do not leave the package. Their kind is one that is not retried.
 var (
 	errTaken     = target.Invalidf("the name is taken")
 	errBeyondEnd = target.Invalidf("the range starts beyond the end of the file")
 )
 
-// explain turns an error of the library into one of package target. Of an answer it keeps only the code: the rest may repeat the token.
+// convertError converts an SDK error to an error of package objstore. It keeps only the status and
+// code of a response, because the rest may echo the token.
 func (c *Container) explain(action, name string, err error) error {
 	answer, ok := errors.AsType[*azcore.ResponseError](err)
 	if !ok {
@@ -31,7 +32,7 @@ func (c *Container) explain(action, name string, err error) error {
 		return &target.MissingError{Location: c.Location(), Name: name}
 	case action == "write" && (code == "BlobAlreadyExists" || code == "ConditionNotMet" || code == "UnauthorizedBlobOverwrite" || code == "BlobImmutableDueToPolicy"):
 		return errTaken
-	case code == "InvalidBlockList": // a rival's commit has dropped our blocks
+	case code == "InvalidBlockList": // a concurrent writer's commit has dropped our blocks
 		return errTaken
 	case answer.StatusCode == http.StatusRequestedRangeNotSatisfiable:
 		return errBeyondEnd

@@ -15,14 +15,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Put implements target.Target. It asks first whether the name is taken: a token that may only create would be refused without that reason.
+// Put uploads a blob. It first checks whether the name exists, because a token that may only create
+// blobs would be refused without that explanation.
 func (c *Container) Put(ctx context.Context, name string, content target.Content, keepUntil time.Time) error {
 	if err := target.CheckName(name); err != nil {
 		return err
 	}
 	_, err := c.stat(ctx, "write", name)
 	_, missing := errors.AsType[*target.MissingError](err)
-	_, refused := errors.AsType[*target.RefusedError](err) // the upload may be allowed, and if not, its answer has the reason
+	// the upload may still be allowed, and if not, its response has the reason
+	_, refused := errors.AsType[*target.RefusedError](err)
 	options := blockblob.CommitBlockListOptions{
 		AccessConditions: &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}},
 	}
@@ -62,7 +64,7 @@ func (c *Container) putWhole(ctx context.Context, name string, whole target.Part
 func (c *Container) putBlocks(ctx context.Context, name string, content target.Content, options blockblob.CommitBlockListOptions) error {
 	parts := content.Parts(c.link.PartBytes)
 	ids := make([]string, len(parts))
-	for i := range ids { // all uploads to a name share its blocks, so those of other content need other IDs
+	for i := range ids { // all uploads to a name share its blocks, so different content needs different block IDs
 		ids[i] = base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%x-%05d-%05d", content.SHA256[:12], len(parts), i))
 	}
 	err := c.link.SendParts(ctx, parts, func(ctx context.Context, p target.Part, md5 []byte) error {

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/sftp"
 )
 
-// Connect is a target.Connector.
+// Connect returns the S3, Azure or SFTP target for a session. It is a target.Connector.
 func Connect(_ context.Context, link *target.Link) (target.Target, error) {
 	switch link.Destination.Kind() {
 	case target.S3:

@@ -1,4 +1,5 @@
-// Package remote connects to the backup targets on other machines. Start at Connect.
+// Package remote connects to remote backup targets. Start at Connect.
 //
-// Their client libraries are large. Only programs import this package, and hand Connect down, so that the server's packages and their tests compile without them.
+// Their client libraries are large. Only programs import this package, and pass Connect down, so
+// that the server's packages and their tests compile without those libraries.
 package remote

@@ -21,17 +21,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/transport"
 )
 
-// Bucket is a folder in a bucket.
+// Bucket is a target in a folder of an S3 bucket.
 type Bucket struct {
 	link         *target.Link
 	transport    *transport.Transport
 	name, prefix string
-	// unconditional is set once the server has said that it does not know If-None-Match.
+	// unconditional is set once the server has reported that it does not support If-None-Match.
 	unconditional atomic.Bool
 
 	clientMu sync.Mutex
 	client   *minio.Core
-	settings target.S3Settings // of client
+	settings target.S3Settings // the settings with which client was created
 }
 
 // New returns the target without connecting to it.
@@ -86,7 +86,7 @@ func (b *Bucket) stat(ctx context.Context, action, name string) (info minio.Obje
 	return info, err
 }
 
-// Get implements target.Target.
+// Get downloads a byte range of an object.
 func (b *Bucket) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	if err := target.CheckRange(name, from, length); err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (b *Bucket) Get(ctx context.Context, name string, from, length int64) (io.R
 	return transport.Range(body, header.Get("Content-Range"), from, length)
 }
 
-// List implements target.Target.
+// List yields the objects under prefix.
 func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
 	if err := target.CheckPrefix(prefix); err != nil {
 		return target.Failed(err)
@@ -123,9 +123,10 @@ func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[target.Objec
 				if o.Err != nil {
 					return o.Err
 				}
-				options.StartAfter = o.Key // for newer credentials
+				options.StartAfter = o.Key // resume here if the request is repeated with renewed credentials
 				name, ours := strings.CutPrefix(o.Key, b.prefix)
-				if ours && !strings.HasSuffix(o.Key, "/") && !yield(target.Object{Name: name, Size: o.Size}, nil) { // consoles mark folders with empty objects
+				// web consoles represent folders as empty objects
+				if ours && !strings.HasSuffix(o.Key, "/") && !yield(target.Object{Name: name, Size: o.Size}, nil) {
 					return nil
 				}
 			}
@@ -137,7 +138,8 @@ func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[target.Objec
 	}
 }
 
-// Remove implements target.Target. In a bucket with versions it deletes the version: a plain delete would free no space, and would hide a locked file.
+// Remove deletes an object. In a versioned bucket it deletes the version, because a plain delete
+// would free no space, and would hide a locked file.
 func (b *Bucket) Remove(ctx context.Context, name string) error {
 	if err := target.CheckName(name); err != nil {
 		return err
@@ -157,7 +159,7 @@ func (b *Bucket) Remove(ctx context.Context, name string) error {
 	return err
 }
 
-// Location implements target.Target.
+// Location returns the s3:// URL of the folder.
 func (b *Bucket) Location() string { return b.link.Destination.Location() }
 
 func (b *Bucket) Close() error { return b.transport.Close() }

@@ -1,4 +1,6 @@
-// Package s3 is the backup target in a bucket of Amazon S3, or of a service with its API. Start at New.
+// Package s3 implements a backup target in a bucket of Amazon S3 or a compatible service. Start at
+// New.
 //
-// It uses single requests of minio-go, with the credentials of the definition and no others. Repeating them is left to package target.
+// It makes individual requests with minio-go, using only the credentials of the definition. Package
+// objstore handles retries.
 package s3

@@ -12,20 +12,21 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/transport"
 )
 
-// These do not leave the package. They are of a kind that is not repeated.
+// These errors do not leave the package. Their kind is one that is not retried.
 var (
 	errTaken     = target.Invalidf("the name is taken, or the upload is over")
 	errBeyondEnd = target.Invalidf("the range starts beyond the end of the file")
 )
 
-// explain turns an error of the library into one of package target.
+// convertError converts a minio-go error to an error of package objstore.
 func (b *Bucket) explain(action, name string, err error) error {
 	answer, ok := errors.AsType[minio.ErrorResponse](err)
 	if !ok {
 		return transport.Explain(err)
 	}
 	said := fmt.Sprintf("%s (%.200s)", answer.Code, strings.TrimSuffix(strings.Join(strings.Fields(answer.Message), " "), "."))
-	if answer.Code == "" || strings.Contains(answer.Code, " ") { // not S3's format: the message is whatever page that server has
+	// not an S3 error response, so the message is an arbitrary error page
+	if answer.Code == "" || strings.Contains(answer.Code, " ") {
 		said = fmt.Sprintf("HTTP status %d", answer.StatusCode)
 	}
 	switch answer.Code {
@@ -33,7 +34,8 @@ func (b *Bucket) explain(action, name string, err error) error {
 		if name != "" {
 			return &target.MissingError{Location: b.Location(), Name: name}
 		}
-	case "PreconditionFailed", "NoSuchUpload": // the second also follows a completion whose answer was lost
+	case "PreconditionFailed", "NoSuchUpload":
+		// NoSuchUpload also occurs after a completion whose response was lost
 		return errTaken
 	case "InvalidRange":
 		return errBeyondEnd

@@ -14,17 +14,20 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// abortTimeout bounds the cleaning up after an upload that failed or was canceled. Sweep gets what is left.
+// abortTimeout limits the cleanup after a failed or canceled upload. Sweep deletes anything that
+// remains.
 const abortTimeout = 10 * time.Second
 
-// Put implements target.Target. It asks first whether the name is taken, because some servers ignore If-None-Match.
+// Put uploads an object. It first checks whether the name exists, because some servers ignore
+// If-None-Match.
 func (b *Bucket) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
 	if err := target.CheckName(name); err != nil {
 		return err
 	}
 	_, err := b.stat(ctx, "write", name)
 	_, missing := errors.AsType[*target.MissingError](err)
-	_, refused := errors.AsType[*target.RefusedError](err) // the upload may be allowed, and if not, its answer has the reason
+	// the upload may still be allowed, and if not, its response has the reason
+	_, refused := errors.AsType[*target.RefusedError](err)
 	options := minio.PutObjectOptions{DisableContentSha256: true}
 	if time.Until(keepUntil) > 0 {
 		options.Mode = minio.RetentionMode(strings.ToUpper(cmp.Or(b.link.Destination.S3.ObjectLockMode, "Compliance")))
@@ -45,7 +48,8 @@ func (b *Bucket) Put(ctx context.Context, name string, c target.Content, keepUnt
 	return err
 }
 
-// create makes the request that creates a file, on the condition that there is none.
+// create makes the request that creates an object, conditional on the object not existing if the
+// server supports that.
 func (b *Bucket) create(ctx context.Context, name string, options minio.PutObjectOptions, request func(*minio.Core, minio.PutObjectOptions) error) error {
 	return b.do(ctx, "write", name, func(c *minio.Core) error {
 		if b.unconditional.Load() {
@@ -116,7 +120,8 @@ func (b *Bucket) abort(ctx context.Context, name, id string) error {
 	return err
 }
 
-// Sweep implements target.Target. Other programs may upload to the same folder, so it only aborts what is named like a backup.
+// Sweep aborts old multipart uploads. Other programs may upload to the same folder, so it aborts
+// only uploads that are named like a backup.
 func (b *Bucket) Sweep(ctx context.Context, before time.Time) error {
 	for page := (minio.ListMultipartUploadsResult{IsTruncated: true}); page.IsTruncated; {
 		key, id := page.NextKeyMarker, page.NextUploadIDMarker
@@ -124,7 +129,7 @@ func (b *Bucket) Sweep(ctx context.Context, before time.Time) error {
 			page, err = c.ListMultipartUploads(ctx, b.name, b.prefix, key, id, "", 1000)
 			return err
 		})
-		if errors.Is(err, errTaken) { // how some servers say that there are none
+		if errors.Is(err, errTaken) { // some servers report an empty list this way
 			return nil
 		} else if err != nil {
 			return err

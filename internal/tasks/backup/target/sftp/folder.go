@@ -17,19 +17,23 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// chunkBytes is what one step moves, in requests that are sent without waiting for each other. It is the memory that a transfer takes.
+// chunkBytes is the amount transferred by one batch of pipelined requests, and therefore the memory
+// that a transfer uses.
 const chunkBytes = 1 << 20
 
-// Folder is a folder on an SSH server.
+// Folder is a target in a folder on an SSH server.
 type Folder struct {
 	link *target.Link
 	root string
-	// renaming is held from the look for a name until the rename, for servers whose rename replaces a file after all.
+	// renameSem is held from checking that a name is free until the rename, for servers whose
+	// rename replaces files although SFTP forbids it.
 	renaming chan struct{}
 
-	turn        chan struct{} // held to use what follows; unlike a mutex it can be given up on while another call signs in
+	// guards the fields below; unlike with a mutex, a waiter can give up while another call signs
+	// in
+	turn        chan struct{}
 	current     *session
-	hostKeyType int // of hostKeyTypes, the one to try first
+	hostKeyType int // index in hostKeyTypes of the type to try first
 }
 
 // New returns the target without connecting to it.
@@ -60,7 +64,7 @@ func (f *Folder) session(ctx context.Context) (*session, error) {
 	return f.current, err
 }
 
-// step makes a few requests on the current connection.
+// withClient runs a few requests on the current connection, connecting first if necessary.
 func (f *Folder) step(ctx context.Context, requests func(*sftp.Client) error) error {
 	s, err := f.session(ctx)
 	if err != nil {
@@ -69,7 +73,7 @@ func (f *Folder) step(ctx context.Context, requests func(*sftp.Client) error) er
 	return s.step(ctx, requests)
 }
 
-// stat returns nil if there is no such file.
+// stat returns information about a file, or nil if there is no such file.
 func (f *Folder) stat(ctx context.Context, name string) (info fs.FileInfo, err error) {
 	err = f.step(ctx, func(c *sftp.Client) (err error) {
 		info, err = c.Stat(f.path(name))
@@ -81,7 +85,7 @@ func (f *Folder) stat(ctx context.Context, name string) (info fs.FileInfo, err e
 	return info, err
 }
 
-// Get implements target.Target.
+// Get opens a byte range of a file.
 func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	if err := target.CheckRange(name, from, length); err != nil {
 		return nil, err
@@ -135,7 +139,7 @@ func readFull(from io.ReaderAt, p []byte, off int64) error {
 	return nil
 }
 
-// List implements target.Target.
+// List yields the files under prefix, omitting temporary ones.
 func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
 	return target.Finished(f.walk(ctx, prefix))
 }
@@ -159,7 +163,7 @@ func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[target.Objec
 	})
 }
 
-// Remove implements target.Target. It also removes the directories that become empty.
+// Remove deletes a file, and prunes directories that become empty.
 func (f *Folder) Remove(ctx context.Context, name string) error {
 	if err := target.CheckName(name); err != nil {
 		return err
@@ -175,14 +179,15 @@ func (f *Folder) remove(ctx context.Context, name string) error {
 		if err := c.Remove(f.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		for dir := path.Dir(name); dir != "." && c.RemoveDirectory(f.path(dir)) == nil; { // fails unless it is empty
+		// RemoveDirectory fails unless the directory is empty
+		for dir := path.Dir(name); dir != "." && c.RemoveDirectory(f.path(dir)) == nil; {
 			dir = path.Dir(dir)
 		}
 		return nil
 	})
 }
 
-// Sweep implements target.Target.
+// Sweep deletes the temporary files of uploads that began before the given time.
 func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
 	for o, err := range f.walk(ctx, "") {
 		if err == nil && target.IsAbandoned(o.Name, before) {
@@ -195,7 +200,7 @@ func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
 	return nil
 }
 
-// Location implements target.Target.
+// Location returns the sftp:// URL of the folder.
 func (f *Folder) Location() string { return f.link.Destination.Location() }
 
 func (f *Folder) Close() error {
@@ -218,7 +223,7 @@ func (f *Folder) explain(ctx context.Context, action, name string, err error) er
 		return ctx.Err()
 	case errors.Is(err, fs.ErrPermission) && !network:
 		return &target.RefusedError{Location: f.Location(), Action: action, Name: name, Why: "permission denied. Give the user access to RemoteFolderName on that server"}
-	case status != nil && action == "write": // the protocol has one code for all that remains
+	case status != nil && action == "write": // SFTP has a single status code for all other failures
 		return fmt.Errorf("write %q: %w. The disk or the quota there may be full", name, err)
 	}
 	return err

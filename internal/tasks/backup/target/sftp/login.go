@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// hostKeyTypes are asked for in turn: a server shows one key for each connection, and a fingerprint does not tell of which type it is.
+// hostKeyTypes are tried in turn, because a server presents one key per connection, and a
+// fingerprint does not reveal the key's type.
 var hostKeyTypes = [][]string{
 	{ssh.KeyAlgoED25519},
 	{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521},
@@ -47,7 +48,7 @@ func (f *Folder) login(ctx context.Context, s *target.SFTPSettings) (*session, e
 			f.hostKeyType = (f.hostKeyType + 1) % len(hostKeyTypes)
 		case mismatch != nil:
 			return nil, target.Invalidf("%s offers no current algorithm for %s: update the SSH server", f.Location(), mismatch.What)
-		case strings.Contains(err.Error(), "unable to authenticate"): // the library has no type for it
+		case strings.Contains(err.Error(), "unable to authenticate"): // the library has no error type for this
 			return nil, &target.RefusedError{Location: f.Location(), Action: "sign in", Why: "check UserName, and Password or PrivateKey"}
 		default:
 			return nil, err
@@ -80,7 +81,8 @@ func authMethods(s *target.SFTPSettings) (methods []ssh.AuthMethod, err error) {
 		}
 		methods = append(methods, ssh.PublicKeys(signer))
 	}
-	if s.Password != "" { // servers with PAM often take a password only as the answer to a question
+	// servers that use PAM often accept a password only through keyboard-interactive authentication
+	if s.Password != "" {
 		methods = append(methods, ssh.Password(s.Password), ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
 			return slices.Repeat([]string{s.Password}, len(questions)), nil
 		}))

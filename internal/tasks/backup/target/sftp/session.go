@@ -15,12 +15,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// cancelGrace is how long a canceled call lets its step finish. The only way to end a step is to close the connection, which other calls share.
+// cancelGrace is how long a canceled call lets its requests finish. The only way to abort them is
+// to close the connection, which other calls share.
 const cancelGrace = time.Second
 
 var errLost = errors.New("the connection was lost")
 
-// session is one connection. Its timer runs while a step waits, and starts again with each answer.
+// session is one SFTP connection. Its stall timer runs while any call waits, and restarts with each
+// response.
 type session struct {
 	conn   net.Conn
 	ssh    *ssh.Client
@@ -30,7 +32,7 @@ type session struct {
 
 	mu      sync.Mutex
 	waiting int
-	why     error // nil until it has ended
+	why     error // why the session ended; nil while it is open
 }
 
 func (s *session) start(address string, config *ssh.ClientConfig) error {
@@ -67,7 +69,7 @@ func (s *session) receive(from io.Reader, p []byte) (int, error) {
 	return n, err
 }
 
-// step makes a few requests. An error that is no answer of the server ends the session.
+// withClient runs a few requests. Any error other than a status from the server ends the session.
 func (s *session) step(ctx context.Context, requests func(*sftp.Client) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -91,7 +93,8 @@ func (s *session) run(ctx context.Context, requests func(*sftp.Client) error) er
 	if _, answer := errors.AsType[*sftp.StatusError](err); err != nil && !answer && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
 		s.end(err)
 	}
-	if why := s.ended(); why != nil { // also without an error: the library takes some for the end of a listing
+	// even if err is nil: the library mistakes some errors for the end of a listing
+	if why := s.ended(); why != nil {
 		return why
 	}
 	return err
@@ -109,7 +112,7 @@ func (s *session) wait(more int) {
 }
 
 func (s *session) end(why error) {
-	if errors.Is(why, io.EOF) || errors.Is(why, io.ErrUnexpectedEOF) { // it must not pass for the end of a file
+	if errors.Is(why, io.EOF) || errors.Is(why, io.ErrUnexpectedEOF) { // must not be mistaken for the end of a file
 		why = errLost
 	}
 	s.mu.Lock()
@@ -117,7 +120,7 @@ func (s *session) end(why error) {
 		s.why = why
 	}
 	s.mu.Unlock()
-	_ = s.conn.Close() // perhaps not for the first time
+	_ = s.conn.Close() // may already be closed
 }
 
 func (s *session) ended() error {
@@ -126,7 +129,8 @@ func (s *session) ended() error {
 	return s.why
 }
 
-// close ends the session and waits for the goroutines of the libraries. Their errors say that the connection is closed.
+// close ends the session and waits for the libraries' goroutines. It ignores their errors, which
+// only say that the connection is closed.
 func (s *session) close() {
 	s.end(errLost)
 	if s.client != nil {
@@ -137,7 +141,7 @@ func (s *session) close() {
 	}
 }
 
-// release closes a file whose fate does not matter, also for a call that was canceled.
+// closeFile closes a file and ignores errors. It runs even if ctx is canceled.
 func (s *session) release(ctx context.Context, file *sftp.File) {
 	_ = s.run(ctx, func(*sftp.Client) error { return file.Close() })
 }

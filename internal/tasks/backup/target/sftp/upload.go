@@ -12,10 +12,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// cleanupTimeout bounds the cleaning up after an upload that failed or was canceled. Sweep gets what is left.
+// cleanupTimeout limits the cleanup after a failed or canceled upload. Sweep deletes anything that
+// remains.
 const cleanupTimeout = 10 * time.Second
 
-// Put implements target.Target. It writes under a temporary name, and then renames, which in SFTP replaces no file.
+// Put writes a file under a temporary name and then renames it. An SFTP rename does not replace an
+// existing file.
 func (f *Folder) Put(ctx context.Context, name string, c target.Content, _ time.Time) error {
 	if err := target.CheckName(name); err != nil {
 		return err
@@ -44,7 +46,8 @@ func (f *Folder) Put(ctx context.Context, name string, c target.Content, _ time.
 	return err
 }
 
-// upload goes on after a lost connection with the part that was not synced yet.
+// upload writes c to temp in parts. After a lost connection it resumes with the part that was not
+// synced yet.
 func (f *Folder) upload(ctx context.Context, name, temp string, c target.Content) error {
 	buf, off, backoff := make([]byte, min(c.Size, chunkBytes)), int64(0), f.link.Backoff
 	for _, p := range c.Parts(f.link.PartBytes) {
@@ -102,12 +105,12 @@ func create(c *sftp.Client, name string) (*sftp.File, error) {
 		}
 	}
 	if err == nil {
-		_ = file.Chmod(0o600) // not every server has modes
+		_ = file.Chmod(0o600) // not every server supports file modes
 	}
 	return file, err
 }
 
-// syncFile does nothing on servers without OpenSSH's extension.
+// syncFile syncs a file, and does nothing on servers without OpenSSH's fsync extension.
 func syncFile(c *sftp.Client, file *sftp.File) error {
 	if version, _ := c.HasExtension("fsync@openssh.com"); version != "1" {
 		return nil
@@ -115,13 +118,15 @@ func syncFile(c *sftp.Client, file *sftp.File) error {
 	return file.Sync()
 }
 
-// publish gives the file its name, unless that is taken: by a rival, or by an earlier attempt whose answer was lost.
+// publish renames temp to name, unless the name is taken, either by a concurrent writer or by an
+// earlier attempt whose response was lost.
 func (f *Folder) publish(ctx context.Context, temp, name string) (taken bool, err error) {
 	if taken, err = f.rename(ctx, temp, name); err != nil {
 		return false, err
 	}
 	return taken, f.step(ctx, func(c *sftp.Client) error {
-		if dir, err := c.Open(f.path(path.Dir(name))); err == nil { // only some servers can open a directory to sync it
+		// only some servers can open a directory to sync it
+		if dir, err := c.Open(f.path(path.Dir(name))); err == nil {
 			_, _ = syncFile(c, dir), dir.Close()
 		}
 		return nil

@@ -1,4 +1,5 @@
-// Package targettest has a backup target in memory that fails on request, and the tests that every target must pass.
+// Package targettest provides an in-memory backup target with fault injection, and a conformance
+// suite that every target must pass.
 //
 // Start at New and Memory.SetFaults, or at Run.
 package targettest

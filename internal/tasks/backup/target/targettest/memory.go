@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// ErrInjected is the error of a call that was made to fail. Like a lost connection, it is worth repeating.
+// ErrInjected is the error of an injected fault. Like a lost connection, it is retried.
 var ErrInjected = errors.New("injected fault: the connection was lost")
 
 // Verb is a method of a target.
@@ -31,14 +31,15 @@ const (
 	Remove Verb = "Remove"
 )
 
-// Call is one call of a Memory.
+// Call records one call to a Memory.
 type Call struct {
-	No   int // from 0, over all verbs
+	No   int // counts from 0, across all verbs
 	Verb Verb
-	Name string // or the prefix
+	Name string // the file name, or the prefix for List
 }
 
-// Fault is what goes wrong in a call. One that makes no sense for a verb does nothing.
+// Fault is a failure to inject into a call. A fault that does not apply to the call's verb has no
+// effect.
 type Fault int
 
 // The faults.
@@ -48,13 +49,14 @@ const (
 	FailAfter        // ErrInjected after the effect; Get and List fail halfway
 	Lose             // Put and Remove report success and do nothing; Get finds nothing
 	Shorten          // Put stores, or Get returns, only the first half
-	Flip             // Put stores, or Get returns, one wrong bit
-	Stale            // List leaves out the file that was put last
+	Flip             // Put stores, or Get returns, the file with one bit flipped
+	Stale            // List omits the file that was put last
 	Refuse           // *target.RefusedError
-	Hang             // the call waits until its context ends
+	Hang             // the call blocks until its context is done
 )
 
-// Memory is a target in memory. It honors keepUntil, and goes on working after Close, so that it can be opened again.
+// Memory is an in-memory target. It honors keepUntil, and keeps working after Close, so that it can
+// be opened again.
 type Memory struct {
 	location string
 
@@ -76,7 +78,7 @@ func New() *Memory { return Named("memory") }
 // Named returns an empty target with the given Location.
 func Named(location string) *Memory { return &Memory{location: location, files: map[string]file{}} }
 
-// Opener opens target.InFolder(m.Location()) as m, for each of the given targets.
+// Opener returns an opener that resolves m.Destination() to m, for each of the given targets.
 func Opener(targets ...*Memory) target.Opener {
 	return func(_ context.Context, d target.Destination) (target.Target, error) {
 		dir := d.Subfolder
@@ -90,27 +92,28 @@ func Opener(targets ...*Memory) target.Opener {
 	}
 }
 
-// Destination is what Opener opens as m.
+// Destination returns the destination that Opener resolves to m.
 func (m *Memory) Destination() target.Destination { return target.InFolder(m.location) }
 
-// SetFaults has f decide about each call from now on; nil ends all faults. f runs in the caller's goroutine without a lock, so it may block or use m.
+// SetFaults makes f choose the fault for each later call; nil disables faults. f runs in the
+// caller's goroutine with no lock held, so it may block or use m.
 func (m *Memory) SetFaults(f func(Call) Fault) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.faults = f
 }
 
-// At is a fault in the call with the given number.
+// At injects f into the call with the given number.
 func At(no int, f Fault) func(Call) Fault {
 	return when(f, func(c Call) bool { return c.No == no })
 }
 
-// From is a fault in the call with the given number, and in all after it.
+// From injects f into the call with the given number and all later calls.
 func From(no int, f Fault) func(Call) Fault {
 	return when(f, func(c Call) bool { return c.No >= no })
 }
 
-// Every is a fault in all calls of a verb.
+// Every injects f into all calls of a verb.
 func Every(v Verb, f Fault) func(Call) Fault {
 	return when(f, func(c Call) bool { return c.Verb == v })
 }
@@ -131,7 +134,8 @@ func (m *Memory) Calls() []Call {
 	return slices.Clone(m.calls)
 }
 
-// Names returns the names of all files, sorted. Like the methods that follow, it is no call and has no faults.
+// Names returns the names of all files, sorted. Like File, KeepUntil, SetFile and Clone, it is not
+// recorded as a Call and is not subject to faults.
 func (m *Memory) Names() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -150,7 +154,7 @@ func (m *Memory) KeepUntil(name string) time.Time {
 	return f.keepUntil
 }
 
-// SetFile replaces a file behind the back of its writer; nil deletes it.
+// SetFile replaces a file directly, ignoring any lock. A nil b deletes the file.
 func (m *Memory) SetFile(name string, b []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -159,7 +163,7 @@ func (m *Memory) SetFile(name string, b []byte) {
 	}
 }
 
-// Clone returns a target with the same files, and without calls or faults.
+// Clone returns a target with the same files, but no recorded calls or faults.
 func (m *Memory) Clone() *Memory {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -215,7 +219,7 @@ func (f Fault) end() error {
 	return nil
 }
 
-// Put implements target.Target.
+// Put stores a file, after checking that c matches its SHA-256.
 func (m *Memory) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
 	fault, err := m.begin(ctx, Put, name, target.CheckName(name))
 	if err != nil || fault == Lose {
@@ -238,7 +242,7 @@ func (m *Memory) Put(ctx context.Context, name string, c target.Content, keepUnt
 	return fault.end()
 }
 
-// Get implements target.Target.
+// Get opens a byte range of a file.
 func (m *Memory) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	fault, err := m.begin(ctx, Get, name, target.CheckRange(name, from, length))
 	if err != nil {
@@ -258,7 +262,7 @@ func (m *Memory) Get(ctx context.Context, name string, from, length int64) (io.R
 	return io.NopCloser(bytes.NewReader(fault.damage(b))), nil
 }
 
-// List implements target.Target. It yields the names backward, to catch callers that count on an order.
+// List yields the files in reverse order, to catch callers that rely on the order.
 func (m *Memory) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
 	return func(yield func(target.Object, error) bool) {
 		fault, err := m.begin(ctx, List, prefix, target.CheckPrefix(prefix))
@@ -285,7 +289,7 @@ func (m *Memory) List(ctx context.Context, prefix string) iter.Seq2[target.Objec
 	}
 }
 
-// Remove implements target.Target.
+// Remove deletes a file unless it is locked.
 func (m *Memory) Remove(ctx context.Context, name string) error {
 	fault, err := m.begin(ctx, Remove, name, target.CheckName(name))
 	if err != nil || fault == Lose {
@@ -300,10 +304,10 @@ func (m *Memory) Remove(ctx context.Context, name string) error {
 	return fault.end()
 }
 
-// Sweep implements target.Target. Nothing is ever left over in memory.
+// Sweep does nothing, because an upload to memory leaves nothing behind.
 func (*Memory) Sweep(ctx context.Context, _ time.Time) error { return ctx.Err() }
 
-// Location implements target.Target.
+// Location returns the name given to Named.
 func (m *Memory) Location() string { return m.location }
 
 func (*Memory) Close() error { return nil }

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Sub returns the files of t below the folder dir as a target. Closing it closes t, and Sweep covers all of t.
+// Sub returns a target for the files of t below the folder dir. Closing it closes t, and its Sweep
+// covers all of t.
 func Sub(t target.Target, dir string) target.Target {
 	if dir = strings.Trim(dir, "/"); dir == "" {
 		return t

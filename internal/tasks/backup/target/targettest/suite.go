@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Run tests what target.Target promises. open returns an empty target each time.
+// Run tests the contract of target.Target. open must return a new, empty target each time.
 func Run(t *testing.T, open func(t *testing.T) target.Target) {
 	t.Helper()
 	for _, c := range []struct {
@@ -87,7 +87,7 @@ func (s suite) wantMissing(name string) {
 	}
 }
 
-// wantList expects files that hold their own names.
+// wantList checks the listing of prefix. Each file must contain its own name.
 func (s suite) wantList(prefix string, want ...string) {
 	s.Helper()
 	var got []string

@@ -16,10 +16,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// idleConnectionsMax covers the uploads and the reads back that a backup makes at once.
+// idleConnectionsMax covers the concurrent uploads and read-backs of a backup.
 const idleConnectionsMax = 16
 
-// Transport is an http.RoundTripper. It has no limit for a whole request, which may be large and throttled, only for a wait in which nothing moves.
+// Transport is an http.RoundTripper with a stall timeout. It has no timeout for a whole request,
+// which may be large and throttled.
 type Transport struct {
 	next  *http.Transport
 	stall time.Duration
@@ -32,13 +33,13 @@ func New(link *target.Link) *Transport {
 	return &Transport{next: next, stall: link.Stall}
 }
 
-// Close ends the connections.
+// Close closes the idle connections.
 func (t *Transport) Close() error {
 	t.next.CloseIdleConnections()
 	return nil
 }
 
-// RoundTrip implements http.RoundTripper.
+// RoundTrip sends a request, and cancels it if the network makes no progress for the stall timeout.
 func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
 	x := &exchange{stall: t.stall, cancel: cancel}
@@ -62,13 +63,15 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// exchange is one request and its response. Its timer runs only while the network is waited for.
+// exchange is one request and its response. Its timer runs only while it waits for the network.
 type exchange struct {
 	stall  time.Duration
 	timer  *time.Timer
 	cancel context.CancelCauseFunc
 
-	sendMu sync.Mutex // held while the content is read: net/http may go on sending after an early answer, when the content is its owner's again
+	// sendMu is held while the request body is read. After an early response, net/http may keep
+	// sending, although the body belongs to the caller again.
+	sendMu sync.Mutex
 	over   bool
 }
 
@@ -100,7 +103,8 @@ func (x *exchange) receive(body io.Reader, p []byte) (int, error) {
 	return n, err
 }
 
-// Explain words an error that is no answer of the server.
+// ConvertError converts a network or TLS error, as opposed to a response of the server, into a
+// message for the user.
 func Explain(err error) error {
 	if refused, ok := errors.AsType[*outgoing.RefusedError](err); ok {
 		return refused
@@ -115,20 +119,21 @@ func Explain(err error) error {
 		err = withURL.Err
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || strings.HasPrefix(err.Error(), "Connection closed by foreign host") {
-		return errors.New("the connection was lost") // and it must not pass for the end of a file
+		return errors.New("the connection was lost") // must not be mistaken for the end of a file
 	}
 	return err
 }
 
-// Passes says whether an HTTP status is worth another attempt.
+// IsRetryableStatus reports whether a request that failed with an HTTP status should be retried.
 func Passes(status int) bool {
 	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= 500 && status != http.StatusNotImplemented
 }
 
-// Range returns the body of the answer to a Get as its reader. contentRange is that header: a proxy that ignores ranges must not make a good file look damaged.
+// RangeReader returns the reader for the response body of a Get. It checks the Content-Range
+// header, so that a proxy that ignores ranges does not make an intact file look damaged.
 func Range(body io.ReadCloser, contentRange string, from, length int64) (io.ReadCloser, error) {
 	if from > 0 && !strings.HasPrefix(contentRange, fmt.Sprintf("bytes %d-", from)) {
-		_ = body.Close() // only read
+		_ = body.Close() // nothing was written
 		return nil, target.Invalidf("the backup target ignored a request for a range of a file: check the proxies in front of it")
 	}
 	if length < 0 {

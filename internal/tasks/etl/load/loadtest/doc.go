@@ -1,4 +1,5 @@
-// Package loadtest is a destination in memory for tests of ETL tasks.
+// Package loadtest provides an in-memory destination for tests of ETL tasks.
 //
-// Start at Store (store.go). It checks what a task promises to destinations, and fails in the ways that real ones do.
+// Start at Store (store.go). It checks that a task keeps the contract of load.Destination, and can
+// fail in the ways that real destinations do.
 package loadtest

@@ -13,46 +13,51 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Fault is what becomes of a call of Begin or Load.
+// Fault is a failure to inject into a call to Begin or Load.
 type Fault int
 
 // The faults.
 const (
 	Works      Fault = iota
-	Down             // it fails at once
-	Busy             // it asks for RetryAfter
-	Hangs            // until its context ends
-	Late             // it takes LateBy whatever its context says, and then works
-	LostCommit       // a load is done, and reported as failed
+	Down             // the call fails immediately
+	Busy             // the call returns a *load.BusyError with RetryAfter
+	Hangs            // the call blocks until its context is done
+	Late             // the call ignores its context for LateBy, and then succeeds
+	LostCommit       // the load takes effect, but is reported as failed
 	Panics
 )
 
-// The times of faults.
+// The durations that faults use.
 const (
 	RetryAfter = 42 * time.Second
 	LateBy     = 20 * time.Second
 )
 
-// Behavior says what kind of system a Store is. Its functions are called with the store's lock held.
+// Behavior specifies the kind of system that a Store simulates. Its functions are called with the
+// store's lock held.
 type Behavior struct {
-	Fenced bool // it keeps positions and terms
-	// Fault is asked for each call, of which only loads have a batch. Nil: all work.
+	Fenced bool // the store keeps positions and terms
+	// Fault chooses the fault for each call; b is nil except for loads. If Fault is nil, all calls
+	// succeed.
 	Fault func(b *load.Batch) Fault
-	// Refuses tells the changes that it does not take. Names: it says which they are. Partly: it takes the others then. OnlyFirst: it stops at the first.
+	// Refuses reports whether the store refuses a change. With IdentifiesRefused, the error says
+	// which changes were refused. With LoadsOthers, the store then also accepts the other changes.
+	// With StopsAtFirst, it stops at the first refused change.
 	Refuses                  func(c *load.Change) bool
 	Names, Partly, OnlyFirst bool
 }
 
-// Delivery is a change that the store has taken.
+// Delivery is a change that the store has accepted.
 type Delivery struct {
 	load.Change
 	Transform string
 	At        load.Checkpoint
 }
 
-// Store is the system behind any number of destinations. The zero value takes everything, and keeps no positions.
+// Store is the system behind any number of destinations. The zero value accepts everything, and
+// keeps no positions.
 type Store struct {
-	mu         sync.Mutex // guards what follows
+	mu         sync.Mutex // guards the fields below
 	behavior   Behavior
 	tasks      map[string]load.Checkpoint
 	deliveries []Delivery
@@ -62,30 +67,32 @@ type Store struct {
 	complaints []string
 }
 
-// Behave changes the behavior, or what its functions read.
+// Configure calls change with the store's lock held, to modify the behavior or any state that its
+// functions read.
 func (s *Store) Behave(change func(*Behavior)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	change(&s.behavior)
 }
 
-// Record is what a store has seen.
+// Record is the history of a store.
 type Record struct {
 	Deliveries []Delivery
-	Sizes      []int // of the batches of all calls of Load
+	Sizes      []int // batch sizes of all calls to Load
 	Begins     int
-	Open       int      // destinations that are not closed
-	Complaints []string // about promises that a task has broken
+	Open       int      // number of destinations that are not closed
+	Complaints []string // violations of the load.Destination contract
 }
 
-// Record returns all so far.
+// Record returns the history so far.
 func (s *Store) Record() Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return Record{Deliveries: slices.Clone(s.deliveries), Sizes: slices.Clone(s.sizes), Begins: s.begins, Open: s.open, Complaints: slices.Clone(s.complaints)}
 }
 
-// Latest returns the last delivery of each document by a transform, by its ID in lower case, unless that is a delete.
+// Latest returns a transform's last delivery of each document, by lower-case ID. It omits documents
+// whose last delivery is a delete.
 func (r Record) Latest(transform string) map[string]Delivery {
 	latest := map[string]Delivery{}
 	for _, d := range r.Deliveries {
@@ -138,7 +145,8 @@ func (d *destination) Close() {
 
 var errDown = errors.New("the destination is down")
 
-// suffer returns the error of a fault that comes before the work.
+// injectFault records a call and chooses its fault. It returns an error if the fault prevents the
+// call from taking effect.
 func (s *Store) suffer(ctx context.Context, b *load.Batch) (fault Fault, err error) {
 	s.mu.Lock()
 	if b == nil {
@@ -256,7 +264,7 @@ func (s *Store) refuse(b *load.Batch) (taken []load.Change, refused *load.Refuse
 	return taken, refused
 }
 
-// Backup returns a function that takes the store back to what it has now.
+// Snapshot returns a function that rolls the store back to its current state.
 func (s *Store) Backup() (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,2 +1,3 @@
-// Package sqltest has the batches and options that the tests of all relational databases use. Start at Shop.
+// Package sqltest provides the batches and options that the tests of all relational databases
+// share. Start at Shop.
 package sqltest

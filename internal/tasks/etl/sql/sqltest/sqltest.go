@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
-// Options declares Orders, Sales.Lines and the insert-only Log.
+// Options returns options that declare the tables Orders, Sales.Lines and the insert-only Log.
 func Options(connectionString string) load.Options {
 	o := load.Options{Task: "task", AnyTarget: true}
 	o.Connection.ConnectionString = connectionString
@@ -24,7 +24,8 @@ func Options(connectionString string) load.Options {
 	return o
 }
 
-// Change takes rows such as `Orders {"Total":1}`.
+// Change returns a change with the given rows. Each row is a target and a body, such as `Orders
+// {"Total":1}`.
 func Change(t testing.TB, id string, rows ...string) load.Change {
 	t.Helper()
 	c := load.Change{ID: id, Replaces: true}
@@ -39,7 +40,7 @@ func Change(t testing.TB, id string, rows ...string) load.Change {
 	return c
 }
 
-// Shop returns a batch with all that statements can have.
+// Shop returns a batch that exercises every feature of statements.
 func Shop(t *testing.T) *load.Batch {
 	t.Helper()
 	b := &load.Batch{Changes: []load.Change{
@@ -52,7 +53,7 @@ func Shop(t *testing.T) *load.Batch {
 	return b
 }
 
-// Steps returns those of a batch as text.
+// Steps renders a batch and returns its steps as text, or the text of the error.
 func Steps(t *testing.T, driver load.Driver, o load.Options, b *load.Batch) string {
 	t.Helper()
 	d, err := driver(o)
@@ -76,7 +77,8 @@ func Steps(t *testing.T, driver load.Driver, o load.Options, b *load.Batch) stri
 	return text.String()
 }
 
-// WantGolden compares the statements of Shop, with QuoteTables and without, with testdata/shop.golden.
+// WantGolden compares the statements for Shop, with and without QuoteTables, to
+// testdata/shop.golden.
 func WantGolden(t *testing.T, driver load.Driver, o load.Options, update bool) {
 	t.Helper()
 	const name = "testdata/shop.golden"
@@ -88,13 +90,14 @@ func WantGolden(t *testing.T, driver load.Driver, o load.Options, update bool) {
 			t.Fatal(err)
 		}
 	}
-	want, _ := os.ReadFile(name) // a missing one differs
+	want, _ := os.ReadFile(name) // a missing file shows up as a difference
 	if diff := cmp.Diff(got, string(want)); diff != "" {
 		t.Errorf("%s (-got +want):\n%s", name, diff)
 	}
 }
 
-// WantSettings compares "hosts database user password TLS" with want, or else looks for want in the error, which must not have the word "secret".
+// WantSettings parses the connection string of o, and compares "hosts database user password TLS"
+// to want. If parsing fails, the error must contain want, and must not contain the word "secret".
 func WantSettings(t *testing.T, syntax *sql.Syntax, o load.Options, want string) {
 	t.Helper()
 	s, err := syntax.Parse(o)
